@@ -4,7 +4,8 @@
 # its own site.
 #
 #   sdk/install.sh LANG...      rust, assemblyscript, c, go, or all
-#   sdk/install.sh newest       the newest clang that Debian has, beside its usual one
+#   sdk/install.sh newest       beside the usual ones: Debian's newest clang, and conda-forge's
+#                               newest Rust, which needs micromamba and 2 GB in ~/.cache/edgereel
 set -eu
 
 here=$(cd "$(dirname "$0")" && pwd)
@@ -38,6 +39,21 @@ packages() {
   echo "installed: $*"
 }
 
+# newest_rust installs Rust where the tests look for it. Delete the folder to get a newer one.
+newest_rust() {
+  folder=${XDG_CACHE_HOME:-$HOME/.cache}/edgereel/rust
+  if [ -x "$folder/bin/rustc" ] && [ -d "$folder/lib/rustlib/wasm32-unknown-unknown" ]; then
+    echo "there already: rust in $folder"
+  elif command -v micromamba >/dev/null; then
+    micromamba create -q -y -p "$folder" --override-channels -c conda-forge 'rust>=1.82' rust-std-wasm32-unknown-unknown
+    echo "installed: rust into $folder"
+  else
+    echo "cannot install the newest Rust without micromamba; install that, or link a toolchain with wasm32-unknown-unknown to $folder" >&2
+    exit 1
+  fi
+  "$folder/bin/rustc" --version
+}
+
 for language in "$@"; do
   case $language in
   rust)
@@ -63,6 +79,7 @@ for language in "$@"; do
     fi
     packages "command -v $clang && command -v wasm-ld-${clang#clang-}" "$clang" "lld-${clang#clang-}"
     "$clang" --version | head -n 1
+    newest_rust
     ;;
   assemblyscript)
     packages 'command -v node && command -v npm' nodejs npm

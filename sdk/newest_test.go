@@ -4,9 +4,12 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
+	"testing/fstest"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/sdk"
 )
 
 // pointers is a game that calls through a table of functions.
@@ -52,18 +55,81 @@ func TestNewestClang(t *testing.T) {
 		out := filepath.Join(dir, filepath.Base(source)+".wasm")
 		run(t, "c", nil, clang, "--target=wasm32", "-std=c11", "-Wall", "-Wextra", "-Werror", "-O2", "-nostdlib", "-ffreestanding", "-mbulk-memory",
 			"-I.", "-Wl,--no-entry", "-Wl,-z,stack-size=16384", "-Wl,--stack-first", "-Wl,--strip-all", "-o", out, source)
-		wasm, err := os.ReadFile(out)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return load(t, wasm)
+		return loadFile(t, out)
 	}
 	game := build(source)
-	for side, want := range []int64{0, 10} {
-		out, err := game.Play(t.Context(), gamelogic.Step{Mode: "base", Action: "spin", StakeMinor: 10, Draws: gamelogic.NewScriptedDraws([]uint32{uint32(side)})})
-		if err != nil || out.WinMinor != want {
-			t.Errorf("side %d pays %d, %v, want %d", side, out.WinMinor, err, want)
-		}
-	}
+	pays(t, game, 0, 0)
+	pays(t, game, 10, 1)
 	playsVectors(t, build(filepath.Join("example", "lantern_pick.c")))
+}
+
+// newestRustc is the one that sdk/install.sh newest brings.
+func newestRustc(t *testing.T) string {
+	t.Helper()
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		missing(t, err.Error())
+	}
+	return program(t, "newest", filepath.Join(cache, "edgereel", "rust", "bin", "rustc"))
+}
+
+// Rust turns on reference types and more by itself since 1.82. The kit's example plays
+// with them, and so does a game that uses the standard library, which is built with them.
+func TestNewestRust(t *testing.T) {
+	rustc, dir := newestRustc(t), t.TempDir()
+	reads(t, "rust/src/*", "rust/example/*.rs", "testdata/*.rs")
+	build := func(kind, name string, args ...string) string {
+		out := filepath.Join(dir, name)
+		run(t, ".", nil, rustc, append(args, "--edition=2021", "--target=wasm32-unknown-unknown", "--crate-type="+kind, "-Dwarnings",
+			"-Copt-level=3", "-Cpanic=abort", "-Cstrip=symbols", "-Clink-arg=-zstack-size=16384", "-o", out)...)
+		return out
+	}
+	kit := build("rlib", "libedgereel.rlib", "--crate-name=edgereel", "rust/src/lib.rs")
+	playsVectors(t, loadFile(t, build("cdylib", "example.wasm", "--extern=edgereel="+kit, "rust/example/lantern_pick.rs")))
+
+	game := loadFile(t, build("cdylib", "std.wasm", "testdata/std.rs"))
+	pays(t, game, 0, 0)
+	pays(t, game, 10, 1)
+}
+
+// A new project builds with the newest cargo, without a warning.
+func TestNewestRust_Project(t *testing.T) {
+	rustc, dir := newestRustc(t), t.TempDir()
+	project, err := sdk.Project("rust", "owl-run", "Owl Run")
+	if err != nil {
+		t.Fatal(err)
+	}
+	files := fstest.MapFS{}
+	for name, content := range project {
+		files[name] = &fstest.MapFile{Data: content}
+	}
+	if err := os.CopyFS(dir, files); err != nil {
+		t.Fatal(err)
+	}
+	said := run(t, dir, []string{"RUSTC=" + rustc, "CARGO_TARGET_DIR=target"}, filepath.Join(filepath.Dir(rustc), "cargo"),
+		"build", "--offline", "--release", "--target=wasm32-unknown-unknown")
+	if strings.Contains(said, "warning") {
+		t.Error(said)
+	}
+	game := loadFile(t, filepath.Join(dir, "target", "wasm32-unknown-unknown", "release", "game.wasm"))
+	pays(t, game, 0, 1, 2, 3)
+	pays(t, game, 120, 2, 2, 2)
+}
+
+func loadFile(t *testing.T, path string) *gamelogic.Module {
+	t.Helper()
+	wasm, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return load(t, wasm)
+}
+
+// pays checks what a spin at a stake of 10 wins with these draws.
+func pays(t *testing.T, game *gamelogic.Module, wantMinor int64, draws ...uint32) {
+	t.Helper()
+	out, err := game.Play(t.Context(), gamelogic.Step{Mode: "base", Action: "spin", StakeMinor: 10, Draws: gamelogic.NewScriptedDraws(draws)})
+	if err != nil || out.WinMinor != wantMinor {
+		t.Errorf("draws %v pay %d, %v, want %d", draws, out.WinMinor, err, wantMinor)
+	}
 }
