@@ -5,8 +5,8 @@
 // What it promises: a server mounted through [Handler] with [Effects] among
 // its interceptors refuses requests it does not understand completely, and
 // every error such a server sends begins with its effect and carries an
-// edgereelv1.ErrorDetail. It decides nothing about who may call what, and
-// nothing about money.
+// edgereelv1.ErrorDetail. [Procedures] says who may call what, and [Codes] what
+// each error means. The package decides nothing about money.
 //
 // # Concurrency
 //
@@ -14,6 +14,6 @@
 //
 // # Errors
 //
-// [Error] builds them, [DetailOf] reads them. An error without a detail is of
+// [Refuse] and [Error] build them, [DetailOf] reads them. An error without a detail is of
 // unknown effect: whoever made it did not say, so nobody may guess.
 package api

@@ -127,11 +127,7 @@ func internal(cause error) *connect.Error {
 	if code := connect.CodeOf(cause); code == connect.CodeCanceled || code == connect.CodeDeadlineExceeded {
 		status = code
 	}
-	detail := &edgereelv1.ErrorDetail{
-		Effect: edgereelv1.Effect_EFFECT_UNKNOWN,
-		Code:   "internal",
-		Hint:   "Repeat the request with the same key; it answers once the outcome is known.",
-	}
+	detail := &edgereelv1.ErrorDetail{Effect: unknown, Code: "internal", Hint: codeByName["internal"].Hint}
 	err := connect.NewError(status, wordUnknown+": internal: the node could not say what became of the request")
 	return withDetail(err, detail).WithCause(cause)
 }

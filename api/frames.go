@@ -9,64 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 )
-
-// FrameProcedure is the procedure behind a method number of the play stream,
-// "" for a number that has none. Numbers are never used again.
-func FrameProcedure(number uint32) string {
-	switch number {
-	case 1:
-		return edgereelv1connect.PlayerServiceGetWalletProcedure
-	case 2:
-		return edgereelv1connect.PlayerServiceListGamesProcedure
-	case 3:
-		return edgereelv1connect.PlayerServiceOpenSessionProcedure
-	case 4:
-		return edgereelv1connect.PlayerServicePlayProcedure
-	case 5:
-		return edgereelv1connect.PlayerServiceLookUpStepProcedure
-	case 6:
-		return edgereelv1connect.PlayerServiceCloseSessionProcedure
-	case 16:
-		return edgereelv1connect.OperatorServiceGetWalletProcedure
-	case 17:
-		return edgereelv1connect.OperatorServiceDepositProcedure
-	case 18:
-		return edgereelv1connect.OperatorServiceWithdrawProcedure
-	case 19:
-		return edgereelv1connect.OperatorServiceReverseProcedure
-	}
-	return ""
-}
-
-// FrameMethod is the number of a procedure, 0 for one the play stream does not
-// carry.
-func FrameMethod(procedure string) uint32 {
-	switch procedure {
-	case edgereelv1connect.PlayerServiceGetWalletProcedure:
-		return 1
-	case edgereelv1connect.PlayerServiceListGamesProcedure:
-		return 2
-	case edgereelv1connect.PlayerServiceOpenSessionProcedure:
-		return 3
-	case edgereelv1connect.PlayerServicePlayProcedure:
-		return 4
-	case edgereelv1connect.PlayerServiceLookUpStepProcedure:
-		return 5
-	case edgereelv1connect.PlayerServiceCloseSessionProcedure:
-		return 6
-	case edgereelv1connect.OperatorServiceGetWalletProcedure:
-		return 16
-	case edgereelv1connect.OperatorServiceDepositProcedure:
-		return 17
-	case edgereelv1connect.OperatorServiceWithdrawProcedure:
-		return 18
-	case edgereelv1connect.OperatorServiceReverseProcedure:
-		return 19
-	}
-	return 0
-}
 
 // ServeFrame answers one request of a play stream by the procedures registered
 // with server, whose interceptors hold as they do over HTTP: strictly read, with

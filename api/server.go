@@ -12,8 +12,6 @@ import (
 
 	"connectrpc.com/connect/v2"
 	"connectrpc.com/connect/v2/connecthttp"
-
-	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
 // MaxRequestBytes bounds a request message, before and after decompression.
@@ -28,9 +26,7 @@ const (
 	codeTooLarge         = "request_too_large"
 	codeMalformed        = "malformed_request"
 	codeWrongContentType = "wrong_content_type"
-	hintContentType      = "Send the header Content-Type: application/json."
 	codeUnknownProcedure = "unknown_procedure"
-	hintUnknownProcedure = "Call a procedure of the published schema."
 )
 
 // Handler serves the registered procedures of server over Connect, gRPC and
@@ -49,9 +45,9 @@ func Handler(server *connect.Server, options ...connecthttp.Option) http.Handler
 	mux := http.NewServeMux()
 	connecthttp.Mount(mux, server, options...)
 	writer := connecthttp.NewErrorWriter(options...)
-	refuse := func(w http.ResponseWriter, r *http.Request, status connect.Code, code, hint, text string) {
+	refuse := func(w http.ResponseWriter, r *http.Request, status connect.Code, code, text string) {
 		// The caller is gone if this cannot be written.
-		_ = writer.Write(w, r, Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, code, status, hint, "%s", text))
+		_ = writer.Write(w, r, Error(notApplied, code, status, codeByName[code].Hint, "%s", text))
 	}
 	return http.HandlerFunc(func(response http.ResponseWriter, r *http.Request) {
 		w := &statusWriter{ResponseWriter: response}
@@ -60,18 +56,18 @@ func Handler(server *connect.Server, options ...connecthttp.Option) http.Handler
 		case r.Method != http.MethodPost:
 			w.code = "wrong_method"
 			w.Header().Set("Allow", http.MethodPost)
-			refuse(w, r, connect.CodeInvalidArgument, w.code, "Send the request with POST.", "procedures are called with POST")
+			refuse(w, r, connect.CodeInvalidArgument, w.code, "procedures are called with POST")
 		case !call:
 			w.code = codeWrongContentType
 			r.Header.Set("Content-Type", "application/json") // the answer's form
-			refuse(w, r, connect.CodeInvalidArgument, w.code, hintContentType, "the content type is not one of an RPC")
+			refuse(w, r, connect.CodeInvalidArgument, w.code, "the content type is not one of an RPC")
 		case unary && r.ContentLength > MaxRequestBytes:
 			// The answer is the same whether or not all of it arrives.
 			_, _ = io.CopyN(io.Discard, r.Body, discardedBytes)
 			w.code = codeTooLarge
 			_ = writer.Write(w, r, tooLarge(fmt.Sprintf("a request has at most %d bytes", MaxRequestBytes)))
 		case !namesProcedure(mux, r):
-			refuse(w, r, connect.CodeNotFound, codeUnknownProcedure, hintUnknownProcedure, "no such service")
+			refuse(w, r, connect.CodeNotFound, codeUnknownProcedure, "no such service")
 		default:
 			w.holds = true
 			mux.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), statusKey{}, w)))
@@ -91,8 +87,7 @@ func namesProcedure(mux *http.ServeMux, r *http.Request) bool {
 }
 
 func tooLarge(text string) error {
-	return Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, codeTooLarge, connect.CodeResourceExhausted,
-		"Send a smaller request.", "%s", text)
+	return Refuse(codeTooLarge, "%s", text)
 }
 
 // Effects gives every error its effect. A request that could not be read was
@@ -125,8 +120,7 @@ func withEffect(err error) error {
 }
 
 func unknownProcedure() error {
-	return Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, codeUnknownProcedure, connect.CodeUnimplemented,
-		hintUnknownProcedure, "this node does not serve the procedure")
+	return Refuse(codeUnknownProcedure, "this node does not serve the procedure")
 }
 
 // readStream refuses what the transport could not read as a request.
@@ -147,27 +141,18 @@ func (s readStream) Receive(message any) error {
 }
 
 func unreadable(err error) error {
-	const effect = edgereelv1.Effect_EFFECT_NOT_APPLIED
 	status := connect.CodeOf(err)
 	var bad *malformed
 	var notPacked flate.CorruptInputError
 	switch {
 	case errors.Is(err, gzip.ErrHeader), errors.Is(err, gzip.ErrChecksum), errors.As(err, &notPacked):
-		return Error(effect, codeMalformed, connect.CodeInvalidArgument,
+		return Error(notApplied, codeMalformed, connect.CodeInvalidArgument,
 			"Pack the body with gzip, or leave out the header Content-Encoding.", "the body is not what gzip makes")
-	case errors.As(err, &bad) && bad.code == "unknown_field":
-		return Error(effect, bad.code, connect.CodeInvalidArgument,
-			"Remove the field or correct its name.", "%w", bad)
-	case errors.As(err, &bad) && bad.code == "not_an_integer":
-		return Error(effect, bad.code, connect.CodeInvalidArgument,
-			"Send whole minor units: 10.00 EUR is 1000.", "%w", bad)
 	case errors.As(err, &bad):
-		return Error(effect, bad.code, connect.CodeInvalidArgument,
-			"Send the request message of this procedure.", "%w", bad)
+		return Refuse(bad.code, "%w", bad)
 	case status == connect.CodeResourceExhausted:
 		return tooLarge("the request is larger than this node reads")
 	default:
-		return Error(edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE, "unreadable_request", status,
-			"Send the request again.", "the request did not arrive whole")
+		return Error(retryable, "unreadable_request", status, codeByName["unreadable_request"].Hint, "the request did not arrive whole")
 	}
 }

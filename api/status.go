@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"mime"
@@ -10,8 +11,6 @@ import (
 
 	"connectrpc.com/connect/v2"
 	"connectrpc.com/connect/v2/connecthttp"
-
-	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
 // httpStatus has the codes whose HTTP status is not the one of their RPC code. HTTP
@@ -65,21 +64,21 @@ func (w *statusWriter) refuseHeld(r *http.Request, writer *connecthttp.ErrorWrit
 	if err := json.Unmarshal(w.said.Bytes(), &said); err != nil {
 		said.Message = http.StatusText(w.held)
 	}
-	status, hint := connect.CodeInvalidArgument, "Correct the header, or leave it out."
+	status, hint := connect.CodeInvalidArgument, ""
 	switch {
 	case w.held == http.StatusUnsupportedMediaType:
-		w.code, hint, said.Message = codeWrongContentType, hintContentType, "the content type is not one of this procedure"
+		w.code, said.Message = codeWrongContentType, "the content type is not one of this procedure"
 	case w.held == http.StatusNotFound:
-		w.code, status, hint = codeUnknownProcedure, connect.CodeNotFound, hintUnknownProcedure
+		w.code, status = codeUnknownProcedure, connect.CodeNotFound
 	case said.Code == connect.CodeUnimplemented.String():
-		w.code, hint = "wrong_content_encoding", "Send the body as it is, or packed with gzip."
+		w.code = "wrong_content_encoding"
 	default:
-		w.code = codeMalformed
+		w.code, hint = codeMalformed, "Correct the header, or leave it out."
 	}
 	w.holds, w.held = false, 0
 	r.Header.Set("Content-Type", "application/json") // the answer's form
 	// The caller is gone if this cannot be written.
-	_ = writer.Write(w, r, Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, w.code, status, hint, "%s", said.Message))
+	_ = writer.Write(w, r, Error(notApplied, w.code, status, cmp.Or(hint, codeByName[w.code].Hint), "%s", said.Message))
 }
 
 // Flush sends what a streaming call has written.

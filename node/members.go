@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edgereel/edgereel/api"
@@ -86,7 +85,7 @@ func (n *Node) operateAt(ctx context.Context, node, procedure string, req, res p
 	defer cancel()
 	switch node {
 	case "":
-		return notYet("no_leader", "the group has no leader now")
+		return api.Refuse("no_leader", "the group has no leader now")
 	case n.cfg.Node:
 		answer, err := n.operate(ctx, req)
 		if err != nil {
@@ -102,7 +101,7 @@ func (n *Node) operateAt(ctx context.Context, node, procedure string, req, res p
 	var reply edgereelv1.ForwardedReply
 	if err := n.peers.call(ctx, node, methodOperate, &edgereelv1.Forwarded{Version: peerVersion, Procedure: procedure, Request: body}, &reply); err != nil {
 		n.log.DebugContext(ctx, "an operator's call was not brought on", "to", node, "procedure", procedure, "error", err)
-		return notYet("unreachable", "node "+node+" did not answer")
+		return api.Refuse("unreachable", "node %s did not answer", node)
 	}
 	if e := reply.GetError(); e != nil {
 		return api.FromForwarded(e)
@@ -111,11 +110,6 @@ func (n *Node) operateAt(ctx context.Context, node, procedure string, req, res p
 		return fmt.Errorf("read the answer of %s: %w", node, err)
 	}
 	return nil
-}
-
-// notYet is for a step that may be repeated: each is harmless to repeat.
-func notYet(code, text string) error {
-	return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE, code, connect.CodeUnavailable, "Repeat the same request after a moment.", "%s", text)
 }
 
 // serveOperate answers a call that another node brought.
@@ -151,8 +145,7 @@ func (n *Node) operate(ctx context.Context, req proto.Message) (proto.Message, e
 	switch req := req.(type) {
 	case *edgereelv1.AddVoterRequest:
 		if _, known := n.members.Member(req.GetNode()); !known {
-			return nil, api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE, "unknown_node", connect.CodeFailedPrecondition,
-				"Start the node with its configuration first.", "no node %q is known", req.GetNode())
+			return nil, api.Refuse("unknown_node", "no node %q is known", req.GetNode())
 		}
 		members, voters, err := n.membersOf(req.GetShard())
 		if err != nil {
@@ -174,7 +167,7 @@ func (n *Node) operate(ctx context.Context, req proto.Message) (proto.Message, e
 		return &edgereelv1.RemoveVoterResponse{Voters: voters()}, nil
 	case *edgereelv1.DrainRequest:
 		if err := n.drainNode(ctx); err != nil {
-			return nil, notYet("not_drained", err.Error())
+			return nil, api.Refuse("not_drained", "%s", err)
 		}
 		return &edgereelv1.DrainResponse{}, nil
 	}
@@ -188,7 +181,7 @@ func (n *Node) membersOf(shard uint32) (*consensus.Members, func() []string, err
 	case r != nil:
 		return r.group.Members(), r.group.Voters, nil
 	}
-	return nil, nil, notYet("not_leader", "this node has no replica of the group")
+	return nil, nil, api.Refuse("not_leader", "this node has no replica of the group")
 }
 
 // votersOf lists who votes in a shard: by this node's replica, or else the nodes

@@ -7,10 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"connectrpc.com/connect/v2"
-
 	"github.com/edgereel/edgereel/api"
-	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic/meter"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -44,8 +41,7 @@ func (n *Node) awaitMeter(ctx context.Context, version uint16) error {
 	if len(old) == 0 {
 		return nil
 	}
-	return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE, "older_nodes", connect.CodeUnavailable,
-		"Push again once all nodes run this release of the program.", "the module needs version %d of the meter, and no word came from %s that it is known there", version, strings.Join(old, ", "))
+	return api.Refuse("older_nodes", "the module needs version %d of the meter, and no word came from %s that it is known there", version, strings.Join(old, ", "))
 }
 
 // without lists the nodes that do not say that their build knows a version of the ledger.

@@ -6,10 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"connectrpc.com/connect/v2"
-
 	"github.com/edgereel/edgereel/api"
-	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/transport"
@@ -38,9 +35,7 @@ func (n *Node) awaitModule(ctx context.Context, r *registry.Release) error {
 			return nil
 		}
 		if !n.now().Before(until) || ctx.Err() != nil {
-			return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE, "module_not_spread", connect.CodeUnavailable,
-				"Repeat the request in a moment; if it goes on, start the node that took the module in, or push it again.",
-				"%d of %d nodes have the module of %s %s, and a majority has to", has, len(voters), r.Game, r.Version)
+			return api.Refuse("module_not_spread", "%d of %d nodes have the module of %s %s, and a majority has to", has, len(voters), r.Game, r.Version)
 		}
 		wait := time.NewTimer(spreadEvery)
 		select {

@@ -81,12 +81,10 @@ func (s *studioService) submit(ctx context.Context, op registry.Op) error {
 		return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, string(refusal.Code), status, refusal.Hint, "%s", refusal.Text)
 	case errors.As(err, &undecided) && undecided.Effect == wallet.NotAppliedRetryable:
 		s.n.log.WarnContext(ctx, "registry operation not decided", "error", err)
-		return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE, "registry_unavailable", connect.CodeUnavailable,
-			"Repeat the request once a majority of the registry's voters is up.", "the registry has no leader that this node can reach")
+		return api.Refuse("registry_unavailable", "the registry has no leader that this node can reach")
 	}
 	s.n.log.WarnContext(ctx, "registry operation undecided", "error", err)
-	return api.Error(edgereelv1.Effect_EFFECT_UNKNOWN, "registry_undecided", connect.CodeUnavailable,
-		"Look at the release or the studio before you repeat the request.", "the registry did not say what became of the request")
+	return api.Refuse("registry_undecided", "the registry did not say what became of the request")
 }
 
 func (s *studioService) AddStudioKey(ctx context.Context, req *edgereelv1.AddStudioKeyRequest) (*edgereelv1.AddStudioKeyResponse, error) {
@@ -222,16 +220,14 @@ func (n *Node) askTallies(ctx context.Context, game string) []*edgereelv1.Tallie
 func (s *studioService) GetBlob(ctx context.Context, req *edgereelv1.GetBlobRequest) (*edgereelv1.GetBlobResponse, error) {
 	digest, err := blobs.ParseDigest(req.GetDigest())
 	if err != nil {
-		return nil, api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, "invalid", connect.CodeInvalidArgument, "Correct the request.", "%s", err.Error())
+		return nil, api.Refuse("invalid", "%s", err.Error())
 	}
 	if !isDocument(s.n.registry.State(), registry.Digest(digest)) && !isDocument(s.latest(ctx), registry.Digest(digest)) {
-		return nil, api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, "unknown_blob", connect.CodeNotFound,
-			"Name the envelope, the sheet or the report of a release.", "no release has a document %s", digest)
+		return nil, api.Refuse("unknown_blob", "no release has a document %s", digest)
 	}
 	if err := s.n.releases.Ensure(ctx, digest); err != nil {
 		s.n.log.WarnContext(ctx, "a document is not here", "digest", digest.String(), "error", err)
-		return nil, api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE, "blob_unavailable", connect.CodeUnavailable,
-			"Repeat the request once the node that has it is up.", "no node that is up has the document %s", digest)
+		return nil, api.Refuse("blob_unavailable", "no node that is up has the document %s", digest)
 	}
 	data, size, err := readPiece(s.n.blobs, digest, req.GetOffset())
 	if err != nil {

@@ -56,6 +56,20 @@ const (
 // RolePlayer is the one role of a player's token.
 const RolePlayer = "player"
 
+// Roles of tokens beside a player's. Where several operators share a cluster,
+// each holds RoleOperator alone: the others reach beyond its own wallets.
+const (
+	// RoleOperator: the operator's own wallets.
+	RoleOperator = "operator"
+	// RoleAuditor: every shard's journal, replay and the state of the cluster.
+	RoleAuditor = "auditor"
+	// RoleAdmin: switching games on and off for all operators, releasing them
+	// and keeping the studios' keys.
+	RoleAdmin = "admin"
+	// RoleStudio: pushing modules; who signed them is another question.
+	RoleStudio = "studio"
+)
+
 // Claims is what a verified token says. Player and Wallet are empty in an
 // operator's token.
 type Claims struct {

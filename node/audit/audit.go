@@ -12,8 +12,6 @@ import (
 	"fmt"
 	"slices"
 
-	"connectrpc.com/connect/v2"
-
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
@@ -67,8 +65,7 @@ var _ edgereelv1connect.AuditServiceHandler = (*Service)(nil)
 func (s *Service) replica(shard uint32) (Replica, error) {
 	i := slices.IndexFunc(s.Replicas, func(r Replica) bool { return r.Shard == shard })
 	if i < 0 {
-		return Replica{}, api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, "unknown_shard", connect.CodeNotFound,
-			"Ask a voter of the shard.", "node %s has no replica of shard %d", s.Node, shard)
+		return Replica{}, api.Refuse("unknown_shard", "node %s has no replica of shard %d", s.Node, shard)
 	}
 	return s.Replicas[i], nil
 }
@@ -105,8 +102,7 @@ func (s *Service) HashAt(_ context.Context, req *edgereelv1.HashAtRequest) (*edg
 	rec, err := r.Journal.Get(req.GetShardSeq())
 	if errors.Is(err, storage.ErrNotFound) {
 		last, _ := r.Journal.Last()
-		return nil, api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, "unknown_seq", connect.CodeNotFound,
-			"Ask for a sequence the journal holds.", "the journal of shard %d ends at %d", req.GetShard(), last)
+		return nil, api.Refuse("unknown_seq", "the journal of shard %d ends at %d", req.GetShard(), last)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read sequence %d: %w", req.GetShardSeq(), told(err))
@@ -149,8 +145,7 @@ func told(err error) error {
 	if !errors.Is(err, storage.ErrArchived) {
 		return err
 	}
-	return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, "archived", connect.CodeFailedPrecondition,
-		"Give the node its archive, or ask another voter of the shard.", "%w", err)
+	return api.Refuse("archived", "%w", err)
 }
 
 // bounds cuts a range to what the journal holds; to 0 means its end.

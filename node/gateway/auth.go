@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"slices"
+	"time"
 
 	"connectrpc.com/connect/v2"
 
@@ -13,18 +15,12 @@ import (
 	"github.com/edgereel/edgereel/node/leader"
 )
 
-// Roles of tokens beside a player's. Where several operators share a cluster,
-// each holds RoleOperator alone: the others reach beyond its own wallets.
+// Roles of tokens beside a player's; package token says what each one may do.
 const (
-	// RoleOperator: the operator's own wallets.
-	RoleOperator = "operator"
-	// RoleAuditor: every shard's journal, replay and the state of the cluster.
-	RoleAuditor = "auditor"
-	// RoleAdmin: switching games on and off for all operators, releasing them
-	// and keeping the studios' keys.
-	RoleAdmin = "admin"
-	// RoleStudio: pushing modules; who signed them is another question.
-	RoleStudio = "studio"
+	RoleOperator = token.RoleOperator
+	RoleAuditor  = token.RoleAuditor
+	RoleAdmin    = token.RoleAdmin
+	RoleStudio   = token.RoleStudio
 )
 
 // AllRoles is what the one operator of a cluster of its own holds.
@@ -51,90 +47,107 @@ func (g *Gateway) authenticate(next http.Handler) http.Handler {
 	})
 }
 
-// admitted is a caller whose owner is known. unlessDecided is the code of what
-// stands against the call, to be refused only where its key is undecided.
-type admitted struct {
+// admission is the stream of one call. It judges the caller when the request has been
+// read, which is before any handler runs.
+type admission struct {
+	connect.ServerStream
+
+	caller    *caller
+	procedure *api.Procedure
+	rates     *rates
+
+	// principal is who calls. unlessDecided is the code of what stands against a keyed
+	// call: the shard refuses with it only where the key is undecided.
 	principal     *edgereelv1.Principal
 	unlessDecided string
 }
 
-// admit tells who calls. An expired token and an exhausted rate do not end a
-// call here: its key is looked up first (PROTOCOL 9).
-func (g *Gateway) admit(ctx context.Context, role string) (admitted, error) {
-	c, ok := ctx.Value(callerKey{}).(*caller)
-	if !ok {
-		c = &caller{err: token.ErrMissing}
+type admissionKey struct{}
+
+// admitted gives a handler the admission of its call.
+func admitted(ctx context.Context) *admission {
+	return ctx.Value(admissionKey{}).(*admission) //nolint:errcheck // authorize is in front of every handler
+}
+
+// authorize holds every call to its row in [api.Procedures]. Nobody may call a
+// procedure without a row.
+func (g *Gateway) authorize() connect.ServerInterceptor {
+	byPath := map[string]*api.Procedure{}
+	for _, p := range api.Procedures() {
+		byPath[p.Path] = &p
 	}
-	var a admitted
-	switch {
-	case errors.Is(c.err, token.ErrExpired):
+	return func(next connect.ServerFunc) connect.ServerFunc {
+		return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
+			procedure := byPath[spec.Procedure]
+			if procedure == nil {
+				return connect.NewError(connect.CodeUnimplemented, "no such procedure")
+			}
+			c, ok := ctx.Value(callerKey{}).(*caller)
+			if !ok {
+				c = &caller{err: token.ErrMissing}
+			}
+			a := &admission{ServerStream: stream, caller: c, procedure: procedure, rates: g.rates}
+			return next(context.WithValue(ctx, admissionKey{}, a), spec, a)
+		}
+	}
+}
+
+// Receive reads the request and admits it.
+func (a *admission) Receive(request any) error {
+	if err := a.ServerStream.Receive(request); err != nil {
+		return err
+	}
+	return a.admit(request)
+}
+
+// admit checks token, role, wallet and rate. An expired token and an exhausted rate do
+// not end a keyed call here: its key is looked up first (PROTOCOL 9).
+func (a *admission) admit(request any) error {
+	claims, roles := &a.caller.claims, a.procedure.Roles
+	switch err := a.caller.err; {
+	case errors.Is(err, token.ErrExpired):
 		a.unlessDecided = string(leader.CodeTokenExpired)
-	case c.err != nil:
-		return admitted{}, tokenError(c.err)
+	case err != nil:
+		return tokenError(err)
 	}
-	if !c.claims.HasRole(role) {
-		return admitted{}, denied("wrong_role", "the token has no role "+role)
-	}
-	a.principal = &edgereelv1.Principal{
-		Operator: c.claims.Operator, Player: c.claims.Player, Wallet: c.claims.Wallet, Roles: c.claims.Roles,
-		TokenGeneration: c.claims.Generation,
+	role := slices.IndexFunc(roles, claims.HasRole)
+	if role < 0 {
+		return api.Refuse("wrong_role", "the token has no role %s", roles[0])
 	}
 	// An expired token is held to its rate too: the rate's refusal is the
 	// cheaper one, and it is the one a repeat may turn around.
-	if !g.rates.allow(c.claims.Operator + "\x00" + c.claims.Player) {
+	if !a.rates.allow(claims.Operator + "\x00" + claims.Player) {
 		a.unlessDecided = string(leader.CodeRateLimited)
 	}
-	return a, nil
-}
-
-// admitPlayer admits a player to its own wallet.
-func (g *Gateway) admitPlayer(ctx context.Context, wallet string) (admitted, error) {
-	a, err := g.admit(ctx, token.RolePlayer)
-	if err != nil {
-		return admitted{}, err
+	if r, ok := request.(interface{ GetWallet() string }); ok && roles[role] == token.RolePlayer && r.GetWallet() != claims.Wallet {
+		return api.Refuse("wrong_wallet", "the token is for another wallet")
 	}
-	if a.principal.GetWallet() != wallet {
-		return admitted{}, denied("wrong_wallet", "the token is for another wallet")
+	a.principal = &edgereelv1.Principal{
+		Operator: claims.Operator, Player: claims.Player, Wallet: claims.Wallet, Roles: claims.Roles, TokenGeneration: claims.Generation,
 	}
-	return a, nil
-}
-
-// unkeyed refuses a call that has no key to be looked up and something standing
-// against it.
-func (a admitted) unkeyed() error {
-	switch a.unlessDecided {
-	case "":
+	switch {
+	case a.unlessDecided == "" || a.procedure.Access == api.Keyed:
 		return nil
-	case string(leader.CodeRateLimited):
-		return api.DetailedError(&edgereelv1.ErrorDetail{
-			Effect: edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE, Code: a.unlessDecided,
-			Hint: "Repeat the same request after a moment.", RetryAfterMs: 100,
-		}, connect.CodeResourceExhausted, "too many requests with this token")
+	case a.unlessDecided == string(leader.CodeRateLimited):
+		return api.RefuseFor(100*time.Millisecond, "rate_limited", "too many requests with this token")
 	}
 	return tokenError(token.ErrExpired)
 }
 
-func denied(code, text string) error {
-	return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, code, connect.CodePermissionDenied,
-		"Use a token issued for this wallet and purpose.", "%s", text)
-}
-
 func tokenError(err error) error {
-	code, hint := "token_invalid", "Sign in again; the same key then answers."
 	switch {
 	case errors.Is(err, token.ErrNotYetValid):
 		// This node's clock may be behind: another node, or a moment, helps. To
 		// sign in again would not.
-		return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE, "token_not_yet_valid", connect.CodeUnavailable,
-			"Repeat the same request, at another node if it goes on.", "%s", err.Error())
+		return api.Refuse("token_not_yet_valid", "%s", err)
 	case errors.Is(err, token.ErrMissing):
-		code, hint = "token_missing", "Send the header Authorization: Bearer <token>."
+		return api.Refuse("token_missing", "%s", err)
 	case errors.Is(err, token.ErrExpired):
-		code = string(leader.CodeTokenExpired)
+		return api.Refuse("token_expired", "%s", err)
 	case errors.Is(err, token.ErrForged):
-		code = "token_forged"
+		return api.Refuse("token_forged", "%s", err)
 	case errors.Is(err, token.ErrWrongAudience):
-		code, hint = "token_wrong_audience", "Use a token of this cluster."
+		return api.Refuse("token_wrong_audience", "%s", err)
 	}
-	return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, code, connect.CodeUnauthenticated, hint, "%s", err.Error())
+	return api.Refuse("token_invalid", "%s", err)
 }

@@ -31,28 +31,22 @@ func (o *operators) UnblockPlayer(ctx context.Context, req *edgereelv1.UnblockPl
 // order has every directory note an order about a player, and carries it out in all wallets
 // they gave him. What cannot be reached now is left for a repeat; the rest does not wait.
 func (o *operators) order(ctx context.Context, player string, order *edgereelv1.PlayerOrder) ([]*edgereelv1.BlockedWallet, error) {
-	a, err := o.admit(ctx, RoleOperator)
-	if err == nil {
-		err = a.unkeyed()
-	}
-	if err == nil {
-		err = checkPlayer(player)
-	}
+	err := checkPlayer(player)
 	if err != nil {
 		return nil, err
 	}
 	// An order about nobody would look carried out.
-	found, shards, errs := eachShard[edgereelv1.FindPlayerResponse](ctx, o, a, "FindPlayer", &edgereelv1.FindPlayerRequest{Player: player})
+	found, shards, errs := eachShard[edgereelv1.FindPlayerResponse](ctx, o, &edgereelv1.FindPlayerRequest{Player: player})
 	if err := switchedInPart("", shards, errs); err == nil && len(walletsOf(found, errs)) == 0 {
 		return nil, leader.APIError(&wallet.Refusal{
 			Effect: wallet.NotApplied, Code: leader.CodeUnknownPlayer, Detail: "player " + strconv.Quote(player) + " has no wallet",
 		})
 	}
 	what := "the order about player " + strconv.Quote(player)
-	if order.Number, err = o.number(ctx, a, found, shards, errs, &edgereelv1.FindPlayerRequest{Player: player, Order: order}); err != nil {
+	if order.Number, err = o.number(ctx, found, shards, errs, &edgereelv1.FindPlayerRequest{Player: player, Order: order}); err != nil {
 		return nil, err
 	}
-	found, shards, errs = eachShard[edgereelv1.FindPlayerResponse](ctx, o, a, "FindPlayer", &edgereelv1.FindPlayerRequest{Player: player, Order: order})
+	found, shards, errs = eachShard[edgereelv1.FindPlayerResponse](ctx, o, &edgereelv1.FindPlayerRequest{Player: player, Order: order})
 	list := walletsOf(found, errs)
 	left := switchedInPart(what, shards, errs)
 	if len(list) == 0 {
@@ -63,7 +57,7 @@ func (o *operators) order(ctx context.Context, player string, order *edgereelv1.
 	var work sync.WaitGroup
 	for i, w := range list {
 		work.Go(func() {
-			at[i], blocked[i], failed[i] = o.orderWallet(ctx, a, w, order)
+			at[i], blocked[i], failed[i] = o.orderWallet(ctx, w, order)
 		})
 	}
 	work.Wait()
@@ -76,13 +70,13 @@ func (o *operators) order(ctx context.Context, player string, order *edgereelv1.
 // number has one directory, always the same for a player, give an order its place among those
 // about him. So one that reaches a wallet late does not undo a later one. Any directory that
 // was found says which it is.
-func (o *operators) number(ctx context.Context, a admitted, found []*edgereelv1.FindPlayerResponse, shards []router.Shard, errs []error, ask *edgereelv1.FindPlayerRequest) (uint64, error) {
+func (o *operators) number(ctx context.Context, found []*edgereelv1.FindPlayerResponse, shards []router.Shard, errs []error, ask *edgereelv1.FindPlayerRequest) (uint64, error) {
 	k := slices.Index(errs, nil)
 	if k < 0 {
 		return 0, switchedInPart("", shards, errs)
 	}
 	noted := &edgereelv1.FindPlayerResponse{}
-	err := o.routeTo(ctx, a, o.cfg.Router.Slots().Of(int(found[k].GetSlot())), "FindPlayer", ask, noted)
+	err := o.routeTo(ctx, o.cfg.Router.Slots().Of(int(found[k].GetSlot())), ask, noted)
 	return noted.GetNumber(), err
 }
 
@@ -103,20 +97,20 @@ func walletsOf(found []*edgereelv1.FindPlayerResponse, errs []error) (list []cla
 
 // orderWallet carries an order out in one wallet. One that was given out and not opened yet
 // is opened, or it would be after the order.
-func (o *operators) orderWallet(ctx context.Context, a admitted, w claimed, order *edgereelv1.PlayerOrder) (router.Shard, *edgereelv1.BlockedWallet, error) {
+func (o *operators) orderWallet(ctx context.Context, w claimed, order *edgereelv1.PlayerOrder) (router.Shard, *edgereelv1.BlockedWallet, error) {
 	id, err := wallet.ParseID(w.id)
 	if err != nil {
 		return router.Shard{}, nil, invalid("%v", err)
 	}
 	shard, res := o.cfg.Router.Slots().Of(id.Slot()), &edgereelv1.BlockedWallet{}
 	ask := &edgereelv1.BlockWalletRequest{Wallet: w.id, Order: order}
-	err = o.routeTo(ctx, a, shard, "BlockWallet", ask, res)
+	err = o.routeTo(ctx, shard, ask, res)
 	if err == nil || api.DetailOf(err).GetCode() != string(wallet.CodeUnknownWallet) {
 		return shard, res, err
 	}
 	open := &edgereelv1.OpenClaimedRequest{Wallet: w.id, Currency: w.currency}
-	if err := o.routeTo(ctx, a, shard, "OpenClaimed", open, &edgereelv1.OpenWalletResponse{}); err != nil {
+	if err := o.routeTo(ctx, shard, open, &edgereelv1.OpenWalletResponse{}); err != nil {
 		return shard, nil, err
 	}
-	return shard, res, o.routeTo(ctx, a, shard, "BlockWallet", ask, res)
+	return shard, res, o.routeTo(ctx, shard, ask, res)
 }

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"sync"
 
-	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edgereel/edgereel/api"
@@ -18,7 +17,7 @@ import (
 // SetGame switches a game in every shard, in all at once: a game that pays wrongly has to
 // stop wherever it can. It repeats harmlessly where some shards did not answer.
 func (o *operators) SetGame(ctx context.Context, req *edgereelv1.SetGameRequest) (*edgereelv1.SetGameResponse, error) {
-	answers, err := everywhere[edgereelv1.SetGameResponse](ctx, o, "SetGame", "game "+strconv.Quote(req.GetGame()), req)
+	answers, err := everywhere[edgereelv1.SetGameResponse](ctx, o, "game "+strconv.Quote(req.GetGame()), req)
 	if err != nil {
 		return nil, err
 	}
@@ -31,7 +30,7 @@ func (o *operators) SetGame(ctx context.Context, req *edgereelv1.SetGameRequest)
 
 // SetOperator changes an operator's profile in every shard.
 func (o *operators) SetOperator(ctx context.Context, req *edgereelv1.SetOperatorRequest) (*edgereelv1.SetOperatorResponse, error) {
-	answers, err := everywhere[edgereelv1.SetOperatorResponse](ctx, o, "SetOperator", "operator "+strconv.Quote(req.GetOperator()), req)
+	answers, err := everywhere[edgereelv1.SetOperatorResponse](ctx, o, "operator "+strconv.Quote(req.GetOperator()), req)
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +46,7 @@ func (o *operators) ConfirmClocks(ctx context.Context, req *edgereelv1.ConfirmCl
 	if req.GetReason() == "" || len(req.GetReason()) > 256 {
 		return nil, invalid("the reason has 1 to 256 bytes")
 	}
-	answers, err := everywhere[edgereelv1.ConfirmClocksResponse](ctx, o, "ConfirmClocks", "the time", req)
+	answers, err := everywhere[edgereelv1.ConfirmClocksResponse](ctx, o, "the time", req)
 	if err != nil {
 		return nil, err
 	}
@@ -63,15 +62,8 @@ func (o *operators) ConfirmClocks(ctx context.Context, req *edgereelv1.ConfirmCl
 func everywhere[T any, R interface {
 	*T
 	proto.Message
-}](ctx context.Context, o *operators, procedure, what string, req proto.Message) ([]R, error) {
-	a, err := o.admit(ctx, RoleAdmin)
-	if err == nil {
-		err = a.unkeyed()
-	}
-	if err != nil {
-		return nil, err
-	}
-	answers, shards, errs := eachShard[T, R](ctx, o, a, procedure, req)
+}](ctx context.Context, o *operators, what string, req proto.Message) ([]R, error) {
+	answers, shards, errs := eachShard[T, R](ctx, o, req)
 	return answers, switchedInPart(what, shards, errs)
 }
 
@@ -79,14 +71,14 @@ func everywhere[T any, R interface {
 func eachShard[T any, R interface {
 	*T
 	proto.Message
-}](ctx context.Context, o *operators, a admitted, procedure string, req proto.Message) ([]R, []router.Shard, []error) {
+}](ctx context.Context, o *operators, req proto.Message) ([]R, []router.Shard, []error) {
 	shards := o.cfg.Router.Slots().Shards()
 	answers, errs := make([]R, len(shards)), make([]error, len(shards))
 	var work sync.WaitGroup
 	for i, shard := range shards {
 		work.Go(func() {
 			answers[i] = new(T)
-			errs[i] = o.routeTo(ctx, a, shard, procedure, req, answers[i])
+			errs[i] = o.routeTo(ctx, shard, req, answers[i])
 		})
 	}
 	work.Wait()
@@ -121,7 +113,5 @@ func switchedInPart(what string, shards []router.Shard, errs []error) error {
 	case len(done) == 0:
 		done = []string{"none for sure"}
 	}
-	return api.Error(edgereelv1.Effect_EFFECT_UNKNOWN, "shards_left", connect.CodeUnavailable,
-		"Repeat the same request until no shard is left; it is harmless where it is done already.",
-		"%s is switched in shards: %s; left: %s", what, strings.Join(done, ", "), strings.Join(left, ", "))
+	return api.Refuse("shards_left", "%s is switched in shards: %s; left: %s", what, strings.Join(done, ", "), strings.Join(left, ", "))
 }

@@ -24,7 +24,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edgereel/edgereel/api"
-	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/node/leader"
@@ -108,13 +107,13 @@ func (g *Gateway) Handler() http.Handler { return g.handler }
 
 // serve registers the public services.
 func (g *Gateway) serve() *connect.Server {
-	server := connect.NewServer(g.count, api.Effects(), g.survive)
+	server := connect.NewServer(g.count, api.Effects(), g.survive, g.authorize())
 	edgereelv1connect.RegisterPlayerServiceHandler(server, &players{g})
 	edgereelv1connect.RegisterOperatorServiceHandler(server, &operators{g})
-	edgereelv1connect.RegisterAuditServiceHandler(server, &auditors{g, g.cfg.Audit})
-	edgereelv1connect.RegisterClusterServiceHandler(server, &watchers{g, g.cfg.Cluster})
+	edgereelv1connect.RegisterAuditServiceHandler(server, g.cfg.Audit)
+	edgereelv1connect.RegisterClusterServiceHandler(server, g.cfg.Cluster)
 	if g.cfg.Studio != nil {
-		edgereelv1connect.RegisterStudioServiceHandler(server, &studios{g, g.cfg.Studio})
+		edgereelv1connect.RegisterStudioServiceHandler(server, g.cfg.Studio)
 	}
 	return server
 }
@@ -147,19 +146,25 @@ func (g *Gateway) survive(next connect.ServerFunc) connect.ServerFunc {
 
 // absent is for what this node has no keys for and another node may do.
 func absent(what string) error {
-	return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE, "not_here", connect.CodeUnavailable,
-		"Repeat the request at another node.", "this node holds no key to %s", what)
+	return api.Refuse("not_here", "this node holds no key to %s", what)
+}
+
+// walletRequest is a request about one wallet.
+type walletRequest interface {
+	proto.Message
+	GetWallet() string
 }
 
 // route brings a call on a wallet to its shard's leader.
-func (g *Gateway) route(ctx context.Context, a admitted, walletID, procedure string, req, res proto.Message) error {
-	id, err := wallet.ParseID(walletID)
+func (g *Gateway) route(ctx context.Context, req walletRequest, res proto.Message) error {
+	id, err := wallet.ParseID(req.GetWallet())
 	if err != nil {
-		return leader.APIError(&wallet.Refusal{Effect: wallet.NotApplied, Code: wallet.CodeInvalid, Detail: err.Error()})
+		return invalid("%s", err)
 	}
-	return g.routeTo(ctx, a, g.cfg.Router.Slots().Of(id.Slot()), procedure, req, res)
+	return g.routeTo(ctx, g.cfg.Router.Slots().Of(id.Slot()), req, res)
 }
 
-func (g *Gateway) routeTo(ctx context.Context, a admitted, shard router.Shard, procedure string, req, res proto.Message) error {
-	return g.cfg.Router.Call(ctx, shard, procedure, leader.Call{Principal: a.principal, Request: req, UnlessDecided: a.unlessDecided}, res)
+func (g *Gateway) routeTo(ctx context.Context, shard router.Shard, req, res proto.Message) error {
+	a := admitted(ctx)
+	return g.cfg.Router.Call(ctx, shard, leader.ProcedureOf(req), leader.Call{Principal: a.principal, Request: req, UnlessDecided: a.unlessDecided}, res)
 }

@@ -17,13 +17,6 @@ const (
 
 // ListOpenRounds asks every shard; a list that lacks one would look complete.
 func (o *operators) ListOpenRounds(ctx context.Context, req *edgereelv1.ListOpenRoundsRequest) (*edgereelv1.ListOpenRoundsResponse, error) {
-	a, err := o.admit(ctx, RoleOperator)
-	if err == nil {
-		err = a.unkeyed()
-	}
-	if err != nil {
-		return nil, err
-	}
 	limit := cmp.Or(req.GetLimit(), usualRounds)
 	switch {
 	case limit > mostRounds:
@@ -32,7 +25,7 @@ func (o *operators) ListOpenRounds(ctx context.Context, req *edgereelv1.ListOpen
 		return nil, invalid("min_age_seconds is %d; it must be 0 to %d", req.GetMinAgeSeconds(), mostAgeSeconds)
 	}
 	ask := &edgereelv1.ListOpenRoundsRequest{MinAgeSeconds: req.GetMinAgeSeconds(), Limit: limit}
-	answers, _, errs := eachShard[edgereelv1.ListOpenRoundsResponse](ctx, o, a, "ListOpenRounds", ask)
+	answers, _, errs := eachShard[edgereelv1.ListOpenRoundsResponse](ctx, o, ask)
 	all := &edgereelv1.ListOpenRoundsResponse{}
 	for i, answer := range answers {
 		if errs[i] != nil {

@@ -8,9 +8,6 @@ import (
 	"math/big"
 	"time"
 
-	"connectrpc.com/connect/v2"
-	"google.golang.org/protobuf/proto"
-
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
@@ -27,20 +24,13 @@ type operators struct{ *Gateway }
 var _ edgereelv1connect.OperatorServiceHandler = (*operators)(nil)
 
 func invalid(format string, args ...any) error {
-	return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, "invalid", connect.CodeInvalidArgument, "Correct the request.", format, args...)
+	return api.Refuse("invalid", format, args...)
 }
 
 // OpenWallet claims a surrogate for the player in its directory shard, then
 // opens that wallet at home. Both steps are idempotent, so a call that ends in
 // between is finished by its repeat.
 func (o *operators) OpenWallet(ctx context.Context, req *edgereelv1.OpenWalletRequest) (*edgereelv1.OpenWalletResponse, error) {
-	a, err := o.admit(ctx, RoleOperator)
-	if err == nil {
-		err = a.unkeyed()
-	}
-	if err != nil {
-		return nil, err
-	}
 	if o.cfg.Directory == nil {
 		return nil, absent("the directory of players")
 	}
@@ -48,18 +38,17 @@ func (o *operators) OpenWallet(ctx context.Context, req *edgereelv1.OpenWalletRe
 		return nil, err
 	}
 	if _, ok := wallet.LookUpCurrency(req.GetCurrency()); !ok {
-		return nil, api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, string(wallet.CodeUnknownCurrency), connect.CodeInvalidArgument,
-			"Use an ISO 4217 code.", "currency %q is not in the table", req.GetCurrency())
+		return nil, api.Refuse("unknown_currency", "currency %q is not in the table", req.GetCurrency())
 	}
 	slots := o.cfg.Router.Slots()
 	candidate, err := o.surrogate(slots.Home(req.GetHomeRegion()), req.GetHomeRegion())
 	if err != nil {
 		return nil, err
 	}
-	lookup := o.cfg.Directory.Lookup(a.principal.GetOperator(), req.GetPlayer(), req.GetCurrency())
+	lookup := o.cfg.Directory.Lookup(admitted(ctx).principal.GetOperator(), req.GetPlayer(), req.GetCurrency())
 	claimed := &edgereelv1.ClaimResponse{}
 	claim := &edgereelv1.ClaimRequest{Player: req.GetPlayer(), Currency: req.GetCurrency(), Candidate: candidate.String()}
-	if err := o.routeTo(ctx, a, slots.Of(int(lookup[0])), "Claim", claim, claimed); err != nil {
+	if err := o.routeTo(ctx, slots.Of(int(lookup[0])), claim, claimed); err != nil {
 		return nil, err
 	}
 	id, err := wallet.ParseID(claimed.GetWallet())
@@ -68,7 +57,7 @@ func (o *operators) OpenWallet(ctx context.Context, req *edgereelv1.OpenWalletRe
 	}
 	res, home := &edgereelv1.OpenWalletResponse{}, slots.Of(id.Slot())
 	open := &edgereelv1.OpenClaimedRequest{Wallet: claimed.GetWallet(), Currency: req.GetCurrency()}
-	if err := o.routeTo(ctx, a, home, "OpenClaimed", open, res); err != nil {
+	if err := o.routeTo(ctx, home, open, res); err != nil {
 		return nil, err
 	}
 	res.HomeRegion = home.Home
@@ -85,8 +74,7 @@ func checkPlayer(player string) error {
 // surrogate draws a wallet id whose slot is at home in the region.
 func (o *operators) surrogate(slots []int, region string) (wallet.ID, error) {
 	if len(slots) == 0 {
-		return wallet.ID{}, api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, "unknown_region", connect.CodeInvalidArgument,
-			"Name a region that is home to a shard.", "no shard is at home in %q", region)
+		return wallet.ID{}, api.Refuse("unknown_region", "no shard is at home in %q", region)
 	}
 	var id wallet.ID
 	if _, err := io.ReadFull(o.cfg.Rand, id[:]); err != nil {
@@ -99,55 +87,32 @@ func (o *operators) surrogate(slots []int, region string) (wallet.ID, error) {
 }
 
 func (o *operators) GetWallet(ctx context.Context, req *edgereelv1.OperatorGetWalletRequest) (*edgereelv1.OperatorGetWalletResponse, error) {
-	a, err := o.admit(ctx, RoleOperator)
-	if err == nil {
-		err = a.unkeyed()
-	}
-	if err != nil {
-		return nil, err
-	}
 	if req.GetStale() {
-		if w, pos := o.stale(a, req.GetWallet()); w != nil {
+		if w, pos := o.stale(admitted(ctx).principal, req.GetWallet()); w != nil {
 			return &edgereelv1.OperatorGetWalletResponse{Wallet: w, Position: pos, Stale: true}, nil
 		}
 	}
 	res := &edgereelv1.OperatorGetWalletResponse{}
-	return res, o.route(ctx, a, req.GetWallet(), "OperatorGetWallet", req, res)
-}
-
-// keyed routes a cash call, whose key is looked up before anything refuses it.
-func (o *operators) keyed(ctx context.Context, walletID, procedure string, req, res proto.Message) error {
-	a, err := o.admit(ctx, RoleOperator)
-	if err != nil {
-		return err
-	}
-	return o.route(ctx, a, walletID, procedure, req, res)
+	return res, o.route(ctx, req, res)
 }
 
 func (o *operators) Deposit(ctx context.Context, req *edgereelv1.DepositRequest) (*edgereelv1.CashResponse, error) {
 	res := &edgereelv1.CashResponse{}
-	return res, o.keyed(ctx, req.GetWallet(), "Deposit", req, res)
+	return res, o.route(ctx, req, res)
 }
 
 func (o *operators) Withdraw(ctx context.Context, req *edgereelv1.WithdrawRequest) (*edgereelv1.CashResponse, error) {
 	res := &edgereelv1.CashResponse{}
-	return res, o.keyed(ctx, req.GetWallet(), "Withdraw", req, res)
+	return res, o.route(ctx, req, res)
 }
 
 func (o *operators) Reverse(ctx context.Context, req *edgereelv1.ReverseRequest) (*edgereelv1.CashResponse, error) {
 	res := &edgereelv1.CashResponse{}
-	return res, o.keyed(ctx, req.GetWallet(), "Reverse", req, res)
+	return res, o.route(ctx, req, res)
 }
 
 // IssuePlayerToken signs a token for a wallet of the calling operator.
 func (o *operators) IssuePlayerToken(ctx context.Context, req *edgereelv1.IssuePlayerTokenRequest) (*edgereelv1.IssuePlayerTokenResponse, error) {
-	a, err := o.admit(ctx, RoleOperator)
-	if err == nil {
-		err = a.unkeyed()
-	}
-	if err != nil {
-		return nil, err
-	}
 	switch {
 	case o.cfg.Issuer == nil:
 		return nil, absent("sign tokens")
@@ -158,17 +123,17 @@ func (o *operators) IssuePlayerToken(ctx context.Context, req *edgereelv1.IssueP
 	}
 	// Reading the wallet proves that it exists and is the operator's.
 	read, found := &edgereelv1.OperatorGetWalletRequest{Wallet: req.GetWallet()}, &edgereelv1.OperatorGetWalletResponse{}
-	if err := o.route(ctx, a, req.GetWallet(), "OperatorGetWallet", read, found); err != nil {
+	if err := o.route(ctx, read, found); err != nil {
 		return nil, err
 	}
-	if err := o.belongs(ctx, a, found.GetWallet(), req.GetPlayer()); err != nil {
+	if err := o.belongs(ctx, found.GetWallet(), req.GetPlayer()); err != nil {
 		return nil, err
 	}
 	if b := found.GetBlock(); b != nil {
 		return nil, leader.APIError(&wallet.Refusal{Effect: wallet.NotApplied, Code: wallet.CodePlayerBlocked, Detail: fmt.Sprintf("%q blocked this player: %s", b.GetPerson(), b.GetReason())})
 	}
 	ttl := time.Duration(req.GetTtlSeconds()) * time.Second
-	text, err := o.cfg.Issuer.PlayerOf(a.principal.GetOperator(), req.GetPlayer(), req.GetWallet(), found.GetTokenGeneration(), ttl)
+	text, err := o.cfg.Issuer.PlayerOf(admitted(ctx).principal.GetOperator(), req.GetPlayer(), req.GetWallet(), found.GetTokenGeneration(), ttl)
 	if err != nil {
 		return nil, fmt.Errorf("sign a player token: %w", err)
 	}
@@ -177,17 +142,17 @@ func (o *operators) IssuePlayerToken(ctx context.Context, req *edgereelv1.IssueP
 
 // belongs refuses a player for whom the wallet was not opened. Only the shards know who
 // that was, and only nodes that vote know which shard: any of them says.
-func (o *operators) belongs(ctx context.Context, a admitted, held *edgereelv1.Wallet, player string) error {
+func (o *operators) belongs(ctx context.Context, held *edgereelv1.Wallet, player string) error {
 	ask := &edgereelv1.ClaimRequest{Player: player, Currency: held.GetCurrency()}
 	slots := o.cfg.Router.Slots()
 	shard := slots.Shards()[0]
 	if o.cfg.Directory != nil {
-		lookup := o.cfg.Directory.Lookup(a.principal.GetOperator(), player, held.GetCurrency())
+		lookup := o.cfg.Directory.Lookup(admitted(ctx).principal.GetOperator(), player, held.GetCurrency())
 		shard = slots.Of(int(lookup[0]))
 	}
 	for range 2 { // the first one may only know where
 		claimed := &edgereelv1.ClaimResponse{}
-		err := o.routeTo(ctx, a, shard, "Claim", ask, claimed)
+		err := o.routeTo(ctx, shard, ask, claimed)
 		if api.DetailOf(err).GetCode() == string(wallet.CodeInvalid) {
 			return nil // a leader of the first release answers no questions, and asked none
 		}
@@ -199,8 +164,7 @@ func (o *operators) belongs(ctx context.Context, a admitted, held *edgereelv1.Wa
 			continue
 		}
 		if claimed.GetWallet() != held.GetWallet() {
-			return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, "wrong_player", connect.CodePermissionDenied,
-				"Name the player that the wallet was opened for.", "wallet %s was not opened for player %q", held.GetWallet(), player)
+			return api.Refuse("wrong_player", "wallet %s was not opened for player %q", held.GetWallet(), player)
 		}
 		return nil
 	}
@@ -209,22 +173,10 @@ func (o *operators) belongs(ctx context.Context, a admitted, held *edgereelv1.Wa
 
 func (o *operators) ResolveRound(ctx context.Context, req *edgereelv1.ResolveRoundRequest) (*edgereelv1.ResolveRoundResponse, error) {
 	res := &edgereelv1.ResolveRoundResponse{}
-	return res, o.unkeyed(ctx, req.GetWallet(), "ResolveRound", req, res)
+	return res, o.route(ctx, req, res)
 }
 
 func (o *operators) FreezeRound(ctx context.Context, req *edgereelv1.FreezeRoundRequest) (*edgereelv1.FreezeRoundResponse, error) {
 	res := &edgereelv1.FreezeRoundResponse{}
-	return res, o.unkeyed(ctx, req.GetWallet(), "FreezeRound", req, res)
-}
-
-// unkeyed routes a call that is refused before anything is looked up for it.
-func (o *operators) unkeyed(ctx context.Context, walletID, procedure string, req, res proto.Message) error {
-	a, err := o.admit(ctx, RoleOperator)
-	if err == nil {
-		err = a.unkeyed()
-	}
-	if err != nil {
-		return err
-	}
-	return o.route(ctx, a, walletID, procedure, req, res)
+	return res, o.route(ctx, req, res)
 }

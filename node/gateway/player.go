@@ -5,7 +5,6 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
-	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -31,24 +30,17 @@ type Mode struct {
 }
 
 func (p *players) GetWallet(ctx context.Context, req *edgereelv1.GetWalletRequest) (*edgereelv1.GetWalletResponse, error) {
-	a, err := p.admitPlayer(ctx, req.GetWallet())
-	if err == nil {
-		err = a.unkeyed()
-	}
-	if err != nil {
-		return nil, err
-	}
 	res := &edgereelv1.GetWalletResponse{}
 	if req.GetStale() {
-		if w, pos := p.stale(a, req.GetWallet()); w != nil {
+		if w, pos := p.stale(admitted(ctx).principal, req.GetWallet()); w != nil {
 			return &edgereelv1.GetWalletResponse{Wallet: w, Position: pos, Stale: true}, nil
 		}
 	}
-	return res, p.route(ctx, a, req.GetWallet(), "GetWallet", req, res)
+	return res, p.route(ctx, req, res)
 }
 
 // stale reads this node's replica, labelled with where it stands.
-func (g *Gateway) stale(a admitted, text string) (*edgereelv1.Wallet, *edgereelv1.Position) {
+func (g *Gateway) stale(by *edgereelv1.Principal, text string) (*edgereelv1.Wallet, *edgereelv1.Position) {
 	id, err := wallet.ParseID(text)
 	if err != nil {
 		return nil, nil
@@ -65,7 +57,7 @@ func (g *Gateway) stale(a admitted, text string) (*edgereelv1.Wallet, *edgereelv
 		v, ok = sh.View(id)
 		head = sh.Head()
 	})
-	if !ok || v.Operator != a.principal.GetOperator() || leader.Ended(a.principal, &v) {
+	if !ok || v.Operator != by.GetOperator() || leader.Ended(by, &v) {
 		return nil, nil
 	}
 	return leader.WalletMessage(&v), &edgereelv1.Position{
@@ -74,17 +66,7 @@ func (g *Gateway) stale(a admitted, text string) (*edgereelv1.Wallet, *edgereelv
 	}
 }
 
-func (p *players) ListGames(ctx context.Context, _ *edgereelv1.ListGamesRequest) (*edgereelv1.ListGamesResponse, error) {
-	// Rules and returns are readable without a stake, by players and operators.
-	a, err := p.admit(ctx, token.RolePlayer)
-	if err != nil {
-		if a, err = p.admit(ctx, RoleOperator); err != nil {
-			return nil, err
-		}
-	}
-	if err := a.unkeyed(); err != nil {
-		return nil, err
-	}
+func (p *players) ListGames(context.Context, *edgereelv1.ListGamesRequest) (*edgereelv1.ListGamesResponse, error) {
 	res := &edgereelv1.ListGamesResponse{}
 	for _, g := range p.cfg.Games() {
 		m := &edgereelv1.Game{Id: g.ID, Version: g.Version, Digest: g.Digest, Enabled: g.Enabled}
@@ -100,40 +82,21 @@ func (p *players) ListGames(ctx context.Context, _ *edgereelv1.ListGamesRequest)
 }
 
 func (p *players) OpenSession(ctx context.Context, req *edgereelv1.OpenSessionRequest) (*edgereelv1.OpenSessionResponse, error) {
-	a, err := p.admitPlayer(ctx, req.GetWallet())
-	if err != nil {
-		return nil, err
-	}
 	res := &edgereelv1.OpenSessionResponse{}
-	return res, p.route(ctx, a, req.GetWallet(), "OpenSession", req, res)
+	return res, p.route(ctx, req, res)
 }
 
 func (p *players) Play(ctx context.Context, req *edgereelv1.PlayRequest) (*edgereelv1.PlayResponse, error) {
-	a, err := p.admitPlayer(ctx, req.GetWallet())
-	if err != nil {
-		return nil, err
-	}
 	res := &edgereelv1.PlayResponse{}
-	return res, p.route(ctx, a, req.GetWallet(), "Play", req, res)
+	return res, p.route(ctx, req, res)
 }
 
 func (p *players) LookUpStep(ctx context.Context, req *edgereelv1.LookUpStepRequest) (*edgereelv1.PlayResponse, error) {
-	a, err := p.admitPlayer(ctx, req.GetWallet())
-	if err == nil {
-		err = a.unkeyed()
-	}
-	if err != nil {
-		return nil, err
-	}
 	res := &edgereelv1.PlayResponse{}
-	return res, p.route(ctx, a, req.GetWallet(), "LookUpStep", req, res)
+	return res, p.route(ctx, req, res)
 }
 
 func (p *players) CloseSession(ctx context.Context, req *edgereelv1.CloseSessionRequest) (*edgereelv1.CloseSessionResponse, error) {
-	a, err := p.admitPlayer(ctx, req.GetWallet())
-	if err != nil {
-		return nil, err
-	}
 	res := &edgereelv1.CloseSessionResponse{}
-	return res, p.route(ctx, a, req.GetWallet(), "CloseSession", req, res)
+	return res, p.route(ctx, req, res)
 }

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 
-	"google.golang.org/protobuf/proto"
-
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
@@ -22,7 +20,7 @@ func (o *operators) LookUpTransaction(ctx context.Context, req *edgereelv1.LookU
 	if n := len(req.GetTransactionId()); n == 0 || n > mostKeyBytes {
 		return nil, invalid("a transaction id has 1 to %d bytes", mostKeyBytes)
 	}
-	return res, o.question(ctx, req.GetWallet(), "LookUpTransaction", req, res)
+	return res, o.route(ctx, req, res)
 }
 
 // GetStatement gives a page of a wallet's operations.
@@ -38,17 +36,5 @@ func (o *operators) GetStatement(ctx context.Context, req *edgereelv1.GetStateme
 	ask := &edgereelv1.GetStatementRequest{
 		Wallet: req.GetWallet(), FromMs: req.GetFromMs(), ToMs: req.GetToMs(), Limit: limit, Cursor: req.GetCursor(), NewestFirst: req.GetNewestFirst(),
 	}
-	return res, o.question(ctx, req.GetWallet(), "GetStatement", ask, res)
-}
-
-// question routes an operator's call on a wallet that changes nothing.
-func (o *operators) question(ctx context.Context, walletID, procedure string, req, res proto.Message) error {
-	a, err := o.admit(ctx, RoleOperator)
-	if err == nil {
-		err = a.unkeyed()
-	}
-	if err != nil {
-		return err
-	}
-	return o.route(ctx, a, walletID, procedure, req, res)
+	return res, o.route(ctx, ask, res)
 }

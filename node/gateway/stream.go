@@ -4,12 +4,11 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"time"
 
-	"connectrpc.com/connect/v2"
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/edgereel/edgereel/api"
-	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/transport/play"
 )
@@ -44,14 +43,9 @@ func (g *Gateway) Streams(tracer trace.Tracer) *Streams {
 // refusals are the errors a stream gives itself.
 func refusals() map[play.Refusal]error {
 	return map[play.Refusal]error{
-		play.RefusedOverload: api.DetailedError(&edgereelv1.ErrorDetail{
-			Effect: edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE, Code: "overloaded",
-			Hint: "Repeat the same request after a moment.", RetryAfterMs: 50,
-		}, connect.CodeUnavailable, "too many requests at once"),
-		play.RefusedTooLarge: api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, "request_too_large", connect.CodeResourceExhausted,
-			"Send a smaller request.", "the request is larger than this node reads"),
-		play.RefusedPanicked: api.Error(edgereelv1.Effect_EFFECT_UNKNOWN, "internal", connect.CodeInternal,
-			"Repeat the request with the same key; it answers once the outcome is known.", "the node could not say what became of the request"),
+		play.RefusedOverload: api.RefuseFor(50*time.Millisecond, "overloaded", "too many requests at once"),
+		play.RefusedTooLarge: api.Refuse("request_too_large", "the request is larger than this node reads"),
+		play.RefusedPanicked: api.Refuse("internal", "the node could not say what became of the request"),
 	}
 }
 

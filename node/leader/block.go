@@ -110,7 +110,7 @@ func (s *Service) playerBlock(ctx context.Context, v *wallet.View) (*edgereelv1.
 }
 
 // confirmClocks has the shard believe the voters' clocks after a jump.
-func (s *Service) confirmClocks(ctx context.Context, req *edgereelv1.ConfirmClocksRequest) (proto.Message, error) {
+func (s *Service) confirmClocks(ctx context.Context, _ *Call, req *edgereelv1.ConfirmClocksRequest) (proto.Message, error) {
 	if s.cfg.ConfirmClocks == nil {
 		return nil, refuse("unknown_procedure", "this shard takes no word about clocks")
 	}

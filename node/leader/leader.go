@@ -151,54 +151,6 @@ func (s *Service) Serve(ctx context.Context, call Call) (proto.Message, error) {
 	return nil, answer
 }
 
-func (s *Service) serve(ctx context.Context, call *Call) (proto.Message, error) {
-	switch req := call.Request.(type) {
-	case *edgereelv1.GetWalletRequest:
-		return s.getWallet(ctx, call, req)
-	case *edgereelv1.OperatorGetWalletRequest:
-		return s.operatorGetWallet(ctx, call, req)
-	case *edgereelv1.OpenSessionRequest:
-		return s.openSession(ctx, call, req)
-	case *edgereelv1.PlayRequest:
-		return s.play(ctx, call, req)
-	case *edgereelv1.LookUpStepRequest:
-		return s.lookUpStep(ctx, call, req)
-	case *edgereelv1.CloseSessionRequest:
-		return s.closeSession(ctx, call, req)
-	case *edgereelv1.ClaimRequest:
-		return s.claim(ctx, call, req)
-	case *edgereelv1.OpenClaimedRequest:
-		return s.openClaimed(ctx, call, req)
-	case *edgereelv1.DepositRequest:
-		return s.deposit(ctx, call, req)
-	case *edgereelv1.WithdrawRequest:
-		return s.withdraw(ctx, call, req)
-	case *edgereelv1.ReverseRequest:
-		return s.reverse(ctx, call, req)
-	case *edgereelv1.SetGameRequest:
-		return s.setGame(ctx, call, req)
-	case *edgereelv1.SetOperatorRequest:
-		return s.setOperator(ctx, call, req)
-	case *edgereelv1.ListOpenRoundsRequest:
-		return s.listOpenRounds(ctx, call, req)
-	case *edgereelv1.ResolveRoundRequest:
-		return s.resolveRound(ctx, call, req)
-	case *edgereelv1.FreezeRoundRequest:
-		return s.freezeRound(ctx, call, req)
-	case *edgereelv1.LookUpTransactionRequest:
-		return s.lookUpTransaction(ctx, call, req)
-	case *edgereelv1.GetStatementRequest:
-		return s.getStatement(ctx, call, req)
-	case *edgereelv1.FindPlayerRequest:
-		return s.findPlayer(ctx, call, req)
-	case *edgereelv1.BlockWalletRequest:
-		return s.blockWallet(ctx, call, req)
-	case *edgereelv1.ConfirmClocksRequest:
-		return s.confirmClocks(ctx, req)
-	}
-	return nil, refuse("unknown_procedure", "no shard answers %T", call.Request)
-}
-
 // own checks that the caller may touch a wallet, on the state a task meets.
 func (c *Call) own(sh *wallet.Shard, id wallet.ID) error {
 	v, ok := sh.View(id)

@@ -12,27 +12,19 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// refuse blames the pushed documents: nothing was recorded.
+// refuse blames the pushed documents, with a hint that is more exact than its code's own.
 func refuse(code, hint, format string, args ...any) error {
 	return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, code, connect.CodeFailedPrecondition, hint, format, args...)
 }
 
 // invalid blames the request.
 func invalid(format string, args ...any) error {
-	return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, "invalid", connect.CodeInvalidArgument, "Correct the request.", format, args...)
-}
-
-// busy asks to come back.
-func busy(code string, afterMS int64, format string, args ...any) error {
-	return api.DetailedError(&edgereelv1.ErrorDetail{
-		Effect: edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE, Code: code, RetryAfterMs: afterMS, Hint: "Repeat the request after a moment.",
-	}, connect.CodeResourceExhausted, format, args...)
+	return api.Refuse("invalid", format, args...)
 }
 
 // fault is this node's own. Its cause stays on this side of the wire.
 func fault(code string, cause error) error {
-	return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE, code, connect.CodeUnavailable,
-		"Push again, at another node if it goes on; the operator finds the cause in this node's log.", "this node could not go on: %w", opaque{cause})
+	return api.Refuse(code, "this node could not go on: %w", opaque{cause})
 }
 
 // opaque keeps the text of a cause, which may name files and addresses, from
@@ -44,23 +36,22 @@ func (o opaque) Unwrap() error { return o.error }
 
 // envelopeError gives each refusal of an envelope its code.
 func envelopeError(err error) error {
-	const again = "Sign this module and this sheet with an active key of the studio (edgereel studio push does)."
 	for _, c := range []struct {
-		sentinel   error
-		code, hint string
+		sentinel error
+		code     string
 	}{
-		{dsse.ErrMalformed, "envelope_malformed", again},
-		{dsse.ErrUnsigned, "envelope_unsigned", again},
-		{dsse.ErrPayloadType, "envelope_payload_type", again},
-		{dsse.ErrUnknownKey, "unknown_key", "Have an administrator add the key: edgereel studio keys add."},
-		{dsse.ErrRevokedKey, "key_revoked", "Sign with an active key: edgereel studio keys list shows them."},
-		{dsse.ErrSignature, "signature_invalid", again},
-		{dsse.ErrWrongModule, "module_mismatch", again},
-		{dsse.ErrWrongSheet, "sheet_mismatch", again},
-		{dsse.ErrWrongStudio, "wrong_studio", "Name the studio that the key belongs to."},
+		{dsse.ErrMalformed, "envelope_malformed"},
+		{dsse.ErrUnsigned, "envelope_unsigned"},
+		{dsse.ErrPayloadType, "envelope_payload_type"},
+		{dsse.ErrUnknownKey, "unknown_key"},
+		{dsse.ErrRevokedKey, "key_revoked"},
+		{dsse.ErrSignature, "signature_invalid"},
+		{dsse.ErrWrongModule, "module_mismatch"},
+		{dsse.ErrWrongSheet, "sheet_mismatch"},
+		{dsse.ErrWrongStudio, "wrong_studio"},
 	} {
 		if errors.Is(err, c.sentinel) {
-			return refuse(c.code, c.hint, "%s", err)
+			return api.Refuse(c.code, "%s", err)
 		}
 	}
 	return err

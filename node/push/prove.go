@@ -10,8 +10,6 @@ import (
 	"slices"
 	"time"
 
-	"connectrpc.com/connect/v2"
-
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic/gate"
@@ -47,7 +45,7 @@ func (p *pushed) admit(ctx context.Context, job Job) error {
 		}
 	})
 	if refusal := (*Refusal)(nil); errors.As(err, &refusal) {
-		return refuse("module_refused", "Look at it with edgereel studio inspect, correct it and push again.", "%s", refusal.Reason)
+		return api.Refuse("module_refused", "%s", refusal.Reason)
 	}
 	if err != nil {
 		return gateError(ctx, err)
@@ -58,13 +56,12 @@ func (p *pushed) admit(ctx context.Context, job Job) error {
 		{"game", m.ID, st.Game}, {"version", m.Release, st.Version}, {"family", m.Family, st.Family}, {"variant", m.Variant, st.Variant},
 	} {
 		if x[1] != x[2] {
-			return refuse("manifest_mismatch", "Sign what the module says of itself (edgereel studio push does).",
-				"the module's manifest says %s %q, the signed statement %q", x[0], x[1], x[2])
+			return api.Refuse("manifest_mismatch", "the module's manifest says %s %q, the signed statement %q", x[0], x[1], x[2])
 		}
 	}
 	sheet, err := gate.ParsePAR(p.par)
 	if err != nil {
-		return refuse("sheet_malformed", "Correct the PAR sheet; docs/studio-guide.md shows its form.", "the PAR sheet: %s", err)
+		return api.Refuse("sheet_malformed", "the PAR sheet: %s", err)
 	}
 	if sheet.ID != m.ID || sheet.Release != m.Release {
 		return refuse("sheet_mismatch", "Push the sheet of this version.", "the PAR sheet is of %s %s, the module is %s %s", sheet.ID, sheet.Release, m.ID, m.Release)
@@ -79,7 +76,7 @@ func gateError(ctx context.Context, err error) error {
 		return err
 	}
 	if ctx.Err() != nil {
-		return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE, "check_stopped", connect.CodeCanceled, "Push again.", "the check was stopped before its end: %w", opaque{err})
+		return api.Refuse("check_stopped", "the check was stopped before its end: %w", opaque{err})
 	}
 	return fault("check_failed", err)
 }

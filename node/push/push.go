@@ -7,8 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"connectrpc.com/connect/v2"
-
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/api/dsse"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -95,7 +93,7 @@ func (p *pushed) run(ctx context.Context) error {
 	case p.s.running <- struct{}{}:
 		defer func() { <-p.s.running }()
 	default:
-		return busy("gate_busy", retryAfterMS, "this node checks another module")
+		return api.RefuseFor(retryAfter, "gate_busy", "this node checks another module")
 	}
 	seed, err := p.seed()
 	if err != nil {
@@ -173,7 +171,7 @@ func (p *pushed) verify(ctx context.Context) error {
 		most = MaxTableBytes
 	}
 	if p.size = info.Size(); p.size > most {
-		return refuse("module_too_large", "Make the module smaller.", "the module has %d bytes, at most %d", p.size, most)
+		return api.Refuse("module_too_large", "the module has %d bytes, at most %d", p.size, most)
 	}
 	envelope, err := p.read("envelope", p.envelope, dsse.MaxBytes)
 	if err != nil {
@@ -235,8 +233,7 @@ func (p *pushed) read(what string, d blobs.Digest, most int64) ([]byte, error) {
 
 func blobError(what string, err error) error {
 	if errors.Is(err, blobs.ErrNotFound) {
-		return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE, "blob_missing", connect.CodeFailedPrecondition,
-			"Upload it to the node that is asked to check it.", "the %s is not stored at this node", what)
+		return api.Refuse("blob_missing", "the %s is not stored at this node", what)
 	}
 	return fault("storage_failed", err)
 }
@@ -274,6 +271,5 @@ func (p *pushed) known() (*registry.Release, error) {
 	case blobs.Digest(r.Module) == p.module && blobs.Digest(r.ParSheet) == p.sheet:
 		return r, nil
 	}
-	return nil, refuse(string(registry.CodeVersionExists), "Raise the version in the manifest, sign and push again.",
-		"version %s of game %s exists, is %s and has other bytes", st.Version, st.Game, r.Phase)
+	return nil, api.Refuse("version_exists", "version %s of game %s exists, is %s and has other bytes", st.Version, st.Game, r.Phase)
 }

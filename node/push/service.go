@@ -59,9 +59,9 @@ const (
 const (
 	// tellEvery is how long a stream is silent at most.
 	tellEvery = 2 * time.Second
-	// retryAfterMS is what a refused caller is asked to wait: a fraction of a
+	// retryAfter is what a refused caller is asked to wait: a fraction of a
 	// check, since nobody knows how long the running one takes.
-	retryAfterMS = 5_000
+	retryAfter = 5 * time.Second
 )
 
 // Service is a node's way in for modules. running and writing are semaphores.

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
+	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/storage/blobs"
 )
@@ -23,7 +25,7 @@ func (s *Service) UploadChunk(_ context.Context, req *edgereelv1.UploadChunkRequ
 	case s.writing <- struct{}{}:
 		defer func() { <-s.writing }()
 	default:
-		return nil, busy("upload_busy", 200, "this node writes %d pieces already", cap(s.writing))
+		return nil, api.RefuseFor(200*time.Millisecond, "upload_busy", "this node writes %d pieces already", cap(s.writing))
 	}
 	next, stored, err := s.cfg.Blobs.Append(digest, int64(req.GetSize()), int64(req.GetOffset()), req.GetData())
 	if err != nil {
@@ -46,15 +48,15 @@ func uploadError(err error) (*edgereelv1.UploadChunkResponse, error) {
 	case errors.As(err, &offset):
 		return &edgereelv1.UploadChunkResponse{NextOffset: uint64(offset.Want)}, nil
 	case errors.As(err, &digest):
-		return nil, refuse("digest_mismatch", "Read the file again and upload it under its SHA-256.", "%s", digest)
+		return nil, api.Refuse("digest_mismatch", "%s", digest)
 	case errors.As(err, &size):
-		return nil, refuse("size_mismatch", "Announce the size of the whole file with every piece.", "%s", size)
+		return nil, api.Refuse("size_mismatch", "%s", size)
 	case errors.Is(err, blobs.ErrTooLarge):
-		return nil, refuse("blob_too_large", "Make it smaller, or ask the operator for a higher limit.", "%s", err)
+		return nil, api.Refuse("blob_too_large", "%s", err)
 	case errors.Is(err, blobs.ErrBusy):
-		return nil, busy("upload_busy", 200, "somebody else uploads the same blob")
+		return nil, api.RefuseFor(200*time.Millisecond, "upload_busy", "somebody else uploads the same blob")
 	case errors.Is(err, blobs.ErrTooMany):
-		return nil, busy("too_many_uploads", retryAfterMS, "%s", blobs.ErrTooMany)
+		return nil, api.RefuseFor(retryAfter, "too_many_uploads", "%s", blobs.ErrTooMany)
 	}
 	return nil, fault("upload_failed", fmt.Errorf("store a piece: %w", err))
 }

@@ -175,7 +175,7 @@ func (r *Router) Call(ctx context.Context, shard Shard, procedure string, call l
 		if detail.GetEffect() == edgereelv1.Effect_EFFECT_NOT_APPLIED {
 			return worst(err, unknown)
 		}
-		if !transient(detail) {
+		if !api.Transient(detail.GetCode()) {
 			return worst(err, unknown)
 		}
 		if detail.GetEffect() == edgereelv1.Effect_EFFECT_UNKNOWN {
@@ -196,15 +196,6 @@ func (r *Router) Call(ctx context.Context, shard Shard, procedure string, call l
 			pause = min(2*pause, longestPause)
 		}
 	}
-}
-
-// transient tells whether another attempt with the same body can do better.
-func transient(d *edgereelv1.ErrorDetail) bool {
-	switch d.GetCode() {
-	case "not_leader", "draining", "not_ready", "unavailable", "unresolved", "unreachable", "deadline":
-		return true
-	}
-	return false
 }
 
 // worst keeps an effect honest: a refusal after an attempt whose effect is
@@ -232,7 +223,7 @@ func (r *Router) attempt(ctx context.Context, node string, local Local, reign co
 		return nil
 	}
 	timeout := attemptTimeout
-	if procedure == "LookUpStep" || procedure == "LookUpTransaction" || procedure == "GetStatement" {
+	if leader.Searches(procedure) {
 		// Reading a journal takes as long as it is; asking again only begins anew.
 		timeout = callTimeout
 	}

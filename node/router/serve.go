@@ -33,67 +33,19 @@ func leaderHint(err error) string {
 
 // unreachable is for an attempt that surely had no effect.
 func unreachable(text string) error {
-	return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE, "unreachable", connect.CodeUnavailable,
-		"Repeat the same request after a moment.", "%s", text)
+	return api.Refuse("unreachable", "%s", text)
 }
 
 // unresolved is for an attempt nobody can say the effect of. What the mesh says
 // of it (addresses, peers) is for the log, not for players.
 func (r *Router) unresolved(ctx context.Context, node string, err error) error {
 	r.cfg.Logger.DebugContext(ctx, "a forwarded call is unresolved", "leader", node, "error", err)
-	return api.Error(edgereelv1.Effect_EFFECT_UNKNOWN, "unresolved", connect.CodeUnavailable,
-		"Repeat the same request with the same key; it answers.", "the shard's leader %s did not answer", node)
+	return api.Refuse("unresolved", "the shard's leader %s did not answer", node)
 }
 
 // NewRequest gives an empty request message of a procedure shards answer, nil
 // for any other.
-func NewRequest(procedure string) proto.Message {
-	switch procedure {
-	case "GetWallet":
-		return &edgereelv1.GetWalletRequest{}
-	case "OperatorGetWallet":
-		return &edgereelv1.OperatorGetWalletRequest{}
-	case "OpenSession":
-		return &edgereelv1.OpenSessionRequest{}
-	case "Play":
-		return &edgereelv1.PlayRequest{}
-	case "LookUpStep":
-		return &edgereelv1.LookUpStepRequest{}
-	case "CloseSession":
-		return &edgereelv1.CloseSessionRequest{}
-	case "Claim":
-		return &edgereelv1.ClaimRequest{}
-	case "OpenClaimed":
-		return &edgereelv1.OpenClaimedRequest{}
-	case "Deposit":
-		return &edgereelv1.DepositRequest{}
-	case "Withdraw":
-		return &edgereelv1.WithdrawRequest{}
-	case "Reverse":
-		return &edgereelv1.ReverseRequest{}
-	case "SetGame":
-		return &edgereelv1.SetGameRequest{}
-	case "SetOperator":
-		return &edgereelv1.SetOperatorRequest{}
-	case "ListOpenRounds":
-		return &edgereelv1.ListOpenRoundsRequest{}
-	case "ResolveRound":
-		return &edgereelv1.ResolveRoundRequest{}
-	case "FreezeRound":
-		return &edgereelv1.FreezeRoundRequest{}
-	case "LookUpTransaction":
-		return &edgereelv1.LookUpTransactionRequest{}
-	case "GetStatement":
-		return &edgereelv1.GetStatementRequest{}
-	case "FindPlayer":
-		return &edgereelv1.FindPlayerRequest{}
-	case "BlockWallet":
-		return &edgereelv1.BlockWalletRequest{}
-	case "ConfirmClocks":
-		return &edgereelv1.ConfirmClocksRequest{}
-	}
-	return nil
-}
+func NewRequest(procedure string) proto.Message { return leader.NewRequest(procedure) }
 
 // ServeForwarded answers a call another node's gateway sent here.
 func (r *Router) ServeForwarded(ctx context.Context, body []byte) ([]byte, error) {
@@ -137,8 +89,7 @@ func (r *Router) serveForwarded(ctx context.Context, f *edgereelv1.Forwarded) (p
 		return nil, unreachable("this node has no replica of the shard")
 	}
 	if err := proto.Unmarshal(f.GetRequest(), req); err != nil {
-		return nil, api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, "invalid", connect.CodeInvalidArgument,
-			"Correct the request.", "read the request: %w", err)
+		return nil, api.Refuse("invalid", "read the request: %w", err)
 	}
 	if f.GetBudgetMs() > 0 {
 		var cancel context.CancelFunc

@@ -1,0 +1,139 @@
+package api
+
+import (
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
+
+	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/api/token"
+)
+
+// Procedure is one public call. The gateway admits callers by it, the play stream
+// numbers requests by it, and the client knows from it what a lost answer can mean.
+type Procedure struct {
+	// Path is that of its URL, like "/edgereel.v1.PlayerService/Play".
+	Path string
+	// Roles may call it; a token needs one of them.
+	Roles  []string
+	Access Access
+	// Frame is its number on the play stream, 0 for none. A number is never used again.
+	Frame uint32
+}
+
+// Access says what a procedure can do to the ledger, the registry or the cluster.
+type Access string
+
+const (
+	// Reads leaves nothing in doubt when its answer is lost.
+	Reads Access = "reads"
+	// Changes may have taken effect when its answer is lost.
+	Changes Access = "changes"
+	// Keyed changes a wallet once for each key. A decided key is answered even where the
+	// token has expired or is over its rate (PROTOCOL 9).
+	Keyed Access = "keyed"
+)
+
+var (
+	players   = []string{token.RolePlayer}
+	operators = []string{token.RoleOperator}
+	auditors  = []string{token.RoleAuditor}
+	admins    = []string{token.RoleAdmin}
+	visitors  = []string{token.RoleOperator, token.RolePlayer}
+	pushers   = []string{token.RoleStudio, token.RoleAdmin}
+	readers   = []string{token.RoleStudio, token.RoleAdmin, token.RoleAuditor}
+)
+
+var procedures = []Procedure{
+	{edgereelv1connect.PlayerServiceGetWalletProcedure, players, Reads, 1},
+	{edgereelv1connect.PlayerServiceListGamesProcedure, visitors, Reads, 2},
+	{edgereelv1connect.PlayerServiceOpenSessionProcedure, players, Keyed, 3},
+	{edgereelv1connect.PlayerServicePlayProcedure, players, Keyed, 4},
+	{edgereelv1connect.PlayerServiceLookUpStepProcedure, players, Reads, 5},
+	{edgereelv1connect.PlayerServiceCloseSessionProcedure, players, Keyed, 6},
+
+	{edgereelv1connect.OperatorServiceOpenWalletProcedure, operators, Changes, 0},
+	{edgereelv1connect.OperatorServiceGetWalletProcedure, operators, Reads, 16},
+	{edgereelv1connect.OperatorServiceDepositProcedure, operators, Keyed, 17},
+	{edgereelv1connect.OperatorServiceWithdrawProcedure, operators, Keyed, 18},
+	{edgereelv1connect.OperatorServiceReverseProcedure, operators, Keyed, 19},
+	{edgereelv1connect.OperatorServiceIssuePlayerTokenProcedure, operators, Reads, 0},
+	{edgereelv1connect.OperatorServiceLookUpTransactionProcedure, operators, Reads, 0},
+	{edgereelv1connect.OperatorServiceGetStatementProcedure, operators, Reads, 0},
+	{edgereelv1connect.OperatorServiceBlockPlayerProcedure, operators, Changes, 0},
+	{edgereelv1connect.OperatorServiceUnblockPlayerProcedure, operators, Changes, 0},
+	{edgereelv1connect.OperatorServiceListOpenRoundsProcedure, operators, Reads, 0},
+	{edgereelv1connect.OperatorServiceResolveRoundProcedure, operators, Changes, 0},
+	{edgereelv1connect.OperatorServiceFreezeRoundProcedure, operators, Changes, 0},
+	{edgereelv1connect.OperatorServiceSetGameProcedure, admins, Changes, 0},
+	{edgereelv1connect.OperatorServiceSetOperatorProcedure, admins, Changes, 0},
+	{edgereelv1connect.OperatorServiceConfirmClocksProcedure, admins, Changes, 0},
+
+	{edgereelv1connect.AuditServiceGetShardsProcedure, auditors, Reads, 0},
+	{edgereelv1connect.AuditServiceHashAtProcedure, auditors, Reads, 0},
+	{edgereelv1connect.AuditServiceReadJournalProcedure, auditors, Reads, 0},
+	{edgereelv1connect.AuditServiceReplayProcedure, auditors, Reads, 0},
+
+	{edgereelv1connect.ClusterServiceStatusProcedure, auditors, Reads, 0},
+	{edgereelv1connect.ClusterServiceAddVoterProcedure, admins, Changes, 0},
+	{edgereelv1connect.ClusterServiceRemoveVoterProcedure, admins, Changes, 0},
+	{edgereelv1connect.ClusterServiceDrainProcedure, admins, Changes, 0},
+
+	{edgereelv1connect.StudioServiceAddStudioKeyProcedure, admins, Changes, 0},
+	{edgereelv1connect.StudioServiceRevokeStudioKeyProcedure, admins, Changes, 0},
+	{edgereelv1connect.StudioServiceListStudiosProcedure, readers, Reads, 0},
+	{edgereelv1connect.StudioServiceUploadChunkProcedure, pushers, Changes, 0},
+	{edgereelv1connect.StudioServicePushProcedure, pushers, Changes, 0},
+	{edgereelv1connect.StudioServiceListReleasesProcedure, readers, Reads, 0},
+	{edgereelv1connect.StudioServiceGetReleaseProcedure, readers, Reads, 0},
+	{edgereelv1connect.StudioServiceGetBlobProcedure, readers, Reads, 0},
+	{edgereelv1connect.StudioServiceMoveReleaseProcedure, admins, Changes, 0},
+}
+
+// Procedures lists every public call.
+func Procedures() []Procedure {
+	list := slices.Clone(procedures)
+	for i := range list {
+		list[i].Roles = slices.Clone(list[i].Roles)
+	}
+	return list
+}
+
+var accessByRequest = func() map[protoreflect.FullName]Access {
+	access := map[protoreflect.FullName]Access{}
+	for _, p := range procedures {
+		found, err := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(strings.Replace(p.Path[1:], "/", ".", 1)))
+		if method, ok := found.(protoreflect.MethodDescriptor); ok && err == nil {
+			access[method.Input().FullName()] = p.Access
+		}
+	}
+	return access
+}()
+
+// AccessOf is the access of the procedure that takes a request, "" for any other message.
+func AccessOf(request proto.Message) Access { return accessByRequest[proto.MessageName(request)] }
+
+// FrameProcedure is the procedure behind a method number of the play stream,
+// "" for a number that has none.
+func FrameProcedure(number uint32) string {
+	for i := range procedures {
+		if number != 0 && procedures[i].Frame == number {
+			return procedures[i].Path
+		}
+	}
+	return ""
+}
+
+// FrameMethod is the number of a procedure, 0 for one the play stream does not
+// carry.
+func FrameMethod(procedure string) uint32 {
+	for i := range procedures {
+		if procedures[i].Path == procedure {
+			return procedures[i].Frame
+		}
+	}
+	return 0
+}

@@ -1,0 +1,147 @@
+package api_test
+
+import (
+	"flag"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
+	"google.golang.org/protobuf/types/dynamicpb"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+)
+
+var update = flag.Bool("update", false, "write docs/errors.md and docs/procedures.md anew")
+
+const written = "This page is written from the code (`go test ./api -update`).\n\n"
+
+func comparePage(t *testing.T, path, want string) {
+	t.Helper()
+	if *update {
+		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got, err := os.ReadFile(path); err != nil || string(got) != want {
+		t.Errorf("%s is not what the code says (%v): run go test ./api -update", path, err)
+	}
+}
+
+func TestReference_Errors(t *testing.T) {
+	page := "# Errors\n\nEvery error reads `effect: code: text` and carries a hint. The table has the usual answer of each code. " +
+		"**Act on the effect that the error itself names**: [what to do](operator-guide.md#what-to-do-when-a-call-fails). " +
+		"A *final* refusal also holds for every copy of the request that is still on its way. " + written +
+		"| code | effect | HTTP | what to do |\n|---|---|---|---|\n"
+	for _, c := range api.Codes() {
+		effect := "`" + api.EffectWord(c.Effect) + "`"
+		if api.Final(c.Name) {
+			effect += ", final"
+		}
+		w := httptest.NewRecorder()
+		if err := api.WriteRefusal(w, httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/", nil), c.Name); err != nil {
+			t.Fatal(err)
+		}
+		if c.Effect == edgereelv1.Effect_EFFECT_NOT_APPLIED && w.Code == http.StatusTooManyRequests {
+			t.Errorf("%s will not get better, and libraries repeat a 429", c.Name)
+		}
+		page += fmt.Sprintf("| `%s` | %s | %d | %s |\n", c.Name, effect, w.Code, strings.ReplaceAll(c.Hint, "<", `\<`))
+	}
+	comparePage(t, "../docs/errors.md", page)
+}
+
+func TestReference_Procedures(t *testing.T) {
+	page := "# Procedures\n\nEach is a POST to `https://NODE/edgereel.v1.PROCEDURE`; [the schema](../api/proto/edgereel/v1) has the messages. " +
+		"A token needs one of the roles. A *keyed* call that was decided before is answered even with an expired token. " + written +
+		"| procedure | roles | access | number on the play stream |\n|---|---|---|---|\n"
+	for _, p := range api.Procedures() {
+		page += fmt.Sprintf("| `%s` | %s | %s | %.0d |\n", strings.TrimPrefix(p.Path, "/edgereel.v1."), strings.Join(p.Roles, ", "), p.Access, p.Frame)
+	}
+	comparePage(t, "../docs/procedures.md", page)
+}
+
+func TestProcedures_AreThoseOfTheSchema(t *testing.T) {
+	rows := api.Procedures()
+	protoregistry.GlobalFiles.RangeFilesByPackage("edgereel.v1", func(file protoreflect.FileDescriptor) bool {
+		for s := range file.Services().Len() {
+			service := file.Services().Get(s)
+			for m := range service.Methods().Len() {
+				method := service.Methods().Get(m)
+				path := fmt.Sprintf("/%s/%s", service.FullName(), method.Name())
+				i := slices.IndexFunc(rows, func(p api.Procedure) bool { return p.Path == path })
+				switch {
+				case i < 0:
+					t.Fatalf("%s has no row", path)
+				case len(rows[i].Roles) == 0:
+					t.Errorf("%s has no role", path)
+				case api.AccessOf(dynamicpb.NewMessage(method.Input())) != rows[i].Access:
+					t.Errorf("the request of %s does not tell its access", path)
+				case method.IsStreamingClient():
+					t.Errorf("the handler of %s would run before the gateway has read and admitted a request", path)
+				}
+				rows = slices.Delete(rows, i, i+1)
+			}
+		}
+		return true
+	})
+	if len(rows) != 0 {
+		t.Errorf("rows without a procedure: %v", rows)
+	}
+}
+
+// namesCode finds the places where source code gives an error its code.
+var namesCode = regexp.MustCompile(`(?:[cC]ode\w*(?: +[\w.]*Code)? +=|[cC]ode:|\b(?:[rR]efuse|fault)\(|RefuseFor\([^,]+,|Error\([\w.]+,|\{dsse\.\w+,) ?"([a-z_]+)"`)
+
+func TestCodes_AreThoseOfTheSource(t *testing.T) {
+	used := map[string]string{}
+	for _, folder := range []string{"../api", "../wallet", "../consensus", "../node"} {
+		err := filepath.WalkDir(folder, func(path string, _ fs.DirEntry, err error) error {
+			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
+				return err
+			}
+			source, err := os.ReadFile(path)
+			for _, found := range namesCode.FindAllSubmatch(source, -1) {
+				used[string(found[1])] = path
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	// The ledger reserves these and never gives them.
+	delete(used, "stale_step")
+	delete(used, "unknown_module_digest")
+	for _, c := range api.Codes() {
+		if used[c.Name] == "" {
+			t.Errorf("%s is listed twice, or nothing answers with it", c.Name)
+		}
+		delete(used, c.Name)
+	}
+	for code, path := range used {
+		t.Errorf("%s has the code %s, which is not listed", path, code)
+	}
+}
+
+// Who changes a payment that may have been applied, and sends it under a new id, pays twice.
+func TestCodeFor_NoCorrectionOfWhatMayBeRight(t *testing.T) {
+	for _, c := range append(api.Codes(), api.Code{Name: "of_a_later_release"}) {
+		for _, effect := range []edgereelv1.Effect{edgereelv1.Effect_EFFECT_UNKNOWN, edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE} {
+			if got := api.CodeFor(c.Name, effect); got.Effect != effect || got.Hint == "" || strings.Contains(got.Hint, "Correct") {
+				t.Errorf("%s of %v is %+v", c.Name, effect, got)
+			}
+		}
+	}
+	if err := api.Refuse("mistyped", "text"); api.DetailOf(err).GetEffect() != edgereelv1.Effect_EFFECT_UNKNOWN {
+		t.Errorf("a code that is not listed says %v", err)
+	}
+}
