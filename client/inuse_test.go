@@ -8,6 +8,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/transport/simnet"
 )
 
 // TestStandby_IsNotTheOneInUse: a player's node dies, and what he asks for last is answered
@@ -92,4 +93,48 @@ func TestStandby_LongCall(t *testing.T) {
 			t.Errorf("%d handshakes with the standby, %+v", greeted, open)
 		}
 	})
+}
+
+// TestStandby_OfWhoPlaysAtTheLeader: a player goes straight to his shard's leader, which is
+// nearly as near as the nearest node. When it dies, his next step needs no handshake.
+func TestStandby_OfWhoPlaysAtTheLeader(t *testing.T) {
+	for _, leader := range []string{"eu", "us", "ap"} {
+		t.Run(leader, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				b := newBank(nil)
+				b.leader = leader
+				cfg, n := overStreams(t, b)
+				cfg.Stream = client.StreamAuto
+				s := n.(*simulated)
+				s.net.SetLink("player", "us", simnet.Path{Delay: 4 * time.Millisecond})
+				s.net.SetLink("player", "ap", simnet.Path{Delay: 6 * time.Millisecond})
+				c, err := client.New(t.Context(), cfg)
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer c.Close()
+				player := c.Player("token", "w")
+				for number := range uint64(36) { // until the nodes have ended unused streams
+					if _, err := player.Play(t.Context(), step(number+1)); err != nil {
+						t.Fatal(err)
+					}
+					pass(5 * time.Second)
+				}
+				handshakes := func() (sum uint64) {
+					for _, at := range s.nodes {
+						sum += at.endpoint.Stats().Accepted
+					}
+					return sum
+				}
+				before := handshakes()
+				s.kill(leader + ":1")
+				if _, err := player.Play(t.Context(), step(37)); err != nil {
+					t.Fatal(err)
+				}
+				if more := handshakes() - before; more != 0 {
+					t.Errorf("the step took %d handshakes", more)
+				}
+			})
+		})
+	}
 }

@@ -50,14 +50,21 @@ func (c *Client) tend(ctx context.Context, alone bool) (_ bool, next time.Durati
 	return false, c.cfg.WarmEvery
 }
 
-// letGo ends the streams to all nodes but the one that is in use.
-func (c *Client) letGo() {
+// inUse is the node that answered last, the nearest one before any did. The two differ for
+// a player who goes straight to his shard's leader.
+func (c *Client) inUse() int {
 	c.mu.Lock()
 	served := c.served
 	c.mu.Unlock()
 	if served < 0 {
-		served = c.order()[0]
+		return c.order()[0]
 	}
+	return served
+}
+
+// letGo ends the streams to all nodes but the one that is in use.
+func (c *Client) letGo() {
+	served := c.inUse()
 	for i, n := range c.nodes {
 		if i != served && n.lane != nil {
 			n.lane.letGo()
@@ -65,12 +72,12 @@ func (c *Client) letGo() {
 	}
 }
 
-// warm uses the connection to the next best node of another region, so that a
+// warm uses the connection to the best node outside the region of the one in use, so that a
 // failover finds it open.
 func (c *Client) warm(ctx context.Context) {
-	order := c.order()
-	for _, i := range order[1:] {
-		if c.nodes[i].Region == c.nodes[order[0]].Region || c.doubts(i) {
+	region := c.nodes[c.inUse()].Region
+	for _, i := range c.order() {
+		if c.nodes[i].Region == region || c.doubts(i) {
 			continue
 		}
 		if err := c.touch(ctx, c.nodes[i]); err != nil {
