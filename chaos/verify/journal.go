@@ -57,7 +57,7 @@ func readJournal(ctx context.Context, shard uint32, r *replica, common uint64, k
 		if keep && fact != nil {
 			j.facts = append(j.facts, fact)
 			if fact.Session != "" {
-				j.games = append(j.games, recorded{seq, chain.Op()})
+				j.games = append(j.games, recorded{seq, chain.Op(), fact.Resolved})
 			}
 		}
 		return nil

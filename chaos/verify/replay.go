@@ -26,6 +26,8 @@ type evaluator struct {
 	loaded   map[wallet.Hash]gamelogic.Game
 	failed   error
 	sessions map[wallet.Ref]*sitting
+	// resolved are the rounds that two persons ended.
+	resolved map[wallet.Ref]bool
 	// fault is told of a step that came out otherwise.
 	fault func(seq uint64, detail string)
 	// from is the first sequence that is evaluated; kept counts the steps from
@@ -46,6 +48,8 @@ type sitting struct {
 type recorded struct {
 	seq uint64
 	op  wallet.Op
+	// resolved says that it ended a round by the word of two persons.
+	resolved bool
 }
 
 // newEvaluator knows the reference games and others.
@@ -54,7 +58,10 @@ func newEvaluator(ctx context.Context, others [][]byte) (*evaluator, error) {
 	for _, game := range games.All() {
 		all = append(all, game.Wasm)
 	}
-	e := &evaluator{games: map[wallet.Hash][]byte{}, loaded: map[wallet.Hash]gamelogic.Game{}, sessions: map[wallet.Ref]*sitting{}}
+	e := &evaluator{
+		games: map[wallet.Hash][]byte{}, loaded: map[wallet.Hash]gamelogic.Game{}, sessions: map[wallet.Ref]*sitting{},
+		resolved: map[wallet.Ref]bool{},
+	}
 	cfg := gamelogic.HostConfig{}
 	for _, wasm := range all {
 		digest := sha256.Sum256(wasm)
@@ -100,6 +107,10 @@ func (e *evaluator) next(ctx context.Context, r recorded) error {
 		e.keep(wallet.Ref{Wallet: o.Wallet, Number: o.Session}, r)
 	case *wallet.Incident:
 		e.keep(wallet.Ref{Wallet: o.Wallet, Number: o.Session}, r)
+	case *wallet.Resolve:
+		if r.resolved {
+			e.resolved[wallet.Ref{Wallet: o.Wallet, Number: o.Round}] = true
+		}
 	case *wallet.CloseSession:
 		ref := wallet.Ref{Wallet: o.Wallet, Number: o.Session}
 		session := e.sessions[ref]
@@ -126,28 +137,30 @@ func (e *evaluator) replay(ctx context.Context, s *sitting, seed [32]byte, seq u
 		e.fault(seq, "the revealed seed is not the one the session committed to")
 		return
 	}
-	round, offered := gamelogic.Step{}, uint32(0)
+	round, offered, last := gamelogic.Step{}, uint32(0), wallet.Ref{}
+	// A round begins where the one before is over: by its module, or by two persons.
+	enter := func(req *wallet.PlayRequest, number uint64) {
+		if len(round.State) == 0 || number != last.Number && e.resolved[last] {
+			round = gamelogic.Step{Mode: req.Mode, StakeMinor: req.StakeMinor}
+		}
+		last = wallet.Ref{Wallet: req.Wallet, Number: number}
+	}
 	for _, step := range s.steps {
 		switch op := step.op.(type) {
 		case *wallet.Play:
-			if len(round.State) == 0 {
-				round = gamelogic.Step{Mode: op.Mode, StakeMinor: op.StakeMinor}
-			}
-			e.step(ctx, s, step.seq, round, offered, op.PlayRequest, op.Basis, seed, func(out gamelogic.Outcome, err error) string { return compare(op, out, err) })
+			enter(&op.PlayRequest, op.Round)
+			e.step(ctx, s, step.seq, round, offered, op.PlayRequest, op.Basis, seed, func(out gamelogic.Outcome, err error) string {
+				return compare(e.loaded[op.Digest].Manifest(), op, out, err)
+			})
 			round.State, round.WonMinor, offered = op.State, round.WonMinor+op.WinMinor, op.NextActions
 		case *wallet.Incident:
-			if len(round.State) == 0 {
-				round = gamelogic.Step{Mode: op.Mode, StakeMinor: op.StakeMinor}
-			}
+			enter(&op.PlayRequest, op.Round)
 			e.step(ctx, s, step.seq, round, offered, op.PlayRequest, op.Basis, seed, func(out gamelogic.Outcome, err error) string {
 				if string(gamelogic.IncidentKind(err)) != op.Trap || out.DrawsDigest != op.DrawsDigest {
 					return fmt.Sprintf("recorded as the incident %s, evaluates to %v", op.Trap, err)
 				}
 				return ""
 			})
-			if len(round.State) > 0 {
-				return // frozen: how it was resolved is not the module's doing
-			}
 		}
 	}
 }
@@ -197,7 +210,13 @@ func (e *evaluator) step(ctx context.Context, s *sitting, seq uint64, round game
 }
 
 // compare names the first thing that came out otherwise.
-func compare(op *wallet.Play, out gamelogic.Outcome, err error) string {
+func compare(m *gamelogic.Manifest, op *wallet.Play, out gamelogic.Outcome, err error) string {
+	var offered uint32
+	for _, name := range out.NextActions {
+		if a, ok := m.Action(name); ok {
+			offered |= 1 << a.ID
+		}
+	}
 	switch {
 	case err != nil:
 		return "the step does not evaluate again: " + err.Error()
@@ -207,6 +226,8 @@ func compare(op *wallet.Play, out gamelogic.Outcome, err error) string {
 		return fmt.Sprintf("the win is %d, recorded %d", out.WinMinor, op.WinMinor)
 	case out.Closed != op.Closed || !bytes.Equal(out.State, op.State):
 		return "the round's state differs"
+	case offered != op.NextActions:
+		return fmt.Sprintf("the offered actions are %#x, recorded %#x", offered, op.NextActions)
 	case !bytes.Equal(out.Presentation, op.Presentation):
 		return "the presentation differs"
 	}
