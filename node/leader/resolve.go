@@ -2,10 +2,12 @@ package leader
 
 import (
 	"context"
+	"errors"
 
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -66,7 +68,7 @@ func (s *Service) speak(ctx context.Context, call *Call, op *wallet.Resolve) (wa
 // it is over. Each is committed like one of his, so whoever asks again, at this leader or the
 // next, goes on where the round stands.
 func (s *Service) playOn(ctx context.Context, call *Call, r wallet.Ref, from wallet.Meta, person string) (wallet.Result, error) {
-	for {
+	for played := false; ; {
 		var step wallet.PlayRequest
 		var ev wallet.Evaluation
 		res, err := s.commit(ctx, call, r.Wallet, func(sh *wallet.Shard) (repeat *wallet.Result, err error) {
@@ -77,9 +79,29 @@ func (s *Service) playOn(ctx context.Context, call *Call, r wallet.Ref, from wal
 		}, func() (wallet.Op, error) { return s.evaluate(ctx, from, step, ev) })
 		if err == nil && !res.Repeat {
 			s.countStep(&res, "", 0)
+			played = true
+		}
+		if err != nil && played {
+			return res, cutShort(err)
 		}
 		if err != nil || !res.RoundOpen {
 			return res, err
 		}
 	}
+}
+
+// cutShort is the error of a step for a call whose earlier steps are in the ledger: it may not
+// say that nothing changed (PROTOCOL 10).
+func cutShort(err error) error {
+	var refusal *wallet.Refusal
+	var group *consensus.Error
+	switch {
+	case errors.As(err, &refusal):
+		return &wallet.Refusal{Effect: wallet.Unknown, Code: refusal.Code, Detail: "a part of the round was played: " + refusal.Detail}
+	case errors.As(err, &group):
+		partly := *group
+		partly.Effect = wallet.Unknown
+		return &partly
+	}
+	return err
 }

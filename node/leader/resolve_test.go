@@ -123,6 +123,62 @@ func TestResolveRound_PlayOn(t *testing.T) {
 	}
 }
 
+// interrupted is a group in which something happens after the first operation.
+type interrupted struct {
+	*oneshard.Shard
+	calls int
+	by    func() error
+}
+
+func (i *interrupted) Submit(ctx context.Context, task consensus.Task) (consensus.Answer, error) {
+	if i.calls++; i.calls == 2 {
+		if err := i.by(); err != nil {
+			return consensus.Answer{}, err
+		}
+	}
+	return i.Shard.Submit(ctx, task)
+}
+
+// TestResolveRound_PlayOnCutShort: a call that has played steps never says that it changed nothing.
+func TestResolveRound_PlayOnCutShort(t *testing.T) {
+	b := newBench(t, oneshard.Operator, nil)
+	opened, err := serve[*edgereelv1.OpenSessionResponse](b, &edgereelv1.OpenSessionRequest{Wallet: b.wallet.String(), Game: "comet-spins", Key: "k"}, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	bought, err := serve[*edgereelv1.PlayResponse](b, &edgereelv1.PlayRequest{
+		Wallet: b.wallet.String(), Session: opened.GetSession().GetSession(), Step: 1, Mode: "buy", StakeMinor: 10,
+	}, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.Advance(t, 30*24*time.Hour)
+	b.backOffice()
+	playOn := func(by func() error) error {
+		b.restart(func(cfg *leader.Config) { cfg.Group = &interrupted{Shard: b.Shard, by: by} })
+		_, err := serve[*edgereelv1.ResolveRoundResponse](b, &edgereelv1.ResolveRoundRequest{
+			Wallet: b.wallet.String(), Round: bought.GetRound(), Approver: "ann", Resolution: edgereelv1.Resolution_RESOLUTION_PLAY_ON,
+		}, "")
+		return err
+	}
+	err = playOn(func() error {
+		return &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeNotLeader, Leader: "next"}
+	})
+	refused(t, err, unknown, "not_leader")
+	if leader.Leader(err) != "next" {
+		t.Errorf("the next leader is %q", leader.Leader(err))
+	}
+	frozen := func() error {
+		_, err := b.Apply(&wallet.Resolve{Wallet: b.wallet, Round: 1, Approver: "ben", Resolution: wallet.Refund})
+		return err
+	}
+	refused(t, playOn(frozen), unknown, "round_frozen")
+	refused(t, playOn(frozen), noEffect, "round_frozen") // this one played none
+	if b.metrics.steps != 3 {
+		t.Errorf("%d steps were played", b.metrics.steps)
+	}
+}
+
 // TestFreezeRound: a person stops a round that stands still, and the statement has his reason.
 func TestFreezeRound(t *testing.T) {
 	b := newBench(t, oneshard.Operator, nil)
