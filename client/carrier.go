@@ -155,6 +155,7 @@ func (f *frameCall) Receive(message any) error {
 	if status != play.StatusOK {
 		return api.FrameError(body)
 	}
+	f.carrier.lane.succeeded(f.stream)
 	if err := proto.Unmarshal(body, response); err != nil {
 		return fmt.Errorf("read the response: %w", err)
 	}

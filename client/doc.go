@@ -50,7 +50,7 @@
 // A handshake costs a node as much as twenty steps of a game. So the first stream to a
 // node takes the connection of the probe that measured it, and a player who plays has a
 // second stream, to the standby: thousands who lose their node at the same moment
-// need no handshake at the next one. Who stops playing lets it go after 20 s.
+// need no handshake at the next one. Who stops playing lets it go after 20 to 30 s.
 //
 // # Nearest node
 //

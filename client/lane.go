@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/edgereel/edgereel/transport"
@@ -66,6 +67,8 @@ const (
 	muteFor = 2 * time.Second
 	// vouchFor is how long what came after a request says that its node is there.
 	vouchFor = 2 * muteFor
+	// proveAfter is how long a new stream waits for a call before it is given one.
+	proveAfter = time.Second
 	// unservedFor is how long a node without streams is not asked for one.
 	unservedFor = 10 * time.Minute
 	// drainedFor is how long a node that drains is not asked for a stream, and
@@ -106,7 +109,9 @@ type lane struct {
 
 	ctx    context.Context
 	cancel context.CancelFunc
-	work   sync.WaitGroup // dials; Add only while not closed
+	work   sync.WaitGroup // dials and proofs; Add only while not closed
+	// proven is the last stream on which a request has succeeded.
+	proven atomic.Pointer[play.Client]
 
 	mu sync.Mutex
 	// stream is the newest one, nil before; old ones still answer what they were
@@ -121,6 +126,7 @@ type lane struct {
 	old     []*play.Client
 	dialing chan struct{} // closed when the dial under way has ended, nil without
 	reached bool          // that dial has a connection, and says hello
+	proving bool          // prove has been called since the last dial began
 	err     error         // of the last dial
 	// notBefore is when to dial again; failures are the dials since a success.
 	notBefore time.Time
@@ -165,7 +171,7 @@ func (l *lane) get(token string) (stream *play.Client, wait <-chan struct{}, err
 	case now.Before(l.notBefore):
 		return nil, nil, l.err
 	}
-	l.dialing = make(chan struct{})
+	l.dialing, l.proving = make(chan struct{}), false
 	l.work.Add(1)
 	go func() {
 		defer l.work.Done()
@@ -216,6 +222,52 @@ func (l *lane) await(ctx context.Context, token string) bool {
 	case <-ctx.Done():
 		return false
 	}
+}
+
+// succeeded is told of each request that did on a stream. From the first one on the node
+// keeps the stream, and HTTP is not needed beside it.
+func (l *lane) succeeded(stream *play.Client) {
+	if l.proven.Load() == stream {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.stream == stream {
+		l.proven.Store(stream)
+		l.link.Relieve()
+	}
+}
+
+// prove has a request made on a new stream unless a call takes it soon, once for each dial.
+// A node ends a stream without a success after 10 s: who plays more slowly would dial at each
+// step, and never find it open.
+func (l *lane) prove(request func(context.Context)) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.closed || l.proving {
+		return
+	}
+	l.proving = true
+	dialed := l.dialing
+	l.work.Go(func() {
+		if dialed != nil {
+			<-dialed // ends with the lane
+		}
+		select {
+		case <-time.After(proveAfter):
+		case <-l.ctx.Done():
+			return
+		}
+		if l.unproven() {
+			request(l.ctx)
+		}
+	})
+}
+
+func (l *lane) unproven() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.stream != nil && l.stream != l.proven.Load()
 }
 
 // bound shortens the time of an attempt to the moment at which the line counts as quiet.

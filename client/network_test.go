@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -116,6 +117,28 @@ type simulated struct {
 	nodes map[string]*listener
 	// authority issues the nodes' certificates.
 	authority *transport.Authority
+	// sent counts the player's packets.
+	sent atomic.Int64
+}
+
+// playerSocket opens a socket whose packets are counted.
+func (s *simulated) playerSocket() (net.PacketConn, error) {
+	socket, err := s.net.ListenPacket("player", 0)
+	if err != nil {
+		return nil, err
+	}
+	return &counted{PacketConn: socket, Refuser: socket.(transport.Refuser), sent: &s.sent}, nil
+}
+
+type counted struct {
+	net.PacketConn
+	transport.Refuser
+	sent *atomic.Int64
+}
+
+func (c *counted) WriteTo(packet []byte, to net.Addr) (int, error) {
+	c.sent.Add(1)
+	return c.PacketConn.WriteTo(packet, to)
 }
 
 func host(address string) string { return strings.TrimSuffix(address, ":1") }
@@ -155,7 +178,7 @@ func simulate(t *testing.T, b *bank, tcp *lines) (client.Config, network) {
 	}
 	reach, err := transport.NewHTTPClient(transport.HTTPConfig{
 		Roots: credentials.Roots(), LookupHost: s.net.LookupHost,
-		PacketConn: func() (net.PacketConn, error) { return s.net.ListenPacket("player", 0) },
+		PacketConn: s.playerSocket,
 		DialTCP:    tcp.dial,
 	})
 	if err != nil {

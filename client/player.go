@@ -113,6 +113,7 @@ func (p *Player) play(ctx context.Context, request *edgereelv1.PlayRequest, yiel
 	request = proto.CloneOf(request)
 	request.Wallet = p.wallet
 	ask := &edgereelv1.LookUpStepRequest{Wallet: p.wallet, Session: request.GetSession(), Step: request.GetStep()}
+	streamed := p.stats.Streamed
 	response, err := p.run(ctx, operation{
 		kind: "play", request: request, yields: yields,
 		send:   func(ctx context.Context, n *node) (proto.Message, error) { return n.player.Play(ctx, request) },
@@ -122,6 +123,9 @@ func (p *Player) play(ctx context.Context, request *edgereelv1.PlayRequest, yiel
 	if err == nil {
 		p.inRound = played.GetRoundOpen()
 		p.c.sits(p.token, p.wallet)
+		if p.stats.Streamed == streamed {
+			p.c.keepStream(p.at, seat{token: p.token, wallet: p.wallet})
+		}
 	}
 	return played, err
 }

@@ -1,6 +1,8 @@
 package client_test
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -84,6 +86,89 @@ func TestStandby_NodeDiesInARest(t *testing.T) {
 				t.Logf("the step took %s", took)
 				if took > 650*time.Millisecond {
 					t.Errorf("the step took %s", took)
+				}
+			})
+		})
+	}
+}
+
+// TestRest_Packets: a player who rests sends a packet each 25 s and lets his standby go, also
+// where HTTP carried a step of his while the stream opened.
+func TestRest_Packets(t *testing.T) {
+	for name, pauses := range map[string][]time.Duration{
+		"played at once":      {0, time.Second},
+		"looked around first": {5 * time.Second, time.Second},
+		"came back":           {0, 3 * time.Minute},
+	} {
+		t.Run(name, func(t *testing.T) {
+			seated(t, func(s *simulated, play func() time.Duration) {
+				for _, pause := range pauses {
+					pass(pause)
+					play()
+				}
+				pass(3 * time.Second)
+				before := s.sent.Load()
+				pass(110 * time.Second)
+				sent := s.sent.Load() - before
+				if t.Logf("%d packets", sent); sent > 8 {
+					t.Errorf("%d packets in a rest of 110 s", sent)
+				}
+			})
+		})
+	}
+}
+
+// TestRest_HTTPInUseIsKept: calls that no stream carries keep their connection, also one that
+// is under way while the stream opens.
+func TestRest_HTTPInUseIsKept(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cfg, n := overStreams(t, newBank(nil))
+		cfg.Stream = client.StreamAuto
+		c, err := client.New(t.Context(), cfg)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		get := func() *http.Response {
+			t.Helper()
+			response, err := cfg.HTTP.RoundTrip(httptest.NewRequestWithContext(t.Context(), http.MethodGet, "https://eu:1/", nil))
+			if err != nil {
+				t.Fatal(err)
+			}
+			return response
+		}
+		held := get()
+		if _, err := c.Player("token", "w").Play(t.Context(), step(1)); err != nil {
+			t.Fatal(err)
+		}
+		pass(5 * time.Second)
+		_ = held.Body.Close()
+		for range 3 {
+			_ = get().Body.Close()
+			pass(20 * time.Second)
+		}
+		if greeted := n.(*simulated).nodes["eu"].endpoint.Stats().Accepted; greeted != 2 {
+			t.Errorf("%d handshakes, want one for the stream and one for HTTP", greeted)
+		}
+	})
+}
+
+// TestRest_SlowPlayerKeepsHisStream: HTTP carries a player's first step while his stream
+// opens, and the next one comes later than a node keeps a stream that has carried nothing.
+func TestRest_SlowPlayerKeepsHisStream(t *testing.T) {
+	for _, pause := range []time.Duration{15 * time.Second, 35 * time.Second} {
+		t.Run(pause.String(), func(t *testing.T) {
+			seated(t, func(s *simulated, play func() time.Duration) {
+				pass(5 * time.Second) // the probe's connection ends
+				play()
+				pass(pause)
+				before := s.nodes["eu"].endpoint.Stats().Accepted
+				for range 5 {
+					play()
+					pass(pause)
+				}
+				if more := s.nodes["eu"].endpoint.Stats().Accepted - before; more != 0 {
+					t.Errorf("five more steps took %d handshakes", more)
 				}
 			})
 		})

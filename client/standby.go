@@ -13,6 +13,27 @@ import (
 // seat is whose token opens the play stream to the standby.
 type seat struct{ token, wallet string }
 
+// read makes a request that the node answers by itself.
+func (s seat) read(ctx context.Context, n *node) error {
+	ctx = context.WithValue(ctx, attemptKey{}, &attempt{token: s.token})
+	_, err := n.player.GetWallet(ctx, &edgereelv1.GetWalletRequest{Wallet: s.wallet, Stale: true})
+	return err
+}
+
+// keepStream has a node keep the stream that opened while HTTP carried a player's step.
+func (c *Client) keepStream(n *node, player seat) {
+	if n.lane == nil {
+		return
+	}
+	n.lane.prove(func(ctx context.Context) {
+		ctx, cancel := context.WithTimeout(ctx, c.cfg.ProbeWait)
+		defer cancel()
+		if err := player.read(ctx, n); err != nil {
+			c.cfg.Logger.Debug("a new play stream did not answer", "node", n.Name, "error", err)
+		}
+	})
+}
+
 // sits notes a player who plays. The first one has the standby warmed soon.
 func (c *Client) sits(token, wallet string) {
 	if c.seat.Load() != nil || !c.seat.CompareAndSwap(nil, &seat{token: token, wallet: wallet}) {
@@ -101,8 +122,7 @@ func (c *Client) touch(ctx context.Context, n *node) error {
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.ProbeWait)
 	defer cancel()
 	if seat := c.seat.Load(); seat != nil && n.lane != nil && n.lane.await(ctx, seat.token) {
-		ctx = context.WithValue(ctx, attemptKey{}, &attempt{token: seat.token})
-		_, err := n.player.GetWallet(ctx, &edgereelv1.GetWalletRequest{Wallet: seat.wallet, Stale: true})
+		err := seat.read(ctx, n)
 		if err != nil {
 			c.seat.CompareAndSwap(seat, nil) // its token may have ended
 		}

@@ -14,6 +14,9 @@ import (
 // allow 128; one more would wait for any of them, perhaps for a shard without a leader.
 const maxRunning = 100
 
+// relievedFor is how long a connection waits for another request after a link took over.
+const relievedFor = time.Second
+
 // publicHost is what the client knows of one host:port.
 type publicHost struct {
 	slot *h3Slot // newest dial, nil before the first
@@ -39,6 +42,8 @@ type h3Slot struct {
 	err     error
 	running int
 	unused  *time.Timer
+	// relieved says that a link to its host has taken over since its last request began.
+	relieved bool
 	// forLink is a dial for a link, begun then; linked says that one has taken it.
 	forLink, linked bool
 	began           time.Time
@@ -124,6 +129,7 @@ func (h *publicHost) holds(slot *h3Slot) bool { return h.slot == slot || slices.
 
 // take books a request.
 func (s *h3Slot) take() {
+	s.relieved = false
 	if s.running++; s.unused != nil {
 		s.unused.Stop()
 	}
@@ -162,7 +168,7 @@ func (c *HTTPClient) dial(host string, slot *h3Slot) {
 	if slot.err == nil {
 		slot.client = c.h3.NewClientConn(slot.conn)
 		c.mu.Lock()
-		slot.unused = time.AfterFunc(c.cfg.UnusedTimeout, func() { c.closeUnused(slot) })
+		slot.unused = time.AfterFunc(c.unusedFor(slot), func() { c.closeUnused(slot) })
 		c.mu.Unlock()
 		context.AfterFunc(slot.conn.Context(), func() { slot.unused.Stop() })
 	}
@@ -187,8 +193,32 @@ func (c *HTTPClient) release(slot *h3Slot) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if slot.running--; slot.running == 0 && slot.unused != nil {
-		slot.unused.Reset(c.cfg.UnusedTimeout)
+		slot.unused.Reset(c.unusedFor(slot))
 	}
+}
+
+// relieve has the connection that carried a host's requests while a link opened end soon,
+// unless more of them come: it sends a hundred keep-alives for each one of the link.
+func (c *HTTPClient) relieve(host string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	known := c.hosts[host]
+	if known == nil || !known.slot.usable() {
+		return
+	}
+	slot := known.slot
+	slot.relieved = true
+	if slot.running == 0 && slot.unused != nil {
+		slot.unused.Reset(c.unusedFor(slot))
+	}
+}
+
+// unusedFor is how long a connection stays open without requests; called with the mutex held.
+func (c *HTTPClient) unusedFor(slot *h3Slot) time.Duration {
+	if slot.relieved {
+		return min(relievedFor, c.cfg.UnusedTimeout)
+	}
+	return c.cfg.UnusedTimeout
 }
 
 func (c *HTTPClient) closeUnused(slot *h3Slot) {

@@ -38,7 +38,7 @@ type HTTPConfig struct {
 	// IdleTimeout after which a silent server is given up, with its requests;
 	// 0 is 1 s. KeepAlive asks it before; 0 is a quarter.
 	IdleTimeout, KeepAlive time.Duration
-	// UnusedTimeout closes connections without requests; 0 is 30 s.
+	// UnusedTimeout closes connections without requests; 0 is 30 s. See also Link.Relieve.
 	UnusedTimeout time.Duration
 	// Now is the clock; nil is time.Now.
 	Now func() time.Time

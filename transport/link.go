@@ -22,6 +22,8 @@ const alertNoApplicationProtocol = 0x100 + 120
 type Link struct {
 	conn   *quic.Conn
 	stream *quic.Stream
+	client *HTTPClient
+	addr   string
 }
 
 // DialLink connects to host:port for a public protocol over the client's
@@ -48,7 +50,7 @@ func (c *HTTPClient) DialLink(ctx context.Context, addr, alpn string) (*Link, er
 		_ = conn.CloseWithError(codeDone, "")
 		return nil, fmt.Errorf("open stream to %s: %w", addr, err)
 	}
-	return &Link{conn: conn, stream: stream}, nil
+	return &Link{conn: conn, stream: stream, client: c, addr: addr}, nil
 }
 
 func (c *HTTPClient) linkConn(ctx context.Context, addr, alpn string) (*quic.Conn, error) {
@@ -108,6 +110,10 @@ func (l *Link) CloseWrite() error { return l.stream.Close() }
 func (l *Link) Close(code uint64, reason string) {
 	_ = l.conn.CloseWithError(quic.ApplicationErrorCode(code), reason)
 }
+
+// Relieve says that the link carries the calls now. The HTTP/3 connection to its node ends a
+// second after its last answer, unless another request comes.
+func (l *Link) Relieve() { l.client.relieve(l.addr) }
 
 // Received counts the packets that came, those without data included: a node that is
 // there acknowledges what it is sent even where it has no answer yet.
