@@ -1,8 +1,10 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"path/filepath"
 	"time"
 
@@ -15,38 +17,45 @@ const archiveEvery = time.Minute
 
 // archiveOf is the folder of a shard in the archive, "" for none. It names no cluster: one
 // that is recovered reads on where the old one has written, and digests tell them apart.
-func (n *Node) archiveOf(shard uint32) string {
-	if folder := n.cfg.Storage.Archive.Folder; folder != "" {
+func archiveOf(folder string, shard uint32) string {
+	if folder != "" {
 		return filepath.Join(folder, fmt.Sprintf("%08x", shard))
 	}
 	return ""
 }
 
-// archive moves the segments of a journal away whose last operation is older than after.
-func (n *Node) archive(r *replica, after time.Duration) {
+// archiver moves the segments of a journal away whose last operation is older than after.
+type archiver struct {
+	journal *storage.Journal
+	after   time.Duration
+	now     func() time.Time
+	log     *slog.Logger
+}
+
+func (a archiver) run(ctx context.Context) {
 	told := time.Time{}
 	for {
-		err := n.archiveOld(r.journal, after)
+		err := a.archiveOld(ctx)
 		if errors.Is(err, storage.ErrClosed) || errors.Is(err, storage.ErrFailed) {
 			return
 		}
 		if err != nil && time.Since(told) > time.Hour {
 			told = time.Now()
-			n.log.Error("old journal segments stay in the data folder", "shard", r.shard.ID, "error", err)
+			a.log.Error("old journal segments stay in the data folder", "error", err)
 		}
-		if rest(n.ctx, min(archiveEvery, max(after, time.Second))) != nil {
+		if rest(ctx, min(archiveEvery, max(a.after, time.Second))) != nil {
 			return
 		}
 	}
 }
 
-func (n *Node) archiveOld(journal *storage.Journal, after time.Duration) error {
-	for n.ctx.Err() == nil {
-		ref, ok := journal.FirstHere()
+func (a archiver) archiveOld(ctx context.Context) error {
+	for ctx.Err() == nil {
+		ref, ok := a.journal.FirstHere()
 		if !ok {
 			return nil
 		}
-		last, err := journal.Get(ref.Last)
+		last, err := a.journal.Get(ref.Last)
 		if err != nil {
 			return fmt.Errorf("read its age: %w", err)
 		}
@@ -54,10 +63,10 @@ func (n *Node) archiveOld(journal *storage.Journal, after time.Duration) error {
 		if err != nil {
 			return fmt.Errorf("read its age: %w", err)
 		}
-		if n.now().Sub(time.UnixMilli(result.TimeMS)) < after {
+		if a.now().Sub(time.UnixMilli(result.TimeMS)) < a.after {
 			return nil
 		}
-		if err := journal.Archive(ref); err != nil {
+		if err := a.journal.Archive(ref); err != nil {
 			return fmt.Errorf("archive it: %w", err)
 		}
 	}

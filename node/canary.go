@@ -4,11 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
-	"sync"
 
-	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/canary"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage/blobs"
@@ -21,7 +18,7 @@ func (n *Node) startCanary() error {
 		return nil
 	}
 	watcher, err := canary.New(canary.Config{
-		Releases: canaryReleases{n}, Cluster: canaryCluster{n}, Metrics: n.tel.Metrics, Now: n.now, Logger: n.log,
+		Releases: canaryReleases{n.registry, n.blobs}, Cluster: n.tallies, Metrics: n.tel.Metrics, Now: n.now, Logger: n.log,
 	})
 	if err != nil {
 		return err
@@ -31,13 +28,16 @@ func (n *Node) startCanary() error {
 }
 
 // canaryReleases is the registry as the watcher needs it.
-type canaryReleases struct{ n *Node }
+type canaryReleases struct {
+	registry *registry.Service
+	blobs    *blobs.Store
+}
 
-func (r canaryReleases) Leads() bool { return r.n.registry.Leads() }
+func (r canaryReleases) Leads() bool { return r.registry.Leads() }
 
 func (r canaryReleases) Canaries() []canary.Canary {
 	var list []canary.Canary
-	for _, d := range r.n.registry.State().AllDesired() {
+	for _, d := range r.registry.State().AllDesired() {
 		if d.Canary == nil {
 			continue
 		}
@@ -52,7 +52,7 @@ func (r canaryReleases) Canaries() []canary.Canary {
 
 func (r canaryReleases) Live() []canary.Canary {
 	var list []canary.Canary
-	state := r.n.registry.State()
+	state := r.registry.State()
 	for _, d := range state.AllDesired() {
 		if d.Live == nil || !d.Enabled {
 			continue
@@ -68,11 +68,11 @@ func (r canaryReleases) Live() []canary.Canary {
 // Report reads the stored report of a canary's check. Every node that holds the
 // registry's blobs has it, or soon will.
 func (r canaryReleases) Report(_ context.Context, c canary.Canary) ([]byte, error) {
-	release := r.n.registry.State().Release(c.Game, c.Version)
+	release := r.registry.State().Release(c.Game, c.Version)
 	if release == nil || release.Report.IsZero() {
 		return nil, fmt.Errorf("the registry lists no report of %s", c)
 	}
-	report, err := r.n.blobs.Read(blobs.Digest(release.Report))
+	report, err := r.blobs.Read(blobs.Digest(release.Report))
 	if err != nil {
 		return nil, fmt.Errorf("read the report of %s: %w", c, err)
 	}
@@ -80,13 +80,13 @@ func (r canaryReleases) Report(_ context.Context, c canary.Canary) ([]byte, erro
 }
 
 func (r canaryReleases) Rollback(ctx context.Context, c canary.Canary, reason string) error {
-	_, err := r.n.registry.Submit(ctx, registry.Op{
+	_, err := r.registry.Submit(ctx, registry.Op{
 		Person: registry.Watcher, Reason: shorten(reason, maxReasonBytes),
 		Move: &registry.Move{Game: c.Game, Version: c.Version, To: registry.RolledBack, IfModule: registry.Digest(c.Module)},
 	})
 	var refusal *registry.Refusal
 	if errors.As(err, &refusal) {
-		if now := r.n.registry.State().Release(c.Game, c.Version); now == nil || now.Phase != registry.Canary {
+		if now := r.registry.State().Release(c.Game, c.Version); now == nil || now.Phase != registry.Canary {
 			return nil // somebody else was quicker
 		}
 	}
@@ -96,43 +96,7 @@ func (r canaryReleases) Rollback(ctx context.Context, c canary.Canary, reason st
 // maxReasonBytes is what the registry keeps of a reason.
 const maxReasonBytes = 512
 
+// shorten cuts between two characters: the registry refuses a reason that is not UTF-8.
 func shorten(text string, most int) string {
-	if len(text) <= most {
-		return text
-	}
-	return text[:most]
-}
-
-// canaryCluster asks the nodes that vote for shards.
-type canaryCluster struct{ n *Node }
-
-func (c canaryCluster) Tallies(ctx context.Context, game string) []*edgereelv1.TalliesReply {
-	var nodes []string
-	for _, s := range c.n.cfg.Shards {
-		for _, v := range c.n.votersOf(s.ID, s.Voters) {
-			if !slices.Contains(nodes, v) {
-				nodes = append(nodes, v)
-			}
-		}
-	}
-	var mu sync.Mutex
-	var replies []*edgereelv1.TalliesReply
-	var calls sync.WaitGroup
-	for _, node := range nodes {
-		calls.Go(func() {
-			reply := &edgereelv1.TalliesReply{}
-			if node == c.n.cfg.Node {
-				reply = c.n.tallies(game, nil)
-			} else if err := c.n.peers.call(ctx, node, methodTallies, &edgereelv1.TalliesRequest{Version: peerVersion, Game: game}, reply); err != nil {
-				c.n.log.Debug("no tallies", "member", node, "error", err)
-				return
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			replies = append(replies, reply)
-		})
-	}
-	calls.Wait()
-	slices.SortFunc(replies, func(a, b *edgereelv1.TalliesReply) int { return strings.Compare(a.GetNode(), b.GetNode()) })
-	return replies
+	return strings.ToValidUTF8(text[:min(len(text), most)], "")
 }

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/node/membership"
 )
 
 // methodCompare is the mesh call by which replicas prove that they hold the same.
@@ -27,11 +26,11 @@ func (n *Node) compare(shard uint32, st standing) *consensus.CompareConfig {
 			n.tel.Metrics.StandsStill(shard, behind)
 			if behind == 0 {
 				n.log.Info("a replica moves again", "shard", shard)
-				n.setTrouble(shard, "")
+				n.roster.setTrouble(shard, "")
 				return
 			}
 			n.log.Error("a replica stands still while its leader commits", "shard", shard, "behind", behind)
-			n.setTrouble(shard, fmt.Sprintf("stands still although its leader commits, %d operations behind: look at this node's disk and log; if it lasts, restart the node", behind))
+			n.roster.setTrouble(shard, fmt.Sprintf("stands still although its leader commits, %d operations behind: look at this node's disk and log; if it lasts, restart the node", behind))
 		},
 	}
 }
@@ -65,35 +64,10 @@ func (n *Node) differs(shard uint32, st standing, d consensus.Difference) {
 	n.log.Error("a replica differs", "shard", shard, "epoch", d.Epoch, "shard_seq", d.Seq, "own_hash", d.Own.String(),
 		"majority_hash", d.Majority.String(), "agree", d.Agree, "what_to_do", trouble)
 	n.tel.Metrics.Differs(shard, true)
-	n.setTrouble(shard, trouble)
-	n.mu.Lock()
-	n.out[shard] = true
-	n.mu.Unlock()
+	n.roster.setTrouble(shard, trouble)
+	n.roster.takeOut(shard)
 	n.router.Attach(shard, nil, nil)
 	n.router.LeaderChanged(shard)
-	n.leads(shard, false)
-	if err := n.members.UpdateMeta(func(s *membership.Status) { s.Keeps = n.keeps() }); err != nil {
-		n.log.Warn("kept shards not gossiped", "error", err)
-	}
-}
-
-func (n *Node) setTrouble(shard uint32, text string) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.troubles[shard] = text
-}
-
-// trouble is what keeps this node's replica of a shard from doing its part, "" for
-// nothing.
-func (n *Node) trouble(shard uint32) string {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.troubles[shard]
-}
-
-// isOut says whether this node's replica of a shard was found to differ.
-func (n *Node) isOut(shard uint32) bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.out[shard]
+	n.roster.leads(shard, false)
+	n.roster.tellKept()
 }

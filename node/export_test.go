@@ -29,7 +29,7 @@ func (n *Node) Builds(shard uint32, game string) (b wallet.GameBuilds) {
 
 // AwaitMeter says why modules that a version of the meter charges have to wait.
 func (n *Node) AwaitMeter(ctx context.Context, version uint16) error {
-	return n.awaitMeter(ctx, version)
+	return spread{roster: n.roster, peers: n.peers}.awaitMeter(ctx, version)
 }
 
 // Pins reports whether this node's replica of a shard needs a module.

@@ -11,7 +11,6 @@ import (
 	"github.com/edgereel/edgereel/consensus/plain"
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/node/gateway"
-	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
 	"github.com/edgereel/edgereel/node/telemetry"
@@ -159,7 +158,7 @@ func (n *Node) startGames() error {
 		builtin = append(builtin, releases.Builtin{Wasm: g.Wasm, Par: g.Par})
 	}
 	n.releases, err = releases.New(n.ctx, releases.Config{
-		Node: n.cfg.Node, Host: n.host, Blobs: n.blobs, Registry: n.registry, Fetch: n.bulk, Peers: n.alivePeers,
+		Node: n.cfg.Node, Host: n.host, Blobs: n.blobs, Registry: n.registry, Fetch: n.bulk, Peers: n.roster.alivePeers,
 		Builtin: builtin, MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Stakes: n.stakeLimits(), Now: n.now, Metrics: n.tel.Metrics, Logger: n.log,
 	})
 	if err != nil {
@@ -168,7 +167,6 @@ func (n *Node) startGames() error {
 	n.onClose("releases", n.releases.Close)
 	_ = listCompiled() // a crash must not cost the program's own games
 	n.modules = n.releases.Builtins()
-	n.fetchModule = n.releases.Want
 	return nil
 }
 
@@ -181,21 +179,6 @@ func (n *Node) startReleases() {
 	n.releases.Start(shards)
 	// The reconcilers end before the replicas they write to.
 	n.onClose("releases of the shards", n.releases.Close)
-}
-
-// alivePeers lists the other nodes that are alive, those near first.
-func (n *Node) alivePeers() []string {
-	var near, far []string
-	for _, m := range n.members.Members() {
-		switch {
-		case m.Self || m.State != membership.StateAlive:
-		case m.Region == n.cfg.Region:
-			near = append(near, m.Node)
-		default:
-			far = append(far, m.Node)
-		}
-	}
-	return append(near, far...)
 }
 
 // listGames joins what the releases say with whether the shards take rounds.

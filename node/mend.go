@@ -34,8 +34,8 @@ type mender struct {
 	news  chan struct{}
 }
 
-func newMender(n *Node) *mender {
-	return &mender{peers: n.peers, log: n.log, tell: n.tel.Metrics.SegmentDamaged, news: make(chan struct{}, 1)}
+func newMender(peers *peers, log *slog.Logger, tell func()) *mender {
+	return &mender{peers: peers, log: log, tell: tell, news: make(chan struct{}, 1)}
 }
 
 // damaged wakes the mender; the journal calls it.

@@ -21,23 +21,23 @@ const (
 
 // awaitMeter refuses a module that not every voter of a shard can charge: players whose
 // shard such a voter leads would be refused. All builds know the oldest meter.
-func (n *Node) awaitMeter(ctx context.Context, version uint16) error {
+func (sp spread) awaitMeter(ctx context.Context, version uint16) error {
 	if version <= meter.Oldest {
 		return nil
 	}
 	var ask []string
-	for _, s := range n.cfg.Shards {
-		if r := n.replicas[s.ID]; r != nil && !n.isOut(s.ID) {
+	for _, s := range sp.roster.cfg.Shards {
+		if r := sp.roster.replicas[s.ID]; r != nil && !sp.roster.isOut(s.ID) {
 			known := false
 			r.group.View(func(sh *wallet.Shard) { known = sh.Head().Version >= meterLedger })
 			if known { // the shard goes there once all its voters do, and never back
 				continue
 			}
 		}
-		ask = append(ask, n.votersOf(s.ID, s.Voters)...)
+		ask = append(ask, sp.roster.votersOf(s.ID, s.Voters)...)
 	}
-	ask = slices.DeleteFunc(ask, func(voter string) bool { return voter == n.cfg.Node })
-	old := without(ctx, meterLedger, ask, n.peers.ledgerVersion)
+	ask = slices.DeleteFunc(ask, func(voter string) bool { return voter == sp.roster.cfg.Node })
+	old := without(ctx, meterLedger, ask, sp.peers.ledgerVersion)
 	if len(old) == 0 {
 		return nil
 	}

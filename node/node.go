@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/consensus/plain"
 	"github.com/edgereel/edgereel/gamelogic"
@@ -29,7 +30,6 @@ import (
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/play"
 	"github.com/edgereel/edgereel/transport/trunk"
-	"github.com/edgereel/edgereel/wallet"
 )
 
 // methodForward is the mesh call of a forwarded request.
@@ -42,7 +42,8 @@ const (
 	shutdownTimeout = 3 * time.Second
 )
 
-// Node is one running node. Its fields are set by New; mu guards led, out and troubles.
+// Node is one running node. It starts its parts and hands each what it needs.
+// Its fields are set by New.
 type Node struct {
 	opts Options
 	cfg  config.Config
@@ -50,22 +51,24 @@ type Node struct {
 	log  *slog.Logger
 	now  func() time.Time
 
-	mesh    *transport.Mesh
-	rpc     *transport.RPC
-	trunk   *trunk.Trunk
-	peers   *peers
-	room    *room
-	members *membership.Membership
-	store   *storage.Store
-	life    consensus.Life
+	mesh     *transport.Mesh
+	rpc      *transport.RPC
+	trunk    *trunk.Trunk
+	peers    *peers
+	room     *room
+	identity *identity
+	roster   *roster
+	cluster  *clusterService
+	tallies  *tallies
+	members  *membership.Membership
+	store    *storage.Store
+	life     consensus.Life
 	// recovered is the cluster this folder was recovered from, "" for none.
 	recovered string
 	host      *gamelogic.Host
 	modules   modulesOf
-	// times are those of this node's evaluations. fetchModule asks for a module
-	// that this node lacks and returns at once; nil where nobody delivers any.
+	// times are those of this node's evaluations.
 	times       *leader.Times
-	fetchModule func(digest wallet.Hash)
 	blobs       *blobs.Store
 	bulk        *transport.Bulk
 	registry    *registry.Service
@@ -91,15 +94,6 @@ type Node struct {
 	// cleanup lists what Close ends, in the order it was started.
 	cleanup []cleanup
 
-	mu  sync.Mutex
-	led map[uint32]bool
-	// out are the shards whose replica here was found to differ, troubles what
-	// operators should know of the replicas.
-	out      map[uint32]bool
-	troubles map[uint32]string
-
-	reloading sync.Mutex // one Reload at a time
-
 	closing  sync.Once
 	closeErr error
 }
@@ -122,17 +116,21 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	if opts.Rand == nil {
 		opts.Rand = rand.Reader
 	}
+	if opts.FreeBytes == nil {
+		opts.FreeBytes = storage.FreeBytes
+	}
 	if opts.Games == nil {
 		opts.Games = games.All()
 	}
 	n := &Node{
 		opts: opts, cfg: opts.Config, tel: opts.Telemetry, log: opts.Telemetry.Log, now: opts.Now,
-		replicas: map[uint32]*replica{}, led: map[uint32]bool{}, out: map[uint32]bool{}, troubles: map[uint32]string{}, times: leader.NewTimes(),
+		replicas: map[uint32]*replica{}, times: leader.NewTimes(),
 	}
-	n.room = newRoom(n)
+	n.room = &room{dir: n.cfg.Data, free: opts.FreeBytes, log: n.log}
 	n.ctx, n.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	for _, start := range []func() error{
-		n.startSecrets, n.startStore, n.startTransport, n.startMembership, n.startRegistry, n.startGames, n.startShards, n.startPublic, n.startAdmin,
+		n.startSecrets, n.startStore, n.startTransport, n.startMembership, n.startRegistry, n.startRoster,
+		n.startGames, n.startShards, n.startPublic, n.startAdmin,
 	} {
 		if err := start(); err != nil {
 			if n.ctx.Err() != nil {
@@ -162,23 +160,6 @@ func (n *Node) fatal(err error) {
 	n.cancel(fmt.Errorf("the node must stop: %w", err))
 }
 
-// leads keeps the gossiped list of led shards up to date.
-func (n *Node) leads(shard uint32, leads bool) {
-	n.mu.Lock()
-	n.led[shard] = leads
-	var led []uint32
-	for id, yes := range n.led {
-		if yes {
-			led = append(led, id)
-		}
-	}
-	n.mu.Unlock()
-	slices.Sort(led)
-	if err := n.members.UpdateMeta(func(s *membership.Status) { s.Leads = led }); err != nil {
-		n.log.Warn("led shards not gossiped", "error", err)
-	}
-}
-
 // Failed is closed when the node must stop by itself; Err tells why.
 func (n *Node) Failed() <-chan struct{} { return n.ctx.Done() }
 
@@ -194,11 +175,45 @@ func (n *Node) Group(shard uint32) *consensus.Group {
 	return nil
 }
 
+// Status tells what this node knows of the cluster.
+func (n *Node) Status(ctx context.Context, req *edgereelv1.StatusRequest) (*edgereelv1.StatusResponse, error) {
+	return n.cluster.Status(ctx, req)
+}
+
+// AddVoter brings a node one step nearer to voting.
+func (n *Node) AddVoter(ctx context.Context, req *edgereelv1.AddVoterRequest) (*edgereelv1.AddVoterResponse, error) {
+	return n.cluster.AddVoter(ctx, req)
+}
+
+// RemoveVoter takes a node out of a group.
+func (n *Node) RemoveVoter(ctx context.Context, req *edgereelv1.RemoveVoterRequest) (*edgereelv1.RemoveVoterResponse, error) {
+	return n.cluster.RemoveVoter(ctx, req)
+}
+
 // Drain prepares a planned stop: no new players, leadership given away, the
 // others told. It returns when that is done or ctx ends.
 func (n *Node) Drain(ctx context.Context) error {
 	err := n.drainNode(ctx)
 	return joinErr(err, n.members.Leave(leaveTimeout))
+}
+
+// drainNode has this node give its leaderships away. It goes on serving and voting, so
+// that nothing is lost if it is not stopped after all.
+func (n *Node) drainNode(ctx context.Context) error {
+	n.tel.Health.Draining()
+	// Players of a stream leave first: what they still sent is answered.
+	n.streams.Drain()
+	err := n.members.UpdateMeta(func(s *membership.Status) { s.Draining = true })
+	// All shards at once: one that finds no heir must not hold up the others.
+	drained := make(chan error, len(n.replicas)+1)
+	n.wg.Go(func() { drained <- n.resignRegistry(ctx) })
+	for _, r := range n.replicas {
+		n.wg.Go(func() { drained <- r.group.Drain(ctx) })
+	}
+	for range len(n.replicas) + 1 {
+		err = joinErr(err, <-drained)
+	}
+	return err
 }
 
 // Close ends everything and waits for it, newest first. It is idempotent.

@@ -196,7 +196,7 @@ func (n *Node) servePeer(ctx context.Context, peer transport.Identity, method st
 	case reach.Method:
 		return reach.Serve(ctx, n.rpc, peer.Node, n.now)
 	case methodOperate:
-		return n.serveOperate(ctx, body)
+		return n.cluster.serveOperate(ctx, body)
 	case methodMarks:
 		return n.serveMarks(peer.Node, body)
 	case methodTestify:
@@ -206,7 +206,7 @@ func (n *Node) servePeer(ctx context.Context, peer transport.Identity, method st
 	case methodCompare:
 		return n.serveCompare(body)
 	case methodTiming:
-		return n.serveTiming(peer.Node, body)
+		return n.timing.serve(peer.Node, body)
 	case registry.MethodCommand:
 		return n.registry.ServeCommand(ctx, body)
 	case registry.MethodState:
@@ -216,7 +216,7 @@ func (n *Node) servePeer(ctx context.Context, peer transport.Identity, method st
 		if err := proto.Unmarshal(body, &req); err != nil {
 			return nil, fmt.Errorf("read tallies request: %w", err)
 		}
-		return n.serveTallies(&req)
+		return n.tallies.serve(&req)
 	case methodSegment:
 		var req edgereelv1.SegmentRequest
 		if err := proto.Unmarshal(body, &req); err != nil {

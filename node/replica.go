@@ -10,6 +10,7 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/rounds"
+	"github.com/edgereel/edgereel/node/router"
 	"github.com/edgereel/edgereel/node/telemetry"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/transport/raftnet"
@@ -65,10 +66,10 @@ func (n *Node) openReplica(shard config.Shard) (*replica, error) {
 // openCopy opens a copy of a shard: journal, Raft group, and the service that
 // answers for it when this node leads.
 func (n *Node) openCopy(shard config.Shard, st standing) (*replica, error) {
-	r, kept := &replica{shard: shard, standing: st, mend: newMender(n)}, st.kept(shard.ID)
+	r, kept := &replica{shard: shard, standing: st, mend: newMender(n.peers, n.log, n.tel.Metrics.SegmentDamaged)}, st.kept(shard.ID)
 	var err error
 	r.journal, err = storage.OpenJournal(storage.JournalConfig{
-		Archive: n.archiveOf(shard.ID), Dir: n.store.JournalDir(kept), Shard: shard.ID, SegmentRecords: n.opts.SegmentRecords, VerifySegments: verifiedSegments,
+		Archive: archiveOf(n.cfg.Storage.Archive.Folder, shard.ID), Dir: n.store.JournalDir(kept), Shard: shard.ID, SegmentRecords: n.opts.SegmentRecords, VerifySegments: verifiedSegments,
 		SetAside: len(shard.Voters) > 1 || shard.Join, OnDamage: r.mend.damaged, Logger: n.log, OnFatal: n.fatal,
 	})
 	if err != nil {
@@ -85,10 +86,10 @@ func (n *Node) openCopy(shard config.Shard, st standing) (*replica, error) {
 	}
 	stream := raftnet.New(raftnet.Config{Stream: n.mesh.RaftLayer(shard.ID), Timeout: raftTimeout, MaxInFlight: 4})
 	r.group, err = consensus.Open(consensus.Config{
-		Cluster: n.cfg.Cluster, RecoveredFrom: n.recovered, Shard: shard.ID, Node: n.cfg.Node, Voters: shard.Voters, Join: shard.Join, HomeOf: n.homeOf(shard.Home),
+		Cluster: n.cfg.Cluster, RecoveredFrom: n.recovered, Shard: shard.ID, Node: n.cfg.Node, Voters: shard.Voters, Join: shard.Join, HomeOf: n.roster.homeOf(shard.Home),
 		Timers: n.timers(), Logs: logs, Stable: logs, Snapshots: snapshots,
-		Transport: stream, Journal: r.journal, Peers: n.peers, Up: n.peers.up, Witness: witness{n}, Guard: n.guard(shard.ID, kept), Compare: n.compare(shard.ID, st), Bootstrap: n.bootstrap, LedgerVersion: n.peers.ledgerVersion,
-		Now: n.now, Rand: n.opts.Rand, Logger: n.log, RaftLogger: raftLog, Observer: observer{n}, OnFatal: n.ends(shard.ID, st),
+		Transport: stream, Journal: r.journal, Peers: n.peers, Up: n.peers.up, Witness: witness{n.mesh, n.rpc}, Guard: n.guard(shard.ID, kept), Compare: n.compare(shard.ID, st), Bootstrap: n.bootstrap, LedgerVersion: n.peers.ledgerVersion,
+		Now: n.now, Rand: n.opts.Rand, Logger: n.log, RaftLogger: raftLog, Observer: observer{n.cfg.Node, n.tel.Metrics, n.router, n.roster}, OnFatal: n.ends(shard.ID, st),
 		QueueSize: n.cfg.Limits.Queue,
 	})
 	if err != nil {
@@ -96,25 +97,17 @@ func (n *Node) openCopy(shard config.Shard, st standing) (*replica, error) {
 	}
 	n.wg.Go(func() { r.mend.run(n.ctx, r) })
 	if a := n.cfg.Storage.Archive; a.Folder != "" {
-		n.wg.Go(func() { n.archive(r, a.After()) })
+		n.wg.Go(func() { archiver{r.journal, a.After(), n.now, n.log.With("shard", shard.ID)}.run(n.ctx) })
 	}
 	var service *leader.Service
 	service = leader.New(leader.Config{
 		Node: n.cfg.Node, Shard: shard.ID, Group: r.group, Journal: r.journal, Modules: n.releases,
 		Seeds: n.ring, Directory: n.directory, Metrics: n.tel.Metrics, Now: n.now, Rand: n.opts.Rand, Logger: n.log,
 		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Freeze: r.group.Freeze, ConfirmClocks: r.group.ConfirmClocks,
-		Fetch: n.wantModule, GiveAway: func() { n.giveWay(r, service) }, Times: n.times,
+		Fetch: n.releases.Want, GiveAway: func() { n.giveWay(r, service) }, Times: n.times,
 	})
 	n.router.Attach(shard.ID, roomy{service, n.room}, r.group)
 	return r, nil
-}
-
-// wantModule asks for a module that a round of a shard needs; it returns at
-// once. A node without a store of releases runs what it was built with.
-func (n *Node) wantModule(digest wallet.Hash) {
-	if n.fetchModule != nil {
-		n.fetchModule(digest)
-	}
 }
 
 // raftTimeout bounds one exchange between voters.
@@ -132,33 +125,6 @@ func (r *replica) close() error {
 	return err
 }
 
-// homeOf picks the voter that is to lead a shard: one in its home region, this
-// node before others, so that leadership does not move within the region.
-func (n *Node) homeOf(region string) func(voters []string) string {
-	return func(voters []string) string {
-		home := ""
-		for _, v := range voters {
-			switch {
-			case n.regionOf(v) != region:
-			case v == n.cfg.Node:
-				return v
-			case home == "":
-				home = v
-			}
-		}
-		return home
-	}
-}
-
-// regionOf is a node's region by the address book, or as gossip tells it.
-func (n *Node) regionOf(node string) string {
-	if p, ok := n.cfg.Peer(node); ok {
-		return p.Region
-	}
-	m, _ := n.members.Member(node)
-	return m.Region
-}
-
 // timers are the configured ones, and where there are none those that the round trips
 // of the last runs ask for; the heartbeat follows the present ones later.
 func (n *Node) timers() consensus.Timers {
@@ -171,7 +137,7 @@ func (n *Node) timers() consensus.Timers {
 		t.Commit = idleCommit
 	}
 	trips := n.measured()
-	return t.Fit(trips.last, trips.lease(), n.spread())
+	return t.Fit(trips.last, trips.lease(), n.acrossRegions())
 }
 
 // idleCommit is how soon followers hear of the last commit where no further
@@ -179,8 +145,8 @@ func (n *Node) timers() consensus.Timers {
 // state, and a new one commits an entry first.
 const idleCommit = 500 * time.Millisecond
 
-// spread tells whether voters of this node's shards are in several regions.
-func (n *Node) spread() bool {
+// acrossRegions tells whether voters of this node's shards are in several regions.
+func (n *Node) acrossRegions() bool {
 	for _, s := range n.cfg.Votes() {
 		for _, v := range s.Voters {
 			if p, ok := n.cfg.Peer(v); ok && p.Region != n.cfg.Region {
@@ -221,14 +187,19 @@ func (n *Node) bootstrap(s *wallet.Shard) []wallet.Op {
 type modulesOf []gamelogic.Game
 
 // observer turns a group's events into metrics, routing and gossip.
-type observer struct{ n *Node }
+type observer struct {
+	node    string
+	metrics *telemetry.Metrics
+	router  *router.Router
+	roster  *roster
+}
 
 func (o observer) Committed(shard uint32, ops int, took time.Duration) {
-	o.n.tel.Metrics.Committed(shard, ops, took)
+	o.metrics.Committed(shard, ops, took)
 }
 
 func (o observer) LeaderChanged(shard uint32, leader string) {
-	o.n.tel.Metrics.LeaderChanged(shard, leader == o.n.cfg.Node)
-	o.n.router.LeaderChanged(shard)
-	o.n.leads(shard, leader == o.n.cfg.Node)
+	o.metrics.LeaderChanged(shard, leader == o.node)
+	o.router.LeaderChanged(shard)
+	o.roster.leads(shard, leader == o.node)
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/node/router"
-	"github.com/edgereel/edgereel/storage"
 )
 
 // Below the first mark a node leads nothing that another one can lead; below the second
@@ -41,14 +40,6 @@ type room struct {
 
 	short, full atomic.Bool
 	resigned    time.Time // by the goroutine of watch alone
-}
-
-func newRoom(n *Node) *room {
-	free := n.opts.FreeBytes
-	if free == nil {
-		free = storage.FreeBytes
-	}
-	return &room{dir: n.cfg.Data, free: free, log: n.log}
 }
 
 // look reads the free room again; changed says that it crossed the first mark.

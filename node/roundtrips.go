@@ -88,12 +88,12 @@ func (t *timing) keep(trip time.Duration) {
 	if trip <= 0 {
 		return
 	}
-	seen := t.kept.saw(trip, t.n.now())
+	seen := t.kept.saw(trip, t.now())
 	if seen.sameTimers(t.kept) {
 		return
 	}
-	if err := t.n.store.SetMarks(seen.marks()); err != nil {
-		t.n.log.Error("round trip not kept for the next start", "error", err)
+	if err := t.store.SetMarks(seen.marks()); err != nil {
+		t.log.Error("round trip not kept for the next start", "error", err)
 		return
 	}
 	t.kept = seen

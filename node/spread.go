@@ -9,6 +9,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/node/releases"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -20,21 +21,26 @@ const (
 	spreadAsk   = time.Second
 )
 
+// spread finds out whether enough nodes can play a module.
+type spread struct {
+	roster   *roster
+	peers    *peers
+	releases *releases.Service
+	now      func() time.Time
+}
+
 // awaitModule waits until a majority of the registry's voters can play a release. One that
 // only a single node has would be gone for everybody with that node.
-func (n *Node) awaitModule(ctx context.Context, r *registry.Release) error {
-	voters := n.cfg.Registry.Voters
-	if n.registryLog != nil {
-		voters = n.registryLog.Voters()
-	}
+func (sp spread) awaitModule(ctx context.Context, r *registry.Release) error {
+	voters := sp.roster.registryVoters()
 	lack := leader.Lack{Module: wallet.Hash(r.Module), MeterVersion: r.MeterVersion, FuelPerStep: r.FuelPerStep}
-	until := n.now().Add(spreadWait)
+	until := sp.now().Add(spreadWait)
 	for {
-		has := n.playableAt(ctx, voters, lack)
+		has := sp.playableAt(ctx, voters, lack)
 		if has > len(voters)/2 {
 			return nil
 		}
-		if !n.now().Before(until) || ctx.Err() != nil {
+		if !sp.now().Before(until) || ctx.Err() != nil {
 			return api.Refuse("module_not_spread", "%d of %d nodes have the module of %s %s, and a majority has to", has, len(voters), r.Game, r.Version)
 		}
 		wait := time.NewTimer(spreadEvery)
@@ -48,18 +54,18 @@ func (n *Node) awaitModule(ctx context.Context, r *registry.Release) error {
 
 // playableAt counts the voters that have a module. One of a build that does not know
 // the question may have it.
-func (n *Node) playableAt(ctx context.Context, voters []string, lack leader.Lack) int {
+func (sp spread) playableAt(ctx context.Context, voters []string, lack leader.Lack) int {
 	ctx, cancel := context.WithTimeout(ctx, spreadAsk)
 	defer cancel()
 	answers := make(chan bool, len(voters))
 	var asking sync.WaitGroup
 	for _, voter := range voters {
-		if voter == n.cfg.Node {
-			answers <- n.releases.Game(lack.Module) != nil
+		if voter == sp.roster.cfg.Node {
+			answers <- sp.releases.Game(lack.Module) != nil
 			continue
 		}
 		asking.Go(func() {
-			has, err := n.peers.has(ctx, voter, lack)
+			has, err := sp.peers.has(ctx, voter, lack)
 			failed := (*transport.CallError)(nil)
 			answers <- err == nil && has || errors.As(err, &failed) && failed.Code == transport.CodeNoHandler
 		})

@@ -138,20 +138,20 @@ func (n *Node) rejoinStep(ctx context.Context, group uint32, st standing) (stand
 	if group == registryGroup {
 		shard = 0 // as operators' calls name it
 	}
-	at := n.leaderOf(shard)
+	at := n.roster.leaderOf(shard)
 	if st.Renews {
 		if at == n.cfg.Node {
 			return st, errLeads
 		}
 		req := &edgereelv1.RemoveVoterRequest{Shard: shard, Node: n.cfg.Node}
-		if err := n.operateAt(ctx, at, "RemoveVoter", req, &edgereelv1.RemoveVoterResponse{}); err != nil {
+		if err := n.cluster.operateAt(ctx, at, req, &edgereelv1.RemoveVoterResponse{}); err != nil {
 			return st, err
 		}
 		st.Renews = false
 		return st, nil
 	}
 	res := &edgereelv1.AddVoterResponse{}
-	if err := n.operateAt(ctx, at, "AddVoter", &edgereelv1.AddVoterRequest{Shard: shard, Node: n.cfg.Node}, res); err != nil {
+	if err := n.cluster.operateAt(ctx, at, &edgereelv1.AddVoterRequest{Shard: shard, Node: n.cfg.Node}, res); err != nil {
 		return st, err
 	}
 	st.Joins = !res.GetVoter()

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"slices"
 	"time"
 
 	"go.opentelemetry.io/contrib/instrumentation/net/http/otelhttp"
@@ -20,6 +19,7 @@ import (
 	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/node/router"
 	"github.com/edgereel/edgereel/node/seeds"
+	"github.com/edgereel/edgereel/node/telemetry"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/play"
@@ -53,7 +53,7 @@ func (n *Node) startStore() error {
 	}
 	cfg := storage.Config{
 		Dir: n.cfg.Data, Cluster: n.cfg.Cluster, Node: n.cfg.Node, Log: kind,
-		Logger: n.log, OnFatal: n.fatal, Observer: fsyncs{n}, Now: n.now, Rand: n.opts.Rand,
+		Logger: n.log, OnFatal: n.fatal, Observer: fsyncs{n.tel.Metrics}, Now: n.now, Rand: n.opts.Rand,
 	}
 	if n.opts.Storage != nil {
 		n.opts.Storage(&cfg)
@@ -69,15 +69,16 @@ func (n *Node) startStore() error {
 }
 
 // fsyncs turns the store's commits into metrics.
-type fsyncs struct{ n *Node }
+type fsyncs struct{ metrics *telemetry.Metrics }
 
-func (f fsyncs) FsyncDone(d time.Duration, _, _ int) { f.n.tel.Metrics.Fsynced(d) }
+func (f fsyncs) FsyncDone(d time.Duration, _, _ int) { f.metrics.Fsynced(d) }
 
 // startTransport opens the endpoints: one for everything, or one for the mesh
 // and one for players.
 func (n *Node) startTransport() error {
-	before := n.readIdentity()
-	creds, err := n.loadIdentity()
+	n.identity = &identity{cfg: &n.cfg, endpoints: &n.endpoints, metrics: n.tel.Metrics, now: n.now, log: n.log}
+	before := n.identity.read()
+	creds, err := n.identity.load()
 	if err != nil {
 		return err
 	}
@@ -101,7 +102,7 @@ func (n *Node) startTransport() error {
 		}
 	}
 	n.endpoints = endpoints{mesh: endpoint, public: public}
-	n.wg.Go(func() { n.watchIdentity(before) })
+	n.wg.Go(func() { n.identity.watch(n.ctx, before) })
 	if n.mesh, err = transport.NewMesh(transport.MeshConfig{Endpoint: endpoint, Resolve: n.resolve, OnGone: n.peerGone}); err != nil {
 		return err
 	}
@@ -188,7 +189,7 @@ func (n *Node) startShards() error {
 	if err != nil {
 		return err
 	}
-	n.router = router.New(router.Config{Node: n.cfg.Node, Slots: slots, Mesh: n.trunk, Logger: n.log, Tracer: n.tel.Tracer, Hint: n.gossipedLeader, Voters: n.votersOf})
+	n.router = router.New(router.Config{Node: n.cfg.Node, Slots: slots, Mesh: n.trunk, Logger: n.log, Tracer: n.tel.Tracer, Hint: n.roster.gossipedLeader, Voters: n.roster.votersOf})
 	journals := map[uint32]*storage.Journal{}
 	for _, s := range n.cfg.Votes() {
 		r, err := n.openReplica(s)
@@ -201,12 +202,12 @@ func (n *Node) startShards() error {
 		n.replicas[s.ID] = r
 		journals[s.ID] = r.journal
 	}
-	if err := n.members.UpdateMeta(func(s *membership.Status) { s.Keeps = n.keeps() }); err != nil {
-		n.log.Warn("kept shards not gossiped", "error", err)
-	}
+	n.roster.tellKept()
 	if n.opts.OnStore != nil {
 		n.opts.OnStore(n.store, journals)
 	}
+	n.cluster = &clusterService{cfg: &n.cfg, roster: n.roster, mesh: n.rpc, releases: n.releases, drain: n.drainNode, log: n.log}
+	n.tallies = &tallies{roster: n.roster, peers: n.peers, times: n.times, now: n.now, log: n.log}
 	n.startTiming()
 	n.runEndpoints()
 	for id, r := range n.replicas {
@@ -219,29 +220,6 @@ func (n *Node) startShards() error {
 	}
 	n.startReleases()
 	return n.startCanary()
-}
-
-// keeps lists the shards that this node has a sound replica of.
-func (n *Node) keeps() (shards []uint32) {
-	for _, s := range n.cfg.Votes() {
-		if !n.isOut(s.ID) {
-			shards = append(shards, s.ID)
-		}
-	}
-	slices.Sort(shards)
-	return shards
-}
-
-// gossipedLeader is a hint where this node has no replica.
-func (n *Node) gossipedLeader(shard uint32) string {
-	for _, m := range n.members.Members() {
-		for _, id := range m.Leads {
-			if id == shard && m.State == membership.StateAlive {
-				return m.Node
-			}
-		}
-	}
-	return ""
 }
 
 func (n *Node) startPublic() error {
@@ -257,7 +235,7 @@ func (n *Node) startPublic() error {
 	cfg := gateway.Config{
 		Studio: studio,
 		Node:   n.cfg.Node, Router: n.router, Tokens: n.tokens.Verifier(n.cfg.Cluster, n.now),
-		Games: n.listGames, Replica: n.replicaOf, Audit: auditor, Cluster: operated{n},
+		Games: n.listGames, Replica: n.roster.replicaOf, Audit: auditor, Cluster: n.cluster,
 		AllowedOrigins: n.cfg.CORS.AllowedOrigins, RatePerSecond: n.cfg.Limits.RatePerSecond, Burst: n.cfg.Limits.Burst, Now: n.now, Rand: n.opts.Rand,
 		Metrics: n.tel.Metrics, Logger: n.log,
 	}
@@ -310,13 +288,6 @@ func (n *Node) startStreams(g *gateway.Gateway) error {
 		}
 		return nil
 	})
-	return nil
-}
-
-func (n *Node) replicaOf(shard uint32) gateway.Replica {
-	if r := n.replicas[shard]; r != nil && n.trouble(shard) == "" {
-		return r.group
-	}
 	return nil
 }
 

@@ -7,30 +7,27 @@ import (
 	"fmt"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/consensus"
 )
 
-var _ edgereelv1connect.ClusterServiceHandler = operated{}
-
 // Status tells what this node knows of the cluster.
-func (n *Node) Status(context.Context, *edgereelv1.StatusRequest) (*edgereelv1.StatusResponse, error) {
-	res := &edgereelv1.StatusResponse{Cluster: n.cfg.Cluster, Node: n.cfg.Node, Region: n.cfg.Region, Version: Version}
-	for _, m := range n.members.Members() {
+func (c *clusterService) Status(context.Context, *edgereelv1.StatusRequest) (*edgereelv1.StatusResponse, error) {
+	res := &edgereelv1.StatusResponse{Cluster: c.cfg.Cluster, Node: c.cfg.Node, Region: c.cfg.Region, Version: Version}
+	for _, m := range c.roster.members.Members() {
 		res.Members = append(res.Members, &edgereelv1.Member{
 			Node: m.Node, Region: m.Region, Roles: m.Roles, State: string(m.State), ApiAddress: m.Public, MeshAddress: m.Mesh,
 			Leads: m.Leads, LoadPercent: m.LoadPercent,
 		})
 	}
-	for _, s := range n.cfg.Votes() {
-		st := n.replicas[s.ID].group.Status()
+	for _, s := range c.cfg.Votes() {
+		st := c.roster.replicas[s.ID].group.Status()
 		res.Shards = append(res.Shards, &edgereelv1.ShardStatus{
 			Shard: st.Shard, HomeRegion: s.Home, Leader: st.Leader, Term: st.Term, AppliedIndex: st.AppliedIndex,
 			LastIndex: st.LastIndex, ShardSeq: st.Head.Seq, Lag: st.CommitIndex - min(st.AppliedIndex, st.CommitIndex), Voters: st.Voters,
-			Trouble: cmp.Or(n.trouble(s.ID), unread(n.replicas[s.ID].journal)),
+			Trouble: cmp.Or(c.roster.trouble(s.ID), unread(c.roster.replicas[s.ID].journal)),
 		})
 	}
-	for _, m := range n.releases.Status() {
+	for _, m := range c.releases.Status() {
 		status := &edgereelv1.ModuleStatus{Digest: m.Digest.String(), Loaded: m.Loaded, Trouble: m.Trouble}
 		if !m.Verified.IsZero() {
 			status.VerifiedAtMs = m.Verified.UnixMilli()
@@ -38,7 +35,7 @@ func (n *Node) Status(context.Context, *edgereelv1.StatusRequest) (*edgereelv1.S
 		res.Modules = append(res.Modules, status)
 	}
 	res.Registry = &edgereelv1.RegistryStatus{
-		Voters: n.registryVoters(), Leader: n.registry.Leader(), RegistrySeq: n.registry.State().Seq(),
+		Voters: c.roster.registryVoters(), Leader: c.roster.registry.Leader(), RegistrySeq: c.roster.registry.State().Seq(),
 	}
 	return res, nil
 }
@@ -50,8 +47,8 @@ func (n *Node) watchHealth() {
 	for _, s := range n.cfg.Votes() {
 		r := n.replicas[s.ID]
 		n.tel.Health.Ready.Check(fmt.Sprintf("shard %d", s.ID), func() error {
-			if n.isOut(s.ID) {
-				return errors.New(n.trouble(s.ID))
+			if n.roster.isOut(s.ID) {
+				return errors.New(n.roster.trouble(s.ID))
 			}
 			return unready(r.group.Status())
 		})

@@ -5,9 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"slices"
-	"sync"
-	"time"
 
 	"connectrpc.com/connect/v2"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/node/push"
 	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/node/releases"
 	"github.com/edgereel/edgereel/storage/blobs"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -23,42 +23,40 @@ import (
 // studioService answers StudioService on this node, whichever it is: operations
 // go to the registry's leader, blobs come from whoever has them.
 type studioService struct {
-	n    *Node
-	push *push.Service
+	*push.Service // takes modules in
+
+	registry *registry.Service
+	releases *releases.Service
+	blobs    *blobs.Store
+	tallies  *tallies
+	spread   spread
+	log      *slog.Logger
 }
 
 var _ edgereelv1connect.StudioServiceHandler = (*studioService)(nil)
 
-const (
-	// blobPiece is what one answer carries of a document.
-	blobPiece = 512 << 10
-	// talliesTimeout bounds asking the other nodes for what their shards count.
-	talliesTimeout = 3 * time.Second
-)
+// blobPiece is what one answer carries of a document.
+const blobPiece = 512 << 10
 
 func (n *Node) newStudioService() (*studioService, error) {
 	gate := n.opts.Gate
 	if gate == nil {
 		gate = &push.Child{}
 	}
+	spread := spread{roster: n.roster, peers: n.peers, releases: n.releases, now: n.now}
 	p, err := push.New(push.Config{
-		Blobs: n.blobs, Registry: n.registry, Gate: gate, FloorRTP: n.cfg.Limits.FloorRTP, MarginRTP: n.cfg.Limits.RTPMargin, AwaitMeter: n.awaitMeter,
+		Blobs: n.blobs, Registry: n.registry, Gate: gate, FloorRTP: n.cfg.Limits.FloorRTP, MarginRTP: n.cfg.Limits.RTPMargin, AwaitMeter: spread.awaitMeter,
 		Rand: n.opts.Rand, Now: n.now, Logger: n.log,
 	})
 	if err != nil {
 		return nil, err
 	}
-	return &studioService{n: n, push: p}, nil
-}
-
-// UploadChunk and Push take modules in.
-func (s *studioService) UploadChunk(ctx context.Context, req *edgereelv1.UploadChunkRequest) (*edgereelv1.UploadChunkResponse, error) {
-	return s.push.UploadChunk(ctx, req)
+	return &studioService{Service: p, registry: n.registry, releases: n.releases, blobs: n.blobs, tallies: n.tallies, spread: spread, log: n.log}, nil
 }
 
 func (s *studioService) Push(ctx context.Context, req *edgereelv1.PushRequest, stream edgereelv1connect.StudioServicePushServerStream) error {
-	s.n.registry.CatchUp(ctx) // a key that was just added signs
-	return s.push.Push(ctx, req, stream)
+	s.registry.CatchUp(ctx) // a key that was just added signs
+	return s.Service.Push(ctx, req, stream)
 }
 
 // submit has the registry decide and gives its answer the form of the API.
@@ -67,7 +65,7 @@ func (s *studioService) submit(ctx context.Context, op registry.Op) error {
 		return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, "invalid", connect.CodeInvalidArgument, "Name the person who asks for it.",
 			"%q is a name that only the cluster itself acts under", op.Person)
 	}
-	_, err := s.n.registry.Submit(ctx, op)
+	_, err := s.registry.Submit(ctx, op)
 	var refusal *registry.Refusal
 	var undecided *registry.Error
 	switch {
@@ -80,10 +78,10 @@ func (s *studioService) submit(ctx context.Context, op registry.Op) error {
 		}
 		return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, string(refusal.Code), status, refusal.Hint, "%s", refusal.Text)
 	case errors.As(err, &undecided) && undecided.Effect == wallet.NotAppliedRetryable:
-		s.n.log.WarnContext(ctx, "registry operation not decided", "error", err)
+		s.log.WarnContext(ctx, "registry operation not decided", "error", err)
 		return api.Refuse("registry_unavailable", "the registry has no leader that this node can reach")
 	}
-	s.n.log.WarnContext(ctx, "registry operation undecided", "error", err)
+	s.log.WarnContext(ctx, "registry operation undecided", "error", err)
 	return api.Refuse("registry_undecided", "the registry did not say what became of the request")
 }
 
@@ -94,7 +92,7 @@ func (s *studioService) AddStudioKey(ctx context.Context, req *edgereelv1.AddStu
 	if err != nil {
 		return nil, err
 	}
-	return &edgereelv1.AddStudioKeyResponse{Studio: studioMessage(s.n.registry.State().Studio(req.GetStudio()))}, nil
+	return &edgereelv1.AddStudioKeyResponse{Studio: studioMessage(s.registry.State().Studio(req.GetStudio()))}, nil
 }
 
 func (s *studioService) RevokeStudioKey(ctx context.Context, req *edgereelv1.RevokeStudioKeyRequest) (*edgereelv1.RevokeStudioKeyResponse, error) {
@@ -104,13 +102,13 @@ func (s *studioService) RevokeStudioKey(ctx context.Context, req *edgereelv1.Rev
 	if err != nil {
 		return nil, err
 	}
-	return &edgereelv1.RevokeStudioKeyResponse{Studio: studioMessage(s.n.registry.State().Studio(req.GetStudio()))}, nil
+	return &edgereelv1.RevokeStudioKeyResponse{Studio: studioMessage(s.registry.State().Studio(req.GetStudio()))}, nil
 }
 
 // latest is the registry with all that was acknowledged before.
 func (s *studioService) latest(ctx context.Context) *registry.State {
-	s.n.registry.CatchUp(ctx)
-	return s.n.registry.State()
+	s.registry.CatchUp(ctx)
+	return s.registry.State()
 }
 
 func (s *studioService) ListStudios(ctx context.Context, _ *edgereelv1.ListStudiosRequest) (*edgereelv1.ListStudiosResponse, error) {
@@ -165,14 +163,14 @@ func (s *studioService) GetRelease(ctx context.Context, req *edgereelv1.GetRelea
 	if r == nil {
 		return nil, unknownRelease(req.GetGame(), req.GetVersion())
 	}
-	return &edgereelv1.GetReleaseResponse{Release: push.Message(r, state.Seq()), Shards: s.n.shardReleases(ctx, req.GetGame())}, nil
+	return &edgereelv1.GetReleaseResponse{Release: push.Message(r, state.Seq()), Shards: s.shardReleases(ctx, req.GetGame())}, nil
 }
 
 // shardReleases asks all voters of shards what their shards run of a game. A
 // shard whose leader does not answer is left out.
-func (n *Node) shardReleases(ctx context.Context, game string) []*edgereelv1.ShardRelease {
+func (s *studioService) shardReleases(ctx context.Context, game string) []*edgereelv1.ShardRelease {
 	newest := map[uint32]*edgereelv1.ShardTallies{}
-	for _, reply := range n.askTallies(ctx, game) {
+	for _, reply := range s.tallies.Tallies(ctx, game) {
 		for _, t := range reply.GetShards() {
 			// A leader of the past may answer too.
 			if old := newest[t.GetShard()]; old == nil || t.GetShardSeq() > old.GetShardSeq() {
@@ -188,33 +186,6 @@ func (n *Node) shardReleases(ctx context.Context, game string) []*edgereelv1.Sha
 	return list
 }
 
-// askTallies collects the answers of this node and of all others that are
-// alive, as far as they come in time.
-func (n *Node) askTallies(ctx context.Context, game string) []*edgereelv1.TalliesReply {
-	ctx, cancel := context.WithTimeout(ctx, talliesTimeout)
-	defer cancel()
-	replies := []*edgereelv1.TalliesReply{n.tallies(game, nil)}
-	peers := n.alivePeers()
-	answers := make(chan *edgereelv1.TalliesReply, len(peers))
-	var calls sync.WaitGroup
-	for _, node := range peers {
-		calls.Go(func() {
-			reply := &edgereelv1.TalliesReply{}
-			if err := n.peers.call(ctx, node, methodTallies, &edgereelv1.TalliesRequest{Version: peerVersion, Game: game}, reply); err != nil {
-				n.log.DebugContext(ctx, "tallies not told", "peer", node, "error", err)
-				return
-			}
-			answers <- reply
-		})
-	}
-	calls.Wait()
-	close(answers)
-	for reply := range answers {
-		replies = append(replies, reply)
-	}
-	return replies
-}
-
 // GetBlob reads a document of a recorded release. Modules are their studios'
 // own and are not given out.
 func (s *studioService) GetBlob(ctx context.Context, req *edgereelv1.GetBlobRequest) (*edgereelv1.GetBlobResponse, error) {
@@ -222,14 +193,14 @@ func (s *studioService) GetBlob(ctx context.Context, req *edgereelv1.GetBlobRequ
 	if err != nil {
 		return nil, api.Refuse("invalid", "%s", err.Error())
 	}
-	if !isDocument(s.n.registry.State(), registry.Digest(digest)) && !isDocument(s.latest(ctx), registry.Digest(digest)) {
+	if !isDocument(s.registry.State(), registry.Digest(digest)) && !isDocument(s.latest(ctx), registry.Digest(digest)) {
 		return nil, api.Refuse("unknown_blob", "no release has a document %s", digest)
 	}
-	if err := s.n.releases.Ensure(ctx, digest); err != nil {
-		s.n.log.WarnContext(ctx, "a document is not here", "digest", digest.String(), "error", err)
+	if err := s.releases.Ensure(ctx, digest); err != nil {
+		s.log.WarnContext(ctx, "a document is not here", "digest", digest.String(), "error", err)
 		return nil, api.Refuse("blob_unavailable", "no node that is up has the document %s", digest)
 	}
-	data, size, err := readPiece(s.n.blobs, digest, req.GetOffset())
+	data, size, err := readPiece(s.blobs, digest, req.GetOffset())
 	if err != nil {
 		return nil, err
 	}
@@ -268,7 +239,7 @@ func isDocument(state *registry.State, d registry.Digest) bool {
 func (s *studioService) MoveRelease(ctx context.Context, req *edgereelv1.MoveReleaseRequest) (*edgereelv1.MoveReleaseResponse, error) {
 	to := registry.Phase(req.GetTo())
 	if r := s.latest(ctx).Release(req.GetGame(), req.GetVersion()); r != nil && r.Phase == registry.Approved && (to == registry.Canary || to == registry.Live) {
-		if err := s.n.awaitModule(ctx, r); err != nil {
+		if err := s.spread.awaitModule(ctx, r); err != nil {
 			return nil, err
 		}
 	}
@@ -279,7 +250,7 @@ func (s *studioService) MoveRelease(ctx context.Context, req *edgereelv1.MoveRel
 	if err != nil {
 		return nil, err
 	}
-	state := s.n.registry.State()
+	state := s.registry.State()
 	r := state.Release(req.GetGame(), req.GetVersion())
 	if r == nil {
 		return nil, unknownRelease(req.GetGame(), req.GetVersion())

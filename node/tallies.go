@@ -1,35 +1,78 @@
 package node
 
 import (
+	"context"
 	"fmt"
+	"log/slog"
 	"slices"
+	"strings"
+	"sync"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// serveTallies tells what the shards that this node leads counted, and how long
+// talliesTimeout bounds asking the other nodes for what their shards count.
+const talliesTimeout = 3 * time.Second
+
+// tallies collects what shards have counted of a game, for the canary's watch and for studios.
+type tallies struct {
+	roster *roster
+	peers  *peers
+	times  *leader.Times
+	now    func() time.Time
+	log    *slog.Logger
+}
+
+// Tallies gives the answers of this node and of all others that are alive, as far as
+// they come in time, in the order of the nodes' names.
+func (ta *tallies) Tallies(ctx context.Context, game string) []*edgereelv1.TalliesReply {
+	ctx, cancel := context.WithTimeout(ctx, talliesTimeout)
+	defer cancel()
+	others := ta.roster.alivePeers()
+	replies := make([]*edgereelv1.TalliesReply, len(others))
+	var calls sync.WaitGroup
+	for i, node := range others {
+		calls.Go(func() {
+			reply := &edgereelv1.TalliesReply{}
+			if err := ta.peers.call(ctx, node, methodTallies, &edgereelv1.TalliesRequest{Version: peerVersion, Game: game}, reply); err != nil {
+				ta.log.DebugContext(ctx, "tallies not told", "peer", node, "error", err)
+				return
+			}
+			replies[i] = reply
+		})
+	}
+	own := ta.own(game, nil)
+	calls.Wait()
+	replies = append(slices.DeleteFunc(replies, func(r *edgereelv1.TalliesReply) bool { return r == nil }), own)
+	slices.SortFunc(replies, func(a, b *edgereelv1.TalliesReply) int { return strings.Compare(a.GetNode(), b.GetNode()) })
+	return replies
+}
+
+// serve tells what the shards that this node leads counted, and how long
 // its evaluations take. A leader of the past may answer too: counts only grow,
 // so the asker takes the answer with the greatest sequence.
-func (n *Node) serveTallies(req *edgereelv1.TalliesRequest) ([]byte, error) {
+func (ta *tallies) serve(req *edgereelv1.TalliesRequest) ([]byte, error) {
 	if v := req.GetVersion(); v != peerVersion {
 		return nil, fmt.Errorf("tallies request of version %d", v)
 	}
-	reply, err := proto.Marshal(n.tallies(req.GetGame(), req.GetShards()))
+	reply, err := proto.Marshal(ta.own(req.GetGame(), req.GetShards()))
 	if err != nil {
 		return nil, fmt.Errorf("encode tallies: %w", err)
 	}
 	return reply, nil
 }
 
-// tallies collects one game, or all of them, of the named shards or of all that
+// own collects one game, or all of them, of the named shards or of all that
 // this node leads.
-func (n *Node) tallies(game string, shards []uint32) *edgereelv1.TalliesReply {
-	reply := &edgereelv1.TalliesReply{Version: peerVersion, Node: n.cfg.Node}
-	for _, s := range n.cfg.Votes() {
-		r := n.replicas[s.ID]
+func (ta *tallies) own(game string, shards []uint32) *edgereelv1.TalliesReply {
+	reply := &edgereelv1.TalliesReply{Version: peerVersion, Node: ta.roster.cfg.Node}
+	for _, s := range ta.roster.cfg.Votes() {
+		r := ta.roster.replicas[s.ID]
 		if r == nil || !r.group.Leads() || len(shards) > 0 && !slices.Contains(shards, s.ID) {
 			continue
 		}
@@ -45,7 +88,7 @@ func (n *Node) tallies(game string, shards []uint32) *edgereelv1.TalliesReply {
 			}
 		})
 	}
-	for _, t := range n.times.All(n.now()) {
+	for _, t := range ta.times.All(ta.now()) {
 		reply.Times = append(reply.Times, &edgereelv1.EvaluationTimes{
 			ModuleDigest: t.Digest.String(), Steps: t.Steps, P50Ns: uint64(t.P50), P99Ns: uint64(t.P99),
 		})

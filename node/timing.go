@@ -2,25 +2,22 @@ package node
 
 import (
 	"context"
-	"encoding/binary"
 	"encoding/json"
-	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/transport"
 )
 
-// Methods of the calls by which voters keep their timers (PROTOCOL 21) and find
-// out that a leader's process has ended (PROTOCOL 25).
-const (
-	methodTiming  = "timing"
-	methodTestify = "testify"
-)
+// methodTiming is the mesh call by which voters keep their timers (PROTOCOL 21).
+const methodTiming = "timing"
 
 // Times of measuring round trips.
 const (
@@ -47,8 +44,16 @@ type row struct {
 // timing measures round trips and tells the groups' timers. mu guards the maps;
 // kept belongs to its goroutine.
 type timing struct {
-	n    *Node
-	kept roundTrips
+	cfg      *config.Config
+	replicas map[uint32]*replica
+	mesh     *transport.Mesh
+	rpc      *transport.RPC
+	store    *storage.Store
+	// timers are those that a start would choose now.
+	timers func() consensus.Timers
+	now    func() time.Time
+	log    *slog.Logger
+	kept   roundTrips
 
 	mu      sync.Mutex
 	samples map[string][]time.Duration
@@ -56,14 +61,17 @@ type timing struct {
 }
 
 func (n *Node) startTiming() {
-	n.timing = &timing{n: n, kept: n.measured(), samples: map[string][]time.Duration{}, rows: map[string]row{}}
+	n.timing = &timing{
+		cfg: &n.cfg, replicas: n.replicas, mesh: n.mesh, rpc: n.rpc, store: n.store, timers: n.timers, now: n.now, log: n.log,
+		kept: n.measured(), samples: map[string][]time.Duration{}, rows: map[string]row{},
+	}
 	groups := make([]*consensus.Group, 0, len(n.replicas))
 	for _, r := range n.replicas {
 		groups = append(groups, r.group)
 	}
 	n.groups.Store(&groups)
 	if len(groups) > 0 {
-		n.wg.Go(n.timing.run)
+		n.wg.Go(func() { n.timing.run(n.ctx) })
 		ctx, cancel := context.WithCancel(n.ctx)
 		ended := make(chan struct{})
 		n.wg.Go(func() {
@@ -75,16 +83,7 @@ func (n *Node) startTiming() {
 	}
 }
 
-// peerGone passes evidence of the end of a node's process on.
-func (n *Node) peerGone(node string) {
-	if groups := n.groups.Load(); groups != nil {
-		for _, g := range *groups {
-			g.Suspect(node)
-		}
-	}
-}
-
-func (t *timing) run() {
+func (t *timing) run(ctx context.Context) {
 	tick := time.NewTicker(sampleEvery)
 	defer tick.Stop()
 	told := time.Now()
@@ -92,11 +91,11 @@ func (t *timing) run() {
 		t.sample()
 		if time.Since(told) >= tellEvery {
 			told = time.Now()
-			t.exchange()
+			t.exchange(ctx)
 			t.apply()
 		}
 		select {
-		case <-t.n.ctx.Done():
+		case <-ctx.Done():
 			return
 		case <-tick.C:
 		}
@@ -106,9 +105,9 @@ func (t *timing) run() {
 // others are the voters this node shares a shard with.
 func (t *timing) others() []string {
 	all := map[string]bool{}
-	for _, r := range t.n.replicas {
+	for _, r := range t.replicas {
 		for _, v := range r.group.Voters() {
-			all[v] = v != t.n.cfg.Node
+			all[v] = v != t.cfg.Node
 		}
 	}
 	maps.DeleteFunc(all, func(_ string, other bool) bool { return !other })
@@ -118,7 +117,7 @@ func (t *timing) others() []string {
 // sample takes the connections' own figures.
 func (t *timing) sample() {
 	for _, v := range t.others() {
-		rtt, ok := t.n.mesh.RTT(v)
+		rtt, ok := t.mesh.RTT(v)
 		if !ok {
 			continue
 		}
@@ -143,7 +142,7 @@ func (t *timing) own() row {
 		}
 	}
 	t.mu.Unlock()
-	for id, replica := range t.n.replicas {
+	for id, replica := range t.replicas {
 		r.HeartbeatUS[id] = replica.group.Heartbeat().Microseconds()
 	}
 	return r
@@ -151,26 +150,26 @@ func (t *timing) own() row {
 
 // exchange tells the other voters this node's row and learns theirs. It also
 // keeps the connections open that an election needs at once.
-func (t *timing) exchange() {
+func (t *timing) exchange(ctx context.Context) {
 	message, err := json.Marshal(t.own())
 	if err != nil {
-		t.n.log.Error("round trips not told", "error", err)
+		t.log.Error("round trips not told", "error", err)
 		return
 	}
-	ctx, cancel := context.WithTimeout(t.n.ctx, tellTimeout)
+	ctx, cancel := context.WithTimeout(ctx, tellTimeout)
 	defer cancel()
 	var calls sync.WaitGroup
 	for _, v := range t.others() {
 		calls.Go(func() {
-			if _, err := t.n.mesh.Conn(ctx, v, transport.ALPNRaft); err != nil {
+			if _, err := t.mesh.Conn(ctx, v, transport.ALPNRaft); err != nil {
 				return
 			}
-			answer, err := t.n.rpc.Call(ctx, v, methodTiming, message)
+			answer, err := t.rpc.Call(ctx, v, methodTiming, message)
 			if err == nil {
 				err = t.learn(v, answer)
 			}
 			if err != nil {
-				t.n.log.Debug("round trips not exchanged", "peer", v, "error", err)
+				t.log.Debug("round trips not exchanged", "peer", v, "error", err)
 			}
 		})
 	}
@@ -199,7 +198,7 @@ func (t *timing) known() map[string]row {
 	defer t.mu.Unlock()
 	maps.DeleteFunc(t.rows, func(_ string, r row) bool { return time.Since(r.at) > rowLife })
 	rows := maps.Clone(t.rows)
-	rows[t.n.cfg.Node] = own
+	rows[t.cfg.Node] = own
 	return rows
 }
 
@@ -212,10 +211,10 @@ func (t *timing) apply() {
 		return time.Duration(micros) * time.Microsecond, micros > 0
 	}
 	var farthest time.Duration
-	for id, r := range t.n.replicas {
+	for id, r := range t.replicas {
 		var voters []consensus.Place
 		for _, v := range r.group.Voters() {
-			p, _ := t.n.cfg.Peer(v)
+			p, _ := t.cfg.Peer(v)
 			voters = append(voters, consensus.Place{Node: v, Region: p.Region})
 		}
 		needed, ok := consensus.FarthestNeeded(voters, rtt)
@@ -223,14 +222,14 @@ func (t *timing) apply() {
 			continue
 		}
 		farthest = max(farthest, needed)
-		if lease := t.n.timers().Lease; !consensus.FitsLease(lease, needed) {
-			t.n.log.Error("the lease is too short for the round trip to the voters: leaders will step down; restart this node, or set raft.lease_ms",
+		if lease := t.timers().Lease; !consensus.FitsLease(lease, needed) {
+			t.log.Error("the lease is too short for the round trip to the voters: leaders will step down; restart this node, or set raft.lease_ms",
 				"shard", id, "lease_ms", lease.Milliseconds(), "round_trip_ms", needed.Milliseconds())
 		}
-		if t.n.cfg.Raft.HeartbeatMS != 0 {
+		if t.cfg.Raft.HeartbeatMS != 0 {
 			continue
 		}
-		r.group.Retime(timingOf(id, consensus.FitHeartbeat(needed), voters, t.n.cfg.Node, rows))
+		r.group.Retime(timingOf(id, consensus.FitHeartbeat(needed), voters, t.cfg.Node, rows))
 	}
 	t.keep(farthest)
 }
@@ -249,31 +248,9 @@ func timingOf(shard uint32, needed time.Duration, voters []consensus.Place, self
 	return timing
 }
 
-func (n *Node) serveTiming(peer string, message []byte) ([]byte, error) {
-	if err := n.timing.learn(peer, message); err != nil {
+func (t *timing) serve(peer string, message []byte) ([]byte, error) {
+	if err := t.learn(peer, message); err != nil {
 		return nil, err
 	}
-	return json.Marshal(n.timing.own())
-}
-
-// witness is what this node's replicas know of other nodes' processes.
-type witness struct{ n *Node }
-
-var _ consensus.Witness = witness{}
-
-func (w witness) Gone(node string) time.Time { return w.n.mesh.Gone(node) }
-
-func (w witness) Testify(ctx context.Context, node string, shard uint32, question []byte) ([]byte, error) {
-	return w.n.rpc.Call(ctx, node, methodTestify, append(binary.BigEndian.AppendUint32(nil, shard), question...))
-}
-
-func (n *Node) serveTestify(ctx context.Context, body []byte) ([]byte, error) {
-	if len(body) < 4 {
-		return nil, errors.New("the question is cut off")
-	}
-	r := n.replicas[binary.BigEndian.Uint32(body)]
-	if r == nil {
-		return nil, fmt.Errorf("no replica of shard %d", binary.BigEndian.Uint32(body))
-	}
-	return r.group.Testify(ctx, body[4:])
+	return json.Marshal(t.own())
 }

@@ -40,7 +40,7 @@ func (n *Node) look() (loadPercent uint32, without []uint32) {
 	load := 0
 	for id, r := range n.replicas {
 		st := r.group.Status()
-		if st.Leader == "" && !n.isOut(id) {
+		if st.Leader == "" && !n.roster.isOut(id) {
 			without = append(without, id)
 		}
 		n.tel.Metrics.Shard(id, st.Head.Seq, st.CommitIndex-min(st.CommitIndex, st.AppliedIndex))

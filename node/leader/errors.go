@@ -9,6 +9,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/node/internal/forward"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -65,20 +66,12 @@ func APIError(err error) error {
 			return api.DetailedError(detail, connect.CodeInternal, "the shard could not prepare the request")
 		}
 		err := api.DetailedError(detail, connect.CodeUnavailable, "the shard did not answer: %w", reason(group))
-		return &redirected{error: err, leader: group.Leader}
+		return &forward.Refusal{Err: err, Leader: group.Leader}
 	}
 	// Package api gives an error that nobody wrote for a caller its effect,
 	// unknown, and keeps its text on this side.
 	return err
 }
-
-// redirected is an error of a group with the leader to ask instead.
-type redirected struct {
-	error
-	leader string
-}
-
-func (r *redirected) Unwrap() error { return r.error }
 
 func reason(e *consensus.Error) error {
 	if e.Err == nil {
@@ -88,13 +81,7 @@ func reason(e *consensus.Error) error {
 }
 
 // Leader gives the leader an error points to, "" for none.
-func Leader(err error) string {
-	var r *redirected
-	if errors.As(err, &r) {
-		return r.leader
-	}
-	return ""
-}
+func Leader(err error) string { return forward.Leader(err) }
 
 func effect(e wallet.Effect) edgereelv1.Effect {
 	switch e {

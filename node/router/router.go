@@ -25,15 +25,13 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/node/internal/forward"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/transport"
 )
 
 // Method is the mesh call that carries a forwarded call.
 const Method = "forward"
-
-// wireVersion numbers the messages between nodes.
-const wireVersion = 1
 
 // Times of routing.
 const (
@@ -184,7 +182,7 @@ func (r *Router) Call(ctx context.Context, shard Shard, procedure string, call l
 				call = mutantAnew(call)
 			}
 		}
-		hint = leaderHint(err)
+		hint = forward.Leader(err)
 		if hint == node {
 			hint = ""
 		}
@@ -234,38 +232,13 @@ func (r *Router) attempt(ctx context.Context, node string, local Local, reign co
 }
 
 func (r *Router) forward(ctx context.Context, node string, shard Shard, procedure string, call leader.Call, res proto.Message) error {
-	body, err := proto.Marshal(call.Request)
-	if err != nil {
-		return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, "internal", 0, "", "encode the request: %w", err)
+	head := &edgereelv1.Forwarded{Procedure: procedure, Principal: call.Principal, Shard: shard.ID, UnlessDecided: call.UnlessDecided}
+	err := forward.Call(ctx, r.cfg.Mesh, node, Method, head, call.Request, res)
+	if forward.Answered(err) {
+		return err
 	}
-	deadline, _ := ctx.Deadline()
-	message, err := proto.Marshal(&edgereelv1.Forwarded{
-		Version: wireVersion, Procedure: procedure, Principal: call.Principal, Request: body, Shard: shard.ID,
-		BudgetMs: time.Until(deadline).Milliseconds(), UnlessDecided: call.UnlessDecided,
-	})
-	if err != nil {
-		return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, "internal", 0, "", "encode the call: %w", err)
+	if failed, ok := errors.AsType[*transport.CallError](err); ok && failed.NotExecuted() {
+		return unreachable(fmt.Sprintf("node %s was not reached", node))
 	}
-	raw, err := r.cfg.Mesh.Call(ctx, node, Method, message)
-	if err != nil {
-		var failed *transport.CallError
-		if errors.As(err, &failed) && failed.NotExecuted() {
-			return unreachable(fmt.Sprintf("node %s was not reached", node))
-		}
-		return r.unresolved(ctx, node, err)
-	}
-	var reply edgereelv1.ForwardedReply
-	if err := proto.Unmarshal(raw, &reply); err != nil {
-		return r.unresolved(ctx, node, fmt.Errorf("read the answer: %w", err))
-	}
-	if reply.GetVersion() != wireVersion {
-		return r.unresolved(ctx, node, fmt.Errorf("the answer has version %d, this build knows %d", reply.GetVersion(), wireVersion))
-	}
-	if e := reply.GetError(); e != nil {
-		return &hinted{error: api.FromForwarded(e), leader: e.GetLeader()}
-	}
-	if err := proto.Unmarshal(reply.GetResponse(), res); err != nil {
-		return r.unresolved(ctx, node, fmt.Errorf("read the response: %w", err))
-	}
-	return nil
+	return r.unresolved(ctx, node, err)
 }

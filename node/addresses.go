@@ -1,12 +1,17 @@
 package node
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/netip"
 	"slices"
 	"strconv"
+
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/membership"
 )
 
 // advertised gives the address at which gossip tells others to find this node: an IP, also
@@ -33,4 +38,28 @@ func advertised(ctx context.Context, mesh string, lookup func(ctx context.Contex
 		return "", fmt.Errorf("read this node's mesh address: %w", err)
 	}
 	return netip.AddrPortFrom(found[i].Unmap(), uint16(number)).String(), nil
+}
+
+var errNoAddress = errors.New("it is in no address book and not alive")
+
+// resolve finds the mesh address of a node.
+func (n *Node) resolve(node string) (string, error) {
+	var seen membership.Member
+	if n.members != nil {
+		seen, _ = n.members.Member(node)
+	}
+	listed, _ := n.cfg.Peer(node)
+	if at := meshAddress(seen, listed); at != "" {
+		return at, nil
+	}
+	return "", fmt.Errorf("find node %q: %w", node, errNoAddress)
+}
+
+// meshAddress is where gossip sees a node alive, because it may have moved since the
+// address book was written; then that of the book, then the last one known.
+func meshAddress(seen membership.Member, listed config.Peer) string {
+	if seen.State == membership.StateAlive && seen.Mesh != "" {
+		return seen.Mesh
+	}
+	return cmp.Or(listed.Mesh, seen.Mesh)
 }

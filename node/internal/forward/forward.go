@@ -1,0 +1,132 @@
+// Package forward carries a call to the node that has to answer it, and the answer back.
+// Its callers choose the node, and what a lost answer means.
+package forward
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"connectrpc.com/connect/v2"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+)
+
+// version numbers the messages.
+const version = 1
+
+// Mesh reaches other nodes.
+type Mesh interface {
+	Call(ctx context.Context, node, method string, body []byte) ([]byte, error)
+}
+
+// Refusal is the error that a node answered with.
+type Refusal struct {
+	Err error
+	// Leader is the node to ask instead, "" for none.
+	Leader string
+}
+
+func (r *Refusal) Error() string { return r.Err.Error() }
+func (r *Refusal) Unwrap() error { return r.Err }
+
+// Call sends req under head, which it completes, and reads the answer into res. Any error
+// but a *Refusal means that no answer came.
+func Call(ctx context.Context, mesh Mesh, node, method string, head *edgereelv1.Forwarded, req, res proto.Message) error {
+	message, err := encode(ctx, head, req)
+	if err != nil {
+		return &Refusal{Err: api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, "internal", 0, "", "encode the call: %w", err)}
+	}
+	raw, err := mesh.Call(ctx, node, method, message)
+	if err != nil {
+		return err
+	}
+	var reply edgereelv1.ForwardedReply
+	if err := proto.Unmarshal(raw, &reply); err != nil {
+		return fmt.Errorf("read the answer: %w", err)
+	}
+	if reply.GetVersion() != version {
+		return fmt.Errorf("the answer has version %d, this build knows %d", reply.GetVersion(), version)
+	}
+	if e := reply.GetError(); e != nil {
+		return &Refusal{Err: api.FromForwarded(e), Leader: e.GetLeader()}
+	}
+	if err := proto.Unmarshal(reply.GetResponse(), res); err != nil {
+		return fmt.Errorf("read the response: %w", err)
+	}
+	return nil
+}
+
+func encode(ctx context.Context, head *edgereelv1.Forwarded, req proto.Message) (_ []byte, err error) {
+	head.Version = version
+	if deadline, ok := ctx.Deadline(); ok {
+		head.BudgetMs = time.Until(deadline).Milliseconds()
+	}
+	if head.Request, err = proto.Marshal(req); err != nil {
+		return nil, err
+	}
+	return proto.Marshal(head)
+}
+
+// Server answers what [Call] sent.
+type Server struct {
+	// NewRequest gives an empty request of a procedure, nil for an unknown one.
+	NewRequest func(procedure string) proto.Message
+	// Answer has as much time as the caller had left. It names another leader by a *Refusal.
+	Answer func(ctx context.Context, head *edgereelv1.Forwarded, req proto.Message) (proto.Message, error)
+}
+
+// Serve answers one mesh call.
+func (s Server) Serve(ctx context.Context, body []byte) ([]byte, error) {
+	var head edgereelv1.Forwarded
+	if err := proto.Unmarshal(body, &head); err != nil {
+		return nil, fmt.Errorf("read forwarded call: %w", err)
+	}
+	reply := &edgereelv1.ForwardedReply{Version: version}
+	res, err := s.answer(ctx, &head)
+	if err == nil {
+		reply.Response, err = proto.Marshal(res)
+	}
+	if err != nil {
+		reply.Error = api.ToForwarded(err, Leader(err))
+	}
+	out, err := proto.Marshal(reply)
+	if err != nil {
+		return nil, fmt.Errorf("encode the answer to %s: %w", head.GetProcedure(), err)
+	}
+	return out, nil
+}
+
+func (s Server) answer(ctx context.Context, head *edgereelv1.Forwarded) (proto.Message, error) {
+	req := s.NewRequest(head.GetProcedure())
+	if head.GetVersion() != version || req == nil {
+		return nil, api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE, "unknown_procedure", connect.CodeUnimplemented,
+			"Finish the rolling upgrade.", "this node does not know %q in version %d", head.GetProcedure(), head.GetVersion())
+	}
+	if err := proto.Unmarshal(head.GetRequest(), req); err != nil {
+		return nil, api.Refuse("invalid", "read the request: %w", err)
+	}
+	if head.GetBudgetMs() > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Duration(head.GetBudgetMs())*time.Millisecond)
+		defer cancel()
+	}
+	return s.Answer(ctx, head, req)
+}
+
+// Leader gives the leader that an error points to, "" for none.
+func Leader(err error) string {
+	if r, ok := errors.AsType[*Refusal](err); ok {
+		return r.Leader
+	}
+	return ""
+}
+
+// Answered says whether [Call] got an answer, be it a refusal.
+func Answered(err error) bool {
+	_, refused := errors.AsType[*Refusal](err)
+	return err == nil || refused
+}
