@@ -83,7 +83,7 @@ type operation struct {
 	send func(ctx context.Context, n *node) (proto.Message, error)
 	// lookUp answers for a key that left the retained window; nil without one.
 	lookUp func(ctx context.Context, n *node) (proto.Message, error)
-	// read is a call that cannot move money.
+	// read is a call that cannot move money; run looks it up.
 	read bool
 	// local is a call that a node answers by itself, also one that has lost its
 	// cluster.
@@ -122,6 +122,7 @@ func (p *progress) unsure() bool { return p.uncertain || p.unheard.Load() > 0 }
 
 // run makes attempts with the same request until the key answers.
 func (h *handle) run(ctx context.Context, op operation) (proto.Message, error) {
+	op.read = api.AccessOf(op.request) == api.Reads
 	began := h.c.cfg.Now()
 	ctx, cancel := context.WithTimeout(ctx, max(h.c.cfg.Budget, op.timeout))
 	defer cancel()

@@ -147,5 +147,5 @@ func (n *NodeCaller) ReadJournal(ctx context.Context, shard uint32, fromSeq, toS
 func (n *NodeCaller) ask(ctx context.Context, kind string, timeout time.Duration, request proto.Message,
 	send func(context.Context, *node) (proto.Message, error),
 ) (proto.Message, error) {
-	return n.run(ctx, operation{kind: kind, request: request, read: true, pinned: true, timeout: timeout, send: send})
+	return n.run(ctx, operation{kind: kind, request: request, pinned: true, timeout: timeout, send: send})
 }

@@ -31,7 +31,7 @@ func (o *Operator) OpenWallet(ctx context.Context, request *edgereelv1.OpenWalle
 func (o *Operator) GetWallet(ctx context.Context, wallet string, stale bool) (*edgereelv1.OperatorGetWalletResponse, error) {
 	request := &edgereelv1.OperatorGetWalletRequest{Wallet: wallet, Stale: stale}
 	response, err := o.run(ctx, operation{
-		kind: "read", request: request, read: true, local: stale,
+		kind: "read", request: request, local: stale,
 		send: func(ctx context.Context, n *node) (proto.Message, error) { return n.operator.GetWallet(ctx, request) },
 	})
 	return answer[*edgereelv1.OperatorGetWalletResponse](response, err)
@@ -69,7 +69,7 @@ func (o *Operator) Reverse(ctx context.Context, request *edgereelv1.ReverseReque
 // ledger.
 func (o *Operator) IssuePlayerToken(ctx context.Context, request *edgereelv1.IssuePlayerTokenRequest) (*edgereelv1.IssuePlayerTokenResponse, error) {
 	response, err := o.run(ctx, operation{
-		kind: "issue_player_token", request: request, read: true,
+		kind: "issue_player_token", request: request,
 		send: func(ctx context.Context, n *node) (proto.Message, error) {
 			return n.operator.IssuePlayerToken(ctx, request)
 		},
@@ -90,7 +90,7 @@ func (o *Operator) SetGame(ctx context.Context, request *edgereelv1.SetGameReque
 // ListOpenRounds lists the operator's open rounds of all shards, the oldest first.
 func (o *Operator) ListOpenRounds(ctx context.Context, request *edgereelv1.ListOpenRoundsRequest) (*edgereelv1.ListOpenRoundsResponse, error) {
 	response, err := o.run(ctx, operation{
-		kind: "list_open_rounds", request: request, read: true, timeout: operateCall,
+		kind: "list_open_rounds", request: request, timeout: operateCall,
 		send: func(ctx context.Context, n *node) (proto.Message, error) {
 			return n.operator.ListOpenRounds(ctx, request)
 		},
@@ -109,6 +109,7 @@ func (o *Operator) ResolveRound(ctx context.Context, request *edgereelv1.Resolve
 	}
 	if request.GetResolution() == edgereelv1.Resolution_RESOLUTION_PLAY_ON {
 		op.timeout = operateCall // many steps
+		op.yields = true         // a round that froze on the way is refused until two persons end it
 	}
 	response, err := o.run(ctx, op)
 	return answer[*edgereelv1.ResolveRoundResponse](response, err)
@@ -136,7 +137,7 @@ func (o *Operator) SetOperator(ctx context.Context, request *edgereelv1.SetOpera
 // LookUpTransaction tells what became of a transaction id, and sends nothing again.
 func (o *Operator) LookUpTransaction(ctx context.Context, request *edgereelv1.LookUpTransactionRequest) (*edgereelv1.LookUpTransactionResponse, error) {
 	response, err := o.run(ctx, operation{
-		kind: "look_up_transaction", request: request, read: true, timeout: operateCall,
+		kind: "look_up_transaction", request: request, timeout: operateCall,
 		send: func(ctx context.Context, n *node) (proto.Message, error) {
 			return n.operator.LookUpTransaction(ctx, request)
 		},
@@ -147,7 +148,7 @@ func (o *Operator) LookUpTransaction(ctx context.Context, request *edgereelv1.Lo
 // GetStatement gives one page of a wallet's operations.
 func (o *Operator) GetStatement(ctx context.Context, request *edgereelv1.GetStatementRequest) (*edgereelv1.GetStatementResponse, error) {
 	response, err := o.run(ctx, operation{
-		kind: "get_statement", request: request, read: true, timeout: operateCall,
+		kind: "get_statement", request: request, timeout: operateCall,
 		send: func(ctx context.Context, n *node) (proto.Message, error) {
 			return n.operator.GetStatement(ctx, request)
 		},

@@ -29,7 +29,7 @@ func (p *Player) Wallet() string { return p.wallet }
 func (p *Player) GetWallet(ctx context.Context, stale bool) (*edgereelv1.GetWalletResponse, error) {
 	request := &edgereelv1.GetWalletRequest{Wallet: p.wallet, Stale: stale}
 	response, err := p.run(ctx, operation{
-		kind: "read", request: request, read: true, local: stale,
+		kind: "read", request: request, local: stale,
 		send: func(ctx context.Context, n *node) (proto.Message, error) { return n.player.GetWallet(ctx, request) },
 	})
 	return answer[*edgereelv1.GetWalletResponse](response, err)
@@ -39,7 +39,7 @@ func (p *Player) GetWallet(ctx context.Context, stale bool) (*edgereelv1.GetWall
 func (p *Player) ListGames(ctx context.Context) (*edgereelv1.ListGamesResponse, error) {
 	request := &edgereelv1.ListGamesRequest{}
 	response, err := p.run(ctx, operation{
-		kind: "list_games", request: request, read: true, local: true,
+		kind: "list_games", request: request, local: true,
 		send: func(ctx context.Context, n *node) (proto.Message, error) { return n.player.ListGames(ctx, request) },
 	})
 	return answer[*edgereelv1.ListGamesResponse](response, err)
@@ -63,7 +63,7 @@ func (p *Player) OpenSession(ctx context.Context, game, key, clientSeed string) 
 func (p *Player) CommitNext(ctx context.Context) (*edgereelv1.GetWalletResponse, error) {
 	request := &edgereelv1.GetWalletRequest{Wallet: p.wallet, CommitNext: true}
 	response, err := p.run(ctx, operation{
-		kind: "read", request: request, read: true,
+		kind: "read", request: request,
 		send: func(ctx context.Context, n *node) (proto.Message, error) { return n.player.GetWallet(ctx, request) },
 	})
 	if CodeOf(err) == codeUnknownField {
@@ -134,7 +134,7 @@ func (p *Player) play(ctx context.Context, request *edgereelv1.PlayRequest, yiel
 func (p *Player) LookUpStep(ctx context.Context, session string, step uint64) (*edgereelv1.PlayResponse, error) {
 	request := &edgereelv1.LookUpStepRequest{Wallet: p.wallet, Session: session, Step: step}
 	response, err := p.run(ctx, operation{
-		kind: "look_up_step", request: request, read: true,
+		kind: "look_up_step", request: request,
 		send: func(ctx context.Context, n *node) (proto.Message, error) { return n.player.LookUpStep(ctx, request) },
 	})
 	return answer[*edgereelv1.PlayResponse](response, err)

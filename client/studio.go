@@ -43,17 +43,17 @@ type Studio struct{ handle }
 // auditor.
 func (c *Client) Studio(token string) *Studio { return &Studio{handle{c: c, token: token}} }
 
-// ask runs a call of the registry; read calls may be repeated at will.
-func (s *Studio) ask(ctx context.Context, kind string, read bool, request proto.Message,
+// ask runs a call of the registry.
+func (s *Studio) ask(ctx context.Context, kind string, request proto.Message,
 	send func(context.Context, *node) (proto.Message, error),
 ) (proto.Message, error) {
-	return s.run(ctx, operation{kind: kind, request: request, read: read, timeout: studioCall, send: send})
+	return s.run(ctx, operation{kind: kind, request: request, timeout: studioCall, send: send})
 }
 
 // AddKey lets a studio sign with a key. The same key twice is refused with
 // key_exists.
 func (s *Studio) AddKey(ctx context.Context, request *edgereelv1.AddStudioKeyRequest) (*edgereelv1.Studio, error) {
-	response, err := s.ask(ctx, "add_studio_key", false, request, func(ctx context.Context, n *node) (proto.Message, error) {
+	response, err := s.ask(ctx, "add_studio_key", request, func(ctx context.Context, n *node) (proto.Message, error) {
 		return n.studio.AddStudioKey(ctx, request)
 	})
 	found, err := answer[*edgereelv1.AddStudioKeyResponse](response, err)
@@ -62,7 +62,7 @@ func (s *Studio) AddKey(ctx context.Context, request *edgereelv1.AddStudioKeyReq
 
 // RevokeKey ends a key for good.
 func (s *Studio) RevokeKey(ctx context.Context, request *edgereelv1.RevokeStudioKeyRequest) (*edgereelv1.Studio, error) {
-	response, err := s.ask(ctx, "revoke_studio_key", false, request, func(ctx context.Context, n *node) (proto.Message, error) {
+	response, err := s.ask(ctx, "revoke_studio_key", request, func(ctx context.Context, n *node) (proto.Message, error) {
 		return n.studio.RevokeStudioKey(ctx, request)
 	})
 	found, err := answer[*edgereelv1.RevokeStudioKeyResponse](response, err)
@@ -72,7 +72,7 @@ func (s *Studio) RevokeKey(ctx context.Context, request *edgereelv1.RevokeStudio
 // Studios lists all studios with their keys.
 func (s *Studio) Studios(ctx context.Context) ([]*edgereelv1.Studio, error) {
 	request := &edgereelv1.ListStudiosRequest{}
-	response, err := s.ask(ctx, "list_studios", true, request, func(ctx context.Context, n *node) (proto.Message, error) {
+	response, err := s.ask(ctx, "list_studios", request, func(ctx context.Context, n *node) (proto.Message, error) {
 		return n.studio.ListStudios(ctx, request)
 	})
 	found, err := answer[*edgereelv1.ListStudiosResponse](response, err)
@@ -82,7 +82,7 @@ func (s *Studio) Studios(ctx context.Context) ([]*edgereelv1.Studio, error) {
 // Releases lists the releases of a game, of all games for "".
 func (s *Studio) Releases(ctx context.Context, game string) (*edgereelv1.ListReleasesResponse, error) {
 	request := &edgereelv1.ListReleasesRequest{Game: game}
-	response, err := s.ask(ctx, "list_releases", true, request, func(ctx context.Context, n *node) (proto.Message, error) {
+	response, err := s.ask(ctx, "list_releases", request, func(ctx context.Context, n *node) (proto.Message, error) {
 		return n.studio.ListReleases(ctx, request)
 	})
 	return answer[*edgereelv1.ListReleasesResponse](response, err)
@@ -91,7 +91,7 @@ func (s *Studio) Releases(ctx context.Context, game string) (*edgereelv1.ListRel
 // Release reads one release and how far each shard has come with its game.
 func (s *Studio) Release(ctx context.Context, game, version string) (*edgereelv1.GetReleaseResponse, error) {
 	request := &edgereelv1.GetReleaseRequest{Game: game, Version: version}
-	response, err := s.ask(ctx, "get_release", true, request, func(ctx context.Context, n *node) (proto.Message, error) {
+	response, err := s.ask(ctx, "get_release", request, func(ctx context.Context, n *node) (proto.Message, error) {
 		return n.studio.GetRelease(ctx, request)
 	})
 	return answer[*edgereelv1.GetReleaseResponse](response, err)
@@ -100,7 +100,7 @@ func (s *Studio) Release(ctx context.Context, game, version string) (*edgereelv1
 // Move takes a release one step on, or back. Where the effect is unknown,
 // Release tells.
 func (s *Studio) Move(ctx context.Context, request *edgereelv1.MoveReleaseRequest) (*edgereelv1.Release, error) {
-	response, err := s.ask(ctx, "move_release", false, request, func(ctx context.Context, n *node) (proto.Message, error) {
+	response, err := s.ask(ctx, "move_release", request, func(ctx context.Context, n *node) (proto.Message, error) {
 		return n.studio.MoveRelease(ctx, request)
 	})
 	found, err := answer[*edgereelv1.MoveReleaseResponse](response, err)
@@ -112,7 +112,7 @@ func (s *Studio) Blob(ctx context.Context, digest string) ([]byte, error) {
 	var all []byte
 	for size := uint64(1); uint64(len(all)) < size; {
 		request := &edgereelv1.GetBlobRequest{Digest: digest, Offset: uint64(len(all))}
-		response, err := s.ask(ctx, "get_blob", true, request, func(ctx context.Context, n *node) (proto.Message, error) {
+		response, err := s.ask(ctx, "get_blob", request, func(ctx context.Context, n *node) (proto.Message, error) {
 			return n.studio.GetBlob(ctx, request)
 		})
 		piece, err := answer[*edgereelv1.GetBlobResponse](response, err)
