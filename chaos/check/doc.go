@@ -30,6 +30,8 @@ const (
 	Chain       = "chain"
 	Arithmetic  = "arithmetic"
 	Round       = "round"
+	// ReplayMismatch is found by package verify, which has the games.
+	ReplayMismatch = "replay_mismatch"
 	// Untold is no fault of the ledger: a replica does not say what would be needed
 	// to tell.
 	Untold = "untold"

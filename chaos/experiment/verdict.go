@@ -3,6 +3,7 @@ package experiment
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -156,49 +157,22 @@ func (r *Result) count(records []history.Record) {
 	r.P50MS, r.P99MS = milliseconds(quantile(times, 50)), milliseconds(quantile(times, 99))
 }
 
-// invariantOf names the invariant a check's problem breaks.
-func invariantOf(problem string) (id, name string) {
-	switch problem {
-	case check.NotLinear:
-		return "I1", "each wallet is linearizable"
-	case check.Round:
-		return "I15", "every round has its own number, module, evaluation and price"
-	case check.Arithmetic:
-		return "I2", "every amount adds up and no balance is negative"
-	case check.Duplicated, check.Conflicting:
-		return "I3", "each key is executed once and always answers the same"
-	case check.Missing, check.Mismatched:
-		return "I4", "what was acknowledged is in the ledger, as it was told"
-	case check.Invented:
-		return "I5", "nothing is in the ledger that nobody asked for"
-	case check.Chain:
-		return "I8", "all replicas have the same chain"
-	case check.Order:
-		return "I10", "no client reads back in time"
-	case "replay_mismatch":
-		return "I7", "every outcome comes out the same again"
-	}
-	return "I0", problem
-}
-
 // take adds what the checkers found.
 func (r *Result) take(report *verify.Report, records []history.Record) {
 	r.Problems, r.Shards, r.Revealed, r.Unrevealed = report.Problems, report.Shards, report.Revealed, report.Unrevealed
-	byID := map[string]*Invariant{}
-	for _, kind := range []string{check.NotLinear, check.Arithmetic, check.Duplicated, check.Missing, check.Invented, "replay_mismatch", check.Chain, check.Order, check.Round} {
-		id, name := invariantOf(kind)
-		byID[id] = &Invariant{ID: id, Name: name}
+	byID := map[check.Invariant]*Invariant{}
+	for _, id := range check.Invariants() {
+		byID[id] = &Invariant{ID: id.String(), Name: id.Says()}
 	}
-	byID["I6"] = &Invariant{ID: "I6", Name: "all accounts sum to zero on every replica"}
 	amounts := amountsOf(records)
 	for _, p := range report.Found {
 		if p.Check == check.Untold {
 			r.untold = append(r.untold, p.Detail)
 			continue
 		}
-		id, name := invariantOf(p.Check)
+		id := p.Invariant()
 		if byID[id] == nil {
-			byID[id] = &Invariant{ID: id, Name: name}
+			byID[id] = &Invariant{ID: id.String(), Name: p.Check}
 		}
 		if byID[id].Violations++; byID[id].Example == "" {
 			byID[id].Example = p.String()
@@ -210,25 +184,16 @@ func (r *Result) take(report *verify.Report, records []history.Record) {
 	}
 	for _, s := range report.Shards {
 		if s.SumMinor != 0 {
-			byID["I6"].Violations++
-			byID["I6"].Example = fmt.Sprintf("shard %d sums to %d", s.Shard, s.SumMinor)
+			byID[check.ZeroSum].Violations++
+			byID[check.ZeroSum].Example = fmt.Sprintf("shard %d sums to %d", s.Shard, s.SumMinor)
 		}
-		if !s.HashEqual && byID["I8"].Violations == 0 {
-			byID["I8"].Violations, byID["I8"].Example = 1, fmt.Sprintf("shard %d differs at %d", s.Shard, s.ShardSeq)
+		if !s.HashEqual && byID[check.EqualChains].Violations == 0 {
+			byID[check.EqualChains].Violations, byID[check.EqualChains].Example = 1, fmt.Sprintf("shard %d differs at %d", s.Shard, s.ShardSeq)
 		}
 	}
-	for _, i := range byID {
-		r.Invariants = append(r.Invariants, *i)
+	for _, id := range slices.Sorted(maps.Keys(byID)) {
+		r.Invariants = append(r.Invariants, *byID[id])
 	}
-	slices.SortFunc(r.Invariants, func(a, b Invariant) int {
-		if len(a.ID) != len(b.ID) {
-			return len(a.ID) - len(b.ID)
-		}
-		if a.ID < b.ID {
-			return -1
-		}
-		return 1
-	})
 }
 
 // operation names one of a history.
@@ -308,6 +273,9 @@ func (r *Result) expectations(e *evidence, worse func(Verdict, string, ...any)) 
 	}
 	for _, text := range e.timeline.leaderlessTooLong(time.Duration(slo.Leaderless)) {
 		worse(SLOMissed, "%s", text)
+	}
+	if slo.OthersP99 > 0 && r.Others.Count == 0 {
+		worse(SLOMissed, "no player whose shard kept its majority was answered while a fault lasted")
 	}
 	if o := r.Others; slo.OthersP99 > 0 && o.FaultP99MS > slo.OthersP99*o.QuietP99MS {
 		worse(SLOMissed, "players whose shard kept its majority waited %.0f ms in the 99th percentile, %.0f ms before the faults; %g times as long is allowed", o.FaultP99MS, o.QuietP99MS, slo.OthersP99)

@@ -51,7 +51,7 @@ func readJournal(ctx context.Context, shard uint32, r *replica, common uint64, k
 				return err
 			}
 			if opened != nil && opened.fault != "" {
-				j.swaps = append(j.swaps, check.Problem{Check: replayMismatch, Wallet: fact.Wallet, Shard: shard, Seq: seq, Detail: opened.fault})
+				j.swaps = append(j.swaps, check.Problem{Check: check.ReplayMismatch, Wallet: fact.Wallet, Shard: shard, Seq: seq, Detail: opened.fault})
 			}
 		}
 		if keep && fact != nil {

@@ -13,9 +13,6 @@ import (
 	"github.com/edgereel/edgereel/chaos/check"
 )
 
-// replayMismatch is the check of outcomes that did not come out the same.
-const replayMismatch = "replay_mismatch"
-
 // inspection is what one shard came to. It belongs to one goroutine at a time.
 type inspection struct {
 	cfg    Config
@@ -205,7 +202,7 @@ func (x *inspection) replay(ctx context.Context) error {
 	}
 	x.replayed, x.unrevealed = int(answer.GetReplayed()), int(answer.GetUnrevealed())
 	for _, m := range answer.GetMismatches() {
-		x.fault(replayMismatch, m.GetShardSeq(), fmt.Sprintf("node %s: %s", asked.node.Name(), m.GetDetail()))
+		x.fault(check.ReplayMismatch, m.GetShardSeq(), fmt.Sprintf("node %s: %s", asked.node.Name(), m.GetDetail()))
 	}
 	return nil
 }
@@ -220,7 +217,7 @@ func (x *inspection) evaluate(ctx context.Context, from uint64) (sealed int, err
 		return 0, err
 	}
 	e.from = from
-	e.fault = func(seq uint64, detail string) { x.fault(replayMismatch, seq, "evaluated here: "+detail) }
+	e.fault = func(seq uint64, detail string) { x.fault(check.ReplayMismatch, seq, "evaluated here: "+detail) }
 	for _, game := range x.first.games {
 		if err = e.next(ctx, game); err != nil {
 			break

@@ -247,7 +247,7 @@ func (r *Report) conclude(shards []*inspection, problems []check.Problem) {
 	r.Duplicated = check.Count(problems, check.Duplicated)
 	r.Mismatched = check.Count(problems, check.Mismatched)
 	r.ConflictingResults = check.Count(problems, check.Conflicting)
-	r.ReplayMismatch = check.Count(problems, replayMismatch)
+	r.ReplayMismatch = check.Count(problems, check.ReplayMismatch)
 	r.Other = len(problems) - r.Missing - r.Duplicated - r.Mismatched - r.ConflictingResults - r.ReplayMismatch
 	r.Found = problems
 	r.Problems = append(r.Problems, problems[:min(len(problems), maxProblems)]...)
