@@ -89,6 +89,8 @@ func read(path string, environ []string) (Config, error) {
 	return c, nil
 }
 
+// decode refuses unknown keys. The YAML library's KnownFields cannot take its place: it
+// knows no environment, and refuses keys in another letter case, which the first release reads.
 func decode(k *koanf.Koanf) (Config, error) {
 	var c Config
 	var meta mapstructure.Metadata
