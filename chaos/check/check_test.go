@@ -354,3 +354,21 @@ func TestChainReader_NewEpoch(t *testing.T) {
 		}
 	}
 }
+
+// One transaction id for two wallets names two payments; twice in one wallet it is a fault.
+func TestLedger_OneIDInTwoWallets(t *testing.T) {
+	w := newWorld(t, 1, 2)
+	w.apply(&wallet.Activate{Version: walletKeysVersion})
+	for _, s := range w.seats {
+		w.apply(&wallet.Deposit{Cash: wallet.Cash{Operator: "acme", Wallet: s.id, TransactionID: "same", AmountMinor: 5, Currency: "EUR"}})
+	}
+	l := w.ledger()
+	if problems := l.Problems(); len(problems) != 0 {
+		t.Errorf("two payments: %v", problems)
+	}
+	at := key{w.seats[0].id.String(), classCash, "same"}
+	l.facts[at] = append(l.facts[at], l.facts[at][0])
+	if problems := l.Problems(); Count(problems, Duplicated) != 1 {
+		t.Errorf("one payment twice: %v", problems)
+	}
+}

@@ -35,6 +35,8 @@ type Fact struct {
 	// round is the number of Round, fault what its record alone shows to be wrong.
 	round uint64
 	fault string
+	// operatorWide says that a cash key was the operator's in the whole shard, not the wallet's.
+	operatorWide bool
 }
 
 // Classes of keys: what shares one name space within a wallet.
@@ -45,6 +47,9 @@ const (
 	classStep   = "step"
 	classClose  = "close_session"
 )
+
+// walletKeysVersion is the version of the ledger from which a transaction id is its wallet's.
+const walletKeysVersion = 5
 
 // ChainReader follows the journal of one shard and recomputes its chain. It
 // belongs to one goroutine.
@@ -57,6 +62,8 @@ type ChainReader struct {
 	op    wallet.Op
 	// prices are those the journal has named so far.
 	prices prices
+	// operatorWide is that of the next fact; false where the ledger's version is not known.
+	operatorWide bool
 }
 
 // NewChainReader reads from the given sequence, which is 1 for a whole journal.
@@ -104,9 +111,15 @@ func (c *ChainReader) Read(r *wallet.Record) (*Fact, error) {
 	c.next++
 	c.op = op
 	c.prices.learn(op)
+	switch o := op.(type) {
+	case *wallet.Genesis:
+		c.operatorWide = true
+	case *wallet.Activate:
+		c.operatorWide = c.operatorWide && o.Version < walletKeysVersion
+	}
 	fact := newFact(c.shard, r, op, result, c.hash)
 	if fact != nil {
-		fact.fault = c.prices.judge(op, result)
+		fact.fault, fact.operatorWide = c.prices.judge(op, result), c.operatorWide
 	}
 	return fact, nil
 }

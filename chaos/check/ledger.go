@@ -121,10 +121,14 @@ func (f *Fact) delta() int64 {
 // Problems are the faults of the journal itself, duplicated keys included.
 func (l *Ledger) Problems() []Problem {
 	problems := slices.Clone(l.problems)
-	cash := map[[2]string][]*Fact{}
+	type scope struct {
+		shard         uint32
+		operator, key string
+	}
+	cash := map[scope][]*Fact{}
 	for at, facts := range l.facts {
-		if at.class == classCash {
-			scoped := [2]string{facts[0].Operator, at.key}
+		if at.class == classCash && facts[0].operatorWide {
+			scoped := scope{facts[0].Shard, facts[0].Operator, at.key}
 			cash[scoped] = append(cash[scoped], facts...)
 			continue
 		}
