@@ -87,15 +87,10 @@ func (p *pushed) draft(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", fault("no_randomness", err)
 	}
-	m, st := p.admission.Manifest, p.verified.Statement.Predicate
-	r := registry.Release{
-		Game: m.ID, Version: m.Release, Family: m.Family, Variant: m.Variant, Studio: st.Studio, KeyID: p.verified.KeyID, Kind: p.admission.Kind,
-		Module: registry.Digest(p.module), ModuleBytes: p.size, Envelope: registry.Digest(p.envelope), ParSheet: registry.Digest(p.sheet),
-		Profile: p.admission.Profile, MeterVersion: p.admission.MeterVersion, FuelPerStep: uint64(p.admission.FuelPerStep), StakeMultipleMinor: m.StakeMultipleMinor,
-	}
-	for _, x := range m.Modes {
-		r.Modes = append(r.Modes, registry.Mode{ID: x.ID, Name: x.Name, CostX100: x.CostX100, RTP: x.RTP, HitFrequency: x.HitFrequency, MaxWinX: x.MaxWinX})
-	}
+	r := registry.Declared(p.admission.Manifest)
+	r.Studio, r.KeyID, r.Kind = p.verified.Statement.Predicate.Studio, p.verified.KeyID, p.admission.Kind
+	r.Module, r.ModuleBytes, r.Envelope, r.ParSheet = registry.Digest(p.module), p.size, registry.Digest(p.envelope), registry.Digest(p.sheet)
+	r.Profile, r.MeterVersion, r.FuelPerStep = p.admission.Profile, p.admission.MeterVersion, uint64(p.admission.FuelPerStep)
 	_, err = p.s.cfg.Registry.Submit(ctx, registry.Op{ID: id, Person: p.req.GetPerson(), Draft: &registry.DraftOp{Release: r}})
 	if err != nil {
 		return "", registryError(err)

@@ -56,23 +56,14 @@ func (s *Service) restore(ctx context.Context, d blobs.Digest) error {
 // ReleaseOf fills in what a game says of itself; studio, key, documents and
 // history are the caller's to add.
 func ReleaseOf(game gamelogic.Game, size int64) registry.Release {
-	man := game.Manifest()
-	build := rounds.Build(game)
-	r := registry.Release{
-		Game: man.ID, Version: man.Release, Family: man.Family, Variant: man.Variant,
-		Kind: "wasm", Module: game.Digest(), ModuleBytes: size,
-		MeterVersion: build.MeterVersion, FuelPerStep: build.FuelPerStep, StakeMultipleMinor: man.StakeMultipleMinor,
-	}
+	r, build := registry.Declared(game.Manifest()), rounds.Build(game)
+	r.Kind, r.Module, r.ModuleBytes = "wasm", game.Digest(), size
+	r.MeterVersion, r.FuelPerStep = build.MeterVersion, build.FuelPerStep
 	switch g := game.(type) {
 	case *gamelogic.Module:
 		r.Profile = string(g.Profile())
 	case *table.Game:
 		r.Kind = "table"
-	}
-	for _, m := range man.Modes {
-		r.Modes = append(r.Modes, registry.Mode{
-			ID: m.ID, Name: m.Name, CostX100: m.CostX100, RTP: m.RTP, HitFrequency: m.HitFrequency, MaxWinX: m.MaxWinX,
-		})
 	}
 	return r
 }

@@ -1,0 +1,12 @@
+package registry
+
+import "github.com/edgereel/edgereel/gamelogic"
+
+// Declared is the part of a release that its manifest says.
+func Declared(m *gamelogic.Manifest) Release {
+	r := Release{Game: m.ID, Version: m.Release, Family: m.Family, Variant: m.Variant, StakeMultipleMinor: m.StakeMultipleMinor}
+	for _, x := range m.Modes {
+		r.Modes = append(r.Modes, Mode{ID: x.ID, Name: x.Name, CostX100: x.CostX100, RTP: x.RTP, HitFrequency: x.HitFrequency, MaxWinX: x.MaxWinX})
+	}
+	return r
+}
