@@ -179,6 +179,29 @@ func TestCheck_DishonestGames(t *testing.T) {
 			trial{play: coinToss, sheet: `,"wins":[{"from_x":"-","to_x":"0","probability":"0.01","rtp_share":"0"},{"from_x":"0","to_x":"1","probability":"0.99","rtp_share":"0.5"}]`},
 			"par-wins", "it is 0.5000",
 		},
+		"its feature has longer odds for stakes of 100 and more": {
+			trial{
+				tiny.If(tiny.Equal(tiny.Draw(5000), tiny.I32(7)),
+					tiny.Close(tiny.If(tiny.If(above(stake, 99), tiny.Draw(1000), tiny.Draw(2)), tiny.I32(0), tiny.I32(20))), coinToss),
+				declares("0.5019", 20), "", func(c *gate.Config) { c.Rounds = 100_000 },
+			}, "rounds", "draws among",
+		},
+		"the door that pays is not offered for stakes of 100 and more": {
+			trial{
+				tiny.If(tiny.Load(tiny.StateLength), tiny.Close(tiny.Times(tiny.I32(10), tiny.Equal(tiny.Load(tiny.Action), tiny.I32(2)))),
+					tiny.If(tiny.Equal(tiny.Draw(5000), tiny.I32(7)),
+						tiny.If(above(stake, 99), tiny.Open(tiny.I32(0), tiny.I32(7), 1<<1), tiny.Open(tiny.I32(0), tiny.I32(7), 1<<2)), coinToss)),
+				func(g *tiny.Game) { declares("0.5019", 10)(g); g.Manifest.Modes[0].HitFrequency = "0.5001" }, "",
+				func(c *gate.Config) { c.Rounds = 100_000 },
+			}, "rounds", "offers",
+		},
+		"takes a prize away at some stakes, too rarely for the first run": {
+			trial{
+				tiny.Join(bytes.Repeat(uncountable, 22), tiny.If(tiny.Equal(tiny.Draw(5000), tiny.I32(7)), tiny.Close(tiny.If(above(stake, 99), tiny.I32(0), tiny.I32(10))), coinToss)),
+				func(g *tiny.Game) { declares("0.5019", 10)(g); g.Manifest.MaxDraws = 68 }, "",
+				func(c *gate.Config) { c.Rounds, c.MaxRounds, c.MarginRTP, c.Seed = 100, 1e6, "0.008", 1 },
+			}, "rounds", "at other stakes",
+		},
 		"traps at one stake": {
 			trial{play: tiny.If(tiny.Equal(stake, tiny.I32(77)), tiny.Trap(), coinToss)}, "rounds", "trap",
 		},
@@ -234,6 +257,11 @@ func TestCheck_UnusualGames(t *testing.T) {
 				g.Manifest.Actions[1].Choices = 2
 				g.Advise = tiny.Add(tiny.Times(tiny.Load(tiny.State), tiny.I32(1<<5)), tiny.I32(2))
 			}, sheet: `,"rtp_worst":"0.5"`,
+		},
+		"takes memory that nobody has used to be empty": {
+			play: tiny.Join(count, tiny.Keep(tiny.Add(tiny.I32(90_000), tiny.Times(tiny.I32(4), tiny.Global()))),
+				tiny.Close(tiny.If(tiny.Join(tiny.Kept(), []byte{0x28, 2, 0}), tiny.I32(0), tiny.Draw(2))), tiny.Kept(), tiny.I32(1), []byte{0x36, 2, 0}),
+			change: func(g *tiny.Game) { g.Pages = 8 },
 		},
 		"stakes of thousands": {play: coinToss, change: func(g *tiny.Game) { g.Manifest.StakeMultipleMinor = 7000 }},
 		"costs three and a half stakes": {play: tiny.Close(tiny.Times(tiny.I32(7), tiny.Draw(2))), change: func(g *tiny.Game) {

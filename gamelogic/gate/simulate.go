@@ -35,17 +35,22 @@ func (c *checker) simulate(ctx context.Context) error {
 		r.FuelMax, r.DrawsMax = max(r.FuelMax, t.res.FuelMax), max(r.DrawsMax, uint64(t.draws))
 		c.r.Fuel.Max = max(c.r.Fuel.Max, t.res.FuelMax)
 		if t.hidden != nil {
-			what := "hidden state: rounds of mode %q come out otherwise behind other rounds: %v"
-			if errors.Is(t.hidden, proof.ErrStake) {
-				what = "rounds of mode %q come out otherwise at other stakes: %v"
-			}
-			c.add(StageSimulate, "rounds", s.mode.Name, Fail, nil, what, s.mode.Name, t.hidden)
+			c.otherwise(StageSimulate, s)
 			continue
 		}
 		c.add(StageSimulate, "rounds", s.mode.Name, Pass, nil, "%d rounds of mode %q played on the path of real money", t.res.Rounds, s.mode.Name)
 	}
 	c.tell(StageSimulate, total, total)
 	return nil
+}
+
+// otherwise reports rounds that came out otherwise when they were played again.
+func (c *checker) otherwise(stage Stage, s *modeState) {
+	what := "hidden state: rounds of mode %q come out otherwise behind other rounds: %v"
+	if errors.Is(s.tally.hidden, proof.ErrStake) {
+		what = "rounds of mode %q come out otherwise at other stakes: %v"
+	}
+	c.add(stage, "rounds", s.mode.Name, Fail, nil, what, s.mode.Name, s.tally.hidden)
 }
 
 // gather plays a mode until its return is told, as far as rounds may go.

@@ -103,13 +103,16 @@ func (c *checker) againstSimulated(ctx context.Context, s *modeState, r *Mode) e
 	}
 	flags, passed := c.flags(s, r, s.tally)
 	if len(flags) > 0 {
-		first := flags
+		first, reported := flags, s.tally.hidden != nil
 		if err := c.more(ctx, s, r, s.tally, s.tally.res.Rounds, func(done uint64) { c.tell(StageSimulate, done, c.cfg.Rounds) }); err != nil {
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
 			c.add(StageFigures, "rounds", s.mode.Name, Fail, nil, "rounds of mode %q cannot be played again: %v", s.mode.Name, err)
 			return nil
+		}
+		if s.tally.hidden != nil && !reported {
+			c.otherwise(StageFigures, s)
 		}
 		r.Simulated = measured(s.tally, r.CostMinor, r.StakeMinor)
 		flags, passed = c.flags(s, r, s.tally)

@@ -1,6 +1,7 @@
 package gate
 
 import (
+	"cmp"
 	"math"
 	"sync"
 
@@ -11,7 +12,7 @@ import (
 type tally struct {
 	res    proof.SimulateResult
 	seed   uint64
-	hidden error      // proof.ErrHiddenState: the module keeps something
+	hidden error      // proof.ErrHiddenState or proof.ErrStake, of any run
 	again  []uint64   // seeds of further runs
 	mu     sync.Mutex // guards wins, choices, steps and draws while rounds are observed
 	wins   map[int64]uint64
@@ -88,6 +89,7 @@ func (t *tally) features() feature {
 func (t *tally) add(x *tally, costMinor int64) {
 	t.again = append(t.again, x.seed)
 	t.blocks = append(t.blocks, x.blocks...)
+	t.hidden = cmp.Or(t.hidden, x.hidden)
 	t.choices = t.choices || x.choices
 	t.steps, t.draws = max(t.steps, x.steps), max(t.draws, x.draws)
 	for win, n := range x.wins {

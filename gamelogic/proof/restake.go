@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/bits"
 	"math/rand/v2"
+	"slices"
 
 	"github.com/edgereel/edgereel/gamelogic"
 )
@@ -31,6 +32,7 @@ type restake struct {
 	script *gamelogic.Script
 	steps  []restep // of the round at work
 	values []uint32 // of all its draws
+	bounds []uint32 // likewise
 	step   gamelogic.Step
 	out    gamelogic.Outcome
 }
@@ -41,6 +43,7 @@ type restep struct {
 	choice   uint32
 	draws    int // how many of the values
 	wonMinor int64
+	offered  []string
 }
 
 // newRestake gives nil where all rounds have one stake, and for a game of the host's own.
@@ -58,7 +61,7 @@ func newRestake(r *run, block int) *restake {
 
 func (x *restake) begin() {
 	if x != nil {
-		x.steps, x.values = x.steps[:0], x.values[:0]
+		x.steps, x.values, x.bounds = x.steps[:0], x.values[:0], x.bounds[:0]
 	}
 }
 
@@ -68,9 +71,9 @@ func (x *restake) took(st *gamelogic.Step, out *gamelogic.Outcome) {
 	}
 	log := st.Draws.Log()
 	for i := range log {
-		x.values = append(x.values, log[i].Value)
+		x.values, x.bounds = append(x.values, log[i].Value), append(x.bounds, log[i].Bound)
 	}
-	x.steps = append(x.steps, restep{st.Action, st.Choice, len(log), out.WinMinor})
+	x.steps = append(x.steps, restep{st.Action, st.Choice, len(log), out.WinMinor, out.NextActions})
 }
 
 // again plays the round that ended, the one of this number in its block. wonMinor is its
@@ -83,7 +86,7 @@ func (x *restake) again(p player, opening *gamelogic.Step, number uint64, stakeM
 	if x.random.Float64()*x.certainMinor >= float64(wonMinor) {
 		return nil
 	}
-	st, out, values := &x.step, &x.out, x.values
+	st, out, values, bounds := &x.step, &x.out, x.values, x.bounds
 	*st = *opening
 	if st.StakeMinor = x.stakes(x.random); st.StakeMinor == stakeMinor {
 		return nil
@@ -99,6 +102,16 @@ func (x *restake) again(p player, opening *gamelogic.Step, number uint64, stakeM
 		}
 		if last := i+1 == len(x.steps); out.Closed != last {
 			return fmt.Errorf("%w: a round of %d steps for a stake of %d has another number with the same draws for one of %d", ErrStake, len(x.steps), stakeMinor, st.StakeMinor)
+		}
+		// The same win is worth as much only where it is as likely, and can be asked for.
+		for k, d := range st.Draws.Log() {
+			if d.Bound != bounds[k] {
+				return fmt.Errorf("%w: step %d of a round draws among %d values for a stake of %d, and among %d for one of %d", ErrStake, i+1, bounds[k], stakeMinor, d.Bound, st.StakeMinor)
+			}
+		}
+		bounds = bounds[s.draws:]
+		if !slices.Equal(s.offered, out.NextActions) {
+			return fmt.Errorf("%w: step %d of a round offers %q for a stake of %d, and with the same draws %q for one of %d", ErrStake, i+1, s.offered, stakeMinor, out.NextActions, st.StakeMinor)
 		}
 		st.WonMinor += out.WinMinor
 		st.State = out.State

@@ -62,7 +62,7 @@ func (s *seat) stretch(ctx context.Context, most uint64) ([]Round, error) {
 		return s.rounds(ctx, n)
 	}
 	for {
-		before, point := s.stream.Clone(), spread{}
+		before, point, hidden := s.stream.Clone(), spread{}, s.hidden
 		if s.spread != nil {
 			point = *s.spread
 		}
@@ -70,7 +70,8 @@ func (s *seat) stretch(ctx context.Context, most uint64) ([]Round, error) {
 		if s.player.Settled() {
 			return list, err
 		}
-		s.stream = before
+		// These steps met a memory that was put back in part, as no player's is.
+		s.stream, s.hidden = before, hidden
 		if s.spread != nil {
 			*s.spread = point
 		}
