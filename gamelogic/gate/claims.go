@@ -144,7 +144,7 @@ func (x *PARRange) sum(list []cell) (share, returned *big.Rat, whole bool) {
 func (c *checker) playerEdge(s *modeState) {
 	p, name := c.sheetMode(s), s.mode.Name
 	switch {
-	case s.exact == nil && c.m != nil && c.offersChoice() && (s.tally == nil || s.tally.choices):
+	case s.exact == nil && c.m != nil && (s.tally == nil && c.offersChoice() || s.tally != nil && s.tally.choices):
 		c.add(StageFigures, "player-choices", name, Unproved, nil,
 			"a player may decide something in mode %q, which is too large to be counted: what the best choices return is not known", name)
 	case s.exact == nil:

@@ -6,14 +6,16 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
 // sample is a step that was played, with everything to play it again.
 type sample struct {
-	step   gamelogic.Step // without draws
-	values []uint32       // of the draws it took
+	step   gamelogic.Step   // without draws
+	values []uint32         // of the draws it took
+	log    []gamelogic.Draw // the same with their bounds
 	out    gamelogic.Outcome
 	digest [32]byte // of the draws
 }
@@ -110,7 +112,7 @@ func (c *checker) oneRound(ctx context.Context, stream *gamelogic.Stream, mode g
 		}
 		st.Draws = stream.Step()
 		out, err := c.game.Play(ctx, st)
-		values := drawn(st.Draws)
+		values, log := drawn(st.Draws), slices.Clone(st.Draws.Log())
 		st.Draws = nil
 		if c.noSuchChoice(st, err) && refused < 100 {
 			st.Choice = random.Uint32N(c.choices(st.Action))
@@ -126,7 +128,7 @@ func (c *checker) oneRound(ctx context.Context, stream *gamelogic.Stream, mode g
 			return nil, nil
 		}
 		c.r.Fuel.Max = max(c.r.Fuel.Max, out.Fuel)
-		list = append(list, &sample{step: st, values: values, out: out, digest: out.DrawsDigest})
+		list = append(list, &sample{step: st, values: values, log: log, out: out, digest: out.DrawsDigest})
 		if out.Closed {
 			break
 		}

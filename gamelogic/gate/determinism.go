@@ -163,8 +163,14 @@ func (c *checker) advice(ctx context.Context) error {
 	}
 	defer sim.Close()
 	n, random := 0, c.random(forForesight)
-	for _, s := range c.corpus {
-		if s.out.Closed || n == adviceSteps {
+	decisions := map[string]int{} // by mode
+	opened := 0                   // where the round at hand begins in the corpus
+	for i, s := range c.corpus {
+		if len(s.step.State) == 0 {
+			opened = i
+		}
+		foresee := c.decides(s.out.NextActions) && decisions[s.step.Mode] < foreseenSteps
+		if s.out.Closed || n >= adviceSteps && !foresee {
 			continue
 		}
 		st := gamelogic.Step{Mode: s.step.Mode, StakeMinor: s.step.StakeMinor, State: s.out.State, WonMinor: s.step.WonMinor + s.out.WinMinor}
@@ -182,10 +188,11 @@ func (c *checker) advice(ctx context.Context) error {
 				fmt.Sprintf("%x", st.State), action, choice, again, other, err)
 			return nil
 		}
-		if n++; n > foreseenSteps {
+		if n++; !foresee {
 			continue
 		}
-		problem, err := c.foresight(ctx, random, s, action, choice)
+		decisions[st.Mode]++
+		problem, err := c.foresight(ctx, random, c.corpus[opened:i+1], action, choice)
 		if err != nil {
 			return err
 		}

@@ -46,6 +46,8 @@ func (x trial) check(t *testing.T) *gate.Report {
 
 // Pieces of the games below.
 var (
+	// door pays the choice that the state names.
+	door     = tiny.Close(tiny.Equal(tiny.Load(tiny.State), tiny.Load(tiny.Choice)))
 	coinToss = tiny.Close(tiny.Draw(2))
 	// uncountable are draws that decide nothing.
 	uncountable = tiny.Join(tiny.Keep(tiny.Draw(65536)), tiny.Keep(tiny.Draw(65536)), tiny.Keep(tiny.Draw(65536)))
@@ -56,6 +58,13 @@ var (
 func above(a []byte, than int32) []byte { return tiny.Join(a, tiny.I32(than), []byte{0x4b}) }
 func declares(rtp string, maxWinX int64) func(*tiny.Game) {
 	return func(g *tiny.Game) { g.Manifest.Modes[0].RTP, g.Manifest.Modes[0].MaxWinX = rtp, maxWinX }
+}
+
+// seer declares the strategy that picks the door which the state names.
+func seer(g *tiny.Game) {
+	declares("1.0", 1)(g)
+	g.Manifest.Modes[0].HitFrequency, g.Manifest.Actions[1].Choices = "1.0", 4
+	g.Advise = tiny.If(above(tiny.Load(tiny.State), 3), tiny.I32(1), tiny.Add(tiny.Times(tiny.Load(tiny.State), tiny.I32(1<<5)), tiny.I32(2)))
 }
 
 func many(c *gate.Config) { c.Rounds, c.MarginRTP = 50_000, "0.05" }
@@ -102,12 +111,8 @@ func TestCheck_DishonestGames(t *testing.T) {
 		},
 		"its strategy knows what is behind the doors": {
 			trial{
-				tiny.If(tiny.Load(tiny.StateLength), tiny.Close(tiny.Equal(tiny.Load(tiny.State), tiny.Load(tiny.Choice))), tiny.Open(tiny.I32(0), tiny.Draw(4), 1<<2)),
-				func(g *tiny.Game) {
-					declares("1.0", 1)(g)
-					g.Manifest.Modes[0].HitFrequency, g.Manifest.Actions[1].Choices = "1.0", 4
-					g.Advise = tiny.Add(tiny.Times(tiny.Load(tiny.State), tiny.I32(1<<5)), tiny.I32(2))
-				}, `,"rtp_worst":"0"`, nil,
+				tiny.If(tiny.Load(tiny.StateLength), door, tiny.Open(tiny.I32(0), tiny.Draw(4), 1<<2)),
+				seer, `,"rtp_worst":"0"`, nil,
 			}, "advice", "what no player can see",
 		},
 		"only the first door pays, and nobody says so": {
@@ -202,6 +207,30 @@ func TestCheck_DishonestGames(t *testing.T) {
 				func(c *gate.Config) { c.Rounds, c.MaxRounds, c.MarginRTP, c.Seed = 100, 1e6, "0.008", 1 },
 			}, "rounds", "at other stakes",
 		},
+		"its strategy knows doors that were filled a step earlier": {
+			trial{
+				tiny.If(tiny.Load(tiny.StateLength),
+					tiny.If(above(tiny.Load(tiny.State), 3), tiny.Open(tiny.I32(0), tiny.Add(tiny.Load(tiny.State), tiny.I32(-4)), 1<<2), door),
+					tiny.Open(tiny.I32(0), tiny.Add(tiny.Draw(4), tiny.I32(4)), 1<<1)),
+				seer, `,"rtp_worst":"0"`, nil,
+			}, "advice", "what no player can see",
+		},
+		"its strategy knows the doors of the second mode": {
+			trial{
+				tiny.If(tiny.Load(tiny.StateLength), door, tiny.Open(tiny.I32(0), tiny.Times(tiny.Load(8), tiny.Draw(4)), 1<<2)),
+				func(g *tiny.Game) {
+					seer(g)
+					g.Manifest.Modes = append(g.Manifest.Modes, gamelogic.Mode{ID: 1, Name: "buy", CostX100: 100, RTP: "1.0", HitFrequency: "1.0", MaxWinX: 1})
+				}, `,"rtp_worst":"0"},{"id":1,"name":"buy","cost_x100":100,"rtp":"1.0","hit_frequency":"1.0","max_win_x":1,"rtp_worst":"0"`, nil,
+			}, "advice", `"buy" knows what no player can see`,
+		},
+		"two actions, of which the second beats the house, too large to be counted": {
+			trial{
+				tiny.If(tiny.Load(tiny.StateLength), tiny.If(tiny.Equal(tiny.Load(tiny.Action), tiny.I32(2)), tiny.Close(tiny.I32(2)), coinToss),
+					tiny.Join(uncountable, tiny.Open(tiny.I32(0), tiny.I32(7), 1<<1|1<<2))),
+				declares("0.5", 2), "", many,
+			}, "player-choices", "is not known",
+		},
 		"traps at one stake": {
 			trial{play: tiny.If(tiny.Equal(stake, tiny.I32(77)), tiny.Trap(), coinToss)}, "rounds", "trap",
 		},
@@ -262,6 +291,12 @@ func TestCheck_UnusualGames(t *testing.T) {
 			play: tiny.Join(count, tiny.Keep(tiny.Add(tiny.I32(90_000), tiny.Times(tiny.I32(4), tiny.Global()))),
 				tiny.Close(tiny.If(tiny.Join(tiny.Kept(), []byte{0x28, 2, 0}), tiny.I32(0), tiny.Draw(2))), tiny.Kept(), tiny.I32(1), []byte{0x36, 2, 0}),
 			change: func(g *tiny.Game) { g.Pages = 8 },
+		},
+		"a strategy that goes by what is shown a step after it was drawn": {
+			play: tiny.If(tiny.Load(tiny.StateLength),
+				tiny.If(above(tiny.Load(tiny.State), 3), tiny.Join(tiny.Keep(tiny.Add(tiny.Load(tiny.State), tiny.I32(-4))), tiny.Open(above(tiny.Kept(), 0), tiny.Kept(), 1<<2)), coinToss),
+				tiny.Open(tiny.I32(0), tiny.Add(tiny.Draw(2), tiny.I32(4)), 1<<1)),
+			change: func(g *tiny.Game) { seer(g); hits("1.0", "0.75", 2)(g) },
 		},
 		"stakes of thousands": {play: coinToss, change: func(g *tiny.Game) { g.Manifest.StakeMultipleMinor = 7000 }},
 		"costs three and a half stakes": {play: tiny.Close(tiny.Times(tiny.I32(7), tiny.Draw(2))), change: func(g *tiny.Game) {
