@@ -18,10 +18,14 @@ func rounded(written string, exact float64) bool {
 	if !ok {
 		return false
 	}
+	return math.Abs(float(w)-exact) <= rounding(written, exact)
+}
+
+// rounding is how far from a figure of this size it may be written with these digits.
+func rounding(written string, size float64) float64 {
 	_, digits, _ := strings.Cut(written, ".")
 	half := math.Pow(10, -float64(len(digits))) / 2
-	d := math.Abs(float(w) - exact)
-	return d <= 1e-9*max(1, exact) || d <= half*1.000001 && d <= max(1e-3, 5e-3*exact)
+	return max(1e-9*max(1, size), min(half*1.000001, max(1e-3, 5e-3*size)))
 }
 
 func (c *checker) claimed(s *modeState, name, written string, exact float64) {
@@ -60,7 +64,6 @@ func (c *checker) claims(s *modeState, r *Mode) {
 			c.add(StageFigures, "par-top-win-one-in", s.mode.Name, Unproved, []Figure{{"written", p.TopWinOneIn}},
 				"the PAR sheet says that the top prize of mode %q comes once in %s rounds, and there is no distribution of wins to hold that to: give the sheet one", s.mode.Name, p.TopWinOneIn)
 		}
-		c.sharesClaimed(s, r)
 		return
 	}
 	top := list[len(list)-1]
@@ -84,11 +87,11 @@ func (c *checker) claims(s *modeState, r *Mode) {
 
 // sharesClaimed holds what a sheet's ranges return to the simulation, where nothing else
 // is known of the wins.
-func (c *checker) sharesClaimed(s *modeState, r *Mode) {
-	if s.tally == nil {
+func (c *checker) sharesClaimed(s *modeState, r *Mode, t *tally, put func(bool, flag)) {
+	if c.sheetMode(s) == nil || len(c.known(s, r.StakeMinor)) > 0 {
 		return
 	}
-	n, cost := float64(s.tally.res.Rounds), float64(r.CostMinor)
+	n, cost := float64(t.res.Rounds), float64(r.CostMinor)
 	for i, x := range c.sheetMode(s).Wins {
 		said, ok := decimal(x.RTPShare)
 		if !ok {
@@ -96,18 +99,21 @@ func (c *checker) sharesClaimed(s *modeState, r *Mode) {
 		}
 		in := x.cell()
 		var sum, square float64
-		for _, win := range sortedWins(s.tally.wins) {
+		for _, win := range sortedWins(t.wins) {
 			if in.holds(big.NewRat(win, r.StakeMinor)) {
-				w, k := float64(win)/cost, float64(s.tally.wins[win])
+				w, k := float64(win)/cost, float64(t.wins[win])
 				sum, square = sum+k*w, square+k*w*w
 			}
 		}
 		// A range may have prizes that so many rounds need not have met.
-		half := z999*math.Sqrt(square)/n + unseenRounds*min(float(in.to)*float64(r.StakeMinor)/cost, mostPerCost(s))/n + 1e-6
+		half := z999*math.Sqrt(square)/n + unseenRounds*min(float(in.to)*float64(r.StakeMinor)/cost, mostPerCost(s))/n + max(1e-6, float(tolerance(x.RTPShare)))
 		if math.Abs(sum/n-float(said)) > half {
-			c.add(StageFigures, "par-wins", s.mode.Name, Fail, []Figure{{"rtp_share", x.RTPShare}, {"simulated", fmt.Sprintf("%.6f", sum/n)}},
-				"mode %q: wins[%d] of the PAR sheet, above %s up to %s stakes, has the share %q of the return, %d rounds show %.6f and 99.9 %% of such runs are within %.6f",
-				s.mode.Name, i, x.From, x.To, x.RTPShare, s.tally.res.Rounds, sum/n, half)
+			put(true, flag{
+				"par-wins",
+				fmt.Sprintf("mode %q: wins[%d] of the PAR sheet, above %s up to %s stakes, has the share %q of the return, %d rounds show %.6f and 99.9 %% of such runs are within %.6f",
+					s.mode.Name, i, x.From, x.To, x.RTPShare, t.res.Rounds, sum/n, half),
+				[]Figure{{"rtp_share", x.RTPShare}, {"simulated", fmt.Sprintf("%.6f", sum/n)}},
+			})
 		}
 	}
 }
@@ -152,8 +158,9 @@ func (c *checker) playerEdge(s *modeState) {
 		if c.offersChoice() {
 			c.add(StageFigures, "player-choices", name, Pass, nil, "no player had anything to decide in %d rounds of mode %q", s.tally.res.Rounds, name)
 		}
-		if declared, ok := decimal(s.mode.RTP); ok && p != nil {
-			c.onlyReturn(s, p, declared)
+		if p != nil {
+			c.declaredReturn(s, "par-rtp-optimal", p.RTPOptimal)
+			c.declaredReturn(s, "par-rtp-worst", p.RTPWorst)
 		}
 	case s.exact.RTPOptimal == nil:
 		if p != nil {
@@ -173,6 +180,15 @@ func (c *checker) playerEdge(s *modeState) {
 func (c *checker) onlyReturn(s *modeState, p *PARMode, rtp *big.Rat) {
 	c.exactly(s, "par-rtp-optimal", "the PAR sheet", p.RTPOptimal, rtp)
 	c.exactly(s, "par-rtp-worst", "the PAR sheet", p.RTPWorst, rtp)
+}
+
+// declaredReturn does so for one figure of a mode that is not counted, whose return is
+// itself a rounded one.
+func (c *checker) declaredReturn(s *modeState, name, written string) {
+	if written != "" && !oneFigure(written, s.mode.RTP) {
+		c.add(StageFigures, name, s.mode.Name, Fail, []Figure{{"written", written}, {"declared", s.mode.RTP}},
+			"mode %q: the PAR sheet says %s for %s, but players have nothing to decide and the declared return is %s", s.mode.Name, written, name, s.mode.RTP)
+	}
 }
 
 // deviationClaimed holds a sheet's sd to the one that is known. Of a mode that
@@ -211,7 +227,7 @@ func (c *checker) features(s *modeState, r *Mode, t *tally, put func(bool, flag)
 		if written == "" || !ok {
 			return
 		}
-		put(math.Abs(float(said)-seen) > half+1e-3*max(1, seen), flag{
+		put(math.Abs(float(said)-seen) > half+max(1e-3*max(1, seen), rounding(written, seen)), flag{
 			"par-" + strings.ReplaceAll(key, "_", "-"),
 			fmt.Sprintf("the PAR sheet says %s for %s of mode %q, %d rounds show %.6f and 99.9 %% of such runs are within %.6f (a feature is what comes behind a round's first step)", written, key, s.mode.Name, t.res.Rounds, seen, half),
 			[]Figure{{"written", written}, {"simulated", fmt.Sprintf("%.6f", seen)}, {"half_width_999", fmt.Sprintf("%.6f", half)}},
@@ -220,7 +236,7 @@ func (c *checker) features(s *modeState, r *Mode, t *tally, put func(bool, flag)
 	if said, ok := decimal(p.FeatureOneIn); ok && said.Sign() > 0 {
 		share := 1 / float(said)
 		half := z999*math.Sqrt(max(0, share*(1-share))/n) + 1e-9
-		put(math.Abs(f.rounds/n-share) > half+5e-4*share, flag{
+		put(math.Abs(f.rounds/n-share) > half+share*max(5e-4, min(1, share)*rounding(p.FeatureOneIn, float(said))), flag{
 			"par-feature-one-in",
 			fmt.Sprintf("the PAR sheet says that the feature of mode %q comes once in %s rounds, %.0f of %.0f rounds took more than one step", s.mode.Name, p.FeatureOneIn, f.rounds, n),
 			[]Figure{{"written", p.FeatureOneIn}, {"rounds_with_more_steps", fmt.Sprintf("%.0f", f.rounds)}},

@@ -42,6 +42,13 @@ func near(written string, exact *big.Rat) bool {
 	return d.Abs(d).Cmp(tolerance(written)) <= 0
 }
 
+// oneFigure tells whether one of two written figures is the other, rounded.
+func oneFigure(a, b string) bool {
+	x, okX := decimal(a)
+	y, okY := decimal(b)
+	return okX && okY && (near(a, y) || near(b, x))
+}
+
 func float(r *big.Rat) float64 {
 	v, _ := r.Float64()
 	return v

@@ -3,6 +3,8 @@ package gate_test
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
+	"runtime"
 	"strings"
 	"testing"
 	"unicode"
@@ -231,6 +233,11 @@ func TestCheck_DishonestGames(t *testing.T) {
 				declares("0.5", 2), "", many,
 			}, "player-choices", "is not known",
 		},
+		"a feature's win that is no number":    {trial{play: coinToss, sheet: `,"feature_x":"80x"`}, "par", `"80x" is no number`},
+		"a feature's steps that are no number": {trial{play: coinToss, sheet: `,"feature_spins":"8,5"`}, "par", `"8,5" is no number`},
+		"a range's return that is no number": {
+			trial{tiny.Join(uncountable, coinToss), nil, `,"wins":[{"from_x":"-","to_x":"1","probability":"1","rtp_share":"97%"}]`, many}, "par", `"97%" is no number`,
+		},
 		"traps at one stake": {
 			trial{play: tiny.If(tiny.Equal(stake, tiny.I32(77)), tiny.Trap(), coinToss)}, "rounds", "trap",
 		},
@@ -298,6 +305,24 @@ func TestCheck_UnusualGames(t *testing.T) {
 				tiny.Open(tiny.I32(0), tiny.Add(tiny.Draw(2), tiny.I32(4)), 1<<1)),
 			change: func(g *tiny.Game) { seer(g); hits("1.0", "0.75", 2)(g) },
 		},
+		"best choices with more digits, too large to be counted": {
+			play: tiny.Join(uncountable, tiny.Close(tiny.Equal(tiny.Draw(3), tiny.I32(0)))), change: hits("0.3333", "0.3333", 1),
+			sheet: `,"rtp_optimal":"0.33333333","rtp_worst":"0.33333333"`, config: many,
+		},
+		"a feature's odds with three digits": {
+			play: tiny.If(tiny.Load(tiny.StateLength), coinToss, tiny.If(tiny.Draw(68), tiny.Open(tiny.I32(0), tiny.I32(7), 1<<2), coinToss)), sheet: `,"feature_one_in":"1.01"`, config: many,
+		},
+		"a range's return with four digits, too large to be counted": {
+			play:   tiny.Join(uncountable, tiny.Close(tiny.If(tiny.Draw(2), tiny.I32(3000), tiny.I32(1)))),
+			change: func(g *tiny.Game) { hits("0.5002", "1.0", 3000)(g); g.Manifest.Modes[0].CostX100 = 300_000 },
+			sheet:  `,"wins":[{"from_x":"0","to_x":"1","probability":"0.5","rtp_share":"0.0002"},{"from_x":"1","to_x":"3000","probability":"0.5","rtp_share":"0.5"}]`, config: many,
+		},
+		"hits that are all rounds in four digits, too large to be counted": {
+			play: tiny.Join(uncountable, tiny.Close(above(tiny.Draw(25_000), 0))), change: hits("0.99996", "1.0000", 1), config: many,
+		},
+		"a feature's steps with three digits": {
+			play: tiny.If(tiny.If(tiny.Load(tiny.StateLength), tiny.Draw(68), tiny.I32(0)), coinToss, tiny.Open(tiny.I32(0), tiny.I32(7), 1<<2)), sheet: `,"feature_spins":"1.01"`,
+		},
 		"stakes of thousands": {play: coinToss, change: func(g *tiny.Game) { g.Manifest.StakeMultipleMinor = 7000 }},
 		"costs three and a half stakes": {play: tiny.Close(tiny.Times(tiny.I32(7), tiny.Draw(2))), change: func(g *tiny.Game) {
 			hits("1.0", "0.5", 7)(g)
@@ -317,5 +342,41 @@ func TestCheck_UnusualGames(t *testing.T) {
 				t.Errorf("%s: %+v and %+v", r.Verdict, r.Failures(), r.Open())
 			}
 		})
+	}
+}
+
+// A range that one run in a thousand shows otherwise gets a second run, as all figures do.
+func TestCheck_RangeOutsideByChance(t *testing.T) {
+	r := byChance(248).check(t)
+	if !r.Passed() || len(r.Modes[0].Simulated.Again) != 1 {
+		t.Errorf("%s after the further runs %v: %+v", r.Verdict, r.Modes[0].Simulated.Again, r.Failures())
+	}
+}
+
+// byChance pays 0 to 31 stakes evenly, by draws that strata do not reach.
+func byChance(seed uint64) trial {
+	ranges := `{"from_x":"-","to_x":"0","probability":"1/32","rtp_share":"0"}`
+	for win := 1; win < 32; win++ {
+		ranges += fmt.Sprintf(`,{"from_x":"%d","to_x":"%d","probability":"1/32","rtp_share":"%d/512"}`, win-1, win, win)
+	}
+	return trial{
+		play: tiny.Join(bytes.Repeat(uncountable, 22), tiny.Close(tiny.Draw(32))), sheet: `,"wins":[` + ranges + `]`,
+		change: func(g *tiny.Game) {
+			declares("0.96875", 31)(g)
+			g.Manifest.MaxDraws, g.Manifest.Modes[0].CostX100, g.Manifest.Modes[0].HitFrequency = 67, 1600, "0.96875"
+		},
+		config: func(c *gate.Config) { many(c); c.Seed = seed },
+	}
+}
+
+// A node reads a sheet in its own process: an exponent may not decide what that costs.
+func TestParsePAR_LargeExponent(t *testing.T) {
+	sheet := []byte(`{"par":1,"modes":[{"distribution":[{"win_x":"1","probability":"0e-999990"},{"win_x":"2","probability":"0e999990"}]}]}`)
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	_, err := gate.ParsePAR(sheet)
+	runtime.ReadMemStats(&after)
+	if took := after.TotalAlloc - before.TotalAlloc; err != nil || took > 1<<20 {
+		t.Errorf("%d bytes took %d of memory: %v", len(sheet), took, err)
 	}
 }

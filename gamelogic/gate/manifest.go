@@ -129,9 +129,7 @@ func (c *checker) same(mode, key, sheet, module string) {
 
 // sameDecimal takes two figures as one where one is the other rounded.
 func (c *checker) sameDecimal(mode, key, sheet, module string) {
-	a, okA := decimal(sheet)
-	b, okB := decimal(module)
-	if !okA || !okB || !near(sheet, b) && !near(module, a) {
+	if !oneFigure(sheet, module) {
 		c.mismatch(mode, key, sheet, module)
 	}
 }

@@ -125,6 +125,8 @@ func (p *PAR) numbers() error {
 			{"top_win_x", m.TopWinX},
 			{"top_win_one_in", m.TopWinOneIn},
 			{"feature_one_in", m.FeatureOneIn},
+			{"feature_x", m.FeatureX},
+			{"feature_spins", m.FeatureSpins},
 			{"distribution_total", m.DistributionTotal},
 		} {
 			if _, ok := decimal(d.value); d.value != "" && !ok {
@@ -142,6 +144,9 @@ func (p *PAR) numbers() error {
 			_, share := decimal(x.Probability)
 			if !from && x.From != "-" || !to || !share {
 				return fmt.Errorf("modes[%d].wins[%d]: from %q to %q with %q are no numbers", i, k, x.From, x.To, x.Probability)
+			}
+			if _, ok := decimal(x.RTPShare); x.RTPShare != "" && !ok {
+				return fmt.Errorf("modes[%d].wins[%d].rtp_share: %q is no number", i, k, x.RTPShare)
 			}
 		}
 		for k, x := range m.Distribution {
@@ -219,6 +224,7 @@ func halfUnit(written string) *big.Rat {
 	mantissa, exponent, _ := strings.Cut(strings.ToLower(written), "e")
 	_, digits, _ := strings.Cut(mantissa, ".")
 	n, _ := strconv.Atoi(exponent) // 0 without one
+	n = min(max(n, -400), 400)     // only a zero gets here with more, and powers of ten are dear
 	half, _ := new(big.Rat).SetString(fmt.Sprintf("5e%d", n-len(digits)-1))
 	return half
 }

@@ -156,7 +156,11 @@ func (c *checker) flags(s *modeState, r *Mode, t *tally) (flags, passed []flag) 
 		"simulated-rtp", fmt.Sprintf("mode %q returned %.6f in %d rounds of %s, %s is %.6f and 99.9 %% of such runs are within %.6f", name, t.res.RTP, t.res.Rounds, t.seeds(), from, rtp, half),
 		[]Figure{{"simulated", fmt.Sprintf("%.9f", t.res.RTP)}, {"expected", fmt.Sprintf("%.9f", rtp)}, {"half_width_999", fmt.Sprintf("%.9f", half)}},
 	})
-	half = z999*math.Sqrt(hit*(1-hit)/n) + 1e-9
+	off := 0.0 // by how much the figure may be rounded, which adds as much to a variance
+	if s.exact == nil {
+		off = float(tolerance(s.mode.HitFrequency))
+	}
+	half = z999*math.Sqrt((hit*(1-hit)+off)/n) + off + 1e-9
 	put(math.Abs(t.res.HitFrequency-hit) > half, flag{
 		"simulated-hit-frequency", fmt.Sprintf("%.6f of the rounds of mode %q pay with %s, %s is %.6f and 99.9 %% of such runs are within %.6f", t.res.HitFrequency, name, t.seeds(), from, hit, half),
 		[]Figure{{"simulated", fmt.Sprintf("%.9f", t.res.HitFrequency)}, {"expected", fmt.Sprintf("%.9f", hit)}, {"half_width_999", fmt.Sprintf("%.9f", half)}},
@@ -166,6 +170,7 @@ func (c *checker) flags(s *modeState, r *Mode, t *tally) (flags, passed []flag) 
 		put(bad, f)
 	}
 	c.features(s, r, t, put)
+	c.sharesClaimed(s, r, t, put)
 	return flags, passed
 }
 
