@@ -305,7 +305,8 @@ func Modes(m *gamelogic.Manifest) []wallet.Mode {
 }
 
 // StakeLimits gives a game's least and greatest stake in minor units, where the
-// cluster allows up to maxStakeMinor.
+// cluster allows up to maxStakeMinor. Where the game asks for more, the limit alone is
+// left, which its module does not take.
 func StakeLimits(m *gamelogic.Manifest, maxStakeMinor int64) (minMinor, maxMinor int64) {
-	return m.StakeMultipleMinor, max(maxStakeMinor, m.StakeMultipleMinor)
+	return min(m.StakeMultipleMinor, maxStakeMinor), maxStakeMinor
 }

@@ -292,10 +292,13 @@ func TestEvaluate_RefusedOffer(t *testing.T) {
 func TestCatalogue_HoldsTheManifest(t *testing.T) {
 	f := newFixture(t, "harbor-lines", "base")
 	for _, m := range f.Modules {
-		c := rounds.Catalogue(m, 5)
+		c := rounds.Catalogue(m, 500)
 		man := m.Manifest()
-		if c.Game != man.ID || c.Digest != m.Digest() || c.MinStakeMinor != man.StakeMultipleMinor || c.MaxStakeMinor < c.MinStakeMinor || len(c.Modes) != len(man.Modes) {
+		if c.Game != man.ID || c.Digest != m.Digest() || c.MinStakeMinor != man.StakeMultipleMinor || c.MaxStakeMinor != 500 || len(c.Modes) != len(man.Modes) {
 			t.Errorf("%s is listed as %+v", man.ID, c)
+		}
+		if c := rounds.Catalogue(m, 1); c.MinStakeMinor != 1 || c.MaxStakeMinor != 1 {
+			t.Errorf("%s takes stakes of %d to %d under a limit of 1", man.ID, c.MinStakeMinor, c.MaxStakeMinor)
 		}
 	}
 }
