@@ -66,7 +66,7 @@ type admissionKey struct{}
 
 // admitted gives a handler the admission of its call.
 func admitted(ctx context.Context) *admission {
-	return ctx.Value(admissionKey{}).(*admission) //nolint:errcheck // authorize is in front of every handler
+	return ctx.Value(admissionKey{}).(*admission) // authorize is in front of every handler
 }
 
 // authorize holds every call to its row in [api.Procedures]. Nobody may call a
