@@ -79,6 +79,8 @@ type machine struct {
 	boot    *image
 	// complete is closed once the journal of that snapshot is here.
 	complete chan struct{}
+	// gaveUp is why that was not waited for; raft's goroutine owns it.
+	gaveUp error
 
 	// taken and takenEntries are what was applied since the last snapshot,
 	// imageBytes is its size; full has room for the sign that it is time for one.
@@ -140,13 +142,23 @@ func (m *machine) ApplyBatch(logs []*raft.Log) []any {
 	return answers
 }
 
-// awaitBoot returns nil once entries may be applied.
+// awaitBoot returns nil once entries may be applied. Raft goes on handing them to a replica
+// that stops, and none may be applied behind one that was left out. So a stop ends only
+// the wait, and then for good.
 func (m *machine) awaitBoot() error {
+	if m.gaveUp != nil {
+		return m.gaveUp
+	}
 	select {
 	case <-m.complete:
 	case <-m.fuse.blown:
 	case <-m.stop.Done():
-		return fmt.Errorf("shard %d stops: %w", m.cfg.Shard, m.stop.Err())
+		select {
+		case <-m.complete:
+		default:
+			m.gaveUp = fmt.Errorf("shard %d stops: %w", m.cfg.Shard, m.stop.Err())
+			return m.gaveUp
+		}
 	}
 	if m.fuse.isBlown() {
 		return m.fuse.err
