@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"bytes"
+	"errors"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -60,6 +61,31 @@ func TestCandidate_Rival(t *testing.T) {
 			}
 		}
 	})
+}
+
+// TestCandidate_RivalThatRefused: a voter asks while the other one still has its leader, or
+// does not take part yet. It cannot win by that one, and lets it stand a moment later.
+func TestCandidate_RivalThatRefused(t *testing.T) {
+	for name, tc := range map[string]struct {
+		grants bool
+		err    error
+	}{"refused": {}, "failed": {err: errors.New("it does not take part yet")}, "granted": {grants: true}} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				l := newLone(t)
+				l.beat()
+				rpc := <-l.other.Consumer()
+				rival := *rpc.Command.(*raft.RequestPreVoteRequest)
+				rival.RPCHeader = header("other")
+				rpc.Respond(&raft.RequestPreVoteResponse{Term: rival.Term - 1, Granted: tc.grants}, tc.err)
+				synctest.Wait()
+				var answer raft.RequestPreVoteResponse
+				if err := l.other.RequestPreVote("x", "x", &rival, &answer); err != nil || answer.Granted == tc.grants {
+					t.Errorf("the rival's pre-vote is granted: %v, %v", answer.Granted, err)
+				}
+			})
+		})
+	}
 }
 
 // slowVotes is a stable store that takes a while to store the candidate of a vote.

@@ -277,8 +277,12 @@ func (t *Transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, 
 	if t.Guard != nil && !t.Guard.opened.Load() {
 		return errShut
 	}
-	t.campaigns(args)
-	return t.preVote.RequestPreVote(id, target, args, resp) //nolint:wrapcheck // the library's own error goes back to it
+	c := t.campaigns(args)
+	err := t.preVote.RequestPreVote(id, target, args, resp)
+	if err != nil || !resp.Granted {
+		c.lost.Store(id, nil)
+	}
+	return err //nolint:wrapcheck // the library's own error goes back to it
 }
 
 // Stop ends all calls, those that wait for a silent voter too. The library (v1.8.0,
