@@ -66,7 +66,8 @@ type GuardConfig struct {
 //
 // A nil guard lets every replica take part and knows nothing.
 //
-// The goroutine of run owns heard, evidence and founded. mu guards table, dirty and told.
+// The goroutine of run owns heard, evidence and founded. mu guards table, dirty, greeters
+// and told.
 type Guard struct {
 	cfg  GuardConfig
 	node string
@@ -81,8 +82,8 @@ type Guard struct {
 	opened atomic.Bool
 	// wake asks run to store the marks now: a term changed.
 	wake chan struct{}
-	// greeted has the last one that said hello, for a guard that waits to ask again.
-	greeted chan string
+	// greeted tells a guard that waits to ask again that there are greeters.
+	greeted chan struct{}
 	ctx     context.Context
 	cancel  context.CancelFunc
 	wg      sync.WaitGroup
@@ -90,6 +91,8 @@ type Guard struct {
 	mu    sync.Mutex
 	table table
 	dirty bool
+	// greeters have said hello since a shut guard last looked.
+	greeters []string
 	// told is the newest configuration that another replica named.
 	told struct {
 		config uint64
@@ -114,7 +117,7 @@ func newGuard(cfg GuardConfig, c *Config, refuse func(error)) (*Guard, error) {
 	}
 	g := &Guard{
 		cfg: cfg, node: c.Node, founders: c.Voters, joins: c.Join, log: cfg.Logger, refuse: refuse,
-		wake: make(chan struct{}, 1), greeted: make(chan string, 1), table: t,
+		wake: make(chan struct{}, 1), greeted: make(chan struct{}, 1), table: t,
 		heard: map[string]bool{}, evidence: map[string]Mark{},
 	}
 	if g.log == nil {
@@ -241,9 +244,10 @@ func (g *Guard) Hello(from Hello) Hello {
 	defer g.mu.Unlock()
 	answer := g.helloLocked()
 	g.learnLocked(from)
-	if !g.opened.Load() {
+	if !g.opened.Load() && !slices.Contains(g.greeters, from.Node) {
+		g.greeters = append(g.greeters, from.Node)
 		select {
-		case g.greeted <- from.Node:
+		case g.greeted <- struct{}{}:
 		default:
 		}
 	}

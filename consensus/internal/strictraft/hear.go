@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -77,8 +78,8 @@ func (g *Guard) waitToAsk(wait time.Duration) (next time.Duration) {
 			return 0
 		case <-timer.C:
 			return min(2*wait, longestAsk)
-		case node := <-g.greeted:
-			if g.heard[node] {
+		case <-g.greeted:
+			if !g.somebodyCame() {
 				continue
 			}
 			if !pause(g.ctx, firstAsk) {
@@ -87,6 +88,15 @@ func (g *Guard) waitToAsk(wait time.Duration) (next time.Duration) {
 			return firstAsk
 		}
 	}
+}
+
+// somebodyCame says whether one of the greeters has not answered yet, and forgets them.
+func (g *Guard) somebodyCame() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	came := slices.ContainsFunc(g.greeters, func(node string) bool { return !g.heard[node] })
+	g.greeters = nil
+	return came
 }
 
 // refusedError is a contradiction between this replica and what is remembered.
