@@ -153,6 +153,9 @@ func (m *machine) awaitBoot() error {
 	case <-m.complete:
 	case <-m.fuse.blown:
 	case <-m.stop.Done():
+		if mutantGapAtStop {
+			return fmt.Errorf("shard %d stops: %w", m.cfg.Shard, m.stop.Err())
+		}
 		select {
 		case <-m.complete:
 		default:

@@ -11,6 +11,7 @@ const (
 	mutantRestoreWithoutEpoch = false
 	mutantBlindTransfer       = false
 	mutantBlindComparison     = false
+	mutantGapAtStop           = false
 	mutantHalfLease           = false
 )
 

@@ -14,6 +14,7 @@ var (
 	mutantRestoreWithoutEpoch bool
 	mutantBlindTransfer       bool
 	mutantBlindComparison     bool
+	mutantGapAtStop           bool
 	mutantHalfLease           bool
 )
 
@@ -31,6 +32,7 @@ func Mutants() map[string]*bool {
 		"ghost-tail":            &strictraft.GhostTail,
 		"deaf-pipeline":         &strictraft.DeafPipeline,
 		"blind-comparison":      &mutantBlindComparison,
+		"gap-at-stop":           &mutantGapAtStop,
 		"half-lease":            &mutantHalfLease,
 	}
 }

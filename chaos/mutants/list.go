@@ -41,6 +41,8 @@ var (
 	tailing = course(shardsim.Tail, false)
 	// restarted starts all nodes again and makes their processors slow.
 	restarted = course(shardsim.Return, false)
+	// quitting closes leaders with entries in flight.
+	quitting = course(shardsim.Quit, false)
 	// upgrade begins with the first version of the ledger and ends with the newest,
 	// which not every seed reaches in that time.
 	upgrade = campaign.Piece{Stack: campaign.Shards, Seed: 24, Virtual: 10 * time.Minute}
@@ -88,6 +90,7 @@ func All() []Mutant {
 		{"ghost-tail", "a replica looks for entries that a snapshot replaced", tailing, shardsBudget, []Invariant{CaughtUp}},
 		{"half-lease", "a node that comes back takes its lease from quiet hours alone", restarted, shardsBudget, []Invariant{Calm}},
 		{"blind-comparison", "a replica takes the others' past for its own", shards, shardsBudget, []Invariant{Told}},
+		{"gap-at-stop", "a replica that stops leaves entries out and applies later ones", quitting, shardsBudget, []Invariant{Equal}},
 	}
 }
 

@@ -327,6 +327,15 @@ func (c *Cluster) stop(m *member) error {
 	for shard := range c.shards() {
 		_ = l.group(shard).Drain(ctx) // nobody may be there to take over
 	}
+	return c.shut(m)
+}
+
+// shut closes a node in order, whatever it leads.
+func (c *Cluster) shut(m *member) error {
+	l := c.lifeOf(m)
+	if l == nil {
+		return nil
+	}
 	c.mu.Lock()
 	m.life = nil
 	c.mu.Unlock()

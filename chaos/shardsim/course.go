@@ -182,3 +182,29 @@ func (c *Cluster) orphan(f Fault, leader *member) error {
 	c.wires.cut(leader.name, away.name, true) // what it said last is lost
 	return c.holdAndStart(c.cfg.elections()+3*time.Second, leader)
 }
+
+// quit closes leaders in order while several entries are on their way to a majority, as
+// a stop does that found nobody to take over.
+func (c *Cluster) quit(f Fault) error {
+	for left := f.Hold; left > 0; left -= time.Second {
+		m := c.target(f)
+		heal, err := c.harm(Fault{Kind: Slow}, m)
+		if err != nil {
+			return err
+		}
+		c.stir()
+		pause(2*eve, nil)
+		err = c.shut(m)
+		heal()
+		if err == nil {
+			err = c.holdAndStart(eve, m)
+		}
+		if err == nil {
+			err = c.wait(c.cfg.elections())
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -133,6 +133,8 @@ func (c *Cluster) apply(f Fault, m *member) error {
 			return err
 		}
 		return c.holdAndStart(f.Hold, m)
+	case Quit:
+		return c.quit(f)
 	case BadSync:
 		return c.badSync(f, m)
 	case Snapshot:

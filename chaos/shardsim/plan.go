@@ -53,6 +53,8 @@ const (
 	// Move gives leadership away as planned; Stop ends the node as planned.
 	Move Kind = "move"
 	Stop Kind = "stop"
+	// Quit closes leaders in order with entries in flight: nobody has taken over.
+	Quit Kind = "quit"
 	// Snapshot takes a snapshot under load and kills the node meanwhile.
 	Snapshot Kind = "snapshot"
 	// Truncate cuts the leader off, lets its log be cut by the next leader while

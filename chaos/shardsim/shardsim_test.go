@@ -148,3 +148,10 @@ func TestShards_Return(t *testing.T) {
 		passes(t, shardsim.Config{Seed: seed, KeepMajority: true, Faults: []shardsim.Fault{{Kind: shardsim.Return, Shard: 1, Hold: 3 * time.Second}}})
 	}
 }
+
+// TestShards_Quit closes leaders that have entries in flight.
+func TestShards_Quit(t *testing.T) {
+	for _, seed := range seeds(t, 1, 1) {
+		passes(t, shardsim.Config{Seed: seed, Think: 100 * time.Millisecond, Wallets: 8, Faults: []shardsim.Fault{{Kind: shardsim.Quit, Shard: 1, Hold: 3 * time.Second}}})
+	}
+}
