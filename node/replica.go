@@ -81,6 +81,9 @@ func (n *Node) openCopy(shard config.Shard, st standing) (*replica, error) {
 		return r, fmt.Errorf("open shard %d: %w", shard.ID, err)
 	}
 	logs := n.groupLog(kept)
+	if err := n.closeGap(r, logs, snapshots); err != nil {
+		return r, fmt.Errorf("open shard %d: %w", shard.ID, err)
+	}
 	if err := hasState(logs, snapshots); err != nil {
 		return r, fmt.Errorf("open shard %d: %w", shard.ID, err)
 	}
