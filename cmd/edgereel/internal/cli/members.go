@@ -65,6 +65,27 @@ type changer struct {
 	c    *client.Client
 	err  io.Writer
 	said string
+	// silent are the nodes that gave no status when they were asked last.
+	silent []string
+}
+
+// status asks all nodes what they know.
+func (h *changer) status(ctx context.Context) (*statusReport, error) {
+	status, err := askAll(ctx, h.file, h.c)
+	if err == nil {
+		h.silent = status.Unreachable
+	}
+	return status, err
+}
+
+// nodes lists the silent ones last: a dead node would cost each step a call's whole time.
+func (h *changer) nodes() (names []string) {
+	for _, n := range h.file.Nodes {
+		if !slices.Contains(h.silent, n.Node) {
+			names = append(names, n.Node)
+		}
+	}
+	return append(names, h.silent...)
 }
 
 // tell prints progress when there is news.
@@ -78,8 +99,8 @@ func (h *changer) tell(format string, args ...any) {
 // step asks the nodes in turn until one does it. A final refusal ends it.
 func (h *changer) step(ctx context.Context, do func(n *client.NodeCaller) error) error {
 	var errs []error
-	for _, n := range h.file.Nodes {
-		caller, err := h.c.Node(n.Node, h.file.OperatorToken)
+	for _, node := range h.nodes() {
+		caller, err := h.c.Node(node, h.file.OperatorToken)
 		if err == nil {
 			err = do(caller)
 		}
@@ -215,7 +236,7 @@ func (d *clusterDecommission) Run(ctx context.Context, std *streams) error {
 	defer done()
 	ctx, cancel := context.WithTimeout(ctx, d.Within)
 	defer cancel()
-	status, err := askAll(ctx, h.file, h.c)
+	status, err := h.status(ctx)
 	if err != nil {
 		return err
 	}
@@ -319,7 +340,7 @@ func (j *clusterJoin) Run(ctx context.Context, std *streams) error {
 	defer done()
 	ctx, cancel := context.WithTimeout(ctx, j.Within)
 	defer cancel()
-	status, err := askAll(ctx, h.file, h.c)
+	status, err := h.status(ctx)
 	if err != nil {
 		return err
 	}
@@ -383,7 +404,7 @@ func (j *clusterJoin) mark(status *statusReport) (node string, groups []uint32, 
 // await returns once the others see the node.
 func (j *clusterJoin) await(ctx context.Context, h *changer, node string) error {
 	for {
-		status, err := askAll(ctx, h.file, h.c)
+		status, err := h.status(ctx)
 		if err == nil && status.alive(node) {
 			return nil
 		}

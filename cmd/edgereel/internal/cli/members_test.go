@@ -5,9 +5,11 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 )
@@ -145,5 +147,12 @@ func TestMembersReport(t *testing.T) {
 	}
 	if line.String() != `{"schema":1,"node":"d","replaced":"c","groups":[{"shard":1,"voters":["a","b","d"]},{"shard":0,"voters":["a","b"]}]}`+"\n" {
 		t.Errorf("--json prints %s", &line)
+	}
+}
+
+func TestChanger_AsksSilentNodesLast(t *testing.T) {
+	h := &changer{file: &clusterfile.File{Nodes: []clusterfile.Node{{Node: "a"}, {Node: "b"}, {Node: "c"}}}, silent: []string{"a"}}
+	if got := h.nodes(); !slices.Equal(got, []string{"b", "c", "a"}) {
+		t.Errorf("it asks %v", got)
 	}
 }
