@@ -292,6 +292,7 @@ func TestOpensEarlierFolders(t *testing.T) {
 			c.keeps(&k)
 			goOn(c, &k)
 			resumed := c.play(90, 3)
+			resumed.aged = k.agedSessions()
 			c.verify(resumed, resumed.finish(0))
 			c.stop()
 		})
@@ -306,31 +307,44 @@ func (c *cluster) keeps(k *kept) {
 		wallets = append(wallets, v.Wallet)
 	}
 	for i, now := range c.views(wallets) {
-		if k.abandoned(&k.Wallets[i]) {
-			continue // its round may have been ended by rule since
-		}
 		if !reflect.DeepEqual(now, k.Wallets[i]) {
 			c.t.Errorf("wallet is  %+v\nit was %+v", now, k.Wallets[i])
 		}
 	}
 	a := &asker{c: c, players: map[string]*client.Player{}}
 	for i := range k.Keys {
-		if key := &k.Keys[i]; !has(a.ask(key), key.Answer) {
+		key := &k.Keys[i]
+		if key.Kind != "play" && key.Kind != "close" && k.age() > 123*24*time.Hour {
+			continue // transaction ids answer for 124 days
+		}
+		if !has(a.ask(key), key.Answer) {
 			c.t.Errorf("%s %s is answered %s\nfirst it was %s", key.Kind, key.Asked, a.ask(key), key.Answer)
 		}
 	}
 }
 
-// abandoned says whether a wallet was left in a round for longer than a day before this
-// test ran.
-func (k *kept) abandoned(v *walletView) bool {
+// age is how long ago the folder was written. Nodes run on today's clock.
+func (k *kept) age() time.Duration {
 	var first struct {
 		Position struct {
 			ShardTimeMS int64 `json:"shardTimeMs,string"`
 		} `json:"position"`
 	}
 	_ = json.Unmarshal(k.Keys[0].Answer, &first)
-	return v.HeldMinor != 0 && time.Since(time.UnixMilli(first.Position.ShardTimeMS)) > 24*time.Hour
+	return time.Since(time.UnixMilli(first.Position.ShardTimeMS))
+}
+
+// agedSessions lists the folder's sessions once they may take no new round.
+func (k *kept) agedSessions() (sessions []string) {
+	if k.age() < 23*time.Hour {
+		return nil
+	}
+	for _, w := range k.Wallets {
+		for _, s := range w.Sessions {
+			sessions = append(sessions, s.Session)
+		}
+	}
+	return sessions
 }
 
 // risen counts the shards that follow the newest version since this start.
@@ -368,7 +382,7 @@ func goOn(c *cluster, k *kept) {
 			t.Error(err)
 		}
 	}
-	if ended == 0 && !k.abandoned(&k.Wallets[len(k.Wallets)-1]) {
+	if ended == 0 {
 		t.Error("no round was open")
 	}
 }

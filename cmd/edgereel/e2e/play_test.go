@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"syscall"
 	"testing"
@@ -24,6 +25,8 @@ type playing struct {
 	history string
 	read    int64
 	records []history.Record
+	// aged are sessions that were opened more than a day ago.
+	aged []string
 }
 
 // played is what play reports.
@@ -145,7 +148,7 @@ const roundsOfSession = 10_000
 
 // count gives the operations of the history, and how many of them were rightly
 // refused: the wallet's last acknowledged balance did not pay for the stake, or the
-// session was played to its end.
+// session was played to its end, or is too old.
 func (p *playing) count() (operations, refused uint64) {
 	balances, rounds := map[string]int64{}, map[string]int{}
 	for _, r := range p.look() {
@@ -160,7 +163,8 @@ func (p *playing) count() (operations, refused uint64) {
 			if r.Kind == history.KindPlay && !r.RoundOpen {
 				rounds[r.Session]++
 			}
-		case r.Code == "insufficient_funds" && known && balance < r.StakeMinor, r.Code == "session_expired" && rounds[r.Session] == roundsOfSession:
+		case r.Code == "insufficient_funds" && known && balance < r.StakeMinor,
+			r.Code == "session_expired" && (rounds[r.Session] == roundsOfSession || slices.Contains(p.aged, r.Session)):
 			refused++
 		}
 	}
