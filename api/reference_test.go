@@ -21,7 +21,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-var update = flag.Bool("update", false, "write docs/errors.md and docs/procedures.md anew")
+var update = flag.Bool("update", false, "write the pages and the TypeScript schema anew")
 
 const written = "This page is written from the code (`go test ./api -update`).\n\n"
 

@@ -6,11 +6,12 @@
 #   sdk/install.sh LANG...      rust, assemblyscript, c, go, or all
 #   sdk/install.sh newest       beside the usual ones: Debian's newest clang, and conda-forge's
 #                               newest Rust, which needs micromamba and 2 GB in ~/.cache/edgereel
+#   sdk/install.sh client       what builds and tests the TypeScript client, Chromium included
 set -eu
 
 here=$(cd "$(dirname "$0")" && pwd)
 usage() {
-  echo "usage: sdk/install.sh rust|assemblyscript|c|go|all|newest..." >&2
+  echo "usage: sdk/install.sh rust|assemblyscript|c|go|all|newest|client..." >&2
   exit 2
 }
 [ $# -gt 0 ] || usage
@@ -90,6 +91,12 @@ for language in "$@"; do
       echo "installed: assemblyscript into sdk/assemblyscript/node_modules"
     fi
     node "$here/assemblyscript/node_modules/assemblyscript/bin/asc.js" --version
+    ;;
+  client)
+    packages 'command -v node && command -v npm' nodejs npm
+    packages 'command -v chromium' chromium
+    (cd "$here/client/typescript" && npm ci --ignore-scripts --silent)
+    echo "installed: typescript and biome into sdk/client/typescript/node_modules"
     ;;
   go)
     if ! command -v go >/dev/null; then

@@ -1,0 +1,32 @@
+/** Runs work with a signal that aborts with any of the given ones, after a time, and when the work ends. */
+export async function within<T>(
+  limitMS: number,
+  signals: (AbortSignal | undefined)[],
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const controller = new AbortController();
+  const abort = () => controller.abort();
+  const timer = setTimeout(abort, Math.min(limitMS, 2 ** 31 - 1)); // longer timers fire at once
+  for (const signal of signals) {
+    if (signal?.aborted) abort();
+    signal?.addEventListener("abort", abort);
+  }
+  try {
+    return await work(controller.signal);
+  } finally {
+    clearTimeout(timer);
+    for (const signal of signals) signal?.removeEventListener("abort", abort);
+    abort();
+  }
+}
+
+/** Gives the first of the promises, or undefined when the time is up or the signal aborts. */
+export function first<T>(promises: Iterable<Promise<T>>, limitMS: number, signal: AbortSignal): Promise<T | undefined> {
+  return within(limitMS, [signal], (over) => {
+    const ended = new Promise<undefined>((resolve) => {
+      if (over.aborted) resolve(undefined);
+      over.addEventListener("abort", () => resolve(undefined));
+    });
+    return Promise.race([...promises, ended]);
+  });
+}

@@ -1,0 +1,52 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { call } from "../dist/call.js";
+import { Nodes } from "../dist/nodes.js";
+import { within } from "../dist/time.js";
+
+const ok = { effect: "applied" };
+const lost = { effect: "unknown", code: "no_answer" };
+const busy = { effect: "not_applied_retryable", code: "overloaded" };
+const poor = { effect: "not_applied", code: "insufficient_funds" };
+const final = { effect: "not_applied", code: "session_expired" };
+const late = (result) => ({ ...result, afterMS: 700 });
+const silent = { ...lost, afterMS: 60_000 };
+
+// Each case has the answers in the order of the attempts; the last one repeats.
+for (const [name, answers, effect, asked, options] of [
+  ["one refusal is final", [poor], "not_applied", "a"],
+  ["so is one behind other refusals", [busy, poor], "not_applied", "ab"],
+  ["a refusal does not speak for a lost copy", [lost, poor], "unknown", "ab"],
+  ["nor for one on its way", [silent, poor], "unknown", "ab"],
+  ["nor for one of an earlier call", [poor], "unknown", "a", { unsure: true }],
+  ["unless its code is final", [lost, final], "not_applied", "ab"],
+  ["a late copy speaks for itself", [late(poor), poor], "not_applied", "ab"],
+  ["a late success counts", [late(ok), poor], "applied", "ab"],
+  ["nodes are asked in turn", [lost, busy, lost, ok], "applied", "abca"],
+  ["a silent node has one copy", [silent], "unknown", "abc"],
+  ["an old key is not asked for again", [{ effect: "unknown", code: "already_decided" }], "unknown", "a"],
+  ["the wait that a node asks for is kept", [{ ...busy, retryAfterMS: 1500 }], "not_applied_retryable", "ab"],
+  ["one lost copy leaves the call unknown", [lost, { ...busy, retryAfterMS: 5000 }], "unknown", "ab"],
+  ["a read is never unknown", [silent], "not_applied_retryable", "abc", { reads: true }],
+]) {
+  test(name, async (t) => {
+    t.mock.timers.enable({ apis: ["setTimeout"] });
+    const nodes = new Nodes(
+      [..."abc"].map((name) => ({ name, region: name })),
+      undefined,
+      () => 0,
+    );
+    let sent = "";
+    const send = (node) => {
+      const answer = answers[sent.length] ?? answers.at(-1);
+      sent += node.name;
+      return new Promise((resolve) => setTimeout(resolve, answer.afterMS ?? 10, answer));
+    };
+    const result = within(2000, [], (signal) => call(nodes, { send, patienceMS: 500, ...options }, signal));
+    for (let ms = 0; ms <= 2000; ms += 10) {
+      await new Promise(setImmediate);
+      t.mock.timers.tick(10);
+    }
+    assert.deepEqual([(await result).effect, sent], [effect, asked]);
+  });
+}
