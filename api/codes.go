@@ -45,7 +45,8 @@ func Codes() []Code { return slices.Clone(codes) }
 // of its code, or the code is not listed, status and hint follow the effect: nobody must
 // be told to change a request that may have been applied.
 func CodeFor(name string, effect edgereelv1.Effect) Code {
-	if c, ok := codeByName[name]; ok && c.Effect == effect {
+	if c, ok := codeByName[name]; ok && (c.Effect == effect || c.class == decided && effect == notApplied) {
+		c.Effect = effect // a key that was decided long ago is looked up in either case
 		return c
 	}
 	switch effect {

@@ -145,3 +145,11 @@ func TestCodeFor_NoCorrectionOfWhatMayBeRight(t *testing.T) {
 		t.Errorf("a code that is not listed says %v", err)
 	}
 }
+
+// The reversal of an expired transaction is refused, and no other request would do better.
+func TestCodeFor_ExpiredOriginal(t *testing.T) {
+	const effect = edgereelv1.Effect_EFFECT_NOT_APPLIED
+	if got := api.CodeFor("key_expired", effect); got.Effect != effect || !strings.HasPrefix(got.Hint, "Look") {
+		t.Errorf("%+v", got)
+	}
+}

@@ -166,7 +166,7 @@ func (s *studioService) GetRelease(ctx context.Context, req *edgereelv1.GetRelea
 	return &edgereelv1.GetReleaseResponse{Release: push.Message(r, state.Seq()), Shards: s.shardReleases(ctx, req.GetGame())}, nil
 }
 
-// shardReleases asks all voters of shards what their shards run of a game. A
+// shardReleases asks the nodes that are alive what their shards run of a game. A
 // shard whose leader does not answer is left out.
 func (s *studioService) shardReleases(ctx context.Context, game string) []*edgereelv1.ShardRelease {
 	newest := map[uint32]*edgereelv1.ShardTallies{}
