@@ -26,6 +26,7 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
   const order = nodes.order(request.inRound);
   const turns = [...order];
   const waiting = new Map<Ranked, Promise<[Ranked, Result<T>]>>();
+  const failedWith = new Map<Ranked, string>();
   let unsure = request.unsure;
   let last: Failure = noAnswer("no node answered in time");
   let refusal: NotApplied | undefined;
@@ -51,10 +52,13 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
     const [node, result] = answer;
     waiting.delete(node);
     if (result.effect === "applied" || result.effect === "not_applied") {
-      nodes.answered(node, order.slice(0, order.indexOf(node)));
+      // A failure that this node had too, such as "too_fast", is no reason to leave another.
+      const atFault = (other: Ranked) => !failedWith.has(node) || failedWith.get(other) !== failedWith.get(node);
+      nodes.answered(node, order.slice(0, order.indexOf(node)).filter(atFault));
     }
     if (result.effect === "applied") return result;
     last = result;
+    failedWith.set(node, result.code);
     if (decidedCodes.includes(result.code)) {
       unsure = true; // it was decided long ago, and no node can say how
       refusal = undefined;

@@ -37,6 +37,7 @@ export class Player {
     for (const key of ["budgetMS", "patienceMS"] as const) {
       if (!((config[key] ?? 1) > 0)) throw new TypeError(`${key} must be above 0`);
     }
+    if (!crypto.subtle) throw new TypeError("seeds are checked only in a secure context: serve the page over HTTPS");
     this.#config = config;
     this.#token = config.token;
     this.#nodes = new Nodes(config.nodes, this.#probe, () => performance.now());
@@ -75,7 +76,11 @@ export class Player {
     this.#closed.abort();
   }
 
-  readonly #ask: Ask = async (procedure, request, { signal, unsure = false, inRound = false }) => {
+  #inRound(): boolean {
+    return [...this.#sessions.values()].some((session) => session.openRound);
+  }
+
+  readonly #ask: Ask = async (procedure, request, { signal, unsure = false, inRound = this.#inRound() }) => {
     const { budgetMS = 15_000, patienceMS = 500 } = this.#config;
     const { reads } = procedures[procedure];
     const send = (node: Node, limit: AbortSignal) => this.#post(node, procedure, request, limit);

@@ -66,7 +66,7 @@ export class Session {
       "action" in bet ? { action: bet.action, choice: bet.choice } : { mode: bet.mode, stakeMinor: bet.stakeMinor };
     return this.#alone(async () => {
       for (let again = !("action" in bet); ; again = false) {
-        const failed = await this.#prepare(options);
+        const failed = (await this.#prepare(options)) ?? this.#notOffered(bet);
         if (failed) return failed;
         const step = { ...fields, wallet: this.#wallet, session: this.#state?.session, step: this.#state?.nextStep };
         this.#pending = { step, unsure: false };
@@ -126,11 +126,22 @@ export class Session {
       this.#state = found.value;
       if (shown && shown !== found.value.commitment) {
         this.#due = "close";
+        await this.#end(options); // a page that is loaded anew would continue it
         return refusal("commitment_broken", "the session has another seed than was shown", "Report the node.");
       }
       this.#due = "step";
     }
     return undefined;
+  }
+
+  /** Keeps back a bet that the open round refuses. A lost copy would stay unknown, as the session cannot be closed. */
+  #notOffered(bet: Bet): NotApplied | undefined {
+    const round = this.openRound;
+    if (!round || round.frozen) return undefined;
+    if ("action" in bet && bet.action === (bet.action & 31) && round.nextActions & (1 << bet.action)) return undefined;
+    this.#due = "read"; // another client or the operator may have moved it on
+    const code = "action" in bet ? "action_not_allowed" : "bad_stake";
+    return refusal(code, "the open round does not offer this bet", "Play one of openRound.nextActions.");
   }
 
   async #findOrOpen(options: Options): Promise<Result<State>> {
@@ -201,6 +212,7 @@ export class Session {
         committedFirst: this.#shown.get(clientSeed) === commitment,
       });
     } else if (!finalCodes.includes(closed.code) && !decidedCodes.includes(closed.code)) {
+      if (closed.effect === "unknown") this.#due = "close"; // only a repeat gets its seed
       return closed; // with those codes it has ended before
     }
     this.#state = undefined;

@@ -134,7 +134,7 @@ test("a new page goes on with the open round, and the old one follows", async (t
   while (session.openRound) must(await session.play({ action: 1 }));
   must(await session.close());
   assert.equal(session.reveals[0].committedFirst, false);
-  assert.equal((await old.play(spin)).code, "key_reused");
+  assert.equal((await old.play({ action: 1, choice: 1 })).code, "key_reused");
   assert.equal(must(await old.play(spin)).step, 1n);
 });
 

@@ -1,0 +1,109 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Player } from "../dist/index.js";
+
+const spin = { mode: "base", stakeMinor: 10n };
+const answer = (body) => Response.json({ position: {}, ...body });
+const lose = () => Promise.reject(new Error("lost"));
+
+function refuse(code, effect = 1) {
+  const value = Buffer.from([8, effect, 18, code.length, ...Buffer.from(code)]).toString("base64");
+  return Response.json({ details: [{ type: "edgereel.v1.ErrorDetail", value }] }, { status: 400 });
+}
+
+/** A player of the scripted nodes a and b. `next` has what is done with the next requests of a procedure. */
+function scripted(t, openRound) {
+  const s = { next: {}, nowMS: 0, sessions: [] };
+  t.mock.method(performance, "now", () => s.nowMS);
+  const serve = {
+    GetWallet: () => answer({ wallet: { sessions: s.sessions, nextCommitment: "shown" } }),
+    OpenSession(request) {
+      s.sessions = [{ ...request, session: request.key, nextStep: "1", openRound }];
+      return answer({ session: s.sessions[0] });
+    },
+    CloseSession() {
+      if (openRound) return refuse("round_open");
+      s.sessions = [];
+      return answer({ seed: "00" });
+    },
+    Play({ step, stakeMinor, action }) {
+      if (openRound && stakeMinor) return refuse("bad_stake");
+      if (openRound && action !== 1) return refuse("action_not_allowed");
+      return answer({ step, roundOpen: Boolean(openRound), ...openRound });
+    },
+  };
+  const fetch = async (url, { body }) => {
+    const procedure = url.split("/").pop();
+    const deliver = (changed) => serve[procedure]({ ...JSON.parse(body), ...changed });
+    return s.next[procedure]?.shift()?.(deliver) ?? deliver();
+  };
+  const nodes = [..."ab"].map((name) => ({ name, region: name, url: `https://${name}.invalid` }));
+  s.player = new Player({ nodes, wallet: "w", token: "t", fetch, patienceMS: 10_000 });
+  s.sit = async () => (await s.player.sit("game")).value;
+  t.after(() => s.player.close());
+  return s;
+}
+
+for (const [code, bet] of [
+  ["bad_stake", spin],
+  ["action_not_allowed", { action: 2 }],
+  ["action_not_allowed", { action: 33 }],
+]) {
+  test(`a bet that the round does not offer cannot lock it: ${bet.action ?? "stake"}`, async (t) => {
+    const s = scripted(t, { nextActions: 2 });
+    const session = await s.sit();
+    s.next.Play = [lose];
+    const refused = await session.play(bet);
+    await session.settle();
+    assert.equal((await session.play({ action: 1 })).effect, "applied");
+    assert.deepEqual([refused.effect, refused.code], ["not_applied", code]);
+  });
+}
+
+test("a session with another seed than was shown is not left for the next page", async (t) => {
+  const s = scripted(t);
+  s.next.OpenSession = [(deliver) => deliver({ commitment: "other" })];
+  assert.equal((await s.player.sit("game")).code, "commitment_broken");
+  assert.deepEqual(s.sessions, []);
+});
+
+test("a seed is revealed although the answer to close was lost", async (t) => {
+  const s = scripted(t);
+  const session = await s.sit();
+  const abort = new AbortController();
+  s.next.CloseSession = [(deliver) => lose(deliver(), abort.abort())];
+  assert.equal((await session.close({ signal: abort.signal })).effect, "unknown");
+  await s.sit();
+  assert.equal(session.reveals.length, 1);
+});
+
+const tooFast = () => refuse("too_fast", 2);
+for (const [name, fates, node] of [
+  ["a node is not left for what the other said too", [tooFast, tooFast, tooFast], "a"],
+  ["a dead node is left all the same", [lose, tooFast, lose], "b"],
+]) {
+  test(name, async (t) => {
+    const s = scripted(t);
+    const session = await s.sit();
+    s.next.Play = fates;
+    await session.play(spin);
+    await session.play(spin);
+    assert.equal(s.player.node, node);
+  });
+}
+
+test("reading the wallet does not move a round", async (t) => {
+  const s = scripted(t, { nextActions: 2 });
+  const session = await s.sit();
+  s.next.Play = [lose];
+  await session.play({ action: 1 });
+  s.nowMS += 3000;
+  await s.player.wallet();
+  await session.play({ action: 1 });
+  assert.equal(s.player.node, "b");
+});
+
+test("a page that cannot check seeds is told so before it plays", (t) => {
+  t.mock.getter(Crypto.prototype, "subtle", () => undefined);
+  assert.throws(() => scripted(t), /secure context/);
+});
