@@ -40,17 +40,20 @@ const (
 
 // Codes of nodes the client acts upon.
 const (
-	codeAlreadyDecided = "already_decided"
-	codeKeyExpired     = "key_expired"
-	codeSessionExpired = "session_expired"
-	codeSessionExists  = "session_exists"
-	codeNewCommitment  = "commitment_changed"
-	codeUnknownSession = "unknown_session"
-	codeUnknownStep    = "unknown_step"
-	codeUnknownField   = "unknown_field"
-	codeRoundOpen      = "round_open"
-	codeDraining       = "draining"
-	codeOverloaded     = "overloaded"
+	codeAlreadyDecided   = "already_decided"
+	codeKeyExpired       = "key_expired"
+	codeSessionExpired   = "session_expired"
+	codeSessionExists    = "session_exists"
+	codeNewCommitment    = "commitment_changed"
+	codeUnknownSession   = "unknown_session"
+	codeUnknownStep      = "unknown_step"
+	codeUnknownField     = "unknown_field"
+	codeRoundOpen        = "round_open"
+	codeBadStake         = "bad_stake"
+	codeUnknownMode      = "unknown_mode"
+	codeActionNotAllowed = "action_not_allowed"
+	codeDraining         = "draining"
+	codeOverloaded       = "overloaded"
 )
 
 // Error is a call that was not answered with a result.

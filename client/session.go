@@ -144,6 +144,11 @@ func (s *Session) Play(ctx context.Context, bet Bet) (*edgereelv1.PlayResponse, 
 			Err: fmt.Errorf("step %d has no outcome yet", s.pending.GetStep()),
 		}
 	}
+	if s.OpenRound() != nil && bet.StakeMinor != 0 {
+		if err := s.refuseStake(ctx); err != nil {
+			return nil, err
+		}
+	}
 	for first := true; ; first = false {
 		if s.expired {
 			if err := s.rotate(ctx); err != nil {
@@ -157,6 +162,24 @@ func (s *Session) Play(ctx context.Context, bet Bet) (*edgereelv1.PlayResponse, 
 			return played, err
 		}
 	}
+}
+
+// refuseStake keeps a stake back while the round is still open. If a copy of it were lost, it
+// would stay unknown: the session cannot be closed for it.
+func (s *Session) refuseStake(ctx context.Context) error {
+	found, err := s.player.GetWallet(ctx, false)
+	if err != nil {
+		return err
+	}
+	for _, open := range found.GetWallet().GetSessions() {
+		if round := open.GetOpenRound(); open.GetSession() == s.ID() && round != nil && !round.GetFrozen() {
+			return &Error{
+				Effect: NotApplied, Code: codeBadStake, Hint: "Finish the open round first.",
+				Err: errors.New("a further step of a round takes no stake"),
+			}
+		}
+	}
+	return nil
 }
 
 // ended says whether a step was refused because its session takes no more: its seed is
@@ -205,6 +228,13 @@ func (s *Session) Settle(ctx context.Context) (*edgereelv1.PlayResponse, error) 
 // way, too poor for it now or the game switched off: a closed session refuses that copy
 // as well, and answers a step it has decided.
 func (s *Session) forestall(ctx context.Context, refused *Error) (*edgereelv1.PlayResponse, error) {
+	final := *refused
+	final.Effect, final.refused = NotApplied, false
+	if s.pending.GetStakeMinor() == 0 && (refused.Code == codeActionNotAllowed || refused.Code == codeUnknownMode) {
+		// What a round offers at a step never changes, and no round opens without a stake.
+		final.Hint = api.CodeFor(refused.Code, edgereelv1.Effect_EFFECT_NOT_APPLIED).Hint
+		return nil, &final
+	}
 	err := s.end(ctx)
 	if err != nil && CodeOf(err) != codeRoundOpen { // the step itself may have opened it
 		return nil, refused
@@ -212,8 +242,6 @@ func (s *Session) forestall(ctx context.Context, refused *Error) (*edgereelv1.Pl
 	s.expired = err == nil
 	played, err := s.player.play(AfterUnknown(ctx), s.pending, true)
 	if s.expired && EffectOf(err) == NotApplied {
-		final := *refused
-		final.Effect, final.refused = NotApplied, false
 		final.Hint = "Nothing was changed, and the session was closed for it; play on when the reason is gone."
 		return nil, &final
 	}

@@ -294,3 +294,43 @@ func TestSit_OpensAnotherSession(t *testing.T) {
 		}
 	})
 }
+
+// A session with an open round cannot be closed, so a wrong bet in it must end in another way.
+func TestSession_WrongBetInARoundLocksNobodyOut(t *testing.T) {
+	for code, bet := range map[string]client.Bet{"action_not_allowed": {Action: 7}, "bad_stake": {Mode: "base", StakeMinor: 100}} {
+		t.Run(code, func(t *testing.T) {
+			tries, wrong := 0, true // the bank's mutex guards both
+			script := func(s *seen) action {
+				switch {
+				case s.kind == "close_session":
+					return action{err: refusal(edgereelv1.Effect_EFFECT_NOT_APPLIED, "round_open")}
+				case !wrong:
+					return action{applied: true}
+				case tries < 2:
+					tries++
+					return action{silent: true}
+				}
+				return action{err: refusal(edgereelv1.Effect_EFFECT_NOT_APPLIED, code)}
+			}
+			inBubble(t, script, func(t *testing.T, c *client.Client, b *bank, _ network) {
+				b.mu.Lock()
+				tries, wrong = 0, true
+				b.sessions = []*edgereelv1.Session{{Session: "w-1", Game: "comet-spins", NextStep: 2, OpenRound: &edgereelv1.Round{NextActions: 2}}}
+				b.mu.Unlock()
+				session, err := c.Player("token", "w").Sit(t.Context(), "comet-spins", "mine")
+				if err != nil {
+					t.Fatal(err)
+				}
+				if _, err := session.Play(t.Context(), bet); client.EffectOf(err) != client.NotApplied || client.CodeOf(err) != code {
+					t.Errorf("told %v", err)
+				}
+				b.mu.Lock()
+				wrong, b.sessions[0].OpenRound = false, nil // two persons have ended it
+				b.mu.Unlock()
+				if _, err := session.Play(t.Context(), client.Bet{Mode: "base", StakeMinor: 100}); err != nil {
+					t.Errorf("the next spin: %v", err)
+				}
+			})
+		})
+	}
+}
