@@ -182,10 +182,12 @@ export class Session {
 
   /** Decides a refused step of which a copy may still arrive: a closed session refuses that copy too. */
   async #forestall(step: RequestOf<"Play">, refused: Unknown, options: Options): Promise<Result<PlayResponse>> {
+    const final = refusal(refused.code, refused.message, refused.hint);
+    if (!step.stakeMinor && refused.code === "action_not_allowed") return final; // a step's offer never changes
     const closed = await this.#end(options);
     if (closed.effect !== "applied" && closed.code !== "round_open") return refused; // the step may have opened it
     const played = await this.#ask("Play", step, { ...options, unsure: true });
-    return played.effect === "not_applied" ? refusal(refused.code, refused.message, refused.hint) : played;
+    return played.effect === "not_applied" ? final : played;
   }
 
   /** Moves the state on as the cluster's has moved. */

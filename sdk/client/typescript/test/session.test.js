@@ -26,9 +26,9 @@ function scripted(t, openRound) {
       s.sessions = [];
       return answer({ seed: "00" });
     },
-    Play({ step, stakeMinor, action }) {
+    Play({ step, stakeMinor, action, choice }) {
       if (openRound && stakeMinor) return refuse("bad_stake");
-      if (openRound && action !== 1) return refuse("action_not_allowed");
+      if (openRound && (action !== 1 || choice)) return refuse("action_not_allowed");
       return answer({ step, roundOpen: Boolean(openRound), ...openRound });
     },
   };
@@ -48,6 +48,7 @@ for (const [code, bet] of [
   ["bad_stake", spin],
   ["action_not_allowed", { action: 2 }],
   ["action_not_allowed", { action: 33 }],
+  ["action_not_allowed", { action: 1, choice: 9 }],
 ]) {
   test(`a bet that the round does not offer cannot lock it: ${bet.action ?? "stake"}`, async (t) => {
     const s = scripted(t, { nextActions: 2 });
