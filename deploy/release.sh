@@ -29,9 +29,9 @@ git archive "$commit" | tar -x -C "$work/source"
 
 # build ARCHITECTURE FILE
 build() {
-	local cli=github.com/edgereel/edgereel/cmd/edgereel/internal/cli
+	local stamp=github.com/edgereel/edgereel/internal/stamp
 	(cd "$work/source" && CGO_ENABLED=0 GOOS=linux GOARCH=$1 GOAMD64=v1 GOARM64=v8.0 GOEXPERIMENT='' GOFLAGS='' GOWORK=off \
-		go build -trimpath -buildvcs=false -ldflags "-s -w -X $cli.release=$version -X $cli.revision=${commit:0:12}" -o "$2" ./cmd/edgereel)
+		go build -trimpath -buildvcs=false -ldflags "-s -w -X $stamp.Release=$version -X $stamp.Revision=${commit:0:12}" -o "$2" ./cmd/edgereel)
 }
 
 # notices prints the licences of what is built into the program, which ask for it.

@@ -145,7 +145,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	}
 	n.watchHealth()
 	n.watch()
-	n.log.Info("node started", "build", Version, "boot", n.store.Boot(), "public", n.cfg.Addresses.Public)
+	n.log.Info("node started", "build", Build(), "boot", n.store.Boot(), "public", n.cfg.Addresses.Public)
 	return n, nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/stamp"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/push"
 	"github.com/edgereel/edgereel/node/telemetry"
@@ -19,6 +20,15 @@ import (
 // Version is the version of this program. A build that takes injected faults
 // says so in it, and with it everywhere a version is told.
 const Version = "0.1.0" + config.BuildMark
+
+// Build is what a node calls its program in logs, metrics and status: the number of its
+// release, or Version where it is none.
+func Build() string {
+	if stamp.Release == "" {
+		return Version
+	}
+	return stamp.Release + config.BuildMark
+}
 
 // Sockets are what a node listens on. New takes them over and closes them.
 type Sockets struct {

@@ -20,6 +20,9 @@ var shared struct {
 	build func() (string, error)
 }
 
+// programRelease is the number that the program of these tests is built with.
+const programRelease = "1.2.3"
+
 func TestMain(m *testing.M) {
 	dir, err := os.MkdirTemp("", "edgereel-e2e-*")
 	if err != nil {
@@ -29,7 +32,8 @@ func TestMain(m *testing.M) {
 	shared.dir = dir
 	shared.build = sync.OnceValues(func() (string, error) {
 		path := filepath.Join(dir, "edgereel")
-		out, err := exec.Command("go", "build", "-o", path, "github.com/edgereel/edgereel/cmd/edgereel").CombinedOutput() //nolint:noctx // bounded by the test's own time
+		out, err := exec.Command("go", "build", "-o", path, "-ldflags=-X github.com/edgereel/edgereel/internal/stamp.Release="+programRelease,
+			"github.com/edgereel/edgereel/cmd/edgereel").CombinedOutput() //nolint:noctx // bounded by the test's own time
 		if err != nil {
 			return "", fmt.Errorf("go build: %w\n%s", err, out)
 		}

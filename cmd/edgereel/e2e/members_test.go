@@ -70,6 +70,9 @@ func TestLostDisk(t *testing.T) {
 		t.Errorf("join prints %s", join.stdout.String())
 	}
 	c.awaitCaughtUp(victim)
+	if status, err := c.nodes[victim].Status(t.Context()); err != nil || status.GetVersion() != programRelease {
+		t.Errorf("%s says that it runs %q: %v", victim, status.GetVersion(), err)
+	}
 
 	if r := c.run("cluster", "drain", victim); r.code != 0 {
 		t.Errorf("drain: %s", r.stderr)

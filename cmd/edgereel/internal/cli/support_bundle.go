@@ -65,7 +65,7 @@ func (s *supportBundle) Run(ctx context.Context, std *streams) (err error) {
 		}
 	}()
 	b := bundle.New(file, now)
-	if err := errors.Join(b.Add("version.txt", []byte(node.Version+"\n")), s.cluster(ctx, b), s.host(b)); err != nil {
+	if err := errors.Join(b.Add("version.txt", []byte(node.Build()+"\n")), s.cluster(ctx, b), s.host(b)); err != nil {
 		return err
 	}
 	if len(b.Names) == 1 {

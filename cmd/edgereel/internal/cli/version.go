@@ -5,18 +5,16 @@ import (
 	"fmt"
 	"runtime/debug"
 
+	"github.com/edgereel/edgereel/internal/stamp"
 	"github.com/edgereel/edgereel/node/config"
 )
-
-// release and revision are set by deploy/release.sh.
-var release, revision string
 
 // versionCommand is `edgereel version`.
 type versionCommand struct{}
 
 // Run prints the version. A build that takes injected faults says so in it.
 func (*versionCommand) Run(std *streams) error {
-	version, commit := release, revision
+	version, commit := stamp.Release, stamp.Revision
 	if info, ok := debug.ReadBuildInfo(); ok && version == "" {
 		if info.Main.Version != "(devel)" {
 			version = info.Main.Version

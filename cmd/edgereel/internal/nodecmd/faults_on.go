@@ -17,7 +17,7 @@ import (
 // withFaults lets the admin address give the node faults, where the
 // configuration says so.
 func withFaults(cfg config.Config, tel *telemetry.Telemetry, admin *http.ServeMux, open Open) (Open, error) {
-	tel.Log.Warn("this build takes injected faults and is no build for production", "build", node.Version, "enabled", cfg.Faults.Enabled)
+	tel.Log.Warn("this build takes injected faults and is no build for production", "build", node.Build(), "enabled", cfg.Faults.Enabled)
 	if !cfg.Faults.Enabled {
 		return open, nil
 	}

@@ -113,7 +113,7 @@ func RunWith(ctx context.Context, o Options, open Open) error {
 	defer context.AfterFunc(ctx, stop)()
 
 	tel, err := telemetry.New(telemetry.Config{
-		Cluster: cfg.Cluster, Node: cfg.Node, Region: cfg.Region, Build: node.Version,
+		Cluster: cfg.Cluster, Node: cfg.Node, Region: cfg.Region, Build: node.Build(),
 		LogLevel: cfg.Telemetry.LogLevel, OTLPEndpoint: cfg.Telemetry.OTLPEndpoint, TraceRatio: cfg.Telemetry.TraceRatio,
 	})
 	if err != nil {
@@ -153,7 +153,7 @@ func runWith(ctx context.Context, cfg config.Config, tel *telemetry.Telemetry, o
 	if err := installGoMetrics(tel); err != nil {
 		return err
 	}
-	tel.Log.Info("the node starts", "build", node.Version, "public", cfg.Addresses.Public, "mesh", cfg.Addresses.Mesh,
+	tel.Log.Info("the node starts", "build", node.Build(), "public", cfg.Addresses.Public, "mesh", cfg.Addresses.Mesh,
 		"admin", cfg.Addresses.Admin, "data", cfg.Data, "pid", os.Getpid())
 	n, err := open(ctx, node.Options{Config: cfg, Telemetry: tel, Sockets: sockets})
 	if err != nil {
