@@ -50,9 +50,9 @@ var questions = []question{
 	{run: "studio replay --module $games/harbor-lines/harbor-lines.wasm --record round.json --json"},
 	{run: "studio replay --module $games/comet-spins/comet-spins.wasm --record round.json --json"},
 
-	// A load, and its proof.
+	// A load, and its proof. The game has one step a round, so no count depends on luck.
 	{run: "games --json"},
-	{run: "play --game comet-spins --rounds 20 --players 3 --stake 10 --load-seed 3 --history seen.jsonl --json"},
+	{run: "play --game harbor-lines --rounds 20 --players 3 --stake 10 --load-seed 3 --history seen.jsonl --json"},
 	{run: "ledger verify --history seen.jsonl --json"},
 	{run: "ledger verify --json --exclusive"},
 	{run: "round resolve $round --as refund --person ann --reason test --json"},
