@@ -33,8 +33,11 @@ func TestStore_VotesNeedNoRoom(t *testing.T) {
 			}
 		}
 	}
-	if nowSize, now := room(); now != blocks || nowSize != size {
-		t.Errorf("the node file took %d blocks and %d bytes more", now-blocks, nowSize-size)
+	// Writes split reserved extents. ext4 then needs one block for their index, which it
+	// takes from a reserve of its own on a full disk.
+	const indexBlocks = 4096 / 512
+	if nowSize, now := room(); blocks*512 < size || now > blocks+indexBlocks || nowSize != size {
+		t.Errorf("the node file had %d bytes in %d blocks, and has %d in %d", size, blocks, nowSize, now)
 	}
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
