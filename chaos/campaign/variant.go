@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"slices"
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/shardsim"
@@ -11,10 +12,14 @@ import (
 // wholeConfig draws the shape of a cluster of nodes from a piece's seed. Most of
 // what an idle one costs is what its nodes ask each other, so they have patience.
 func wholeConfig(p Piece) sim.Config {
-	return sim.Config{
+	cfg := sim.Config{
 		Seed: p.Seed, Duration: p.Virtual, Faults: p.Faults, Rest: time.Minute, Players: 4, Think: 4 * time.Second,
 		Cluster: sim.ClusterConfig{Shards: 1 + btoi(p.Seed/8%4 == 0), Heartbeat: 4 * time.Second},
 	}
+	if slices.ContainsFunc(p.Faults, func(f sim.Fault) bool { return f.Kind == sim.Far }) {
+		cfg.Cluster.Heartbeat = 0 // long timers would hide the distance
+	}
+	return cfg
 }
 
 func btoi(b bool) int {

@@ -18,6 +18,7 @@ const (
 	Logs   Invariant = "an entry of one index and term is the same in every log"
 	GoesOn Invariant = "a shard with a majority goes on"
 	Calm   Invariant = "slow processors hardly move a leader"
+	Alive  Invariant = "a far member is not taken for lost"
 	// CaughtUp and Told are about single replicas.
 	CaughtUp Invariant = "every replica has caught up soon after a fault"
 	Told     Invariant = "a replica that differs is told"
@@ -38,6 +39,7 @@ var signs = map[Invariant][]string{
 	Logs:     {"raft: "},
 	GoesOn:   {"a majority is connected", "although a majority was connected"},
 	Calm:     {"although only processors were slow"},
+	Alive:    {"although it is only far away"},
 	CaughtUp: {", others were at"},
 	Ends:     {"does not stop"},
 	Told:     {"and nobody is told"},

@@ -8,6 +8,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/campaign"
 	"github.com/edgereel/edgereel/chaos/plan"
 	"github.com/edgereel/edgereel/chaos/shardsim"
+	"github.com/edgereel/edgereel/chaos/sim"
 )
 
 // Mutant is a seeded fault and how it is hunted.
@@ -48,6 +49,10 @@ var (
 	upgrade = campaign.Piece{Stack: campaign.Shards, Seed: 24, Virtual: 10 * time.Minute}
 	// whole runs nodes with all they have.
 	whole = campaign.Piece{Stack: campaign.Whole, Seed: 1, Virtual: time.Minute}
+	// far moves a follower to another continent.
+	far = campaign.Piece{Stack: campaign.Whole, Seed: 1, Virtual: 30 * time.Second, Faults: []plan.Fault{
+		{Kind: sim.Far, Shard: 1, Follower: true, Pause: 5 * time.Second, Hold: 20 * time.Second},
+	}}
 )
 
 // course is a short run with one fault, which makes the course of events that a mutant needs.
@@ -89,6 +94,7 @@ func All() []Mutant {
 		{"deaf-pipeline", "one failed call ends the replication of a follower", refusing, shardsBudget, []Invariant{CaughtUp, Ends}},
 		{"ghost-tail", "a replica looks for entries that a snapshot replaced", tailing, shardsBudget, []Invariant{CaughtUp}},
 		{"half-lease", "a node that comes back takes its lease from quiet hours alone", restarted, shardsBudget, []Invariant{Calm}},
+		{"near-probe", "a member counts as alive only if it answers within 200 ms", far, wholeBudget, []Invariant{Alive}},
 		{"blind-comparison", "a replica takes the others' past for its own", shards, shardsBudget, []Invariant{Told}},
 		{"gap-at-stop", "a replica that stops leaves entries out and applies later ones", quitting, shardsBudget, []Invariant{Equal}},
 	}

@@ -2,7 +2,16 @@
 
 package sim
 
-import "github.com/edgereel/edgereel/node/router"
+import (
+	"maps"
+
+	"github.com/edgereel/edgereel/node/membership"
+	"github.com/edgereel/edgereel/node/router"
+)
 
 // Mutants are the seeded faults of nodes by their names.
-func Mutants() map[string]*bool { return router.Mutants() }
+func Mutants() map[string]*bool {
+	all := router.Mutants()
+	maps.Copy(all, membership.Mutants())
+	return all
+}

@@ -71,6 +71,9 @@ const (
 	// Swap makes another build of a game live while its rounds are open, and takes
 	// it back.
 	Swap Kind = "swap"
+	// Far puts 400 ms between the node and the others, and nobody may be taken for lost.
+	// It is never drawn: it needs the nodes' own timers and a cluster at rest.
+	Far Kind = "far"
 	// Rewind kills every node and starts all of them on the files of an earlier
 	// moment: what was acknowledged since is lost. No cluster survives it; it
 	// is there to see whether the verdict does see it, and never drawn.

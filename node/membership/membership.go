@@ -171,6 +171,9 @@ func (m *Membership) gossipConfig() *memberlist.Config {
 	// The way alone may take most of it: members on other continents answer after
 	// 200 to 400 ms. The rest is for asking others about one near by.
 	c.ProbeTimeout = m.cfg.ProbeInterval * 9 / 10
+	if mutantNearProbe {
+		c.ProbeTimeout = m.cfg.ProbeInterval * 2 / 5
+	}
 	c.SuspicionMult = 4
 	c.SuspicionMaxTimeoutMult = 2
 	c.AwarenessMaxMultiplier = awareness

@@ -176,7 +176,7 @@ func (t *table) list() []Member {
 
 // silent is for how long nothing came from a node, as far as the transport knows.
 func (t *table) silent(node string) time.Duration {
-	if t.transport == nil {
+	if t.transport == nil || mutantNearProbe {
 		return math.MaxInt64
 	}
 	return time.Since(t.transport.Heard(node))

@@ -1,0 +1,32 @@
+package sim
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/edgereel/edgereel/node/membership"
+	"github.com/edgereel/edgereel/transport/simnet"
+)
+
+// farthest is the longest round trip at which members must stay alive to each other.
+const farthest = 400 * time.Millisecond
+
+// far moves a node to another continent, and fails when anybody is taken for lost.
+func (c *Cluster) far(ctx context.Context, f Fault, target int) error {
+	link := func(path simnet.Path) {
+		c.others(target, func(other string) { c.network.SetLink(c.members[target].Name, other, path) })
+	}
+	link(simnet.Path{Delay: farthest / 2})
+	defer link(c.cfg.Between)
+	for began := time.Now(); time.Since(began) < f.Hold && ctx.Err() == nil; wait(ctx, look) {
+		for _, status := range c.Statuses() {
+			for _, m := range status.GetMembers() {
+				if m.GetState() != string(membership.StateAlive) {
+					return fmt.Errorf("%s takes %s for %s although it is only far away", status.GetNode(), m.GetNode(), m.GetState())
+				}
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,9 @@
+//go:build mutants
+
+package membership
+
+// See mutants_off.go. It is set before the first node is made, and only read after that.
+var mutantNearProbe bool
+
+// Mutants are the seeded faults of this package by their names.
+func Mutants() map[string]*bool { return map[string]*bool{"near-probe": &mutantNearProbe} }
