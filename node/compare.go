@@ -52,11 +52,15 @@ func (n *Node) differs(shard uint32, st standing, d consensus.Difference) {
 	var trouble string
 	if d.Decided() {
 		st.Differs, st.AtMS = &d, n.now().UnixMilli()
+		next := "Restart this node"
 		if err := st.store(n.store, shard); err != nil {
 			n.log.Error("the replica will be compared again after a restart", "shard", shard, "error", err)
+		} else if n.opts.RenewAfter > 0 && st.Copy < maxCopy {
+			next = fmt.Sprintf("After %s this node starts again by itself, as soon as no other shard needs its vote", n.opts.RenewAfter)
+			defer n.wg.Go(n.renewWhenSpare)
 		}
-		trouble = fmt.Sprintf("stopped: from sequence %d of epoch %d on, or a little earlier, it differs from what %s hold. Restart this node: it takes a fresh copy from them and keeps the files of this one, %s and %s",
-			d.Seq, d.Epoch, strings.Join(d.Agree, " and "), n.store.JournalDir(st.kept(shard)), n.store.SnapshotDir(st.kept(shard)))
+		trouble = fmt.Sprintf("stopped: from sequence %d of epoch %d on, or a little earlier, it differs from what %s hold. %s: it takes a fresh copy from them and keeps the files of this one, %s and %s",
+			d.Seq, d.Epoch, strings.Join(d.Agree, " and "), next, n.store.JournalDir(st.kept(shard)), n.store.SnapshotDir(st.kept(shard)))
 	} else {
 		trouble = fmt.Sprintf("stopped: the replicas differ at sequence %d of epoch %d and no majority of the voters agrees, so that none may go on. Start all voters of the shard, then restart this node: they compare again. "+
 			"If it stops again, stop the nodes, keep their data folders, and make a new cluster of the one that is right: `edgereel cluster recover --config FILE --to CLUSTER`", d.Seq, d.Epoch)

@@ -9,11 +9,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/raft"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/storage"
 )
@@ -44,8 +46,8 @@ func (c *cluster) standsAt(ctx context.Context, node int, shard uint32) (*edgere
 	return nil, fmt.Errorf("no shard %d: %w", shard, err)
 }
 
-// A node whose copy of a shard differs stops with it and says so; the others go on. Its
-// next start takes a fresh copy from them and keeps the old files. Where the file is
+// A node whose copy of a shard differs stops with it and says so; the others go on. It asks
+// for a new start, which takes a fresh copy from them and keeps the old files. Where the file is
 // damaged that says so, the start after that does.
 func TestReplicaDiffers(t *testing.T) {
 	t.Parallel()
@@ -94,7 +96,7 @@ func replicaDiffers(t *testing.T, damaged bool) {
 	deposit("after")
 	eventually(t, "the replica that differs has stopped", func(ctx context.Context) (struct{}, error) {
 		s, err := c.standsAt(ctx, differing, shard)
-		if err == nil && !strings.Contains(s.GetTrouble(), "Restart this node") {
+		if err == nil && !strings.Contains(s.GetTrouble(), "starts again by itself") {
 			err = fmt.Errorf("trouble %q", s.GetTrouble())
 		}
 		return struct{}{}, err
@@ -108,7 +110,11 @@ func replicaDiffers(t *testing.T, damaged bool) {
 		deposit(fmt.Sprint("more-", i))
 	}
 
-	must(t, c.nodes[differing].Close())
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	if err := c.nodes[differing].Run(ctx); !errors.Is(err, node.ErrRenews) {
+		t.Fatalf("the node does not ask for a new start: %v", err)
+	}
 	c.disk = nil
 	if damaged {
 		breakNodeFile(t, filepath.Join(c.configs[differing].Data, "node.db"))

@@ -269,7 +269,7 @@ func (c *cluster) start(i int) {
 	must(c.t, err)
 	sockets, err := node.OpenSockets(cfg)
 	must(c.t, err)
-	opts := node.Options{Config: cfg, Telemetry: tel, Sockets: sockets, SegmentRecords: 32}
+	opts := node.Options{Config: cfg, Telemetry: tel, Sockets: sockets, SegmentRecords: 32, RenewAfter: time.Second}
 	opts.FreeBytes = func(string) (free, size uint64, err error) { return c.free[i].Load() << 20, 100_000 << 20, nil }
 	if c.disk != nil {
 		opts.Logs = func(logs storage.GroupLog) storage.GroupLog { return c.disk(i, logs) }

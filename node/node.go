@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -91,6 +92,9 @@ type Node struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 	wg     sync.WaitGroup
+	// renews closes renewing, which has Run return ErrRenews.
+	renews   func()
+	renewing chan struct{}
 	// cleanup lists what Close ends, in the order it was started.
 	cleanup []cleanup
 
@@ -124,8 +128,9 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	}
 	n := &Node{
 		opts: opts, cfg: opts.Config, tel: opts.Telemetry, log: opts.Telemetry.Log, now: opts.Now,
-		replicas: map[uint32]*replica{}, times: leader.NewTimes(),
+		replicas: map[uint32]*replica{}, times: leader.NewTimes(), renewing: make(chan struct{}),
 	}
+	n.renews = sync.OnceFunc(func() { close(n.renewing) })
 	n.room = &room{dir: n.cfg.Data, free: opts.FreeBytes, log: n.log}
 	n.ctx, n.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	for _, start := range []func() error{
@@ -233,19 +238,22 @@ func (n *Node) Close() error {
 }
 
 // Run serves until ctx ends, then drains and closes. It returns an error when
-// the node had to stop by itself.
+// the node had to stop by itself, or ErrRenews.
 func (n *Node) Run(ctx context.Context) error {
+	var why error
 	select {
 	case <-ctx.Done():
-		drain, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
-		defer cancel()
-		if err := n.Drain(drain); err != nil {
-			n.log.Warn("drained with errors", "error", err)
-		}
-		return n.Close()
+	case <-n.renewing:
+		why = ErrRenews
 	case <-n.ctx.Done():
 		return errors.Join(n.Err(), n.Close())
 	}
+	drain, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
+	defer cancel()
+	if err := n.Drain(drain); err != nil {
+		n.log.Warn("drained with errors", "error", err)
+	}
+	return cmp.Or(n.Close(), why)
 }
 
 func joinErr(a, b error) error {

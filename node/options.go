@@ -131,6 +131,9 @@ type Options struct {
 	// asked for a sign of life four times as often. 0 is 2 s. A simulation of
 	// many hours has more patience.
 	MeshIdle time.Duration
+	// RenewAfter is how long a replica that differs from the majority stays stopped at
+	// least, before Run returns ErrRenews. 0 leaves the restart to a person.
+	RenewAfter time.Duration
 	// Games come with the program; nil are the reference games.
 	Games []games.Game
 	// Gate checks pushed modules; nil checks each in a process of its own, this

@@ -22,6 +22,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -112,6 +113,53 @@ func RunWith(ctx context.Context, o Options, open Open) error {
 	// From the first signal on, a second one has its usual effect.
 	defer context.AfterFunc(ctx, stop)()
 
+	p := &process{cfg: cfg, open: open, hangups: hangups, endTime: cmp.Or(o.EndTime, endTime)}
+	stopping, unheard := notify.Start(ctx, os.Getenv, notify.Service{Ready: p.notReady, Live: p.notLive})
+	defer stopping()
+	p.unheard = unheard
+	if err := p.run(ctx, renewAfter); !errors.Is(err, node.ErrRenews) {
+		return err
+	}
+	if ctx.Err() != nil {
+		return nil //nolint:nilerr // a planned stop; the next start takes the fresh copy
+	}
+	// Only once: a fresh copy that differs again needs a person.
+	return p.run(ctx, 0)
+}
+
+// renewAfter is how long a replica that differs shows in metrics and status before the node
+// replaces it: Prometheus has raised its alert by then.
+const renewAfter = 3 * time.Minute
+
+// process is what outlasts a node that starts again by itself.
+type process struct {
+	cfg     config.Config
+	open    Open
+	hangups <-chan os.Signal
+	endTime time.Duration
+	// unheard is why the supervisor is told nothing, or nil.
+	unheard error
+	// health is that of the newest node, nil before the first.
+	health atomic.Pointer[telemetry.Health]
+}
+
+func (p *process) notReady() string {
+	if h := p.health.Load(); h != nil {
+		return reasons(h.Ready)
+	}
+	return "the process is starting"
+}
+
+func (p *process) notLive() string {
+	if h := p.health.Load(); h != nil {
+		return reasons(h.Live)
+	}
+	return ""
+}
+
+// run runs one node with telemetry of its own.
+func (p *process) run(ctx context.Context, renewAfter time.Duration) error {
+	cfg := p.cfg
 	tel, err := telemetry.New(telemetry.Config{
 		Cluster: cfg.Cluster, Node: cfg.Node, Region: cfg.Region, Build: node.Build(),
 		LogLevel: cfg.Telemetry.LogLevel, OTLPEndpoint: cfg.Telemetry.OTLPEndpoint, TraceRatio: cfg.Telemetry.TraceRatio,
@@ -119,10 +167,13 @@ func RunWith(ctx context.Context, o Options, open Open) error {
 	if err != nil {
 		return fmt.Errorf("start telemetry: %w", err)
 	}
-	err = runWith(ctx, cfg, tel, open, hangups, cmp.Or(o.EndTime, endTime))
-	if err != nil {
+	p.health.Store(tel.Health)
+	switch err = p.runWith(ctx, tel, renewAfter); {
+	case errors.Is(err, node.ErrRenews):
+		tel.Log.Warn("the node starts again to take a fresh copy of a shard")
+	case err != nil:
 		tel.Log.Error("the node ends", "error", err)
-	} else {
+	default:
 		tel.Log.Info("the node has stopped as planned")
 	}
 	flush, cancel := context.WithTimeout(context.WithoutCancel(ctx), flushTime)
@@ -133,9 +184,10 @@ func RunWith(ctx context.Context, o Options, open Open) error {
 	return err
 }
 
-func runWith(ctx context.Context, cfg config.Config, tel *telemetry.Telemetry, open Open, hangups <-chan os.Signal, endTime time.Duration) (err error) {
-	mux := tel.AdminMux()
-	if open, err = withFaults(cfg, tel, mux, open); err != nil {
+func (p *process) runWith(ctx context.Context, tel *telemetry.Telemetry, renewAfter time.Duration) (err error) {
+	cfg, mux := p.cfg, tel.AdminMux()
+	open, err := withFaults(cfg, tel, mux, p.open)
+	if err != nil {
 		return err
 	}
 	sockets, err := node.OpenSockets(cfg)
@@ -145,17 +197,15 @@ func runWith(ctx context.Context, cfg config.Config, tel *telemetry.Telemetry, o
 	admin := serveAdmin(sockets.Admin, tel, mux)
 	sockets.Admin = nil
 	defer func() { err = errors.Join(err, admin.close()) }()
-	stopping, unheard := notify.Start(ctx, os.Getenv, notify.Service{Ready: reasons(tel.Health.Ready), Live: reasons(tel.Health.Live)})
-	if unheard != nil {
-		tel.Log.Warn("the supervisor does not hear how this node is", "error", unheard)
+	if p.unheard != nil {
+		tel.Log.Warn("the supervisor does not hear how this node is", "error", p.unheard)
 	}
-	defer stopping()
 	if err := installGoMetrics(tel); err != nil {
 		return err
 	}
 	tel.Log.Info("the node starts", "build", node.Build(), "public", cfg.Addresses.Public, "mesh", cfg.Addresses.Mesh,
 		"admin", cfg.Addresses.Admin, "data", cfg.Data, "pid", os.Getpid())
-	n, err := open(ctx, node.Options{Config: cfg, Telemetry: tel, Sockets: sockets})
+	n, err := open(ctx, node.Options{Config: cfg, Telemetry: tel, Sockets: sockets, RenewAfter: renewAfter})
 	if err != nil {
 		return fmt.Errorf("open node: %w", err)
 	}
@@ -165,22 +215,20 @@ func runWith(ctx context.Context, cfg config.Config, tel *telemetry.Telemetry, o
 		return errors.Join(err, n.Close())
 	}
 	defer removePID()
-	defer reloadOn(ctx, hangups, n, tel)()
-	if err := serve(ctx, n, endTime); err != nil {
+	defer reloadOn(ctx, p.hangups, n, tel)()
+	if err := serve(ctx, n, p.endTime); err != nil {
 		return fmt.Errorf("run node: %w", err)
 	}
 	return nil
 }
 
 // reasons gives what fails in a probe as one text.
-func reasons(probe *telemetry.Probe) func() string {
-	return func() string {
-		var texts []string
-		for _, r := range probe.Failing() {
-			texts = append(texts, r.Name+": "+r.Reason)
-		}
-		return strings.Join(texts, "; ")
+func reasons(probe *telemetry.Probe) string {
+	var texts []string
+	for _, r := range probe.Failing() {
+		texts = append(texts, r.Name+": "+r.Reason)
 	}
+	return strings.Join(texts, "; ")
 }
 
 // reloadOn has a node read its certificates again at each signal, until the returned

@@ -301,3 +301,31 @@ func TestRun_Fails(t *testing.T) {
 		t.Errorf("port in use: %v", err)
 	}
 }
+
+// A node that asks for a fresh copy is opened again on the same addresses, and only once.
+func TestRun_OpensAgainForAFreshCopy(t *testing.T) {
+	path, cfg := oneNode(t)
+	var opened []*given
+	open := func(_ context.Context, o node.Options) (nodecmd.Node, error) {
+		defer closeSockets(t, o)
+		if len(opened) > 0 && !opened[0].closed {
+			t.Error("the first node is still open")
+		}
+		n := &given{run: func(context.Context) error {
+			o.Telemetry.Health.Started()
+			if code, body := get(t, "http://"+cfg.Addresses.Admin+"/healthz/ready"); code != http.StatusOK {
+				t.Errorf("ready = %d: %s", code, body)
+			}
+			o.Telemetry.Health.Draining()
+			if o.RenewAfter > 0 && len(opened) < 3 {
+				return node.ErrRenews
+			}
+			return nil
+		}}
+		opened = append(opened, n)
+		return n, nil
+	}
+	if err := nodecmd.RunWith(t.Context(), nodecmd.Options{Config: path}, open); err != nil || len(opened) != 2 {
+		t.Errorf("%d nodes were opened, want 2; error %v", len(opened), err)
+	}
+}
