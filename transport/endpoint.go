@@ -2,6 +2,8 @@ package transport
 
 import (
 	"context"
+	"crypto/sha256"
+	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -28,6 +30,9 @@ type EndpointConfig struct {
 	PacketConn net.PacketConn
 	// Credentials prove this process to others.
 	Credentials *Credentials
+	// BrowserCertificate makes this the endpoint of ServeBrowsers, and gives the
+	// certificate that it shows. Accept must then be ALPNH3 alone.
+	BrowserCertificate func() *tls.Certificate
 	// Accept lists the ALPNs served; nil is all, empty none (dials only). Mesh
 	// and public addresses may thus be one endpoint or two.
 	Accept []string
@@ -149,6 +154,9 @@ func NewEndpoint(cfg EndpointConfig) (*Endpoint, error) {
 	}
 	limiter := rate.NewLimiter(rate.Limit(cfg.HandshakesPerSecond), cfg.HandshakesPerSecond)
 	resetKey := quic.StatelessResetKey(cfg.Credentials.resetKey)
+	if cfg.BrowserCertificate != nil {
+		resetKey = sha256.Sum256(resetKey[:]) // or it would tell the reset tokens of the other ports
+	}
 	e.quic = &quic.Transport{
 		Conn: e.socket, ConnectionIDLength: 8, StatelessResetKey: &resetKey,
 		VerifySourceAddress: func(net.Addr) bool { return !limiter.Allow() },
@@ -188,6 +196,8 @@ func (e *Endpoint) listenConfig() *quic.Config {
 		MaxIdleTimeout:       idle,
 		MaxIncomingStreams:   e.cfg.MaxStreams,
 		EnableDatagrams:      true,
+
+		EnableStreamResetPartialDelivery: e.cfg.BrowserCertificate != nil, // WebTransport needs it
 	}
 }
 

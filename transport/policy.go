@@ -128,6 +128,9 @@ func (e *Endpoint) clientTLS(alpn string, want Want) *tls.Config {
 }
 
 func (e *Endpoint) certificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+	if e.cfg.BrowserCertificate != nil {
+		return e.cfg.BrowserCertificate(), nil
+	}
 	return &e.credentials.Load().leaf, nil
 }
 

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/quic-go/quic-go"
 	"github.com/quic-go/quic-go/http3"
 
 	"github.com/edgereel/edgereel/transport/opened"
@@ -74,20 +75,27 @@ func ServePublic(cfg PublicConfig) (*Public, error) {
 	if cfg.Endpoint == nil || cfg.Handler == nil {
 		return nil, errors.New("serve public address: Endpoint and Handler are required")
 	}
+	p := newPublic(cfg)
+	p.h3.Handler = p.limit(cfg.Handler)
+	p.start(p.h3.ServeQUICConn, p.announce(p.h3.Handler))
+	return p, nil
+}
+
+func newPublic(cfg PublicConfig) *Public {
 	cfg.setDefaults()
-	p := &Public{cfg: cfg, done: make(chan struct{})}
-	handler := p.limit(cfg.Handler)
-	p.h3 = &http3.Server{
-		Handler: handler, MaxHeaderBytes: cfg.MaxHeaderBytes,
-		ReadHeaderTimeout: cfg.HeaderTimeout, IdleTimeout: cfg.IdleTimeout,
-	}
-	cfg.Endpoint.Handle(ALPNH3, p.serveH3)
+	h3 := &http3.Server{MaxHeaderBytes: cfg.MaxHeaderBytes, ReadHeaderTimeout: cfg.HeaderTimeout, IdleTimeout: cfg.IdleTimeout}
+	return &Public{cfg: cfg, h3: h3, done: make(chan struct{})}
+}
+
+func (p *Public) start(overQUIC func(*quic.Conn) error, overTCP http.Handler) {
+	cfg := p.cfg
+	cfg.Endpoint.Handle(ALPNH3, func(_ context.Context, conn *Conn) { p.serveH3(conn, overQUIC) })
 	if cfg.Listener == nil {
 		close(p.done)
-		return p, nil
+		return
 	}
 	p.tcp = &http.Server{
-		Handler: p.announce(handler), MaxHeaderBytes: cfg.MaxHeaderBytes,
+		Handler: overTCP, MaxHeaderBytes: cfg.MaxHeaderBytes,
 		ReadHeaderTimeout: cfg.HeaderTimeout, IdleTimeout: cfg.IdleTimeout,
 		ErrorLog: slog.NewLogLogger(cfg.Logger.Handler(), slog.LevelDebug),
 		TLSConfig: &tls.Config{
@@ -102,10 +110,9 @@ func ServePublic(cfg PublicConfig) (*Public, error) {
 			cfg.Logger.Error("serving HTTPS stopped", "error", p.err)
 		}
 	}()
-	return p, nil
 }
 
-func (p *Public) serveH3(_ context.Context, conn *Conn) {
+func (p *Public) serveH3(conn *Conn, serve func(*quic.Conn) error) {
 	p.mu.Lock()
 	p.conns.Add(conn)
 	p.mu.Unlock()
@@ -114,7 +121,7 @@ func (p *Public) serveH3(_ context.Context, conn *Conn) {
 		defer p.mu.Unlock()
 		p.conns.Remove(conn)
 	}()
-	err := p.h3.ServeQUICConn(conn.quic)
+	err := serve(conn.quic)
 	if errors.Is(err, http.ErrServerClosed) {
 		// Nothing on this connection was read: say so, or a client that sent
 		// at once could not know.

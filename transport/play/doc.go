@@ -1,6 +1,6 @@
 // Package play is the fast path of players and operators: one long-lived QUIC
 // stream that carries the unary API's messages as frames, many requests at
-// once, answered in any order.
+// once, answered in any order. Browsers send the same frames over WebTransport.
 //
 // It promises that an answer belongs to the request it names, that a request
 // whose bytes were never handed to the network is reported as not sent, and

@@ -133,7 +133,7 @@ type Server struct {
 	free     sync.Pool // of *call, memory alone
 
 	mu       sync.Mutex
-	conns    opened.Set[*transport.Conn]
+	conns    opened.Set[connection]
 	peers    map[netip.Addr]int
 	streams  opened.Set[*stream]
 	draining bool
@@ -153,12 +153,12 @@ func NewServer(cfg ServerConfig) (*Server, error) {
 		cfg: cfg, jobs: make(chan *call), peers: map[netip.Addr]int{}, done: make(chan struct{}),
 	}
 	s.free.New = func() any { return new(call) }
-	cfg.Endpoint.Handle(cfg.ALPN, s.serve)
+	cfg.Endpoint.Handle(cfg.ALPN, s.serveQUIC)
 	return s, nil
 }
 
 // admit books a connection and says whose it is, false when it is one too many.
-func (s *Server) admit(conn *transport.Conn) (peer netip.Addr, ok bool) {
+func (s *Server) admit(conn connection) (peer netip.Addr, ok bool) {
 	if udp, ok := conn.RemoteAddr().(*net.UDPAddr); ok {
 		peer = udp.AddrPort().Addr().Unmap()
 	}
@@ -173,7 +173,7 @@ func (s *Server) admit(conn *transport.Conn) (peer netip.Addr, ok bool) {
 	return peer, true
 }
 
-func (s *Server) leave(conn *transport.Conn, peer netip.Addr) {
+func (s *Server) leave(conn connection, peer netip.Addr) {
 	s.mu.Lock()
 	s.conns.Remove(conn)
 	if s.peers[peer]--; s.peers[peer] == 0 {
@@ -183,8 +183,23 @@ func (s *Server) leave(conn *transport.Conn, peer netip.Addr) {
 	s.work.Done()
 }
 
-// serve is the endpoint's handler: it returns when the connection is over.
-func (s *Server) serve(ctx context.Context, conn *transport.Conn) {
+// connection is one of QUIC or a session of WebTransport.
+type connection interface {
+	RemoteAddr() net.Addr
+	Close(code uint64, reason string)
+}
+
+// ServeSession serves the streams of a browser, under the same bounds as all others.
+func (s *Server) ServeSession(ctx context.Context, session *transport.WebSession) {
+	s.serve(session, func() (byteStream, error) { return session.AcceptStream(ctx) })
+}
+
+func (s *Server) serveQUIC(ctx context.Context, conn *transport.Conn) {
+	s.serve(conn, func() (byteStream, error) { return conn.AcceptStream(ctx) })
+}
+
+// serve returns when the connection is over.
+func (s *Server) serve(conn connection, accept func() (byteStream, error)) {
 	peer, ok := s.admit(conn)
 	if !ok {
 		conn.Close(codeOverload, "too many connections")
@@ -198,7 +213,7 @@ func (s *Server) serve(ctx context.Context, conn *transport.Conn) {
 	defer work.Wait()
 	slots := make(chan struct{}, s.cfg.MaxStreams)
 	for {
-		link, err := conn.AcceptStream(ctx)
+		link, err := accept()
 		if err != nil {
 			return
 		}
@@ -210,7 +225,7 @@ func (s *Server) serve(ctx context.Context, conn *transport.Conn) {
 		}
 		idle.use(1)
 		work.Go(func() {
-			newStream(s, link).run()
+			newStream(s, link, conn.RemoteAddr()).run()
 			<-slots
 			idle.use(-1)
 		})

@@ -13,12 +13,23 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
+// byteStream carries the frames: a stream of QUIC or of WebTransport.
+type byteStream interface {
+	io.Reader
+	sink
+	SetReadDeadline(t time.Time) error
+	Context() context.Context
+	CloseWrite() error
+	Abort(code uint64)
+}
+
 // stream is one play stream as the node sees it. The reader's goroutine owns
 // in, credentials, lastID, and proven's reading; out's mutex guards calls,
 // ended, leaving and proven.
 type stream struct {
 	server *Server
-	link   *transport.Stream
+	link   byteStream
+	from   transport.Identity
 	peer   net.Addr
 	in     *reader
 	out    *outbox
@@ -49,10 +60,13 @@ type call struct {
 	request Request
 }
 
-func newStream(s *Server, link *transport.Stream) *stream {
+func newStream(s *Server, link byteStream, peer net.Addr) *stream {
 	st := &stream{
-		server: s, link: link, peer: link.RemoteAddr(), calls: map[uint64]*call{},
+		server: s, link: link, peer: peer, calls: map[uint64]*call{},
 		in: newReader(link, s.cfg.MaxRequestBytes+headBytes+maxTokenBytes),
+	}
+	if proved, ok := link.(*transport.Stream); ok {
+		st.from = proved.Peer()
 	}
 	// A peer that does not read ends the stream.
 	st.out = newOutbox(link, s.cfg.WriteTimeout, func(error) { link.Abort(codeOverload) })
@@ -218,7 +232,7 @@ func (st *stream) request(payload []byte) error {
 	c := server.free.Get().(*call)
 	c.stream, c.id = st, r.id
 	c.request = Request{
-		Method: r.method, Credential: st.credentials[r.credential], Trace: r.trace, Peer: st.peer, From: st.link.Peer(),
+		Method: r.method, Credential: st.credentials[r.credential], Trace: r.trace, Peer: st.peer, From: st.from,
 		Body: append(c.request.Body[:0], r.body...), Out: c.request.Out[:0],
 	}
 	budget := server.cfg.MaxCallTime

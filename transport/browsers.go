@@ -1,0 +1,102 @@
+package transport
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+
+	"github.com/quic-go/quic-go"
+	"github.com/quic-go/quic-go/http3"
+	"github.com/quic-go/webtransport-go"
+)
+
+// WebTransportPath is where a browser opens its session.
+const WebTransportPath = "/play"
+
+// BrowserConfig describes the address of browsers: HTTPS on TCP, WebTransport on UDP.
+type BrowserConfig struct {
+	// The Endpoint of Public must have a BrowserCertificate.
+	Public PublicConfig
+	// AllowsOrigin says whether the page that sent a request may open a session.
+	AllowsOrigin func(*http.Request) bool
+	// Serve has a session until it returns; ctx ends when the session does.
+	Serve func(ctx context.Context, session *WebSession)
+}
+
+type quicConnKey struct{}
+
+// ServeBrowsers starts serving. It cannot share the public address: a WebTransport server
+// sends no GOAWAY, which HTTP/3 clients need when a node drains. It announces no HTTP/3,
+// so that a browser's requests stay on TCP when UDP fails.
+func ServeBrowsers(cfg BrowserConfig) (*Public, error) {
+	if cfg.Public.Endpoint == nil || cfg.Public.Handler == nil || cfg.AllowsOrigin == nil || cfg.Serve == nil {
+		return nil, errors.New("serve browsers: Endpoint, Handler, AllowsOrigin and Serve are required")
+	}
+	p := newPublic(cfg.Public)
+	server := &webtransport.Server{
+		H3: p.h3, CheckOrigin: cfg.AllowsOrigin,
+		// Safari refuses a server that leaves one of them out (webtransport-go 355).
+		Config: &webtransport.Config{MaxIncomingStreams: 4, MaxIncomingUniStreams: 1, MaxIncomingData: 1 << 20},
+	}
+	p.h3.IdleTimeout = p.cfg.HeaderTimeout // a connection without a session has no use
+	p.h3.ConnContext = func(ctx context.Context, conn *quic.Conn) context.Context {
+		return context.WithValue(ctx, quicConnKey{}, conn)
+	}
+	p.h3.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != WebTransportPath {
+			http.Error(w, "UDP serves only WebTransport here, at "+WebTransportPath, http.StatusNotFound)
+			return
+		}
+		session, err := server.Upgrade(w, r)
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusForbidden)
+			return
+		}
+		s := &WebSession{session, r.Context().Value(quicConnKey{}).(*quic.Conn)}
+		defer s.Close(codeDone, "")
+		cfg.Serve(session.Context(), s)
+	})
+	p.start(server.ServeQUICConn, p.limit(cfg.Public.Handler))
+	return p, nil
+}
+
+// WebSession is a WebTransport session. It has its connection to itself.
+type WebSession struct {
+	session *webtransport.Session
+	conn    *quic.Conn
+}
+
+// AcceptStream waits for the browser's next stream.
+func (s *WebSession) AcceptStream(ctx context.Context) (*WebStream, error) {
+	stream, err := s.session.AcceptStream(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("accept a stream: %w", err)
+	}
+	return &WebStream{stream}, nil
+}
+
+// RemoteAddr is where the browser's packets come from.
+func (s *WebSession) RemoteAddr() net.Addr { return s.conn.RemoteAddr() }
+
+// Close ends the connection without waiting for the browser. HTTP/3 has its own codes, so
+// only the reason is told.
+func (s *WebSession) Close(_ uint64, reason string) {
+	_ = s.conn.CloseWithError(quic.ApplicationErrorCode(http3.ErrCodeNoError), reason)
+}
+
+// WebStream is a stream of a WebSession.
+type WebStream struct{ webStream }
+
+// webStream keeps the library's type out of the exported fields.
+type webStream = *webtransport.Stream
+
+// CloseWrite ends the send side. No Write may be under way.
+func (s *WebStream) CloseWrite() error { return s.Close() }
+
+// Abort ends both directions at once.
+func (s *WebStream) Abort(code uint64) {
+	s.CancelRead(webtransport.StreamErrorCode(code))
+	s.CancelWrite(webtransport.StreamErrorCode(code))
+}
