@@ -18,7 +18,7 @@ func TestFrameMethods(t *testing.T) {
 	numbers := map[string]uint32{
 		"/edgereel.v1.PlayerService/GetWallet": 1, "/edgereel.v1.PlayerService/ListGames": 2, "/edgereel.v1.PlayerService/OpenSession": 3,
 		"/edgereel.v1.PlayerService/Play": 4, "/edgereel.v1.PlayerService/LookUpStep": 5, "/edgereel.v1.PlayerService/CloseSession": 6,
-		"/edgereel.v1.OperatorService/GetWallet": 16, "/edgereel.v1.OperatorService/Deposit": 17,
+		"/edgereel.v1.LobbyService/WatchWallet": 7, "/edgereel.v1.OperatorService/GetWallet": 16, "/edgereel.v1.OperatorService/Deposit": 17,
 		"/edgereel.v1.OperatorService/Withdraw": 18, "/edgereel.v1.OperatorService/Reverse": 19,
 	}
 	found := 0

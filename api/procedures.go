@@ -55,6 +55,9 @@ var procedures = []Procedure{
 	{edgereelv1connect.PlayerServiceLookUpStepProcedure, players, Reads, 5},
 	{edgereelv1connect.PlayerServiceCloseSessionProcedure, players, Keyed, 6},
 
+	{edgereelv1connect.LobbyServiceWatchWalletProcedure, players, Reads, 7},
+	{edgereelv1connect.LobbyServiceGetModuleProcedure, players, Reads, 0},
+
 	{edgereelv1connect.OperatorServiceOpenWalletProcedure, operators, Changes, 0},
 	{edgereelv1connect.OperatorServiceGetWalletProcedure, operators, Reads, 16},
 	{edgereelv1connect.OperatorServiceDepositProcedure, operators, Keyed, 17},
@@ -81,6 +84,8 @@ var procedures = []Procedure{
 	{edgereelv1connect.ClusterServiceAddVoterProcedure, admins, Changes, 0},
 	{edgereelv1connect.ClusterServiceRemoveVoterProcedure, admins, Changes, 0},
 	{edgereelv1connect.ClusterServiceDrainProcedure, admins, Changes, 0},
+
+	{edgereelv1connect.TelemetryServiceGetTelemetryProcedure, auditors, Reads, 0},
 
 	{edgereelv1connect.StudioServiceAddStudioKeyProcedure, admins, Changes, 0},
 	{edgereelv1connect.StudioServiceRevokeStudioKeyProcedure, admins, Changes, 0},

@@ -12,7 +12,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// typeScript collects messages as types, and as the table by which the client reads JSON.
+// typeScript collects messages as types, and as the table by which the client reads and writes them.
 type typeScript struct {
 	t             *testing.T
 	seen          map[protoreflect.Name]bool
@@ -21,7 +21,7 @@ type typeScript struct {
 
 var scalars = map[protoreflect.Kind]string{
 	protoreflect.StringKind: "string", protoreflect.BoolKind: "boolean", protoreflect.BytesKind: "Uint8Array",
-	protoreflect.Uint32Kind: "number", protoreflect.Int64Kind: "bigint", protoreflect.Uint64Kind: "bigint",
+	protoreflect.EnumKind: "number", protoreflect.Uint32Kind: "number", protoreflect.Int64Kind: "bigint", protoreflect.Uint64Kind: "bigint",
 }
 
 // optional are the fields of messages that an answer may lack.
@@ -40,7 +40,7 @@ func (ts *typeScript) add(m protoreflect.MessageDescriptor) string {
 		if f.Message() != nil {
 			kind = ts.add(f.Message())
 		}
-		if kind == "" || f.IsMap() {
+		if kind == "" || f.IsMap() || f.IsPacked() || int(f.Number()) != i+1 {
 			ts.t.Fatalf("the TypeScript client cannot read %s", f.FullName())
 		}
 		if f.IsList() {
@@ -53,9 +53,7 @@ func (ts *typeScript) add(m protoreflect.MessageDescriptor) string {
 		fields += fmt.Sprintf("    %s: %q,\n", f.JSONName(), kind+mark)
 	}
 	fmt.Fprintf(&ts.types, "export interface %s {\n%s}\n\n", m.Name(), types)
-	if !strings.HasSuffix(string(m.Name()), "Request") {
-		fmt.Fprintf(&ts.fields, "  %s: {\n%s  },\n", m.Name(), fields)
-	}
+	fmt.Fprintf(&ts.fields, "  %s: {\n%s  },\n", m.Name(), fields)
 	return string(m.Name())
 }
 
@@ -63,12 +61,16 @@ func (ts *typeScript) add(m protoreflect.MessageDescriptor) string {
 func TestReference_TypeScript(t *testing.T) {
 	ts := &typeScript{t: t, seen: map[protoreflect.Name]bool{}}
 	var types, procedures string
-	methods := edgereelv1.File_edgereel_v1_player_proto.Services().ByName("PlayerService").Methods()
-	for i := range methods.Len() {
-		m := methods.Get(i)
-		types += fmt.Sprintf("  %s: { request: %s; response: %s };\n", m.Name(), ts.add(m.Input()), ts.add(m.Output()))
-		procedures += fmt.Sprintf("  %s: { response: %q, reads: %t },\n", m.Name(), m.Output().Name(), api.AccessOf(dynamicpb.NewMessage(m.Input())) == api.Reads)
+	for _, file := range []protoreflect.FileDescriptor{edgereelv1.File_edgereel_v1_player_proto, edgereelv1.File_edgereel_v1_lobby_proto} {
+		service := file.Services().Get(0)
+		for i := range service.Methods().Len() {
+			m := service.Methods().Get(i)
+			types += fmt.Sprintf("  %s: { request: %s; response: %s };\n", m.Name(), ts.add(m.Input()), ts.add(m.Output()))
+			procedures += fmt.Sprintf("  %s: { service: %q, frame: %d, response: %q, reads: %t },\n", m.Name(), service.Name(),
+				api.FrameMethod(fmt.Sprintf("/%s/%s", service.FullName(), m.Name())), m.Output().Name(), api.AccessOf(dynamicpb.NewMessage(m.Input())) == api.Reads)
+		}
 	}
+	ts.add((&edgereelv1.ForwardedError{}).ProtoReflect().Descriptor())
 	codes := func(name string, is func(string) bool) string {
 		list := "\nexport const " + name + ": readonly string[] = [\n"
 		for _, c := range api.Codes() {

@@ -206,6 +206,9 @@ func (n *Node) listGames() []gateway.Game {
 		}
 		known[want.Game] = true
 		g := gateway.Game{ID: want.Game, Version: b.Version, Digest: b.Digest.String(), Enabled: enabled[want.Game] || unknown && want.Enabled}
+		if loaded := n.releases.Game(b.Digest); loaded != nil {
+			g.Manifest = loaded.Manifest()
+		}
 		for _, mode := range b.Modes {
 			g.Modes = append(g.Modes, gateway.Mode{Name: mode.Name, CostX100: uint32(mode.CostX100), RTP: mode.RTP, MaxWinX: uint64(mode.MaxWinX)})
 		}
@@ -216,7 +219,7 @@ func (n *Node) listGames() []gateway.Game {
 		if known[man.ID] {
 			continue
 		}
-		g := gateway.Game{ID: man.ID, Version: man.Release, Digest: wallet.Hash(m.Digest()).String(), Enabled: unknown || enabled[man.ID]}
+		g := gateway.Game{ID: man.ID, Version: man.Release, Digest: wallet.Hash(m.Digest()).String(), Enabled: unknown || enabled[man.ID], Manifest: man}
 		for _, mode := range man.Modes {
 			g.Modes = append(g.Modes, gateway.Mode{Name: mode.Name, CostX100: uint32(mode.CostX100), RTP: mode.RTP, MaxWinX: uint64(mode.MaxWinX)})
 		}

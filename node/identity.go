@@ -2,12 +2,16 @@ package node
 
 import (
 	"context"
+	"crypto/tls"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/secretfile"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/telemetry"
 	"github.com/edgereel/edgereel/transport"
@@ -24,7 +28,8 @@ type identity struct {
 	now       func() time.Time
 	log       *slog.Logger
 
-	reloading sync.Mutex // one reload at a time
+	forBrowsers atomic.Pointer[tls.Certificate]
+	reloading   sync.Mutex // one reload at a time
 }
 
 // load reads and checks the files that prove who this node is.
@@ -40,8 +45,24 @@ func (i *identity) load() (*transport.Credentials, error) {
 		return nil, fmt.Errorf("the certificate %s is for node %s in %s: issue one for %s in %s, or correct identity.cert",
 			i.cfg.Identity.Cert, id.Node, id.Region, i.cfg.Node, i.cfg.Region)
 	}
+	if b := i.cfg.Browser; b.Address != "" {
+		pair, err := loadPair(b.Cert, b.Key)
+		if err != nil {
+			return nil, fmt.Errorf("load browser.cert %s and browser.key %s: %w", b.Cert, b.Key, err)
+		}
+		i.forBrowsers.Store(&pair)
+	}
 	i.metrics.CertificateExpires(creds.NotAfter())
 	return creds, nil
+}
+
+func loadPair(certFile, keyFile string) (tls.Certificate, error) {
+	cert, certErr := os.ReadFile(certFile)
+	key, keyErr := secretfile.Read(keyFile)
+	if err := errors.Join(certErr, keyErr); err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair(cert, key) //nolint:wrapcheck // the caller names the files
 }
 
 // Reload takes the certificate, its key and the trusted authorities from their files
@@ -64,12 +85,15 @@ func (i *identity) reload() error {
 	return nil
 }
 
-// identityFiles are the contents of the three files. They are compared as a whole, because
+// identityFiles are the contents of the files. They are compared as a whole, because
 // files that are mounted or linked change in many ways.
-type identityFiles [3]string
+type identityFiles [5]string
 
 func (i *identity) read() (files identityFiles) {
-	for k, path := range []string{i.cfg.Identity.CA, i.cfg.Identity.Cert, i.cfg.Identity.Key} {
+	for k, path := range []string{i.cfg.Identity.CA, i.cfg.Identity.Cert, i.cfg.Identity.Key, i.cfg.Browser.Cert, i.cfg.Browser.Key} {
+		if path == "" {
+			continue
+		}
 		content, err := os.ReadFile(path)
 		if err != nil {
 			return identityFiles{} // it is being replaced, perhaps

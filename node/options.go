@@ -40,6 +40,9 @@ type Sockets struct {
 	// and may be nil.
 	PublicTCP net.Listener
 	Admin     net.Listener
+	// Browser and BrowserTCP are those of browser.address, nil without one.
+	Browser    net.PacketConn
+	BrowserTCP net.Listener
 }
 
 // OpenSockets listens on the configured addresses. An address in use is named.
@@ -47,22 +50,30 @@ func OpenSockets(cfg config.Config) (Sockets, error) {
 	var s Sockets
 	var err error
 	if s.Mesh, err = transport.ListenUDP(cfg.Addresses.Mesh); err != nil {
-		return s, inUse("mesh", cfg.Addresses.Mesh, err)
+		return s, inUse("addresses.mesh", cfg.Addresses.Mesh, err)
 	}
 	if s.Mesh, err = Emulate(cfg, s.Mesh); err != nil {
 		return s, errors.Join(err, s.Close())
 	}
 	if !cfg.SharesPort() {
 		if s.Public, err = transport.ListenUDP(cfg.Addresses.Public); err != nil {
-			return s, errors.Join(inUse("public", cfg.Addresses.Public, err), s.Close())
+			return s, errors.Join(inUse("addresses.public", cfg.Addresses.Public, err), s.Close())
 		}
 	}
 	listen := func(network, addr string) (net.Listener, error) { return net.Listen(network, addr) } //nolint:noctx // binding a local address does not wait
 	if s.PublicTCP, err = listen("tcp", cfg.Addresses.Public); err != nil {
-		return s, errors.Join(inUse("public", cfg.Addresses.Public, err), s.Close())
+		return s, errors.Join(inUse("addresses.public", cfg.Addresses.Public, err), s.Close())
 	}
 	if s.Admin, err = listen("tcp", cfg.Addresses.Admin); err != nil {
-		return s, errors.Join(inUse("admin", cfg.Addresses.Admin, err), s.Close())
+		return s, errors.Join(inUse("addresses.admin", cfg.Addresses.Admin, err), s.Close())
+	}
+	if addr := cfg.Browser.Address; addr != "" {
+		if s.BrowserTCP, err = listen("tcp", addr); err == nil {
+			s.Browser, err = transport.ListenUDP(addr)
+		}
+		if err != nil {
+			return s, errors.Join(inUse("browser.address", addr, err), s.Close())
+		}
 	}
 	return s, nil
 }
@@ -90,27 +101,16 @@ func Emulate(cfg config.Config, mesh net.PacketConn) (net.PacketConn, error) {
 }
 
 func inUse(key, addr string, err error) error {
-	return fmt.Errorf("listen on addresses.%s %s (stop the program that uses it, or choose another port): %w", key, addr, err)
+	return fmt.Errorf("listen on %s %s (stop the program that uses it, or choose another port): %w", key, addr, err)
 }
 
 // Close frees them where no node took them over.
 func (s *Sockets) Close() error {
-	var all []io.Closer
-	if s.Mesh != nil {
-		all = append(all, s.Mesh)
-	}
-	if s.Public != nil {
-		all = append(all, s.Public)
-	}
-	if s.PublicTCP != nil {
-		all = append(all, s.PublicTCP)
-	}
-	if s.Admin != nil {
-		all = append(all, s.Admin)
-	}
 	var err error
-	for _, c := range all {
-		err = errors.Join(err, c.Close())
+	for _, c := range []io.Closer{s.Mesh, s.Public, s.PublicTCP, s.Admin, s.Browser, s.BrowserTCP} {
+		if c != nil {
+			err = errors.Join(err, c.Close())
+		}
 	}
 	return err
 }

@@ -102,6 +102,14 @@ func (n *Node) startTransport() error {
 		}
 	}
 	n.endpoints = endpoints{mesh: endpoint, public: public}
+	if n.opts.Sockets.Browser != nil {
+		n.endpoints.browser, err = n.startEndpoint("browser", transport.EndpointConfig{
+			PacketConn: n.opts.Sockets.Browser, Credentials: creds, BrowserCertificate: n.identity.forBrowsers.Load, Accept: []string{transport.ALPNH3}, Now: n.now, Logger: n.log,
+		})
+		if err != nil {
+			return err
+		}
+	}
 	n.wg.Go(func() { n.identity.watch(n.ctx, before) })
 	if n.mesh, err = transport.NewMesh(transport.MeshConfig{Endpoint: endpoint, Resolve: n.resolve, OnGone: n.peerGone}); err != nil {
 		return err
@@ -120,7 +128,7 @@ func (n *Node) startTransport() error {
 	return nil
 }
 
-type endpoints struct{ mesh, public *transport.Endpoint }
+type endpoints struct{ mesh, public, browser *transport.Endpoint }
 
 func (n *Node) startEndpoint(name string, cfg transport.EndpointConfig) (*transport.Endpoint, error) {
 	e, err := transport.NewEndpoint(cfg)
@@ -133,16 +141,18 @@ func (n *Node) startEndpoint(name string, cfg transport.EndpointConfig) (*transp
 
 // runEndpoints begins to accept connections, once all handlers are in place.
 func (n *Node) runEndpoints() {
-	for _, e := range []*transport.Endpoint{n.endpoints.mesh, n.endpoints.public} {
-		n.wg.Go(func() {
-			if err := e.Run(n.ctx); err != nil && n.ctx.Err() == nil {
-				n.fatal(fmt.Errorf("accept connections: %w", err))
-			}
-		})
-		if n.endpoints.mesh == n.endpoints.public {
-			return
-		}
+	n.runEndpoint(n.endpoints.mesh)
+	if n.endpoints.public != n.endpoints.mesh {
+		n.runEndpoint(n.endpoints.public)
 	}
+}
+
+func (n *Node) runEndpoint(e *transport.Endpoint) {
+	n.wg.Go(func() {
+		if err := e.Run(n.ctx); err != nil && n.ctx.Err() == nil {
+			n.fatal(fmt.Errorf("accept connections: %w", err))
+		}
+	})
 }
 
 func (n *Node) startMembership() error {
@@ -233,10 +243,10 @@ func (n *Node) startPublic() error {
 		return fmt.Errorf("serve studios: %w", err)
 	}
 	cfg := gateway.Config{
-		Studio: studio,
-		Node:   n.cfg.Node, Router: n.router, Tokens: n.tokens.Verifier(n.cfg.Cluster, n.now),
+		Studio: studio, Telemetry: n.tel, OpenModule: n.openModule,
+		Node: n.cfg.Node, Router: n.router, Tokens: n.tokens.Verifier(n.cfg.Cluster, n.now),
 		Games: n.listGames, Replica: n.roster.replicaOf, Audit: auditor, Cluster: n.cluster,
-		AllowedOrigins: n.cfg.CORS.AllowedOrigins, RatePerSecond: n.cfg.Limits.RatePerSecond, Burst: n.cfg.Limits.Burst, Now: n.now, Rand: n.opts.Rand,
+		AllowedOrigins: allowedOrigins(&n.cfg), RatePerSecond: n.cfg.Limits.RatePerSecond, Burst: n.cfg.Limits.Burst, Now: n.now, Rand: n.opts.Rand,
 		Metrics: n.tel.Metrics, Logger: n.log,
 	}
 	if n.directory != nil {
@@ -257,21 +267,12 @@ func (n *Node) startPublic() error {
 	if err != nil {
 		return err
 	}
-	n.onClose("public address", func() error {
-		ctx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
-		defer cancel()
-		if err := n.public.Shutdown(ctx); errors.Is(err, context.DeadlineExceeded) {
-			return n.public.Close()
-		} else if err != nil {
-			return err
-		}
-		return nil
-	})
-	return n.startStreams(g)
+	n.onClose("public address", func() error { return shutDown(n.public) })
+	return n.startStreams(g, handler)
 }
 
-// startStreams serves the play streams, beside HTTP on the same port.
-func (n *Node) startStreams(g *gateway.Gateway) error {
+// startStreams serves the play streams, beside HTTP on the same port and to browsers.
+func (n *Node) startStreams(g *gateway.Gateway, calls http.Handler) error {
 	var err error
 	n.streams, err = play.NewServer(play.ServerConfig{
 		Endpoint: n.endpoints.public, Handler: g.Streams(n.tel.Tracer), Logger: n.log,
@@ -280,6 +281,7 @@ func (n *Node) startStreams(g *gateway.Gateway) error {
 	if err != nil {
 		return err
 	}
+	err = n.startBrowsers(g, calls) // it closes after the streams, which say their goaway over it
 	n.onClose("play streams", func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
 		defer cancel()
@@ -288,7 +290,7 @@ func (n *Node) startStreams(g *gateway.Gateway) error {
 		}
 		return nil
 	})
-	return nil
+	return err
 }
 
 func (n *Node) startAdmin() error {

@@ -16,7 +16,7 @@ func (c *clusterService) Status(context.Context, *edgereelv1.StatusRequest) (*ed
 	for _, m := range c.roster.members.Members() {
 		res.Members = append(res.Members, &edgereelv1.Member{
 			Node: m.Node, Region: m.Region, Roles: m.Roles, State: string(m.State), ApiAddress: m.Public, MeshAddress: m.Mesh,
-			Leads: m.Leads, LoadPercent: m.LoadPercent,
+			Leads: m.Leads, LoadPercent: m.LoadPercent, RoundTripUs: uint32(m.RTT.Microseconds()), Version: m.Build,
 		})
 	}
 	for _, s := range c.cfg.Votes() {

@@ -6,7 +6,7 @@
 #   sdk/install.sh LANG...      rust, assemblyscript, c, go, or all
 #   sdk/install.sh newest       beside the usual ones: Debian's newest clang, and conda-forge's
 #                               newest Rust, which needs micromamba and 2 GB in ~/.cache/edgereel
-#   sdk/install.sh client       what builds and tests the TypeScript client, Chromium included
+#   sdk/install.sh client       what builds and tests the TypeScript client and the pages, Chromium included
 set -eu
 
 here=$(cd "$(dirname "$0")" && pwd)
@@ -96,7 +96,8 @@ for language in "$@"; do
     packages 'command -v node && command -v npm' nodejs npm
     packages 'command -v chromium' chromium
     (cd "$here/client/typescript" && npm ci --ignore-scripts --silent)
-    echo "installed: typescript and biome into sdk/client/typescript/node_modules"
+    (cd "$here/../web" && npm ci --ignore-scripts --silent)
+    echo "installed: the tools of sdk/client/typescript and web into their node_modules"
     ;;
   go)
     if ! command -v go >/dev/null; then

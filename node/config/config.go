@@ -42,6 +42,7 @@ type Config struct {
 	Shards    []Shard    `koanf:"shards" yaml:"shards"`
 	Registry  Registry   `koanf:"registry" yaml:"registry,omitempty"`
 	Operators []Operator `koanf:"operators" yaml:"operators"`
+	Browser   Browser    `koanf:"browser" yaml:"browser,omitempty"`
 	CORS      CORS       `koanf:"cors" yaml:"cors,omitempty"`
 	Limits    Limits     `koanf:"limits" yaml:"limits,omitempty"`
 	Raft      Raft       `koanf:"raft" yaml:"raft,omitempty"`
@@ -122,6 +123,8 @@ type Peer struct {
 	// Mesh is where other nodes reach it, Public where players do, each host:port.
 	Mesh   string `koanf:"mesh" yaml:"mesh"`
 	Public string `koanf:"public" yaml:"public"`
+	// Browser is where browsers reach its browser.address, like `https://eu.play.example`.
+	Browser string `koanf:"browser" yaml:"browser,omitempty"`
 }
 
 // Shard is one wallet shard: its number from 1, the region its leader prefers

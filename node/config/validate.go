@@ -109,6 +109,7 @@ func (c Config) Validate() error {
 		v.want(origin.MatchString(allowed) && strings.Count(allowed, "*") <= 1 && !strings.HasPrefix(allowed, "*:"), fmt.Sprintf("cors.allowed_origins[%d]", i),
 			"%q is not an origin such as https://play.example: scheme, host and perhaps port, in lower case, with at most one *", allowed)
 	}
+	c.validateBrowser(v)
 	c.validateNumbers(v)
 	c.validateEmulation(v)
 	c.validateFaults(v)
@@ -248,7 +249,7 @@ func (c Config) checkFiles() error {
 		path := *paths[key]
 		voterOnly := key == "keys.seeds" || key == "keys.directory"
 		switch {
-		case key == "data", path == "" && voterOnly && !c.HasRole(RoleVoter):
+		case key == "data", path == "" && strings.HasPrefix(key, "browser."), path == "" && voterOnly && !c.HasRole(RoleVoter):
 		case path == "":
 			v.want(false, key, "is missing; name the file")
 		default:

@@ -22,3 +22,10 @@ func crossOrigin(origins []string, next http.Handler) http.Handler {
 		MaxAge:         7200, // seconds; no browser keeps an answer for longer
 	}).Handler(next)
 }
+
+// AllowsOrigin holds a request to the same list where a browser does not ask first, as
+// with WebTransport. A request without an origin comes from no page.
+func (g *Gateway) AllowsOrigin(r *http.Request) bool {
+	origins := g.cfg.AllowedOrigins
+	return r.Header.Get("Origin") == "" || len(origins) > 0 && cors.New(cors.Options{AllowedOrigins: origins}).OriginAllowed(r)
+}

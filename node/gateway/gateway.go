@@ -74,6 +74,10 @@ type Config struct {
 	// Studio takes modules in and releases them; nil answers that this node
 	// does not serve it.
 	Studio edgereelv1connect.StudioServiceHandler
+	// Telemetry answers the console, and OpenModule reads a module that players may
+	// have. Both may be nil.
+	Telemetry  edgereelv1connect.TelemetryServiceHandler
+	OpenModule func(digest string) ([]byte, error)
 	// AllowedOrigins are those of the web pages that may call the services over HTTP.
 	AllowedOrigins []string
 	RatePerSecond  float64
@@ -112,6 +116,10 @@ func (g *Gateway) serve() *connect.Server {
 	edgereelv1connect.RegisterOperatorServiceHandler(server, &operators{g})
 	edgereelv1connect.RegisterAuditServiceHandler(server, g.cfg.Audit)
 	edgereelv1connect.RegisterClusterServiceHandler(server, g.cfg.Cluster)
+	edgereelv1connect.RegisterLobbyServiceHandler(server, &lobby{g})
+	if g.cfg.Telemetry != nil {
+		edgereelv1connect.RegisterTelemetryServiceHandler(server, g.cfg.Telemetry)
+	}
 	if g.cfg.Studio != nil {
 		edgereelv1connect.RegisterStudioServiceHandler(server, g.cfg.Studio)
 	}

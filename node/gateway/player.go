@@ -5,6 +5,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -19,6 +20,8 @@ type Game struct {
 	ID, Version, Digest string
 	Modes               []Mode
 	Enabled             bool
+	// Manifest is nil while this node has not loaded the game.
+	Manifest *gamelogic.Manifest
 }
 
 // Mode is one bet mode of a Game.
@@ -75,6 +78,12 @@ func (p *players) ListGames(context.Context, *edgereelv1.ListGamesRequest) (*edg
 				m.Rtp = mode.RTP
 			}
 			m.Modes = append(m.Modes, &edgereelv1.Mode{Name: mode.Name, CostX100: mode.CostX100, Rtp: mode.RTP, MaxWinX: mode.MaxWinX})
+		}
+		if g.Manifest != nil {
+			m.Name, m.StakeMultipleMinor = g.Manifest.Name, g.Manifest.StakeMultipleMinor
+			for _, a := range g.Manifest.Actions {
+				m.Actions = append(m.Actions, &edgereelv1.Action{Id: a.ID, Name: a.Name, Choices: a.Choices})
+			}
 		}
 		res.Games = append(res.Games, m)
 	}

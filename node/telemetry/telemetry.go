@@ -68,6 +68,8 @@ type Telemetry struct {
 	Health     *Health
 
 	provider *sdktrace.TracerProvider
+	node     string
+	recent   *recent
 }
 
 // New makes a node's telemetry. It connects to nothing yet.
@@ -84,14 +86,15 @@ func New(cfg Config) (*Telemetry, error) {
 			return nil, fmt.Errorf("make trace exporter: %w", err)
 		}
 	}
-	provider := newProvider(cfg, exporter)
+	kept := &recent{}
+	provider := newProvider(cfg, exporter, kept)
 	registry := prometheus.NewRegistry()
 	metrics, err := newMetrics(registry, cfg)
 	if err != nil {
 		return nil, errors.Join(err, provider.Shutdown(context.Background()))
 	}
 	return &Telemetry{
-		Log:            log,
+		Log:            slog.New(eventHandler{Handler: log.Handler(), recent: kept}),
 		Metrics:        metrics,
 		Registry:       registry,
 		Tracer:         provider.Tracer("github.com/edgereel/edgereel"),
@@ -99,6 +102,8 @@ func New(cfg Config) (*Telemetry, error) {
 		Propagator:     propagation.TraceContext{},
 		Health:         NewHealth(),
 		provider:       provider,
+		node:           cfg.Node,
+		recent:         kept,
 	}, nil
 }
 
@@ -114,13 +119,14 @@ func tracesURL(endpoint string) string {
 
 // newProvider gives a provider whose spans have ids even where no exporter
 // will ever see them, so that logs can be followed across nodes.
-func newProvider(cfg Config, exporter sdktrace.SpanExporter) *sdktrace.TracerProvider {
+func newProvider(cfg Config, exporter sdktrace.SpanExporter, kept *recent) *sdktrace.TracerProvider {
 	ratio := cfg.TraceRatio
 	if exporter == nil {
 		ratio = 0
 	}
 	options := []sdktrace.TracerProviderOption{
-		sdktrace.WithSampler(sdktrace.ParentBased(sdktrace.TraceIDRatioBased(ratio))),
+		sdktrace.WithSampler(sdktrace.ParentBased(watchedSampler{sdktrace.TraceIDRatioBased(ratio), kept})),
+		sdktrace.WithSyncer(kept),
 		sdktrace.WithResource(resource.NewSchemaless(
 			attribute.String("service.name", "edgereel"),
 			attribute.String("service.version", cfg.Build),

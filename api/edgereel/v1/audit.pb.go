@@ -1315,7 +1315,10 @@ type Member struct {
 	MeshAddress string   `protobuf:"bytes,6,opt,name=mesh_address,json=meshAddress,proto3" json:"mesh_address,omitempty"`
 	Leads       []uint32 `protobuf:"varint,7,rep,packed,name=leads,proto3" json:"leads,omitempty"`
 	// Share of the node's capacity in use, in percent.
-	LoadPercent   uint32 `protobuf:"varint,8,opt,name=load_percent,json=loadPercent,proto3" json:"load_percent,omitempty"`
+	LoadPercent uint32 `protobuf:"varint,8,opt,name=load_percent,json=loadPercent,proto3" json:"load_percent,omitempty"`
+	// From the answering node, by its last answered probe; 0 for none.
+	RoundTripUs   uint32 `protobuf:"varint,9,opt,name=round_trip_us,json=roundTripUs,proto3" json:"round_trip_us,omitempty"`
+	Version       string `protobuf:"bytes,10,opt,name=version,proto3" json:"version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1404,6 +1407,20 @@ func (x *Member) GetLoadPercent() uint32 {
 		return x.LoadPercent
 	}
 	return 0
+}
+
+func (x *Member) GetRoundTripUs() uint32 {
+	if x != nil {
+		return x.RoundTripUs
+	}
+	return 0
+}
+
+func (x *Member) GetVersion() string {
+	if x != nil {
+		return x.Version
+	}
+	return ""
 }
 
 type ShardStatus struct {
@@ -1619,7 +1636,7 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x0eRegistryStatus\x12\x16\n" +
 	"\x06voters\x18\x01 \x03(\tR\x06voters\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12!\n" +
-	"\fregistry_seq\x18\x03 \x01(\x04R\vregistrySeq\"\xdd\x01\n" +
+	"\fregistry_seq\x18\x03 \x01(\x04R\vregistrySeq\"\x9b\x02\n" +
 	"\x06Member\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
 	"\x06region\x18\x02 \x01(\tR\x06region\x12\x14\n" +
@@ -1629,7 +1646,10 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"apiAddress\x12!\n" +
 	"\fmesh_address\x18\x06 \x01(\tR\vmeshAddress\x12\x14\n" +
 	"\x05leads\x18\a \x03(\rR\x05leads\x12!\n" +
-	"\fload_percent\x18\b \x01(\rR\vloadPercent\"\x95\x02\n" +
+	"\fload_percent\x18\b \x01(\rR\vloadPercent\x12\"\n" +
+	"\rround_trip_us\x18\t \x01(\rR\vroundTripUs\x12\x18\n" +
+	"\aversion\x18\n" +
+	" \x01(\tR\aversion\"\x95\x02\n" +
 	"\vShardStatus\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x1f\n" +
 	"\vhome_region\x18\x02 \x01(\tR\n" +

@@ -232,10 +232,14 @@ type Game struct {
 	Digest  string                 `protobuf:"bytes,3,opt,name=digest,proto3" json:"digest,omitempty"`
 	Modes   []*Mode                `protobuf:"bytes,4,rep,name=modes,proto3" json:"modes,omitempty"`
 	// Theoretical return of the base mode, a decimal fraction.
-	Rtp           string `protobuf:"bytes,5,opt,name=rtp,proto3" json:"rtp,omitempty"`
-	Enabled       bool   `protobuf:"varint,6,opt,name=enabled,proto3" json:"enabled,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Rtp     string `protobuf:"bytes,5,opt,name=rtp,proto3" json:"rtp,omitempty"`
+	Enabled bool   `protobuf:"varint,6,opt,name=enabled,proto3" json:"enabled,omitempty"`
+	// From the manifest; empty while the answering node has not loaded the game.
+	Name               string    `protobuf:"bytes,7,opt,name=name,proto3" json:"name,omitempty"`
+	StakeMultipleMinor int64     `protobuf:"varint,8,opt,name=stake_multiple_minor,json=stakeMultipleMinor,proto3" json:"stake_multiple_minor,omitempty"`
+	Actions            []*Action `protobuf:"bytes,9,rep,name=actions,proto3" json:"actions,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *Game) Reset() {
@@ -310,6 +314,89 @@ func (x *Game) GetEnabled() bool {
 	return false
 }
 
+func (x *Game) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Game) GetStakeMultipleMinor() int64 {
+	if x != nil {
+		return x.StakeMultipleMinor
+	}
+	return 0
+}
+
+func (x *Game) GetActions() []*Action {
+	if x != nil {
+		return x.Actions
+	}
+	return nil
+}
+
+type Action struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its bit in next_actions.
+	Id   uint32 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// How many things it picks from; 0 where it picks nothing.
+	Choices       uint32 `protobuf:"varint,3,opt,name=choices,proto3" json:"choices,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Action) Reset() {
+	*x = Action{}
+	mi := &file_edgereel_v1_player_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Action) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Action) ProtoMessage() {}
+
+func (x *Action) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_player_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Action.ProtoReflect.Descriptor instead.
+func (*Action) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Action) GetId() uint32 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *Action) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Action) GetChoices() uint32 {
+	if x != nil {
+		return x.Choices
+	}
+	return 0
+}
+
 type Mode struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -323,7 +410,7 @@ type Mode struct {
 
 func (x *Mode) Reset() {
 	*x = Mode{}
-	mi := &file_edgereel_v1_player_proto_msgTypes[5]
+	mi := &file_edgereel_v1_player_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -335,7 +422,7 @@ func (x *Mode) String() string {
 func (*Mode) ProtoMessage() {}
 
 func (x *Mode) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_player_proto_msgTypes[5]
+	mi := &file_edgereel_v1_player_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -348,7 +435,7 @@ func (x *Mode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mode.ProtoReflect.Descriptor instead.
 func (*Mode) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{5}
+	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Mode) GetName() string {
@@ -396,7 +483,7 @@ type OpenSessionRequest struct {
 
 func (x *OpenSessionRequest) Reset() {
 	*x = OpenSessionRequest{}
-	mi := &file_edgereel_v1_player_proto_msgTypes[6]
+	mi := &file_edgereel_v1_player_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -408,7 +495,7 @@ func (x *OpenSessionRequest) String() string {
 func (*OpenSessionRequest) ProtoMessage() {}
 
 func (x *OpenSessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_player_proto_msgTypes[6]
+	mi := &file_edgereel_v1_player_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -421,7 +508,7 @@ func (x *OpenSessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenSessionRequest.ProtoReflect.Descriptor instead.
 func (*OpenSessionRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{6}
+	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *OpenSessionRequest) GetWallet() string {
@@ -469,7 +556,7 @@ type OpenSessionResponse struct {
 
 func (x *OpenSessionResponse) Reset() {
 	*x = OpenSessionResponse{}
-	mi := &file_edgereel_v1_player_proto_msgTypes[7]
+	mi := &file_edgereel_v1_player_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -481,7 +568,7 @@ func (x *OpenSessionResponse) String() string {
 func (*OpenSessionResponse) ProtoMessage() {}
 
 func (x *OpenSessionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_player_proto_msgTypes[7]
+	mi := &file_edgereel_v1_player_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -494,7 +581,7 @@ func (x *OpenSessionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenSessionResponse.ProtoReflect.Descriptor instead.
 func (*OpenSessionResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{7}
+	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *OpenSessionResponse) GetSession() *Session {
@@ -529,7 +616,7 @@ type PlayRequest struct {
 
 func (x *PlayRequest) Reset() {
 	*x = PlayRequest{}
-	mi := &file_edgereel_v1_player_proto_msgTypes[8]
+	mi := &file_edgereel_v1_player_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -541,7 +628,7 @@ func (x *PlayRequest) String() string {
 func (*PlayRequest) ProtoMessage() {}
 
 func (x *PlayRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_player_proto_msgTypes[8]
+	mi := &file_edgereel_v1_player_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -554,7 +641,7 @@ func (x *PlayRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlayRequest.ProtoReflect.Descriptor instead.
 func (*PlayRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{8}
+	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PlayRequest) GetWallet() string {
@@ -630,7 +717,7 @@ type PlayResponse struct {
 
 func (x *PlayResponse) Reset() {
 	*x = PlayResponse{}
-	mi := &file_edgereel_v1_player_proto_msgTypes[9]
+	mi := &file_edgereel_v1_player_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -642,7 +729,7 @@ func (x *PlayResponse) String() string {
 func (*PlayResponse) ProtoMessage() {}
 
 func (x *PlayResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_player_proto_msgTypes[9]
+	mi := &file_edgereel_v1_player_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -655,7 +742,7 @@ func (x *PlayResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlayResponse.ProtoReflect.Descriptor instead.
 func (*PlayResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{9}
+	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PlayResponse) GetWinMinor() int64 {
@@ -760,7 +847,7 @@ type LookUpStepRequest struct {
 
 func (x *LookUpStepRequest) Reset() {
 	*x = LookUpStepRequest{}
-	mi := &file_edgereel_v1_player_proto_msgTypes[10]
+	mi := &file_edgereel_v1_player_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -772,7 +859,7 @@ func (x *LookUpStepRequest) String() string {
 func (*LookUpStepRequest) ProtoMessage() {}
 
 func (x *LookUpStepRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_player_proto_msgTypes[10]
+	mi := &file_edgereel_v1_player_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -785,7 +872,7 @@ func (x *LookUpStepRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookUpStepRequest.ProtoReflect.Descriptor instead.
 func (*LookUpStepRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{10}
+	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *LookUpStepRequest) GetWallet() string {
@@ -819,7 +906,7 @@ type CloseSessionRequest struct {
 
 func (x *CloseSessionRequest) Reset() {
 	*x = CloseSessionRequest{}
-	mi := &file_edgereel_v1_player_proto_msgTypes[11]
+	mi := &file_edgereel_v1_player_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -831,7 +918,7 @@ func (x *CloseSessionRequest) String() string {
 func (*CloseSessionRequest) ProtoMessage() {}
 
 func (x *CloseSessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_player_proto_msgTypes[11]
+	mi := &file_edgereel_v1_player_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -844,7 +931,7 @@ func (x *CloseSessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseSessionRequest.ProtoReflect.Descriptor instead.
 func (*CloseSessionRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{11}
+	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *CloseSessionRequest) GetWallet() string {
@@ -873,7 +960,7 @@ type CloseSessionResponse struct {
 
 func (x *CloseSessionResponse) Reset() {
 	*x = CloseSessionResponse{}
-	mi := &file_edgereel_v1_player_proto_msgTypes[12]
+	mi := &file_edgereel_v1_player_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -885,7 +972,7 @@ func (x *CloseSessionResponse) String() string {
 func (*CloseSessionResponse) ProtoMessage() {}
 
 func (x *CloseSessionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_player_proto_msgTypes[12]
+	mi := &file_edgereel_v1_player_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -898,7 +985,7 @@ func (x *CloseSessionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseSessionResponse.ProtoReflect.Descriptor instead.
 func (*CloseSessionResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{12}
+	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CloseSessionResponse) GetSeed() string {
@@ -938,14 +1025,21 @@ const file_edgereel_v1_player_proto_rawDesc = "" +
 	"\x05stale\x18\x03 \x01(\bR\x05stale\"\x12\n" +
 	"\x10ListGamesRequest\"<\n" +
 	"\x11ListGamesResponse\x12'\n" +
-	"\x05games\x18\x01 \x03(\v2\x11.edgereel.v1.GameR\x05games\"\x9d\x01\n" +
+	"\x05games\x18\x01 \x03(\v2\x11.edgereel.v1.GameR\x05games\"\x92\x02\n" +
 	"\x04Game\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +
 	"\x06digest\x18\x03 \x01(\tR\x06digest\x12'\n" +
 	"\x05modes\x18\x04 \x03(\v2\x11.edgereel.v1.ModeR\x05modes\x12\x10\n" +
 	"\x03rtp\x18\x05 \x01(\tR\x03rtp\x12\x18\n" +
-	"\aenabled\x18\x06 \x01(\bR\aenabled\"e\n" +
+	"\aenabled\x18\x06 \x01(\bR\aenabled\x12\x12\n" +
+	"\x04name\x18\a \x01(\tR\x04name\x120\n" +
+	"\x14stake_multiple_minor\x18\b \x01(\x03R\x12stakeMultipleMinor\x12-\n" +
+	"\aactions\x18\t \x03(\v2\x13.edgereel.v1.ActionR\aactions\"F\n" +
+	"\x06Action\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\rR\x02id\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
+	"\achoices\x18\x03 \x01(\rR\achoices\"e\n" +
 	"\x04Mode\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1b\n" +
 	"\tcost_x100\x18\x02 \x01(\rR\bcostX100\x12\x10\n" +
@@ -1023,51 +1117,53 @@ func file_edgereel_v1_player_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_player_proto_rawDescData
 }
 
-var file_edgereel_v1_player_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_edgereel_v1_player_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_edgereel_v1_player_proto_goTypes = []any{
 	(*GetWalletRequest)(nil),     // 0: edgereel.v1.GetWalletRequest
 	(*GetWalletResponse)(nil),    // 1: edgereel.v1.GetWalletResponse
 	(*ListGamesRequest)(nil),     // 2: edgereel.v1.ListGamesRequest
 	(*ListGamesResponse)(nil),    // 3: edgereel.v1.ListGamesResponse
 	(*Game)(nil),                 // 4: edgereel.v1.Game
-	(*Mode)(nil),                 // 5: edgereel.v1.Mode
-	(*OpenSessionRequest)(nil),   // 6: edgereel.v1.OpenSessionRequest
-	(*OpenSessionResponse)(nil),  // 7: edgereel.v1.OpenSessionResponse
-	(*PlayRequest)(nil),          // 8: edgereel.v1.PlayRequest
-	(*PlayResponse)(nil),         // 9: edgereel.v1.PlayResponse
-	(*LookUpStepRequest)(nil),    // 10: edgereel.v1.LookUpStepRequest
-	(*CloseSessionRequest)(nil),  // 11: edgereel.v1.CloseSessionRequest
-	(*CloseSessionResponse)(nil), // 12: edgereel.v1.CloseSessionResponse
-	(*Wallet)(nil),               // 13: edgereel.v1.Wallet
-	(*Position)(nil),             // 14: edgereel.v1.Position
-	(*Session)(nil),              // 15: edgereel.v1.Session
+	(*Action)(nil),               // 5: edgereel.v1.Action
+	(*Mode)(nil),                 // 6: edgereel.v1.Mode
+	(*OpenSessionRequest)(nil),   // 7: edgereel.v1.OpenSessionRequest
+	(*OpenSessionResponse)(nil),  // 8: edgereel.v1.OpenSessionResponse
+	(*PlayRequest)(nil),          // 9: edgereel.v1.PlayRequest
+	(*PlayResponse)(nil),         // 10: edgereel.v1.PlayResponse
+	(*LookUpStepRequest)(nil),    // 11: edgereel.v1.LookUpStepRequest
+	(*CloseSessionRequest)(nil),  // 12: edgereel.v1.CloseSessionRequest
+	(*CloseSessionResponse)(nil), // 13: edgereel.v1.CloseSessionResponse
+	(*Wallet)(nil),               // 14: edgereel.v1.Wallet
+	(*Position)(nil),             // 15: edgereel.v1.Position
+	(*Session)(nil),              // 16: edgereel.v1.Session
 }
 var file_edgereel_v1_player_proto_depIdxs = []int32{
-	13, // 0: edgereel.v1.GetWalletResponse.wallet:type_name -> edgereel.v1.Wallet
-	14, // 1: edgereel.v1.GetWalletResponse.position:type_name -> edgereel.v1.Position
+	14, // 0: edgereel.v1.GetWalletResponse.wallet:type_name -> edgereel.v1.Wallet
+	15, // 1: edgereel.v1.GetWalletResponse.position:type_name -> edgereel.v1.Position
 	4,  // 2: edgereel.v1.ListGamesResponse.games:type_name -> edgereel.v1.Game
-	5,  // 3: edgereel.v1.Game.modes:type_name -> edgereel.v1.Mode
-	15, // 4: edgereel.v1.OpenSessionResponse.session:type_name -> edgereel.v1.Session
-	14, // 5: edgereel.v1.OpenSessionResponse.position:type_name -> edgereel.v1.Position
-	14, // 6: edgereel.v1.PlayResponse.position:type_name -> edgereel.v1.Position
-	14, // 7: edgereel.v1.CloseSessionResponse.position:type_name -> edgereel.v1.Position
-	0,  // 8: edgereel.v1.PlayerService.GetWallet:input_type -> edgereel.v1.GetWalletRequest
-	2,  // 9: edgereel.v1.PlayerService.ListGames:input_type -> edgereel.v1.ListGamesRequest
-	6,  // 10: edgereel.v1.PlayerService.OpenSession:input_type -> edgereel.v1.OpenSessionRequest
-	8,  // 11: edgereel.v1.PlayerService.Play:input_type -> edgereel.v1.PlayRequest
-	10, // 12: edgereel.v1.PlayerService.LookUpStep:input_type -> edgereel.v1.LookUpStepRequest
-	11, // 13: edgereel.v1.PlayerService.CloseSession:input_type -> edgereel.v1.CloseSessionRequest
-	1,  // 14: edgereel.v1.PlayerService.GetWallet:output_type -> edgereel.v1.GetWalletResponse
-	3,  // 15: edgereel.v1.PlayerService.ListGames:output_type -> edgereel.v1.ListGamesResponse
-	7,  // 16: edgereel.v1.PlayerService.OpenSession:output_type -> edgereel.v1.OpenSessionResponse
-	9,  // 17: edgereel.v1.PlayerService.Play:output_type -> edgereel.v1.PlayResponse
-	9,  // 18: edgereel.v1.PlayerService.LookUpStep:output_type -> edgereel.v1.PlayResponse
-	12, // 19: edgereel.v1.PlayerService.CloseSession:output_type -> edgereel.v1.CloseSessionResponse
-	14, // [14:20] is the sub-list for method output_type
-	8,  // [8:14] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	6,  // 3: edgereel.v1.Game.modes:type_name -> edgereel.v1.Mode
+	5,  // 4: edgereel.v1.Game.actions:type_name -> edgereel.v1.Action
+	16, // 5: edgereel.v1.OpenSessionResponse.session:type_name -> edgereel.v1.Session
+	15, // 6: edgereel.v1.OpenSessionResponse.position:type_name -> edgereel.v1.Position
+	15, // 7: edgereel.v1.PlayResponse.position:type_name -> edgereel.v1.Position
+	15, // 8: edgereel.v1.CloseSessionResponse.position:type_name -> edgereel.v1.Position
+	0,  // 9: edgereel.v1.PlayerService.GetWallet:input_type -> edgereel.v1.GetWalletRequest
+	2,  // 10: edgereel.v1.PlayerService.ListGames:input_type -> edgereel.v1.ListGamesRequest
+	7,  // 11: edgereel.v1.PlayerService.OpenSession:input_type -> edgereel.v1.OpenSessionRequest
+	9,  // 12: edgereel.v1.PlayerService.Play:input_type -> edgereel.v1.PlayRequest
+	11, // 13: edgereel.v1.PlayerService.LookUpStep:input_type -> edgereel.v1.LookUpStepRequest
+	12, // 14: edgereel.v1.PlayerService.CloseSession:input_type -> edgereel.v1.CloseSessionRequest
+	1,  // 15: edgereel.v1.PlayerService.GetWallet:output_type -> edgereel.v1.GetWalletResponse
+	3,  // 16: edgereel.v1.PlayerService.ListGames:output_type -> edgereel.v1.ListGamesResponse
+	8,  // 17: edgereel.v1.PlayerService.OpenSession:output_type -> edgereel.v1.OpenSessionResponse
+	10, // 18: edgereel.v1.PlayerService.Play:output_type -> edgereel.v1.PlayResponse
+	10, // 19: edgereel.v1.PlayerService.LookUpStep:output_type -> edgereel.v1.PlayResponse
+	13, // 20: edgereel.v1.PlayerService.CloseSession:output_type -> edgereel.v1.CloseSessionResponse
+	15, // [15:21] is the sub-list for method output_type
+	9,  // [9:15] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_player_proto_init() }
@@ -1082,7 +1178,7 @@ func file_edgereel_v1_player_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_player_proto_rawDesc), len(file_edgereel_v1_player_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

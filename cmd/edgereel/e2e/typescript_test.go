@@ -148,11 +148,11 @@ func (c *cluster) playInBrowser(t *testing.T, project string) {
 	c.awaitCaughtUp(victim)
 }
 
-// browse opens a page in a Chromium that trusts the keys of the nodes and reaches no other host.
-func (c *cluster) browse(t *testing.T, chromium, url string) *process {
+// trustedKeys lists the keys of the certificates in a folder of each node, as Chromium takes them.
+func (c *cluster) trustedKeys(t *testing.T, folder string) string {
 	t.Helper()
 	var keys []string
-	files, _ := filepath.Glob(filepath.Join(c.dir, "nodes", "*", "*.pem"))
+	files, _ := filepath.Glob(filepath.Join(c.dir, "nodes", "*", folder, "*.pem"))
 	for _, path := range files {
 		if block, _ := pem.Decode(readFile(t, path)); block != nil && block.Type == "CERTIFICATE" {
 			certificate, err := x509.ParseCertificate(block.Bytes)
@@ -163,10 +163,16 @@ func (c *cluster) browse(t *testing.T, chromium, url string) *process {
 			keys = append(keys, base64.StdEncoding.EncodeToString(digest[:]))
 		}
 	}
+	return strings.Join(keys, ",")
+}
+
+// browse opens a page in a Chromium that trusts the keys of the nodes and reaches no other host.
+func (c *cluster) browse(t *testing.T, chromium, url string) *process {
+	t.Helper()
 	args := []string{
 		"--headless", "--disable-gpu", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync",
 		"--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--user-data-dir=" + filepath.Join(c.home, "browser"),
-		"--ignore-certificate-errors-spki-list=" + strings.Join(keys, ","),
+		"--ignore-certificate-errors-spki-list=" + c.trustedKeys(t, "."),
 	}
 	if os.Geteuid() == 0 {
 		args = append(args, "--no-sandbox") // it does not start otherwise

@@ -17,6 +17,7 @@ type studioGroup struct {
 	Build    studioBuild    `cmd:"" help:"Build a project with its language's own compiler."`
 	Inspect  studioInspect  `cmd:"" help:"Look into a module, and whether a host would take it."`
 	Try      studioTry      `cmd:"" help:"Play rounds of a module and look at every step."`
+	Preview  studioPreview  `cmd:"" help:"Play a module in the browser, with play money."`
 	Simulate studioSimulate `cmd:"" help:"Play many rounds of a module and measure what it pays."`
 	Exact    studioExact    `cmd:"" help:"Walk all draws of a module and compute what it pays."`
 	Par      studioPar      `cmd:"" help:"Write the PAR sheet of a module: every figure, counted."`

@@ -29,6 +29,7 @@ type cluster struct {
 	l      layout
 	nodes  [len(sites)]nodeState
 	ended  chan exit
+	orders chan func()
 	file   clusterfile.File
 	client *client.Client
 	admin  *http.Client
@@ -50,7 +51,7 @@ type nodeState struct {
 
 func newCluster(o Options, l layout) *cluster {
 	return &cluster{
-		o: o, l: l,
+		o: o, l: l, orders: make(chan func()),
 		// Each process ends once, and a restart waits for the end before it.
 		ended: make(chan exit, 2*len(sites)),
 		admin: &http.Client{Timeout: lookTimeout},
@@ -162,6 +163,8 @@ func (c *cluster) watch(ctx context.Context) {
 		select {
 		case e := <-c.ended:
 			c.nodeEnded(e)
+		case do := <-c.orders:
+			do()
 		case seen := <-looks:
 			c.compare(seen, time.Now())
 		case <-ctx.Done():

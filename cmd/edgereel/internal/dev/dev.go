@@ -19,6 +19,7 @@ type Options struct {
 	Data     string `help:"Keep everything in DIR and go on from there next time; without it a temporary folder is used and removed at the end." placeholder:"DIR" type:"path"`
 	Fresh    bool   `help:"Begin anew in the folder given with --data. Its balances are lost."`
 	BasePort int    `help:"First of six ports; without it free ones are chosen, and kept with --data." placeholder:"N"`
+	WebPort  int    `help:"Port of the play page and the console; without it a free one is chosen." placeholder:"N"`
 	Restart  bool   `help:"Start a node again after it ended, instead of showing how."`
 	RTT      string `help:"Round trips between regions, made by each node's own packet layer: eu-west/us-east=80ms,eu-west/ap-south=120ms. Only what nodes send each other is late; pairs that are not named are as near as this machine allows." placeholder:"PAIR=TIME,..."`
 	// Front gives a node another address than the one it listens on, that of a
@@ -75,15 +76,21 @@ func runIn(ctx context.Context, dir string, o Options, rtt []roundTrip) (keep bo
 	if err := checkPorts(l.state.Ports); err != nil {
 		return false, fmt.Errorf("%w\nstop what uses it, or choose others with --base-port", err)
 	}
+	w, err := listenWeb(ctx, o.WebPort)
+	if err != nil {
+		return false, err
+	}
 	c := newCluster(o, l)
 	defer c.close()
+	defer w.close()
 	if err := c.getReady(ctx); err != nil {
 		if ctx.Err() != nil {
 			return false, nil // stopped by hand while starting
 		}
 		return true, fmt.Errorf("the cluster did not get ready: %w\nlogs: %s", err, filepath.Join(dir, "nodes", "*", "node.log"))
 	}
-	c.showGuide(time.Since(began))
+	w.serve(l.regions, l.Roots(), demo{Players: c.file.Players, Token: c.file.OperatorToken}, c)
+	c.showGuide(time.Since(began), w.link())
 	c.watch(ctx)
 	return false, nil
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/edgereel/edgereel/api/dsse"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/nodecmd"
+	"github.com/edgereel/edgereel/internal/pages"
 	"github.com/edgereel/edgereel/internal/provision"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/releases"
@@ -62,6 +63,8 @@ type layout struct {
 	state   state
 	network network
 	store   string
+	// regions is where browsers find the nodes in this run.
+	regions pages.RegionMap
 }
 
 // Front opens the way to a node that listens on an address.
@@ -120,8 +123,15 @@ func prepare(dir string, basePort int, now time.Time, network network, store str
 	if err := l.openFronts(); err != nil {
 		return l, err
 	}
-	var err error
-	if l.Cluster, err = provision.Prepare(provision.Folder(dir), l.plan(), now); err != nil {
+	browserPort, err := browserPorts(l.state.Ports)
+	if err != nil {
+		return l, err
+	}
+	plan := l.plan(browserPort)
+	if l.Cluster, err = provision.Prepare(provision.Folder(dir), plan, now); err != nil {
+		return l, err
+	}
+	if l.regions, err = certifyForBrowsers(l.Folder, plan, now); err != nil {
 		return l, err
 	}
 	return l, l.makeStudioKey()
@@ -202,20 +212,25 @@ func (l *layout) makeStudioKey() error {
 }
 
 // plan is three ordinary nodes that all vote.
-func (l *layout) plan() provision.Plan {
+func (l *layout) plan(browserPort int) provision.Plan {
 	p := provision.Plan{Cluster: l.state.Cluster, Shards: len(sites)}
 	for i, s := range sites {
-		reach := l.network.reach[i]
-		p.Nodes = append(p.Nodes, provision.Node{Peer: config.Peer{Node: s.node, Region: s.region, Mesh: reach, Public: reach}, Config: config.Config{
-			Addresses: config.Addresses{Public: l.public(i), Admin: l.admin(i)},
-			Operators: []config.Operator{{ID: operatorID, Jurisdiction: "demo"}},
-			CORS:      config.CORS{AllowedOrigins: []string{"http://localhost:*", "http://127.0.0.1:*", "http://localhost", "https://localhost:*"}},
-			Storage:   config.Storage{Log: l.store},
-			Limits:    config.Limits{RTPMargin: "0.1"}, // a push is checked in seconds
-			Emulation: config.Emulation{Delays: delays(l.network.rtt, s)},
-			// A build for trials, on a cluster for trials.
-			Faults: config.Faults{Enabled: config.TakesFaults},
-		}})
+		n := s.plan(l.network.reach[i], l.public(i), l.admin(i))
+		n.Config.Storage.Log, n.Config.Emulation.Delays = l.store, delays(l.network.rtt, s)
+		openToBrowsers(&n, browserPort+i)
+		p.Nodes = append(p.Nodes, n)
 	}
 	return p
+}
+
+// plan is the node of a site.
+func (s site) plan(reach, public, admin string) provision.Node {
+	return provision.Node{Peer: config.Peer{Node: s.node, Region: s.region, Mesh: reach, Public: reach}, Config: config.Config{
+		Addresses: config.Addresses{Public: public, Admin: admin},
+		Operators: []config.Operator{{ID: operatorID, Jurisdiction: "demo"}},
+		CORS:      config.CORS{AllowedOrigins: []string{"http://localhost:*", "http://127.0.0.1:*", "http://localhost", "https://localhost:*"}},
+		Limits:    config.Limits{RTPMargin: "0.1"}, // a push is checked in seconds
+		// A build for trials, on a cluster for trials.
+		Faults: config.Faults{Enabled: config.TakesFaults},
+	}}
 }

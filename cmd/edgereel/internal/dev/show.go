@@ -18,7 +18,7 @@ func (c *cluster) showMore(format string, args ...any) {
 }
 
 // showGuide says where everything is and what to try.
-func (c *cluster) showGuide(took time.Duration) {
+func (c *cluster) showGuide(took time.Duration, link string) {
 	game := "GAME"
 	if len(c.games) > 0 {
 		game = c.games[0]
@@ -46,7 +46,8 @@ func (c *cluster) showGuide(took time.Duration) {
 	fmt.Fprintf(w, "  %s ledger verify\n", c.self())
 	fmt.Fprintf(w, "  curl --cacert %s -H 'Content-Type: application/json' -H 'Authorization: Bearer %s' -d '{}' https://%s/edgereel.v1.PlayerService/ListGames\n",
 		c.l.CA(), c.file.Players[1].Token, c.l.public(1))
-	fmt.Fprintf(w, "  curl http://%s/metrics\n\nCtrl-C ends all of it.\n\n", c.l.admin(1))
+	fmt.Fprintf(w, "  curl http://%s/metrics\n", c.l.admin(1))
+	fmt.Fprintf(w, "\nOr play in a browser, and kill a region there:\n\n  %s\n\nCtrl-C ends all of it.\n\n", link)
 }
 
 // compareLeads shows shards that have a new leader.

@@ -22,6 +22,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/table"
+	"github.com/edgereel/edgereel/games"
 )
 
 // ErrNo ends a verb whose question was answered, and the answer is no. The
@@ -55,6 +56,16 @@ func load(ctx context.Context, path string) (gamelogic.Game, io.Closer, error) {
 		return nil, nil, errors.Join(fmt.Errorf("%s: %w", path, err), host.Close())
 	}
 	return m, host, nil
+}
+
+// Admit reads a file that a host takes as a game.
+func Admit(ctx context.Context, path string) (games.Game, error) {
+	game, host, err := load(ctx, path)
+	if err != nil {
+		return games.Game{}, err
+	}
+	file, err := read(path)
+	return games.Game{ID: game.Manifest().ID, Wasm: file}, errors.Join(err, host.Close())
 }
 
 // closing is a Close that cannot fail.

@@ -3,6 +3,19 @@ export interface Node {
   readonly region: string;
   /** Such as "https://eu.play.example:7443". */
   readonly url: string;
+  /** Where it speaks WebTransport. */
+  readonly streamURL?: string;
+  /** SHA-256 of the certificate there, in hex, where no public authority has signed it. */
+  readonly certificateHash?: string;
+}
+
+/** Reads the cluster's nodes from whichever address answers first. It throws where none does. */
+export function regionMap(urls: readonly string[], signal?: AbortSignal): Promise<Node[]> {
+  const read = async (url: string): Promise<Node[]> => {
+    const response = await fetch(new URL("/nodes.json", url), { signal: signal ?? null });
+    return [...(await response.json()).nodes];
+  };
+  return Promise.any(urls.map(read));
 }
 
 /** A node with what was seen of it. */

@@ -1,10 +1,12 @@
 import { call } from "./call.js";
 import { type Node, Nodes } from "./nodes.js";
+import { encode } from "./protobuf.js";
 import { type Applied, applied, harmless, type NotApplied, type Options } from "./result.js";
-import { type Game, procedures, type Wallet } from "./schema.js";
+import { type Game, procedures, type Wallet, type WalletChange } from "./schema.js";
 import { type Ask, Session } from "./session.js";
-import { within } from "./time.js";
-import { type Procedure, post, type RequestOf } from "./wire.js";
+import { Stream } from "./stream.js";
+import { first, within } from "./time.js";
+import { fromFrame, type Procedure, post, type RequestOf } from "./wire.js";
 
 export interface PlayerConfig {
   /** The cluster's nodes. The first one is asked until they are measured. */
@@ -20,6 +22,11 @@ export interface PlayerConfig {
 }
 
 const probeLimitMS = 3000;
+/** After so long a request of the stream is repeated over HTTPS, also at the same node. */
+const streamLimitMS = 1000;
+const reopenAfterMS = 10_000;
+/** A node answers a watch after 20 s. */
+const watchLimitMS = 30_000;
 
 /** One wallet's way into a cluster. It sends nothing before its first call. */
 export class Player {
@@ -28,11 +35,14 @@ export class Player {
   readonly #sessions = new Map<string, Session>();
   readonly #closed = new AbortController();
   #token: string;
+  #stream: Stream | undefined;
+  #reopenAtMS = 0;
 
   constructor(config: PlayerConfig) {
     if (config.nodes.length === 0) throw new TypeError("nodes is empty: name at least one");
     for (const { name, url } of config.nodes) {
-      if (!url.startsWith("https://")) throw new TypeError(`the url of node ${name} must begin with https://`);
+      if (!/^(https:\/\/|http:\/\/127\.0\.0\.1:\d+(\/|$))/.test(url))
+        throw new TypeError(`the url of node ${name} must begin with https://`);
     }
     for (const key of ["budgetMS", "patienceMS"] as const) {
       if (!((config[key] ?? 1) > 0)) throw new TypeError(`${key} must be above 0`);
@@ -46,6 +56,11 @@ export class Player {
   /** The name of the node that answered last. */
   get node(): string | undefined {
     return this.#nodes.inUse?.name;
+  }
+
+  /** How the next request goes to that node. */
+  get transport(): "webtransport" | "https" {
+    return this.#streamTo(this.#nodes.inUse) ? "webtransport" : "https";
   }
 
   /** Takes a new token, also for the calls that are under way. */
@@ -64,6 +79,31 @@ export class Player {
     return read.effect === "applied" ? applied(read.value.games) : harmless(read);
   }
 
+  /** Downloads a game's module, where the operator has opened it to players. */
+  async module(digest: string, options: Options = {}): Promise<Applied<Uint8Array> | NotApplied> {
+    const read = await this.#ask("GetModule", { digest }, options);
+    return read.effect === "applied" ? applied(read.value.wasm) : harmless(read);
+  }
+
+  /** Gives each operation of the wallet after a walletSeq once and in order, until the signal or a refusal. */
+  async *changes(afterSeq: bigint, { signal }: Options = {}): AsyncGenerator<Applied<WalletChange> | NotApplied> {
+    for (let failures = 0; !signal?.aborted && !this.#closed.signal.aborted; ) {
+      const order = this.#nodes.order(true);
+      const node = order[failures % order.length] as Node;
+      const request = { wallet: this.#config.wallet, afterSeq };
+      const read = await within(watchLimitMS, [signal, this.#closed.signal], async (limit) => {
+        if (failures > 0) await first([], Math.min(250 * failures, 5000), limit);
+        return this.#send(node, "WatchWallet", request, limit);
+      });
+      if (read.effect === "not_applied") return yield read;
+      failures = read.effect === "applied" ? 0 : failures + 1;
+      for (const change of read.effect === "applied" ? read.value.changes : []) {
+        afterSeq = change.walletSeq;
+        yield applied(change);
+      }
+    }
+  }
+
   /** Continues the wallet's session of a game, or opens one. A game has one Session, however often this is called. */
   async sit(game: string, options: Options = {}): Promise<Applied<Session> | NotApplied> {
     const session = this.#sessions.get(game) ?? new Session(this.#ask, this.#config.wallet, game);
@@ -74,6 +114,7 @@ export class Player {
   /** Ends all requests. Sessions stay open in the cluster. */
   close(): void {
     this.#closed.abort();
+    this.#stream?.close();
   }
 
   #inRound(): boolean {
@@ -83,11 +124,23 @@ export class Player {
   readonly #ask: Ask = async (procedure, request, { signal, unsure = false, inRound = this.#inRound() }) => {
     const { budgetMS = 15_000, patienceMS = 500 } = this.#config;
     const { reads } = procedures[procedure];
-    const send = (node: Node, limit: AbortSignal) => this.#post(node, procedure, request, limit);
+    // Only the first attempt takes the stream, so a network that drops UDP costs one wait.
+    let attempts = 0;
+    const send = async (node: Node, limit: AbortSignal) => {
+      const stream = attempts++ === 0 && procedures[procedure].frame ? this.#streamTo(node) : undefined;
+      if (!stream) return this.#post(node, procedure, request, limit);
+      const answer = await within(Math.max(streamLimitMS, patienceMS), [limit], (soon) =>
+        this.#send(node, procedure, request, soon),
+      );
+      if (answer.effect === "unknown" && answer.code === "no_answer" && !signal?.aborted) stream.close();
+      return answer;
+    };
+    this.#openStream();
     void this.#nodes.tend();
     const result = await within(budgetMS, [signal, this.#closed.signal], (budget) =>
       call(this.#nodes, { send, reads, unsure, inRound, patienceMS }, budget),
     );
+    this.#openStream();
     const undecided = result.effect === "unknown" || result.effect === "not_applied_retryable";
     if (undecided && (signal?.aborted || this.#closed.signal.aborted)) {
       return { effect: result.effect, code: "aborted", message: "the call was aborted", hint: "Repeat the same call." };
@@ -101,6 +154,34 @@ export class Player {
       const read = await this.#post(node, "GetWallet", { wallet: this.#config.wallet, stale: true }, limit);
       return read.effect === "unknown" ? Infinity : performance.now() - beganMS;
     });
+
+  /** Has a stream follow the node in use. No request waits for it. */
+  #openStream(): void {
+    const node = this.#nodes.inUse ?? this.#nodes.order(false)[0];
+    if (!node?.streamURL || !globalThis.WebTransport || this.#closed.signal.aborted) return;
+    const old = this.#stream;
+    if (
+      old?.node === node &&
+      old.token === this.#token &&
+      (old.state !== "ended" || performance.now() < this.#reopenAtMS)
+    )
+      return;
+    old?.close();
+    this.#stream = new Stream(node, this.#token);
+    this.#reopenAtMS = performance.now() + reopenAfterMS;
+  }
+
+  #streamTo(node: Node | undefined): Stream | undefined {
+    const stream = this.#stream;
+    return stream?.state === "open" && stream.node === node && stream.token === this.#token ? stream : undefined;
+  }
+
+  async #send<P extends Procedure>(node: Node, procedure: P, request: RequestOf<P>, signal: AbortSignal) {
+    const stream = this.#streamTo(node);
+    const body = stream && encode(`${procedure}Request`, request);
+    if (!body) return this.#post(node, procedure, request, signal);
+    return fromFrame(procedure, await stream.ask(procedures[procedure].frame, body, signal));
+  }
 
   #post<P extends Procedure>(node: Node, procedure: P, request: RequestOf<P>, signal: AbortSignal) {
     return post({ fetch: this.#config.fetch ?? fetch, url: node.url, token: this.#token }, procedure, request, signal);

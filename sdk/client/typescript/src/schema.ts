@@ -66,6 +66,12 @@ export interface Mode {
   readonly maxWinX: bigint;
 }
 
+export interface Action {
+  readonly id: number;
+  readonly name: string;
+  readonly choices: number;
+}
+
 export interface Game {
   readonly id: string;
   readonly version: string;
@@ -73,6 +79,9 @@ export interface Game {
   readonly modes: Mode[];
   readonly rtp: string;
   readonly enabled: boolean;
+  readonly name: string;
+  readonly stakeMultipleMinor: bigint;
+  readonly actions: Action[];
 }
 
 export interface ListGamesResponse {
@@ -135,6 +144,45 @@ export interface CloseSessionResponse {
   readonly position: Position;
 }
 
+export interface WatchWalletRequest {
+  readonly wallet: string;
+  readonly afterSeq: bigint;
+}
+
+export interface WalletChange {
+  readonly walletSeq: bigint;
+  readonly timeMs: bigint;
+  readonly kind: string;
+  readonly changeMinor: bigint;
+  readonly balanceMinor: bigint;
+}
+
+export interface WatchWalletResponse {
+  readonly changes: WalletChange[];
+}
+
+export interface GetModuleRequest {
+  readonly digest: string;
+}
+
+export interface GetModuleResponse {
+  readonly wasm: Uint8Array;
+}
+
+export interface ErrorDetail {
+  readonly effect: number;
+  readonly code: string;
+  readonly hint: string;
+  readonly retryAfterMs: bigint;
+}
+
+export interface ForwardedError {
+  readonly status: string;
+  readonly message: string;
+  readonly detail: ErrorDetail;
+  readonly leader: string;
+}
+
 export interface Procedures {
   GetWallet: { request: GetWalletRequest; response: GetWalletResponse };
   ListGames: { request: ListGamesRequest; response: ListGamesResponse };
@@ -142,18 +190,27 @@ export interface Procedures {
   Play: { request: PlayRequest; response: PlayResponse };
   LookUpStep: { request: LookUpStepRequest; response: PlayResponse };
   CloseSession: { request: CloseSessionRequest; response: CloseSessionResponse };
+  WatchWallet: { request: WatchWalletRequest; response: WatchWalletResponse };
+  GetModule: { request: GetModuleRequest; response: GetModuleResponse };
 }
 
 export const procedures = {
-  GetWallet: { response: "GetWalletResponse", reads: true },
-  ListGames: { response: "ListGamesResponse", reads: true },
-  OpenSession: { response: "OpenSessionResponse", reads: false },
-  Play: { response: "PlayResponse", reads: false },
-  LookUpStep: { response: "PlayResponse", reads: true },
-  CloseSession: { response: "CloseSessionResponse", reads: false },
+  GetWallet: { service: "PlayerService", frame: 1, response: "GetWalletResponse", reads: true },
+  ListGames: { service: "PlayerService", frame: 2, response: "ListGamesResponse", reads: true },
+  OpenSession: { service: "PlayerService", frame: 3, response: "OpenSessionResponse", reads: false },
+  Play: { service: "PlayerService", frame: 4, response: "PlayResponse", reads: false },
+  LookUpStep: { service: "PlayerService", frame: 5, response: "PlayResponse", reads: true },
+  CloseSession: { service: "PlayerService", frame: 6, response: "CloseSessionResponse", reads: false },
+  WatchWallet: { service: "LobbyService", frame: 7, response: "WatchWalletResponse", reads: true },
+  GetModule: { service: "LobbyService", frame: 0, response: "GetModuleResponse", reads: true },
 } as const;
 
 export const fields: Record<string, Record<string, string>> = {
+  GetWalletRequest: {
+    wallet: "string",
+    stale: "boolean",
+    commitNext: "boolean",
+  },
   Round: {
     round: "string",
     moduleDigest: "string",
@@ -199,11 +256,18 @@ export const fields: Record<string, Record<string, string>> = {
     position: "Position",
     stale: "boolean",
   },
+  ListGamesRequest: {
+  },
   Mode: {
     name: "string",
     costX100: "number",
     rtp: "string",
     maxWinX: "bigint",
+  },
+  Action: {
+    id: "number",
+    name: "string",
+    choices: "number",
   },
   Game: {
     id: "string",
@@ -212,13 +276,32 @@ export const fields: Record<string, Record<string, string>> = {
     modes: "Mode[]",
     rtp: "string",
     enabled: "boolean",
+    name: "string",
+    stakeMultipleMinor: "bigint",
+    actions: "Action[]",
   },
   ListGamesResponse: {
     games: "Game[]",
   },
+  OpenSessionRequest: {
+    wallet: "string",
+    game: "string",
+    key: "string",
+    clientSeed: "string",
+    commitment: "string",
+  },
   OpenSessionResponse: {
     session: "Session",
     position: "Position",
+  },
+  PlayRequest: {
+    wallet: "string",
+    session: "string",
+    step: "bigint",
+    mode: "string",
+    stakeMinor: "bigint",
+    action: "number",
+    choice: "number",
   },
   PlayResponse: {
     winMinor: "bigint",
@@ -235,10 +318,51 @@ export const fields: Record<string, Record<string, string>> = {
     incident: "string",
     costMinor: "bigint",
   },
+  LookUpStepRequest: {
+    wallet: "string",
+    session: "string",
+    step: "bigint",
+  },
+  CloseSessionRequest: {
+    wallet: "string",
+    session: "string",
+  },
   CloseSessionResponse: {
     seed: "string",
     commitment: "string",
     position: "Position",
+  },
+  WatchWalletRequest: {
+    wallet: "string",
+    afterSeq: "bigint",
+  },
+  WalletChange: {
+    walletSeq: "bigint",
+    timeMs: "bigint",
+    kind: "string",
+    changeMinor: "bigint",
+    balanceMinor: "bigint",
+  },
+  WatchWalletResponse: {
+    changes: "WalletChange[]",
+  },
+  GetModuleRequest: {
+    digest: "string",
+  },
+  GetModuleResponse: {
+    wasm: "Uint8Array",
+  },
+  ErrorDetail: {
+    effect: "number",
+    code: "string",
+    hint: "string",
+    retryAfterMs: "bigint",
+  },
+  ForwardedError: {
+    status: "string",
+    message: "string",
+    detail: "ErrorDetail",
+    leader: "string",
   },
 };
 

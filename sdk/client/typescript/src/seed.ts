@@ -4,6 +4,10 @@ function toHex(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
+export function fromHex(text: string): Uint8Array<ArrayBuffer> {
+  return Uint8Array.from(text.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
+}
+
 /** 128 random bits, for a key or a client seed. */
 export function randomHex(): string {
   return toHex(crypto.getRandomValues(new Uint8Array(16)));
@@ -11,7 +15,7 @@ export function randomHex(): string {
 
 /** The commitment to a server's seed: SHA-256 of the domain's length, the domain and the seed. */
 export async function commitmentOf(seedHex: string): Promise<string> {
-  const seed = (seedHex.match(/../g) ?? []).map((pair) => Number.parseInt(pair, 16));
+  const seed = fromHex(seedHex);
   const digest = await crypto.subtle.digest("SHA-256", Uint8Array.of(0, 0, 0, domain.length, ...domain, ...seed));
   return toHex(new Uint8Array(digest));
 }

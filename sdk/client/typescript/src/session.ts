@@ -49,6 +49,11 @@ export class Session {
     this.#game = game;
   }
 
+  /** The name of the session in the cluster, as `reveals` will have it. */
+  get id(): string | undefined {
+    return this.#state?.session;
+  }
+
   /** The round that waits for its next step. */
   get openRound(): Round | undefined {
     return this.#state?.openRound;

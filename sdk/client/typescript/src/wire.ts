@@ -1,7 +1,9 @@
-// One request and its answer, in the JSON form of the Connect protocol.
+// One request and its answer, in the JSON form of the Connect protocol or as a frame.
 
+import { parse } from "./protobuf.js";
 import { applied, type Failure, type Result, type Unknown } from "./result.js";
-import { fields, type Procedures, procedures } from "./schema.js";
+import { type ErrorDetail, type ForwardedError, fields, type Procedures, procedures } from "./schema.js";
+import type { Answer } from "./stream.js";
 
 export type Procedure = keyof Procedures;
 export type RequestOf<P extends Procedure> = Partial<Procedures[P]["request"]>;
@@ -21,18 +23,33 @@ export async function post<P extends Procedure>(
 ): Promise<Result<ResponseOf<P>>> {
   const { fetch, url, token } = to; // a browser's fetch must not be called as a method
   try {
-    const response = await fetch(`${url.replace(/\/$/, "")}/edgereel.v1.PlayerService/${procedure}`, {
-      method: "POST",
-      headers: { "Content-Type": "application/json", Authorization: `Bearer ${token}` },
-      body: JSON.stringify(request, (_, value) => (typeof value === "bigint" ? String(value) : value)),
-      credentials: "omit",
-      redirect: "error",
-      signal,
-    });
+    const response = await fetch(
+      `${url.replace(/\/$/, "")}/edgereel.v1.${procedures[procedure].service}/${procedure}`,
+      {
+        method: "POST",
+        headers: { "Content-Type": "application/json", Authorization: `Bearer ${token}` },
+        body: JSON.stringify(request, (_, value) => (typeof value === "bigint" ? String(value) : value)),
+        credentials: "omit",
+        redirect: "error",
+        signal,
+      },
+    );
     const json: unknown = await response.json();
     return response.ok ? applied(decode(procedures[procedure].response, json) as ResponseOf<P>) : failure(json);
   } catch (error) {
     return noAnswer(`${url}: ${error}`);
+  }
+}
+
+/** Reads what a stream answered. */
+export function fromFrame<P extends Procedure>(procedure: P, answer: Answer | undefined): Result<ResponseOf<P>> {
+  if (!answer) return noAnswer("the stream gave no answer");
+  try {
+    const type = answer.ok ? procedures[procedure].response : "ForwardedError";
+    const value = decode(type, parse(type, answer.body));
+    return answer.ok ? applied(value as ResponseOf<P>) : failureOf(value as ForwardedError);
+  } catch (error) {
+    return noAnswer(String(error));
   }
 }
 
@@ -50,7 +67,7 @@ function decode(type: string, json: unknown): unknown {
     case "bigint":
       return BigInt((json ?? 0) as string);
     case "Uint8Array":
-      return fromBase64((json ?? "") as string);
+      return json instanceof Uint8Array ? json : fromBase64((json ?? "") as string);
   }
   if (typeof json !== "object" || json === null) throw new Error(`the answer has no ${type}`);
   const values = json as Record<string, unknown>;
@@ -65,39 +82,19 @@ function failure(json: unknown): Failure {
   const { message = "", details = [] } = json as { message?: string; details?: { type: string; value: string }[] };
   const packed = details.find((detail) => detail.type === "edgereel.v1.ErrorDetail");
   if (!packed) throw new Error(`an error without an effect: ${message}`);
-  const [, effect, code = "", hint = "", retryAfterMS = 0] = protobufFields(fromBase64(packed.value));
-  return {
-    effect: effect === 1 ? "not_applied" : effect === 2 ? "not_applied_retryable" : "unknown",
-    code: String(code),
-    message: message.replace(/^\w+: \w+: /, ""), // effect and code of this one attempt
-    hint: String(hint),
-    retryAfterMS: Number(retryAfterMS),
-  };
+  return failureOf({
+    message,
+    detail: decode("ErrorDetail", parse("ErrorDetail", fromBase64(packed.value))) as ErrorDetail,
+  });
 }
 
-/** Reads a message of integers and strings, by field number. Connect sends details only as protobuf. */
-function protobufFields(bytes: Uint8Array): (number | string)[] {
-  const found: (number | string)[] = [];
-  let at = 0;
-  const varint = (): number => {
-    for (let value = 0, scale = 1; ; scale *= 128) {
-      const byte = bytes[at++];
-      if (byte === undefined) throw new Error("an error's detail is cut off");
-      value += (byte & 127) * scale;
-      if (byte < 128) return value;
-    }
+function failureOf({ message, detail }: { message: string; detail: ErrorDetail }): Failure {
+  const { effect, code, hint, retryAfterMs } = detail;
+  return {
+    effect: effect === 1 ? "not_applied" : effect === 2 ? "not_applied_retryable" : "unknown",
+    code,
+    message: message.replace(/^\w+: \w+: /, ""), // effect and code of this one attempt
+    hint,
+    retryAfterMS: Number(retryAfterMs),
   };
-  while (at < bytes.length) {
-    const tag = varint();
-    if (tag % 8 === 0) {
-      found[tag >> 3] = varint();
-    } else if (tag % 8 === 2) {
-      const length = varint();
-      found[tag >> 3] = new TextDecoder().decode(bytes.subarray(at, at + length));
-      at += length;
-    } else {
-      at += tag % 8 === 1 ? 8 : 4;
-    }
-  }
-  return found;
 }

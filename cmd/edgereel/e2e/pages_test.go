@@ -1,0 +1,88 @@
+//go:build unix
+
+package e2e
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+const webFolder = "../../../web"
+
+var (
+	printedLink = regexp.MustCompile(`http://127\.0\.0\.1:\d+/#key=\w+`)
+	pageFigure  = regexp.MustCompile(`(?m)^# .* ms$`)
+)
+
+// pageTests gives a function that runs a file of web/test against the address that a program has printed.
+func pageTests(t *testing.T) func(p *process, file string, env ...string) {
+	t.Helper()
+	node, chromium := clientTool(t, "node"), clientTool(t, "chromium")
+	clientTool(t, webFolder+"/node_modules/.bin/playwright-core")
+	readFile(t, webFolder+"/test/browser.js") // Go's test cache has to know of the files
+	return func(p *process, file string, env ...string) {
+		t.Helper()
+		readFile(t, webFolder+"/test/"+file)
+		eventually(t, 2*time.Minute, p.stderr.String, func() bool { return printedLink.MatchString(p.stdout.String()) })
+		cmd := exec.CommandContext(t.Context(), node, "--test", "--test-reporter=tap", "test/"+file)
+		cmd.Dir = webFolder
+		cmd.Env = append(append(os.Environ(), env...), "EDGEREEL_CHROMIUM="+chromium, "EDGEREEL_LINK="+printedLink.FindString(p.stdout.String()))
+		out, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Errorf("%s: %v\n%s", file, err, out)
+		}
+		for _, figure := range pageFigure.FindAll(out, -1) {
+			t.Logf("%s", figure)
+		}
+	}
+}
+
+func TestPages(t *testing.T) { pages(t, "20") }
+
+// TestLong_Pages has a ledger of 10,000 rounds, and audits more views.
+func TestLong_Pages(t *testing.T) {
+	if os.Getenv("EDGEREEL_LONG") == "" {
+		t.Skip("set EDGEREEL_LONG=1")
+	}
+	pages(t, "10000")
+}
+
+func pages(t *testing.T, rounds string) {
+	run := pageTests(t)
+	c := startCluster(t, t.TempDir())
+	eventually(t, time.Minute, text("seeds are not committed ahead"), func() bool { return c.risen() >= len(c.file.Nodes) })
+	c.ask(new(any), "play", "--game", "lantern-ways", "--players", "3", "--stake", "10", "--rounds", rounds)
+	auditor := c.runAny("cluster", "token", "ann", "--role", "auditor", "--config", filepath.Join(c.dir, "nodes", "eu-west-1", "node.yaml"))
+	env := []string{"EDGEREEL_TRUSTED_KEYS=" + c.trustedKeys(t, "browser"), "EDGEREEL_AUDITOR_TOKEN=" + strings.TrimSpace(auditor.stdout)}
+	for _, file := range []string{"play.test.js", "console.test.js"} {
+		run(c.dev, file, env...)
+		for _, n := range c.file.Nodes {
+			c.awaitCaughtUp(n.Node)
+		}
+	}
+	c.ask(new(any), "ledger", "verify")
+}
+
+// The Go kit's example brings a runtime, so the page needs its constant system too. This
+// browser trusts no key of ours, as a newcomer's does not.
+func TestPages_Preview(t *testing.T) {
+	t.Parallel()
+	run := pageTests(t)
+	module, err := filepath.Abs("../../../sdk/go/example/example.wasm")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := &cluster{t: t, bin: program(t), home: t.TempDir()}
+	p := launch(t, c.command("studio", "preview", module), syscall.SIGTERM)
+	run(p, "preview.test.js")
+	signalPID(t, p.pid(), syscall.SIGINT)
+	if !p.await(time.Minute) || p.code() != 0 {
+		t.Errorf("Ctrl-C does not end it with 0: %s", p.stderr.String())
+	}
+}

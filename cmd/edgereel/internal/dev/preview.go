@@ -1,0 +1,105 @@
+package dev
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/node"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/node/telemetry"
+)
+
+var previewSite = site{"preview-1", "local", "studio"}
+
+// Preview serves one game in the play page until ctx ends. One ordinary node runs in this
+// process, with play money and without the publish gate.
+func Preview(ctx context.Context, game games.Game, webPort int, out, logs io.Writer) (err error) {
+	w, err := listenWeb(ctx, webPort)
+	if err != nil {
+		return err
+	}
+	defer w.close()
+	now := time.Now()
+	folder, err := openFolder(Options{}, now)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, folder.close(false)) }()
+	port, err := provision.FreePorts(3)
+	if err != nil {
+		return err
+	}
+	plan := provision.Plan{Cluster: "preview", Shards: 1, Nodes: []provision.Node{previewSite.plan(address(port), address(port), address(port+1))}}
+	openToBrowsers(&plan.Nodes[0], port+2)
+	made, err := provision.Prepare(provision.Folder(folder.dir), plan, now)
+	if err != nil {
+		return err
+	}
+	regions, err := certifyForBrowsers(made.Folder, plan, now)
+	if err != nil {
+		return err
+	}
+	n, err := openPreview(ctx, made.Config(previewSite.node), game, logs)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, n.Close()) }()
+	d, err := fundPreview(ctx, made, address(port))
+	if err != nil {
+		return err
+	}
+	w.serve(regions, made.Roots(), d, nil)
+	fmt.Fprintf(out, "Play %s with play money:\n\n  %s\n\nCtrl-C ends it.\n", game.ID, w.link())
+	select {
+	case <-ctx.Done():
+		return nil
+	case <-n.Failed():
+		return n.Err()
+	}
+}
+
+func openPreview(ctx context.Context, path string, game games.Game, logs io.Writer) (*node.Node, error) {
+	cfg, err := config.LoadWith(path, nil)
+	if err != nil {
+		return nil, err
+	}
+	// Without an exporter it starts nothing that would have to be closed.
+	tel, err := telemetry.New(telemetry.Config{Cluster: cfg.Cluster, Node: cfg.Node, Region: cfg.Region, Build: node.Build(), LogLevel: "error", LogOutput: logs})
+	if err != nil {
+		return nil, err
+	}
+	sockets, err := node.OpenSockets(cfg)
+	if err != nil {
+		return nil, err
+	}
+	return node.New(ctx, node.Options{Config: cfg, Telemetry: tel, Sockets: sockets, Games: []games.Game{game}})
+}
+
+func fundPreview(ctx context.Context, made *provision.Cluster, public string) (d demo, err error) {
+	issuer, err := made.Tokens()
+	if err == nil {
+		d.Token, err = issuer.Operator(operatorID, gateway.AllRoles(), tokenLife)
+	}
+	if err != nil {
+		return d, err
+	}
+	c, err := client.New(ctx, client.Config{Nodes: []client.Node{{Name: previewSite.node, Region: previewSite.region, Address: public}}, CA: made.Roots()})
+	if err != nil {
+		return d, err
+	}
+	defer func() { err = errors.Join(err, c.Close()) }()
+	p := clusterfile.Player{Player: previewSite.player}
+	if p.Wallet, err = fundOne(ctx, c.Operator(d.Token), previewSite); err == nil {
+		p.Token, err = issuer.Player(operatorID, p.Player, p.Wallet, tokenLife)
+	}
+	d.Players = append(d.Players, p)
+	return d, err
+}

@@ -1,0 +1,109 @@
+package dev
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/subtle"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"sync"
+	"time"
+
+	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/pages"
+)
+
+// demo is what the pages get in place of a login.
+type demo struct {
+	Players []clusterfile.Player `json:"players"`
+	Token   string               `json:"token"`
+	// Kills says that nodes can be killed and started.
+	Kills bool `json:"kills"`
+}
+
+// web serves the pages on loopback, so that they outlive every node. A browser does not
+// trust the cluster's authority: it reaches WebTransport by the hash of a certificate, and
+// HTTPS through this server.
+type web struct {
+	listener net.Listener
+	// key is part of the printed address. Other pages and other users of this machine lack it.
+	key    string
+	server *http.Server
+	toNode *http.Transport
+	work   sync.WaitGroup
+}
+
+func listenWeb(ctx context.Context, port int) (*web, error) {
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", address(port))
+	if err != nil {
+		return nil, fmt.Errorf("serve the pages: %w; choose another --web-port", err)
+	}
+	return &web{listener: listener, key: rand.Text(), server: &http.Server{ReadHeaderTimeout: 5 * time.Second}, toNode: &http.Transport{ForceAttemptHTTP2: true}}, nil
+}
+
+func (w *web) origin() string { return "http://" + w.listener.Addr().String() }
+
+// link is what a person opens.
+func (w *web) link() string { return w.origin() + "/#key=" + w.key }
+
+// serve starts serving. c is nil where there are no processes to kill.
+func (w *web) serve(m pages.RegionMap, roots *x509.CertPool, d demo, c *cluster) {
+	w.toNode.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: roots}
+	mux := http.NewServeMux()
+	for i, n := range m.Nodes {
+		prefix := "/nodes/" + n.Name
+		mux.Handle("POST "+prefix+"/", http.StripPrefix(prefix, w.proxy(n.URL)))
+		m.Nodes[i].URL = w.origin() + prefix
+	}
+	m.Dev, d.Kills = true, c != nil
+	mux.Handle("GET /", pages.Handler(m))
+	mux.Handle("POST /dev/demo", w.keyed(func(*http.Request) (any, error) { return d, nil }))
+	if d.Kills {
+		mux.Handle("POST /dev/running", w.keyed(func(r *http.Request) (any, error) { return c.running(r.Context()) }))
+		for verb, running := range map[string]bool{"kill": false, "start": true} {
+			mux.Handle("POST /dev/"+verb+"/{node}", w.keyed(func(r *http.Request) (any, error) {
+				return struct{}{}, c.setRunning(r.Context(), r.PathValue("node"), running)
+			}))
+		}
+	}
+	w.server.Handler = mux
+	w.work.Go(func() { _ = w.server.Serve(w.listener) }) // it ends with close
+}
+
+func (w *web) proxy(origin string) http.Handler {
+	target, _ := url.Parse(origin) // made by this package
+	return &httputil.ReverseProxy{
+		Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(target) }, Transport: w.toNode, ErrorLog: log.New(io.Discard, "", 0),
+	}
+}
+
+func (w *web) keyed(answer func(*http.Request) (any, error)) http.HandlerFunc {
+	return func(out http.ResponseWriter, r *http.Request) {
+		if subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+w.key)) != 1 {
+			http.Error(out, "Open the address that the program printed, with its key.", http.StatusForbidden)
+			return
+		}
+		value, err := answer(r)
+		if err != nil {
+			http.Error(out, err.Error(), http.StatusConflict)
+			return
+		}
+		out.Header().Set("Content-Type", "application/json")
+		_ = json.NewEncoder(out).Encode(value) // it fails only when the browser has gone
+	}
+}
+
+func (w *web) close() {
+	_ = errors.Join(w.server.Close(), w.listener.Close())
+	w.work.Wait()
+	w.toNode.CloseIdleConnections()
+}

@@ -1,0 +1,93 @@
+// Package pages serves the play page and the console from the program itself.
+//
+// It promises that a page runs no script but its own and reaches no host but the nodes.
+// The files in dist are built from the folder web, and committed.
+package pages
+
+import (
+	"crypto/sha256"
+	"embed"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/klauspost/compress/gzhttp"
+)
+
+//go:embed dist
+var files embed.FS
+
+// RegionMap tells a client where the nodes are. It is public, at /nodes.json.
+type RegionMap struct {
+	Cluster string `json:"cluster"`
+	Nodes   []Node `json:"nodes"`
+	// Dev says that the pages may ask for demo players at /dev/.
+	Dev bool `json:"dev,omitempty"`
+}
+
+// Node is the type of that name in the TypeScript client.
+type Node struct {
+	Name            string `json:"name"`
+	Region          string `json:"region"`
+	URL             string `json:"url"`
+	StreamURL       string `json:"streamURL"`
+	CertificateHash string `json:"certificateHash,omitempty"`
+}
+
+// workerPolicy is that of the worker which computes a round again. Only it may compile
+// WebAssembly, and it reaches nothing.
+const workerPolicy = "default-src 'none'; script-src 'wasm-unsafe-eval'"
+
+// Handler serves the pages of a cluster.
+func Handler(m RegionMap) http.Handler {
+	mux, policy := http.NewServeMux(), m.policy()
+	mux.Handle("GET /{$}", file("play.html", policy))
+	mux.Handle("GET /console", file("console.html", policy))
+	mux.Handle("GET /console/{$}", http.RedirectHandler("/console", http.StatusMovedPermanently))
+	mux.Handle("GET /worker.js", file("worker.js", workerPolicy))
+	for _, name := range []string{"play.js", "play.css", "console.js", "console.css", "icon.svg", "licences.txt"} {
+		mux.Handle("GET /"+name, file(name, policy))
+	}
+	mux.HandleFunc("GET /nodes.json", func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		w.Header().Set("Cache-Control", "no-cache")
+		w.Header().Set("Access-Control-Allow-Origin", "*")
+		_ = json.NewEncoder(w).Encode(m) // it fails only when the browser has gone
+	})
+	return gzhttp.GzipHandler(mux)
+}
+
+// policy is the content security policy of the pages.
+func (m RegionMap) policy() string {
+	origins := []string{"'self'"}
+	for _, n := range m.Nodes {
+		for _, text := range []string{n.URL, n.StreamURL} {
+			if u, err := url.Parse(text); err == nil && u.Host != "" {
+				origins = append(origins, u.Scheme+"://"+u.Host)
+			}
+		}
+	}
+	slices.Sort(origins)
+	return "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; " +
+		"connect-src " + strings.Join(slices.Compact(origins), " ")
+}
+
+func file(name, policy string) http.Handler {
+	content, err := files.ReadFile("dist/" + name)
+	if err != nil {
+		panic("pages: " + err.Error()) // the compiler put it there
+	}
+	tag := fmt.Sprintf(`W/"%.12x"`, sha256.Sum256(content))
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		h := w.Header()
+		h.Set("Content-Security-Policy", policy)
+		h.Set("X-Content-Type-Options", "nosniff")
+		h.Set("Referrer-Policy", "no-referrer")
+		h.Set("Cache-Control", "no-cache")
+		h.Set("Etag", tag)
+		http.ServeFileFS(w, r, files, "dist/"+name)
+	})
+}

@@ -1,0 +1,149 @@
+package telemetry
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"math"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	sdktrace "go.opentelemetry.io/otel/sdk/trace"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+)
+
+const (
+	// keptRecent is how many events, and how many spans, a node keeps for the console.
+	keptRecent = 64
+	// watchedFor is how long after a console's question requests are traced for it.
+	watchedFor = 10 * time.Second
+)
+
+// aboutKeys are the log's fields that an event shows. None of them names a player.
+var aboutKeys = []string{"shard", "leader", "member", "change", "peer", "game"}
+
+// recent is what the console shows of a node's log and traces. mu guards events and spans.
+type recent struct {
+	// watchedUntil and sampledAt are seconds since 1970; watchedUntil is 0 while nobody asks.
+	watchedUntil, sampledAt atomic.Int64
+
+	mu     sync.Mutex
+	events []*edgereelv1.Event
+	spans  []*edgereelv1.Span
+}
+
+func keep[T any](list []T, newest T) []T {
+	return append(list[max(0, len(list)+1-keptRecent):], newest)
+}
+
+// GetTelemetry answers TelemetryService.
+func (t *Telemetry) GetTelemetry(context.Context, *edgereelv1.GetTelemetryRequest) (*edgereelv1.GetTelemetryResponse, error) {
+	now := time.Now()
+	t.recent.watchedUntil.Store(now.Add(watchedFor).Unix())
+	families, err := t.Registry.Gather()
+	if err != nil {
+		return nil, fmt.Errorf("gather metrics: %w", err)
+	}
+	res := &edgereelv1.GetTelemetryResponse{Node: t.node, TimeMs: now.UnixMilli()}
+	for _, family := range families {
+		if !strings.HasPrefix(family.GetName(), namespace+"_") || strings.HasSuffix(family.GetName(), "_ratio") {
+			continue
+		}
+		for _, m := range family.GetMetric() {
+			value := m.GetCounter().GetValue() + m.GetGauge().GetValue() + float64(m.GetHistogram().GetSampleCount()) // it has one of them
+			metric := &edgereelv1.Metric{Name: family.GetName(), Labels: map[string]string{}, Value: int64(value)}
+			for _, label := range m.GetLabel() {
+				metric.Labels[label.GetName()] = label.GetValue()
+			}
+			for _, b := range m.GetHistogram().GetBucket() {
+				metric.BoundsX1000000 = append(metric.BoundsX1000000, int64(math.Round(b.GetUpperBound()*1e6)))
+				metric.Counts = append(metric.Counts, b.GetCumulativeCount())
+			}
+			res.Metrics = append(res.Metrics, metric)
+		}
+	}
+	t.recent.mu.Lock()
+	defer t.recent.mu.Unlock()
+	res.Events, res.Spans = slices.Clone(t.recent.events), slices.Clone(t.recent.spans)
+	return res, nil
+}
+
+// eventHandler keeps the node's own lines of the log as events.
+type eventHandler struct {
+	slog.Handler
+
+	recent *recent
+	attrs  []slog.Attr
+}
+
+func (h eventHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	if slices.ContainsFunc(attrs, func(a slog.Attr) bool { return a.Key == "component" }) {
+		return h.Handler.WithAttrs(attrs) // a library's lines would push ours out
+	}
+	return eventHandler{h.Handler.WithAttrs(attrs), h.recent, slices.Concat(h.attrs, attrs)}
+}
+
+func (h eventHandler) Handle(ctx context.Context, record slog.Record) error {
+	var about []string
+	for _, a := range slices.AppendSeq(slices.Clone(h.attrs), record.Attrs) {
+		if slices.Contains(aboutKeys, a.Key) && a.Value.String() != "" {
+			about = append(about, a.Key+" "+a.Value.String())
+		}
+	}
+	if record.Level >= slog.LevelInfo && !slices.Contains(about, "change updated") && !hasKey(record, "component") {
+		event := &edgereelv1.Event{
+			TimeMs: record.Time.UnixMilli(), Level: record.Level.String(), Message: record.Message, About: strings.ToValidUTF8(strings.Join(about, ", "), "?"),
+		}
+		h.recent.mu.Lock()
+		h.recent.events = keep(h.recent.events, event)
+		h.recent.mu.Unlock()
+	}
+	return h.Handler.Handle(ctx, record) //nolint:wrapcheck // a handler's error is its caller's own
+}
+
+func hasKey(record slog.Record, key string) bool {
+	for a := range record.Attrs {
+		if a.Key == key {
+			return true
+		}
+	}
+	return false
+}
+
+// watchedSampler adds one trace a second while a console is open.
+type watchedSampler struct {
+	sdktrace.Sampler
+
+	recent *recent
+}
+
+func (s watchedSampler) ShouldSample(p sdktrace.SamplingParameters) sdktrace.SamplingResult {
+	result := s.Sampler.ShouldSample(p)
+	if until := s.recent.watchedUntil.Load(); until != 0 {
+		if now := time.Now().Unix(); now > until {
+			s.recent.watchedUntil.CompareAndSwap(until, 0)
+		} else if s.recent.sampledAt.Swap(now) != now {
+			result.Decision = sdktrace.RecordAndSample
+		}
+	}
+	return result
+}
+
+// ExportSpans keeps spans that have ended.
+func (r *recent) ExportSpans(_ context.Context, spans []sdktrace.ReadOnlySpan) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, s := range spans {
+		r.spans = keep(r.spans, &edgereelv1.Span{
+			Trace: s.SpanContext().TraceID().String(), Name: s.Name(), StartUs: s.StartTime().UnixMicro(), DurationUs: s.EndTime().Sub(s.StartTime()).Microseconds(),
+		})
+	}
+	return nil
+}
+
+// Shutdown has nothing to end.
+func (*recent) Shutdown(context.Context) error { return nil }

@@ -1,0 +1,98 @@
+// The play stream over WebTransport. transport/play/wire.go describes its frames.
+
+import type { Node } from "./nodes.js";
+import { Reader, varint } from "./protobuf.js";
+import { fromHex } from "./seed.js";
+
+const frame = { hello: 1, request: 3, cancel: 4, welcome: 0x11, answer: 0x12, goaway: 0x13 };
+/** Safari may leave `ready` pending for ever. */
+const openLimitMS = 3000;
+
+export interface Answer {
+  readonly ok: boolean;
+  readonly body: Uint8Array;
+}
+
+/** One stream to one node under one token. Once it has ended it stays so. */
+export class Stream {
+  state: "opening" | "open" | "ended" = "opening";
+
+  readonly #waiting = new Map<number, (answer?: Answer) => void>();
+  readonly #limit = setTimeout(() => this.close(), openLimitMS);
+  #transport: WebTransport | undefined;
+  #writer: WritableStreamDefaultWriter | undefined;
+  #lastID = 0;
+
+  constructor(
+    readonly node: Node,
+    readonly token: string,
+  ) {
+    const close = () => this.close();
+    this.#run().then(close, close);
+  }
+
+  /** Gives nothing where no answer came: the request may have arrived all the same. */
+  ask(method: number, body: number[], signal: AbortSignal): Promise<Answer | undefined> {
+    return new Promise((resolve) => {
+      if (signal.aborted) return resolve(undefined);
+      const id = ++this.#lastID;
+      this.#waiting.set(id, resolve);
+      signal.addEventListener("abort", () => {
+        if (this.#waiting.delete(id)) this.#send(frame.cancel, varint(id));
+        resolve(undefined);
+      });
+      this.#send(frame.request, [...varint(id), method, 0, 0, 0, ...body]);
+    });
+  }
+
+  close(): void {
+    this.state = "ended";
+    clearTimeout(this.#limit);
+    for (const resolve of this.#waiting.values()) resolve();
+    this.#waiting.clear();
+    this.#transport?.close();
+    this.#transport = undefined;
+  }
+
+  #send(type: number, payload: number[]): void {
+    const bytes = Uint8Array.from([0, 0, 0, 0, type, ...payload]);
+    new DataView(bytes.buffer).setUint32(0, bytes.length - 4);
+    this.#writer?.write(bytes).catch(() => this.close());
+  }
+
+  async #run(): Promise<void> {
+    const { streamURL = "", certificateHash: hash } = this.node;
+    const options = hash ? { serverCertificateHashes: [{ algorithm: "sha-256", value: fromHex(hash) }] } : {};
+    const transport = new WebTransport(streamURL, options);
+    this.#transport = transport;
+    transport.closed.catch(() => this.close());
+    await transport.ready;
+    const { readable, writable } = await transport.createBidirectionalStream();
+    this.#writer = writable.getWriter();
+    this.#send(frame.hello, [1, ...new TextEncoder().encode(this.token)]);
+    const reader = readable.getReader();
+    for (let bytes = new Uint8Array(); this.state !== "ended"; ) {
+      const end = bytes.length < 4 ? 4 : 4 + new DataView(bytes.buffer, bytes.byteOffset).getUint32(0);
+      if (bytes.length < end) {
+        const { done, value } = await reader.read();
+        if (done) return;
+        bytes = Uint8Array.from([...bytes, ...value]);
+        continue;
+      }
+      if (bytes[4] === frame.goaway) return; // what waits is asked again under its key
+      this.#take(bytes[4], new Reader(bytes.subarray(5, end)));
+      bytes = bytes.subarray(end);
+    }
+  }
+
+  #take(type: number | undefined, payload: Reader): void {
+    if (type === frame.welcome) {
+      clearTimeout(this.#limit);
+      this.state = "open";
+    } else if (type === frame.answer) {
+      const id = Number(payload.varint());
+      this.#waiting.get(id)?.({ ok: payload.take(1)[0] === 0, body: payload.rest });
+      this.#waiting.delete(id);
+    }
+  }
+}

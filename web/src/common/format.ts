@@ -1,0 +1,37 @@
+export interface Currency {
+  readonly currency: string;
+  readonly exponent: number;
+}
+
+export function count(value: bigint | number | string): string {
+  return (typeof value === "string" ? BigInt(value) : value).toLocaleString("en-US", { maximumFractionDigits: 1 });
+}
+
+/** Writes minor units with every digit, and without the currency. */
+export function amount(minor: bigint | string, { exponent }: Currency): string {
+  const value = BigInt(minor);
+  const [size, unit] = [value < 0n ? -value : value, 10n ** BigInt(exponent)];
+  const fraction = exponent > 0 ? `.${String(size % unit).padStart(exponent, "0")}` : "";
+  return `${value < 0n ? "−" : ""}${count(size / unit)}${fraction}`;
+}
+
+export function money(minor: bigint | string, of: Currency): string {
+  return `${amount(minor, of)} ${of.currency}`;
+}
+
+export function percent(share: number | string): string {
+  return `${(Number(share) * 100).toFixed(2)} %`;
+}
+
+/** Date and time in UTC. */
+export function moment(timeMS: bigint | number | string): string {
+  return new Date(Number(timeMS)).toISOString().slice(0, 19).replace("T", " ");
+}
+
+export function clock(timeMS: bigint | number | string): string {
+  return moment(timeMS).slice(11);
+}
+
+export function plural(n: number, word: string): string {
+  return `${count(n)} ${word}${n === 1 ? "" : "s"}`;
+}

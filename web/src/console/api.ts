@@ -1,0 +1,86 @@
+import type { Node } from "@edgereel/client";
+import type { Site } from "../common/site";
+import type { Procedures } from "./schema";
+
+type Name = keyof Procedures;
+
+/** A node said no, and every other node would say the same. */
+export class Refusal extends Error {}
+
+/** The public API under one token. The console only reads. */
+export class Api {
+  /** Nodes whose last call got no answer are asked last. */
+  readonly #silent = new Set<Node>();
+
+  constructor(
+    readonly site: Site,
+    readonly token: string,
+  ) {}
+
+  /** What the token says of itself. The nodes decide whether that is true. */
+  get roles(): string[] {
+    try {
+      return [...JSON.parse(atob((this.token.split(".")[1] ?? "").replaceAll("-", "+").replaceAll("_", "/"))).roles];
+    } catch {
+      return [];
+    }
+  }
+
+  async at<P extends Name>(
+    node: Node,
+    procedure: P,
+    request: Partial<Procedures[P][0]>,
+    limitMS = 1500,
+  ): Promise<Procedures[P][1]> {
+    const response = await fetch(`${node.url}/edgereel.v1.${procedure}`, {
+      method: "POST",
+      headers: { "Content-Type": "application/json", Authorization: `Bearer ${this.token}` },
+      body: JSON.stringify(request),
+      signal: AbortSignal.timeout(limitMS),
+    }).catch(() => undefined);
+    const answer = await response?.json().catch(() => undefined);
+    this.#silent[answer ? "delete" : "add"](node);
+    if (answer && response?.ok) return answer;
+    const message = String(answer?.message ?? `${node.name} does not answer`);
+    throw new (message.startsWith("not_applied: ") ? Refusal : Error)(message.replace(/^\w+: \w+: /, ""));
+  }
+
+  /** Asks one node after the other until one decides. */
+  async any<P extends Name>(procedure: P, request: Partial<Procedures[P][0]>): Promise<Procedures[P][1]> {
+    let last: unknown;
+    for (const node of this.site.nodes.toSorted((a, b) => Number(this.#silent.has(a)) - Number(this.#silent.has(b)))) {
+      try {
+        return await this.at(node, procedure, request, 6000);
+      } catch (error) {
+        if (error instanceof Refusal) throw error;
+        last = error;
+      }
+    }
+    throw last;
+  }
+
+  /** Asks all nodes, and gives the answers that come in time. It throws where there is none. */
+  async each<P extends Name>(procedure: P): Promise<Procedures[P][1][]> {
+    const all = await Promise.allSettled(this.site.nodes.map((node) => this.at(node, procedure, {})));
+    const answers = all.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
+    if (answers.length > 0) return answers;
+    throw (
+      all.map((one) => (one as PromiseRejectedResult).reason).find((error) => error instanceof Refusal) ??
+      new Error("No node answers this browser.")
+    );
+  }
+
+  node(name: string): Node {
+    const node = this.site.nodes.find((n) => n.name === name);
+    if (!node) throw new Error(`${name} has no address for browsers`);
+    return node;
+  }
+}
+
+export function groupBy<T, K>(items: T[], key: (item: T) => K): [K, T[]][] {
+  const groups = new Map<K, T[]>();
+  for (const item of items) groups.get(key(item))?.push(item) ?? groups.set(key(item), [item]);
+  return [...groups];
+}
+
+export const sum = (values: number[]) => values.reduce((a, b) => a + b, 0);

@@ -1,0 +1,115 @@
+import { count, moment, percent, plural } from "../common/format";
+import { State, Table } from "../common/parts";
+import { usePoll } from "../common/poll";
+import { type Api, sum } from "./api";
+import { Claim, Unproved } from "./claim";
+import type { Release } from "./schema";
+
+const promise = "A game returns what its sheet declares";
+/** 99.9 % of a normal distribution lie within so many deviations. */
+const deviations = 3.29;
+/** Below this, rare wins make a normal band meaningless. */
+const leastRounds = 10_000;
+
+interface Sheet {
+  modes?: { name: string; sd?: string }[];
+}
+
+/** A sheet never changes under its digest. */
+const sheets = new Map<string, Sheet>([["", {}]]);
+
+async function sheetOf(api: Api, digest: string): Promise<Sheet> {
+  for (let text = ""; !sheets.has(digest); ) {
+    const { data, size } = await api.any("StudioService/GetBlob", { digest, offset: String(text.length) });
+    text += atob(data);
+    if (text.length >= Number(size)) sheets.set(digest, JSON.parse(text.slice(text.indexOf("{"))));
+  }
+  return sheets.get(digest) ?? {};
+}
+
+async function returnsOf(api: Api, { game, version, modes, parSheet }: Release) {
+  const [{ shards }, sheet] = await Promise.all([
+    api.any("StudioService/GetRelease", { game, version }),
+    sheetOf(api, parSheet).catch((): Sheet => ({})),
+  ]);
+  return modes.map(({ name, rtp }) => {
+    const tallies = shards.flatMap((s) => s.tallies).filter((t) => t.version === version && t.mode === name);
+    const rounds = sum(tallies.map((t) => Number(t.rounds)));
+    const live = sum(tallies.map((t) => Number(t.returnX1000000))) / 1e6 / rounds;
+    const sd = Number(sheet.modes?.find((mode) => mode.name === name)?.sd);
+    const band = rounds >= leastRounds && sd >= 0 ? (deviations * sd) / Math.sqrt(rounds) : undefined;
+    const outside = band !== undefined && Math.abs(live - Number(rtp)) > band;
+    return {
+      release: `${game} ${version}`,
+      name,
+      rtp,
+      rounds,
+      live,
+      band,
+      outside,
+      incidents: sum(tallies.map((t) => Number(t.incidents))),
+    };
+  });
+}
+
+export function Games({ api }: { api: Api }) {
+  const { value, error } = usePoll("releases", 5000, async () => {
+    const { releases } = await api.any("StudioService/ListReleases", {});
+    const played = releases.filter(({ state }) => state === "live" || state === "canary");
+    return { releases, modes: (await Promise.all(played.map((release) => returnsOf(api, release)))).flat() };
+  });
+  if (!value) return <Unproved promise={promise} error={error} />;
+  const { releases, modes } = value;
+  const [judged, outside] = [modes.filter((m) => m.band !== undefined), modes.filter((m) => m.outside)];
+  return (
+    <>
+      <Claim promise={promise} tone={outside.length > 0 ? "held" : judged.length > 0 ? "good" : "none"}>
+        {plural(sum(modes.map((m) => m.rounds)), "round")} so far. Of {plural(modes.length, "mode")}:{" "}
+        {judged.length - outside.length} inside the band, {outside.length} outside, {modes.length - judged.length} not
+        judged yet.
+      </Claim>
+      <h2>Return to player</h2>
+      <Table
+        label="Return to player"
+        head={["Release", "Mode", "#Declared", "#Live", "#Band", "Verdict", "#Rounds", "#Incidents"]}
+        rows={modes.map((m) => [
+          `${m.release} ${m.name}`,
+          m.release,
+          m.name,
+          percent(m.rtp),
+          m.rounds > 0 ? percent(m.live) : "–",
+          m.band === undefined ? "–" : `± ${percent(m.band)}`,
+          m.band === undefined ? (
+            <State tone="none">{m.rounds < leastRounds ? "too few rounds" : "no deviation known"}</State>
+          ) : (
+            <State tone={m.outside ? "held" : "good"}>{m.outside ? "outside" : "inside"}</State>
+          ),
+          count(m.rounds),
+          count(m.incidents),
+        ])}
+      />
+      <p class="quiet">
+        The band is {deviations} standard errors wide on each side, from {count(leastRounds)} rounds on. One rare win
+        can leave it. The nodes' own alarm uses the whole distribution.
+      </p>
+      <h2>Releases</h2>
+      <Table
+        label="Releases"
+        head={["Game", "Version", "State", "Studio", "Module", "Last step, UTC", "By"]}
+        rows={releases.map((r) => {
+          const last = r.history.at(-1);
+          return [
+            `${r.game} ${r.version}`,
+            r.game,
+            r.version,
+            r.state === "canary" ? `canary for ${r.canaryShareX10000 / 100} %` : r.state,
+            r.studio,
+            <code title={r.module}>{r.module.slice(0, 12)}</code>,
+            last && moment(last.atMs),
+            last?.person,
+          ];
+        })}
+      />
+    </>
+  );
+}

@@ -1,0 +1,63 @@
+import { useMemo, useState } from "preact/hooks";
+import { Header } from "../common/parts";
+import { type Site, start, useRoute } from "../common/site";
+import { Api } from "./api";
+import { Claim } from "./claim";
+import { Games } from "./games";
+import { Login } from "./login";
+import { Money } from "./money";
+import { Operations } from "./operations";
+import { Regions } from "./regions";
+import "./console.css";
+
+/** A token needs one of a page's roles. The nodes hold every call to them. */
+const pages = [
+  { name: "Regions", roles: ["auditor"], View: Regions },
+  { name: "Operations", roles: ["auditor"], View: Operations },
+  { name: "Games", roles: ["studio", "admin", "auditor"], View: Games },
+  { name: "Money", roles: ["auditor", "operator"], View: Money },
+] as const;
+
+function Console({ site }: { site: Site }) {
+  const [token, setToken] = useState(sessionStorage.getItem("console") ?? site.demo?.token ?? "");
+  const api = useMemo(() => new Api(site, token), [token]);
+  const [asked, subject] = useRoute();
+  const keep = (next: string) => {
+    sessionStorage.setItem("console", next);
+    setToken(next);
+  };
+  if (!token) return <Login site={site} onToken={keep} />;
+  const allowed = pages.filter(({ roles }) => roles.some((role) => api.roles.includes(role)));
+  const page = pages.find(({ name }) => name.toLowerCase() === asked) ?? allowed[0] ?? pages[0];
+  return (
+    <>
+      <Header>
+        <nav>
+          {pages.map(({ name }) => (
+            <a key={name} href={`#${name.toLowerCase()}`} aria-current={name === page.name && "page"}>
+              {name}
+            </a>
+          ))}
+          {site.demo && <a href="/">Play</a>}
+        </nav>
+        <span class="quiet">
+          {site.cluster} ·{" "}
+          <button type="button" class="link" onClick={() => keep("")}>
+            Sign out
+          </button>
+        </span>
+      </Header>
+      <main>
+        {allowed.includes(page) ? (
+          <page.View api={api} subject={subject} />
+        ) : (
+          <Claim promise={page.name} tone="none">
+            This page needs a token with the role {page.roles.join(" or ")}.
+          </Claim>
+        )}
+      </main>
+    </>
+  );
+}
+
+void start((site) => <Console site={site} />);

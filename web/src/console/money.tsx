@@ -1,0 +1,144 @@
+import { count, moment, money, plural } from "../common/format";
+import { State, Table } from "../common/parts";
+import { usePoll } from "../common/poll";
+import { type Api, groupBy, sum } from "./api";
+import { Claim, Unproved } from "./claim";
+import { Wallet } from "./wallet";
+
+const promise = "No cent is created or lost";
+
+/** Compares the replicas of each shard at the newest sequence that all of them have. */
+async function audit(api: Api) {
+  const heads = (await api.each("AuditService/GetShards")).flatMap(({ node, shards }) =>
+    shards.map((head) => ({ ...head, node })),
+  );
+  const founded = heads.filter((head) => head.shardSeq !== "0").sort((a, b) => a.shard - b.shard);
+  if (founded.length === 0) throw new Error("No node with a replica answers.");
+  return Promise.all(
+    groupBy(founded, (head) => head.shard).map(async ([shard, replicas]) => {
+      const oldest = replicas.reduce((a, b) => (BigInt(b.shardSeq) < BigInt(a.shardSeq) ? b : a));
+      const { shardSeq } = oldest;
+      const asked = replicas.map((r) =>
+        r.shardSeq === shardSeq
+          ? r
+          : api.at(api.node(r.node), "AuditService/HashAt", { shard, shardSeq }).catch(() => undefined),
+      );
+      const hashes = (await Promise.all(asked)).flatMap((answer) => answer?.shardHash ?? []);
+      const unbalanced = replicas.flatMap((r) => r.sums).filter(({ sumMinor }) => sumMinor !== "0");
+      return { ...oldest, compared: hashes.length, equal: new Set(hashes).size === 1, unbalanced };
+    }),
+  );
+}
+
+function Conservation({ api }: { api: Api }) {
+  const { value: shards, error } = usePoll("audit", 3000, () => audit(api));
+  if (!shards) return <Unproved promise={promise} error={error} />;
+  const wrong = shards.filter((s) => !s.equal || s.unbalanced.length > 0);
+  const alone = shards.some((s) => s.compared < 2);
+  return (
+    <>
+      <Claim promise={promise} tone={wrong.length > 0 ? "act" : alone ? "held" : "good"}>
+        {wrong.length > 0
+          ? `The books of shard ${wrong.map((s) => s.shard).join(", ")} are not right. Run edgereel ledger verify.`
+          : `The accounts of ${plural(shards.length, "shard")} sum to 0 after ${plural(sum(shards.map((s) => Number(s.shardSeq))), "operation")}. ${alone ? "A shard has no second replica to compare with." : "The replicas that answer hold the same chain."}`}
+      </Claim>
+      <h2>Conservation</h2>
+      <Table
+        label="Conservation"
+        head={["Shard", "Sum of accounts", "Replicas", "#At sequence", "Chain hash", "#Wallets", "#Open rounds"]}
+        rows={shards.map((s) => [
+          s.shard,
+          s.shard,
+          <State tone={s.unbalanced.length > 0 ? "act" : "good"}>
+            {s.unbalanced.map((u) => `${u.sumMinor} minor ${u.currency}`).join(", ") || "0"}
+          </State>,
+          <State tone={!s.equal ? "act" : s.compared > 1 ? "good" : "held"}>
+            {!s.equal ? "differ" : s.compared > 1 ? `${s.compared} equal` : "only 1"}
+          </State>,
+          count(s.shardSeq),
+          <code title={s.shardHash}>{s.shardHash.slice(0, 16)}</code>,
+          count(s.wallets),
+          count(s.openRounds),
+        ])}
+      />
+    </>
+  );
+}
+
+function OpenRounds({ api }: { api: Api }) {
+  const { value, error } = usePoll("open", 10_000, () => api.any("OperatorService/ListOpenRounds", {}));
+  return (
+    <>
+      <h2>Open rounds{value && `: ${count(value.total)}`}</h2>
+      <Table
+        label="Open rounds"
+        head={["Round", "Game", "State", "Session opened, UTC", "#Held"]}
+        empty={error ?? (value ? "No money waits in a round." : "…")}
+        rows={(value?.rounds ?? []).map((r) => [
+          r.round.round,
+          <a href={`#money/${r.wallet}`}>
+            <code>{r.round.round}</code>
+          </a>,
+          r.game,
+          <State tone={r.round.frozen ? "act" : r.abandoned ? "held" : "good"}>
+            {r.round.frozen ? "frozen" : r.abandoned ? "abandoned" : "in play"}
+          </State>,
+          moment(r.sessionOpenedAtMs),
+          money(r.heldMinor, r),
+        ])}
+      />
+    </>
+  );
+}
+
+export function Money({ api, subject }: { api: Api; subject?: string }) {
+  const players = api.site.demo?.players ?? [];
+  const wallet = subject ?? players[0]?.wallet;
+  const find = (event: SubmitEvent) => {
+    event.preventDefault();
+    location.hash = `money/${
+      String(new FormData(event.target as HTMLFormElement).get("id"))
+        .trim()
+        .toLowerCase()
+        .split("-")[0]
+    }`;
+  };
+  return (
+    <>
+      {api.roles.includes("auditor") ? (
+        <Conservation api={api} />
+      ) : (
+        <Claim promise={promise} tone="none">
+          The proof needs a token with the role auditor.
+        </Claim>
+      )}
+      <h2>Wallet</h2>
+      {api.roles.includes("operator") ? (
+        <>
+          <form class="row" onSubmit={find}>
+            <input
+              key={wallet}
+              name="id"
+              aria-label="Wallet id"
+              placeholder="Wallet id"
+              class="figure"
+              size={34}
+              defaultValue={wallet}
+              required
+            />
+            <button type="submit">Show</button>
+            {players.map((p) => (
+              <a key={p.wallet} href={`#money/${p.wallet}`}>
+                {p.player}
+              </a>
+            ))}
+          </form>
+          {wallet && <Wallet key={wallet} api={api} wallet={wallet} />}
+          <OpenRounds api={api} />
+        </>
+      ) : (
+        <p class="quiet">Wallets need a token with the role operator.</p>
+      )}
+    </>
+  );
+}

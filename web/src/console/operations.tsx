@@ -1,0 +1,128 @@
+import { useMemo } from "preact/hooks";
+import { clock, count, moment, plural } from "../common/format";
+import { State, Table } from "../common/parts";
+import { usePoll } from "../common/poll";
+import { type Api, groupBy } from "./api";
+import { Chart, chartSpanMS } from "./chart";
+import { Claim, Unproved } from "./claim";
+import { named, quantileMS, rates, total } from "./metrics";
+import type { GetTelemetryResponse } from "./schema";
+
+const promise = "Every error says what happened to the money";
+const stages = {
+  "Game module": "evaluate_seconds",
+  "Disk sync": "fsync_seconds",
+  "Commit by a majority": "commit_seconds",
+};
+const spanNames = ["gateway", "forwarded", "commit", "apply"];
+
+/** Gives a reader that remembers what it has read before. */
+function recorder(api: Api) {
+  let before: GetTelemetryResponse[] = [];
+  let history: { timeMS: number; steps: number; commitMS: number | null }[] = [];
+  return async () => {
+    const answers = await api.each("TelemetryService/GetTelemetry");
+    const point = {
+      timeMS: Date.now(),
+      steps: total(rates(before, answers, "steps_total")),
+      commitMS: quantileMS(rates(before, answers, "commit_seconds"), 0.99),
+    };
+    if (before.length > 0) history = [...history.filter(({ timeMS }) => timeMS > point.timeMS - chartSpanMS), point];
+    before = answers;
+    return { answers, history };
+  };
+}
+
+export function Operations({ api }: { api: Api }) {
+  const { value, error } = usePoll(
+    "telemetry",
+    2000,
+    useMemo(() => recorder(api), [api]),
+  );
+  if (!value) return <Unproved promise={promise} error={error} />;
+  const { answers, history } = value;
+  const refusals = named(answers, "refusals_total");
+  const withEffect = (effect: string) => count(total(refusals.filter((m) => m.labels.effect === effect)));
+  const events = answers
+    .flatMap(({ node, events }) => events.map((event) => ({ ...event, node })))
+    .sort((a, b) => Number(b.timeMs) - Number(a.timeMs));
+  const spans = answers.flatMap((answer) => answer.spans).sort((a, b) => Number(b.startUs) - Number(a.startUs));
+  const traces = groupBy(spans, (span) => span.trace).filter(([, all]) => all.some(({ name }) => name === "commit"));
+  return (
+    <>
+      <Claim promise={promise} tone={answers.length < api.site.nodes.length ? "held" : "good"}>
+        {answers.length} of {api.site.nodes.length} nodes answer. Since their start they have settled{" "}
+        {plural(total(named(answers, "steps_total")), "step")}. Errors: {withEffect("not_applied")} not applied,{" "}
+        {withEffect("not_applied_retryable")} to be retried, {withEffect("unknown")} unknown until asked again.
+      </Claim>
+      <div class="pair">
+        <Chart title="Steps a second" points={history.map((p) => [p.timeMS, p.steps])} />
+        <Chart title="Commit, p99 in ms" points={history.map((p) => [p.timeMS, p.commitMS])} />
+        <div>
+          <h2>Latency by stage, since the start</h2>
+          <Table
+            label="Latency by stage"
+            head={["Stage", "#p50, ms", "#p99, ms"]}
+            rows={Object.entries(stages).map(([stage, name]) => [
+              name,
+              stage,
+              ...[0.5, 0.99].map((q) => quantileMS(named(answers, name), q)?.toFixed(2) ?? "–"),
+            ])}
+          />
+        </div>
+        <div>
+          <h2>Disks</h2>
+          <Table
+            label="Disks"
+            head={["Node", "#Free, GiB", "#Journals, MiB"]}
+            rows={answers.map((a) => [
+              a.node,
+              a.node,
+              (total(named([a], "disk_free_bytes")) / 2 ** 30).toFixed(1),
+              (total(named([a], "journal_bytes")) / 2 ** 20).toFixed(1),
+            ])}
+          />
+        </div>
+      </div>
+      <h2>Refusals</h2>
+      <Table
+        label="Refusals"
+        head={["Effect", "Code", "#Calls"]}
+        empty="No call was refused."
+        rows={groupBy(
+          refusals.filter((m) => m.value > 0),
+          (m) => `${m.labels.effect} ${m.labels.code}`,
+        ).map(([key, all]) => [key, ...key.split(" "), count(total(all))])}
+      />
+      <h2>Traces</h2>
+      <Table
+        label="Traces"
+        head={["UTC", "Trace", ...spanNames.map((name) => `#${name}, ms`)]}
+        empty="While this page is open, each node traces one request a second."
+        rows={traces.slice(0, 8).map(([trace, all]) => [
+          trace,
+          clock(Number(all[0]?.startUs) / 1000),
+          <code>{trace}</code>,
+          ...spanNames.map((name) => {
+            const span = all.find((s) => s.name === name);
+            return span ? (Number(span.durationUs) / 1000).toFixed(2) : "–";
+          }),
+        ])}
+      />
+      <h2>Events</h2>
+      <Table
+        label="Events"
+        head={["UTC", "Node", "Event", "About"]}
+        rows={events
+          .slice(0, 100)
+          .map((e, i) => [
+            i,
+            moment(e.timeMs),
+            e.node,
+            <State tone={e.level === "INFO" ? "none" : "held"}>{e.message}</State>,
+            e.about,
+          ])}
+      />
+    </>
+  );
+}

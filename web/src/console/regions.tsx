@@ -1,0 +1,143 @@
+import { count, plural } from "../common/format";
+import { KillButton, State, Table } from "../common/parts";
+import { usePoll } from "../common/poll";
+import { askDev } from "../common/site";
+import { type Api, groupBy } from "./api";
+import { Claim, Unproved } from "./claim";
+import type { StatusResponse } from "./schema";
+
+const promise = "Any one region may die";
+
+function nodesOf(api: Api, answers: StatusResponse[]) {
+  const members = answers.flatMap((answer) => answer.members);
+  const regions = new Map([
+    ...api.site.nodes.map((n) => [n.name, n.region] as const),
+    ...members.map((m) => [m.node, m.region] as const),
+  ]);
+  return [...regions].map(([name, region]) => {
+    const own = answers.find((answer) => answer.node === name);
+    const seen = members.filter((m) => m.node === name);
+    return {
+      name,
+      region,
+      own,
+      up: own !== undefined || seen.some((m) => m.state === "alive"),
+      version: own?.version ?? seen[0]?.version,
+    };
+  });
+}
+
+function shardsOf(answers: StatusResponse[], nodes: ReturnType<typeof nodesOf>) {
+  const replicas = answers.flatMap(({ node, shards }) => shards.map((shard) => ({ ...shard, node })));
+  return groupBy(replicas, (r) => r.shard)
+    .map(([, all]) => {
+      const newest = all.reduce((a, b) => (BigInt(b.appliedIndex) > BigInt(a.appliedIndex) || !a.leader ? b : a));
+      const troubled = all.filter((r) => r.trouble);
+      const sound = nodes.filter(
+        (n) => n.up && newest.voters.includes(n.name) && !troubled.some((r) => r.node === n.name),
+      );
+      const majorityWithout = (region?: string) =>
+        2 * sound.filter((n) => n.region !== region).length > newest.voters.length;
+      return {
+        ...newest,
+        troubled,
+        sound,
+        lag: Math.max(...all.map((r) => Number(r.lag))),
+        stopped: !majorityWithout(),
+        spare: sound.every((n) => majorityWithout(n.region)),
+      };
+    })
+    .sort((a, b) => a.shard - b.shard);
+}
+
+export function Regions({ api }: { api: Api }) {
+  const { value: answers = [], error } = usePoll("status", 1000, () => api.each("ClusterService/Status"));
+  const running = usePoll("running", 500, async () =>
+    api.site.demo?.kills ? askDev<string[]>("running") : undefined,
+  ).value;
+  if (answers.length === 0 && !error) return <Unproved promise={promise} error={error} />;
+  const nodes = nodesOf(api, answers);
+  const shards = shardsOf(answers, nodes);
+  const regions = [...new Set(nodes.map((n) => n.region))];
+  const [stopped, bare, led] = [
+    shards.filter((s) => s.stopped),
+    shards.filter((s) => !s.spare),
+    shards.filter((s) => s.leader && !s.stopped),
+  ];
+  const roundTrip = (from: string, to: string) => {
+    const probes = answers
+      .filter((a) => a.region === from)
+      .flatMap((a) => a.members)
+      .filter((m) => m.region === to && m.state === "alive" && m.roundTripUs > 0);
+    return probes.length > 0 ? (Math.min(...probes.map((m) => m.roundTripUs)) / 1000).toFixed(1) : "–";
+  };
+  return (
+    <>
+      {shards.length === 0 ? (
+        <Unproved promise={promise} error={error ?? "No node with a replica answers."} />
+      ) : (
+        <Claim
+          promise={promise}
+          tone={stopped.length > 0 ? "act" : bare.length > 0 || led.length < shards.length ? "held" : "good"}
+        >
+          {nodes.filter((n) => n.up).length} of {nodes.length} nodes are up, and {led.length} of {shards.length} shards
+          have a leader.{" "}
+          {stopped.length > 0
+            ? `${plural(stopped.length, "shard")} without a majority: bring a node back.`
+            : bare.length > 0
+              ? `${plural(bare.length, "shard")} cannot spare another region.`
+              : "Every shard keeps its majority without any one region."}
+        </Claim>
+      )}
+      {shards
+        .flatMap((s) => s.troubled)
+        .map((r) => (
+          <p key={`${r.shard} ${r.node}`}>
+            <State tone="act">
+              Shard {r.shard} on {r.node}: {r.trouble}
+            </State>
+          </p>
+        ))}
+      <h2>Nodes</h2>
+      <Table
+        label="Nodes"
+        head={["Node", "State", ...(running ? ["Process"] : []), "Region", "Leads shards", "Version"]}
+        rows={nodes.map(({ name, region, own, up, version }) => [
+          name,
+          name,
+          <State tone={own ? "good" : up ? "none" : "held"}>{own ? "up" : up ? "seen by others" : "down"}</State>,
+          ...(running ? [<KillButton node={name} region={region} up={running.includes(name)} />] : []),
+          region,
+          led
+            .filter((s) => s.leader === name)
+            .map((s) => s.shard)
+            .join(", ") || "–",
+          version ?? "–",
+        ])}
+      />
+      <h2>Shards</h2>
+      <Table
+        label="Shards"
+        head={["Shard", "Leader", "Sound voters", "Home", "#Term", "#Sequence", "#Most lag"]}
+        rows={shards.map((s) => [
+          s.shard,
+          s.shard,
+          s.leader || "none",
+          <State tone={s.stopped ? "act" : s.spare ? "good" : "held"}>
+            {s.sound.length} of {s.voters.length}
+          </State>,
+          s.homeRegion,
+          s.term,
+          count(s.shardSeq),
+          count(s.lag),
+        ])}
+      />
+      <h2>Round trips, ms</h2>
+      <Table
+        label="Round trips"
+        head={["From", ...regions.map((r) => `#${r}`)]}
+        rows={regions.map((from) => [from, from, ...regions.map((to) => roundTrip(from, to))])}
+      />
+    </>
+  );
+}

@@ -1,0 +1,38 @@
+import type { Game } from "@edgereel/client";
+import { count, percent } from "../common/format";
+import { lookOf, symbolsOf } from "./symbols";
+
+export function Lobby({ games }: { games: Game[] }) {
+  return (
+    <main>
+      <h1>Choose a game</h1>
+      <p class="quiet">
+        {games.length > 0
+          ? "A spin is settled once, even if a region dies while the reels turn."
+          : "No game is switched on."}
+      </p>
+      <ul class="lobby">
+        {games.map((game) => (
+          <li key={game.id}>
+            <a href={`#${game.id}`}>
+              <span class="art">
+                {symbolsOf(game.id)
+                  .slice(0, 3)
+                  .map(lookOf)
+                  .map(([path, colour]) => (
+                    <svg key={path} viewBox="0 0 24 24" aria-hidden="true">
+                      <path d={path} fill={colour} />
+                    </svg>
+                  ))}
+              </span>
+              <b>{game.name || game.id}</b>
+              <span class="quiet">
+                RTP {percent(game.rtp)} · up to {count(game.modes[0]?.maxWinX ?? 0n)} ×
+              </span>
+            </a>
+          </li>
+        ))}
+      </ul>
+    </main>
+  );
+}

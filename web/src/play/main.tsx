@@ -1,0 +1,83 @@
+import { type Applied, type Game, type NotApplied, Player, type Session } from "@edgereel/client";
+import { useEffect, useState } from "preact/hooks";
+import { money } from "../common/format";
+import { Header } from "../common/parts";
+import { type Site, start, useRoute } from "../common/site";
+import { Gaps, Regions } from "./connection";
+import { Lobby } from "./lobby";
+import { Payments, Rounds } from "./rounds";
+import { explain, Seat } from "./seat";
+import { Slot } from "./slot";
+import "./play.css";
+
+function Page({ site, seat, games }: { site: Site; seat: Seat; games: Game[] }) {
+  const [, redraw] = useState({});
+  seat.onChange = () => redraw({});
+  const [id] = useRoute();
+  const game = games.length === 1 ? games[0] : games.find((g) => g.id === id);
+  return (
+    <>
+      <Header>
+        <nav>
+          <a href="#lobby" aria-current={!game && "page"}>
+            Lobby
+          </a>
+          {site.demo && (
+            <a href="/console" target="_blank" rel="noopener">
+              Console
+            </a>
+          )}
+        </nav>
+        <span class="quiet">
+          {site.demo && "Play money "}
+          {!game && <code>{money(seat.balanceMinor, seat.wallet)}</code>}
+        </span>
+      </Header>
+      {game ? <Room key={game.id} site={site} seat={seat} game={game} /> : <Lobby games={games} />}
+    </>
+  );
+}
+
+function Room({ site, seat, game }: { site: Site; seat: Seat; game: Game }) {
+  const [sat, setSat] = useState<Applied<Session> | NotApplied>();
+  const sit = () => void seat.player.sit(game.id).then(setSat);
+  useEffect(sit, []);
+  return (
+    <main class="room">
+      {sat?.effect === "applied" ? (
+        <Slot seat={seat} game={game} session={sat.value} />
+      ) : (
+        <section class="stage" aria-label="Game">
+          <h1>{game.name || game.id}</h1>
+          <p role="status">{sat ? explain(sat) : "Opening the session …"}</p>
+          {sat && (
+            <button type="button" onClick={sit}>
+              Try again
+            </button>
+          )}
+        </section>
+      )}
+      <div class="side">
+        {site.demo?.kills && <Regions seat={seat} nodes={site.nodes} />}
+        <Gaps seat={seat} />
+        <Rounds seat={seat} />
+        <Payments seat={seat} />
+      </div>
+    </main>
+  );
+}
+
+void start(async (site) => {
+  const wallet = sessionStorage.getItem("wallet") ?? site.demo?.players[0]?.wallet;
+  const token = sessionStorage.getItem("token") ?? site.demo?.players[0]?.token;
+  if (!wallet || !token) throw new Error("Open it from your operator's site. Its link ends in #wallet=…&token=…");
+  const player = new Player({ nodes: site.nodes, wallet, token });
+  const [read, games] = await Promise.all([player.wallet(), player.games()]);
+  if (read.effect !== "applied") throw new Error(explain(read));
+  if (games.effect !== "applied") throw new Error(explain(games));
+  // An open round is played to its end, also in a game that was switched off.
+  const playable = games.value.filter(
+    ({ id, enabled }) => enabled || read.value.sessions.some((s) => s.game === id && s.openRound),
+  );
+  return <Page site={site} seat={new Seat(player, read.value)} games={playable} />;
+});

@@ -1,0 +1,67 @@
+// Reads a presentation record (games/README.md). It is a studio's, so any field may be anything.
+
+import { lines as cometLines } from "../../../games/comet-spins/design.json";
+import { lines as emberLines } from "../../../games/ember-vault/design.json";
+import { lines as harborLines } from "../../../games/harbor-lines/design.json";
+
+/** Reels from the left, each from the top. */
+export type Grid = string[][];
+export type Cell = [reel: number, row: number];
+
+export interface Screen {
+  grid: Grid;
+  /** What paid. The cells of a line are joined. */
+  wins: { cells: Cell[]; line: boolean }[];
+}
+
+export interface Presentation {
+  screens: Screen[];
+  /** Such as "7 free spins left". */
+  feature: string;
+  /** The record itself, for a game without a grid. */
+  text: string;
+}
+
+/** The released reference games name their lines by number alone. */
+const paylines = new Map([
+  ["comet-spins", cometLines],
+  ["ember-vault", emberLines],
+  ["harbor-lines", harborLines],
+]);
+
+type Fields = Record<string, unknown>;
+const fieldsOf = (value: unknown): Fields => Object(value);
+const listOf = (value: unknown, most: number): unknown[] => (Array.isArray(value) ? value.slice(0, most) : []);
+const wordOf = (value: unknown): string =>
+  typeof value === "string" || typeof value === "number" ? String(value).slice(0, 40) : "";
+
+export function readPresentation(game: string, bytes: Uint8Array): Presentation {
+  const text = new TextDecoder().decode(bytes);
+  let record: Fields;
+  try {
+    record = fieldsOf(JSON.parse(text));
+  } catch {
+    return { screens: [], feature: "", text };
+  }
+  const wins = listOf(record.wins ?? record.lines, 100).map(fieldsOf);
+  const screens = [record, ...listOf(record.falls, 30).map(fieldsOf)].map((screen, i) => {
+    const grid = listOf(screen.grid, 12).map((reel) => (Array.isArray(reel) ? listOf(reel, 12) : [reel]).map(wordOf));
+    return { grid, wins: wins.filter((win) => (win.tumble ?? 1) === i + 1).map((win) => place(game, grid, win)) };
+  });
+  const left = (n: unknown, what: string) =>
+    typeof n === "number" && n > 0 ? `${n} ${what}${n > 1 ? "s" : ""} left` : "";
+  const feature =
+    left(record.free_spins_left, "free spin") || left(record.respins_left, "respin") || wordOf(record.feature);
+  return { screens: screens.filter(({ grid }) => grid.flat().length > 0), feature, text };
+}
+
+function place(game: string, grid: Grid, win: Fields): Screen["wins"][number] {
+  const count = Number(wordOf(win.count)) || grid.length;
+  const rows = listOf(win.rows ?? paylines.get(game)?.[Number(wordOf(win.line)) - 1], count);
+  if (rows.length > 0) return { line: true, cells: rows.map((row, reel) => [reel, Number(wordOf(row))]) };
+  const reels = win.ways || win.line ? grid.slice(0, count) : grid;
+  const cells = reels.flatMap((symbols, reel) =>
+    symbols.flatMap((symbol, row): Cell[] => (symbol === wordOf(win.symbol) ? [[reel, row]] : [])),
+  );
+  return { line: false, cells };
+}

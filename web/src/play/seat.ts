@@ -1,0 +1,130 @@
+import type { Bet, Failure, Player, PlayResponse, Session, Wallet, WalletChange } from "@edgereel/client";
+import type { Step } from "../verify/replay";
+import { type Verdict, verify } from "./verify";
+
+/** A wait longer than this is a gap. */
+export const gapMS = 300;
+/** The page keeps so many rounds, gaps and payments. */
+const kept = 50;
+
+export interface Round {
+  id: string;
+  session: Session;
+  sessionID: string | undefined;
+  steps: Step[];
+  costMinor: bigint;
+  winMinor: bigint;
+  open: boolean;
+  verdict?: Verdict;
+}
+
+export interface Gap {
+  atMS: number;
+  tookMS: number;
+  from: string | undefined;
+  to: string | undefined;
+}
+
+export const explain = ({ message, hint }: Failure) => `${message}. ${hint}`;
+
+/** What one player has done on this page. Lists have the newest first. */
+export class Seat {
+  balanceMinor: bigint;
+  rounds: Round[] = [];
+  gaps: Gap[] = [];
+  payments: WalletChange[] = [];
+  /** A step or a verification is under way. */
+  busy = false;
+  /** Since when a step has waited for its answer, and how long the last one did. */
+  waitingSinceMS: number | undefined;
+  tookMS: number | undefined;
+  trouble = "";
+  onChange = () => {};
+
+  #newest: { walletSeq: bigint; balanceMinor: bigint };
+
+  constructor(
+    readonly player: Player,
+    readonly wallet: Wallet,
+  ) {
+    this.#newest = wallet;
+    this.balanceMinor = wallet.balanceMinor;
+    void this.#follow();
+  }
+
+  /** Plays a step, and asks until its outcome is known. `show` has it before the balance gives it away. */
+  async step(session: Session, bet: Bet, show: (played?: PlayResponse) => Promise<void>): Promise<boolean> {
+    const [from, beganMS] = [this.player.node, performance.now()];
+    this.#set({ busy: true, trouble: "", waitingSinceMS: beganMS });
+    let result = await session.play(bet);
+    while (result.effect === "unknown") {
+      this.#set({
+        trouble: `The outcome is not known yet: ${result.message}. The page asks again; the stake is taken once at most.`,
+      });
+      await new Promise((resolve) => setTimeout(resolve, 1000));
+      result = await session.settle();
+    }
+    const tookMS = performance.now() - beganMS;
+    if (tookMS > gapMS || from !== this.player.node) {
+      this.gaps = [{ atMS: Date.now(), tookMS, from, to: this.player.node }, ...this.gaps].slice(0, kept);
+    }
+    this.#set({
+      tookMS,
+      waitingSinceMS: undefined,
+      trouble: result.effect === "applied" ? "" : `Nothing was staked: ${explain(result)}`,
+    });
+    const played = result.effect === "applied" ? result.value : undefined;
+    await show(played);
+    if (played) this.#record(session, { bet, played });
+    this.#set({ busy: false });
+    return played !== undefined && !played.incident;
+  }
+
+  async verify(round: Round): Promise<void> {
+    this.#set({ busy: true });
+    round.verdict = await verify(this.player, round);
+    this.#set({ busy: false });
+  }
+
+  #record(session: Session, step: Step): void {
+    const { played } = step;
+    let round = this.rounds.find(({ id }) => id === played.round);
+    if (!round) {
+      round = {
+        id: played.round,
+        session,
+        sessionID: session.id,
+        steps: [],
+        costMinor: played.costMinor,
+        winMinor: 0n,
+        open: true,
+      };
+      this.rounds = [round, ...this.rounds].slice(0, kept);
+    }
+    round.steps.push(step);
+    round.winMinor = played.roundWinMinor;
+    round.open = played.roundOpen;
+    this.#saw({ walletSeq: played.position.walletSeq, balanceMinor: played.balanceMinor });
+  }
+
+  #saw(state: { walletSeq: bigint; balanceMinor: bigint }): void {
+    if (state.walletSeq > this.#newest.walletSeq) this.#newest = state;
+  }
+
+  /** Follows what others do to the wallet, such as a deposit. */
+  async #follow(): Promise<void> {
+    for await (const change of this.player.changes(this.wallet.walletSeq)) {
+      if (change.effect !== "applied") return this.#set({ trouble: explain(change) });
+      const { value } = change;
+      if (value.kind !== "play" && value.changeMinor !== 0n) this.payments = [value, ...this.payments].slice(0, kept);
+      this.#saw(value);
+      if (!this.busy) this.#set({});
+    }
+  }
+
+  #set(change: Partial<Seat>): void {
+    Object.assign(this, change);
+    if (!this.busy) this.balanceMinor = this.#newest.balanceMinor;
+    this.onChange();
+  }
+}

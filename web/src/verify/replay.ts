@@ -1,0 +1,117 @@
+// Computes a round again from its revealed seed, with the game's own module.
+
+import type { Bet, PlayResponse } from "@edgereel/client";
+import { bytesToHex, equalBytes, hexToBytes } from "@noble/ciphers/utils.js";
+import { Draws, sha256 } from "./draws";
+import { wasi } from "./wasi";
+
+export interface Step {
+  bet: Bet;
+  played: PlayResponse;
+}
+
+export interface Job {
+  wasm: Uint8Array;
+  seed: string;
+  clientSeed: string;
+  steps: Step[];
+}
+
+interface Manifest {
+  modes: { id: number; name: string; cost_x100: number }[];
+  actions: { id: number }[];
+}
+
+interface Guest {
+  memory: WebAssembly.Memory;
+  _initialize?(): void;
+  edgereel_io(): number;
+  edgereel_manifest(): number;
+  edgereel_play(length: number): number;
+}
+
+const outputAt = 16_384;
+const headBytes = 32;
+
+/** Gives the first difference from what the node answered, "" for none. It throws where it cannot compute. */
+export async function replay({ wasm, seed, clientSeed, steps }: Job): Promise<string> {
+  const digest = await sha256(wasm);
+  if (steps.some(({ played }) => played.moduleDigest !== bytesToHex(digest)))
+    return "the module is not the one that was played";
+  const module = await WebAssembly.compile(Uint8Array.from(wasm));
+  const manifest = manifestOf(await instantiate(module, digest));
+  const opening = steps[0]?.bet;
+  if (!opening || "action" in opening) throw new Error("this page did not see the round begin");
+  const mode = manifest.modes.find(({ name }) => name === opening.mode);
+  if (!mode) return "the module has no such mode";
+
+  let state: Uint8Array = new Uint8Array();
+  let wonMinor = 0n;
+  for (const [i, { bet, played }] of steps.entries()) {
+    if (played.incident) throw new Error("the game failed in this round");
+    if (i > 0 && played.step - 1n !== steps[i - 1]?.played.step) throw new Error("this page did not see every step");
+    const round = BigInt(played.round.split("-")[1] ?? "");
+    const draws = await Draws.of({ seed: hexToBytes(seed), clientSeed, module: digest, round, nonce: played.step });
+    const { action, choice = 0 } = "action" in bet ? bet : { action: manifest.actions[0]?.id ?? 0 };
+    const out = play(await instantiate(module, digest, draws), [action, mode.id, choice], opening.stakeMinor, state);
+    if (!out) return `the module refuses step ${i + 1}`;
+    wonMinor += out.winMinor;
+    const same = {
+      draws: (await draws.digest()) === played.drawsDigest,
+      cost: played.costMinor * 100n === (i === 0 ? opening.stakeMinor * BigInt(mode.cost_x100) : 0n),
+      win: out.winMinor === played.winMinor && wonMinor === played.roundWinMinor,
+      screen: equalBytes(out.presentation, played.presentation),
+      offer: out.nextActions === played.nextActions && out.closed !== played.roundOpen,
+    };
+    const [other] = Object.entries(same).find(([, equal]) => !equal) ?? [];
+    if (other) return `step ${i + 1} differs in its ${other}`;
+    state = out.state;
+  }
+  return "";
+}
+
+async function instantiate(module: WebAssembly.Module, digest: Uint8Array, draws?: Draws): Promise<Guest> {
+  const memory = () => new DataView(guest.memory.buffer);
+  const draw = (bound: number) => {
+    if (!draws) throw new Error("the module draws outside a step");
+    return draws.draw(bound >>> 0);
+  };
+  const draw_many = (bounds: number, values: number, n: number) => {
+    for (let at = 0; at < 4 * n; at += 4)
+      memory().setUint32(values + at, draw(memory().getUint32(bounds + at, true)), true);
+  };
+  const imports = { edgereel: { draw, draw_many }, wasi_snapshot_preview1: await wasi(digest, memory) };
+  const guest: Guest = (await WebAssembly.instantiate(module, imports)).exports as unknown as Guest;
+  if (WebAssembly.Module.imports(module).some((used) => used.module !== "edgereel")) guest._initialize?.();
+  return guest;
+}
+
+function manifestOf(guest: Guest): Manifest {
+  const [io, length] = [guest.edgereel_io(), guest.edgereel_manifest()];
+  return JSON.parse(new TextDecoder().decode(new Uint8Array(guest.memory.buffer, io + outputAt, length)));
+}
+
+function play(
+  guest: Guest,
+  ids: [action: number, mode: number, choice: number],
+  stakeMinor: bigint,
+  state: Uint8Array,
+) {
+  const io = guest.edgereel_io();
+  const input = new DataView(guest.memory.buffer, io);
+  for (const [i, word] of [1, ...ids, 0, 0, state.length, 0].entries()) input.setUint32(4 * i, word, true);
+  input.setBigInt64(16, stakeMinor, true);
+  new Uint8Array(guest.memory.buffer).set(state, io + headBytes);
+  const length = guest.edgereel_play(headBytes + state.length);
+  if (length < headBytes) return undefined;
+  const bytes = new Uint8Array(guest.memory.buffer, io + outputAt, length).slice();
+  const output = new DataView(bytes.buffer);
+  const stateEnd = headBytes + output.getUint32(16, true);
+  return {
+    winMinor: output.getBigInt64(0, true),
+    closed: output.getUint32(8, true) === 1,
+    nextActions: output.getUint32(12, true),
+    state: bytes.subarray(headBytes, stateEnd),
+    presentation: bytes.subarray(stateEnd),
+  };
+}

@@ -1,0 +1,111 @@
+// What the tests of the pages share. cmd/edgereel/e2e/pages_test.go starts the cluster and sets the variables.
+import assert from "node:assert/strict";
+import { after } from "node:test";
+import axe from "axe-core";
+import { chromium } from "playwright-core";
+
+const { EDGEREEL_CHROMIUM, EDGEREEL_TRUSTED_KEYS = "", EDGEREEL_SCREENSHOTS } = process.env;
+export const link = process.env.EDGEREEL_LINK;
+export const { origin, hash } = new URL(link);
+export const { nodes } = await (await fetch(`${origin}/nodes.json`)).json();
+export const dev = async (path) =>
+  (
+    await fetch(`${origin}/dev/${path}`, { method: "POST", headers: { Authorization: `Bearer ${hash.slice(5)}` } })
+  ).json();
+export const demo = await dev("demo");
+
+const browser = await chromium.launch({
+  executablePath: EDGEREEL_CHROMIUM,
+  args: [
+    "--disable-gpu",
+    "--no-proxy-server",
+    "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+    `--ignore-certificate-errors-spki-list=${EDGEREEL_TRUSTED_KEYS}`,
+  ],
+});
+after(() => browser.close());
+
+/** Makes an operator's call at whichever node takes it. */
+export async function operate(procedure, request) {
+  for (let tries = 0; ; tries++) {
+    const response = await fetch(`${nodes[tries % nodes.length].url}/edgereel.v1.OperatorService/${procedure}`, {
+      method: "POST",
+      headers: { "Content-Type": "application/json", Authorization: `Bearer ${demo.token}` },
+      body: JSON.stringify(request),
+    });
+    if (response.ok) return response.json();
+    assert.ok(response.status >= 500 && tries < 30, await response.text());
+  }
+}
+
+/** A new tab. The test fails if it logs an error, but for the browser's own lines about refused or lost requests. */
+export async function tab(t, options = {}) {
+  const context = await browser.newContext({
+    viewport: { width: 1280, height: 800 },
+    timezoneId: "Asia/Kolkata",
+    ...options,
+  });
+  context.setDefaultTimeout(60_000);
+  const page = await context.newPage();
+  const errors = [];
+  page.on("pageerror", (error) => errors.push(error.stack));
+  page.on("request", (request) => new URL(request.url()).hostname !== "127.0.0.1" && errors.push(request.url()));
+  page.on("console", (line) => {
+    const network =
+      line.location().url.includes("/edgereel.v1.") || line.text().startsWith("Failed to establish a connection");
+    if (line.type() === "error" && !network) errors.push(line.text());
+  });
+  t.after(async () => {
+    await context.close();
+    assert.deepEqual(errors, []);
+  });
+  return page;
+}
+
+/** Holds a page to axe-core and to its width: light and dark, wide and narrow. */
+export async function audit(page, name) {
+  if (!(await page.evaluate("'axe' in self"))) await page.evaluate(axe.source);
+  for (const width of [390, 1280]) {
+    for (const colorScheme of ["dark", "light"]) {
+      await page.setViewportSize({ width, height: 800 });
+      await page.emulateMedia({ colorScheme });
+      const view = `${name}-${width}-${colorScheme}`;
+      const found = await page.evaluate(async () =>
+        (await self.axe.run({ resultTypes: ["violations"] })).violations.map((v) => `${v.id}: ${v.nodes[0].html}`),
+      );
+      if (EDGEREEL_SCREENSHOTS)
+        await page.screenshot({ path: `${EDGEREEL_SCREENSHOTS}/${view}.png`, fullPage: true, caret: "initial" });
+      assert.deepEqual(found, [], view);
+      assert.equal(await page.evaluate("document.documentElement.scrollWidth"), width, view);
+    }
+  }
+}
+
+export const button = (page, name) => page.getByRole("button", { name, exact: true });
+export const sees = (page, text) => page.getByText(text).first().waitFor();
+export const rows = (page, name) => page.getByRole("region", { name, exact: true }).locator("tbody tr");
+
+/** Plays one step, and gives what the page then says of its connection. */
+export async function spin(page, press = () => page.locator(".spin").first().click()) {
+  await page.locator(".spin[aria-disabled=false]").first().waitFor();
+  await page.evaluate(() => {
+    self.spun = new Promise((done) =>
+      new MutationObserver(done).observe(document.querySelector(".spin"), { attributes: true }),
+    );
+  });
+  await press();
+  await page.evaluate("spun.then(() => {})");
+  await page.waitForFunction(() => document.querySelector(".spin[aria-disabled=false]"));
+  const [node, way, took] = (await page.locator(".connection").innerText()).split(" · ");
+  return { node, way, tookMS: Number.parseInt(took, 10) };
+}
+
+export async function playRound(page) {
+  do await spin(page);
+  while (await page.getByLabel("Stake").isDisabled());
+}
+
+export async function verifyNewest(page) {
+  await rows(page, "Your rounds").first().getByRole("button").click();
+  return page.locator(".verdict .state").innerText();
+}

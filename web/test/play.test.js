@@ -1,0 +1,151 @@
+import assert from "node:assert/strict";
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import { test } from "node:test";
+import {
+  audit,
+  button,
+  demo,
+  link,
+  nodes,
+  operate,
+  playRound,
+  rows,
+  sees,
+  spin,
+  tab,
+  verifyNewest,
+} from "./browser.js";
+
+async function sit(page, url, game) {
+  await page.goto(url);
+  await page.getByRole("link", { name: game }).click();
+}
+
+/** Plays until the stream is open, and gives the number of spins. */
+async function ontoStream(page) {
+  for (let spins = 1; spins < 40; spins++) if ((await spin(page)).way === "WebTransport") return spins;
+  assert.fail("no spin goes over WebTransport");
+}
+
+async function balanceIsLedgers(page, wallet) {
+  const { balanceMinor } = (await operate("GetWallet", { wallet })).wallet;
+  assert.equal((await page.locator(".balance b").innerText()).replace(/\D/g, ""), balanceMinor);
+}
+
+test("a round with a choice is played and verified", async (t) => {
+  const page = await tab(t, { reducedMotion: "reduce" });
+  await sit(page, link, "Ember Vault");
+  await page.getByLabel("Mode").selectOption("buy");
+  await spin(page);
+  await page.getByLabel("Choice").selectOption("2");
+  await playRound(page);
+  assert.match(await verifyNewest(page), /^Verified.*fixed before yours/);
+  await balanceIsLedgers(page, demo.players[0].wallet);
+});
+
+test("an answer that the seed does not give is found", async (t) => {
+  const page = await tab(t);
+  await page.addInitScript("delete self.WebTransport");
+  await page.route("**/edgereel.v1.PlayerService/Play", async (route) => {
+    const response = await route.fetch();
+    await route.fulfill({ response, json: { ...(await response.json()), winMinor: "1", roundWinMinor: "1" } });
+  });
+  await sit(page, link, "Quarry Falls");
+  await spin(page);
+  assert.match(await verifyNewest(page), /step 1 differs in its win/);
+  await page.unrouteAll({ behavior: "ignoreErrors" });
+});
+
+/** Stands between the browser and a node's UDP port. */
+async function firewall(t, node, passes) {
+  const bound = async () => {
+    const socket = createSocket("udp4").bind(0, "127.0.0.1").unref();
+    await once(socket, "listening");
+    return socket;
+  };
+  const [front, back] = [await bound(), await bound()];
+  let browserPort;
+  front.on("message", (packet, from) => {
+    browserPort = from.port;
+    if (passes()) back.send(packet, Number(new URL(node.streamURL).port), "127.0.0.1");
+  });
+  back.on("message", (packet) => passes() && front.send(packet, browserPort, "127.0.0.1"));
+  t.signal.addEventListener("abort", () => front.close() && back.close());
+  return { ...node, url: new URL(node.streamURL).origin, streamURL: `https://127.0.0.1:${front.address().port}/play` };
+}
+
+for (const when of ["from the start", "half way"]) {
+  test(`a node's own page plays over HTTP/2 where UDP is dropped ${when}`, async (t) => {
+    let open = when === "half way";
+    const behind = await Promise.all(nodes.map((node) => firewall(t, node, () => open)));
+    const page = await tab(t, { bypassCSP: true }); // the policy does not name the firewall's ports
+    await page.route("**/nodes.json", (route) => route.fulfill({ json: { nodes: behind } }));
+    const { wallet, token } = demo.players[1];
+    await sit(page, `${behind[0].url}/#wallet=${wallet}&token=${token}`, "Harbor Lines");
+    await button(page, "Spin").waitFor();
+    const seatedMS = await page.evaluate("Math.round(performance.now())");
+    if (open) await ontoStream(page);
+    open = false;
+    const [first, second] = [await spin(page), await spin(page)];
+    t.diagnostic(
+      `UDP dropped ${when}: seated after ${seatedMS} ms, then spins of ${first.tookMS} and ${second.tookMS} ms`,
+    );
+    assert.equal(second.way, "HTTPS");
+    assert.equal(
+      await page.evaluate(
+        "performance.getEntries().find((e) => e.name.endsWith('/GetWallet') && e.nextHopProtocol).nextHopProtocol",
+      ),
+      "h2",
+    );
+    assert.ok(!page.url().includes(token));
+    await balanceIsLedgers(page, wallet);
+  });
+}
+
+test("play goes on when the player's region is killed", async (t) => {
+  const page = await tab(t);
+  const { wallet } = demo.players[0];
+  const deposit = (amountMinor) =>
+    operate("Deposit", { wallet, transactionId: crypto.randomUUID(), amountMinor, currency: "EUR" });
+  await page.goto(link);
+  await sees(page, "Choose a game");
+  await audit(page, "lobby");
+  await page.getByRole("link", { name: "Harbor Lines" }).click();
+  await spin(page, () => page.keyboard.press("Space"));
+  assert.match(await page.locator("canvas").getAttribute("aria-label"), /^Reel 1: \w+, \w+, \w+\. Reel 2/);
+  await ontoStream(page);
+  await deposit(101);
+
+  await page.evaluate(() => {
+    self.times = [];
+    const frame = (atMS) => self.times.push(atMS) < 300 && requestAnimationFrame(frame);
+    requestAnimationFrame(frame);
+  });
+  const { node } = await spin(page);
+  const frames = (await page.evaluate("times")).map((atMS, i, all) => atMS - all[i - 1]).slice(1);
+  t.diagnostic(`${frames.filter((ms) => ms <= 20).length} of ${frames.length} frames within 20 ms`);
+
+  const { region } = nodes.find(({ name }) => name === node);
+  await button(page, `Kill ${region}`).click();
+  await Promise.all([page.waitForResponse("**/dev/kill/*"), button(page, `Really kill ${region}`).click()]);
+  const [after] = await Promise.all([spin(page), deposit(202)]);
+  t.diagnostic(`the spin after the kill took ${after.tookMS} ms`);
+  assert.notEqual(after.node, node);
+  await ontoStream(page);
+  await deposit(303);
+
+  await rows(page, "Payments").getByText("3.03").waitFor();
+  assert.deepEqual(await rows(page, "Payments").locator(".figure").allInnerTexts(), ["3.03", "2.02", "1.01"]);
+  assert.ok((await rows(page, "Gaps").count()) > 0);
+  const { sessions } = (await operate("GetWallet", { wallet })).wallet;
+  assert.equal(
+    await rows(page, "Your rounds").count(),
+    Number(sessions.find(({ game }) => game === "harbor-lines").rounds),
+  );
+  await balanceIsLedgers(page, wallet);
+  assert.match(await verifyNewest(page), /^Verified/);
+  await audit(page, "slot");
+  await button(page, `Start ${region}`).click();
+  await button(page, `Kill ${region}`).waitFor();
+});
