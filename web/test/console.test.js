@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { audit, button, demo, hash, nodes, origin, rows, sees, tab } from "./browser.js";
+import { audit, button, demo, hash, nodes, operate, origin, rows, sees, tab } from "./browser.js";
 
 const evidence = {
   Regions: /3 of 3 shards have a leader/,
@@ -70,6 +70,15 @@ test("every page shows its evidence, also after a kill", async (t) => {
     for (const [name, text] of Object.entries(evidence)) {
       await go(page, name);
       await sees(page, text);
+      for (let n = 0; name === "Operations" && (await rows(page, "Traces").count()) === 0; n++) {
+        assert.ok(n < 10_000, "no trace is shown");
+        await operate("Deposit", {
+          wallet: demo.players[2].wallet,
+          transactionId: crypto.randomUUID(),
+          amountMinor: 1,
+          currency: "EUR",
+        });
+      }
       if (name === "Money") {
         await sees(page, /^Reconciled/);
         await rows(page, "Ledger entries").getByRole("button").first().click();

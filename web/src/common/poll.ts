@@ -6,20 +6,24 @@ export interface Polled<T> {
   error?: string;
 }
 
+/** The pause after a call that walks through all wallets: a large ledger is asked less often. */
+export const sparingly = (tookMS: number) => Math.min(3000 + 20 * tookMS, 30_000);
+
 /** Reads again and again while the component is shown. A failure replaces the value: old figures must not pass for new. */
-export function usePoll<T>(key: string, everyMS: number, read: () => Promise<T>): Polled<T> {
+export function usePoll<T>(key: string, everyMS: number | typeof sparingly, read: () => Promise<T>): Polled<T> {
   const [polled, setPolled] = useState<Polled<T> & { key: string }>({ key });
   useEffect(() => {
     let timer = 0;
     let shown = true;
     const again = async () => {
+      const beganMS = performance.now();
       const next = await read().then(
         (value) => ({ value }),
         (error) => ({ error: messageOf(error) }),
       );
       if (!shown) return;
       setPolled({ key, ...next });
-      timer = setTimeout(again, everyMS);
+      timer = setTimeout(again, typeof everyMS === "number" ? everyMS : everyMS(performance.now() - beganMS));
     };
     void again();
     return () => {

@@ -23,7 +23,7 @@ export function Chart({ title, points }: { title: string; points: [timeMS: numbe
         legend: { show: false },
         cursor: { show: false },
         scales: {
-          x: { range: () => [Date.now() - chartSpanMS, Date.now()] },
+          x: { range: (_, oldest) => [Math.min(oldest ?? Infinity, Date.now() - 10_000), Date.now()] },
           y: { range: (_, _least, most) => [0, Math.max(1, most * 1.1)] },
         },
         axes: [{ ...axis, size: 26, space: 90, values: (_, times) => times.map(clock) }, axis],
@@ -41,9 +41,12 @@ export function Chart({ title, points }: { title: string; points: [timeMS: numbe
     };
   }, []);
   useEffect(() => plot?.setData([points.map(([timeMS]) => timeMS), points.map(([, value]) => value)]));
+  const newest = points.at(-1)?.[1] ?? null;
   return (
     <div>
-      <h2>{title}</h2>
+      <h2>
+        {title}: <span class="figure">{newest === null ? "–" : count(newest)}</span>
+      </h2>
       <div ref={box} class="chart" role="img" aria-label={`${title} in the last two minutes. The table follows.`} />
       <details>
         <summary>As a table</summary>

@@ -1,6 +1,6 @@
 import { count, moment, money, plural } from "../common/format";
 import { State, Table } from "../common/parts";
-import { usePoll } from "../common/poll";
+import { sparingly, usePoll } from "../common/poll";
 import { type Api, groupBy, sum } from "./api";
 import { Claim, Unproved } from "./claim";
 import { Wallet } from "./wallet";
@@ -31,7 +31,7 @@ async function audit(api: Api) {
 }
 
 function Conservation({ api }: { api: Api }) {
-  const { value: shards, error } = usePoll("audit", 3000, () => audit(api));
+  const { value: shards, error } = usePoll("audit", sparingly, () => audit(api));
   if (!shards) return <Unproved promise={promise} error={error} />;
   const wrong = shards.filter((s) => !s.equal || s.unbalanced.length > 0);
   const alone = shards.some((s) => s.compared < 2);
@@ -66,7 +66,7 @@ function Conservation({ api }: { api: Api }) {
 }
 
 function OpenRounds({ api }: { api: Api }) {
-  const { value, error } = usePoll("open", 10_000, () => api.any("OperatorService/ListOpenRounds", {}));
+  const { value, error } = usePoll("open", sparingly, () => api.any("OperatorService/ListOpenRounds", {}));
   return (
     <>
       <h2>Open rounds{value && `: ${count(value.total)}`}</h2>
