@@ -6,7 +6,7 @@ import { type Game, procedures, type Wallet, type WalletChange } from "./schema.
 import { type Ask, Session } from "./session.js";
 import { Stream } from "./stream.js";
 import { first, within } from "./time.js";
-import { fromFrame, type Procedure, post, type RequestOf } from "./wire.js";
+import { fitting, fromFrame, type Procedure, post, type RequestOf } from "./wire.js";
 
 export interface PlayerConfig {
   /** The cluster's nodes. The first one is asked until they are measured. */
@@ -87,9 +87,13 @@ export class Player {
 
   /** Gives each operation of the wallet after a walletSeq once and in order, until the signal or a refusal. */
   async *changes(afterSeq: bigint, { signal }: Options = {}): AsyncGenerator<Applied<WalletChange> | NotApplied> {
-    for (let failures = 0; !signal?.aborted && !this.#closed.signal.aborted; ) {
+    const ended = () => signal?.aborted || this.#closed.signal.aborted;
+    let [head, turn] = [this.#nodes.inUse, 0];
+    for (let failures = 0; !ended(); ) {
+      // A watch stays where it is answered until play moves.
+      if (head !== this.#nodes.inUse) [head, turn] = [this.#nodes.inUse, 0];
       const order = this.#nodes.order(true);
-      const node = order[failures % order.length] as Node;
+      const node = order[turn % order.length] as Node;
       const request = { wallet: this.#config.wallet, afterSeq };
       const read = await within(watchLimitMS, [signal, this.#closed.signal], async (limit) => {
         if (failures > 0) await first([], Math.min(250 * failures, 5000), limit);
@@ -97,7 +101,9 @@ export class Player {
       });
       if (read.effect === "not_applied") return yield read;
       failures = read.effect === "applied" ? 0 : failures + 1;
+      if (failures > 0) turn++;
       for (const change of read.effect === "applied" ? read.value.changes : []) {
+        if (ended()) return;
         afterSeq = change.walletSeq;
         yield applied(change);
       }
@@ -180,10 +186,11 @@ export class Player {
     const stream = this.#streamTo(node);
     const body = stream && encode(`${procedure}Request`, request);
     if (!body) return this.#post(node, procedure, request, signal);
-    return fromFrame(procedure, await stream.ask(procedures[procedure].frame, body, signal));
+    return fitting(request, fromFrame(procedure, await stream.ask(procedures[procedure].frame, body, signal)));
   }
 
-  #post<P extends Procedure>(node: Node, procedure: P, request: RequestOf<P>, signal: AbortSignal) {
-    return post({ fetch: this.#config.fetch ?? fetch, url: node.url, token: this.#token }, procedure, request, signal);
+  async #post<P extends Procedure>(node: Node, procedure: P, request: RequestOf<P>, signal: AbortSignal) {
+    const to = { fetch: this.#config.fetch ?? fetch, url: node.url, token: this.#token };
+    return fitting(request, await post(to, procedure, request, signal));
   }
 }

@@ -13,7 +13,7 @@ export class Reader {
   constructor(public rest: Uint8Array) {}
 
   take(length: number): Uint8Array {
-    if (length > this.rest.length) throw new Error("a message is cut off");
+    if (length < 0 || length > this.rest.length) throw new Error("a message is cut off");
     const taken = this.rest.subarray(0, length);
     this.rest = this.rest.subarray(length);
     return taken;

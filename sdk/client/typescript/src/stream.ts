@@ -91,7 +91,8 @@ export class Stream {
       this.state = "open";
     } else if (type === frame.answer) {
       const id = Number(payload.varint());
-      this.#waiting.get(id)?.({ ok: payload.take(1)[0] === 0, body: payload.rest });
+      const [status = 0] = payload.take(1);
+      this.#waiting.get(id)?.(status > 1 ? undefined : { ok: status === 0, body: payload.rest });
       this.#waiting.delete(id);
     }
   }

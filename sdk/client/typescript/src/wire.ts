@@ -14,6 +14,12 @@ export function noAnswer(message: string): Unknown {
   return { effect: "unknown", code: "no_answer", message, hint: "Check the network, then repeat the same call." };
 }
 
+/** The draws depend on a step's number, so a node must not choose it. */
+export function fitting<T>(request: object, result: Result<T>): Result<T> {
+  const other = "step" in request && result.effect === "applied" && Object(result.value).step !== request.step;
+  return other ? noAnswer("the answer is of another step") : result;
+}
+
 /** Sends a request once. */
 export async function post<P extends Procedure>(
   to: { fetch: typeof globalThis.fetch; url: string; token: string },
