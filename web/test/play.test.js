@@ -57,6 +57,63 @@ test("an answer that the seed does not give is found", async (t) => {
   await page.unrouteAll({ behavior: "ignoreErrors" });
 });
 
+test("nothing is staked that was not asked for", async (t) => {
+  const page = await tab(t, { reducedMotion: "reduce" });
+  await page.addInitScript("delete self.WebTransport");
+  await page.route("**/edgereel.v1.PlayerService/Play", () => {});
+  await page.clock.install();
+  // Gives autoplay's timer its turn right after an event, before the next frame.
+  const lateInAutoplay = (selector, done) => async () => {
+    await page.clock.pauseAt((await page.evaluate("Date.now()")) + 600_000);
+    await page.locator(".auto").dispatchEvent("click");
+    await page.clock.runFor(499);
+    await page.evaluate("self.frame = requestAnimationFrame; requestAnimationFrame = () => 0");
+    await page.locator(selector).dispatchEvent("click");
+    await sees(page, done);
+    await page.clock.runFor(2000);
+    await page.evaluate("void (requestAnimationFrame = frame)");
+    await page.clock.resume();
+  };
+  const slips = {
+    "the second half of a double click in the lobby": () => page.locator(".spin").dispatchEvent("click", { detail: 2 }),
+    "a shortcut with the space bar": () => page.keyboard.press("Control+Space"),
+    "the space bar on a link": () => page.getByRole("link", { name: "Lobby" }).press("Space"),
+    "a held Enter": async () => {
+      await page.locator("h1").click();
+      await page.keyboard.down("Enter");
+      await page.locator(".spin").focus();
+      await page.keyboard.press("Enter");
+    },
+    "a late Stop": lateInAutoplay(".auto", /^Autoplay$/),
+    "leaving late": lateInAutoplay("[href='#lobby']", "Choose a game"),
+  };
+  await sit(page, link, "Quarry Falls");
+  for (const [name, slip] of Object.entries(slips)) {
+    await button(page, "Spin").waitFor();
+    await slip();
+    await page.evaluate("location.hash = 'quarry-falls'");
+    assert.equal(await button(page, "Spin").getAttribute("aria-disabled"), "false", name);
+  }
+});
+
+test("a second tab does not show the first one's round as its own", async (t) => {
+  const page = await tab(t, { reducedMotion: "reduce" });
+  const { wallet } = demo.players[0];
+  const session = async () =>
+    (await operate("GetWallet", { wallet })).wallet.sessions.find(({ game }) => game === "quarry-falls");
+  await sit(page, link, "Quarry Falls");
+  const other = await tab(t, { reducedMotion: "reduce" });
+  await sit(other, link, "Quarry Falls");
+  await button(page, "Spin").waitFor();
+  await spin(other);
+  // Changes come in order: who shows the deposit has heard of the spin.
+  await operate("Deposit", { wallet, transactionId: crypto.randomUUID(), amountMinor: 1, currency: "EUR" });
+  await rows(page, "Payments").waitFor();
+  const before = await session();
+  await spin(page);
+  assert.equal(Number((await session()).rounds), Number(before.rounds) + 1);
+});
+
 /** Stands between the browser and a node's UDP port. */
 async function firewall(t, node, passes) {
   const bound = async () => {

@@ -44,6 +44,25 @@ test("a return up to the cost is not celebrated", async () => {
   );
 });
 
+test("a round keeps its own cost and session", async () => {
+  const { Seat } = await load("play/seat");
+  const seat = new Seat({ changes: () => [] }, { walletSeq: 0n });
+  const shown = [];
+  const step = (round, costMinor) => {
+    const value = { round, costMinor, position: {} };
+    const session = { id: "s", play: () => ({ effect: "applied", value }) };
+    return seat.step(session, {}, 10n, (_, roundCostMinor) => {
+      shown.push(roundCostMinor);
+      session.id = "opened while the reels turned";
+    });
+  };
+  await step("begun before a reload", 0n);
+  await step("dearer than the lobby said", 20n);
+  await step("dearer than the lobby said", 0n);
+  assert.deepEqual(shown, [10n, 20n, 20n]);
+  assert.equal(String(seat.rounds.map((round) => [round.costMinor, round.sessionID])), "20,s,10,s");
+});
+
 test("amounts keep every digit", async () => {
   const { amount } = await load("common/format");
   assert.deepEqual(

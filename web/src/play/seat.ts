@@ -42,6 +42,9 @@ export class Seat {
   onChange = () => {};
 
   #newest: { walletSeq: bigint; balanceMinor: bigint };
+  /** The walletSeq of the wallet's last step, and of this page's last step in each session. */
+  #stepSeq = 0n;
+  readonly #ownSeq = new Map<Session, bigint>();
 
   constructor(
     readonly player: Player,
@@ -52,10 +55,20 @@ export class Seat {
     void this.#follow();
   }
 
-  /** Plays a step, and asks until its outcome is known. `show` has it before the balance gives it away. */
-  async step(session: Session, bet: Bet, show: (played?: PlayResponse) => Promise<void>): Promise<boolean> {
+  /**
+   * Plays a step, and asks until its outcome is known. `show` has it before the balance gives it away.
+   * The listed cost stands in where this page did not see the round begin.
+   */
+  async step(
+    session: Session,
+    bet: Bet,
+    listedCostMinor: bigint,
+    show: (played: PlayResponse | undefined, roundCostMinor: bigint) => Promise<void>,
+  ): Promise<boolean> {
     const [from, beganMS] = [this.player.node, performance.now()];
     this.#set({ busy: true, trouble: "", waitingSinceMS: beganMS });
+    // A step that another tab has played would be answered with that tab's round.
+    if ("mode" in bet && this.#stepSeq > (this.#ownSeq.get(session) ?? 0n)) await session.refresh();
     let result = await session.play(bet);
     while (result.effect === "unknown") {
       this.#set({
@@ -74,8 +87,9 @@ export class Seat {
       trouble: result.effect === "applied" ? "" : `Nothing was staked: ${explain(result)}`,
     });
     const played = result.effect === "applied" ? result.value : undefined;
-    await show(played);
-    if (played) this.#record(session, { bet, played });
+    const round = played && this.#roundOf(session, played, listedCostMinor);
+    await show(played, round?.costMinor ?? 0n);
+    if (round) this.#record(round, { bet, played });
     this.#set({ busy: false });
     return played !== undefined && !played.incident;
   }
@@ -86,21 +100,24 @@ export class Seat {
     this.#set({ busy: false });
   }
 
-  #record(session: Session, step: Step): void {
-    const { played } = step;
-    let round = this.rounds.find(({ id }) => id === played.round);
-    if (!round) {
-      round = {
+  #roundOf(session: Session, played: PlayResponse, listedCostMinor: bigint): Round {
+    return (
+      this.rounds.find(({ id }) => id === played.round) ?? {
         id: played.round,
         session,
         sessionID: session.id,
         steps: [],
-        costMinor: played.costMinor,
+        costMinor: played.costMinor || listedCostMinor,
         winMinor: 0n,
         open: true,
-      };
-      this.rounds = [round, ...this.rounds].slice(0, kept);
-    }
+      }
+    );
+  }
+
+  #record(round: Round, step: Step): void {
+    const { played } = step;
+    if (!this.rounds.includes(round)) this.rounds = [round, ...this.rounds].slice(0, kept);
+    this.#ownSeq.set(round.session, played.position.walletSeq);
     round.steps.push(step);
     round.winMinor = played.roundWinMinor;
     round.open = played.roundOpen;
@@ -117,6 +134,7 @@ export class Seat {
       if (change.effect !== "applied") return this.#set({ trouble: explain(change) });
       const { value } = change;
       if (value.kind !== "play" && value.changeMinor !== 0n) this.payments = [value, ...this.payments].slice(0, kept);
+      if (value.kind === "play" || value.kind === "incident") this.#stepSeq = value.walletSeq;
       this.#saw(value);
       if (!this.busy) this.#set({});
     }

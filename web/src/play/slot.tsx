@@ -1,5 +1,5 @@
 import type { Bet, Game, PlayResponse, Session } from "@edgereel/client";
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { amount, money } from "../common/format";
 import { Connection } from "./connection";
 import { outcomeOf } from "./outcome";
@@ -23,6 +23,7 @@ function stakesOf(game: Game): bigint[] {
 export function Slot({ seat, game, session }: { seat: Seat; game: Game; session: Session }) {
   const canvas = useRef<HTMLCanvasElement>(null);
   const reels = useRef<Reels | null>(null);
+  const clicked = useRef(false);
   const [wager, setWager] = useState({ mode: game.modes[0]?.name ?? "", stakeMinor: stakesOf(game)[0] ?? 0n });
   const [choice, setChoice] = useState(0);
   const [autoLeft, setAutoLeft] = useState(0);
@@ -47,9 +48,9 @@ export function Slot({ seat, game, session }: { seat: Seat; game: Game; session:
   /** The next step, where the player has nothing to decide. */
   const plain = bets.length === 1 && choices === 0 ? bets[0]?.[1] : undefined;
 
-  const show = async (played?: PlayResponse) => {
+  const show = async (played: PlayResponse | undefined, costMinor: bigint) => {
     const presentation = played && readPresentation(game.id, played.presentation);
-    const next = played ? outcomeOf(played, costOf(round ?? wager), seat.wallet) : { text: "Not played", won: false };
+    const next = played ? outcomeOf(played, costMinor, seat.wallet) : { text: "Not played", won: false };
     await reels.current?.stop(presentation?.screens ?? [], next.won);
     if (!played) await session.refresh();
     setShown(presentation ?? shown);
@@ -60,7 +61,7 @@ export function Slot({ seat, game, session }: { seat: Seat; game: Game; session:
     if (seat.busy || !bet) return;
     reels.current?.spin();
     setOutcome({ text: "", won: false });
-    const played = await seat.step(session, bet, show);
+    const played = await seat.step(session, bet, costOf(round ?? wager), show);
     setAutoLeft((left) => (played ? Math.max(0, left - Number(!session.openRound)) : 0));
   };
 
@@ -71,17 +72,26 @@ export function Slot({ seat, game, session }: { seat: Seat; game: Game; session:
   useLayoutEffect(() => {
     if (!seat.busy) setRound(session.openRound);
     const press = (event: KeyboardEvent) => {
-      if (event.code !== "Space" || (event.target as Element).closest("button, select, .table")) return;
+      if (event.key === "Enter" && event.repeat) event.preventDefault(); // it would click again and again
+      if (event.code !== "Space" || (event.target as Element).closest("a, button, select, .table")) return;
+      if (event.ctrlKey || event.altKey || event.metaKey || event.shiftKey) return;
       event.preventDefault();
       if (!event.repeat) void step(plain);
     };
     addEventListener("keydown", press);
     return () => removeEventListener("keydown", press);
   });
-  useEffect(() => {
+  // useEffect would clear the timer a frame after Stop, and it could fire before that.
+  useLayoutEffect(() => {
     const timer = autoLeft > 0 && !seat.busy ? setTimeout(() => step(plain), autoPauseMS) : 0;
     return () => clearTimeout(timer);
   }, [autoLeft, seat.busy, round]);
+
+  /** A double click in the lobby may end on a button that has just appeared. */
+  const dropStrayClick = (event: MouseEvent) => {
+    clicked.current ||= event.detail < 2;
+    if (!clicked.current) event.stopPropagation();
+  };
 
   const grid = shown?.screens.at(-1)?.grid;
   const fixed = round !== undefined || autoLeft > 0;
@@ -102,7 +112,7 @@ export function Slot({ seat, game, session }: { seat: Seat; game: Game; session:
         {outcome.text}
         {outcome.text && shown?.feature && <small> · {shown.feature}</small>}
       </p>
-      <div class="controls">
+      <div class="controls" onClickCapture={dropStrayClick}>
         <p class="balance">
           Balance <b class="figure">{money(seat.balanceMinor, seat.wallet)}</b>
         </p>

@@ -34,7 +34,13 @@ export async function verify(player: Player, { session, sessionID, steps }: Roun
   const order = reveal.committedFirst
     ? "The seed was fixed before yours was drawn."
     : "The session is older than this page, so the order of the seeds is not checked.";
-  return { tone: "good", seed, text: `Verified in this browser: same draws, same screen, same win. ${order}` };
+  // The draws depend on both, and this page cannot know them ahead.
+  const trusted = "Round number and game version are as the node named them.";
+  return {
+    tone: "good",
+    seed,
+    text: `Verified in this browser: same draws, same screen, same win. ${order} ${trusted}`,
+  };
 }
 
 interface Computed {
