@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"sync"
+	"sync/atomic"
 
 	"github.com/quic-go/quic-go"
 	"github.com/quic-go/quic-go/http3"
@@ -25,7 +27,7 @@ type BrowserConfig struct {
 	Serve func(ctx context.Context, session *WebSession)
 }
 
-type quicConnKey struct{}
+type webSessionKey struct{}
 
 // ServeBrowsers starts serving. It cannot share the public address: a WebTransport server
 // sends no GOAWAY, which HTTP/3 clients need when a node drains. It announces no HTTP/3,
@@ -41,31 +43,66 @@ func ServeBrowsers(cfg BrowserConfig) (*Public, error) {
 		Config: &webtransport.Config{MaxIncomingStreams: 4, MaxIncomingUniStreams: 1, MaxIncomingData: 1 << 20},
 	}
 	p.h3.IdleTimeout = p.cfg.HeaderTimeout // a connection without a session has no use
+	b := &browsers{public: p, server: server, serve: cfg.Serve}
+	p.h3.Handler = b
 	p.h3.ConnContext = func(ctx context.Context, conn *quic.Conn) context.Context {
-		return context.WithValue(ctx, quicConnKey{}, conn)
+		s, _ := b.sessions.Load(conn)
+		return context.WithValue(ctx, webSessionKey{}, s)
 	}
-	p.h3.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path != WebTransportPath {
-			http.Error(w, "UDP serves only WebTransport here, at "+WebTransportPath, http.StatusNotFound)
-			return
-		}
-		session, err := server.Upgrade(w, r)
-		if err != nil {
-			http.Error(w, err.Error(), http.StatusForbidden)
-			return
-		}
-		s := &WebSession{session, r.Context().Value(quicConnKey{}).(*quic.Conn)}
-		defer s.Close(codeDone, "")
-		cfg.Serve(session.Context(), s)
-	})
-	p.start(server.ServeQUICConn, p.limit(cfg.Public.Handler))
+	p.start(b.serveConn, p.limit(cfg.Public.Handler))
 	return p, nil
+}
+
+// browsers is the UDP side of their address.
+type browsers struct {
+	public   *Public
+	server   *webtransport.Server
+	serve    func(context.Context, *WebSession)
+	sessions sync.Map // *WebSession by *quic.Conn
+}
+
+// serveConn returns when a connection and its session are over.
+func (b *browsers) serveConn(conn *quic.Conn) error {
+	if !b.public.admitWeb() {
+		return http.ErrServerClosed
+	}
+	defer b.public.web.Done()
+	s := &WebSession{conn: conn}
+	b.sessions.Store(conn, s)
+	defer b.sessions.Delete(conn)
+	defer s.served.Wait()
+	return b.server.ServeQUICConn(conn)
+}
+
+// ServeHTTP opens the session of a connection.
+func (b *browsers) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Path != WebTransportPath {
+		http.Error(w, "UDP serves only WebTransport here, at "+WebTransportPath, http.StatusNotFound)
+		return
+	}
+	s := r.Context().Value(webSessionKey{}).(*WebSession)
+	if s.asked.Swap(true) {
+		http.Error(w, "a session needs a connection of its own", http.StatusTooManyRequests)
+		return
+	}
+	var err error
+	if s.session, err = b.server.Upgrade(w, r); err != nil {
+		http.Error(w, err.Error(), http.StatusForbidden)
+		return
+	}
+	// On a new goroutine an idle session keeps neither the request nor this deep stack.
+	s.served.Go(func() {
+		defer s.Close(codeDone, "")
+		b.serve(s.session.Context(), s)
+	})
 }
 
 // WebSession is a WebTransport session. It has its connection to itself.
 type WebSession struct {
 	session *webtransport.Session
 	conn    *quic.Conn
+	asked   atomic.Bool
+	served  sync.WaitGroup
 }
 
 // AcceptStream waits for the browser's next stream.

@@ -56,7 +56,7 @@ func (cfg *PublicConfig) setDefaults() {
 	}
 }
 
-// Public serves one handler over HTTP/3 and HTTP/2. The mutex guards conns.
+// Public serves one handler over HTTP/3 and HTTP/2. The mutex guards conns and closing.
 type Public struct {
 	cfg  PublicConfig
 	h3   *http3.Server
@@ -64,8 +64,11 @@ type Public struct {
 	done chan struct{}
 	err  error // why TCP serving stopped; set before done is closed
 
-	mu    sync.Mutex
-	conns opened.Set[*Conn]
+	mu      sync.Mutex
+	conns   opened.Set[*Conn]
+	closing bool
+	// web counts the connections of WebTransport: h3 neither refuses nor awaits them.
+	web sync.WaitGroup
 }
 
 // ServePublic starts serving. Client certificates are not asked for: the
@@ -133,6 +136,16 @@ func (p *Public) serveH3(conn *Conn, serve func(*quic.Conn) error) {
 	}
 }
 
+// admitWeb counts one more connection of WebTransport, unless Shutdown has begun.
+func (p *Public) admitWeb() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.closing {
+		p.web.Add(1)
+	}
+	return !p.closing
+}
+
 // limit bounds size and time of a request's body.
 func (p *Public) limit(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -156,6 +169,9 @@ func (p *Public) announce(next http.Handler) http.Handler {
 // Shutdown takes no new requests, lets those running end until ctx does, then
 // ends them. HTTP/3 clients are told by GOAWAY.
 func (p *Public) Shutdown(ctx context.Context) error {
+	p.mu.Lock()
+	p.closing = true
+	p.mu.Unlock()
 	stop := context.AfterFunc(ctx, func() { p.closeConns() })
 	defer stop()
 	var work sync.WaitGroup
@@ -171,6 +187,7 @@ func (p *Public) Shutdown(ctx context.Context) error {
 	work.Wait()
 	<-p.done
 	p.closeConns()
+	p.web.Wait()
 	if err := errors.Join(append(errs[:], p.err)...); err != nil {
 		return fmt.Errorf("shut down public address: %w", err)
 	}
