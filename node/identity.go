@@ -45,15 +45,20 @@ func (i *identity) load() (*transport.Credentials, error) {
 		return nil, fmt.Errorf("the certificate %s is for node %s in %s: issue one for %s in %s, or correct identity.cert",
 			i.cfg.Identity.Cert, id.Node, id.Region, i.cfg.Node, i.cfg.Region)
 	}
+	i.metrics.CertificateExpires(creds.NotAfter())
+	return creds, nil
+}
+
+// loadForBrowsers takes the certificate that browsers see from its files.
+func (i *identity) loadForBrowsers() error {
 	if b := i.cfg.Browser; b.Address != "" {
 		pair, err := loadPair(b.Cert, b.Key)
 		if err != nil {
-			return nil, fmt.Errorf("load browser.cert %s and browser.key %s: %w", b.Cert, b.Key, err)
+			return fmt.Errorf("load browser.cert %s and browser.key %s: %w", b.Cert, b.Key, err)
 		}
 		i.forBrowsers.Store(&pair)
 	}
-	i.metrics.CertificateExpires(creds.NotAfter())
-	return creds, nil
+	return nil
 }
 
 func loadPair(certFile, keyFile string) (tls.Certificate, error) {
@@ -67,12 +72,17 @@ func loadPair(certFile, keyFile string) (tls.Certificate, error) {
 
 // Reload takes the certificate, its key and the trusted authorities from their files
 // again. New connections use them at once; open ones whose peer is no longer trusted
-// end. On an error the node goes on with what it had.
+// end. The certificate for browsers is taken too. Of one that fails, the node keeps what it had.
 func (n *Node) Reload() error { return n.identity.reload() }
 
 func (i *identity) reload() error {
 	i.reloading.Lock()
 	defer i.reloading.Unlock()
+	// Neither waits for the other: they have different issuers (PROTOCOL 27).
+	return errors.Join(i.reloadOwn(), i.loadForBrowsers())
+}
+
+func (i *identity) reloadOwn() error {
 	creds, err := i.load()
 	if err != nil {
 		return fmt.Errorf("take new certificates: %w", err)
@@ -87,7 +97,10 @@ func (i *identity) reload() error {
 
 // identityFiles are the contents of the files. They are compared as a whole, because
 // files that are mounted or linked change in many ways.
-type identityFiles [5]string
+type identityFiles [ownFiles + 2]string
+
+// ownFiles come first; the others are those for browsers.
+const ownFiles = 3
 
 func (i *identity) read() (files identityFiles) {
 	for k, path := range []string{i.cfg.Identity.CA, i.cfg.Identity.Cert, i.cfg.Identity.Key, i.cfg.Browser.Cert, i.cfg.Browser.Key} {
@@ -95,7 +108,7 @@ func (i *identity) read() (files identityFiles) {
 			continue
 		}
 		content, err := os.ReadFile(path)
-		if err != nil {
+		if err != nil && k < ownFiles {
 			return identityFiles{} // it is being replaced, perhaps
 		}
 		files[k] = string(content)

@@ -79,7 +79,7 @@ func (n *Node) startTransport() error {
 	n.identity = &identity{cfg: &n.cfg, endpoints: &n.endpoints, metrics: n.tel.Metrics, now: n.now, log: n.log}
 	before := n.identity.read()
 	creds, err := n.identity.load()
-	if err != nil {
+	if err = joinErr(err, n.identity.loadForBrowsers()); err != nil {
 		return err
 	}
 	mesh := transport.EndpointConfig{
@@ -283,6 +283,8 @@ func (n *Node) startStreams(g *gateway.Gateway, calls http.Handler) error {
 	}
 	err = n.startBrowsers(g, calls) // it closes after the streams, which say their goaway over it
 	n.onClose("play streams", func() error {
+		n.streams.Drain()
+		g.EndWatches() // or every address would wait for them, and then cut them off
 		ctx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
 		defer cancel()
 		if err := n.streams.Shutdown(ctx); err != nil && !errors.Is(err, context.DeadlineExceeded) {

@@ -90,8 +90,9 @@ type Config struct {
 
 // Gateway answers players and operators.
 type Gateway struct {
-	cfg   Config
-	rates *rates
+	cfg     Config
+	rates   *rates
+	watches *watches
 	// server has every procedure with its interceptors, however a call came
 	// here; handler is the way over HTTP.
 	server  *connect.Server
@@ -100,7 +101,7 @@ type Gateway struct {
 
 // New makes a gateway.
 func New(cfg Config) *Gateway {
-	g := &Gateway{cfg: cfg, rates: newRates(cfg.RatePerSecond, cfg.Burst, cfg.Now)}
+	g := &Gateway{cfg: cfg, rates: newRates(cfg.RatePerSecond, cfg.Burst, cfg.Now), watches: newWatches()}
 	g.server = g.serve()
 	g.handler = crossOrigin(cfg.AllowedOrigins, g.authenticate(api.Handler(g.server)))
 	return g
