@@ -34,6 +34,7 @@ func TestAuthorize_EveryProcedure(t *testing.T) {
 	for _, p := range api.Procedures() {
 		d := newDoor(t, func(cfg *gateway.Config) {
 			cfg.Studio, cfg.RatePerSecond, cfg.Burst = edgereelv1connect.UnimplementedStudioServiceHandler{}, 1e6, 1e6
+			cfg.Telemetry = edgereelv1connect.UnimplementedTelemetryServiceHandler{}
 		})
 		if text := d.ask(t, p.Path, ""); !strings.Contains(text, "not_applied: token_") || len(d.shards.calls) > 0 {
 			t.Errorf("%s by nobody: %s", p.Path, text)
@@ -53,7 +54,7 @@ func TestAuthorize_EveryProcedure(t *testing.T) {
 		}
 		d.now = d.now.Add(2 * time.Hour)
 		switch text := d.ask(t, p.Path, tokens[p.Roles[0]]); {
-		case p.Roles[0] == token.RolePlayer:
+		case p.Roles[0] == token.RolePlayer && p.Path != edgereelv1connect.LobbyServiceGetModuleProcedure: // it names no wallet
 			if !strings.Contains(text, "wrong_wallet") {
 				t.Errorf("%s for no wallet: %s", p.Path, text)
 			}

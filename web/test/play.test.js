@@ -165,6 +165,10 @@ test("play goes on when the player's region is killed", async (t) => {
   const { wallet } = demo.players[0];
   const deposit = (amountMinor) =>
     operate("Deposit", { wallet, transactionId: crypto.randomUUID(), amountMinor, currency: "EUR" });
+  // Only the wallet's home answers probes, so the kill takes the player's node and his shard's leader.
+  await page.route(/(us-east|ap-south).*GetWallet/, (route) =>
+    route.request().postDataJSON().stale ? route.abort() : route.continue(),
+  );
   await page.goto(link);
   await sees(page, "Choose a game");
   await audit(page, "lobby");
@@ -187,7 +191,7 @@ test("play goes on when the player's region is killed", async (t) => {
   await button(page, `Kill ${region}`).click();
   await Promise.all([page.waitForResponse("**/dev/kill/*"), button(page, `Really kill ${region}`).click()]);
   const [after] = await Promise.all([spin(page), deposit(202)]);
-  t.diagnostic(`the spin after the kill took ${after.tookMS} ms`);
+  t.diagnostic(`the spin after the kill of ${node} took ${after.tookMS} ms`);
   assert.notEqual(after.node, node);
   await ontoStream(page);
   await deposit(303);
