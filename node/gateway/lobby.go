@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"go.opentelemetry.io/otel/trace"
+
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
@@ -72,6 +74,7 @@ func (g *Gateway) EndWatches() { g.watches.end() }
 type lobby struct{ *Gateway }
 
 func (l *lobby) WatchWallet(ctx context.Context, req *edgereelv1.WatchWalletRequest) (*edgereelv1.WatchWalletResponse, error) {
+	trace.SpanFromContext(ctx).SetName("watch") // its waiting is no latency of the gateway
 	if req.GetAfterSeq() > math.MaxInt64 {
 		return nil, invalid("after_seq is no sequence of a wallet")
 	}

@@ -72,21 +72,23 @@ export function Games({ api }: { api: Api }) {
       <Table
         label="Return to player"
         head={["Release", "Mode", "#Declared", "#Live", "#Band", "Verdict", "#Rounds", "#Incidents"]}
-        rows={modes.map((m) => [
-          `${m.release} ${m.name}`,
-          m.release,
-          m.name,
-          percent(m.rtp),
-          m.rounds > 0 ? percent(m.live) : "–",
-          m.band === undefined ? "–" : `± ${percent(m.band)}`,
-          m.band === undefined ? (
-            <State tone="none">{m.rounds < leastRounds ? "too few rounds" : "no deviation known"}</State>
-          ) : (
-            <State tone={m.outside ? "held" : "good"}>{m.outside ? "outside" : "inside"}</State>
-          ),
-          count(m.rounds),
-          count(m.incidents),
-        ])}
+        rows={modes
+          .toSorted((a, b) => Math.sign(b.rounds) - Math.sign(a.rounds))
+          .map((m) => [
+            `${m.release} ${m.name}`,
+            m.release,
+            m.name,
+            percent(m.rtp),
+            m.rounds > 0 ? percent(m.live) : "–",
+            m.band === undefined ? "–" : `± ${percent(m.band)}`,
+            m.band === undefined ? (
+              <State tone="none">{m.rounds < leastRounds ? "too few rounds" : "no deviation known"}</State>
+            ) : (
+              <State tone={m.outside ? "held" : "good"}>{m.outside ? "outside" : "inside"}</State>
+            ),
+            count(m.rounds),
+            count(m.incidents),
+          ])}
       />
       <p class="quiet">
         The band is {deviations} standard errors wide on each side, from {count(leastRounds)} rounds on. One rare win

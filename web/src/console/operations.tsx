@@ -47,7 +47,9 @@ export function Operations({ api }: { api: Api }) {
     .flatMap(({ node, events }) => events.map((event) => ({ ...event, node })))
     .sort((a, b) => Number(b.timeMs) - Number(a.timeMs));
   const spans = answers.flatMap((answer) => answer.spans).sort((a, b) => Number(b.startUs) - Number(a.startUs));
-  const traces = groupBy(spans, (span) => span.trace).filter(([, all]) => all.some(({ name }) => name === "commit"));
+  const traces = groupBy(spans, (span) => span.trace).filter(([, all]) =>
+    ["gateway", "commit"].every((stage) => all.some(({ name }) => name === stage)),
+  );
   return (
     <>
       <Claim promise={promise} tone={answers.length < api.site.nodes.length ? "held" : "good"}>

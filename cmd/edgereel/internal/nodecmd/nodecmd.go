@@ -121,7 +121,7 @@ func RunWith(ctx context.Context, o Options, open Open) error {
 		return err
 	}
 	if ctx.Err() != nil {
-		return nil //nolint:nilerr // a planned stop; the next start takes the fresh copy
+		return nil // a planned stop; the next start takes the fresh copy
 	}
 	// Only once: a fresh copy that differs again needs a person.
 	return p.run(ctx, 0)
