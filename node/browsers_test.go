@@ -74,7 +74,7 @@ func (l webLink) Close(uint64, string) { _ = l.session.CloseWithError(0, "") }
 func (c *cluster) browse(t *testing.T, i int, origin string) (*play.Client, error) {
 	t.Helper()
 	dialer := &webtransport.Transport{TLSClientConfig: c.trust()}
-	_, session, err := dialer.Dial(t.Context(), c.configs[i].Self().Browser+transport.WebTransportPath, http.Header{"Origin": {origin}}) //nolint:bodyclose // it is the session
+	_, session, err := dialer.Dial(t.Context(), c.configs[i].Self().Browser+transport.WebTransportPath, http.Header{"Origin": {origin}})
 	if err != nil {
 		return nil, err
 	}

@@ -61,7 +61,7 @@ func (b *browserAddress) open(sessions int) (got int) {
 	pooling := &webtransport.Transport{Config: &webtransport.Config{MaxIncomingData: 1 << 20}}
 	client, err := pooling.NewClientConn(conn)
 	for ; err == nil && got < sessions; got++ {
-		if _, _, err := client.Dial(testContext(b.t), "https://localhost"+WebTransportPath, nil); err != nil { //nolint:bodyclose // it is the session
+		if _, _, err := client.Dial(testContext(b.t), "https://localhost"+WebTransportPath, nil); err != nil {
 			break
 		}
 		<-b.began

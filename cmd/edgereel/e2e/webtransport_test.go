@@ -200,7 +200,7 @@ func (b *webBench) overStream(token string) webWay {
 	dialer := &webtransport.Transport{
 		TLSClientConfig: b.trust, QUICConfig: &quic.Config{EnableDatagrams: true, EnableStreamResetPartialDelivery: true, KeepAlivePeriod: 15 * time.Second},
 	}
-	_, session, err := dialer.Dial(ctx, b.node.Self().Browser+transport.WebTransportPath, nil) //nolint:bodyclose // it is the session
+	_, session, err := dialer.Dial(ctx, b.node.Self().Browser+transport.WebTransportPath, nil)
 	b.must(err)
 	stream, err := session.OpenStreamSync(ctx)
 	b.must(err)
