@@ -40,7 +40,13 @@ test("50 nodes stay usable", async (t) => {
     region: `region-${i % 10}`,
     url: `${origin}/many/${i}`,
   }));
-  const members = many.map(({ name, region }, i) => ({ node: name, region, state: "alive", roundTripUs: 4000 * i }));
+  const members = many.map(({ name, region }, i) => ({
+    node: name,
+    region,
+    state: "alive",
+    leads: [],
+    roundTripUs: 4000 * i,
+  }));
   const page = await tab(t);
   let real;
   await page.route("**/nodes.json", (route) => route.fulfill({ json: { dev: true, cluster: "large", nodes: many } }));

@@ -91,3 +91,122 @@ test("rates and quantiles survive a node's restart", async () => {
   assert.equal(quantileMS(rates(at(0, 50, 50), at(2000, 50, 60), "h"), 0.5), 1.5);
   assert.equal(total(rates(at(0, 50, 50), at(2000, 4, 4), "h")), 2);
 });
+
+/** Opens a page of the console on nodes named by letters. answer gives undefined for a silent node. */
+async function open(t, page, names, answer, roles = ["auditor"]) {
+  const [{ text }] = buildSync({
+    stdin: {
+      contents: `export * from "./src/console/${page.toLowerCase()}"; export * from "./src/console/api"; export * from "./test/hooks"`,
+      resolveDir: ".",
+    },
+    alias: { "preact/hooks": "./test/hooks.js" },
+    loader: { ".css": "empty" },
+    bundle: true,
+    globalName: "made",
+    write: false,
+  }).outputFiles;
+  const made = new Function(`${text}; return made`)();
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  t.mock.method(globalThis, "fetch", async (url) => {
+    const body = await answer(url[0], url.split("/").at(-1));
+    return { ok: !body.message, json: async () => body };
+  });
+  const nodes = [...names].map((name) => ({ name, region: name, url: name }));
+  const api = new made.Api({ nodes }, `.${btoa(JSON.stringify({ roles }))}`);
+  return async () => {
+    made.draw(made[page], { api });
+    await new Promise(setImmediate);
+    return made.draw(made[page], { api });
+  };
+}
+
+/** What nodes answer. Each shard is its voters' letters; the first that is alive leads. */
+function cluster({ names = "abc", shards = ["abc"], silent = "", dead = "", untold, replica = () => ({}) }) {
+  const all = shards.map((letters, i) => ({
+    shard: i + 1,
+    voters: [...letters],
+    leader: [...letters].find((n) => !dead.includes(n)),
+  }));
+  const members = [...names].map((node) => ({
+    node,
+    region: node,
+    state: dead.includes(node) ? "dead" : "alive",
+    roles: [String(shards).includes(node) ? "voter" : "edge"],
+    leads: all.filter((s) => s.leader === node).map((s) => s.shard),
+  }));
+  const head = {
+    term: "2",
+    appliedIndex: "9",
+    shardSeq: "9",
+    lag: "0",
+    shardHash: "h",
+    sums: [],
+    wallets: "1",
+    openRounds: "0",
+  };
+  const tallies = [{ version: "1", mode: "m", rounds: "10000", incidents: "0", returnX1000000: "9600000000" }];
+  const release = {
+    version: "1",
+    state: "live",
+    module: "",
+    parSheet: "p",
+    history: [],
+    modes: [{ name: "m", rtp: "0.96" }],
+  };
+  const answer = (node, procedure) => {
+    if ((silent + dead).includes(node)) return undefined;
+    if (procedure === "ListReleases") return { releases: [release] };
+    if (procedure === "GetBlob") return { data: btoa('{"modes":[{"name":"m","sd":"3"}]}'), size: "33" };
+    if (procedure === "GetRelease")
+      return { shards: all.filter((s) => s.leader && s.shard !== untold).map(({ shard }) => ({ shard, tallies })) };
+    const own = all.filter((s) => s.voters.includes(node)).map((s) => ({ ...head, ...s, ...replica(node, s.shard) }));
+    return { node, region: node, members, shards: own };
+  };
+  return [names, answer];
+}
+
+const [two, apart] = [{ shards: ["abc", "bca"] }, { names: "abcdef", shards: ["abc", "def"] }];
+for (const [page, when, setup, tone, text = /./] of [
+  ...["Regions", "Money", "Games"].flatMap((page) => [
+    [page, "all answer", apart, "good"],
+    [page, "an edge node is dead", { names: "abcde", dead: "e" }, "good"],
+    [page, "all keepers of a shard are dead", { ...apart, dead: "def" }, "held"],
+  ]),
+  ["Regions", "all keepers of a shard are silent", { ...apart, silent: "def" }, "held"],
+  ["Regions", "two of three are silent", { silent: "bc" }, "held"],
+  ["Regions", "two of three are dead", { dead: "bc" }, "act"],
+  ["Regions", "there is one node", { names: "a", shards: ["a"] }, "held"],
+  ["Regions", "a dead node is named leader", { dead: "a", replica: () => ({ leader: "a" }) }, "held", /0 of 1 shards/],
+  ["Regions", "only an old term has a leader", { replica: (n) => n !== "a" && { term: "3", leader: "" } }, "held"],
+  [
+    "Regions",
+    "one of five replicas differs",
+    { names: "abcde", shards: ["abcde"], replica: (n) => n === "e" && { trouble: "differs" } },
+    "act",
+  ],
+  ["Money", "one of three is dead", { dead: "c" }, "good", /sum to 0.*same chain/],
+  ["Money", "a shard has only empty replicas", { ...two, replica: (_, s) => s === 2 && { shardSeq: "0" } }, "held"],
+  ["Games", "a tally is missing", { ...two, untold: 2 }, "held", /^(?!.*\[good\])/],
+  ["Games", "the token cannot list shards", { ...two, untold: 2, roles: ["studio"] }, "none", /^(?!.*\[good\])/],
+]) {
+  test(`${page} is ${tone} when ${when}`, async (t) => {
+    const shown = await (await open(t, page, ...cluster(setup), setup.roles))();
+    assert.equal(shown.match(/\[(\w+)\]/)[1], tone, shown);
+    assert.match(shown, text);
+  });
+}
+
+test("an expired token calls no node down", async (t) => {
+  const read = await open(t, "Regions", "abc", () => ({ message: "not_applied: token_expired: too old" }));
+  assert.match(await read(), /\[held\]too old(?!.*down)/);
+});
+
+test("figures go while the next answer hangs", async (t) => {
+  let [names, answer] = cluster({});
+  const read = await open(t, "Games", names, (...call) => answer(...call));
+  assert.match(await read(), /\[good\]/);
+  answer = () => new Promise(() => {});
+  t.mock.timers.tick(5000);
+  t.mock.timers.tick(10_000);
+  assert.doesNotMatch(await read(), /\[good\]/);
+});

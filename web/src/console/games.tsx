@@ -3,6 +3,7 @@ import { State, Table } from "../common/parts";
 import { usePoll } from "../common/poll";
 import { type Api, sum } from "./api";
 import { Claim, Unproved } from "./claim";
+import { leftOut } from "./coverage";
 import type { Release } from "./schema";
 
 const promise = "A game returns what its sheet declares";
@@ -41,6 +42,7 @@ async function returnsOf(api: Api, { game, version, modes, parSheet }: Release) 
     const outside = band !== undefined && Math.abs(live - Number(rtp)) > band;
     return {
       release: `${game} ${version}`,
+      shards,
       name,
       rtp,
       rounds,
@@ -53,20 +55,33 @@ async function returnsOf(api: Api, { game, version, modes, parSheet }: Release) 
 }
 
 export function Games({ api }: { api: Api }) {
+  const auditor = api.roles.includes("auditor");
   const { value, error } = usePoll("releases", 5000, async () => {
     const { releases } = await api.any("StudioService/ListReleases", {});
     const played = releases.filter(({ state }) => state === "live" || state === "canary");
-    return { releases, modes: (await Promise.all(played.map((release) => returnsOf(api, release)))).flat() };
+    const [returns, statuses] = await Promise.all([
+      Promise.all(played.map((release) => returnsOf(api, release))),
+      // GetRelease leaves out a shard without a leader. Only an auditor can ask which shards there are.
+      auditor ? api.each("ClusterService/Status").catch(() => []) : undefined,
+    ]);
+    return {
+      releases,
+      modes: returns.flat().map((m) => ({ ...m, gap: statuses && leftOut(api, statuses, m.shards) })),
+    };
   });
   if (!value) return <Unproved promise={promise} error={error} />;
   const { releases, modes } = value;
+  const gap = modes.find((m) => m.gap)?.gap;
   const [judged, outside] = [modes.filter((m) => m.band !== undefined), modes.filter((m) => m.outside)];
   return (
     <>
-      <Claim promise={promise} tone={outside.length > 0 ? "held" : judged.length > 0 ? "good" : "none"}>
+      <Claim
+        promise={promise}
+        tone={outside.length > 0 || gap ? "held" : judged.length > 0 && auditor ? "good" : "none"}
+      >
         {plural(sum(modes.map((m) => m.rounds)), "round")} so far. Of {plural(modes.length, "mode")}:{" "}
         {judged.length - outside.length} inside the band, {outside.length} outside, {modes.length - judged.length} not
-        judged yet.
+        judged yet. {auditor ? gap : "Only an auditor sees whether every shard is counted."}
       </Claim>
       <h2>Return to player</h2>
       <Table
@@ -84,7 +99,9 @@ export function Games({ api }: { api: Api }) {
             m.band === undefined ? (
               <State tone="none">{m.rounds < leastRounds ? "too few rounds" : "no deviation known"}</State>
             ) : (
-              <State tone={m.outside ? "held" : "good"}>{m.outside ? "outside" : "inside"}</State>
+              <State tone={m.outside ? "held" : auditor && !m.gap ? "good" : "none"}>
+                {m.outside ? "outside" : "inside"}
+              </State>
             ),
             count(m.rounds),
             count(m.incidents),

@@ -3,18 +3,21 @@ import { State, Table } from "../common/parts";
 import { sparingly, usePoll } from "../common/poll";
 import { type Api, groupBy, sum } from "./api";
 import { Claim, Unproved } from "./claim";
+import { leftOut } from "./coverage";
 import { Wallet } from "./wallet";
 
 const promise = "No cent is created or lost";
 
 /** Compares the replicas of each shard at the newest sequence that all of them have. */
 async function audit(api: Api) {
-  const heads = (await api.each("AuditService/GetShards")).flatMap(({ node, shards }) =>
-    shards.map((head) => ({ ...head, node })),
-  );
+  const [answers, statuses] = await Promise.all([
+    api.each("AuditService/GetShards"),
+    api.each("ClusterService/Status").catch(() => []),
+  ]);
+  const heads = answers.flatMap(({ node, shards }) => shards.map((head) => ({ ...head, node })));
   const founded = heads.filter((head) => head.shardSeq !== "0").sort((a, b) => a.shard - b.shard);
   if (founded.length === 0) throw new Error("No node with a replica answers.");
-  return Promise.all(
+  const shards = await Promise.all(
     groupBy(founded, (head) => head.shard).map(async ([shard, replicas]) => {
       const oldest = replicas.reduce((a, b) => (BigInt(b.shardSeq) < BigInt(a.shardSeq) ? b : a));
       const { shardSeq } = oldest;
@@ -28,19 +31,22 @@ async function audit(api: Api) {
       return { ...oldest, compared: hashes.length, equal: new Set(hashes).size === 1, unbalanced };
     }),
   );
+  return { shards, gap: leftOut(api, statuses, shards) };
 }
 
 function Conservation({ api }: { api: Api }) {
-  const { value: shards, error } = usePoll("audit", sparingly, () => audit(api));
-  if (!shards) return <Unproved promise={promise} error={error} />;
+  const { value, error } = usePoll("audit", sparingly, () => audit(api));
+  if (!value) return <Unproved promise={promise} error={error} />;
+  const { shards, gap } = value;
   const wrong = shards.filter((s) => !s.equal || s.unbalanced.length > 0);
   const alone = shards.some((s) => s.compared < 2);
   return (
     <>
-      <Claim promise={promise} tone={wrong.length > 0 ? "act" : alone ? "held" : "good"}>
+      <Claim promise={promise} tone={wrong.length > 0 ? "act" : alone || gap ? "held" : "good"}>
         {wrong.length > 0
           ? `The books of shard ${wrong.map((s) => s.shard).join(", ")} are not right. Run edgereel ledger verify.`
-          : `The accounts of ${plural(shards.length, "shard")} sum to 0 after ${plural(sum(shards.map((s) => Number(s.shardSeq))), "operation")}. ${alone ? "A shard has no second replica to compare with." : "The replicas that answer hold the same chain."}`}
+          : `The accounts of ${plural(shards.length, "shard")} sum to 0 after ${plural(sum(shards.map((s) => Number(s.shardSeq))), "operation")}. ${alone ? "A shard has no second replica to compare with." : "The replicas that answer hold the same chain."}`}{" "}
+        {gap}
       </Claim>
       <h2>Conservation</h2>
       <Table

@@ -1,9 +1,10 @@
 import { count, plural } from "../common/format";
-import { KillButton, State, Table } from "../common/parts";
+import { KillButton, State, Table, type Tone } from "../common/parts";
 import { usePoll } from "../common/poll";
 import { askDev } from "../common/site";
 import { type Api, groupBy } from "./api";
 import { Claim, Unproved } from "./claim";
+import { leftOut } from "./coverage";
 import type { StatusResponse } from "./schema";
 
 const promise = "Any one region may die";
@@ -31,7 +32,10 @@ function shardsOf(answers: StatusResponse[], nodes: ReturnType<typeof nodesOf>) 
   const replicas = answers.flatMap(({ node, shards }) => shards.map((shard) => ({ ...shard, node })));
   return groupBy(replicas, (r) => r.shard)
     .map(([, all]) => {
-      const newest = all.reduce((a, b) => (BigInt(b.appliedIndex) > BigInt(a.appliedIndex) || !a.leader ? b : a));
+      const newest = all.reduce((a, b) => (BigInt(b.appliedIndex) > BigInt(a.appliedIndex) ? b : a));
+      // A replica that is cut off still names the leader of its old term.
+      const term = Math.max(...all.map((r) => Number(r.term)));
+      const leader = nodes.find((n) => n.up && all.some((r) => Number(r.term) === term && r.leader === n.name));
       const troubled = all.filter((r) => r.trouble);
       const sound = nodes.filter(
         (n) => n.up && newest.voters.includes(n.name) && !troubled.some((r) => r.node === n.name),
@@ -40,6 +44,10 @@ function shardsOf(answers: StatusResponse[], nodes: ReturnType<typeof nodesOf>) 
         2 * sound.filter((n) => n.region !== region).length > newest.voters.length;
       return {
         ...newest,
+        term,
+        leader: leader?.name,
+        // Others see that a node lives, but not how its replica is.
+        unheard: sound.some((n) => !n.own),
         troubled,
         sound,
         lag: Math.max(...all.map((r) => Number(r.lag))),
@@ -64,6 +72,15 @@ export function Regions({ api }: { api: Api }) {
     shards.filter((s) => !s.spare),
     shards.filter((s) => s.leader && !s.stopped),
   ];
+  const gap = leftOut(api, answers, shards);
+  const verdict = (): [Tone, string] => {
+    if (stopped.length > 0) return ["act", `${plural(stopped.length, "shard")} without a majority: bring a node back.`];
+    if (shards.some((s) => s.troubled.length > 0)) return ["act", "A replica is in trouble."];
+    if (bare.length > 0) return ["held", `${plural(bare.length, "shard")} cannot spare another region.`];
+    if (gap || shards.some((s) => s.unheard)) return ["held", "Not every voter answers this browser."];
+    return [led.length < shards.length ? "held" : "good", "Every shard keeps its majority without any one region."];
+  };
+  const [tone, finding] = verdict();
   const roundTrip = (from: string, to: string) => {
     const probes = answers
       .filter((a) => a.region === from)
@@ -76,17 +93,9 @@ export function Regions({ api }: { api: Api }) {
       {shards.length === 0 ? (
         <Unproved promise={promise} error={error ?? "No node with a replica answers."} />
       ) : (
-        <Claim
-          promise={promise}
-          tone={stopped.length > 0 ? "act" : bare.length > 0 || led.length < shards.length ? "held" : "good"}
-        >
+        <Claim promise={promise} tone={tone}>
           {nodes.filter((n) => n.up).length} of {nodes.length} nodes are up, and {led.length} of {shards.length} shards
-          have a leader.{" "}
-          {stopped.length > 0
-            ? `${plural(stopped.length, "shard")} without a majority: bring a node back.`
-            : bare.length > 0
-              ? `${plural(bare.length, "shard")} cannot spare another region.`
-              : "Every shard keeps its majority without any one region."}
+          have a leader. {finding} {gap}
         </Claim>
       )}
       {shards
@@ -105,7 +114,9 @@ export function Regions({ api }: { api: Api }) {
         rows={nodes.map(({ name, region, own, up, version }) => [
           name,
           name,
-          <State tone={own ? "good" : up ? "none" : "held"}>{own ? "up" : up ? "seen by others" : "down"}</State>,
+          <State tone={own ? "good" : up || error ? "none" : "held"}>
+            {own ? "up" : up ? "seen by others" : error ? "unknown" : "down"}
+          </State>,
           ...(running ? [<KillButton node={name} region={region} up={running.includes(name)} />] : []),
           region,
           led
@@ -123,7 +134,7 @@ export function Regions({ api }: { api: Api }) {
           s.shard,
           s.shard,
           s.leader || "none",
-          <State tone={s.stopped ? "act" : s.spare ? "good" : "held"}>
+          <State tone={s.stopped ? "act" : s.spare && !s.unheard ? "good" : "held"}>
             {s.sound.length} of {s.voters.length}
           </State>,
           s.homeRegion,
