@@ -101,6 +101,8 @@ func TestGroup_AnchorRenewed(t *testing.T) {
 func TestGroup_ConfirmClocks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const year = 365 * 24 * time.Hour
+		// An idle shard stands at its last anchor. The next is due after a minute, and then has to commit.
+		const idleLag = time.Minute + 15*time.Second
 		c := newCluster(t, 66)
 		c.builds = map[string]uint8{"a": wallet.Version, "b": wallet.Version, "c": wallet.Version}
 		leader := c.start()
@@ -111,7 +113,7 @@ func TestGroup_ConfirmClocks(t *testing.T) {
 			n.bend(year)
 		}
 		settle(3 * time.Minute)
-		if ahead := time.Until(leader.shardTime()); ahead.Abs() > time.Minute {
+		if ahead := time.Until(leader.shardTime()); ahead.Abs() > idleLag {
 			t.Errorf("nobody said why, and shard time is %s ahead", ahead)
 		}
 		refusal := (*wallet.Refusal)(nil)
@@ -136,7 +138,7 @@ func TestGroup_ConfirmClocks(t *testing.T) {
 			}
 		}
 		settle(3 * time.Minute)
-		if off := time.Until(leader.shardTime()) - year; off.Abs() > time.Minute {
+		if off := time.Until(leader.shardTime()) - year; off.Abs() > idleLag {
 			t.Errorf("minutes later shard time is off by %s", off)
 		}
 	})
