@@ -546,12 +546,26 @@ func (s *session) fix() *fixed {
 	return &s.fixed
 }
 
-// hasKey says whether a key opened this session.
-func (s *session) hasKey(key string) bool {
-	if s.briefKey != "" {
-		return s.briefKey == briefOf(key)
+// openedBy finds the session that a key opened, nil for none. It hashes the key once at most.
+func (a *account) openedBy(key string) *session {
+	brief := ""
+	for _, list := range [][]*session{a.sessions, a.ended()} {
+		for _, ses := range list {
+			if ses.briefKey == "" {
+				if ses.fix().key == key {
+					return ses
+				}
+				continue
+			}
+			if brief == "" {
+				brief = briefOf(key)
+			}
+			if ses.briefKey == brief {
+				return ses
+			}
+		}
 	}
-	return s.fix().key == key
+	return nil
 }
 
 // by says whether a person took part in a resolution.

@@ -21,10 +21,7 @@ func (s *Shard) PrepareSession(wallet ID, key, game string) (SessionBasis, *Resu
 	if key == "" || len(key) > maxKeyBytes {
 		return SessionBasis{}, nil, refuse(CodeInvalid, "a session key has 1 to %d bytes", maxKeyBytes)
 	}
-	for _, ses := range slices.Concat(a.sessions, a.ended()) {
-		if !ses.hasKey(key) {
-			continue
-		}
+	if ses := a.openedBy(key); ses != nil {
 		if ses.game != game {
 			return SessionBasis{}, nil, refuse(CodeKeyReused, "key %q opened a session of another game", key)
 		}
