@@ -1,10 +1,13 @@
-// Package secretfile reads files that hold a private key of a node, and refuses those
-// that other people can read.
+// Package secretfile reads and writes files that hold a private key of a node, and refuses
+// those that other people can read.
 //
 // The rule is PostgreSQL's. A file of the node's own user is for that user alone, as ssh
 // has it: its group is often everybody. A file that belongs to somebody else, mostly root,
 // was made readable for the node's group on purpose: Kubernetes mounts secrets like this
 // for a pod with an fsGroup, and packages install keys like this.
+//
+// A file is plain, or wrapped: encrypted with a data key that each of its providers can
+// unwrap alone. It names them itself, so no reader needs settings (docs/wrapped-keys.md).
 package secretfile
 
 import (
@@ -14,8 +17,26 @@ import (
 	"os"
 )
 
-// Read gives the content of the file.
+// Read gives the content of the file, unwrapped if it is wrapped. The error is
+// fs.ErrNotExist only if this very file is missing, never for a file of a provider.
 func Read(path string) ([]byte, error) {
+	text, err := readPrivate(path)
+	if err != nil || !isWrapped(text) {
+		return text, err
+	}
+	e, err := decode(path, text)
+	if err != nil {
+		return nil, err
+	}
+	key, err := e.dataKey()
+	if err != nil {
+		return nil, err
+	}
+	return e.open(key)
+}
+
+// readPrivate gives the bytes as they lie on the disk.
+func readPrivate(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err //nolint:wrapcheck // it names the file and what was done

@@ -1,0 +1,108 @@
+package secretfile
+
+import (
+	"bytes"
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+
+	"filippo.io/age"
+)
+
+// IdentityFile is the name of the age identity in a node's folder, where nobody chose another.
+const IdentityFile = "wrap-key.txt"
+
+// Age wraps by a file as age-keygen writes it. Its first identity wraps, any of them unwraps.
+type Age struct {
+	Identity string `json:"identity"`
+}
+
+// Name implements Provider.
+func (Age) Name() string { return "age" }
+
+func (a Age) String() string { return a.Identity }
+
+func (a Age) slot(wrapped string, place func(string) string) slot {
+	return slot{Age: &Age{Identity: place(a.Identity)}, DataKey: wrapped}
+}
+
+func (a Age) identities() ([]age.Identity, error) {
+	text, err := readPrivate(a.Identity)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, errors.New("the identity is missing: put it back")
+	}
+	if err != nil {
+		return nil, err
+	}
+	identities, err := age.ParseIdentities(bytes.NewReader(text))
+	if err != nil { // which may quote the secret
+		return nil, errors.New("the file holds no age identity: use one as age-keygen writes it, without a passphrase")
+	}
+	return identities, nil
+}
+
+// makeMissing never replaces an identity, not even one that is made at the same moment.
+func (a Age) makeMissing() error {
+	if _, err := os.Lstat(a.Identity); err == nil {
+		return nil
+	}
+	identity, err := age.GenerateX25519Identity()
+	if err == nil {
+		err = put(a.Identity, fmt.Appendf(nil, "# public key: %s\n%s\n", identity.Recipient(), identity), os.Link)
+	}
+	if err != nil && !errors.Is(err, fs.ErrExist) {
+		return fmt.Errorf("make the identity: %w: choose a folder that this user can write to, or make it with age-keygen", err)
+	}
+	return nil
+}
+
+func (a Age) wrap(_ context.Context, key []byte) (string, error) {
+	identities, err := a.identities()
+	if err != nil {
+		return "", err
+	}
+	var recipient age.Recipient
+	switch identity := identities[0].(type) {
+	case *age.X25519Identity:
+		recipient = identity.Recipient()
+	case *age.HybridIdentity:
+		recipient = identity.Recipient()
+	default:
+		return "", fmt.Errorf("an identity of the kind %T cannot wrap: make one with age-keygen", identity)
+	}
+	var wrapped bytes.Buffer
+	w, err := age.Encrypt(&wrapped, recipient)
+	if err != nil {
+		return "", err
+	}
+	_, err = w.Write(key)
+	err = errors.Join(err, w.Close())
+	return base64.StdEncoding.EncodeToString(wrapped.Bytes()), err
+}
+
+func (a Age) unwrap(_ context.Context, wrapped string) ([]byte, error) {
+	identities, err := a.identities()
+	if err != nil {
+		return nil, err
+	}
+	raw, err := base64.StdEncoding.DecodeString(wrapped)
+	if err != nil {
+		return nil, errDamaged
+	}
+	r, err := age.Decrypt(bytes.NewReader(raw), identities...)
+	if _, other := errors.AsType[*age.NoIdentityMatchError](err); other {
+		return nil, errors.New("the file was wrapped by another identity: put that one back, or take the file that was made for this folder")
+	}
+	if err != nil {
+		return nil, errDamaged
+	}
+	key, err := io.ReadAll(r)
+	if err != nil {
+		return nil, errDamaged
+	}
+	return key, nil
+}

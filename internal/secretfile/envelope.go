@@ -1,0 +1,137 @@
+package secretfile
+
+import (
+	"bytes"
+	"crypto/aes"
+	"crypto/cipher"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+)
+
+const (
+	version = 1
+	keySize = 32
+)
+
+var errDamaged = errors.New("the wrapped file is damaged: restore it from a copy")
+
+// envelope is a wrapped file. In memory its paths are absolute.
+type envelope struct {
+	Version int    `json:"edgereel_wrapped"`
+	Slots   []slot `json:"providers"`
+	// Ciphertext is AES-256-GCM: nonce, text, tag. It does not cover the providers'
+	// settings, so that a path or an address can be corrected with an editor.
+	Ciphertext []byte `json:"ciphertext"`
+
+	path string
+}
+
+// slot is one provider, and the data key as that has wrapped it.
+type slot struct {
+	Age     *Age     `json:"age,omitempty"`
+	Transit *Transit `json:"transit,omitempty"`
+	DataKey string   `json:"data_key"`
+}
+
+func (s slot) provider() Provider {
+	if s.Age != nil {
+		return *s.Age
+	}
+	return *s.Transit
+}
+
+// isWrapped does not parse, so that a file that was cut short does not pass for plain.
+func isWrapped(text []byte) bool { return bytes.Contains(text, []byte(`"edgereel_wrapped"`)) }
+
+func decode(path string, text []byte) (*envelope, error) {
+	e := &envelope{path: path}
+	err := json.Unmarshal(text, e)
+	if e.Version > version {
+		return nil, fmt.Errorf("%s is wrapped in version %d, this build reads version %d: run `edgereel node wrap --plain` with the newer program", path, e.Version, version)
+	}
+	if err != nil || e.Version != version || len(e.Slots) == 0 {
+		return nil, fmt.Errorf("%s: %w", path, errDamaged)
+	}
+	for i, s := range e.Slots {
+		if (s.Age == nil) == (s.Transit == nil) {
+			return nil, fmt.Errorf("%s: %w", path, errDamaged)
+		}
+		e.Slots[i] = s.provider().slot(s.DataKey, func(name string) string { return find(name, path) })
+	}
+	return e, nil
+}
+
+// encode gives the text of a wrapped file that will lie at path.
+func encode(path string, data, key []byte, slots []slot) ([]byte, error) {
+	aead, err := newCipher(key)
+	if err != nil {
+		return nil, err
+	}
+	e := envelope{Version: version, Ciphertext: aead.Seal(nil, nil, data, nil)}
+	for _, s := range slots {
+		e.Slots = append(e.Slots, s.provider().slot(s.DataKey, func(file string) string { return nameFor(file, path) }))
+	}
+	text, err := json.MarshalIndent(e, "", "  ")
+	return append(text, '\n'), err
+}
+
+func (e *envelope) open(key []byte) (data []byte, _ error) {
+	aead, err := newCipher(key)
+	if err == nil {
+		data, err = aead.Open(nil, nil, e.Ciphertext, nil)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", e.path, errDamaged)
+	}
+	return data, nil
+}
+
+func newCipher(key []byte) (cipher.AEAD, error) {
+	block, err := aes.NewCipher(key)
+	if err != nil {
+		return nil, err
+	}
+	return cipher.NewGCMWithRandomNonce(block)
+}
+
+// nameFor is how the wrapped file names a provider's file. What lies in its folder or in
+// one above moves together with it, and is named relative to it.
+func nameFor(file, wrapped string) string {
+	folder := filepath.Dir(absolute(wrapped))
+	if down, err := filepath.Rel(filepath.Dir(file), folder); err == nil && filepath.IsLocal(down) {
+		if up, err := filepath.Rel(folder, file); err == nil {
+			return filepath.ToSlash(up)
+		}
+	}
+	return file
+}
+
+// find undoes nameFor, also for a wrapped file that is reached through a link.
+func find(name, wrapped string) string {
+	if filepath.IsAbs(name) {
+		return name
+	}
+	wrapped = absolute(wrapped)
+	file := filepath.Join(filepath.Dir(wrapped), name)
+	if target, err := filepath.EvalSymlinks(wrapped); err == nil && !exists(file) {
+		if other := filepath.Join(filepath.Dir(target), name); exists(other) {
+			return other
+		}
+	}
+	return file
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}
+
+func absolute(path string) string {
+	if whole, err := filepath.Abs(path); err == nil {
+		return whole
+	}
+	return path // without a working folder, opening it says what is wrong
+}
