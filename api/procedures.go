@@ -44,6 +44,9 @@ var (
 	admins    = []string{token.RoleAdmin}
 	visitors  = []string{token.RoleOperator, token.RolePlayer}
 	pushers   = []string{token.RoleStudio, token.RoleAdmin}
+	holders   = []string{token.RoleOperator, token.RoleAuditor, token.RoleAdmin, token.RoleStudio}
+	overseers = []string{token.RoleAuditor, token.RoleAdmin}
+	invited   = []string{token.RoleJoin}
 	readers   = []string{token.RoleStudio, token.RoleAdmin, token.RoleAuditor}
 )
 
@@ -96,6 +99,14 @@ var procedures = []Procedure{
 	{edgereelv1connect.StudioServiceGetReleaseProcedure, readers, Reads, 0},
 	{edgereelv1connect.StudioServiceGetBlobProcedure, readers, Reads, 0},
 	{edgereelv1connect.StudioServiceMoveReleaseProcedure, admins, Changes, 0},
+
+	{edgereelv1connect.TrustServiceGetTrustProcedure, overseers, Reads, 0},
+	{edgereelv1connect.TrustServiceLoginProcedure, holders, Reads, 0},
+	{edgereelv1connect.TrustServiceIssueTokenProcedure, admins, Changes, 0},
+	{edgereelv1connect.TrustServiceInviteProcedure, admins, Changes, 0},
+	{edgereelv1connect.TrustServiceJoinProcedure, invited, Changes, 0},
+	{edgereelv1connect.TrustServiceRotateProcedure, admins, Changes, 0},
+	{edgereelv1connect.TrustServiceRevokeProcedure, admins, Changes, 0},
 }
 
 // Procedures lists every public call.

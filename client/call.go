@@ -91,8 +91,8 @@ type operation struct {
 	// yields ends the call where it is refused while an earlier attempt may still
 	// commit: the caller has a way to refuse that one, too.
 	yields bool
-	// pinned calls are for one node and never fail over.
-	pinned bool
+	// pinned calls are for one node and never fail over; once is for a single attempt.
+	pinned, once bool
 	// timeout replaces the attempt's, for calls that take long by nature.
 	timeout time.Duration
 }
@@ -170,6 +170,9 @@ func (h *handle) attempts(ctx context.Context, op operation, p *progress) (proto
 		}
 		if failed := h.judge(op, p); failed != nil {
 			return nil, failed
+		}
+		if op.once {
+			return nil, p.giveUp(ctx, op)
 		}
 		h.wait(ctx, p)
 	}

@@ -57,6 +57,7 @@ type node struct {
 	player   edgereelv1connect.PlayerServiceClient
 	operator edgereelv1connect.OperatorServiceClient
 	audit    edgereelv1connect.AuditServiceClient
+	trust    edgereelv1connect.TrustServiceClient
 	cluster  edgereelv1connect.ClusterServiceClient
 	studio   edgereelv1connect.StudioServiceClient
 	// goneAt is when a packet last found no process there, in nanoseconds since 1970.
@@ -99,6 +100,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 			operator: edgereelv1connect.NewOperatorServiceClient(caller),
 			audit:    edgereelv1connect.NewAuditServiceClient(caller),
 			cluster:  edgereelv1connect.NewClusterServiceClient(caller),
+			trust:    edgereelv1connect.NewTrustServiceClient(caller),
 			studio:   edgereelv1connect.NewStudioServiceClient(caller),
 			waiting:  map[*overlap]struct{}{}, late: map[*overlap]func(){},
 		})

@@ -94,7 +94,8 @@ func (n *Node) serveHas(body []byte) ([]byte, error) {
 		has = len(digest) == len(wallet.Hash{}) && rounds.Check(n.releases, wallet.Hash(digest), uint16(req.GetMeterVersion()), req.GetFuelPerStep()) == nil
 	}
 	if key := req.GetSeedKey(); key != "" {
-		has = has && n.ring != nil && slices.Contains(n.ring.KeyIDs(), key)
+		ring := n.keys.View().Ring
+		has = has && ring != nil && slices.Contains(ring.KeyIDs(), key)
 	}
 	return proto.Marshal(&edgereelv1.HasReply{Version: peerVersion, Has: has})
 }

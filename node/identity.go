@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/secretfile"
+	"github.com/edgereel/edgereel/internal/trust"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/telemetry"
-	"github.com/edgereel/edgereel/transport"
 )
 
 // identityEvery is how often a node looks for new certificates and authorities.
@@ -25,28 +25,26 @@ type identity struct {
 	cfg       *config.Config
 	endpoints *endpoints
 	metrics   *telemetry.Metrics
-	now       func() time.Time
+	keys      *trust.Store
 	log       *slog.Logger
 
 	forBrowsers atomic.Pointer[tls.Certificate]
 	reloading   sync.Mutex // one reload at a time
 }
 
-// load reads and checks the files that prove who this node is.
-func (i *identity) load() (*transport.Credentials, error) {
-	creds, err := transport.LoadCredentials(transport.LoadConfig{
-		CAFile: i.cfg.Identity.CA, CertFile: i.cfg.Identity.Cert, KeyFile: i.cfg.Identity.Key,
-		Cluster: i.cfg.Cluster, Role: transport.RoleNode, Now: i.now,
-	})
-	if err != nil {
-		return nil, err
+// apply gives the endpoints the credentials of the present view. Of two callers at once,
+// the later one leaves the newest.
+func (i *identity) apply() {
+	for applied := (*trust.View)(nil); applied != i.keys.View(); {
+		applied = i.keys.View()
+		if creds := applied.Credentials; creds != nil {
+			i.metrics.CertificateExpires(creds.NotAfter())
+			i.endpoints.mesh.SetCredentials(creds)
+			if i.endpoints.public != i.endpoints.mesh {
+				i.endpoints.public.SetCredentials(creds)
+			}
+		}
 	}
-	if id := creds.Identity(); id.Node != i.cfg.Node || id.Region != i.cfg.Region {
-		return nil, fmt.Errorf("the certificate %s is for node %s in %s: issue one for %s in %s, or correct identity.cert",
-			i.cfg.Identity.Cert, id.Node, id.Region, i.cfg.Node, i.cfg.Region)
-	}
-	i.metrics.CertificateExpires(creds.NotAfter())
-	return creds, nil
 }
 
 // loadForBrowsers takes the certificate that browsers see from its files.
@@ -83,15 +81,11 @@ func (i *identity) reload() error {
 }
 
 func (i *identity) reloadOwn() error {
-	creds, err := i.load()
-	if err != nil {
+	if err := i.keys.ReadIdentity(); err != nil {
 		return fmt.Errorf("take new certificates: %w", err)
 	}
-	i.endpoints.mesh.SetCredentials(creds)
-	if i.endpoints.public != i.endpoints.mesh {
-		i.endpoints.public.SetCredentials(creds)
-	}
-	i.log.Info("certificate and authorities taken from their files", "expires", creds.NotAfter())
+	i.apply()
+	i.log.Info("certificate and authorities taken from their files")
 	return nil
 }
 

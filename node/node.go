@@ -18,13 +18,13 @@ import (
 	"github.com/edgereel/edgereel/consensus/plain"
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/trust"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
 	"github.com/edgereel/edgereel/node/router"
-	"github.com/edgereel/edgereel/node/seeds"
 	"github.com/edgereel/edgereel/node/telemetry"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/storage/blobs"
@@ -77,9 +77,8 @@ type Node struct {
 	// registryStanding is that of the registry's replica at the start.
 	registryStanding standing
 	releases         *releases.Service
-	ring             *seeds.Ring
-	directory        *seeds.Directory
-	tokens           *seeds.Tokens
+	keys             *trust.Store
+	trust            *trust.Service
 	router           *router.Router
 	replicas         map[uint32]*replica
 	// groups are those of replicas, once all are open.
@@ -135,7 +134,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	n.ctx, n.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	for _, start := range []func() error{
 		n.startSecrets, n.startStore, n.startTransport, n.startMembership, n.startRegistry, n.startRoster,
-		n.startGames, n.startShards, n.startPublic, n.startAdmin,
+		n.startGames, n.startShards, n.startTrust, n.startPublic, n.startAdmin,
 	} {
 		if err := start(); err != nil {
 			if n.ctx.Err() != nil {

@@ -17,6 +17,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/reach"
+	"github.com/edgereel/edgereel/internal/trust"
 	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage"
@@ -195,6 +196,8 @@ func (n *Node) servePeer(ctx context.Context, peer transport.Identity, method st
 		return proto.Marshal(&edgereelv1.ClockReply{Version: peerVersion, UnixMs: n.now().UnixMilli(), LedgerVersion: uint32(wallet.Version)})
 	case reach.Method:
 		return reach.Serve(ctx, n.rpc, peer.Node, n.now)
+	case trust.Method:
+		return n.trust.Serve(ctx, peer.Node, body)
 	case methodOperate:
 		return n.cluster.serveOperate(ctx, body)
 	case methodMarks:

@@ -105,7 +105,7 @@ func (n *Node) openCopy(shard config.Shard, st standing) (*replica, error) {
 	var service *leader.Service
 	service = leader.New(leader.Config{
 		Node: n.cfg.Node, Shard: shard.ID, Group: r.group, Journal: r.journal, Modules: n.releases,
-		Seeds: n.ring, Directory: n.directory, Metrics: n.tel.Metrics, Now: n.now, Rand: n.opts.Rand, Logger: n.log,
+		Seeds: n.keys, Directory: n.keys, Metrics: n.tel.Metrics, Now: n.now, Rand: n.opts.Rand, Logger: n.log,
 		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Freeze: r.group.Freeze, ConfirmClocks: r.group.ConfirmClocks,
 		Fetch: n.releases.Want, GiveAway: func() { n.giveWay(r, service) }, Times: n.times,
 	})

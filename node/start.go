@@ -13,12 +13,12 @@ import (
 	"go.opentelemetry.io/otel/metric/noop"
 
 	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/internal/trust"
 	"github.com/edgereel/edgereel/node/audit"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/node/router"
-	"github.com/edgereel/edgereel/node/seeds"
 	"github.com/edgereel/edgereel/node/telemetry"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/transport"
@@ -26,24 +26,9 @@ import (
 	"github.com/edgereel/edgereel/transport/trunk"
 )
 
-func (n *Node) startSecrets() error {
-	var err error
-	// A node that votes in no shard may hold neither; its config was checked.
-	if path := n.cfg.Keys.Seeds; path != "" {
-		if n.ring, err = seeds.LoadRing(path, n.opts.Rand); err != nil {
-			return fmt.Errorf("load seed keys: %w", err)
-		}
-		n.ring.SetClock(n.now)
-	}
-	if path := n.cfg.Keys.Directory; path != "" {
-		if n.directory, err = seeds.LoadDirectory(path, n.opts.Rand); err != nil {
-			return fmt.Errorf("load directory key: %w", err)
-		}
-	}
-	if n.tokens, err = seeds.LoadTokens(n.cfg.Keys.Tokens); err != nil {
-		return fmt.Errorf("load token keys: %w", err)
-	}
-	return nil
+func (n *Node) startSecrets() (err error) {
+	n.keys, err = trust.Open(&n.cfg, n.now, n.opts.Rand)
+	return err
 }
 
 func (n *Node) startStore() error {
@@ -76,12 +61,12 @@ func (f fsyncs) FsyncDone(d time.Duration, _, _ int) { f.metrics.Fsynced(d) }
 // startTransport opens the endpoints: one for everything, or one for the mesh
 // and one for players.
 func (n *Node) startTransport() error {
-	n.identity = &identity{cfg: &n.cfg, endpoints: &n.endpoints, metrics: n.tel.Metrics, now: n.now, log: n.log}
+	n.identity = &identity{cfg: &n.cfg, keys: n.keys, endpoints: &n.endpoints, metrics: n.tel.Metrics, log: n.log}
 	before := n.identity.read()
-	creds, err := n.identity.load()
-	if err = joinErr(err, n.identity.loadForBrowsers()); err != nil {
+	if err := joinErr(n.keys.ReadIdentity(), n.identity.loadForBrowsers()); err != nil {
 		return err
 	}
+	creds := n.keys.View().Credentials
 	mesh := transport.EndpointConfig{
 		PacketConn: n.opts.Sockets.Mesh, Credentials: creds, MeshIdleTimeout: n.opts.MeshIdle, MeshKeepAlive: n.opts.MeshIdle / 4, Now: n.now, Logger: n.log,
 	}
@@ -110,6 +95,7 @@ func (n *Node) startTransport() error {
 			return err
 		}
 	}
+	n.identity.apply()
 	n.wg.Go(func() { n.identity.watch(n.ctx, before) })
 	if n.mesh, err = transport.NewMesh(transport.MeshConfig{Endpoint: endpoint, Resolve: n.resolve, OnGone: n.peerGone}); err != nil {
 		return err
@@ -218,6 +204,7 @@ func (n *Node) startShards() error {
 	}
 	n.cluster = &clusterService{cfg: &n.cfg, roster: n.roster, mesh: n.rpc, releases: n.releases, drain: n.drainNode, log: n.log}
 	n.tallies = &tallies{roster: n.roster, peers: n.peers, times: n.times, now: n.now, log: n.log}
+	n.trust = n.newTrust()
 	n.startTiming()
 	n.runEndpoints()
 	for id, r := range n.replicas {
@@ -233,7 +220,7 @@ func (n *Node) startShards() error {
 }
 
 func (n *Node) startPublic() error {
-	auditor := &audit.Service{Node: n.cfg.Node, Modules: n.releases, Seeds: n.ring}
+	auditor := &audit.Service{Node: n.cfg.Node, Modules: n.releases, Seeds: n.keys}
 	for _, s := range n.cfg.Votes() {
 		r := n.replicas[s.ID]
 		auditor.Replicas = append(auditor.Replicas, audit.Replica{Shard: s.ID, State: r.group, Journal: r.journal})
@@ -244,18 +231,13 @@ func (n *Node) startPublic() error {
 	}
 	cfg := gateway.Config{
 		Studio: studio, Telemetry: n.tel, OpenModule: n.openModule,
-		Node: n.cfg.Node, Router: n.router, Tokens: n.tokens.Verifier(n.cfg.Cluster, n.now),
+		Node: n.cfg.Node, Router: n.router, Keys: n.keys, Trust: n.trust,
 		Games: n.listGames, Replica: n.roster.replicaOf, Audit: auditor, Cluster: n.cluster,
 		AllowedOrigins: allowedOrigins(&n.cfg), RatePerSecond: n.cfg.Limits.RatePerSecond, Burst: n.cfg.Limits.Burst, Now: n.now, Rand: n.opts.Rand,
 		Metrics: n.tel.Metrics, Logger: n.log,
 	}
-	if n.directory != nil {
-		cfg.Directory = n.directory
-	}
-	if issuer, err := n.tokens.Issuer(n.cfg.Cluster, n.now); err == nil {
-		cfg.Issuer = &issuer
-	} else {
-		n.log.Info("this node verifies tokens and issues none", "reason", err)
+	if n.keys.View().Directory != nil {
+		cfg.Directory = n.keys
 	}
 	g := gateway.New(cfg)
 	handler := otelhttp.NewHandler(g.Handler(), "gateway", otelhttp.WithTracerProvider(n.tel.TracerProvider),

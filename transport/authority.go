@@ -15,6 +15,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"strconv"
 	"time"
 
 	"github.com/edgereel/edgereel/internal/secretfile"
@@ -61,7 +62,8 @@ func NewAuthority(cfg AuthorityConfig) (*Authority, error) {
 	}
 	template.IsCA = true
 	template.BasicConstraintsValid = true
-	template.MaxPathLenZero = true
+	// Verifiers tell an authority from the one that cross-signs it by name.
+	template.Subject.SerialNumber = template.SerialNumber.Text(16)
 	template.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageCRLSign
 	template.URIs = []*url.URL{&domain}
 	cert, err := sign(template, template, &key.PublicKey, key)
@@ -110,26 +112,11 @@ func LoadAuthority(dir string) (*Authority, error) {
 	if err != nil {
 		return nil, fmt.Errorf("load authority: %w", err)
 	}
-	certs, err := decodeCerts(certPEM)
+	a, err := ParseAuthority(certPEM, keyPEM)
 	if err != nil {
-		return nil, fmt.Errorf("load authority: %s: %w", CAFile, err)
+		return nil, fmt.Errorf("load authority: %w", err)
 	}
-	key, err := decodeKey(keyPEM)
-	if err != nil {
-		return nil, fmt.Errorf("load authority: %s: %w", CAKeyFile, err)
-	}
-	cert := certs[0]
-	if !cert.IsCA || len(cert.URIs) != 1 {
-		return nil, fmt.Errorf("load authority: %s is no certificate authority of Edgereel", CAFile)
-	}
-	if !key.PublicKey.Equal(cert.PublicKey) {
-		return nil, fmt.Errorf("load authority: %s does not belong to %s", CAKeyFile, CAFile)
-	}
-	host := cert.URIs[0].Host
-	if len(host) <= len(trustDomainSuffix) {
-		return nil, fmt.Errorf("load authority: %s has no trust domain", CAFile)
-	}
-	return &Authority{cluster: host[:len(host)-len(trustDomainSuffix)], cert: cert, key: key}, nil
+	return a, nil
 }
 
 // IssueConfig describes one certificate. The cluster of the identity is the
@@ -141,6 +128,8 @@ type IssueConfig struct {
 	// 127.0.0.1 and ::1. Only a node gets any: other roles serve nothing.
 	DNSNames []string
 	IPs      []net.IP
+	// Generation counts a name's certificates for LoadConfig.Revoked.
+	Generation uint64
 }
 
 // Issued is a certificate with its key, in PEM, and the authority's certificate.
@@ -151,6 +140,23 @@ type Issued struct {
 // Issue signs a certificate for a new key. A node's serves and dials; any other
 // role's only dials.
 func (a *Authority) Issue(cfg IssueConfig) (*Issued, error) {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return nil, fmt.Errorf("issue certificate: make key: %w", err)
+	}
+	keyPEM, err := encodeKey(key)
+	if err != nil {
+		return nil, fmt.Errorf("issue certificate: %w", err)
+	}
+	certPEM, err := a.Sign(cfg, &key.PublicKey)
+	if err != nil {
+		return nil, err
+	}
+	return &Issued{CAPEM: a.CertPEM(), CertPEM: certPEM, KeyPEM: keyPEM}, nil
+}
+
+// Sign is Issue for a key that stays with its owner. It gives the certificate in PEM.
+func (a *Authority) Sign(cfg IssueConfig, public crypto.PublicKey) ([]byte, error) {
 	id := cfg.Identity
 	if id.Cluster == "" {
 		id.Cluster = a.cluster
@@ -162,13 +168,12 @@ func (a *Authority) Issue(cfg IssueConfig) (*Issued, error) {
 	if err != nil {
 		return nil, fmt.Errorf("issue certificate: %w", err)
 	}
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return nil, fmt.Errorf("issue certificate: make key: %w", err)
-	}
 	template, err := newTemplate(id.Node, cfg.NotBefore, cfg.NotAfter)
 	if err != nil {
 		return nil, fmt.Errorf("issue certificate: %w", err)
+	}
+	if cfg.Generation > 0 {
+		template.Subject.SerialNumber = strconv.FormatUint(cfg.Generation, 10)
 	}
 	template.URIs = []*url.URL{uri}
 	template.KeyUsage = x509.KeyUsageDigitalSignature
@@ -178,15 +183,11 @@ func (a *Authority) Issue(cfg IssueConfig) (*Issued, error) {
 		template.DNSNames = append([]string{"localhost"}, cfg.DNSNames...)
 		template.IPAddresses = append([]net.IP{net.IPv4(127, 0, 0, 1), net.IPv6loopback}, cfg.IPs...)
 	}
-	cert, err := sign(template, a.cert, &key.PublicKey, a.key)
+	cert, err := sign(template, a.cert, public, a.key)
 	if err != nil {
 		return nil, fmt.Errorf("issue certificate: %w", err)
 	}
-	keyPEM, err := encodeKey(key)
-	if err != nil {
-		return nil, fmt.Errorf("issue certificate: %w", err)
-	}
-	return &Issued{CAPEM: a.CertPEM(), CertPEM: encodeCert(cert.Raw), KeyPEM: keyPEM}, nil
+	return encodeCert(cert.Raw), nil
 }
 
 // Save writes ca.pem, node.pem and node-key.pem (0600) into dir, replacing
@@ -225,7 +226,7 @@ func newTemplate(name string, notBefore, notAfter time.Time) (*x509.Certificate,
 	}, nil
 }
 
-func sign(template, parent *x509.Certificate, public *ecdsa.PublicKey, key *ecdsa.PrivateKey) (*x509.Certificate, error) {
+func sign(template, parent *x509.Certificate, public crypto.PublicKey, key *ecdsa.PrivateKey) (*x509.Certificate, error) {
 	der, err := x509.CreateCertificate(rand.Reader, template, parent, public, key)
 	if err != nil {
 		return nil, fmt.Errorf("sign certificate: %w", err)

@@ -53,7 +53,7 @@ func (e *Endpoint) newConn(qc *quic.Conn, usage x509.ExtKeyUsage) (*Conn, error)
 	creds := e.credentials.Load()
 	verify := func() (err error) {
 		if isMesh(c.alpn) {
-			c.peer, err = creds.verify(c.peerCerts, usage, e.cfg.Now())
+			c.peer, err = creds.verify(creds.current(c.peerCerts), usage, e.cfg.Now())
 		}
 		return err
 	}
@@ -74,12 +74,29 @@ func (e *Endpoint) newConn(qc *quic.Conn, usage x509.ExtKeyUsage) (*Conn, error)
 	}
 	e.conns.Add(c)
 	if len(c.peerCerts) > 0 {
-		left := c.peerCerts[0].NotAfter.Sub(e.cfg.Now())
-		c.expiry = time.AfterFunc(left, func() { c.Close(codeExpired, "certificate expired") })
+		c.expiry = time.AfterFunc(c.lifeLeft(), c.expire)
 	}
 	// A connection that dies by itself leaves the books too.
 	context.AfterFunc(qc.Context(), func() { c.forget() })
 	return c, nil
+}
+
+func (c *Conn) lifeLeft() time.Duration {
+	return c.endpoint.credentials.Load().current(c.peerCerts)[0].NotAfter.Sub(c.endpoint.cfg.Now())
+}
+
+// expire closes the connection, unless its peer's certificate was renewed.
+func (c *Conn) expire() {
+	left := c.lifeLeft()
+	if left <= 0 {
+		c.Close(codeExpired, "certificate expired")
+		return
+	}
+	c.endpoint.mu.Lock()
+	defer c.endpoint.mu.Unlock()
+	if c.quic.Context().Err() == nil {
+		c.expiry.Reset(left)
+	}
 }
 
 func (c *Conn) forget() {

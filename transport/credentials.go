@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"crypto/hmac"
 	"crypto/sha256"
 	"crypto/tls"
@@ -21,6 +22,8 @@ type Credentials struct {
 	identity Identity
 	leaf     tls.Certificate
 	roots    *x509.CertPool
+	revoked  map[string]uint64
+	renewed  map[string][]byte
 	resetKey [32]byte
 }
 
@@ -33,6 +36,12 @@ type LoadConfig struct {
 	// Cluster and Role, when not empty, must be those of the certificate.
 	Cluster string
 	Role    Role
+	// Revoked has, by name, the first generation whose certificates are still good. It
+	// must not be changed afterwards.
+	Revoked map[string]uint64
+	// Renewed has, by name, the newest certificate in PEM. It keeps connections open that
+	// were made with an earlier one for the same key. It must not be changed either.
+	Renewed map[string][]byte
 	// Now is the clock; nil is time.Now.
 	Now func() time.Time
 }
@@ -40,12 +49,24 @@ type LoadConfig struct {
 // LoadCredentials reads and checks credentials. Every error says which file is
 // wrong and what to do about it.
 func LoadCredentials(cfg LoadConfig) (*Credentials, error) {
-	paths := [3]string{cfg.CAFile, cfg.CertFile, cfg.KeyFile}
+	issued, err := cfg.Read()
+	if err != nil {
+		return nil, err
+	}
+	return cfg.Check(issued)
+}
+
+func (cfg LoadConfig) paths() [3]string {
+	return [3]string{
+		cmp.Or(cfg.CAFile, filepath.Join(cfg.Dir, CAFile)), cmp.Or(cfg.CertFile, filepath.Join(cfg.Dir, CertFile)), cmp.Or(cfg.KeyFile, filepath.Join(cfg.Dir, KeyFile)),
+	}
+}
+
+// Read is the first half of LoadCredentials: it checks nothing.
+func (cfg LoadConfig) Read() (*Issued, error) {
+	paths := cfg.paths()
 	var contents [3][]byte
 	for i, name := range [3]string{CAFile, CertFile, KeyFile} {
-		if paths[i] == "" {
-			paths[i] = filepath.Join(cfg.Dir, name)
-		}
 		read := os.ReadFile
 		if name == KeyFile {
 			read = secretfile.Read
@@ -59,7 +80,12 @@ func LoadCredentials(cfg LoadConfig) (*Credentials, error) {
 		}
 		contents[i] = data
 	}
-	creds, err := newCredentials(paths, contents, cfg)
+	return &Issued{CAPEM: contents[0], CertPEM: contents[1], KeyPEM: contents[2]}, nil
+}
+
+// Check is the second half of LoadCredentials: it reads no file.
+func (cfg LoadConfig) Check(i *Issued) (*Credentials, error) {
+	creds, err := newCredentials(cfg.paths(), [3][]byte{i.CAPEM, i.CertPEM, i.KeyPEM}, cfg)
 	if err != nil {
 		return nil, fmt.Errorf("load credentials: %w", err)
 	}
@@ -85,12 +111,15 @@ func newCredentials(paths [3]string, contents [3][]byte, cfg LoadConfig) (*Crede
 	if err != nil {
 		return nil, fmt.Errorf("%s and %s do not belong together (issue both again): %w", paths[1], paths[2], err)
 	}
-	c := &Credentials{leaf: leaf, roots: x509.NewCertPool()}
+	c := &Credentials{leaf: leaf, roots: x509.NewCertPool(), revoked: cfg.Revoked, renewed: cfg.Renewed}
 	for _, ca := range cas {
 		c.roots.AddCert(ca)
 	}
 	if c.identity, err = certificateIdentity(leaf.Leaf); err != nil {
 		return nil, fmt.Errorf("%s is no Edgereel certificate, issue one with `edgereel cluster certificate`: %w", paths[1], err)
+	}
+	if GenerationOf(leaf.Leaf) < c.revoked[c.identity.Node] {
+		return nil, fmt.Errorf("%s: %w: this node was taken out or replaced; `edgereel cluster invite` lets it in again", paths[1], ErrRevoked)
 	}
 	if err := checkLeaf(paths, leaf.Leaf, c.roots, now()); err != nil {
 		return nil, err
@@ -114,7 +143,7 @@ func checkLeaf(paths [3]string, leaf *x509.Certificate, roots *x509.CertPool, no
 		return fmt.Errorf("%s is valid only from %s (it is now %s): check this machine's clock", paths[1], leaf.NotBefore.Format(time.RFC3339), now.Format(time.RFC3339))
 	}
 	if now.After(leaf.NotAfter) {
-		return fmt.Errorf("%s expired at %s (it is now %s): issue a new one with `edgereel cluster certificate`", paths[1], leaf.NotAfter.Format(time.RFC3339), now.Format(time.RFC3339))
+		return fmt.Errorf("%s expired at %s (it is now %s): issue a new one with `edgereel cluster certificate`, or let the node join again with `edgereel cluster invite`", paths[1], leaf.NotAfter.Format(time.RFC3339), now.Format(time.RFC3339))
 	}
 	_, err := leaf.Verify(x509.VerifyOptions{Roots: roots, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 	if err != nil {
@@ -155,6 +184,9 @@ func (c *Credentials) verify(certs []*x509.Certificate, usage x509.ExtKeyUsage, 
 	}
 	if id.Cluster != c.identity.Cluster {
 		return id, fmt.Errorf("peer is of cluster %q, this is %q", id.Cluster, c.identity.Cluster)
+	}
+	if GenerationOf(certs[0]) < c.revoked[id.Node] {
+		return id, ErrRevoked
 	}
 	return id, nil
 }

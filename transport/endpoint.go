@@ -364,7 +364,7 @@ func (e *Endpoint) SetCredentials(creds *Credentials) {
 		if len(conn.peerCerts) == 0 {
 			continue
 		}
-		if _, err := creds.verify(conn.peerCerts, conn.usage, e.cfg.Now()); err != nil {
+		if _, err := creds.verify(creds.current(conn.peerCerts), conn.usage, e.cfg.Now()); err != nil {
 			e.cfg.Logger.Warn("closed a connection that is no longer trusted", "peer", conn.peer.String(), "error", err)
 			conn.Close(codeUntrusted, "no longer trusted")
 		}

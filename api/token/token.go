@@ -68,6 +68,8 @@ const (
 	RoleAdmin = "admin"
 	// RoleStudio: pushing modules; who signed them is another question.
 	RoleStudio = "studio"
+	// RoleJoin: redeeming the invitation of the node that the token names.
+	RoleJoin = "join"
 )
 
 // Claims is what a verified token says. Player and Wallet are empty in an
@@ -79,8 +81,10 @@ type Claims struct {
 	Roles    []string
 	Expires  time.Time
 	// Generation is the number of the wallet's tokens; a block ends all that were issued
-	// with a lower one.
+	// with a lower one. Other tokens have a number of their own here, by which they are revoked.
 	Generation uint64
+	// KeyID names the key that signed.
+	KeyID string
 }
 
 // HasRole reports whether the token carries the role.
@@ -123,10 +127,15 @@ func (i Issuer) PlayerOf(operator, player, wallet string, generation uint64, ttl
 
 // Operator issues a token for an operator's own staff or systems.
 func (i Issuer) Operator(operator string, roles []string, ttl time.Duration) (string, error) {
+	return i.Numbered(operator, roles, 0, ttl)
+}
+
+// Numbered is Operator for a token that outlives the revocation of lower numbers.
+func (i Issuer) Numbered(operator string, roles []string, number uint64, ttl time.Duration) (string, error) {
 	if len(roles) == 0 || slices.Contains(roles, RolePlayer) {
 		return "", errors.New("issue operator token: at least one role and not the player's is required")
 	}
-	return i.issue(privateClaims{Operator: operator, Roles: roles}, ttl)
+	return i.issue(privateClaims{Operator: operator, Roles: roles, Generation: number}, ttl)
 }
 
 func (i Issuer) issue(claims privateClaims, ttl time.Duration) (string, error) {
@@ -202,10 +211,10 @@ func (v Verifier) Verify(text string) (Claims, error) {
 		}
 		return Claims{}, ErrMalformed
 	}
-	return v.accept(private, public)
+	return v.accept(private, public, parsed.Headers[0].KeyID)
 }
 
-func (v Verifier) accept(private privateClaims, public jwt.Claims) (Claims, error) {
+func (v Verifier) accept(private privateClaims, public jwt.Claims, keyID string) (Claims, error) {
 	// An empty audience of ours must never match a token without one.
 	if v.Audience == "" || !public.Audience.Contains(v.Audience) || public.Issuer != issuer {
 		return Claims{}, ErrWrongAudience
@@ -225,6 +234,7 @@ func (v Verifier) accept(private privateClaims, public jwt.Claims) (Claims, erro
 		Expires:  public.Expiry.Time(),
 
 		Generation: private.Generation,
+		KeyID:      keyID,
 	}
 	now := clock(v.Now)
 	if !now.Before(public.Expiry.Time()) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
@@ -25,11 +26,17 @@ func OpenSeats(ctx context.Context, c *client.Client, operatorToken string, coun
 	operator := c.Operator(operatorToken)
 	name := cmp.Or(cfg.Name, "load")
 	var seats []Seat
-	for i := range count {
+	for len(seats) < count {
+		i := len(seats)
+		home := i % len(cfg.HomeRegions)
 		seat := Seat{Player: fmt.Sprintf("%s-%d", name, i+1)}
 		opened, err := operator.OpenWallet(ctx, &edgereelv1.OpenWalletRequest{
-			Player: seat.Player, Currency: cfg.Currency, HomeRegion: cfg.HomeRegions[i%len(cfg.HomeRegions)],
+			Player: seat.Player, Currency: cfg.Currency, HomeRegion: cfg.HomeRegions[home],
 		})
+		if client.CodeOf(err) == "unknown_region" && len(cfg.HomeRegions) > 1 { // it has nodes and no shard
+			cfg.HomeRegions = slices.Concat(cfg.HomeRegions[:home], cfg.HomeRegions[home+1:])
+			continue
+		}
 		if err != nil {
 			return nil, fmt.Errorf("open a wallet for %s: %w", seat.Player, err)
 		}

@@ -45,6 +45,9 @@ const provision = module + "/internal/provision"
 // reach is what nodes and the check of a host before its first start say to each other.
 const reach = module + "/internal/reach"
 
+// trust is what nodes and the command line know of keys and identities.
+const trust = module + "/internal/trust"
+
 // pureImports is all of the standard library the wallet may use. A package
 // that could tell one replica from another (clock, disk, network, randomness,
 // scheduling) is not in it. hash/maphash is seeded by each process, as every map
@@ -124,8 +127,8 @@ func refuses(from, path string) string {
 		return ""
 	case strings.HasPrefix(path, testKit) && !inTestKit:
 		return "the test kit is for tests only"
-	case fromFolder == "internal" && !inTestKit && from != provision && from != reach:
-		return "only internal/testkit, internal/provision and internal/reach may import other folders"
+	case fromFolder == "internal" && !inTestKit && from != provision && from != reach && from != trust:
+		return "only internal/testkit, internal/provision, internal/reach and internal/trust may import other folders"
 	case !slices.Contains(mayImport[fromFolder], folder):
 		return fmt.Sprintf("%s may import %v", fromFolder, mayImport[fromFolder])
 	case fromFolder == "chaos" && folder == "node" && !runsNodes(from) && !laysOut(from, path):

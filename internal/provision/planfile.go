@@ -6,12 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
-	"net/netip"
 	"os"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -81,25 +78,18 @@ func (f planFile) plan() (p Plan, problems []config.Problem) {
 	owners := map[string]string{}
 	for i, n := range f.Nodes {
 		key := fmt.Sprintf("nodes[%d].address", i)
-		host, port, err := net.SplitHostPort(n.Address)
-		number, _ := strconv.Atoi(port) // 0 is refused as no port
-		ip, isName := netip.ParseAddr(host)
+		usual, err := listenAt(n.Address)
 		switch owner := owners[n.Address]; {
-		case err != nil || host == "" || number == 0 || ip.IsUnspecified():
-			wrong(key, "%q is no host:port at which players and the other nodes reach the node", n.Address)
+		case err != nil:
+			wrong(key, "%s", err)
 		case owner != "":
 			wrong(key, "%s is that of %s already; give each node its own", n.Address, owner)
 		}
 		owners[n.Address] = n.Node
-		// A name may stand for an address that this host does not have itself.
-		listen := n.Address
-		if isName != nil && host != "localhost" {
-			listen = "0.0.0.0:" + port
-		}
 		p.Nodes = append(p.Nodes, Node{
 			Peer: config.Peer{Node: n.Node, Region: n.Region, Mesh: n.Address, Public: n.Address},
 			Config: config.Config{Operators: f.Operators, Addresses: config.Addresses{
-				Public: cmp.Or(n.Listen, listen), Admin: cmp.Or(n.Admin, net.JoinHostPort(Loopback, strconv.Itoa(number+1))),
+				Public: cmp.Or(n.Listen, usual.Public), Admin: cmp.Or(n.Admin, usual.Admin),
 			}},
 		})
 	}

@@ -27,9 +27,9 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/secretfile"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
-	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -37,8 +37,8 @@ const (
 	// CertificateLife is how long a certificate is good for where nobody says otherwise.
 	CertificateLife = 90 * 24 * time.Hour
 	authorityLife   = 10 * 365 * 24 * time.Hour
-	// slack lets hosts whose clocks are behind use a new certificate.
-	slack = time.Hour
+	// Slack lets hosts whose clocks are behind use a new certificate.
+	Slack = time.Hour
 )
 
 // Plan says of what a cluster consists.
@@ -125,23 +125,22 @@ func Prepare(f Folder, plan Plan, now time.Time) (*Cluster, error) {
 	return c, nil
 }
 
-// copyKeys has a node keep its keys in its own folder. One that does not vote opens no seeds.
+// copyKeys has a node keep the keys that it needs in its own folder.
 func (c *Cluster) copyKeys(cfg *config.Config) error {
-	files := []*string{&cfg.Keys.Tokens, &cfg.Keys.Directory, &cfg.Keys.Seeds}
-	if !cfg.HasRole(config.RoleVoter) {
-		files, cfg.Keys.Seeds = files[:2], ""
+	var keys Keys
+	var errs [4]error
+	keys.Ring, errs[0] = seeds.LoadRing(c.Keys().Seeds, nil)
+	keys.Tokens, errs[1] = seeds.LoadTokens(c.Keys().Tokens)
+	keys.Directory, errs[2] = seeds.LoadDirectory(c.Keys().Directory, nil)
+	keys.Authority, errs[3] = c.authority.KeyPEM()
+	if err := errors.Join(errs[:]...); err != nil {
+		return err
 	}
-	for _, file := range files {
-		text, err := os.ReadFile(filepath.Join(c.Node(cfg.Node), *file))
-		*file = filepath.Base(*file)
-		if err == nil {
-			err = storage.WriteFileAtomic(filepath.Join(c.Node(cfg.Node), *file), text, 0o600)
-		}
-		if err != nil {
-			return fmt.Errorf("copy its keys: %w", err)
-		}
+	files, err := keys.FilesFor(cfg)
+	for name, text := range files {
+		err = errors.Join(err, secretfile.Write(filepath.Join(c.Node(cfg.Node), name), text, filepath.Join(c.Node(cfg.Node), transport.KeyFile)))
 	}
-	return nil
+	return err
 }
 
 // OpenAuthority loads the authority of a folder, or makes it.
@@ -149,11 +148,16 @@ func OpenAuthority(dir, cluster string, now time.Time) (*transport.Authority, er
 	if _, err := os.Stat(filepath.Join(dir, transport.CAFile)); !errors.Is(err, fs.ErrNotExist) {
 		return transport.LoadAuthority(dir)
 	}
-	authority, err := transport.NewAuthority(transport.AuthorityConfig{Cluster: cluster, NotBefore: now.Add(-slack), NotAfter: now.Add(authorityLife)})
+	authority, err := NewAuthority(cluster, now)
 	if err == nil {
 		err = authority.Save(dir)
 	}
 	return authority, err
+}
+
+// NewAuthority makes an authority for ten years.
+func NewAuthority(cluster string, now time.Time) (*transport.Authority, error) {
+	return transport.NewAuthority(transport.AuthorityConfig{Cluster: cluster, NotBefore: now.Add(-Slack), NotAfter: now.Add(authorityLife)})
 }
 
 // Certify gives a node a new certificate, which it takes by itself if it runs.
@@ -172,20 +176,35 @@ func (c *Cluster) Certify(name string, now time.Time, life time.Duration) error 
 // Issue makes a certificate for the node of a configuration, under the name that players
 // know it by.
 func Issue(authority *transport.Authority, cfg config.Config, now time.Time, life time.Duration) (*transport.Issued, error) {
+	issue, err := CertificateOf(cfg, now, life)
+	if err != nil {
+		return nil, err
+	}
+	// A node that has joined keeps its generation: lower ones are revoked.
+	if text, err := os.ReadFile(cfg.Identity.Cert); err == nil && filepath.IsAbs(cfg.Identity.Cert) {
+		if present, err := transport.ParseCertificates(text); err == nil {
+			issue.Generation = transport.GenerationOf(present[0])
+		}
+	}
+	return authority.Issue(issue)
+}
+
+// CertificateOf describes the certificate of the node of a configuration.
+func CertificateOf(cfg config.Config, now time.Time, life time.Duration) (transport.IssueConfig, error) {
 	issue := transport.IssueConfig{
 		Identity:  transport.Identity{Cluster: cfg.Cluster, Region: cfg.Region, Node: cfg.Node, Role: transport.RoleNode},
-		NotBefore: now.Add(-slack), NotAfter: now.Add(life),
+		NotBefore: now.Add(-Slack), NotAfter: now.Add(life),
 	}
 	host, _, err := net.SplitHostPort(cfg.Self().Public)
 	if err != nil {
-		return nil, fmt.Errorf("find the address of %s: %w", cfg.Node, err)
+		return issue, fmt.Errorf("find the address of %s: %w", cfg.Node, err)
 	}
 	if ip := net.ParseIP(host); ip == nil {
 		issue.DNSNames = []string{host}
 	} else if !ip.IsLoopback() { // every certificate has that
 		issue.IPs = []net.IP{ip}
 	}
-	return authority.Issue(issue)
+	return issue, nil
 }
 
 // Renew writes a new certificate for the node of a configuration into the files that are
@@ -197,6 +216,15 @@ func Renew(authority *transport.Authority, cfg config.Config, now time.Time, lif
 	}
 	if trusted, err := os.ReadFile(cfg.Identity.CA); err == nil && bytes.Contains(trusted, issued.CAPEM) {
 		issued.CAPEM = trusted
+	}
+	if path := cfg.Keys.Authority; path != "" { // a recovered cluster has a new authority
+		key, err := authority.KeyPEM()
+		if err == nil {
+			err = secretfile.Write(path, key, path)
+		}
+		if err != nil {
+			return fmt.Errorf("save the authority's key: %w", err)
+		}
 	}
 	return issued.SaveAs(cfg.Identity.CA, cfg.Identity.Cert, cfg.Identity.Key)
 }

@@ -113,6 +113,9 @@ type Keys struct {
 	Tokens string `koanf:"tokens" yaml:"tokens"`
 	// Directory hides which player a wallet belongs to.
 	Directory string `koanf:"directory" yaml:"directory,omitempty"`
+	// Authority is the private key of an authority in identity.ca. Voters that have it
+	// renew certificates and let hosts join.
+	Authority string `koanf:"authority" yaml:"authority,omitempty"`
 }
 
 // Peer is one node as the others reach it.

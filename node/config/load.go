@@ -205,7 +205,7 @@ func (c *Config) paths() map[string]*string {
 		"data":        &c.Data,
 		"identity.ca": &c.Identity.CA, "identity.cert": &c.Identity.Cert, "identity.key": &c.Identity.Key,
 		"browser.cert": &c.Browser.Cert, "browser.key": &c.Browser.Key,
-		"keys.seeds": &c.Keys.Seeds, "keys.tokens": &c.Keys.Tokens, "keys.directory": &c.Keys.Directory,
+		"keys.seeds": &c.Keys.Seeds, "keys.tokens": &c.Keys.Tokens, "keys.directory": &c.Keys.Directory, "keys.authority": &c.Keys.Authority,
 	}
 }
 

@@ -26,6 +26,27 @@ const (
 // AllRoles is what the one operator of a cluster of its own holds.
 func AllRoles() []string { return []string{RoleOperator, RoleAuditor, RoleAdmin, RoleStudio} }
 
+// Keys verify and issue tokens.
+type Keys interface {
+	Verify(text string) (token.Claims, error)
+	// Revoked is asked at every request, also on a stream that verified its token before.
+	Revoked(claims *token.Claims) bool
+	// Issuer is nil on a node that only verifies.
+	Issuer() *token.Issuer
+}
+
+type fixedKeys struct {
+	token.Verifier
+
+	issuer *token.Issuer
+}
+
+func (fixedKeys) Revoked(*token.Claims) bool { return false }
+func (k fixedKeys) Issuer() *token.Issuer    { return k.issuer }
+
+// ClaimsOf gives a handler what the token of its call says.
+func ClaimsOf(ctx context.Context) token.Claims { return admitted(ctx).caller.claims }
+
 // caller is what a request's token said.
 type caller struct {
 	claims token.Claims
@@ -40,7 +61,7 @@ func (g *Gateway) authenticate(next http.Handler) http.Handler {
 		var c caller
 		text, err := token.Bearer(r.Header.Get("Authorization"))
 		if err == nil {
-			c.claims, err = g.cfg.Tokens.Verify(text)
+			c.claims, err = g.cfg.Keys.Verify(text)
 		}
 		c.err = err
 		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), callerKey{}, &c)))
@@ -54,7 +75,7 @@ type admission struct {
 
 	caller    *caller
 	procedure *api.Procedure
-	rates     *rates
+	gateway   *Gateway
 
 	// principal is who calls. unlessDecided is the code of what stands against a keyed
 	// call: the shard refuses with it only where the key is undecided.
@@ -86,7 +107,7 @@ func (g *Gateway) authorize() connect.ServerInterceptor {
 			if !ok {
 				c = &caller{err: token.ErrMissing}
 			}
-			a := &admission{ServerStream: stream, caller: c, procedure: procedure, rates: g.rates}
+			a := &admission{ServerStream: stream, caller: c, procedure: procedure, gateway: g}
 			return next(context.WithValue(ctx, admissionKey{}, a), spec, a)
 		}
 	}
@@ -110,13 +131,16 @@ func (a *admission) admit(request any) error {
 	case err != nil:
 		return tokenError(err)
 	}
+	if a.gateway.cfg.Keys.Revoked(claims) {
+		return api.Refuse("token_revoked", "an administrator has revoked the token, or the key that signed it")
+	}
 	role := slices.IndexFunc(roles, claims.HasRole)
 	if role < 0 {
 		return api.Refuse("wrong_role", "the token has no role %s", roles[0])
 	}
 	// An expired token is held to its rate too: the rate's refusal is the
 	// cheaper one, and it is the one a repeat may turn around.
-	if !a.rates.allow(claims.Operator + "\x00" + claims.Player) {
+	if !a.gateway.rates.allow(claims.Operator + "\x00" + claims.Player) {
 		a.unlessDecided = string(leader.CodeRateLimited)
 	}
 	if r, ok := request.(interface{ GetWallet() string }); ok && roles[role] == token.RolePlayer && r.GetWallet() != claims.Wallet {

@@ -64,6 +64,10 @@ type Config struct {
 	// then issues no tokens and opens no wallets.
 	Issuer    *token.Issuer
 	Directory Directory
+	// Keys replace Tokens and Issuer where keys change while the node runs.
+	Keys Keys
+	// Trust may be nil.
+	Trust edgereelv1connect.TrustServiceHandler
 	// Games describes what the modules of this node offer.
 	Games func() []Game
 	// Replica gives this node's copy of a shard, nil where it has none.
@@ -101,6 +105,9 @@ type Gateway struct {
 
 // New makes a gateway.
 func New(cfg Config) *Gateway {
+	if cfg.Keys == nil {
+		cfg.Keys = fixedKeys{cfg.Tokens, cfg.Issuer}
+	}
 	g := &Gateway{cfg: cfg, rates: newRates(cfg.RatePerSecond, cfg.Burst, cfg.Now), watches: newWatches()}
 	g.server = g.serve()
 	g.handler = crossOrigin(cfg.AllowedOrigins, g.authenticate(api.Handler(g.server)))
@@ -120,6 +127,9 @@ func (g *Gateway) serve() *connect.Server {
 	edgereelv1connect.RegisterLobbyServiceHandler(server, &lobby{g})
 	if g.cfg.Telemetry != nil {
 		edgereelv1connect.RegisterTelemetryServiceHandler(server, g.cfg.Telemetry)
+	}
+	if g.cfg.Trust != nil {
+		edgereelv1connect.RegisterTrustServiceHandler(server, g.cfg.Trust)
 	}
 	if g.cfg.Studio != nil {
 		edgereelv1connect.RegisterStudioServiceHandler(server, g.cfg.Studio)

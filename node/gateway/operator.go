@@ -113,8 +113,9 @@ func (o *operators) Reverse(ctx context.Context, req *edgereelv1.ReverseRequest)
 
 // IssuePlayerToken signs a token for a wallet of the calling operator.
 func (o *operators) IssuePlayerToken(ctx context.Context, req *edgereelv1.IssuePlayerTokenRequest) (*edgereelv1.IssuePlayerTokenResponse, error) {
+	issuer := o.cfg.Keys.Issuer()
 	switch {
-	case o.cfg.Issuer == nil:
+	case issuer == nil:
 		return nil, absent("sign tokens")
 	case req.GetTtlSeconds() <= 0 || req.GetTtlSeconds() > int64(maxTokenTTL/time.Second):
 		return nil, invalid("ttl_seconds is %d; it must be 1 to %d", req.GetTtlSeconds(), int64(maxTokenTTL/time.Second))
@@ -133,7 +134,7 @@ func (o *operators) IssuePlayerToken(ctx context.Context, req *edgereelv1.IssueP
 		return nil, leader.APIError(&wallet.Refusal{Effect: wallet.NotApplied, Code: wallet.CodePlayerBlocked, Detail: fmt.Sprintf("%q blocked this player: %s", b.GetPerson(), b.GetReason())})
 	}
 	ttl := time.Duration(req.GetTtlSeconds()) * time.Second
-	text, err := o.cfg.Issuer.PlayerOf(admitted(ctx).principal.GetOperator(), req.GetPlayer(), req.GetWallet(), found.GetTokenGeneration(), ttl)
+	text, err := issuer.PlayerOf(admitted(ctx).principal.GetOperator(), req.GetPlayer(), req.GetWallet(), found.GetTokenGeneration(), ttl)
 	if err != nil {
 		return nil, fmt.Errorf("sign a player token: %w", err)
 	}

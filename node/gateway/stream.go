@@ -50,8 +50,7 @@ func refusals() map[play.Refusal]error {
 }
 
 // credential is a token named on a stream. It is verified once, by the first
-// request under it; whether it is still valid is asked at every request. The
-// verifier's keys never change while a node runs, so nothing else can.
+// request under it; whether it is still valid is asked at every request.
 type credential struct {
 	text string
 	once sync.Once
@@ -66,12 +65,12 @@ func (s *Streams) Credential(text string) any { return &credential{text: text} }
 // now is what the token says at this moment.
 func (c *credential) now(g *Gateway) *caller {
 	c.once.Do(func() {
-		c.said.claims, c.said.err = g.cfg.Tokens.Verify(c.text)
+		c.said.claims, c.said.err = g.cfg.Keys.Verify(c.text)
 		c.expired = caller{claims: c.said.claims, err: token.ErrExpired}
 	})
 	switch {
-	case errors.Is(c.said.err, token.ErrNotYetValid):
-		claims, err := g.cfg.Tokens.Verify(c.text)
+	case errors.Is(c.said.err, token.ErrNotYetValid), errors.Is(c.said.err, token.ErrForged): // its time or its key may come
+		claims, err := g.cfg.Keys.Verify(c.text)
 		return &caller{claims: claims, err: err}
 	case c.said.err == nil && !g.cfg.Now().Before(c.said.claims.Expires):
 		return &c.expired

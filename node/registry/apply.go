@@ -67,6 +67,8 @@ func (e *editing) apply() *Refusal {
 		return e.draft(op.Draft)
 	case op.Verdict != nil:
 		return e.verdict(op.Verdict)
+	case op.Trust != nil:
+		return e.setTrust(op.Trust)
 	case op.Overtake != nil:
 		return e.overtake(op.Overtake)
 	default:

@@ -31,8 +31,9 @@ type Op struct {
 	Draft     *DraftOp   `json:"draft,omitempty"`
 	Verdict   *Verdict   `json:"verdict,omitempty"`
 	Move      *Move      `json:"move,omitempty"`
-	// Overtake is of rules 2: older builds cannot read it.
+	// Overtake and Trust are of rules 2: older builds cannot read them.
 	Overtake *Overtake `json:"overtake,omitempty"`
+	Trust    *Trust    `json:"trust,omitempty"`
 }
 
 // Found records the games that came with the program, as live releases of

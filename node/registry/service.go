@@ -317,7 +317,7 @@ func (s *Service) lead(ctx context.Context, op *Op) (Result, string, error) {
 	}
 	stamped := *op
 	stamped.AtMS, stamped.Version, stamped.Person = s.cfg.Now().UnixMilli(), s.rules(ctx), tidy(op.Person)
-	if op.Overtake != nil && stamped.Version < 2 {
+	if (op.Overtake != nil || op.Trust != nil) && stamped.Version < 2 {
 		return Result{}, "", &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeUnavailable, Err: errors.New("a voter runs a build that does not know this operation")}
 	}
 	// An older node forwards names as they were typed.

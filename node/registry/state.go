@@ -22,6 +22,7 @@ type State struct {
 	atMS    int64
 	studios map[string]*Studio
 	games   map[string]*Game
+	trust   *Trust
 	// recent are the last applied operations, oldest first.
 	recent []applied
 	known  map[string]applied
@@ -219,11 +220,12 @@ type document struct {
 	Studios []*Studio `json:"studios"`
 	Games   []*Game   `json:"games"`
 	Recent  []applied `json:"recent"`
+	Trust   *Trust    `json:"trust,omitempty"`
 }
 
 // Snapshot encodes the state; equal states give equal bytes.
 func (s *State) Snapshot() ([]byte, error) {
-	doc := document{Version: docVersion, Seq: s.seq, AtMS: s.atMS, Studios: s.Studios(), Games: s.Games(), Recent: s.recent}
+	doc := document{Version: docVersion, Seq: s.seq, AtMS: s.atMS, Studios: s.Studios(), Games: s.Games(), Recent: s.recent, Trust: s.trust}
 	if s.rules > firstRules {
 		doc.Version, doc.Rules = newestDoc, s.rules
 	}
@@ -238,7 +240,7 @@ func (s *State) Snapshot() ([]byte, error) {
 // that builds which know only the first rules can read it too.
 func (s *State) forLearner() ([]byte, error) {
 	c := *s
-	c.rules = firstRules
+	c.rules, c.trust = firstRules, nil
 	return c.Snapshot()
 }
 
@@ -253,6 +255,7 @@ func Restore(b []byte) (*State, error) {
 	}
 	s := NewState()
 	s.rules, s.seq, s.atMS, s.recent = max(doc.Rules, firstRules), doc.Seq, doc.AtMS, doc.Recent
+	s.trust = doc.Trust
 	for _, st := range doc.Studios {
 		if st == nil || s.studios[st.Name] != nil {
 			return nil, errors.New("read registry: a studio is missing or listed twice")

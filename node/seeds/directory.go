@@ -14,6 +14,8 @@ type Directory struct {
 	random   io.Reader
 	lookup   []byte
 	wrapping []byte
+	// others are wrapping keys that only open.
+	others [][]byte
 }
 
 type directoryFile struct {
@@ -77,6 +79,9 @@ func (d *Directory) SealIdentity(wallet [16]byte, player string) (identity, wrap
 // OpenIdentity gives the player's id back, or ErrSealBroken.
 func (d *Directory) OpenIdentity(wallet [16]byte, identity, wrapped []byte) (player string, err error) {
 	key, err := open(d.wrapping, wrapped, fields("edgereel identity key", wallet[:]))
+	for i := 0; err != nil && i < len(d.others); i++ {
+		key, err = open(d.others[i], wrapped, fields("edgereel identity key", wallet[:]))
+	}
 	if err != nil {
 		return "", fmt.Errorf("unwrap identity key: %w", err)
 	}

@@ -207,7 +207,9 @@ func (c *cluster) showLogs() {
 	if !c.t.Failed() {
 		return
 	}
-	c.t.Logf("dev printed:\n%s%s", c.dev.stdout.String(), c.dev.stderr.String())
+	if c.dev != nil {
+		c.t.Logf("dev printed:\n%s%s", c.dev.stdout.String(), c.dev.stderr.String())
+	}
 	logs, _ := filepath.Glob(c.logFile("*"))
 	for _, path := range logs {
 		content, err := os.ReadFile(path)

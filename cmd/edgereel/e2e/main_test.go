@@ -66,7 +66,7 @@ func environment(home string, extra ...string) []string {
 	var env []string
 	for _, variable := range os.Environ() {
 		name, _, _ := strings.Cut(variable, "=")
-		if !strings.HasPrefix(name, "EDGEREEL_") && name != "HOME" && name != "XDG_CACHE_HOME" {
+		if !strings.HasPrefix(name, "EDGEREEL_") && name != "HOME" && name != "XDG_CACHE_HOME" && name != "XDG_CONFIG_HOME" {
 			env = append(env, variable)
 		}
 	}

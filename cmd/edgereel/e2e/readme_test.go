@@ -177,12 +177,12 @@ func (r *reader) runAll(blocks []block) {
 // drawPorts finds free ports for a page that names its own.
 func (r *reader) drawPorts() {
 	r.t.Helper()
-	first, err := provision.FreePorts(6)
+	first, err := provision.FreePorts(10)
 	if err != nil {
 		r.t.Fatal(err)
 	}
 	var pairs []string
-	for i := range 6 {
+	for i := range 10 {
 		pairs = append(pairs, fmt.Sprint("127.0.0.1:", 7443+i), fmt.Sprint("127.0.0.1:", first+i))
 	}
 	r.ports = strings.NewReplacer(pairs...)

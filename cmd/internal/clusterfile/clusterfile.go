@@ -170,14 +170,14 @@ func stopped(path string) bool {
 // ErrNone means that no cluster was named and no dev has run.
 var ErrNone = errors.New("no cluster is named: give --cluster FILE, set EDGEREEL_CLUSTER, or start `edgereel dev`")
 
-// Find says which file to use: the flag, else the environment, else the last
-// dev's.
+// Find says which file to use: the flag, else the environment, else that of the last
+// dev, login or use.
 func Find(flag string) (string, error) {
 	if flag != "" {
-		return flag, nil
+		return orNamed(flag), nil
 	}
 	if path := os.Getenv(EnvName); path != "" {
-		return path, nil
+		return orNamed(path), nil
 	}
 	note, err := lastDev()
 	if err != nil {
@@ -197,7 +197,7 @@ func Find(flag string) (string, error) {
 	return path, nil
 }
 
-// Remember makes a dev's file the one that Find falls back to.
+// Remember makes a file the one that Find falls back to.
 func Remember(path string) error {
 	path, err := filepath.Abs(path)
 	if err != nil {

@@ -50,6 +50,15 @@ export interface ShardRelease { shard: number; liveVersion: string; canaryVersio
 export interface GetReleaseResponse { release: Release; shards: ShardRelease[] }
 export interface GetBlobRequest { digest: string; offset: string }
 export interface GetBlobResponse { data: string; size: string }
+export interface GetTrustRequest {  }
+export interface TrustedNode { node: string; certificateExpiresAtMs: string; behind: string }
+export interface TrustKey { keyId: string; kind: string; state: string; sinceMs: string }
+export interface Invitation { node: string; region: string; role: string; address: string; replaces: string; expiresAtMs: string; used: boolean }
+export interface TrustEvent { trustSeq: string; atMs: string; by: string; person: string; reason: string; action: string; about: string }
+export interface GetTrustResponse { trustSeq: string; nodes: TrustedNode[]; keys: TrustKey[]; invitations: Invitation[]; events: TrustEvent[] }
+export interface LoginRequest {  }
+export interface PublicNode { node: string; region: string; address: string }
+export interface LoginResponse { cluster: string; authorities: string; nodes: PublicNode[] }
 
 export interface Procedures {
   "OperatorService/GetWallet": [OperatorGetWalletRequest, OperatorGetWalletResponse];
@@ -65,4 +74,6 @@ export interface Procedures {
   "StudioService/ListReleases": [ListReleasesRequest, ListReleasesResponse];
   "StudioService/GetRelease": [GetReleaseRequest, GetReleaseResponse];
   "StudioService/GetBlob": [GetBlobRequest, GetBlobResponse];
+  "TrustService/GetTrust": [GetTrustRequest, GetTrustResponse];
+  "TrustService/Login": [LoginRequest, LoginResponse];
 }

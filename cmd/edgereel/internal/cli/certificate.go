@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/internal/trust"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/transport"
 )
@@ -33,7 +34,8 @@ type certificateReport struct {
 func (*clusterCertificate) Help() string {
 	return `Issues a certificate with a new private key for one node, under its name, region and
 public address in its node.yaml. Bring the files to the node's host: a running node takes
-them within 10 s. A new node needs one before it joins.
+them within 10 s. Nodes renew their certificates by themselves where voters have
+keys.authority, each for as long as this one is good.
 
 Operators, studios and auditors have no certificates but tokens: edgereel cluster token.
 
@@ -61,6 +63,10 @@ func (c *clusterCertificate) Run(std *streams) error {
 	authority, kept, err := c.authority(cfg.Cluster, now)
 	if err != nil {
 		return err
+	}
+	// Keys that cannot be read here say nothing against the authority.
+	if keys, err := trust.Open(&cfg, time.Now, nil); err == nil && !keys.View().Trusts(authority) {
+		return fmt.Errorf("the cluster has replaced the authority in %s: `edgereel cluster invite` gives the node a certificate of the present one", c.Authority)
 	}
 	if err := provision.Renew(authority, cfg, now, life); err != nil {
 		return err

@@ -22,9 +22,15 @@ type clusterGroup struct {
 	Join          clusterJoin          `cmd:"" help:"Let a new node vote, or one with a new disk."`
 	Drain         clusterDrain         `cmd:"" help:"Have a node lead nothing, before it is stopped."`
 	Decommission  clusterDecommission  `cmd:"" help:"Take a node out of everything it votes in."`
+	Invite        clusterInvite        `cmd:"" help:"Make a join token for a new node, or for one with a new disk."`
+	Login         clusterLogin         `cmd:"" help:"Get a cluster file by a token, or bring one up to date."`
+	Use           clusterUse           `cmd:"" help:"Choose among the clusters that you have logged in to."`
+	Trust         clusterTrust         `cmd:"" help:"Show certificates, keys, invitations, and who changed them."`
+	Rotate        clusterRotate        `cmd:"" help:"Replace the authority or a key while the cluster runs."`
+	Revoke        clusterRevoke        `cmd:"" help:"Shut a node out, or end tokens."`
 	Certificate   clusterCertificate   `cmd:"" help:"Issue a new certificate for a node."`
 	Token         clusterToken         `cmd:"" help:"Issue a token for an operator, an auditor or a studio."`
-	SeedKey       clusterSeedKey       `cmd:"" help:"Make the next key for the seeds of game sessions."`
+	SeedKey       clusterSeedKey       `cmd:"" help:"Add a seed key to the key files; a running cluster has rotate."`
 	Env           clusterEnv           `cmd:"" help:"Print shell variables for curl and scripts."`
 	ConfirmClocks clusterConfirmClocks `cmd:"" help:"Have the ledger take the nodes' time, after their clocks jumped and were put right."`
 	Recover       clusterRecover       `cmd:"" help:"Make a new cluster of what one node still has, after a lost majority."`

@@ -96,6 +96,18 @@ func outputs() map[string]any {
 			Check: "node us-east-1", State: finding.Failed, Says: "its host answers, and no process listens at 10.0.2.10:7443",
 			Do: "start it; the last lines of its log say why it ended",
 		}}},
+		"cluster-invite": &inviteReport{1, "eu-west-2", 1_805_512_436_000, "edgereel1.e30.eyJhbGciOiJFZERTQSJ9.e30.c2ln"},
+		"node-join":      &nodeJoinReport{1, "prod", "eu-west-2", true, "/var/lib/edgereel/node.yaml"},
+		"cluster-login":  &loginReport{1, "prod", "/prod/cluster.json", "ann", []string{"auditor"}, 1_805_512_436_000},
+		"cluster-use":    &useReport{1, []string{"prod", "staging"}, "prod"},
+		"cluster-rotate": &rotateReport{1, "seeds", "0123456789ab"},
+		"cluster-revoke": &revokeReport{1, "holder", "ann"},
+		"cluster-trust": newTrustReport(&edgereelv1.GetTrustResponse{
+			Nodes:       []*edgereelv1.TrustedNode{{Node: "eu-west-1", CertificateExpiresAtMs: 1_805_512_436_000}},
+			Keys:        []*edgereelv1.TrustKey{{KeyId: "0123456789ab", Kind: "seeds", State: "active", SinceMs: 1_797_765_236_000}},
+			Invitations: []*edgereelv1.Invitation{{Node: "eu-west-2", Role: "voter", ExpiresAtMs: 1_797_765_236_000}},
+			Events:      []*edgereelv1.TrustEvent{{TrustSeq: 2, AtMs: 1_797_765_236_000, By: "acme", Person: "Ann", Action: "key active", About: "seeds 0123456789ab"}},
+		}),
 		"cluster-seed-key": &seedKeyReport{1, []string{"/prod/keys/seeds.json"}, "0123456789ab", 1_805_512_436_000},
 		"cluster-token":    &tokenReport{Schema: 1, Holder: "ann", Roles: []string{"auditor"}, ExpiresAtMS: 1_797_765_236_000, Token: "eyJhbGciOiJFZERTQSJ9.e30.c2ln"},
 		"ledger-verify": &verify.Report{

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -73,7 +74,7 @@ type changer struct {
 func (h *changer) status(ctx context.Context) (*statusReport, error) {
 	status, err := askAll(ctx, h.file, h.c)
 	if err == nil {
-		h.silent = status.Unreachable
+		h.silent = slices.Clone(status.Unreachable)
 	}
 	return status, err
 }
@@ -98,7 +99,7 @@ func (h *changer) tell(format string, args ...any) {
 
 // step asks the nodes in turn until one does it. A final refusal ends it.
 func (h *changer) step(ctx context.Context, do func(n *client.NodeCaller) error) error {
-	var errs []error
+	var last error
 	for _, node := range h.nodes() {
 		caller, err := h.c.Node(node, h.file.OperatorToken)
 		if err == nil {
@@ -114,9 +115,14 @@ func (h *changer) step(ctx context.Context, do func(n *client.NodeCaller) error)
 		if ctx.Err() != nil {
 			return errors.Join(err, ctx.Err())
 		}
-		errs = append(errs, err)
+		// A node that cannot help is asked last next time, and another one's reason says more.
+		if code := client.CodeOf(err); code == client.CodeNoAnswer || code == "not_here" {
+			h.silent = append(slices.DeleteFunc(h.silent, func(name string) bool { return name == node }), node)
+			err = cmp.Or(last, err)
+		}
+		last = err
 	}
-	return &retry{errs[len(errs)-1]}
+	return &retry{last}
 }
 
 // retry is a step that no node could do now.

@@ -13,6 +13,7 @@ import (
 // nodeGroup is `edgereel node`, which runs one, and `edgereel node check`.
 type nodeGroup struct {
 	Run   nodeCommand `cmd:"" default:"withargs" help:"Run one regional node."`
+	Join  nodeJoin    `cmd:"" help:"Let this host join a running cluster by a token."`
 	Check nodeCheck   `cmd:"" help:"Look at this host before a node is started on it."`
 }
 

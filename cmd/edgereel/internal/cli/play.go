@@ -29,14 +29,15 @@ const (
 // playCommand is `edgereel play`.
 type playCommand struct {
 	reachFlags
-	Game         string `help:"Id of the game, see edgereel games." required:"" placeholder:"ID"`
-	Rounds       int    `help:"How many rounds, all players together (default ${default})." default:"100" placeholder:"N"`
-	Players      int    `help:"How many players at once. The cluster file's come first; for more, wallets are opened and funded (default ${default})." default:"1" placeholder:"P"`
-	Mode         string `help:"Bet mode of the game (default ${default})." default:"base" placeholder:"M"`
-	Stake        int64  `help:"Stake of a round in minor units (default ${default})." default:"100" placeholder:"MINOR"`
-	LoadSeed     uint64 `help:"Chooses among actions; the same seed chooses the same (default ${default})." default:"1" placeholder:"N"`
-	History      string `help:"Write one JSON line per operation to FILE, for edgereel ledger verify." placeholder:"FILE" type:"path"`
-	KeepSessions bool   `help:"Leave the sessions open: their seeds are not revealed."`
+	Game         string        `help:"Id of the game, see edgereel games." required:"" placeholder:"ID"`
+	Rounds       int           `help:"How many rounds, all players together (default ${default})." default:"100" placeholder:"N"`
+	Players      int           `help:"How many players at once. The cluster file's come first; for more, wallets are opened and funded (default ${default})." default:"1" placeholder:"P"`
+	Mode         string        `help:"Bet mode of the game (default ${default})." default:"base" placeholder:"M"`
+	Stake        int64         `help:"Stake of a round in minor units (default ${default})." default:"100" placeholder:"MINOR"`
+	LoadSeed     uint64        `help:"Chooses among actions; the same seed chooses the same (default ${default})." default:"1" placeholder:"N"`
+	History      string        `help:"Write one JSON line per operation to FILE, for edgereel ledger verify." placeholder:"FILE" type:"path"`
+	Pause        time.Duration `help:"How long a player waits between two rounds." placeholder:"DURATION"`
+	KeepSessions bool          `help:"Leave the sessions open: their seeds are not revealed."`
 }
 
 // Help is shown by --help.
@@ -81,7 +82,7 @@ func (p *playCommand) Run(ctx context.Context, std *streams) error {
 	result, err := load.Run(ctx, load.Config{
 		Client: cfg, Seats: seats, Game: p.Game, Mode: p.Mode, StakeMinor: p.Stake, Rounds: p.Rounds, Seed: p.LoadSeed,
 		OperatorToken: file.OperatorToken, TopUpMinor: max(playFundsMinor, 100*p.Stake), Currency: playCurrency,
-		History: history, KeepSessions: p.KeepSessions, Progress: progress.add,
+		History: history, Think: p.Pause, KeepSessions: p.KeepSessions, Progress: progress.add,
 	})
 	progress.end()
 	err = errors.Join(err, closeHistory())

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -33,11 +34,15 @@ func (r reachFlags) load() (*clusterfile.File, client.Config, error) {
 	if err != nil {
 		return nil, client.Config{}, err
 	}
+	return file, clientConfig(file, roots), nil
+}
+
+func clientConfig(file *clusterfile.File, roots *x509.CertPool) client.Config {
 	cfg := client.Config{CA: roots}
 	for _, n := range file.Nodes {
 		cfg.Nodes = append(cfg.Nodes, client.Node{Name: n.Node, Region: n.Region, Address: n.API})
 	}
-	return file, cfg, nil
+	return cfg
 }
 
 // open reaches the cluster.

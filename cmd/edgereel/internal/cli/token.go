@@ -1,25 +1,30 @@
 package cli
 
 import (
+	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/trust"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
-	"github.com/edgereel/edgereel/node/seeds"
 )
 
 // clusterToken is `edgereel cluster token`.
 type clusterToken struct {
-	Holder string        `arg:"" help:"Who it is for: an operator by its id in node.yaml, any name for others."`
-	Config string        `help:"The configuration of any node of the cluster, with its keys." required:"" placeholder:"FILE" type:"path"`
+	Holder string `arg:"" help:"Who it is for: an operator by its id in node.yaml, any name for others."`
+	trustFlags
+	Config string        `help:"Sign with the keys of this voter, without asking the cluster." placeholder:"FILE" type:"path" xor:"online"`
+	Login  bool          `help:"Print a token for edgereel cluster login." xor:"online,out"`
 	Role   []string      `help:"What it is good for: ${enum}." required:"" enum:"operator,auditor,admin,studio" placeholder:"ROLE"`
 	For    time.Duration `help:"How long it is good for (default 90 days)." placeholder:"DURATION"`
-	Into   string        `help:"Put it into this cluster file instead of printing it." placeholder:"FILE" type:"path"`
-	JSON   bool          `help:"Print JSON, see docs/cli-json.md."`
+	Into   string        `help:"Put it into this cluster file instead of printing it." placeholder:"FILE" type:"path" xor:"out"`
 }
 
 // tokenReport is --json of cluster token.
@@ -28,7 +33,8 @@ type tokenReport struct {
 	Holder      string   `json:"holder"`
 	Roles       []string `json:"roles"`
 	ExpiresAtMS int64    `json:"expires_at_ms"`
-	Token       string   `json:"token"` // empty with --into
+	Token       string   `json:"token"`  // empty with --into
+	Number      uint64   `json:"number"` // for cluster revoke --before
 }
 
 // Help is shown by --help.
@@ -39,39 +45,31 @@ func (*clusterToken) Help() string {
   admin     nodes, games and studios' keys
   studio    pushing modules
 
-Whoever has the token can do this until it ends: keep it as a password.
+Whoever has the token can do this until it ends or is revoked: keep it as a password.
+The cluster issues it to an administrator and logs that. When no administrator has a token
+left, use --config on a voter's host.
 
 Exit codes: 0 issued, 1 refused, 2 usage.
 
 Examples:
-  edgereel cluster token acme --role operator --config prod/nodes/eu-west-1/node.yaml
-  edgereel cluster token ann --role auditor --for 8h --config node.yaml
+  edgereel cluster token acme --role operator
+  edgereel cluster token ann --role auditor --for 8h --login
   edgereel cluster token acme --role operator,auditor,admin,studio --config node.yaml --into prod/cluster.json`
 }
 
 // Run issues the token.
-func (c *clusterToken) Run(std *streams) error {
+func (c *clusterToken) Run(ctx context.Context, std *streams) error {
 	life, err := lifeOf(c.For)
 	if err != nil {
 		return err
 	}
-	cfg, err := config.Read(c.Config)
-	if err != nil {
-		return err
-	}
-	if slices.Contains(c.Role, gateway.RoleOperator) && !slices.ContainsFunc(cfg.Operators, func(o config.Operator) bool { return o.ID == c.Holder }) {
-		return fmt.Errorf("%s has no operator %q: correct the id, or add it to \"operators\" of every node", c.Config, c.Holder)
-	}
-	keys, err := seeds.LoadTokens(cfg.Keys.Tokens)
-	if err != nil {
-		return err
-	}
-	issuer, err := keys.Issuer(cfg.Cluster, nil)
-	if err != nil {
-		return err
-	}
 	report := tokenReport{Schema: 1, Holder: c.Holder, Roles: c.Role, ExpiresAtMS: time.Now().Add(life).UnixMilli()}
-	if report.Token, err = issuer.Operator(c.Holder, c.Role, life); err != nil {
+	if c.Config != "" {
+		err = c.sign(&report, life)
+	} else {
+		err = c.with(ctx, std, func(ctx context.Context, h *changer) error { return c.ask(ctx, h, &report, life) })
+	}
+	if err != nil {
 		return err
 	}
 	if c.Into != "" {
@@ -92,5 +90,36 @@ func (c *clusterToken) Run(std *streams) error {
 	default:
 		_, err = fmt.Fprintf(std.out, "%s has a token of %s with the roles %s until %s\n", c.Into, c.Holder, strings.Join(c.Role, ", "), timeOf(report.ExpiresAtMS))
 	}
+	return err
+}
+
+func (c *clusterToken) ask(ctx context.Context, h *changer, report *tokenReport, life time.Duration) error {
+	res, err := askAny(ctx, h, (*client.NodeCaller).IssueToken, &edgereelv1.IssueTokenRequest{
+		Holder: c.Holder, Roles: c.Role, TtlSeconds: uint32(min(life/time.Second, math.MaxUint32)), Person: c.Person, Reason: c.Reason,
+	})
+	report.Token, report.Number, report.ExpiresAtMS = res.GetToken(), res.GetNumber(), res.GetExpiresAtMs()
+	if err == nil && c.Login {
+		report.Token, err = h.ticketWord(ctx, report.Token)
+	}
+	return err
+}
+
+func (c *clusterToken) sign(report *tokenReport, life time.Duration) error {
+	cfg, err := config.Read(c.Config)
+	if err != nil {
+		return err
+	}
+	if slices.Contains(c.Role, gateway.RoleOperator) && !slices.ContainsFunc(cfg.Operators, func(o config.Operator) bool { return o.ID == c.Holder }) {
+		return fmt.Errorf("%s has no operator %q: correct the id, or add it to \"operators\" of every node", c.Config, c.Holder)
+	}
+	keys, err := trust.Open(&cfg, time.Now, nil)
+	if err != nil {
+		return err
+	}
+	if keys.Issuer() == nil {
+		return fmt.Errorf("node %s has no key that signs tokens: use the configuration of a voter", cfg.Node)
+	}
+	report.Number = keys.View().NumberOf(c.Holder)
+	report.Token, err = keys.Issuer().Numbered(c.Holder, c.Role, report.Number, life)
 	return err
 }

@@ -1,14 +1,13 @@
 package hostcheck
 
 import (
-	"crypto/rand"
 	"fmt"
 	"math"
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
+	"github.com/edgereel/edgereel/internal/trust"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/seeds"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -16,9 +15,14 @@ import (
 const soon = 21 * 24 * time.Hour
 
 func credentials(cfg config.Config) (*transport.Credentials, error) {
-	return transport.LoadCredentials(transport.LoadConfig{
-		CAFile: cfg.Identity.CA, CertFile: cfg.Identity.Cert, KeyFile: cfg.Identity.Key, Cluster: cfg.Cluster, Role: transport.RoleNode,
-	})
+	keys, err := trust.Open(&cfg, time.Now, nil)
+	if err != nil { // the check of the keys says so
+		return transport.LoadCredentials(transport.LoadConfig{
+			CAFile: cfg.Identity.CA, CertFile: cfg.Identity.Cert, KeyFile: cfg.Identity.Key, Cluster: cfg.Cluster, Role: transport.RoleNode,
+		})
+	}
+	err = keys.ReadIdentity()
+	return keys.View().Credentials, err
 }
 
 func certificate(cfg config.Config, now time.Time) finding.Finding {
@@ -41,17 +45,7 @@ func certificate(cfg config.Config, now time.Time) finding.Finding {
 
 func keys(cfg config.Config) finding.Finding {
 	const check = "keys"
-	var err error
-	if cfg.Keys.Seeds != "" {
-		_, err = seeds.LoadRing(cfg.Keys.Seeds, rand.Reader)
-	}
-	if err == nil && cfg.Keys.Directory != "" {
-		_, err = seeds.LoadDirectory(cfg.Keys.Directory, rand.Reader)
-	}
-	if err == nil {
-		_, err = seeds.LoadTokens(cfg.Keys.Tokens)
-	}
-	if err != nil {
+	if _, err := trust.Open(&cfg, time.Now, nil); err != nil {
 		return finding.Fail(check, err.Error(), "bring the files that the other nodes have: all nodes of a cluster share them")
 	}
 	return finding.Good(check, "readable for this user alone")

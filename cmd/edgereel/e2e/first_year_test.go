@@ -1,0 +1,134 @@
+//go:build unix
+
+package e2e
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/edgereel/edgereel/chaos/history"
+)
+
+// TestFirstYear does under play what the first year brings. The players know only the
+// founders and the first authority, and none of their calls is refused, unknown or lost.
+func TestFirstYear(t *testing.T) {
+	t.Parallel()
+	firstYear(t, 0)
+}
+
+// TestLong_FirstYear gives each change a window of its own, for the figures.
+func TestLong_FirstYear(t *testing.T) {
+	if os.Getenv("EDGEREEL_LONG") == "" {
+		t.Skip("set EDGEREEL_LONG=1")
+	}
+	firstYear(t, 30*time.Second)
+}
+
+func firstYear(t *testing.T, window time.Duration) {
+	t.Helper()
+	h := startHosts(t)
+	p := h.play(100_000_000, 3, "--pause", "20ms")
+	p.awaitSteps(3, 20, time.Time{})
+	for _, change := range []struct {
+		name string
+		do   func()
+	}{
+		{"quiet", func() {}},
+		{"renewal", h.outliveCertificate},
+		{"two authorities", func() {
+			h.rotate("authority", "authority")
+			// Only eu-1 has changed its private key, by hand.
+			if log, _ := os.ReadFile(h.logFile("eu-1")); strings.Contains(string(log), "closed a connection that is no longer trusted") {
+				t.Error("the change has cut connections of nodes that renewed their certificates")
+			}
+		}},
+		{"keys", func() {
+			h.rotate("seeds", "tokens", "directory")
+			h.playBeside()
+		}},
+		{"added region", func() {
+			h.join("sa-1", "voter")
+			h.awaitVoters("eu-1", "us-1", "ap-1", "sa-1")
+		}},
+		{"replaced disk", func() {
+			kill(t, h.pidOf("us-1"))
+			h.hand["us-1"].await(time.Minute)
+			h.must(os.RemoveAll(h.path("us-1")))
+			h.join("us-1", "voter")
+			h.awaitVoters("eu-1", "us-1", "ap-1", "sa-1")
+		}},
+		{"replaced node", func() {
+			h.join("eu-2", "voter", "--replace", "eu-1")
+			h.end("eu-1")
+			h.ok(h.run("cluster", "revoke", "node", "sa-1"))
+			h.end("sa-1")
+			h.awaitVoters("eu-2", "us-1", "ap-1")
+		}},
+		{"edges", h.scaleEdges},
+		{"quiet again", func() {}},
+	} {
+		began := time.Now()
+		change.do()
+		took := time.Since(began)
+		p.awaitSteps(3, 20, began.Add(max(took, window)))
+		p99, longest := p.latencies(began)
+		t.Logf("%-16s took %5.1f s, p99 %s, longest %s", change.name, took.Seconds(), p99, longest)
+	}
+	signalPID(t, p.pid(), syscall.SIGINT)
+	// Nodes that joined replay the sessions of the new seed key too.
+	if v := h.verify(p, p.finish(1)); v.Unrevealed == 0 {
+		t.Error("no session of the new key is open")
+	}
+}
+
+func (h *hosts) rotate(kinds ...string) {
+	h.t.Helper()
+	for _, kind := range kinds {
+		h.ok(h.run("cluster", "rotate", kind))
+	}
+}
+
+// outliveCertificate gives a node a short certificate, and waits for two renewals: the
+// first one has ended by then.
+func (h *hosts) outliveCertificate() {
+	h.t.Helper()
+	h.ok(h.runAny("cluster", "certificate", "--config", h.path("eu-1", "node.yaml"), "--authority", "prod/ca", "--for", "20s"))
+	signalPID(h.t, h.pidOf("eu-1"), syscall.SIGHUP)
+	h.awaitLog("eu-1", `"trust_seq":2,"action":"certificate renewed"`)
+}
+
+func (h *hosts) scaleEdges() {
+	h.t.Helper()
+	edges := []string{"eu-e1", "eu-e2", "us-e1", "af-e1"}
+	for _, edge := range edges {
+		h.join(edge, "edge")
+	}
+	h.playBeside()
+	for _, edge := range edges[1:] {
+		h.end(edge)
+	}
+	h.ok(h.run("cluster", "login"))
+}
+
+// latencies are those of the steps that were begun after since.
+func (p *playing) latencies(since time.Time) (p99, longest time.Duration) {
+	var all []time.Duration
+	for _, r := range p.look() {
+		if r.Kind == history.KindPlay && r.CallNS > since.UnixNano() {
+			all = append(all, time.Duration(r.ReturnNS-r.CallNS).Round(100*time.Microsecond))
+		}
+	}
+	slices.Sort(all)
+	return all[len(all)*99/100], all[len(all)-1]
+}
+
+// playBeside has another operator's players open sessions and leave them open.
+func (h *hosts) playBeside() {
+	h.t.Helper()
+	h.ok(h.runAny("cluster", "login", h.ok(h.run("cluster", "token", "rival", "--role", "operator", "--login"))))
+	h.ok(h.runAny("play", "--game", "comet-spins", "--rounds", "70", "--players", "7", "--keep-sessions"))
+}

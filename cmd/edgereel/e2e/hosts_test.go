@@ -1,0 +1,154 @@
+//go:build unix
+
+package e2e
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/edgereel/edgereel/internal/provision"
+)
+
+// hosts is a cluster as the manual makes it: by init, and by join tokens.
+type hosts struct {
+	*cluster
+	port      int
+	addresses map[string]string
+}
+
+var founders = []string{"eu-1", "us-1", "ap-1"}
+
+// regionOf is the first part of a node's name.
+func regionOf(node string) string { return strings.Split(node, "-")[0] }
+
+func startHosts(t *testing.T) *hosts {
+	t.Helper()
+	home := t.TempDir()
+	h := &hosts{cluster: &cluster{t: t, bin: program(t), home: home, dir: filepath.Join(home, "prod"), hand: map[string]*process{}}, addresses: map[string]string{}}
+	t.Cleanup(h.showLogs)
+	var err error
+	h.port, err = provision.FreePorts(20)
+	h.must(err)
+	plan := "cluster: prod\noperators: [{id: acme, jurisdiction: MT}, {id: rival, jurisdiction: MT}]\nnodes:\n"
+	for _, node := range founders {
+		plan += fmt.Sprintf("  - {node: %s, region: %s, address: %q}\n", node, regionOf(node), h.address(node))
+	}
+	h.must(os.WriteFile(filepath.Join(home, "plan.yaml"), []byte(plan), 0o600))
+	h.ok(h.runAny("cluster", "init", "--plan", "plan.yaml", "--out", "prod"))
+	for _, node := range founders {
+		h.start(node)
+	}
+	h.awaitVoters(founders...)
+	return h
+}
+
+func (h *hosts) must(err error) {
+	h.t.Helper()
+	if err != nil {
+		h.t.Fatal(err)
+	}
+}
+
+// ok gives what a command printed that has to end with 0.
+func (h *hosts) ok(r result) string {
+	h.t.Helper()
+	if r.code != 0 {
+		h.t.Fatalf("exit code %d\n%s%s", r.code, r.stdout, r.stderr)
+	}
+	return strings.TrimSpace(r.stdout)
+}
+
+func (h *hosts) refused(r result, why string) {
+	h.t.Helper()
+	if r.code == 0 || !strings.Contains(r.stderr, why) {
+		h.t.Fatalf("exit code %d, want a refusal with %q\n%s%s", r.code, why, r.stdout, r.stderr)
+	}
+}
+
+func (h *hosts) address(node string) string {
+	if h.addresses[node] == "" {
+		h.addresses[node] = fmt.Sprint("127.0.0.1:", h.port+2*len(h.addresses))
+	}
+	return h.addresses[node]
+}
+
+func (h *hosts) path(node string, names ...string) string {
+	return filepath.Join(append([]string{h.dir, "nodes", node}, names...)...)
+}
+
+func (h *hosts) start(node string) {
+	h.t.Helper()
+	h.must(os.WriteFile(h.logFile(node), nil, 0o600))
+	h.startNode(node)
+}
+
+func (h *hosts) end(node string) { h.hand[node].end(h.t, syscall.SIGTERM) }
+
+func (h *hosts) awaitLog(node, words string) {
+	h.t.Helper()
+	eventually(h.t, time.Minute, text(node+" does not log "+words), func() bool {
+		log, _ := os.ReadFile(h.logFile(node))
+		return strings.Contains(string(log), words)
+	})
+}
+
+func (h *hosts) invite(node, role string, flags ...string) string {
+	h.t.Helper()
+	return h.ok(h.run(append([]string{"cluster", "invite", node, "--role", role, "--region", regionOf(node), "--address", h.address(node)}, flags...)...))
+}
+
+// join lets a node in by the two commands, and returns when it is admitted.
+func (h *hosts) join(node, role string, flags ...string) {
+	h.t.Helper()
+	h.ok(h.runAny("node", "join", h.invite(node, role, flags...), "--out", h.path(node)))
+	h.admit(node)
+}
+
+func (h *hosts) admit(node string) {
+	h.t.Helper()
+	h.start(node)
+	h.awaitLog(node, `"action":"node admitted","about":"`+node)
+	h.ok(h.run("cluster", "login"))
+}
+
+// awaitVoters waits until every group has a leader and exactly these voters.
+func (h *hosts) awaitVoters(want ...string) {
+	h.t.Helper()
+	type group struct {
+		Leader string
+		Voters []string
+	}
+	var r result
+	eventually(h.t, time.Minute, func() string { return r.stdout + r.stderr }, func() bool {
+		var status struct {
+			Shards   []group
+			Registry group
+		}
+		r = h.run("cluster", "status", "--json")
+		return json.Unmarshal([]byte(r.stdout), &status) == nil && !slices.ContainsFunc(append(status.Shards, status.Registry), func(g group) bool {
+			return g.Leader == "" || !slices.Equal(slices.Sorted(slices.Values(g.Voters)), slices.Sorted(slices.Values(want)))
+		})
+	})
+}
+
+// trusted is what `cluster trust --json` says.
+type trusted struct {
+	Keys []struct {
+		ID          string `json:"key_id"`
+		Kind, State string
+	}
+	Events []struct{ By, Person, Action, About string }
+}
+
+func (h *hosts) trusted() (report trusted) {
+	h.t.Helper()
+	h.ask(&report, "cluster", "trust")
+	return report
+}

@@ -1,0 +1,146 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"crypto/x509"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+)
+
+// ticket puts the cluster's present nodes and authorities beside a token.
+func (h *changer) ticket(ctx context.Context, text string) (clusterfile.Ticket, error) {
+	res, err := askAny(ctx, h, (*client.NodeCaller).Login, &edgereelv1.LoginRequest{})
+	t := clusterfile.Ticket{Cluster: res.GetCluster(), Authorities: res.GetAuthorities(), Token: text}
+	for _, n := range res.GetNodes() {
+		t.Nodes = append(t.Nodes, clusterfile.Node{Node: n.GetNode(), Region: n.GetRegion(), API: n.GetAddress()})
+	}
+	return t, err
+}
+
+// ticketNodes keeps a ticket short enough for a terminal's line. The voters come first.
+const ticketNodes = 5
+
+func (h *changer) ticketWord(ctx context.Context, text string) (string, error) {
+	t, err := h.ticket(ctx, text)
+	if err != nil {
+		return "", err
+	}
+	t.Nodes = t.Nodes[:min(len(t.Nodes), ticketNodes)]
+	return t.Encode()
+}
+
+// readTicket reads an argument, or standard input for "-".
+func readTicket(std *streams, word string) (t clusterfile.Ticket, claims token.Claims, err error) {
+	if word == "-" {
+		text, err := io.ReadAll(io.LimitReader(std.in, 64<<10))
+		if err != nil {
+			return t, claims, fmt.Errorf("read the token: %w", err)
+		}
+		word = string(text)
+	}
+	if t, err = clusterfile.ParseTicket(word); err == nil {
+		claims, err = token.Peek(t.Token)
+	}
+	if err != nil {
+		return t, claims, usage("%w", err)
+	}
+	return t, claims, nil
+}
+
+// withTicket opens the cluster that a ticket names.
+func withTicket(ctx context.Context, std *streams, t clusterfile.Ticket, limit time.Duration, do func(context.Context, *changer) error) error {
+	file, roots := &clusterfile.File{Nodes: t.Nodes, OperatorToken: t.Token}, x509.NewCertPool()
+	if !roots.AppendCertsFromPEM([]byte(t.Authorities)) {
+		return usage("the token names no authority: copy all of it again")
+	}
+	c, err := client.New(ctx, clientConfig(file, roots))
+	if err != nil {
+		return err
+	}
+	defer closeClient(c)
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	return do(ctx, &changer{file: file, c: c, err: std.err})
+}
+
+// clusterLogin is `edgereel cluster login`.
+type clusterLogin struct {
+	reachFlags
+	Token string `arg:"" optional:"" help:"A login token, or - to read it from standard input."`
+	Name  string `help:"What to call the cluster on this machine; default is its own name." placeholder:"NAME"`
+}
+
+// loginReport is --json of cluster login.
+type loginReport struct {
+	Schema      int      `json:"schema"`
+	Cluster     string   `json:"cluster"`
+	ClusterFile string   `json:"cluster_file"`
+	Holder      string   `json:"holder"`
+	Roles       []string `json:"roles"`
+	ExpiresAtMS int64    `json:"expires_at_ms"`
+}
+
+// Help is shown by --help.
+func (*clusterLogin) Help() string {
+	return `With a token of edgereel cluster token --login it writes a cluster file into your
+configuration folder, and the other verbs use it from then on. Without a token it brings
+the nodes and authorities of the present file up to date.
+
+Examples:
+  edgereel cluster login - < token.txt
+  edgereel cluster login - --name prod-audit < token.txt
+  edgereel cluster login --cluster prod/cluster.json`
+}
+
+// Run writes the file once a node has accepted the token.
+func (c *clusterLogin) Run(ctx context.Context, std *streams) error {
+	store := func(ctx context.Context, h *changer) error { return c.store(ctx, std, h) }
+	switch {
+	case c.Token == "" && c.Name != "", c.Token != "" && c.Cluster != "":
+		return usage("--name goes with a token, --cluster without one")
+	case c.Token == "":
+		return c.within(ctx, std, readTime, store)
+	}
+	t, claims, err := readTicket(std, c.Token)
+	if err != nil {
+		return err
+	}
+	if claims.HasRole(token.RoleJoin) {
+		return usage("this is a join token: `edgereel node join` takes it")
+	}
+	return withTicket(ctx, std, t, readTime, store)
+}
+
+func (c *clusterLogin) store(ctx context.Context, std *streams, h *changer) error {
+	t, err := h.ticket(ctx, h.file.OperatorToken)
+	if err == nil && c.Token != "" {
+		h.file.Path, err = clusterfile.Named(cmp.Or(c.Name, t.Cluster))
+	}
+	if err == nil {
+		err = t.Store(h.file)
+	}
+	if err == nil && c.Token != "" {
+		err = choose(std, h.file.Path)
+	}
+	if err != nil {
+		return err
+	}
+	claims, err := token.Peek(t.Token)
+	if err != nil {
+		return err
+	}
+	r := loginReport{1, t.Cluster, h.file.Path, claims.Operator, claims.Roles, claims.Expires.UnixMilli()}
+	if c.JSON {
+		return printJSON(std.out, r)
+	}
+	_, err = fmt.Fprintf(std.out, "Logged in to %s (%d nodes) as %s: %s until %s\n%s\n", r.Cluster, len(t.Nodes), r.Holder, strings.Join(r.Roles, ", "), timeOf(r.ExpiresAtMS), r.ClusterFile)
+	return err
+}

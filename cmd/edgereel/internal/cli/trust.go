@@ -1,0 +1,173 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+)
+
+// trustFlags are those of the verbs that change who and what the cluster trusts.
+type trustFlags struct {
+	reachFlags
+	personFlags
+	Within time.Duration `help:"Give up after this time; repeating goes on from there." default:"2m" placeholder:"DURATION"`
+}
+
+// with opens the cluster for a verb, and completes Person.
+func (f *trustFlags) with(ctx context.Context, std *streams, do func(context.Context, *changer) error) (err error) {
+	if f.Person, err = personOf(f.Person); err != nil {
+		return err
+	}
+	return f.within(ctx, std, f.Within, do)
+}
+
+// readTime is how long a verb that only reads asks the nodes.
+const readTime = 30 * time.Second
+
+func (r reachFlags) within(ctx context.Context, std *streams, limit time.Duration, do func(context.Context, *changer) error) error {
+	h, done, err := changeFlags{reachFlags: r}.begin(ctx, std)
+	if err != nil {
+		return err
+	}
+	defer done()
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	return do(ctx, h)
+}
+
+// askAny repeats a call until some node has answered it.
+func askAny[Req, Res any](ctx context.Context, h *changer, call func(*client.NodeCaller, context.Context, Req) (Res, error), req Req) (res Res, err error) {
+	err = h.until(ctx, func(n *client.NodeCaller) (bool, error) {
+		res, err = call(n, ctx, req)
+		return err == nil, err
+	})
+	return res, err
+}
+
+// clusterTrust is `edgereel cluster trust`.
+type clusterTrust struct {
+	reachFlags
+	Last uint `help:"How many events to show; --json has all." default:"20" placeholder:"N"`
+}
+
+// trustReport is --json of cluster trust.
+type trustReport struct {
+	Schema      int                `json:"schema"`
+	Nodes       []trustNodeReport  `json:"nodes"`
+	Keys        []trustKeyReport   `json:"keys"` // those that rotations made or replaced
+	Invitations []invitationReport `json:"invitations"`
+	Events      []trustEventReport `json:"events"` // the oldest first, at most 1000
+}
+
+type trustNodeReport struct {
+	Node        string `json:"node"`
+	ExpiresAtMS int64  `json:"expires_at_ms"` // of its certificate; 0 where it did not answer
+	Behind      string `json:"behind"`        // what a rotation would wait for
+}
+
+type trustKeyReport struct {
+	KeyID   string `json:"key_id"`
+	Kind    string `json:"kind"`
+	State   string `json:"state"` // staged, active, former or ended
+	SinceMS int64  `json:"since_ms"`
+}
+
+type invitationReport struct {
+	Node        string `json:"node"`
+	Role        string `json:"role"`
+	ExpiresAtMS int64  `json:"expires_at_ms"`
+	Used        bool   `json:"used"` // the host has joined, and the node is not admitted yet
+}
+
+type trustEventReport struct {
+	Number uint64 `json:"number"` // also that of a token which it issued
+	AtMS   int64  `json:"at_ms"`
+	By     string `json:"by"` // the holder of the token, or a node
+	Person string `json:"person"`
+	Reason string `json:"reason"`
+	Action string `json:"action"`
+	About  string `json:"about"`
+}
+
+// Help is shown by --help.
+func (*clusterTrust) Help() string {
+	return `Shows when each node's certificate ends, the keys, open invitations, and who issued or
+changed what. The cluster keeps the last 1000 events; each also stands in the nodes' logs.
+
+Examples:
+  edgereel cluster trust
+  edgereel cluster trust --json | jq '.events[] | select(.action == "token issued")'`
+}
+
+// Run asks one node.
+func (c *clusterTrust) Run(ctx context.Context, std *streams) error {
+	return c.within(ctx, std, readTime, func(ctx context.Context, h *changer) error {
+		res, err := askAny(ctx, h, (*client.NodeCaller).GetTrust, &edgereelv1.GetTrustRequest{})
+		if err != nil {
+			return err
+		}
+		if c.JSON {
+			return printJSON(std.out, newTrustReport(res))
+		}
+		return newTrustReport(res).print(std.out, c.Last)
+	})
+}
+
+func newTrustReport(res *edgereelv1.GetTrustResponse) trustReport {
+	r := trustReport{1, []trustNodeReport{}, []trustKeyReport{}, []invitationReport{}, []trustEventReport{}}
+	for _, n := range res.GetNodes() {
+		r.Nodes = append(r.Nodes, trustNodeReport{n.GetNode(), n.GetCertificateExpiresAtMs(), n.GetBehind()})
+	}
+	for _, k := range res.GetKeys() {
+		r.Keys = append(r.Keys, trustKeyReport{k.GetKeyId(), k.GetKind(), k.GetState(), k.GetSinceMs()})
+	}
+	for _, i := range res.GetInvitations() {
+		r.Invitations = append(r.Invitations, invitationReport{i.GetNode(), i.GetRole(), i.GetExpiresAtMs(), i.GetUsed()})
+	}
+	for _, e := range res.GetEvents() {
+		r.Events = append(r.Events, trustEventReport{e.GetTrustSeq(), e.GetAtMs(), e.GetBy(), e.GetPerson(), e.GetReason(), e.GetAction(), e.GetAbout()})
+	}
+	return r
+}
+
+func (r trustReport) print(out io.Writer, last uint) error {
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "NODE\tCERTIFICATE ENDS\tSTATE")
+	for _, n := range r.Nodes {
+		ends := "-"
+		if n.ExpiresAtMS != 0 {
+			ends = timeOf(n.ExpiresAtMS)
+		}
+		fmt.Fprintf(table, "%s\t%s\t%s\n", n.Node, ends, cmp.Or(n.Behind, "up to date"))
+	}
+	for _, i := range r.Invitations {
+		state := "invited as " + i.Role + " until " + timeOf(i.ExpiresAtMS)
+		if i.Used {
+			state = "has joined; admitted as " + i.Role + " once it runs and keeps up"
+		}
+		fmt.Fprintf(table, "%s\t-\t%s\n", i.Node, state)
+	}
+	if len(r.Keys) > 0 {
+		fmt.Fprintln(table, "\nKEY\tKIND\tSTATE\tSINCE")
+	}
+	for _, k := range r.Keys {
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", k.KeyID, k.Kind, k.State, timeOf(k.SinceMS))
+	}
+	events := r.Events[len(r.Events)-int(min(last, uint(len(r.Events)))):]
+	if len(events) > 0 {
+		fmt.Fprintln(table, "\nNUMBER\tTIME\tBY\tEVENT")
+	}
+	for _, e := range events {
+		fmt.Fprintf(table, "%d\t%s\t%s\t%s\n", e.Number, timeOf(e.AtMS), withNote(e.By, e.Person), withNote(e.Action+": "+e.About, e.Reason))
+	}
+	return table.Flush()
+}
+
+func withNote(text, note string) string { return strings.TrimSuffix(text+" ("+note+")", " ()") }

@@ -1,0 +1,77 @@
+package cli
+
+import (
+	"fmt"
+	"os"
+	"slices"
+
+	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+)
+
+// clusterUse is `edgereel cluster use`.
+type clusterUse struct {
+	Name string `arg:"" optional:"" help:"A cluster that you have logged in to."`
+	JSON bool   `help:"Print JSON, see docs/cli-json.md."`
+}
+
+// useReport is --json of cluster use.
+type useReport struct {
+	Schema   int      `json:"schema"`
+	Clusters []string `json:"clusters"`
+	Chosen   string   `json:"chosen"` // empty where the verbs use none of them
+}
+
+// Help is shown by --help.
+func (*clusterUse) Help() string {
+	return `Lists the clusters that you have logged in to, and chooses one. The choice holds until the
+next login, use or dev. --cluster and EDGEREEL_CLUSTER take a name too, and come first.
+
+Examples:
+  edgereel cluster use
+  edgereel cluster use staging`
+}
+
+// Run chooses and lists.
+func (c *clusterUse) Run(std *streams) error {
+	names, err := clusterfile.Names()
+	if err != nil {
+		return err
+	}
+	if c.Name != "" && !slices.Contains(names, c.Name) {
+		return fmt.Errorf("%q is none of your clusters %q: `edgereel cluster login` adds one", c.Name, names)
+	}
+	files := map[string]string{}
+	for _, name := range names {
+		path, err := clusterfile.Named(name)
+		if err == nil && name == c.Name {
+			err = choose(std, path)
+		}
+		if err != nil {
+			return err
+		}
+		files[path] = name
+	}
+	found, _ := clusterfile.Find("") // none is chosen then
+	report := useReport{1, notNil(names), files[found]}
+	if c.JSON {
+		return printJSON(std.out, report)
+	}
+	if len(names) == 0 {
+		fmt.Fprintln(std.out, "No cluster yet: `edgereel cluster login` adds one.")
+	}
+	for _, name := range names {
+		mark := " "
+		if name == report.Chosen {
+			mark = "*"
+		}
+		fmt.Fprintln(std.out, mark, name)
+	}
+	return nil
+}
+
+func choose(std *streams, path string) error {
+	if other := os.Getenv(clusterfile.EnvName); other != "" {
+		fmt.Fprintf(std.err, "%s=%s comes first in this shell: unset it.\n", clusterfile.EnvName, other)
+	}
+	return clusterfile.Remember(path)
+}

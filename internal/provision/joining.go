@@ -1,0 +1,97 @@
+package provision
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strconv"
+
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/seeds"
+	"github.com/edgereel/edgereel/transport"
+)
+
+// listenAt gives the usual addresses of a node that others reach at host:port.
+func listenAt(address string) (config.Addresses, error) {
+	host, port, err := net.SplitHostPort(address)
+	number, _ := strconv.Atoi(port) // 0 is refused as no port
+	ip, isName := netip.ParseAddr(host)
+	at := config.Addresses{Public: address, Admin: net.JoinHostPort(Loopback, strconv.Itoa(number+1))}
+	if err != nil || host == "" || number == 0 || ip.IsUnspecified() {
+		return at, fmt.Errorf("%q is no host:port at which players and the other nodes reach the node", address)
+	}
+	// A name may stand for an address that this host does not have itself.
+	if isName != nil && host != "localhost" {
+		at.Public = "0.0.0.0:" + port
+	}
+	return at, nil
+}
+
+// Joining makes the configuration of a node that joins a running cluster. It takes from a
+// member's what holds for all nodes, and nothing that is about the member's host.
+func Joining(member config.Config, alive []config.Peer, self config.Peer, votes bool) (config.Config, error) {
+	addresses, err := listenAt(self.Public)
+	if err != nil {
+		return config.Config{}, err
+	}
+	cfg := config.Config{
+		Version: config.Version, Cluster: member.Cluster, Node: self.Node, Region: self.Region, Roles: []config.Role{config.RoleEdge}, Data: "data", Addresses: addresses,
+		Identity: config.Identity{CA: transport.CAFile, Cert: transport.CertFile, Key: transport.KeyFile},
+		Shards:   slices.Clone(member.Shards), Registry: config.Registry{Voters: member.Registry.Voters, Join: votes},
+		Operators: member.Operators, CORS: member.CORS, Limits: member.Limits, Raft: member.Raft,
+	}
+	if votes {
+		cfg.Roles = append(cfg.Roles, config.RoleVoter)
+	}
+	founders := slices.Clone(cfg.Registry.Voters)
+	for i := range cfg.Shards {
+		cfg.Shards[i].Join = votes
+		founders = append(founders, cfg.Shards[i].Voters...)
+	}
+	// Of the nodes that are gone only founders stay, because the shards name them.
+	stay := slices.DeleteFunc(slices.Clone(member.Peers), func(p config.Peer) bool { return !slices.Contains(founders, p.Node) })
+	for _, p := range slices.Concat([]config.Peer{self}, alive, stay) {
+		if _, listed := cfg.Peer(p.Node); listed {
+			continue
+		}
+		if p.Node != self.Node && (p.Public == self.Public || p.Mesh == self.Mesh) {
+			return cfg, fmt.Errorf("%s is the address of %s: use that name, or another port", self.Public, p.Node)
+		}
+		known, _ := member.Peer(p.Node)
+		p.Browser = known.Browser
+		cfg.Peers = append(cfg.Peers, p)
+	}
+	complete := cfg
+	return cfg, complete.Complete()
+}
+
+// Keys are the secrets that a cluster was founded with. Authority may be nil.
+type Keys struct {
+	Ring      *seeds.Ring
+	Tokens    *seeds.Tokens
+	Directory *seeds.Directory
+	Authority []byte
+}
+
+// FilesFor gives the key files of a node's own folder by name, and names them in its
+// configuration. An edge can verify tokens and find wallets, and nothing more.
+func (k Keys) FilesFor(cfg *config.Config) (map[string][]byte, error) {
+	cfg.Keys = config.Keys{Tokens: "tokens.json", Directory: "directory.json"}
+	files := map[string][]byte{}
+	var errs [3]error
+	if cfg.HasRole(config.RoleVoter) {
+		cfg.Keys.Seeds = "seeds.json"
+		files[cfg.Keys.Seeds], errs[0] = k.Ring.Encode()
+		if k.Authority != nil {
+			cfg.Keys.Authority, files[transport.CAKeyFile] = transport.CAKeyFile, k.Authority
+		}
+	} else {
+		k.Tokens = k.Tokens.Public()
+		k.Directory, errs[0] = k.Directory.ForLookup()
+	}
+	files[cfg.Keys.Tokens], errs[1] = k.Tokens.Encode()
+	files[cfg.Keys.Directory], errs[2] = k.Directory.Encode()
+	return files, errors.Join(errs[:]...)
+}

@@ -1,0 +1,119 @@
+package trust
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/gateway"
+)
+
+// printable is the name of a holder or a node as the log can show it.
+var printable = regexp.MustCompile(`^[^\pC]{1,128}$`)
+
+// signed is a request with a person and a reason.
+type signed interface {
+	GetPerson() string
+	GetReason() string
+}
+
+func eventOf(ctx context.Context, req signed) event {
+	return event{By: gateway.ClaimsOf(ctx).Operator, Person: strings.Join(strings.Fields(req.GetPerson()), " "), Reason: req.GetReason()}
+}
+
+// GetTrust answers with what this node knows, also without a quorum.
+func (s *Service) GetTrust(ctx context.Context, _ *edgereelv1.GetTrustRequest) (*edgereelv1.GetTrustResponse, error) {
+	if err := s.Learn(ctx); err != nil {
+		return nil, err
+	}
+	r := s.Store.View().from.record
+	res := &edgereelv1.GetTrustResponse{TrustSeq: r.Seq}
+	for _, st := range s.standings(ctx) {
+		res.Nodes = append(res.Nodes, &edgereelv1.TrustedNode{Node: st.node, CertificateExpiresAtMs: st.ExpiresAtMS, Behind: st.behind(r.RotatedSeq)})
+	}
+	for _, k := range r.Keys {
+		res.Keys = append(res.Keys, &edgereelv1.TrustKey{KeyId: k.ID, Kind: k.Kind, State: k.State, SinceMs: k.SinceMS})
+	}
+	for _, node := range slices.Sorted(maps.Keys(r.Invitations)) {
+		if i := r.Invitations[node]; !i.lapsed(s.Store.now()) {
+			res.Invitations = append(res.Invitations, &edgereelv1.Invitation{
+				Node: node, Region: i.Region, Role: i.Role, Address: i.Address, Replaces: i.Replaces, ExpiresAtMs: i.ExpiresAtMS, Used: i.UsedBy != nil,
+			})
+		}
+	}
+	for _, e := range r.Log {
+		res.Events = append(res.Events, &edgereelv1.TrustEvent{TrustSeq: e.Seq, AtMs: e.AtMS, By: e.By, Person: e.Person, Reason: e.Reason, Action: e.Action, About: e.About})
+	}
+	return res, nil
+}
+
+// Login lists the live voters, the other live nodes, and the voters that are down.
+func (s *Service) Login(context.Context, *edgereelv1.LoginRequest) (*edgereelv1.LoginResponse, error) {
+	res := &edgereelv1.LoginResponse{Cluster: s.Store.cfg.Cluster, Authorities: string(s.Store.View().authorities)}
+	nodes := s.Members.Alive()
+	voters := s.Members.Voters()
+	slices.SortStableFunc(nodes, func(a, b config.Peer) int {
+		return min(slices.Index(voters, b.Node), 0) - min(slices.Index(voters, a.Node), 0)
+	})
+	for _, voter := range voters {
+		if p, listed := s.Store.cfg.Peer(voter); listed && !slices.ContainsFunc(nodes, func(n config.Peer) bool { return n.Node == voter }) {
+			nodes = append(nodes, p)
+		}
+	}
+	for _, p := range nodes {
+		res.Nodes = append(res.Nodes, &edgereelv1.PublicNode{Node: p.Node, Region: p.Region, Address: p.Public})
+	}
+	return res, nil
+}
+
+// IssueToken numbers a token by the record that logs it.
+func (s *Service) IssueToken(ctx context.Context, req *edgereelv1.IssueTokenRequest) (*edgereelv1.IssueTokenResponse, error) {
+	holder, roles, life := req.GetHolder(), slices.Compact(slices.Sorted(slices.Values(req.GetRoles()))), time.Duration(req.GetTtlSeconds())*time.Second
+	switch {
+	case !printable.MatchString(holder) || life == 0:
+		return nil, api.Refuse("invalid", "a token needs a holder of 1 to 128 printable characters, and a time to live")
+	case len(roles) == 0 || slices.ContainsFunc(roles, func(r string) bool { return !slices.Contains(gateway.AllRoles(), r) }):
+		return nil, api.Refuse("invalid", "roles are some of %s", strings.Join(gateway.AllRoles(), ", "))
+	case slices.Contains(roles, token.RoleOperator) && !slices.ContainsFunc(s.Store.cfg.Operators, func(o config.Operator) bool { return o.ID == holder }):
+		return nil, api.Refuse("invalid", "there is no operator %q: correct the id, or add it to \"operators\" of every node", holder)
+	}
+	end, e := s.Store.now().Add(life), eventOf(ctx, req)
+	e.Action, e.About = "token issued", fmt.Sprintf("%s as %s until %s", holder, strings.Join(roles, ","), end.UTC().Format(time.RFC3339))
+	res := &edgereelv1.IssueTokenResponse{ExpiresAtMs: end.UnixMilli()}
+	err := s.changeAsked(ctx, e, func(v *View, next *Record) (err error) {
+		res.Number = next.Seq
+		res.Token, err = v.issue(holder, roles, next.Seq, life)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return res, nil
+}
+
+func (v *View) issue(holder string, roles []string, number uint64, life time.Duration) (string, error) {
+	if v.Issuer == nil {
+		return "", api.Refuse("not_here", "this node holds no key to issue tokens")
+	}
+	return v.Issuer.Numbered(holder, roles, number, life)
+}
+
+// changeAsked is change for an administrator. The gateway may have admitted the token by
+// an older record, and a token that is revoked must not make its own successor.
+func (s *Service) changeAsked(ctx context.Context, e event, edit func(*View, *Record) error) error {
+	claims := gateway.ClaimsOf(ctx)
+	return s.change(ctx, e, func(v *View, next *Record) error {
+		if s.Store.Revoked(&claims) {
+			return api.Refuse("token_revoked", "an administrator has revoked the token")
+		}
+		return edit(v, next)
+	})
+}

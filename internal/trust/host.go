@@ -1,0 +1,163 @@
+package trust
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/secretfile"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/transport"
+)
+
+const (
+	configFile = "node.yaml"
+	// joinKeyFile keeps the private key until the join is complete, so that it can be repeated.
+	joinKeyFile = "join-key.pem"
+)
+
+// Host is the side of a join where the node will run.
+type Host struct {
+	// Folder gets the node's files. A node.yaml in it stays, and so does its data.
+	Folder        string
+	Cluster, Node string
+	// Listen and Admin replace the usual addresses in a new node.yaml.
+	Listen, Admin string
+}
+
+// Config is the path of the node's configuration.
+func (h Host) Config() string { return filepath.Join(h.Folder, configFile) }
+
+// Join makes a private key, has redeem call the cluster, and writes the answer.
+func (h Host) Join(redeem func(*edgereelv1.JoinRequest) (*edgereelv1.JoinResponse, error)) (config.Config, error) {
+	before, err := h.before()
+	if err != nil {
+		return before, err
+	}
+	req := &edgereelv1.JoinRequest{}
+	if req.HasData, err = hasData(before.Data); err != nil {
+		return before, err
+	}
+	key, err := h.key(before.Identity.Key)
+	if err == nil {
+		req.CertificateRequest, err = transport.CertificateRequest(key)
+	}
+	if err != nil {
+		return before, fmt.Errorf("make the node's private key: %w", err)
+	}
+	res, err := redeem(req)
+	if err != nil {
+		return before, err
+	}
+	cfg, err := h.install(before, key, res)
+	if err != nil {
+		return cfg, fmt.Errorf("write the node's files (correct that and repeat the command): %w", err)
+	}
+	return cfg, os.Remove(filepath.Join(h.Folder, joinKeyFile))
+}
+
+// before is the configuration that the folder has. Without one only Data is set.
+func (h Host) before() (config.Config, error) {
+	if _, err := os.Stat(h.Config()); errors.Is(err, fs.ErrNotExist) {
+		return config.Config{Data: filepath.Join(h.Folder, "data")}, os.MkdirAll(h.Folder, 0o700)
+	}
+	cfg, err := config.Read(h.Config())
+	if err == nil && (cfg.Cluster != h.Cluster || cfg.Node != h.Node) {
+		err = fmt.Errorf("%s is for node %s of cluster %s, the token for %s of %s: name another folder", h.Config(), cfg.Node, cfg.Cluster, h.Node, h.Cluster)
+	}
+	return cfg, err
+}
+
+func hasData(folder string) (bool, error) {
+	entries, err := os.ReadDir(folder)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return false, fmt.Errorf("look into the data folder: %w", err)
+	}
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != folderName && e.Name() != "lost+found" }), nil
+}
+
+// key is wrapped like the node's earlier one, or else by an age identity of its own.
+func (h Host) key(earlier string) ([]byte, error) {
+	path := filepath.Join(h.Folder, joinKeyFile)
+	if _, err := os.Stat(path); err == nil {
+		return secretfile.Read(path)
+	}
+	key, err := transport.NewKeyPEM()
+	if err != nil {
+		return nil, err
+	}
+	if _, err := os.Stat(earlier); err == nil {
+		return key, secretfile.Write(path, key, earlier)
+	}
+	return key, secretfile.WriteWrapped(path, key, filepath.Join(h.Folder, secretfile.IdentityFile))
+}
+
+func (h Host) install(cfg config.Config, key []byte, res *edgereelv1.JoinResponse) (_ config.Config, err error) {
+	var sent config.Config
+	if err := yaml.Unmarshal(res.GetFiles()[configFile], &sent); err != nil {
+		return cfg, fmt.Errorf("read the configuration that the cluster sent: %w", err)
+	}
+	if cfg.Node == "" {
+		if cfg, err = h.writeConfig(sent); err != nil {
+			return cfg, err
+		}
+	}
+	votes := sent.HasRole(config.RoleVoter)
+	if cfg.Region != sent.Region || cfg.HasRole(config.RoleVoter) != votes || cfg.Self().Public != sent.Self().Public {
+		return cfg, fmt.Errorf("the token is for %v in %s at %s, and %s says otherwise: correct or remove that file", sent.Roles, sent.Region, sent.Self().Public, h.Config())
+	}
+	files := res.GetFiles()
+	err = errors.Join(storage.WriteFileAtomic(cfg.Identity.CA, files[sent.Identity.CA], 0o644), storage.WriteFileAtomic(cfg.Identity.Cert, files[sent.Identity.Cert], 0o644))
+	for path, text := range map[string][]byte{
+		cfg.Identity.Key: key, cfg.Keys.Seeds: files[sent.Keys.Seeds], cfg.Keys.Tokens: files[sent.Keys.Tokens],
+		cfg.Keys.Directory: files[sent.Keys.Directory], cfg.Keys.Authority: files[sent.Keys.Authority],
+	} {
+		// Shared keys that are there stay: other nodes may read the same files.
+		if _, missing := os.Stat(path); path != "" && text != nil && (missing != nil || path == cfg.Identity.Key) {
+			err = errors.Join(err, secretfile.Write(path, text, filepath.Join(h.Folder, joinKeyFile)))
+		}
+	}
+	if err == nil && votes {
+		cfg, err = config.Join(h.Config(), nil, true)
+	}
+	if err != nil {
+		return cfg, err
+	}
+	return cfg, installTrust(&cfg, res)
+}
+
+func (h Host) writeConfig(cfg config.Config) (config.Config, error) {
+	cfg.Addresses.Public, cfg.Addresses.Admin = cmp.Or(h.Listen, cfg.Addresses.Public), cmp.Or(h.Admin, cfg.Addresses.Admin)
+	complete := cfg
+	if err := complete.Complete(); err != nil {
+		return cfg, err
+	}
+	if err := cfg.Write(h.Config()); err != nil {
+		return cfg, err
+	}
+	return config.Read(h.Config())
+}
+
+// installTrust ends with what the node does at its start.
+func installTrust(cfg *config.Config, res *edgereelv1.JoinResponse) error {
+	if err := (&Store{cfg: cfg}).write(recordFile, res.GetRecord()); err != nil {
+		return err
+	}
+	s, err := Open(cfg, time.Now, nil)
+	if err != nil {
+		return err
+	}
+	for _, secret := range res.GetSecrets() {
+		err = errors.Join(err, s.takeSecret(secret))
+	}
+	return errors.Join(err, s.ReadIdentity())
+}

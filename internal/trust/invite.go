@@ -1,0 +1,194 @@
+package trust
+
+import (
+	"bytes"
+	"context"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/gateway"
+)
+
+// InvitationLife is the longest that a join token is good for.
+const InvitationLife = 15 * time.Minute
+
+func (i invitation) votes() bool { return i.Role == string(config.RoleVoter) }
+
+// lapsed says whether nobody used the invitation in time. A used one stays until its node runs.
+func (i invitation) lapsed(now time.Time) bool {
+	return i.UsedBy == nil && now.UnixMilli() >= i.ExpiresAtMS
+}
+
+// Invite makes a join token. Nothing else changes until a host redeems it.
+func (s *Service) Invite(ctx context.Context, req *edgereelv1.InviteRequest) (*edgereelv1.InviteResponse, error) {
+	asked, life := req.GetInvitation(), time.Duration(req.GetTtlSeconds())*time.Second
+	if life == 0 || life > InvitationLife {
+		return nil, api.Refuse("invalid", "a join token lives 1 s to 15 minutes")
+	}
+	node, i := asked.GetNode(), invitation{
+		Region: asked.GetRegion(), Role: asked.GetRole(), Address: asked.GetAddress(), Replaces: asked.GetReplaces(), ExpiresAtMS: s.Store.now().Add(life).UnixMilli(),
+	}
+	e, res := eventOf(ctx, req), &edgereelv1.InviteResponse{ExpiresAtMs: i.ExpiresAtMS}
+	e.Action, e.About = "node invited", fmt.Sprintf("%s as %s in %s at %s", node, i.Role, i.Region, i.Address)
+	err := s.changeAsked(ctx, e, func(v *View, next *Record) (err error) {
+		if _, err := v.authority(); err != nil {
+			return err
+		}
+		if err := s.checkInvitation(node, i); err != nil {
+			return err
+		}
+		maps.DeleteFunc(next.Invitations, func(_ string, old invitation) bool { return old.lapsed(s.Store.now()) })
+		i.Number = next.Seq
+		next.Invitations[node] = i
+		res.Token, err = v.issue(node, []string{token.RoleJoin}, i.Number, life)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return res, nil
+}
+
+func (s *Service) checkInvitation(node string, i invitation) error {
+	switch voters := s.Members.Voters(); {
+	case !i.votes() && i.Role != string(config.RoleEdge):
+		return api.Refuse("invalid", "role %.40q is not voter or edge", i.Role)
+	case i.Replaces != "" && (!i.votes() || i.Replaces == node || !slices.Contains(voters, i.Replaces)):
+		return api.Refuse("invalid", "only a voter replaces, and only another one of %q", voters)
+	case !i.votes() && slices.Contains(voters, node):
+		return api.Refuse("invalid", "%s votes: give the edge another name", node)
+	case !printable.MatchString(i.Address):
+		return api.Refuse("invalid", "the address is no host:port")
+	case s.alive(node):
+		return errRuns(node)
+	}
+	_, err := s.configOf(node, i)
+	return err
+}
+
+// errRuns can pass: the others need some seconds to notice that a node has ended.
+func errRuns(node string) error { return api.Refuse("node_runs", "a node %s is running", node) }
+
+func (s *Service) configOf(node string, i invitation) (config.Config, error) {
+	cfg, err := provision.Joining(*s.Store.cfg, s.Members.Alive(), config.Peer{Node: node, Region: i.Region, Mesh: i.Address, Public: i.Address}, i.votes())
+	if err != nil {
+		return cfg, api.Refuse("invalid", "%s", err)
+	}
+	return cfg, nil
+}
+
+// Join gives a host its certificate, configuration and keys. Earlier certificates of the
+// same name end.
+func (s *Service) Join(ctx context.Context, req *edgereelv1.JoinRequest) (res *edgereelv1.JoinResponse, err error) {
+	request, err := x509.ParseCertificateRequest(req.GetCertificateRequest())
+	if err == nil {
+		err = request.CheckSignature()
+	}
+	if err != nil {
+		return nil, api.Refuse("invalid", "the certificate request cannot be used: %s", err)
+	}
+	claims := gateway.ClaimsOf(ctx)
+	node := claims.Operator
+	err = s.changeAsked(ctx, event{By: "node " + s.Store.cfg.Node, Action: "node joined", About: node}, func(v *View, next *Record) error {
+		i, found := next.Invitations[node]
+		switch {
+		case !found || i.Number != claims.Generation || i.UsedBy != nil && !bytes.Equal(i.UsedBy, request.RawSubjectPublicKeyInfo):
+			return api.Refuse("invitation_ended", "the join token of %s was used, replaced or revoked", node)
+		case s.alive(node):
+			return errRuns(node)
+		}
+		// An empty disk must not vote under a name that has promised something (PROTOCOL 22).
+		if !req.GetHasData() {
+			if err := s.Members.Expel(ctx, node); err != nil {
+				return err
+			}
+		}
+		i.UsedBy = request.RawSubjectPublicKeyInfo
+		next.Invitations[node], next.Nodes[node] = i, i.Number
+		res, err = s.welcome(v, node, i, request.PublicKey)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	res.Record, err = json.Marshal(s.Store.View().from.record)
+	return res, err
+}
+
+// welcome makes the files of a node's folder. An edge gets no key that seals or signs.
+func (s *Service) welcome(v *View, node string, i invitation, public any) (*edgereelv1.JoinResponse, error) {
+	cfg, err := s.configOf(node, i)
+	if err != nil {
+		return nil, err
+	}
+	issue, err := provision.CertificateOf(cfg, s.Store.now(), provision.CertificateLife)
+	if err != nil {
+		return nil, err
+	}
+	issue.Generation = i.Number
+	res := &edgereelv1.JoinResponse{}
+	keys := provision.Keys{Ring: v.from.ring, Tokens: v.from.tokens, Directory: v.from.directory}
+	if v.from.record.find(kindAuthority, active) == nil {
+		keys.Authority = v.from.authorityKey
+	}
+	if res.Files, err = keys.FilesFor(&cfg); err != nil {
+		return nil, err
+	}
+	if i.votes() {
+		res.Secrets = v.needed()
+	}
+	res.Files[cfg.Identity.CA] = v.authorities
+	if res.Files[cfg.Identity.Cert], err = v.sign(issue, public); err != nil {
+		return nil, err
+	}
+	res.Files[configFile], err = yaml.Marshal(cfg)
+	return res, err
+}
+
+// admit runs on the registry's leader. It gives the invited voters that run their votes.
+func (s *Service) admit(ctx context.Context) (err error) {
+	if !s.Registry.Leads() {
+		return nil
+	}
+	invitations := s.Store.View().from.record.Invitations
+	for _, node := range slices.Sorted(maps.Keys(invitations)) {
+		if i := invitations[node]; i.UsedBy != nil && s.alive(node) {
+			err = errors.Join(err, s.admitOne(ctx, node, i))
+		}
+	}
+	return err
+}
+
+func (s *Service) admitOne(ctx context.Context, node string, i invitation) error {
+	e := event{By: "node " + s.Store.cfg.Node, Action: "node admitted", About: node}
+	if i.votes() {
+		if done, err := s.Members.Admit(ctx, node, i.Replaces); !done {
+			return err
+		}
+	}
+	if i.Replaces != "" {
+		e.About += " in place of " + i.Replaces
+	}
+	return s.change(ctx, e, func(_ *View, next *Record) error {
+		if next.Invitations[node].Number != i.Number {
+			return errOvertaken
+		}
+		delete(next.Invitations, node)
+		if i.Replaces != "" {
+			next.revokeNode(i.Replaces)
+		}
+		return nil
+	})
+}

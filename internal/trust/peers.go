@@ -1,0 +1,199 @@
+package trust
+
+import (
+	"context"
+	"crypto/hmac"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/edgereel/edgereel/transport"
+)
+
+// Method is the call between nodes. Its messages are JSON.
+const Method = "trust"
+
+// question asks how far a node is, and for what its fields name.
+type question struct {
+	// After asks for the record, where it is newer than this.
+	After *uint64 `json:"after,omitempty"`
+	// Proof asks for the secrets; see seeds.Ring.Proof.
+	Proof []byte `json:"proof,omitempty"`
+	// Renew asks for the successor of the caller's certificate, in DER.
+	Renew []byte `json:"renew,omitempty"`
+}
+
+type answer struct {
+	// Saved is the Seq of the record on the node's disk.
+	Saved uint64   `json:"saved"`
+	Votes bool     `json:"votes"`
+	Lacks []string `json:"lacks,omitempty"`
+	// Outdated is set while its certificate is not of the active authority.
+	Outdated    bool  `json:"outdated,omitempty"`
+	ExpiresAtMS int64 `json:"expires_at_ms"`
+
+	Record  json.RawMessage   `json:"record,omitempty"`
+	Secrets map[string][]byte `json:"secrets,omitempty"`
+	Renewed []byte            `json:"renewed,omitempty"`
+}
+
+// Serve answers [Method].
+func (s *Service) Serve(ctx context.Context, peer string, body []byte) ([]byte, error) {
+	var q question
+	if err := json.Unmarshal(body, &q); err != nil {
+		return nil, fmt.Errorf("read a question about trust: %w", err)
+	}
+	a, err := s.answer(ctx, peer, q)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(a)
+}
+
+func (s *Service) answer(ctx context.Context, peer string, q question) (a answer, err error) {
+	a.Saved = s.Store.saved.Load() // before the view, which is then at least as new
+	v := s.Store.View()
+	if v.Unfit != nil {
+		return a, v.Unfit
+	}
+	a.Votes, a.Lacks, a.Outdated, a.ExpiresAtMS = v.Ring != nil, v.lacks(), v.outdated(v.Credentials.Leaf()), v.Credentials.NotAfter().UnixMilli()
+	switch {
+	case q.After != nil && *q.After < v.from.record.Seq:
+		a.Record, err = json.Marshal(v.from.record)
+	case q.Proof != nil && v.Ring != nil:
+		if want, err := v.Ring.Proof(peer); err != nil || !hmac.Equal(want, q.Proof) {
+			return a, fmt.Errorf("the first key in keys.seeds of %s is not that of %s", peer, s.Store.cfg.Node)
+		}
+		a.Secrets = v.needed()
+	case q.Renew != nil:
+		a.Renewed, err = s.renewFor(ctx, peer, q.Renew)
+	}
+	return a, err
+}
+
+func (s *Service) ask(ctx context.Context, node string, q question, limit time.Duration) (a answer, err error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	if node == s.Store.cfg.Node {
+		return s.answer(ctx, node, q)
+	}
+	body, err := json.Marshal(q)
+	if err == nil {
+		body, err = s.Mesh.Call(ctx, node, Method, body)
+	}
+	if err == nil {
+		err = json.Unmarshal(body, &a)
+	}
+	return a, err
+}
+
+// standing is a node's answer, or why it gave none.
+type standing struct {
+	answer
+
+	node string
+	err  error
+}
+
+// askAll asks nodes at the same time.
+func (s *Service) askAll(ctx context.Context, nodes []string, q question) []standing {
+	all := make([]standing, len(nodes))
+	var calls sync.WaitGroup
+	for i, node := range nodes {
+		calls.Go(func() {
+			a, err := s.ask(ctx, node, q, askTimeout)
+			all[i] = standing{a, node, err}
+		})
+	}
+	calls.Wait()
+	return all
+}
+
+// standings are those of every live node, and of every voter: a dead one has to come back.
+func (s *Service) standings(ctx context.Context) []standing {
+	nodes := s.Members.Voters()
+	for _, p := range s.Members.Alive() {
+		nodes = append(nodes, p.Node)
+	}
+	slices.Sort(nodes)
+	return s.askAll(ctx, slices.Compact(nodes), question{})
+}
+
+// behind says what a node has yet to take of a record, "" for nothing.
+func (st standing) behind(seq uint64) string {
+	switch {
+	case olderBuild(st.err):
+		return "runs an earlier release: upgrade it"
+	case st.err != nil:
+		return "does not answer: start it, or revoke it"
+	case st.Saved < seq:
+		return "has not stored the last change"
+	case len(st.Lacks) > 0:
+		return "has not stored key " + strings.Join(st.Lacks, ", ")
+	case st.Outdated:
+		return "has no certificate of the new authority"
+	}
+	return ""
+}
+
+func olderBuild(err error) bool {
+	var call *transport.CallError
+	return errors.As(err, &call) && call.Code == transport.CodeNoHandler
+}
+
+// Learn asks all voters for the record, since one of them may be cut off from the others.
+// A node without a vote calls it before it serves.
+func (s *Service) Learn(ctx context.Context) (err error) {
+	known := s.Store.View().from.record.Seq
+	for _, st := range s.askAll(ctx, s.Members.Voters(), question{After: &known}) {
+		if st.Record != nil {
+			err = errors.Join(err, s.Store.takeRecord(st.Record))
+		}
+	}
+	return err
+}
+
+func (s *Service) learn(ctx context.Context) error {
+	if s.Follows() {
+		return nil
+	}
+	return s.Learn(ctx)
+}
+
+// keep brings the record and its secrets to the disk.
+func (s *Service) keep(ctx context.Context) error {
+	err := s.Store.saveRecord()
+	for _, id := range s.Store.View().lacks() {
+		// A restart may have come between storing a secret and storing the record.
+		if secret := s.Store.readSecret(id); secret != nil {
+			s.Store.useSecret(secret)
+		}
+	}
+	if len(s.Store.View().lacks()) > 0 {
+		err = errors.Join(err, s.fetch(ctx))
+	}
+	return err
+}
+
+func (s *Service) fetch(ctx context.Context) error {
+	proof, err := s.Store.View().Ring.Proof(s.Store.cfg.Node)
+	if err != nil {
+		return err
+	}
+	for _, st := range s.askAll(ctx, s.Members.Voters(), question{Proof: proof}) {
+		err = errors.Join(err, st.err)
+		for _, id := range s.Store.View().lacks() {
+			if secret := st.Secrets[id]; idOf(secret) == id {
+				err = errors.Join(err, s.Store.takeSecret(secret))
+			}
+		}
+	}
+	if lacks := s.Store.View().lacks(); len(lacks) > 0 {
+		return errors.Join(fmt.Errorf("keys %q are missing", lacks), err)
+	}
+	return nil
+}

@@ -1,0 +1,149 @@
+package trust
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// Bounds of the record, which is sent whole.
+const (
+	recordVersion  = 1
+	maxEvents      = 1000
+	maxRecordBytes = 900 << 10
+)
+
+// Kinds of keys.
+const (
+	kindAuthority = "authority"
+	kindSeeds     = "seeds"
+	kindTokens    = "tokens"
+	kindDirectory = "directory"
+)
+
+// States of a key, in their order.
+const (
+	staged = "staged" // nodes fetch and accept it
+	active = "active" // nodes sign or seal with it
+	former = "former" // nodes still accept it
+	ended  = "ended"
+)
+
+// Record is what all nodes agree on. A record that was handed out is never changed.
+type Record struct {
+	Version int    `json:"version"`
+	Seq     uint64 `json:"seq"`
+	Cluster string `json:"cluster"`
+	// Keys are in the order of their making. Those of the nodes' files are listed only
+	// once they can be ended.
+	Keys      []key             `json:"keys"`
+	Rotations map[string]uint64 `json:"rotations"`
+	// RotatedSeq is the Seq of the last step of a rotation.
+	RotatedSeq uint64 `json:"rotated_seq"`
+	// Nodes and Holders have, by name, the lowest number of a certificate or token that
+	// is still good. Such a number is the Seq of the record that issued it.
+	Nodes       map[string]uint64     `json:"nodes"`
+	Holders     map[string]uint64     `json:"holders"`
+	Invitations map[string]invitation `json:"invitations"`
+	Log         []event               `json:"log"`
+	// Renewed has the newest renewed certificate of each node, in PEM.
+	Renewed map[string][]byte `json:"renewed"`
+}
+
+type key struct {
+	ID      string `json:"id"`
+	Kind    string `json:"kind"`
+	State   string `json:"state"`
+	SinceMS int64  `json:"since_ms"`
+	// Public is an authority's certificate or a token key's public half. CrossSigned is
+	// an authority's certificate as the one before it signed it.
+	Public      []byte `json:"public,omitempty"`
+	CrossSigned []byte `json:"cross_signed,omitempty"`
+}
+
+// needed says whether voters must hold the secret. What was sealed stays in the journal
+// for ever; what was signed needs only the public half.
+func (k key) needed() bool {
+	return k.State == staged || k.State == active || k.State == former && (k.Kind == kindSeeds || k.Kind == kindDirectory)
+}
+
+// idOf names a secret, so that whoever fetches it can check it.
+func idOf(secret []byte) string {
+	sum := sha256.Sum256(slices.Concat([]byte("edgereel key id "), secret))
+	return hex.EncodeToString(sum[:6])
+}
+
+type invitation struct {
+	Number      uint64 `json:"number"`
+	Region      string `json:"region"`
+	Role        string `json:"role"`
+	Address     string `json:"address"`
+	Replaces    string `json:"replaces,omitempty"`
+	ExpiresAtMS int64  `json:"expires_at_ms"`
+	// UsedBy is the public key of the host that redeemed it.
+	UsedBy []byte `json:"used_by,omitempty"`
+}
+
+type event struct {
+	Seq    uint64 `json:"seq"`
+	AtMS   int64  `json:"at_ms"`
+	By     string `json:"by"`
+	Person string `json:"person,omitempty"`
+	Reason string `json:"reason,omitempty"`
+	Action string `json:"action"`
+	About  string `json:"about"`
+}
+
+const actionRenewed = "certificate renewed"
+
+// decodeRecord reads a record for a cluster. A recovered cluster has another name, another
+// authority and other tokens: it inherits only the keys and the log.
+func decodeRecord(text []byte, cluster string) (*Record, error) {
+	r := &Record{}
+	if err := json.Unmarshal(text, r); err != nil {
+		return nil, fmt.Errorf("read the trust record: %w", err)
+	}
+	if r.Version != recordVersion {
+		return nil, fmt.Errorf("the trust record has version %d, this build reads %d: upgrade the program", r.Version, recordVersion)
+	}
+	if r.Cluster != cluster {
+		r.Cluster, r.Nodes, r.Holders, r.Invitations, r.Renewed = cluster, nil, nil, nil, nil
+		r.Keys = slices.DeleteFunc(r.Keys, func(k key) bool { return k.Kind == kindAuthority })
+	}
+	return r, nil
+}
+
+// next gives a copy to change.
+func (r *Record) next() *Record {
+	return &Record{
+		Version: recordVersion, Seq: r.Seq + 1, RotatedSeq: r.RotatedSeq, Cluster: r.Cluster, Keys: slices.Clone(r.Keys), Log: slices.Clone(r.Log),
+		Rotations: copied(r.Rotations), Nodes: copied(r.Nodes), Holders: copied(r.Holders), Invitations: copied(r.Invitations), Renewed: copied(r.Renewed),
+	}
+}
+
+func copied[V any](m map[string]V) map[string]V { return maps.Collect(maps.All(m)) }
+
+// find gives the first key of a kind in a state, or nil.
+func (r *Record) find(kind, state string) *key {
+	if i := slices.IndexFunc(r.Keys, func(k key) bool { return k.Kind == kind && k.State == state }); i >= 0 {
+		return &r.Keys[i]
+	}
+	return nil
+}
+
+// note adds to the log and encodes the record. A full log forgets its oldest renewal, or
+// else its oldest event; the nodes' own logs keep all.
+func (r *Record) note(e event) ([]byte, error) {
+	r.Log = append(r.Log, e)
+	for {
+		text, err := json.Marshal(r)
+		if err != nil || len(r.Log) == 1 || len(r.Log) <= maxEvents && len(text) <= maxRecordBytes {
+			return text, err
+		}
+		i := max(slices.IndexFunc(r.Log[:len(r.Log)/2], func(e event) bool { return e.Action == actionRenewed }), 0)
+		r.Log = slices.Delete(r.Log, i, i+1)
+	}
+}

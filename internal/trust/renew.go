@@ -1,0 +1,103 @@
+package trust
+
+import (
+	"context"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"time"
+
+	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/transport"
+)
+
+// shortestLife keeps renewals from following each other without a pause.
+const shortestLife = 10 * time.Second
+
+// lifeOf is how long a certificate was good for when it was issued.
+func lifeOf(cert *x509.Certificate) time.Duration {
+	return max(cert.NotAfter.Sub(cert.NotBefore)-provision.Slack, shortestLife)
+}
+
+// renewal gives the job that renews this node's certificate at half its life, and after a
+// change of the authority.
+func (s *Service) renewal() func(context.Context) error {
+	var failed error
+	var again time.Time
+	return func(ctx context.Context) error {
+		v := s.Store.View()
+		if v.Unfit != nil {
+			return v.Unfit
+		}
+		cert := v.Credentials.Leaf()
+		left := cert.NotAfter.Sub(s.Store.now())
+		switch outdated := v.outdated(cert); {
+		case !outdated && left > lifeOf(cert)/2:
+			return nil
+		case !outdated && time.Now().Before(again):
+			return failed
+		}
+		// A cluster without keys.authority refuses for weeks.
+		failed, again = s.renew(ctx, cert), time.Now().Add(min(left/100, time.Hour))
+		return failed
+	}
+}
+
+func (s *Service) renew(ctx context.Context, cert *x509.Certificate) error {
+	failed := errors.New("no voter has renewed it")
+	for _, voter := range s.Members.Voters() {
+		if !s.alive(voter) {
+			continue
+		}
+		a, err := s.ask(ctx, voter, question{Renew: cert.Raw}, changeTimeout)
+		if err == nil {
+			return s.Store.takeCertificate(a.Renewed)
+		}
+		failed = fmt.Errorf("%w; %s: %w", failed, voter, err)
+	}
+	return failed
+}
+
+// renewFor signs a certificate like a good one: same key, names, generation and life.
+func (s *Service) renewFor(ctx context.Context, peer string, der []byte) (chain []byte, err error) {
+	cert, err := x509.ParseCertificate(der)
+	if err != nil {
+		return nil, err
+	}
+	err = s.change(ctx, event{By: "node " + s.Store.cfg.Node, Action: actionRenewed, About: peer}, func(v *View, next *Record) error {
+		if v.Unfit != nil {
+			return v.Unfit
+		}
+		now := s.Store.now()
+		id, err := v.Credentials.Verify(cert, now)
+		if err != nil {
+			return err
+		}
+		if id.Node != peer {
+			return fmt.Errorf("the certificate is that of %s", id.Node)
+		}
+		chain, err = v.sign(transport.IssueConfig{
+			Identity: id, Generation: transport.GenerationOf(cert), NotBefore: now.Add(-provision.Slack), NotAfter: now.Add(lifeOf(cert)),
+			// Signing adds these names again.
+			DNSNames: slices.DeleteFunc(slices.Clone(cert.DNSNames), func(name string) bool { return name == "localhost" }),
+			IPs:      slices.DeleteFunc(slices.Clone(cert.IPAddresses), func(ip net.IP) bool { return ip.Equal(net.IPv4(127, 0, 0, 1)) || ip.Equal(net.IPv6loopback) }),
+		}, cert.PublicKey)
+		next.noteRenewed(peer, chain, now)
+		return err
+	})
+	return chain, err
+}
+
+// noteRenewed keeps the first certificate of a chain, and forgets those that have ended.
+func (r *Record) noteRenewed(node string, chain []byte, now time.Time) {
+	_, rest := pem.Decode(chain)
+	r.Renewed[node] = chain[:len(chain)-len(rest)]
+	maps.DeleteFunc(r.Renewed, func(_ string, text []byte) bool {
+		certs, err := transport.ParseCertificates(text)
+		return err != nil || certs[0].NotAfter.Before(now)
+	})
+}

@@ -1,0 +1,100 @@
+package trust
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/node/gateway"
+)
+
+// Revoke ends one of three things. It never ends the caller's own token.
+func (s *Service) Revoke(ctx context.Context, req *edgereelv1.RevokeRequest) (*edgereelv1.RevokeResponse, error) {
+	named := slices.DeleteFunc([]string{req.GetNode(), req.GetHolder(), req.GetTokenKey()}, func(name string) bool { return name == "" })
+	if len(named) != 1 || !printable.MatchString(named[0]) {
+		return nil, api.Refuse("invalid", "name exactly one of node, holder and token_key")
+	}
+	e := eventOf(ctx, req)
+	e.About = named[0]
+	switch {
+	case req.GetNode() != "":
+		return &edgereelv1.RevokeResponse{}, s.revokeNode(ctx, e, named[0])
+	case req.GetHolder() != "":
+		return &edgereelv1.RevokeResponse{}, s.revokeHolder(ctx, e, named[0], req.GetBeforeNumber())
+	}
+	return &edgereelv1.RevokeResponse{}, s.revokeKey(ctx, e, named[0])
+}
+
+func errOwnToken() error {
+	return api.Refuse("invalid", "that would end the token of this call: make another one with `edgereel cluster token`, and use it")
+}
+
+// revokeNode takes the node's votes first: a group refuses to lose its majority.
+func (s *Service) revokeNode(ctx context.Context, e event, node string) error {
+	if node == s.Store.cfg.Node {
+		return api.Refuse("not_here", "a node does not revoke itself")
+	}
+	v, err := s.latest(ctx)
+	if err != nil {
+		return err
+	}
+	if !s.knows(v.from.record, node) {
+		return api.Refuse("invalid", "the cluster has never had a node %q", node)
+	}
+	if err := s.Members.Expel(ctx, node); err != nil {
+		return err
+	}
+	e.Action = "node revoked"
+	return s.changeAsked(ctx, e, func(_ *View, next *Record) error {
+		next.revokeNode(node)
+		return nil
+	})
+}
+
+func (s *Service) knows(r *Record, node string) bool {
+	_, listed := s.Store.cfg.Peer(node)
+	_, invited := r.Invitations[node]
+	return listed || invited || r.Nodes[node] > 0 || s.alive(node) || slices.Contains(s.Members.Voters(), node)
+}
+
+func (r *Record) revokeNode(node string) {
+	r.Nodes[node] = r.Seq
+	delete(r.Invitations, node)
+}
+
+func (s *Service) revokeHolder(ctx context.Context, e event, holder string, before uint64) error {
+	e.Action = "tokens revoked"
+	if before > 0 {
+		e.About += fmt.Sprint(" before number ", before)
+	}
+	caller := gateway.ClaimsOf(ctx)
+	return s.changeAsked(ctx, e, func(_ *View, next *Record) error {
+		lowest := cmp.Or(before, next.Seq)
+		switch {
+		case lowest > next.Seq:
+			return api.Refuse("invalid", "no token has the number %d yet", before)
+		case caller.Operator == holder && caller.Generation < lowest:
+			return errOwnToken()
+		}
+		next.Holders[holder] = max(next.Holders[holder], lowest)
+		return nil
+	})
+}
+
+func (s *Service) revokeKey(ctx context.Context, e event, id string) error {
+	e.Action, e.About = "key "+ended, kindTokens+" "+id
+	return s.changeAsked(ctx, e, func(_ *View, next *Record) error {
+		i := slices.IndexFunc(next.Keys, func(k key) bool { return k.ID == id && k.Kind == kindTokens && !k.needed() })
+		switch {
+		case i < 0:
+			return api.Refuse("invalid", "%s is no former token key: `edgereel cluster rotate tokens` comes first, and `edgereel cluster trust` lists the keys", id)
+		case gateway.ClaimsOf(ctx).KeyID == id:
+			return errOwnToken()
+		}
+		next.Keys[i].State, next.Keys[i].SinceMS = ended, s.Store.now().UnixMilli()
+		return nil
+	})
+}

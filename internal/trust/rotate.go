@@ -1,0 +1,169 @@
+package trust
+
+import (
+	"context"
+	"crypto/ed25519"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/provision"
+)
+
+// Rotate makes the next step once every node has taken the last one: stage a key, activate
+// it, and end the former authority.
+func (s *Service) Rotate(ctx context.Context, req *edgereelv1.RotateRequest) (*edgereelv1.RotateResponse, error) {
+	kind := req.GetKind()
+	if !slices.Contains([]string{kindAuthority, kindSeeds, kindTokens, kindDirectory}, kind) {
+		return nil, api.Refuse("invalid", "kind %.40q is not authority, seeds, tokens or directory", kind)
+	}
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout+askTimeout)
+	defer cancel()
+	v, err := s.latest(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if req.GetRotation() == 0 {
+		return &edgereelv1.RotateResponse{Rotation: v.from.record.Rotations[kind] + 1}, nil
+	}
+	res, err := s.rotationStep(ctx, v, req)
+	if err != nil {
+		return nil, err
+	}
+	res.Rotation = req.GetRotation()
+	return res, nil
+}
+
+func (s *Service) rotationStep(ctx context.Context, v *View, req *edgereelv1.RotateRequest) (_ *edgereelv1.RotateResponse, err error) {
+	kind, r, all := req.GetKind(), v.from.record, s.standings(ctx)
+	next, e := r.next(), eventOf(ctx, req)
+	var k *key
+	switch lost, waits := lostKey(r, all), waitsFor(all, r.RotatedSeq); {
+	case lost >= 0:
+		k, e.Action = &r.Keys[lost], "key dropped"
+		next.Keys = slices.Delete(next.Keys, lost, lost+1)
+	case waits != "":
+		return &edgereelv1.RotateResponse{Progress: "waiting: " + waits}, nil
+	case r.Rotations[kind] >= req.GetRotation() && r.find(kind, active) != nil:
+		return &edgereelv1.RotateResponse{Done: true, KeyId: r.find(kind, active).ID}, nil
+	default:
+		if k, err = s.advance(v, next, kind); err != nil {
+			return nil, err
+		}
+		k.SinceMS, e.Action = s.Store.now().UnixMilli(), "key "+k.State
+	}
+	e.About, next.RotatedSeq = k.Kind+" "+k.ID, next.Seq
+	if err = s.commit(ctx, e, next); errors.Is(err, errOvertaken) {
+		return &edgereelv1.RotateResponse{Progress: "waiting: " + err.Error()}, nil
+	}
+	return &edgereelv1.RotateResponse{KeyId: k.ID, Progress: e.Action + ": " + e.About}, err
+}
+
+func waitsFor(all []standing, seq uint64) string {
+	var waits []string
+	for _, st := range all {
+		if why := st.behind(seq); why != "" {
+			waits = append(waits, st.node+" "+why)
+		}
+	}
+	return strings.Join(waits, "; ")
+}
+
+// lostKey is the index of a staged key that went with its maker, or -1. Nothing has used it.
+func lostKey(r *Record, all []standing) int {
+	return slices.IndexFunc(r.Keys, func(k key) bool {
+		return k.State == staged && !slices.ContainsFunc(all, func(st standing) bool { return st.err != nil || st.Votes && !slices.Contains(st.Lacks, k.ID) })
+	})
+}
+
+// advance moves one key of next to its next state.
+func (s *Service) advance(v *View, next *Record, kind string) (*key, error) {
+	if k := next.find(kind, former); k != nil && kind == kindAuthority {
+		k.State = ended
+		next.Rotations[kind]++
+		return k, nil
+	}
+	if next.find(kind, staged) == nil {
+		k, err := s.newKey(v, kind)
+		next.Keys = append(next.Keys, k)
+		return next.find(kind, staged), err
+	}
+	if k := next.find(kind, active); k != nil {
+		k.State, k.SinceMS = former, s.Store.now().UnixMilli()
+	} else {
+		founding, err := s.foundingKeys(v, kind)
+		if err != nil {
+			return nil, err
+		}
+		next.Keys = append(founding, next.Keys...)
+	}
+	k := next.find(kind, staged)
+	k.State = active
+	if kind != kindAuthority {
+		next.Rotations[kind]++
+	}
+	return k, nil
+}
+
+// foundingKeys lists the signing keys of the nodes' files as former ones, so that they can be ended.
+func (s *Service) foundingKeys(v *View, kind string) (keys []key, err error) {
+	k := key{Kind: kind, State: former, SinceMS: s.Store.now().UnixMilli()}
+	switch kind {
+	case kindAuthority:
+		a, err := v.authority()
+		if err != nil {
+			return nil, err
+		}
+		k.ID, k.Public = idOf(a.CertPEM()), a.CertPEM()
+		keys = append(keys, k)
+	case kindTokens:
+		public := v.from.tokens.Verifier("", nil).Keys
+		for _, id := range slices.Sorted(maps.Keys(public)) {
+			k.ID, k.Public = id, public[id]
+			keys = append(keys, k)
+		}
+	}
+	return keys, nil
+}
+
+// newKey makes a key and stores its secret on this node.
+func (s *Service) newKey(v *View, kind string) (key, error) {
+	k, secret := key{Kind: kind, State: staged}, make([]byte, ed25519.SeedSize)
+	_, err := io.ReadFull(s.Rand, secret)
+	switch {
+	case err != nil:
+		return k, fmt.Errorf("make a key: %w", err)
+	case kind == kindTokens:
+		k.Public = ed25519.NewKeyFromSeed(secret)[ed25519.SeedSize:]
+	case kind == kindAuthority:
+		if secret, err = s.newAuthority(v, &k); err != nil {
+			return k, err
+		}
+	}
+	k.ID = idOf(secret)
+	if err := s.Store.takeSecret(secret); err != nil {
+		return k, api.Refuse("unavailable", "node %s: %s", s.Store.cfg.Node, err)
+	}
+	return k, nil
+}
+
+func (s *Service) newAuthority(v *View, k *key) (secret []byte, err error) {
+	present, err := v.authority()
+	if err != nil {
+		return nil, err
+	}
+	next, err := provision.NewAuthority(present.Cluster(), s.Store.now())
+	if err != nil {
+		return nil, err
+	}
+	k.Public = next.CertPEM()
+	if k.CrossSigned, err = present.CrossSign(next); err != nil {
+		return nil, err
+	}
+	return next.KeyPEM()
+}

@@ -1,0 +1,182 @@
+package trust
+
+import (
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/transport"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+const (
+	lookEvery = time.Second
+	warnEvery = time.Minute
+	// askTimeout bounds a question to another node, changeTimeout a change of the record.
+	askTimeout    = 1500 * time.Millisecond
+	changeTimeout = 4 * time.Second
+)
+
+// Members are the nodes of the cluster.
+type Members interface {
+	// Voters vote in some group. Alive are the nodes that run, this one among them.
+	Voters() []string
+	Alive() []config.Peer
+	// Admit makes a step towards a node voting in every group, in place of another or of "".
+	Admit(ctx context.Context, node, replaces string) (done bool, err error)
+	// Expel takes a node out of every group that it votes in.
+	Expel(ctx context.Context, node string) error
+}
+
+// Service keeps a node's Store up to date and answers TrustService. All fields are required.
+type Service struct {
+	Store    *Store
+	Registry *registry.Service
+	// Follows says whether this node votes in the registry and knows its leader.
+	Follows func() bool
+	Members Members
+	Mesh    registry.Caller
+	// Apply has the node use the present view. Fatal stops a node that was revoked.
+	Apply  func()
+	Fatal  func(error)
+	Rand   io.Reader
+	Logger *slog.Logger
+}
+
+// Run works until ctx ends. Each job has a goroutine, so that a revocation waits for no
+// disk and no key service.
+func (s *Service) Run(ctx context.Context) {
+	var jobs sync.WaitGroup
+	defer jobs.Wait()
+	jobs.Go(func() { s.repeat(ctx, "learn the trust record", s.learn) })
+	jobs.Go(func() { s.repeat(ctx, "store keys", s.keep) })
+	jobs.Go(func() { s.repeat(ctx, "renew the certificate", s.renewal()) })
+	jobs.Go(func() { s.repeat(ctx, "admit invited nodes", s.admit) })
+	for logged := s.Store.saved.Load(); ; {
+		state, changed := s.Registry.Changed()
+		if err := s.takeFrom(state); err != nil {
+			s.Fatal(err)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-changed:
+		case <-s.Store.changed:
+			logged = s.apply(logged)
+		}
+	}
+}
+
+// apply also writes the events after logged into this node's log.
+func (s *Service) apply(logged uint64) uint64 {
+	v := s.Store.View()
+	for _, e := range v.from.record.Log {
+		if e.Seq > logged {
+			s.Logger.Info("trust changed", "trust_seq", e.Seq, "action", e.Action, "about", e.About, "holder", e.By, "person", e.Person, "why", e.Reason)
+		}
+	}
+	if errors.Is(v.Unfit, transport.ErrRevoked) {
+		s.Fatal(v.Unfit)
+	}
+	s.Apply()
+	return v.from.record.Seq
+}
+
+// repeat runs a job each second, and warns once a minute while it fails.
+func (s *Service) repeat(ctx context.Context, name string, job func(context.Context) error) {
+	tick := time.NewTicker(lookEvery)
+	defer tick.Stop()
+	for fine := time.Now(); ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		if err := job(ctx); err == nil {
+			fine = time.Now()
+		} else if time.Since(fine) > warnEvery {
+			fine = time.Now()
+			s.Logger.Warn("a job of the trust keeps failing", "job", name, "error", err)
+		}
+	}
+}
+
+func (s *Service) takeFrom(state *registry.State) error {
+	if t := state.Trust(); t != nil && t.Seq > s.Store.View().from.record.Seq {
+		return s.Store.takeRecord(t.Record)
+	}
+	return nil
+}
+
+// latest gives a view to decide a change by.
+func (s *Service) latest(ctx context.Context) (*View, error) {
+	if !s.Follows() || s.Store.View().Ring == nil {
+		return nil, api.Refuse("not_here", "node %s does not vote, or knows no leader", s.Store.cfg.Node)
+	}
+	s.Registry.CatchUp(ctx)
+	state := s.Registry.State()
+	if !state.KeepsTrust() {
+		return nil, api.Refuse("not_activated", "the cluster still follows the rules of an earlier release")
+	}
+	err := s.takeFrom(state)
+	return s.Store.View(), err
+}
+
+// change commits what edit makes of the newest record. edit runs again where another change
+// came first, so what it decided by still holds at the commit.
+func (s *Service) change(ctx context.Context, e event, edit func(v *View, next *Record) error) error {
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	for {
+		v, err := s.latest(ctx)
+		if err != nil {
+			return err
+		}
+		next := v.from.record.next()
+		if err := edit(v, next); err != nil {
+			return err
+		}
+		if err := s.commit(ctx, e, next); !errors.Is(err, errOvertaken) {
+			return err
+		}
+	}
+}
+
+var errOvertaken = errors.New("another change came first")
+
+func (s *Service) commit(ctx context.Context, e event, next *Record) error {
+	e.Seq, e.AtMS = next.Seq, s.Store.now().UnixMilli()
+	text, err := next.note(e)
+	if err != nil {
+		return err
+	}
+	op := registry.Op{Person: e.Person, Reason: e.Reason, Trust: &registry.Trust{Seq: next.Seq, Record: text}}
+	if op.Person == "" {
+		op.Person = "node " + s.Store.cfg.Node
+	}
+	_, err = s.Registry.Submit(ctx, op)
+	var refusal *registry.Refusal
+	var failed *registry.Error
+	switch {
+	case err == nil:
+		return s.Store.takeRecord(text)
+	case errors.As(err, &refusal) && refusal.Code == registry.CodeStale:
+		return errOvertaken
+	case refusal != nil:
+		return api.Refuse("invalid", "%s", refusal.Text)
+	case errors.As(err, &failed) && failed.Effect == wallet.NotAppliedRetryable:
+		return api.Refuse("registry_unavailable", "the registry has no leader")
+	}
+	return api.Refuse("trust_undecided", "the registry did not answer in time")
+}
+
+func (s *Service) alive(node string) bool {
+	return slices.ContainsFunc(s.Members.Alive(), func(p config.Peer) bool { return p.Node == node })
+}

@@ -1,0 +1,197 @@
+package trust
+
+import (
+	"bytes"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/seeds"
+	"github.com/edgereel/edgereel/transport"
+)
+
+// crossSignedShown is how many changes of the authority a client can miss.
+const crossSignedShown = 3
+
+// sources are what a node has read or received.
+type sources struct {
+	// From the files of node.yaml; all but tokens may be nil.
+	ring         *seeds.Ring
+	directory    *seeds.Directory
+	tokens       *seeds.Tokens
+	authorityKey []byte
+	identity     *transport.Issued
+
+	record  *Record
+	secrets map[string][]byte
+	renewed []byte
+}
+
+// View is what a node signs, seals and verifies with at one moment.
+type View struct {
+	from sources
+
+	// Ring, Directory and Issuer are nil where the node lacks their keys.
+	Ring      *seeds.Ring
+	Directory *seeds.Directory
+	Issuer    *token.Issuer
+	// Credentials are nil where Unfit says why the node has no good certificate.
+	Credentials *transport.Credentials
+	Unfit       error
+
+	verifier    token.Verifier
+	endedKeys   []string
+	authorities []byte
+}
+
+func newView(cfg *config.Config, from sources, now func() time.Time) *View {
+	v := &View{from: from, Ring: from.ring, Directory: from.directory}
+	tokens := from.tokens
+	for _, k := range from.record.Keys {
+		add := seeds.Key{ID: k.ID, Secret: from.secrets[k.ID], Public: k.Public, Since: time.UnixMilli(k.SinceMS), Active: k.State == active}
+		switch {
+		case k.Kind == kindTokens:
+			// An ended key still verifies, so that its tokens are called revoked, not forged.
+			tokens = tokens.With(add)
+			if k.State == ended {
+				v.endedKeys = append(v.endedKeys, k.ID)
+			}
+		case add.Secret == nil:
+		case k.Kind == kindSeeds && v.Ring != nil:
+			v.Ring = v.Ring.With(add)
+		case k.Kind == kindDirectory && v.Directory != nil:
+			v.Directory = v.Directory.With(add)
+		}
+	}
+	v.verifier = tokens.Verifier(cfg.Cluster, now)
+	if issuer, err := tokens.Issuer(cfg.Cluster, now); err == nil {
+		v.Issuer = &issuer
+	}
+	if from.identity != nil {
+		v.authorities = from.record.trusted(from.identity.CAPEM)
+		v.Credentials, v.Unfit = v.credentials(cfg, now)
+	}
+	return v
+}
+
+func loadConfig(cfg *config.Config) transport.LoadConfig {
+	return transport.LoadConfig{CAFile: cfg.Identity.CA, CertFile: cfg.Identity.Cert, KeyFile: cfg.Identity.Key, Cluster: cfg.Cluster, Role: transport.RoleNode}
+}
+
+// credentials prefers the renewed certificate. A person who brings a new certificate brings
+// a new key with it, which the renewed one does not fit.
+func (v *View) credentials(cfg *config.Config, now func() time.Time) (*transport.Credentials, error) {
+	load := loadConfig(cfg)
+	load.Now, load.Revoked, load.Renewed = now, v.from.record.Nodes, v.from.record.Renewed
+	check := func(cert []byte) (*transport.Credentials, error) {
+		return load.Check(&transport.Issued{CAPEM: v.authorities, CertPEM: cert, KeyPEM: v.from.identity.KeyPEM})
+	}
+	creds, err := check(v.from.renewed)
+	if err != nil {
+		creds, err = check(v.from.identity.CertPEM)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if id := creds.Identity(); id.Node != cfg.Node || id.Region != cfg.Region {
+		return nil, fmt.Errorf("the certificate %s is for node %s in %s: issue one for %s in %s, or correct identity.cert",
+			cfg.Identity.Cert, id.Node, id.Region, cfg.Node, cfg.Region)
+	}
+	return creds, nil
+}
+
+// trusted gives the authorities of a file and of the record, without the ended ones.
+func (r *Record) trusted(file []byte) (all []byte) {
+	certs, err := transport.ParseCertificates(file)
+	if err != nil {
+		return file // the check of the credentials names the fault
+	}
+	for _, cert := range certs {
+		text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert.Raw})
+		if !slices.ContainsFunc(r.Keys, func(k key) bool { return bytes.Equal(k.Public, text) }) {
+			all = append(all, text...)
+		}
+	}
+	for _, k := range r.Keys {
+		if k.Kind == kindAuthority && k.State != ended {
+			all = append(all, k.Public...)
+		}
+	}
+	return all
+}
+
+// Trusts says whether an authority's certificates would still be accepted.
+func (v *View) Trusts(a *transport.Authority) bool {
+	return bytes.Contains(v.from.record.trusted(a.CertPEM()), a.CertPEM())
+}
+
+// NumberOf is the lowest number that a holder's token must have.
+func (v *View) NumberOf(holder string) uint64 { return v.from.record.Holders[holder] }
+
+// authority is the one that signs now.
+func (v *View) authority() (*transport.Authority, error) {
+	secret := v.from.authorityKey
+	if k := v.from.record.find(kindAuthority, active); k != nil {
+		if secret = v.from.secrets[k.ID]; secret == nil {
+			return nil, api.Refuse("not_here", "this node has not fetched the authority's key yet")
+		}
+	}
+	a, err := transport.ParseAuthority(v.authorities, secret)
+	if err != nil {
+		return nil, api.Refuse("no_authority", "this node has no key of an authority that it trusts")
+	}
+	return a, nil
+}
+
+// sign gives a certificate with the cross-signed ones behind it, the newest first.
+func (v *View) sign(issue transport.IssueConfig, public any) ([]byte, error) {
+	a, err := v.authority()
+	if err != nil {
+		return nil, err
+	}
+	chain, err := a.Sign(issue, public)
+	shown := 0
+	for _, k := range slices.Backward(v.from.record.Keys) {
+		if k.CrossSigned != nil && k.State != staged && shown < crossSignedShown {
+			chain = append(chain, k.CrossSigned...)
+			shown++
+		}
+	}
+	return chain, err
+}
+
+// outdated says whether a certificate is of another authority than the active one.
+func (v *View) outdated(cert *x509.Certificate) bool {
+	k := v.from.record.find(kindAuthority, active)
+	if k == nil {
+		return false
+	}
+	signer, err := transport.ParseCertificates(k.Public)
+	return err == nil && !bytes.Equal(cert.AuthorityKeyId, signer[0].SubjectKeyId)
+}
+
+// lacks lists the secrets that a voter has yet to fetch.
+func (v *View) lacks() (ids []string) {
+	for _, k := range v.from.record.Keys {
+		if v.Ring != nil && k.needed() && v.from.secrets[k.ID] == nil {
+			ids = append(ids, k.ID)
+		}
+	}
+	return ids
+}
+
+// needed gives the secrets that another voter must hold, as far as this one has them.
+func (v *View) needed() map[string][]byte {
+	secrets := map[string][]byte{}
+	for _, k := range v.from.record.Keys {
+		if secret := v.from.secrets[k.ID]; secret != nil && k.needed() {
+			secrets[k.ID] = secret
+		}
+	}
+	return secrets
+}

@@ -1,0 +1,95 @@
+package node
+
+import (
+	"context"
+	"slices"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/trust"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/membership"
+)
+
+func (n *Node) newTrust() *trust.Service {
+	return &trust.Service{
+		Store: n.keys, Registry: n.registry, Members: everyGroup{n.cluster}, Mesh: n.rpc, Apply: n.identity.apply, Fatal: n.fatal, Rand: n.opts.Rand, Logger: n.log,
+		Follows: func() bool {
+			return n.registryLog != nil && n.registryLog.Leader() != "" && slices.Contains(n.registryLog.Voters(), n.cfg.Node)
+		},
+	}
+}
+
+func (n *Node) startTrust() error {
+	// No rotation waits for an edge that is down, so it may know neither keys nor revocations.
+	if !n.cfg.HasRole(config.RoleVoter) {
+		if err := n.trust.Learn(n.ctx); err != nil {
+			return err
+		}
+	}
+	ctx, cancel := context.WithCancel(n.ctx)
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		n.trust.Run(ctx)
+	}()
+	n.onClose("trust", func() error {
+		cancel()
+		<-ended
+		return nil
+	})
+	return nil
+}
+
+// everyGroup treats all shards and the registry as one membership.
+type everyGroup struct{ cluster *clusterService }
+
+// groups has the registry last, as shard 0: its leader is the one that admits nodes.
+func (g everyGroup) groups() (all []config.Shard) {
+	ro := g.cluster.roster
+	for _, s := range ro.cfg.Shards {
+		all = append(all, config.Shard{ID: s.ID, Voters: ro.votersOf(s.ID, s.Voters)})
+	}
+	return append(all, config.Shard{Voters: ro.registryVoters()})
+}
+
+func (g everyGroup) Voters() (voters []string) {
+	for _, group := range g.groups() {
+		voters = append(voters, group.Voters...)
+	}
+	slices.Sort(voters)
+	return slices.Compact(voters)
+}
+
+func (g everyGroup) Alive() (alive []config.Peer) {
+	for _, m := range g.cluster.roster.members.Members() {
+		if m.State == membership.StateAlive {
+			alive = append(alive, config.Peer{Node: m.Node, Region: m.Region, Mesh: m.Mesh, Public: m.Public})
+		}
+	}
+	return alive
+}
+
+func (g everyGroup) Admit(ctx context.Context, node, replaces string) (bool, error) {
+	for _, group := range g.groups() {
+		res, err := g.cluster.AddVoter(ctx, &edgereelv1.AddVoterRequest{Shard: group.ID, Node: node})
+		if err == nil && res.GetVoter() && replaces != "" {
+			_, err = g.cluster.RemoveVoter(ctx, &edgereelv1.RemoveVoterRequest{Shard: group.ID, Node: replaces})
+		}
+		if err != nil || !res.GetVoter() {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// Expel asks every group, since the node may be a member that does not vote yet. Only a
+// group in which it votes has to answer.
+func (g everyGroup) Expel(ctx context.Context, node string) error {
+	for _, group := range g.groups() {
+		_, err := g.cluster.RemoveVoter(ctx, &edgereelv1.RemoveVoterRequest{Shard: group.ID, Node: node})
+		if err != nil && slices.Contains(group.Voters, node) {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,108 @@
+package transport
+
+import (
+	"bytes"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// ErrRevoked is why a certificate of an ended generation is refused.
+var ErrRevoked = errors.New("the certificate is revoked")
+
+// GenerationOf is the IssueConfig.Generation of a certificate.
+func GenerationOf(cert *x509.Certificate) uint64 {
+	generation, err := strconv.ParseUint(cert.Subject.SerialNumber, 10, 64)
+	if err != nil {
+		return 0
+	}
+	return generation
+}
+
+// ParseCertificates reads all certificates of a PEM text; there must be one.
+func ParseCertificates(text []byte) ([]*x509.Certificate, error) { return decodeCerts(text) }
+
+// ParseAuthority finds the authority of a private key among certificates, both in PEM.
+func ParseAuthority(certsPEM, keyPEM []byte) (*Authority, error) {
+	certs, err := decodeCerts(certsPEM)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", CAFile, err)
+	}
+	key, err := decodeKey(keyPEM)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", CAKeyFile, err)
+	}
+	at := slices.IndexFunc(certs, func(c *x509.Certificate) bool { return key.PublicKey.Equal(c.PublicKey) })
+	cert := certs[max(at, 0)]
+	if !cert.IsCA || len(cert.URIs) != 1 {
+		return nil, fmt.Errorf("%s is no certificate authority of Edgereel", CAFile)
+	}
+	if at < 0 {
+		return nil, fmt.Errorf("%s does not belong to %s", CAKeyFile, CAFile)
+	}
+	cluster, found := strings.CutSuffix(cert.URIs[0].Host, trustDomainSuffix)
+	if !found || cluster == "" {
+		return nil, fmt.Errorf("%s has no trust domain", CAFile)
+	}
+	return &Authority{cluster: cluster, cert: cert, key: key}, nil
+}
+
+// KeyPEM is the authority's private key.
+func (a *Authority) KeyPEM() ([]byte, error) { return encodeKey(a.key) }
+
+// CrossSign vouches for the next authority. A node shows the result behind its own
+// certificate, so that clients that know only this authority still trust it.
+func (a *Authority) CrossSign(next *Authority) ([]byte, error) {
+	template := *next.cert
+	cert, err := sign(&template, a.cert, &next.key.PublicKey, a.key)
+	if err != nil {
+		return nil, err
+	}
+	return encodeCert(cert.Raw), nil
+}
+
+// NewKeyPEM makes a private key for a certificate.
+func NewKeyPEM() ([]byte, error) {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return nil, fmt.Errorf("make key: %w", err)
+	}
+	return encodeKey(key)
+}
+
+// CertificateRequest proves that its maker has a private key (PKCS #10, DER).
+func CertificateRequest(keyPEM []byte) ([]byte, error) {
+	key, err := decodeKey(keyPEM)
+	if err != nil {
+		return nil, err
+	}
+	return x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, key)
+}
+
+// Leaf is the holder's own certificate. It must not be changed.
+func (c *Credentials) Leaf() *x509.Certificate { return c.leaf.Leaf }
+
+// Verify tells whose a certificate is, if the mesh would accept it.
+func (c *Credentials) Verify(cert *x509.Certificate, now time.Time) (Identity, error) {
+	return c.verify([]*x509.Certificate{cert}, x509.ExtKeyUsageClientAuth, now)
+}
+
+// current gives what an open connection is judged by: the renewal of the certificate that
+// its peer has shown, or else that certificate. The handshake has proved the key of both.
+func (c *Credentials) current(shown []*x509.Certificate) []*x509.Certificate {
+	if len(shown) == 0 {
+		return nil
+	}
+	renewed, err := decodeCerts(c.renewed[shown[0].Subject.CommonName])
+	if err != nil || !bytes.Equal(renewed[0].RawSubjectPublicKeyInfo, shown[0].RawSubjectPublicKeyInfo) || renewed[0].NotBefore.Before(shown[0].NotBefore) {
+		return shown
+	}
+	return renewed
+}
