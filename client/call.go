@@ -203,7 +203,7 @@ func (h *handle) judge(op operation, p *progress) *Error {
 	}
 	p.refusals++
 	switch {
-	case code == codeDraining || code == codeOverloaded:
+	case code == codeDraining || code == codeOverloaded || code == codeNotHere:
 		h.move(op, p)
 	case p.refusals >= patience || h.c.cfg.Now().Sub(p.since) >= h.c.cfg.AttemptTimeout:
 		p.leave(h.at)

@@ -52,6 +52,7 @@ const (
 	codeBadStake         = "bad_stake"
 	codeUnknownMode      = "unknown_mode"
 	codeActionNotAllowed = "action_not_allowed"
+	codeNotHere          = "not_here"
 	codeDraining         = "draining"
 	codeOverloaded       = "overloaded"
 )

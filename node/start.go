@@ -239,6 +239,9 @@ func (n *Node) startPublic() error {
 	if n.keys.View().Directory != nil {
 		cfg.Directory = n.keys
 	}
+	if n.keys.Issuer() == nil {
+		n.log.Info("this node verifies tokens and issues none")
+	}
 	g := gateway.New(cfg)
 	handler := otelhttp.NewHandler(g.Handler(), "gateway", otelhttp.WithTracerProvider(n.tel.TracerProvider),
 		otelhttp.WithPropagators(n.tel.Propagator), otelhttp.WithSpanNameFormatter(func(operation string, _ *http.Request) string { return operation }),

@@ -56,9 +56,12 @@ func (s *Service) GetTrust(ctx context.Context, _ *edgereelv1.GetTrustRequest) (
 }
 
 // Login lists the live voters, the other live nodes, and the voters that are down.
-func (s *Service) Login(context.Context, *edgereelv1.LoginRequest) (*edgereelv1.LoginResponse, error) {
+func (s *Service) Login(ctx context.Context, _ *edgereelv1.LoginRequest) (*edgereelv1.LoginResponse, error) {
+	if err := s.Learn(ctx); err != nil {
+		return nil, err
+	}
 	res := &edgereelv1.LoginResponse{Cluster: s.Store.cfg.Cluster, Authorities: string(s.Store.View().authorities)}
-	nodes := s.Members.Alive()
+	nodes := s.live()
 	voters := s.Members.Voters()
 	slices.SortStableFunc(nodes, func(a, b config.Peer) int {
 		return min(slices.Index(voters, b.Node), 0) - min(slices.Index(voters, a.Node), 0)

@@ -82,7 +82,7 @@ func hasData(folder string) (bool, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return false, fmt.Errorf("look into the data folder: %w", err)
 	}
-	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != folderName && e.Name() != "lost+found" }), nil
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != Folder && e.Name() != "lost+found" }), nil
 }
 
 // key is wrapped like the node's earlier one, or else by an age identity of its own.

@@ -82,7 +82,7 @@ func (s *Service) checkInvitation(node string, i invitation) error {
 func errRuns(node string) error { return api.Refuse("node_runs", "a node %s is running", node) }
 
 func (s *Service) configOf(node string, i invitation) (config.Config, error) {
-	cfg, err := provision.Joining(*s.Store.cfg, s.Members.Alive(), config.Peer{Node: node, Region: i.Region, Mesh: i.Address, Public: i.Address}, i.votes())
+	cfg, err := provision.Joining(*s.Store.cfg, s.live(), config.Peer{Node: node, Region: i.Region, Mesh: i.Address, Public: i.Address}, i.votes())
 	if err != nil {
 		return cfg, api.Refuse("invalid", "%s", err)
 	}
@@ -117,6 +117,7 @@ func (s *Service) Join(ctx context.Context, req *edgereelv1.JoinRequest) (res *e
 		}
 		i.UsedBy = request.RawSubjectPublicKeyInfo
 		next.Invitations[node], next.Nodes[node] = i, i.Number
+		delete(next.Out, node)
 		res, err = s.welcome(v, node, i, request.PublicKey)
 		return err
 	})

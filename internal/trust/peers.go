@@ -116,7 +116,7 @@ func (s *Service) askAll(ctx context.Context, nodes []string, q question) []stan
 // standings are those of every live node, and of every voter: a dead one has to come back.
 func (s *Service) standings(ctx context.Context) []standing {
 	nodes := s.Members.Voters()
-	for _, p := range s.Members.Alive() {
+	for _, p := range s.live() {
 		nodes = append(nodes, p.Node)
 	}
 	slices.Sort(nodes)

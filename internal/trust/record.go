@@ -49,6 +49,8 @@ type Record struct {
 	Holders     map[string]uint64     `json:"holders"`
 	Invitations map[string]invitation `json:"invitations"`
 	Log         []event               `json:"log"`
+	// Out are the nodes that were revoked and have not joined again.
+	Out map[string]bool `json:"out"`
 	// Renewed has the newest renewed certificate of each node, in PEM.
 	Renewed map[string][]byte `json:"renewed"`
 }
@@ -72,7 +74,7 @@ func (k key) needed() bool {
 
 // idOf names a secret, so that whoever fetches it can check it.
 func idOf(secret []byte) string {
-	sum := sha256.Sum256(slices.Concat([]byte("edgereel key id "), secret))
+	sum := sha256.Sum256(slices.Concat([]byte("edgereel-key-id "), secret))
 	return hex.EncodeToString(sum[:6])
 }
 
@@ -110,7 +112,7 @@ func decodeRecord(text []byte, cluster string) (*Record, error) {
 		return nil, fmt.Errorf("the trust record has version %d, this build reads %d: upgrade the program", r.Version, recordVersion)
 	}
 	if r.Cluster != cluster {
-		r.Cluster, r.Nodes, r.Holders, r.Invitations, r.Renewed = cluster, nil, nil, nil, nil
+		r.Cluster, r.Nodes, r.Holders, r.Invitations, r.Renewed, r.Out = cluster, nil, nil, nil, nil, nil
 		r.Keys = slices.DeleteFunc(r.Keys, func(k key) bool { return k.Kind == kindAuthority })
 	}
 	return r, nil
@@ -120,7 +122,7 @@ func decodeRecord(text []byte, cluster string) (*Record, error) {
 func (r *Record) next() *Record {
 	return &Record{
 		Version: recordVersion, Seq: r.Seq + 1, RotatedSeq: r.RotatedSeq, Cluster: r.Cluster, Keys: slices.Clone(r.Keys), Log: slices.Clone(r.Log),
-		Rotations: copied(r.Rotations), Nodes: copied(r.Nodes), Holders: copied(r.Holders), Invitations: copied(r.Invitations), Renewed: copied(r.Renewed),
+		Rotations: copied(r.Rotations), Nodes: copied(r.Nodes), Holders: copied(r.Holders), Invitations: copied(r.Invitations), Renewed: copied(r.Renewed), Out: copied(r.Out),
 	}
 }
 

@@ -61,7 +61,7 @@ func (s *Service) knows(r *Record, node string) bool {
 }
 
 func (r *Record) revokeNode(node string) {
-	r.Nodes[node] = r.Seq
+	r.Nodes[node], r.Out[node] = r.Seq, true
 	delete(r.Invitations, node)
 }
 

@@ -180,3 +180,9 @@ func (s *Service) commit(ctx context.Context, e event, next *Record) error {
 func (s *Service) alive(node string) bool {
 	return slices.ContainsFunc(s.Members.Alive(), func(p config.Peer) bool { return p.Node == node })
 }
+
+// live leaves out revoked nodes, which gossip shows for some seconds more.
+func (s *Service) live() []config.Peer {
+	out := s.Store.View().from.record.Out
+	return slices.DeleteFunc(s.Members.Alive(), func(p config.Peer) bool { return out[p.Node] })
+}

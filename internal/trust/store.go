@@ -19,7 +19,8 @@ import (
 )
 
 const (
-	folderName = "trust"
+	// Folder is below the data folder.
+	Folder     = "trust"
 	recordFile = "record.json"
 )
 
@@ -102,7 +103,7 @@ func (s *Store) readSecret(id string) []byte {
 	return secret
 }
 
-func (s *Store) path(name string) string { return filepath.Join(s.cfg.Data, folderName, name) }
+func (s *Store) path(name string) string { return filepath.Join(s.cfg.Data, Folder, name) }
 
 func (s *Store) makeFolder() error {
 	if err := os.MkdirAll(s.path(""), 0o700); err != nil {

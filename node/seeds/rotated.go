@@ -35,7 +35,7 @@ func (r *Ring) With(k Key) *Ring {
 
 // Proof shows another holder of the ring that a node holds it too.
 func (r *Ring) Proof(node string) ([]byte, error) {
-	return hkdf.Key(sha256.New, r.keys[0].Key, nil, "edgereel holds seeds "+node, sha256.Size)
+	return hkdf.Key(sha256.New, r.keys[0].Key, nil, "edgereel-holds-seeds "+node, sha256.Size)
 }
 
 // Encode gives the content of the ring's file.

@@ -88,7 +88,7 @@ type nodeJoinReport struct {
 	Cluster string `json:"cluster"`
 	Node    string `json:"node"`
 	Votes   bool   `json:"votes"`
-	Config  string `json:"config"` // what edgereel node takes as --config
+	Config  string `json:"config"` // the node's configuration
 }
 
 // Help is shown by --help.

@@ -144,8 +144,8 @@ Next:
        edgereel cluster certificate --config %[4]s --authority DIR --new-authority
        edgereel node --config %[4]s
   3. Give its clients new tokens: edgereel cluster token --help
-  4. Write the id and issue a certificate for the others too, and have them join with
-     empty data folders: edgereel cluster join --config FILE
+  4. Let the others join into empty folders: edgereel cluster invite --help. Without
+     keys.authority, give them the id and a certificate: edgereel cluster join --config FILE
   5. Resolve the rounds that are held: edgereel round resolve
 `, report.Node, report.To, report.Kept, r.Config)
 	return err
