@@ -88,6 +88,8 @@ var procedures = []Procedure{
 	{edgereelv1connect.ClusterServiceRemoveVoterProcedure, admins, Changes, 0},
 	{edgereelv1connect.ClusterServiceDrainProcedure, admins, Changes, 0},
 
+	{edgereelv1connect.UpgradeServiceHoldProcedure, admins, Changes, 0},
+
 	{edgereelv1connect.TelemetryServiceGetTelemetryProcedure, auditors, Reads, 0},
 
 	{edgereelv1connect.StudioServiceAddStudioKeyProcedure, admins, Changes, 0},

@@ -52,14 +52,16 @@ type Client struct {
 // node is one node with its service clients. It is immutable.
 type node struct {
 	Node
-	index    int
-	lane     *lane // nil without play streams
-	player   edgereelv1connect.PlayerServiceClient
-	operator edgereelv1connect.OperatorServiceClient
-	audit    edgereelv1connect.AuditServiceClient
-	trust    edgereelv1connect.TrustServiceClient
-	cluster  edgereelv1connect.ClusterServiceClient
-	studio   edgereelv1connect.StudioServiceClient
+	index     int
+	lane      *lane // nil without play streams
+	player    edgereelv1connect.PlayerServiceClient
+	operator  edgereelv1connect.OperatorServiceClient
+	audit     edgereelv1connect.AuditServiceClient
+	trust     edgereelv1connect.TrustServiceClient
+	upgrade   edgereelv1connect.UpgradeServiceClient
+	telemetry edgereelv1connect.TelemetryServiceClient
+	cluster   edgereelv1connect.ClusterServiceClient
+	studio    edgereelv1connect.StudioServiceClient
 	// goneAt is when a packet last found no process there, in nanoseconds since 1970.
 	goneAt atomic.Int64
 
@@ -96,13 +98,15 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 		caller := connect.NewClient(carried)
 		c.nodes = append(c.nodes, &node{
 			Node: at, index: i, lane: carried.lane,
-			player:   edgereelv1connect.NewPlayerServiceClient(caller),
-			operator: edgereelv1connect.NewOperatorServiceClient(caller),
-			audit:    edgereelv1connect.NewAuditServiceClient(caller),
-			cluster:  edgereelv1connect.NewClusterServiceClient(caller),
-			trust:    edgereelv1connect.NewTrustServiceClient(caller),
-			studio:   edgereelv1connect.NewStudioServiceClient(caller),
-			waiting:  map[*overlap]struct{}{}, late: map[*overlap]func(){},
+			player:    edgereelv1connect.NewPlayerServiceClient(caller),
+			operator:  edgereelv1connect.NewOperatorServiceClient(caller),
+			audit:     edgereelv1connect.NewAuditServiceClient(caller),
+			cluster:   edgereelv1connect.NewClusterServiceClient(caller),
+			trust:     edgereelv1connect.NewTrustServiceClient(caller),
+			upgrade:   edgereelv1connect.NewUpgradeServiceClient(caller),
+			telemetry: edgereelv1connect.NewTelemetryServiceClient(caller),
+			studio:    edgereelv1connect.NewStudioServiceClient(caller),
+			waiting:   map[*overlap]struct{}{}, late: map[*overlap]func(){},
 		})
 		if carried.lane != nil {
 			carried.lane.full = c.nodes[i]

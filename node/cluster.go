@@ -29,6 +29,7 @@ type clusterService struct {
 	roster   *roster
 	mesh     forward.Mesh
 	releases *releases.Service
+	hold     hold
 	// drain has this node give its leaderships away.
 	drain func(context.Context) error
 	log   *slog.Logger

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"runtime/debug"
 	"sync"
 	"time"
@@ -43,6 +42,7 @@ type peers struct {
 	rpc     *transport.RPC
 	now     func() time.Time
 	members *membership.Membership
+	hold    hold
 }
 
 var _ consensus.Peers = (*peers)(nil)
@@ -91,15 +91,15 @@ func (p *peers) clock(ctx context.Context, node string) (int64, error) {
 	return reply.GetUnixMs(), nil
 }
 
-// ledgerVersion asks a node for the newest version of the ledger its build
-// knows.
+// ledgerVersion asks a node for the newest version of the ledger that both it and this
+// node agree to.
 func (p *peers) ledgerVersion(ctx context.Context, node string) (uint8, error) {
 	var reply edgereelv1.ClockReply
 	if err := p.call(ctx, node, methodClock, &edgereelv1.ClockRequest{Version: peerVersion}, &reply); err != nil {
 		return 0, err
 	}
 	// A build that does not say knows the first one.
-	return uint8(min(max(reply.GetLedgerVersion(), 1), math.MaxUint8)), nil
+	return uint8(min(max(reply.GetLedgerVersion(), 1), uint32(p.hold.version()))), nil
 }
 
 func (p *peers) call(ctx context.Context, node, method string, req, reply proto.Message) error {
@@ -193,7 +193,7 @@ func (n *Node) servePeer(ctx context.Context, peer transport.Identity, method st
 	case methodForward:
 		return n.router.ServeForwarded(ctx, body)
 	case methodClock:
-		return proto.Marshal(&edgereelv1.ClockReply{Version: peerVersion, UnixMs: n.now().UnixMilli(), LedgerVersion: uint32(wallet.Version)})
+		return proto.Marshal(&edgereelv1.ClockReply{Version: peerVersion, UnixMs: n.now().UnixMilli(), LedgerVersion: uint32(n.peers.hold.version())})
 	case reach.Method:
 		return reach.Serve(ctx, n.rpc, peer.Node, n.now)
 	case trust.Method:

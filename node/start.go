@@ -168,7 +168,7 @@ func (n *Node) startMembership() error {
 	}
 	n.onClose("membership", members.Close)
 	n.members = members
-	n.peers = &peers{node: n.cfg.Node, rpc: n.rpc, now: n.now, members: n.members}
+	n.peers = &peers{node: n.cfg.Node, rpc: n.rpc, now: n.now, members: n.members, hold: hold{n.cfg.Data, &n.groups}}
 	return nil
 }
 
@@ -202,7 +202,7 @@ func (n *Node) startShards() error {
 	if n.opts.OnStore != nil {
 		n.opts.OnStore(n.store, journals)
 	}
-	n.cluster = &clusterService{cfg: &n.cfg, roster: n.roster, mesh: n.rpc, releases: n.releases, drain: n.drainNode, log: n.log}
+	n.cluster = &clusterService{cfg: &n.cfg, roster: n.roster, mesh: n.rpc, releases: n.releases, drain: n.drainNode, hold: n.peers.hold, log: n.log}
 	n.tallies = &tallies{roster: n.roster, peers: n.peers, times: n.times, now: n.now, log: n.log}
 	n.trust = n.newTrust()
 	n.startTiming()
@@ -231,7 +231,7 @@ func (n *Node) startPublic() error {
 	}
 	cfg := gateway.Config{
 		Studio: studio, Telemetry: n.tel, OpenModule: n.openModule,
-		Node: n.cfg.Node, Router: n.router, Keys: n.keys, Trust: n.trust,
+		Node: n.cfg.Node, Router: n.router, Keys: n.keys, Trust: n.trust, Upgrade: upgradeService{n.peers.hold, n.roster, n.log},
 		Games: n.listGames, Replica: n.roster.replicaOf, Audit: auditor, Cluster: n.cluster,
 		AllowedOrigins: allowedOrigins(&n.cfg), RatePerSecond: n.cfg.Limits.RatePerSecond, Burst: n.cfg.Limits.Burst, Now: n.now, Rand: n.opts.Rand,
 		Metrics: n.tel.Metrics, Logger: n.log,

@@ -12,7 +12,7 @@ import (
 
 // Status tells what this node knows of the cluster.
 func (c *clusterService) Status(context.Context, *edgereelv1.StatusRequest) (*edgereelv1.StatusResponse, error) {
-	res := &edgereelv1.StatusResponse{Cluster: c.cfg.Cluster, Node: c.cfg.Node, Region: c.cfg.Region, Version: Build()}
+	res := &edgereelv1.StatusResponse{Cluster: c.cfg.Cluster, Node: c.cfg.Node, Region: c.cfg.Region, Version: Build(), Held: c.hold.held()}
 	for _, m := range c.roster.members.Members() {
 		res.Members = append(res.Members, &edgereelv1.Member{
 			Node: m.Node, Region: m.Region, Roles: m.Roles, State: string(m.State), ApiAddress: m.Public, MeshAddress: m.Mesh,

@@ -140,30 +140,6 @@ func TestRun_KillsInTurn(t *testing.T) {
 	}
 }
 
-// firstRelease is the commit that the first released program was built from.
-const firstRelease = "d713114"
-
-// releasedBinary builds the first released program.
-func releasedBinary(t *testing.T) string {
-	t.Helper()
-	dir := t.TempDir()
-	source, path := filepath.Join(dir, "source.tar"), filepath.Join(dir, "edgereel")
-	for _, args := range [][]string{
-		{"git", "-C", "../..", "archive", "--output", source, firstRelease},
-		{"tar", "-x", "-C", dir, "-f", source},
-		{"go", "-C", dir, "build", "-buildvcs=false", "-o", path, "./cmd/edgereel"},
-	} {
-		out, err := exec.CommandContext(t.Context(), args[0], args[1:]...).CombinedOutput()
-		if err != nil && args[0] == "git" {
-			t.Skipf("the first release is not in this checkout: %v\n%s", err, out)
-		}
-		if err != nil {
-			t.Fatalf("%v: %v\n%s", args, err, out)
-		}
-	}
-	return path
-}
-
 // TestLong_FromFirstRelease rolls a cluster of the first released program to this one
 // under play, while leaders of both are killed. Every shard takes up this one's ledger.
 func TestLong_FromFirstRelease(t *testing.T) {
@@ -178,7 +154,7 @@ func TestLong_FromFirstRelease(t *testing.T) {
 	defer cancel()
 	dir := filepath.Join(t.TempDir(), "out")
 	r, err := Run(ctx, Config{
-		Scenario: s, Text: text, Dir: dir, Executable: releasedBinary(t), OtherBuild: binary(t, ""), Seed: 7, Game: "comet-spins", StakeMinor: 100,
+		Scenario: s, Text: text, Dir: dir, Executable: released.Program(t), OtherBuild: binary(t, ""), Seed: 7, Game: "comet-spins", StakeMinor: 100,
 		Progress: func(text string) { t.Log(text) },
 	})
 	if err != nil {

@@ -66,8 +66,9 @@ type Config struct {
 	Directory Directory
 	// Keys replace Tokens and Issuer where keys change while the node runs.
 	Keys Keys
-	// Trust may be nil.
-	Trust edgereelv1connect.TrustServiceHandler
+	// Upgrade and Trust may be nil.
+	Upgrade edgereelv1connect.UpgradeServiceHandler
+	Trust   edgereelv1connect.TrustServiceHandler
 	// Games describes what the modules of this node offer.
 	Games func() []Game
 	// Replica gives this node's copy of a shard, nil where it has none.
@@ -130,6 +131,9 @@ func (g *Gateway) serve() *connect.Server {
 	}
 	if g.cfg.Trust != nil {
 		edgereelv1connect.RegisterTrustServiceHandler(server, g.cfg.Trust)
+	}
+	if g.cfg.Upgrade != nil {
+		edgereelv1connect.RegisterUpgradeServiceHandler(server, g.cfg.Upgrade)
 	}
 	if g.cfg.Studio != nil {
 		edgereelv1connect.RegisterStudioServiceHandler(server, g.cfg.Studio)

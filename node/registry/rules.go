@@ -27,6 +27,9 @@ const (
 // follows older rules than its own build knows.
 const rulesEvery = 10 * time.Second
 
+// Activated says whether the state follows the newest rules that this build knows.
+func (s *State) Activated() bool { return s.rules >= newestRules }
+
 // raise has the newest rules written down once all voters know them, so that they
 // hold before they are needed, not from the next push on.
 func (s *Service) raise(ctx context.Context) {

@@ -1077,8 +1077,10 @@ type StatusResponse struct {
 	Members []*Member              `protobuf:"bytes,5,rep,name=members,proto3" json:"members,omitempty"`
 	Shards  []*ShardStatus         `protobuf:"bytes,6,rep,name=shards,proto3" json:"shards,omitempty"`
 	// The games this node has loaded, or cannot load.
-	Modules       []*ModuleStatus `protobuf:"bytes,7,rep,name=modules,proto3" json:"modules,omitempty"`
-	Registry      *RegistryStatus `protobuf:"bytes,8,opt,name=registry,proto3" json:"registry,omitempty"`
+	Modules  []*ModuleStatus `protobuf:"bytes,7,rep,name=modules,proto3" json:"modules,omitempty"`
+	Registry *RegistryStatus `protobuf:"bytes,8,opt,name=registry,proto3" json:"registry,omitempty"`
+	// An upgrade is not activated yet; see UpgradeService.
+	Held          bool `protobuf:"varint,9,opt,name=held,proto3" json:"held,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1167,6 +1169,13 @@ func (x *StatusResponse) GetRegistry() *RegistryStatus {
 		return x.Registry
 	}
 	return nil
+}
+
+func (x *StatusResponse) GetHeld() bool {
+	if x != nil {
+		return x.Held
+	}
+	return false
 }
 
 // ModuleStatus is how one game stands on the answering node.
@@ -1618,7 +1627,7 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\fDrainRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"\x0f\n" +
 	"\rDrainResponse\"\x0f\n" +
-	"\rStatusRequest\"\xbf\x02\n" +
+	"\rStatusRequest\"\xd3\x02\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
@@ -1627,7 +1636,8 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\amembers\x18\x05 \x03(\v2\x13.edgereel.v1.MemberR\amembers\x120\n" +
 	"\x06shards\x18\x06 \x03(\v2\x18.edgereel.v1.ShardStatusR\x06shards\x123\n" +
 	"\amodules\x18\a \x03(\v2\x19.edgereel.v1.ModuleStatusR\amodules\x127\n" +
-	"\bregistry\x18\b \x01(\v2\x1b.edgereel.v1.RegistryStatusR\bregistry\"~\n" +
+	"\bregistry\x18\b \x01(\v2\x1b.edgereel.v1.RegistryStatusR\bregistry\x12\x12\n" +
+	"\x04held\x18\t \x01(\bR\x04held\"~\n" +
 	"\fModuleStatus\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x16\n" +
 	"\x06loaded\x18\x02 \x01(\bR\x06loaded\x12\x18\n" +

@@ -44,7 +44,12 @@ func startCluster(t *testing.T, dir string) *cluster {
 // startClusterWith is startCluster with more in the environment of all nodes.
 func startClusterWith(t *testing.T, dir string, env []string) *cluster {
 	t.Helper()
-	c := &cluster{t: t, bin: program(t), dir: dir, home: t.TempDir(), hand: map[string]*process{}}
+	return startClusterOf(t, program(t), dir, env)
+}
+
+func startClusterOf(t *testing.T, bin, dir string, env []string) *cluster {
+	t.Helper()
+	c := &cluster{t: t, bin: bin, dir: dir, home: t.TempDir(), hand: map[string]*process{}}
 	t.Cleanup(c.showLogs) // after dev has ended
 	dev := c.command("dev", "--data", dir)
 	dev.Env = append(dev.Env, env...)

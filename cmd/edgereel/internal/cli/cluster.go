@@ -22,6 +22,8 @@ type clusterGroup struct {
 	Join          clusterJoin          `cmd:"" help:"Let a new node vote, or one with a new disk."`
 	Drain         clusterDrain         `cmd:"" help:"Have a node lead nothing, before it is stopped."`
 	Decommission  clusterDecommission  `cmd:"" help:"Take a node out of everything it votes in."`
+	Upgrade       clusterUpgrade       `cmd:"" help:"Take the nodes to another release, one after the other."`
+	Activate      clusterActivate      `cmd:"" help:"End an upgrade, and with it the way back."`
 	Invite        clusterInvite        `cmd:"" help:"Make a join token for a new node, or for one with a new disk."`
 	Login         clusterLogin         `cmd:"" help:"Get a cluster file by a token, or bring one up to date."`
 	Use           clusterUse           `cmd:"" help:"Choose among the clusters that you have logged in to."`

@@ -56,6 +56,7 @@ func jsonOutputs() []jsonOutput {
 		{"cluster-rotate", "`edgereel cluster rotate KIND --json`.", cli, "rotateReport"},
 		{"cluster-revoke", "`edgereel cluster revoke KIND NAME --json`.", cli, "revokeReport"},
 		{"cluster-seed-key", "`edgereel cluster seed-key FILE... --json`.", cli, "seedKeyReport"},
+		{"cluster-upgrade", "`edgereel cluster upgrade` and `activate` with `--json`.", cli, "upgradeReport"},
 		{"cluster-token", "`edgereel cluster token HOLDER --role ROLE --config FILE --json`.", cli, "tokenReport"},
 		{"cluster-status", "`edgereel cluster status --json`.", cli, "statusReport"},
 		{"doctor", "`edgereel doctor --json`. The exit code is 10 when `ok` is false.", cli, "doctorReport"},

@@ -237,6 +237,9 @@ func (c *cluster) games() {
 }
 
 func (c *cluster) builds() {
+	if slices.ContainsFunc(c.nodes, func(n Node) bool { return n.Status.GetHeld() }) {
+		c.warn("upgrade", "it is not activated, so the rules of the previous release hold", "when you will not go back: `edgereel cluster activate`")
+	}
 	builds := map[string][]string{}
 	for _, n := range c.nodes {
 		if n.Status != nil {

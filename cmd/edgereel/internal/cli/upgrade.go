@@ -1,0 +1,140 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"time"
+
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/roll"
+)
+
+// rollFlags are those of upgrade and activate.
+type rollFlags struct {
+	reachFlags
+	Within time.Duration `help:"How long to wait for a node." default:"2m" placeholder:"DURATION"`
+}
+
+func (f rollFlags) roll(ctx context.Context, std *streams) (*roll.Roll, func(), error) {
+	h, done, err := changeFlags{reachFlags: f.reachFlags}.begin(ctx, std)
+	if err != nil {
+		return nil, nil, err
+	}
+	r := &roll.Roll{Within: f.Within, Tell: h.tell}
+	for _, n := range h.file.Nodes {
+		caller, err := h.c.Node(n.Node, h.file.OperatorToken)
+		if err != nil {
+			done()
+			return nil, nil, err
+		}
+		r.Nodes = append(r.Nodes, caller)
+	}
+	return r, done, nil
+}
+
+// clusterUpgrade is `edgereel cluster upgrade`.
+type clusterUpgrade struct {
+	rollFlags
+	To      string        `help:"The release, as cluster status will show it." required:"" placeholder:"RELEASE"`
+	Restart string        `help:"Shell command that gives one node the release and restarts it." placeholder:"COMMAND"`
+	Pause   time.Duration `help:"How long to watch the cluster after each node." default:"30s" placeholder:"DURATION"`
+	DryRun  bool          `help:"Check the cluster and print the order."`
+}
+
+// upgradeReport is --json of cluster upgrade and activate.
+type upgradeReport struct {
+	Schema  int      `json:"schema"`
+	Release string   `json:"release"`
+	Nodes   []string `json:"nodes"` // those that were restarted, or would be, in their order
+}
+
+// Help is shown by --help.
+func (*clusterUpgrade) Help() string {
+	return `Runs your command for one node after the other: edges first, leaders last. The command
+finds NODE, REGION and RELEASE in its environment, and stops the node by SIGTERM.
+
+It stops when replicas differ, when a round fails by the cluster's fault, when a node has
+no key provider that answers, and when a node does not come back. Repeating it goes on.
+The same command goes back to the previous release, until edgereel cluster activate.
+
+Exit codes: 0 all nodes run the release, 1 stopped, 2 usage.
+
+Examples:
+  edgereel cluster upgrade --to 1.1.0 --dry-run
+  edgereel cluster upgrade --to 1.1.0 --restart ./restart-node.sh`
+}
+
+// Run rolls the cluster.
+func (c *clusterUpgrade) Run(ctx context.Context, std *streams) error {
+	if c.Restart == "" && !c.DryRun {
+		return usage("give --restart COMMAND, or --dry-run")
+	}
+	r, done, err := c.roll(ctx, std)
+	if err != nil {
+		return err
+	}
+	defer done()
+	r.To, r.Pause = c.To, c.Pause
+	r.Restart = func(ctx context.Context, node, region string) error {
+		cmd := exec.CommandContext(ctx, "sh", "-c", c.Restart)
+		cmd.Env = append(os.Environ(), "NODE="+node, "REGION="+region, "RELEASE="+c.To)
+		cmd.Stdout, cmd.Stderr = std.err, std.err
+		return cmd.Run()
+	}
+	run := r.Run
+	if c.DryRun {
+		run = r.Order
+	}
+	nodes, err := run(ctx)
+	switch {
+	case err != nil && len(nodes) > 0 && !c.DryRun:
+		return &client.Error{
+			Effect: client.Unknown, Code: "upgrade_stopped", Err: errors.New(err.Error()),
+			Hint: "It has restarted " + strings.Join(nodes, ", ") + ". Mend the cause and repeat it, or go back with --to.",
+		}
+	case err != nil:
+	case c.JSON:
+		err = printJSON(std.out, upgradeReport{1, c.To, notNil(nodes)})
+	case c.DryRun && len(nodes) > 0:
+		_, err = fmt.Fprintf(std.out, "The cluster is ready. The order is %s.\n", strings.Join(nodes, ", "))
+	default:
+		_, err = fmt.Fprintf(std.out, "All nodes run %s. When you will not go back: edgereel cluster activate\n", c.To)
+	}
+	return err
+}
+
+// clusterActivate is `edgereel cluster activate`.
+type clusterActivate struct{ rollFlags }
+
+// Help is shown by --help.
+func (*clusterActivate) Help() string {
+	return `Ends an upgrade: shards and registry take up the rules of the new release. There is no
+way back afterwards, and a node with the previous program stops.
+
+Exit codes: 0 active, 1 refused or out of time (repeat it), 2 usage.
+
+Example:
+  edgereel cluster activate`
+}
+
+// Run ends the hold.
+func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
+	r, done, err := c.roll(ctx, std)
+	if err != nil {
+		return err
+	}
+	defer done()
+	release, err := r.Activate(ctx)
+	if err != nil {
+		return err
+	}
+	if c.JSON {
+		return printJSON(std.out, upgradeReport{1, release, []string{}})
+	}
+	_, err = fmt.Fprintf(std.out, "The cluster follows the rules of %s.\n", release)
+	return err
+}
