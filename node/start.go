@@ -115,6 +115,7 @@ func (n *Node) startTransport() error {
 		return err
 	}
 	n.onClose("mesh", n.mesh.Close)
+	n.wg.Go(func() { watchKeyProviders(n.ctx, n.cfg.SecretFiles, n.tel.Metrics, n.log) })
 	if n.rpc, err = transport.NewRPC(transport.RPCConfig{Mesh: n.mesh, Handler: n.servePeer, Logger: n.log}); err != nil {
 		return err
 	}

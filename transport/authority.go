@@ -79,7 +79,10 @@ func (a *Authority) CertPEM() []byte { return encodeCert(a.cert.Raw) }
 
 // Save writes ca.pem (0644) and ca-key.pem (0600) into dir, which it creates
 // (0700). It does not overwrite an existing authority.
-func (a *Authority) Save(dir string) error {
+func (a *Authority) Save(dir string) error { return a.SaveLike(dir, "") }
+
+// SaveLike is Save with the key wrapped as the key file like is.
+func (a *Authority) SaveLike(dir, like string) error {
 	keyPEM, err := encodeKey(a.key)
 	if err != nil {
 		return fmt.Errorf("save authority: %w", err)
@@ -91,7 +94,7 @@ func (a *Authority) Save(dir string) error {
 	if _, err := os.Stat(keyPath); err == nil {
 		return fmt.Errorf("save authority: %s exists already; remove it only if no node of its cluster is left", keyPath)
 	}
-	if err := writeFile(keyPath, keyPEM, 0o600); err != nil {
+	if err := secretfile.Write(keyPath, keyPEM, like); err != nil {
 		return fmt.Errorf("save authority key: %w", err)
 	}
 	if err := writeFile(filepath.Join(dir, CAFile), a.CertPEM(), 0o644); err != nil {
@@ -198,9 +201,9 @@ func (i *Issued) Save(dir string) error {
 	return i.SaveAs(filepath.Join(dir, CAFile), filepath.Join(dir, CertFile), filepath.Join(dir, KeyFile))
 }
 
-// SaveAs is Save for files with names of their own.
+// SaveAs is Save for files with names of their own. A wrapped key file stays wrapped.
 func (i *Issued) SaveAs(ca, cert, key string) error {
-	if err := writeFile(key, i.KeyPEM, 0o600); err != nil {
+	if err := secretfile.Write(key, i.KeyPEM, key); err != nil {
 		return fmt.Errorf("save key: %w", err)
 	}
 	if err := writeFile(cert, i.CertPEM, 0o644); err != nil {

@@ -218,6 +218,22 @@ tests:
           - {labels: 'ALERTS{alertname="EdgereelCertificateEnds", alertstate="firing", node="c", severity="ticket"}', value: 1}
           - {labels: 'ALERTS{alertname="EdgereelCertificateEndsNow", alertstate="firing", node="c", severity="page"}', value: 1}
 
+  - name: a key provider fails once, one of two is down, and the only one is down
+    interval: 1m
+    input_series:
+      - {series: 'edgereel_key_provider_up{node="blink", provider="transit"}', values: '1x5 0 1x4'}
+      - {series: 'edgereel_key_provider_up{node="two", provider="age"}', values: '1x10'}
+      - {series: 'edgereel_key_provider_up{node="two", provider="transit"}', values: '1x3 0x7'}
+      - {series: 'edgereel_key_provider_up{node="one", provider="transit"}', values: '1x3 0x7'}
+    promql_expr_test:
+      - {eval_time: 5m, expr: 'ALERTS{alertname=~"EdgereelKeyProviderDown|EdgereelKeysLocked", alertstate="firing"}'}
+      - eval_time: 6m
+        expr: 'ALERTS{alertname=~"EdgereelKeyProviderDown|EdgereelKeysLocked", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelKeyProviderDown", alertstate="firing", node="two", provider="transit", severity="ticket"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelKeyProviderDown", alertstate="firing", node="one", provider="transit", severity="ticket"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelKeysLocked", alertstate="firing", node="one", severity="page"}', value: 1}
+
   - name: disks fill in a month, in four days and in two hours, one is full, and a new one takes its first copy
     interval: 5m
     input_series:

@@ -153,6 +153,24 @@ groups:
           summary: "The certificate of {{ $labels.node }} ends in {{ $value | humanizeDuration }}. Then no other node talks to it."
           action: "`edgereel cluster certificate --config FILE --authority DIR`, and bring the files to the node's host: a running node takes them."
 
+  - name: edgereel-keys
+    rules:
+      - alert: EdgereelKeyProviderDown
+        expr: edgereel_key_provider_up == 0
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.provider }} does not unwrap the keys of {{ $labels.node }}."
+          action: "`edgereel node wrap --config FILE` on the node's host says why, and what to do."
+
+      - alert: EdgereelKeysLocked
+        expr: max without (provider) (edgereel_key_provider_up) == 0
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "No provider unwraps the keys of {{ $labels.node }}. It runs, and would not start again."
+          action: "Do not restart or upgrade the node. `edgereel node wrap --config FILE` on its host says what each provider lacks."
+
   - name: edgereel-disks
     rules:
       - alert: EdgereelDiskFull

@@ -9,6 +9,7 @@
 //
 //	ca/            the authority and its key
 //	keys/          seeds, tokens, directory
+//	wrap-key.txt   with Apart: what unwraps the keys of these two
 //	nodes/NAME/    node.yaml, certificate and key of a node, later its data/
 //
 // Paths in a node.yaml are relative: the folder can be moved.
@@ -27,9 +28,9 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/secretfile"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
-	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -49,7 +50,8 @@ type Plan struct {
 	Shards int
 	// Voters are the nodes that found a shard, and for 0 the registry; nil is all nodes.
 	Voters func(shard int) []string
-	// Apart gives each node copies of the keys that it needs, for a host of its own.
+	// Apart gives each node copies of the keys that it needs, for a host of its own, and
+	// wraps every private key.
 	Apart bool
 }
 
@@ -86,7 +88,7 @@ func (f Folder) Config(name string) string { return filepath.Join(f.Node(name), 
 
 // Remove removes what Prepare made, and with it the nodes' data.
 func (f Folder) Remove() error {
-	return errors.Join(os.RemoveAll(f.Authority()), os.RemoveAll(filepath.Dir(f.Keys().Seeds)), os.RemoveAll(filepath.Dir(f.Node("any"))))
+	return errors.Join(os.RemoveAll(f.Authority()), os.RemoveAll(filepath.Dir(f.Keys().Seeds)), os.RemoveAll(filepath.Dir(f.Node("any"))), os.RemoveAll(f.Identity()))
 }
 
 // Cluster is a cluster whose folder is complete. It is immutable.
@@ -103,11 +105,11 @@ func Prepare(f Folder, plan Plan, now time.Time) (*Cluster, error) {
 	if err := os.MkdirAll(filepath.Dir(keys.Seeds), 0o700); err != nil {
 		return nil, fmt.Errorf("make a folder for keys: %w", err)
 	}
-	if err := seeds.MakeMissing(keys, now); err != nil {
+	if err := c.makeKeys(now); err != nil {
 		return nil, err
 	}
 	var err error
-	if c.authority, err = OpenAuthority(f.Authority(), plan.Cluster, now); err != nil {
+	if c.authority, err = OpenAuthorityLike(f.Authority(), plan.Cluster, now, keys.Tokens); err != nil {
 		return nil, err
 	}
 	for _, n := range plan.Nodes {
@@ -132,10 +134,10 @@ func (c *Cluster) copyKeys(cfg *config.Config) error {
 		files, cfg.Keys.Seeds = files[:2], ""
 	}
 	for _, file := range files {
-		text, err := os.ReadFile(filepath.Join(c.Node(cfg.Node), *file))
+		text, err := secretfile.Read(filepath.Join(c.Node(cfg.Node), *file))
 		*file = filepath.Base(*file)
 		if err == nil {
-			err = storage.WriteFileAtomic(filepath.Join(c.Node(cfg.Node), *file), text, 0o600)
+			err = secretfile.Write(filepath.Join(c.Node(cfg.Node), *file), text, c.nodeKey(cfg.Node))
 		}
 		if err != nil {
 			return fmt.Errorf("copy its keys: %w", err)
@@ -146,12 +148,17 @@ func (c *Cluster) copyKeys(cfg *config.Config) error {
 
 // OpenAuthority loads the authority of a folder, or makes it.
 func OpenAuthority(dir, cluster string, now time.Time) (*transport.Authority, error) {
+	return OpenAuthorityLike(dir, cluster, now, "")
+}
+
+// OpenAuthorityLike wraps the key of a new authority as the key file like is wrapped.
+func OpenAuthorityLike(dir, cluster string, now time.Time, like string) (*transport.Authority, error) {
 	if _, err := os.Stat(filepath.Join(dir, transport.CAFile)); !errors.Is(err, fs.ErrNotExist) {
 		return transport.LoadAuthority(dir)
 	}
 	authority, err := transport.NewAuthority(transport.AuthorityConfig{Cluster: cluster, NotBefore: now.Add(-slack), NotAfter: now.Add(authorityLife)})
 	if err == nil {
-		err = authority.Save(dir)
+		err = authority.SaveLike(dir, like)
 	}
 	return authority, err
 }
@@ -163,6 +170,9 @@ func (c *Cluster) Certify(name string, now time.Time, life time.Duration) error 
 		return fmt.Errorf("the cluster has no node %q", name)
 	}
 	issued, err := Issue(c.authority, c.plan.config(c.plan.Nodes[i]), now, life)
+	if err == nil {
+		err = c.wrapFirstKey(name, issued.KeyPEM)
+	}
 	if err != nil {
 		return err
 	}
@@ -192,6 +202,9 @@ func Issue(authority *transport.Authority, cfg config.Config, now time.Time, lif
 // named there. Authorities that it trusts besides stay trusted.
 func Renew(authority *transport.Authority, cfg config.Config, now time.Time, life time.Duration) error {
 	issued, err := Issue(authority, cfg, now, life)
+	if err == nil && missing(cfg.Identity.Key) { // the first key lies as the node's others do
+		err = secretfile.Write(cfg.Identity.Key, issued.KeyPEM, cfg.Keys.Tokens)
+	}
 	if err != nil {
 		return err
 	}

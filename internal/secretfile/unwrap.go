@@ -2,18 +2,22 @@ package secretfile
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"sync"
 )
 
+// ErrLocked means that a wrapped file is there, and none of its providers unwraps it.
+var ErrLocked = errors.New("no provider unwraps")
+
 // unwrapped has the data keys that this process has got, by slot.id. With them a running
 // node reads and replaces its files while every provider is down. It holds the secrets
 // themselves in memory anyway, and a data key is added only when somebody wraps anew.
 var unwrapped sync.Map
 
-func (s slot) id() string { return s.provider().String() + "\n" + s.DataKey }
+func (s slot) id() string { return fmt.Sprintf("%#v %s", s.provider(), s.DataKey) }
 
 // dataKey asks all providers at once, and takes the first key that fits.
 func (e *envelope) dataKey() ([]byte, error) {
@@ -46,7 +50,7 @@ func (e *envelope) dataKey() ([]byte, error) {
 	}
 	slices.Sort(reasons)
 	// As text: who took a missing token file for a missing key would make a new key.
-	return nil, fmt.Errorf("no provider unwraps %s: %s", e.path, strings.Join(reasons, "; "))
+	return nil, fmt.Errorf("%w %s: %s", ErrLocked, e.path, strings.Join(reasons, "; "))
 }
 
 // ask has the provider of a slot unwrap the data key now, and tries that on the file.

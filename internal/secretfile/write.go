@@ -18,6 +18,7 @@ import (
 //
 // It takes over the data key of like: so one provider is enough to write what all can read.
 func Write(path string, data []byte, like string) error {
+	defer lockFolder(path)()
 	w, err := wrappingOf(like)
 	if err != nil {
 		return fmt.Errorf("%s is not written: %w", path, err)
@@ -28,6 +29,7 @@ func Write(path string, data []byte, like string) error {
 // WriteWrapped is Write for a file that the age identity in identityFile wraps, which is
 // made if it is missing. Like path, a relative identityFile starts at the working folder.
 func WriteWrapped(path string, data []byte, identityFile string) error {
+	defer lockFolder(path)()
 	w, err := newWrapping(context.Background(), []Provider{Age{Identity: identityFile}})
 	if err != nil {
 		return fmt.Errorf("%s is not written: %w", path, err)

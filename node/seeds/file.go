@@ -10,7 +10,6 @@ import (
 	"io"
 
 	"github.com/edgereel/edgereel/internal/secretfile"
-	"github.com/edgereel/edgereel/storage"
 )
 
 // fileVersion is the newest form of the three files this build reads.
@@ -56,13 +55,13 @@ func readSecret(path string, form any) error {
 }
 
 // writeSecret replaces the file at path whole or not at all, and returns when that is
-// durable: what is sealed with a new key is lost with the key.
+// durable: what is sealed with a new key is lost with the key. A wrapped file stays wrapped.
 func writeSecret(path string, form any) error {
 	text, err := json.MarshalIndent(form, "", "  ")
 	if err != nil {
 		return fmt.Errorf("encode key file: %w", err)
 	}
-	if err := storage.WriteFileAtomic(path, append(text, '\n'), 0o600); err != nil {
+	if err := secretfile.Write(path, append(text, '\n'), path); err != nil {
 		return fmt.Errorf("write key file: %w", err)
 	}
 	return nil

@@ -30,6 +30,7 @@ type Metrics struct {
 	canaryRounds             *prometheus.GaugeVec
 	canaryReturn             *prometheus.GaugeVec
 	canaryRollbacks          *prometheus.CounterVec
+	keyProviders             *prometheus.GaugeVec
 	liveAlarms               *prometheus.CounterVec
 }
 
@@ -55,6 +56,8 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 		still:         gauge("replica_still_operations", "Operations this node's replica is behind while it stands still although its leader commits.", "shard"),
 		modules:       gauge("modules", "Games by whether this node has them loaded.", "state"),
 
+		keyProviders: gauge("key_provider_up", "1 where the provider unwrapped this node's keys when it was last asked, which is each minute; absent for plain keys.", "provider"),
+
 		journal: gauge("journal_bytes", "Size of a shard's journal on this node; it only grows.", "shard"),
 
 		canaryRounds:    gauge("canary_rounds", "Rounds of a game's canary when this node last judged it.", "game", "mode"),
@@ -73,7 +76,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 	build := gauge("build_info", "Constant 1, labelled with who this is.", "build", "cluster", "node", "region")
 	all := append(runtimeCollectors(), m.rounds, m.steps, m.incidents, m.stakes, m.wins, m.refusals, m.leaderChanges,
 		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, damaged, segments, free, m.journal, trust, clock, build,
-		m.canaryRounds, m.canaryReturn, m.canaryRollbacks, m.liveAlarms)
+		m.canaryRounds, m.canaryReturn, m.canaryRollbacks, m.liveAlarms, m.keyProviders)
 	for _, collector := range all {
 		if err := registry.Register(collector); err != nil {
 			return nil, fmt.Errorf("register metric: %w", err)
@@ -207,6 +210,18 @@ func (m *Metrics) Members(states map[string]int) {
 
 // CertificateExpires sets when this node's certificate ends.
 func (m *Metrics) CertificateExpires(at time.Time) { m.trust.Set(float64(at.Unix())) }
+
+// KeyProvider sets whether a provider unwraps this node's keys.
+func (m *Metrics) KeyProvider(name string, up bool) {
+	value := 0.0
+	if up {
+		value = 1
+	}
+	m.keyProviders.WithLabelValues(name).Set(value)
+}
+
+// KeyProviderGone forgets a provider that wraps no key any more.
+func (m *Metrics) KeyProviderGone(name string) { m.keyProviders.DeleteLabelValues(name) }
 
 func label(shard uint32) string { return strconv.FormatUint(uint64(shard), 10) }
 

@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/edgereel/edgereel/internal/provision"
@@ -100,7 +101,7 @@ func (c *clusterCertificate) authority(cluster string, now time.Time) (authority
 	fresh := c.Authority + ".new"
 	kept = c.Authority + ".of-" + authority.Cluster()
 	if err = os.RemoveAll(fresh); err == nil { // what an earlier attempt left
-		authority, err = provision.OpenAuthority(fresh, cluster, now)
+		authority, err = provision.OpenAuthorityLike(fresh, cluster, now, filepath.Join(c.Authority, transport.CAKeyFile))
 	}
 	if err == nil {
 		err = os.Rename(c.Authority, kept)

@@ -45,7 +45,8 @@ func (*clusterInit) Help() string {
 	return `Makes what a new cluster needs before its first start: in DIR/nodes one folder for each
 node with its node.yaml, certificate and keys, in DIR/ca the authority, in DIR/keys the
 keys that all nodes share, and DIR/cluster.json for its administrators. It starts nothing
-and reaches no host.
+and reaches no host. Private keys lie wrapped, by the wrap-key.txt in the folder of their
+node or in DIR, and are lost without it: edgereel node wrap --help.
 
 A plan:
   cluster: prod
@@ -134,7 +135,8 @@ Next:
   3. Look at the cluster: edgereel cluster status --cluster %s
 
 Keep %s where no node runs: who has it can add nodes.
+Its key is read only with %s: keep a copy of that elsewhere.
 The certificates end on %s: edgereel cluster certificate --help
-`, r.ClusterFile, r.Authority, dayOf(r.ExpiresAtMS))
+`, r.ClusterFile, r.Authority, provision.Folder(filepath.Dir(r.Authority)).Identity(), dayOf(r.ExpiresAtMS))
 	return table.Flush()
 }

@@ -46,6 +46,7 @@ func jsonOutputs() []jsonOutput {
 		{"cluster-confirm-clocks", "`edgereel cluster confirm-clocks --json`.", cli, "clocksReport"},
 		{"games", "`edgereel games --json`: an array.", cli, "gameReport"},
 		{"node-check", "`edgereel node check --config FILE --json`. The exit code is 10 when `ok` is false.", cli, "nodeCheckReport"},
+		{"node-wrap", "`edgereel node wrap --config FILE --json`. The exit code is 10 when `ok` is false.", cli, "wrapReport"},
 		{"cluster-init", "`edgereel cluster init --plan FILE --out DIR --json`.", cli, "initReport"},
 		{"cluster-certificate", "`edgereel cluster certificate --config FILE --authority DIR --json`.", cli, "certificateReport"},
 		{"cluster-seed-key", "`edgereel cluster seed-key FILE... --json`.", cli, "seedKeyReport"},

@@ -80,6 +80,10 @@ func outputs() map[string]any {
 			Nodes: []initNodeReport{{"eu-west-1", "eu-west", true, "/prod/nodes/eu-west-1"}},
 		},
 		"cluster-certificate": &certificateReport{1, "prod", "eu-west-1", "/prod/nodes/eu-west-1/node.pem", 1_805_512_436_000, "/prod/ca.of-prod-1"},
+		"node-wrap": &wrapReport{
+			Schema: 1, Files: []wrapFileReport{{"/var/lib/edgereel/seeds.json", []string{"age"}}},
+			Providers: []wrapProviderReport{{"age", "/var/lib/edgereel/wrap-key.txt", false, "the identity is missing: put it back"}},
+		},
 		"node-check": &nodeCheckReport{Schema: 1, Node: "eu-west-1", Findings: []finding.Finding{
 			{Check: "certificate", State: finding.Fine, Says: "good for 89 more days"},
 			{

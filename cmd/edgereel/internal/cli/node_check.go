@@ -10,10 +10,11 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 )
 
-// nodeGroup is `edgereel node`, which runs one, and `edgereel node check`.
+// nodeGroup is `edgereel node`, which runs one, and the verbs for its host.
 type nodeGroup struct {
 	Run   nodeCommand `cmd:"" default:"withargs" help:"Run one regional node."`
 	Check nodeCheck   `cmd:"" help:"Look at this host before a node is started on it."`
+	Wrap  nodeWrap    `cmd:"" help:"Show or change what wraps the keys of a node."`
 }
 
 // Help is shown by --help.

@@ -12,6 +12,7 @@ import (
 type clusterSeedKey struct {
 	Files []string      `arg:"" name:"file" help:"All copies of the cluster's seeds.json." type:"path"`
 	In    time.Duration `help:"When sessions begin to use the key: by then every node must have it." default:"24h" placeholder:"DURATION"`
+	Copy  bool          `help:"Make no key: give the other files the keys of the first."`
 	JSON  bool          `help:"Print JSON, see docs/cli-json.md."`
 }
 
@@ -20,7 +21,7 @@ type seedKeyReport struct {
 	Schema     int      `json:"schema"`
 	Files      []string `json:"files"` // those that have the key now
 	KeyID      string   `json:"key_id"`
-	UsedFromMS int64    `json:"used_from_ms"` // when sessions begin to use it
+	UsedFromMS int64    `json:"used_from_ms"` // when sessions begin to use it; 0 with --copy
 }
 
 // Help is shown by --help.
@@ -31,7 +32,8 @@ sessions that began with them.
 
 All nodes need the same key. Make it once, bring the file to every node that votes, and
 restart them in turn before the time has come: a node without the key cannot lead the
-sessions that use it.
+sessions that use it. A wrapped file is read only in the folder that it was made for:
+bring each node its own, and use --copy in the place of cp.
 
 Exit codes: 0 made, 1 refused, 2 usage.
 
@@ -54,9 +56,15 @@ func (c *clusterSeedKey) Run(std *streams) error {
 		if ring == nil {
 			ring = copied
 		}
-		if !slices.Equal(copied.KeyIDs(), ring.KeyIDs()) {
-			return fmt.Errorf("%s has other keys than %s: copy the one with more keys over the other first", file, c.Files[0])
+		if c.Copy && slices.ContainsFunc(copied.KeyIDs(), func(id string) bool { return !slices.Contains(ring.KeyIDs(), id) }) {
+			return fmt.Errorf("%s has a key that %s lacks, and would lose it: name the file with all keys first", file, c.Files[0])
 		}
+		if !c.Copy && !slices.Equal(copied.KeyIDs(), ring.KeyIDs()) {
+			return fmt.Errorf("%s has other keys than %s: copy the keys first, with --copy and the file with more keys in front", file, c.Files[0])
+		}
+	}
+	if c.Copy {
+		return c.copy(ring, std)
 	}
 	from := time.Now().Add(c.In)
 	ring, err := ring.Succeed(from)
@@ -65,7 +73,7 @@ func (c *clusterSeedKey) Run(std *streams) error {
 	}
 	for i, file := range c.Files {
 		if err := ring.Save(file); err != nil {
-			return fmt.Errorf("%d of %d files have the new key, copy one of them over the others: %w", i, len(c.Files), err)
+			return fmt.Errorf("%d of %d files have the new key, give it to the others with --copy: %w", i, len(c.Files), err)
 		}
 	}
 	ids := ring.KeyIDs()
@@ -74,5 +82,20 @@ func (c *clusterSeedKey) Run(std *streams) error {
 		return printJSON(std.out, report)
 	}
 	_, err = fmt.Fprintf(std.out, "Sessions use key %s from %s on. Before that bring seeds.json to every node that votes, and restart them in turn.\n", report.KeyID, timeOf(report.UsedFromMS))
+	return err
+}
+
+// copy gives all files the keys of the first. Each stays wrapped as it is.
+func (c *clusterSeedKey) copy(ring *seeds.Ring, std *streams) error {
+	for _, file := range c.Files[1:] {
+		if err := ring.Save(file); err != nil {
+			return fmt.Errorf("%w: mend that, and run this again", err)
+		}
+	}
+	ids := ring.KeyIDs()
+	if c.JSON {
+		return printJSON(std.out, seedKeyReport{Schema: 1, Files: c.Files, KeyID: ids[len(ids)-1]})
+	}
+	_, err := fmt.Fprintf(std.out, "All files have the %d keys of %s.\n", len(ids), c.Files[0])
 	return err
 }

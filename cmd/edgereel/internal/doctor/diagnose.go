@@ -31,7 +31,7 @@ func Diagnose(nodes []Node) []finding.Finding {
 			c.silent[n.Name] = true
 		}
 	}
-	for _, look := range []func(){c.access, c.silence, c.certificates, c.clocks, c.disks, c.links, c.leaders, c.replicas, c.modules, c.games, c.builds, c.refusals} {
+	for _, look := range []func(){c.access, c.silence, c.certificates, c.keyProviders, c.clocks, c.disks, c.links, c.leaders, c.replicas, c.modules, c.games, c.builds, c.refusals} {
 		look()
 	}
 	slices.SortStableFunc(c.found, func(a, b finding.Finding) int { return cmp.Compare(rank(a), rank(b)) })

@@ -56,7 +56,7 @@ func metrics(t *testing.T, later map[string]float64) *Metrics {
 		for _, kind := range []string{"edgereel_refusals_total counter", "edgereel_incidents_total counter", "edgereel_fsync_seconds histogram"} {
 			fmt.Fprintf(&text, "# TYPE %s\n", kind)
 		}
-		for _, name := range []string{"edgereel_certificate_expiry_seconds", "edgereel_clock_seconds", "edgereel_disk_free_bytes"} {
+		for _, name := range []string{"edgereel_certificate_expiry_seconds", "edgereel_clock_seconds", "edgereel_disk_free_bytes", "edgereel_key_provider_up"} {
 			fmt.Fprintf(&text, "# TYPE %s gauge\n", name)
 		}
 		for name, value := range values {
@@ -106,6 +106,13 @@ func TestDiagnose(t *testing.T) {
 				n[i] = Node{Name: n[i].Name, Silence: Silence{Says: "it refuses", Do: "make a new one", Ours: true}}
 			}
 		}, "cluster file", "it refuses", 0},
+		{"one key provider of two", func(t *testing.T, n []Node) {
+			n[0].Metrics = metrics(t, map[string]float64{`edgereel_key_provider_up{provider="age"}`: 1})
+			n[1].Metrics = metrics(t, map[string]float64{`edgereel_key_provider_up{provider="age"}`: 1, `edgereel_key_provider_up{provider="transit"}`: 0})
+		}, "keys of us", "transit does not unwrap", 0},
+		{"the only key provider", func(t *testing.T, n []Node) {
+			n[1].Metrics = metrics(t, map[string]float64{`edgereel_key_provider_up{provider="age"}`: 0})
+		}, "keys of us", "would not start again", 0},
 		{"a link that is cut", func(_ *testing.T, n []Node) { n[0].Status.Members[2].State = "dead" }, "network", "eu does not reach ap", 0},
 		{"a certificate that ended", func(t *testing.T, n []Node) {
 			n[2].Metrics = metrics(t, map[string]float64{`edgereel_certificate_expiry_seconds`: float64(time.Now().Add(-time.Hour).Unix())})

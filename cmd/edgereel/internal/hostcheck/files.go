@@ -25,7 +25,7 @@ func certificate(cfg config.Config, now time.Time) finding.Finding {
 	const check, renew = "certificate", "`edgereel cluster certificate` issues the next one"
 	creds, err := credentials(cfg)
 	if err != nil {
-		return finding.Fail(check, err.Error(), renew)
+		return finding.Fail(check, err.Error(), unlessWrapped(err, renew))
 	}
 	if is := creds.Identity(); is.Node != cfg.Node || is.Region != cfg.Region {
 		return finding.Fail(check, fmt.Sprintf("it is that of node %s in region %s, and this is node %s in region %s", is.Node, is.Region, cfg.Node, cfg.Region),
@@ -52,7 +52,7 @@ func keys(cfg config.Config) finding.Finding {
 		_, err = seeds.LoadTokens(cfg.Keys.Tokens)
 	}
 	if err != nil {
-		return finding.Fail(check, err.Error(), "bring the files that the other nodes have: all nodes of a cluster share them")
+		return finding.Fail(check, err.Error(), unlessWrapped(err, "bring the files that were made for this node: all nodes of a cluster share the keys in them"))
 	}
 	return finding.Good(check, "readable for this user alone")
 }

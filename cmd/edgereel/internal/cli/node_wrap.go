@@ -1,0 +1,179 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/edgereel/edgereel/internal/secretfile"
+	"github.com/edgereel/edgereel/node/config"
+)
+
+// nodeWrap is `edgereel node wrap`.
+type nodeWrap struct {
+	Files            []string `arg:"" optional:"" name:"file" help:"Key files that no node.yaml names, such as the administrators'." type:"path"`
+	Config           string   `help:"Configuration of the node." placeholder:"FILE" type:"path"`
+	Age              string   `help:"Wrap by this age identity, which is made if it is missing." placeholder:"FILE" type:"path"`
+	Transit          string   `help:"Wrap by the transit engine of the OpenBao or Vault at this address." placeholder:"URL"`
+	TransitMount     string   `help:"Where the engine is mounted (default transit)." placeholder:"PATH"`
+	TransitKey       string   `help:"The name of its key." placeholder:"NAME"`
+	TransitTokenFile string   `help:"Holds a token that may encrypt and decrypt with that key." placeholder:"FILE" type:"path"`
+	TransitCAFile    string   `name:"transit-ca-file" help:"Holds the authority of the server's certificate." placeholder:"FILE" type:"path"`
+	Plain            bool     `help:"Unwrap the files, before a rollback to a program that reads only plain keys."`
+	JSON             bool     `help:"Print JSON, see docs/cli-json.md."`
+}
+
+// wrapReport is --json of node wrap.
+type wrapReport struct {
+	Schema    int                  `json:"schema"`
+	OK        bool                 `json:"ok"`       // every provider unwraps
+	Replaced  int                  `json:"replaced"` // how many files were written anew
+	Files     []wrapFileReport     `json:"files"`
+	Providers []wrapProviderReport `json:"providers"`
+}
+
+type wrapFileReport struct {
+	File      string   `json:"file"`
+	Providers []string `json:"providers"` // empty for a plain file
+}
+
+type wrapProviderReport struct {
+	Provider string `json:"provider"` // age or transit
+	Where    string `json:"where"`    // the identity's file, or the URL of the key
+	Up       bool   `json:"up"`
+	Error    string `json:"error"` // why it does not unwrap, and what to do
+}
+
+// Help is shown by --help.
+func (*nodeWrap) Help() string {
+	return `Shows what wraps each private key of a node, and whether each provider unwraps now. With
+--age, --transit or both it wraps the keys by these and no others; either alone unwraps.
+Nothing is replaced before each has shown that it does. Run it as the node's user. The node
+may run meanwhile.
+
+An identity beside the keys protects only copies made without it: docs/wrapped-keys.md.
+
+Exit codes: 0 every provider unwraps, 1 refused, 2 usage, 10 a provider does not unwrap.
+
+Examples:
+  edgereel node wrap --config node.yaml
+  edgereel node wrap --config node.yaml --age /etc/edgereel/wrap-key.txt
+  edgereel node wrap --config node.yaml --transit https://vault.example:8200 --transit-key edgereel --transit-token-file token --transit-ca-file vault-ca.pem
+  edgereel node wrap --plain prod/ca/ca-key.pem prod/keys/*.json`
+}
+
+// Run wraps the files anew if it is asked to, and shows how they lie then.
+func (n *nodeWrap) Run(ctx context.Context, std *streams) error {
+	providers, err := n.providers()
+	if err != nil {
+		return err
+	}
+	report := wrapReport{Schema: 1, OK: true, Files: []wrapFileReport{}, Providers: []wrapProviderReport{}}
+	paths, err := n.paths()
+	if err == nil && (n.Plain || len(providers) > 0) {
+		if report.Replaced, err = secretfile.Rewrap(ctx, paths, providers...); err == nil {
+			paths, err = n.paths() // a running node may have made another
+		}
+	}
+	if err == nil {
+		err = report.add(secretfile.Probe(ctx, paths))
+	}
+	if err != nil && report.Replaced > 0 {
+		return fmt.Errorf("%d files are replaced, so keep the old providers and run this again: %w", report.Replaced, err)
+	}
+	if err != nil {
+		return err
+	}
+	if n.JSON {
+		err = printJSON(std.out, report)
+	} else {
+		err = report.print(std.out)
+	}
+	if err == nil && !report.OK {
+		return errVerdict
+	}
+	return err
+}
+
+func (n *nodeWrap) providers() (providers []secretfile.Provider, _ error) {
+	if n.Age != "" {
+		providers = append(providers, secretfile.Age{Identity: n.Age})
+	}
+	transit := secretfile.Transit{Address: n.Transit, Mount: n.TransitMount, Key: n.TransitKey, TokenFile: n.TransitTokenFile, CAFile: n.TransitCAFile}
+	if transit != (secretfile.Transit{}) {
+		transit.Mount = cmp.Or(transit.Mount, "transit")
+		if err := transit.Check(); err != nil {
+			return nil, usage("%v; edgereel node wrap --help has the flags", err)
+		}
+		providers = append(providers, transit)
+	}
+	if n.Plain && len(providers) > 0 {
+		return nil, usage("--plain wraps by nothing; leave it out, or --age and --transit")
+	}
+	return providers, nil
+}
+
+func (n *nodeWrap) paths() ([]string, error) {
+	if n.Config == "" && len(n.Files) == 0 {
+		return nil, usage("name a node with --config FILE, or files of keys")
+	}
+	if n.Config == "" {
+		return n.Files, nil
+	}
+	cfg, err := config.Read(n.Config)
+	if err != nil {
+		return nil, &failure{ExitUsage, err}
+	}
+	paths, err := cfg.SecretFiles()
+	return append(paths, n.Files...), err
+}
+
+func (r *wrapReport) add(files []secretfile.File) error {
+	for _, f := range files {
+		if _, err := os.Stat(f.Path); err != nil {
+			return fmt.Errorf("%w: bring the file, or correct its path", err)
+		}
+		if f.Err != nil {
+			return f.Err
+		}
+		names := []string{}
+		for _, a := range f.Answers {
+			names = append(names, a.Provider.Name())
+		}
+		r.Files = append(r.Files, wrapFileReport{f.Path, names})
+	}
+	for _, a := range secretfile.ByProvider(files) {
+		p := wrapProviderReport{Provider: a.Provider.Name(), Where: a.Provider.String(), Up: a.Err == nil}
+		if a.Err != nil {
+			r.OK, p.Error = false, a.Err.Error()
+		}
+		r.Providers = append(r.Providers, p)
+	}
+	return nil
+}
+
+func (r *wrapReport) print(out io.Writer) error {
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	if r.Replaced > 0 {
+		fmt.Fprint(table, "The files are written anew. Copies from before are read as before.\n\n")
+	}
+	fmt.Fprintln(table, "FILE\tWRAPPED BY")
+	for _, f := range r.Files {
+		fmt.Fprintf(table, "%s\t%s\n", f.File, cmp.Or(strings.Join(f.Providers, ", "), "nothing: it is plain"))
+	}
+	if len(r.Providers) > 0 {
+		fmt.Fprintln(table, "\nPROVIDER\tWHERE\tUNWRAPS")
+	}
+	for _, p := range r.Providers {
+		says := "yes"
+		if !p.Up {
+			says = "no: " + p.Error
+		}
+		fmt.Fprintf(table, "%s\t%s\t%s\n", p.Provider, p.Where, says)
+	}
+	return table.Flush()
+}

@@ -1,0 +1,72 @@
+package provision
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/edgereel/edgereel/internal/secretfile"
+	"github.com/edgereel/edgereel/node/seeds"
+	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/transport"
+)
+
+// Identity unwraps the administrators' keys, in a folder that was made with Apart.
+func (f Folder) Identity() string { return filepath.Join(string(f), secretfile.IdentityFile) }
+
+// nodeKey is the private key of a node. Its other secrets are wrapped like this one.
+func (f Folder) nodeKey(name string) string { return filepath.Join(f.Node(name), transport.KeyFile) }
+
+// makeKeys makes the shared keys that are not there yet.
+func (c *Cluster) makeKeys(now time.Time) error {
+	keys := c.Keys()
+	if !c.plan.Apart {
+		return seeds.MakeMissing(keys, now)
+	}
+	ring, ringErr := seeds.NewRing(nil, now)
+	tokens, tokensErr := seeds.NewTokens(nil, now)
+	directory, directoryErr := seeds.NewDirectory(nil)
+	if err := errors.Join(ringErr, tokensErr, directoryErr); err != nil {
+		return fmt.Errorf("make the keys: %w", err)
+	}
+	return errors.Join(c.saveWrapped(keys.Seeds, ring.Save), c.saveWrapped(keys.Tokens, tokens.Save), c.saveWrapped(keys.Directory, directory.Save))
+}
+
+// saveWrapped saves a secret unless path is there. It is never plain on the disk, since it
+// replaces an empty wrapped file; that lies beside path, so that a crash leaves no empty key.
+func (c *Cluster) saveWrapped(path string, save func(path string) error) error {
+	if !missing(path) {
+		return nil
+	}
+	fresh := path + ".new"
+	err := secretfile.WriteWrapped(fresh, nil, c.Identity())
+	if err == nil {
+		err = save(fresh)
+	}
+	if err == nil {
+		err = os.Rename(fresh, path)
+	}
+	if err != nil {
+		return err
+	}
+	return storage.SyncDir(filepath.Dir(path))
+}
+
+// wrapFirstKey gives a new node on a host of its own an identity of its own.
+func (c *Cluster) wrapFirstKey(name string, key []byte) error {
+	if !c.plan.Apart || !missing(c.nodeKey(name)) {
+		return nil
+	}
+	if err := os.MkdirAll(c.Node(name), 0o700); err != nil {
+		return fmt.Errorf("make its folder: %w", err)
+	}
+	return secretfile.WriteWrapped(c.nodeKey(name), key, filepath.Join(c.Node(name), secretfile.IdentityFile))
+}
+
+func missing(path string) bool {
+	_, err := os.Stat(path)
+	return errors.Is(err, fs.ErrNotExist)
+}
