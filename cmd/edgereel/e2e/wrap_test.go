@@ -75,10 +75,10 @@ edgereel cluster init --plan plan.yaml --out prod
 test -z "$(grep -L edgereel_wrapped prod/keys/* prod/nodes/*/*.json $(find prod -name '*-key.pem'))"
 test $(grep -rh AGE-SECRET-KEY prod | sort -u | wc -l) = 4`})
 	sh(0, "", `"$V" secrets enable transit
-echo 'path "transit/+/edgereel" {capabilities = ["update"]}' | "$V" policy write node -
+echo 'path "transit/+/prod" {capabilities = ["update"]}' | "$V" policy write node -
 cp node-key.pem before; `+token)
 	sh(1, "key exists", wrap)
-	sh(0, "age, transit", `cmp node-key.pem before; "$V" write -f transit/keys/edgereel; `+wrap)
+	sh(0, "age, transit", `cmp node-key.pem before; "$V" write -f transit/keys/prod; `+wrap)
 
 	t.Log("frozen: what is written meanwhile is read by transit alone")
 	signalPID(t, vault.pid(), syscall.SIGSTOP)
@@ -99,10 +99,10 @@ cp node-key.pem before; `+token)
 	r.stopNodes()
 
 	t.Log("a rotated key, a wrong one, and a server that is down")
-	sh(0, "", token+`"$V" write -f transit/keys/edgereel/rotate; `+show)
-	sh(10, "min_decryption_version", `"$V" write transit/keys/edgereel/config min_decryption_version=2 deletion_allowed=true; `+show)
+	sh(0, "", token+`"$V" write -f transit/keys/prod/rotate; `+show)
+	sh(10, "min_decryption_version", `"$V" write transit/keys/prod/config min_decryption_version=2 deletion_allowed=true; `+show)
 	sh(0, "vault:v2:", "mkdir -p data/trust; echo secret >data/trust/a.key; "+wrap+"cat data/trust/a.key; rm data/trust/a.key")
-	sh(10, "the one that wrapped", `"$V" delete transit/keys/edgereel; "$V" write -f transit/keys/edgereel; "$V" write -f transit/keys/edgereel/rotate; `+show)
+	sh(10, "the one that wrapped", `"$V" delete transit/keys/prod; "$V" write -f transit/keys/prod; "$V" write -f transit/keys/prod/rotate; `+show)
 	vault.end(t, syscall.SIGKILL)
 	sh(0, "warning +key provider transit", read+"edgereel node check --config node.yaml --wait 1ms || true")
 	sh(0, "BEGIN PRIVATE KEY", plain+read+"head -n 1 node-key.pem")

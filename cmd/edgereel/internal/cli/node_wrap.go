@@ -62,7 +62,7 @@ Exit codes: 0 every provider unwraps, 1 refused, 2 usage, 10 a provider does not
 Examples:
   edgereel node wrap --config node.yaml
   edgereel node wrap --config node.yaml --age /etc/edgereel/wrap-key.txt
-  edgereel node wrap --config node.yaml --transit https://vault.example:8200 --transit-key edgereel --transit-token-file token --transit-ca-file vault-ca.pem
+  edgereel node wrap --config node.yaml --transit https://vault.example:8200 --transit-key prod --transit-token-file token --transit-ca-file vault-ca.pem
   edgereel node wrap --plain prod/ca/ca-key.pem prod/keys/*.json`
 }
 
