@@ -16,7 +16,10 @@ func keyProviders(cfg config.Config) (found []finding.Finding) {
 	paths, err := cfg.SecretFiles()
 	files := secretfile.Probe(context.Background(), paths)
 	for _, f := range files {
-		err = errors.Join(err, f.Err)
+		// These have findings of their own.
+		if !slices.Contains([]string{cfg.Identity.Key, cfg.Keys.Seeds, cfg.Keys.Tokens, cfg.Keys.Directory}, f.Path) {
+			err = errors.Join(err, f.Err)
+		}
 	}
 	if err != nil {
 		found = append(found, finding.Fail("key files", err.Error(), "mend that, and check again as the node's user"))
