@@ -9,6 +9,7 @@
 //
 //	ca/            the authority and its key
 //	keys/          seeds, tokens, directory
+//	wrap-key.txt   with Apart: what unwraps the keys of these two
 //	nodes/NAME/    node.yaml, certificate and key of a node, later its data/
 //
 // Paths in a node.yaml are relative: the folder can be moved.
@@ -49,7 +50,8 @@ type Plan struct {
 	Shards int
 	// Voters are the nodes that found a shard, and for 0 the registry; nil is all nodes.
 	Voters func(shard int) []string
-	// Apart gives each node copies of the keys that it needs, for a host of its own.
+	// Apart gives each node copies of the keys that it needs, for a host of its own, and
+	// wraps every private key.
 	Apart bool
 }
 
@@ -86,7 +88,7 @@ func (f Folder) Config(name string) string { return filepath.Join(f.Node(name), 
 
 // Remove removes what Prepare made, and with it the nodes' data.
 func (f Folder) Remove() error {
-	return errors.Join(os.RemoveAll(f.Authority()), os.RemoveAll(filepath.Dir(f.Keys().Seeds)), os.RemoveAll(filepath.Dir(f.Node("any"))))
+	return errors.Join(os.RemoveAll(f.Authority()), os.RemoveAll(filepath.Dir(f.Keys().Seeds)), os.RemoveAll(filepath.Dir(f.Node("any"))), os.RemoveAll(f.Identity()))
 }
 
 // Cluster is a cluster whose folder is complete. It is immutable.
@@ -103,11 +105,11 @@ func Prepare(f Folder, plan Plan, now time.Time) (*Cluster, error) {
 	if err := os.MkdirAll(filepath.Dir(keys.Seeds), 0o700); err != nil {
 		return nil, fmt.Errorf("make a folder for keys: %w", err)
 	}
-	if err := seeds.MakeMissing(keys, now); err != nil {
+	if err := c.makeKeys(now); err != nil {
 		return nil, err
 	}
 	var err error
-	if c.authority, err = OpenAuthority(f.Authority(), plan.Cluster, now); err != nil {
+	if c.authority, err = OpenAuthorityLike(f.Authority(), plan.Cluster, now, keys.Tokens); err != nil {
 		return nil, err
 	}
 	for _, n := range plan.Nodes {
@@ -138,19 +140,24 @@ func (c *Cluster) copyKeys(cfg *config.Config) error {
 	}
 	files, err := keys.FilesFor(cfg)
 	for name, text := range files {
-		err = errors.Join(err, secretfile.Write(filepath.Join(c.Node(cfg.Node), name), text, filepath.Join(c.Node(cfg.Node), transport.KeyFile)))
+		err = errors.Join(err, secretfile.Write(filepath.Join(c.Node(cfg.Node), name), text, c.nodeKey(cfg.Node)))
 	}
 	return err
 }
 
 // OpenAuthority loads the authority of a folder, or makes it.
 func OpenAuthority(dir, cluster string, now time.Time) (*transport.Authority, error) {
+	return OpenAuthorityLike(dir, cluster, now, "")
+}
+
+// OpenAuthorityLike wraps the key of a new authority as the key file like is wrapped.
+func OpenAuthorityLike(dir, cluster string, now time.Time, like string) (*transport.Authority, error) {
 	if _, err := os.Stat(filepath.Join(dir, transport.CAFile)); !errors.Is(err, fs.ErrNotExist) {
 		return transport.LoadAuthority(dir)
 	}
 	authority, err := NewAuthority(cluster, now)
 	if err == nil {
-		err = authority.Save(dir)
+		err = authority.SaveLike(dir, like)
 	}
 	return authority, err
 }
@@ -167,6 +174,9 @@ func (c *Cluster) Certify(name string, now time.Time, life time.Duration) error 
 		return fmt.Errorf("the cluster has no node %q", name)
 	}
 	issued, err := Issue(c.authority, c.plan.config(c.plan.Nodes[i]), now, life)
+	if err == nil {
+		err = c.wrapFirstKey(name, issued.KeyPEM)
+	}
 	if err != nil {
 		return err
 	}
@@ -211,6 +221,9 @@ func CertificateOf(cfg config.Config, now time.Time, life time.Duration) (transp
 // named there. Authorities that it trusts besides stay trusted.
 func Renew(authority *transport.Authority, cfg config.Config, now time.Time, life time.Duration) error {
 	issued, err := Issue(authority, cfg, now, life)
+	if err == nil && missing(cfg.Identity.Key) { // the first key lies as the node's others do
+		err = secretfile.Write(cfg.Identity.Key, issued.KeyPEM, cfg.Keys.Tokens)
+	}
 	if err != nil {
 		return err
 	}
@@ -220,7 +233,7 @@ func Renew(authority *transport.Authority, cfg config.Config, now time.Time, lif
 	if path := cfg.Keys.Authority; path != "" { // a recovered cluster has a new authority
 		key, err := authority.KeyPEM()
 		if err == nil {
-			err = secretfile.Write(path, key, path)
+			err = secretfile.Write(path, key, cfg.Identity.Key)
 		}
 		if err != nil {
 			return fmt.Errorf("save the authority's key: %w", err)

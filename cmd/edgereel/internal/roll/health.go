@@ -12,6 +12,9 @@ import (
 
 const askTime = 3 * time.Second
 
+// ownFaults are the refusals that no caller and no planned move causes.
+var ownFaults = []string{"internal", "bad_seed", "no_leader", "unavailable", "disk_full"}
+
 // node is what one node has said of itself. The first release gives no metrics.
 type node struct {
 	*edgereelv1.StatusResponse
