@@ -20,6 +20,7 @@ import (
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/internal/trust"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/node/registry"
@@ -85,6 +86,7 @@ type Node struct {
 	groups    atomic.Pointer[[]*consensus.Group]
 	timing    *timing
 	public    *transport.Public
+	gateway   *gateway.Gateway
 	streams   *play.Server
 	endpoints endpoints
 

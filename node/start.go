@@ -244,6 +244,7 @@ func (n *Node) startPublic() error {
 		n.log.Info("this node verifies tokens and issues none")
 	}
 	g := gateway.New(cfg)
+	n.gateway = g
 	handler := otelhttp.NewHandler(g.Handler(), "gateway", otelhttp.WithTracerProvider(n.tel.TracerProvider),
 		otelhttp.WithPropagators(n.tel.Propagator), otelhttp.WithSpanNameFormatter(func(operation string, _ *http.Request) string { return operation }),
 		otelhttp.WithMeterProvider(noop.NewMeterProvider()))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"go/ast"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -20,7 +21,7 @@ const referenceHead = `# node.yaml
 The configuration of one node, which ` + "`edgereel node --config node.yaml`" + ` reads. This page is written from the code (` +
 	"`go test ./node/config -update`" + `). ` + "`edgereel dev --data DIR`" + ` writes three complete examples into DIR/nodes.
 
-A key that nobody knows, a value of another type and a contradiction between two keys are errors that name the key. Relative paths start at the file's folder. A key of a section is overlaid by the environment: EDGEREEL_LIMITS_QUEUE is limits.queue; EDGEREEL_NODE, EDGEREEL_REGION, EDGEREEL_DATA and EDGEREEL_ROLES are the keys of these names. Lists come from the file alone.
+A key that nobody knows, a value of another type and a contradiction between two keys are errors that name the key. Relative paths start at the file's folder. A key of a section is overlaid by the environment: EDGEREEL_LIMITS_QUEUE is limits.queue; EDGEREEL_NODE, EDGEREEL_REGION, EDGEREEL_DATA and EDGEREEL_ROLES are the keys of these names. Lists come from the file alone. A live key changes by a [reload](upgrade.md#reload), the others by a restart.
 `
 
 // page writes the reference from the types and their comments.
@@ -37,7 +38,7 @@ func (p *page) section(title, name string) {
 	if !ok {
 		p.t.Fatalf("%s is no struct", name)
 	}
-	fmt.Fprintf(p, "\n## %s\n\n%s\n\n| key | type | |\n|---|---|---|\n", title, reference.Sentence(described.Note, nil))
+	fmt.Fprintf(p, "\n## %s\n\n%s\n\n| key | type | default | live | |\n|---|---|---|---|---|\n", title, reference.Sentence(described.Note, nil))
 	type inner struct{ title, name string }
 	var sections []inner
 	keys := map[string]string{} // by the field's name
@@ -69,11 +70,28 @@ func (p *page) section(title, name string) {
 				kindName = "string"
 			}
 		}
-		fmt.Fprintf(p, "| `%s` | %s%s | %s |\n", f.Key, list, typeNames.Replace(kindName), reference.Sentence(f.Note, keys))
+		usual, live := defaultOf(title + "." + f.Key)
+		fmt.Fprintf(p, "| `%s` | %s%s | %s | %s | %s |\n", f.Key, list, typeNames.Replace(kindName), usual, live, reference.Sentence(f.Note, keys))
 	}
 	for _, s := range sections {
 		p.section(s.title, s.name)
 	}
+}
+
+// defaultOf gives the two columns that the code itself knows.
+func defaultOf(key string) (value, live string) {
+	empty := Config{Storage: Storage{Archive: Archive{Folder: "any"}}}
+	filled := empty
+	filled.setDefaults()
+	for _, c := range empty.Changes(filled) {
+		if c.Key == key {
+			value = strings.Trim(c.To, `"`)
+		}
+	}
+	if slices.Contains(liveKeys, key) {
+		live = "yes"
+	}
+	return value, live
 }
 
 var typeNames = strings.NewReplacer("int64", "integer", "uint64", "integer", "uint32", "integer", "int", "integer", "float64", "number", "bool", "true or false")

@@ -18,9 +18,11 @@ import (
 	"log/slog"
 	"net/http"
 	"runtime/debug"
+	"sync/atomic"
 	"time"
 
 	"connectrpc.com/connect/v2"
+	"github.com/rs/cors"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edgereel/edgereel/api"
@@ -98,6 +100,8 @@ type Gateway struct {
 	cfg     Config
 	rates   *rates
 	watches *watches
+	// origins is nil where no page may call.
+	origins atomic.Pointer[cors.Cors]
 	// server has every procedure with its interceptors, however a call came
 	// here; handler is the way over HTTP.
 	server  *connect.Server
@@ -111,7 +115,8 @@ func New(cfg Config) *Gateway {
 	}
 	g := &Gateway{cfg: cfg, rates: newRates(cfg.RatePerSecond, cfg.Burst, cfg.Now), watches: newWatches()}
 	g.server = g.serve()
-	g.handler = crossOrigin(cfg.AllowedOrigins, g.authenticate(api.Handler(g.server)))
+	g.SetOrigins(cfg.AllowedOrigins)
+	g.handler = g.crossOrigin(g.authenticate(api.Handler(g.server)))
 	return g
 }
 

@@ -7,7 +7,7 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// rates bounds the calls of each token's owner. The mutex guards buckets.
+// rates bounds the calls of each token's owner. The mutex guards all but now.
 type rates struct {
 	perSecond rate.Limit
 	burst     int
@@ -50,4 +50,13 @@ func (r *rates) allow(owner string) bool {
 	}
 	b.used = now
 	return b.limiter.AllowN(now, 1)
+}
+
+// SetRate changes what each token's owner may ask for. All begin with a full burst.
+func (g *Gateway) SetRate(perSecond float64, burst int) {
+	r := g.rates
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.perSecond, r.burst = rate.Limit(perSecond), burst
+	clear(r.buckets)
 }

@@ -10,8 +10,10 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-func newLogger(cfg Config) (*slog.Logger, error) {
-	var level slog.Level
+// SetLogLevel changes the level of Log and of all loggers made from it.
+func (t *Telemetry) SetLogLevel(level string) error { return t.level.UnmarshalText([]byte(level)) }
+
+func newLogger(cfg Config, level *slog.LevelVar) (*slog.Logger, error) {
 	if cfg.LogLevel != "" {
 		if err := level.UnmarshalText([]byte(cfg.LogLevel)); err != nil {
 			return nil, fmt.Errorf("read log level %q: %w", cfg.LogLevel, err)

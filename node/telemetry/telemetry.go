@@ -58,6 +58,7 @@ func (c Config) clock() float64 {
 // Telemetry is one node's. Its fields are set once by New.
 type Telemetry struct {
 	Log      *slog.Logger
+	level    *slog.LevelVar
 	Metrics  *Metrics
 	Registry *prometheus.Registry
 	// Tracer makes the node's own spans; libraries take TracerProvider.
@@ -74,7 +75,8 @@ type Telemetry struct {
 
 // New makes a node's telemetry. It connects to nothing yet.
 func New(cfg Config) (*Telemetry, error) {
-	log, err := newLogger(cfg)
+	level := new(slog.LevelVar)
+	log, err := newLogger(cfg, level)
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +96,7 @@ func New(cfg Config) (*Telemetry, error) {
 		return nil, errors.Join(err, provider.Shutdown(context.Background()))
 	}
 	return &Telemetry{
-		Log:            slog.New(eventHandler{Handler: log.Handler(), recent: kept}),
+		level: level, Log: slog.New(eventHandler{Handler: log.Handler(), recent: kept}),
 		Metrics:        metrics,
 		Registry:       registry,
 		Tracer:         provider.Tracer("github.com/edgereel/edgereel"),

@@ -47,6 +47,7 @@ func jsonOutputs() []jsonOutput {
 		{"games", "`edgereel games --json`: an array.", cli, "gameReport"},
 		{"node-check", "`edgereel node check --config FILE --json`. The exit code is 10 when `ok` is false.", cli, "nodeCheckReport"},
 		{"node-wrap", "`edgereel node wrap --config FILE --json`. The exit code is 10 when `ok` is false.", cli, "wrapReport"},
+		{"node-reload", "`edgereel node reload --config FILE --json`.", cli, "reloadReport"},
 		{"cluster-init", "`edgereel cluster init --plan FILE --out DIR --json`.", cli, "initReport"},
 		{"cluster-certificate", "`edgereel cluster certificate --config FILE --authority DIR --json`.", cli, "certificateReport"},
 		{"cluster-invite", "`edgereel cluster invite NODE --role ROLE --region REGION --address HOST:PORT --json`.", cli, "inviteReport"},

@@ -12,10 +12,11 @@ import (
 
 // nodeGroup is `edgereel node`, which runs one, and the verbs for its host.
 type nodeGroup struct {
-	Run   nodeCommand `cmd:"" default:"withargs" help:"Run one regional node."`
-	Join  nodeJoin    `cmd:"" help:"Let this host join a running cluster by a token."`
-	Check nodeCheck   `cmd:"" help:"Look at this host before a node is started on it."`
-	Wrap  nodeWrap    `cmd:"" help:"Show or change what wraps the keys of a node."`
+	Run    nodeCommand `cmd:"" default:"withargs" help:"Run one regional node."`
+	Reload nodeReload  `cmd:"" help:"Have a running node take the changes of its node.yaml."`
+	Join   nodeJoin    `cmd:"" help:"Let this host join a running cluster by a token."`
+	Check  nodeCheck   `cmd:"" help:"Look at this host before a node is started on it."`
+	Wrap   nodeWrap    `cmd:"" help:"Show or change what wraps the keys of a node."`
 }
 
 // Help is shown by --help.

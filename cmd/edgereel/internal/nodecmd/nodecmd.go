@@ -4,7 +4,7 @@
 // It promises that the admin address answers from before the log is replayed
 // until after the planned stop, that SIGTERM and SIGINT stop the node as
 // planned (players drained, leadership handed over), that a second one ends it at
-// once, that SIGHUP has it read its certificates and authorities again, that systemd hears
+// once, that SIGHUP has it read its certificates and configuration again, that systemd hears
 // when it is ready, and that the exit code tells why it ended. What a node is, it does not
 // know; that is package node.
 package nodecmd
@@ -21,7 +21,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -113,7 +112,7 @@ func RunWith(ctx context.Context, o Options, open Open) error {
 	// From the first signal on, a second one has its usual effect.
 	defer context.AfterFunc(ctx, stop)()
 
-	p := &process{cfg: cfg, open: open, hangups: hangups, endTime: cmp.Or(o.EndTime, endTime)}
+	p := &process{path: o.Config, cfg: cfg, open: open, hangups: hangups, endTime: cmp.Or(o.EndTime, endTime)}
 	stopping, unheard := notify.Start(ctx, os.Getenv, notify.Service{Ready: p.notReady, Live: p.notLive})
 	defer stopping()
 	p.unheard = unheard
@@ -133,6 +132,7 @@ const renewAfter = 3 * time.Minute
 
 // process is what outlasts a node that starts again by itself.
 type process struct {
+	path    string
 	cfg     config.Config
 	open    Open
 	hangups <-chan os.Signal
@@ -215,7 +215,7 @@ func (p *process) runWith(ctx context.Context, tel *telemetry.Telemetry, renewAf
 		return errors.Join(err, n.Close())
 	}
 	defer removePID()
-	defer reloadOn(ctx, p.hangups, n, tel)()
+	defer p.reloadOn(ctx, n, mux, tel.Log)()
 	if err := serve(ctx, n, p.endTime); err != nil {
 		return fmt.Errorf("run node: %w", err)
 	}
@@ -229,28 +229,6 @@ func reasons(probe *telemetry.Probe) string {
 		texts = append(texts, r.Name+": "+r.Reason)
 	}
 	return strings.Join(texts, "; ")
-}
-
-// reloadOn has a node read its certificates again at each signal, until the returned
-// function is called.
-func reloadOn(ctx context.Context, hangups <-chan os.Signal, n Node, tel *telemetry.Telemetry) (end func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	var work sync.WaitGroup
-	work.Go(func() {
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-hangups:
-			}
-			if reloads, ok := n.(interface{ Reload() error }); !ok {
-				tel.Log.Warn("this node reads nothing again")
-			} else if err := reloads.Reload(); err != nil {
-				tel.Log.Error("the node goes on with what it had", "error", err)
-			}
-		}
-	})
-	return func() { cancel(); work.Wait() }
 }
 
 var errStuck = errors.New("it had to stop, but does not close: the process ends without that")

@@ -1,0 +1,57 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/nodecmd"
+	"github.com/edgereel/edgereel/node/config"
+)
+
+// nodeReload is `edgereel node reload`.
+type nodeReload struct {
+	Config string `help:"Configuration of the running node." required:"" placeholder:"FILE" type:"path"`
+	DryRun bool   `help:"Only print the difference."`
+	JSON   bool   `help:"Print JSON, see docs/cli-json.md."`
+}
+
+// reloadReport is --json of node reload.
+type reloadReport struct {
+	Schema  int             `json:"schema"`
+	Applied bool            `json:"applied"`
+	Changes []config.Change `json:"changes"`
+}
+
+// Help is shown by --help.
+func (*nodeReload) Help() string {
+	return `Has the node on this host read its certificates and its node.yaml again, as SIGHUP does.
+It takes all changed keys or none: docs/node-yaml.md says which can change live.
+
+Exit codes: 0 taken, 1 refused, 2 usage.
+
+Examples:
+  edgereel node reload --config node.yaml --dry-run
+  edgereel node reload --config node.yaml`
+}
+
+// Run prints the difference.
+func (c *nodeReload) Run(ctx context.Context, std *streams) error {
+	r, err := nodecmd.Reload(ctx, c.Config, c.DryRun)
+	if err != nil {
+		return err
+	}
+	if r.Refusal != "" {
+		err = errors.New(r.Refusal)
+	}
+	if c.JSON {
+		return errors.Join(err, printJSON(std.out, reloadReport{1, err == nil && !c.DryRun, notNil(r.Changes)}))
+	}
+	for _, change := range r.Changes {
+		fmt.Fprintf(std.out, "%s: %s -> %s\n", change.Key, change.From, change.To)
+	}
+	if len(r.Changes) == 0 && err == nil {
+		fmt.Fprintln(std.out, "No key has changed.")
+	}
+	return err
+}

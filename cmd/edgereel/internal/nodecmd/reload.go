@@ -1,0 +1,151 @@
+package nodecmd
+
+import (
+	"context"
+	"crypto/sha256"
+	"crypto/subtle"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/edgereel/edgereel/node/config"
+)
+
+const (
+	reloadPath = "/reload"
+	// fileHeader has the digest of node.yaml. The admin address asks for no token, so
+	// it shows values only to a caller who knows the file.
+	fileHeader = "Edgereel-Config"
+	reloadTime = 30 * time.Second
+)
+
+// Reloaded is what a reload came to.
+type Reloaded struct {
+	Changes []config.Change `json:"changes"`
+	// Refusal says why no key has changed; empty where all have.
+	Refusal string `json:"refusal"`
+}
+
+type reloadOrder struct {
+	dryRun bool
+	answer chan Reloaded
+}
+
+// reloadOn reloads at each SIGHUP and each order, until the returned function is called.
+// Its goroutine owns p.cfg meanwhile.
+func (p *process) reloadOn(ctx context.Context, n Node, mux *http.ServeMux, log *slog.Logger) (end func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	orders := make(chan reloadOrder)
+	mux.HandleFunc("POST "+reloadPath, func(w http.ResponseWriter, r *http.Request) {
+		if digest, err := digestOf(p.path); err != nil || subtle.ConstantTimeCompare([]byte(digest), []byte(r.Header.Get(fileHeader))) != 1 {
+			http.Error(w, "the node was started with another file, or cannot read it", http.StatusForbidden)
+			return
+		}
+		order := reloadOrder{r.FormValue("dry_run") == "true", make(chan Reloaded, 1)}
+		select {
+		case orders <- order:
+			_ = json.NewEncoder(w).Encode(<-order.answer) //nolint:errchkjson // the caller has gone
+		case <-ctx.Done():
+			http.Error(w, "the node stops", http.StatusServiceUnavailable)
+		}
+	})
+	var work sync.WaitGroup
+	work.Go(func() {
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-p.hangups:
+				p.reload(n, false, log)
+			case order := <-orders:
+				order.answer <- p.reload(n, order.dryRun, log)
+			}
+		}
+	})
+	return func() { cancel(); work.Wait() }
+}
+
+// reload takes certificates whatever node.yaml says: they may be about to end.
+func (p *process) reload(n Node, dryRun bool, log *slog.Logger) (r Reloaded) {
+	var err error
+	if reloads, ok := n.(interface{ Reload() error }); ok && !dryRun {
+		err = reloads.Reload()
+	}
+	if err == nil {
+		r.Changes, err = p.reconfigure(n, dryRun)
+	}
+	if err != nil {
+		r.Refusal = err.Error()
+	}
+	switch {
+	case dryRun:
+	case err != nil:
+		log.Error("the node goes on with what it had", "error", err)
+	default:
+		for _, c := range r.Changes {
+			log.Warn("the configuration changed", "setting", c.Key+": "+c.From+" -> "+c.To)
+		}
+	}
+	return r
+}
+
+func (p *process) reconfigure(n Node, dryRun bool) ([]config.Change, error) {
+	next, err := config.Load(p.path)
+	if err != nil {
+		return nil, err
+	}
+	live, ok := n.(interface{ Reconfigure(config.Config) error })
+	changes, fixed := p.cfg.Changes(next), []string{}
+	for _, c := range changes {
+		if !c.Live || !ok {
+			fixed = append(fixed, c.Key)
+		}
+	}
+	if len(fixed) > 0 {
+		return changes, fmt.Errorf("%s cannot change while the node runs: restart it, or take that back", strings.Join(fixed, ", "))
+	}
+	if len(changes) > 0 && !dryRun {
+		if err = live.Reconfigure(next); err == nil {
+			p.cfg = next
+		}
+	}
+	return changes, err
+}
+
+func digestOf(path string) (string, error) {
+	text, err := os.ReadFile(path)
+	return fmt.Sprintf("%x", sha256.Sum256(text)), err
+}
+
+// Reload asks the node of a configuration on this host to read it again.
+func Reload(ctx context.Context, path string, dryRun bool) (r Reloaded, _ error) {
+	cfg, err := config.Read(path)
+	if err != nil {
+		return r, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, reloadTime)
+	defer cancel()
+	digest, unread := digestOf(path)
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, fmt.Sprintf("http://%s%s?dry_run=%t", cfg.Addresses.Admin, reloadPath, dryRun), http.NoBody)
+	if err = errors.Join(unread, err); err != nil {
+		return r, err
+	}
+	request.Header.Set(fileHeader, digest)
+	response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
+	if err != nil {
+		return r, fmt.Errorf("no node answers at addresses.admin (run this on its host; a new address needs a restart): %w", err)
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(response.Body, 1<<20))
+	if err != nil || json.Unmarshal(text, &r) != nil {
+		return r, fmt.Errorf("%s answers %.200q", cfg.Addresses.Admin, strings.TrimSpace(string(text)))
+	}
+	return r, nil
+}

@@ -1,0 +1,47 @@
+package config
+
+import (
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"slices"
+)
+
+// liveKeys can change while a node runs.
+var liveKeys = []string{"cors.allowed_origins", "limits.burst", "limits.rate_per_second", "telemetry.log_level"}
+
+// Change is a key with two values, each as JSON.
+type Change struct {
+	Key  string `json:"key"`
+	From string `json:"from"`
+	To   string `json:"to"`
+	Live bool   `json:"live"` // it needs no restart
+}
+
+// Changes lists what differs in next. A list is one value.
+func (c Config) Changes(next Config) []Change {
+	return changes("", reflect.ValueOf(c), reflect.ValueOf(next))
+}
+
+func changes(prefix string, from, to reflect.Value) (all []Change) {
+	for i := range from.NumField() {
+		key, a, b := prefix+from.Type().Field(i).Tag.Get("koanf"), from.Field(i), to.Field(i)
+		if a.Kind() == reflect.Struct {
+			all = append(all, changes(key+".", a, b)...)
+		} else if was, is := shown(a), shown(b); was != is {
+			all = append(all, Change{key, was, is, slices.Contains(liveKeys, key)})
+		}
+	}
+	return all
+}
+
+func shown(v reflect.Value) string {
+	text, err := json.Marshal(v.Interface())
+	if err != nil {
+		return fmt.Sprint(v) // an infinite number
+	}
+	if string(text) == "null" {
+		return "[]"
+	}
+	return string(text)
+}
