@@ -158,6 +158,11 @@ func (s *scan) segment(i int) error {
 			break
 		}
 		p, ok := seg.head.payload(b[off:], bh, off)
+		if !ok {
+			if ok, err = seg.restoreBit(b, off, bh, p); err != nil {
+				return err
+			}
+		}
 		if !ok || mutantLostTail && allZero(b[off+span(int(bh.length)):]) {
 			break
 		}
@@ -452,6 +457,27 @@ func (s *segment) isRot(b []byte, off int64, bh batchHead, bit int) bool {
 	defer func() { b[at] ^= 1 << (bit % 8) }()
 	p := b[off+batchHeader : off+batchHeader+int64(bh.length)]
 	return crc32.Update(s.head.place(off), crc32.IEEETable, p) == bh.second
+}
+
+// restoreBit completes a segment's last batch where it lacks the only set bit of a sector.
+// A power loss and rot leave the same bytes then. Keeping the batch is right after both, and
+// two checksums prove its content.
+func (s *segment) restoreBit(b []byte, off int64, bh batchHead, payload []byte) (bool, error) {
+	bit := flippedBit(payload, s.head.place(off), bh.sum)
+	at := off + batchHeader + int64(bit/8)
+	if bit < 0 || bh.second == 0 || b[at] != 0 || !lostSector(b, at) || !allZero(b[off+batchHeader+int64(bh.length):]) || !s.isRot(b, off, bh, bit) {
+		return false, nil
+	}
+	b[at] = 1 << (bit % 8)
+	from := at / sectorBytes * sectorBytes
+	_, err := s.file.WriteAt(b[from:min(from+sectorBytes, int64(len(b)))], from)
+	if err == nil {
+		err = s.file.Sync()
+	}
+	if err != nil {
+		return false, fmt.Errorf("complete the last batch of %s: %w", s.name(), err)
+	}
+	return true, nil
 }
 
 // lostSector says whether the sector around at is empty but for one byte: then

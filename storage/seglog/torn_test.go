@@ -75,3 +75,35 @@ func TestOpen_TornLooksLikeRot(t *testing.T) {
 		}
 	}
 }
+
+// TestOpen_LostSectorOfOneBit: a sector of the last batch held one set bit, and is
+// empty. A power loss does that as well as rot, so the log opens, with the whole batch.
+func TestOpen_LostSectorOfOneBit(t *testing.T) {
+	fs := memfs.New()
+	cfg := testConfig("memory")
+	cfg.FS, cfg.SegmentBytes = fs, 64<<10
+	l, err := Open(cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	data := make([]byte, 4*sectorBytes)
+	data[2*sectorBytes] = 0x40
+	g := l.Group(1)
+	if err := errors.Join(g.StoreLog(&raft.Log{Index: 1, Term: 1, Data: data}), g.Await(g.Ticket())); err != nil {
+		t.Fatal(err)
+	}
+	l.Abandon()
+	left := fs.Exit().Clone()
+	b := left.Bytes("00000000000000000001.log")
+	at := bytes.Index(b, data)
+	clear(b[at : at+len(data)])
+	cfg.FS = left
+	if l, err = Open(cfg); err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	var got raft.Log
+	if err := l.Group(1).GetLog(1, &got); err != nil || !bytes.Equal(got.Data, data) {
+		t.Errorf("the entry is not whole: %v", err)
+	}
+}
