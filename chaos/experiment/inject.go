@@ -35,6 +35,7 @@ func makers() map[string]maker {
 		"kill": makeKill, "pause_kill": makePauseKill, "crash_loop": makeCrashLoop, "pause": makePause, "starve": makeStarve, "collector_down": makeSilence, "stop": makeStop, "upgrade": makeStop,
 		"overload": makeOverload, "lose_disk": makeLoseDisk, "flip_byte": makeFlipByte, "old_disk": makeOldDisk,
 		"certificate_expiry": makeExpiry, "double_submit": makeDouble, "module_swap": makeSwap,
+		"join_twice": makeJoinTwice, "replaced_node": makeReplacedNode, "key_service_down": makeKeyServiceDown,
 		"module_trap": makeBadGame, "module_runaway": makeBadGame,
 	}
 	for name := range linkRules() {

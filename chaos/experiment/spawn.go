@@ -62,7 +62,8 @@ func (r *run) spawn(ctx context.Context) (err error) {
 	in.cluster, err = processes.New(processes.Config{
 		Name: "chaos", Dir: filepath.Join(in.scratch, "cluster"), Executable: r.cfg.Executable, Regions: t.Regions, Nodes: t.Nodes, Shards: t.Shards,
 		Faults: NeedsFaults(r.cfg.Scenario), Collector: traces, RTPMargin: margin, Spread: t.Spread, TCP: has("block_udp"),
-		Rand: rand.New(rand.NewPCG(r.cfg.Seed, 1)), //nolint:gosec // chances of faults, no secret
+		Apart: has("join_twice") || has("replaced_node") || has("key_service_down"),
+		Rand:  rand.New(rand.NewPCG(r.cfg.Seed, 1)), //nolint:gosec // chances of faults, no secret
 	})
 	if err != nil {
 		return fmt.Errorf("start a cluster: %w", err)

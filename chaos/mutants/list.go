@@ -66,6 +66,9 @@ func course(kind plan.Kind, persisted bool) campaign.Piece {
 const (
 	shardsBudget = 30 * time.Second
 	wholeBudget  = time.Minute
+	// movesBudget is longer: the scheduler decides whether a move meets a snapshot, and five
+	// runs in a row can miss.
+	movesBudget = time.Minute
 )
 
 // All lists the mutants in the order of the documentation.
@@ -86,7 +89,7 @@ func All() []Mutant {
 		{"stale-evaluation", "a step is recorded though its state has moved on", shards, shardsBudget, []Invariant{Rounds}},
 		{"restore-without-epoch", "a restored cluster goes on in the epoch of the lost one", shards, shardsBudget, []Invariant{Restored}},
 		{"leader-round-id", "the leader names a round, not the wallet's counter", shards, shardsBudget, []Invariant{Rounds}},
-		{"blind-transfer", "leadership is moved to a voter that takes in a snapshot", moves, shardsBudget, []Invariant{GoesOn}},
+		{"blind-transfer", "leadership is moved to a voter that takes in a snapshot", moves, movesBudget, []Invariant{GoesOn}},
 		{"mixed-call", "a call that waited for a voter is filled from the next leader's log", overtaking, shardsBudget, []Invariant{Logs}},
 		{"beside-loop", "heartbeats of a newer term pass beside the loop that owns it", beating, shardsBudget, []Invariant{Logs, Equal, Stays}},
 		{"forgotten-term", "a late heartbeat takes a candidate's stored term back", returning, shardsBudget, []Invariant{Stays}},

@@ -35,6 +35,9 @@ type Config struct {
 	// RTPMargin is limits.rtp_margin of the nodes; "" leaves the key out, which older
 	// programs do not know.
 	RTPMargin string
+	// Apart gives each node wrapped keys of its own, and voters the authority, as cluster init
+	// does. The first release reads neither.
+	Apart bool
 	// Spread gives each shard voters of its own, see scenario.Target.
 	Spread bool
 	// TCP lets players reach the nodes over TCP too. No rule of a link holds there.

@@ -53,7 +53,7 @@ func plan(cfg Config) ([]*member, error) {
 // front.
 func (c *Cluster) files() error {
 	target := scenario.Target{Regions: c.cfg.Regions, Nodes: c.cfg.Nodes, Spread: c.cfg.Spread}
-	p := provision.Plan{Cluster: c.cfg.Name, Shards: c.cfg.Shards, Voters: func(shard int) []string {
+	p := provision.Plan{Cluster: c.cfg.Name, Shards: c.cfg.Shards, Apart: c.cfg.Apart, Voters: func(shard int) []string {
 		if shard == 0 {
 			return target.Voters()
 		}

@@ -191,6 +191,9 @@ func diskFaults() []Fault {
 			Name: "flip_byte", Does: "stops the node, changes a byte of a file and starts it: it must refuse or not notice, never serve it", Lasts: true, Downs: true, Levels: spawned,
 			Params: map[string]Param{"file": {SortWord, "any"}},
 		},
+		{Name: "join_twice", Does: "ends the process and lets an empty host join in its place: a second host with the same token must be refused", Lasts: true, Downs: true, Levels: spawned},
+		{Name: "replaced_node", Does: "lets an empty host join in the node's place, then starts the old one: it must be refused", Lasts: true, Downs: true, Refused: true, Levels: spawned},
+		{Name: "key_service_down", Does: "upgrades the node while the key service that wraps its keys beside an age file is down", Lasts: true, Downs: true, Levels: spawned},
 		{Name: "lose_disk", Does: "ends the process and removes its data folder: it must be refused and rejoin as new", Lasts: true, Downs: true, Refused: true, Levels: spawned},
 		{
 			Name: "old_disk", Does: "ends the process and puts back its data folder of an earlier time: it must be refused", Lasts: true, Downs: true, Refused: true, Levels: spawned,

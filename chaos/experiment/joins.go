@@ -1,0 +1,137 @@
+package experiment
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/chaos/scenario"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/trust"
+	"github.com/edgereel/edgereel/node/config"
+)
+
+// joinLimit is enough for the others to notice that a node has ended.
+const joinLimit = 30 * time.Second
+
+// successor is an empty host that has joined in the place of a node.
+type successor struct {
+	in *spawned
+	// folder and cfg are the node's.
+	folder string
+	cfg    config.Config
+	token  string
+}
+
+func (in *spawned) folderOf(node string) (string, config.Config, error) {
+	data, err := in.cluster.Dir(node)
+	if err != nil {
+		return "", config.Config{}, err
+	}
+	cfg, err := config.LoadWith(filepath.Join(filepath.Dir(data), "node.yaml"), nil)
+	return filepath.Dir(data), cfg, err
+}
+
+func (in *spawned) newSuccessor(ctx context.Context, nodes []string) (s *successor, err error) {
+	if len(nodes) != 1 {
+		return nil, fmt.Errorf("one node is replaced at a time, not %q", nodes)
+	}
+	s = &successor{in: in}
+	s.folder, s.cfg, err = in.folderOf(nodes[0])
+	if err = errors.Join(err, in.killAll(ctx, nodes)); err != nil {
+		return nil, err
+	}
+	invite := &edgereelv1.InviteRequest{TtlSeconds: 600, Invitation: &edgereelv1.Invitation{
+		Node: s.cfg.Node, Region: s.cfg.Region, Role: string(s.cfg.Roles[len(s.cfg.Roles)-1]), Address: s.cfg.Self().Public,
+	}}
+	err = s.ask(ctx, in.run.token, func(n *client.NodeCaller) error {
+		res, err := n.Invite(ctx, invite)
+		s.token = res.GetToken()
+		return err
+	})
+	if err == nil {
+		err = s.join(ctx, s.folder+".new")
+	}
+	return s, err
+}
+
+// ask asks the other nodes in turn, until one agrees or refuses for good.
+func (s *successor) ask(ctx context.Context, token string, call func(*client.NodeCaller) error) error {
+	ctx, cancel := context.WithTimeout(ctx, joinLimit)
+	defer cancel()
+	others := slices.DeleteFunc(s.in.cluster.Names(), func(name string) bool { return name == s.cfg.Node })
+	for i := 0; len(others) > 0; i++ {
+		n, err := s.in.run.client.Node(others[i%len(others)], token)
+		if err == nil {
+			err = call(n)
+		}
+		if refusal, ok := errors.AsType[*client.Error](err); err == nil || ok && refusal.Effect == client.NotApplied || !pause(ctx, silence) {
+			return err
+		}
+	}
+	return errors.New("no other node is there to ask")
+}
+
+func (s *successor) join(ctx context.Context, folder string) error {
+	host := trust.Host{Folder: folder, Cluster: s.cfg.Cluster, Node: s.cfg.Node, Listen: s.cfg.Addresses.Public, Admin: s.cfg.Addresses.Admin}
+	_, err := host.Join(func(req *edgereelv1.JoinRequest) (res *edgereelv1.JoinResponse, err error) {
+		err = s.ask(ctx, s.token, func(n *client.NodeCaller) (err error) {
+			res, err = n.Join(ctx, req)
+			return err
+		})
+		return res, err
+	})
+	return err
+}
+
+// start runs the new host where the node was, and waits until it is admitted.
+func (s *successor) start(ctx context.Context) error {
+	err := errors.Join(s.in.killAll(ctx, []string{s.cfg.Node}),
+		os.Rename(filepath.Join(s.folder, "node.log"), filepath.Join(s.folder+".new", "node.log")),
+		os.RemoveAll(s.folder), os.Rename(s.folder+".new", s.folder), s.in.cluster.Start(s.cfg.Node))
+	if err != nil {
+		return err
+	}
+	return s.ask(ctx, s.in.run.token, func(n *client.NodeCaller) error {
+		res, err := n.GetTrust(ctx, &edgereelv1.GetTrustRequest{})
+		if len(res.GetInvitations()) > 0 {
+			return fmt.Errorf("%s is not admitted", s.cfg.Node)
+		}
+		return err
+	})
+}
+
+func makeJoinTwice(in *spawned, ctx context.Context, _ scenario.Injection, nodes []string) (effect, error) {
+	s, err := in.newSuccessor(ctx, nodes)
+	if err != nil {
+		return effect{}, err
+	}
+	made := effect{heal: s.start}
+	switch err := s.join(ctx, s.folder+".second"); {
+	case err == nil:
+		made.watch = func(context.Context) string { return "a second host has joined with the token of " + s.cfg.Node }
+	case client.CodeOf(err) != "invitation_ended":
+		return made, err
+	default:
+		made.says = "the second host is refused"
+	}
+	return made, nil
+}
+
+func makeReplacedNode(in *spawned, ctx context.Context, _ scenario.Injection, nodes []string) (effect, error) {
+	s, err := in.newSuccessor(ctx, nodes)
+	if err != nil {
+		return effect{}, err
+	}
+	return effect{heal: s.start, watch: func(ctx context.Context) string {
+		if in.cluster.Ready(ctx, s.cfg.Node) {
+			return s.cfg.Node + " serves after it was replaced"
+		}
+		return ""
+	}}, in.cluster.Start(s.cfg.Node)
+}

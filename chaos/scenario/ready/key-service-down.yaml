@@ -1,0 +1,13 @@
+version: 1
+name: key-service-down
+proves: >-
+  Every node is upgraded in turn while the key service is down.
+  Each starts by its second provider, and players go on.
+target: {nodes: [1, 1, 1]}
+load: {players: 24, think: 40ms}
+hypothesis: {acked_per_second: 20, p99: 1s}
+method:
+  - {at: 5s, fault: key_service_down, select: region=us-east, for: 3s}
+  - {at: 14s, fault: key_service_down, select: region=ap-south, for: 3s}
+  - {at: 23s, fault: key_service_down, select: region=eu-west, for: 3s}
+slo: {rto_p99: 1s}
