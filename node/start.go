@@ -69,6 +69,7 @@ func (n *Node) startTransport() error {
 	creds := n.keys.View().Credentials
 	mesh := transport.EndpointConfig{
 		PacketConn: n.opts.Sockets.Mesh, Credentials: creds, MeshIdleTimeout: n.opts.MeshIdle, MeshKeepAlive: n.opts.MeshIdle / 4, Now: n.now, Logger: n.log,
+		OnRevoked: func() { n.fatal(transport.ErrRevoked) },
 	}
 	if n.opts.Sockets.Public != nil {
 		mesh.Accept = transport.MeshALPNs()

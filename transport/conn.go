@@ -20,6 +20,7 @@ const (
 	codeUntrusted = 3 // certificate no longer trusted
 	codeExpired   = 4 // certificate ran out
 	codeOverload  = 5 // a queue is full
+	codeRevoked   = 6 // certificate is revoked
 )
 
 // meshVersion is the byte a server sends once it has accepted a peer.

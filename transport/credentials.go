@@ -119,7 +119,7 @@ func newCredentials(paths [3]string, contents [3][]byte, cfg LoadConfig) (*Crede
 		return nil, fmt.Errorf("%s is no Edgereel certificate, issue one with `edgereel cluster certificate`: %w", paths[1], err)
 	}
 	if GenerationOf(leaf.Leaf) < c.revoked[c.identity.Node] {
-		return nil, fmt.Errorf("%s: %w: this node was taken out or replaced; `edgereel cluster invite` lets it in again", paths[1], ErrRevoked)
+		return nil, fmt.Errorf("%s: %w", paths[1], ErrRevoked)
 	}
 	if err := checkLeaf(paths, leaf.Leaf, c.roots, now()); err != nil {
 		return nil, err

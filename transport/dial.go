@@ -39,6 +39,9 @@ func (e *Endpoint) Dial(ctx context.Context, addr, alpn string, want Want) (*Con
 		return nil, fmt.Errorf("dial %s for %s: %w", addr, alpn, explain(err))
 	}
 	if err := awaitAccepted(ctx, qc); err != nil {
+		if closed, ok := errors.AsType[*quic.ApplicationError](err); ok && closed.Remote && closed.ErrorCode == codeRevoked && e.cfg.OnRevoked != nil {
+			e.cfg.OnRevoked()
+		}
 		_ = qc.CloseWithError(codeDone, "")
 		return nil, fmt.Errorf("dial %s for %s: peer did not accept the connection: %w", addr, alpn, explain(err))
 	}

@@ -51,6 +51,8 @@ type EndpointConfig struct {
 	// HandshakesPerSecond above which new peers must first prove their
 	// address (Retry, one more round trip); 0 is 1000.
 	HandshakesPerSecond int
+	// OnRevoked hears that a trusted peer has refused this process as revoked. It may be nil.
+	OnRevoked func()
 	// LookupHost resolves host names; nil is the system's resolver.
 	LookupHost func(ctx context.Context, host string) (netip.Addr, error)
 	// Now is the clock certificates are judged by; nil is time.Now.
@@ -337,6 +339,10 @@ func (e *Endpoint) admit(qc *quic.Conn) (*Conn, func(context.Context, *Conn)) {
 		return nil, nil
 	}
 	conn, err := e.newConn(qc, x509.ExtKeyUsageClientAuth)
+	if errors.Is(err, ErrRevoked) {
+		_ = qc.CloseWithError(codeRevoked, ErrRevoked.Error())
+		return nil, nil
+	}
 	if err != nil {
 		_ = qc.CloseWithError(codeUntrusted, "identity refused")
 		return nil, nil

@@ -3,6 +3,7 @@ package transport
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"slices"
 )
@@ -75,6 +76,9 @@ func (e *Endpoint) meshServerTLS() *tls.Config {
 			if err != nil {
 				e.refusedPeers.Add(1)
 				e.cfg.Logger.Warn("refused a mesh peer", "error", err)
+			}
+			if errors.Is(err, ErrRevoked) {
+				return nil // admit refuses it, and can tell it why; a TLS alert cannot
 			}
 			return err
 		},

@@ -15,7 +15,7 @@ import (
 )
 
 // ErrRevoked is why a certificate of an ended generation is refused.
-var ErrRevoked = errors.New("the certificate is revoked")
+var ErrRevoked = errors.New("the certificate is revoked: its node was taken out or replaced, and `edgereel cluster invite` lets it in again")
 
 // GenerationOf is the IssueConfig.Generation of a certificate.
 func GenerationOf(cert *x509.Certificate) uint64 {

@@ -20,6 +20,7 @@ func TestJoinTokens(t *testing.T) {
 	join := func(word, folder string, flags ...string) result {
 		return h.runAny(append([]string{"node", "join", word, "--out", h.path(folder)}, flags...)...)
 	}
+	h.refused(h.runAny("cluster", "init", "--plan", "plan.yaml", "--out", "again"), "of cluster prod runs at")
 	short := h.invite("eu-e9", "edge", "--for", "1s")
 	h.rotate("seeds")
 	h.refused(join(short, "eu-e9"), "the join token ended")
@@ -46,9 +47,8 @@ func TestJoinTokens(t *testing.T) {
 
 	began := time.Now()
 	h.ok(h.run("cluster", "revoke", "node", "eu-e1"))
-	for _, node := range founders {
-		h.awaitLog(node, "closed a connection that is no longer trusted")
-	}
+	h.awaitEverywhere("node revoked")
+	h.awaitLog("eu-e1", "the certificate is revoked")
 	t.Logf("the revoked edge is out after %s", time.Since(began))
 	h.refused(h.run("cluster", "revoke", "node", "eu-e7"), "never had")
 }
@@ -74,7 +74,7 @@ func TestAbsentVoter(t *testing.T) {
 	h.addresses["old"], h.addresses["ap-1"] = h.addresses["ap-1"], h.address("elsewhere")
 	h.join("ap-1", "voter")
 	h.start("old")
-	h.awaitLog("eu-1", "the certificate is revoked")
+	h.awaitLog("old", "the node must stop: the certificate is revoked")
 	h.awaitVoters(founders...)
 	p := h.play(60, 3)
 	h.verify(p, p.finish(0))

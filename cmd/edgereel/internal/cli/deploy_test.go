@@ -152,7 +152,7 @@ func TestDeploy_Compose(t *testing.T) {
 		t.Fatal(err)
 	}
 	var stderr bytes.Buffer
-	if code := Main(t.Context(), strings.Fields(page[2]), strings.NewReader(""), io.Discard, &stderr); code != ExitOK {
+	if code := Main(t.Context(), strings.Fields(page[2]+" --offline"), strings.NewReader(""), io.Discard, &stderr); code != ExitOK {
 		t.Fatalf("%s: %d, %s", page[2], code, stderr.String())
 	}
 	made, err := filepath.Glob("prod/nodes/*")

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -18,9 +19,10 @@ import (
 
 // clusterInit is `edgereel cluster init`.
 type clusterInit struct {
-	Plan string `help:"What the cluster consists of, see below." required:"" placeholder:"FILE" type:"path"`
-	Out  string `help:"The folder to write, new or empty." required:"" placeholder:"DIR" type:"path"`
-	JSON bool   `help:"Print JSON, see docs/cli-json.md."`
+	Plan    string `help:"What the cluster consists of, see below." required:"" placeholder:"FILE" type:"path"`
+	Out     string `help:"The folder to write, new or empty." required:"" placeholder:"DIR" type:"path"`
+	Offline bool   `help:"Do not look for running nodes at the plan's addresses."`
+	JSON    bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
 // initReport is --json of cluster init.
@@ -44,8 +46,8 @@ type initNodeReport struct {
 func (*clusterInit) Help() string {
 	return `Makes what a new cluster needs before its first start: in DIR/nodes one folder for each
 node with its node.yaml, certificate and keys, in DIR/ca the authority, in DIR/keys the
-keys that all nodes share, and DIR/cluster.json for its administrators. It starts nothing
-and reaches no host. Private keys lie wrapped, by the wrap-key.txt in the folder of their
+keys that all nodes share, and DIR/cluster.json for its administrators. It starts nothing,
+and is refused where a node runs at an address of the plan. Private keys lie wrapped, by the wrap-key.txt in the folder of their
 node or in DIR, and are lost without it: edgereel node wrap --help.
 
 A plan:
@@ -70,13 +72,18 @@ Examples:
 }
 
 // Run writes the folder.
-func (c *clusterInit) Run(std *streams) error {
+func (c *clusterInit) Run(ctx context.Context, std *streams) error {
 	plan, err := provision.ReadPlan(c.Plan)
 	if err != nil {
 		return err
 	}
 	if entries, err := os.ReadDir(c.Out); err == nil && len(entries) > 0 {
 		return fmt.Errorf("%s has something in it (%s): name a new folder, since a cluster is made only once", c.Out, entries[0].Name())
+	}
+	if !c.Offline {
+		if err := refuseRunning(ctx, plan); err != nil {
+			return err
+		}
 	}
 	report, err := c.write(plan, time.Now())
 	if err != nil {
@@ -136,7 +143,7 @@ Next:
 
 Keep %s where no node runs: who has it can add nodes.
 Its key is read only with %s: keep a copy of that elsewhere.
-The certificates end on %s: edgereel cluster certificate --help
+The administrators' token ends on %s: edgereel cluster token --help
 `, r.ClusterFile, r.Authority, provision.Folder(filepath.Dir(r.Authority)).Identity(), dayOf(r.ExpiresAtMS))
 	return table.Flush()
 }

@@ -1,0 +1,47 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/transport"
+)
+
+// refuseRunning looks for a node at each address of a plan. Silence counts as none: most
+// hosts of a new cluster do not answer yet.
+func refuseRunning(ctx context.Context, plan provision.Plan) error {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
+	found := make([]error, len(plan.Nodes))
+	var looks sync.WaitGroup
+	for i, n := range plan.Nodes {
+		looks.Go(func() {
+			if id, runs := nodeAt(ctx, n.Public); runs {
+				found[i] = fmt.Errorf("node %s of cluster %s runs at %s, and a cluster is made only once: `edgereel cluster invite` adds a node", id.Node, id.Cluster, n.Public)
+			}
+		})
+	}
+	looks.Wait()
+	return cmp.Or(found...)
+}
+
+// nodeAt trusts nobody, and reads the certificate that it refuses.
+func nodeAt(ctx context.Context, address string) (transport.Identity, bool) {
+	conn, err := (&tls.Dialer{Config: &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS13}}).DialContext(ctx, "tcp", address)
+	if err == nil {
+		_ = conn.Close()
+	}
+	refused, ok := errors.AsType[*tls.CertificateVerificationError](err)
+	if !ok || len(refused.UnverifiedCertificates[0].URIs) != 1 {
+		return transport.Identity{}, false
+	}
+	id, err := transport.ParseIdentity(refused.UnverifiedCertificates[0].URIs[0].String())
+	return id, err == nil
+}
