@@ -78,7 +78,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "Shard {{ $labels.shard }} of cluster {{ $labels.cluster }} has no replica to spare: {{ $value }} of them are healthy."
-          action: "Bring the node back that `edgereel cluster status` does not reach. If its disk is lost: `edgereel cluster decommission NODE`, then `edgereel cluster join --help`."
+          action: "Bring the node back that `edgereel cluster status` does not reach. If its disk is lost: `edgereel cluster invite --help`."
 
       - alert: EdgereelReplicaDiffers
         expr: edgereel_replica_differs == 1
@@ -143,7 +143,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The certificate of {{ $labels.node }} ends in {{ $value | humanizeDuration }}."
-          action: "`edgereel cluster certificate --config FILE --authority DIR` issues the next one; a running node takes it. Look at the ends of your tokens, too."
+          action: "The node's log says why it is not renewed. Without `keys.authority`, `edgereel cluster certificate` issues the next one. Look at the ends of your tokens, too."
 
       - alert: EdgereelCertificateEndsNow
         expr: edgereel_certificate_expiry_seconds - time() < 2 * 86400
@@ -151,7 +151,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "The certificate of {{ $labels.node }} ends in {{ $value | humanizeDuration }}. Then no other node talks to it."
-          action: "`edgereel cluster certificate --config FILE --authority DIR`, and bring the files to the node's host: a running node takes them."
+          action: "Stop the node and let it join again: `edgereel cluster invite --help`. Without `keys.authority`: `edgereel cluster certificate --help`."
 
   - name: edgereel-keys
     rules:

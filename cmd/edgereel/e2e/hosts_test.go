@@ -30,8 +30,14 @@ func regionOf(node string) string { return strings.Split(node, "-")[0] }
 
 func startHosts(t *testing.T) *hosts {
 	t.Helper()
+	return startHostsOf(t, program(t), "")
+}
+
+// startHostsOf adds more to each node.yaml.
+func startHostsOf(t *testing.T, bin, more string) *hosts {
+	t.Helper()
 	home := t.TempDir()
-	h := &hosts{cluster: &cluster{t: t, bin: program(t), home: home, dir: filepath.Join(home, "prod"), hand: map[string]*process{}}, addresses: map[string]string{}}
+	h := &hosts{cluster: &cluster{t: t, bin: bin, home: home, dir: filepath.Join(home, "prod"), hand: map[string]*process{}}, addresses: map[string]string{}}
 	t.Cleanup(h.showLogs)
 	var err error
 	h.port, err = provision.FreePorts(20)
@@ -43,6 +49,7 @@ func startHosts(t *testing.T) *hosts {
 	h.must(os.WriteFile(filepath.Join(home, "plan.yaml"), []byte(plan), 0o600))
 	h.ok(h.runAny("cluster", "init", "--plan", "plan.yaml", "--out", "prod"))
 	for _, node := range founders {
+		h.must(os.WriteFile(h.path(node, "node.yaml"), append(readFile(t, h.path(node, "node.yaml")), more...), 0o600))
 		h.start(node)
 	}
 	h.awaitVoters(founders...)

@@ -31,7 +31,7 @@ func Diagnose(nodes []Node) []finding.Finding {
 			c.silent[n.Name] = true
 		}
 	}
-	for _, look := range []func(){c.access, c.silence, c.certificates, c.keyProviders, c.clocks, c.disks, c.links, c.leaders, c.replicas, c.modules, c.games, c.builds, c.refusals} {
+	for _, look := range []func(){c.access, c.silence, c.certificates, c.keyProviders, c.clocks, c.disks, c.links, c.leaders, c.replicas, c.margins, c.modules, c.games, c.builds, c.refusals} {
 		look()
 	}
 	slices.SortStableFunc(c.found, func(a, b finding.Finding) int { return cmp.Compare(rank(a), rank(b)) })
@@ -125,7 +125,7 @@ func shards(numbers []uint32) string {
 }
 
 func (c *cluster) certificates() {
-	const renew = "`edgereel cluster certificate --config FILE --authority DIR` issues the next one; a running node takes it"
+	const renew = "its log says why it is not renewed; `edgereel cluster invite` or `edgereel cluster certificate` gives it a new one"
 	for _, n := range c.nodes {
 		end, ok := n.Metrics.gauge("edgereel_certificate_expiry_seconds")
 		if !ok {
@@ -284,4 +284,15 @@ func growing(grown map[string]float64) (names []string) {
 	}
 	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(grown[b], grown[a]), cmp.Compare(a, b)) })
 	return names
+}
+
+// margins names shards that the loss of one node would stop.
+func (c *cluster) margins() {
+	for _, n := range c.nodes {
+		for _, s := range n.Status.GetShards() {
+			if s.GetLeader() == n.Name && len(s.GetVoters()) < 3 {
+				c.warn(fmt.Sprintf("shard %d", s.GetShard()), fmt.Sprintf("it has %d voters, and stops at the next loss", len(s.GetVoters())), "`edgereel cluster invite` adds one")
+			}
+		}
+	}
 }
