@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/provision"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -35,6 +36,7 @@ type answer struct {
 	// Outdated is set while its certificate is not of the active authority.
 	Outdated    bool  `json:"outdated,omitempty"`
 	ExpiresAtMS int64 `json:"expires_at_ms"`
+	NowMS       int64 `json:"now_ms"`
 
 	Record  json.RawMessage   `json:"record,omitempty"`
 	Secrets map[string][]byte `json:"secrets,omitempty"`
@@ -60,6 +62,7 @@ func (s *Service) answer(ctx context.Context, peer string, q question) (a answer
 	if v.Unfit != nil {
 		return a, v.Unfit
 	}
+	a.NowMS = s.Store.now().UnixMilli()
 	a.Votes, a.Lacks, a.Outdated, a.ExpiresAtMS = v.Ring != nil, v.lacks(), v.outdated(v.Credentials.Leaf()), v.Credentials.NotAfter().UnixMilli()
 	switch {
 	case q.After != nil && *q.After < v.from.record.Seq:
@@ -138,6 +141,25 @@ func (st standing) behind(seq uint64) string {
 		return "has no certificate of the new authority"
 	}
 	return ""
+}
+
+// checkClock errs unless most voters that answered have about this node's time. The others
+// would refuse what it signs.
+func (s *Service) checkClock(all []standing) error {
+	now, lead := s.Store.now(), 0
+	for _, st := range all {
+		switch {
+		case st.err != nil || !st.Votes:
+		case now.Sub(time.UnixMilli(st.NowMS)).Abs() < provision.Slack/2:
+			lead++
+		default:
+			lead--
+		}
+	}
+	if lead <= 0 {
+		return fmt.Errorf("the other voters do not confirm the time of %s, %s: set the clocks", s.Store.cfg.Node, now.UTC().Format(time.RFC3339))
+	}
+	return nil
 }
 
 func olderBuild(err error) bool {

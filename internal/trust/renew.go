@@ -18,6 +18,9 @@ import (
 // shortestLife keeps renewals from following each other without a pause.
 const shortestLife = 10 * time.Second
 
+// restAfterUnused is the pause after a certificate that the node could not use or store.
+const restAfterUnused = 30 * time.Second
+
 // lifeOf is how long a certificate was good for when it was issued.
 func lifeOf(cert *x509.Certificate) time.Duration {
 	return max(cert.NotAfter.Sub(cert.NotBefore)-provision.Slack, shortestLife)
@@ -27,8 +30,12 @@ func lifeOf(cert *x509.Certificate) time.Duration {
 // change of the authority.
 func (s *Service) renewal() func(context.Context) error {
 	var failed error
-	var again time.Time
+	var again, rested time.Time
 	return func(ctx context.Context) error {
+		if s.Store.View().Unfit != nil {
+			// The clock may have been wrong when the view was made.
+			s.Store.update(func(*sources) {})
+		}
 		v := s.Store.View()
 		if v.Unfit != nil {
 			return v.Unfit
@@ -38,34 +45,45 @@ func (s *Service) renewal() func(context.Context) error {
 		switch outdated := v.outdated(cert); {
 		case !outdated && left > lifeOf(cert)/2:
 			return nil
-		case !outdated && time.Now().Before(again):
+		case !outdated && time.Now().Before(again), time.Now().Before(rested):
 			return failed
 		}
+		var chain []byte
+		if chain, failed = s.renew(ctx, cert); failed == nil {
+			if failed = s.Store.takeCertificate(chain); failed != nil {
+				// Each such attempt has the whole record committed.
+				rested = time.Now().Add(min(left/100, restAfterUnused))
+			}
+		}
 		// A cluster without keys.authority refuses for weeks.
-		failed, again = s.renew(ctx, cert), time.Now().Add(min(left/100, time.Hour))
+		again = time.Now().Add(min(left/100, time.Hour))
 		return failed
 	}
 }
 
-func (s *Service) renew(ctx context.Context, cert *x509.Certificate) error {
+func (s *Service) renew(ctx context.Context, cert *x509.Certificate) ([]byte, error) {
 	failed := errors.New("no voter has renewed it")
-	for _, voter := range s.Members.Voters() {
-		if !s.alive(voter) {
-			continue
-		}
+	for _, voter := range s.liveVoters() {
 		a, err := s.ask(ctx, voter, question{Renew: cert.Raw}, changeTimeout)
 		if err == nil {
-			return s.Store.takeCertificate(a.Renewed)
+			return a.Renewed, nil
 		}
 		failed = fmt.Errorf("%w; %s: %w", failed, voter, err)
 	}
-	return failed
+	return nil, failed
+}
+
+func (s *Service) liveVoters() []string {
+	return slices.DeleteFunc(s.Members.Voters(), func(voter string) bool { return !s.alive(voter) })
 }
 
 // renewFor signs a certificate like a good one: same key, names, generation and life.
 func (s *Service) renewFor(ctx context.Context, peer string, der []byte) (chain []byte, err error) {
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {
+		return nil, err
+	}
+	if err := s.checkClock(s.askAll(ctx, s.liveVoters(), question{})); err != nil {
 		return nil, err
 	}
 	err = s.change(ctx, event{By: "node " + s.Store.cfg.Node, Action: actionRenewed, About: peer}, func(v *View, next *Record) error {

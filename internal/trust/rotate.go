@@ -18,6 +18,10 @@ import (
 // Rotate makes the next step once every node has taken the last one: stage a key, activate
 // it, and end the former authority.
 func (s *Service) Rotate(ctx context.Context, req *edgereelv1.RotateRequest) (*edgereelv1.RotateResponse, error) {
+	return s.rotate(ctx, eventOf(ctx, req), req)
+}
+
+func (s *Service) rotate(ctx context.Context, e event, req *edgereelv1.RotateRequest) (*edgereelv1.RotateResponse, error) {
 	kind := req.GetKind()
 	if !slices.Contains([]string{kindAuthority, kindSeeds, kindTokens, kindDirectory}, kind) {
 		return nil, api.Refuse("invalid", "kind %.40q is not authority, seeds, tokens or directory", kind)
@@ -28,10 +32,13 @@ func (s *Service) Rotate(ctx context.Context, req *edgereelv1.RotateRequest) (*e
 	if err != nil {
 		return nil, err
 	}
-	if req.GetRotation() == 0 {
-		return &edgereelv1.RotateResponse{Rotation: v.from.record.Rotations[kind] + 1}, nil
+	switch next := v.from.record.Rotations[kind] + 1; {
+	case req.GetRotation() == 0:
+		return &edgereelv1.RotateResponse{Rotation: next}, nil
+	case req.GetRotation() > next:
+		return nil, api.Refuse("invalid", "the next rotation of %s is number %d", kind, next)
 	}
-	res, err := s.rotationStep(ctx, v, req)
+	res, err := s.rotationStep(ctx, v, e, req)
 	if err != nil {
 		return nil, err
 	}
@@ -39,9 +46,9 @@ func (s *Service) Rotate(ctx context.Context, req *edgereelv1.RotateRequest) (*e
 	return res, nil
 }
 
-func (s *Service) rotationStep(ctx context.Context, v *View, req *edgereelv1.RotateRequest) (_ *edgereelv1.RotateResponse, err error) {
+func (s *Service) rotationStep(ctx context.Context, v *View, e event, req *edgereelv1.RotateRequest) (_ *edgereelv1.RotateResponse, err error) {
 	kind, r, all := req.GetKind(), v.from.record, s.standings(ctx)
-	next, e := r.next(), eventOf(ctx, req)
+	next := r.next()
 	var k *key
 	switch lost, waits := lostKey(r, all), waitsFor(all, r.RotatedSeq); {
 	case lost >= 0:
@@ -52,6 +59,9 @@ func (s *Service) rotationStep(ctx context.Context, v *View, req *edgereelv1.Rot
 	case r.Rotations[kind] >= req.GetRotation() && r.find(kind, active) != nil:
 		return &edgereelv1.RotateResponse{Done: true, KeyId: r.find(kind, active).ID}, nil
 	default:
+		if wrong := s.checkClock(all); wrong != nil && kind == kindAuthority {
+			return &edgereelv1.RotateResponse{Progress: fmt.Sprint("waiting: ", wrong)}, nil
+		}
 		if k, err = s.advance(v, next, kind); err != nil {
 			return nil, err
 		}
@@ -64,9 +74,11 @@ func (s *Service) rotationStep(ctx context.Context, v *View, req *edgereelv1.Rot
 	return &edgereelv1.RotateResponse{KeyId: k.ID, Progress: e.Action + ": " + e.About}, err
 }
 
+// waitsFor does not wait for a key that no voter has: a rotation is what replaces it.
 func waitsFor(all []standing, seq uint64) string {
 	var waits []string
 	for _, st := range all {
+		st.Lacks = slices.DeleteFunc(slices.Clone(st.Lacks), func(id string) bool { return nobodyHas(all, id) })
 		if why := st.behind(seq); why != "" {
 			waits = append(waits, st.node+" "+why)
 		}
@@ -76,9 +88,11 @@ func waitsFor(all []standing, seq uint64) string {
 
 // lostKey is the index of a staged key that went with its maker, or -1. Nothing has used it.
 func lostKey(r *Record, all []standing) int {
-	return slices.IndexFunc(r.Keys, func(k key) bool {
-		return k.State == staged && !slices.ContainsFunc(all, func(st standing) bool { return st.err != nil || st.Votes && !slices.Contains(st.Lacks, k.ID) })
-	})
+	return slices.IndexFunc(r.Keys, func(k key) bool { return k.State == staged && nobodyHas(all, k.ID) })
+}
+
+func nobodyHas(all []standing, id string) bool {
+	return !slices.ContainsFunc(all, func(st standing) bool { return st.err != nil || st.Votes && !slices.Contains(st.Lacks, id) })
 }
 
 // advance moves one key of next to its next state.

@@ -26,10 +26,16 @@ func (k Key) state(passive string) string {
 	return passive
 }
 
-// With gives a ring with one more key.
+// With gives a ring with one more key. An active one seals at once, whatever the clock
+// says; only a key that was added to the file later can succeed it.
 func (r *Ring) With(k Key) *Ring {
 	next := *r
 	next.keys = append(slices.Clone(r.keys), ringKey{ID: k.ID, Key: k.Secret, Created: k.Since, State: k.state(stateDecryptOnly)})
+	for i, old := range r.keys {
+		if k.Active && (i == 0 || !old.Created.After(k.Since)) {
+			next.keys[i].State = stateDecryptOnly
+		}
+	}
 	return &next
 }
 
