@@ -41,7 +41,7 @@ const (
 func (n *Node) startRegistry() error {
 	machine := registry.NewMachine()
 	cfg := registry.Config{
-		Node: n.cfg.Node, Voters: n.cfg.Registry.Voters, Machine: machine, Mesh: n.rpc, Now: n.now, Rand: n.opts.Rand, Logger: n.log,
+		Node: n.cfg.Node, Voters: n.cfg.Registry.Voters, Presumed: n.presumedVoters, Machine: machine, Mesh: n.rpc, Now: n.now, Rand: n.opts.Rand, Logger: n.log,
 	}
 	if n.cfg.Registry.Join || slices.Contains(cfg.Voters, n.cfg.Node) {
 		if err := n.openRegistryLog(machine); err != nil {

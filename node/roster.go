@@ -93,7 +93,7 @@ func (ro *roster) registryVoters() []string {
 			return voters
 		}
 	}
-	return ro.cfg.Registry.Voters
+	return ro.registry.Presumed()
 }
 
 func (ro *roster) membersOf(shard uint32) (*consensus.Members, func() []string, error) {

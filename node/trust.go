@@ -40,6 +40,28 @@ func (n *Node) startTrust() error {
 	return nil
 }
 
+// presumedVoters are the registry's as far as a node can tell without its log: the founders
+// and the live voters that came later, but none that was revoked.
+func (n *Node) presumedVoters() []string {
+	voters := slices.Clone(n.cfg.Registry.Voters)
+	for _, m := range n.members.Members() {
+		founder := slices.Contains(voters, m.Node) || slices.ContainsFunc(n.cfg.Shards, func(s config.Shard) bool { return slices.Contains(s.Voters, m.Node) })
+		if !founder && !m.Self && m.State == membership.StateAlive && slices.Contains(m.Roles, string(config.RoleVoter)) {
+			voters = append(voters, m.Node)
+		}
+	}
+	return slices.DeleteFunc(voters, n.keys.View().Out)
+}
+
+// LastIndex is how far the longest log in a stopped node's data folder reaches.
+func LastIndex(cfg config.Config) (last uint64, err error) {
+	remains, err := Remains(cfg, 0)
+	for _, r := range remains {
+		last = max(last, r.LastIndex)
+	}
+	return last, err
+}
+
 // everyGroup treats all shards and the registry as one membership.
 type everyGroup struct{ cluster *clusterService }
 

@@ -45,7 +45,7 @@ func (s *Service) GetTrust(ctx context.Context, _ *edgereelv1.GetTrustRequest) (
 	for _, node := range slices.Sorted(maps.Keys(r.Invitations)) {
 		if i := r.Invitations[node]; !i.lapsed(s.Store.now()) {
 			res.Invitations = append(res.Invitations, &edgereelv1.Invitation{
-				Node: node, Region: i.Region, Role: i.Role, Address: i.Address, Replaces: i.Replaces, ExpiresAtMs: i.ExpiresAtMS, Used: i.UsedBy != nil,
+				Node: node, Region: i.Region, Role: i.Role, Address: i.Address, Replaces: i.Replaces, ExpiresAtMs: i.ExpiresAtMS, Used: i.used() != nil,
 			})
 		}
 	}

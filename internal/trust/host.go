@@ -32,6 +32,8 @@ type Host struct {
 	Cluster, Node string
 	// Listen and Admin replace the usual addresses in a new node.yaml.
 	Listen, Admin string
+	// LastIndex tells how far the longest log in the data folder reaches.
+	LastIndex func(config.Config) (uint64, error)
 }
 
 // Config is the path of the node's configuration.
@@ -44,7 +46,7 @@ func (h Host) Join(redeem func(*edgereelv1.JoinRequest) (*edgereelv1.JoinRespons
 		return before, err
 	}
 	req := &edgereelv1.JoinRequest{}
-	if req.HasData, err = hasData(before.Data); err != nil {
+	if req.HasData, err = h.hasData(before); err != nil {
 		return before, err
 	}
 	key, err := h.key(before.Identity.Key)
@@ -77,12 +79,29 @@ func (h Host) before() (config.Config, error) {
 	return cfg, err
 }
 
-func hasData(folder string) (bool, error) {
-	entries, err := os.ReadDir(folder)
+// hasData goes by the logs, because one start on a new disk fills the folder too.
+func (h Host) hasData(cfg config.Config) (bool, error) {
+	entries, err := os.ReadDir(cfg.Data)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return false, fmt.Errorf("look into the data folder: %w", err)
 	}
-	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != Folder && e.Name() != "lost+found" }), nil
+	if !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != Folder && e.Name() != "lost+found" }) {
+		return false, nil
+	}
+	if storage.BegunAnew(cfg.Data) { // the node was about to come back as a new member
+		return false, nil
+	}
+	cfg.Cluster, cfg.Node = h.Cluster, h.Node
+	last, err := h.LastIndex(cfg)
+	switch {
+	case storage.IsDamage(err): // the node mends that at its start
+		return true, nil
+	case err != nil:
+		return false, fmt.Errorf("%w; stop the node if it runs, or join into an empty folder", err)
+	case last == 1: // only the founding, by which the node would take itself for a voter
+		return false, fmt.Errorf("%s holds no ledger, since the node was started on an empty disk: empty that folder and repeat the command", cfg.Data)
+	}
+	return last > 0, nil
 }
 
 // key is wrapped like the node's earlier one, or else by an age identity of its own.
@@ -155,6 +174,9 @@ func installTrust(cfg *config.Config, res *edgereelv1.JoinResponse) error {
 	s, err := Open(cfg, time.Now, nil)
 	if err != nil {
 		return err
+	}
+	if _, unfit := s.View().from.tokens.Issuer(cfg.Cluster, nil); unfit != nil && cfg.HasRole(config.RoleVoter) {
+		return fmt.Errorf("%s and %s are the keys of an edge: remove them", cfg.Keys.Tokens, cfg.Keys.Directory)
 	}
 	for _, secret := range res.GetSecrets() {
 		err = errors.Join(err, s.takeSecret(secret))

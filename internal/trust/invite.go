@@ -26,9 +26,17 @@ const InvitationLife = 15 * time.Minute
 
 func (i invitation) votes() bool { return i.Role == string(config.RoleVoter) }
 
+// used is the invitation by which a host has joined and waits to be admitted, or nil.
+func (i invitation) used() *invitation {
+	if i.UsedBy != nil {
+		return &i
+	}
+	return i.Earlier
+}
+
 // lapsed says whether nobody used the invitation in time. A used one stays until its node runs.
 func (i invitation) lapsed(now time.Time) bool {
-	return i.UsedBy == nil && now.UnixMilli() >= i.ExpiresAtMS
+	return i.used() == nil && now.UnixMilli() >= i.ExpiresAtMS
 }
 
 // Invite makes a join token. Nothing else changes until a host redeems it.
@@ -50,7 +58,7 @@ func (s *Service) Invite(ctx context.Context, req *edgereelv1.InviteRequest) (*e
 			return err
 		}
 		maps.DeleteFunc(next.Invitations, func(_ string, old invitation) bool { return old.lapsed(s.Store.now()) })
-		i.Number = next.Seq
+		i.Number, i.Earlier = next.Seq, next.Invitations[node].used()
 		next.Invitations[node] = i
 		res.Token, err = v.issue(node, []string{token.RoleJoin}, i.Number, life)
 		return err
@@ -115,7 +123,7 @@ func (s *Service) Join(ctx context.Context, req *edgereelv1.JoinRequest) (res *e
 				return err
 			}
 		}
-		i.UsedBy = request.RawSubjectPublicKeyInfo
+		i.UsedBy, i.Earlier = request.RawSubjectPublicKeyInfo, nil
 		next.Invitations[node], next.Nodes[node] = i, i.Number
 		delete(next.Out, node)
 		res, err = s.welcome(v, node, i, request.PublicKey)
@@ -165,8 +173,8 @@ func (s *Service) admit(ctx context.Context) (err error) {
 	}
 	invitations := s.Store.View().from.record.Invitations
 	for _, node := range slices.Sorted(maps.Keys(invitations)) {
-		if i := invitations[node]; i.UsedBy != nil && s.alive(node) {
-			err = errors.Join(err, s.admitOne(ctx, node, i))
+		if i := invitations[node].used(); i != nil && s.alive(node) {
+			err = errors.Join(err, s.admitOne(ctx, node, *i))
 		}
 	}
 	return err
@@ -183,7 +191,7 @@ func (s *Service) admitOne(ctx context.Context, node string, i invitation) error
 		e.About += " in place of " + i.Replaces
 	}
 	return s.change(ctx, e, func(_ *View, next *Record) error {
-		if next.Invitations[node].Number != i.Number {
+		if now := next.Invitations[node].used(); now == nil || now.Number != i.Number {
 			return errOvertaken
 		}
 		delete(next.Invitations, node)

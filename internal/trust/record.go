@@ -87,6 +87,8 @@ type invitation struct {
 	ExpiresAtMS int64  `json:"expires_at_ms"`
 	// UsedBy is the public key of the host that redeemed it.
 	UsedBy []byte `json:"used_by,omitempty"`
+	// Earlier is a used one of the same name whose node is not admitted yet.
+	Earlier *invitation `json:"earlier,omitempty"`
 }
 
 type event struct {

@@ -60,6 +60,9 @@ func (s *Service) knows(r *Record, node string) bool {
 	return listed || invited || r.Nodes[node] > 0 || s.alive(node) || slices.Contains(s.Members.Voters(), node)
 }
 
+// Out says whether a node was revoked and has not joined again.
+func (v *View) Out(node string) bool { return v.from.record.Out[node] }
+
 func (r *Record) revokeNode(node string) {
 	r.Nodes[node], r.Out[node] = r.Seq, true
 	delete(r.Invitations, node)

@@ -60,6 +60,8 @@ type Config struct {
 	Node string
 	// Voters founded the registry; a node that came later has a group too.
 	Voters []string
+	// Presumed lists who is likely to vote now. Where it is nil or lists nobody, the founders are asked.
+	Presumed func() []string
 	// Group is nil on a node without a vote; it then learns from the voters.
 	Group   Group
 	Machine *Machine
@@ -146,6 +148,16 @@ func (s *Service) Leader() string {
 	return s.hint
 }
 
+// Presumed lists the nodes to ask where no leader is known, at least one.
+func (s *Service) Presumed() []string {
+	if s.cfg.Presumed != nil {
+		if voters := s.cfg.Presumed(); len(voters) > 0 {
+			return voters
+		}
+	}
+	return s.cfg.Voters
+}
+
 // NewID draws an id for an operation.
 func (s *Service) NewID() (string, error) {
 	var id [16]byte
@@ -194,7 +206,7 @@ func (s *Service) CatchUp(ctx context.Context) {
 	if s.Leads() {
 		return
 	}
-	ask := s.cfg.Voters // one of them leads
+	ask := s.Presumed() // one of them leads
 	if leader := s.Leader(); leader != "" {
 		ask = []string{leader}
 	}
@@ -260,7 +272,8 @@ func (s *Service) target(try int) string {
 	if leader := s.Leader(); leader != "" && try%2 == 0 {
 		return leader
 	}
-	return s.cfg.Voters[(try/2)%len(s.cfg.Voters)]
+	voters := s.Presumed()
+	return voters[(try/2)%len(voters)]
 }
 
 func (s *Service) setHint(node string) {
@@ -432,9 +445,10 @@ func (s *Service) learn(ctx context.Context) {
 
 // learnOnce asks voters until one answers, another one first each time.
 func (s *Service) learnOnce(ctx context.Context) {
-	first := int(s.cfg.Now().Unix()) % len(s.cfg.Voters)
-	for i := range s.cfg.Voters {
-		voter := s.cfg.Voters[(first+i)%len(s.cfg.Voters)]
+	voters := s.Presumed()
+	first := int(s.cfg.Now().Unix()) % len(voters)
+	for i := range voters {
+		voter := voters[(first+i)%len(voters)]
 		err := s.learnFrom(ctx, voter)
 		if err == nil || ctx.Err() != nil {
 			return

@@ -9,6 +9,7 @@ import (
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/trust"
+	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 )
 
@@ -115,7 +116,7 @@ func (j *nodeJoin) Run(ctx context.Context, std *streams) error {
 	if !claims.HasRole(token.RoleJoin) {
 		return usage("this is a login token: `edgereel cluster invite` makes a join token")
 	}
-	host := trust.Host{Folder: j.Out, Cluster: t.Cluster, Node: claims.Operator, Listen: j.Listen, Admin: j.Admin}
+	host := trust.Host{Folder: j.Out, Cluster: t.Cluster, Node: claims.Operator, Listen: j.Listen, Admin: j.Admin, LastIndex: node.LastIndex}
 	return withTicket(ctx, std, t, j.Within, func(ctx context.Context, h *changer) error {
 		cfg, err := host.Join(func(req *edgereelv1.JoinRequest) (*edgereelv1.JoinResponse, error) {
 			return askAny(ctx, h, (*client.NodeCaller).Join, req)
