@@ -17,8 +17,8 @@ import (
 // The recorded runs: one of the first release, and one of a build that writes down
 // what it was made on. Both passed.
 const (
-	released = "testdata/released"
-	recorded = "testdata/recorded"
+	releasedRun = "testdata/released"
+	recorded    = "testdata/recorded"
 )
 
 // files are those of a run, to be changed. An entry that is changed for one node
@@ -202,7 +202,7 @@ func (n *told) ReadJournal(_ context.Context, _ uint32, _, _ uint64, visit func(
 
 // TestVerify_Recorded: runs that passed pass again, also those of the first release.
 func TestVerify_Recorded(t *testing.T) {
-	for _, run := range []string{released, recorded} {
+	for _, run := range []string{releasedRun, recorded} {
 		r, err := Verify(t.Context(), copyRun(t, run).dir)
 		if err != nil {
 			t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/scenario"
+	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/wallet"
 )
 

@@ -107,6 +107,9 @@ func (s *Service) Join(ctx context.Context, req *edgereelv1.JoinRequest) (res *e
 	if err != nil {
 		return nil, api.Refuse("invalid", "the certificate request cannot be used: %s", err)
 	}
+	if err := s.checkClock(s.askAll(ctx, s.liveVoters(), question{})); err != nil {
+		return nil, api.Refuse("unavailable", "%s", err)
+	}
 	claims := gateway.ClaimsOf(ctx)
 	node := claims.Operator
 	err = s.changeAsked(ctx, event{By: "node " + s.Store.cfg.Node, Action: "node joined", About: node}, func(v *View, next *Record) error {
@@ -183,6 +186,11 @@ func (s *Service) admit(ctx context.Context) (err error) {
 func (s *Service) admitOne(ctx context.Context, node string, i invitation) error {
 	e := event{By: "node " + s.Store.cfg.Node, Action: "node admitted", About: node}
 	if i.votes() {
+		// It may lead as soon as it votes (PROTOCOL 12).
+		all := s.askAll(ctx, []string{node, s.Store.cfg.Node}, question{})
+		if waits := waitsFor(all, s.Store.View().from.record.RotatedSeq); waits != "" {
+			return errors.New(waits)
+		}
 		if done, err := s.Members.Admit(ctx, node, i.Replaces); !done {
 			return err
 		}

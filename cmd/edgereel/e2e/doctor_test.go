@@ -92,7 +92,9 @@ func TestLong_Doctor(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			h := startHostsOf(t, bin, "faults: {enabled: true}\n")
-			h.play(1_000_000, 3, "--pause", "50ms").awaitSteps(3, 3, time.Time{})
+			p := h.play(1_000_000, 3, "--pause", "50ms")
+			defer p.end(t, syscall.SIGKILL)
+			p.awaitSteps(3, 3, time.Time{})
 			c.make(h)
 			began, first := time.Now(), ""
 			eventually(t, 90*time.Second, func() string { return "the doctor names first: " + first }, func() bool {

@@ -52,6 +52,7 @@ func startHostsOf(t *testing.T, bin, more string) *hosts {
 		h.must(os.WriteFile(h.path(node, "node.yaml"), append(readFile(t, h.path(node, "node.yaml")), more...), 0o600))
 		h.start(node)
 	}
+	h.awaitEverywhere("node started")
 	h.awaitVoters(founders...)
 	return h
 }

@@ -33,7 +33,6 @@ func TestReload(t *testing.T) {
 		h.must(os.WriteFile(path, []byte(first+more), 0o600))
 		return h.runAny(append([]string{"node", "reload", "--config", path}, flags...)...)
 	}
-	h.awaitLog("eu-1", "node started")
 	h.refused(reload("limits: {queue: 9}"), "limits.queue cannot change")
 	h.refused(reload("telemetry: {log_level: loud}"), "telemetry.log_level")
 	if got := h.ok(reload("", "--dry-run")); got != `cors.allowed_origins: [] -> ["https://play.example"]` {
