@@ -27,6 +27,7 @@ type planFile struct {
 type planNode struct {
 	Node    string `yaml:"node"`
 	Region  string `yaml:"region"`
+	Zone    string `yaml:"zone"`
 	Address string `yaml:"address"`
 	Listen  string `yaml:"listen"`
 	Admin   string `yaml:"admin"`
@@ -88,6 +89,7 @@ func (f planFile) plan() (p Plan, problems []config.Problem) {
 		owners[n.Address] = n.Node
 		p.Nodes = append(p.Nodes, Node{
 			Peer: config.Peer{Node: n.Node, Region: n.Region, Mesh: n.Address, Public: n.Address},
+			Zone: n.Zone,
 			Config: config.Config{Operators: f.Operators, Addresses: config.Addresses{
 				Public: cmp.Or(n.Listen, usual.Public), Admin: cmp.Or(n.Admin, usual.Admin),
 			}},
@@ -106,7 +108,32 @@ func (f planFile) plan() (p Plan, problems []config.Problem) {
 	if text := p.checkVoters(voters); text != "" {
 		wrong("voters", "%s", text)
 	}
-	return p, problems
+	return p, append(problems, p.zoneProblems(voters)...)
+}
+
+// zoneName is what Kubernetes takes as the value of a label.
+var zoneName = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$`)
+
+// zoneProblems finds voters that would fail together. Zones of two regions may have one name.
+func (p Plan) zoneProblems(voters []string) (problems []config.Problem) {
+	type place struct{ region, zone string }
+	taken := map[place]string{}
+	for i, n := range p.Nodes {
+		wrong := func(format string, args ...any) {
+			problems = append(problems, config.Problem{Key: fmt.Sprintf("nodes[%d].zone", i), Text: fmt.Sprintf(format, args...)})
+		}
+		switch at := (place{n.Region, n.Zone}); {
+		case n.Zone == "":
+		case !zoneName.MatchString(n.Zone):
+			wrong("%q is not a name; write it as your provider does, such as eu-west-1a", n.Zone)
+		case !slices.Contains(voters, n.Node):
+		case taken[at] != "":
+			wrong("%s votes in %s of %s already, and both would stop with it; choose another zone", taken[at], n.Zone, n.Region)
+		default:
+			taken[at] = n.Node
+		}
+	}
+	return problems
 }
 
 // configProblems are those of the configuration that a node would get, in the plan's words.

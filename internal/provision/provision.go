@@ -59,6 +59,8 @@ type Plan struct {
 type Node struct {
 	// Peer says where the others reach it.
 	config.Peer
+	// Zone is the part of its region in which it runs, or empty where nobody says.
+	Zone string
 	// Config has the addresses on which it listens, and all that a plan does not know.
 	Config config.Config
 }

@@ -39,7 +39,8 @@ type initNodeReport struct {
 	Node   string `json:"node"`
 	Region string `json:"region"`
 	Votes  bool   `json:"votes"`
-	Folder string `json:"folder"` // what belongs on the node's host
+	Folder string `json:"folder"`         // what belongs on the node's host
+	Zone   string `json:"zone,omitempty"` // where the plan names one
 }
 
 // Help is shown by --help.
@@ -62,7 +63,8 @@ A plan:
 Players and nodes reach a node at its address, on UDP and TCP. It listens there too, or
 where that is a name on all addresses of its host; "listen" says otherwise. Metrics are at
 the next port of loopback, or at "admin". All nodes vote, or those that "voters" lists:
-three in three regions, or five as 2+2+1.
+three in three regions, or five as 2+2+1. A node may name its "zone": two voters of a
+region cannot share one.
 
 Exit codes: 0 done, 1 refused and nothing is written, 2 usage.
 
@@ -106,7 +108,7 @@ func (c *clusterInit) write(plan provision.Plan, now time.Time) (*initReport, er
 	}
 	file := &clusterfile.File{CA: filepath.Join("ca", filepath.Base(made.CA())), Players: []clusterfile.Player{}}
 	for _, n := range plan.Nodes {
-		report.Nodes = append(report.Nodes, initNodeReport{n.Node, n.Region, slices.Contains(plan.Voters(0), n.Node), made.Node(n.Node)})
+		report.Nodes = append(report.Nodes, initNodeReport{n.Node, n.Region, slices.Contains(plan.Voters(0), n.Node), made.Node(n.Node), n.Zone})
 		known := clusterfile.Node{Node: n.Node, Region: n.Region, API: n.Public}
 		if admin := n.Config.Addresses.Admin; isLoopback(admin) == isLoopback(n.Public) {
 			known.Admin = admin
@@ -133,7 +135,11 @@ func (r *initReport) print(out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(table, "Cluster %s is ready to be started.\n\nNODE\tREGION\tVOTES\tFOLDER\n", r.Cluster)
 	for _, n := range r.Nodes {
-		fmt.Fprintf(table, "%s\t%s\t%t\t%s\n", n.Node, n.Region, n.Votes, n.Folder)
+		place := n.Region
+		if n.Zone != "" {
+			place += ", zone " + n.Zone
+		}
+		fmt.Fprintf(table, "%s\t%s\t%t\t%s\n", n.Node, place, n.Votes, n.Folder)
 	}
 	fmt.Fprintf(table, `
 Next:

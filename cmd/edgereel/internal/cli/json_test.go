@@ -78,7 +78,7 @@ func outputs() map[string]any {
 		"cluster-status": status,
 		"cluster-init": &initReport{
 			Schema: 1, Cluster: "prod", ClusterFile: "/prod/cluster.json", Authority: "/prod/ca", ExpiresAtMS: 1_805_512_436_000,
-			Nodes: []initNodeReport{{"eu-west-1", "eu-west", true, "/prod/nodes/eu-west-1"}},
+			Nodes: []initNodeReport{{"eu-west-1", "eu-west", true, "/prod/nodes/eu-west-1", "eu-west-1a"}},
 		},
 		"cluster-certificate": &certificateReport{1, "prod", "eu-west-1", "/prod/nodes/eu-west-1/node.pem", 1_805_512_436_000, "/prod/ca.of-prod-1"},
 		"node-wrap": &wrapReport{
