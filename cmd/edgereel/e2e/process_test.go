@@ -42,6 +42,12 @@ func (o *output) String() string {
 // launch starts cmd. It is ended with the test if it has not ended before.
 func launch(t *testing.T, cmd *exec.Cmd, atDeath syscall.Signal) *process {
 	t.Helper()
+	return launchBy(t, cmd, atDeath, cmd.Start)
+}
+
+// launchBy is launch with another way to start cmd, which has a thread to itself.
+func launchBy(t *testing.T, cmd *exec.Cmd, atDeath syscall.Signal, start func() error) *process {
+	t.Helper()
 	p := &process{cmd: cmd, done: make(chan struct{})}
 	if cmd.Stdout == nil {
 		cmd.Stdout, cmd.Stderr = &p.stdout, &p.stderr
@@ -54,7 +60,7 @@ func launch(t *testing.T, cmd *exec.Cmd, atDeath syscall.Signal) *process {
 		// The kernel ties a child to the thread that started it.
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
-		err := cmd.Start()
+		err := start()
 		started <- err
 		if err != nil {
 			return

@@ -8,5 +8,8 @@ import (
 // tie lets the kernel end a child whose test is gone, killed by a time limit
 // for instance.
 func tie(cmd *exec.Cmd, signal syscall.Signal) {
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: signal}
+	if cmd.SysProcAttr == nil {
+		cmd.SysProcAttr = &syscall.SysProcAttr{}
+	}
+	cmd.SysProcAttr.Pdeathsig = signal
 }
