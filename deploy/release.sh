@@ -94,6 +94,7 @@ for architecture; do
 	install -m 644 "$work/source/LICENSE" "$work/NOTICES" "$work/source/deploy/compose.yaml" "$folder/"
 	install -m 644 "$work/source/deploy/systemd/edgereel.service" "$folder/systemd/"
 	install -m 644 "$work/source/deploy/image/Containerfile" "$folder/image/"
+	(cd "$work/source/deploy" && find helm/edgereel -type f -exec install -D -m 644 {} "$folder/{}" \;)
 	archive "$folder" "dist/$name.tar.gz"
 	package "$folder" "$architecture" "dist/edgereel_${version}_$architecture.deb"
 	made+=("$name.tar.gz" "edgereel_${version}_$architecture.deb")

@@ -90,7 +90,7 @@ func TestPackages(t *testing.T) {
 		t.Errorf("docs/operate.md names %q, want an archive and a package", slices.Sorted(maps.Keys(named)))
 	}
 	files := in(t, filepath.Join(dir, "dist"), "tar", "-tf", "edgereel-1.0.0-linux-amd64.tar.gz")
-	for _, name := range []string{"edgereel", "LICENSE", "NOTICES", "compose.yaml", "image/Containerfile", "systemd/edgereel.service"} {
+	for _, name := range []string{"edgereel", "LICENSE", "NOTICES", "compose.yaml", "image/Containerfile", "systemd/edgereel.service", "helm/edgereel/Chart.yaml"} {
 		if !strings.Contains(files, "edgereel-1.0.0-linux-amd64/"+name+"\n") {
 			t.Errorf("the archive has no %s:\n%s", name, files)
 		}

@@ -1,0 +1,123 @@
+package e2e
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v3"
+)
+
+const (
+	helmTemplate = `helm template edgereel deploy/helm/edgereel --set image="$IMAGE" --set region=eu-west `
+	helmOfPlan   = helmTemplate + "--set-file plan=plan.yaml "
+)
+
+var (
+	installInPage = regexp.MustCompile("(?m)^helm install [^`]+")
+	secretInNotes = regexp.MustCompile(`kubectl .* create secret .*`)
+)
+
+// The chart is installed as docs/kubernetes.md says, with a namespace for each region.
+func TestChart(t *testing.T) {
+	bin, k := program(t), newKube(t)
+	k.serve(t)
+	in(t, k.home, bin, "cluster", "init", "--offline", "--plan", "plan.yaml", "--out", "prod")
+	install := string(installInPage.Find(readFile(t, filepath.Join("..", "..", "..", "docs", "kubernetes.md"))))
+	var installed []manifest
+	for _, region := range []string{"eu-west", "us-east", "ap-south"} {
+		notes := k.run(t, strings.NewReplacer("eu-west", region, "--namespace edgereel", "--namespace "+region).Replace(install))
+		k.run(t, "cd prod\n"+strings.Join(secretInNotes.FindAllString(notes, -1), "\n"))
+		all := manifests(t, k.run(t, "kubectl get -o yaml statefulsets,hpa,pdb,networkpolicies,services,secrets --namespace "+region))[0].list("items")
+		if err := misfits(all); err != nil {
+			t.Errorf("%s: %v", region, err)
+		}
+		installed = append(installed, all...)
+	}
+	k.run(t, `kubectl label namespace default pod-security.kubernetes.io/enforce=restricted
+		kubectl create serviceaccount edgereel`)
+	t.Run("values", k.testValues)
+	t.Run("defects", k.testDefects)
+	t.Run("play", func(t *testing.T) { playOnPods(t, bin, filepath.Join(k.home, "prod"), installed) })
+}
+
+// judge says what is wrong with a release, and with the pods that would be made for it.
+func (k kube) judge(t *testing.T, rendered string) error {
+	t.Helper()
+	all := manifests(t, rendered)
+	for _, pod := range podsOf(all) {
+		one, err := yaml.Marshal(pod)
+		if err != nil {
+			t.Fatal(err)
+		}
+		rendered += "\n---\n" + string(one)
+	}
+	_, err := k.try(t, rendered, "kubectl apply --server-side --dry-run=server --validate=strict --filename -")
+	return errors.Join(err, misfits(all))
+}
+
+func (k kube) testValues(t *testing.T) {
+	for script, wants := range map[string][]string{
+		helmOfPlan: {`values: ["eu-west-1b"]`, `values: ["eu-west-1a","eu-west-1c"]`},
+		helmOfPlan + "--set region=us-east,service.type=ClusterIP":                                                {`values: ["1"]`, `clusterIP: "192.0.2.21"`},
+		helmTemplate + "--values values.yaml":                                                                     {`hostname":"a.example","pool":"own"`, `loadBalancerIP: "2001:db8::1"`, "{port: 443, protocol: UDP}"},
+		"grep -v ^voters plan.yaml >all.yaml; " + helmTemplate + "--set-file plan=all.yaml --set region=ap-south": {"edgereel-voter-ap-1"},
+	} {
+		rendered := k.run(t, script)
+		if err := k.judge(t, rendered); err != nil {
+			t.Errorf("%s: %v", script, err)
+		}
+		for _, want := range wants {
+			if !strings.Contains(rendered, want) {
+				t.Errorf("%s gives no %s", script, want)
+			}
+		}
+	}
+	for flags, want := range map[string]string{
+		"--set image=edgereel:1":                  "image",
+		"--set voters.replicas=5":                 "replicas",
+		"--set voters.maxUnavailable=2":           "maxUnavailable",
+		"--set edges.min=3":                       "the plan has 2 edges",
+		"--set region=moon":                       "no node in region moon",
+		"--set 'edges.env[0].name=EDGEREEL_DATA'": "sets EDGEREEL_DATA itself",
+		"--set-file plan=all.yaml":                "4 nodes vote in eu-west",
+		"--set-file plan=values.yaml":             "plan has no nodes",
+	} {
+		if _, err := k.try(t, "", helmOfPlan+flags); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: %v, want a refusal with %q", flags, err, want)
+		}
+	}
+}
+
+// Each seeded defect is found, and for its own reason.
+func (k kube) testDefects(t *testing.T) {
+	sound := k.run(t, helmOfPlan+"; echo ---; cat others.yaml")
+	if err := k.judge(t, sound); err != nil {
+		t.Fatal(err)
+	}
+	for _, defect := range []struct{ name, from, to, found string }{
+		{"missing volume", "name: tmp, emptyDir", "name: other, emptyDir", `Not found: "tmp"`},
+		{"more at least than at most", "minReplicas: 1", "minReplicas: 3", "spec.maxReplicas: Invalid"},
+		{"misspelt strategy", "type: OnDelete", "type: OnDelet", "spec.updateStrategy: Invalid"},
+		{"mixed access modes", "[ReadWriteOncePod]", "[ReadWriteOncePod, ReadWriteOnce]", "with other access modes"},
+		{"bad port name", "name: quic, containerPort", "name: QUIC_1, containerPort", `Invalid value: "QUIC_1"`},
+		{"unknown field", "minReadySeconds:", "minReady:", "minReady: field not declared"},
+		{"user -1", "runAsUser: 65532", "runAsUser: -1", "runAsUser: Invalid"},
+		{"duplicate port", "name: https, containerPort", "name: quic, containerPort", `Duplicate value: "quic"`},
+		{"minute 77", `"7 3 `, `"77 3 `, "spec.schedule: Invalid"},
+		{"no surge and none unavailable", "maxSurge: 1", "maxSurge: 0", "may not be 0"},
+		{"selector of nothing", "pod-name: edgereel-edge-1", "pod-name: edgereel-edge-2", "selects no pod"},
+		{"missing target port", "targetPort: https", "targetPort: web", "leads to no port"},
+		{"grace below preStop", "terminationMessagePolicy: FallbackToLogsOnError", "lifecycle: {preStop: {sleep: {seconds: 50}}}", "has no time to stop"},
+		{"edge with a voter's files", "secretName: edgereel-edge-eu-3", "secretName: edgereel-voter-eu-1", "reads a voter's files"},
+		{"scaled voter", "StatefulSet, name: edgereel-edge", "StatefulSet, name: edgereel-voter-eu-1", "scales no edges"},
+		{"soft pod", "allowPrivilegeEscalation: false", "allowPrivilegeEscalation: true", "violates PodSecurity"},
+	} {
+		if err := k.judge(t, strings.Replace(sound, defect.from, defect.to, 1)); !strings.Contains(fmt.Sprint(err), defect.found) {
+			t.Errorf("%s: %v, want %q", defect.name, err, defect.found)
+		}
+	}
+}

@@ -1,0 +1,7 @@
+apiVersion: v2
+name: edgereel
+description: One region of an Edgereel cluster, from the plan that made the cluster.
+type: application
+version: 0.1.0
+kubeVersion: ">=1.29.0-0"
+home: https://github.com/edgereel/edgereel

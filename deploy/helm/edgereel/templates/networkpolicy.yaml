@@ -1,0 +1,25 @@
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{- include "edgereel.labels" . | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels: {{- include "edgereel.labels" . | nindent 6 }}
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - ports: [{port: 7443, protocol: UDP}, {port: 7443, protocol: TCP}]
+    {{- /* A rule with an empty `from` would let everybody in. */}}
+    {{- with .Values.networkPolicy.adminFrom }}
+    - ports: [{port: 7444, protocol: TCP}]
+      from: {{ toJson . }}
+    {{- end }}
+  egress:
+    - ports:
+        {{- range prepend (include "edgereel.region" . | fromJson).ports 53 }}
+        - {port: {{ . }}, protocol: UDP}
+        - {port: {{ . }}, protocol: TCP}
+        {{- end }}
+    {{- range .Values.networkPolicy.egress }}
+    - {{ toJson . }}
+    {{- end }}

@@ -1,0 +1,47 @@
+{{- $region := include "edgereel.region" . | fromJson }}
+{{- /* Gives the pods their names, and Prometheus its targets. */}}
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{- include "edgereel.labels" . | nindent 4 }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {{- include "edgereel.labels" . | nindent 4 }}
+  ports:
+    - {name: admin, port: 7444, targetPort: admin, protocol: TCP}
+{{- /* One for each node: players and nodes choose whom they speak to. */}}
+{{- range concat $region.voters $region.edges }}
+{{- $isIP := regexMatch "^[0-9.]+$|:" .host }}
+{{- $balanced := eq $.Values.service.type "LoadBalancer" }}
+{{- $annotations := merge dict (get $.Values.service.nodeAnnotations .node | default dict) $.Values.service.annotations }}
+{{- if and $balanced (not $isIP) }}
+  {{- $annotations = merge $annotations (dict "external-dns.alpha.kubernetes.io/hostname" .host) }}
+{{- end }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .name }}
+  labels: {{- include "edgereel.labels" $ | nindent 4 }}
+    edgereel/node: {{ quote .node }}
+  {{- with $annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
+spec:
+  type: {{ $.Values.service.type }}
+  {{- if $balanced }}
+  externalTrafficPolicy: Local
+  {{- end }}
+  {{- if $isIP }}
+  {{ ternary "loadBalancerIP" "clusterIP" $balanced }}: {{ quote .host }}
+  {{- end }}
+  {{- /* A voter gets ready only after the others have reached it. */}}
+  publishNotReadyAddresses: true
+  selector: {{- include "edgereel.labels" $ | nindent 4 }}
+    statefulset.kubernetes.io/pod-name: {{ .pod }}
+  ports:
+    - {name: quic, port: {{ .port }}, targetPort: quic, protocol: UDP}
+    - {name: https, port: {{ .port }}, targetPort: https, protocol: TCP}
+{{- end }}

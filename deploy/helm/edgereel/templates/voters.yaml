@@ -1,0 +1,59 @@
+{{- /* A StatefulSet for each voter: the pods of one would share Secrets and zones. */}}
+{{- $voters := (include "edgereel.region" . | fromJson).voters }}
+{{- $labels := printf "%s\napp.kubernetes.io/component: voter" (include "edgereel.labels" .) }}
+{{- range $voters }}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ .name }}
+  labels: {{- $labels | nindent 4 }}
+spec:
+  replicas: 1
+  serviceName: {{ $.Release.Name }}
+  podManagementPolicy: Parallel
+  {{- /* Kubernetes does not know which voters of other regions are down. */}}
+  updateStrategy: {type: OnDelete}
+  selector:
+    matchLabels: {{- $labels | nindent 6 }}
+      edgereel/node: {{ quote .node }}
+  template:
+    metadata:
+      labels: {{- $labels | nindent 8 }}
+        edgereel/node: {{ quote .node }}
+    spec:
+      {{- include "edgereel.pod" (dict "root" $ "values" $.Values.voters "nodes" (list .)) | nindent 6 }}
+      affinity:
+        {{- with .zone }}
+        {{- include "edgereel.zones" (list .) | nindent 8 }}
+        {{- end }}
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
+            - topologyKey: {{ . }}
+              labelSelector:
+                matchLabels: {{- $labels | nindent 18 }}
+            {{- end }}
+      tolerations:
+        {{- /* A host that has lost its control plane may still vote. */}}
+        - {key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 3600}
+        - {key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 3600}
+        {{- range $.Values.voters.tolerations }}
+        - {{ toJson . }}
+        {{- end }}
+  {{- include "edgereel.claim" $.Values.voters.storage | nindent 2 }}
+{{- end }}
+{{- if $voters }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ .Release.Name }}-voter
+  labels: {{- $labels | nindent 4 }}
+spec:
+  maxUnavailable: {{ .Values.voters.maxUnavailable }}
+  {{- /* Without a leader no voter is ready, and just then each one is needed. */}}
+  unhealthyPodEvictionPolicy: IfHealthyBudget
+  selector:
+    matchLabels: {{- $labels | nindent 6 }}
+{{- end }}
