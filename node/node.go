@@ -131,6 +131,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 		opts: opts, cfg: opts.Config, tel: opts.Telemetry, log: opts.Telemetry.Log, now: opts.Now,
 		replicas: map[uint32]*replica{}, times: leader.NewTimes(), renewing: make(chan struct{}),
 	}
+	n.tel.Metrics.UseClock(n.now)
 	n.renews = sync.OnceFunc(func() { close(n.renewing) })
 	n.room = &room{dir: n.cfg.Data, free: opts.FreeBytes, log: n.log}
 	n.ctx, n.cancel = context.WithCancelCause(context.WithoutCancel(ctx))

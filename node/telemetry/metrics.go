@@ -3,6 +3,7 @@ package telemetry
 import (
 	"fmt"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -11,6 +12,8 @@ import (
 // Metrics counts what a node does. Amounts are in minor units by currency; a
 // win in euros is never added to one in yen.
 type Metrics struct {
+	now atomic.Pointer[func() time.Time]
+
 	rounds, steps, incidents *prometheus.CounterVec
 	stakes, wins             *prometheus.CounterVec
 	refusals                 *prometheus.CounterVec
@@ -72,7 +75,12 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 	trust := gauge("certificate_expiry_seconds", "When this node's certificate expires, seconds since 1970.")
 	clock := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Namespace: namespace, Name: "clock_seconds", Help: "This node's clock when it was asked, seconds since 1970.",
-	}, cfg.clock)
+	}, func() float64 {
+		if now := m.now.Load(); now != nil && cfg.Now == nil {
+			return Config{Now: *now}.clock()
+		}
+		return cfg.clock()
+	})
 	build := gauge("build_info", "Constant 1, labelled with who this is.", "build", "cluster", "node", "region")
 	all := append(runtimeCollectors(), m.rounds, m.steps, m.incidents, m.stakes, m.wins, m.refusals, m.leaderChanges,
 		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, damaged, segments, free, m.journal, trust, clock, build,
@@ -244,3 +252,6 @@ func (m *Metrics) Disk(free uint64) { m.free.Set(float64(free)) }
 func (m *Metrics) Journal(shard uint32, bytes int64) {
 	m.journal.WithLabelValues(label(shard)).Set(float64(bytes))
 }
+
+// UseClock has the metrics show the clock that the node goes by, where Config names none.
+func (m *Metrics) UseClock(now func() time.Time) { m.now.Store(&now) }

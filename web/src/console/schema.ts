@@ -29,7 +29,7 @@ export interface Member { node: string; region: string; roles: string[]; state: 
 export interface ShardStatus { shard: number; homeRegion: string; leader: string; term: string; appliedIndex: string; lastIndex: string; shardSeq: string; lag: string; voters: string[]; trouble: string }
 export interface ModuleStatus { digest: string; loaded: boolean; trouble: string; verifiedAtMs: string }
 export interface RegistryStatus { voters: string[]; leader: string; registrySeq: string }
-export interface StatusResponse { cluster: string; node: string; region: string; version: string; members: Member[]; shards: ShardStatus[]; modules: ModuleStatus[]; registry: RegistryStatus }
+export interface StatusResponse { cluster: string; node: string; region: string; version: string; members: Member[]; shards: ShardStatus[]; modules: ModuleStatus[]; registry: RegistryStatus; held: boolean }
 export interface GetTelemetryRequest {  }
 export interface Metric { name: string; labels: Record<string, string>; value: string; boundsX1000000: string[]; counts: string[] }
 export interface Event { timeMs: string; level: string; message: string; about: string }

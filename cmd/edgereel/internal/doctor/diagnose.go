@@ -62,6 +62,10 @@ func (c *cluster) warn(check, says, do string) {
 // access: where the caller's own file is the reason, nothing is known of the nodes.
 func (c *cluster) access() {
 	for _, n := range c.nodes {
+		if n.Silence.ByTime && len(c.silent) <= len(c.nodes)/2 {
+			c.fail("clock of "+n.Name, "the token is good at most nodes, and "+n.Silence.Says, "repair the time service of its host")
+			continue
+		}
 		if n.Silence.Ours {
 			c.fail("cluster file", n.Name+": "+n.Silence.Says, n.Silence.Do)
 			return

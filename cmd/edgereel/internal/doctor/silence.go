@@ -18,13 +18,18 @@ type Silence struct {
 	Says, Do string
 	// Ours means that the caller's own file is the reason.
 	Ours bool
+	// ByTime means that the node has refused the token by its clock.
+	ByTime bool
 }
 
 // whySilent looks at the node's address from below: is there a host, a process, a valid
 // certificate?
 func whySilent(ctx context.Context, address string, roots *x509.CertPool, failed error) Silence {
 	if code := client.CodeOf(failed); code != "" && code != client.CodeNoAnswer {
-		return Silence{"it refuses: " + failed.Error(), "make a new token with `edgereel cluster token`, and put it into the cluster file with --into", true}
+		return Silence{
+			Says: "it refuses: " + failed.Error(), Do: "make a new token with `edgereel cluster token`, and put it into the cluster file with --into",
+			Ours: true, ByTime: code == "token_expired" || code == "token_not_yet_valid",
+		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
