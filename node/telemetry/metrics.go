@@ -75,12 +75,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 	trust := gauge("certificate_expiry_seconds", "When this node's certificate expires, seconds since 1970.")
 	clock := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Namespace: namespace, Name: "clock_seconds", Help: "This node's clock when it was asked, seconds since 1970.",
-	}, func() float64 {
-		if now := m.now.Load(); now != nil && cfg.Now == nil {
-			return Config{Now: *now}.clock()
-		}
-		return cfg.clock()
-	})
+	}, m.clockSeconds)
 	build := gauge("build_info", "Constant 1, labelled with who this is.", "build", "cluster", "node", "region")
 	all := append(runtimeCollectors(), m.rounds, m.steps, m.incidents, m.stakes, m.wins, m.refusals, m.leaderChanges,
 		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, damaged, segments, free, m.journal, trust, clock, build,
@@ -253,5 +248,13 @@ func (m *Metrics) Journal(shard uint32, bytes int64) {
 	m.journal.WithLabelValues(label(shard)).Set(float64(bytes))
 }
 
-// UseClock has the metrics show the clock that the node goes by, where Config names none.
+// UseClock has the metrics show the clock that the node goes by, not the machine's.
 func (m *Metrics) UseClock(now func() time.Time) { m.now.Store(&now) }
+
+func (m *Metrics) clockSeconds() float64 {
+	now := time.Now
+	if own := m.now.Load(); own != nil {
+		now = *own
+	}
+	return float64(now().UnixMicro()) / 1e6
+}

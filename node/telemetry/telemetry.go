@@ -42,17 +42,6 @@ type Config struct {
 	TraceRatio float64
 	// Exporter replaces the OTLP exporter, for tests.
 	Exporter sdktrace.SpanExporter
-	// Clock is this node's; nil is the machine's.
-	Clock interface{ Now() time.Time }
-}
-
-// clock is the node's time in seconds since 1970.
-func (c Config) clock() float64 {
-	now := time.Now
-	if c.Clock != nil {
-		now = c.Clock.Now
-	}
-	return float64(now().UnixMicro()) / 1e6
 }
 
 // Telemetry is one node's. Its fields are set once by New.

@@ -139,14 +139,10 @@ func get(t *testing.T, handler http.Handler, path string) (int, string) {
 	return w.Code, w.Body.String()
 }
 
-// stopped is a clock that shows one time.
-type stopped time.Time
-
-func (s stopped) Now() time.Time { return time.Time(s) }
-
 func TestMetrics_AreServed(t *testing.T) {
-	tel := newTelemetry(t, telemetry.Config{Build: "v0", Clock: stopped(time.UnixMilli(1_900_000_000_250))})
+	tel := newTelemetry(t, telemetry.Config{Build: "v0"})
 	m := tel.Metrics
+	m.UseClock(func() time.Time { return time.UnixMilli(1_900_000_000_250) })
 	m.Step("lines", "base", "EUR", true, 100, 250)
 	m.Step("lines", "base", "EUR", false, 0, 50)
 	m.Incident("lines")
@@ -270,6 +266,7 @@ func TestHCLog_KeepsLevelsAndNames(t *testing.T) {
 	raft.With("group", 2).Named("fsm").Warn("slow", "took", "1s")
 	raft.Error("broken", "error", errors.New("disk"), "servers", hclog.Fmt("%+v", []int{1}), "took", time.Second, "node", "us-east-1", "peer", struct{ ID string }{"ap-south-1"})
 	raft.Log(hclog.Off, "never")
+	raft.Error("failed to heartbeat to") // several a second while a peer is away
 	telemetry.StdLog(tel.Log, "gossip").Print("[WARN] memberlist: refuting")
 	raft.StandardLogger(nil).Print("plain")
 	got := lines(t, &out)
@@ -277,6 +274,7 @@ func TestHCLog_KeepsLevelsAndNames(t *testing.T) {
 		{"DEBUG", "fine", "raft"},
 		{"WARN", "slow", "raft.fsm"},
 		{"ERROR", "broken", "raft"},
+		{"DEBUG", "failed to heartbeat to", "raft"},
 		{"WARN", "memberlist: refuting", "gossip"},
 		{"INFO", "plain", "raft"},
 	}
