@@ -67,7 +67,7 @@ func (ro *roster) gossipedLeader(shard uint32) string {
 }
 
 // votersOf lists who votes in a shard: by this node's replica, or else the nodes
-// that say they keep one, or else those of the configuration.
+// that say they keep one, the healthiest first, or else those of the configuration.
 func (ro *roster) votersOf(shard uint32, configured []string) []string {
 	if r := ro.replicas[shard]; r != nil && !ro.isOut(shard) {
 		if voters := r.group.Voters(); len(voters) > 0 {
@@ -75,13 +75,14 @@ func (ro *roster) votersOf(shard uint32, configured []string) []string {
 		}
 	}
 	var keepers []string
-	for _, m := range ro.members.Members() {
+	members := ro.members.Members()
+	for _, m := range members {
 		if m.State == membership.StateAlive && slices.Contains(m.Keeps, shard) {
 			keepers = append(keepers, m.Node)
 		}
 	}
 	if len(keepers) > 0 {
-		return keepers
+		return healthiestFirst(keepers, members)
 	}
 	return configured
 }
@@ -106,19 +107,16 @@ func (ro *roster) membersOf(shard uint32) (*consensus.Members, func() []string, 
 	return nil, nil, api.Refuse("not_leader", "this node has no replica of the group")
 }
 
-// alivePeers lists the other nodes that are alive, those near first.
+// alivePeers lists the other nodes that are alive, the healthiest first.
 func (ro *roster) alivePeers() []string {
-	var near, far []string
-	for _, m := range ro.members.Members() {
-		switch {
-		case m.Self || m.State != membership.StateAlive:
-		case m.Region == ro.cfg.Region:
-			near = append(near, m.Node)
-		default:
-			far = append(far, m.Node)
+	var alive []string
+	members := ro.members.Members()
+	for _, m := range members {
+		if !m.Self && m.State == membership.StateAlive {
+			alive = append(alive, m.Node)
 		}
 	}
-	return append(near, far...)
+	return healthiestFirst(alive, members)
 }
 
 // homeOf picks the voter that is to lead a shard: one in its home region, this

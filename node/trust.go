@@ -41,16 +41,16 @@ func (n *Node) startTrust() error {
 }
 
 // presumedVoters are the registry's as far as a node can tell without its log: the founders
-// and the live voters that came later, but none that was revoked.
+// and the live voters that came later, but none that was revoked. The healthiest is first.
 func (n *Node) presumedVoters() []string {
-	voters := slices.Clone(n.cfg.Registry.Voters)
-	for _, m := range n.members.Members() {
+	voters, members := slices.Clone(n.cfg.Registry.Voters), n.members.Members()
+	for _, m := range members {
 		founder := slices.Contains(voters, m.Node) || slices.ContainsFunc(n.cfg.Shards, func(s config.Shard) bool { return slices.Contains(s.Voters, m.Node) })
 		if !founder && !m.Self && m.State == membership.StateAlive && slices.Contains(m.Roles, string(config.RoleVoter)) {
 			voters = append(voters, m.Node)
 		}
 	}
-	return slices.DeleteFunc(voters, n.keys.View().Out)
+	return healthiestFirst(slices.DeleteFunc(voters, n.keys.View().Out), members)
 }
 
 // LastIndex is how far the longest log in a stopped node's data folder reaches.

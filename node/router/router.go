@@ -69,7 +69,8 @@ type Config struct {
 	Tracer trace.Tracer
 	// Hint gives the leader of a shard as gossip knows it, "" for none.
 	Hint func(shard uint32) string
-	// Voters lists who votes in a shard now; nil leaves it at those configured.
+	// Voters lists who votes in a shard now, the healthiest first; nil leaves it at those
+	// configured.
 	Voters func(shard uint32, configured []string) []string
 }
 
@@ -90,7 +91,8 @@ type state struct {
 	// own end on it: that costs no goroutine.
 	reign context.Context
 	end   context.CancelFunc
-	next  int
+	// answered is who answered last, where this node has no replica.
+	answered string
 }
 
 func newState() *state {
@@ -130,31 +132,20 @@ func (r *Router) LeaderChanged(shard uint32) {
 	}
 }
 
-// target picks the node to ask.
-func (r *Router) target(shard Shard, hint string) (node string, local Local, reign context.Context) {
+// target picks the node to ask. hint is whom the last attempt was told to ask.
+func (r *Router) target(shard Shard, hint string, s *search) (node string, local Local, reign context.Context) {
 	r.mu.Lock()
 	st := r.shards[shard.ID]
 	local, reign = st.local, st.reign
-	replica := st.replica
-	st.next++
-	turn := st.next
+	replica, answered := st.replica, st.answered
 	r.mu.Unlock()
 	switch {
+	case replica == nil:
+		return s.next(r.candidates(shard, hint, answered)), local, reign
 	case hint != "":
 		return hint, local, reign
-	case replica != nil:
-		return replica.Leader(), local, reign
 	}
-	if r.cfg.Hint != nil {
-		if node := r.cfg.Hint(shard.ID); node != "" {
-			return node, local, reign
-		}
-	}
-	voters := shard.Voters
-	if r.cfg.Voters != nil {
-		voters = r.cfg.Voters(shard.ID, voters)
-	}
-	return voters[turn%len(voters)], local, reign
+	return replica.Leader(), local, reign
 }
 
 // Call brings a call to the leader of a shard and its answer back into res.
@@ -162,11 +153,15 @@ func (r *Router) Call(ctx context.Context, shard Shard, procedure string, call l
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	var unknown error
+	var search search
 	hint, pause := "", firstPause
 	for {
-		node, local, reign := r.target(shard, hint)
+		node, local, reign := r.target(shard, hint, &search)
 		err := r.attempt(ctx, node, local, reign, shard, procedure, call, res)
 		if err == nil {
+			if search.used() {
+				r.found(shard.ID, node)
+			}
 			return nil
 		}
 		detail := api.DetailOf(err)

@@ -314,24 +314,63 @@ func TestCall_OwnReplica(t *testing.T) {
 	}
 }
 
-// TestCall_EdgeWithoutReplica follows gossip's hint, and asks the voters in
-// turn where there is none.
+// TestCall_EdgeWithoutReplica: an edge does not wait for gossip to tell of a dead leader.
+// Gossip names c; b is the healthiest voter.
 func TestCall_EdgeWithoutReplica(t *testing.T) {
 	slots, err := router.NewSlotMap(shards(1))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for hint, want := range map[string]string{"c": "c c c c", "": "b c a b"} {
-		synctest.Test(t, func(t *testing.T) {
-			m := &mesh{turns: []turn{unreached, unreached, unreached, answered}}
-			r := router.New(router.Config{Node: "edge", Slots: slots, Mesh: m, Hint: func(uint32) string { return hint }})
-			if _, err := deposit(t.Context(), r); err != nil {
-				t.Fatal(err)
-			}
-			if got := strings.Join(m.asked, " "); got != want {
-				t.Errorf("hint %q: asked %s, want %s", hint, got, want)
-			}
+	leads := func(node string) turn { return fails(retryable, "not_leader", node) }
+	for name, tc := range map[string]struct {
+		gossip string
+		turns  []turn
+		asked  string // by two calls
+	}{
+		"gossip is right":            {"c", []turn{answered}, "c c"},
+		"gossip knows nothing":       {"", []turn{leads("c"), answered}, "b c c"},
+		"the leader is dead":         {"c", []turn{unreached, leads("a"), answered}, "c b a a"},
+		"the leader is silent":       {"c", []turn{silent, answered}, "c b b"},
+		"voters name the dead one":   {"c", []turn{silent, leads("c"), answered}, "c b a a"},
+		"the leader missed one call": {"c", []turn{lost, leads("c"), leads("c"), answered}, "c b a c c"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				m := &mesh{turns: tc.turns}
+				r := router.New(router.Config{
+					Node: "edge", Slots: slots, Mesh: m, Logger: slog.New(slog.DiscardHandler),
+					Hint:   func(uint32) string { return tc.gossip },
+					Voters: func(uint32, []string) []string { return []string{"b", "a", "c"} },
+				})
+				for range 2 {
+					if _, err := deposit(t.Context(), r); err != nil {
+						t.Fatal(err)
+					}
+				}
+				if got := strings.Join(m.asked, " "); got != tc.asked {
+					t.Errorf("asked %s, want %s", got, tc.asked)
+				}
+			})
 		})
+	}
+}
+
+// TestCall_EdgeForgetsADeadLeader: no call waits for a node that gossip has given up.
+func TestCall_EdgeForgetsADeadLeader(t *testing.T) {
+	slots, err := router.NewSlotMap(shards(1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	m, alive := &mesh{turns: []turn{answered}}, []string{"c", "b"}
+	r := router.New(router.Config{Node: "edge", Slots: slots, Mesh: m, Voters: func(uint32, []string) []string { return alive }})
+	for range 2 {
+		if _, err := deposit(t.Context(), r); err != nil {
+			t.Fatal(err)
+		}
+		alive = alive[1:]
+	}
+	if got := strings.Join(m.asked, " "); got != "c b" {
+		t.Errorf("asked %s, want c b", got)
 	}
 }
 
