@@ -17,14 +17,9 @@ import (
 	"github.com/edgereel/edgereel/storage/blobs"
 )
 
-// rounds the check simulates in each mode at least. How many it takes is not the
-// pusher's to say.
-func (p *pushed) rounds() uint64 {
-	if n := p.req.GetRounds(); n > 0 {
-		return n
-	}
-	return p.s.cfg.Rounds
-}
+// rounds the check simulates in each mode at least. A pusher may ask for more than the
+// cluster does, never for fewer: few rounds would miss a rare prize that some stakes lose.
+func (p *pushed) rounds() uint64 { return max(p.req.GetRounds(), p.s.cfg.Rounds) }
 
 func (p *pushed) seed() (uint64, error) {
 	var b [8]byte

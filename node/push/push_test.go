@@ -222,7 +222,9 @@ const (
 func TestPush(t *testing.T) {
 	s := newStand(t, func(cfg *push.Config) { cfg.Gate = &push.InProcess{} })
 	out := &stream{}
-	if err := s.push.Push(t.Context(), s.request(s.sign(s.statement(), studioKey)), out); err != nil {
+	req := s.request(s.sign(s.statement(), studioKey))
+	req.Rounds = 100 // the cluster's number holds all the same
+	if err := s.push.Push(t.Context(), req, out); err != nil {
 		t.Fatal(err)
 	}
 	last := out.last()

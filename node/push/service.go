@@ -27,7 +27,7 @@ type Config struct {
 	Blobs    *blobs.Store
 	Registry Registry
 	Gate     Gate
-	// Rounds are simulated where a push names none. A mode that cannot be counted
+	// Rounds are simulated unless a push names more. A mode that cannot be counted
 	// is played on until its return is told from one that is lower by MarginRTP,
 	// whatever a push names, and not beyond MaxRounds. The defaults are 1,000,000
 	// and 400,000,000.

@@ -593,7 +593,7 @@ type PushRequest struct {
 	Module   string `protobuf:"bytes,1,opt,name=module,proto3" json:"module,omitempty"`
 	Envelope string `protobuf:"bytes,2,opt,name=envelope,proto3" json:"envelope,omitempty"`
 	ParSheet string `protobuf:"bytes,3,opt,name=par_sheet,json=parSheet,proto3" json:"par_sheet,omitempty"`
-	// Rounds the check simulates in each mode; 0 leaves it to the cluster.
+	// Rounds the check simulates in each mode, where that is more than the cluster does.
 	Rounds uint64 `protobuf:"varint,4,opt,name=rounds,proto3" json:"rounds,omitempty"`
 	// The person who pushes; the same person cannot approve.
 	Person        string `protobuf:"bytes,5,opt,name=person,proto3" json:"person,omitempty"`
