@@ -289,7 +289,7 @@ func (g *Group) part(ctx context.Context, d Difference) {
 	g.machine.fuse.blow(d)
 	g.cfg.Logger.Error("replica stops", "shard", g.cfg.Shard, "error", d)
 	g.cfg.Compare.OnDiffers(d)
-	for began := time.Now(); g.rules() && time.Since(began) < leaveTime; {
+	for began := time.Now(); g.isRaftLeader() && time.Since(began) < leaveTime; {
 		if !pause(ctx, compareEvery/10) {
 			return
 		}

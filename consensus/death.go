@@ -152,7 +152,7 @@ func (g *Group) Testify(ctx context.Context, asked []byte) ([]byte, error) {
 		return nil, fmt.Errorf("shard %d: %w", g.cfg.Shard, err)
 	}
 	s, follows := g.sees()
-	t := testimony{term: s.term, leading: g.rules(), slow: g.slow(), leaving: g.isDraining()}
+	t := testimony{term: s.term, leading: g.isRaftLeader(), slow: g.slow(), leaving: g.isDraining()}
 	same := follows && s.leader == q.leader && s.term == q.term
 	switch {
 	case q.kind == askDisk:
@@ -284,20 +284,20 @@ func (g *Group) askAll(ctx context.Context, voters []string, kind byte, s sight,
 	return testimonies
 }
 
-// succeed makes this replica stand for election at once where its leader's
+// standAfterDeath starts an election at once where its leader's
 // process has surely ended (PROTOCOL 25): it has evidence itself, every other
 // voter that answers has its own, together they are a majority, and none of
 // them has a longer log, or the same and a greater name. The vote itself is
 // raft's, so that the worst a wrong hint can do is an election.
-func (g *Group) succeed(ctx context.Context, s sight, stand injector) bool {
+func (g *Group) standAfterDeath(ctx context.Context, s sight, stand injector) bool {
 	return g.ended(ctx, s) && g.standUp(ctx, s, stand, askEnd, func(t *testimony) bool { return t.gone })
 }
 
-// outlast makes this replica stand for election where its leader may live but has
+// standAfterSilence starts an election where its leader may live but has
 // been silent for a whole timeout to it and to every other voter that answers,
 // together a majority: what raft's own timers come to, without a majority of
-// candidates first. Who stands is chosen as in succeed.
-func (g *Group) outlast(ctx context.Context, s sight, stand injector) bool {
+// candidates first. Who stands is chosen as in standAfterDeath.
+func (g *Group) standAfterSilence(ctx context.Context, s sight, stand injector) bool {
 	return g.standUp(ctx, s, stand, askSilence, func(t *testimony) bool { return t.silent })
 }
 

@@ -196,7 +196,7 @@ func (p *proposer) failWaiting(w waiting, err error) {
 // does not lead any more. Raft decides them as soon as it has written the new
 // term down, which takes a slow disk seconds; the next leader may know already.
 func (p *proposer) release() {
-	if len(p.flying) == 0 || p.group.rules() {
+	if len(p.flying) == 0 || p.group.isRaftLeader() {
 		return
 	}
 	err := proposalError(raft.ErrLeadershipLost, p.group.Leader())

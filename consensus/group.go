@@ -208,10 +208,10 @@ func (g *Group) Leader() string {
 
 // Leads reports whether this replica believes it leads and can answer. Belief
 // is not proof: only a committed entry is.
-func (g *Group) Leads() bool { return g.rules() && !g.machine.fuse.isBlown() }
+func (g *Group) Leads() bool { return g.isRaftLeader() && !g.machine.fuse.isBlown() }
 
-// rules is Leads without regard to whether the machine still works.
-func (g *Group) rules() bool { return g.raft.State() == raft.Leader }
+// isRaftLeader is Leads without regard to whether the machine still works.
+func (g *Group) isRaftLeader() bool { return g.raft.State() == raft.Leader }
 
 // Status is what operators see of a replica.
 type Status struct {
@@ -294,7 +294,7 @@ func (g *Group) Close() error {
 	g.closing.Do(func() {
 		g.drainOnce.Do(func() { close(g.draining) })
 		g.cancel()
-		if !g.rules() {
+		if !g.isRaftLeader() {
 			g.transport.Stop() // raft answers nobody while it takes in a snapshot
 		}
 		// Raft must outlive what waits for its futures: a shutdown leaves those

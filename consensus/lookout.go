@@ -133,7 +133,7 @@ func (l *lookout) agree(ctx context.Context, s sight, timeout, due time.Duration
 		// A probe that brings nothing must not keep this replica from the next
 		// question, or from looking, when the time has come.
 		asking, cancel := context.WithTimeout(ctx, max(given-silent, timeout/10))
-		stands := g.succeed(asking, s, l.stand)
+		stands := g.standAfterDeath(asking, s, l.stand)
 		cancel()
 		if stands || !g.still(s) {
 			return true
@@ -144,7 +144,7 @@ func (l *lookout) agree(ctx context.Context, s sight, timeout, due time.Duration
 	}
 	asking, cancel := context.WithTimeout(ctx, due-silent)
 	defer cancel()
-	return g.outlast(asking, s, l.stand) || !g.still(s)
+	return g.standAfterSilence(asking, s, l.stand) || !g.still(s)
 }
 
 // rank is this voter's place among those that are not the leader.

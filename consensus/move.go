@@ -72,7 +72,7 @@ var errNobodyStays = errors.New("every other voter is leaving")
 // handOver tries the other voters that could lead once each, or those of them that are
 // named.
 func (p *proposer) handOver(to ...string) error {
-	if !p.group.rules() {
+	if !p.group.isRaftLeader() {
 		return nil
 	}
 	heirs := p.heirs()
@@ -84,7 +84,7 @@ func (p *proposer) handOver(to ...string) error {
 		return errs
 	}
 	for _, target := range append(well, slow...) {
-		if !p.group.rules() {
+		if !p.group.isRaftLeader() {
 			return nil
 		}
 		if err := p.group.machine.stop.Err(); err != nil {
@@ -96,7 +96,7 @@ func (p *proposer) handOver(to ...string) error {
 		}
 		errs = errors.Join(errs, fmt.Errorf("to %s: %w", target, err))
 	}
-	if !p.group.rules() {
+	if !p.group.isRaftLeader() {
 		return nil
 	}
 	return errors.Join(errors.New("no voter took over"), errs)

@@ -146,7 +146,7 @@ func TestGroup_RefusalOfAnotherTerm(t *testing.T) {
 		c.net.Rejoin(old.name)
 		eventually(t, "the old leader leads again", time.Minute, func() bool {
 			to := raft.ServerID(old.name)
-			return old.group.rules() || next.group.raft.LeadershipTransferToServer(to, raft.ServerAddress(to)).Error() == nil
+			return old.group.isRaftLeader() || next.group.raft.LeadershipTransferToServer(to, raft.ServerAddress(to)).Error() == nil
 		})
 		eventually(t, "the old leader leads", time.Minute, old.group.rules)
 		close(thaw)

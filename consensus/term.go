@@ -59,7 +59,7 @@ func (p *proposer) tell() {
 // waiting for a request, renew an anchor that grew old.
 func (p *proposer) tend(ctx context.Context) {
 	p.tell()
-	if ctx.Err() != nil || !p.group.rules() {
+	if ctx.Err() != nil || !p.group.isRaftLeader() {
 		return
 	}
 	select {

@@ -176,7 +176,7 @@ func (l *lookout) follow() {
 	defer l.group.reloading.Unlock()
 	rc := l.group.raft.ReloadableConfig()
 	before := rc.HeartbeatTimeout
-	wanted := l.timing.wanted(l.group.rules(), l.group.cfg.Timers.Lease)
+	wanted := l.timing.wanted(l.group.isRaftLeader(), l.group.cfg.Timers.Lease)
 	if wanted*20 <= before*21 && wanted*5 >= before*4 {
 		return
 	}

@@ -82,7 +82,7 @@ func Watch(ctx context.Context, cfg WatchdogConfig) {
 				now := time.Now()
 				g.slowAt.Store(&now)
 			}
-			if !g.rules() {
+			if !g.isRaftLeader() {
 				*o = office{}
 				continue
 			}
