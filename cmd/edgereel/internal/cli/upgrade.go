@@ -19,19 +19,27 @@ type rollFlags struct {
 	Within time.Duration `help:"How long to wait for a node." default:"2m" placeholder:"DURATION"`
 }
 
-func (f rollFlags) roll(ctx context.Context, std *streams) (*roll.Roll, func(), error) {
+// roll reaches every node of the cluster file. restart is the shell command, if there is one.
+func (f rollFlags) roll(ctx context.Context, std *streams, to, restart string) (*roll.Roll, func(), error) {
 	h, done, err := changeFlags{reachFlags: f.reachFlags}.begin(ctx, std)
 	if err != nil {
 		return nil, nil, err
 	}
-	r := &roll.Roll{Within: f.Within, Tell: h.tell}
+	r := &roll.Roll{To: to, Within: f.Within, Tell: h.tell}
+	regions := map[string]string{} // by the file, since a node that is down does not say
 	for _, n := range h.file.Nodes {
 		caller, err := h.c.Node(n.Node, h.file.OperatorToken)
 		if err != nil {
 			done()
 			return nil, nil, err
 		}
-		r.Nodes = append(r.Nodes, caller)
+		r.Nodes, regions[n.Node] = append(r.Nodes, caller), n.Region
+	}
+	r.Restart = func(ctx context.Context, node string) error {
+		cmd := exec.CommandContext(ctx, "sh", "-c", restart)
+		cmd.Env = append(os.Environ(), "NODE="+node, "REGION="+regions[node], "RELEASE="+to)
+		cmd.Stdout, cmd.Stderr = std.err, std.err
+		return cmd.Run()
 	}
 	return r, done, nil
 }
@@ -59,7 +67,8 @@ finds NODE, REGION and RELEASE in its environment, and stops the node by SIGTERM
 
 It stops when replicas differ, when a round fails by the cluster's fault, when a node has
 no key provider that answers, and when a node does not come back. Repeating it goes on.
-The same command goes back to the previous release, until edgereel cluster activate.
+The same command goes back to the previous release, until edgereel cluster activate; a
+node that has not come back is then the first.
 
 Exit codes: 0 all nodes run the release, 1 stopped, 2 usage.
 
@@ -73,18 +82,12 @@ func (c *clusterUpgrade) Run(ctx context.Context, std *streams) error {
 	if c.Restart == "" && !c.DryRun {
 		return usage("give --restart COMMAND, or --dry-run")
 	}
-	r, done, err := c.roll(ctx, std)
+	r, done, err := c.roll(ctx, std, c.To, c.Restart)
 	if err != nil {
 		return err
 	}
 	defer done()
-	r.To, r.Pause = c.To, c.Pause
-	r.Restart = func(ctx context.Context, node, region string) error {
-		cmd := exec.CommandContext(ctx, "sh", "-c", c.Restart)
-		cmd.Env = append(os.Environ(), "NODE="+node, "REGION="+region, "RELEASE="+c.To)
-		cmd.Stdout, cmd.Stderr = std.err, std.err
-		return cmd.Run()
-	}
+	r.Pause = c.Pause
 	run := r.Run
 	if c.DryRun {
 		run = r.Order
@@ -123,7 +126,7 @@ Example:
 
 // Run ends the hold.
 func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
-	r, done, err := c.roll(ctx, std)
+	r, done, err := c.roll(ctx, std, "", "")
 	if err != nil {
 		return err
 	}

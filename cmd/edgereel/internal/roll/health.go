@@ -1,7 +1,9 @@
 package roll
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,27 +12,35 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-const askTime = 3 * time.Second
-
-// ownFaults are the refusals that no caller and no planned move causes.
-var ownFaults = []string{"internal", "bad_seed", "no_leader", "unavailable", "disk_full"}
+const (
+	askTime = 3 * time.Second
+	// registry stands among the numbers of shards for the registry of releases.
+	registry = 0
+)
 
 // node is what one node has said of itself. The first release gives no metrics.
 type node struct {
 	*edgereelv1.StatusResponse
 
 	metrics []*edgereelv1.Metric
-	hashAt  func(ctx context.Context, shard uint32, seq uint64) (string, error)
+	caller  Caller
+	// down is why it has said nothing. Only its name is known then.
+	down error
 }
+
+func (n node) isDown() bool { return n.down != nil }
 
 type nodes []node
 
-// calm waits until the cluster can spare a node: all serve, and every replica has applied
-// what any had when all first answered. restarted has to run the new release.
-func (r *Roll) calm(ctx context.Context, restarted string) (all nodes, err error) {
+// calm waits until the cluster can spare a node: serve finds nobody missing, and every
+// replica has applied what any had when all first answered.
+func (r *Roll) calm(ctx context.Context, w wait, serve func(nodes) error) (all nodes, err error) {
 	var heads map[uint32]uint64
-	err = r.until(ctx, func() (err error) {
-		if all, err = r.ask(ctx, restarted); err != nil {
+	err = w.until(ctx, func() (err error) {
+		if all, err = r.ask(ctx); err == nil {
+			err = serve(all)
+		}
+		if err != nil {
 			heads = nil
 			return err
 		}
@@ -45,27 +55,53 @@ func (r *Roll) calm(ctx context.Context, restarted string) (all nodes, err error
 	return all, err
 }
 
-func (r *Roll) ask(ctx context.Context, restarted string) (all nodes, _ error) {
+func (r *Roll) ask(ctx context.Context) (all nodes, _ error) {
 	for _, caller := range r.Nodes {
 		limited, cancel := context.WithTimeout(ctx, askTime)
 		status, err := caller.Status(limited)
 		cancel()
 		if err != nil {
-			return nil, fmt.Errorf("%s does not serve (its log says why; `edgereel cluster login` drops an edge that is gone): %w", caller.Name(), err)
-		}
-		if caller.Name() == restarted && status.GetVersion() != r.To {
-			return nil, fmt.Errorf("%s runs %s, not %s", restarted, status.GetVersion(), r.To)
+			err = fmt.Errorf("%s does not serve (its log says why; `edgereel cluster login` drops an edge that is gone): %w", caller.Name(), err)
+			if refused(err) || slices.ContainsFunc(all, node.isDown) {
+				return nil, cmp.Or(all.serve(), err)
+			}
+			all = append(all, node{StatusResponse: &edgereelv1.StatusResponse{Node: caller.Name()}, caller: caller, down: err})
+			continue
 		}
 		told, err := caller.Telemetry(ctx)
 		if err != nil && !firstRelease(err) {
 			return nil, fmt.Errorf("%s gives no metrics: %w", caller.Name(), err)
 		}
-		all = append(all, node{status, told.GetMetrics(), caller.HashAt})
+		all = append(all, node{StatusResponse: status, metrics: told.GetMetrics(), caller: caller})
 	}
 	return all, nil
 }
 
+// serve names a node that is down.
+func (all nodes) serve() error {
+	if i := slices.IndexFunc(all, node.isDown); i >= 0 {
+		return all[i].down
+	}
+	return nil
+}
+
+// serveWith is serve where one node has to run a release.
+func (all nodes) serveWith(name, release string) error {
+	for _, n := range all {
+		if n.GetNode() == name && !n.isDown() && n.GetVersion() != release {
+			return fmt.Errorf("%s runs %s, not %s", name, n.GetVersion(), release)
+		}
+	}
+	return all.serve()
+}
+
 func (all nodes) check() error {
+	for _, n := range all {
+		// Waiting would hide it: the node replaces such a replica by itself.
+		if n.total("edgereel_replica_differs") > 0 {
+			return finalError{fmt.Errorf("a replica of %s differs from the others: `edgereel doctor` says where", n.GetNode())}
+		}
+	}
 	for _, n := range all {
 		for _, name := range n.knows() {
 			if !slices.ContainsFunc(all, func(listed node) bool { return listed.GetNode() == name }) {
@@ -79,11 +115,22 @@ func (all nodes) check() error {
 	return nil
 }
 
+// keepsRegistry is false for a node that knows the registry only by hearsay.
+func (n node) keepsRegistry() bool { return slices.Contains(n.GetRegistry().GetVoters(), n.GetNode()) }
+
 // knows lists the voters and the live nodes.
-func (n node) knows() (names []string) {
+func (n node) knows() []string {
+	names := n.alive()
+	if n.keepsRegistry() {
+		names = append(names, n.GetRegistry().GetVoters()...)
+	}
 	for _, s := range n.GetShards() {
 		names = append(names, s.GetVoters()...)
 	}
+	return names
+}
+
+func (n node) alive() (names []string) {
 	for _, m := range n.GetMembers() {
 		if m.GetState() == "alive" {
 			names = append(names, m.GetNode())
@@ -106,6 +153,9 @@ func (n node) check() error {
 			return fmt.Errorf("shard %d has no leader", s.GetShard())
 		}
 	}
+	if n.keepsRegistry() && n.GetRegistry().GetLeader() == "" {
+		return errors.New("the registry has no leader")
+	}
 	for _, m := range n.GetModules() {
 		if !m.GetLoaded() {
 			return fmt.Errorf("module %.12s is not loaded: %s", m.GetDigest(), m.GetTrouble())
@@ -126,6 +176,9 @@ func (n node) leads() (count int) {
 func (all nodes) heads() map[uint32]uint64 {
 	heads := map[uint32]uint64{}
 	for _, n := range all {
+		if n.keepsRegistry() {
+			heads[registry] = max(heads[registry], n.GetRegistry().GetRegistrySeq())
+		}
 		for _, s := range n.GetShards() {
 			heads[s.GetShard()] = max(heads[s.GetShard()], s.GetShardSeq())
 		}
@@ -138,12 +191,15 @@ func (all nodes) agree(ctx context.Context, heads map[uint32]uint64) error {
 	type said struct{ node, hash string }
 	last := map[uint32]said{}
 	for _, n := range all {
+		if n.keepsRegistry() && n.GetRegistry().GetRegistrySeq() < heads[registry] {
+			return fmt.Errorf("%s catches up in the registry", n.GetNode())
+		}
 		for _, s := range n.GetShards() {
 			shard, seq := s.GetShard(), max(heads[s.GetShard()], 1)
 			if s.GetShardSeq() < seq {
 				return fmt.Errorf("%s catches up in shard %d", n.GetNode(), shard)
 			}
-			hash, err := n.hashAt(ctx, shard, seq)
+			hash, err := n.caller.HashAt(ctx, shard, seq)
 			if err != nil {
 				return fmt.Errorf("%s gives no hash of shard %d: %s", n.GetNode(), shard, err.Error()) // its journal may be a moment behind
 			}
@@ -167,19 +223,4 @@ func (n node) sums(name, label string) map[string]int64 {
 	return sums
 }
 
-// refusedSince finds rounds that failed by the cluster's fault. A leader that goes home
-// causes other refusals, which clients repeat.
-func (all nodes) refusedSince(before nodes) error {
-	for i, n := range all {
-		now, then := n.sums("edgereel_refusals_total", "code"), before[i].sums("edgereel_refusals_total", "code")
-		for _, code := range ownFaults {
-			if now[code] > then[code] {
-				return fmt.Errorf("%s has refused %d calls with %s", n.GetNode(), now[code]-then[code], code)
-			}
-		}
-		if now, then := n.sums("edgereel_incidents_total", "")[""], before[i].sums("edgereel_incidents_total", "")[""]; now > then {
-			return fmt.Errorf("%d game steps have failed on %s", now-then, n.GetNode())
-		}
-	}
-	return nil
-}
+func (n node) total(name string) int64 { return n.sums(name, "")[""] }

@@ -11,14 +11,19 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-func hashes(hash string) func(context.Context, uint32, uint64) (string, error) {
-	return func(context.Context, uint32, uint64) (string, error) { return hash, nil }
+// hashes is a node that gives one hash for every sequence.
+type hashes struct {
+	Caller
+
+	hash string
 }
+
+func (h hashes) HashAt(context.Context, uint32, uint64) (string, error) { return h.hash, nil }
 
 func healthy() (all nodes) {
 	voters := []string{"a", "b", "c"}
 	for _, name := range voters {
-		all = append(all, node{hashAt: hashes("same"), StatusResponse: &edgereelv1.StatusResponse{
+		all = append(all, node{caller: hashes{hash: "same"}, StatusResponse: &edgereelv1.StatusResponse{
 			Node: name, Version: "1", Shards: []*edgereelv1.ShardStatus{{Shard: 1, Leader: "a", ShardSeq: 9, Voters: voters}},
 		}})
 	}
@@ -56,7 +61,7 @@ func TestReasonsToStop(t *testing.T) {
 		{"no key provider of b", metric("key_provider_up", "provider", "transit", 0)},
 		{"b has refused 1 calls with internal", metric("refusals_total", "code", "internal", 1)},
 		{"2 game steps have failed", metric("incidents_total", "game", "x", 2)},
-		{"a and b differ", func(n *node) { n.hashAt = hashes("other") }},
+		{"a and b differ", func(n *node) { n.caller = hashes{hash: "other"} }},
 		{"b catches up", func(n *node) { n.Shards[0].ShardSeq = 8 }},
 		{"has no leader", func(n *node) { n.Shards[0].Leader = "" }},
 		{"has 2 voters", func(n *node) { n.Shards[0].Voters = []string{"a", "b"} }},
@@ -64,7 +69,7 @@ func TestReasonsToStop(t *testing.T) {
 	} {
 		all := healthy()
 		c.change(&all[1])
-		err := errors.Join(all.check(), all.agree(t.Context(), all.heads()), all.refusedSince(healthy()))
+		err := errors.Join(all.check(), all.agree(t.Context(), all.heads()), all.failedSince(healthy(), calmFaults))
 		if (err == nil) != (c.says == "") || err != nil && !strings.Contains(err.Error(), c.says) {
 			t.Errorf("got %v, want %q", err, c.says)
 		}
@@ -72,7 +77,7 @@ func TestReasonsToStop(t *testing.T) {
 }
 
 func TestOwnFaults_AreCodes(t *testing.T) {
-	for _, code := range ownFaults {
+	for _, code := range calmFaults {
 		if !slices.ContainsFunc(api.Codes(), func(c api.Code) bool { return c.Name == code }) {
 			t.Errorf("there is no code %s", code)
 		}
