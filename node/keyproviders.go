@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"time"
 
@@ -57,8 +58,13 @@ func watchKeyProviders(ctx context.Context, list func() ([]string, error), gauge
 func askKeyProviders(ctx context.Context, list func() ([]string, error), before map[string]error) map[string]error {
 	paths, unread := list()
 	files := secretfile.Probe(ctx, paths)
+	// One file that stays locked is enough to stop a start, so no provider counts as up then.
+	var locked error
 	for _, f := range files {
 		unread = errors.Join(unread, f.Err)
+		if f.Locked() {
+			locked = fmt.Errorf("%w %s: `edgereel node wrap` says why", secretfile.ErrLocked, f.Path)
+		}
 	}
 	now := map[string]error{}
 	if unread != nil { // no provider unwraps what cannot be read
@@ -67,7 +73,7 @@ func askKeyProviders(ctx context.Context, list func() ([]string, error), before 
 		}
 	}
 	for _, a := range secretfile.ByProvider(files) {
-		now[a.Provider.Name()] = cmp.Or(now[a.Provider.Name()], a.Err, unread)
+		now[a.Provider.Name()] = cmp.Or(now[a.Provider.Name()], a.Err, unread, locked)
 	}
 	return now
 }

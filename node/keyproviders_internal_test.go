@@ -1,9 +1,15 @@
 package node
 
 import (
+	"errors"
+	"fmt"
+	"io"
 	"log/slog"
 	"maps"
+	"net/http"
+	"net/http/httptest"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -55,4 +61,37 @@ func TestKeyProviders(t *testing.T) {
 		after(os.Rename(id+".away", id), map[string]bool{"age": true}, 3)
 		after(secretfile.Write(key, nil, ""), nil, 4)
 	})
+}
+
+// A file that was brought later may have fewer providers than the others. Alert, doctor and
+// upgrade take one provider that is up for a node that would start.
+func TestKeyProviders_OneLockedFileIsEnough(t *testing.T) {
+	var wrapped []byte // this transit keeps the one request that it gets
+	transit := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if path.Base(path.Dir(r.URL.Path)) == "encrypt" {
+			wrapped, _ = io.ReadAll(r.Body)
+			fmt.Fprint(w, `{"data": {"ciphertext": "vault:v1:x"}}`)
+		} else {
+			fmt.Fprintf(w, `{"data": %s}`, wrapped)
+		}
+	}))
+	defer transit.Close()
+	dir := t.TempDir()
+	own, brought, id, token := filepath.Join(dir, "own"), filepath.Join(dir, "brought"), filepath.Join(dir, "id"), filepath.Join(dir, "token")
+	err := errors.Join(os.WriteFile(token, []byte("t"), 0o600), os.WriteFile(own, nil, 0o600), secretfile.WriteWrapped(brought, nil, id))
+	_, rewrap := secretfile.Rewrap(t.Context(), []string{own}, secretfile.Transit{Address: transit.URL, Mount: "transit", Key: "k", TokenFile: token})
+	if err := errors.Join(err, rewrap); err != nil {
+		t.Fatal(err)
+	}
+	list := func() ([]string, error) { return []string{own, brought}, nil }
+	if now := askKeyProviders(t.Context(), list, nil); len(now) != 2 || now["age"] != nil || now["transit"] != nil {
+		t.Fatalf("with both providers: %v", now)
+	}
+	if err := os.Remove(id); err != nil {
+		t.Fatal(err)
+	}
+	now := askKeyProviders(t.Context(), list, nil)
+	if now["age"] == nil || now["transit"] == nil || !strings.Contains(now["transit"].Error(), brought) {
+		t.Errorf("the node would not start, and its providers say %v", now)
+	}
 }
