@@ -143,6 +143,9 @@ func Reload(ctx context.Context, path string, dryRun bool) (r Reloaded, _ error)
 		return r, fmt.Errorf("no node answers at addresses.admin (run this on its host; a new address needs a restart): %w", err)
 	}
 	defer response.Body.Close()
+	if response.StatusCode == http.StatusNotFound {
+		return r, fmt.Errorf("the node at %s is still starting: repeat this when it is ready (the first release has no reload: restart it)", cfg.Addresses.Admin)
+	}
 	text, err := io.ReadAll(io.LimitReader(response.Body, 1<<20))
 	if err != nil || json.Unmarshal(text, &r) != nil {
 		return r, fmt.Errorf("%s answers %.200q", cfg.Addresses.Admin, strings.TrimSpace(string(text)))
