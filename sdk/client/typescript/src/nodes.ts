@@ -39,6 +39,7 @@ export class Nodes {
   readonly #all: Ranked[];
   readonly #probe: (node: Node) => Promise<number>;
   readonly #now: () => number;
+  #stay = new AbortController();
   #home: Ranked | undefined;
   /** The node that was clearly nearer than home in the last survey. */
   #rival: Ranked | undefined;
@@ -50,6 +51,11 @@ export class Nodes {
     this.#all = nodes.map((node) => ({ ...node, roundTripMS: Infinity, failures: 0, leftUntilMS: 0 }));
     this.#probe = probe;
     this.#now = now;
+  }
+
+  /** Aborts when another node comes into use. */
+  get moved(): AbortSignal {
+    return this.#stay.signal;
   }
 
   /** Lists all nodes, the one to ask first and then its standby. In a round only a failure moves a player. */
@@ -67,7 +73,10 @@ export class Nodes {
       other.leftUntilMS = this.#now() + Math.min(2000 * 2 ** other.failures++, 60_000);
     }
     node.failures = node.leftUntilMS = 0;
+    if (node === this.inUse) return;
     this.inUse = node;
+    this.#stay.abort();
+    this.#stay = new AbortController();
   }
 
   /** Measures all nodes, or keeps the standby's connection open, where that is due. */

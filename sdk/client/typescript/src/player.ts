@@ -88,14 +88,13 @@ export class Player {
   /** Gives each operation of the wallet after a walletSeq once and in order, until the signal or a refusal. */
   async *changes(afterSeq: bigint, { signal }: Options = {}): AsyncGenerator<Applied<WalletChange> | NotApplied> {
     const ended = () => signal?.aborted || this.#closed.signal.aborted;
-    let [head, turn] = [this.#nodes.inUse, 0];
-    for (let failures = 0; !ended(); ) {
-      // A watch stays where it is answered until play moves.
-      if (head !== this.#nodes.inUse) [head, turn] = [this.#nodes.inUse, 0];
+    for (let { moved } = this.#nodes, turn = 0, failures = 0; !ended(); ) {
+      // A watch stays where it is answered until play moves. Then it ends at once: a frozen node would not end it.
+      if (moved.aborted) [moved, turn, failures] = [this.#nodes.moved, 0, 0];
       const order = this.#nodes.order(true);
       const node = order[turn % order.length] as Node;
       const request = { wallet: this.#config.wallet, afterSeq };
-      const read = await within(watchLimitMS, [signal, this.#closed.signal], async (limit) => {
+      const read = await within(watchLimitMS, [signal, this.#closed.signal, moved], async (limit) => {
         if (failures > 0) await first([], Math.min(250 * failures, 5000), limit);
         return this.#send(node, "WatchWallet", request, limit);
       });

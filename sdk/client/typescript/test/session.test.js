@@ -32,10 +32,10 @@ function scripted(t, openRound) {
       return answer({ step, roundOpen: Boolean(openRound), ...openRound });
     },
   };
-  const fetch = async (url, { body }) => {
+  const fetch = async (url, { body, signal }) => {
     const procedure = url.split("/").pop();
     const deliver = (changed) => serve[procedure]({ ...JSON.parse(body), ...changed });
-    return s.next[procedure]?.shift()?.(deliver) ?? deliver();
+    return s.next[procedure]?.shift()?.(deliver, { url, body, signal }) ?? deliver();
   };
   const nodes = [..."ab"].map((name) => ({ name, region: name, url: `https://${name}.invalid` }));
   s.player = new Player({ nodes, wallet: "w", token: "t", fetch, patienceMS: 10_000 });
@@ -102,6 +102,32 @@ test("reading the wallet does not move a round", async (t) => {
   await s.player.wallet();
   await session.play({ action: 1 });
   assert.equal(s.player.node, "b");
+});
+
+test("a watch at a silent node follows play at once", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] }); // no limit and no pause ever ends
+  const s = scripted(t);
+  const session = await s.sit();
+  const watches = [];
+  const hang = (_, { url, body, signal }) =>
+    new Promise((resolve, reject) => {
+      watches.push({ at: `${new URL(url).host} after ${JSON.parse(body).afterSeq}`, signal, resolve });
+      signal.addEventListener("abort", () => reject(signal.reason));
+    });
+  const waiting = async () => {
+    await new Promise(setImmediate);
+    return watches.filter(({ signal }) => !signal.aborted).map(({ at }) => at);
+  };
+  s.next.WatchWallet = [hang, hang];
+  const change = s.player.changes(7n).next();
+  await session.play(spin);
+  assert.deepEqual([await waiting(), watches.length], [["a.invalid after 7"], 1]);
+
+  s.next.Play = [lose];
+  await session.play(spin);
+  assert.deepEqual(await waiting(), ["b.invalid after 7"]);
+  watches[1].resolve(answer({ changes: [{ walletSeq: "8" }] }));
+  assert.equal((await change).value.value.walletSeq, 8n);
 });
 
 test("a page that cannot check seeds is told so before it plays", (t) => {
