@@ -148,7 +148,7 @@ func TestGroup_RefusalOfAnotherTerm(t *testing.T) {
 			to := raft.ServerID(old.name)
 			return old.group.isRaftLeader() || next.group.raft.LeadershipTransferToServer(to, raft.ServerAddress(to)).Error() == nil
 		})
-		eventually(t, "the old leader leads", time.Minute, old.group.rules)
+		eventually(t, "the old leader leads", time.Minute, old.group.isRaftLeader)
 		close(thaw)
 		var failed *Error
 		if err := <-answered; !errors.As(err, &failed) || failed.Effect != wallet.NotAppliedRetryable {
