@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/quic-go/quic-go"
+	"github.com/quic-go/quic-go/http3"
 	"github.com/quic-go/webtransport-go"
 )
 
@@ -86,6 +87,27 @@ func TestBrowsers_Close(t *testing.T) {
 func TestBrowsers_OneSessionOnAConnection(t *testing.T) {
 	if got := serveBrowsers(t, time.Minute).open(2); got != 1 {
 		t.Errorf("%d sessions share a connection", got)
+	}
+}
+
+// Safari refuses a server that leaves one of them out, and no test here runs Safari.
+func TestBrowsers_AnnouncesFlowControl(t *testing.T) {
+	conn, err := serveBrowsers(t, time.Minute).connect()
+	if err != nil {
+		t.Fatal(err)
+	}
+	client := (&http3.Transport{EnableDatagrams: true}).NewClientConn(conn)
+	select {
+	case <-client.ReceivedSettings():
+	case <-testContext(t).Done():
+		t.Fatal("no SETTINGS came")
+	}
+	for name, id := range map[string]uint64{
+		"WT_INITIAL_MAX_DATA": 0x2b61, "WT_INITIAL_MAX_STREAMS_UNI": 0x2b64, "WT_INITIAL_MAX_STREAMS_BIDI": 0x2b65,
+	} {
+		if client.Settings().Other[id] == 0 {
+			t.Errorf("%s is missing or 0", name)
+		}
 	}
 }
 
