@@ -34,8 +34,11 @@ export function Chart({ title, points }: { title: string; points: [timeMS: numbe
     );
     const resized = new ResizeObserver(() => made.setSize({ width: element.clientWidth, height }));
     resized.observe(element);
+    const dark = matchMedia("(prefers-color-scheme: dark)");
+    dark.onchange = () => made.redraw(false);
     setPlot(made);
     return () => {
+      dark.onchange = null;
       resized.disconnect();
       made.destroy();
     };

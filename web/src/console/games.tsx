@@ -73,6 +73,8 @@ export function Games({ api }: { api: Api }) {
   const { releases, modes } = value;
   const gap = modes.find((m) => m.gap)?.gap;
   const [judged, outside] = [modes.filter((m) => m.band !== undefined), modes.filter((m) => m.outside)];
+  // Not by rounds: rows would change places while they are read.
+  const weight = (m: (typeof modes)[number]) => Number(m.outside) + Number(m.band !== undefined) + Math.sign(m.rounds);
   return (
     <>
       <Claim
@@ -86,16 +88,13 @@ export function Games({ api }: { api: Api }) {
       <h2>Return to player</h2>
       <Table
         label="Return to player"
-        head={["Release", "Mode", "#Declared", "#Live", "#Band", "Verdict", "#Rounds", "#Incidents"]}
+        head={["Release", "Mode", "Verdict", "#Declared", "#Live", "#Band", "#Rounds", "#Incidents"]}
         rows={modes
-          .toSorted((a, b) => Math.sign(b.rounds) - Math.sign(a.rounds))
+          .toSorted((a, b) => weight(b) - weight(a))
           .map((m) => [
             `${m.release} ${m.name}`,
             m.release,
             m.name,
-            percent(m.rtp),
-            m.rounds > 0 ? percent(m.live) : "–",
-            m.band === undefined ? "–" : `± ${percent(m.band)}`,
             m.band === undefined ? (
               <State tone="none">{m.rounds < leastRounds ? "too few rounds" : "no deviation known"}</State>
             ) : (
@@ -103,6 +102,9 @@ export function Games({ api }: { api: Api }) {
                 {m.outside ? "outside" : "inside"}
               </State>
             ),
+            percent(m.rtp),
+            m.rounds > 0 ? percent(m.live) : "–",
+            m.band === undefined ? "–" : `± ${percent(m.band)}`,
             count(m.rounds),
             count(m.incidents),
           ])}

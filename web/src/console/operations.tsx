@@ -99,29 +99,29 @@ export function Operations({ api }: { api: Api }) {
       <h2>Traces</h2>
       <Table
         label="Traces"
-        head={["UTC", "Trace", ...spanNames.map((name) => `#${name}, ms`)]}
+        head={["UTC", ...spanNames.map((name) => `#${name}, ms`), "Trace"]}
         empty="While this page is open, each node traces one request a second."
         rows={traces.slice(0, 8).map(([trace, all]) => [
           trace,
           clock(Number(all[0]?.startUs) / 1000),
-          <code>{trace}</code>,
           ...spanNames.map((name) => {
             const span = all.find((s) => s.name === name);
             return span ? (Number(span.durationUs) / 1000).toFixed(2) : "–";
           }),
+          <code>{trace}</code>,
         ])}
       />
       <h2>Events</h2>
       <Table
         label="Events"
-        head={["UTC", "Node", "Event", "About"]}
+        head={["UTC", "Event", "Node", "About"]}
         rows={events
           .slice(0, 100)
           .map((e, i) => [
             i,
             moment(e.timeMs),
-            e.node,
             <State tone={e.level === "INFO" ? "none" : "held"}>{e.message}</State>,
+            e.node,
             e.about,
           ])}
       />

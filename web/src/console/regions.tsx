@@ -8,6 +8,8 @@ import { leftOut } from "./coverage";
 import type { StatusResponse } from "./schema";
 
 const promise = "Any one region may die";
+/** So many nodes are seen without scrolling. */
+const inSight = 10;
 
 function nodesOf(api: Api, answers: StatusResponse[]) {
   const members = answers.flatMap((answer) => answer.members);
@@ -81,6 +83,7 @@ export function Regions({ api }: { api: Api }) {
     return [led.length < shards.length ? "held" : "good", "Every shard keeps its majority without any one region."];
   };
   const [tone, finding] = verdict();
+  const listed = nodes.length > inSight ? nodes.toSorted((a, b) => Number(!b.own) - Number(!a.own)) : nodes;
   const roundTrip = (from: string, to: string) => {
     const probes = answers
       .filter((a) => a.region === from)
@@ -111,7 +114,7 @@ export function Regions({ api }: { api: Api }) {
       <Table
         label="Nodes"
         head={["Node", "State", ...(running ? ["Process"] : []), "Region", "Leads shards", "Version"]}
-        rows={nodes.map(({ name, region, own, up, version }) => [
+        rows={listed.map(({ name, region, own, up, version }) => [
           name,
           name,
           <State tone={own ? "good" : up || error ? "none" : "held"}>

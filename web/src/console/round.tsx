@@ -39,7 +39,8 @@ export function Round({ api, wallet, line }: { api: Api; wallet: string; line: S
     );
     if (mismatches.length > 0) return ["act", mismatches.map((m) => `Sequence ${m.shardSeq}: ${m.detail}.`).join(" ")];
     if (replayed === "0") return ["none", "These entries hold no game step."];
-    return ["good", `${keeper.node} played sequences ${fromSeq} to ${toSeq} again, with the same result.`];
+    const span = fromSeq === toSeq ? `sequence ${count(toSeq)}` : `sequences ${count(fromSeq)} to ${count(toSeq)}`;
+    return ["good", `${keeper.node} played ${span} again, with the same result.`];
   };
   return (
     <>

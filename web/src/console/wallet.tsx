@@ -27,15 +27,15 @@ export function Wallet({ api, wallet }: { api: Api; wallet: string }) {
       </p>
       <Table
         label="Ledger entries"
-        head={["#Entry", "UTC", "Kind", "#Change", "#Balance", "#Held", "Game", "Reference"]}
+        head={["#Entry", "Kind", "#Change", "#Balance", "#Held", "UTC", "Game", "Reference"]}
         rows={page.lines.map((line) => [
           line.walletSeq,
           count(line.walletSeq),
-          moment(line.timeMs),
           line.kind,
           amount(line.changeMinor, page),
           amount(line.balanceMinor, page),
           amount(line.heldMinor, page),
+          moment(line.timeMs),
           line.game,
           line.round ? (
             <button type="button" class="link" onClick={() => setChosen(line)}>

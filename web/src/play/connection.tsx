@@ -40,7 +40,7 @@ export function Gaps({ seat }: { seat: Seat }) {
         rows={seat.gaps.map(({ atMS, from, to, tookMS }) => [
           atMS,
           clock(atMS),
-          from === to ? to : `→ ${to}`,
+          from === to ? to : `moved to ${to}`,
           count(Math.round(tookMS)),
         ])}
       />
@@ -56,9 +56,11 @@ export function Regions({ seat, nodes }: { seat: Seat; nodes: Node[] }) {
     <>
       <h2>Lose a region</h2>
       <p class="quiet">
-        {2 * running.length > nodes.length
-          ? "Start Autoplay, then kill the region that serves you."
-          : "No majority is left, so play waits. Start a region."}
+        {running.length === nodes.length
+          ? "Start Autoplay, then kill your region."
+          : 2 * running.length > nodes.length
+            ? "A region is down, and play goes on."
+            : "No majority: play waits. Start a region."}
       </p>
       <Table
         label="Regions"

@@ -27,7 +27,7 @@ export function Lobby({ games }: { games: Game[] }) {
               </span>
               <b>{game.name || game.id}</b>
               <span class="quiet">
-                RTP {percent(game.rtp)} · up to {count(game.modes[0]?.maxWinX ?? 0n)} ×
+                RTP {percent(game.rtp)} · <span class="whole">up to {count(game.modes[0]?.maxWinX ?? 0n)} ×</span>
               </span>
             </a>
           </li>

@@ -78,6 +78,9 @@ export class Seat {
       result = await session.settle();
     }
     const tookMS = performance.now() - beganMS;
+    // For the browser's own tools and for observers. Entries would pile up in a long session.
+    performance.measure("step", { start: beganMS, duration: tookMS });
+    performance.clearMeasures("step");
     if (tookMS > gapMS || from !== this.player.node) {
       this.gaps = [{ atMS: Date.now(), tookMS, from, to: this.player.node }, ...this.gaps].slice(0, kept);
     }

@@ -110,7 +110,8 @@ export function Slot({ seat, game, session }: { seat: Seat; game: Game; session:
       {shown && !grid && <pre>{shown.text.slice(0, 1000)}</pre>}
       <p role="status" class={outcome.won ? "outcome won" : "outcome"}>
         {outcome.text}
-        {outcome.text && shown?.feature && <small> · {shown.feature}</small>}
+        {/* Preact writes an empty text anew at each render, and a screen reader may then repeat the result. */}
+        {outcome.text && shown?.feature ? <small> · {shown.feature}</small> : null}
       </p>
       <div class="controls" onClickCapture={dropStrayClick}>
         <p class="balance">
