@@ -81,6 +81,15 @@ export async function audit(page, name) {
   }
 }
 
+/** Holds a time that a page shows, with or without its date, to UTC and 24 h. The tab's own zone is another. */
+export function isUTC(shown, fromMS, toMS = Date.now()) {
+  assert.match(shown, /^(\d{4}-\d\d-\d\d )?\d\d:\d\d:\d\d$/);
+  for (let ms = fromMS - (fromMS % 1000); ms <= toMS; ms += 1000) {
+    if (new Date(ms).toISOString().slice(0, 19).replace("T", " ").endsWith(shown)) return;
+  }
+  assert.fail(`${shown} is not between ${new Date(fromMS).toISOString()} and ${new Date(toMS).toISOString()}`);
+}
+
 export const button = (page, name) => page.getByRole("button", { name, exact: true });
 export const sees = (page, text) => page.getByText(text).first().waitFor();
 export const rows = (page, name) => page.getByRole("region", { name, exact: true }).locator("tbody tr");

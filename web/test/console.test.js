@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { audit, button, demo, hash, nodes, operate, origin, rows, sees, tab } from "./browser.js";
+import { audit, button, demo, hash, isUTC, nodes, operate, origin, rows, sees, tab } from "./browser.js";
 
 const evidence = {
   Regions: /3 of 3 shards have a leader/,
@@ -33,6 +33,18 @@ test("dev gives nothing away without its key", async () => {
     assert.equal((await fetch(`${origin}/dev/${path}`, { method: "POST" })).status, 403);
 });
 
+test("a ledger entry has its time in UTC", async (t) => {
+  const page = await tab(t, { locale: "en-US" });
+  const [{ wallet }, transactionId, paidMS] = [demo.players[2], crypto.randomUUID(), Date.now()];
+  await operate("Deposit", { wallet, transactionId, amountMinor: 1, currency: "EUR" });
+  await page.goto(`${origin}/console${hash}`);
+  await go(page, "Money");
+  await go(page, demo.players[2].player);
+  const entry = rows(page, "Ledger entries").filter({ hasText: transactionId });
+  isUTC(await entry.getByText(/\d:\d\d/).innerText(), paidMS);
+  assert.equal(await page.evaluate("new Date().getTimezoneOffset()"), -330);
+});
+
 test("50 nodes stay usable", async (t) => {
   // The answer of one real node comes back under fifty names.
   const many = Array.from({ length: 50 }, (_, i) => ({
@@ -50,7 +62,9 @@ test("50 nodes stay usable", async (t) => {
   const page = await tab(t);
   let real;
   await page.route("**/nodes.json", (route) => route.fulfill({ json: { dev: true, cluster: "large", nodes: many } }));
+  let silent;
   await page.route("**/many/**", async (route) => {
+    if (route.request().url().includes(`/many/${silent}/`)) return route.abort();
     real ??= route
       .fetch({ url: `${nodes[0].url}/edgereel.v1.ClusterService/Status` })
       .then((response) => response.json());
@@ -67,15 +81,23 @@ test("50 nodes stay usable", async (t) => {
   t.diagnostic(`50 nodes shown after ${await page.evaluate("Math.round(performance.now())")} ms`);
   assert.equal(await rows(page, "Round trips").count(), 10);
   if (process.env.EDGEREEL_LONG) await audit(page, "fifty");
+  silent = 42;
+  await rows(page, "Nodes").first().getByText("node-42").waitFor();
   await page.unrouteAll({ behavior: "ignoreErrors" });
 });
 
 test("every page shows its evidence, also after a kill", async (t) => {
   const page = await tab(t);
   const visit = async (when) => {
-    for (const [name, text] of Object.entries(evidence)) {
-      await go(page, name);
+    const took = [];
+    const timed = async (name, click, text) => {
+      const beganMS = performance.now();
+      await click();
       await sees(page, text);
+      took.push(`${name} ${Math.round(performance.now() - beganMS)} ms`);
+    };
+    for (const [name, text] of Object.entries(evidence)) {
+      await timed(name, () => go(page, name), text);
       for (let n = 0; name === "Operations" && (await rows(page, "Traces").count()) === 0; n++) {
         assert.ok(n < 10_000, "no trace is shown");
         await operate("Deposit", {
@@ -87,13 +109,13 @@ test("every page shows its evidence, also after a kill", async (t) => {
       }
       if (name === "Money") {
         await sees(page, /^Reconciled/);
-        await rows(page, "Ledger entries").getByRole("button").first().click();
-        await button(page, "Replay").click();
-        await sees(page, "with the same result");
+        await timed("a round", () => rows(page, "Ledger entries").getByRole("button").first().click(), "its steps");
+        await timed("its replay", () => button(page, "Replay").click(), "with the same result");
       }
       assert.equal(await page.locator(".act").count(), 0, "nobody has to act");
       await audit(page, `${name}-${when}`);
     }
+    t.diagnostic(`${process.env.EDGEREEL_ROUNDS} rounds, ${when}, from click to evidence: ${took.join(", ")}`);
     await go(page, "Regions");
   };
   await page.goto(`${origin}/console${hash}`);

@@ -6,6 +6,7 @@ import {
   audit,
   button,
   demo,
+  isUTC,
   link,
   nodes,
   operate,
@@ -32,6 +33,69 @@ async function balanceIsLedgers(page, wallet) {
   const { balanceMinor } = (await operate("GetWallet", { wallet })).wallet;
   assert.equal((await page.locator(".balance b").innerText()).replace(/\D/g, ""), balanceMinor);
 }
+
+/** Counts the different pictures that the reels show in ten frames. */
+const pictures = (page) =>
+  page.evaluate(async () => {
+    const seen = new Set();
+    await new Promise(requestAnimationFrame);
+    for (let i = 0; i < 10; i++) {
+      await new Promise(requestAnimationFrame);
+      seen.add(document.querySelector("canvas").toDataURL());
+    }
+    return seen.size;
+  });
+
+/** Seats a player whose answers pass through `change`. */
+async function sitBehind(page, change) {
+  await page.addInitScript("delete self.WebTransport");
+  await page.route("**/edgereel.v1.PlayerService/Play", async (route) => {
+    const response = await route.fetch();
+    await route.fulfill({ response, json: await change(await response.json()) });
+  });
+  const { wallet, token } = demo.players[2];
+  await sit(page, `${link}&wallet=${wallet}&token=${token}`, "Harbor Lines");
+  await button(page, "Spin").waitFor();
+}
+
+test("each result is spoken, and only a return above the stake is a win", async (t) => {
+  const page = await tab(t, { reducedMotion: "reduce" });
+  let roundWinMinor;
+  await sitBehind(page, (played) => ({ ...played, roundWinMinor }));
+  // A screen reader speaks what changes in a live region that was there before.
+  await page.getByRole("status").evaluate((region) => {
+    self.spoken = [];
+    const listen = () => region.textContent && self.spoken.push([region.textContent, region.matches(".won")]);
+    new MutationObserver(listen).observe(region, { subtree: true, childList: true, characterData: true });
+  });
+  for (roundWinMinor of ["0", "0", "1", "2500"]) await spin(page);
+  const stake = await page.getByLabel("Stake").locator(":checked").innerText();
+  assert.deepEqual(await page.evaluate("spoken"), [
+    ["No win", false],
+    ["No win", false],
+    [`0.01 EUR of ${stake} EUR came back`, false],
+    ["Won 25.00 EUR", true],
+  ]);
+  await page.unrouteAll({ behavior: "ignoreErrors" });
+});
+
+test("reels do not turn under reduced motion", async (t) => {
+  const page = await tab(t, { viewport: { width: 390, height: 800 } });
+  let seen;
+  // The answer waits for the frames, so a slow machine sees as many as a fast one.
+  await sitBehind(page, async (played) => {
+    seen ??= pictures(page);
+    await seen;
+    return played;
+  });
+  for (const reducedMotion of ["no-preference", "reduce"]) {
+    await page.emulateMedia({ reducedMotion });
+    seen = undefined;
+    await spin(page);
+    assert.equal((await seen) === 1, reducedMotion === "reduce", `${await seen} pictures with ${reducedMotion}`);
+  }
+  await page.unrouteAll({ behavior: "ignoreErrors" });
+});
 
 test("a round with a choice is played and verified", async (t) => {
   const page = await tab(t, { reducedMotion: "reduce" });
@@ -160,8 +224,45 @@ for (const when of ["from the start", "half way"]) {
   });
 }
 
+/** Kills a region while Autoplay runs, and describes the longest time between two acknowledged spins. */
+async function killInAutoplay(page, region) {
+  await page.evaluate(() => {
+    self.steps = [];
+    new PerformanceObserver((list) => self.steps.push(...list.getEntriesByName("step"))).observe({ type: "measure" });
+  });
+  await button(page, "Autoplay").click();
+  await page.waitForFunction(() => self.steps.length > 0);
+  await button(page, `Kill ${region}`).click();
+  // While reels turn, a failover would go unseen. So the kill is aimed at the end of Autoplay's
+  // pause of 500 ms. Only the figure depends on how well that hits, and it says so.
+  const killMS = await button(page, `Really kill ${region}`).evaluate(async (kill) => {
+    const spin = document.querySelector(".spin");
+    await new Promise((stopped) =>
+      new MutationObserver(() => spin.ariaDisabled === "false" && stopped()).observe(spin, { attributes: true }),
+    );
+    await new Promise((aimed) => setTimeout(aimed, 450));
+    kill.click();
+    return performance.now();
+  });
+  await page.waitForFunction((killMS) => self.steps.filter((s) => s.startTime > killMS).length >= 3, killMS);
+  await button(page, /^Stop/).click();
+
+  const steps = await page.evaluate("steps.map((s) => ({ sentMS: s.startTime, ackMS: s.startTime + s.duration }))");
+  const [longest] = steps
+    .map(({ sentMS, ackMS }, i) => ({ ackMS, waitMS: ackMS - sentMS, gapMS: ackMS - steps[i - 1]?.ackMS }))
+    .filter(({ ackMS }) => ackMS > killMS)
+    .sort((a, b) => b.gapMS - a.gapMS);
+  const [gapMS, waitMS] = [Math.round(longest.gapMS), Math.round(longest.waitMS)];
+  const leadMS = Math.round(steps.find(({ sentMS }) => sentMS > killMS).sentMS - killMS);
+  return (
+    `longest time between acknowledged spins over the kill of ${region}: ${gapMS} ms, ` +
+    `of which ${gapMS - waitMS} ms are the page's own reels and pause and ${waitMS} ms the wait for the cluster; ` +
+    `from the click on Kill to the next spin: ${leadMS} ms`
+  );
+}
+
 test("play goes on when the player's region is killed", async (t) => {
-  const page = await tab(t);
+  const [page, beganMS] = [await tab(t), Date.now()];
   const { wallet } = demo.players[0];
   const deposit = (amountMinor) =>
     operate("Deposit", { wallet, transactionId: crypto.randomUUID(), amountMinor, currency: "EUR" });
@@ -188,17 +289,20 @@ test("play goes on when the player's region is killed", async (t) => {
   t.diagnostic(`${frames.filter((ms) => ms <= 20).length} of ${frames.length} frames within 20 ms`);
 
   const { region } = nodes.find(({ name }) => name === node);
-  await button(page, `Kill ${region}`).click();
-  await Promise.all([page.waitForResponse("**/dev/kill/*"), button(page, `Really kill ${region}`).click()]);
-  const [after] = await Promise.all([spin(page), deposit(202)]);
-  t.diagnostic(`the spin after the kill of ${node} took ${after.tookMS} ms`);
-  assert.notEqual(after.node, node);
+  const [figure] = await Promise.all([
+    killInAutoplay(page, region),
+    page.waitForResponse("**/dev/kill/*").then(() => deposit(202)),
+  ]);
+  t.diagnostic(figure);
+  assert.notEqual((await spin(page)).node, node);
   await ontoStream(page);
+  const paidMS = Date.now();
   await deposit(303);
 
   await rows(page, "Payments").getByText("3.03").waitFor();
+  isUTC(await rows(page, "Payments").locator("td").first().innerText(), paidMS);
   assert.deepEqual(await rows(page, "Payments").locator(".figure").allInnerTexts(), ["3.03", "2.02", "1.01"]);
-  assert.ok((await rows(page, "Gaps").count()) > 0);
+  isUTC(await rows(page, "Gaps").locator("td").first().innerText(), beganMS);
   const { sessions } = (await operate("GetWallet", { wallet })).wallet;
   assert.equal(
     await rows(page, "Your rounds").count(),
@@ -207,6 +311,10 @@ test("play goes on when the player's region is killed", async (t) => {
   await balanceIsLedgers(page, wallet);
   assert.match(await verifyNewest(page), /^Verified/);
   await audit(page, "slot");
+  await page.getByRole("link", { name: "Lobby" }).click();
+  await sees(page, "Choose a game");
+  await audit(page, "lobby-killed");
+  await page.getByRole("link", { name: "Harbor Lines" }).click();
   await button(page, `Start ${region}`).click();
   await button(page, `Kill ${region}`).waitFor();
 });
