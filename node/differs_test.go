@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -141,4 +142,52 @@ func replicaDiffers(t *testing.T, damaged bool) {
 	if _, err := os.Stat(filepath.Join(c.configs[differing].Data, "journal", "00000002")); err != nil {
 		t.Errorf("the files of the copy that differed are gone: %v", err)
 	}
+}
+
+// stuckDisk takes no entry that holds a word, until it is freed.
+type stuckDisk struct {
+	storage.GroupLog
+	freed context.Context
+}
+
+func (d stuckDisk) StoreLogs(logs []*raft.Log) error {
+	if slices.ContainsFunc(logs, func(l *raft.Log) bool { return bytes.Contains(l.Data, []byte("stuck")) }) {
+		<-d.freed.Done()
+	}
+	return d.GroupLog.StoreLogs(logs)
+}
+
+func (d stuckDisk) StoreLog(l *raft.Log) error { return d.StoreLogs([]*raft.Log{l}) }
+
+// A replica that stands still while its leader commits is named by status, metric and log.
+func TestReplicaStandsStill(t *testing.T) {
+	t.Parallel()
+	const shard, still = 1, 2
+	freed, free := context.WithCancel(t.Context())
+	defer free()
+	c := newClusterOn(t, func(*config.Config) {}, func(i int, logs storage.GroupLog) storage.GroupLog {
+		if i == still {
+			return stuckDisk{logs, freed}
+		}
+		return logs
+	})
+	p := c.newPlayer(t, "ann", "eu-west", 100)
+	ops := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
+	eventually(t, "deposit", func(ctx context.Context) (*edgereelv1.CashResponse, error) {
+		return ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: "stuck", AmountMinor: 1, Currency: "EUR"})
+	})
+	await := func(stands bool, logged string) {
+		t.Helper()
+		eventually(t, logged, func(ctx context.Context) (*edgereelv1.ShardStatus, error) {
+			s, err := c.standsAt(ctx, still, shard)
+			behind := c.scrape(t, still)[`edgereel_replica_still_operations{shard="1"}`]
+			if err == nil && (strings.Contains(s.GetTrouble(), "stands still") != stands || (behind > 0) != stands || !strings.Contains(c.logs[still].String(), logged)) {
+				err = fmt.Errorf("trouble %q, %v operations behind", s.GetTrouble(), behind)
+			}
+			return s, err
+		})
+	}
+	await(true, "a replica stands still while its leader commits")
+	free()
+	await(false, "a replica moves again")
 }
