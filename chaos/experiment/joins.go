@@ -13,7 +13,6 @@ import (
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/trust"
-	"github.com/edgereel/edgereel/node/config"
 )
 
 // joinLimit is enough for the others to notice that a node has ended.
@@ -22,32 +21,22 @@ const joinLimit = 30 * time.Second
 // successor is an empty host that has joined in the place of a node.
 type successor struct {
 	in *spawned
-	// folder and cfg are the node's.
-	folder string
-	cfg    config.Config
-	token  string
-}
-
-func (in *spawned) folderOf(node string) (string, config.Config, error) {
-	data, err := in.cluster.Dir(node)
-	if err != nil {
-		return "", config.Config{}, err
-	}
-	cfg, err := config.LoadWith(filepath.Join(filepath.Dir(data), "node.yaml"), nil)
-	return filepath.Dir(data), cfg, err
+	// host is the node as it is configured, in the folder that it has.
+	host  trust.Host
+	token string
 }
 
 func (in *spawned) newSuccessor(ctx context.Context, nodes []string) (s *successor, err error) {
 	if len(nodes) != 1 {
 		return nil, fmt.Errorf("one node is replaced at a time, not %q", nodes)
 	}
-	s = &successor{in: in}
-	s.folder, s.cfg, err = in.folderOf(nodes[0])
+	folder, cfg, err := in.cluster.NodeConfig(nodes[0])
 	if err = errors.Join(err, in.killAll(ctx, nodes)); err != nil {
 		return nil, err
 	}
+	s = &successor{in: in, host: trust.Host{Folder: folder, Cluster: cfg.Cluster, Node: cfg.Node, Listen: cfg.Addresses.Public, Admin: cfg.Addresses.Admin}}
 	invite := &edgereelv1.InviteRequest{TtlSeconds: 600, Invitation: &edgereelv1.Invitation{
-		Node: s.cfg.Node, Region: s.cfg.Region, Role: string(s.cfg.Roles[len(s.cfg.Roles)-1]), Address: s.cfg.Self().Public,
+		Node: cfg.Node, Region: cfg.Region, Role: string(cfg.Roles[len(cfg.Roles)-1]), Address: cfg.Self().Public,
 	}}
 	err = s.ask(ctx, in.run.token, func(n *client.NodeCaller) error {
 		res, err := n.Invite(ctx, invite)
@@ -55,7 +44,7 @@ func (in *spawned) newSuccessor(ctx context.Context, nodes []string) (s *success
 		return err
 	})
 	if err == nil {
-		err = s.join(ctx, s.folder+".new")
+		err = s.join(ctx, s.host.Folder+".new")
 	}
 	return s, err
 }
@@ -64,7 +53,7 @@ func (in *spawned) newSuccessor(ctx context.Context, nodes []string) (s *success
 func (s *successor) ask(ctx context.Context, token string, call func(*client.NodeCaller) error) error {
 	ctx, cancel := context.WithTimeout(ctx, joinLimit)
 	defer cancel()
-	others := slices.DeleteFunc(s.in.cluster.Names(), func(name string) bool { return name == s.cfg.Node })
+	others := slices.DeleteFunc(s.in.cluster.Names(), func(name string) bool { return name == s.host.Node })
 	for i := 0; len(others) > 0; i++ {
 		n, err := s.in.run.client.Node(others[i%len(others)], token)
 		if err == nil {
@@ -78,7 +67,8 @@ func (s *successor) ask(ctx context.Context, token string, call func(*client.Nod
 }
 
 func (s *successor) join(ctx context.Context, folder string) error {
-	host := trust.Host{Folder: folder, Cluster: s.cfg.Cluster, Node: s.cfg.Node, Listen: s.cfg.Addresses.Public, Admin: s.cfg.Addresses.Admin}
+	host := s.host
+	host.Folder = folder
 	_, err := host.Join(func(req *edgereelv1.JoinRequest) (res *edgereelv1.JoinResponse, err error) {
 		err = s.ask(ctx, s.token, func(n *client.NodeCaller) (err error) {
 			res, err = n.Join(ctx, req)
@@ -91,16 +81,16 @@ func (s *successor) join(ctx context.Context, folder string) error {
 
 // start runs the new host where the node was, and waits until it is admitted.
 func (s *successor) start(ctx context.Context) error {
-	err := errors.Join(s.in.killAll(ctx, []string{s.cfg.Node}),
-		os.Rename(filepath.Join(s.folder, "node.log"), filepath.Join(s.folder+".new", "node.log")),
-		os.RemoveAll(s.folder), os.Rename(s.folder+".new", s.folder), s.in.cluster.Start(s.cfg.Node))
+	err := errors.Join(s.in.killAll(ctx, []string{s.host.Node}),
+		os.Rename(filepath.Join(s.host.Folder, "node.log"), filepath.Join(s.host.Folder+".new", "node.log")),
+		os.RemoveAll(s.host.Folder), os.Rename(s.host.Folder+".new", s.host.Folder), s.in.cluster.Start(s.host.Node))
 	if err != nil {
 		return err
 	}
 	return s.ask(ctx, s.in.run.token, func(n *client.NodeCaller) error {
 		res, err := n.GetTrust(ctx, &edgereelv1.GetTrustRequest{})
 		if len(res.GetInvitations()) > 0 {
-			return fmt.Errorf("%s is not admitted", s.cfg.Node)
+			return fmt.Errorf("%s is not admitted", s.host.Node)
 		}
 		return err
 	})
@@ -112,9 +102,9 @@ func makeJoinTwice(in *spawned, ctx context.Context, _ scenario.Injection, nodes
 		return effect{}, err
 	}
 	made := effect{heal: s.start}
-	switch err := s.join(ctx, s.folder+".second"); {
+	switch err := s.join(ctx, s.host.Folder+".second"); {
 	case err == nil:
-		made.watch = func(context.Context) string { return "a second host has joined with the token of " + s.cfg.Node }
+		made.watch = func(context.Context) string { return "a second host has joined with the token of " + s.host.Node }
 	case client.CodeOf(err) != "invitation_ended":
 		return made, err
 	default:
@@ -129,9 +119,9 @@ func makeReplacedNode(in *spawned, ctx context.Context, _ scenario.Injection, no
 		return effect{}, err
 	}
 	return effect{heal: s.start, watch: func(ctx context.Context) string {
-		if in.cluster.Ready(ctx, s.cfg.Node) {
-			return s.cfg.Node + " serves after it was replaced"
+		if in.cluster.Ready(ctx, s.host.Node) {
+			return s.host.Node + " serves after it was replaced"
 		}
 		return ""
-	}}, in.cluster.Start(s.cfg.Node)
+	}}, in.cluster.Start(s.host.Node)
 }

@@ -19,7 +19,7 @@ func makeKeyServiceDown(in *spawned, ctx context.Context, i scenario.Injection, 
 	service := httptest.NewServer(http.HandlerFunc(standInTransit))
 	defer service.Close()
 	for _, name := range nodes {
-		folder, cfg, err := in.folderOf(name)
+		folder, cfg, err := in.cluster.NodeConfig(name)
 		if err != nil {
 			return effect{}, err
 		}

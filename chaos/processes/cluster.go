@@ -170,6 +170,16 @@ func (c *Cluster) Dir(name string) (string, error) {
 	return filepath.Join(m.dir, "data"), nil
 }
 
+// NodeConfig reads a node's node.yaml, and gives the folder that it lies in.
+func (c *Cluster) NodeConfig(name string) (folder string, cfg config.Config, err error) {
+	m, err := c.member(name)
+	if err != nil {
+		return "", cfg, err
+	}
+	cfg, err = config.LoadWith(filepath.Join(m.dir, "node.yaml"), nil)
+	return m.dir, cfg, err
+}
+
 // Admin is where a node's metrics, health and hooks are.
 func (c *Cluster) Admin(name string) (string, error) {
 	m, err := c.member(name)
