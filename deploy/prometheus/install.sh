@@ -1,14 +1,14 @@
 #!/bin/sh
-# Installs promtool, which tests the alerts, and says what it did. Debian has it in its
-# package prometheus; only the program is taken out, so that no service begins to run.
+# Installs prometheus and promtool, which test the alerts, and says what it did. Debian has
+# them in one package; only the programs are taken out, so that no service begins to run.
 set -eu
 
-if command -v promtool >/dev/null; then
-  echo "there already: promtool"
+if command -v promtool >/dev/null && command -v prometheus >/dev/null; then
+  echo "there already: prometheus, promtool"
   exit
 fi
 if ! command -v apt-get >/dev/null; then
-  echo "cannot install without apt-get; wanted: promtool, of Prometheus" >&2
+  echo "cannot install without apt-get; wanted: prometheus, promtool" >&2
   exit 1
 fi
 sudo=
@@ -27,7 +27,7 @@ until apt-get -qq -o APT::Sandbox::User="$(id -un)" download prometheus >log 2>&
   sleep $((tries * 2 - 2))
   $sudo apt-get -qq update || true
 done
-dpkg-deb --fsys-tarfile prometheus_*.deb | tar -x ./usr/bin/promtool
-$sudo install usr/bin/promtool /usr/local/bin/promtool
-echo "installed: promtool"
+dpkg-deb --fsys-tarfile prometheus_*.deb | tar -x ./usr/bin/prometheus ./usr/bin/promtool
+$sudo install usr/bin/prometheus usr/bin/promtool /usr/local/bin/
+echo "installed: prometheus, promtool"
 promtool --version | head -n 1

@@ -20,8 +20,7 @@ var (
 func TestLong_BeginOnThreeHosts(t *testing.T) {
 	needLong(t)
 	bin, hub := program(t), newHub(t)
-	_, section, _ := strings.Cut(string(readFile(t, filepath.Join("..", "..", "..", "docs", "operate.md"))), "\n## Begin\n")
-	section, _, _ = strings.Cut(section, "\n## ")
+	section := manualSection(t, "Begin")
 	admin, hosts, readers := newReader(t, bin), map[string]netHost{}, map[string]*reader{}
 	for i, n := range plannedNode.FindAllStringSubmatch(section, -1) {
 		ip := fmt.Sprint("192.0.2.", 11+i)

@@ -14,15 +14,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lacking skips a test for want of something, except where everything is promised.
-func lacking(t *testing.T, format string, args ...any) {
-	t.Helper()
-	if os.Getenv("EDGEREEL_TOOLCHAINS") == "required" {
-		t.Fatalf(format, args...)
-	}
-	t.Skipf(format, args...)
-}
-
 // netHost is a network namespace. It has no name and no way to this machine's network, and
 // goes with its processes.
 type netHost struct {

@@ -60,6 +60,15 @@ func program(t *testing.T) string {
 	return path
 }
 
+// lacking skips a test for want of something, except where everything is promised.
+func lacking(t *testing.T, format string, args ...any) {
+	t.Helper()
+	if os.Getenv("EDGEREEL_TOOLCHAINS") == "required" {
+		t.Fatalf(format, args...)
+	}
+	t.Skipf(format, args...)
+}
+
 // environment is the test's own without what would lead the program to another
 // cluster, with extra at the end.
 func environment(home string, extra ...string) []string {

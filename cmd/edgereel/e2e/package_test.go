@@ -112,7 +112,7 @@ func TestPackages(t *testing.T) {
 func TestPackages_Image(t *testing.T) {
 	podman, err := exec.LookPath("podman")
 	if err != nil {
-		t.Skip("there is no podman")
+		lacking(t, "there is no podman: run deploy/image/install.sh")
 	}
 	if runtime.GOARCH != "amd64" {
 		t.Skip("makes an image for amd64")

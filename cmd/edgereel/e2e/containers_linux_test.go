@@ -1,0 +1,192 @@
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+)
+
+// site is where a release is installed as the manual says: a network of the test's own, the
+// administrators' folder with the release and `prod` in it, and a podman with its own storage.
+type site struct {
+	t     *testing.T
+	hub   netHost
+	admin *reader
+	// blocks are those of the manual's "As a service".
+	blocks []string
+}
+
+var shellBlock = regexp.MustCompile("(?s)```sh\n(.*?)```")
+
+// manualSection gives a section of docs/operate.md.
+func manualSection(t *testing.T, title string) string {
+	t.Helper()
+	_, section, _ := strings.Cut(string(readFile(t, filepath.Join("..", "..", "..", "docs", "operate.md"))), "\n## "+title+"\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	return section
+}
+
+// newSite releases the last commit, and makes a cluster of the manual's plan. addressOf may
+// move a node.
+func newSite(t *testing.T, addressOf func(s *site, node, planned string) string) *site {
+	t.Helper()
+	needLong(t)
+	if _, err := exec.LookPath("podman"); err != nil || runtime.GOARCH != "amd64" {
+		lacking(t, "needs amd64 and podman: run deploy/image/install.sh")
+	}
+	s, source := &site{t: t, hub: newHub(t)}, t.TempDir()
+	in(t, filepath.Join("..", "..", ".."), "git", "clone", "-q", ".", source)
+	in(t, source, "deploy/release.sh", "1.0.0", "amd64")
+	in(t, source, "tar", "-xf", "dist/edgereel-1.0.0-linux-amd64.tar.gz")
+	s.admin = newReader(t, filepath.Join(source, "edgereel-1.0.0-linux-amd64", "edgereel"))
+	in(t, source, "cp", "-r", "dist/.", s.admin.home)
+	s.ownPodman()
+
+	begin := manualSection(t, "Begin")
+	for _, n := range plannedNode.FindAllStringSubmatch(begin, -1) {
+		begin = strings.ReplaceAll(begin, n[2], addressOf(s, n[1], n[2]))
+	}
+	s.sh(shellBlock.FindStringSubmatch(begin)[1])
+	s.admin.env = append(s.admin.env, "EDGEREEL_CLUSTER="+filepath.Join(s.admin.home, "prod", "cluster.json"))
+	for _, b := range shellBlock.FindAllStringSubmatch(manualSection(t, "As a service"), -1) {
+		s.blocks = append(s.blocks, b[1])
+	}
+	if len(s.blocks) != 2 {
+		t.Fatalf("the manual has %d blocks, want one for systemd and one for containers", len(s.blocks))
+	}
+	return s
+}
+
+// ownPodman keeps containers and images apart from the machine's, and removes them at the end.
+// The limits are those that a machine inside a container may still grant.
+func (s *site) ownPodman() {
+	s.t.Helper()
+	dir, err := os.MkdirTemp("", "podman") // the name of a test is too long for its sockets
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	s.write(filepath.Join(dir, "storage.conf"), fmt.Sprintf("[storage]\ndriver = \"vfs\"\ngraphroot = \"%s/root\"\nrunroot = \"%[1]s/run\"\n", dir))
+	s.write(filepath.Join(dir, "containers.conf"), fmt.Sprintf(`[containers]
+default_ulimits = ["nofile=20000:20000", "nproc=1024:1024"]
+log_driver = "k8s-file"
+[engine]
+runtime = "runc"
+cgroup_manager = "cgroupfs"
+events_logger = "none"
+tmp_dir = "%s/tmp"
+`, dir))
+	s.admin.env = append(s.admin.env, "CONTAINERS_STORAGE_CONF="+dir+"/storage.conf", "CONTAINERS_CONF="+dir+"/containers.conf")
+	s.t.Cleanup(func() {
+		remove := s.admin.command(block{script: "podman rm --all --force --time 0"})
+		if out, err := remove.CombinedOutput(); err != nil {
+			s.t.Errorf("containers are left: %v\n%s", err, out)
+		} else if err := os.RemoveAll(dir); err != nil {
+			s.t.Error(err)
+		}
+	})
+}
+
+func (s *site) write(path, text string) {
+	s.t.Helper()
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// sh has the administrators type a script, and gives what it printed.
+func (s *site) sh(script string) string {
+	s.t.Helper()
+	return strings.TrimSpace(succeeds(s.t, s.hub.launch(s.admin.command(block{script: script}))))
+}
+
+// await repeats a script until it ends with 0. If it never does, why is run to say more.
+func (s *site) await(script, why string) {
+	s.t.Helper()
+	eventually(s.t, 2*time.Minute, func() string { return script + "\n" + s.sh(why+" 2>&1 || true") }, func() bool {
+		p := s.hub.launch(s.admin.command(block{script: script}))
+		return p.await(time.Minute) && p.code() == 0
+	})
+}
+
+// playAndPush does what needs most of a host: games are compiled, and a pushed one is
+// checked in a process of its own.
+func (s *site) playAndPush() {
+	s.t.Helper()
+	s.sh(`edgereel play --game comet-spins --rounds 20
+cd cmd/edgereel/e2e/testdata/release
+edgereel studio keys new --out "$HOME/acme.key"
+edgereel studio keys add --studio acme --public "$HOME/acme.key.pub" --person Ben
+edgereel studio push comet-spins-1.1.0.wasm --par comet-spins-1.1.0.json --key "$HOME/acme.key" --studio acme --person Ann`)
+}
+
+// The compose file runs three regions from the image, and their ledger outlives the containers.
+func TestLong_Compose(t *testing.T) {
+	s := newSite(t, func(_ *site, _, planned string) string { return planned })
+	s.write(filepath.Join(s.admin.home, "limits.yaml"), `x-limits: &limits {ulimits: {nofile: 20000, core: 0}}
+services: {eu-west-1: *limits, us-east-1: *limits, ap-south-1: *limits}
+`)
+	const compose = "podman-compose -f compose.yaml -f ../limits.yaml"
+	const again = "cd edgereel-1.0.0-linux-amd64; EDGEREEL_USER=0:0 " + compose
+	const logs = "podman ps --all; podman logs --tail 10 edgereel_eu-west-1_1"
+	s.sh(strings.Replace(s.blocks[1], "docker compose up", compose+" up --detach", 1))
+	s.await("edgereel play --game comet-spins --rounds 1", logs)
+	s.playAndPush()
+	s.sh("podman kill edgereel_eu-west-1_1; edgereel play --game comet-spins --rounds 20 --history h.jsonl")
+	s.sh(again + " down")
+	s.sh(again + " up --detach")
+	s.await("edgereel ledger verify --history h.jsonl", logs)
+}
+
+// The Debian package runs three hosts under a real systemd, with all that the unit forbids.
+func TestLong_Service(t *testing.T) {
+	needLong(t)
+	cache, err := os.UserCacheDir()
+	debian := filepath.Join(cache, "edgereel", "debian")
+	if _, missing := os.Stat(debian); err != nil || missing != nil {
+		lacking(t, "needs a Debian for its hosts: run deploy/image/install.sh debian")
+	}
+	var nodes []string
+	s := newSite(t, func(s *site, node, _ string) string {
+		ip := fmt.Sprint("192.0.2.", 11+len(nodes))
+		nodes = append(nodes, node)
+		// systemd needs SYS_ADMIN to give a service the mounts and limits that its unit asks for.
+		s.sh(fmt.Sprintf(`podman run --detach --name %s --systemd always --cap-add SYS_ADMIN --network ns:/proc/%d/ns/net \
+			--volume "$HOME:/admin:ro" --rootfs %s:O /lib/systemd/systemd`, node, s.hub.connect(ip).holder.pid(), debian))
+		return ip + ":7443"
+	})
+	on := func(node, script string) string {
+		return fmt.Sprintf("podman exec --workdir /root %s sh -euc '%s'", node, script)
+	}
+	journal := on(nodes[0], "journalctl --unit edgereel --lines 20")
+	for _, node := range nodes {
+		s.await(on(node, "systemctl is-system-running"), on(node, "systemctl --failed"))
+		s.sh(on(node, "cp -r /admin/*.deb /admin/prod/nodes/"+node+" .\n"+strings.NewReplacer("sudo ", "", "eu-west-1", node).Replace(s.blocks[0])))
+	}
+	for _, node := range nodes {
+		s.await(on(node, "systemctl is-active edgereel"), journal)
+	}
+	if status := s.sh(on(nodes[0], "cat /proc/$(systemctl show --value -p MainPID edgereel)/status")); !strings.Contains(status, "NoNewPrivs:\t1") ||
+		!strings.Contains(status, "CapBnd:\t0000000000000000") || strings.Contains(status, "Uid:\t0\t") {
+		t.Errorf("the node is not confined:\n%s", status)
+	}
+	s.playAndPush()
+
+	// The watchdog replaces a node that hangs, and leaves the others alone for as long.
+	s.sh(on(nodes[0], "systemctl kill --signal STOP edgereel"))
+	s.sh("edgereel play --game comet-spins --rounds 20 --history h.jsonl")
+	s.await(on(nodes[0], `test "$(systemctl show --value -p NRestarts edgereel)" = 1; systemctl is-active edgereel`), journal)
+	for _, node := range nodes[1:] {
+		s.sh(on(node, `systemctl reload edgereel; test "$(systemctl show --value -p NRestarts edgereel)" = 0`))
+	}
+	for _, node := range nodes {
+		s.sh(on(node, "systemctl restart edgereel"))
+	}
+	s.await("edgereel ledger verify --history h.jsonl", journal)
+	s.sh(on(nodes[0], "apt-get -y purge edgereel; test -s /var/lib/edgereel/data/node.db; test -z \"$(pidof edgereel)\""))
+}
