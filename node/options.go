@@ -139,9 +139,6 @@ type Options struct {
 	// Gate checks pushed modules; nil checks each in a process of its own, this
 	// program with the verb gate-child.
 	Gate push.Gate
-	// CheckRounds is how many rounds of each mode the gate plays at least; 0 is
-	// push.DefaultRounds. Simulations, whose games are known, take fewer.
-	CheckRounds uint64
 	// Storage changes how the data folder is opened: a simulation's disk and
 	// faults. Nil changes nothing.
 	Storage func(*storage.Config)

@@ -46,7 +46,7 @@ func (n *Node) newStudioService() (*studioService, error) {
 	spread := spread{roster: n.roster, peers: n.peers, releases: n.releases, now: n.now}
 	p, err := push.New(push.Config{
 		Blobs: n.blobs, Registry: n.registry, Gate: gate, FloorRTP: n.cfg.Limits.FloorRTP, MarginRTP: n.cfg.Limits.RTPMargin, AwaitMeter: spread.awaitMeter,
-		Rounds: n.opts.CheckRounds, Rand: n.opts.Rand, Now: n.now, Logger: n.log,
+		Rand: n.opts.Rand, Now: n.now, Logger: n.log,
 	})
 	if err != nil {
 		return nil, err

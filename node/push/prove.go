@@ -17,10 +17,6 @@ import (
 	"github.com/edgereel/edgereel/storage/blobs"
 )
 
-// rounds the check simulates in each mode at least. A pusher may ask for more than the
-// cluster does, never for fewer: few rounds would miss a rare prize that some stakes lose.
-func (p *pushed) rounds() uint64 { return max(p.req.GetRounds(), p.s.cfg.Rounds) }
-
 func (p *pushed) seed() (uint64, error) {
 	var b [8]byte
 	if _, err := io.ReadFull(p.s.cfg.Rand, b[:]); err != nil {

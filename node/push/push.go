@@ -99,7 +99,7 @@ func (p *pushed) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	job := Job{Module: p.path, Digest: p.module, PAR: p.par, Rounds: p.rounds(), MaxRounds: p.s.cfg.MaxRounds, MarginRTP: p.s.cfg.MarginRTP, Seed: seed, FloorRTP: p.s.cfg.FloorRTP}
+	job := Job{Module: p.path, Digest: p.module, PAR: p.par, Rounds: p.s.cfg.roundsFor(p.req.GetRounds()), MaxRounds: p.s.cfg.MaxRounds, MarginRTP: p.s.cfg.MarginRTP, Seed: seed, FloorRTP: p.s.cfg.FloorRTP}
 	if err := p.admit(ctx, job); err != nil {
 		return err
 	}

@@ -222,9 +222,7 @@ const (
 func TestPush(t *testing.T) {
 	s := newStand(t, func(cfg *push.Config) { cfg.Gate = &push.InProcess{} })
 	out := &stream{}
-	req := s.request(s.sign(s.statement(), studioKey))
-	req.Rounds = 100 // the cluster's number holds all the same
-	if err := s.push.Push(t.Context(), req, out); err != nil {
+	if err := s.push.Push(t.Context(), s.request(s.sign(s.statement(), studioKey)), out); err != nil {
 		t.Fatal(err)
 	}
 	last := out.last()
@@ -329,6 +327,33 @@ type counting struct {
 func (c *counting) Prove(ctx context.Context, job push.Job, tell func(string, uint64, uint64)) (*gate.Report, error) {
 	c.proofs++
 	return c.Gate.Prove(ctx, job, tell)
+}
+
+// asked keeps how many rounds the gate was told to play.
+type asked struct {
+	quick
+	rounds uint64
+}
+
+func (a *asked) Prove(ctx context.Context, job push.Job, tell func(string, uint64, uint64)) (*gate.Report, error) {
+	a.rounds = job.Rounds
+	return a.quick.Prove(ctx, job, tell)
+}
+
+// A studio can ask for more rounds than the cluster's margin needs, never for fewer.
+func TestPush_Rounds(t *testing.T) {
+	for _, tc := range []struct {
+		margin      string
+		asked, want uint64
+	}{{"", 100, 20_000}, {"", 30_000, 30_000}, {"0.001", 100, 20_000}, {"0.01", 100, 5000}, {"0.01", 0, 20_000}} {
+		g := &asked{}
+		s := newStand(t, func(cfg *push.Config) { cfg.Gate, cfg.MarginRTP = g, tc.margin })
+		req := s.request(s.sign(s.statement(), studioKey))
+		req.Rounds = tc.asked
+		if err := s.push.Push(t.Context(), req, &stream{}); err != nil || g.rounds != tc.want {
+			t.Errorf("%+v: %d rounds, %v", tc, g.rounds, err)
+		}
+	}
 }
 
 // withCustomSection gives other bytes of the same game.

@@ -73,7 +73,7 @@ type studioPush struct {
 	Par    string       `help:"Its PAR sheet." required:"" placeholder:"par.json" type:"existingfile"`
 	Key    string       `help:"File of the studio's private key; default is the cluster file's studio_key." placeholder:"FILE" type:"path"`
 	Studio string       `help:"The studio; default is the cluster file's studio." placeholder:"NAME"`
-	Rounds studio.Count `help:"Rounds that the check simulates in each mode, where that is more than the cluster's million." placeholder:"N"`
+	Rounds studio.Count `help:"Rounds that the check simulates in each mode, unless the cluster asks for more." placeholder:"N"`
 	Person string       `help:"Who pushes; somebody else has to approve. Default is your user name." placeholder:"NAME"`
 }
 
