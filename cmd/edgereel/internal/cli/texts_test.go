@@ -24,8 +24,8 @@ import (
 var named = regexp.MustCompile("(?:^|[^-/\\w])edgereel ((?:[^`|;&,()\n.:]|[.:]\\S)+)")
 
 // notCommands are texts that begin like a command and are none: names of keys, of files'
-// kinds and of the program itself.
-var notCommands = regexp.MustCompile(`^(identity|player lookup|session seed|stateless reset|CA|program|VALUE)`)
+// kinds, of the program itself and of its release in Helm.
+var notCommands = regexp.MustCompile(`^(identity|player lookup|session seed|stateless reset|CA|program|VALUE|deploy/helm/)`)
 
 // TestTexts_NameCommands: a message, a help text or a page that names a command names one
 // that exists, with flags that it has.
