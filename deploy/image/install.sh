@@ -1,6 +1,7 @@
 #!/bin/sh
 # Installs what tests the image and the package, and says what it did: podman, and with
-# "debian" a small Debian with systemd, in the user's cache, for containers that stand for hosts.
+# "hosts" two things in the user's cache: conda-forge's Docker Compose, and a small Debian with
+# systemd for containers that stand for hosts.
 set -eu
 
 sudo=
@@ -18,16 +19,23 @@ wanted() {
   echo "there already: $*"
 }
 
-wanted podman runc podman-compose
-[ "${1-}" = debian ] || exit 0
+wanted podman runc
+[ "${1-}" = hosts ] || exit 0
 
-folder=${XDG_CACHE_HOME:-$HOME/.cache}/edgereel/debian
+cache=${XDG_CACHE_HOME:-$HOME/.cache}/edgereel
+if [ -x "$cache/compose/bin/docker-compose" ]; then
+  echo "there already: Docker Compose in $cache/compose"
+else
+  micromamba create -q -y -p "$cache/compose" --override-channels -c conda-forge docker-compose==5.5.1
+  echo "installed: Docker Compose into $cache/compose"
+fi
+
+folder=$cache/debian
 if [ -d "$folder" ]; then
   echo "there already: Debian in $folder"
   exit
 fi
 wanted debootstrap
-mkdir -p "$(dirname "$folder")"
 $sudo rm -rf "$folder.new"
 $sudo debootstrap --variant=minbase --include=systemd,dbus bookworm "$folder.new" >/dev/null
 $sudo mv "$folder.new" "$folder"

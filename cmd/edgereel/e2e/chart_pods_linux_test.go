@@ -1,13 +1,12 @@
 package e2e
 
 import (
-	"context"
+	"crypto/tls"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -56,6 +55,7 @@ func playOnPods(t *testing.T, bin, folder string, installed []manifest) {
 			p.awaitProbes(t, hub)
 		}
 		through, path := *file, filepath.Join(folder, edge+".json")
+		through.Players = []clusterfile.Player{playerOf(t, hub, file)}
 		through.Nodes = slices.DeleteFunc(slices.Clone(file.Nodes), func(n clusterfile.Node) bool { return n.Node != edge })
 		if err := clusterfile.Write(path, &through); err != nil {
 			t.Fatal(err)
@@ -74,6 +74,36 @@ func playOnPods(t *testing.T, bin, folder string, installed []manifest) {
 			succeeds(t, p.running)
 		}
 	}
+}
+
+// playerOf has a voter fund a wallet and issue its token: an edge has no key that signs.
+func playerOf(t *testing.T, from netHost, file *clusterfile.File) clusterfile.Player {
+	t.Helper()
+	roots, err := file.Roots()
+	if err != nil {
+		t.Fatal(err)
+	}
+	over := &http.Transport{DialContext: from.dial, TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: roots}, DisableKeepAlives: true}
+	header := http.Header{"Authorization": {"Bearer " + file.OperatorToken}, "Content-Type": {"application/json"}}
+	var answer struct {
+		Wallet struct{ Wallet string }
+		Token  string
+	}
+	call := func(procedure, request string) {
+		var body []byte
+		eventually(t, time.Minute, func() string { return fmt.Sprint(procedure, ": ", err) }, func() bool {
+			body, err = webFetch(t.Context(), over, http.MethodPost, "https://"+file.Nodes[0].API+"/edgereel.v1.OperatorService/"+procedure, header, []byte(request))
+			return err == nil
+		})
+		if err := json.Unmarshal(body, &answer); err != nil {
+			t.Fatal(err)
+		}
+	}
+	call("OpenWallet", fmt.Sprintf(`{"player": "ann", "currency": "EUR", "homeRegion": %q}`, file.Nodes[0].Region))
+	wallet := answer.Wallet.Wallet
+	call("Deposit", fmt.Sprintf(`{"wallet": %q, "transactionId": "first", "amountMinor": 100000, "currency": "EUR"}`, wallet))
+	call("IssuePlayerToken", fmt.Sprintf(`{"player": "ann", "wallet": %q, "ttlSeconds": 600}`, wallet))
+	return clusterfile.Player{Player: "ann", Wallet: wallet, Token: answer.Token}
 }
 
 // imageOf gives a folder with the program. Unlike that of a release it may need libraries.
@@ -139,14 +169,7 @@ func (p *chartPod) start(t *testing.T) {
 
 func (p *chartPod) awaitProbes(t *testing.T, from netHost) {
 	t.Helper()
-	dial := func(ctx context.Context, network, address string) (conn net.Conn, err error) {
-		err = from.within(func() error {
-			conn, err = new(net.Dialer).DialContext(ctx, network, address)
-			return err
-		})
-		return conn, err
-	}
-	prober := &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
+	prober := &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{DialContext: from.dial, DisableKeepAlives: true}}
 	for _, probe := range []string{"startupProbe", "livenessProbe", "readinessProbe"} {
 		get := p.container().part(probe + ".httpGet")
 		port := having(p.container().list("ports"), "name", get.text("port"))[0].number("containerPort")

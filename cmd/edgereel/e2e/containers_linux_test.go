@@ -18,6 +18,8 @@ type site struct {
 	t     *testing.T
 	hub   netHost
 	admin *reader
+	// podman is the folder of its storage and settings.
+	podman string
 	// blocks are those of the manual's "As a service".
 	blocks []string
 }
@@ -67,10 +69,11 @@ func newSite(t *testing.T, addressOf func(s *site, node, planned string) string)
 // The limits are those that a machine inside a container may still grant.
 func (s *site) ownPodman() {
 	s.t.Helper()
-	dir, err := os.MkdirTemp("", "podman") // the name of a test is too long for its sockets
+	dir, err := os.MkdirTemp("/tmp", "podman") // the name of a test is too long for its sockets
 	if err != nil {
 		s.t.Fatal(err)
 	}
+	s.podman = dir
 	s.write(filepath.Join(dir, "storage.conf"), fmt.Sprintf("[storage]\ndriver = \"vfs\"\ngraphroot = \"%s/root\"\nrunroot = \"%[1]s/run\"\n", dir))
 	s.write(filepath.Join(dir, "containers.conf"), fmt.Sprintf(`[containers]
 default_ulimits = ["nofile=20000:20000", "nproc=1024:1024"]
@@ -86,9 +89,10 @@ tmp_dir = "%s/tmp"
 		remove := s.admin.command(block{script: "podman rm --all --force --time 0"})
 		if out, err := remove.CombinedOutput(); err != nil {
 			s.t.Errorf("containers are left: %v\n%s", err, out)
-		} else if err := os.RemoveAll(dir); err != nil {
-			s.t.Error(err)
+			return
 		}
+		// Podman cleans up after each container in a process of its own, which may still write.
+		eventually(s.t, time.Minute, text(dir+" is left"), func() bool { return os.RemoveAll(dir) == nil })
 	})
 }
 
@@ -121,8 +125,19 @@ func (s *site) playAndPush() {
 	s.sh(`edgereel play --game comet-spins --rounds 20
 cd cmd/edgereel/e2e/testdata/release
 edgereel studio keys new --out "$HOME/acme.key"
-edgereel studio keys add --studio acme --public "$HOME/acme.key.pub" --person Ben
-edgereel studio push comet-spins-1.1.0.wasm --par comet-spins-1.1.0.json --key "$HOME/acme.key" --studio acme --person Ann`)
+edgereel studio keys add --studio edgereel --public "$HOME/acme.key.pub" --person Ben
+edgereel studio push comet-spins-1.1.0.wasm --par comet-spins-1.1.0.json --key "$HOME/acme.key" --studio edgereel --person Ann`)
+}
+
+// cached is the path of something that deploy/image/install.sh puts into the user's cache.
+func cached(t *testing.T, names ...string) string {
+	t.Helper()
+	cache, err := os.UserCacheDir()
+	path := filepath.Join(append([]string{cache, "edgereel"}, names...)...)
+	if _, missing := os.Stat(path); err != nil || missing != nil {
+		lacking(t, "there is no %s: run deploy/image/install.sh hosts", path)
+	}
+	return path
 }
 
 // The compose file runs three regions from the image, and their ledger outlives the containers.
@@ -131,26 +146,28 @@ func TestLong_Compose(t *testing.T) {
 	s.write(filepath.Join(s.admin.home, "limits.yaml"), `x-limits: &limits {ulimits: {nofile: 20000, core: 0}}
 services: {eu-west-1: *limits, us-east-1: *limits, ap-south-1: *limits}
 `)
-	const compose = "podman-compose -f compose.yaml -f ../limits.yaml"
-	const again = "cd edgereel-1.0.0-linux-amd64; EDGEREEL_USER=0:0 " + compose
-	const logs = "podman ps --all; podman logs --tail 10 edgereel_eu-west-1_1"
-	s.sh(strings.Replace(s.blocks[1], "docker compose up", compose+" up --detach", 1))
+	// Compose speaks to podman as it does to Docker, but cannot have it build.
+	socket := filepath.Join(s.podman, "socket")
+	s.hub.launch(s.admin.command(block{kind: "node", script: "podman system service --time 0 unix://" + socket}))
+	s.admin.env = append(s.admin.env, "DOCKER_HOST=unix://"+socket)
+	compose := cached(t, "compose", "bin", "docker-compose") + " -f compose.yaml -f ../limits.yaml"
+	again := "cd edgereel-1.0.0-linux-amd64; EDGEREEL_USER=0:0 " + compose
+	const logs = "podman ps --all; podman logs --tail 10 edgereel-eu-west-1-1"
+	s.await("test -S "+socket, logs)
+	s.sh("tar -xf edgereel-1.0.0-linux-amd64.tar.gz; cd edgereel-1.0.0-linux-amd64; podman build --file image/Containerfile --tag edgereel .")
+	s.sh(strings.Replace(s.blocks[1], "docker compose up", compose+" up --detach --no-build --pull never", 1))
 	s.await("edgereel play --game comet-spins --rounds 1", logs)
 	s.playAndPush()
-	s.sh("podman kill edgereel_eu-west-1_1; edgereel play --game comet-spins --rounds 20 --history h.jsonl")
+	s.sh("podman kill edgereel-eu-west-1-1; edgereel play --game comet-spins --rounds 20 --history h.jsonl")
 	s.sh(again + " down")
-	s.sh(again + " up --detach")
+	s.sh(again + " up --detach --no-build --pull never")
 	s.await("edgereel ledger verify --history h.jsonl", logs)
 }
 
 // The Debian package runs three hosts under a real systemd, with all that the unit forbids.
 func TestLong_Service(t *testing.T) {
 	needLong(t)
-	cache, err := os.UserCacheDir()
-	debian := filepath.Join(cache, "edgereel", "debian")
-	if _, missing := os.Stat(debian); err != nil || missing != nil {
-		lacking(t, "needs a Debian for its hosts: run deploy/image/install.sh debian")
-	}
+	debian := cached(t, "debian")
 	var nodes []string
 	s := newSite(t, func(s *site, node, _ string) string {
 		ip := fmt.Sprint("192.0.2.", 11+len(nodes))

@@ -122,7 +122,12 @@ func TestPackages_Image(t *testing.T) {
 	in(t, dir, "tar", "-xf", "dist/edgereel-1.0.0-linux-amd64.tar.gz")
 	unpacked := filepath.Join(dir, "edgereel-1.0.0-linux-amd64")
 	// Storage of its own: nothing is left, and this kind works on every file system.
-	storage := []string{"--storage-driver", "vfs", "--root", t.TempDir(), "--runroot", t.TempDir()}
+	run, err := os.MkdirTemp("/tmp", "podman") // podman takes no long path for it
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.RemoveAll(run) })
+	storage := []string{"--storage-driver", "vfs", "--root", t.TempDir(), "--runroot", run}
 	in(t, unpacked, podman, append(storage, "build", "--file", "image/Containerfile", "--tag", "edgereel", ".")...)
 	entry := in(t, dir, podman, append(storage, "image", "inspect", "--format", "{{.Config.Entrypoint}} {{.Config.User}}", "edgereel")...)
 	if !strings.HasSuffix(entry, "[/usr/bin/edgereel] 65532:65532\n") {
