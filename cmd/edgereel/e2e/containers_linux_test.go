@@ -55,6 +55,7 @@ func newSite(t *testing.T, addressOf func(s *site, node, planned string) string)
 		begin = strings.ReplaceAll(begin, n[2], addressOf(s, n[1], n[2]))
 	}
 	s.sh(shellBlock.FindStringSubmatch(begin)[1])
+	s.sh(`for file in prod/nodes/*/node.yaml; do echo 'limits: {rtp_margin: "0.1"}' >>"$file"; done`) // a push is checked in seconds
 	s.admin.env = append(s.admin.env, "EDGEREEL_CLUSTER="+filepath.Join(s.admin.home, "prod", "cluster.json"))
 	for _, b := range shellBlock.FindAllStringSubmatch(manualSection(t, "As a service"), -1) {
 		s.blocks = append(s.blocks, b[1])
@@ -126,7 +127,7 @@ func (s *site) playAndPush() {
 cd cmd/edgereel/e2e/testdata/release
 edgereel studio keys new --out "$HOME/acme.key"
 edgereel studio keys add --studio edgereel --public "$HOME/acme.key.pub" --person Ben
-edgereel studio push comet-spins-1.1.0.wasm --par comet-spins-1.1.0.json --key "$HOME/acme.key" --studio edgereel --person Ann`)
+edgereel studio push comet-spins-1.1.0.wasm --par comet-spins-1.1.0.json --key "$HOME/acme.key" --studio edgereel --person Ann --rounds 3e4`)
 }
 
 // cached is the path of something that deploy/image/install.sh puts into the user's cache.
@@ -143,7 +144,7 @@ func cached(t *testing.T, names ...string) string {
 // The compose file runs three regions from the image, and their ledger outlives the containers.
 func TestLong_Compose(t *testing.T) {
 	s := newSite(t, func(_ *site, _, planned string) string { return planned })
-	s.write(filepath.Join(s.admin.home, "limits.yaml"), `x-limits: &limits {ulimits: {nofile: 20000, core: 0}}
+	s.write(filepath.Join(s.admin.home, "limits.yaml"), `x-limits: &limits {ulimits: {nofile: 20000, nproc: 1024, core: 0}}
 services: {eu-west-1: *limits, us-east-1: *limits, ap-south-1: *limits}
 `)
 	// Compose speaks to podman as it does to Docker, but cannot have it build.
