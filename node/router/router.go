@@ -92,7 +92,7 @@ type state struct {
 	reign context.Context
 	end   context.CancelFunc
 	// answered is who answered last, where this node has no replica.
-	answered string
+	answered finding
 }
 
 func newState() *state {
@@ -141,7 +141,7 @@ func (r *Router) target(shard Shard, hint string, s *search) (node string, local
 	r.mu.Unlock()
 	switch {
 	case replica == nil:
-		return s.next(r.candidates(shard, hint, answered)), local, reign
+		return s.next(r.candidates(shard, hint, answered, s)), local, reign
 	case hint != "":
 		return hint, local, reign
 	}
@@ -158,10 +158,10 @@ func (r *Router) Call(ctx context.Context, shard Shard, procedure string, call l
 	for {
 		node, local, reign := r.target(shard, hint, &search)
 		err := r.attempt(ctx, node, local, reign, shard, procedure, call, res)
+		if search.used() {
+			r.heard(shard.ID, node, err, &search)
+		}
 		if err == nil {
-			if search.used() {
-				r.found(shard.ID, node)
-			}
 			return nil
 		}
 		detail := api.DetailOf(err)
