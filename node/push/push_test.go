@@ -222,7 +222,9 @@ const (
 func TestPush(t *testing.T) {
 	s := newStand(t, func(cfg *push.Config) { cfg.Gate = &push.InProcess{} })
 	out := &stream{}
-	if err := s.push.Push(t.Context(), s.request(s.sign(s.statement(), studioKey)), out); err != nil {
+	req := s.request(s.sign(s.statement(), studioKey))
+	req.Rounds = 20_000
+	if err := s.push.Push(t.Context(), req, out); err != nil {
 		t.Fatal(err)
 	}
 	last := out.last()
@@ -340,12 +342,14 @@ func (a *asked) Prove(ctx context.Context, job push.Job, tell func(string, uint6
 	return a.quick.Prove(ctx, job, tell)
 }
 
-// A studio can ask for more rounds than the cluster's margin needs, never for fewer.
+// A studio can ask for more rounds than the cluster's margin needs, never for fewer: the
+// cluster's number is the same whether a push names one or not. Rounds times margin stay the
+// same, and with them the chance to meet a prize that carries a margin of the return.
 func TestPush_Rounds(t *testing.T) {
 	for _, tc := range []struct {
 		margin      string
 		asked, want uint64
-	}{{"", 100, 20_000}, {"", 30_000, 30_000}, {"0.001", 100, 20_000}, {"0.01", 100, 5000}, {"0.01", 0, 20_000}} {
+	}{{"", 100, 20_000}, {"", 30_000, 30_000}, {"0.001", 100, 20_000}, {"0.01", 100, 10_000}, {"0.01", 0, 10_000}, {"0.1", 1, 1000}} {
 		g := &asked{}
 		s := newStand(t, func(cfg *push.Config) { cfg.Gate, cfg.MarginRTP = g, tc.margin })
 		req := s.request(s.sign(s.statement(), studioKey))
