@@ -3,8 +3,11 @@ package sim_test
 import (
 	"context"
 	"reflect"
+	"runtime"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/history"
@@ -105,6 +108,23 @@ func TestWatchdog(t *testing.T) {
 	defer stop()
 	if got := <-stacks; !strings.Contains(got, "TestWatchdog") {
 		t.Errorf("the stacks do not name the test that waits:\n%s", got)
+	}
+}
+
+// A bubble that computes without end is told too, but only after ten limits.
+func TestWatchdog_Computing(t *testing.T) {
+	const limit = 100 * time.Millisecond
+	var told atomic.Bool
+	began := time.Now()
+	_, stop := sim.Watchdog(limit, func([]byte) { told.Store(true) })
+	defer stop()
+	synctest.Test(t, func(*testing.T) {
+		for !told.Load() {
+			runtime.Gosched()
+		}
+	})
+	if took := time.Since(began); took < 10*limit {
+		t.Errorf("it is called hung after %s", took)
 	}
 }
 
