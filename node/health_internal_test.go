@@ -9,8 +9,8 @@ import (
 )
 
 func TestHealthiestFirst(t *testing.T) {
-	alive := func(node string, rttMS time.Duration, status membership.Status) membership.Member {
-		return membership.Member{Node: node, State: membership.StateAlive, RTT: rttMS * time.Millisecond, Status: status}
+	alive := func(node string, rttMS int, status membership.Status) membership.Member {
+		return membership.Member{Node: node, State: membership.StateAlive, RTT: time.Duration(rttMS) * time.Millisecond, Status: status}
 	}
 	members := []membership.Member{
 		{Node: "suspect", State: membership.StateSuspect, RTT: time.Millisecond},

@@ -70,7 +70,7 @@ func encode(path string, data, key []byte, slots []slot) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := envelope{Version: version, Ciphertext: aead.Seal(nil, nil, data, nil)}
+	e := envelope{Version: version, Ciphertext: aead.Seal(nil, nil, data, nil)} //nolint:gosec // this AEAD draws its own nonce
 	for _, s := range slots {
 		e.Slots = append(e.Slots, s.provider().slot(s.DataKey, func(file string) string { return nameFor(file, path) }))
 	}

@@ -27,9 +27,9 @@ type Config struct {
 	Blobs    *blobs.Store
 	Registry Registry
 	Gate     Gate
-	// Rounds are simulated where a push names none; it cannot name fewer than
-	// MarginRTP needs. A mode that cannot be counted is played on until its return
-	// is told from one that is lower by MarginRTP, and not beyond MaxRounds. The
+	// Rounds of each mode are simulated at least, fewer where MarginRTP is wider than
+	// half a point. A mode that cannot be counted is played on until its return is
+	// told from one that is lower by MarginRTP, and not beyond MaxRounds. The
 	// defaults are 1,000,000 and 400,000,000.
 	Rounds, MaxRounds uint64
 	// MarginRTP is a decimal; empty is half a point.

@@ -122,7 +122,7 @@ func TestPackages_Image(t *testing.T) {
 	in(t, dir, "tar", "-xf", "dist/edgereel-1.0.0-linux-amd64.tar.gz")
 	unpacked := filepath.Join(dir, "edgereel-1.0.0-linux-amd64")
 	// Storage of its own: nothing is left, and this kind works on every file system.
-	run, err := os.MkdirTemp("/tmp", "podman") // podman takes no long path for it
+	run, err := os.MkdirTemp("/tmp", "podman") //nolint:usetesting // podman takes no long path for it
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -58,6 +58,6 @@ func orNamed(path string) string {
 }
 
 func isFile(path string) bool {
-	info, err := os.Stat(path)
+	info, err := os.Stat(path) //nolint:gosec // the user names a file of his own
 	return err == nil && !info.IsDir()
 }

@@ -116,7 +116,8 @@ func (c *clusterTrust) Run(ctx context.Context, std *streams) error {
 		if c.JSON {
 			return printJSON(std.out, newTrustReport(res))
 		}
-		return newTrustReport(res).print(std.out, c.Last)
+		report := newTrustReport(res)
+		return report.print(std.out, c.Last)
 	})
 }
 

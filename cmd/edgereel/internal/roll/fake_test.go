@@ -38,11 +38,11 @@ type fakeNode struct {
 	change    func(*edgereelv1.StatusResponse)
 }
 
-func newFake(from, to string) *fakeCluster {
+func newFake(to string) *fakeCluster {
 	c := &fakeCluster{nodes: map[string]*fakeNode{}, onRestart: func(*fakeNode) {}}
 	c.Roll = Roll{To: to, Pause: 30 * time.Second, Within: 2 * time.Minute, Tell: func(string, ...any) {}}
 	for _, name := range []string{"a", "b", "c", "edge"} {
-		c.nodes[name] = &fakeNode{cluster: c, name: name, version: from}
+		c.nodes[name] = &fakeNode{cluster: c, name: name, version: earlier}
 		c.Nodes = append(c.Nodes, c.nodes[name])
 	}
 	c.Restart = func(_ context.Context, name string) error {

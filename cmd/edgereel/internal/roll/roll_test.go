@@ -64,7 +64,7 @@ func TestRun_Watches(t *testing.T) {
 		}},
 	} {
 		bubble(t, w.name, func(t *testing.T) {
-			c := newFake(earlier, later)
+			c := newFake(later)
 			for _, n := range c.nodes {
 				n.count("refusals_total", "internal", 7) // long ago
 			}
@@ -90,7 +90,7 @@ func TestRun_WaitsForTheRegistry(t *testing.T) {
 		"d is not in the cluster file": func(r *edgereelv1.RegistryStatus) { r.Voters = []string{"a", "b", "d"} },
 	} {
 		bubble(t, says, func(t *testing.T) {
-			c := newFake(earlier, later)
+			c := newFake(later)
 			c.nodes["b"].change = func(s *edgereelv1.StatusResponse) { change(s.GetRegistry()) }
 			c.runs(t, "", says)
 		})
@@ -104,7 +104,7 @@ func TestRun_GoesBackFromANodeThatDoesNotStart(t *testing.T) {
 		{"a", "edge b c a", "a edge b c"},
 	} {
 		bubble(t, w.dies, func(t *testing.T) {
-			c := newFake(earlier, later)
+			c := newFake(later)
 			c.onRestart = func(n *fakeNode) { n.down = n.name == w.dies && n.version == later }
 			c.runs(t, w.forth, w.dies+" does not serve")
 			c.To = earlier
@@ -120,7 +120,7 @@ func TestRun_SparesNoSecondNode(t *testing.T) {
 		"it may run":       func(c *fakeCluster) { c.nodes["b"].unreached = true },
 	} {
 		bubble(t, name, func(t *testing.T) {
-			c := newFake(earlier, earlier)
+			c := newFake(earlier)
 			c.nodes["edge"].version = later
 			harm(c)
 			c.runs(t, "", "b does not serve")
@@ -130,7 +130,7 @@ func TestRun_SparesNoSecondNode(t *testing.T) {
 
 func TestRun_NoWayBackAfterActivate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newFake(earlier, later)
+		c := newFake(later)
 		c.runs(t, "edge b c a", "")
 		if _, err := c.Activate(t.Context()); err != nil {
 			t.Fatal(err)
@@ -149,7 +149,7 @@ func TestRun_NoWayBackAfterActivate(t *testing.T) {
 
 func TestRun_NamesACommandThatTakesTooLong(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newFake(earlier, later)
+		c := newFake(later)
 		c.Restart = func(ctx context.Context, _ string) error {
 			<-ctx.Done()
 			return errors.New("signal: killed")
