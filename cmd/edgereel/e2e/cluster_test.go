@@ -142,7 +142,7 @@ func (c *cluster) run(args ...string) result {
 func (c *cluster) runAny(args ...string) result {
 	c.t.Helper()
 	p := launch(c.t, c.command(args...), syscall.SIGKILL)
-	if !p.await(2 * time.Minute) {
+	if !p.await(commandLimit) {
 		c.t.Fatalf("edgereel %s does not end\n%s", strings.Join(args, " "), p.stderr.String())
 	}
 	return result{p.code(), p.stdout.String(), p.stderr.String()}

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -110,7 +109,7 @@ func (h netHost) launch(cmd *exec.Cmd) *process {
 // succeeds waits for a process to end with 0, and gives what it printed.
 func succeeds(t *testing.T, p *process) string {
 	t.Helper()
-	if !p.await(2*time.Minute) || p.code() != 0 {
+	if !p.await(commandLimit) || p.code() != 0 {
 		t.Fatalf("%s does not end with 0:\n%s%s", p.cmd, p.stdout.String(), p.stderr.String())
 	}
 	return p.stdout.String()

@@ -13,6 +13,10 @@ import (
 	"time"
 )
 
+// commandLimit is how long one command line may take. The check of a pushed game yields the
+// processors to all other work, the tests of other packages included.
+const commandLimit = 6 * time.Minute
+
 // process is one running program with what it printed.
 type process struct {
 	cmd            *exec.Cmd

@@ -261,7 +261,7 @@ func (r *reader) stopDev() {
 func (r *reader) run(b block) {
 	r.t.Helper()
 	p := launch(r.t, r.command(b, r.variables(b)...), syscall.SIGKILL)
-	if !p.await(2 * time.Minute) {
+	if !p.await(commandLimit) {
 		r.t.Fatalf("line %d does not end:\n%s", b.line, b.script)
 	}
 	if p.code() != 0 {
