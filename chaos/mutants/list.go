@@ -28,9 +28,7 @@ type Mutant struct {
 var (
 	// shards runs three voters with logs of segments and the newest ledger.
 	shards = campaign.Piece{Stack: campaign.Shards, Seed: 80, Virtual: 10 * time.Minute}
-	// moves lets a shard's home take in a snapshot early on, overtaking has calls that
-	// wait while leadership moves.
-	moves      = campaign.Piece{Stack: campaign.Shards, Seed: 82, Virtual: 10 * time.Minute}
+	// overtaking has calls that wait while leadership moves.
 	overtaking = campaign.Piece{Stack: campaign.Shards, Seed: 85, Virtual: 10 * time.Minute}
 	// beating lets a new leader's heartbeat overtake all else, returning an old one's.
 	beating, returning = course(shardsim.Beat, false), course(shardsim.Beat, true)
@@ -38,6 +36,8 @@ var (
 	refusing = course(shardsim.Refuse, false)
 	// orphaning kills a leader whose snapshot has just come to a voter that gave it up.
 	orphaning = course(shardsim.Orphan, false)
+	// installing lets a shard's home take in a snapshot while leadership wants to go there.
+	installing = course(shardsim.Install, true)
 	// tailing leaves a deposed leader with a tail that the next one's snapshot ends in.
 	tailing = course(shardsim.Tail, false)
 	// restarted starts all nodes again and makes their processors slow.
@@ -66,9 +66,6 @@ func course(kind plan.Kind, persisted bool) campaign.Piece {
 const (
 	shardsBudget = 30 * time.Second
 	wholeBudget  = time.Minute
-	// movesBudget is longer: the scheduler decides whether a move meets a snapshot, and five
-	// runs in a row can miss.
-	movesBudget = time.Minute
 )
 
 // All lists the mutants in the order of the documentation.
@@ -89,7 +86,7 @@ func All() []Mutant {
 		{"stale-evaluation", "a step is recorded though its state has moved on", shards, shardsBudget, []Invariant{Rounds}},
 		{"restore-without-epoch", "a restored cluster goes on in the epoch of the lost one", shards, shardsBudget, []Invariant{Restored}},
 		{"leader-round-id", "the leader names a round, not the wallet's counter", shards, shardsBudget, []Invariant{Rounds}},
-		{"blind-transfer", "leadership is moved to a voter that takes in a snapshot", moves, movesBudget, []Invariant{GoesOn}},
+		{"blind-transfer", "leadership is moved to a voter that takes in a snapshot", installing, shardsBudget, []Invariant{GoesOn}},
 		{"mixed-call", "a call that waited for a voter is filled from the next leader's log", overtaking, shardsBudget, []Invariant{Logs}},
 		{"beside-loop", "heartbeats of a newer term pass beside the loop that owns it", beating, shardsBudget, []Invariant{Logs, Equal, Stays}},
 		{"forgotten-term", "a late heartbeat takes a candidate's stored term back", returning, shardsBudget, []Invariant{Stays}},

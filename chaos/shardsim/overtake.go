@@ -211,9 +211,9 @@ func (c *Cluster) install(f Fault) error {
 	if err := c.wait(f.Hold); err != nil {
 		return err
 	}
-	if l := c.lifeOf(next); l != nil {
-		_ = l.group(f.Shard).Snapshot() // there may be nothing new
-	}
+	// So much that the log which is kept does not reach back to it.
+	c.load(next, f.Shard, 2*int(min(c.cfg.Timers.TrailingEntries, 100)), loadEvery)
+	c.cutLogs(f.Shard, home)
 	var slow lateness
 	slow[snapshot] = late{share: 1, least: installTakes, most: installTakes + time.Second}
 	c.wires.delay(slow)
@@ -222,9 +222,20 @@ func (c *Cluster) install(f Fault) error {
 		return err
 	}
 	if l := c.lifeOf(next); l != nil && f.Persisted {
+		c.until(func() bool { return c.wires.sends(snapshot) })
+		// The library keeps one order for a busy follower, and waits with the second (upstream 696).
+		for range 2 {
+			ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+			_ = l.group(f.Shard).GiveTo(ctx, home.name) // it is to be refused
+			cancel()
+		}
+		if err := c.goesOn(f.Shard, 2*standsStill); err != nil {
+			return err
+		}
 		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 		_ = l.group(f.Shard).GiveAway(ctx) // the others may be no better off
 		cancel()
+		return c.goesOn(f.Shard, installTakes-2*standsStill)
 	}
 	return c.goesOn(f.Shard, installTakes)
 }
