@@ -94,7 +94,7 @@ func TestDeploy_SystemdTakesTheUnit(t *testing.T) {
 		t.Skip("there is no systemd-analyze")
 	}
 	// The program that it names is not installed here.
-	text := strings.Replace(readPage(t, deployed, "systemd", "edgereel.service"), "ExecStart=/usr/bin/edgereel", "ExecStart=/bin/true", 1)
+	text := strings.ReplaceAll(readPage(t, deployed, "systemd", "edgereel.service"), "=/usr/bin/edgereel", "=/bin/true")
 	file := filepath.Join(t.TempDir(), "edgereel.service")
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
