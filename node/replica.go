@@ -139,7 +139,7 @@ func (n *Node) timers() consensus.Timers {
 	if t.Commit == 0 {
 		t.Commit = idleCommit
 	}
-	trips := n.measured()
+	trips := n.measured().orEmulated(n.cfg.Emulation.Delays)
 	return t.Fit(trips.last, trips.lease(), n.acrossRegions())
 }
 

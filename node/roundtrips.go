@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/node/config"
 )
 
 // Marks of the farthest round trips measured, for the next start's timers.
@@ -36,6 +37,17 @@ type roundTrips struct {
 // lease is the round trip that a lease has to fit.
 func (r roundTrips) lease() time.Duration {
 	return max(r.last, min(max(r.worst, r.before), longestStall))
+}
+
+// orEmulated takes the delays of an emulated network for the round trip where none was
+// measured yet. The first lease then fits them, with no restart.
+func (r roundTrips) orEmulated(delays []config.Delay) roundTrips {
+	if r.last == 0 {
+		for _, d := range delays {
+			r.last = max(r.last, 2*d.OneWay())
+		}
+	}
+	return r
 }
 
 // saw takes a measurement in.

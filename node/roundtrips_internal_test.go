@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/node/config"
 )
 
 // A node that comes back has the lease that the worst hour of the last day needs, and
@@ -44,5 +45,18 @@ func TestRoundTrips_OfAnOlderBuild(t *testing.T) {
 	trips := readRoundTrips(func(key string) ([]byte, bool) { return old, key == roundTripMark })
 	if consensus.FitLease(trips.lease()) != 160*time.Millisecond {
 		t.Errorf("a lease for %s, want one for 80ms", trips.lease())
+	}
+}
+
+// `dev --rtt` with regions 300 ms apart has a lease that fits from its first start on.
+func TestRoundTrips_Emulated(t *testing.T) {
+	const trip = 300 * time.Millisecond
+	delays := []config.Delay{{Node: "near", OneWayMS: 10}, {Node: "far", OneWayMS: 150}}
+	first := roundTrips{}.orEmulated(delays)
+	if timers := (consensus.Timers{}).Fit(first.last, first.lease(), true); !consensus.FitsLease(timers.Lease, trip) {
+		t.Errorf("a lease of %s for a round trip of %s", timers.Lease, trip)
+	}
+	if later := (roundTrips{last: 2 * trip}).orEmulated(delays); later.last != 2*trip {
+		t.Errorf("the round trip is %s, although %s was measured", later.last, 2*trip)
 	}
 }
