@@ -7,10 +7,10 @@ set -eu
 sudo=
 [ "$(id -u)" = 0 ] || sudo=sudo
 
-# wanted PROGRAM...: Debian's packages have the programs' names.
+# wanted PACKAGE...: installs them if one is missing.
 wanted() {
-  for program; do
-    command -v "$program" >/dev/null && continue
+  for package; do
+    [ "$(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null)" = installed ] && continue
     $sudo apt-get -qq update
     $sudo env DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends "$@" >/dev/null
     echo "installed: $*"
@@ -19,7 +19,7 @@ wanted() {
   echo "there already: $*"
 }
 
-wanted podman runc
+wanted podman runc iptables containernetworking-plugins
 [ "${1-}" = hosts ] || exit 0
 
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/edgereel
