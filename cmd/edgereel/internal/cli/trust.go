@@ -113,10 +113,10 @@ func (c *clusterTrust) Run(ctx context.Context, std *streams) error {
 		if err != nil {
 			return err
 		}
-		if c.JSON {
-			return printJSON(std.out, newTrustReport(res))
-		}
 		report := newTrustReport(res)
+		if c.JSON {
+			return printJSON(std.out, report)
+		}
 		return report.print(std.out, c.Last)
 	})
 }
