@@ -1,9 +1,12 @@
 package meter
 
 import (
-	"context"
+	"errors"
+	"fmt"
+	"maps"
 	"os"
 	"runtime"
+	"slices"
 	"syscall"
 	"testing"
 	"time"
@@ -71,49 +74,81 @@ func cpuTime(t testing.TB) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// The largest compile bombs that are still admitted, and those that are not,
-// cost less than 10 seconds of processor time and 1 GiB. In short, one profile
-// at a tenth of its effort.
+// bomb is the largest module of one shape whose effort is within the limits. Where one
+// body is too much already, it has that one.
+func bomb(t testing.TB, body []byte, limits Limits) []byte {
+	t.Helper()
+	free := limits
+	free.Effort = 1 << 50
+	_, one, err := Rewrite(bombing(1, body), free)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return bombing(max(1, min(int(limits.Effort/one.Effort), limits.Bytes/len(body)-1)), body)
+}
+
+// admit rewrites and compiles a module. It gives the estimated effort, or zero where the
+// module is refused for it.
+func admit(t testing.TB, module []byte, limits Limits) int64 {
+	t.Helper()
+	code, report, err := Rewrite(module, limits)
+	var refused *RefusedError
+	if errors.As(err, &refused) && refused.Rule == RuleEffort {
+		return 0
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	rt := wazero.NewRuntimeWithConfig(t.Context(), wazero.NewRuntimeConfigCompiler().WithCoreFeatures(FloatFeatures))
+	if _, err := rt.CompileModule(t.Context(), code); err != nil {
+		t.Error(err)
+	}
+	_ = rt.Close(t.Context())
+	return report.Effort
+}
+
+// The largest compile bombs that are admitted compile within 1 GiB, and a larger one is
+// refused. In short, one profile at a tenth of its effort.
+//
+// Their time depends on the machine, so BenchmarkCompile_Bombs has it. What bounds it is the
+// limit of the child process, which gatechild tests.
 func TestLong_CompileBombs(t *testing.T) {
 	profiles := []Limits{DefaultLimits(), RuntimeLimits()}
-	share := int64(1)
 	if os.Getenv("EDGEREEL_LONG") == "" {
-		profiles, share = profiles[:1], 10
+		profiles = profiles[:1]
+		profiles[0].Effort /= 10
 	}
-	ctx := context.Background()
 	for _, limits := range profiles {
-		worst, which := time.Duration(0), ""
 		for name, body := range bombs(limits.BodyBytes, limits.Floats) {
-			free := limits
-			free.Effort = 1 << 50
-			_, report, err := Rewrite(bombing(1, body), free)
-			if err != nil {
-				t.Fatalf("%s: %v", name, err)
-			}
-			n := max(1, min(int(limits.Effort/share/report.Effort), limits.Bytes/len(body)-1))
-			if share > 1 && report.Effort > limits.Effort/share {
-				continue
-			}
-			before := cpuTime(t)
-			code, report, err := Rewrite(bombing(n, body), limits)
-			if err == nil {
-				rt := wazero.NewRuntimeWithConfig(ctx, wazero.NewRuntimeConfigCompiler().WithCoreFeatures(FloatFeatures))
-				if _, err := rt.CompileModule(ctx, code); err != nil {
-					t.Error(err)
-				}
-				_ = rt.Close(ctx)
-			}
-			cost := cpuTime(t) - before
+			module := bomb(t, body, limits)
+			effort := admit(t, module, limits)
 			var mem runtime.MemStats
 			runtime.ReadMemStats(&mem)
-			t.Logf("%s, %d of %d bytes: effort %d, %v, %d MiB, %v", name, n, len(body), report.Effort, cost.Round(time.Millisecond), mem.Sys>>20, err)
-			if cost > 10*time.Second || mem.Sys > 1<<30 {
-				t.Errorf("%s cost %v and %d bytes", name, cost, mem.Sys)
+			if effort > limits.Effort || mem.Sys > 1<<30 {
+				t.Errorf("%s, %s: effort %d, %d bytes", limits.Profile, name, effort, mem.Sys)
 			}
-			if cost > worst {
-				worst, which = cost, name
+			if _, _, err := Rewrite(bombing(len(module)/len(body)+2, body), limits); err == nil {
+				t.Errorf("%s, %s: a larger one is admitted too", limits.Profile, name)
 			}
 		}
-		t.Logf("%s: the worst is %s with %v", limits.Profile, which, worst)
+	}
+}
+
+// BenchmarkCompile_Bombs shows how far the estimate is off, shape by shape: it is right
+// where a unit of effort costs a microsecond.
+func BenchmarkCompile_Bombs(b *testing.B) {
+	for _, limits := range []Limits{DefaultLimits(), RuntimeLimits()} {
+		all := bombs(limits.BodyBytes, limits.Floats)
+		for _, name := range slices.Sorted(maps.Keys(all)) {
+			b.Run(fmt.Sprint(limits.Profile, "/", name), func(b *testing.B) {
+				module, before, effort := bomb(b, all[name], limits), cpuTime(b), int64(0)
+				for b.Loop() {
+					effort += admit(b, module, limits)
+				}
+				if effort > 0 {
+					b.ReportMetric(float64((cpuTime(b)-before).Microseconds())/float64(effort), "cpu-µs/effort")
+				}
+			})
+		}
 	}
 }

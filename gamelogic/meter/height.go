@@ -54,8 +54,9 @@ func (f *function) move(op byte) {
 // effort estimates the microseconds that compiling the rewritten module takes
 // on one processor: half a one for each byte, one for each value at each place where
 // ways meet, for each function the square of the number of such places and of
-// its exits by a constant, and more for some instructions. What hostile modules of every
-// shape took, about as much at most, is what the numbers come from.
+// its exits by a constant, and more for some instructions. The numbers come from
+// BenchmarkCompile_Bombs. One function of ten thousand branches takes three times its estimate.
+// The numbers stay all the same, because stricter ones could refuse a stored module.
 func (m *module) effort() (sum int64) {
 	for _, f := range m.bodies {
 		added := int64(f.payments())
