@@ -47,6 +47,19 @@ func (c *cluster) standsAt(ctx context.Context, node int, shard uint32) (*edgere
 	return nil, fmt.Errorf("no shard %d: %w", shard, err)
 }
 
+// awaitFollowing waits until a node follows another in a shard. Any voter may win the
+// first election, and leads until it has sent the shard home.
+func (c *cluster) awaitFollowing(t *testing.T, node int, shard uint32) {
+	t.Helper()
+	eventually(t, "another node leads", func(ctx context.Context) (struct{}, error) {
+		s, err := c.standsAt(ctx, node, shard)
+		if err == nil && (s.GetLeader() == "" || s.GetLeader() == c.configs[node].Node) {
+			err = fmt.Errorf("%q leads", s.GetLeader())
+		}
+		return struct{}{}, err
+	})
+}
+
 // A node whose copy of a shard differs stops with it and says so; the others go on. It asks
 // for a new start, which takes a fresh copy from them and keeps the old files. Where the file is
 // damaged that says so, the start after that does.
@@ -78,13 +91,7 @@ func replicaDiffers(t *testing.T, damaged bool) {
 		return logs
 	})
 	p := c.newPlayer(t, "ann", "us-east", 5000)
-	eventually(t, "the shard is led from home", func(ctx context.Context) (struct{}, error) {
-		s, err := c.standsAt(ctx, 0, shard)
-		if err == nil && s.GetLeader() != "us-east-1" {
-			err = fmt.Errorf("%q leads", s.GetLeader())
-		}
-		return struct{}{}, err
-	})
+	c.awaitFollowing(t, differing, shard)
 	ops := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
 	deposit := func(id string) {
 		t.Helper()
@@ -172,6 +179,8 @@ func TestReplicaStandsStill(t *testing.T) {
 		return logs
 	})
 	p := c.newPlayer(t, "ann", "eu-west", 100)
+	// The watchdog does not see this disk hang, so a leader on it would stay one.
+	c.awaitFollowing(t, still, shard)
 	ops := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
 	eventually(t, "deposit", func(ctx context.Context) (*edgereelv1.CashResponse, error) {
 		return ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: "stuck", AmountMinor: 1, Currency: "EUR"})
