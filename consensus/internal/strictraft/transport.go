@@ -224,11 +224,13 @@ func (t *Transport) ticket() uint64 {
 	return t.log.Ticket()
 }
 
-// acknowledge keeps how far a follower is.
+// acknowledge keeps how far a follower is. A late answer takes nothing back: on an idle shard
+// no later one would come. A node that joins again acknowledges the entry that adds it, which
+// lies behind all that it had before.
 func (t *Transport) acknowledge(id raft.ServerID, a acknowledgement) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if known := t.acked[id]; a.term >= known.term {
+	if known := t.acked[id]; a.term > known.term || a.term == known.term && a.index > known.index {
 		t.acked[id] = a
 	}
 }
