@@ -80,8 +80,8 @@ func (r *run) block(ctx context.Context, sim player, index int) (*block, error) 
 	if r.cfg.Stakes != nil {
 		random := rand.New(rand.NewPCG(r.cfg.Seed, uint64(index))) //nolint:gosec // it chooses what to try, not what is paid
 		s.stakes = func() int64 { return r.cfg.Stakes(random) }
-		s.restake = newRestake(r, index)
 	}
+	s.restake = newRestake(ctx, r, index, s.guesses)
 	if index == 0 {
 		var err error
 		if s.doubter, err = newDoubter(ctx, r.g); err != nil {

@@ -67,3 +67,30 @@ func TestSimulate_RemembersItsLastDraw(t *testing.T) {
 		}
 	}
 }
+
+// A module with a large memory marks a cell in one step of a rare round, and clears it in the
+// next. It pays in a third step, by its state alone. No look between rounds sees the mark.
+func TestSimulate_MarkWithinARound(t *testing.T) {
+	const cell, goOn = 900_000, 1 << 1
+	state := tiny.Load(tiny.State)
+	g := tiny.New(tiny.If(tiny.Load(tiny.StateLength),
+		tiny.If(tiny.Equal(state, tiny.I32(7)),
+			tiny.Join(tiny.Keep(tiny.Load(cell)), tiny.Store(cell, tiny.I32(0)), tiny.Open(tiny.I32(0), tiny.Kept(), goOn)),
+			tiny.Close(tiny.Times(state, tiny.I32(9)))),
+		tiny.If(tiny.Draw(20_000),
+			tiny.Close(tiny.Draw(2)),
+			tiny.Join(tiny.Store(cell, tiny.I32(1)), tiny.Open(tiny.I32(0), tiny.I32(7), goOn)))))
+	g.Pages, g.Manifest.Modes[0].MaxWinX = 20, 9
+	found := 0
+	for seed := range uint64(6) {
+		res, err := proof.Simulate(t.Context(), loadTiny(t, g), proof.SimulateConfig{Mode: "base", StakeMinor: 1, Rounds: 40_000, Seed: seed, Workers: 1})
+		if errors.Is(err, proof.ErrHiddenState) {
+			found++
+		} else if err != nil || res.MaxWinX > 1 {
+			t.Errorf("seed %d: the simulation counts a win of %v that no player gets, %v", seed, res.MaxWinX, err)
+		}
+	}
+	if found == 0 {
+		t.Error("no run met the rare round")
+	}
+}

@@ -1,6 +1,7 @@
 package proof
 
 import (
+	"context"
 	"fmt"
 	"math/bits"
 	"math/rand/v2"
@@ -19,10 +20,12 @@ const (
 
 // restake plays rounds again at another stake with the draws they had: the more a round
 // wins, the more probably. So what a module takes away at some stakes is found by what it
-// is worth, however rarely it comes. One goroutine.
+// is worth, however rarely it comes. By the same rule it plays the rounds of a player that
+// guesses again on the path of money. One goroutine.
 type restake struct {
 	seed, block uint64
-	stakes      func(*rand.Rand) int64
+	stakes      func(*rand.Rand) int64 // nil: all rounds have one stake
+	money       *hostPlayer            // nil: the simulation's player does not guess
 	// certainMinor is the win from which on a round is always played again, at the
 	// stake that all rounds are counted at.
 	certainMinor float64
@@ -46,14 +49,17 @@ type restep struct {
 	offered  []string
 }
 
-// newRestake gives nil where all rounds have one stake, and for a game of the host's own.
-func newRestake(r *run, block int) *restake {
-	if _, ok := r.g.(*gamelogic.Module); !ok || r.cfg.Stakes == nil {
+// newRestake gives nil where there is nothing to play again, and for a game of the host's own.
+func newRestake(ctx context.Context, r *run, block int, guesses bool) *restake {
+	if _, ok := r.g.(*gamelogic.Module); !ok || r.cfg.Stakes == nil && !guesses {
 		return nil
 	}
 	costs := min(max(float64(r.cfg.Rounds)/restaked, 1), restakeMost)
 	x := &restake{
 		seed: r.cfg.Seed, block: uint64(block), stakes: r.cfg.Stakes, certainMinor: costs * float64(r.costMinor), script: gamelogic.NewScript(),
+	}
+	if guesses {
+		x.money = &hostPlayer{ctx, r.g}
 	}
 	x.random = rand.New(&x.source) //nolint:gosec // it chooses what to try, not what is paid
 	return x
@@ -86,11 +92,28 @@ func (x *restake) again(p player, opening *gamelogic.Step, number uint64, stakeM
 	if x.random.Float64()*x.certainMinor >= float64(wonMinor) {
 		return nil
 	}
-	st, out, values, bounds := &x.step, &x.out, x.values, x.bounds
-	*st = *opening
-	if st.StakeMinor = x.stakes(x.random); st.StakeMinor == stakeMinor {
+	// A module can write to memory and clear it between two looks, and pay by what it
+	// read in between. Only a whole round on the path of money shows that.
+	if x.money != nil && x.replay(x.money, opening, stakeMinor, stakeMinor) != nil {
+		if x.money.ctx.Err() != nil {
+			return context.Cause(x.money.ctx)
+		}
+		return fmt.Errorf("%w: a round of %d steps that wins in the simulation comes out differently for a player", ErrHiddenState, len(x.steps))
+	}
+	if x.stakes == nil {
 		return nil
 	}
+	if otherMinor := x.stakes(x.random); otherMinor != stakeMinor {
+		return x.replay(p, opening, stakeMinor, otherMinor)
+	}
+	return nil
+}
+
+// replay plays the round that ended at otherMinor, and wants it to pay in proportion.
+func (x *restake) replay(p player, opening *gamelogic.Step, stakeMinor, otherMinor int64) error {
+	st, out, values, bounds := &x.step, &x.out, x.values, x.bounds
+	*st = *opening
+	st.StakeMinor = otherMinor
 	for i, s := range x.steps {
 		st.Action, st.Choice, st.Draws = s.action, s.choice, x.script.Step(values[:s.draws])
 		values = values[s.draws:]

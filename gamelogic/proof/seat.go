@@ -33,7 +33,7 @@ type seat struct {
 	stakes  func() int64 // nil: all are that of opening
 	drawn   []int64      // stakes of the stretch
 	doubter *doubter     // nil: nobody doubts
-	restake *restake     // nil: all rounds have one stake
+	restake *restake     // nil: no round is played again
 	hidden  error        // the first thing that one of both found
 	done    uint64       // rounds of the block before the stretch
 	stream  *gamelogic.Stream
