@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"unicode"
@@ -260,6 +261,16 @@ func TestCheck_DishonestGames(t *testing.T) {
 			}
 			t.Errorf("no finding %q that says %q in %+v and %+v", c.finding, c.says, r.Failures(), r.Open())
 		})
+	}
+}
+
+// A maximum that no simulation has met may be too rare for it, or a lie: the report says so.
+func TestCheck_MaximumThatNobodySaw(t *testing.T) {
+	for maxWinX, want := range map[int64]gate.Verdict{1: gate.Pass, 3: gate.Warn} {
+		r := trial{tiny.Join(uncountable, coinToss), declares("0.5", maxWinX), fmt.Sprintf(`,"top_win_x":"%d"`, maxWinX), many}.check(t)
+		if !slices.ContainsFunc(r.Checks, func(x gate.Result) bool { return x.Name == "max-win" && x.Verdict == want }) {
+			t.Errorf("a maximum of %d: want %s in %+v", maxWinX, want, r.Checks)
+		}
 	}
 }
 

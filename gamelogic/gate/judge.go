@@ -141,6 +141,11 @@ func (c *checker) maxWin(s *modeState, r *Mode) {
 			return
 		}
 	}
+	if r.Simulated.MaxWinX+1 <= float64(s.mode.MaxWinX) {
+		c.add(StageFigures, "max-win", name, Warn, figures,
+			"mode %q declares a maximum of %d stakes, and it is not proved that anybody can win it: the greatest win of %d rounds pays %.4f", name, s.mode.MaxWinX, s.tally.res.Rounds, r.Simulated.MaxWinX)
+		return
+	}
 	c.add(StageFigures, "max-win", name, Pass, figures, "the greatest win of mode %q that was seen pays %.4f stakes, declared %d and never passed", name, r.Simulated.MaxWinX, s.mode.MaxWinX)
 }
 
