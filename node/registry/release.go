@@ -155,13 +155,13 @@ func parseRTP(text string) (*big.Rat, bool) {
 	return r, true
 }
 
-// changedReturn names the first mode whose theoretical return differs. A mode that
-// went and one that came with its id or its cost are the same mode by another name,
-// where renamed is set, and a return that is written with more digits is the same one.
+// changedReturn names the first mode whose theoretical return differs. Where renamed is
+// set, a mode is also held to the one that took its place, and a return that is written
+// with more digits is the same one.
 func changedReturn(a, b *Release, renamed bool) (mode, was, is string, changed bool) {
 	for _, x := range a.Modes {
 		for _, y := range b.Modes {
-			if x.Name != y.Name && !(renamed && !b.named(x.Name) && !a.named(y.Name) && (x.ID == y.ID || x.CostX100 == y.CostX100)) {
+			if x.Name != y.Name && (!renamed || a.named(y.Name) || !b.replaces(x, y)) {
 				continue
 			}
 			if !oneReturn(x.RTP, y.RTP, renamed) {
@@ -199,6 +199,14 @@ func lastDigit(text string) *big.Rat {
 	default:
 		return new(big.Rat).SetFrac(big.NewInt(5), new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n+1)), nil))
 	}
+}
+
+// replaces says whether y, a mode of this release with a new name, takes the place of x: it
+// has its id and its cost, or one of both while x is gone or costs something else.
+func (r *Release) replaces(x, y Mode) bool {
+	sameID, sameCost := x.ID == y.ID, x.CostX100 == y.CostX100
+	kept := slices.ContainsFunc(r.Modes, func(m Mode) bool { return m.Name == x.Name && m.CostX100 == x.CostX100 })
+	return sameID && sameCost || !kept && (sameID || sameCost)
 }
 
 // named says whether the release has a mode of that name.

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"golang.org/x/text/unicode/norm"
 )
 
 // What Apply decides by changes only with the rules, and those only once every voter
@@ -82,15 +84,21 @@ func checkPerson(name string) *Refusal {
 		if alphabets > 1 {
 			return invalid("person %q mixes letters of several alphabets", name)
 		}
-		if strings.ContainsFunc(word, func(r rune) bool { return !unicode.IsPrint(r) }) {
+		if strings.ContainsFunc(word, invisible) {
 			return invalid("person %q has characters that cannot be seen", name)
 		}
 	}
 	return nil
 }
 
-// tidy gives a name with single spaces, whatever was typed between its words.
-func tidy(name string) string { return strings.Join(strings.Fields(name), " ") }
+// invisible says that a character leaves no mark. Some of those count as printable:
+// selectors, fillers and the blank of Braille.
+func invisible(r rune) bool {
+	return !unicode.IsPrint(r) || unicode.In(r, unicode.Variation_Selector, unicode.Other_Default_Ignorable_Code_Point) || r == '\u2800'
+}
+
+// tidy gives a name with single spaces and composed accents, however it was typed.
+func tidy(name string) string { return norm.NFC.String(strings.Join(strings.Fields(name), " ")) }
 
 // Machines act under names of their own, which no person may take.
 const (

@@ -123,10 +123,14 @@ func TestCheckPerson(t *testing.T) {
 	for name, fine := range map[string]bool{
 		"Ann Lee": true, "Zo\u00eb": true, "\u0410\u043d\u043d\u0430 Lee": true, "\u674e\u5b89": true, "node eu-west-1": true,
 		"Ann Lee\u200b": false, "\u2060Ann Lee": false, "Ann Lee\u00ad": false, "\ufeffAnn Lee": false, "Ann Le\u0435": false,
+		"Ann Lee\ufe0f": false, "Ann Lee\u034f": false, "Ann Lee\u3164": false, "Ann Lee\u2800": false,
 	} {
 		if refusal := registry.CheckPerson(name); (refusal == nil) != fine {
 			t.Errorf("%q: %v", name, refusal)
 		}
+	}
+	if got := registry.Tidy("Zoe\u0308"); got != "Zo\u00eb" {
+		t.Errorf("an accent of its own is written %+q", got)
 	}
 	for _, name := range []string{"Ann\u00a0Lee", "Ann  Lee", " Ann\u202fLee ", "Ann\u2003Lee"} {
 		if got := registry.Tidy(name); got != "Ann Lee" {

@@ -301,8 +301,14 @@ func TestState_ChangedReturn(t *testing.T) {
 	for name, change := range map[string]func(*registry.Release){
 		"the same name":       func(*registry.Release) {},
 		"another mode's name": func(r *registry.Release) { r.Modes = slices.Clone(r.Modes); r.Modes[0].Name = "Base" },
-		"a variant":           func(r *registry.Release) { r.Variant = "94" },
-		"a family":            func(r *registry.Release) { r.Family = "others" },
+		"the old name, out of reach": func(r *registry.Release) {
+			r.Modes = []registry.Mode{{Name: "Base", CostX100: 100, RTP: "0.9", MaxWinX: 5000}, {ID: 1, Name: "base", CostX100: 100_000, RTP: "0.96", MaxWinX: 5000}}
+		},
+		"the old name, in second place": func(r *registry.Release) {
+			r.Modes = []registry.Mode{{Name: "Base", CostX100: 100, RTP: "0.9", MaxWinX: 5000}, {ID: 1, Name: "base", CostX100: 100, RTP: "0.96", MaxWinX: 5000}}
+		},
+		"a variant": func(r *registry.Release) { r.Variant = "94" },
+		"a family":  func(r *registry.Release) { r.Family = "others" },
 	} {
 		third := other
 		third.Version = "1.3.0"
