@@ -1,9 +1,10 @@
 package canary_test
 
 import (
-	"cmp"
+	"container/heap"
+	"fmt"
 	"math/rand/v2"
-	"slices"
+	"os"
 	"testing"
 	"time"
 
@@ -13,27 +14,39 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// TestWatch_Crowd: a thousand players begin at once, on the real ledger. The rounds that
-// win nothing end first, and the watch must not take the game for one that pays too
-// little.
+// TestWatch_Crowd: many players begin at once, on the real ledger. The rounds that win
+// nothing end first, and the watch must not take the game for one that pays too little.
 func TestWatch_Crowd(t *testing.T) {
+	for players, rounds := range map[int]int{50: 30_000, 1000: 60_000} {
+		t.Run(fmt.Sprint(players), func(t *testing.T) { watchCrowd(t, players, rounds) })
+	}
+}
+
+func TestLong_WatchCrowd(t *testing.T) {
+	if os.Getenv("EDGEREEL_LONG") == "" {
+		t.Skip("a minute: set EDGEREEL_LONG=1")
+	}
+	watchCrowd(t, 20_000, 1_000_000)
+}
+
+func watchCrowd(t *testing.T, players, rounds int) {
 	const (
-		players, rounds = 1000, 60_000
-		stakeMinor      = 10
-		mode            = "base"
-		askEveryS       = 3.0
+		stakeMinor = 10
+		mode       = "base"
+		askEveryS  = 3.0
 	)
 	module, laws := referenceGame(t)
 	pool := outcomes(t, module, mode, stakeMinor, 100_000)
 	shard, random := oneshard.New(t), rand.New(rand.NewPCG(1, 9))
 	watch, asked, ended, looks := canary.NewWatch(module.Digest(), laws, 0), 0.0, 0, 0
-	line := make([]*player, players)
+	line := make(queue, players)
 	for i := range line {
 		line[i] = seat(t, shard, i, module.Manifest().ID)
 		line[i].at = 5 * random.Float64()
 	}
+	heap.Init(&line)
 	for ended < rounds {
-		p := slices.MinFunc(line, func(a, b *player) int { return cmp.Compare(a.at, b.at) })
+		p := line[0]
 		for ; p.at > asked; asked += askEveryS {
 			d := watch.Decide(&canary.Evidence{Tallies: tallied(shard, module.Digest())}, time.Time{})
 			looks += len(d.Looks)
@@ -51,11 +64,21 @@ func TestWatch_Crowd(t *testing.T) {
 		}
 		p.play(t, shard, mode, stakeMinor)
 		p.at += 1 + random.Float64() // a step, and a look at it
+		heap.Fix(&line, 0)
 	}
 	if looks < 2 {
 		t.Errorf("the watch looked %d times at %d rounds", looks, ended)
 	}
 }
+
+// queue has the player first whose step is next. Nobody joins or leaves it.
+type queue []*player
+
+func (q queue) Len() int           { return len(q) }
+func (q queue) Less(i, j int) bool { return q[i].at < q[j].at }
+func (q queue) Swap(i, j int)      { q[i], q[j] = q[j], q[i] }
+func (queue) Push(any)             { panic("unused") }
+func (queue) Pop() any             { panic("unused") }
 
 // player plays one round after the other.
 type player struct {
