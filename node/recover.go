@@ -179,7 +179,10 @@ func snapshotsOf(store *storage.Store, id uint32) (raft.SnapshotStore, error) {
 }
 
 func lastSequence(store *storage.Store, shard, kept, segmentRecords uint32) (uint64, error) {
-	journal, err := storage.OpenJournal(storage.JournalConfig{Dir: store.JournalDir(kept), Shard: shard, SegmentRecords: segmentRecords, OnFatal: func(error) {}})
+	// As a node opens it: damage in old history is no reason to give up the balances.
+	journal, err := storage.OpenJournal(storage.JournalConfig{
+		Dir: store.JournalDir(kept), Shard: shard, SegmentRecords: segmentRecords, VerifySegments: verifiedSegments, OnFatal: func(error) {},
+	})
 	if err != nil {
 		return 0, fmt.Errorf("open the journal of shard %d: %w", shard, err)
 	}

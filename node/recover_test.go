@@ -47,6 +47,12 @@ func (c *cluster) become(id string) {
 // its own that answers for every wallet, in a new epoch.
 func TestRecover(t *testing.T) {
 	t.Parallel()
+	for _, damaged := range []bool{false, true} {
+		t.Run(fmt.Sprint("old history damaged ", damaged), func(t *testing.T) { recoverLast(t, damaged) })
+	}
+}
+
+func recoverLast(t *testing.T, damaged bool) {
 	c := newCluster(t)
 	p := c.newPlayer(t, "ann", "us-east", 5000)
 	c.openSession(t, p, "comet-spins", "s")
@@ -79,6 +85,14 @@ func TestRecover(t *testing.T) {
 		must(t, c.nodes[i].Close())
 	}
 	cfg := c.configs[0]
+	segments, err := filepath.Glob(filepath.Join(cfg.Data, "journal", "00000002", "*.seg"))
+	if err != nil || len(segments) < 4 {
+		t.Fatalf("segments %q, %v", segments, err)
+	}
+	if damaged {
+		must(t, os.Chmod(segments[0], 0o600))
+		rewrite(t, segments[0], func(b []byte) []byte { b[len(b)/2] ^= 1; return b })
+	}
 
 	if _, _, err := node.Recover(cfg, cluster1, 32); err == nil {
 		t.Error("a cluster is recovered under its own id")
@@ -111,7 +125,9 @@ func TestRecover(t *testing.T) {
 		t.Errorf("wallet %+v at %+v", found.GetWallet(), found.GetPosition())
 	}
 	_, err = ops.Deposit(t.Context(), &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: "fund-ann", AmountMinor: 5000, Currency: "EUR"})
-	must(t, err)
+	if !damaged { // its first answer lies in the damaged segment
+		must(t, err)
+	}
 	eventually(t, "the repeat of an old deposit moves nothing", func(ctx context.Context) (struct{}, error) {
 		again, err := ops.GetWallet(ctx, &edgereelv1.OperatorGetWalletRequest{Wallet: p.wallet})
 		if err == nil && again.GetWallet().GetBalanceMinor() != 5150 {
