@@ -18,13 +18,16 @@ import (
 )
 
 // Below the first mark a node leads nothing that another one can lead; below the second
-// it takes no new work and writes no snapshot, so that what is under way can end. On a
-// small disk they are the same shares of it that they are of one of 20 GB.
+// it takes no new work and writes no snapshot, so that what is under way can end. Below the
+// third it also refuses reads and payouts, which write to the log too. On a small disk they
+// are the same shares of it that they are of one of 20 GB.
 const (
 	leadBytes = 1 << 30
 	workBytes = 256 << 20
+	lastBytes = 64 << 20
 	leadShare = 20
 	workShare = 50
+	lastShare = 200
 )
 
 // resignEvery is how often a node with little room tries again to have its shards led by
@@ -38,8 +41,8 @@ type room struct {
 	free func(dir string) (free, size uint64, err error)
 	log  *slog.Logger
 
-	short, full atomic.Bool
-	resigned    time.Time // by the goroutine of watch alone
+	short, full, last atomic.Bool
+	resigned          time.Time // by the goroutine of watch alone
 }
 
 // look reads the free room again; changed says that it crossed the first mark.
@@ -58,6 +61,9 @@ func (r *room) look() (free uint64, changed bool) {
 	}
 	if cross(&r.full, free, min(workBytes, size/workShare)) && r.full.Load() {
 		r.log.Error("the disk of the data folder is full but for a reserve: shards led here take no new work", "free_bytes", free, "disk_bytes", size)
+	}
+	if cross(&r.last, free, min(lastBytes, size/lastShare)) && r.last.Load() {
+		r.log.Error("the reserve of the data folder's disk is nearly used up: shards led here only end rounds and sessions", "free_bytes", free, "disk_bytes", size)
 	}
 	return free, changed
 }
@@ -130,7 +136,7 @@ type roomy struct {
 
 // Serve implements router.Local.
 func (r roomy) Serve(ctx context.Context, call leader.Call) (proto.Message, error) {
-	if call.UnlessDecided == "" && r.room.full.Load() && begins(call.Request) {
+	if call.UnlessDecided == "" && (r.room.full.Load() && begins(call.Request) || r.room.last.Load() && !ends(call.Request)) {
 		call.UnlessDecided = string(leader.CodeDiskFull)
 	}
 	return r.Local.Serve(ctx, call) //nolint:wrapcheck // the shard's own answer
@@ -141,6 +147,16 @@ func begins(request proto.Message) bool {
 	case *edgereelv1.PlayRequest:
 		return req.GetStakeMinor() > 0
 	case *edgereelv1.OpenSessionRequest, *edgereelv1.DepositRequest, *edgereelv1.SetGameRequest, *edgereelv1.ClaimRequest, *edgereelv1.OpenClaimedRequest:
+		return true
+	}
+	return false
+}
+
+// ends says whether a request can end a round or a session, or stop a player. There are
+// only so many of those.
+func ends(request proto.Message) bool {
+	switch request.(type) {
+	case *edgereelv1.PlayRequest, *edgereelv1.CloseSessionRequest, *edgereelv1.ResolveRoundRequest, *edgereelv1.BlockPlayerRequest:
 		return true
 	}
 	return false

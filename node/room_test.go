@@ -57,6 +57,7 @@ func TestNode_DisksFill(t *testing.T) {
 	if err := deposit(t.Context(), "before"); err != nil {
 		t.Errorf("a decided deposit is not answered: %v", err)
 	}
+	askedInVain(t, c, p, func() error { return deposit(t.Context(), fmt.Sprint("full-", tries)) })
 	// One that does not lead, and is not the home, has room again: the shard goes there.
 	full := eventually(t, "a leader", func(context.Context) (string, error) { return leads() })
 	for i, region := range regions() {
@@ -74,6 +75,38 @@ func TestNode_DisksFill(t *testing.T) {
 			t.Errorf("node %d ended: %v", i, err)
 		}
 	}
+}
+
+// askedInVain: on the last of the reserve, reads are refused too, and refusals write nothing.
+func askedInVain(t *testing.T, c *cluster, p player, deposit func() error) {
+	t.Helper()
+	ops := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
+	read := func() error {
+		_, err := ops.GetWallet(t.Context(), &edgereelv1.OperatorGetWalletRequest{Wallet: p.wallet})
+		return err
+	}
+	eventually(t, "a wallet is read on the reserve", func(context.Context) (any, error) { return nil, read() })
+	for i := range c.free {
+		c.free[i].Store(10)
+	}
+	eventually(t, "refusals leave the log as it is", func(ctx context.Context) (*edgereelv1.ShardStatus, error) {
+		before, err := c.standsAt(ctx, 0, 2)
+		if err != nil {
+			return nil, err
+		}
+		for range 10 {
+			for _, err := range []error{read(), deposit()} {
+				if api.DetailOf(err).GetCode() != "disk_full" {
+					return nil, fmt.Errorf("a call came to: %w", err)
+				}
+			}
+		}
+		after, err := c.standsAt(ctx, 0, 2)
+		if err == nil && after.GetLastIndex() != before.GetLastIndex() {
+			err = fmt.Errorf("it grew from %d to %d", before.GetLastIndex(), after.GetLastIndex())
+		}
+		return after, err
+	})
 }
 
 // Disks that fill up fill evenly. A node is replaced all the same: the others have little

@@ -173,10 +173,15 @@ func endedToken() error {
 	return refuse(CodeTokenRevoked, "the operator has ended this token")
 }
 
+// mayRepeat says that the call is gated by something that passes.
+func (c *Call) mayRepeat() bool {
+	return c.UnlessDecided == string(CodeRateLimited) || c.UnlessDecided == string(CodeDiskFull)
+}
+
 // gated is the refusal of a call whose key turned out to be undecided.
 func (c *Call) gated() error {
 	r := &wallet.Refusal{Effect: wallet.NotApplied, Code: wallet.Code(c.UnlessDecided), Detail: "the key of this call is not decided, and the call is not allowed"}
-	if r.Code == CodeRateLimited || r.Code == CodeDiskFull {
+	if c.mayRepeat() {
 		r.Effect = wallet.NotAppliedRetryable
 	}
 	return r
@@ -186,8 +191,8 @@ func (c *Call) gated() error {
 // finds a decided key, a refusal, or what build needs to make the operation.
 // A gated call proposes nothing of its own. Its refusal is given by the
 // proposer all the same: an earlier copy of the key that waits there or is in
-// flight is decided first. Only a rate is held before that, because its refusal
-// asks for a repeat and must cost less than what it bounds.
+// flight is decided first. Only a rate and a full disk are held before that: their
+// refusals ask for a repeat, and must cost less than what they bound.
 func (s *Service) commit(ctx context.Context, call *Call, id wallet.ID, decide func(*wallet.Shard) (*wallet.Result, error), build func() (wallet.Op, error)) (wallet.Result, error) {
 	look := func(view func(func(*wallet.Shard))) (res *wallet.Result, err error) {
 		view(func(sh *wallet.Shard) { res, err = decide(sh) })
@@ -196,7 +201,7 @@ func (s *Service) commit(ctx context.Context, call *Call, id wallet.ID, decide f
 		}
 		return res, err
 	}
-	if call.UnlessDecided == string(CodeRateLimited) {
+	if call.mayRepeat() {
 		if res, err := look(s.cfg.Group.View); res == nil && err == nil {
 			return wallet.Result{}, call.gated()
 		}
