@@ -29,39 +29,48 @@ const (
 )
 
 func openCompiled(dir string, log *slog.Logger) compiled {
-	err := usable(dir)
+	c := compiled{dir: dir, log: log}
+	err := c.prepare()
 	if err != nil {
 		log.Warn("the folder of compiled modules cannot be used and is set aside", "folder", dir, "aside", dir+compiledAside, "error", err)
 		// What was set aside before may be another user's, too; then both stay.
 		_ = os.RemoveAll(dir + compiledAside)
 		if err = os.Rename(dir, dir+compiledAside); err == nil {
-			err = usable(dir)
+			err = c.prepare()
 		}
 	}
 	if err != nil {
 		log.Warn("compiled modules are not kept: each start takes longer", "folder", dir, "error", err)
 		return compiled{log: log}
 	}
-	c := compiled{dir: dir, log: log}
-	c.sift()
 	return c
 }
 
-// usable makes the folder and tries to write there.
-func usable(dir string) error {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+// prepare makes the folder, tries to write in it and in each one below, and sifts it.
+func (c compiled) prepare() error {
+	if err := os.MkdirAll(c.dir, 0o700); err != nil {
 		return err
 	}
-	probe, err := os.CreateTemp(dir, "edgereel-*")
+	// The separator makes the walk follow a folder that is a link.
+	err := filepath.WalkDir(c.dir+string(filepath.Separator), func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || !entry.IsDir() {
+			return err
+		}
+		probe, err := os.CreateTemp(path, "edgereel-*")
+		if err != nil {
+			return err
+		}
+		return errors.Join(probe.Close(), os.Remove(probe.Name()))
+	})
 	if err != nil {
 		return err
 	}
-	return errors.Join(probe.Close(), os.Remove(probe.Name()))
+	return c.sift()
 }
 
-// sift removes the files that are not as listed. One that is not listed was written
-// shortly before a crash.
-func (c compiled) sift() {
+// sift removes the files that are not as listed. One that is not listed is another
+// program's, or was written shortly before a crash.
+func (c compiled) sift() error {
 	listed := map[string]string{}
 	if content, err := os.ReadFile(filepath.Join(c.dir, compiledSums)); err == nil {
 		for lines := bufio.NewScanner(bytes.NewReader(content)); lines.Scan(); {
@@ -69,19 +78,23 @@ func (c compiled) sift() {
 			listed[name] = sum
 		}
 	}
+	var stayed error
+	unlisted := 0
 	err := c.each(func(name, sum string) {
-		if want, known := listed[name]; want != sum {
-			if known {
-				c.log.Warn("a compiled module is damaged and is compiled anew", "file", filepath.Join(c.dir, name))
-			}
-			if err := os.Remove(filepath.Join(c.dir, name)); err != nil {
-				c.log.Warn("a compiled module was not removed", "error", err)
-			}
+		switch want, known := listed[name]; {
+		case !known:
+			unlisted++
+		case want != sum:
+			c.log.Warn("a compiled module is damaged and is compiled anew", "file", filepath.Join(c.dir, name))
+		default:
+			return
 		}
+		stayed = errors.Join(stayed, os.Remove(filepath.Join(c.dir, name)))
 	})
-	if err != nil {
-		c.log.Warn("compiled modules were not checked", "error", err)
+	if unlisted > 0 {
+		c.log.Warn("files that this node has not listed are removed from the folder of compiled modules", "folder", c.dir, "count", unlisted)
 	}
+	return errors.Join(err, stayed)
 }
 
 // list notes the files as they are now.
@@ -103,7 +116,7 @@ func (c compiled) list() error {
 // each visits the files by their names below the folder. A file that cannot be read has no
 // sum.
 func (c compiled) each(visit func(name, sum string)) error {
-	return filepath.WalkDir(c.dir, func(path string, entry fs.DirEntry, err error) error {
+	return filepath.WalkDir(c.dir+string(filepath.Separator), func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || strings.HasPrefix(entry.Name(), compiledSums) {
 			return err
 		}

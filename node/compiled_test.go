@@ -33,7 +33,7 @@ func TestStart_DamagedCompiledModules(t *testing.T) {
 			must(t, os.MkdirAll(filepath.Join(folder, "theirs"), 0o700))
 			must(t, os.WriteFile(filepath.Join(folder, "theirs", "SHA256SUMS"), []byte("00  ../../x\n"), 0o400))
 			must(t, os.Symlink("/nowhere", filepath.Join(folder, "link")))
-		}, ""},
+		}, "has not listed"},
 		{"a file in its place", func() {
 			must(t, os.RemoveAll(folder))
 			must(t, os.WriteFile(folder, nil, 0o400))
@@ -43,8 +43,14 @@ func TestStart_DamagedCompiledModules(t *testing.T) {
 			must(t, os.Chmod(folder, 0o500))
 			t.Cleanup(func() { must(t, os.Chmod(folder+".aside", 0o700)) })
 		}, "is set aside"},
+		{"a folder below that takes no files", func() {
+			must(t, os.Chmod(folder+".aside", 0o700))
+			below := filepath.Base(filepath.Dir(engine[0]))
+			must(t, os.Chmod(filepath.Join(folder, below), 0o500))
+			t.Cleanup(func() { must(t, os.Chmod(filepath.Join(folder+".aside", below), 0o700)) })
+		}, "is set aside"},
 	} {
-		if test.name == "a folder that takes no files" && os.Geteuid() == 0 {
+		if strings.HasSuffix(test.name, "takes no files") && os.Geteuid() == 0 {
 			continue // root may write everywhere
 		}
 		test.damage()
