@@ -209,7 +209,7 @@ func (p *proposer) checkOpening(results []wallet.Result, owed int) error {
 		case i < owed:
 			return r
 		default:
-			p.cfg.Logger.Error("bootstrap operation refused", "shard", p.cfg.Shard, "kind", res.Kind.String(), "error", r)
+			p.cfg.Logger.Error("bootstrap operation refused", "shard", p.cfg.Shard, "result", res.Kind.String(), "error", r)
 		}
 	}
 	return nil

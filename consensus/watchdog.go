@@ -129,7 +129,7 @@ func (g *Group) stepAside() {
 		return
 	}
 	err := g.transport.TimeoutNow(raft.ServerID(heir), raft.ServerAddress(heir), strictraft.StandNow(g.cfg.Node), &raft.TimeoutNowResponse{})
-	g.cfg.Logger.Warn("leadership goes to a voter with a better disk", "shard", g.cfg.Shard, "to", heir, "error", err)
+	g.cfg.Logger.Warn("leadership goes to a voter with a better disk", "shard", g.cfg.Shard, "peer", heir, "error", err)
 }
 
 // heir finds the voter that takes over from this leader.

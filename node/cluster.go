@@ -72,7 +72,7 @@ func (c *clusterService) operateAt(ctx context.Context, node string, req, res pr
 	if forward.Answered(err) {
 		return err
 	}
-	c.log.DebugContext(ctx, "an operator's call was not brought on", "to", node, "procedure", leader.ProcedureOf(req), "error", err)
+	c.log.DebugContext(ctx, "an operator's call was not brought on", "peer", node, "procedure", leader.ProcedureOf(req), "error", err)
 	return api.Refuse("unreachable", "node %s did not answer", node)
 }
 

@@ -371,7 +371,7 @@ func (e *Endpoint) SetCredentials(creds *Credentials) {
 			continue
 		}
 		if _, err := creds.verify(creds.current(conn.peerCerts), conn.usage, e.cfg.Now()); err != nil {
-			e.cfg.Logger.Warn("closed a connection that is no longer trusted", "peer", conn.peer.String(), "error", err)
+			e.cfg.Logger.Warn("closed a connection that is no longer trusted", "identity", conn.peer.String(), "error", err)
 			conn.Close(codeUntrusted, "no longer trusted")
 		}
 	}

@@ -453,7 +453,7 @@ func (s *Service) learnOnce(ctx context.Context) {
 		if err == nil || ctx.Err() != nil {
 			return
 		}
-		s.cfg.Logger.Debug("registry not learned", "from", voter, "error", err)
+		s.cfg.Logger.Debug("registry not learned", "peer", voter, "error", err)
 	}
 }
 

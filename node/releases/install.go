@@ -175,7 +175,7 @@ func (s *Service) Ensure(ctx context.Context, d blobs.Digest) error {
 	for _, node := range peers {
 		err := s.fetchFrom(ctx, node, d)
 		if err == nil {
-			s.cfg.Logger.Info("blob fetched", "digest", d.String(), "from", node)
+			s.cfg.Logger.Info("blob fetched", "digest", d.String(), "peer", node)
 			return nil
 		}
 		errs = errors.Join(errs, err)

@@ -49,6 +49,7 @@ func ordinary(msg string) bool {
 		"failed to heartbeat to", "failed to appendEntries to", "failed to make requestVote RPC", "failed to make prevote RPC",
 		"failed to pipeline appendEntries", "failed to start pipeline replication", "peer has newer term", "failed to contact",
 		"heartbeat timeout reached", "entering candidate state", "Election timeout reached", "pre-vote campaign failed",
+		"rejecting pre-vote request",
 	} {
 		if strings.HasPrefix(msg, start) {
 			return true
@@ -79,6 +80,10 @@ func (l hcLogger) readable(args []any) []any {
 	for i, arg := range args {
 		if key, ok := arg.(string); ok && i%2 == 0 && slices.Contains(ownKeys, key) {
 			values[i] = strings.ReplaceAll(l.name, ".", "_") + "_" + key
+			continue
+		}
+		if i%2 == 1 && (args[i-1] == "from" || args[i-1] == "to") { // Raft has both nodes and indexes there
+			values[i] = fmt.Sprint(arg)
 			continue
 		}
 		switch v := arg.(type) {

@@ -74,7 +74,7 @@ func (t *Transport) serve(conn net.Conn) {
 	t.drop(conn)
 	<-s.broken
 	if !errors.Is(err, io.EOF) && !errors.Is(err, ErrClosed) {
-		t.cfg.Logger.Debug("stream of a replica ended", "peer", conn.RemoteAddr(), "error", err)
+		t.cfg.Logger.Debug("stream of a replica ended", "remote", conn.RemoteAddr(), "error", err)
 	}
 }
 

@@ -158,7 +158,7 @@ func (t *Trunk) keep(node string, l *line) {
 	}
 	t.mu.Unlock()
 	if err != nil {
-		t.cfg.Logger.Debug("no trunk to a node, its calls go one by one", "to", node, "error", err)
+		t.cfg.Logger.Debug("no trunk to a node, its calls go one by one", "peer", node, "error", err)
 		return
 	}
 	select {
