@@ -14,7 +14,10 @@ type Others struct {
 	// they asked for while one lasted. What was never acknowledged is in neither.
 	QuietP99MS float64 `json:"quiet_p99_ms"`
 	FaultP99MS float64 `json:"fault_p99_ms"`
-	// Count is how many operations the second is of.
+	// FaultMaxMS is the longest of those. A player waits for each answer, so one long wait is
+	// one operation, and hardly moves a percentile.
+	FaultMaxMS float64 `json:"fault_max_ms"`
+	// Count is how many operations were asked for while a fault lasted.
 	Count int `json:"count"`
 }
 
@@ -86,5 +89,7 @@ func (r *Result) others(shards []Voters) {
 	}
 	slices.Sort(quiet)
 	slices.Sort(faulty)
-	r.Others = Others{QuietP99MS: milliseconds(quantile(quiet, 99)), FaultP99MS: milliseconds(quantile(faulty, 99)), Count: len(faulty)}
+	r.Others = Others{
+		QuietP99MS: milliseconds(quantile(quiet, 99)), FaultP99MS: milliseconds(quantile(faulty, 99)), FaultMaxMS: milliseconds(quantile(faulty, 100)), Count: len(faulty),
+	}
 }

@@ -33,7 +33,7 @@ func TestOthers(t *testing.T) {
 	at(2, 122.5, 0.05)
 	at(2, 130, 7) // after the faults
 	r.others(shards)
-	if r.Others != (Others{QuietP99MS: 10, FaultP99MS: 50, Count: 2}) {
+	if r.Others != (Others{QuietP99MS: 10, FaultP99MS: 50, FaultMaxMS: 50, Count: 2}) {
 		t.Errorf("%+v", r.Others)
 	}
 	if lost := r.Timeline.orphaned(shards); !lost[1] || lost[2] {

@@ -1,0 +1,44 @@
+package experiment
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/edgereel/edgereel/chaos/scenario"
+)
+
+// TestLong_Promised plays the ready scenarios that GUARANTEES.md and the manual rest on. Money
+// has to be right. A goal of time that is missed is logged, because it depends on the machine.
+func TestLong_Promised(t *testing.T) {
+	if os.Getenv("EDGEREEL_LONG") == "" {
+		t.Skip("breaks eight clusters: set EDGEREEL_LONG=1")
+	}
+	program := binary(t, "faults")
+	for _, name := range []string{
+		"cut-off-nearest", "blocked-udp", "shard-without-quorum", "filling-disks",
+		"key-service-down", "expired-certificate", "join-token-twice", "replaced-node-returns",
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, text, err := scenario.Ready(name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), 6*time.Minute)
+			defer cancel()
+			r, err := Run(ctx, Config{
+				Scenario: s, Text: text, Dir: filepath.Join(t.TempDir(), "out"), Executable: program,
+				Seed: 7, Game: "comet-spins", StakeMinor: 100, Progress: func(string) {},
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Logf("%s %q: %d acknowledged, others %+v", r.Verdict, r.Reasons, r.Acknowledged, r.Others)
+			if r.Verdict != Pass && r.Verdict != SLOMissed {
+				t.Fail()
+			}
+		})
+	}
+}
