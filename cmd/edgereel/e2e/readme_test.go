@@ -27,6 +27,7 @@ import (
 //	<!-- run: curl -->  the same, skipped where there is no curl; an HTTP error
 //	                    fails
 //	<!-- run: python --> a block of ```python, skipped where there is no python3
+//	<!-- run: go -->    a block of ```go, a whole program
 //	<!-- run: node -->  each line runs in the background, as on a host of its own
 //	<!-- run: stopped --> as run, once all those have ended
 //
@@ -82,7 +83,7 @@ func markedBlocks(content []byte) ([]block, error) {
 		case current == nil && strings.HasPrefix(line, "<!-- run"):
 			kind := strings.TrimSuffix(strings.TrimPrefix(line, "<!-- run"), "-->")
 			current, marked = &block{kind: strings.Trim(kind, ": "), line: number}, true
-			if !slices.Contains([]string{"", "dev", "curl", "python", "node", "stopped"}, current.kind) {
+			if !slices.Contains([]string{"", "dev", "curl", "python", "go", "node", "stopped"}, current.kind) {
 				return nil, fmt.Errorf("line %d: unknown marker %q", number, line)
 			}
 		case marked && line != "```"+language(current.kind):
@@ -103,7 +104,7 @@ func markedBlocks(content []byte) ([]block, error) {
 
 // language is that of the blocks of a kind.
 func language(kind string) string {
-	if kind == "python" {
+	if kind == "python" || kind == "go" {
 		return kind
 	}
 	return "sh"
@@ -161,17 +162,32 @@ func (r *reader) runAll(blocks []block) {
 			r.startDev(b)
 		case "curl", "python":
 			program := strings.Replace(b.kind, "python", "python3", 1)
-			if _, err := exec.LookPath(program); err != nil {
+			if _, err := exec.LookPath(program); err != nil && os.Getenv("EDGEREEL_TOOLCHAINS") != "required" {
 				r.t.Logf("line %d is skipped: there is no %s", b.line, program)
 				continue
 			}
 			r.run(b)
+		case "go":
+			r.run(block{script: r.build(b), line: b.line})
 		default:
 			r.run(b)
 		}
 	}
 	r.stopDev()
 	r.stopNodes()
+}
+
+// build compiles a block of Go against this repository, and gives the command that runs it.
+func (r *reader) build(b block) string {
+	r.t.Helper()
+	source := filepath.Join(r.home, "main.go")
+	if err := os.WriteFile(source, []byte(b.script), 0o600); err != nil {
+		r.t.Fatal(err)
+	}
+	if out, err := exec.CommandContext(r.t.Context(), "go", "build", "-o", filepath.Join(r.home, "shown"), source).CombinedOutput(); err != nil {
+		r.t.Fatalf("line %d does not compile: %v\n%s", b.line, err, out)
+	}
+	return "./shown"
 }
 
 // drawPorts finds free ports for a page that names its own.
