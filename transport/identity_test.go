@@ -255,6 +255,38 @@ func TestEndpoint_SetCredentials(t *testing.T) {
 	}
 }
 
+// A revoked node loses the connections that it has, and gets no new one.
+func TestEndpoint_Revoked(t *testing.T) {
+	ca := newTestCA(t, "test")
+	creds := ca.credentials("server", RoleNode)
+	server := endpoint(t, EndpointConfig{Credentials: creds})
+	server.Handle(ALPNRPC, func(ctx context.Context, _ *Conn) { <-ctx.Done() })
+	run(t, server)
+	dial := func(e *Endpoint) (*Conn, error) {
+		return e.Dial(testContext(t), server.Addr().String(), ALPNRPC, AnyNode())
+	}
+	revoked := endpoint(t, EndpointConfig{Credentials: ca.credentials("revoked", RoleNode)})
+	lost, err := dial(revoked)
+	if err != nil {
+		t.Fatal(err)
+	}
+	kept, err := dial(endpoint(t, EndpointConfig{Credentials: ca.credentials("other", RoleNode)}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	next := *creds
+	next.revoked = map[string]uint64{"revoked": 1}
+	server.SetCredentials(&next)
+	select {
+	case <-lost.Done():
+	case <-testContext(t).Done():
+		t.Fatal("the connection outlived the revocation")
+	}
+	if _, err := dial(revoked); err == nil || kept.Err() != nil {
+		t.Errorf("the revoked node dials again: %v; the other's connection: %v", err, kept.Err())
+	}
+}
+
 // A closed port is silent: the dial must end by its own clock, about a second.
 func TestEndpoint_DialSilence(t *testing.T) {
 	ca := newTestCA(t, "test")

@@ -3,7 +3,9 @@
 package e2e
 
 import (
+	"errors"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -11,6 +13,9 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/chaos/load"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
 
 // TestFirstYear does under play what the first year brings. The players know only the
@@ -101,17 +106,57 @@ func (h *hosts) outliveCertificate() {
 	h.awaitLog("eu-1", `"trust_seq":2,"action":"certificate renewed"`)
 }
 
+// scaleEdges goes from one edge to four and back, under players who know only the edges.
 func (h *hosts) scaleEdges() {
 	h.t.Helper()
 	edges := []string{"eu-e1", "eu-e2", "us-e1", "af-e1"}
-	for _, edge := range edges {
+	h.join(edges[0], "edge")
+	p := h.playAt(edges)
+	for _, edge := range edges[1:] {
 		h.join(edge, "edge")
 	}
-	h.playBeside()
-	for _, edge := range edges[1:] {
+	// The first one goes too: it is where the players are.
+	for _, edge := range edges[:3] {
+		p.awaitSteps(3, 10, time.Now())
 		h.end(edge)
 	}
+	p.awaitSteps(3, 10, time.Now())
+	signalPID(h.t, p.pid(), syscall.SIGINT)
+	report := p.finish(1)
 	h.ok(h.run("cluster", "login"))
+	h.verify(p, report)
+}
+
+// playAt starts three new players, whose cluster file lists only these nodes. Their tokens
+// come from the voters, because an edge signs none.
+func (h *hosts) playAt(nodes []string) *playing {
+	h.t.Helper()
+	file, err := clusterfile.Read(filepath.Join(h.dir, "cluster.json"))
+	h.must(err)
+	var cfg client.Config
+	cfg.CA, err = file.Roots()
+	h.must(err)
+	for _, n := range file.Nodes {
+		cfg.Nodes = append(cfg.Nodes, client.Node{Name: n.Node, Region: n.Region, Address: n.API})
+	}
+	c, err := client.New(h.t.Context(), cfg)
+	h.must(err)
+	seats, err := load.OpenSeats(h.t.Context(), c, file.OperatorToken, 3, load.OpenConfig{
+		Name: "at-edge", Currency: "EUR", AmountMinor: 100_000_000, TTLSeconds: 3600, HomeRegions: []string{"eu", "us", "ap"},
+	})
+	h.must(errors.Join(err, c.Close()))
+	for _, s := range seats {
+		file.Players = append(file.Players, clusterfile.Player{Player: s.Player, Wallet: s.Wallet, Token: s.Token})
+	}
+	file.Nodes = nil
+	for _, node := range nodes {
+		file.Nodes = append(file.Nodes, clusterfile.Node{Node: node, Region: regionOf(node), API: h.address(node)})
+	}
+	path := filepath.Join(h.dir, "edges.json")
+	h.must(clusterfile.Write(path, file))
+	p := h.playIn(path, 100_000_000, 3, "--pause", "20ms")
+	p.awaitSteps(3, 10, time.Time{})
+	return p
 }
 
 // latencies are those of the steps that were begun after since.

@@ -45,9 +45,15 @@ type played struct {
 // play starts a play in the background.
 func (c *cluster) play(rounds, players int, flags ...string) *playing {
 	c.t.Helper()
+	return c.playIn(filepath.Join(c.dir, "cluster.json"), rounds, players, flags...)
+}
+
+// playIn is play with another cluster file.
+func (c *cluster) playIn(file string, rounds, players int, flags ...string) *playing {
+	c.t.Helper()
 	path := filepath.Join(c.t.TempDir(), "h.jsonl")
 	args := []string{
-		"play", "--cluster", filepath.Join(c.dir, "cluster.json"), "--game", "comet-spins", "--json", "--history", path,
+		"play", "--cluster", file, "--game", "comet-spins", "--json", "--history", path,
 		"--rounds", strconv.Itoa(rounds), "--players", strconv.Itoa(players),
 	}
 	return &playing{process: launch(c.t, c.command(append(args, flags...)...), syscall.SIGINT), t: c.t, history: path}
