@@ -2,6 +2,7 @@ package proof
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/bits"
 	"math/rand/v2"
@@ -92,13 +93,8 @@ func (x *restake) again(p player, opening *gamelogic.Step, number uint64, stakeM
 	if x.random.Float64()*x.certainMinor >= float64(wonMinor) {
 		return nil
 	}
-	// A module can write to memory and clear it between two looks, and pay by what it
-	// read in between. Only a whole round on the path of money shows that.
-	if x.money != nil && x.replay(x.money, opening, stakeMinor, stakeMinor) != nil {
-		if x.money.ctx.Err() != nil {
-			return context.Cause(x.money.ctx)
-		}
-		return fmt.Errorf("%w: a round of %d steps that wins in the simulation comes out differently for a player", ErrHiddenState, len(x.steps))
+	if err := x.asPlayer(opening, stakeMinor); err != nil {
+		return err
 	}
 	if x.stakes == nil {
 		return nil
@@ -107,6 +103,23 @@ func (x *restake) again(p player, opening *gamelogic.Step, number uint64, stakeM
 		return x.replay(p, opening, stakeMinor, otherMinor)
 	}
 	return nil
+}
+
+// asPlayer plays the round that ended on the path of money. A module can write to memory and
+// clear it between two looks, and pay by what it read in between: only a whole round shows that.
+func (x *restake) asPlayer(opening *gamelogic.Step, stakeMinor int64) error {
+	if x.money == nil {
+		return nil
+	}
+	switch err := x.replay(x.money, opening, stakeMinor, stakeMinor); {
+	case err == nil:
+		return nil
+	case x.money.ctx.Err() != nil:
+		return context.Cause(x.money.ctx)
+	case errors.Is(err, gamelogic.ErrClosed):
+		return gamelogic.ErrClosed
+	}
+	return fmt.Errorf("%w: a round of %d steps that wins in the simulation comes out differently for a player", ErrHiddenState, len(x.steps))
 }
 
 // replay plays the round that ended at otherMinor, and wants it to pay in proportion.
