@@ -2,6 +2,8 @@ package registry
 
 // What tests of the package look at alone.
 var (
-	CheckPerson = checkPerson
-	Tidy        = tidy
+	CheckPerson   = checkPerson
+	Tidy          = tidy
+	ChangedReturn = changedReturn
+	AsRecorded    = (*State).asRecorded
 )

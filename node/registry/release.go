@@ -161,7 +161,7 @@ func parseRTP(text string) (*big.Rat, bool) {
 func changedReturn(a, b *Release, renamed bool) (mode, was, is string, changed bool) {
 	for _, x := range a.Modes {
 		for _, y := range b.Modes {
-			if x.Name != y.Name && (!renamed || a.named(y.Name) || !b.replaces(x, y)) {
+			if x.Name != y.Name && (!renamed || a.has(y) || !b.replaces(x, y)) {
 				continue
 			}
 			if !oneReturn(x.RTP, y.RTP, renamed) {
@@ -201,17 +201,16 @@ func lastDigit(text string) *big.Rat {
 	}
 }
 
-// replaces says whether y, a mode of this release with a new name, takes the place of x: it
-// has its id and its cost, or one of both while x is gone or costs something else.
+// replaces says whether y, a mode of this release that is new by name or cost, takes the place
+// of x: it has its id and its cost, or one of both while x is gone or costs something else.
 func (r *Release) replaces(x, y Mode) bool {
 	sameID, sameCost := x.ID == y.ID, x.CostX100 == y.CostX100
-	kept := slices.ContainsFunc(r.Modes, func(m Mode) bool { return m.Name == x.Name && m.CostX100 == x.CostX100 })
-	return sameID && sameCost || !kept && (sameID || sameCost)
+	return sameID && sameCost || !r.has(x) && (sameID || sameCost)
 }
 
-// named says whether the release has a mode of that name.
-func (r *Release) named(mode string) bool {
-	return slices.ContainsFunc(r.Modes, func(m Mode) bool { return m.Name == mode })
+// has says whether the release has a mode of that name at that cost.
+func (r *Release) has(mode Mode) bool {
+	return slices.ContainsFunc(r.Modes, func(m Mode) bool { return m.Name == mode.Name && m.CostX100 == mode.CostX100 })
 }
 
 // Key is one of a studio's Ed25519 keys. Its id is the first 16 hexadecimal

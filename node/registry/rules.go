@@ -100,6 +100,22 @@ func invisible(r rune) bool {
 // tidy gives a name with single spaces and composed accents, however it was typed.
 func tidy(name string) string { return norm.NFC.String(strings.Join(strings.Fields(name), " ")) }
 
+// asRecorded spells an operation's person as the release has that name among its pushers.
+// Earlier builds recorded accents as they were typed, and Apply compares bytes.
+func (s *State) asRecorded(op *Op) string {
+	if op.Move == nil || op.Move.To != Approved {
+		return op.Person
+	}
+	if r := s.Release(op.Move.Game, op.Move.Version); r != nil {
+		for _, step := range r.History {
+			if step.Phase == Draft && samePerson(tidy(step.Person), op.Person) {
+				return step.Person
+			}
+		}
+	}
+	return op.Person
+}
+
 // Machines act under names of their own, which no person may take.
 const (
 	// Watcher is who takes canaries back.

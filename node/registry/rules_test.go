@@ -139,6 +139,18 @@ func TestCheckPerson(t *testing.T) {
 	}
 }
 
+// Who pushed under an earlier build, with an accent of its own, is still the pusher.
+func TestState_PusherAsTyped(t *testing.T) {
+	const typed = "Zoe\u0308"
+	d := newDesk()
+	d.must(t, "root", addKey("acme", 1))
+	d.must(t, typed, push(release("reels", 1)))
+	d.must(t, "gate", d.verdict(1, true))
+	approval := move("reels", 1, registry.Approved)
+	approval.Person = registry.Tidy(typed)
+	d.refused(t, registry.AsRecorded(d.state, &approval), approval, registry.CodeSamePerson)
+}
+
 // TestState_RulesAreRaised: the first rules hold until an operation is decided by newer
 // ones, from then on those, whoever leads; snapshots keep them.
 func TestState_RulesAreRaised(t *testing.T) {

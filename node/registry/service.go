@@ -337,6 +337,7 @@ func (s *Service) lead(ctx context.Context, op *Op) (Result, string, error) {
 	if r := checkPerson(stamped.Person); r != nil {
 		return Result{Seq: s.State().Seq(), Refusal: r}, "", nil //nolint:nilerr // a refusal is an answer
 	}
+	stamped.Person = s.State().asRecorded(&stamped)
 	command, err := stamped.Encode()
 	if err != nil {
 		return Result{}, "", err

@@ -334,6 +334,14 @@ func TestState_ChangedReturn(t *testing.T) {
 			d.refused(t, "ann", push(r), registry.CodeRTPChanged)
 		}
 	}
+	// Two modes swap their names, and each name keeps its return.
+	two := release("doors", 1)
+	two.Modes = []registry.Mode{{Name: "base", CostX100: 100, RTP: "0.96"}, {ID: 1, Name: "buy", CostX100: 10_000, RTP: "0.9"}}
+	swapped := two
+	swapped.Modes = []registry.Mode{{Name: "buy", CostX100: 100, RTP: "0.9"}, {ID: 1, Name: "base", CostX100: 10_000, RTP: "0.96"}}
+	if _, _, _, changed := registry.ChangedReturn(&two, &swapped, true); !changed {
+		t.Error("swapped names hide another return")
+	}
 	// Another game id of the same family and variant is the same game.
 	cousin := release("wheels", 5)
 	cousin.Family, cousin.Variant = "reels", ""
