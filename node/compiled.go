@@ -51,8 +51,7 @@ func (c compiled) prepare() error {
 	if err := os.MkdirAll(c.dir, 0o700); err != nil {
 		return err
 	}
-	// The separator makes the walk follow a folder that is a link.
-	err := filepath.WalkDir(c.dir+string(filepath.Separator), func(path string, entry fs.DirEntry, err error) error {
+	err := filepath.WalkDir(c.dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.IsDir() {
 			return err
 		}
@@ -116,7 +115,7 @@ func (c compiled) list() error {
 // each visits the files by their names below the folder. A file that cannot be read has no
 // sum.
 func (c compiled) each(visit func(name, sum string)) error {
-	return filepath.WalkDir(c.dir+string(filepath.Separator), func(path string, entry fs.DirEntry, err error) error {
+	return filepath.WalkDir(c.dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || strings.HasPrefix(entry.Name(), compiledSums) {
 			return err
 		}

@@ -38,6 +38,13 @@ func TestStart_DamagedCompiledModules(t *testing.T) {
 			must(t, os.RemoveAll(folder))
 			must(t, os.WriteFile(folder, nil, 0o400))
 		}, "is set aside"},
+		{"a link to another program's folder", func() {
+			theirs := filepath.Join(t.TempDir(), "theirs")
+			must(t, os.WriteFile(theirs, nil, 0o600))
+			must(t, os.RemoveAll(folder))
+			must(t, os.Symlink(filepath.Dir(theirs), folder))
+			t.Cleanup(func() { must(t, os.Remove(theirs)) }) // it is still there
+		}, "has not listed"},
 		{"nothing", func() {}, ""},
 		{"a folder that takes no files", func() {
 			must(t, os.Chmod(folder, 0o500))

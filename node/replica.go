@@ -109,7 +109,7 @@ func (n *Node) openCopy(shard config.Shard, st standing) (*replica, error) {
 		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Freeze: r.group.Freeze, ConfirmClocks: r.group.ConfirmClocks,
 		Fetch: n.releases.Want, GiveAway: func() { n.giveWay(r, service) }, Times: n.times,
 	})
-	n.router.Attach(shard.ID, roomy{service, n.room}, r.group)
+	n.router.Attach(shard.ID, roomy{service, n.room, r.group.Leads}, r.group)
 	return r, nil
 }
 

@@ -132,14 +132,20 @@ func (n *Node) withRoom(voters []string) (heirs []string) {
 type roomy struct {
 	router.Local
 	room *room
+	// leads is false where the call has to learn who does, whatever this disk holds.
+	leads func() bool
 }
 
 // Serve implements router.Local.
 func (r roomy) Serve(ctx context.Context, call leader.Call) (proto.Message, error) {
-	if call.UnlessDecided == "" && (r.room.full.Load() && begins(call.Request) || r.room.last.Load() && !ends(call.Request)) {
+	if call.UnlessDecided == "" && r.room.refuses(call.Request) && r.leads() {
 		call.UnlessDecided = string(leader.CodeDiskFull)
 	}
 	return r.Local.Serve(ctx, call) //nolint:wrapcheck // the shard's own answer
+}
+
+func (r *room) refuses(request proto.Message) bool {
+	return r.full.Load() && begins(request) || r.last.Load() && !ends(request)
 }
 
 func begins(request proto.Message) bool {
@@ -156,7 +162,8 @@ func begins(request proto.Message) bool {
 // only so many of those.
 func ends(request proto.Message) bool {
 	switch request.(type) {
-	case *edgereelv1.PlayRequest, *edgereelv1.CloseSessionRequest, *edgereelv1.ResolveRoundRequest, *edgereelv1.BlockPlayerRequest:
+	case *edgereelv1.PlayRequest, *edgereelv1.CloseSessionRequest, *edgereelv1.ResolveRoundRequest,
+		*edgereelv1.FindPlayerRequest, *edgereelv1.BlockWalletRequest:
 		return true
 	}
 	return false

@@ -18,6 +18,7 @@ func TestNode_DisksFill(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	p := c.newPlayer(t, "ann", "us-east", 5000)
+	c.newPlayer(t, "bob", "us-east", 1)
 	leads := func() (string, error) {
 		for _, s := range c.status(t, 0).GetShards() {
 			if s.GetShard() == 2 && s.GetLeader() != "" {
@@ -106,6 +107,9 @@ func askedInVain(t *testing.T, c *cluster, p player, deposit func() error) {
 			err = fmt.Errorf("it grew from %d to %d", before.GetLastIndex(), after.GetLastIndex())
 		}
 		return after, err
+	})
+	eventually(t, "a player is blocked all the same", func(ctx context.Context) (*edgereelv1.BlockPlayerResponse, error) {
+		return ops.BlockPlayer(ctx, &edgereelv1.BlockPlayerRequest{Player: "bob", Key: "k", Person: "Ben", Reason: "asked for it"})
 	})
 }
 
