@@ -2,7 +2,9 @@ package shardsim
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 
@@ -53,9 +55,33 @@ func (n nodeFile) commit(inner storage.CommitFunc) storage.CommitFunc {
 	}
 }
 
+// pagesAt is where a meta page of the library says how many pages are in use.
+const pagesAt = 56
+
+// used reads the pages that are in use, which are few of the file's, and gives its size.
+func (n nodeFile) used() (b []byte, size int64, err error) {
+	f, err := os.Open(n.path)
+	if err != nil {
+		return nil, 0, err
+	}
+	defer func() { _ = f.Close() }() // only read
+	if size, err = f.Seek(0, io.SeekEnd); err != nil {
+		return nil, 0, err
+	}
+	b = make([]byte, metaBytes())
+	if _, err := f.ReadAt(b, 0); err != nil {
+		return nil, 0, err
+	}
+	page := uint64(os.Getpagesize())
+	pages := max(2, binary.NativeEndian.Uint64(b[pagesAt:]), binary.NativeEndian.Uint64(b[page+pagesAt:]))
+	b = make([]byte, page*min(pages, uint64(size)/page))
+	_, err = f.ReadAt(b, 0)
+	return b, size, err
+}
+
 // save writes what has changed. between passes the time from one sync to the next.
 func (n nodeFile) save(between func()) error {
-	b, err := os.ReadFile(n.path)
+	b, size, err := n.used()
 	if err != nil {
 		return err
 	}
@@ -65,8 +91,8 @@ func (n nodeFile) save(between func()) error {
 		return err
 	}
 	defer func() { _ = f.Close() }() // synced, or of no use
-	if len(old) < len(b) {           // the library makes the file longer than it needs
-		if _, err := f.WriteAt([]byte{0}, int64(len(b)-1)); err != nil {
+	if int64(len(old)) < size {      // the library makes the file longer than it needs
+		if _, err := f.WriteAt([]byte{0}, size-1); err != nil {
 			return err
 		}
 		old = n.disk.Bytes(nodeFileName)
