@@ -28,8 +28,8 @@ type Mutant struct {
 var (
 	// shards runs three voters with logs of segments and the newest ledger.
 	shards = campaign.Piece{Stack: campaign.Shards, Seed: 80, Virtual: 10 * time.Minute}
-	// overtaking has calls that wait while leadership moves.
-	overtaking = campaign.Piece{Stack: campaign.Shards, Seed: 85, Virtual: 10 * time.Minute}
+	// waiting has a call that waits while leadership moves.
+	waiting = course(shardsim.Silent, false)
 	// beating lets a new leader's heartbeat overtake all else, returning an old one's.
 	beating, returning = course(shardsim.Beat, false), course(shardsim.Beat, true)
 	// refusing lets a follower's entries fail while there are always more.
@@ -87,7 +87,7 @@ func All() []Mutant {
 		{"restore-without-epoch", "a restored cluster goes on in the epoch of the lost one", shards, shardsBudget, []Invariant{Restored}},
 		{"leader-round-id", "the leader names a round, not the wallet's counter", shards, shardsBudget, []Invariant{Rounds}},
 		{"blind-transfer", "leadership is moved to a voter that takes in a snapshot", installing, shardsBudget, []Invariant{GoesOn}},
-		{"mixed-call", "a call that waited for a voter is filled from the next leader's log", overtaking, shardsBudget, []Invariant{Logs}},
+		{"mixed-call", "a call that waited for a voter is filled from the next leader's log", waiting, shardsBudget, []Invariant{Logs}},
 		{"beside-loop", "heartbeats of a newer term pass beside the loop that owns it", beating, shardsBudget, []Invariant{Logs, Equal, Stays}},
 		{"forgotten-term", "a late heartbeat takes a candidate's stored term back", returning, shardsBudget, []Invariant{Stays}},
 		{"kept-leader", "a candidate keeps a leader that it has given up", orphaning, shardsBudget, []Invariant{GoesOn}},

@@ -144,6 +144,17 @@ func (c *Cluster) refuseEntries(f Fault, leader *member) error {
 	return nil
 }
 
+// silent lets a leader lose its office while a call of it waits for a follower. The next
+// leader's entries are in its log when that call goes on.
+func (c *Cluster) silent(f Fault, leader *member) error {
+	defer c.wires.heal()
+	away, next := c.members[(leader.number+1)%len(c.members)], c.members[(leader.number+2)%len(c.members)]
+	c.wires.cut(leader.name, away.name, true)
+	c.load(leader, f.Shard, int(f.Hold/(2*loadEvery)), 2*loadEvery)
+	c.standNow(f.Shard, leader, next)
+	return c.wait(exchangeTimeout)
+}
+
 // loadEvery is the time between two operations where entries are to follow each other
 // closely.
 const loadEvery = 5 * time.Millisecond

@@ -157,6 +157,8 @@ func (c *Cluster) apply(f Fault, m *member) error {
 		return c.beat(f, m)
 	case Refuse:
 		return c.refuseEntries(f, m)
+	case Silent:
+		return c.silent(f, m)
 	case Install:
 		return c.install(f)
 	case Return:

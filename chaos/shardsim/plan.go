@@ -86,6 +86,8 @@ const (
 	// Refuse lets calls with entries to a follower fail again and again while there are
 	// always more; heartbeats get through.
 	Refuse Kind = "refuse"
+	// Silent lets a full call wait for a follower that is silent, while another voter takes over.
+	Silent Kind = "silent"
 	// Install lets the shard's home take in a snapshot for half a minute. With
 	// Persisted leadership is given away meanwhile.
 	Install Kind = "install"
