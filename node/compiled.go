@@ -59,7 +59,7 @@ func (c compiled) prepare() error {
 		if err != nil {
 			return err
 		}
-		return errors.Join(probe.Close(), os.Remove(probe.Name()))
+		return errors.Join(probe.Close(), os.Remove(probe.Name())) //nolint:gosec // the folder is the node's own
 	})
 	if err != nil {
 		return err
