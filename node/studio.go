@@ -169,8 +169,19 @@ func (s *studioService) GetRelease(ctx context.Context, req *edgereelv1.GetRelea
 // shardReleases asks the nodes that are alive what their shards run of a game. A
 // shard whose leader does not answer is left out.
 func (s *studioService) shardReleases(ctx context.Context, game string) []*edgereelv1.ShardRelease {
-	newest := map[uint32]*edgereelv1.ShardTallies{}
-	for _, reply := range s.tallies.Tallies(ctx, game) {
+	replies, leaders := s.tallies.Tallies(ctx, game), map[uint32]string{}
+	for _, shard := range s.tallies.roster.cfg.Shards {
+		leaders[shard.ID] = s.tallies.roster.leaderOf(shard.ID)
+	}
+	return releasesIn(replies, leaders)
+}
+
+// releasesIn lists what each shard runs. Once any shard has the game, one whose leader
+// answers without it is listed as running nothing: whoever waits for all has to wait for it.
+func releasesIn(replies []*edgereelv1.TalliesReply, leaders map[uint32]string) []*edgereelv1.ShardRelease {
+	newest, answered := map[uint32]*edgereelv1.ShardTallies{}, map[string]bool{}
+	for _, reply := range replies {
+		answered[reply.GetNode()] = true
 		for _, t := range reply.GetShards() {
 			// A leader of the past may answer too.
 			if old := newest[t.GetShard()]; old == nil || t.GetShardSeq() > old.GetShardSeq() {
@@ -181,6 +192,11 @@ func (s *studioService) shardReleases(ctx context.Context, game string) []*edger
 	var list []*edgereelv1.ShardRelease
 	for _, t := range newest {
 		list = append(list, t.GetRelease())
+	}
+	for shard, leader := range leaders {
+		if len(newest) > 0 && newest[shard] == nil && answered[leader] {
+			list = append(list, &edgereelv1.ShardRelease{Shard: shard})
+		}
 	}
 	slices.SortFunc(list, func(a, b *edgereelv1.ShardRelease) int { return int(a.GetShard()) - int(b.GetShard()) })
 	return list
