@@ -160,7 +160,8 @@ func TestQuantile(t *testing.T) {
 func TestWallets_Smoke(t *testing.T) {
 	r, err := Wallets(t.Context(), WalletsConfig{
 		ConsensusConfig: ConsensusConfig{ClusterConfig: ClusterConfig{Parent: t.TempDir(), Log: logOf(t)}, Clients: 4, Duration: time.Second},
-		Wallets:         4000, FewWallets: 400,
+		// Each has an opener of its own. Under the race detector thousands leave Raft no time.
+		Wallets: 400, FewWallets: 100,
 	})
 	if err != nil {
 		t.Fatal(err)
