@@ -4,14 +4,15 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/scenario"
 )
 
-// TestLong_Promised plays the ready scenarios that GUARANTEES.md and the manual rest on. Money
-// has to be right. A goal of time that is missed is logged, because it depends on the machine.
+// TestLong_Promised plays the ready scenarios that GUARANTEES.md and the manual rest on. They
+// have to pass. Only a measured latency above its goal is just logged: it depends on the machine.
 func TestLong_Promised(t *testing.T) {
 	if os.Getenv("EDGEREEL_LONG") == "" {
 		t.Skip("breaks eight clusters: set EDGEREEL_LONG=1")
@@ -38,6 +39,11 @@ func TestLong_Promised(t *testing.T) {
 			t.Logf("%s %q: %d acknowledged, others %+v", r.Verdict, r.Reasons, r.Acknowledged, r.Others)
 			if r.Verdict != Pass && r.Verdict != SLOMissed {
 				t.Fail()
+			}
+			for _, reason := range r.Reasons {
+				if !strings.HasPrefix(reason, "recovery took") && !strings.HasPrefix(reason, "players whose shard kept its majority waited") {
+					t.Error(reason)
+				}
 			}
 		})
 	}

@@ -158,10 +158,13 @@ func TestQuantile(t *testing.T) {
 }
 
 func TestWallets_Smoke(t *testing.T) {
+	wallets, few := 4000, 400
+	if raceDetector { // each wallet has an opener of its own, and thousands leave Raft no time
+		wallets, few = 400, 100
+	}
 	r, err := Wallets(t.Context(), WalletsConfig{
 		ConsensusConfig: ConsensusConfig{ClusterConfig: ClusterConfig{Parent: t.TempDir(), Log: logOf(t)}, Clients: 4, Duration: time.Second},
-		// Each has an opener of its own. Under the race detector thousands leave Raft no time.
-		Wallets: 400, FewWallets: 100,
+		Wallets:         wallets, FewWallets: few,
 	})
 	if err != nil {
 		t.Fatal(err)

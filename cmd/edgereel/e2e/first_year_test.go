@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -14,7 +13,6 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/chaos/load"
-	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
 
@@ -115,6 +113,7 @@ func (h *hosts) scaleEdges() {
 	for _, edge := range edges[1:] {
 		h.join(edge, "edge")
 	}
+	h.playBeside()
 	// The first one goes too: it is where the players are.
 	for _, edge := range edges[:3] {
 		p.awaitSteps(3, 10, time.Now())
@@ -131,20 +130,12 @@ func (h *hosts) scaleEdges() {
 // come from the voters, because an edge signs none.
 func (h *hosts) playAt(nodes []string) *playing {
 	h.t.Helper()
-	file, err := clusterfile.Read(filepath.Join(h.dir, "cluster.json"))
-	h.must(err)
-	var cfg client.Config
-	cfg.CA, err = file.Roots()
-	h.must(err)
-	for _, n := range file.Nodes {
-		cfg.Nodes = append(cfg.Nodes, client.Node{Name: n.Node, Region: n.Region, Address: n.API})
-	}
-	c, err := client.New(h.t.Context(), cfg)
-	h.must(err)
-	seats, err := load.OpenSeats(h.t.Context(), c, file.OperatorToken, 3, load.OpenConfig{
+	h.file = h.readFile()
+	file := h.readFile()
+	seats, err := load.OpenSeats(h.t.Context(), h.reach(), file.OperatorToken, 3, load.OpenConfig{
 		Name: "at-edge", Currency: "EUR", AmountMinor: 100_000_000, TTLSeconds: 3600, HomeRegions: []string{"eu", "us", "ap"},
 	})
-	h.must(errors.Join(err, c.Close()))
+	h.must(err)
 	for _, s := range seats {
 		file.Players = append(file.Players, clusterfile.Player{Player: s.Player, Wallet: s.Wallet, Token: s.Token})
 	}

@@ -1,0 +1,5 @@
+//go:build race
+
+package trio
+
+const raceDetector = true
