@@ -19,8 +19,8 @@ import (
 
 // Below the first mark a node leads nothing that another one can lead; below the second
 // it takes no new work and writes no snapshot, so that what is under way can end. Below the
-// third it also refuses reads and payouts, which write to the log too. On a small disk they
-// are the same shares of it that they are of one of 20 GB.
+// third it also refuses reads and payouts, which write to the log too. On a small disk each
+// mark is a share of its size.
 const (
 	leadBytes = 1 << 30
 	workBytes = 256 << 20
@@ -158,8 +158,7 @@ func begins(request proto.Message) bool {
 	return false
 }
 
-// ends says whether a request can end a round or a session, or stop a player. There are
-// only so many of those.
+// ends says whether a request can end a round or a session, or stop a player.
 func ends(request proto.Message) bool {
 	switch request.(type) {
 	case *edgereelv1.PlayRequest, *edgereelv1.CloseSessionRequest, *edgereelv1.ResolveRoundRequest,

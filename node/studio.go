@@ -177,7 +177,7 @@ func (s *studioService) shardReleases(ctx context.Context, game string) []*edger
 }
 
 // releasesIn lists what each shard runs. Once any shard has the game, one whose leader
-// answers without it is listed as running nothing: whoever waits for all has to wait for it.
+// answers without it is listed as running nothing, so that `promote --wait` waits for it.
 func releasesIn(replies []*edgereelv1.TalliesReply, leaders map[uint32]string) []*edgereelv1.ShardRelease {
 	newest, answered := map[uint32]*edgereelv1.ShardTallies{}, map[string]bool{}
 	for _, reply := range replies {

@@ -20,10 +20,11 @@
 // would take most of the time (guests that bring the runtime of their language
 // along), a simulation puts back what steps were seen to write, looks at the
 // whole memory at moments that nobody can foresee, and plays again what may have
-// met a trace of another step; rounds are played again on the path of money too,
-// the more probably the more they win. The first rounds are also played in an instance where nothing is put
-// back: a module that answers differently there keeps something, which changes
-// no figure and gets ErrHiddenState.
+// met a trace of another step. Steps that win much are played again on the path of
+// money, and so are whole rounds, the more probably the more they win. The first
+// rounds are also played in an instance where nothing is put back: a module that
+// answers differently there keeps something, which changes no figure and gets
+// ErrHiddenState.
 //
 // # Concurrency
 //
