@@ -289,16 +289,16 @@ func (g *Group) askAll(ctx context.Context, voters []string, kind byte, s sight,
 // voter that answers has its own, together they are a majority, and none of
 // them has a longer log, or the same and a greater name. The vote itself is
 // raft's, so that the worst a wrong hint can do is an election.
-func (g *Group) standAfterDeath(ctx context.Context, s sight, stand injector) bool {
-	return g.ended(ctx, s) && g.standUp(ctx, s, stand, askEnd, func(t *testimony) bool { return t.gone })
+func (g *Group) standAfterDeath(ctx context.Context, s sight, raftInput injector) bool {
+	return g.ended(ctx, s) && g.standUp(ctx, s, raftInput, askEnd, func(t *testimony) bool { return t.gone })
 }
 
 // standAfterSilence starts an election where its leader may live but has
 // been silent for a whole timeout to it and to every other voter that answers,
 // together a majority: what raft's own timers come to, without a majority of
 // candidates first. Who stands is chosen as in standAfterDeath.
-func (g *Group) standAfterSilence(ctx context.Context, s sight, stand injector) bool {
-	return g.standUp(ctx, s, stand, askSilence, func(t *testimony) bool { return t.silent })
+func (g *Group) standAfterSilence(ctx context.Context, s sight, raftInput injector) bool {
+	return g.standUp(ctx, s, raftInput, askSilence, func(t *testimony) bool { return t.silent })
 }
 
 // outwaits tells whether a leader stays silent until a whole timeout is over. One
@@ -313,7 +313,7 @@ func (g *Group) outwaits(ctx context.Context, s sight) bool {
 
 // standUp asks the other voters and stands where all who answer agree, a majority
 // with this one, and none of them would be the better leader.
-func (g *Group) standUp(ctx context.Context, s sight, stand injector, kind byte, agrees func(*testimony) bool) bool {
+func (g *Group) standUp(ctx context.Context, s sight, raftInput injector, kind byte, agrees func(*testimony) bool) bool {
 	voters := g.Voters()
 	if !slices.Contains(voters, g.cfg.Node) {
 		return false
@@ -338,7 +338,7 @@ func (g *Group) standUp(ctx context.Context, s sight, stand injector, kind byte,
 	}
 	g.cfg.Logger.Info("the leader is given up, standing for election", "shard", g.cfg.Shard, "ended", kind == askEnd,
 		"leader", s.leader, "term", s.term, "silent_ms", time.Since(s.contact).Milliseconds())
-	err := stand.Inject(ctx, raft.RPC{
+	err := raftInput.Inject(ctx, raft.RPC{
 		Command: strictraft.StandNow(g.cfg.Node), RespChan: make(chan raft.RPCResponse, 1),
 	})
 	return err == nil

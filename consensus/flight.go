@@ -38,7 +38,7 @@ type flight struct {
 // while it was prepared waits for the entry's commit too.
 //
 // told is set once the task was answered before its entry was decided; it is its
-// Submit's again then, and only the lane of its wallet stays taken.
+// Submit's again then, and only the queue of its wallet stays taken.
 type waiting struct {
 	task     *pending
 	wallet   wallet.ID
@@ -121,7 +121,7 @@ func (p *proposer) settleWithin(ctx context.Context) error {
 	return nil
 }
 
-// land answers the tasks of an entry and opens their lanes.
+// land answers the tasks of an entry and opens their queues.
 func (p *proposer) land(f *flight) {
 	p.flying = slices.Delete(p.flying, 0, 1)
 	if f.err != nil {
@@ -136,9 +136,9 @@ func (p *proposer) land(f *flight) {
 	}
 	for _, w := range f.waiting {
 		if w.told || p.finish(f, w) {
-			p.lanes.free(w.wallet)
+			p.queues.free(w.wallet)
 		} else {
-			p.lanes.again(w.task)
+			p.queues.again(w.task)
 		}
 	}
 }
@@ -181,7 +181,7 @@ func (p *proposer) failFlight(f *flight, err error) {
 		if !w.told {
 			p.failWaiting(w, err)
 		}
-		p.lanes.free(w.wallet)
+		p.queues.free(w.wallet)
 	}
 }
 

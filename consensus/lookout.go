@@ -18,10 +18,10 @@ import (
 // voter after another: each later one finds the earlier ones already without a
 // leader, and does not compete with them.
 type lookout struct {
-	group *Group
-	stand injector // nil: no hints
-	nudge chan struct{}
-	times chan Timing
+	group     *Group
+	raftInput injector // nil: no hints
+	nudge     chan struct{}
+	times     chan Timing
 
 	// looked is the contact after whose timeout raft was made to look.
 	looked time.Time
@@ -32,8 +32,8 @@ type lookout struct {
 
 func newLookout(g *Group, transport raft.Transport) *lookout {
 	l := &lookout{group: g, nudge: make(chan struct{}, 1), times: make(chan Timing, 1)}
-	if stand, ok := transport.(injector); ok && g.cfg.Witness != nil {
-		l.stand = stand
+	if input, ok := transport.(injector); ok && g.cfg.Witness != nil {
+		l.raftInput = input
 	}
 	return l
 }
@@ -98,7 +98,7 @@ func (l *lookout) look(ctx context.Context) time.Duration {
 	patience := g.patience()
 	due := timeout + time.Duration(l.rank(s.leader))*turnOf(timeout)
 	silent := time.Since(s.contact)
-	if l.stand != nil {
+	if l.raftInput != nil {
 		due += agreeing(timeout)
 		if silent >= patience && silent < due {
 			l.hold(due)
@@ -133,7 +133,7 @@ func (l *lookout) agree(ctx context.Context, s sight, timeout, due time.Duration
 		// A probe that brings nothing must not keep this replica from the next
 		// question, or from looking, when the time has come.
 		asking, cancel := context.WithTimeout(ctx, max(given-silent, timeout/10))
-		stands := g.standAfterDeath(asking, s, l.stand)
+		stands := g.standAfterDeath(asking, s, l.raftInput)
 		cancel()
 		if stands || !g.still(s) {
 			return true
@@ -144,7 +144,7 @@ func (l *lookout) agree(ctx context.Context, s sight, timeout, due time.Duration
 	}
 	asking, cancel := context.WithTimeout(ctx, due-silent)
 	defer cancel()
-	return g.standAfterSilence(asking, s, l.stand) || !g.still(s)
+	return g.standAfterSilence(asking, s, l.raftInput) || !g.still(s)
 }
 
 // rank is this voter's place among those that are not the leader.

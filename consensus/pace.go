@@ -35,7 +35,7 @@ func (c *pace) gap() time.Duration { return max(c.typical/maxInFlight, minPace) 
 
 // mayGo says whether the next entry may be made now.
 func (p *proposer) mayGo() bool {
-	next := p.lanes.peek()
+	next := p.queues.peek()
 	switch {
 	case next == nil:
 		return false
@@ -43,7 +43,7 @@ func (p *proposer) mayGo() bool {
 		return true
 	case p.blocked():
 		return false
-	case p.lanes.readyCount() >= fillOps:
+	case p.queues.readyCount() >= fillOps:
 		return true
 	}
 	return time.Since(p.pace.sent) >= p.pace.gap()
@@ -52,7 +52,7 @@ func (p *proposer) mayGo() bool {
 // patience is for how long nothing needs to be done unless something happens,
 // and how many tasks it takes in the inbox to be something.
 func (p *proposer) patience() (wait time.Duration, quorum int) {
-	next, missing := p.lanes.peek(), fillOps-p.lanes.readyCount()
+	next, missing := p.queues.peek(), fillOps-p.queues.readyCount()
 	switch {
 	case len(p.flying) == 0:
 		return idleCheck, 1
@@ -69,6 +69,6 @@ func (p *proposer) patience() (wait time.Duration, quorum int) {
 // blocked says that only a landing lets the next entry go: there is no room, or
 // what concerns the whole shard is in flight or next.
 func (p *proposer) blocked() bool {
-	next := p.lanes.peek()
+	next := p.queues.peek()
 	return len(p.flying) == maxInFlight || len(p.flying) > 0 && (p.alone || next != nil && next.shardWide())
 }

@@ -40,9 +40,9 @@ type proposer struct {
 	// told is the leader last reported, moved when leadership was last sent home.
 	told  string
 	moved time.Time
-	// lanes are the tasks that wait; lent is the inbox's next slice.
-	lanes lanes
-	lent  []*pending
+	// queues are the tasks that wait; lent is the inbox's next slice.
+	queues walletQueues
+	lent   []*pending
 	// draft is empty but while an entry is prepared.
 	draft wallet.Draft
 
@@ -59,7 +59,7 @@ type proposer struct {
 
 func newProposer(g *Group, observations chan raft.Observation) *proposer {
 	p := &proposer{
-		group: g, cfg: &g.cfg, observations: observations, lanes: newLanes(),
+		group: g, cfg: &g.cfg, observations: observations, queues: newWalletQueues(),
 		sent: make(chan *flight, maxInFlight), landed: make(chan *flight, maxInFlight),
 	}
 	p.term.readings = make(chan readings, 1)
@@ -114,18 +114,18 @@ func (p *proposer) propel(ctx context.Context) time.Duration {
 			p.batch(ctx)
 		}
 		wait, quorum := p.patience()
-		if p.group.inbox.rest(p.lanes.count, quorum) {
+		if p.group.inbox.rest(p.queues.count, quorum) {
 			return wait
 		}
 	}
 }
 
-// admit moves what Submit handed over into the lanes.
+// admit moves what Submit handed over into the queues.
 func (p *proposer) admit() {
-	tasks := p.group.inbox.take(p.lent, p.lanes.count)
+	tasks := p.group.inbox.take(p.lent, p.queues.count)
 	for i, t := range tasks {
 		tasks[i] = nil
-		if !p.lanes.add(t) {
+		if !p.queues.add(t) {
 			failAll([]*pending{t}, p.group.overloaded())
 		}
 	}
@@ -135,12 +135,12 @@ func (p *proposer) admit() {
 // batch prepares one entry, proposes it and leaves it in flight.
 func (p *proposer) batch(ctx context.Context) {
 	if !p.group.Leads() && !mutantStaleRead {
-		failAll(p.lanes.clear(), p.group.retryable(CodeNotLeader, nil))
+		failAll(p.queues.clear(), p.group.retryable(CodeNotLeader, nil))
 		return
 	}
 	if err := p.open(ctx); err != nil {
 		// Opening a term proposes no request.
-		failAll(p.lanes.clear(), p.group.retryable(CodeNotReady, err))
+		failAll(p.queues.clear(), p.group.retryable(CodeNotReady, err))
 		return
 	}
 	f := p.prepare()
@@ -152,14 +152,14 @@ func (p *proposer) batch(ctx context.Context) {
 // prepare evaluates the tasks that are next. Results decided before are
 // answered at once: they are committed facts.
 func (p *proposer) prepare() *flight {
-	f := &flight{term: p.term.number, waiting: make([]waiting, 0, min(p.lanes.readyCount(), maxEntryOps))}
+	f := &flight{term: p.term.number, waiting: make([]waiting, 0, min(p.queues.readyCount(), maxEntryOps))}
 	active, start := p.version(), time.Now()
 	for p.draft.Ops() < maxEntryOps && p.draft.Size() <= maxEntryBytes && len(f.waiting) < 2*maxEntryOps {
-		t := p.lanes.peek()
+		t := p.queues.peek()
 		if t == nil || t.shardWide() && (len(p.flying) > 0 || len(f.waiting) > 0) {
 			break
 		}
-		p.lanes.pop()
+		p.queues.pop()
 		f.alone = t.shardWide()
 		p.prepareOne(f, t, active)
 		if f.alone || len(f.waiting)%16 == 0 && time.Since(start) > prepareSpan {
@@ -182,7 +182,7 @@ func (p *proposer) prepareOne(f *flight, t *pending, active uint8) {
 	id := t.task.Wallet
 	if t.ctx.Err() != nil || !t.again && !t.claim() {
 		p.expire(t)
-		p.lanes.free(id)
+		p.queues.free(id)
 		return
 	}
 	op, repeat, err := p.ask(t)
@@ -192,7 +192,7 @@ func (p *proposer) prepareOne(f *flight, t *pending, active uint8) {
 	if err == nil && repeat != nil {
 		t.reply.answer = Answer{Result: *repeat, Queued: t.queued}
 		t.answered()
-		p.lanes.free(id)
+		p.queues.free(id)
 		return
 	}
 	position := p.draft.Ops()
@@ -250,7 +250,7 @@ func (p *proposer) refuseAll() {
 	close(p.sent)
 	p.group.inbox.close()
 	p.admit()
-	failAll(p.lanes.clear(), p.group.retryable(CodeDraining, nil))
+	failAll(p.queues.clear(), p.group.retryable(CodeDraining, nil))
 	for {
 		select {
 		case m := <-p.group.moves:

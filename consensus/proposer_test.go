@@ -36,16 +36,16 @@ func TestProposalError(t *testing.T) {
 	}
 }
 
-// waitingFor gives lanes the tasks of some wallets, in order.
-func waitingFor(wallets ...byte) (l lanes, refused int) {
-	l = newLanes()
+// waitingFor gives queues the tasks of some wallets, in order.
+func waitingFor(wallets ...byte) (q walletQueues, refused int) {
+	q = newWalletQueues()
 	for i, w := range wallets {
 		t := &pending{ctx: context.Background(), task: Task{Wallet: wallet.ID{w}}, done: make(chan struct{}, 1), queued: time.Unix(int64(i), 0)}
-		if !l.add(t) {
+		if !q.add(t) {
 			refused++
 		}
 	}
-	return l, refused
+	return q, refused
 }
 
 func order(tasks []*pending) string {
@@ -57,81 +57,81 @@ func order(tasks []*pending) string {
 }
 
 // next pops all that is ready.
-func (l *lanes) next() (tasks []*pending) {
-	for t := l.peek(); t != nil; t = l.peek() {
-		l.pop()
+func (q *walletQueues) next() (tasks []*pending) {
+	for t := q.peek(); t != nil; t = q.peek() {
+		q.pop()
 		tasks = append(tasks, t)
 	}
 	return tasks
 }
 
-func TestLanes(t *testing.T) {
-	l, _ := waitingFor('a', 'b', 'a', 'c', 'a', 'b')
-	first := l.next()
-	if got := order(first); got != "a0 b1 c3 " || l.count != 3 {
-		t.Errorf("ready are %q, %d wait", got, l.count)
+func TestWalletQueues(t *testing.T) {
+	q, _ := waitingFor('a', 'b', 'a', 'c', 'a', 'b')
+	first := q.next()
+	if got := order(first); got != "a0 b1 c3 " || q.count != 3 {
+		t.Errorf("ready are %q, %d wait", got, q.count)
 	}
-	l.free(wallet.ID{'b'})
-	l.again(first[0])
-	if got := order(l.next()); got != "a0 b5 " {
-		t.Errorf("a second chance and the lane set free: %q", got)
+	q.free(wallet.ID{'b'})
+	q.again(first[0])
+	if got := order(q.next()); got != "a0 b5 " {
+		t.Errorf("a second chance and the queue set free: %q", got)
 	}
-	l.free(wallet.ID{'a'})
-	l.free(wallet.ID{'c'})
-	if got := order(l.next()); got != "a2 " {
+	q.free(wallet.ID{'a'})
+	q.free(wallet.ID{'c'})
+	if got := order(q.next()); got != "a2 " {
 		t.Errorf("ready are %q", got)
 	}
 	// a and b are in flight, a4 waits behind.
-	if got := order(l.clear()); got != "a4 " || l.count != 0 || len(l.behind) != 2 {
-		t.Errorf("left are %q, %d, %d lanes", got, l.count, len(l.behind))
+	if got := order(q.clear()); got != "a4 " || q.count != 0 || len(q.behind) != 2 {
+		t.Errorf("left are %q, %d, %d queues", got, q.count, len(q.behind))
 	}
-	l.free(wallet.ID{'a'})
-	l.free(wallet.ID{'b'})
-	if len(l.behind) != 0 || l.peek() != nil {
-		t.Errorf("%d lanes of nobody", len(l.behind))
+	q.free(wallet.ID{'a'})
+	q.free(wallet.ID{'b'})
+	if len(q.behind) != 0 || q.peek() != nil {
+		t.Errorf("%d queues of nobody", len(q.behind))
 	}
-	l, _ = waitingFor('x', 'x', 'y', 'x')
-	if got := order(l.clear()); got != "x0 y2 x1 x3 " || len(l.behind) != 0 {
-		t.Errorf("left are %q, %d lanes", got, len(l.behind))
+	q, _ = waitingFor('x', 'x', 'y', 'x')
+	if got := order(q.clear()); got != "x0 y2 x1 x3 " || len(q.behind) != 0 {
+		t.Errorf("left are %q, %d queues", got, len(q.behind))
 	}
 }
 
-// TestLanes_HotWallet: a wallet with thousands of tasks holds up no other.
-func TestLanes_HotWallet(t *testing.T) {
+// TestWalletQueues_HotWallet: a wallet with thousands of tasks holds up no other.
+func TestWalletQueues_HotWallet(t *testing.T) {
 	wallets := slices.Repeat([]byte{'h'}, 3000)
 	for range 3000 {
 		wallets = append(wallets, 'x')
 	}
-	l, refused := waitingFor(wallets...)
-	if got := order(l.next()); got != "h0 x3000 " {
+	q, refused := waitingFor(wallets...)
+	if got := order(q.next()); got != "h0 x3000 " {
 		t.Errorf("ready are %q", got)
 	}
-	if l.count != 2*maxHeldPerWallet || refused != 2*(3000-1-maxHeldPerWallet) {
-		t.Errorf("%d wait, %d refused", l.count, refused)
+	if q.count != 2*maxHeldPerWallet || refused != 2*(3000-1-maxHeldPerWallet) {
+		t.Errorf("%d wait, %d refused", q.count, refused)
 	}
 }
 
-// TestLanes_Long: the room of tasks that are gone is used again.
-func TestLanes_Long(t *testing.T) {
-	l := newLanes()
+// TestWalletQueues_Long: the room of tasks that are gone is used again.
+func TestWalletQueues_Long(t *testing.T) {
+	q := newWalletQueues()
 	var n uint64
 	for range 200 {
 		for range 100 {
 			n++
 			task := &pending{queued: time.Unix(int64(n), 0)}
 			binary.BigEndian.PutUint64(task.task.Wallet[:], n)
-			if !l.add(task) {
+			if !q.add(task) {
 				t.Fatal("refused")
 			}
 		}
 		for range 99 {
-			task := l.peek()
-			l.pop()
-			l.free(task.task.Wallet)
+			task := q.peek()
+			q.pop()
+			q.free(task.task.Wallet)
 		}
 	}
-	if got := l.readyCount(); got != 200 || l.peek().queued.Unix() != int64(n)-199 || len(l.ready) > 4096 || len(l.behind) != 200 {
-		t.Errorf("%d ready from %d on in a slice of %d with %d lanes", got, l.peek().queued.Unix(), len(l.ready), len(l.behind))
+	if got := q.readyCount(); got != 200 || q.peek().queued.Unix() != int64(n)-199 || len(q.ready) > 4096 || len(q.behind) != 200 {
+		t.Errorf("%d ready from %d on in a slice of %d with %d queues", got, q.peek().queued.Unix(), len(q.ready), len(q.behind))
 	}
 }
 

@@ -3,51 +3,51 @@ package node
 import (
 	"errors"
 	"fmt"
-	"io/fs"
+	"log/slog"
 	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/storage"
 )
 
 // openStore opens the data folder's store. Where it is damaged and the others can do
 // without this node, the node comes back as a new member of its groups.
-func (n *Node) openStore(cfg storage.Config) (*storage.Store, error) {
+func openStore(node *config.Config, cfg storage.Config, log *slog.Logger) (*storage.Store, error) {
 	if !storage.BegunAnew(cfg.Dir) {
 		store, err := storage.Open(cfg)
-		if !storage.IsDamage(err) || !n.replaceable() || cfg.LogFS != nil {
+		if !storage.IsDamage(err) || !nodeReplaceable(node) || cfg.LogFS != nil {
 			return store, err
 		}
-		n.log.Error("the data folder is damaged: this node takes what it had from the others", "error", err)
+		log.Error("the data folder is damaged: this node takes what it had from the others", "error", err)
 	}
-	store, kept, err := storage.OpenAnew(cfg, n.noteAnew)
+	store, kept, err := storage.OpenAnew(cfg, func(store *storage.Store) error { return noteAnew(node, store) })
 	if err == nil && kept != "" {
-		n.log.Warn("the damaged files are kept: remove them once this node votes again", "folder", kept)
+		log.Warn("the damaged files are kept: remove them once this node votes again", "folder", kept)
 	}
 	return store, err
 }
 
-// replaceable says whether each group of this node has a majority without it.
-func (n *Node) replaceable() bool {
-	for _, s := range n.cfg.Votes() {
+// nodeReplaceable says whether each group of a node has a majority without it.
+func nodeReplaceable(cfg *config.Config) bool {
+	for _, s := range cfg.Votes() {
 		if !replaceable(s.Join, s.Voters) {
 			return false
 		}
 	}
-	r := n.cfg.Registry
-	return !slices.Contains(r.Voters, n.cfg.Node) || replaceable(r.Join, r.Voters)
+	r := cfg.Registry
+	return !slices.Contains(r.Voters, cfg.Node) || replaceable(r.Join, r.Voters)
 }
 
 func replaceable(joins bool, voters []string) bool { return joins || len(voters) >= 3 }
 
 // noteAnew writes into a new store that the others have yet to forget this node. Its
 // journals are whatever copy the old store had last.
-func (n *Node) noteAnew(store *storage.Store) error {
-	st := standing{Version: standingVersion, Renews: true, Joins: true}
-	for _, s := range n.cfg.Votes() {
+func noteAnew(cfg *config.Config, store *storage.Store) error {
+	st := copyState{Version: copyStateVersion, Renews: true, Joins: true}
+	for _, s := range cfg.Votes() {
 		mine := st
 		for c := uint32(1); c <= maxCopy; c++ {
 			if _, err := os.Stat(store.JournalDir(c<<copyBits | s.ID)); err == nil {
@@ -86,42 +86,4 @@ func noState(err error, snapshots *storage.Snapshots) error {
 		return fmt.Errorf("%w: %w", errNoState, err)
 	}
 	return err
-}
-
-// ends gives what a replica's end does to the node. A fresh copy may have got a journal that
-// holds other records than the voters', because the damaged store had said so: the next
-// start begins one without it.
-func (n *Node) ends(shard uint32, st standing) func(error) {
-	return func(err error) {
-		var diverged *storage.DivergenceError
-		if st.Joins && st.Copy < maxCopy && errors.As(err, &diverged) {
-			next := standing{Version: standingVersion, Copy: st.Copy + 1, Renews: true, Joins: true}
-			err = errors.Join(fmt.Errorf("%w; the next start takes a fresh copy and keeps %s", err, n.store.JournalDir(st.kept(shard))), next.store(n.store, shard))
-		} else if errors.As(err, &diverged) {
-			err = fmt.Errorf("%w; this build may apply entries differently from the one that wrote %s: keep the data folder, upgrade no further node, and start that build again. "+
-				"If it stops too and a majority runs without this node, let this one rejoin as a new member with an empty folder", err, n.store.JournalDir(st.kept(shard)))
-		}
-		n.fatal(err)
-	}
-}
-
-// replaceCopy notes that a group begins another copy, which gets the journal of the one
-// before: its segments are known by their digests.
-func (n *Node) replaceCopy(group uint32, st standing, cause error) (standing, error) {
-	if st.Copy == maxCopy {
-		return st, fmt.Errorf("it has had %d copies here: %w", maxCopy+1, cause)
-	}
-	next := standing{Version: standingVersion, Copy: st.Copy + 1, Renews: true, Joins: true}
-	n.log.Error("this node's copy of a group is damaged: it takes a fresh one from the others", "group", group, "error", cause,
-		"snapshots", n.store.SnapshotDir(st.kept(group)))
-	from, to := n.store.JournalDir(st.kept(group)), n.store.JournalDir(next.kept(group))
-	err := os.Rename(from, to)
-	if err == nil {
-		err = storage.SyncDir(filepath.Dir(to))
-	}
-	// Where a crash came before the note the new copy has the journal already.
-	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrExist) {
-		return st, fmt.Errorf("take over the journal: %w", err)
-	}
-	return next, next.store(n.store, group)
 }

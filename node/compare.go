@@ -14,7 +14,7 @@ import (
 const methodCompare = "compare"
 
 // compare holds this node's replica of a shard to what the others hold.
-func (n *Node) compare(shard uint32, st standing) *consensus.CompareConfig {
+func (n *Node) compare(shard uint32, st copyState) *consensus.CompareConfig {
 	n.tel.Metrics.Differs(shard, false)
 	n.tel.Metrics.StandsStill(shard, 0)
 	return &consensus.CompareConfig{
@@ -48,7 +48,7 @@ func (n *Node) serveCompare(body []byte) ([]byte, error) {
 
 // differs takes a replica out that holds something else than the others: nothing is
 // asked of it any more, and everybody can see why.
-func (n *Node) differs(shard uint32, st standing, d consensus.Difference) {
+func (n *Node) differs(shard uint32, st copyState, d consensus.Difference) {
 	var trouble string
 	if d.Decided() {
 		st.Differs, st.AtMS = &d, n.now().UnixMilli()

@@ -63,25 +63,25 @@ const registryHeartbeat = 300 * time.Millisecond
 // openRegistryLog opens this node's copy of the registry, and a fresh one where no whole
 // snapshot is left that its log could follow.
 func (n *Node) openRegistryLog(machine *registry.Machine) error {
-	st, err := readStanding(n.store, registryGroup)
+	st, err := readCopyState(n.store, registryGroup)
 	if err != nil {
 		return err
 	}
 	err = n.openRegistryCopy(machine, st)
 	if errors.Is(err, errNoState) && replaceable(n.cfg.Registry.Join, n.cfg.Registry.Voters) {
-		if st, err = n.replaceCopy(registryGroup, st, err); err == nil {
+		if st, err = n.copies.replace(registryGroup, st, err); err == nil {
 			err = n.openRegistryCopy(machine, st)
 		}
 	}
 	if err != nil {
 		return fmt.Errorf("open the registry: %w", err)
 	}
-	n.registryStanding = st
+	n.registryCopy = st
 	n.onClose("registry log", n.registryLog.Close)
 	return nil
 }
 
-func (n *Node) openRegistryCopy(machine *registry.Machine, st standing) error {
+func (n *Node) openRegistryCopy(machine *registry.Machine, st copyState) error {
 	log := n.log.With("group", registryGroup)
 	kept := st.kept(registryGroup)
 	snapshots, err := n.openSnapshots(kept)

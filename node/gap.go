@@ -16,24 +16,24 @@ import (
 // closeGap cuts off what an earlier build journaled behind entries that it left out while
 // it stopped; the log, which stays, writes the right records. It looks only where the run
 // before this one left no word that it makes no gaps.
-func (n *Node) closeGap(r *replica, logs raft.LogStore, snapshots *storage.Snapshots) error {
-	mark, boot := fmt.Sprintf("gapless/%08x", r.shard.ID), n.store.Boot()
-	if before, _ := n.store.Mark(mark); string(before) != fmt.Sprint(boot-1) {
+func (c copies) closeGap(dataDir string, r *replica, logs raft.LogStore, snapshots *storage.Snapshots) error {
+	mark, boot := fmt.Sprintf("gapless/%08x", r.shard.ID), c.store.Boot()
+	if before, _ := c.store.Mark(mark); string(before) != fmt.Sprint(boot-1) {
 		wrong, err := consensus.BehindGap(logs, snapshots, r.journal)
 		if err != nil {
 			// The replica meets the same, and mends it or stops.
-			n.log.Warn("the log does not confirm the journal's end, which stays as it is", "shard", r.shard.ID, "error", err)
+			c.log.Warn("the log does not confirm the journal's end, which stays as it is", "shard", r.shard.ID, "error", err)
 		}
 		if len(wrong) > 0 {
-			kept := filepath.Join(n.cfg.Data, fmt.Sprintf("cut-%08x-%d.json", r.shard.ID, boot))
+			kept := filepath.Join(dataDir, fmt.Sprintf("cut-%08x-%d.json", r.shard.ID, boot))
 			if err := cutJournal(r.journal, wrong, kept); err != nil {
 				return fmt.Errorf("cut the journal before sequence %d: %w", wrong[0].Seq, err)
 			}
-			n.log.Warn("an earlier build left entries out while it stopped: the journal's end is written again from the log",
+			c.log.Warn("an earlier build left entries out while it stopped: the journal's end is written again from the log",
 				"shard", r.shard.ID, "shard_seq", wrong[0].Seq, "records", len(wrong), "kept", kept)
 		}
 	}
-	return n.store.SetMark(mark, fmt.Append(nil, boot))
+	return c.store.SetMark(mark, fmt.Append(nil, boot))
 }
 
 // cutJournal moves a journal's last records into a file.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"sync"
 	"time"
@@ -25,38 +26,35 @@ const methodHas = "has"
 const giveWayTimeout = 2 * time.Second
 
 // giveWay gives leadership of a shard to a voter that has what this one lacks. If
-// none has it, this node leads on, and only what needs it is refused. It returns
-// at once.
-func (n *Node) giveWay(r *replica, s *leader.Service) {
-	n.wg.Go(func() {
-		ctx, cancel := context.WithTimeout(n.ctx, giveWayTimeout)
-		defer cancel()
-		for _, lack := range s.Overdue() {
-			log := n.log.With("shard", r.shard.ID, "module", lack.Module.String(), "seed_key", lack.SeedKey)
-			heirs := n.having(ctx, r.group.Voters(), lack)
-			if len(heirs) == 0 {
-				log.Error("no voter has what a player needs: the shard leads on without it")
-				continue
-			}
-			err := r.group.GiveTo(ctx, heirs...)
-			log.Warn("leadership goes to a voter that has what this one lacks", "voters", heirs, "error", err)
-			return
+// none has it, this node leads on, and only what needs it is refused.
+func (p *peers) giveWay(ctx context.Context, r *replica, s *leader.Service, log *slog.Logger) {
+	ctx, cancel := context.WithTimeout(ctx, giveWayTimeout)
+	defer cancel()
+	for _, lack := range s.Overdue() {
+		log := log.With("shard", r.shard.ID, "module", lack.Module.String(), "seed_key", lack.SeedKey)
+		heirs := p.having(ctx, r.group.Voters(), lack)
+		if len(heirs) == 0 {
+			log.Error("no voter has what a player needs: the shard leads on without it")
+			continue
 		}
-	})
+		err := r.group.GiveTo(ctx, heirs...)
+		log.Warn("leadership goes to a voter that has what this one lacks", "voters", heirs, "error", err)
+		return
+	}
 }
 
 // having asks the other voters at once. One of a build that does not know the
 // question counts only where no other has the thing: it may have it.
-func (n *Node) having(ctx context.Context, voters []string, lack leader.Lack) []string {
+func (p *peers) having(ctx context.Context, voters []string, lack leader.Lack) []string {
 	var sure, perhaps []string
 	var mu sync.Mutex // guards both
 	var asking sync.WaitGroup
 	for _, v := range voters {
-		if v == n.cfg.Node {
+		if v == p.node {
 			continue
 		}
 		asking.Go(func() {
-			has, err := n.peers.has(ctx, v, lack)
+			has, err := p.has(ctx, v, lack)
 			mu.Lock()
 			defer mu.Unlock()
 			if failed := (*transport.CallError)(nil); errors.As(err, &failed) && failed.Code == transport.CodeNoHandler {

@@ -64,6 +64,7 @@ type Node struct {
 	tallies  *tallies
 	members  *membership.Membership
 	store    *storage.Store
+	copies   copies
 	life     consensus.Life
 	// recovered is the cluster this folder was recovered from, "" for none.
 	recovered string
@@ -75,13 +76,13 @@ type Node struct {
 	bulk        *transport.Bulk
 	registry    *registry.Service
 	registryLog *plain.Group
-	// registryStanding is that of the registry's replica at the start.
-	registryStanding standing
-	releases         *releases.Service
-	keys             *trust.Store
-	trust            *trust.Service
-	router           *router.Router
-	replicas         map[uint32]*replica
+	// registryCopy is the state of the registry's replica at the start.
+	registryCopy copyState
+	releases     *releases.Service
+	keys         *trust.Store
+	trust        *trust.Service
+	router       *router.Router
+	replicas     map[uint32]*replica
 	// groups are those of replicas, once all are open.
 	groups    atomic.Pointer[[]*consensus.Group]
 	timing    *timing

@@ -20,11 +20,11 @@ import (
 // replica is this node's copy of one shard.
 type replica struct {
 	shard config.Shard
-	// standing is that of the start.
-	standing standing
-	journal  *storage.Journal
-	group    *consensus.Group
-	mend     *mender
+	// atStart is the state that this copy was opened with.
+	atStart copyState
+	journal *storage.Journal
+	group   *consensus.Group
+	mend    *mender
 }
 
 // keptSnapshots is how many snapshots of a shard stay on disk.
@@ -48,7 +48,7 @@ func (n *Node) groupLog(group uint32) storage.GroupLog {
 // openReplica opens one shard. Where no whole snapshot is left that its log could follow,
 // it takes a fresh copy from the others.
 func (n *Node) openReplica(shard config.Shard) (*replica, error) {
-	st, err := n.renew(&shard)
+	st, err := n.copies.renew(&shard)
 	if err != nil {
 		return nil, fmt.Errorf("open shard %d: %w", shard.ID, err)
 	}
@@ -56,7 +56,7 @@ func (n *Node) openReplica(shard config.Shard) (*replica, error) {
 	if !errors.Is(err, errNoState) || !replaceable(shard.Join, shard.Voters) {
 		return r, err
 	}
-	if st, err = n.replaceCopy(shard.ID, st, errors.Join(err, r.close())); err != nil {
+	if st, err = n.copies.replace(shard.ID, st, errors.Join(err, r.close())); err != nil {
 		return nil, fmt.Errorf("open shard %d: %w", shard.ID, err)
 	}
 	shard.Join = true
@@ -65,8 +65,8 @@ func (n *Node) openReplica(shard config.Shard) (*replica, error) {
 
 // openCopy opens a copy of a shard: journal, Raft group, and the service that
 // answers for it when this node leads.
-func (n *Node) openCopy(shard config.Shard, st standing) (*replica, error) {
-	r, kept := &replica{shard: shard, standing: st, mend: newMender(n.peers, n.log, n.tel.Metrics.SegmentDamaged)}, st.kept(shard.ID)
+func (n *Node) openCopy(shard config.Shard, st copyState) (*replica, error) {
+	r, kept := &replica{shard: shard, atStart: st, mend: newMender(n.peers, n.log, n.tel.Metrics.SegmentDamaged)}, st.kept(shard.ID)
 	var err error
 	r.journal, err = storage.OpenJournal(storage.JournalConfig{
 		Archive: archiveOf(n.cfg.Storage.Archive.Folder, shard.ID), Dir: n.store.JournalDir(kept), Shard: shard.ID, SegmentRecords: n.opts.SegmentRecords, VerifySegments: verifiedSegments,
@@ -81,7 +81,7 @@ func (n *Node) openCopy(shard config.Shard, st standing) (*replica, error) {
 		return r, fmt.Errorf("open shard %d: %w", shard.ID, err)
 	}
 	logs := n.groupLog(kept)
-	if err := n.closeGap(r, logs, snapshots); err != nil {
+	if err := n.copies.closeGap(n.cfg.Data, r, logs, snapshots); err != nil {
 		return r, fmt.Errorf("open shard %d: %w", shard.ID, err)
 	}
 	if err := hasState(logs, snapshots); err != nil {
@@ -92,7 +92,7 @@ func (n *Node) openCopy(shard config.Shard, st standing) (*replica, error) {
 		Cluster: n.cfg.Cluster, RecoveredFrom: n.recovered, Shard: shard.ID, Node: n.cfg.Node, Voters: shard.Voters, Join: shard.Join, HomeOf: n.roster.homeOf(shard.Home),
 		Timers: n.timers(), Logs: logs, Stable: logs, Snapshots: snapshots,
 		Transport: stream, Journal: r.journal, Peers: n.peers, Up: n.peers.up, Witness: witness{n.mesh, n.rpc}, Guard: n.guard(shard.ID, kept), Compare: n.compare(shard.ID, st), Bootstrap: n.bootstrap, LedgerVersion: n.peers.ledgerVersion,
-		Now: n.now, Rand: n.opts.Rand, Logger: n.log, RaftLogger: raftLog, Observer: observer{n.cfg.Node, n.tel.Metrics, n.router, n.roster}, OnFatal: n.ends(shard.ID, st),
+		Now: n.now, Rand: n.opts.Rand, Logger: n.log, RaftLogger: raftLog, Observer: observer{n.cfg.Node, n.tel.Metrics, n.router, n.roster}, OnFatal: n.copies.ends(shard.ID, st),
 		QueueSize: n.cfg.Limits.Queue,
 	})
 	if err != nil {
@@ -107,7 +107,7 @@ func (n *Node) openCopy(shard config.Shard, st standing) (*replica, error) {
 		Node: n.cfg.Node, Shard: shard.ID, Group: r.group, Journal: r.journal, Modules: n.releases,
 		Seeds: n.keys, Directory: n.keys, Metrics: n.tel.Metrics, Now: n.now, Rand: n.opts.Rand, Logger: n.log,
 		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Freeze: r.group.Freeze, ConfirmClocks: r.group.ConfirmClocks,
-		Fetch: n.releases.Want, GiveAway: func() { n.giveWay(r, service) }, Times: n.times,
+		Fetch: n.releases.Want, GiveAway: func() { n.wg.Go(func() { n.peers.giveWay(n.ctx, r, service, n.log) }) }, Times: n.times,
 	})
 	n.router.Attach(shard.ID, roomy{service, n.room, r.group.Leads}, r.group)
 	return r, nil

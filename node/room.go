@@ -102,7 +102,7 @@ func (n *Node) lookAtRoom() {
 	}
 	for _, r := range n.replicas {
 		// Between nodes without room shards would only go round.
-		heirs := n.withRoom(r.group.Voters())
+		heirs := n.peers.withRoom(r.group.Voters())
 		if r.group.Leads() && len(heirs) > 0 {
 			n.room.resigned = time.Now()
 			n.wg.Go(func() {
@@ -118,9 +118,9 @@ func (n *Node) lookAtRoom() {
 
 // withRoom lists the other voters that are well and have not said that their disk is
 // nearly full.
-func (n *Node) withRoom(voters []string) (heirs []string) {
+func (p *peers) withRoom(voters []string) (heirs []string) {
 	for _, v := range voters {
-		if v != n.cfg.Node && n.peers.Healthy(v) > 0 {
+		if v != p.node && p.Healthy(v) > 0 {
 			heirs = append(heirs, v)
 		}
 	}

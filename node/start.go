@@ -43,13 +43,14 @@ func (n *Node) startStore() error {
 	if n.opts.Storage != nil {
 		n.opts.Storage(&cfg)
 	}
-	if n.store, err = n.openStore(cfg); err != nil {
+	if n.store, err = openStore(&n.cfg, cfg, n.log); err != nil {
 		return fmt.Errorf("open data folder: %w", err)
 	}
 	if got := n.store.LogKind(); got != kind {
 		n.log.Info("data folder keeps the kind of log it was made with", "kind", got.String(), "configured", kind.String())
 	}
 	n.onClose("store", n.store.Close)
+	n.copies = copies{store: n.store, log: n.log, fatal: n.fatal}
 	return n.knowLife()
 }
 
@@ -209,13 +210,14 @@ func (n *Node) startShards() error {
 	n.trust = n.newTrust()
 	n.startTiming()
 	n.runEndpoints()
+	rejoin := rejoiner{node: n.cfg.Node, store: n.store, roster: n.roster, cluster: n.cluster, log: n.log}
 	for id, r := range n.replicas {
-		if r.standing.Joins {
-			n.wg.Go(func() { n.rejoin(id, r.standing) })
+		if r.atStart.Joins {
+			n.wg.Go(func() { rejoin.run(n.ctx, id, r.atStart) })
 		}
 	}
-	if n.registryStanding.Joins {
-		n.wg.Go(func() { n.rejoin(registryGroup, n.registryStanding) })
+	if n.registryCopy.Joins {
+		n.wg.Go(func() { rejoin.run(n.ctx, registryGroup, n.registryCopy) })
 	}
 	n.startReleases()
 	return n.startCanary()

@@ -36,7 +36,7 @@ func (s *Service) GetTrust(ctx context.Context, _ *edgereelv1.GetTrustRequest) (
 	}
 	r := s.Store.View().from.record
 	res := &edgereelv1.GetTrustResponse{TrustSeq: r.Seq}
-	for _, st := range s.standings(ctx) {
+	for _, st := range s.askLive(ctx) {
 		res.Nodes = append(res.Nodes, &edgereelv1.TrustedNode{Node: st.node, CertificateExpiresAtMs: st.ExpiresAtMS, Behind: st.behind(r.RotatedSeq)})
 	}
 	for _, k := range r.Keys {

@@ -94,8 +94,8 @@ func (s *Service) ask(ctx context.Context, node string, q question, limit time.D
 	return a, err
 }
 
-// standing is a node's answer, or why it gave none.
-type standing struct {
+// nodeAnswer is a node's answer, or why it gave none.
+type nodeAnswer struct {
 	answer
 
 	node string
@@ -103,21 +103,21 @@ type standing struct {
 }
 
 // askAll asks nodes at the same time.
-func (s *Service) askAll(ctx context.Context, nodes []string, q question) []standing {
-	all := make([]standing, len(nodes))
+func (s *Service) askAll(ctx context.Context, nodes []string, q question) []nodeAnswer {
+	all := make([]nodeAnswer, len(nodes))
 	var calls sync.WaitGroup
 	for i, node := range nodes {
 		calls.Go(func() {
 			a, err := s.ask(ctx, node, q, askTimeout)
-			all[i] = standing{a, node, err}
+			all[i] = nodeAnswer{a, node, err}
 		})
 	}
 	calls.Wait()
 	return all
 }
 
-// standings are those of every live node, and of every voter: a dead one has to come back.
-func (s *Service) standings(ctx context.Context) []standing {
+// askLive asks every live node, and every voter: a dead one has to come back.
+func (s *Service) askLive(ctx context.Context) []nodeAnswer {
 	nodes := s.Members.Voters()
 	for _, p := range s.live() {
 		nodes = append(nodes, p.Node)
@@ -127,7 +127,7 @@ func (s *Service) standings(ctx context.Context) []standing {
 }
 
 // behind says what a node has yet to take of a record, "" for nothing.
-func (st standing) behind(seq uint64) string {
+func (st nodeAnswer) behind(seq uint64) string {
 	switch {
 	case olderBuild(st.err):
 		return "runs an earlier release: upgrade it"
@@ -145,7 +145,7 @@ func (st standing) behind(seq uint64) string {
 
 // checkClock errs unless most voters that answered have about this node's time. The others
 // would refuse what it signs.
-func (s *Service) checkClock(all []standing) error {
+func (s *Service) checkClock(all []nodeAnswer) error {
 	now, lead := s.Store.now(), 0
 	for _, st := range all {
 		switch {

@@ -47,7 +47,7 @@ func (s *Service) rotate(ctx context.Context, e event, req *edgereelv1.RotateReq
 }
 
 func (s *Service) rotationStep(ctx context.Context, v *View, e event, req *edgereelv1.RotateRequest) (_ *edgereelv1.RotateResponse, err error) {
-	kind, r, all := req.GetKind(), v.from.record, s.standings(ctx)
+	kind, r, all := req.GetKind(), v.from.record, s.askLive(ctx)
 	next := r.next()
 	var k *key
 	switch lost, waits := lostKey(r, all), waitsFor(all, r.RotatedSeq); {
@@ -75,7 +75,7 @@ func (s *Service) rotationStep(ctx context.Context, v *View, e event, req *edger
 }
 
 // waitsFor does not wait for a key that no voter has: a rotation is what replaces it.
-func waitsFor(all []standing, seq uint64) string {
+func waitsFor(all []nodeAnswer, seq uint64) string {
 	var waits []string
 	for _, st := range all {
 		st.Lacks = slices.DeleteFunc(slices.Clone(st.Lacks), func(id string) bool { return nobodyHas(all, id) })
@@ -87,12 +87,12 @@ func waitsFor(all []standing, seq uint64) string {
 }
 
 // lostKey is the index of a staged key that went with its maker, or -1. Nothing has used it.
-func lostKey(r *Record, all []standing) int {
+func lostKey(r *Record, all []nodeAnswer) int {
 	return slices.IndexFunc(r.Keys, func(k key) bool { return k.State == staged && nobodyHas(all, k.ID) })
 }
 
-func nobodyHas(all []standing, id string) bool {
-	return !slices.ContainsFunc(all, func(st standing) bool { return st.err != nil || st.Votes && !slices.Contains(st.Lacks, id) })
+func nobodyHas(all []nodeAnswer, id string) bool {
+	return !slices.ContainsFunc(all, func(st nodeAnswer) bool { return st.err != nil || st.Votes && !slices.Contains(st.Lacks, id) })
 }
 
 // advance moves one key of next to its next state.

@@ -36,7 +36,7 @@ func (s *State) Activated() bool { return s.rules >= newestRules }
 // hold before they are needed, not from the next push on.
 func (s *Service) raise(ctx context.Context) {
 	for {
-		if s.Leads() && s.State().rules < newestRules && s.rules(ctx) == newestRules {
+		if s.Leads() && s.State().rules < newestRules && s.rulesVersion(ctx) == newestRules {
 			op := Op{Person: "node " + s.cfg.Node, Reason: "all voters know the newest rules", Found: &Found{}}
 			if _, err := s.Submit(ctx, op); err != nil {
 				s.cfg.Logger.Warn("the registry's rules are not raised yet", "error", err)
@@ -48,9 +48,9 @@ func (s *Service) raise(ctx context.Context) {
 	}
 }
 
-// rules is what the leader writes into an operation: the newest where the state has
+// rulesVersion is what the leader writes into an operation: the newest where the state has
 // them already, or where all voters have just said that they know them.
-func (s *Service) rules(ctx context.Context) int {
+func (s *Service) rulesVersion(ctx context.Context) int {
 	if s.State().rules >= newestRules {
 		return newestRules
 	}

@@ -329,7 +329,7 @@ func (s *Service) lead(ctx context.Context, op *Op) (Result, string, error) {
 		return Result{}, "", &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeNotLeader, Err: errors.New("this node has no vote in the registry")}
 	}
 	stamped := *op
-	stamped.AtMS, stamped.Version, stamped.Person = s.cfg.Now().UnixMilli(), s.rules(ctx), tidy(op.Person)
+	stamped.AtMS, stamped.Version, stamped.Person = s.cfg.Now().UnixMilli(), s.rulesVersion(ctx), tidy(op.Person)
 	if (op.Overtake != nil || op.Trust != nil) && stamped.Version < 2 {
 		return Result{}, "", &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeUnavailable, Err: errors.New("a voter runs a build that does not know this operation")}
 	}

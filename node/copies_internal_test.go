@@ -19,9 +19,9 @@ func TestReplaceCopy_Again(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = store.Close() }()
-	n := &Node{store: store, log: slog.New(slog.DiscardHandler)}
-	old := standing{Version: standingVersion}
-	journal := func(st standing, add bool) uint64 {
+	c := copies{store: store, log: slog.New(slog.DiscardHandler)}
+	old := copyState{Version: copyStateVersion}
+	journal := func(st copyState, add bool) uint64 {
 		t.Helper()
 		j, err := storage.OpenJournal(storage.JournalConfig{Dir: store.JournalDir(st.kept(shard)), Shard: shard})
 		if err != nil {
@@ -38,7 +38,7 @@ func TestReplaceCopy_Again(t *testing.T) {
 	}
 	journal(old, true)
 	for range 2 {
-		next, err := n.replaceCopy(shard, old, errNoState)
+		next, err := c.replace(shard, old, errNoState)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -60,21 +60,21 @@ func TestEnds_JournalOfAnother(t *testing.T) {
 	defer func() { _ = store.Close() }()
 	for _, joins := range []bool{false, true} {
 		ctx, cancel := context.WithCancelCause(t.Context())
-		n := &Node{store: store, log: slog.New(slog.DiscardHandler), cancel: cancel}
-		st := standing{Version: standingVersion, Copy: 2, Joins: joins}
+		c := copies{store: store, log: slog.New(slog.DiscardHandler), fatal: cancel}
+		st := copyState{Version: copyStateVersion, Copy: 2, Joins: joins}
 		if err := st.store(store, shard); err != nil {
 			t.Fatal(err)
 		}
 		cause := fmt.Errorf("complete the journal: %w", &storage.DivergenceError{Shard: shard, Seq: 7})
-		n.ends(shard, st)(cause)
+		c.ends(shard, st)(cause)
 		if !errors.Is(context.Cause(ctx), cause) {
 			t.Errorf("the node ends with %v", context.Cause(ctx))
 		}
 		want := st
 		if joins {
-			want = standing{Version: standingVersion, Copy: 3, Renews: true, Joins: true}
+			want = copyState{Version: copyStateVersion, Copy: 3, Renews: true, Joins: true}
 		}
-		if got, err := readStanding(store, shard); err != nil || got != want {
+		if got, err := readCopyState(store, shard); err != nil || got != want {
 			t.Errorf("joins %v: the next start begins with %+v, %v", joins, got, err)
 		}
 	}
