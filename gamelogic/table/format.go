@@ -12,17 +12,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// Layout of a table file, format 1. All numbers are little-endian.
-//
-//	0   16 bytes  magic
-//	16  u64       offset of the index
-//	24  u64       length of the index
-//	32  blocks, then for each mode its rows, parts and block list, then the index
-//
-// The index is JSON (fileIndex). A row is weight u64, payout u64 in hundredths of
-// the stake, id u64 of its book, first part u32, number of parts u32. A part is
-// block u32, offset u32, length u32 of the unpacked block. A block is a zstd
-// frame, listed as offset u64, length u32, unpacked length u32.
+// FORMAT.md has the layout of a table file.
 const (
 	magic       = "edgereel-table\x00\x01"
 	magicPrefix = "edgereel-table\x00"

@@ -12,11 +12,7 @@
 // # Files
 //
 // The files that node.yaml names are only read, so they may be mounted read-only. What
-// comes later lies in the folder trust of the data folder:
-//
-//	record.json   the newest record
-//	node.pem      the renewed certificate, for the private key in identity.key
-//	ID.key        one secret, wrapped like keys.seeds
+// comes later lies in the folder trust of the data folder; FORMAT.md lists it.
 //
 // # Concurrency
 //

@@ -14,7 +14,7 @@ import (
 // Check are the flags of `edgereel studio check`.
 type Check struct {
 	Module    string `arg:"" help:"The module." placeholder:"M.wasm" type:"existingfile"`
-	Par       string `help:"The PAR sheet, as docs/studio-guide.md describes it." placeholder:"par.json" type:"existingfile"`
+	Par       string `help:"The PAR sheet, as games/README.md describes it." placeholder:"par.json" type:"existingfile"`
 	Rounds    Count  `help:"Rounds to simulate in each mode, such as 1e8; without it as many as it takes to prove the return." placeholder:"N"`
 	Margin    string `help:"How much less than declared a mode may return without being found out." default:"0.005" placeholder:"RTP"`
 	Seed      uint64 `help:"The same seed gives the same report on any machine." default:"1"`
