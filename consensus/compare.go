@@ -13,7 +13,7 @@ import (
 )
 
 // CompareConfig is what replicas need to prove to each other that they hold the same.
-// All fields are required.
+// All fields but Undecided are required.
 type CompareConfig struct {
 	// Ask brings a question to the replica of another node, whose Group.Compare
 	// answers it. A build that knows no such question gives an error. Called from
@@ -26,6 +26,10 @@ type CompareConfig struct {
 	// OnStill is told that this replica has not moved for a while although its leader
 	// commits, by how many sequences it is behind, and with 0 that it moves again.
 	OnStill func(behind uint64)
+	// Undecided is a difference that an earlier run stopped with and that nobody has
+	// decided. Open then gives a stopped replica, which only answers for that place:
+	// if it led again, it would make its own copy the majority's. See Group.Settle.
+	Undecided *Difference
 }
 
 // Difference is where a replica was found to hold something else than the others.
@@ -38,7 +42,11 @@ type Difference struct {
 	// are empty where no majority agrees or can be asked: nobody knows who is right.
 	Majority wallet.Hash `json:"majority"`
 	Agree    []string    `json:"agree,omitempty"`
+	// Led says that this replica led when the difference was found.
+	Led bool `json:"led,omitempty"`
 }
+
+func (d Difference) point() point { return point{d.Epoch, d.Seq, d.Own} }
 
 // Decided says whether it is known that the others are right.
 func (d Difference) Decided() bool { return len(d.Agree) > 0 }
@@ -90,6 +98,10 @@ type compareMessage struct {
 	point
 	// Known says that the answering replica knows its point there.
 	Known bool `json:"known,omitempty"`
+	// Leads says that the answering replica leads.
+	Leads bool `json:"leads,omitempty"`
+	// Stopped says that the asker has stopped already, so its hash is no reason for doubt.
+	Stopped bool `json:"stopped,omitempty"`
 }
 
 const compareVersion = 1
@@ -107,7 +119,11 @@ func (g *Group) Compare(question []byte) ([]byte, error) {
 	if q.Version != compareVersion || g.comparison == nil {
 		return nil, fmt.Errorf("this replica knows no comparison of version %d", q.Version)
 	}
-	answer := compareMessage{Version: compareVersion}
+	answer := compareMessage{Version: compareVersion, Leads: g.Leads()}
+	if d := g.comparison.cfg.Undecided; d != nil {
+		answer.point, answer.Known = d.point(), d.point().samePlace(q.point)
+		return json.Marshal(answer)
+	}
 	if q.Seq == 0 {
 		answer.point, answer.Known = g.machine.trail.newest()
 		return json.Marshal(answer)
@@ -115,7 +131,7 @@ func (g *Group) Compare(question []byte) ([]byte, error) {
 	own, reached := g.machine.trail.at(q.point)
 	if reached == known {
 		answer.point, answer.Known = own, true
-		if own != q.point {
+		if own != q.point && !q.Stopped {
 			g.comparison.doubt(own)
 		}
 	}
@@ -169,7 +185,7 @@ func (c *comparison) look(ctx context.Context) (own point, doubtful bool) {
 			return point{}, false
 		}
 		c.asked = time.Now()
-		answer, err := c.ask(ctx, leader, point{})
+		answer, err := c.ask(ctx, leader, compareMessage{})
 		if err != nil || !answer.Known {
 			return point{}, false
 		}
@@ -208,10 +224,11 @@ func (c *comparison) tellStill() {
 	c.cfg.OnStill(behind)
 }
 
-func (c *comparison) ask(ctx context.Context, node string, at point) (answer compareMessage, err error) {
+func (c *comparison) ask(ctx context.Context, node string, q compareMessage) (answer compareMessage, err error) {
 	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
 	defer cancel()
-	question, err := json.Marshal(compareMessage{Version: compareVersion, point: at})
+	q.Version = compareVersion
+	question, err := json.Marshal(q)
 	if err != nil {
 		return answer, fmt.Errorf("compare with %s: %w", node, err)
 	}
@@ -232,23 +249,19 @@ func (c *comparison) ask(ctx context.Context, node string, at point) (answer com
 // replica judges itself alone: nil says that the others have to go, or that this one
 // stops before it is known.
 func (c *comparison) decide(ctx context.Context, own point) *Difference {
+	d := Difference{Epoch: own.Epoch, Seq: own.Seq, Own: own.Hash, Led: c.group.Leads()}
 	end := time.Now().Add(decideTime)
 	for {
-		voters := c.group.Voters()
-		hashes, silent := c.poll(ctx, voters, own)
-		for hash, agree := range hashes {
-			if 2*len(agree) <= len(voters) {
-				continue
-			}
-			if hash == own.Hash {
+		votes := c.poll(ctx, compareMessage{point: own})
+		if d.Majority, d.Agree = votes.majority(); d.Decided() {
+			if d.Majority == own.Hash {
 				return nil
 			}
-			slices.Sort(agree)
-			return &Difference{Epoch: own.Epoch, Seq: own.Seq, Own: own.Hash, Majority: hash, Agree: agree}
+			return &d
 		}
 		// One that is a little behind will know in a moment.
-		if silent == 0 || time.Now().After(end) {
-			return &Difference{Epoch: own.Epoch, Seq: own.Seq, Own: own.Hash}
+		if votes.silent == 0 || time.Now().After(end) {
+			return &d
 		}
 		if !pause(ctx, compareEvery/2) {
 			return nil
@@ -256,31 +269,52 @@ func (c *comparison) decide(ctx context.Context, own point) *Difference {
 	}
 }
 
-// poll gathers who has which hash at a place, and how many do not say.
-func (c *comparison) poll(ctx context.Context, voters []string, own point) (hashes map[wallet.Hash][]string, silent int) {
-	hashes = map[wallet.Hash][]string{}
-	var mu sync.Mutex
+// pollResult is what the voters say of one place.
+type pollResult struct {
+	voters int
+	// hashes has who holds which; silent counts those that do not say.
+	hashes map[wallet.Hash][]string
+	silent int
+	// leader is another voter that says it leads, "" for none.
+	leader string
+}
+
+// majority is the hash that most voters hold and who they are, nil where there is none.
+func (r pollResult) majority() (wallet.Hash, []string) {
+	for hash, agree := range r.hashes {
+		if 2*len(agree) > r.voters {
+			return hash, slices.Sorted(slices.Values(agree))
+		}
+	}
+	return wallet.Hash{}, nil
+}
+
+// poll asks all voters for their hash at the place of a question, which shows this replica's.
+func (c *comparison) poll(ctx context.Context, q compareMessage) pollResult {
+	voters := c.group.Voters()
+	r := pollResult{voters: len(voters), hashes: map[wallet.Hash][]string{}}
+	var mu sync.Mutex // guards r
 	var asking sync.WaitGroup
 	for _, v := range voters {
-		if v == c.group.cfg.Node {
-			mu.Lock()
-			hashes[own.Hash] = append(hashes[own.Hash], v)
-			mu.Unlock()
-			continue
-		}
 		asking.Go(func() {
-			answer, err := c.ask(ctx, v, own)
+			answer, err := compareMessage{point: q.point, Known: true}, error(nil)
+			if v != c.group.cfg.Node {
+				answer, err = c.ask(ctx, v, q)
+			}
 			mu.Lock()
 			defer mu.Unlock()
+			if err == nil && answer.Leads {
+				r.leader = v
+			}
 			if err != nil || !answer.Known {
-				silent++
+				r.silent++
 				return
 			}
-			hashes[answer.Hash] = append(hashes[answer.Hash], v)
+			r.hashes[answer.Hash] = append(r.hashes[answer.Hash], v)
 		})
 	}
 	asking.Wait()
-	return hashes, silent
+	return r
 }
 
 // part ends this replica's part in its group: it answers nothing from now on, gives

@@ -28,6 +28,7 @@ func (n *simNode) compare() *CompareConfig {
 			defer n.c.mu.Unlock()
 			n.differs = append(n.differs, d)
 		},
+		Undecided: n.undecided,
 		OnStill: func(behind uint64) {
 			n.c.mu.Lock()
 			defer n.c.mu.Unlock()

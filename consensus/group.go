@@ -111,6 +111,11 @@ func Open(cfg Config) (*Group, error) {
 		raft: r, transport: t, node: cfg.Node, election: cfg.Timers.Election, giveAway: g.GiveAway,
 		up: cfg.Up, turn: make(chan struct{}, 1),
 	}
+	stopped := g.comparison != nil && cfg.Compare.Undecided != nil
+	if stopped {
+		g.machine.fuse.blow(*cfg.Compare.Undecided)
+		t.Guard.StayShut()
+	}
 	t.Start(r, cfg.Snapshots)
 	g.lookout = newLookout(g, cfg.Transport)
 	g.wg.Go(func() { g.lookout.run(ctx) })
@@ -130,6 +135,9 @@ func Open(cfg Config) (*Group, error) {
 		defer r.DeregisterObserver(observer)
 		newProposer(g, observations).run(ctx)
 	})
+	if stopped {
+		return g, g.Close()
+	}
 	return g, nil
 }
 

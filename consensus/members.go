@@ -152,6 +152,16 @@ func (m *Members) survives(node string) error {
 	return nil
 }
 
+// Has says whether a node belongs to the group, with a vote or not yet. Like a change, it
+// is for the leader.
+func (m *Members) Has(node string) (bool, error) {
+	if m.raft.State() != raft.Leader {
+		return false, m.notLeader()
+	}
+	_, member := m.suffrage(raft.ServerID(node))
+	return member, nil
+}
+
 func (m *Members) suffrage(id raft.ServerID) (raft.ServerSuffrage, bool) {
 	for _, s := range m.raft.GetConfiguration().Configuration().Servers {
 		if s.ID == id {

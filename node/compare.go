@@ -14,14 +14,16 @@ import (
 const methodCompare = "compare"
 
 // compare holds this node's replica of a shard to what the others hold.
-func (n *Node) compare(shard uint32, st copyState) *consensus.CompareConfig {
+func (n *Node) compare(r *replica) *consensus.CompareConfig {
+	shard := r.shard.ID
 	n.tel.Metrics.Differs(shard, false)
 	n.tel.Metrics.StandsStill(shard, 0)
 	return &consensus.CompareConfig{
 		Ask: func(ctx context.Context, node string, question []byte) ([]byte, error) {
 			return n.rpc.Call(ctx, node, methodCompare, append(binary.BigEndian.AppendUint32(nil, shard), question...))
 		},
-		OnDiffers: func(d consensus.Difference) { n.differs(shard, st, d) },
+		OnDiffers: func(d consensus.Difference) { n.differs(r, d) },
+		Undecided: r.atStart.Differs,
 		OnStill: func(behind uint64) {
 			n.tel.Metrics.StandsStill(shard, behind)
 			if behind == 0 {
@@ -48,22 +50,29 @@ func (n *Node) serveCompare(body []byte) ([]byte, error) {
 
 // differs takes a replica out that holds something else than the others: nothing is
 // asked of it any more, and everybody can see why.
-func (n *Node) differs(shard uint32, st copyState, d consensus.Difference) {
+func (n *Node) differs(r *replica, d consensus.Difference) {
+	shard, st := r.shard.ID, r.atStart
+	err := n.copies.change(shard, st.Copy, func(now *copyState) { now.Differs, now.AtMS = &d, n.now().UnixMilli() })
+	if err != nil {
+		n.log.Error("a restart forgets that the replica differs", "shard", shard, "error", err)
+	}
 	var trouble string
 	if d.Decided() {
-		st.Differs, st.AtMS = &d, n.now().UnixMilli()
 		next := "Restart this node"
-		if err := st.store(n.store, shard); err != nil {
-			n.log.Error("the replica will be compared again after a restart", "shard", shard, "error", err)
-		} else if n.opts.RenewAfter > 0 && st.Copy < maxCopy {
+		if err == nil && n.opts.RenewAfter > 0 && st.Copy < maxCopy {
 			next = fmt.Sprintf("After %s this node starts again by itself, as soon as no other shard needs its vote", n.opts.RenewAfter)
-			defer n.wg.Go(n.renewWhenSpare)
+			defer n.wg.Go(func() { n.renewWhenSpare(n.opts.RenewAfter) })
 		}
 		trouble = fmt.Sprintf("stopped: from sequence %d of epoch %d on, or a little earlier, it differs from what %s hold. %s: it takes a fresh copy from them and keeps the files of this one, %s and %s",
 			d.Seq, d.Epoch, strings.Join(d.Agree, " and "), next, n.store.JournalDir(st.kept(shard)), n.store.SnapshotDir(st.kept(shard)))
 	} else {
-		trouble = fmt.Sprintf("stopped: the replicas differ at sequence %d of epoch %d and no majority of the voters agrees, so that none may go on. Start all voters of the shard, then restart this node: they compare again. "+
-			"If it stops again, stop the nodes, keep their data folders, and make a new cluster of the one that is right: `edgereel cluster recover --config FILE --to CLUSTER`", d.Seq, d.Epoch)
+		role := "This replica followed"
+		if d.Led {
+			role = "This replica led, so players were told what it holds"
+		}
+		trouble = fmt.Sprintf("stopped: the replicas differ at sequence %d of epoch %d and no majority of the voters agrees, so that none may go on. %s. Start all voters of the shard: they compare again. "+
+			"If it stays stopped, stop the one node whose copy is right, run `edgereel cluster keep-copy --config FILE --shard %d` there, and start it", d.Seq, d.Epoch, role, shard)
+		defer func() { r.undecided <- d }()
 	}
 	n.log.Error("a replica differs", "shard", shard, "epoch", d.Epoch, "shard_seq", d.Seq, "own_hash", d.Own.String(),
 		"majority_hash", d.Majority.String(), "agree", d.Agree, "what_to_do", trouble)
@@ -74,4 +83,33 @@ func (n *Node) differs(shard uint32, st copyState, d consensus.Difference) {
 	n.router.LeaderChanged(shard)
 	n.roster.leads(shard, false)
 	n.roster.tellKept()
+}
+
+// settle waits for a difference that is not decided, and then for the voters' word on it.
+func (n *Node) settle(r *replica) {
+	var d consensus.Difference
+	select {
+	case d = <-r.undecided:
+	case <-n.ctx.Done():
+		return
+	}
+	d, right, err := r.group.Settle(n.ctx, d)
+	if err != nil {
+		return // the node ends
+	}
+	if !right {
+		n.differs(r, d)
+		return
+	}
+	if err := n.copies.change(r.shard.ID, r.atStart.Copy, func(now *copyState) { now.Differs, now.AtMS = nil, 0 }); err != nil {
+		n.log.Error("a restart forgets that the replica is right", "shard", r.shard.ID, "error", err)
+	}
+	next := "Restart this node"
+	if n.opts.RenewAfter > 0 {
+		next = "This node starts again by itself, as soon as no other shard needs its vote"
+		defer n.renewWhenSpare(0)
+	}
+	trouble := fmt.Sprintf("stopped, but right: %s agree at sequence %d of epoch %d. %s: the replica goes on with what it holds", strings.Join(d.Agree, " and "), d.Seq, d.Epoch, next)
+	n.log.Warn("a stopped replica holds what the majority holds", "shard", r.shard.ID, "agree", d.Agree, "what_to_do", trouble)
+	n.roster.setTrouble(r.shard.ID, trouble)
 }

@@ -15,8 +15,9 @@ import (
 )
 
 // copyState is what this node remembers of its replica of a group. One that differs
-// from the others is never opened again: its files stay, and the next start takes a
-// fresh copy from the others under another number.
+// from the majority is never opened again: its files stay, and the next start takes a
+// fresh copy from the others under another number. One whose difference is not decided
+// opens stopped.
 type copyState struct {
 	Version int `json:"v"`
 	// Copy numbers the copies this node had, from 0.
@@ -25,6 +26,8 @@ type copyState struct {
 	// have yet to let this one vote.
 	Renews bool `json:"renews,omitempty"`
 	Joins  bool `json:"joins,omitempty"`
+	// Member says that the group still had this node when this copy began.
+	Member bool `json:"member,omitempty"`
 	// Differs is why this copy is out, AtMS when that was found.
 	Differs *consensus.Difference `json:"differs,omitempty"`
 	AtMS    int64                 `json:"at_ms,omitempty"`
@@ -85,7 +88,28 @@ type copies struct {
 	log   *slog.Logger
 	// fatal ends the node.
 	fatal func(error)
+	// turn has room for one change of a stored state.
+	turn chan struct{}
 }
+
+func newCopies(store *storage.Store, log *slog.Logger, fatal func(error)) copies {
+	return copies{store: store, log: log, fatal: fatal, turn: make(chan struct{}, 1)}
+}
+
+// change edits the stored state of a copy that is open, unless a later copy has begun.
+func (c copies) change(group, number uint32, edit func(*copyState)) error {
+	c.turn <- struct{}{}
+	defer func() { <-c.turn }()
+	st, err := readCopyState(c.store, group)
+	if err != nil || st.Copy != number {
+		return err
+	}
+	edit(&st)
+	return st.store(c.store, group)
+}
+
+// outvoted says whether a majority was found to hold something else than this copy.
+func (st copyState) outvoted() bool { return st.Differs != nil && st.Differs.Decided() }
 
 // renew gives the copy of a shard to open: the last one, or a fresh one where that
 // differs from what the others hold.
@@ -94,7 +118,7 @@ func (c copies) renew(shard *config.Shard) (copyState, error) {
 	if err != nil {
 		return st, err
 	}
-	if st.Differs != nil {
+	if st.outvoted() {
 		if st.Copy == maxCopy {
 			return st, fmt.Errorf("shard %d has had %d copies here: %w", shard.ID, maxCopy+1, st.Differs)
 		}
@@ -117,7 +141,7 @@ func (c copies) ends(shard uint32, st copyState) func(error) {
 		var diverged *storage.DivergenceError
 		if st.Joins && st.Copy < maxCopy && errors.As(err, &diverged) {
 			next := copyState{Version: copyStateVersion, Copy: st.Copy + 1, Renews: true, Joins: true}
-			err = errors.Join(fmt.Errorf("%w; the next start takes a fresh copy and keeps %s", err, c.store.JournalDir(st.kept(shard))), next.store(c.store, shard))
+			err = errors.Join(fmt.Errorf("%w; the next start takes a fresh copy and keeps %s", err, c.store.JournalDir(st.kept(shard))), c.change(shard, st.Copy, func(now *copyState) { *now = next }))
 		} else if errors.As(err, &diverged) {
 			err = fmt.Errorf("%w; this build may apply entries differently from the one that wrote %s: keep the data folder, upgrade no further node, and start that build again. "+
 				"If it stops too and a majority runs without this node, let this one rejoin as a new member with an empty folder", err, c.store.JournalDir(st.kept(shard)))

@@ -60,7 +60,7 @@ func TestEnds_JournalOfAnother(t *testing.T) {
 	defer func() { _ = store.Close() }()
 	for _, joins := range []bool{false, true} {
 		ctx, cancel := context.WithCancelCause(t.Context())
-		c := copies{store: store, log: slog.New(slog.DiscardHandler), fatal: cancel}
+		c := newCopies(store, slog.New(slog.DiscardHandler), cancel)
 		st := copyState{Version: copyStateVersion, Copy: 2, Joins: joins}
 		if err := st.store(store, shard); err != nil {
 			t.Fatal(err)

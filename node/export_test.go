@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
 	"github.com/edgereel/edgereel/storage/blobs"
@@ -46,4 +47,9 @@ func (n *Node) ShortDisks() (count int) {
 		}
 	}
 	return count
+}
+
+// RememberDifference stores a difference for the next start, as if this run had stopped with it.
+func (n *Node) RememberDifference(shard uint32, d consensus.Difference) error {
+	return n.copies.change(shard, 0, func(st *copyState) { st.Differs = &d })
 }

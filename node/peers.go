@@ -208,6 +208,8 @@ func (n *Node) servePeer(ctx context.Context, peer transport.Identity, method st
 		return n.serveHas(body)
 	case methodCompare:
 		return n.serveCompare(body)
+	case methodMember:
+		return n.roster.serveMember(peer.Node, body)
 	case methodTiming:
 		return n.timing.serve(peer.Node, body)
 	case registry.MethodCommand:

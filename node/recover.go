@@ -60,6 +60,8 @@ type GroupRemains struct {
 	// ShardSeq is the last sequence that is applied and journaled here; the log
 	// may hold more.
 	ShardSeq uint64
+	// Outvoted says that a majority was found to hold something else than this copy.
+	Outvoted bool
 }
 
 // Remains looks at the data folder of a stopped node. segmentRecords is that of
@@ -138,10 +140,11 @@ func remainsOf(cfg config.Config, store *storage.Store, segmentRecords uint32) (
 }
 
 func groupRemains(store *storage.Store, id, segmentRecords uint32) (one GroupRemains, err error) {
-	kept, err := keptGroup(store, id)
+	st, err := readCopyState(store, id)
 	if err != nil {
 		return one, err
 	}
+	kept := st.kept(id)
 	snaps, err := snapshotsOf(store, kept)
 	if err != nil {
 		return one, err
@@ -150,7 +153,7 @@ func groupRemains(store *storage.Store, id, segmentRecords uint32) (one GroupRem
 	if err != nil {
 		return one, err
 	}
-	one = GroupRemains{Shard: id, LastIndex: r.LastIndex, LastTerm: r.LastTerm, Term: r.Term, Written: r.Written, Voters: r.Voters}
+	one = GroupRemains{Shard: id, LastIndex: r.LastIndex, LastTerm: r.LastTerm, Term: r.Term, Written: r.Written, Voters: r.Voters, Outvoted: st.outvoted()}
 	if id == registryGroup {
 		one.Shard = 0
 		return one, nil
@@ -231,6 +234,9 @@ func rebuild(cfg config.Config, old *storage.Store, dir, cluster string, segment
 		return nil, err
 	}
 	for _, r := range taken {
+		if r.Outvoted {
+			return nil, fmt.Errorf("this node's copy of shard %d differs from what a majority held: recover another node. Where no other is left, run `edgereel cluster keep-copy --config FILE --shard %[1]d --outvoted` first", r.Shard)
+		}
 		if r.LastIndex == 0 && r.Shard != 0 {
 			return nil, fmt.Errorf("the data folder has nothing of shard %d: recover a node that has it. Where none has, take it out of \"shards\" in the configuration for this step alone; all its wallets are lost then, and it begins empty", r.Shard)
 		}

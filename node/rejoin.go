@@ -2,12 +2,14 @@ package node
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
+	"fmt"
 	"log/slog"
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/transport"
 )
 
 // rejoinEvery is the pause between two steps of a fresh copy's way back.
@@ -16,29 +18,30 @@ const rejoinEvery = 500 * time.Millisecond
 // rejoiner gives fresh copies their vote back.
 type rejoiner struct {
 	node    string
-	store   *storage.Store
+	copies  copies
 	roster  *roster
 	cluster *clusterService
+	mesh    *transport.RPC
 	log     *slog.Logger
 }
 
 // run has the others forget the old copy and let the fresh one vote. Each
 // step may be repeated; a restart goes on where this ended.
 func (r rejoiner) run(ctx context.Context, shard uint32, st copyState) {
-	told := time.Now()
+	told, toldOut := time.Now(), false
 	for st.Joins {
+		if now, err := readCopyState(r.copies.store, shard); err == nil && (now.Copy != st.Copy || now.Differs != nil) {
+			return // the next start decides what becomes of this copy
+		}
 		next, err := r.step(ctx, shard, st)
-		if now, rerr := readCopyState(r.store, shard); rerr == nil && now.Copy != st.Copy {
-			return // the next start begins another one
-		}
 		if err == nil && next != st {
-			err = next.store(r.store, shard)
+			err = r.copies.change(shard, st.Copy, func(now *copyState) { now.Renews, now.Member, now.Joins = next.Renews, next.Member, next.Joins })
 		}
-		switch {
+		switch out := errors.Is(err, errNoMember); {
 		case err == nil:
 			st = next
-		case time.Since(told) > time.Minute:
-			told = time.Now()
+		case time.Since(told) > time.Minute || out && !toldOut:
+			told, toldOut = time.Now(), out
 			r.log.Warn("the fresh copy of a shard does not vote yet", "shard", shard, "error", err)
 		}
 		select {
@@ -50,7 +53,10 @@ func (r rejoiner) run(ctx context.Context, shard uint32, st copyState) {
 	r.log.Info("the fresh copy of a shard votes", "shard", shard)
 }
 
-var errLeads = errors.New("this replica leads already")
+var (
+	errLeads    = errors.New("this replica leads already")
+	errNoMember = errors.New("this node was taken out of the group: `edgereel cluster join` lets it in again")
+)
 
 func (r rejoiner) step(ctx context.Context, group uint32, st copyState) (copyState, error) {
 	shard := group
@@ -61,6 +67,10 @@ func (r rejoiner) step(ctx context.Context, group uint32, st copyState) (copySta
 	if st.Renews {
 		if at == r.node {
 			return st, errLeads
+		}
+		if !st.Member {
+			st.Member = true
+			return st, r.isMember(ctx, at, shard)
 		}
 		req := &edgereelv1.RemoveVoterRequest{Shard: shard, Node: r.node}
 		if err := r.cluster.operateAt(ctx, at, req, &edgereelv1.RemoveVoterResponse{}); err != nil {
@@ -75,4 +85,40 @@ func (r rejoiner) step(ctx context.Context, group uint32, st copyState) (copySta
 	}
 	st.Joins = !res.GetVoter()
 	return st, nil
+}
+
+// methodMember is the mesh call by which a node asks a group's leader whether it belongs
+// to the group. The question is the shard's number, the answer one byte, 1 for yes.
+const methodMember = "member"
+
+// isMember keeps a decommissioned node from letting itself in again.
+func (r rejoiner) isMember(ctx context.Context, leader string, shard uint32) error {
+	ctx, cancel := context.WithTimeout(ctx, operateTimeout)
+	defer cancel()
+	answer, err := r.mesh.Call(ctx, leader, methodMember, binary.BigEndian.AppendUint32(nil, shard))
+	var failed *transport.CallError
+	switch {
+	case errors.As(err, &failed) && failed.Code == transport.CodeNoHandler:
+		return nil // an older build does not say
+	case err != nil:
+		return fmt.Errorf("ask the group's leader %q: %w", leader, err)
+	case len(answer) != 1 || answer[0] != 1:
+		return errNoMember
+	}
+	return nil
+}
+
+// serveMember tells a node whether it belongs to a group that this one leads.
+func (ro *roster) serveMember(peer string, body []byte) ([]byte, error) {
+	if len(body) < 4 {
+		return nil, errors.New("the question is cut off")
+	}
+	members, _, err := ro.membersOf(binary.BigEndian.Uint32(body))
+	if err != nil {
+		return nil, err
+	}
+	if has, err := members.Has(peer); !has {
+		return []byte{0}, err
+	}
+	return []byte{1}, nil
 }

@@ -9,12 +9,13 @@ import (
 )
 
 // ErrRenews is what Run returns when the node has stopped as planned because a replica
-// differs from the majority. The caller opens the node again, which takes a fresh copy.
-var ErrRenews = errors.New("the node starts again to take a fresh copy of a shard")
+// stopped for a difference. The caller opens the node again, which takes a fresh copy
+// or, where the replica was found right, goes on with it.
+var ErrRenews = errors.New("the node starts again to bring a stopped replica back")
 
-// renewWhenSpare ends Run once Options.RenewAfter has passed and no group needs this node.
-func (n *Node) renewWhenSpare() {
-	for wait := n.opts.RenewAfter; ; wait = rejoinEvery {
+// renewWhenSpare ends Run once a time has passed and no group needs this node.
+func (n *Node) renewWhenSpare(after time.Duration) {
+	for wait := after; ; wait = rejoinEvery {
 		select {
 		case <-time.After(wait):
 		case <-n.ctx.Done():

@@ -25,6 +25,8 @@ type replica struct {
 	journal *storage.Journal
 	group   *consensus.Group
 	mend    *mender
+	// undecided has room for the one difference without a majority that a run can find.
+	undecided chan consensus.Difference
 }
 
 // keptSnapshots is how many snapshots of a shard stay on disk.
@@ -66,7 +68,7 @@ func (n *Node) openReplica(shard config.Shard) (*replica, error) {
 // openCopy opens a copy of a shard: journal, Raft group, and the service that
 // answers for it when this node leads.
 func (n *Node) openCopy(shard config.Shard, st copyState) (*replica, error) {
-	r, kept := &replica{shard: shard, atStart: st, mend: newMender(n.peers, n.log, n.tel.Metrics.SegmentDamaged)}, st.kept(shard.ID)
+	r, kept := &replica{shard: shard, atStart: st, undecided: make(chan consensus.Difference, 1), mend: newMender(n.peers, n.log, n.tel.Metrics.SegmentDamaged)}, st.kept(shard.ID)
 	var err error
 	r.journal, err = storage.OpenJournal(storage.JournalConfig{
 		Archive: archiveOf(n.cfg.Storage.Archive.Folder, shard.ID), Dir: n.store.JournalDir(kept), Shard: shard.ID, SegmentRecords: n.opts.SegmentRecords, VerifySegments: verifiedSegments,
@@ -91,7 +93,7 @@ func (n *Node) openCopy(shard config.Shard, st copyState) (*replica, error) {
 	r.group, err = consensus.Open(consensus.Config{
 		Cluster: n.cfg.Cluster, RecoveredFrom: n.recovered, Shard: shard.ID, Node: n.cfg.Node, Voters: shard.Voters, Join: shard.Join, HomeOf: n.roster.homeOf(shard.Home),
 		Timers: n.timers(), Logs: logs, Stable: logs, Snapshots: snapshots,
-		Transport: stream, Journal: r.journal, Peers: n.peers, Up: n.peers.up, Witness: witness{n.mesh, n.rpc}, Guard: n.guard(shard.ID, kept), Compare: n.compare(shard.ID, st), Bootstrap: n.bootstrap, LedgerVersion: n.peers.ledgerVersion,
+		Transport: stream, Journal: r.journal, Peers: n.peers, Up: n.peers.up, Witness: witness{n.mesh, n.rpc}, Guard: n.guard(shard.ID, kept), Compare: n.compare(r), Bootstrap: n.bootstrap, LedgerVersion: n.peers.ledgerVersion,
 		Now: n.now, Rand: n.opts.Rand, Logger: n.log, RaftLogger: raftLog, Observer: observer{n.cfg.Node, n.tel.Metrics, n.router, n.roster}, OnFatal: n.copies.ends(shard.ID, st),
 		QueueSize: n.cfg.Limits.Queue,
 	})
@@ -110,6 +112,10 @@ func (n *Node) openCopy(shard config.Shard, st copyState) (*replica, error) {
 		Fetch: n.releases.Want, GiveAway: func() { n.wg.Go(func() { n.peers.giveWay(n.ctx, r, service, n.log) }) }, Times: n.times,
 	})
 	n.router.Attach(shard.ID, roomy{service, n.room, r.group.Leads}, r.group)
+	if st.Differs != nil {
+		n.differs(r, *st.Differs)
+	}
+	n.wg.Go(func() { n.settle(r) })
 	return r, nil
 }
 

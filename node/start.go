@@ -50,7 +50,7 @@ func (n *Node) startStore() error {
 		n.log.Info("data folder keeps the kind of log it was made with", "kind", got.String(), "configured", kind.String())
 	}
 	n.onClose("store", n.store.Close)
-	n.copies = copies{store: n.store, log: n.log, fatal: n.fatal}
+	n.copies = newCopies(n.store, n.log, n.fatal)
 	return n.knowLife()
 }
 
@@ -210,7 +210,7 @@ func (n *Node) startShards() error {
 	n.trust = n.newTrust()
 	n.startTiming()
 	n.runEndpoints()
-	rejoin := rejoiner{node: n.cfg.Node, store: n.store, roster: n.roster, cluster: n.cluster, log: n.log}
+	rejoin := rejoiner{node: n.cfg.Node, copies: n.copies, roster: n.roster, cluster: n.cluster, mesh: n.rpc, log: n.log}
 	for id, r := range n.replicas {
 		if r.atStart.Joins {
 			n.wg.Go(func() { rejoin.run(n.ctx, id, r.atStart) })

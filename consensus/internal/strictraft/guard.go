@@ -82,6 +82,8 @@ type Guard struct {
 	opened atomic.Bool
 	// wake asks run to store the marks now: a term changed.
 	wake chan struct{}
+	// staysShut is set before start.
+	staysShut bool
 	// greeted tells a guard that waits to ask again that there are greeters.
 	greeted chan struct{}
 	ctx     context.Context
@@ -132,7 +134,16 @@ func newGuard(cfg GuardConfig, c *Config, refuse func(error)) (*Guard, error) {
 func (g *Guard) start(r *raft.Raft, snaps raft.SnapshotStore) {
 	g.raft.Store(r)
 	g.ConfiguredBySnapshot(snaps)
-	g.wg.Go(g.run)
+	if !g.staysShut {
+		g.wg.Go(g.run)
+	}
+}
+
+// StayShut keeps this replica from ever taking part. It is called before the transport starts.
+func (g *Guard) StayShut() {
+	if g != nil {
+		g.staysShut = true
+	}
 }
 
 // Open says whether this replica takes part: a majority has told what it remembers of it.

@@ -35,6 +35,7 @@ type clusterGroup struct {
 	SeedKey       clusterSeedKey       `cmd:"" help:"Add a seed key to the key files; a running cluster has rotate."`
 	Env           clusterEnv           `cmd:"" help:"Print shell variables for curl and scripts."`
 	ConfirmClocks clusterConfirmClocks `cmd:"" help:"Have the ledger take the nodes' time, after their clocks jumped and were put right."`
+	KeepCopy      clusterKeepCopy      `cmd:"" help:"Name the right copy of a shard whose replicas differ without a majority."`
 	Recover       clusterRecover       `cmd:"" help:"Make a new cluster of what one node still has, after a lost majority."`
 }
 

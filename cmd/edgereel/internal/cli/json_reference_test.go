@@ -65,6 +65,7 @@ func jsonOutputs() []jsonOutput {
 		{"support-bundle", "`edgereel support-bundle --json`.", cli, "bundleReport"},
 		{"cluster-members", "`edgereel cluster join` and `decommission` with `--json`.", cli, "membersReport"},
 		{"cluster-drain", "`edgereel cluster drain --json`.", cli, "drainReport"},
+		{"cluster-keep-copy", "`edgereel cluster keep-copy --json`.", cli, "keepCopyReport"},
 		{"cluster-recover", "`edgereel cluster recover --json`.", cli, "recoverReport"},
 		{"operator-set", "`edgereel operator set OPERATOR --json`.", cli, "operatorReport"},
 		{"round-list", "`edgereel round list --json`.", cli, "roundListReport"},

@@ -42,6 +42,8 @@ type remainsReport struct {
 	WrittenAtMS int64    `json:"written_at_ms"`
 	ShardSeq    uint64   `json:"shard_seq"`
 	Voters      []string `json:"voters"`
+	// Outvoted says that a majority was found to hold something else than this copy.
+	Outvoted bool `json:"outvoted"`
 }
 
 // Help is shown by --help.
@@ -96,7 +98,7 @@ func (r *clusterRecover) Run(_ context.Context, std *streams) error {
 func newRecoverReport(cfg config.Config, remains []node.GroupRemains) *recoverReport {
 	report := &recoverReport{Schema: 1, Node: cfg.Node, From: cfg.Cluster, Groups: []remainsReport{}}
 	for _, g := range remains {
-		one := remainsReport{Shard: g.Shard, LastIndex: g.LastIndex, LastTerm: g.LastTerm, ShardSeq: g.ShardSeq, Voters: notNil(g.Voters)}
+		one := remainsReport{Shard: g.Shard, LastIndex: g.LastIndex, LastTerm: g.LastTerm, ShardSeq: g.ShardSeq, Voters: notNil(g.Voters), Outvoted: g.Outvoted}
 		if !g.Written.IsZero() {
 			one.WrittenAtMS = g.Written.UnixMilli()
 		}
@@ -161,6 +163,9 @@ func (r *recoverReport) table(out io.Writer) error {
 		}
 		if g.LastIndex == 0 {
 			written = "nothing is here"
+		}
+		if g.Outvoted {
+			written += ", DIFFERS from the majority"
 		}
 		if g.Shard == 0 {
 			seq = "-"

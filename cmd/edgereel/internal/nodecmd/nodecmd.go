@@ -170,7 +170,7 @@ func (p *process) run(ctx context.Context, renewAfter time.Duration) error {
 	p.health.Store(tel.Health)
 	switch err = p.runWith(ctx, tel, renewAfter); {
 	case errors.Is(err, node.ErrRenews):
-		tel.Log.Warn("the node starts again to take a fresh copy of a shard")
+		tel.Log.Warn("the node starts again to bring a stopped replica back")
 	case err != nil:
 		tel.Log.Error("the node ends", "error", err)
 	default:

@@ -1,0 +1,137 @@
+package consensus
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// settled is what Settle says to the last difference that a node found.
+func (n *simNode) settled(within time.Duration) (Difference, bool, error) {
+	ctx, cancel := context.WithTimeout(n.c.t.Context(), within)
+	defer cancel()
+	found := n.found()
+	return n.group.Settle(ctx, found[len(found)-1])
+}
+
+// restartStopped opens a node again with the difference that it found.
+func (c *cluster) restartStopped(n *simNode) {
+	c.close(n.name)
+	n.undecided = &n.found()[0]
+	c.open(n.name)
+}
+
+// undecided gives a cluster whose leader and one follower have stopped over a deposit of 500,
+// while the third voter was down.
+func undecided(t *testing.T, seed uint64) (c *cluster, right, wrong, away *simNode) {
+	t.Helper()
+	c = newCluster(t, seed)
+	c.guarded = true
+	var bad atomic.Value
+	bad.Store("")
+	c.bend = func(node string, l *raft.Log) { respell(map[string]string{bad.Load().(string): "respelt-1"})(node, l) }
+	right = c.start()
+	wrong = c.other(right.name)
+	away = c.other(right.name, wrong.name)
+	right.must(openWallet(wallet.ID{1, 1}))
+	c.agree()
+	c.close(away.name)
+	bad.Store(wrong.name)
+	right.must(deposit(wallet.ID{1, 1}, "respelled", 500))
+	eventually(t, "both stop", 10*time.Second, func() bool { return len(right.found()) == 1 && len(wrong.found()) == 1 })
+	bad.Store("")
+	if r, w := right.found()[0], wrong.found()[0]; r.Decided() || w.Decided() || !r.Led || w.Led {
+		t.Fatalf("the leader found %+v, its follower %+v", r, w)
+	}
+	settle(3 * time.Second)
+	return c, right, wrong, away
+}
+
+// The order of restarts does not decide who is right. The wrong replica starts first, and
+// must not give its copy to the voter that was away.
+func TestSettle_RestartDecidesNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, right, wrong, away := undecided(t, 51)
+		c.open(away.name)
+		c.restartStopped(wrong)
+		if d, _, err := wrong.settled(time.Minute); err == nil || away.group.Leader() != "" {
+			t.Fatalf("it is settled as %+v, and %q leads", d, away.group.Leader())
+		}
+		// A person keeps the leader's copy.
+		c.close(right.name)
+		c.open(right.name)
+		d, isRight, err := wrong.settled(time.Minute)
+		if err != nil || isRight || len(d.Agree) != 2 || slices.Contains(d.Agree, wrong.name) {
+			t.Errorf("the wrong replica hears %+v, right %v, %v", d, isRight, err)
+		}
+		if a := c.leader(wrong.name).must(deposit(wallet.ID{1, 1}, "respelled", 500)); a.BalanceMinor != 500 {
+			t.Errorf("the repeat of an acknowledged deposit of 500 leaves %d", a.BalanceMinor)
+		}
+		if found := right.found(); len(found) > 1 {
+			t.Errorf("the copy that was kept stops again: %v", found[1])
+		}
+	})
+}
+
+// The others have gone on so far that they no longer know the place.
+func TestSettle_ShardHasGoneOn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, right, wrong, away := undecided(t, 54)
+		c.open(away.name)
+		c.close(right.name)
+		c.open(right.name)
+		leader := c.leader(wrong.name)
+		for i := range 3 {
+			leader.must(deposit(wallet.ID{1, 1}, fmt.Sprint("d", i), 1))
+		}
+		settle(3 * time.Second)
+		for _, n := range []*simNode{right, away} {
+			n.group.View(n.group.machine.trail.begin) // as after a snapshot
+		}
+		if d, isRight, err := wrong.settled(time.Minute); err != nil || isRight || !d.Decided() {
+			t.Errorf("the replica that was left behind hears %+v, right %v, %v", d, isRight, err)
+		}
+	})
+}
+
+// The third voter's disk takes four seconds once. Its late word decides.
+func TestSettle_SlowThird(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 52)
+		var bad, stuck atomic.Value
+		bad.Store("")
+		stuck.Store("")
+		free := make(chan struct{})
+		c.bend = func(node string, l *raft.Log) {
+			if stuck.Load() == node {
+				<-free
+			}
+			respell(map[string]string{bad.Load().(string): "respelt-1"})(node, l)
+		}
+		leader := c.start()
+		wrong := c.other(leader.name)
+		slow := c.other(leader.name, wrong.name)
+		id := wallet.ID{1, 1}
+		leader.must(openWallet(id))
+		c.agree()
+		bad.Store(wrong.name)
+		stuck.Store(slow.name)
+		leader.must(deposit(id, "respelled", 500))
+		leader.must(deposit(id, "d2", 1))
+		eventually(t, "both stop", 4*time.Second, func() bool { return len(leader.found()) == 1 && len(wrong.found()) == 1 })
+		close(free)
+		for n, want := range map[*simNode]bool{leader: true, wrong: false} {
+			if d, right, err := n.settled(time.Minute); err != nil || right != want || !slices.Contains(d.Agree, slow.name) {
+				t.Errorf("%s hears %+v, right %v, %v", n.name, d, right, err)
+			}
+		}
+	})
+}

@@ -1,0 +1,200 @@
+package node_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/node"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/storage"
+)
+
+// In these tests node 1 leads shard 2, and node 2 has the disk that bends its entries.
+const bentShard, bentLeader, bentNode = 2, 1, 2
+
+// newBentCluster gives a cluster in which nothing differs yet, and a way to deposit one
+// minor unit in bentShard.
+func newBentCluster(t *testing.T) (*cluster, func(id string) *edgereelv1.CashResponse) {
+	t.Helper()
+	c := newClusterOn(t, func(*config.Config) {}, func(i int, logs storage.GroupLog) storage.GroupLog {
+		if i == bentNode {
+			return bentDisk{logs}
+		}
+		return logs
+	})
+	p := c.newPlayer(t, "ann", "us-east", 5000)
+	eventually(t, "the shard is at home", func(ctx context.Context) (struct{}, error) {
+		if !c.nodes[bentLeader].Group(bentShard).Leads() {
+			for _, i := range []int{0, bentNode} {
+				_ = c.nodes[i].Group(bentShard).GiveTo(ctx, c.configs[bentLeader].Node) // the next look tells
+			}
+			return struct{}{}, errors.New("another node leads")
+		}
+		return struct{}{}, nil
+	})
+	ops := edgereelv1connect.NewOperatorServiceClient(c.client(bentLeader, c.operator))
+	return c, func(id string) *edgereelv1.CashResponse {
+		t.Helper()
+		return eventually(t, "deposit "+id, func(ctx context.Context) (*edgereelv1.CashResponse, error) {
+			return ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: id, AmountMinor: 1, Currency: "EUR"})
+		})
+	}
+}
+
+// newOutvotedCluster gives one in which bentNode has stopped with its replica.
+func newOutvotedCluster(t *testing.T) *cluster {
+	t.Helper()
+	c, deposit := newBentCluster(t)
+	deposit("as-committed")
+	c.awaitTrouble(t, bentNode, "takes a fresh copy")
+	return c
+}
+
+func (c *cluster) awaitTrouble(t *testing.T, node int, words string) {
+	t.Helper()
+	eventually(t, "status says "+words, func(ctx context.Context) (struct{}, error) {
+		s, err := c.standsAt(ctx, node, bentShard)
+		if err == nil && !strings.Contains(s.GetTrouble(), words) {
+			err = fmt.Errorf("trouble %q", s.GetTrouble())
+		}
+		return struct{}{}, err
+	})
+}
+
+// startsAgain runs a node until it asks for a new start, and gives it one.
+func (c *cluster) startsAgain(t *testing.T, i int) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	if err := c.nodes[i].Run(ctx); !errors.Is(err, node.ErrRenews) {
+		t.Fatalf("the node does not ask for a new start: %v", err)
+	}
+	c.start(i)
+}
+
+// Two replicas differ while the third is down. Both stay stopped through restarts, until a
+// person keeps one copy.
+func TestKeepCopy(t *testing.T) {
+	t.Parallel()
+	c, deposit := newBentCluster(t)
+	must(t, c.nodes[0].Close())
+	want := deposit("as-committed").GetBalanceMinor()
+	c.awaitTrouble(t, bentLeader, "This replica led")
+	c.awaitTrouble(t, bentNode, "This replica followed")
+
+	c.disk = nil
+	must(t, c.nodes[bentNode].Close())
+	c.start(0)
+	c.start(bentNode)
+	c.awaitTrouble(t, bentNode, "cluster keep-copy --config FILE --shard 2")
+	if c.nodes[bentNode].Group(bentShard).TakesPart() {
+		t.Error("a restart lets the wrong replica take part")
+	}
+
+	must(t, c.nodes[bentLeader].Close())
+	if _, err := node.KeepCopy(c.configs[bentLeader], 1, false); err == nil {
+		t.Error("a copy is kept that is not stopped")
+	}
+	_, err := node.KeepCopy(c.configs[bentLeader], bentShard, false)
+	must(t, err)
+	c.start(bentLeader)
+	if got := deposit("as-committed").GetBalanceMinor(); got != want {
+		t.Errorf("the repeat of a deposit leaves %d, want %d", got, want)
+	}
+	c.awaitTrouble(t, bentNode, "takes a fresh copy")
+}
+
+// A replica that stopped without a majority goes on with its own copy once the others agree.
+func TestUndecided_FoundRight(t *testing.T) {
+	t.Parallel()
+	c, deposit := newBentCluster(t)
+	deposit("first")
+	head := c.nodes[bentLeader].Group(bentShard).Status().Head
+	must(t, c.nodes[0].RememberDifference(bentShard, consensus.Difference{Epoch: head.Epoch, Seq: head.Seq, Own: head.Hash}))
+	must(t, c.nodes[0].Close())
+	c.start(0)
+	c.awaitTrouble(t, 0, "stopped, but right")
+	c.startsAgain(t, 0)
+	deposit("second")
+	eventually(t, "it follows again", func(ctx context.Context) (*edgereelv1.ShardStatus, error) {
+		s, err := c.standsAt(ctx, 0, bentShard)
+		if err == nil && (s.GetTrouble() != "" || s.GetShardSeq() <= head.Seq) {
+			err = fmt.Errorf("it stands at %v", s)
+		}
+		return s, err
+	})
+	if strings.Contains(c.logs[0].String(), "takes a fresh one") {
+		t.Error("the copy that was right is replaced")
+	}
+}
+
+func (c *cluster) awaitLogged(t *testing.T, node int, words string) {
+	t.Helper()
+	eventually(t, "the log says "+words, func(context.Context) (struct{}, error) {
+		if !strings.Contains(c.logs[node].String(), words) {
+			return struct{}{}, errors.New("not yet")
+		}
+		return struct{}{}, nil
+	})
+}
+
+// The disk is as bad as before, so the fresh copy differs too. The start after that takes
+// another one.
+func TestRejoin_DiffersAgain(t *testing.T) {
+	t.Parallel()
+	c := newOutvotedCluster(t)
+	c.startsAgain(t, bentNode)
+	c.awaitTrouble(t, bentNode, "takes a fresh copy")
+	c.disk = nil
+	c.startsAgain(t, bentNode)
+	c.awaitLogged(t, bentNode, "it takes a fresh one")
+	c.awaitLogged(t, bentNode, "the fresh copy of a shard votes")
+}
+
+// A node that was taken out of its shard does not let itself in again. An operator can.
+func TestRejoin_Decommissioned(t *testing.T) {
+	t.Parallel()
+	c := newOutvotedCluster(t)
+	name := c.configs[bentNode].Node
+	eventually(t, "remove it", func(ctx context.Context) (*edgereelv1.RemoveVoterResponse, error) {
+		return c.nodes[0].RemoveVoter(ctx, &edgereelv1.RemoveVoterRequest{Shard: bentShard, Node: name})
+	})
+	c.disk = nil
+	c.startsAgain(t, bentNode)
+	c.awaitLogged(t, bentNode, "was taken out of the group")
+	if voters := c.nodes[0].Group(bentShard).Voters(); slices.Contains(voters, name) {
+		t.Fatalf("it votes again: %v", voters)
+	}
+	eventually(t, "add it", func(ctx context.Context) (*edgereelv1.AddVoterResponse, error) {
+		return c.nodes[0].AddVoter(ctx, &edgereelv1.AddVoterRequest{Shard: bentShard, Node: name})
+	})
+	c.awaitLogged(t, bentNode, "the fresh copy of a shard votes")
+}
+
+// A copy that a majority has outvoted becomes a new cluster only on a person's word.
+func TestRecover_Outvoted(t *testing.T) {
+	t.Parallel()
+	c := newOutvotedCluster(t)
+	for _, n := range c.nodes {
+		must(t, n.Close())
+	}
+	cfg := c.configs[bentNode]
+	if _, _, err := node.Recover(cfg, "next", 32); err == nil || !strings.Contains(err.Error(), "--shard 2 --outvoted") {
+		t.Fatalf("recover says %v", err)
+	}
+	if _, err := node.KeepCopy(cfg, bentShard, false); err == nil {
+		t.Fatal("it is kept without the flag")
+	}
+	_, err := node.KeepCopy(cfg, bentShard, true)
+	must(t, err)
+	_, _, err = node.Recover(cfg, "next", 32)
+	must(t, err)
+}
