@@ -13,7 +13,7 @@ import (
 )
 
 // CompareConfig is what replicas need to prove to each other that they hold the same.
-// All fields but Undecided are required.
+// Ask, OnDiffers and OnStill are required.
 type CompareConfig struct {
 	// Ask brings a question to the replica of another node, whose Group.Compare
 	// answers it. A build that knows no such question gives an error. Called from
@@ -26,6 +26,9 @@ type CompareConfig struct {
 	// OnStill is told that this replica has not moved for a while although its leader
 	// commits, by how many sequences it is behind, and with 0 that it moves again.
 	OnStill func(behind uint64)
+	// OnDoubt is given a difference before the voters are asked about it, and nil once a
+	// majority agrees with this replica. It stores that, as Undecided of the next run.
+	OnDoubt func(*Difference)
 	// Undecided is a difference that an earlier run stopped with and that nobody has
 	// decided. Open then gives a stopped replica, which only answers for that place:
 	// if it led again, it would make its own copy the majority's. See Group.Settle.
@@ -250,11 +253,13 @@ func (c *comparison) ask(ctx context.Context, node string, q compareMessage) (an
 // stops before it is known.
 func (c *comparison) decide(ctx context.Context, own point) *Difference {
 	d := Difference{Epoch: own.Epoch, Seq: own.Seq, Own: own.Hash, Led: c.group.Leads()}
+	c.remember(new(d))
 	end := time.Now().Add(decideTime)
 	for {
 		votes := c.poll(ctx, compareMessage{point: own})
 		if d.Majority, d.Agree = votes.majority(); d.Decided() {
 			if d.Majority == own.Hash {
+				c.remember(nil)
 				return nil
 			}
 			return &d
@@ -266,6 +271,13 @@ func (c *comparison) decide(ctx context.Context, own point) *Difference {
 		if !pause(ctx, compareEvery/2) {
 			return nil
 		}
+	}
+}
+
+// remember keeps a stop or a crash from ending a doubt.
+func (c *comparison) remember(d *Difference) {
+	if c.cfg.OnDoubt != nil {
+		c.cfg.OnDoubt(d)
 	}
 }
 

@@ -29,6 +29,11 @@ func (n *simNode) compare() *CompareConfig {
 			n.differs = append(n.differs, d)
 		},
 		Undecided: n.undecided,
+		OnDoubt: func(d *Difference) {
+			n.c.mu.Lock()
+			defer n.c.mu.Unlock()
+			n.doubt = d
+		},
 		OnStill: func(behind uint64) {
 			n.c.mu.Lock()
 			defer n.c.mu.Unlock()
@@ -133,6 +138,9 @@ func TestCompare_Follower(t *testing.T) {
 		settle(3 * time.Second)
 		if n := len(leader.found()) + len(c.nodes[followers[1]].found()); n > 0 || !leader.group.Leads() {
 			t.Errorf("%d of the replicas that agree went too", n)
+		}
+		if d := leader.doubted(); d != nil {
+			t.Errorf("a restart would stop the leader for %v", d)
 		}
 	})
 }

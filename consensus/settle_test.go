@@ -14,24 +14,30 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// settled is what Settle says to the last difference that a node found.
-func (n *simNode) settled(within time.Duration) (Difference, bool, error) {
-	ctx, cancel := context.WithTimeout(n.c.t.Context(), within)
+// settled is what Settle says within a minute to the last difference that a node found.
+func (n *simNode) settled() (Difference, bool, error) {
+	ctx, cancel := context.WithTimeout(n.c.t.Context(), time.Minute)
 	defer cancel()
 	found := n.found()
 	return n.group.Settle(ctx, found[len(found)-1])
 }
 
-// restartStopped opens a node again with the difference that it found.
+func (n *simNode) doubted() *Difference {
+	n.c.mu.Lock()
+	defer n.c.mu.Unlock()
+	return n.doubt
+}
+
+// restartStopped opens a node again with the doubt that it has stored.
 func (c *cluster) restartStopped(n *simNode) {
 	c.close(n.name)
-	n.undecided = &n.found()[0]
+	n.undecided = n.doubted()
 	c.open(n.name)
 }
 
-// undecided gives a cluster whose leader and one follower have stopped over a deposit of 500,
-// while the third voter was down.
-func undecided(t *testing.T, seed uint64) (c *cluster, right, wrong, away *simNode) {
+// bentWhileAway gives a cluster in which a follower holds a deposit of 500 differently from
+// its leader, while the third voter is down.
+func bentWhileAway(t *testing.T, seed uint64) (c *cluster, right, wrong, away *simNode) {
 	t.Helper()
 	c = newCluster(t, seed)
 	c.guarded = true
@@ -46,8 +52,15 @@ func undecided(t *testing.T, seed uint64) (c *cluster, right, wrong, away *simNo
 	c.close(away.name)
 	bad.Store(wrong.name)
 	right.must(deposit(wallet.ID{1, 1}, "respelled", 500))
-	eventually(t, "both stop", 10*time.Second, func() bool { return len(right.found()) == 1 && len(wrong.found()) == 1 })
 	bad.Store("")
+	return c, right, wrong, away
+}
+
+// undecided is bentWhileAway once both have stopped.
+func undecided(t *testing.T, seed uint64) (c *cluster, right, wrong, away *simNode) {
+	t.Helper()
+	c, right, wrong, away = bentWhileAway(t, seed)
+	eventually(t, "both stop", 10*time.Second, func() bool { return len(right.found()) == 1 && len(wrong.found()) == 1 })
 	if r, w := right.found()[0], wrong.found()[0]; r.Decided() || w.Decided() || !r.Led || w.Led {
 		t.Fatalf("the leader found %+v, its follower %+v", r, w)
 	}
@@ -62,13 +75,13 @@ func TestSettle_RestartDecidesNothing(t *testing.T) {
 		c, right, wrong, away := undecided(t, 51)
 		c.open(away.name)
 		c.restartStopped(wrong)
-		if d, _, err := wrong.settled(time.Minute); err == nil || away.group.Leader() != "" {
+		if d, _, err := wrong.settled(); err == nil || away.group.Leader() != "" {
 			t.Fatalf("it is settled as %+v, and %q leads", d, away.group.Leader())
 		}
 		// A person keeps the leader's copy.
 		c.close(right.name)
 		c.open(right.name)
-		d, isRight, err := wrong.settled(time.Minute)
+		d, isRight, err := wrong.settled()
 		if err != nil || isRight || len(d.Agree) != 2 || slices.Contains(d.Agree, wrong.name) {
 			t.Errorf("the wrong replica hears %+v, right %v, %v", d, isRight, err)
 		}
@@ -77,6 +90,23 @@ func TestSettle_RestartDecidesNothing(t *testing.T) {
 		}
 		if found := right.found(); len(found) > 1 {
 			t.Errorf("the copy that was kept stops again: %v", found[1])
+		}
+	})
+}
+
+// The wrong replica restarts while it still waits for the third voter's word.
+func TestSettle_RestartWhileDeciding(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, right, wrong, away := bentWhileAway(t, 55)
+		eventually(t, "both doubt", 5*time.Second, func() bool { return right.doubted() != nil && wrong.doubted() != nil })
+		c.restartStopped(wrong)
+		if found := wrong.found(); len(found) > 0 {
+			t.Fatalf("it had stopped already: %v", found)
+		}
+		eventually(t, "the leader stops", 10*time.Second, func() bool { return len(right.found()) == 1 })
+		c.open(away.name)
+		if d, _, err := right.settled(); err == nil || away.group.Leader() != "" {
+			t.Errorf("it is settled as %+v, and %q leads", d, away.group.Leader())
 		}
 	})
 }
@@ -96,7 +126,7 @@ func TestSettle_ShardHasGoneOn(t *testing.T) {
 		for _, n := range []*simNode{right, away} {
 			n.group.View(n.group.machine.trail.begin) // as after a snapshot
 		}
-		if d, isRight, err := wrong.settled(time.Minute); err != nil || isRight || !d.Decided() {
+		if d, isRight, err := wrong.settled(); err != nil || isRight || !d.Decided() {
 			t.Errorf("the replica that was left behind hears %+v, right %v, %v", d, isRight, err)
 		}
 	})
@@ -129,7 +159,7 @@ func TestSettle_SlowThird(t *testing.T) {
 		eventually(t, "both stop", 4*time.Second, func() bool { return len(leader.found()) == 1 && len(wrong.found()) == 1 })
 		close(free)
 		for n, want := range map[*simNode]bool{leader: true, wrong: false} {
-			if d, right, err := n.settled(time.Minute); err != nil || right != want || !slices.Contains(d.Agree, slow.name) {
+			if d, right, err := n.settled(); err != nil || right != want || !slices.Contains(d.Agree, slow.name) {
 				t.Errorf("%s hears %+v, right %v, %v", n.name, d, right, err)
 			}
 		}

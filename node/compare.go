@@ -23,6 +23,7 @@ func (n *Node) compare(r *replica) *consensus.CompareConfig {
 			return n.rpc.Call(ctx, node, methodCompare, append(binary.BigEndian.AppendUint32(nil, shard), question...))
 		},
 		OnDiffers: func(d consensus.Difference) { n.differs(r, d) },
+		OnDoubt:   func(d *consensus.Difference) { _ = n.copies.noteDifference(r, d, n.now()) }, // it is logged
 		Undecided: r.atStart.Differs,
 		OnStill: func(behind uint64) {
 			n.tel.Metrics.StandsStill(shard, behind)
@@ -52,10 +53,7 @@ func (n *Node) serveCompare(body []byte) ([]byte, error) {
 // asked of it any more, and everybody can see why.
 func (n *Node) differs(r *replica, d consensus.Difference) {
 	shard, st := r.shard.ID, r.atStart
-	err := n.copies.change(shard, st.Copy, func(now *copyState) { now.Differs, now.AtMS = &d, n.now().UnixMilli() })
-	if err != nil {
-		n.log.Error("a restart forgets that the replica differs", "shard", shard, "error", err)
-	}
+	err := n.copies.noteDifference(r, &d, n.now())
 	var trouble string
 	if d.Decided() {
 		next := "Restart this node"
@@ -71,7 +69,8 @@ func (n *Node) differs(r *replica, d consensus.Difference) {
 			role = "This replica led, so players were told what it holds"
 		}
 		trouble = fmt.Sprintf("stopped: the replicas differ at sequence %d of epoch %d and no majority of the voters agrees, so that none may go on. %s. Start all voters of the shard: they compare again. "+
-			"If it stays stopped, stop the one node whose copy is right, run `edgereel cluster keep-copy --config FILE --shard %d` there, and start it", d.Seq, d.Epoch, role, shard)
+			"If it stays stopped, stop the one node whose copy is right, run `edgereel cluster keep-copy --config FILE --shard %d` there, and start it. "+
+			"That needs voters that have not stopped to make a majority with it; without them run `edgereel cluster recover` there", d.Seq, d.Epoch, role, shard)
 		defer func() { r.undecided <- d }()
 	}
 	n.log.Error("a replica differs", "shard", shard, "epoch", d.Epoch, "shard_seq", d.Seq, "own_hash", d.Own.String(),
@@ -101,9 +100,7 @@ func (n *Node) settle(r *replica) {
 		n.differs(r, d)
 		return
 	}
-	if err := n.copies.change(r.shard.ID, r.atStart.Copy, func(now *copyState) { now.Differs, now.AtMS = nil, 0 }); err != nil {
-		n.log.Error("a restart forgets that the replica is right", "shard", r.shard.ID, "error", err)
-	}
+	_ = n.copies.noteDifference(r, nil, n.now()) // the next run would find it right again
 	next := "Restart this node"
 	if n.opts.RenewAfter > 0 {
 		next = "This node starts again by itself, as soon as no other shard needs its vote"

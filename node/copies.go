@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/node/config"
@@ -26,7 +27,8 @@ type copyState struct {
 	// have yet to let this one vote.
 	Renews bool `json:"renews,omitempty"`
 	Joins  bool `json:"joins,omitempty"`
-	// Member says that the group still had this node when this copy began.
+	// Member says that the group is known to have had this node: as the old copy while
+	// Renews is set, as the fresh one afterwards.
 	Member bool `json:"member,omitempty"`
 	// Differs is why this copy is out, AtMS when that was found.
 	Differs *consensus.Difference `json:"differs,omitempty"`
@@ -106,6 +108,19 @@ func (c copies) change(group, number uint32, edit func(*copyState)) error {
 	}
 	edit(&st)
 	return st.store(c.store, group)
+}
+
+// noteDifference stores why a replica is out or in doubt, and with nil that it is neither.
+func (c copies) noteDifference(r *replica, d *consensus.Difference, now time.Time) error {
+	err := c.change(r.shard.ID, r.atStart.Copy, func(st *copyState) {
+		if st.Differs, st.AtMS = d, 0; d != nil {
+			st.AtMS = now.UnixMilli()
+		}
+	})
+	if err != nil {
+		c.log.Error("a restart forgets what the comparison of replicas found", "shard", r.shard.ID, "error", err)
+	}
+	return err
 }
 
 // outvoted says whether a majority was found to hold something else than this copy.

@@ -53,3 +53,9 @@ func (n *Node) ShortDisks() (count int) {
 func (n *Node) RememberDifference(shard uint32, d consensus.Difference) error {
 	return n.copies.change(shard, 0, func(st *copyState) { st.Differs = &d })
 }
+
+// CatchesUp says whether a fresh copy of a shard is a member that has no vote yet.
+func (n *Node) CatchesUp(shard uint32) bool {
+	st, err := readCopyState(n.store, shard)
+	return err == nil && st.Joins && !st.Renews && st.Member
+}

@@ -30,10 +30,14 @@ type rejoiner struct {
 func (r rejoiner) run(ctx context.Context, shard uint32, st copyState) {
 	told, toldOut := time.Now(), false
 	for st.Joins {
-		if now, err := readCopyState(r.copies.store, shard); err == nil && (now.Copy != st.Copy || now.Differs != nil) {
-			return // the next start decides what becomes of this copy
+		now, err := readCopyState(r.copies.store, shard)
+		if err == nil && (now.Copy != st.Copy || now.outvoted()) {
+			return // the next start begins another copy
 		}
-		next, err := r.step(ctx, shard, st)
+		next := st
+		if err == nil && now.Differs == nil { // a copy in doubt asks for no vote
+			next, err = r.step(ctx, shard, st)
+		}
 		if err == nil && next != st {
 			err = r.copies.change(shard, st.Copy, func(now *copyState) { now.Renews, now.Member, now.Joins = next.Renews, next.Member, next.Joins })
 		}
@@ -76,14 +80,19 @@ func (r rejoiner) step(ctx context.Context, group uint32, st copyState) (copySta
 		if err := r.cluster.operateAt(ctx, at, req, &edgereelv1.RemoveVoterResponse{}); err != nil {
 			return st, err
 		}
-		st.Renews = false
+		st.Renews, st.Member = false, false
 		return st, nil
+	}
+	if st.Member && at != r.node {
+		if err := r.isMember(ctx, at, shard); err != nil {
+			return st, err
+		}
 	}
 	res := &edgereelv1.AddVoterResponse{}
 	if err := r.cluster.operateAt(ctx, at, &edgereelv1.AddVoterRequest{Shard: shard, Node: r.node}, res); err != nil {
 		return st, err
 	}
-	st.Joins = !res.GetVoter()
+	st.Joins, st.Member = !res.GetVoter(), !res.GetVoter()
 	return st, nil
 }
 

@@ -115,7 +115,6 @@ func (n *Node) openCopy(shard config.Shard, st copyState) (*replica, error) {
 	if st.Differs != nil {
 		n.differs(r, *st.Differs)
 	}
-	n.wg.Go(func() { n.settle(r) })
 	return r, nil
 }
 

@@ -61,9 +61,13 @@ func newOutvotedCluster(t *testing.T) *cluster {
 func (c *cluster) awaitTrouble(t *testing.T, node int, words string) {
 	t.Helper()
 	eventually(t, "status says "+words, func(ctx context.Context) (struct{}, error) {
-		s, err := c.standsAt(ctx, node, bentShard)
-		if err == nil && !strings.Contains(s.GetTrouble(), words) {
-			err = fmt.Errorf("trouble %q", s.GetTrouble())
+		// Not through the gateway, whose rate limit would end the wait early.
+		status, err := c.nodes[node].Status(ctx, &edgereelv1.StatusRequest{})
+		says := func(s *edgereelv1.ShardStatus) bool {
+			return s.GetShard() == bentShard && strings.Contains(s.GetTrouble(), words)
+		}
+		if err == nil && !slices.ContainsFunc(status.GetShards(), says) {
+			err = fmt.Errorf("the shards stand at %v", status.GetShards())
 		}
 		return struct{}{}, err
 	})
@@ -120,6 +124,14 @@ func TestUndecided_FoundRight(t *testing.T) {
 	head := c.nodes[bentLeader].Group(bentShard).Status().Head
 	must(t, c.nodes[0].RememberDifference(bentShard, consensus.Difference{Epoch: head.Epoch, Seq: head.Seq, Own: head.Hash}))
 	must(t, c.nodes[0].Close())
+	// The next shard opens slowly, so the others could agree before the node has started.
+	opened := 0
+	c.disk = func(_ int, logs storage.GroupLog) storage.GroupLog {
+		if opened++; opened == 1+bentShard+1 { // the registry comes first
+			time.Sleep(2 * time.Second)
+		}
+		return logs
+	}
 	c.start(0)
 	c.awaitTrouble(t, 0, "stopped, but right")
 	c.startsAgain(t, 0)
@@ -136,10 +148,10 @@ func TestUndecided_FoundRight(t *testing.T) {
 	}
 }
 
-func (c *cluster) awaitLogged(t *testing.T, node int, words string) {
+func (c *cluster) awaitBentLog(t *testing.T, words string) {
 	t.Helper()
 	eventually(t, "the log says "+words, func(context.Context) (struct{}, error) {
-		if !strings.Contains(c.logs[node].String(), words) {
+		if !strings.Contains(c.logs[bentNode].String(), words) {
 			return struct{}{}, errors.New("not yet")
 		}
 		return struct{}{}, nil
@@ -155,8 +167,8 @@ func TestRejoin_DiffersAgain(t *testing.T) {
 	c.awaitTrouble(t, bentNode, "takes a fresh copy")
 	c.disk = nil
 	c.startsAgain(t, bentNode)
-	c.awaitLogged(t, bentNode, "it takes a fresh one")
-	c.awaitLogged(t, bentNode, "the fresh copy of a shard votes")
+	c.awaitBentLog(t, "it takes a fresh one")
+	c.awaitBentLog(t, "the fresh copy of a shard votes")
 }
 
 // A node that was taken out of its shard does not let itself in again. An operator can.
@@ -169,14 +181,45 @@ func TestRejoin_Decommissioned(t *testing.T) {
 	})
 	c.disk = nil
 	c.startsAgain(t, bentNode)
-	c.awaitLogged(t, bentNode, "was taken out of the group")
+	c.awaitBentLog(t, "was taken out of the group")
 	if voters := c.nodes[0].Group(bentShard).Voters(); slices.Contains(voters, name) {
 		t.Fatalf("it votes again: %v", voters)
 	}
 	eventually(t, "add it", func(ctx context.Context) (*edgereelv1.AddVoterResponse, error) {
 		return c.nodes[0].AddVoter(ctx, &edgereelv1.AddVoterRequest{Shard: bentShard, Node: name})
 	})
-	c.awaitLogged(t, bentNode, "the fresh copy of a shard votes")
+	c.awaitBentLog(t, "the fresh copy of a shard votes")
+}
+
+// Nor does one whose fresh copy was taken out before it had its vote.
+func TestRejoin_RemovedWhileCatchingUp(t *testing.T) {
+	t.Parallel()
+	c := newOutvotedCluster(t)
+	name := c.configs[bentNode].Node
+	freed, free := context.WithCancel(t.Context())
+	defer free()
+	ben := c.newPlayer(t, "ben", "us-east", 1)
+	eventually(t, "an entry that the fresh copy will not get past", func(ctx context.Context) (*edgereelv1.CashResponse, error) {
+		return edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator)).Deposit(ctx, &edgereelv1.DepositRequest{
+			Wallet: ben.wallet, TransactionId: "stuck", AmountMinor: 1, Currency: "EUR",
+		})
+	})
+	c.disk = func(_ int, logs storage.GroupLog) storage.GroupLog { return stuckDisk{logs, freed} }
+	c.startsAgain(t, bentNode)
+	eventually(t, "the fresh copy is a member without a vote", func(context.Context) (struct{}, error) {
+		if !c.nodes[bentNode].CatchesUp(bentShard) {
+			return struct{}{}, errors.New("not yet")
+		}
+		return struct{}{}, nil
+	})
+	// A step of the node that is under way may add it once more.
+	eventually(t, "it stays out", func(ctx context.Context) (struct{}, error) {
+		_, err := c.nodes[0].RemoveVoter(ctx, &edgereelv1.RemoveVoterRequest{Shard: bentShard, Node: name})
+		if err == nil && !strings.Contains(c.logs[bentNode].String(), "was taken out of the group") {
+			err = errors.New("it has not noticed")
+		}
+		return struct{}{}, err
+	})
 }
 
 // A copy that a majority has outvoted becomes a new cluster only on a person's word.

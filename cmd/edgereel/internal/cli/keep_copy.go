@@ -33,6 +33,9 @@ stopped, also after a restart. This names the right one: stop its node, run this
 there, and start the node. Voters that were away then get what it holds, and a copy
 that differs from it is replaced. Run it on one node only.
 
+The kept copy needs a majority: itself and voters that have not stopped. Where all
+have stopped, or the others are lost, use cluster recover on the right node instead.
+
 Players were told what the replica holds that led; cluster status says which one did.
 Afterwards prove the ledger: edgereel ledger verify.
 
