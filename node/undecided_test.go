@@ -128,7 +128,7 @@ func TestUndecided_FoundRight(t *testing.T) {
 	opened := 0
 	c.disk = func(_ int, logs storage.GroupLog) storage.GroupLog {
 		if opened++; opened == 1+bentShard+1 { // the registry comes first
-			time.Sleep(2 * time.Second)
+			time.Sleep(2 * time.Second) //nolint:forbidigo // the slow disk is the fault; nothing is waited for
 		}
 		return logs
 	}
