@@ -30,7 +30,7 @@ type CompareConfig struct {
 	// majority agrees with this replica. It stores that, as Undecided of the next run.
 	OnDoubt func(*Difference)
 	// Undecided is a difference that an earlier run stopped with and that nobody has
-	// decided. Open then gives a stopped replica, which only answers for that place:
+	// decided. Open then gives a stopped replica, which only answers comparisons:
 	// if it led again, it would make its own copy the majority's. See Group.Settle.
 	Undecided *Difference
 }
@@ -101,8 +101,6 @@ type compareMessage struct {
 	point
 	// Known says that the answering replica knows its point there.
 	Known bool `json:"known,omitempty"`
-	// Leads says that the answering replica leads.
-	Leads bool `json:"leads,omitempty"`
 	// Stopped says that the asker has stopped already, so its hash is no reason for doubt.
 	Stopped bool `json:"stopped,omitempty"`
 }
@@ -122,9 +120,9 @@ func (g *Group) Compare(question []byte) ([]byte, error) {
 	if q.Version != compareVersion || g.comparison == nil {
 		return nil, fmt.Errorf("this replica knows no comparison of version %d", q.Version)
 	}
-	answer := compareMessage{Version: compareVersion, Leads: g.Leads()}
-	if d := g.comparison.cfg.Undecided; d != nil {
-		answer.point, answer.Known = d.point(), d.point().samePlace(q.point)
+	answer := compareMessage{Version: compareVersion}
+	if q.Stopped || g.comparison.cfg.Undecided != nil {
+		answer.point, answer.Known = g.comparison.recall(q.point)
 		return json.Marshal(answer)
 	}
 	if q.Seq == 0 {
@@ -134,7 +132,7 @@ func (g *Group) Compare(question []byte) ([]byte, error) {
 	own, reached := g.machine.trail.at(q.point)
 	if reached == known {
 		answer.point, answer.Known = own, true
-		if own != q.point && !q.Stopped {
+		if own != q.point {
 			g.comparison.doubt(own)
 		}
 	}
@@ -287,8 +285,6 @@ type pollResult struct {
 	// hashes has who holds which; silent counts those that do not say.
 	hashes map[wallet.Hash][]string
 	silent int
-	// leader is another voter that says it leads, "" for none.
-	leader string
 }
 
 // majority is the hash that most voters hold and who they are, nil where there is none.
@@ -315,9 +311,6 @@ func (c *comparison) poll(ctx context.Context, q compareMessage) pollResult {
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			if err == nil && answer.Leads {
-				r.leader = v
-			}
 			if err != nil || !answer.Known {
 				r.silent++
 				return

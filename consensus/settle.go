@@ -5,32 +5,35 @@ import (
 	"time"
 )
 
-// Times of settling a difference.
-const (
-	settleEvery = time.Second
-	// goneOnAfter is how long another voter must lead to show that the shard has gone on.
-	// Its followers compare with it, so a leader without an agreeing majority stops sooner.
-	goneOnAfter = 5 * decideTime
-)
+// settleEvery is the pause between two polls of a stopped replica.
+const settleEvery = time.Second
 
 // Settle asks the voters about a difference that was not decided, until a majority of them
 // agrees or ctx ends. It works on the replica that stopped with it. right says that the
 // majority holds what this replica does; otherwise verdict is the decided difference.
 func (g *Group) Settle(ctx context.Context, d Difference) (verdict Difference, right bool, err error) {
 	question := compareMessage{point: d.point(), Stopped: true}
-	for leaderless := time.Now(); pause(ctx, settleEvery); {
-		votes := g.comparison.poll(ctx, question)
-		if hash, agree := votes.majority(); agree != nil {
+	for pause(ctx, settleEvery) {
+		if hash, agree := g.comparison.poll(ctx, question).majority(); agree != nil {
 			d.Majority, d.Agree = hash, agree
 			return d, hash == d.Own, nil
 		}
-		// Voters that have gone on forget the place.
-		if votes.leader == "" {
-			leaderless = time.Now()
-		} else if time.Since(leaderless) > goneOnAfter {
-			d.Agree = []string{votes.leader}
-			return d, false, nil
-		}
 	}
 	return d, false, ctx.Err() //nolint:wrapcheck // the caller's own context
+}
+
+// recall gives this replica's point at a place that may be long past. The trail is lost
+// with a restart and soon overwritten; the journal keeps every place.
+func (c *comparison) recall(at point) (point, bool) {
+	if d := c.cfg.Undecided; d != nil && d.point().samePlace(at) {
+		return d.point(), true
+	}
+	if own, reached := c.trail.at(at); reached == known {
+		return own, true
+	}
+	record, err := c.group.cfg.Journal.Get(at.Seq)
+	if err != nil || record.Epoch != at.Epoch {
+		return point{}, false
+	}
+	return point{record.Epoch, record.Seq, record.Hash()}, true
 }

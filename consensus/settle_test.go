@@ -111,7 +111,28 @@ func TestSettle_RestartWhileDeciding(t *testing.T) {
 	})
 }
 
-// The others have gone on so far that they no longer know the place.
+// Two sound replicas restart, and one of them had not cleared its doubt yet. The other one
+// cannot be elected alone, so it applies nothing and answers from its journal.
+func TestSettle_SoundPairRestarts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, leader, followers := differing(t, 56, func(_ string, f []string) map[string]string { return map[string]string{f[0]: "respelt-1"} })
+		wrong := c.nodes[followers[0]]
+		eventually(t, "the wrong one stops", 5*time.Second, func() bool { return len(wrong.found()) == 1 })
+		d := wrong.found()[0]
+		c.close(leader.name)
+		c.close(followers[1])
+		c.open(followers[1])
+		leader.undecided = &Difference{Epoch: d.Epoch, Seq: d.Seq, Own: d.Majority}
+		c.open(leader.name)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if d, right, err := leader.group.Settle(ctx, *leader.undecided); err != nil || !right {
+			t.Errorf("the sound replica hears %+v, right %v, %v", d, right, err)
+		}
+	})
+}
+
+// The others have gone on so far that only their journals know the place.
 func TestSettle_ShardHasGoneOn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, right, wrong, away := undecided(t, 54)
@@ -126,7 +147,7 @@ func TestSettle_ShardHasGoneOn(t *testing.T) {
 		for _, n := range []*simNode{right, away} {
 			n.group.View(n.group.machine.trail.begin) // as after a snapshot
 		}
-		if d, isRight, err := wrong.settled(); err != nil || isRight || !d.Decided() {
+		if d, isRight, err := wrong.settled(); err != nil || isRight || len(d.Agree) != 2 {
 			t.Errorf("the replica that was left behind hears %+v, right %v, %v", d, isRight, err)
 		}
 	})

@@ -230,10 +230,10 @@ func newClusterWith(t *testing.T, change func(cfg *config.Config)) *cluster {
 func newClusterOn(t *testing.T, change func(cfg *config.Config), disk func(i int, logs storage.GroupLog) storage.GroupLog) *cluster {
 	t.Helper()
 	c := &cluster{t: t, disk: disk, layout: newLayout(t, func(i int, cfg *config.Config) {
-		change(cfg)
 		// Short segments and logs: a node that was away needs a snapshot and
 		// the journal's segments from its peers.
 		cfg.Raft = config.Raft{SnapshotEntries: 40, SnapshotCheckMS: 200, TrailingEntries: 20}
+		change(cfg)
 		if i == 1 {
 			cfg.Limits.RatePerSecond, cfg.Limits.Burst, cfg.Limits.MaxBodyBytes = 0.001, smallBurst, 2048
 		}

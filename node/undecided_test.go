@@ -24,7 +24,8 @@ const bentShard, bentLeader, bentNode = 2, 1, 2
 // minor unit in bentShard.
 func newBentCluster(t *testing.T) (*cluster, func(id string) *edgereelv1.CashResponse) {
 	t.Helper()
-	c := newClusterOn(t, func(*config.Config) {}, func(i int, logs storage.GroupLog) storage.GroupLog {
+	// Entries reach a fresh copy through its log, never in a snapshot.
+	c := newClusterOn(t, func(cfg *config.Config) { cfg.Raft.SnapshotEntries = 10_000 }, func(i int, logs storage.GroupLog) storage.GroupLog {
 		if i == bentNode {
 			return bentDisk{logs}
 		}
