@@ -61,8 +61,10 @@ type testimony struct {
 	leading bool
 	// gone says that this replica too has evidence of the leader's end.
 	gone bool
-	// slow says that its disk was slow lately, or that it has much to apply first.
+	// slow says that its disk was slow lately, or that it is replaying.
 	slow bool
+	// replaying says that it has much of its log to apply before it could answer anybody.
+	replaying bool
 	// leaving says that it is about to stop.
 	leaving bool
 	// silent says that it has heard nothing of the leader for a whole timeout.
@@ -105,6 +107,9 @@ func (t testimony) encode() []byte {
 	if t.silent {
 		flags |= 16
 	}
+	if t.replaying {
+		flags |= 32
+	}
 	b := binary.BigEndian.AppendUint64([]byte{testimonyVersion, flags}, t.term)
 	b = binary.BigEndian.AppendUint64(b, t.lastTerm)
 	return binary.BigEndian.AppendUint64(b, t.lastIndex)
@@ -118,8 +123,8 @@ func decodeTestimony(b []byte) (t testimony, err error) {
 		return t, fmt.Errorf("the testimony has %d bytes", len(b))
 	}
 	return testimony{
-		leading: b[1]&1 != 0, gone: b[1]&2 != 0, slow: b[1]&4 != 0, leaving: b[1]&8 != 0, silent: b[1]&16 != 0, term: binary.BigEndian.Uint64(b[2:]),
-		lastTerm: binary.BigEndian.Uint64(b[10:]), lastIndex: binary.BigEndian.Uint64(b[18:]),
+		leading: b[1]&1 != 0, gone: b[1]&2 != 0, slow: b[1]&4 != 0, leaving: b[1]&8 != 0, silent: b[1]&16 != 0, replaying: b[1]&32 != 0,
+		term: binary.BigEndian.Uint64(b[2:]), lastTerm: binary.BigEndian.Uint64(b[10:]), lastIndex: binary.BigEndian.Uint64(b[18:]),
 	}, nil
 }
 
@@ -156,7 +161,8 @@ func (g *Group) Testify(ctx context.Context, asked []byte) ([]byte, error) {
 	same := follows && s.leader == q.leader && s.term == q.term
 	switch {
 	case q.kind == askDisk:
-		t.slow = t.slow || !g.writes() || g.raft.AppliedIndex()+strictraft.NearEntries < g.raft.LastIndex()
+		t.replaying = g.applied()+strictraft.NearEntries < g.raft.LastIndex()
+		t.slow = t.slow || !g.writes() || t.replaying
 	case q.kind == askSilence:
 		// One that looks for a leader itself has given this one up.
 		t.silent = same && g.outwaits(ctx, s) || !t.leading && s.leader == "" && s.term == q.term
@@ -178,6 +184,14 @@ func (g *Group) isDraining() bool {
 	default:
 		return false
 	}
+}
+
+// applied is the index that the state has reached. Raft's own counts entries that still wait
+// for the machine.
+func (g *Group) applied() uint64 {
+	var snapshot uint64
+	_, _ = fmt.Sscan(g.raft.Stats()["last_snapshot_index"], &snapshot)
+	return max(snapshot, g.machine.appliedIndex.Load())
 }
 
 // lastEntry tells the term and index of the end of the log.

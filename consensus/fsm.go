@@ -86,6 +86,8 @@ type machine struct {
 	// imageBytes is its size; full has room for the sign that it is time for one.
 	taken, takenEntries, imageBytes atomic.Uint64
 	full                            chan struct{}
+	// appliedIndex is that of the last entry that this run applied.
+	appliedIndex atomic.Uint64
 }
 
 var (
@@ -122,6 +124,7 @@ func (m *machine) ApplyBatch(logs []*raft.Log) []any {
 			err = a.err
 		}
 		answers[i] = a
+		m.appliedIndex.Store(l.Index)
 	}
 	if len(m.records) == 0 {
 		return answers

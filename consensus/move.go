@@ -32,7 +32,7 @@ const (
 // requests are answered.
 
 // goHome gives leadership to the home voter once it has been healthy for a
-// while and has the log, at most once a minute.
+// while and has applied the log, at most once a minute.
 func (p *proposer) goHome() {
 	home := p.group.home()
 	if home == "" || home == p.cfg.Node || !p.group.Leads() || !slices.Contains(p.group.Voters(), home) {
@@ -44,7 +44,7 @@ func (p *proposer) goHome() {
 	if !mutantBlindTransfer && p.group.transport.Acknowledged(raft.ServerID(home), p.group.raft.CurrentTerm())+strictraft.NearEntries < p.group.raft.LastIndex() {
 		return
 	}
-	if well, slow, err := p.group.willing([]string{home}); !mutantBlindTransfer && (len(well)+len(slow) == 0 || err != nil) {
+	if fit, err := p.group.willing([]string{home}); !mutantBlindTransfer && (len(fit.well)+len(fit.slow) == 0 || err != nil) {
 		return
 	}
 	p.moved = time.Now()
@@ -79,11 +79,11 @@ func (p *proposer) handOver(to ...string) error {
 	if len(to) > 0 {
 		heirs = slices.DeleteFunc(heirs, func(v string) bool { return !slices.Contains(to, v) })
 	}
-	well, slow, errs := p.group.willing(heirs)
+	fit, errs := p.group.willing(heirs)
 	if errors.Is(errs, errNobodyStays) {
 		return errs
 	}
-	for _, target := range append(well, slow...) {
+	for _, target := range slices.Concat(fit.well, fit.slow, fit.replaying) {
 		if !p.group.isRaftLeader() {
 			return nil
 		}
@@ -129,11 +129,15 @@ func (p *proposer) heirs() []string {
 	return names
 }
 
+// fitness sorts the voters that could take over. Players wait for one that is replaying, so
+// it leads only where this replica must not.
+type fitness struct{ well, slow, replaying []string }
+
 // willing leaves out the voters that are leaving themselves, that do not answer or that
-// would have to get the log first, says why, and tells those apart that are slow now.
-func (g *Group) willing(heirs []string) (well, slow []string, unfit error) {
+// would have to get the log first, and says why.
+func (g *Group) willing(heirs []string) (fit fitness, unfit error) {
 	if g.cfg.Witness == nil || mutantBlindTransfer {
-		return heirs, nil, nil
+		return fitness{well: heirs}, nil
 	}
 	ctx, cancel := context.WithTimeout(g.machine.stop, g.heartbeat())
 	defer cancel()
@@ -153,16 +157,18 @@ func (g *Group) willing(heirs []string) (well, slow []string, unfit error) {
 			leaving++
 		case t.term != s.term || t.lastIndex+strictraft.NearEntries < last:
 			unfit = errors.Join(unfit, fmt.Errorf("%s has the log to %d of %d", v, t.lastIndex, last))
+		case t.replaying:
+			fit.replaying = append(fit.replaying, v)
 		case t.slow:
-			slow = append(slow, v)
+			fit.slow = append(fit.slow, v)
 		default:
-			well = append(well, v)
+			fit.well = append(fit.well, v)
 		}
 	}
 	if leaving > 0 && leaving == len(heirs) {
-		return nil, nil, errNobodyStays
+		return fitness{}, errNobodyStays
 	}
-	return well, slow, unfit
+	return fit, unfit
 }
 
 func (p *proposer) transfer(target string) error {

@@ -59,6 +59,39 @@ func TestTransfer_HomeInstalls(t *testing.T) {
 	})
 }
 
+// TestTransfer_HomeReplays: a home that has the log, but needs a minute to apply it after
+// its restart, leads only afterwards. Players would wait for it.
+func TestTransfer_HomeReplays(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 902)
+		c.home = "c"
+		long := testTimers()
+		long.SnapshotEntries = 5000
+		c.allTimers(long)
+		leader := c.start()
+		id := wallet.ID{1, 1}
+		leader.must(openWallet(id))
+		for i := range 400 {
+			leader.must(deposit(id, fmt.Sprint("d", i), 1))
+		}
+		c.crash("c", 0)
+		leader = c.leader("c")
+		home := c.nodes["c"]
+		home.sluggish.Store(int64(75 * time.Millisecond))
+		c.restart("c")
+		for i := range 40 {
+			settle(time.Second)
+			if home.group.Leads() {
+				t.Fatalf("after %d s home leads at sequence %d", i+1, home.group.Status().Head.Seq)
+			}
+			leader.must(deposit(id, fmt.Sprint("x", i), 1))
+		}
+		home.sluggish.Store(0)
+		eventually(t, "home leads", 2*time.Minute, home.group.Leads)
+		c.agree()
+	})
+}
+
 // TestTransfer_StopWhileHomeInstalls: a leader that is to stop gives its office to the
 // voter that has the log, not to the home that has not.
 func TestTransfer_StopWhileHomeInstalls(t *testing.T) {

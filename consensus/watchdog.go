@@ -137,9 +137,9 @@ func (g *Group) heir() (string, bool) {
 	if g.cfg.Witness == nil {
 		return "", false
 	}
-	well, _, _ := g.willing(g.transport.Nearest(g.Voters(), g.cfg.Node))
-	if len(well) == 0 {
+	fit, _ := g.willing(g.transport.Nearest(g.Voters(), g.cfg.Node))
+	if len(fit.well) == 0 {
 		return "", false
 	}
-	return well[0], true
+	return fit.well[0], true
 }
