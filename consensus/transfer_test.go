@@ -59,6 +59,14 @@ func TestTransfer_HomeInstalls(t *testing.T) {
 	})
 }
 
+// groupNow is the clock of the node's group.
+func (n *simNode) groupNow() time.Time {
+	if takes := n.sluggish.Load(); takes > 0 {
+		settle(time.Duration(takes))
+	}
+	return n.now()
+}
+
 // TestTransfer_HomeReplays: a home that has the log, but needs a minute to apply it after
 // its restart, leads only afterwards. Players would wait for it.
 func TestTransfer_HomeReplays(t *testing.T) {

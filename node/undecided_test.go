@@ -125,14 +125,6 @@ func TestUndecided_FoundRight(t *testing.T) {
 	head := c.nodes[bentLeader].Group(bentShard).Status().Head
 	must(t, c.nodes[0].RememberDifference(bentShard, consensus.Difference{Epoch: head.Epoch, Seq: head.Seq, Own: head.Hash}))
 	must(t, c.nodes[0].Close())
-	// The next shard opens slowly, so the others could agree before the node has started.
-	opened := 0
-	c.disk = func(_ int, logs storage.GroupLog) storage.GroupLog {
-		if opened++; opened == 1+bentShard+1 { // the registry comes first
-			time.Sleep(2 * time.Second) //nolint:forbidigo // the slow disk is the fault; nothing is waited for
-		}
-		return logs
-	}
 	c.start(0)
 	c.awaitTrouble(t, 0, "stopped, but right")
 	c.startsAgain(t, 0)

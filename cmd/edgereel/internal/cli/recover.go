@@ -43,7 +43,7 @@ type remainsReport struct {
 	ShardSeq    uint64   `json:"shard_seq"`
 	Voters      []string `json:"voters"`
 	// Outvoted says that a majority was found to hold something else than this copy.
-	Outvoted bool `json:"outvoted"`
+	Outvoted bool `json:"outvoted,omitempty"`
 }
 
 // Help is shown by --help.
