@@ -85,7 +85,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "Shard {{ $labels.shard }} on {{ $labels.node }} holds something else than the other replicas, and has stopped."
-          action: "`edgereel cluster status` says since when, and what to do: as a rule, the node takes a fresh copy by itself after three minutes. Then prove the ledger: `edgereel ledger verify`."
+          action: "`edgereel cluster status` says since when, and what to do: as a rule, the node takes a fresh copy by itself after three minutes. Where no majority agrees, the shard stays stopped until a person names the right copy: `edgereel cluster keep-copy --help`. Then prove the ledger: `edgereel ledger verify`."
 
       - alert: EdgereelReplicaBehind
         expr: |
