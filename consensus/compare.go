@@ -31,7 +31,7 @@ type CompareConfig struct {
 	OnDoubt func(*Difference)
 	// Undecided is a difference that an earlier run stopped with and that nobody has
 	// decided. Open then gives a stopped replica, which only answers comparisons:
-	// if it led again, it would make its own copy the majority's. See Group.Settle.
+	// if it led again, it would make its own copy the majority's. See Group.AwaitVerdict.
 	Undecided *Difference
 }
 

@@ -64,9 +64,9 @@ func (n *Node) differs(r *replica, d consensus.Difference) {
 		trouble = fmt.Sprintf("stopped: from sequence %d of epoch %d on, or a little earlier, it differs from what %s hold. %s: it takes a fresh copy from them and keeps the files of this one, %s and %s",
 			d.Seq, d.Epoch, strings.Join(d.Agree, " and "), next, n.store.JournalDir(st.kept(shard)), n.store.SnapshotDir(st.kept(shard)))
 	} else {
-		role := "This replica followed"
+		role := "This replica followed when that was found"
 		if d.Led {
-			role = "This replica led, so players were told what it holds"
+			role = "This replica led when that was found: unless it had only just been elected, players were told what it holds"
 		}
 		trouble = fmt.Sprintf("stopped: the replicas differ at sequence %d of epoch %d and no majority of the voters agrees, so that none may go on. %s. Start all voters of the shard: they compare again. "+
 			"If it stays stopped, stop the one node whose copy is right, run `edgereel cluster keep-copy --config FILE --shard %d` there, and start it. "+
@@ -84,15 +84,15 @@ func (n *Node) differs(r *replica, d consensus.Difference) {
 	n.roster.tellKept()
 }
 
-// settle waits for a difference that is not decided, and then for the voters' word on it.
-func (n *Node) settle(r *replica) {
+// awaitVerdict waits for a difference that is not decided, and then for the voters' word on it.
+func (n *Node) awaitVerdict(r *replica) {
 	var d consensus.Difference
 	select {
 	case d = <-r.undecided:
 	case <-n.ctx.Done():
 		return
 	}
-	d, right, err := r.group.Settle(n.ctx, d)
+	d, right, err := r.group.AwaitVerdict(n.ctx, d)
 	if err != nil {
 		return // the node ends
 	}

@@ -30,7 +30,7 @@ type copyState struct {
 	// Member says that the group is known to have had this node: as the old copy while
 	// Renews is set, as the fresh one afterwards.
 	Member bool `json:"member,omitempty"`
-	// Differs is why this copy is out, AtMS when that was found.
+	// Differs is why this copy is out or in doubt, AtMS when that was last stored.
 	Differs *consensus.Difference `json:"differs,omitempty"`
 	AtMS    int64                 `json:"at_ms,omitempty"`
 }
@@ -68,6 +68,11 @@ func (st copyState) store(store *storage.Store, shard uint32) error {
 		return fmt.Errorf("remember how the replica of shard %d stands: %w", shard, err)
 	}
 	return nil
+}
+
+// next is the state of the fresh copy that follows this one.
+func (st copyState) next() copyState {
+	return copyState{Version: copyStateVersion, Copy: st.Copy + 1, Renews: true, Joins: true}
 }
 
 // kept is the number under which the store has a copy of a group.
@@ -139,7 +144,7 @@ func (c copies) renew(shard *config.Shard) (copyState, error) {
 		}
 		c.log.Warn("this node's copy of a shard differs from the others': it takes a fresh one and keeps the old files", "shard", shard.ID,
 			"error", st.Differs, "journal", c.store.JournalDir(st.kept(shard.ID)), "snapshots", c.store.SnapshotDir(st.kept(shard.ID)))
-		st = copyState{Version: copyStateVersion, Copy: st.Copy + 1, Renews: true, Joins: true}
+		st = st.next()
 		if err := st.store(c.store, shard.ID); err != nil {
 			return st, err
 		}
@@ -155,8 +160,7 @@ func (c copies) ends(shard uint32, st copyState) func(error) {
 	return func(err error) {
 		var diverged *storage.DivergenceError
 		if st.Joins && st.Copy < maxCopy && errors.As(err, &diverged) {
-			next := copyState{Version: copyStateVersion, Copy: st.Copy + 1, Renews: true, Joins: true}
-			err = errors.Join(fmt.Errorf("%w; the next start takes a fresh copy and keeps %s", err, c.store.JournalDir(st.kept(shard))), c.change(shard, st.Copy, func(now *copyState) { *now = next }))
+			err = errors.Join(fmt.Errorf("%w; the next start takes a fresh copy and keeps %s", err, c.store.JournalDir(st.kept(shard))), c.change(shard, st.Copy, func(now *copyState) { *now = st.next() }))
 		} else if errors.As(err, &diverged) {
 			err = fmt.Errorf("%w; this build may apply entries differently from the one that wrote %s: keep the data folder, upgrade no further node, and start that build again. "+
 				"If it stops too and a majority runs without this node, let this one rejoin as a new member with an empty folder", err, c.store.JournalDir(st.kept(shard)))
@@ -171,7 +175,7 @@ func (c copies) replace(group uint32, st copyState, cause error) (copyState, err
 	if st.Copy == maxCopy {
 		return st, fmt.Errorf("it has had %d copies here: %w", maxCopy+1, cause)
 	}
-	next := copyState{Version: copyStateVersion, Copy: st.Copy + 1, Renews: true, Joins: true}
+	next := st.next()
 	c.log.Error("this node's copy of a group is damaged: it takes a fresh one from the others", "group", group, "error", cause,
 		"snapshots", c.store.SnapshotDir(st.kept(group)))
 	from, to := c.store.JournalDir(st.kept(group)), c.store.JournalDir(next.kept(group))

@@ -132,7 +132,8 @@ type Options struct {
 	// many hours has more patience.
 	MeshIdle time.Duration
 	// RenewAfter is how long a replica that differs from the majority stays stopped at
-	// least, before Run returns ErrRenews. 0 leaves the restart to a person.
+	// least, before Run returns ErrRenews; one that is found right does not wait for it.
+	// 0 leaves both restarts to a person.
 	RenewAfter time.Duration
 	// Games come with the program; nil are the reference games.
 	Games []games.Game

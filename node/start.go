@@ -212,7 +212,7 @@ func (n *Node) startShards() error {
 	n.runEndpoints()
 	rejoin := rejoiner{node: n.cfg.Node, copies: n.copies, roster: n.roster, cluster: n.cluster, mesh: n.rpc, log: n.log}
 	for id, r := range n.replicas {
-		n.wg.Go(func() { n.settle(r) }) // not earlier: it looks at all replicas
+		n.wg.Go(func() { n.awaitVerdict(r) }) // not earlier: it looks at all replicas
 		if r.atStart.Joins {
 			n.wg.Go(func() { rejoin.run(n.ctx, id, r.atStart) })
 		}

@@ -36,7 +36,8 @@ that differs from it is replaced. Run it on one node only.
 The kept copy needs a majority: itself and voters that have not stopped. Where all
 have stopped, or the others are lost, use cluster recover on the right node instead.
 
-Players were told what the replica holds that led; cluster status says which one did.
+cluster status says which replica led when the difference was found. Unless it had
+only just been elected, players were told what that one holds.
 Afterwards prove the ledger: edgereel ledger verify.
 
 Exit codes: 0 done, 1 refused, 2 usage.

@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// settleEvery is the pause between two polls of a stopped replica.
-const settleEvery = time.Second
+// verdictEvery is the pause between two polls of a stopped replica.
+const verdictEvery = time.Second
 
-// Settle asks the voters about a difference that was not decided, until a majority of them
+// AwaitVerdict asks the voters about a difference that was not decided, until a majority of them
 // agrees or ctx ends. It works on the replica that stopped with it. right says that the
 // majority holds what this replica does; otherwise verdict is the decided difference.
-func (g *Group) Settle(ctx context.Context, d Difference) (verdict Difference, right bool, err error) {
+func (g *Group) AwaitVerdict(ctx context.Context, d Difference) (verdict Difference, right bool, err error) {
 	question := compareMessage{point: d.point(), Stopped: true}
-	for pause(ctx, settleEvery) {
+	for pause(ctx, verdictEvery) {
 		if hash, agree := g.comparison.poll(ctx, question).majority(); agree != nil {
 			d.Majority, d.Agree = hash, agree
 			return d, hash == d.Own, nil

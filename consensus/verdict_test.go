@@ -14,12 +14,12 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// settled is what Settle says within a minute to the last difference that a node found.
-func (n *simNode) settled() (Difference, bool, error) {
+// verdict is what AwaitVerdict says within a minute to the last difference that a node found.
+func (n *simNode) verdict() (Difference, bool, error) {
 	ctx, cancel := context.WithTimeout(n.c.t.Context(), time.Minute)
 	defer cancel()
 	found := n.found()
-	return n.group.Settle(ctx, found[len(found)-1])
+	return n.group.AwaitVerdict(ctx, found[len(found)-1])
 }
 
 func (n *simNode) doubted() *Difference {
@@ -70,18 +70,18 @@ func undecided(t *testing.T, seed uint64) (c *cluster, right, wrong, away *simNo
 
 // The order of restarts does not decide who is right. The wrong replica starts first, and
 // must not give its copy to the voter that was away.
-func TestSettle_RestartDecidesNothing(t *testing.T) {
+func TestVerdict_RestartDecidesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, right, wrong, away := undecided(t, 51)
 		c.open(away.name)
 		c.restartStopped(wrong)
-		if d, _, err := wrong.settled(); err == nil || away.group.Leader() != "" {
-			t.Fatalf("it is settled as %+v, and %q leads", d, away.group.Leader())
+		if d, _, err := wrong.verdict(); err == nil || away.group.Leader() != "" {
+			t.Fatalf("it is decided as %+v, and %q leads", d, away.group.Leader())
 		}
 		// A person keeps the leader's copy.
 		c.close(right.name)
 		c.open(right.name)
-		d, isRight, err := wrong.settled()
+		d, isRight, err := wrong.verdict()
 		if err != nil || isRight || len(d.Agree) != 2 || slices.Contains(d.Agree, wrong.name) {
 			t.Errorf("the wrong replica hears %+v, right %v, %v", d, isRight, err)
 		}
@@ -95,7 +95,7 @@ func TestSettle_RestartDecidesNothing(t *testing.T) {
 }
 
 // The wrong replica restarts while it still waits for the third voter's word.
-func TestSettle_RestartWhileDeciding(t *testing.T) {
+func TestVerdict_RestartWhileDeciding(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, right, wrong, away := bentWhileAway(t, 55)
 		eventually(t, "both doubt", 5*time.Second, func() bool { return right.doubted() != nil && wrong.doubted() != nil })
@@ -105,15 +105,15 @@ func TestSettle_RestartWhileDeciding(t *testing.T) {
 		}
 		eventually(t, "the leader stops", 10*time.Second, func() bool { return len(right.found()) == 1 })
 		c.open(away.name)
-		if d, _, err := right.settled(); err == nil || away.group.Leader() != "" {
-			t.Errorf("it is settled as %+v, and %q leads", d, away.group.Leader())
+		if d, _, err := right.verdict(); err == nil || away.group.Leader() != "" {
+			t.Errorf("it is decided as %+v, and %q leads", d, away.group.Leader())
 		}
 	})
 }
 
 // Two sound replicas restart, and one of them had not cleared its doubt yet. The other one
 // cannot be elected alone, so it applies nothing and answers from its journal.
-func TestSettle_SoundPairRestarts(t *testing.T) {
+func TestVerdict_SoundPairRestarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, leader, followers := differing(t, 56, func(_ string, f []string) map[string]string { return map[string]string{f[0]: "respelt-1"} })
 		wrong := c.nodes[followers[0]]
@@ -126,14 +126,14 @@ func TestSettle_SoundPairRestarts(t *testing.T) {
 		c.open(leader.name)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		if d, right, err := leader.group.Settle(ctx, *leader.undecided); err != nil || !right {
+		if d, right, err := leader.group.AwaitVerdict(ctx, *leader.undecided); err != nil || !right {
 			t.Errorf("the sound replica hears %+v, right %v, %v", d, right, err)
 		}
 	})
 }
 
 // The others have gone on so far that only their journals know the place.
-func TestSettle_ShardHasGoneOn(t *testing.T) {
+func TestVerdict_ShardHasGoneOn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, right, wrong, away := undecided(t, 54)
 		c.open(away.name)
@@ -147,14 +147,14 @@ func TestSettle_ShardHasGoneOn(t *testing.T) {
 		for _, n := range []*simNode{right, away} {
 			n.group.View(n.group.machine.trail.begin) // as after a snapshot
 		}
-		if d, isRight, err := wrong.settled(); err != nil || isRight || len(d.Agree) != 2 {
+		if d, isRight, err := wrong.verdict(); err != nil || isRight || len(d.Agree) != 2 {
 			t.Errorf("the replica that was left behind hears %+v, right %v, %v", d, isRight, err)
 		}
 	})
 }
 
-// The third voter's disk takes four seconds once. Its late word decides.
-func TestSettle_SlowThird(t *testing.T) {
+// The third voter's disk hangs until the other two have stopped. Its late word decides.
+func TestVerdict_SlowThird(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 52)
 		var bad, stuck atomic.Value
@@ -180,7 +180,7 @@ func TestSettle_SlowThird(t *testing.T) {
 		eventually(t, "both stop", 4*time.Second, func() bool { return len(leader.found()) == 1 && len(wrong.found()) == 1 })
 		close(free)
 		for n, want := range map[*simNode]bool{leader: true, wrong: false} {
-			if d, right, err := n.settled(); err != nil || right != want || !slices.Contains(d.Agree, slow.name) {
+			if d, right, err := n.verdict(); err != nil || right != want || !slices.Contains(d.Agree, slow.name) {
 				t.Errorf("%s hears %+v, right %v, %v", n.name, d, right, err)
 			}
 		}
