@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
@@ -302,15 +303,22 @@ func (c *cluster) flush(t *testing.T) map[string]tracetest.SpanStubs {
 	return all
 }
 
-// logTo shows the nodes' logs of a failed test. It is to be called before what
-// logs is started: the gossip library's timers log for a moment after they were
-// stopped, which a test that has ended must not be given.
+// logTo shows the nodes' logs of a failed test, below the reason why it failed. It is to be
+// called before what logs is started: the gossip library's timers log for a moment after
+// they were stopped, which a test that has ended must not be given.
 func logTo(t *testing.T) io.Writer {
-	o := &output{to: t.Output()}
+	var held bytes.Buffer
+	o := &output{to: &held}
+	if testing.Verbose() {
+		o.to = t.Output()
+	}
 	t.Cleanup(func() {
 		o.mu.Lock()
 		defer o.mu.Unlock()
 		o.to = io.Discard
+		if t.Failed() {
+			_, _ = held.WriteTo(t.Output())
+		}
 	})
 	return o
 }
@@ -360,14 +368,19 @@ func eventually[T any](t *testing.T, what string, call func(context.Context) (T,
 	defer cancel()
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
+	var why error
 	for {
 		res, err := call(ctx)
 		if err == nil {
 			return res
 		}
+		// A call that the end of the wait cut short says nothing of the cause.
+		if why == nil || ctx.Err() == nil {
+			why = err
+		}
 		select {
 		case <-ctx.Done():
-			t.Fatalf("%s: %v (%v)", what, err, api.DetailOf(err))
+			t.Fatalf("%s: %v (%v)", what, why, api.DetailOf(why))
 		case <-tick.C:
 		}
 	}

@@ -43,9 +43,8 @@ func TestNode_DisksFill(t *testing.T) {
 		return err
 	}
 	eventually(t, "a deposit", func(ctx context.Context) (any, error) { return nil, deposit(ctx, "before") })
-	for i := range c.free {
-		c.free[i].Store(100)
-	}
+	// A node that has not looked at its disk yet would take the shard over, and the deposit.
+	c.fillDisks(t, 100)
 	tries := 0
 	eventually(t, "new work is refused", func(ctx context.Context) (any, error) {
 		tries++
@@ -78,6 +77,22 @@ func TestNode_DisksFill(t *testing.T) {
 	}
 }
 
+// fillDisks leaves little room on every disk, and waits until all nodes know of all.
+func (c *cluster) fillDisks(t *testing.T, freeMiB uint64) {
+	t.Helper()
+	for i := range c.free {
+		c.free[i].Store(freeMiB)
+	}
+	eventually(t, "all know that all disks are short", func(context.Context) (any, error) {
+		for i, n := range c.nodes {
+			if short := n.ShortDisks(); short < len(c.nodes) {
+				return nil, fmt.Errorf("node %d knows of %d", i, short)
+			}
+		}
+		return nil, nil //nolint:nilnil // only the wait counts
+	})
+}
+
 // askedInVain: on the last of the reserve, reads are refused too, and refusals write nothing.
 func askedInVain(t *testing.T, c *cluster, p player, deposit func() error) {
 	t.Helper()
@@ -96,9 +111,9 @@ func askedInVain(t *testing.T, c *cluster, p player, deposit func() error) {
 			return nil, err
 		}
 		for range 10 {
-			for _, err := range []error{read(), deposit()} {
+			for call, err := range map[string]error{"read": read(), "deposit": deposit()} {
 				if api.DetailOf(err).GetCode() != "disk_full" {
-					return nil, fmt.Errorf("a call came to: %w", err)
+					return nil, errors.Join(fmt.Errorf("a %s was not refused for the disk", call), err)
 				}
 			}
 		}
@@ -118,17 +133,7 @@ func askedInVain(t *testing.T, c *cluster, p player, deposit func() error) {
 func TestNode_ReplacedWhileDisksAreShort(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
-	for i := range c.free {
-		c.free[i].Store(900)
-	}
-	eventually(t, "all know that all disks are short", func(context.Context) (any, error) {
-		for i, n := range c.nodes {
-			if short := n.ShortDisks(); short < len(c.nodes) {
-				return nil, fmt.Errorf("node %d knows of %d", i, short)
-			}
-		}
-		return nil, nil //nolint:nilnil // only the wait counts
-	})
+	c.fillDisks(t, 900)
 	const gone = 2
 	must(t, c.nodes[gone].Close())
 	ops := edgereelv1connect.NewClusterServiceClient(c.client(0, c.operator))
