@@ -13,12 +13,14 @@ import (
 const (
 	// minTrailing entries stay in the log whatever they weigh.
 	minTrailing = 64
+	// replayEntries are replayed in about a second, however thin they are.
+	replayEntries = 16_384
 	// snapshotPause is how long a snapshot that failed is not tried again.
 	snapshotPause = 5 * time.Second
 )
 
-// compact takes a snapshot when enough bytes were applied. Raft takes its own by
-// the number of entries.
+// compact takes a snapshot as soon as the log has become long to replay. Raft takes its own
+// by a timer, which a node that restarts often never reaches.
 func (g *Group) compact(ctx context.Context) {
 	for {
 		select {

@@ -54,8 +54,36 @@ func TestGroup_CompactsByBytes(t *testing.T) {
 			c.crash(victim.name, 0)
 			leader.must(deposit(id, "last", 1))
 			c.restart(victim.name)
+			if victim.group.machine.imageBytes.Load() == 0 {
+				t.Error("a replica that started from a snapshot does not know its size")
+			}
 			c.agree()
 		})
+	}
+}
+
+// TestMachine_AsksForSnapshot: thin entries bound a replay by their number, fat ones by their
+// weight, and a great state is not written for a small share of it.
+func TestMachine_AsksForSnapshot(t *testing.T) {
+	for name, tc := range map[string]struct {
+		entryBytes int
+		imageBytes uint64
+		after      int
+	}{
+		"thin entries":              {256, 1 << 20, 16_384},
+		"fat entries":               {64 << 10, 1 << 20, 1024},
+		"thin entries, great state": {256, 100 << 20, 102_400},
+		"fat entries, great state":  {64 << 10, 1 << 30, 4096},
+	} {
+		m := newMachine(&Config{Timers: Timers{SnapshotBytes: defaultSnapshotBytes}}, t.Context())
+		m.imageBytes.Store(tc.imageBytes)
+		entries := 0
+		for ; len(m.full) == 0; entries++ {
+			m.count(tc.entryBytes)
+		}
+		if entries != tc.after {
+			t.Errorf("%s: a snapshot after %d entries, not %d", name, entries, tc.after)
+		}
 	}
 }
 

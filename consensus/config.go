@@ -24,8 +24,9 @@ type Timers struct {
 	Election  time.Duration
 	Lease     time.Duration
 	Commit    time.Duration
-	// A snapshot is taken after SnapshotBytes of entries, 64 MiB by default and
-	// more where the state is great, and when SnapshotEvery finds SnapshotEntries.
+	// A snapshot is taken after SnapshotBytes of entries, 64 MiB by default, or after
+	// 16,384 entries; a great state waits longer. One is also taken when
+	// SnapshotEvery finds SnapshotEntries.
 	// At most TrailingEntries stay in the log for followers that lag, and no more
 	// than weigh SnapshotBytes.
 	SnapshotBytes   uint64

@@ -269,12 +269,13 @@ func (m *machine) sums() (head wallet.Head, sums []wallet.Sum, err error) {
 	return f.Head(), sums, err
 }
 
-// count keeps how much was applied since the last snapshot, and says so once it
-// is worth one: SnapshotBytes, or a quarter of the last snapshot where that is
-// more, because writing a great state costs more than replaying its share.
-func (m *machine) count(entry int) {
-	m.takenEntries.Add(1)
-	if taken := m.taken.Add(uint64(entry)); taken < max(m.cfg.Timers.SnapshotBytes, m.imageBytes.Load()/4) {
+// count keeps how much was applied since the last snapshot, and says so once it is worth
+// one: SnapshotBytes or replayEntries, whichever comes first. A great state waits for a
+// quarter of its own size, because writing it costs more than replaying its share.
+func (m *machine) count(entryBytes int) {
+	entries, taken := m.takenEntries.Add(1), m.taken.Add(uint64(entryBytes))
+	long := taken >= m.cfg.Timers.SnapshotBytes || entries >= replayEntries
+	if !long || taken < m.imageBytes.Load()/4 {
 		return
 	}
 	select {

@@ -241,6 +241,10 @@ func (g *Group) Status() Status {
 		LastIndex: g.raft.LastIndex(), CommitIndex: g.raft.CommitIndex(), AppliedIndex: g.raft.AppliedIndex(),
 		Voters: g.Voters(),
 	}
+	// Raft's count is the better one at rest: the machine never sees a new leader's empty entry.
+	if done := g.applied(); done+strictraft.NearEntries < st.AppliedIndex {
+		st.AppliedIndex = done
+	}
 	g.View(func(s *wallet.Shard) { st.Head = s.Head() })
 	return st
 }

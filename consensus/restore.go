@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"time"
 
@@ -61,11 +62,12 @@ func (m *machine) Restore(rc io.ReadCloser) error {
 	return nil
 }
 
-// read decodes a snapshot and checks that it is of this shard.
+// read decodes a snapshot, checks that it is of this shard, and keeps its size.
 func (m *machine) read(rc io.ReadCloser) (image, *wallet.Shard, error) {
 	defer rc.Close()
 	var shard *wallet.Shard
-	img, err := readImage(rc, func(r io.Reader) (err error) {
+	in := &io.LimitedReader{R: rc, N: math.MaxInt64} // it counts down what is read
+	img, err := readImage(in, func(r io.Reader) (err error) {
 		shard, err = wallet.RestoreFrom(r)
 		return err //nolint:wrapcheck // wrapped below
 	})
@@ -75,6 +77,7 @@ func (m *machine) read(rc io.ReadCloser) (image, *wallet.Shard, error) {
 	if err != nil {
 		return image{}, nil, fmt.Errorf("restore shard %d: %w", m.cfg.Shard, err)
 	}
+	m.imageBytes.Store(uint64(math.MaxInt64 - in.N))
 	return img, shard, nil
 }
 

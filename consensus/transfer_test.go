@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/edgereel/edgereel/consensus/internal/strictraft"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -91,6 +92,9 @@ func TestTransfer_HomeReplays(t *testing.T) {
 			settle(time.Second)
 			if home.group.Leads() {
 				t.Fatalf("after %d s home leads at sequence %d", i+1, home.group.Status().Head.Seq)
+			}
+			if st := home.group.Status(); st.AppliedIndex > st.Head.Seq+2*strictraft.NearEntries {
+				t.Fatalf("after %d s home claims entry %d at sequence %d", i+1, st.AppliedIndex, st.Head.Seq)
 			}
 			leader.must(deposit(id, fmt.Sprint("x", i), 1))
 		}
