@@ -77,6 +77,9 @@ func (c *cluster) upgrade(to, bin, pause string) {
 		for name := range c.nodes {
 			if !done[name] && strings.Contains(p.stderr.String(), "restart "+name+" now") {
 				done[name] = true
+				if drained := strings.Contains(p.stderr.String(), name+": draining"); drained != (to != firstVersion) {
+					c.t.Errorf("on the way to %s, %s was drained: %t", to, name, drained)
+				}
 				c.restart(name, bin)
 			}
 		}

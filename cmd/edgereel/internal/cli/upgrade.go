@@ -35,6 +35,9 @@ func (f rollFlags) roll(ctx context.Context, std *streams, to, restart string) (
 		}
 		r.Nodes, regions[n.Node] = append(r.Nodes, caller), n.Region
 	}
+	r.Drain = func(ctx context.Context, node string) error {
+		return h.step(ctx, func(n *client.NodeCaller) error { return n.Drain(ctx, node) })
+	}
 	r.Restart = func(ctx context.Context, node string) error {
 		cmd := exec.CommandContext(ctx, "sh", "-c", restart)
 		cmd.Env = append(os.Environ(), "NODE="+node, "REGION="+regions[node], "RELEASE="+to)
@@ -63,7 +66,8 @@ type upgradeReport struct {
 // Help is shown by --help.
 func (*clusterUpgrade) Help() string {
 	return `Runs your command for one node after the other: edges first, leaders last. The command
-finds NODE, REGION and RELEASE in its environment, and stops the node by SIGTERM.
+finds NODE, REGION and RELEASE in its environment, and stops the node by SIGTERM. A node of
+the first release is drained before.
 
 It stops when replicas differ, when a round fails by the cluster's fault, when a node has
 no key provider that answers, and when a node does not come back. Repeating it goes on.

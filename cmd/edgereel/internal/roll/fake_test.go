@@ -32,6 +32,8 @@ type fakeNode struct {
 	cluster       *fakeCluster
 	name, version string
 	held, down    bool
+	// first is of the first release, which cannot hold.
+	first bool
 	// unreached is down for the operator alone.
 	unreached bool
 	metrics   []*edgereelv1.Metric
@@ -47,7 +49,7 @@ func newFake(to string) *fakeCluster {
 	}
 	c.Restart = func(_ context.Context, name string) error {
 		n := c.nodes[name]
-		n.version, n.down, n.metrics = c.To, false, nil
+		n.version, n.down, n.first, n.metrics = c.To, false, false, nil
 		c.restarted = append(c.restarted, name)
 		c.onRestart(n)
 		return nil
@@ -109,6 +111,9 @@ func (n *fakeNode) HashAt(context.Context, uint32, uint64) (string, error) {
 
 func (n *fakeNode) Hold(_ context.Context, held bool) ([]uint32, error) {
 	err := n.answers()
+	if err == nil && n.first {
+		err = &client.Error{Effect: client.NotApplied, Code: "unknown_procedure"}
+	}
 	if err == nil {
 		n.held = held
 	}

@@ -34,6 +34,8 @@ type Roll struct {
 	// To is the release that a node reports when it is done.
 	To      string
 	Restart func(ctx context.Context, node string) error
+	// Drain has a node give its leaderships away, and take none until it starts again.
+	Drain func(ctx context.Context, node string) error
 	// Pause is how long the cluster is watched after each node, Within how long a node may take.
 	Pause, Within time.Duration
 	Tell          func(format string, args ...any)
@@ -57,6 +59,9 @@ func (r *Roll) Run(ctx context.Context) (restarted []string, err error) {
 		if _, err := all.hold(ctx, true); err != nil {
 			return restarted, err
 		}
+		if err := r.drainFirstRelease(ctx, next); err != nil {
+			return restarted, err
+		}
 		r.Tell("%s: restarting, from %s to %s", next.GetNode(), cmp.Or(next.GetVersion(), "standstill"), r.To)
 		restarted = append(restarted, next.GetNode())
 		all, err = r.one(ctx, next.GetNode(), all)
@@ -65,6 +70,25 @@ func (r *Roll) Run(ctx context.Context) (restarted []string, err error) {
 		_, err = all.hold(ctx, true)
 	}
 	return restarted, err
+}
+
+// drainFirstRelease drains a node of the first release. One that is stopped while it leads
+// can answer with wrong sequence numbers. Later releases stop safely by themselves.
+func (r *Roll) drainFirstRelease(ctx context.Context, n node) error {
+	if n.isDown() {
+		return nil
+	}
+	switch _, err := n.caller.Hold(ctx, true); {
+	case err == nil:
+		return nil
+	case !firstRelease(err):
+		return fmt.Errorf("%s: %w", n.GetNode(), err)
+	}
+	r.Tell("%s: draining; it leads nothing until it is restarted", n.GetNode())
+	if err := r.patient().until(ctx, func() error { return r.Drain(ctx, n.GetNode()) }); err != nil {
+		return fmt.Errorf("drain %s: %w", n.GetNode(), err)
+	}
+	return nil
 }
 
 // begin gives the cluster as a roll may start from it.

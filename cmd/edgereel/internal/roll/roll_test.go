@@ -26,6 +26,29 @@ func bubble(t *testing.T, name string, test func(*testing.T)) {
 	t.Run(name, func(t *testing.T) { synctest.Test(t, test) })
 }
 
+// A node of the first release is restarted only once it leads nothing.
+func TestRun_DrainsFirstRelease(t *testing.T) {
+	bubble(t, "drained", func(t *testing.T) {
+		c := newFake(later)
+		c.nodes["a"].first, c.nodes["c"].first = true, true
+		tries := 0
+		c.Drain = func(_ context.Context, node string) error {
+			if tries++; tries == 1 {
+				return errors.New("a shard is left")
+			}
+			c.restarted = append(c.restarted, "drain-"+node)
+			return nil
+		}
+		c.runs(t, "edge b drain-c c drain-a a", "")
+	})
+	bubble(t, "never drained", func(t *testing.T) {
+		c := newFake(later)
+		c.nodes["c"].first = true
+		c.Drain = func(context.Context, string) error { return errors.New("a shard is left") }
+		c.runs(t, "edge b", "drain c: after 2m0s: a shard is left")
+	})
+}
+
 func TestRun_Watches(t *testing.T) {
 	noLeader := func(s *edgereelv1.StatusResponse) { s.Shards[0].Leader = "" }
 	for _, w := range []struct {
