@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,6 +11,31 @@ import (
 	"testing"
 	"time"
 )
+
+// givesUpJoin lets a node that is down into shard 1, where it gets no vote. Decommission takes it out.
+func (c *cluster) givesUpJoin(name string) {
+	c.t.Helper()
+	others := c.others(name)
+	removals := func() (count int) {
+		for _, other := range others {
+			log, err := os.ReadFile(c.logFile(other))
+			if err != nil {
+				c.t.Fatal(err)
+			}
+			count += strings.Count(string(log), `"RemoveServer"`)
+		}
+		return count
+	}
+	before := removals()
+	var err error
+	eventually(c.t, 30*time.Second, func() string { return fmt.Sprint("it is not let in: ", err) }, func() bool {
+		_, err = c.nodes[others[0]].AddVoter(c.t.Context(), 1, name)
+		return err == nil
+	})
+	if r := c.run("cluster", "decommission", name); r.code != 0 || removals() == before {
+		c.t.Errorf("a member without a vote stays: exit code %d, %s", r.code, r.stderr)
+	}
+}
 
 // A node loses its disk while players play. It is refused, says so and what to
 // do; after that it is taken out, and comes back under its name with the new
@@ -55,6 +81,7 @@ func TestLostDisk(t *testing.T) {
 	if len(changed.Groups) != 4 || len(changed.Groups[0].Voters) != 2 {
 		t.Errorf("it left %+v", changed)
 	}
+	c.givesUpJoin(victim)
 	if err := os.RemoveAll(filepath.Join(c.dir, "nodes", victim, "data")); err != nil {
 		t.Fatal(err)
 	}

@@ -182,6 +182,28 @@ func (h *changer) expel(ctx context.Context, shard uint32, node string) (voters 
 	return voters, err
 }
 
+// expelFromOthers asks the groups in which a node does not vote. A join that was given up leaves
+// it there without a vote, which no status shows. A group that does not answer is only told of.
+func (h *changer) expelFromOthers(ctx context.Context, status *statusReport, node string) {
+	groups := []uint32{0}
+	for _, s := range status.Shards {
+		groups = append(groups, s.Shard)
+	}
+	votes := status.groupsOf(node)
+	for _, shard := range groups {
+		if slices.Contains(votes, shard) {
+			continue
+		}
+		err := h.step(ctx, func(n *client.NodeCaller) error {
+			_, err := n.RemoveVoter(ctx, shard, node)
+			return err
+		})
+		if err != nil {
+			h.tell("%s may keep %s as a member without a vote; repeat the command later: %v", groupName(shard), node, err)
+		}
+	}
+}
+
 // begin opens the cluster for a change.
 func (f changeFlags) begin(ctx context.Context, std *streams) (*changer, func(), error) {
 	file, c, err := f.open(ctx)
@@ -224,7 +246,7 @@ func (*clusterDecommission) Help() string {
 one after the other. What the others remember of it is forgotten, so that its
 name can come back with an empty disk. Where it leads, leadership moves first. It
 is refused where the voters that are left had no majority up. A node that lost
-its disk is taken out the same way: it need not run.
+its disk, or whose join was given up, is taken out the same way: it need not run.
 
 Exit codes: 0 it votes nowhere, 1 refused or out of time (repeat it), 2 usage.
 
@@ -255,6 +277,7 @@ func (d *clusterDecommission) Run(ctx context.Context, std *streams) error {
 		}
 		report.Groups = append(report.Groups, votersReport{shard, notNil(voters)})
 	}
+	h.expelFromOthers(ctx, status, d.Node)
 	if d.JSON {
 		return printJSON(std.out, report)
 	}
