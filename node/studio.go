@@ -163,12 +163,12 @@ func (s *studioService) GetRelease(ctx context.Context, req *edgereelv1.GetRelea
 	if r == nil {
 		return nil, unknownRelease(req.GetGame(), req.GetVersion())
 	}
-	return &edgereelv1.GetReleaseResponse{Release: push.Message(r, state.Seq()), Shards: s.shardReleases(ctx, req.GetGame())}, nil
+	shards, silent := s.shardReleases(ctx, req.GetGame())
+	return &edgereelv1.GetReleaseResponse{Release: push.Message(r, state.Seq()), Shards: shards, SilentShards: silent}, nil
 }
 
-// shardReleases asks the nodes that are alive what their shards run of a game. A
-// shard whose leader does not answer is left out.
-func (s *studioService) shardReleases(ctx context.Context, game string) []*edgereelv1.ShardRelease {
+// shardReleases asks the nodes that are alive what their shards run of a game.
+func (s *studioService) shardReleases(ctx context.Context, game string) (list []*edgereelv1.ShardRelease, silent []uint32) {
 	replies, leaders := s.tallies.Tallies(ctx, game), map[uint32]string{}
 	for _, shard := range s.tallies.roster.cfg.Shards {
 		leaders[shard.ID] = s.tallies.roster.leaderOf(shard.ID)
@@ -178,7 +178,8 @@ func (s *studioService) shardReleases(ctx context.Context, game string) []*edger
 
 // releasesIn lists what each shard runs. Once any shard has the game, one whose leader
 // answers without it is listed as running nothing, so that `promote --wait` waits for it.
-func releasesIn(replies []*edgereelv1.TalliesReply, leaders map[uint32]string) []*edgereelv1.ShardRelease {
+// A shard for which nobody answers is silent.
+func releasesIn(replies []*edgereelv1.TalliesReply, leaders map[uint32]string) (list []*edgereelv1.ShardRelease, silent []uint32) {
 	newest, answered := map[uint32]*edgereelv1.ShardTallies{}, map[string]bool{}
 	for _, reply := range replies {
 		answered[reply.GetNode()] = true
@@ -189,17 +190,21 @@ func releasesIn(replies []*edgereelv1.TalliesReply, leaders map[uint32]string) [
 			}
 		}
 	}
-	var list []*edgereelv1.ShardRelease
 	for _, t := range newest {
 		list = append(list, t.GetRelease())
 	}
 	for shard, leader := range leaders {
-		if len(newest) > 0 && newest[shard] == nil && answered[leader] {
+		switch {
+		case newest[shard] != nil:
+		case !answered[leader]:
+			silent = append(silent, shard)
+		case len(newest) > 0:
 			list = append(list, &edgereelv1.ShardRelease{Shard: shard})
 		}
 	}
 	slices.SortFunc(list, func(a, b *edgereelv1.ShardRelease) int { return int(a.GetShard()) - int(b.GetShard()) })
-	return list
+	slices.Sort(silent)
+	return list, silent
 }
 
 // GetBlob reads a document of a recorded release. Modules are their studios'

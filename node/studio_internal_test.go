@@ -11,11 +11,14 @@ import (
 func TestReleasesIn_FirstVersion(t *testing.T) {
 	leaders := map[uint32]string{1: "a", 2: "silent", 3: "c"}
 	replies := []*edgereelv1.TalliesReply{{Node: "a"}, {Node: "c"}}
-	if list := releasesIn(replies, leaders); len(list) != 0 {
+	if list, _ := releasesIn(replies, leaders); len(list) != 0 {
 		t.Errorf("no shard has the game: %v", list)
 	}
 	replies[1].Shards = []*edgereelv1.ShardTallies{{Shard: 3, Release: &edgereelv1.ShardRelease{Shard: 3, LiveVersion: "0.1.0", Enabled: true}}}
-	list := releasesIn(replies, leaders)
+	list, silent := releasesIn(replies, leaders)
+	if len(silent) != 1 || silent[0] != 2 {
+		t.Errorf("silent are %v", silent)
+	}
 	if len(list) != 2 || list[0].GetShard() != 1 || list[0].GetEnabled() || list[1].GetLiveVersion() != "0.1.0" {
 		t.Errorf("one shard has the game: %v", list)
 	}

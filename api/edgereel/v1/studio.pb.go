@@ -1151,7 +1151,9 @@ type GetReleaseResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Release *Release               `protobuf:"bytes,1,opt,name=release,proto3" json:"release,omitempty"`
 	// How far each shard has come, and what it counted.
-	Shards        []*ShardRelease `protobuf:"bytes,2,rep,name=shards,proto3" json:"shards,omitempty"`
+	Shards []*ShardRelease `protobuf:"bytes,2,rep,name=shards,proto3" json:"shards,omitempty"`
+	// The shards whose leader did not answer. What they run is not known.
+	SilentShards  []uint32 `protobuf:"varint,3,rep,packed,name=silent_shards,json=silentShards,proto3" json:"silent_shards,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1196,6 +1198,13 @@ func (x *GetReleaseResponse) GetRelease() *Release {
 func (x *GetReleaseResponse) GetShards() []*ShardRelease {
 	if x != nil {
 		return x.Shards
+	}
+	return nil
+}
+
+func (x *GetReleaseResponse) GetSilentShards() []uint32 {
+	if x != nil {
+		return x.SilentShards
 	}
 	return nil
 }
@@ -1692,10 +1701,11 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\fregistry_seq\x18\x02 \x01(\x04R\vregistrySeq\"A\n" +
 	"\x11GetReleaseRequest\x12\x12\n" +
 	"\x04game\x18\x01 \x01(\tR\x04game\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\tR\aversion\"w\n" +
+	"\aversion\x18\x02 \x01(\tR\aversion\"\x9c\x01\n" +
 	"\x12GetReleaseResponse\x12.\n" +
 	"\arelease\x18\x01 \x01(\v2\x14.edgereel.v1.ReleaseR\arelease\x121\n" +
-	"\x06shards\x18\x02 \x03(\v2\x19.edgereel.v1.ShardReleaseR\x06shards\"\x8c\x02\n" +
+	"\x06shards\x18\x02 \x03(\v2\x19.edgereel.v1.ShardReleaseR\x06shards\x12#\n" +
+	"\rsilent_shards\x18\x03 \x03(\rR\fsilentShards\"\x8c\x02\n" +
 	"\fShardRelease\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12!\n" +
 	"\flive_version\x18\x02 \x01(\tR\vliveVersion\x12%\n" +

@@ -216,9 +216,14 @@ func follows(s *edgereelv1.ShardRelease, asked *edgereelv1.MoveReleaseRequest) b
 	}
 }
 
+// releaseReader reads a release, as a *client.Studio does.
+type releaseReader interface {
+	Release(ctx context.Context, game, version string) (*edgereelv1.GetReleaseResponse, error)
+}
+
 // await tells of every shard that follows until all do. A node that has not
 // heard of the step yet, which is at a sequence before it, is asked again.
-func (m *moveFlags) await(ctx context.Context, std *streams, s *client.Studio, asked *edgereelv1.MoveReleaseRequest, seq uint64, within time.Duration,
+func (m *moveFlags) await(ctx context.Context, std *streams, s releaseReader, asked *edgereelv1.MoveReleaseRequest, seq uint64, within time.Duration,
 ) ([]*edgereelv1.ShardRelease, error) {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
@@ -229,6 +234,9 @@ func (m *moveFlags) await(ctx context.Context, std *streams, s *client.Studio, a
 		found, err := s.Release(ctx, m.Name.game, m.Name.version)
 		all := err == nil && len(found.GetShards()) > 0
 		var behind []string
+		for _, shard := range found.GetSilentShards() {
+			all, behind = false, append(behind, fmt.Sprint(shard))
+		}
 		for _, shard := range found.GetShards() {
 			if !follows(shard, asked) {
 				all, behind = false, append(behind, fmt.Sprint(shard.GetShard()))

@@ -1,0 +1,43 @@
+package cli
+
+import (
+	"context"
+	"io"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+)
+
+// silentUntil is a cluster whose second shard answers from that time on.
+type silentUntil time.Time
+
+func (s silentUntil) Release(context.Context, string, string) (*edgereelv1.GetReleaseResponse, error) {
+	found := &edgereelv1.GetReleaseResponse{
+		Release: &edgereelv1.Release{State: "rolled_back"},
+		Shards:  []*edgereelv1.ShardRelease{{Shard: 1, LiveVersion: "1.0.0", Enabled: true}},
+	}
+	if time.Now().Before(time.Time(s)) {
+		found.SilentShards = []uint32{2}
+	} else {
+		found.Shards = append(found.Shards, &edgereelv1.ShardRelease{Shard: 2, LiveVersion: "1.0.0", Enabled: true})
+	}
+	return found, nil
+}
+
+// A shard that does not answer may still run the release that was taken back.
+func TestMove_WaitsForSilentShard(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		cluster := silentUntil(time.Now().Add(90 * time.Second))
+		asked := &edgereelv1.MoveReleaseRequest{Version: "1.1.0", To: "rolled_back"}
+		var m moveFlags
+		if _, err := m.await(t.Context(), &streams{err: io.Discard}, cluster, asked, 1, time.Minute); err == nil || !strings.Contains(err.Error(), "waiting for 2") {
+			t.Errorf("while shard 2 is silent: %v", err)
+		}
+		if shards, err := m.await(t.Context(), &streams{err: io.Discard}, cluster, asked, 1, time.Minute); err != nil || len(shards) != 2 {
+			t.Errorf("once it answers: %v, %v", shards, err)
+		}
+	})
+}
