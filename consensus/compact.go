@@ -31,6 +31,11 @@ func (g *Group) compact(ctx context.Context) {
 		g.trail()
 		err := g.raft.Snapshot().Error()
 		if err == nil || errors.Is(err, raft.ErrNothingNewToSnapshot) {
+			// Entries that the snapshot holds have asked again. A later one asks anew.
+			select {
+			case <-g.machine.full:
+			default:
+			}
 			continue
 		}
 		g.cfg.Logger.Warn("no snapshot taken", "shard", g.cfg.Shard, "error", err)

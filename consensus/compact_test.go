@@ -3,6 +3,7 @@ package consensus
 import (
 	"bytes"
 	"fmt"
+	"os"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -85,6 +86,40 @@ func TestMachine_AsksForSnapshot(t *testing.T) {
 			t.Errorf("%s: a snapshot after %d entries, not %d", name, entries, tc.after)
 		}
 	}
+}
+
+// TestLong_CompactsInReplay: a start that replays a long log takes one snapshot, long before
+// Raft's timer, and the next start goes on from it.
+func TestLong_CompactsInReplay(t *testing.T) {
+	if os.Getenv("EDGEREEL_LONG") == "" {
+		t.Skip("set EDGEREEL_LONG=1")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 82)
+		c.segment, c.names = 4096, []string{"a"}
+		c.allTimers(LAN())
+		n := c.start()
+		n.group.machine.imageBytes.Store(1 << 40) // this run takes none
+		id := testWallet(1)
+		n.must(openWallet(id))
+		for i := range replayEntries + 2000 {
+			n.must(deposit(id, fmt.Sprint("d", i), 1))
+		}
+		before := c.agree()
+		c.close("a")
+		c.open("a")
+		n = c.leader("")
+		settle(time.Second)
+		if snaps, err := n.group.cfg.Snapshots.List(); err != nil || len(snaps) != 1 {
+			t.Errorf("%d snapshots, %v", len(snaps), err)
+		}
+		c.crash("a", 0)
+		c.restart("a")
+		c.leader("")
+		if after := c.agree(); after.Seq < before.Seq || len(n.fatals()) > 0 {
+			t.Errorf("from its snapshot: %+v, before %+v, %v", after, before, n.fatals())
+		}
+	})
 }
 
 // TestGroup_Sums: they are those of one moment, of either form of the state.

@@ -237,7 +237,8 @@ type Raft struct {
 	LeaseMS     int64 `koanf:"lease_ms" yaml:"lease_ms,omitempty"`
 	CommitMS    int64 `koanf:"commit_ms" yaml:"commit_ms,omitempty"`
 	// SnapshotEntries is how many entries make a snapshot worthwhile, checked
-	// every SnapshotCheckMS; TrailingEntries stay in the log after one.
+	// every SnapshotCheckMS; TrailingEntries stay in the log after one. A shard also
+	// takes one after 16,384 entries or 64 MiB, unless its state is four times their size.
 	SnapshotEntries uint64 `koanf:"snapshot_entries" yaml:"snapshot_entries,omitempty"`
 	SnapshotCheckMS int64  `koanf:"snapshot_check_ms" yaml:"snapshot_check_ms,omitempty"`
 	TrailingEntries uint64 `koanf:"trailing_entries" yaml:"trailing_entries,omitempty"`
