@@ -18,6 +18,9 @@ import (
 // stepEvery is the pause between two steps of a change of members.
 const stepEvery = 500 * time.Millisecond
 
+// asideLimit bounds a step that a command can do without.
+const asideLimit = 5 * time.Second
+
 // changeFlags are those of every verb that changes who votes.
 type changeFlags struct {
 	reachFlags
@@ -185,21 +188,22 @@ func (h *changer) expel(ctx context.Context, shard uint32, node string) (voters 
 // expelFromOthers asks the groups in which a node does not vote. A join that was given up leaves
 // it there without a vote, which no status shows. A group that does not answer is only told of.
 func (h *changer) expelFromOthers(ctx context.Context, status *statusReport, node string) {
-	groups := []uint32{0}
-	for _, s := range status.Shards {
-		groups = append(groups, s.Shard)
-	}
 	votes := status.groupsOf(node)
-	for _, shard := range groups {
-		if slices.Contains(votes, shard) {
+	for _, group := range append([]shardReport{{Leader: status.Registry.Leader}}, status.Shards...) {
+		if slices.Contains(votes, group.Shard) {
 			continue
 		}
-		err := h.step(ctx, func(n *client.NodeCaller) error {
-			_, err := n.RemoveVoter(ctx, shard, node)
-			return err
-		})
+		err := errors.New("it has no leader")
+		if group.Leader != "" {
+			limited, cancel := context.WithTimeout(ctx, asideLimit)
+			err = h.step(limited, func(n *client.NodeCaller) error {
+				_, err := n.RemoveVoter(limited, group.Shard, node)
+				return err
+			})
+			cancel()
+		}
 		if err != nil {
-			h.tell("%s may keep %s as a member without a vote; repeat the command later: %v", groupName(shard), node, err)
+			h.tell("%s was not asked whether %s is a member without a vote: %v", groupName(group.Shard), node, err)
 		}
 	}
 }
@@ -247,6 +251,7 @@ one after the other. What the others remember of it is forgotten, so that its
 name can come back with an empty disk. Where it leads, leadership moves first. It
 is refused where the voters that are left had no majority up. A node that lost
 its disk, or whose join was given up, is taken out the same way: it need not run.
+A group in which it does not vote need not answer; a warning then names that group.
 
 Exit codes: 0 it votes nowhere, 1 refused or out of time (repeat it), 2 usage.
 

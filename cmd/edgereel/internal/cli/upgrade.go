@@ -67,7 +67,7 @@ type upgradeReport struct {
 func (*clusterUpgrade) Help() string {
 	return `Runs your command for one node after the other: edges first, leaders last. The command
 finds NODE, REGION and RELEASE in its environment, and stops the node by SIGTERM. A node of
-the first release is drained before.
+the first release is drained before, and takes no players until it is restarted.
 
 It stops when replicas differ, when a round fails by the cluster's fault, when a node has
 no key provider that answers, and when a node does not come back. Repeating it goes on.

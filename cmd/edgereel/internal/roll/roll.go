@@ -59,12 +59,18 @@ func (r *Roll) Run(ctx context.Context) (restarted []string, err error) {
 		if _, err := all.hold(ctx, true); err != nil {
 			return restarted, err
 		}
-		if err := r.drainFirstRelease(ctx, next); err != nil {
-			return restarted, err
+		var drained bool
+		if drained, err = next.ofFirstRelease(ctx); drained {
+			all, err = r.drain(ctx, next.GetNode())
 		}
-		r.Tell("%s: restarting, from %s to %s", next.GetNode(), cmp.Or(next.GetVersion(), "standstill"), r.To)
-		restarted = append(restarted, next.GetNode())
-		all, err = r.one(ctx, next.GetNode(), all)
+		if err == nil {
+			r.Tell("%s: restarting, from %s to %s", next.GetNode(), cmp.Or(next.GetVersion(), "standstill"), r.To)
+			restarted = append(restarted, next.GetNode())
+			all, err = r.one(ctx, next.GetNode(), all)
+		}
+		if err != nil && drained {
+			err = fmt.Errorf("%w; %s was drained, and takes no players until it is restarted", err, next.GetNode())
+		}
 	}
 	if err == nil && len(restarted) > 0 {
 		_, err = all.hold(ctx, true)
@@ -72,23 +78,26 @@ func (r *Roll) Run(ctx context.Context) (restarted []string, err error) {
 	return restarted, err
 }
 
-// drainFirstRelease drains a node of the first release. One that is stopped while it leads
+// ofFirstRelease tells a running node of the first release. One that is stopped while it leads
 // can answer with wrong sequence numbers. Later releases stop safely by themselves.
-func (r *Roll) drainFirstRelease(ctx context.Context, n node) error {
+func (n node) ofFirstRelease(ctx context.Context) (bool, error) {
 	if n.isDown() {
-		return nil
+		return false, nil
 	}
-	switch _, err := n.caller.Hold(ctx, true); {
-	case err == nil:
-		return nil
-	case !firstRelease(err):
-		return fmt.Errorf("%s: %w", n.GetNode(), err)
+	_, err := n.caller.Hold(ctx, true)
+	if err != nil && !firstRelease(err) {
+		return false, fmt.Errorf("%s: %w", n.GetNode(), err)
 	}
-	r.Tell("%s: draining; it leads nothing until it is restarted", n.GetNode())
-	if err := r.patient().until(ctx, func() error { return r.Drain(ctx, n.GetNode()) }); err != nil {
-		return fmt.Errorf("drain %s: %w", n.GetNode(), err)
+	return err != nil, nil
+}
+
+// drain gives the cluster once a node leads nothing. That can take long, so it is checked again.
+func (r *Roll) drain(ctx context.Context, name string) (nodes, error) {
+	r.Tell("%s: draining", name)
+	if err := r.patient().until(ctx, func() error { return r.Drain(ctx, name) }); err != nil {
+		return nil, fmt.Errorf("drain %s: %w", name, err)
 	}
-	return nil
+	return r.calm(ctx, r.patient(), nodes.serve)
 }
 
 // begin gives the cluster as a roll may start from it.

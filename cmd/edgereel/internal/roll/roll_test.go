@@ -45,7 +45,16 @@ func TestRun_DrainsFirstRelease(t *testing.T) {
 		c := newFake(later)
 		c.nodes["c"].first = true
 		c.Drain = func(context.Context, string) error { return errors.New("a shard is left") }
-		c.runs(t, "edge b", "drain c: after 2m0s: a shard is left")
+		c.runs(t, "edge b", "a shard is left; c was drained, and takes no players until it is restarted")
+	})
+	bubble(t, "another dies meanwhile", func(t *testing.T) {
+		c := newFake(later)
+		c.nodes["c"].first = true
+		c.Drain = func(context.Context, string) error {
+			c.nodes["b"].down = true
+			return nil
+		}
+		c.runs(t, "edge b", "c was drained")
 	})
 }
 
