@@ -13,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/push"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
@@ -163,26 +164,18 @@ func (s *studioService) GetRelease(ctx context.Context, req *edgereelv1.GetRelea
 	if r == nil {
 		return nil, unknownRelease(req.GetGame(), req.GetVersion())
 	}
-	shards, silent := s.shardReleases(ctx, req.GetGame())
+	shards, silent := releasesIn(s.tallies.Tallies(ctx, req.GetGame()), s.tallies.roster.cfg.Shards)
 	return &edgereelv1.GetReleaseResponse{Release: push.Message(r, state.Seq()), Shards: shards, SilentShards: silent}, nil
-}
-
-// shardReleases asks the nodes that are alive what their shards run of a game.
-func (s *studioService) shardReleases(ctx context.Context, game string) (list []*edgereelv1.ShardRelease, silent []uint32) {
-	replies, leaders := s.tallies.Tallies(ctx, game), map[uint32]string{}
-	for _, shard := range s.tallies.roster.cfg.Shards {
-		leaders[shard.ID] = s.tallies.roster.leaderOf(shard.ID)
-	}
-	return releasesIn(replies, leaders)
 }
 
 // releasesIn lists what each shard runs. Once any shard has the game, one whose leader
 // answers without it is listed as running nothing, so that `promote --wait` waits for it.
 // A shard for which nobody answers is silent.
-func releasesIn(replies []*edgereelv1.TalliesReply, leaders map[uint32]string) (list []*edgereelv1.ShardRelease, silent []uint32) {
-	newest, answered := map[uint32]*edgereelv1.ShardTallies{}, map[string]bool{}
+func releasesIn(replies []*edgereelv1.TalliesReply, shards []config.Shard) (list []*edgereelv1.ShardRelease, silent []uint32) {
+	newest := map[uint32]*edgereelv1.ShardTallies{}
+	var answered []uint32
 	for _, reply := range replies {
-		answered[reply.GetNode()] = true
+		answered = append(answered, reply.GetLedShards()...)
 		for _, t := range reply.GetShards() {
 			// A leader of the past may answer too.
 			if old := newest[t.GetShard()]; old == nil || t.GetShardSeq() > old.GetShardSeq() {
@@ -193,13 +186,13 @@ func releasesIn(replies []*edgereelv1.TalliesReply, leaders map[uint32]string) (
 	for _, t := range newest {
 		list = append(list, t.GetRelease())
 	}
-	for shard, leader := range leaders {
+	for _, shard := range shards {
 		switch {
-		case newest[shard] != nil:
-		case !answered[leader]:
-			silent = append(silent, shard)
+		case newest[shard.ID] != nil:
+		case !slices.Contains(answered, shard.ID):
+			silent = append(silent, shard.ID)
 		case len(newest) > 0:
-			list = append(list, &edgereelv1.ShardRelease{Shard: shard})
+			list = append(list, &edgereelv1.ShardRelease{Shard: shard.ID})
 		}
 	}
 	slices.SortFunc(list, func(a, b *edgereelv1.ShardRelease) int { return int(a.GetShard()) - int(b.GetShard()) })

@@ -76,6 +76,7 @@ func (ta *tallies) own(game string, shards []uint32) *edgereelv1.TalliesReply {
 		if r == nil || !r.group.Leads() || len(shards) > 0 && !slices.Contains(shards, s.ID) {
 			continue
 		}
+		reply.LedShards = append(reply.LedShards, s.ID)
 		r.group.View(func(sh *wallet.Shard) {
 			if b, ok := sh.BuildsOf(game); ok {
 				reply.Shards = append(reply.Shards, shardTallies(sh.Head(), &b))

@@ -1794,11 +1794,14 @@ func (x *TalliesRequest) GetShards() []uint32 {
 }
 
 type TalliesReply struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Version       uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
-	Node          string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
-	Shards        []*ShardTallies        `protobuf:"bytes,3,rep,name=shards,proto3" json:"shards,omitempty"`
-	Times         []*EvaluationTimes     `protobuf:"bytes,4,rep,name=times,proto3" json:"times,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Version uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
+	Node    string                 `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	Shards  []*ShardTallies        `protobuf:"bytes,3,rep,name=shards,proto3" json:"shards,omitempty"`
+	Times   []*EvaluationTimes     `protobuf:"bytes,4,rep,name=times,proto3" json:"times,omitempty"`
+	// The shards that it looked into as their leader, with the game or without it. The
+	// first release does not tell.
+	LedShards     []uint32 `protobuf:"varint,5,rep,packed,name=led_shards,json=ledShards,proto3" json:"led_shards,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1857,6 +1860,13 @@ func (x *TalliesReply) GetShards() []*ShardTallies {
 func (x *TalliesReply) GetTimes() []*EvaluationTimes {
 	if x != nil {
 		return x.Times
+	}
+	return nil
+}
+
+func (x *TalliesReply) GetLedShards() []uint32 {
+	if x != nil {
+		return x.LedShards
 	}
 	return nil
 }
@@ -2238,12 +2248,14 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\x0eTalliesRequest\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04game\x18\x02 \x01(\tR\x04game\x12\x16\n" +
-	"\x06shards\x18\x03 \x03(\rR\x06shards\"\xa3\x01\n" +
+	"\x06shards\x18\x03 \x03(\rR\x06shards\"\xc2\x01\n" +
 	"\fTalliesReply\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x121\n" +
 	"\x06shards\x18\x03 \x03(\v2\x19.edgereel.v1.ShardTalliesR\x06shards\x122\n" +
-	"\x05times\x18\x04 \x03(\v2\x1c.edgereel.v1.EvaluationTimesR\x05times\"\xed\x01\n" +
+	"\x05times\x18\x04 \x03(\v2\x1c.edgereel.v1.EvaluationTimesR\x05times\x12\x1d\n" +
+	"\n" +
+	"led_shards\x18\x05 \x03(\rR\tledShards\"\xed\x01\n" +
 	"\fShardTallies\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x1b\n" +
 	"\tshard_seq\x18\x02 \x01(\x04R\bshardSeq\x123\n" +

@@ -45,10 +45,12 @@ type releaseReport struct {
 	ParSheet          string         `json:"par_sheet"`
 	Report            string         `json:"report"`
 	Modes             []modeReport   `json:"modes"`
-	History           []stepReport   `json:"history"`      // every step
-	Shards            []shardRelease `json:"shards"`       // what each shard runs; with --wait and in studio release
-	Failures          []string       `json:"failures"`     // a sentence for each failed check of this push
-	RegistrySeq       uint64         `json:"registry_seq"` // where the registry stood when this was read
+	History           []stepReport   `json:"history"` // every step
+	Shards            []shardRelease `json:"shards"`  // what each shard runs; with --wait and in studio release
+	// SilentShards did not answer, so what they run is not known; left out where all did.
+	SilentShards []uint32 `json:"silent_shards,omitempty"`
+	Failures     []string `json:"failures"`     // a sentence for each failed check of this push
+	RegistrySeq  uint64   `json:"registry_seq"` // where the registry stood when this was read
 }
 
 type stepReport struct {
@@ -177,6 +179,7 @@ func (l *studioRelease) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	r := newReleaseReport(found.GetRelease(), found.GetShards())
+	r.SilentShards = found.GetSilentShards()
 	if l.JSON {
 		return printJSON(std.out, r)
 	}
@@ -221,6 +224,9 @@ func (r *releaseReport) print(out io.Writer) error {
 	}
 	for _, s := range r.Shards {
 		s.print(table, r.Version)
+	}
+	if len(r.SilentShards) > 0 {
+		fmt.Fprintf(table, "\nNo leader answered for shards %v, so what they run is not known: see edgereel cluster status\n", r.SilentShards)
 	}
 	return table.Flush()
 }
