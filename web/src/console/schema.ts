@@ -47,7 +47,7 @@ export interface ListReleasesResponse { releases: Release[]; registrySeq: string
 export interface GetReleaseRequest { game: string; version: string }
 export interface ModeTally { version: string; mode: string; rounds: string; incidents: string; returnX1000000: string }
 export interface ShardRelease { shard: number; liveVersion: string; canaryVersion: string; canaryShareX10000: number; enabled: boolean; quarantined: boolean; tallies: ModeTally[] }
-export interface GetReleaseResponse { release: Release; shards: ShardRelease[] }
+export interface GetReleaseResponse { release: Release; shards: ShardRelease[]; silentShards: number[] }
 export interface GetBlobRequest { digest: string; offset: string }
 export interface GetBlobResponse { data: string; size: string }
 export interface GetTrustRequest {  }
