@@ -202,7 +202,7 @@ type cluster struct {
 	// free is the free room of each node's disk in MiB, of 100,000.
 	free [3]atomic.Uint64
 	// logs are what the nodes wrote since their last start.
-	logs [3]logBuffer
+	logs [3]*logBuffer
 	// stopped is the node of the planned stop, finn the player who saw it.
 	stopped int
 	finn    player
@@ -263,9 +263,9 @@ func (c *cluster) start(i int) {
 	c.t.Helper()
 	cfg := c.configs[i]
 	c.spans[i] = tracetest.NewInMemoryExporter()
-	c.logs[i] = logBuffer{}
+	c.logs[i] = &logBuffer{} // the gossip library of the run before may still write to its own
 	tel, err := telemetry.New(telemetry.Config{
-		Cluster: cfg.Cluster, Node: cfg.Node, Region: cfg.Region, Build: node.Version, LogOutput: io.MultiWriter(logTo(c.t), &c.logs[i]), Exporter: c.spans[i],
+		Cluster: cfg.Cluster, Node: cfg.Node, Region: cfg.Region, Build: node.Version, LogOutput: io.MultiWriter(logTo(c.t), c.logs[i]), Exporter: c.spans[i],
 	})
 	must(c.t, err)
 	sockets, err := node.OpenSockets(cfg)
