@@ -13,7 +13,7 @@ import (
 const (
 	// minTrailing entries stay in the log whatever they weigh.
 	minTrailing = 64
-	// replayEntries are replayed in about a second, however thin they are.
+	// replayEntries are worth a snapshot however thin they are: each takes its time to replay.
 	replayEntries = 16_384
 	// snapshotPause is how long a snapshot that failed is not tried again.
 	snapshotPause = 5 * time.Second

@@ -45,12 +45,11 @@ type releaseReport struct {
 	ParSheet          string         `json:"par_sheet"`
 	Report            string         `json:"report"`
 	Modes             []modeReport   `json:"modes"`
-	History           []stepReport   `json:"history"` // every step
-	Shards            []shardRelease `json:"shards"`  // what each shard runs; with --wait and in studio release
-	// SilentShards did not answer, so what they run is not known; left out where all did.
-	SilentShards []uint32 `json:"silent_shards,omitempty"`
-	Failures     []string `json:"failures"`     // a sentence for each failed check of this push
-	RegistrySeq  uint64   `json:"registry_seq"` // where the registry stood when this was read
+	History           []stepReport   `json:"history"`                 // every step
+	Shards            []shardRelease `json:"shards"`                  // what each shard runs; with --wait and in studio release
+	SilentShards      []uint32       `json:"silent_shards,omitempty"` // shards whose leader did not answer; in studio release, and only if there are any
+	Failures          []string       `json:"failures"`                // a sentence for each failed check of this push
+	RegistrySeq       uint64         `json:"registry_seq"`            // where the registry stood when this was read
 }
 
 type stepReport struct {
