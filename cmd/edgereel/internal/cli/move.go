@@ -228,11 +228,13 @@ func (m *moveFlags) await(ctx context.Context, std *streams, s releaseReader, as
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	began, told := time.Now(), map[uint32]bool{}
+	// No shard is listed while none has the game. A step that takes the game away is done then.
+	needsGame := !follows(&edgereelv1.ShardRelease{}, asked)
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	for {
 		found, err := s.Release(ctx, m.Name.game, m.Name.version)
-		all := err == nil && len(found.GetShards()) > 0
+		all := err == nil && (len(found.GetShards()) > 0 || !needsGame)
 		var behind []string
 		for _, shard := range found.GetSilentShards() {
 			all, behind = false, append(behind, fmt.Sprint(shard))
