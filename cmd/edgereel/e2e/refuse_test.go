@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 )
 
@@ -69,8 +70,41 @@ func TestBadInput(t *testing.T) {
 	if r := c.runAny(append([]string{"wallet", "show", strings.Repeat("0", 32)}, own...)...); strings.Contains(r.stderr, named) {
 		t.Errorf("with --cluster an unknown wallet is told %s", r.stderr)
 	}
+	c.failAfterChange()
 	c.showWithoutLeader()
 	c.stop()
+}
+
+// failAfterChange runs verbs that cannot print their result. Only one that has changed
+// nothing may say so.
+func (c *cluster) failAfterChange() {
+	c.t.Helper()
+	readOnly, err := os.Open(os.DevNull)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	defer readOnly.Close()
+	player := c.file.Players[0].Player
+	for _, test := range []struct{ effect, line string }{
+		{"not_applied", "wallet show " + player},
+		{"unknown", "wallet deposit " + player + " --amount 7 --transaction unprinted --reason test"},
+		{"unknown", "play --game comet-spins --rounds 1"},
+	} {
+		var stderr strings.Builder
+		cmd := c.command(append(strings.Fields(test.line), "--json")...)
+		cmd.Stdout, cmd.Stderr = readOnly, &stderr
+		p := launch(c.t, cmd, syscall.SIGKILL)
+		if !p.await(commandLimit) {
+			c.t.Fatalf("edgereel %s does not end", test.line)
+		}
+		if want := "edgereel: " + test.effect + ": print the result"; p.code() != 1 || !strings.Contains(stderr.String(), want) {
+			c.t.Errorf("edgereel %s: exit code %d, want 1 and %q in %s", test.line, p.code(), want, &stderr)
+		}
+	}
+	var booked struct{ State string }
+	if c.ask(&booked, "wallet", "transaction", player, "unprinted"); booked.State != "applied" {
+		c.t.Errorf("the deposit is %s", booked.State)
+	}
 }
 
 // showWithoutLeader kills two of three nodes: the last one still shows its copy of a

@@ -304,6 +304,8 @@ func TestRelease(t *testing.T) {
 
 	c.say("a version that traps at one stake is rejected")
 	c.refuseTrap()
+	c.say("a game that no shard ever had is retired")
+	c.retireUnplayed()
 	c.say("ledger")
 	if v := c.run("ledger", "verify"); v.code != 0 {
 		t.Errorf("the ledger is wrong\n%s%s", v.stdout, v.stderr)
@@ -411,5 +413,28 @@ func (c *cluster) refuseTrap() {
 	pushed := c.run("studio", "push", releaseFile(c.t, trapVersion, ".wasm"), "--par", releaseFile(c.t, trapVersion, ".json"), "--person", "ann", "--rounds", checkRounds)
 	if last := c.show(trapVersion); pushed.code != 10 || last.State != "rejected" || !strings.Contains(pushed.stdout, "trap") {
 		c.t.Errorf("exit code %d, %s\n%s%s", pushed.code, last.State, pushed.stdout, pushed.stderr)
+	}
+}
+
+// retireUnplayed ends a game before any shard had it. There is nothing to wait for.
+func (c *cluster) retireUnplayed() {
+	c.t.Helper()
+	module, err := filepath.Abs(filepath.Join("..", "..", "..", "sdk", "c", "example", "example.wasm"))
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	sheet := filepath.Join(c.home, "lantern-pick.json")
+	write(c.t, sheet, []byte(c.runAny("studio", "par", module).stdout))
+	c.studio("push", module, "--par", sheet, "--person", "ann", "--rounds", checkRounds)
+	var retired release
+	c.ask(&retired, "studio", "retire", "lantern-pick@1.0.0", "--wait", "--within", "20s", "--person", "ben", "--reason", "withdrawn")
+	if retired.State != "retired" || len(retired.Shards) != 0 {
+		c.t.Errorf("%+v", retired)
+	}
+	// A wait that runs out leaves the step recorded.
+	c.studio("approve", "lantern-pick@1.0.0", "--person", "ben", "--reason", "wanted after all")
+	r := c.run("studio", "retire", "lantern-pick@1.0.0", "--wait", "--within", "1ns", "--person", "ben", "--reason", "withdrawn")
+	if r.code != 1 || !strings.Contains(r.stderr, "edgereel: unknown: lantern-pick@1.0.0 is recorded as retired") {
+		c.t.Errorf("exit code %d\n%s", r.code, r.stderr)
 	}
 }

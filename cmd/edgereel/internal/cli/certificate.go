@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -48,7 +49,7 @@ Examples:
 }
 
 // Run issues the certificate.
-func (c *clusterCertificate) Run(std *streams) error {
+func (c *clusterCertificate) Run(ctx context.Context, std *streams) error {
 	life, err := lifeOf(c.For)
 	if err != nil {
 		return err
@@ -65,6 +66,9 @@ func (c *clusterCertificate) Run(std *streams) error {
 	if err != nil {
 		return err
 	}
+	if kept != "" {
+		noteChange(ctx)
+	}
 	// Keys that cannot be read here say nothing against the authority.
 	if keys, err := trust.Open(&cfg, time.Now, nil); err == nil && !keys.View().Trusts(authority) {
 		return fmt.Errorf("the cluster has replaced the authority in %s: `edgereel cluster invite` gives the node a certificate of the present one", c.Authority)
@@ -72,6 +76,7 @@ func (c *clusterCertificate) Run(std *streams) error {
 	if err := provision.Renew(authority, cfg, now, life); err != nil {
 		return err
 	}
+	noteChange(ctx)
 	report := certificateReport{1, cfg.Cluster, cfg.Node, cfg.Identity.Cert, now.Add(life).UnixMilli(), kept}
 	if c.JSON {
 		return printJSON(std.out, report)

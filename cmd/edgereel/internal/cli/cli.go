@@ -97,6 +97,7 @@ func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io
 		}
 	}()
 	std := &streams{stdin, stdout, stderr}
+	ctx, changed := withChanged(ctx)
 	tree := &commands{}
 	parser, err := kong.New(tree,
 		kong.Name("edgereel"),
@@ -117,10 +118,10 @@ func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io
 	}
 	parsed, err := parser.Parse(args)
 	if err != nil {
-		return report(stderr, &failure{ExitUsage, err}, helpOf(parser.Model.Node, args))
+		return report(stderr, &failure{ExitUsage, err}, helpOf(parser.Model.Node, args), false)
 	}
 	err = parsed.Run()
-	code = report(stderr, err, "")
+	code = report(stderr, err, "", changed.Load())
 	if missed(err) {
 		if path := lastDevOf(parsed); path != "" {
 			fmt.Fprintf(stderr, "  That was asked of the last dev's cluster, %s; --cluster names another.\n", path)
@@ -163,8 +164,9 @@ func helpOf(node *kong.Node, args []string) string {
 	return line + " --help"
 }
 
-// report prints an error, effect first, and gives the exit code.
-func report(stderr io.Writer, err error, help string) int {
+// report prints an error, effect first, and gives the exit code. changed says
+// that the verb had changed something before it failed.
+func report(stderr io.Writer, err error, help string, changed bool) int {
 	if err == nil || errors.Is(err, context.Canceled) && !isCall(err) {
 		return ExitOK
 	}
@@ -187,6 +189,8 @@ func report(stderr io.Writer, err error, help string) int {
 		}
 	case failed.code == ExitUsage:
 		text = "not_applied: usage: " + text
+	case changed:
+		text, hint = "unknown: "+text, "This is no refusal: all or part of the command has taken effect, or may have."
 	default:
 		text = "not_applied: " + text
 	}

@@ -28,7 +28,7 @@ func TestReport_EffectFirst(t *testing.T) {
 	}
 	for _, test := range tests {
 		var out bytes.Buffer
-		if code := report(&out, test.err, ""); code != test.code || out.String() != test.want {
+		if code := report(&out, test.err, "", false); code != test.code || out.String() != test.want {
 			t.Errorf("%v: code %d, %q, want %d, %q", test.err, code, out.String(), test.code, test.want)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/doctor"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
 )
@@ -41,7 +40,7 @@ func (d *doctorCommand) Run(ctx context.Context, std *streams) error {
 	if err := needOperator(file); err != nil {
 		return err
 	}
-	c, err := client.New(ctx, cfg)
+	c, err := newClient(ctx, cfg)
 	if err != nil {
 		return err
 	}

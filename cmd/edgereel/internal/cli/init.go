@@ -91,6 +91,7 @@ func (c *clusterInit) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return errors.Join(err, provision.Folder(c.Out).Remove())
 	}
+	noteChange(ctx)
 	if c.JSON {
 		return printJSON(std.out, report)
 	}

@@ -47,7 +47,7 @@ Example:
 }
 
 // Run lifts the stop of the copy.
-func (k *clusterKeepCopy) Run(_ context.Context, std *streams) error {
+func (k *clusterKeepCopy) Run(ctx context.Context, std *streams) error {
 	cfg, err := config.Read(k.Config)
 	if err != nil {
 		return err
@@ -56,6 +56,7 @@ func (k *clusterKeepCopy) Run(_ context.Context, std *streams) error {
 	if err != nil {
 		return fmt.Errorf("keep the copy: %w", err)
 	}
+	noteChange(ctx)
 	if k.JSON {
 		return printJSON(std.out, keepCopyReport{Schema: 1, Node: cfg.Node, Shard: k.Shard, Epoch: d.Epoch, ShardSeq: d.Seq})
 	}

@@ -79,6 +79,9 @@ func (n *nodeWrap) Run(ctx context.Context, std *streams) error {
 			paths, err = n.paths() // a running node may have made another
 		}
 	}
+	if report.Replaced > 0 {
+		noteChange(ctx)
+	}
 	if err == nil {
 		err = report.add(secretfile.Probe(ctx, paths))
 	}

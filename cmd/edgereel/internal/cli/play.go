@@ -85,6 +85,9 @@ func (p *playCommand) Run(ctx context.Context, std *streams) error {
 		History: history, Think: p.Pause, KeepSessions: p.KeepSessions, Progress: progress.add,
 	})
 	progress.end()
+	if result.Acknowledged+result.Unknown > 0 {
+		noteChange(ctx)
+	}
 	err = errors.Join(err, closeHistory())
 	if p.JSON || result.Steps > 0 || err == nil {
 		err = errors.Join(err, p.print(std.out, result))
@@ -113,7 +116,7 @@ func (p *playCommand) seats(ctx context.Context, file *clusterfile.File, cfg cli
 	if err := needOperator(file); err != nil {
 		return nil, err
 	}
-	c, err := client.New(ctx, cfg)
+	c, err := newClient(ctx, cfg)
 	if err != nil {
 		return nil, err
 	}

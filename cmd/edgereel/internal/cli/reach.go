@@ -51,7 +51,7 @@ func (r reachFlags) open(ctx context.Context) (*clusterfile.File, *client.Client
 	if err != nil {
 		return nil, nil, err
 	}
-	c, err := client.New(ctx, cfg)
+	c, err := newClient(ctx, cfg)
 	if err != nil {
 		return nil, nil, err
 	}

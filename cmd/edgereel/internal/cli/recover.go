@@ -67,7 +67,7 @@ Examples:
 }
 
 // Run recovers.
-func (r *clusterRecover) Run(_ context.Context, std *streams) error {
+func (r *clusterRecover) Run(ctx context.Context, std *streams) error {
 	cfg, err := config.Read(r.Config)
 	if err != nil {
 		return err
@@ -91,6 +91,7 @@ func (r *clusterRecover) Run(_ context.Context, std *streams) error {
 	if _, report.Kept, err = node.Recover(cfg, r.To, 0); err != nil {
 		return fmt.Errorf("recover: %w", err)
 	}
+	noteChange(ctx)
 	report.To = r.To
 	return r.print(std.out, report)
 }

@@ -44,6 +44,9 @@ func (c *nodeReload) Run(ctx context.Context, std *streams) error {
 	if r.Refusal != "" {
 		err = errors.New(r.Refusal)
 	}
+	if err == nil && !c.DryRun {
+		noteChange(ctx)
+	}
 	if c.JSON {
 		return errors.Join(err, printJSON(std.out, reloadReport{1, err == nil && !c.DryRun, notNil(r.Changes)}))
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"time"
@@ -43,7 +44,7 @@ Examples:
 }
 
 // Run makes the key.
-func (c *clusterSeedKey) Run(std *streams) error {
+func (c *clusterSeedKey) Run(ctx context.Context, std *streams) error {
 	if c.In < 0 {
 		return usage("--in %s is in the past; write it like 24h", c.In)
 	}
@@ -64,7 +65,7 @@ func (c *clusterSeedKey) Run(std *streams) error {
 		}
 	}
 	if c.Copy {
-		return c.copy(ring, std)
+		return c.copy(ctx, ring, std)
 	}
 	from := time.Now().Add(c.In)
 	ring, err := ring.Succeed(from)
@@ -75,6 +76,7 @@ func (c *clusterSeedKey) Run(std *streams) error {
 		if err := ring.Save(file); err != nil {
 			return fmt.Errorf("%d of %d files have the new key, give it to the others with --copy: %w", i, len(c.Files), err)
 		}
+		noteChange(ctx)
 	}
 	ids := ring.KeyIDs()
 	report := seedKeyReport{1, c.Files, ids[len(ids)-1], from.UnixMilli()}
@@ -86,11 +88,12 @@ func (c *clusterSeedKey) Run(std *streams) error {
 }
 
 // copy gives all files the keys of the first. Each stays wrapped as it is.
-func (c *clusterSeedKey) copy(ring *seeds.Ring, std *streams) error {
+func (c *clusterSeedKey) copy(ctx context.Context, ring *seeds.Ring, std *streams) error {
 	for _, file := range c.Files[1:] {
 		if err := ring.Save(file); err != nil {
 			return fmt.Errorf("%w: mend that, and run this again", err)
 		}
+		noteChange(ctx)
 	}
 	ids := ring.KeyIDs()
 	if c.JSON {

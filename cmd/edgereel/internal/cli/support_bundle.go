@@ -9,7 +9,6 @@ import (
 
 	"google.golang.org/protobuf/encoding/protojson"
 
-	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/bundle"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/doctor"
 	"github.com/edgereel/edgereel/node"
@@ -98,7 +97,7 @@ func (s *supportBundle) cluster(ctx context.Context, b *bundle.Bundle) error {
 		b.Lacks("what the nodes say", err)
 		return nil
 	}
-	c, err := client.New(ctx, cfg)
+	c, err := newClient(ctx, cfg)
 	if err != nil {
 		return err
 	}
