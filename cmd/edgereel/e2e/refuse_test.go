@@ -89,6 +89,7 @@ func (c *cluster) failAfterChange() {
 		{"not_applied", "wallet show " + player},
 		{"unknown", "wallet deposit " + player + " --amount 7 --transaction unprinted --reason test"},
 		{"unknown", "play --game comet-spins --rounds 1"},
+		{"unknown", "studio " + strings.Join(c.pushExample(), " ")},
 	} {
 		var stderr strings.Builder
 		cmd := c.command(append(strings.Fields(test.line), "--json")...)
@@ -100,6 +101,10 @@ func (c *cluster) failAfterChange() {
 		if want := "edgereel: " + test.effect + ": print the result"; p.code() != 1 || !strings.Contains(stderr.String(), want) {
 			c.t.Errorf("edgereel %s: exit code %d, want 1 and %q in %s", test.line, p.code(), want, &stderr)
 		}
+	}
+	// A refusal behind the deposits for more players.
+	if r := c.run("play", "--game", "no-such", "--players", "4"); r.code != 1 || !strings.Contains(r.stderr, "edgereel: unknown: ") || !strings.Contains(r.stderr, "unknown_game") {
+		c.t.Errorf("play of no game with a new player: exit code %d\n%s", r.code, r.stderr)
 	}
 	var booked struct{ State string }
 	if c.ask(&booked, "wallet", "transaction", player, "unprinted"); booked.State != "applied" {

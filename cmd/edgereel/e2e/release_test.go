@@ -49,6 +49,12 @@ const (
 	checkRounds  = "3e4"
 )
 
+// A small game that no shard has.
+const (
+	exampleModule = "../../../sdk/c/example/example.wasm"
+	exampleSheet  = "../../../sdk/vectors/lantern-pick.par.json"
+)
+
 func releaseFile(t *testing.T, version, ending string) string {
 	t.Helper()
 	path, err := filepath.Abs(filepath.Join("testdata", "release", releasedGame+"-"+version+ending))
@@ -419,13 +425,7 @@ func (c *cluster) refuseTrap() {
 // retireUnplayed ends a game before any shard had it. There is nothing to wait for.
 func (c *cluster) retireUnplayed() {
 	c.t.Helper()
-	module, err := filepath.Abs(filepath.Join("..", "..", "..", "sdk", "c", "example", "example.wasm"))
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	sheet := filepath.Join(c.home, "lantern-pick.json")
-	write(c.t, sheet, []byte(c.runAny("studio", "par", module).stdout))
-	c.studio("push", module, "--par", sheet, "--person", "ann", "--rounds", checkRounds)
+	c.studio(c.pushExample()...)
 	var retired release
 	c.ask(&retired, "studio", "retire", "lantern-pick@1.0.0", "--wait", "--within", "20s", "--person", "ben", "--reason", "withdrawn")
 	if retired.State != "retired" || len(retired.Shards) != 0 {
@@ -437,4 +437,12 @@ func (c *cluster) retireUnplayed() {
 	if r.code != 1 || !strings.Contains(r.stderr, "edgereel: unknown: lantern-pick@1.0.0 is recorded as retired") {
 		c.t.Errorf("exit code %d\n%s", r.code, r.stderr)
 	}
+}
+
+// pushExample gives the arguments of studio that push the example.
+func (c *cluster) pushExample() []string {
+	c.t.Helper()
+	write(c.t, filepath.Join(c.home, "example.wasm"), readFile(c.t, exampleModule))
+	write(c.t, filepath.Join(c.home, "par.json"), readFile(c.t, exampleSheet))
+	return []string{"push", "example.wasm", "--par", "par.json", "--person", "ann", "--rounds", checkRounds}
 }

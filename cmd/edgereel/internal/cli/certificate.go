@@ -62,21 +62,18 @@ func (c *clusterCertificate) Run(ctx context.Context, std *streams) error {
 		return fmt.Errorf("%s names no files for the certificate: write identity: {ca: ca.pem, cert: node.pem, key: node-key.pem} there", c.Config)
 	}
 	now := time.Now()
-	authority, kept, err := c.authority(cfg.Cluster, now)
+	authority, kept, err := c.authority(ctx, cfg.Cluster, now)
 	if err != nil {
 		return err
-	}
-	if kept != "" {
-		noteChange(ctx)
 	}
 	// Keys that cannot be read here say nothing against the authority.
 	if keys, err := trust.Open(&cfg, time.Now, nil); err == nil && !keys.View().Trusts(authority) {
 		return fmt.Errorf("the cluster has replaced the authority in %s: `edgereel cluster invite` gives the node a certificate of the present one", c.Authority)
 	}
+	noteChange(ctx) // Renew writes several files
 	if err := provision.Renew(authority, cfg, now, life); err != nil {
 		return err
 	}
-	noteChange(ctx)
 	report := certificateReport{1, cfg.Cluster, cfg.Node, cfg.Identity.Cert, now.Add(life).UnixMilli(), kept}
 	if c.JSON {
 		return printJSON(std.out, report)
@@ -100,7 +97,7 @@ func lifeOf(flag time.Duration) (time.Duration, error) {
 }
 
 // authority is that of the node's cluster. kept is where the one lies that it replaces.
-func (c *clusterCertificate) authority(cluster string, now time.Time) (authority *transport.Authority, kept string, err error) {
+func (c *clusterCertificate) authority(ctx context.Context, cluster string, now time.Time) (authority *transport.Authority, kept string, err error) {
 	authority, err = transport.LoadAuthority(c.Authority)
 	switch {
 	case err != nil || authority.Cluster() == cluster:
@@ -118,6 +115,7 @@ func (c *clusterCertificate) authority(cluster string, now time.Time) (authority
 		err = os.Rename(c.Authority, kept)
 	}
 	if err == nil {
+		noteChange(ctx)
 		err = os.Rename(fresh, c.Authority)
 	}
 	if err != nil {

@@ -2,15 +2,18 @@ package cli
 
 import (
 	"context"
+	"io"
 	"sync/atomic"
 
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/client"
 )
 
-// A verb can fail after it has changed something: a wait runs out, or the result
-// cannot be printed. Its error must not say not_applied then. So each command line
-// has one flag in its context, and whatever makes a change sets it.
+// A verb can fail after it has changed something: a later call is refused, a wait runs
+// out, or the result cannot be printed. Its error must not say not_applied then. So each
+// command line has one flag in its context, and whatever makes a change sets it.
+
+const changedHint = "All or part of the command has taken effect, or may have."
 
 type changedKey struct{}
 
@@ -35,4 +38,19 @@ func newClient(ctx context.Context, cfg client.Config) (*client.Client, error) {
 		}
 	}
 	return client.New(ctx, cfg)
+}
+
+// afterChange is the output of work that prints only once it has written its files.
+type afterChange struct {
+	out  io.Writer
+	note func()
+}
+
+func printsAfterChange(ctx context.Context, out io.Writer) io.Writer {
+	return afterChange{out, func() { noteChange(ctx) }}
+}
+
+func (a afterChange) Write(text []byte) (int, error) {
+	a.note()
+	return a.out.Write(text)
 }

@@ -181,7 +181,13 @@ func report(stderr io.Writer, err error, help string, changed bool) int {
 	}
 	var call *client.Error
 	switch {
-	case errors.As(err, &call):
+	case errors.As(err, &call) && changed && call.Effect != client.Unknown:
+		// The call speaks for itself alone, and so does a hint that nothing was changed.
+		text, hint = "unknown"+strings.TrimPrefix(withEffectFirst(text, call), string(call.Effect)), changedHint
+		if call.Effect == client.NotApplied && call.Hint != "" {
+			hint += " " + call.Hint
+		}
+	case call != nil:
 		// The effect of the money comes first, whatever was on the way to it.
 		text = withEffectFirst(text, call)
 		if call.Hint != "" {
@@ -190,7 +196,7 @@ func report(stderr io.Writer, err error, help string, changed bool) int {
 	case failed.code == ExitUsage:
 		text = "not_applied: usage: " + text
 	case changed:
-		text, hint = "unknown: "+text, "This is no refusal: all or part of the command has taken effect, or may have."
+		text, hint = "unknown: "+text, changedHint
 	default:
 		text = "not_applied: " + text
 	}

@@ -32,4 +32,16 @@ func TestReport_EffectFirst(t *testing.T) {
 			t.Errorf("%v: code %d, %q, want %d, %q", test.err, code, out.String(), test.code, test.want)
 		}
 	}
+	busy := &client.Error{Effect: client.NotAppliedRetryable, Code: "overloaded", Hint: "Nothing was changed."}
+	for want, err := range map[string]error{
+		"edgereel: unknown: disk full\n  " + changedHint + "\n":                                             errors.New("disk full"),
+		"edgereel: unknown: player a: unknown_game: no game \"x\"\n  " + changedHint + " List the games.\n": fmt.Errorf("player a: %w", refused),
+		"edgereel: unknown: overloaded\n  " + changedHint + "\n":                                            busy,
+		"edgereel: unknown: no_answer\n  Repeat the call.\n":                                                unknown,
+	} {
+		var out bytes.Buffer
+		if code := report(&out, err, "", true); code != ExitFailed || out.String() != want {
+			t.Errorf("%v after a change: code %d, %q, want %q", err, code, out.String(), want)
+		}
+	}
 }

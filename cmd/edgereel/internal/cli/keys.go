@@ -22,7 +22,9 @@ type keysGroup struct {
 type keysNew struct{ studio.KeysNew }
 
 // Run makes a key pair.
-func (k *keysNew) Run(std *streams) error { return k.Do(std.out) }
+func (k *keysNew) Run(ctx context.Context, std *streams) error {
+	return k.Do(printsAfterChange(ctx, std.out))
+}
 
 // keyReport is one key of --json.
 type keyReport struct {

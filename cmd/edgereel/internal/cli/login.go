@@ -127,11 +127,14 @@ func (c *clusterLogin) store(ctx context.Context, std *streams, h *changer) erro
 	if err == nil {
 		err = t.Store(h.file)
 	}
-	if err == nil && c.Token != "" {
-		err = choose(std, h.file.Path)
-	}
 	if err != nil {
 		return err
+	}
+	noteChange(ctx)
+	if c.Token != "" {
+		if err := choose(std, h.file.Path); err != nil {
+			return err
+		}
 	}
 	claims, err := token.Peek(t.Token)
 	if err != nil {

@@ -382,6 +382,7 @@ func (j *clusterJoin) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
+	noteChange(ctx)
 	if err := j.await(ctx, h, node); err != nil {
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"math/big"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -216,6 +217,14 @@ func follows(s *edgereelv1.ShardRelease, asked *edgereelv1.MoveReleaseRequest) b
 	}
 }
 
+// neverPlayed tells whether a release was retired before it reached any shard. Only then
+// does an empty list of shards end a wait: a node of the first release leaves silent ones out.
+func neverPlayed(r *edgereelv1.Release) bool {
+	return r.GetState() == "retired" && !slices.ContainsFunc(r.GetHistory(), func(s *edgereelv1.ReleaseStep) bool {
+		return s.GetState() == "canary" || s.GetState() == "live"
+	})
+}
+
 // releaseReader reads a release, as a *client.Studio does.
 type releaseReader interface {
 	Release(ctx context.Context, game, version string) (*edgereelv1.GetReleaseResponse, error)
@@ -228,13 +237,11 @@ func (m *moveFlags) await(ctx context.Context, std *streams, s releaseReader, as
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	began, told := time.Now(), map[uint32]bool{}
-	// No shard is listed while none has the game. A step that takes the game away is done then.
-	needsGame := !follows(&edgereelv1.ShardRelease{}, asked)
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	for {
 		found, err := s.Release(ctx, m.Name.game, m.Name.version)
-		all := err == nil && (len(found.GetShards()) > 0 || !needsGame)
+		all := err == nil && (len(found.GetShards()) > 0 || asked.GetTo() == "retired" && neverPlayed(found.GetRelease()))
 		var behind []string
 		for _, shard := range found.GetSilentShards() {
 			all, behind = false, append(behind, fmt.Sprint(shard))

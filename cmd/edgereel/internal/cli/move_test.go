@@ -42,6 +42,32 @@ func TestMove_WaitsForSilentShard(t *testing.T) {
 	})
 }
 
+// listsNoShard is a node of the first release whom no shard's leader answers.
+type listsNoShard struct{ release *edgereelv1.Release }
+
+func (l listsNoShard) Release(context.Context, string, string) (*edgereelv1.GetReleaseResponse, error) {
+	return &edgereelv1.GetReleaseResponse{Release: l.release}, nil
+}
+
+// An empty list of shards ends the wait only for a release that no shard can have.
+func TestMove_NoShardListed(t *testing.T) {
+	for history, done := range map[string]bool{
+		"checked retired": true, "approved live retired": false, "approved canary rolled_back": false, "canary rolled_back approved retired": false,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			r := &edgereelv1.Release{}
+			for _, r.State = range strings.Fields(history) {
+				r.History = append(r.History, &edgereelv1.ReleaseStep{State: r.GetState()})
+			}
+			var m moveFlags
+			_, err := m.await(t.Context(), &streams{err: io.Discard}, listsNoShard{r}, &edgereelv1.MoveReleaseRequest{To: r.GetState()}, 0, time.Minute)
+			if (err == nil) != done {
+				t.Errorf("%s: %v", history, err)
+			}
+		})
+	}
+}
+
 func TestRelease_NamesSilentShards(t *testing.T) {
 	r := newReleaseReport(exampleRelease(), nil)
 	r.SilentShards = []uint32{2, 3}

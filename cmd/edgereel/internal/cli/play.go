@@ -85,7 +85,7 @@ func (p *playCommand) Run(ctx context.Context, std *streams) error {
 		History: history, Think: p.Pause, KeepSessions: p.KeepSessions, Progress: progress.add,
 	})
 	progress.end()
-	if result.Acknowledged+result.Unknown > 0 {
+	if result.Steps+result.Unknown > 0 { // a session alone moves no money
 		noteChange(ctx)
 	}
 	err = errors.Join(err, closeHistory())

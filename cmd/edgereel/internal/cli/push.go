@@ -114,6 +114,9 @@ func (p *studioPush) Run(ctx context.Context, std *streams) error {
 	show := &studio.PushProgress{Out: std.err, Live: isTerminal(std.err), Now: time.Now}
 	last, err := s.Push(ctx, parcel.Pushed, show.Tell)
 	show.End()
+	if err == nil || client.EffectOf(err) == client.Unknown {
+		noteChange(ctx)
+	}
 	if err != nil {
 		if ctx.Err() != nil {
 			return studioFailure(context.Canceled)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"text/tabwriter"
 
@@ -88,10 +89,13 @@ func (r *clusterRecover) Run(ctx context.Context, std *streams) error {
 			return err
 		}
 	}
-	if _, report.Kept, err = node.Recover(cfg, r.To, 0); err != nil {
+	_, report.Kept, err = node.Recover(cfg, r.To, 0)
+	if _, gone := os.Stat(cfg.Data); report.Kept != "" || gone != nil { // the old folder has moved
+		noteChange(ctx)
+	}
+	if err != nil {
 		return fmt.Errorf("recover: %w", err)
 	}
-	noteChange(ctx)
 	report.To = r.To
 	return r.print(std.out, report)
 }

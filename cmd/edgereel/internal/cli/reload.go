@@ -38,6 +38,9 @@ Examples:
 // Run prints the difference.
 func (c *nodeReload) Run(ctx context.Context, std *streams) error {
 	r, err := nodecmd.Reload(ctx, c.Config, c.DryRun)
+	if errors.Is(err, nodecmd.ErrAnswerLost) && !c.DryRun {
+		noteChange(ctx)
+	}
 	if err != nil {
 		return err
 	}

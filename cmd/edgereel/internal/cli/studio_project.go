@@ -13,8 +13,8 @@ type (
 )
 
 // Run begins a project.
-func (s *studioInit) Run(std *streams) error {
-	return projectFailure(s.Do(std.out))
+func (s *studioInit) Run(ctx context.Context, std *streams) error {
+	return projectFailure(s.Do(printsAfterChange(ctx, std.out)))
 }
 
 // Run builds a project; what its compiler says is for people.

@@ -81,6 +81,7 @@ func (c *clusterToken) Run(ctx context.Context, std *streams) error {
 		if err := clusterfile.Write(c.Into, file); err != nil {
 			return err
 		}
+		noteChange(ctx)
 	}
 	switch {
 	case c.JSON:

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"slices"
@@ -32,7 +33,7 @@ Examples:
 }
 
 // Run chooses and lists.
-func (c *clusterUse) Run(std *streams) error {
+func (c *clusterUse) Run(ctx context.Context, std *streams) error {
 	names, err := clusterfile.Names()
 	if err != nil {
 		return err
@@ -44,7 +45,9 @@ func (c *clusterUse) Run(std *streams) error {
 	for _, name := range names {
 		path, err := clusterfile.Named(name)
 		if err == nil && name == c.Name {
-			err = choose(std, path)
+			if err = choose(std, path); err == nil {
+				noteChange(ctx)
+			}
 		}
 		if err != nil {
 			return err

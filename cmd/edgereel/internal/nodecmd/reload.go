@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net"
 	"net/http"
 	"os"
 	"strings"
@@ -25,6 +26,9 @@ const (
 	fileHeader = "Edgereel-Config"
 	reloadTime = 30 * time.Second
 )
+
+// ErrAnswerLost says that a node may have got the order to reload.
+var ErrAnswerLost = errors.New("the node's answer is lost, repeat this with --dry-run to see what is left")
 
 // Reloaded is what a reload came to.
 type Reloaded struct {
@@ -139,15 +143,21 @@ func Reload(ctx context.Context, path string, dryRun bool) (r Reloaded, _ error)
 	}
 	request.Header.Set(fileHeader, digest)
 	response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
-	if err != nil {
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
 		return r, fmt.Errorf("no node answers at addresses.admin (run this on its host; a new address needs a restart): %w", err)
+	}
+	if err != nil {
+		return r, fmt.Errorf("%w: %w", ErrAnswerLost, err)
 	}
 	defer response.Body.Close()
 	if response.StatusCode == http.StatusNotFound {
 		return r, fmt.Errorf("the node at %s is still starting: repeat this when it is ready (the first release has no reload: restart it)", cfg.Addresses.Admin)
 	}
 	text, err := io.ReadAll(io.LimitReader(response.Body, 1<<20))
-	if err != nil || json.Unmarshal(text, &r) != nil {
+	if err != nil {
+		return r, fmt.Errorf("%w: %w", ErrAnswerLost, err)
+	}
+	if json.Unmarshal(text, &r) != nil {
 		return r, fmt.Errorf("%s answers %.200q", cfg.Addresses.Admin, strings.TrimSpace(string(text)))
 	}
 	return r, nil
