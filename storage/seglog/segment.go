@@ -11,7 +11,8 @@ import (
 	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
-// zeroBytes is how much of a new segment is written at a time.
+// zeroBytes is how much of a new segment is written and synced at a time. Commits wait
+// behind such a sync: for a whole segment, tens of milliseconds.
 const zeroBytes = 1 << 20
 
 // segment is one file of the log.
@@ -104,7 +105,7 @@ func (l *Log) makeSegment() (*segment, error) {
 	if err != nil {
 		return nil, fmt.Errorf("make %s: %w", name, err)
 	}
-	err = l.fill(f, 0, l.nextBytes)
+	err = l.fillInPortions(f, l.nextBytes)
 	if err == nil {
 		_, err = f.WriteAt(head.encode(), 0)
 	}
@@ -129,6 +130,21 @@ func (l *Log) makeSegment() (*segment, error) {
 	l.next++
 	l.nextBytes = min(2*l.nextBytes, l.cfg.SegmentBytes)
 	return &segment{head: head, file: f, size: int64(head.size)}, nil
+}
+
+// fillInPortions fills a new file, with a sync between two portions. The caller syncs the
+// last one.
+func (l *Log) fillInPortions(f disk.File, size int64) error {
+	at := int64(0)
+	for ; size-at > zeroBytes; at += zeroBytes {
+		if err := l.fill(f, at, at+zeroBytes); err != nil {
+			return err
+		}
+		if err := f.Sync(); err != nil {
+			return err
+		}
+	}
+	return l.fill(f, at, size)
 }
 
 // fill writes zeros, and stops when the log is abandoned.
