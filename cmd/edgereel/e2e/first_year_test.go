@@ -28,7 +28,7 @@ func TestLong_FirstYear(t *testing.T) {
 	if os.Getenv("EDGEREEL_LONG") == "" {
 		t.Skip("set EDGEREEL_LONG=1")
 	}
-	firstYear(t, 30*time.Second)
+	firstYear(t, time.Minute)
 }
 
 func firstYear(t *testing.T, window time.Duration) {
@@ -71,16 +71,11 @@ func firstYear(t *testing.T, window time.Duration) {
 			h.end("sa-1")
 			h.awaitVoters("eu-2", "us-1", "ap-1")
 		}},
-		{"edges", h.scaleEdges},
 		{"quiet again", func() {}},
 	} {
-		began := time.Now()
-		change.do()
-		took := time.Since(began)
-		p.awaitSteps(3, 20, began.Add(max(took, window)))
-		p99, longest := p.latencies(began)
-		t.Logf("%-16s took %5.1f s, p99 %s, longest %s", change.name, took.Seconds(), p99, longest)
+		p.measure(change.name, window, change.do)
 	}
+	h.scaleEdges(window)
 	signalPID(t, p.pid(), syscall.SIGINT)
 	// Nodes that joined replay the sessions of the new seed key too.
 	if v := h.verify(p, p.finish(1)); v.Unrevealed == 0 {
@@ -105,21 +100,26 @@ func (h *hosts) outliveCertificate() {
 }
 
 // scaleEdges goes from one edge to four and back, under players who know only the edges.
-func (h *hosts) scaleEdges() {
+// They double the load, so they have a quiet window of their own.
+func (h *hosts) scaleEdges(window time.Duration) {
 	h.t.Helper()
 	edges := []string{"eu-e1", "eu-e2", "us-e1", "af-e1"}
 	h.join(edges[0], "edge")
 	p := h.playAt(edges)
-	for _, edge := range edges[1:] {
-		h.join(edge, "edge")
-	}
-	h.playBeside()
-	// The first one goes too: it is where the players are.
-	for _, edge := range edges[:3] {
-		p.awaitSteps(3, 10, time.Now())
-		h.end(edge)
-	}
-	p.awaitSteps(3, 10, time.Now())
+	p.measure("quiet, one edge", window, func() {})
+	p.measure("edges", window, func() {
+		for _, edge := range edges[1:] {
+			h.join(edge, "edge")
+		}
+		if window == 0 { // its burst of rounds would be measured as the cost of edges
+			h.playBeside()
+		}
+		// The first one goes too: it is where the players are.
+		for _, edge := range edges[:3] {
+			p.awaitSteps(3, 10, time.Now())
+			h.end(edge)
+		}
+	})
 	signalPID(h.t, p.pid(), syscall.SIGINT)
 	report := p.finish(1)
 	h.ok(h.run("cluster", "login"))
@@ -148,6 +148,19 @@ func (h *hosts) playAt(nodes []string) *playing {
 	p := h.playIn(path, 100_000_000, 3, "--pause", "20ms")
 	p.awaitSteps(3, 10, time.Time{})
 	return p
+}
+
+// measure makes a change, sees three players go on, and logs how long their steps took
+// in a window that begins with the change.
+func (p *playing) measure(name string, window time.Duration, change func()) {
+	p.t.Helper()
+	began := time.Now()
+	change()
+	took := time.Since(began)
+	time.Sleep(window - took) // the window is what is measured
+	p.awaitSteps(3, 20, time.Now())
+	p99, longest := p.latencies(began)
+	p.t.Logf("%-16s took %5.1f s, p99 %s, longest %s", name, took.Seconds(), p99, longest)
 }
 
 // latencies are those of the steps that were begun after since.
