@@ -25,7 +25,7 @@ Amounts (` + "`…_minor`" + `) are integers in the minor unit of the wallet's c
 | 10 | a verdict: the question was answered, and the answer is no |
 | 11 | ` + "`studio check`, `round verify`" + `: nothing is wrong, and too little is proved |
 
-The effect is one of ` + "`not_applied`, `not_applied_retryable` and `unknown`" + `; [GUARANTEES.md](GUARANTEES.md#effects) says what each means for the money. A command that fails after it has changed something, like a deposit that cannot print its result, says ` + "`unknown`" + `.
+The effect is one of ` + "`not_applied`, `not_applied_retryable` and `unknown`" + `; [GUARANTEES.md](GUARANTEES.md#effects) says what each means for the money. A command that fails after it has changed the cluster or the files of a node, like a deposit that cannot print its result, says ` + "`unknown`" + `. A session that ` + "`play`" + ` opened without a step counts as no change.
 `
 )
 
