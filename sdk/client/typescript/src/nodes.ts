@@ -1,3 +1,5 @@
+import { within } from "./time.js";
+
 export interface Node {
   readonly name: string;
   readonly region: string;
@@ -9,13 +11,17 @@ export interface Node {
   readonly certificateHash?: string;
 }
 
-/** Reads the cluster's nodes from whichever address answers first. It throws where none does. */
+const regionMapLimitMS = 15_000;
+
+/** Reads the cluster's nodes from whichever address names them first. It throws where none does within 15 s. */
 export function regionMap(urls: readonly string[], signal?: AbortSignal): Promise<Node[]> {
-  const read = async (url: string): Promise<Node[]> => {
-    const response = await fetch(new URL("/nodes.json", url), { signal: signal ?? null });
-    return [...(await response.json()).nodes];
+  const read = async (url: string, over: AbortSignal): Promise<Node[]> => {
+    const response = await fetch(new URL("/nodes.json", url), { signal: over });
+    const { nodes } = await response.json();
+    if (!Array.isArray(nodes) || nodes.length === 0) throw new Error(`${url} names no nodes`);
+    return nodes;
   };
-  return Promise.any(urls.map(read));
+  return within(regionMapLimitMS, [signal], (over) => Promise.any(urls.map((url) => read(url, over))));
 }
 
 /** A node with what was seen of it. */

@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
 import { test } from "node:test";
+import { regionMap } from "../dist/index.js";
 import { Nodes } from "../dist/nodes.js";
 
 // A node's region is the first letter of its name.
@@ -68,3 +71,50 @@ test("a node that fails is tried again ever more seldom", async () => {
     assert.equal(w.order(), "a b");
   }
 });
+
+const listed = [{ name: "a", region: "eu", url: "https://a.example", streamURL: "https://a.example/play" }];
+const tells = (nodes) => (request, response) =>
+  response.end(request.url === "/nodes.json" ? JSON.stringify({ cluster: "c", nodes }) : "a page");
+// A dead address keeps its port, so that no other program can take it meanwhile.
+const dead = (request) => request.socket.resetAndDestroy();
+
+/** Serves a loopback address. `asked` gives the first request and its response. */
+async function address(t, handle = () => {}) {
+  const server = createServer(handle).listen(0, "127.0.0.1");
+  t.after(() => server.close().closeAllConnections());
+  await once(server, "listening");
+  return { url: `http://127.0.0.1:${server.address().port}`, asked: once(server, "request") };
+}
+
+test("the region map comes from the live address, wherever it stands in the list", async (t) => {
+  const [down, live] = [await address(t, dead), await address(t, tells(listed))];
+  assert.deepEqual(await regionMap([down.url, live.url]), listed);
+  assert.deepEqual(await regionMap([`${live.url}/console`, down.url]), listed);
+});
+
+test("an answer without nodes is no region map", async (t) => {
+  const failing = (_, response) => response.writeHead(502).end("Bad Gateway");
+  for (const handle of [dead, failing, tells(null), tells([]), tells("abc")]) {
+    await assert.rejects(regionMap([(await address(t, handle)).url]), AggregateError);
+  }
+});
+
+test("a silent address is let go when another has answered", { timeout: 10_000 }, async (t) => {
+  const silent = await address(t);
+  const dropped = silent.asked.then(([, response]) => once(response, "close"));
+  const live = await address(t, (...call) => silent.asked.then(() => tells(listed)(...call)));
+  assert.deepEqual(await regionMap([silent.url, live.url]), listed);
+  await dropped;
+});
+
+for (const when of ["the caller aborts", "15 s have passed"]) {
+  test(`the wait for a silent address ends when ${when}`, { timeout: 10_000 }, async (t) => {
+    const [silent, caller] = [await address(t), new AbortController()];
+    t.mock.timers.enable({ apis: ["setTimeout"] });
+    const read = regionMap([silent.url], caller.signal);
+    await silent.asked;
+    if (when === "the caller aborts") caller.abort();
+    else t.mock.timers.tick(15_000);
+    await assert.rejects(read, AggregateError);
+  });
+}
