@@ -121,7 +121,7 @@ async function open(t, page, names, answer, roles = ["auditor"]) {
 }
 
 /** What nodes answer. Each shard is its voters' letters; the first that is alive leads. */
-function cluster({ names = "abc", shards = ["abc"], silent = "", dead = "", untold, replica = () => ({}) }) {
+function cluster({ names = "abc", shards = ["abc"], silent = "", dead = "", untold, tally, replica = () => ({}) }) {
   const all = shards.map((letters, i) => ({
     shard: i + 1,
     voters: [...letters],
@@ -144,7 +144,9 @@ function cluster({ names = "abc", shards = ["abc"], silent = "", dead = "", unto
     wallets: "1",
     openRounds: "0",
   };
-  const tallies = [{ version: "1", mode: "m", rounds: "10000", incidents: "0", returnX1000000: "9600000000" }];
+  const tallies = [
+    { version: "1", mode: "m", rounds: "10000", incidents: "0", returnX1000000: "9600000000", ...tally },
+  ];
   const release = {
     version: "1",
     state: "live",
@@ -157,6 +159,7 @@ function cluster({ names = "abc", shards = ["abc"], silent = "", dead = "", unto
     if ((silent + dead).includes(node)) return undefined;
     if (procedure === "ListReleases") return { releases: [release] };
     if (procedure === "GetBlob") return { data: btoa('{"modes":[{"name":"m","sd":"3"}]}'), size: "33" };
+    if (procedure === "HashAt") return { shardHash: replica(node).earlierHash };
     if (procedure === "GetRelease")
       return { shards: all.filter((s) => s.leader && s.shard !== untold).map(({ shard }) => ({ shard, tallies })) };
     const own = all.filter((s) => s.voters.includes(node)).map((s) => ({ ...head, ...s, ...replica(node, s.shard) }));
@@ -166,6 +169,12 @@ function cluster({ names = "abc", shards = ["abc"], silent = "", dead = "", unto
 }
 
 const [two, apart] = [{ shards: ["abc", "bca"] }, { names: "abcdef", shards: ["abc", "def"] }];
+const offBy = (sumMinor) => ({ sums: [{ currency: "EUR", sumMinor }] });
+const ahead = (earlierHash) => ({ replica: (n) => n === "c" && { shardSeq: "10", shardHash: "i", earlierHash } });
+// 10,000 rounds with a deviation of 3 have the band 96 % ± 9.87 %.
+const returned = (percent, rounds = 10_000) => ({
+  tally: { rounds: String(rounds), returnX1000000: String(Math.round(percent * rounds * 1e4)) },
+});
 for (const [page, when, setup, tone, text = /./] of [
   ...["Regions", "Money", "Games"].flatMap((page) => [
     [page, "all answer", apart, "good"],
@@ -186,6 +195,40 @@ for (const [page, when, setup, tone, text = /./] of [
   ],
   ["Money", "one of three is dead", { dead: "c" }, "good", /sum to 0.*same chain/],
   ["Money", "a shard has only empty replicas", { ...two, replica: (_, s) => s === 2 && { shardSeq: "0" } }, "held"],
+  [
+    "Money",
+    "the accounts of a shard do not sum to 0",
+    { ...two, replica: (_, s) => offBy(s === 2 ? "-5" : "0") },
+    "act",
+    /books of shard 2 are not right\. Run edgereel ledger verify.*1\[good\]0.*2\[act\]-5 minor EUR\[good\]3 equal/,
+  ],
+  ["Money", "one replica's sum is not 0", { replica: (n) => n === "c" && offBy("1") }, "act", /\[act\]1 minor EUR\[/],
+  [
+    "Money",
+    "one replica has another chain",
+    { replica: (n) => n === "c" && { shardHash: "x" } },
+    "act",
+    /books of shard 1 are not right.*\[good\]0\[act\]differ/,
+  ],
+  ["Money", "a replica is ahead on the same chain", ahead("h"), "good", /3 equal/],
+  ["Money", "a replica is ahead on another chain", ahead("x"), "act", /\[act\]differ/],
+  [
+    "Money",
+    "the books are wrong and a shard is left out",
+    { ...apart, dead: "def", replica: () => offBy("1") },
+    "act",
+    /not right.*left out/,
+  ],
+  ["Games", "the return is just inside the band", returned(105.86), "good", /1 inside the band, 0 out.*\[good\]inside/],
+  ...[105.88, 86.12].map((percent) => [
+    "Games",
+    `a return of ${percent} % is outside the band`,
+    returned(percent),
+    "held",
+    new RegExp(`0 inside the band, 1 outside.*\\[held\\]outside96.00 %${percent} %± 9.87 %10,000`),
+  ]),
+  ["Games", "a studio's return is outside", { ...returned(50), roles: ["studio"] }, "held", /\[held\]outside/],
+  ["Games", "rounds are too few to judge", returned(50, 9999), "none", /0 outside, 1 not judged.*too few rounds/],
   ["Games", "a tally is missing", { ...two, untold: 2 }, "held", /^(?!.*\[good\])/],
   ["Games", "the token cannot list shards", { ...two, untold: 2, roles: ["studio"] }, "none", /^(?!.*\[good\])/],
 ]) {

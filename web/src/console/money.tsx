@@ -27,7 +27,9 @@ async function audit(api: Api) {
           : api.at(api.node(r.node), "AuditService/HashAt", { shard, shardSeq }).catch(() => undefined),
       );
       const hashes = (await Promise.all(asked)).flatMap((answer) => answer?.shardHash ?? []);
-      const unbalanced = replicas.flatMap((r) => r.sums).filter(({ sumMinor }) => sumMinor !== "0");
+      const wrongSums = replicas.flatMap((r) => r.sums).filter(({ sumMinor }) => sumMinor !== "0");
+      // Replicas that agree name one sum, not one each.
+      const unbalanced = [...new Set(wrongSums.map((s) => `${s.sumMinor} minor ${s.currency}`))];
       return { ...oldest, compared: hashes.length, equal: new Set(hashes).size === 1, unbalanced };
     }),
   );
@@ -55,9 +57,7 @@ function Conservation({ api }: { api: Api }) {
         rows={shards.map((s) => [
           s.shard,
           s.shard,
-          <State tone={s.unbalanced.length > 0 ? "act" : "good"}>
-            {s.unbalanced.map((u) => `${u.sumMinor} minor ${u.currency}`).join(", ") || "0"}
-          </State>,
+          <State tone={s.unbalanced.length > 0 ? "act" : "good"}>{s.unbalanced.join(", ") || "0"}</State>,
           <State tone={!s.equal ? "act" : s.compared > 1 ? "good" : "held"}>
             {!s.equal ? "differ" : s.compared > 1 ? `${s.compared} equal` : "only 1"}
           </State>,
