@@ -10,6 +10,12 @@ const evidence = {
 };
 const go = (page, name) => page.getByRole("link", { name, exact: true }).click();
 
+/** Waits for a table, and gives the texts of its cells. */
+async function cells(page, name) {
+  await rows(page, name).first().waitFor();
+  return rows(page, name).evaluateAll((all) => all.map((row) => [...row.cells].map((cell) => cell.textContent)));
+}
+
 test("a node's console needs a token, and shows what its roles allow", async (t) => {
   const page = await tab(t);
   await page.goto(new URL("/console", nodes[0].streamURL).href);
@@ -43,6 +49,101 @@ test("a ledger entry has its time in UTC", async (t) => {
   const entry = rows(page, "Ledger entries").filter({ hasText: transactionId });
   isUTC(await entry.getByText(/\d:\d\d/).innerText(), paidMS);
   assert.equal(await page.evaluate("new Date().getTimezoneOffset()"), -330);
+});
+
+test("Operations fills its tables from what real nodes tell", async (t) => {
+  const page = await tab(t);
+  await assert.rejects(operate("GetWallet", { wallet: "0".repeat(32) }), /unknown_wallet/);
+  await page.goto(`${origin}/console${hash}`);
+  await go(page, "Operations");
+  await sees(page, "3 of 3 nodes answer");
+  const [stages, disks, refusals, events] = await Promise.all(
+    ["Latency by stage", "Disks", "Refusals", "Events"].map((name) => cells(page, name)),
+  );
+  const names = nodes.map(({ name }) => name);
+  assert.equal(stages.filter(([, p50, p99]) => Number(p50) <= Number(p99)).length, 3, String(stages));
+  assert.deepEqual(
+    disks.filter(([, freeGiB]) => Number(freeGiB) > 0).map(([node]) => node),
+    names,
+  );
+  assert.match(refusals.join("\n"), /^not_applied,unknown_wallet,[1-9]/m);
+  assert.ok(
+    events.some(([, , node, about]) => names.includes(node) && /shard \d/.test(about)),
+    events.join("\n"),
+  );
+});
+
+/** What node i tells at its nth answer. Answers are 2 s apart, and each adds 10 steps and 100 commits. */
+function telemetry(i, n) {
+  const metric = (name, value, labels = {}) => ({
+    name: `edgereel_${name}`,
+    labels,
+    value,
+    boundsX1000000: [],
+    counts: [],
+  });
+  const histogram = (name, boundsX1000000, counts) => ({ ...metric(name, counts.at(-1)), boundsX1000000, counts });
+  const timeMs = Date.UTC(2030, 0, 2, 13, 0, 0);
+  return {
+    node: nodes[i].name,
+    timeMs: timeMs + 2000 * n,
+    metrics: [
+      metric("steps_total", 10 * n),
+      histogram("evaluate_seconds", [1000, 2000], [50, 100]),
+      histogram("fsync_seconds", [1000, 2000], [0, 0]),
+      histogram("commit_seconds", [10_000, 20_000], [0, 100 * n]),
+      metric("disk_free_bytes", (i + 1.5) * 2 ** 30),
+      ...["1", "2"].map((shard) => metric("journal_bytes", (i + 1) * 2 ** 20, { shard })),
+      metric("refusals_total", 400, { effect: "not_applied", code: "insufficient_funds" }),
+      metric("refusals_total", 0, { effect: "not_applied", code: "bad_stake" }),
+      metric("refusals_total", i, { effect: "unknown", code: "timeout" }),
+    ],
+    events: [{ timeMs: timeMs + 1000 * i, level: i === 1 ? "WARN" : "INFO", message: `event ${i}`, about: "shard 2" }],
+    spans: [],
+  };
+}
+
+test("Operations adds the nodes' figures up, and each chart has its table", async (t) => {
+  const [page, beganMS] = [await tab(t), Date.now()];
+  for (const [i, { url }] of nodes.entries()) {
+    let n = 0;
+    await page.route(`${url}/*/GetTelemetry`, (route) => route.fulfill({ json: telemetry(i, ++n) }));
+  }
+  await page.goto(`${origin}/console${hash}`);
+  await go(page, "Operations");
+  await sees(page, "Errors: 1,200 not applied, 0 to be retried, 3 unknown");
+  const [a, b, c] = nodes.map(({ name }) => name);
+  assert.deepEqual(await cells(page, "Latency by stage"), [
+    ["Game module", "1.00", "1.98"],
+    ["Disk sync", "–", "–"],
+    ["Commit by a majority", "15.00", "19.90"],
+  ]);
+  assert.deepEqual(await cells(page, "Disks"), [
+    [a, "1.5", "2.0"],
+    [b, "2.5", "4.0"],
+    [c, "3.5", "6.0"],
+  ]);
+  assert.deepEqual(await cells(page, "Refusals"), [
+    ["not_applied", "insufficient_funds", "1,200"],
+    ["unknown", "timeout", "3"],
+  ]);
+  assert.deepEqual(await cells(page, "Events"), [
+    ["2030-01-02 13:00:02", "event 2", c, "shard 2"],
+    ["2030-01-02 13:00:01", "event 1", b, "shard 2"],
+    ["2030-01-02 13:00:00", "event 0", a, "shard 2"],
+  ]);
+  assert.deepEqual(await rows(page, "Events").locator(".held").allInnerTexts(), ["event 1"]);
+
+  const charts = { "Steps a second": "15", "Commit, p99 in ms": "19.9" };
+  assert.equal(await page.locator(".chart").count(), Object.keys(charts).length);
+  for (const [title, figure] of Object.entries(charts)) {
+    await page.getByRole("img", { name: title }).locator("+ details summary").click();
+    const [[time, newest]] = await cells(page, title);
+    isUTC(time, beganMS);
+    assert.equal(newest, figure);
+    await sees(page, `${title}: ${figure}`);
+  }
+  await page.unrouteAll({ behavior: "ignoreErrors" });
 });
 
 test("50 nodes stay usable", async (t) => {

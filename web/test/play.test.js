@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import {
   audit,
@@ -58,16 +59,19 @@ async function sitBehind(page, change) {
   await button(page, "Spin").waitFor();
 }
 
+/** Fills `spoken`. A screen reader speaks what changes in a live region that was there before. */
+const listen = (page) =>
+  page.getByRole("status").evaluate((region) => {
+    self.spoken = [];
+    const note = () => region.textContent && self.spoken.push([region.textContent, region.matches(".won")]);
+    new MutationObserver(note).observe(region, { subtree: true, childList: true, characterData: true });
+  });
+
 test("each result is spoken, and only a return above the stake is a win", async (t) => {
   const page = await tab(t, { reducedMotion: "reduce" });
   let roundWinMinor;
   await sitBehind(page, (played) => ({ ...played, roundWinMinor }));
-  // A screen reader speaks what changes in a live region that was there before.
-  await page.getByRole("status").evaluate((region) => {
-    self.spoken = [];
-    const listen = () => region.textContent && self.spoken.push([region.textContent, region.matches(".won")]);
-    new MutationObserver(listen).observe(region, { subtree: true, childList: true, characterData: true });
-  });
+  await listen(page);
   for (roundWinMinor of ["0", "0", "1", "2500"]) await spin(page);
   const stake = await page.getByLabel("Stake").locator(":checked").innerText();
   assert.deepEqual(await page.evaluate("spoken"), [
@@ -75,6 +79,106 @@ test("each result is spoken, and only a return above the stake is a win", async 
     ["No win", false],
     [`0.01 EUR of ${stake} EUR came back`, false],
     ["Won 25.00 EUR", true],
+  ]);
+  await page.unrouteAll({ behavior: "ignoreErrors" });
+});
+
+/** Seats a player whose steps are answered from the reports of `edgereel studio try --json`. No node sees them. */
+async function sitAtRecord(page, game, reports) {
+  const { wallet, token } = demo.players[2];
+  const before = (await operate("GetWallet", { wallet })).wallet;
+  let first;
+  await page.addInitScript("delete self.WebTransport");
+  await page.route("**/edgereel.v1.PlayerService/Play", (route) => {
+    const { step } = route.request().postDataJSON(); // a slow step is sent twice
+    first ??= step;
+    const played = reports.slice(0, step - first + 1);
+    const report = played.at(-1);
+    const changeOf = (r) => (r.closed ? r.won_minor - r.stake_minor : 0);
+    const closedMinor = played.slice(0, -1).reduce((sum, r) => sum + changeOf(r), Number(before.balanceMinor));
+    return route.fulfill({
+      json: {
+        round: `${wallet}-${report.round}`,
+        step,
+        position: { walletSeq: Number(before.walletSeq) + played.length },
+        balanceMinor: closedMinor - report.stake_minor + report.won_minor,
+        costMinor: report.step === 1 ? report.stake_minor : 0,
+        winMinor: report.win_minor,
+        roundWinMinor: report.won_minor,
+        roundOpen: !report.closed,
+        nextActions: report.closed ? 0 : 1 << 1,
+        presentation: btoa(JSON.stringify(report.presentation)),
+      },
+    });
+  });
+  await sit(page, `${link}&wallet=${wallet}&token=${token}`, game);
+  await button(page, "Spin").waitFor();
+}
+
+/**
+ * Reads the pixels of five reels of three rows, in half rows from the top. "#" is a cell with a frame, "." one without,
+ * and "-" a line that crosses from one reel to the next. Gold says whether all of that is gold.
+ */
+const marks = (page) =>
+  page.locator("canvas").evaluate(async (canvas) => {
+    await new Promise(requestAnimationFrame);
+    const { width, height } = canvas;
+    const { data } = canvas.getContext("2d").getImageData(0, 0, width, height);
+    const size = Math.floor(Math.min(width / 5, height / 3));
+    const found = [];
+    const marked = (x, y) => {
+      const [left, top] = [(width - 5 * size) / 2 + x * size, (height - 3 * size) / 2 + y * size].map(Math.floor);
+      const red = data[4 * (top * width + left)];
+      return red > 70 && found.push(red);
+    };
+    const sign = (x, y) => {
+      if (x % 2 === 1) return marked((x + 1) / 2, (y + 1) / 2) ? "-" : " ";
+      if (y % 2 === 1) return " ";
+      return marked(x / 2 + 0.1, y / 2 + 0.3) ? "#" : ".";
+    };
+    const picture = [0, 1, 2, 3, 4].map((y) => Array.from({ length: 9 }, (_, x) => sign(x, y)).join(""));
+    return { picture: picture.join("|"), gold: found.length > 0 && found.every((red) => red > 200) };
+  });
+
+test("free spins are counted down aloud, and the lines that paid are drawn", async (t) => {
+  // edgereel studio try games/comet-spins/comet-spins.wasm --seed 3 --json: --round 18, then steps 1, 7, 10 and 11
+  // of --round 55.
+  const reports = readFileSync("test/comet-spins.jsonl", "utf8").trim().split("\n").map(JSON.parse);
+  const steps = [
+    // Line 5, three long, returns less than the stake.
+    ["0.06 EUR of 0.10 EUR came back", false, ". . # . .|   -     |. # . . .| -       |# . . . ."],
+    // Line 3, two long, and line 7, four long.
+    ["1.72 EUR so far · 10 free spins left", true, ". . . # .|     -   |. . # . .|   -     |#-# . . ."],
+    // Line 2, four long, and line 8, three long. Both have wilds.
+    ["7.12 EUR so far · 4 free spins left", true, "#-#-#-# .| -       |# . . . .|         |. . . . ."],
+    ["7.12 EUR so far · 1 free spin left", true, ". . . . .|         |. . . . .|         |. . . . ."],
+    // Line 9, two long.
+    ["Won 7.18 EUR", true, ". . . . .|         |# . . . .| -       |. # . . ."],
+  ];
+  const page = await tab(t, { reducedMotion: "reduce" });
+  await sitAtRecord(page, "Comet Spins", reports);
+  await listen(page);
+  for (const [i, [text, won, picture]] of steps.entries()) {
+    const { presentation, closed } = reports[i];
+    await spin(page);
+    assert.equal(await page.getByRole("status").innerText(), text);
+    assert.deepEqual(await marks(page), { picture, gold: won && picture.includes("#") }, text);
+    assert.equal(
+      await page.locator("canvas").getAttribute("aria-label"),
+      presentation.grid.map((reel, n) => `Reel ${n + 1}: ${reel.join(", ")}.`).join(" "),
+    );
+    assert.equal(await page.getByLabel("Stake").isEnabled(), closed, text);
+    if (i === 2) await audit(page, "slot-win");
+  }
+  assert.deepEqual(
+    await page.evaluate("spoken"),
+    steps.map(([text, won]) => [text, won]),
+  );
+  assert.deepEqual(await rows(page, "Your rounds").locator(".figure").allInnerTexts(), [
+    "0.10",
+    "7.18",
+    "0.10",
+    "0.06",
   ]);
   await page.unrouteAll({ behavior: "ignoreErrors" });
 });
