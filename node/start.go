@@ -27,6 +27,7 @@ import (
 )
 
 func (n *Node) startSecrets() (err error) {
+	n.onClose("log of unwrapped keys", logUnwraps(&n.cfg, n.log))
 	n.keys, err = trust.Open(&n.cfg, n.now, n.opts.Rand)
 	return err
 }

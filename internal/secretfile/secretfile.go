@@ -28,11 +28,15 @@ func Read(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	key, err := e.dataKey()
+	key, use, err := e.dataKey()
 	if err != nil {
 		return nil, err
 	}
-	return e.open(key)
+	secret, err := e.open(key)
+	if err == nil {
+		use.tell()
+	}
+	return secret, err
 }
 
 // readPrivate gives the bytes as they lie on the disk.

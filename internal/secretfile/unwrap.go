@@ -20,37 +20,41 @@ var unwrapped sync.Map
 func (s slot) id() string { return fmt.Sprintf("%#v %s", s.provider(), s.DataKey) }
 
 // dataKey asks all providers at once, and takes the first key that fits.
-func (e *envelope) dataKey() ([]byte, error) {
+func (e *envelope) dataKey() ([]byte, Use, error) {
 	for _, s := range e.Slots {
 		known, _ := unwrapped.Load(s.id())
 		if key, ok := known.([]byte); ok {
-			return key, nil
+			return key, Use{Path: e.path, Provider: s.provider().Name(), Remembered: true}, nil
 		}
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	keys, failures := make(chan []byte, len(e.Slots)), make(chan string, len(e.Slots))
+	type answer struct {
+		key      []byte
+		provider string
+	}
+	answers, failures := make(chan answer, len(e.Slots)), make(chan string, len(e.Slots))
 	for _, s := range e.Slots {
 		go func() {
 			if key, err := e.ask(ctx, s); err != nil {
 				failures <- fmt.Sprintf("%s %s: %v", s.provider().Name(), s.provider(), err)
 			} else {
-				keys <- key
+				answers <- answer{key, s.provider().Name()}
 			}
 		}()
 	}
 	var reasons []string
 	for range e.Slots {
 		select {
-		case key := <-keys:
-			return key, nil
+		case a := <-answers:
+			return a.key, Use{Path: e.path, Provider: a.provider}, nil
 		case reason := <-failures:
 			reasons = append(reasons, reason)
 		}
 	}
 	slices.Sort(reasons)
 	// As text: who took a missing token file for a missing key would make a new key.
-	return nil, fmt.Errorf("%w %s: %s", ErrLocked, e.path, strings.Join(reasons, "; "))
+	return nil, Use{}, fmt.Errorf("%w %s: %s", ErrLocked, e.path, strings.Join(reasons, "; "))
 }
 
 // ask has the provider of a slot unwrap the data key now, and tries that on the file.

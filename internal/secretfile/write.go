@@ -48,7 +48,7 @@ func wrappingOf(path string) (wrapping, error) {
 	if e == nil {
 		return wrapping{}, err
 	}
-	key, err := e.dataKey()
+	key, _, err := e.dataKey()
 	return wrapping{key, e.Slots}, err
 }
 
