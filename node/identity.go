@@ -14,6 +14,7 @@ import (
 	"github.com/edgereel/edgereel/internal/secretfile"
 	"github.com/edgereel/edgereel/internal/trust"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/telemetry"
 )
 
@@ -44,6 +45,18 @@ func (i *identity) apply() {
 				i.endpoints.public.SetCredentials(creds)
 			}
 		}
+		i.showEnds()
+	}
+}
+
+// showEnds sets the gauges of what nobody renews but a person.
+func (i *identity) showEnds() {
+	if end, known := i.keys.View().AuthorityEnd(); known {
+		i.metrics.AuthorityExpires(end)
+	}
+	ends := i.keys.TokenEnds()
+	for _, role := range gateway.AllRoles() {
+		i.metrics.TokenExpires(role, ends[role])
 	}
 }
 
@@ -55,6 +68,7 @@ func (i *identity) loadForBrowsers() error {
 			return fmt.Errorf("load browser.cert %s and browser.key %s: %w", b.Cert, b.Key, err)
 		}
 		i.forBrowsers.Store(&pair)
+		i.metrics.BrowserCertificate(pair.Leaf.NotBefore, pair.Leaf.NotAfter)
 	}
 	return nil
 }
@@ -121,6 +135,7 @@ func (i *identity) watch(ctx context.Context, used identityFiles) {
 			return
 		case <-tick.C:
 		}
+		i.showEnds() // a token that has ended is forgotten by time alone
 		files := i.read()
 		if files == used || files == (identityFiles{}) {
 			continue

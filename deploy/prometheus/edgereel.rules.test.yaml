@@ -34,6 +34,10 @@ tests:
       - {series: 'edgereel_clock_seconds{job="edgereel", instance="b", cluster="prod", node="b"}', values: '0.01+30x240'}
       - {series: 'edgereel_clock_seconds{job="edgereel", instance="c", cluster="prod", node="c"}', values: '0.2+30x240'}
       - {series: 'edgereel_certificate_expiry_seconds{job="edgereel", instance="a", cluster="prod", node="a"}', values: '7776000x240'}
+      - {series: 'edgereel_authority_expiry_seconds{job="edgereel", instance="a", cluster="prod", node="a"}', values: '315360000x240'}
+      - {series: 'edgereel_browser_certificate_expiry_seconds{job="edgereel", instance="a", cluster="prod", node="a"}', values: '7776000x240'}
+      - {series: 'edgereel_browser_certificate_life_seconds{job="edgereel", instance="a", cluster="prod", node="a"}', values: '7776000x240'}
+      - {series: 'edgereel_token_expiry_seconds{job="edgereel", instance="a", cluster="prod", node="a", role="admin"}', values: '7776000x240'}
       # 400 GB, of which the ledger takes 20 GB a day.
       - {series: 'edgereel_disk_free_bytes{job="edgereel", instance="a", cluster="prod", node="a"}', values: '400000000000-7000000x240'}
       - {series: 'edgereel_fsync_seconds_bucket{job="edgereel", instance="a", cluster="prod", node="a", le="0.0128"}', values: '0+995x240'}
@@ -217,6 +221,77 @@ tests:
           - {labels: 'ALERTS{alertname="EdgereelCertificateEnds", alertstate="firing", node="b", severity="ticket"}', value: 1}
           - {labels: 'ALERTS{alertname="EdgereelCertificateEnds", alertstate="firing", node="c", severity="ticket"}', value: 1}
           - {labels: 'ALERTS{alertname="EdgereelCertificateEndsNow", alertstate="firing", node="c", severity="page"}', value: 1}
+
+  - name: certificates for browsers, of ninety days and of six, are renewed in time, late and not at all
+    interval: 1m
+    input_series:
+      - {series: 'edgereel_browser_certificate_expiry_seconds{node="long"}', values: '2592000x30'}
+      - {series: 'edgereel_browser_certificate_life_seconds{node="long"}', values: '7776000x30'}
+      - {series: 'edgereel_browser_certificate_expiry_seconds{node="late"}', values: '1728000x30'}
+      - {series: 'edgereel_browser_certificate_life_seconds{node="late"}', values: '7776000x30'}
+      - {series: 'edgereel_browser_certificate_expiry_seconds{node="last"}', values: '86400x30'}
+      - {series: 'edgereel_browser_certificate_life_seconds{node="last"}', values: '7776000x30'}
+      - {series: 'edgereel_browser_certificate_expiry_seconds{node="short"}', values: '155520x30'}
+      - {series: 'edgereel_browser_certificate_life_seconds{node="short"}', values: '518400x30'}
+      - {series: 'edgereel_browser_certificate_expiry_seconds{node="short-late"}', values: '86400x30'}
+      - {series: 'edgereel_browser_certificate_life_seconds{node="short-late"}', values: '518400x30'}
+      - {series: 'edgereel_browser_certificate_expiry_seconds{node="short-last"}', values: '43200x30'}
+      - {series: 'edgereel_browser_certificate_life_seconds{node="short-last"}', values: '518400x30'}
+    promql_expr_test:
+      - {eval_time: 5m, expr: 'ALERTS{alertname=~"EdgereelBrowserCertificate.*", alertstate="firing"}'}
+      - eval_time: 15m
+        expr: 'ALERTS{alertname=~"EdgereelBrowserCertificate.*", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelBrowserCertificateEnds", alertstate="firing", node="late", severity="ticket"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelBrowserCertificateEnds", alertstate="firing", node="last", severity="ticket"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelBrowserCertificateEnds", alertstate="firing", node="short-late", severity="ticket"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelBrowserCertificateEnds", alertstate="firing", node="short-last", severity="ticket"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelBrowserCertificateEndsNow", alertstate="firing", node="last", severity="page"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelBrowserCertificateEndsNow", alertstate="firing", node="short-last", severity="page"}', value: 1}
+
+  - name: authorities end in a hundred days, in eighty and in six, and one node has the next one already
+    interval: 1m
+    input_series:
+      - {series: 'edgereel_authority_expiry_seconds{cluster="well", node="a"}', values: '8640000x30'}
+      - {series: 'edgereel_authority_expiry_seconds{cluster="late", node="a"}', values: '6912000x30'}
+      - {series: 'edgereel_authority_expiry_seconds{cluster="late", node="b"}', values: '6912000x30'}
+      - {series: 'edgereel_authority_expiry_seconds{cluster="last", node="a"}', values: '518400x30'}
+      - {series: 'edgereel_authority_expiry_seconds{cluster="last", node="b"}', values: '315360000x30'}
+    promql_expr_test:
+      - {eval_time: 5m, expr: 'ALERTS{alertname=~"EdgereelAuthority.*", alertstate="firing"}'}
+      - eval_time: 15m
+        expr: 'ALERTS{alertname=~"EdgereelAuthority.*", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelAuthorityEnds", alertstate="firing", cluster="late", severity="ticket"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelAuthorityEnds", alertstate="firing", cluster="last", severity="ticket"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelAuthorityEndsNow", alertstate="firing", cluster="last", severity="page"}', value: 1}
+
+  - name: tokens end, one is replaced while a node is cut off, one is revoked, and one has ended
+    interval: 1m
+    input_series:
+      - {series: 'edgereel_token_expiry_seconds{cluster="prod", node="a", role="studio"}', values: '1296000x30'}
+      - {series: 'edgereel_token_expiry_seconds{cluster="prod", node="a", role="operator"}', values: '1123200x30'}
+      - {series: 'edgereel_token_expiry_seconds{cluster="prod", node="a", role="auditor"}', values: '86400x19 stale'}
+      - {series: 'edgereel_token_expiry_seconds{cluster="prod", node="a", role="admin"}', values: '86400x19 7776000x10'}
+      - {series: 'edgereel_token_expiry_seconds{cluster="prod", node="b", role="admin"}', values: '86400x30'}
+      - {series: 'edgereel_token_expiry_seconds{cluster="over", node="a", role="operator"}', values: '1x30'}
+    promql_expr_test:
+      - {eval_time: 5m, expr: 'ALERTS{alertname=~"EdgereelToken.*", alertstate="firing"}'}
+      - eval_time: 15m
+        expr: 'ALERTS{alertname=~"EdgereelToken.*", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelTokenEnds", alertstate="firing", cluster="prod", role="operator", severity="ticket"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelTokenEnds", alertstate="firing", cluster="over", role="operator", severity="ticket"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelTokenEndsNow", alertstate="firing", cluster="over", role="operator", severity="page"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelTokenEnds", alertstate="firing", cluster="prod", role="auditor", severity="ticket"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelTokenEnds", alertstate="firing", cluster="prod", role="admin", severity="ticket"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelTokenEndsNow", alertstate="firing", cluster="prod", role="admin", severity="page"}', value: 1}
+      - eval_time: 25m
+        expr: 'ALERTS{alertname=~"EdgereelToken.*", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelTokenEnds", alertstate="firing", cluster="prod", role="operator", severity="ticket"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelTokenEnds", alertstate="firing", cluster="over", role="operator", severity="ticket"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelTokenEndsNow", alertstate="firing", cluster="over", role="operator", severity="page"}', value: 1}
 
   - name: a key provider fails once, one of two is down, and the only one is down
     interval: 1m

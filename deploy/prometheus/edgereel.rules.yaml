@@ -143,7 +143,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The certificate of {{ $labels.node }} ends in {{ $value | humanizeDuration }}."
-          action: "The node's log says why it is not renewed. Without `keys.authority`, `edgereel cluster certificate` issues the next one. Look at the ends of your tokens, too."
+          action: "The node's log says why it is not renewed. Without `keys.authority`, `edgereel cluster certificate` issues the next one."
 
       - alert: EdgereelCertificateEndsNow
         expr: edgereel_certificate_expiry_seconds - time() < 2 * 86400
@@ -153,8 +153,59 @@ groups:
           summary: "The certificate of {{ $labels.node }} ends in {{ $value | humanizeDuration }}. Then no other node talks to it."
           action: "Stop the node and let it join again: `edgereel cluster invite --help`. Without `keys.authority`: `edgereel cluster certificate --help`."
 
+      - alert: EdgereelBrowserCertificateEnds
+        # Some are issued for a few days only, and are renewed with a third of them left.
+        expr: edgereel_browser_certificate_expiry_seconds - time() < clamp_max(edgereel_browser_certificate_life_seconds / 4, 21 * 86400)
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The certificate that {{ $labels.node }} shows to browsers ends in {{ $value | humanizeDuration }}."
+          action: "Have its issuer renew `browser.cert` and `browser.key`. The node takes them, or logs why not."
+
+      - alert: EdgereelBrowserCertificateEndsNow
+        expr: edgereel_browser_certificate_expiry_seconds - time() < clamp_max(edgereel_browser_certificate_life_seconds / 10, 2 * 86400)
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "The certificate that {{ $labels.node }} shows to browsers ends in {{ $value | humanizeDuration }}. Then no browser plays there."
+          action: "Renew `browser.cert` and `browser.key` now."
+
   - name: edgereel-keys
     rules:
+      - alert: EdgereelAuthorityEnds
+        # Early, since every client needs the next one's certificate.
+        expr: min by (cluster) (edgereel_authority_expiry_seconds) - time() < 90 * 86400
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The authority of {{ $labels.cluster }} ends in {{ $value | humanizeDuration }}."
+          action: "`edgereel cluster rotate authority`, then give all clients the new file. Without `keys.authority`: `edgereel cluster certificate --help`."
+
+      - alert: EdgereelAuthorityEndsNow
+        expr: min by (cluster) (edgereel_authority_expiry_seconds) - time() < 7 * 86400
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "The authority of {{ $labels.cluster }} ends in {{ $value | humanizeDuration }}. Then no node talks to another."
+          action: "`edgereel cluster rotate authority` now: it needs nodes that still trust each other."
+
+      - alert: EdgereelTokenEnds
+        # All nodes go by one record. One that is behind has not heard of the successor.
+        expr: max by (cluster, role) (edgereel_token_expiry_seconds) - time() < 14 * 86400
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "A holder's last {{ $labels.role }} token for {{ $labels.cluster }} ends in {{ $value | humanizeDuration }}."
+          action: "`edgereel cluster trust --json` says whose; if none fits, it is that of `cluster.json`. Hand out a new one with the same roles (`edgereel cluster token --help`), or `edgereel cluster revoke holder NAME`."
+
+      - alert: EdgereelTokenEndsNow
+        expr: max by (cluster, role) (edgereel_token_expiry_seconds{role=~"admin|operator"}) - time() < 2 * 86400
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "A holder's last {{ $labels.role }} token for {{ $labels.cluster }} ends in {{ $value | humanizeDuration }}. Then an administrator is locked out, or an operator's players are."
+          action: "Replace it now. If you are locked out, make a token with `--config`, and with that one a logged one: alerts see no other."
+
       - alert: EdgereelKeyProviderDown
         expr: edgereel_key_provider_up == 0
         for: 2m

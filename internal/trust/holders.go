@@ -2,7 +2,6 @@ package trust
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -89,7 +88,7 @@ func (s *Service) IssueToken(ctx context.Context, req *edgereelv1.IssueTokenRequ
 		return nil, api.Refuse("invalid", "there is no operator %q: correct the id, or add it to \"operators\" of every node", holder)
 	}
 	end, e := s.Store.now().Add(life), eventOf(ctx, req)
-	e.Action, e.About = "token issued", fmt.Sprintf("%s as %s until %s", holder, strings.Join(roles, ","), end.UTC().Format(time.RFC3339))
+	e.Action, e.About = actionIssued, issuedToken{holder: holder, roles: roles, end: end}.about()
 	res := &edgereelv1.IssueTokenResponse{ExpiresAtMs: end.UnixMilli()}
 	err := s.changeAsked(ctx, e, func(v *View, next *Record) (err error) {
 		res.Number = next.Seq

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 )
 
 // Bounds of the record, which is sent whole.
@@ -101,7 +102,10 @@ type event struct {
 	About  string `json:"about"`
 }
 
-const actionRenewed = "certificate renewed"
+const (
+	actionRenewed = "certificate renewed"
+	actionIssued  = "token issued"
+)
 
 // decodeRecord reads a record for a cluster. A recovered cluster has another name, another
 // authority and other tokens: it inherits only the keys and the log.
@@ -139,7 +143,7 @@ func (r *Record) find(kind, state string) *key {
 }
 
 // note adds to the log and encodes the record. A full log forgets its oldest renewal, or
-// else its oldest event; the nodes' own logs keep all.
+// else its oldest event that no alert needs; the nodes' own logs keep all.
 func (r *Record) note(e event) ([]byte, error) {
 	r.Log = append(r.Log, e)
 	for {
@@ -147,7 +151,11 @@ func (r *Record) note(e event) ([]byte, error) {
 		if err != nil || len(r.Log) == 1 || len(r.Log) <= maxEvents && len(text) <= maxRecordBytes {
 			return text, err
 		}
-		i := max(slices.IndexFunc(r.Log[:len(r.Log)/2], func(e event) bool { return e.Action == actionRenewed }), 0)
+		older, now := r.Log[:len(r.Log)/2], time.UnixMilli(e.AtMS)
+		i := slices.IndexFunc(older, func(e event) bool { return e.Action == actionRenewed })
+		if i < 0 {
+			i = max(slices.IndexFunc(older, func(e event) bool { return !e.tellsEnd(now) }), 0)
+		}
 		r.Log = slices.Delete(r.Log, i, i+1)
 	}
 }

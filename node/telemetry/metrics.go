@@ -35,6 +35,8 @@ type Metrics struct {
 	canaryRollbacks          *prometheus.CounterVec
 	keyProviders             *prometheus.GaugeVec
 	liveAlarms               *prometheus.CounterVec
+	authorityEnd, tokenEnds  *prometheus.GaugeVec
+	browserEnd, browserLife  *prometheus.GaugeVec
 }
 
 func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
@@ -61,6 +63,12 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 
 		keyProviders: gauge("key_provider_up", "1 where the provider unwrapped this node's keys when it was last asked, which is each minute; absent for plain keys.", "provider"),
 
+		authorityEnd: gauge("authority_expiry_seconds", "When the authority expires that signed this node's certificate, seconds since 1970."),
+		browserEnd:   gauge("browser_certificate_expiry_seconds", "When the certificate for browsers expires, seconds since 1970; absent without one."),
+		browserLife:  gauge("browser_certificate_life_seconds", "How long that certificate is good for, from its start to its end."),
+		tokenEnds: gauge("token_expiry_seconds", "When the first holder's last token of the role expires, seconds since 1970. "+
+			"It counts the token of `cluster init` and logged ones of 30 days or more, until they are revoked or a week over.", "role"),
+
 		journal: gauge("journal_bytes", "Size of a shard's journal on this node; it only grows.", "shard"),
 
 		canaryRounds:    gauge("canary_rounds", "Rounds of a game's canary when this node last judged it.", "game", "mode"),
@@ -79,7 +87,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 	build := gauge("build_info", "Constant 1, labelled with who this is.", "build", "cluster", "node", "region")
 	all := append(runtimeCollectors(), m.rounds, m.steps, m.incidents, m.stakes, m.wins, m.refusals, m.leaderChanges,
 		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, damaged, segments, free, m.journal, trust, clock, build,
-		m.canaryRounds, m.canaryReturn, m.canaryRollbacks, m.liveAlarms, m.keyProviders)
+		m.canaryRounds, m.canaryReturn, m.canaryRollbacks, m.liveAlarms, m.keyProviders, m.authorityEnd, m.browserEnd, m.browserLife, m.tokenEnds)
 	for _, collector := range all {
 		if err := registry.Register(collector); err != nil {
 			return nil, fmt.Errorf("register metric: %w", err)
@@ -213,6 +221,26 @@ func (m *Metrics) Members(states map[string]int) {
 
 // CertificateExpires sets when this node's certificate ends.
 func (m *Metrics) CertificateExpires(at time.Time) { m.trust.Set(float64(at.Unix())) }
+
+// AuthorityExpires sets when the authority of this node's certificate ends.
+func (m *Metrics) AuthorityExpires(at time.Time) {
+	m.authorityEnd.WithLabelValues().Set(float64(at.Unix()))
+}
+
+// BrowserCertificate sets from when to when the certificate for browsers is good.
+func (m *Metrics) BrowserCertificate(from, to time.Time) {
+	m.browserEnd.WithLabelValues().Set(float64(to.Unix()))
+	m.browserLife.WithLabelValues().Set(float64(to.Unix() - from.Unix()))
+}
+
+// TokenExpires sets when the first holder loses a role. The zero time says that nobody will.
+func (m *Metrics) TokenExpires(role string, at time.Time) {
+	if at.IsZero() {
+		m.tokenEnds.DeleteLabelValues(role)
+		return
+	}
+	m.tokenEnds.WithLabelValues(role).Set(float64(at.Unix()))
+}
 
 // KeyProvider sets whether a provider unwraps this node's keys.
 func (m *Metrics) KeyProvider(name string, up bool) {

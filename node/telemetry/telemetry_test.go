@@ -157,6 +157,9 @@ func TestMetrics_AreServed(t *testing.T) {
 	m.Queue(1, 5)
 	m.Members(map[string]int{"alive": 2, "dead": 1})
 	m.CertificateExpires(time.Unix(1_900_000_000, 0))
+	m.TokenExpires("admin", time.Unix(1_800_000_000, 0))
+	m.TokenExpires("studio", time.Unix(1_800_000_000, 0))
+	m.TokenExpires("studio", time.Time{})
 	sink, err := tel.GoMetricsSink()
 	if err != nil {
 		t.Fatal(err)
@@ -187,6 +190,7 @@ func TestMetrics_AreServed(t *testing.T) {
 		`edgereel_members{state="alive"} 2`,
 		`edgereel_members{state="suspect"} 0`,
 		`edgereel_certificate_expiry_seconds 1.9e+09`,
+		`edgereel_token_expiry_seconds{role="admin"} 1.8e+09`,
 		`edgereel_build_info{build="v0",cluster="dev",node="eu-west-1",region="eu-west"} 1`,
 		"raft_apply 2",
 		"go_goroutines",
@@ -194,6 +198,9 @@ func TestMetrics_AreServed(t *testing.T) {
 		if !strings.Contains(body, want) {
 			t.Errorf("/metrics lacks %s", want)
 		}
+	}
+	if strings.Contains(body, `role="studio"`) {
+		t.Error("/metrics has the end of a token that is gone")
 	}
 	// Two nodes in one process must not share a registry.
 	other := newTelemetry(t, telemetry.Config{})

@@ -1,0 +1,166 @@
+package trust
+
+import (
+	"crypto/rand"
+	"crypto/x509"
+	"encoding/pem"
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/transport"
+)
+
+// issue logs a token as IssueToken does, which needs a gateway. It gives the token's number.
+func (c *trio) issue(holder string, life time.Duration, roles ...string) (number uint64) {
+	c.t.Helper()
+	s := c.nodes["a"]
+	e := event{Action: actionIssued, About: issuedToken{holder: holder, roles: roles, end: s.Store.now().Add(life)}.about()}
+	c.must(s.change(c.t.Context(), e, func(_ *View, next *Record) error {
+		number = next.Seq
+		return nil
+	}))
+	c.work()
+	return number
+}
+
+func (c *trio) edit(change func(next *Record)) {
+	c.t.Helper()
+	c.must(c.nodes["a"].change(c.t.Context(), event{}, func(_ *View, next *Record) error {
+		change(next)
+		return nil
+	}))
+	c.work()
+}
+
+func (c *trio) endKey(id string) {
+	c.t.Helper()
+	c.edit(func(next *Record) {
+		next.Keys[slices.IndexFunc(next.Keys, func(k key) bool { return k.ID == id })].State = ended
+	})
+}
+
+// daysLeft is what a node that issued nothing shows after a restart.
+func (c *trio) daysLeft(when string, want map[string]int) {
+	c.t.Helper()
+	c.start("b")
+	store, got := c.nodes["b"].Store, map[string]int{}
+	for role, end := range store.TokenEnds() {
+		got[role] = int(end.Sub(store.now()).Round(day) / day)
+	}
+	if !maps.Equal(got, want) {
+		c.t.Errorf("%s: days left are %v, want %v", when, got, want)
+	}
+}
+
+func allRoles(days int) map[string]int {
+	return map[string]int{"operator": days, "auditor": days, "admin": days, "studio": days}
+}
+
+func TestTokenEnds_TheFirstTokenUntilItIsReplaced(t *testing.T) {
+	c := newTrio(t)
+	c.daysLeft("at the start", allRoles(90))
+	c.passed = 40 * day
+	c.rotate(kindAuthority)
+	c.daysLeft("with another authority", allRoles(50))
+	c.issue("ann", 90*day, "admin")
+	c.daysLeft("with a token of another holder", allRoles(50))
+	c.issue("acme", 90*day, "operator")
+	c.daysLeft("with a successor in one role", map[string]int{"operator": 90, "auditor": 50, "admin": 50, "studio": 50})
+	c.issue("acme", 80*day, gateway.AllRoles()...)
+	c.daysLeft("with a successor in all", map[string]int{"operator": 90, "auditor": 80, "admin": 80, "studio": 80})
+}
+
+func TestTokenEnds_ShortRevokedAndEndedOnes(t *testing.T) {
+	const ann = "ann as admin until noon"
+	c := newTrio(t)
+	c.edit(func(next *Record) { next.Holders["acme"] = next.Seq })
+	c.daysLeft("without the first token", nil)
+	c.issue("bob", 8*time.Hour, "admin")
+	c.issue("bob", 29*day, "admin")
+	c.daysLeft("with short tokens", nil)
+	c.issue(ann, 40*day, "auditor", "studio")
+	kept := c.issue(ann, 30*day, "auditor")
+	c.daysLeft("with lasting tokens", map[string]int{"auditor": 40, "studio": 40})
+	c.edit(func(next *Record) { next.Holders[ann] = kept })
+	c.daysLeft("with the longer one revoked", map[string]int{"auditor": 30})
+	c.passed = 36 * day
+	c.daysLeft("after its end", map[string]int{"auditor": -6})
+	c.passed = 38 * day
+	c.daysLeft("over a week after its end", nil)
+}
+
+func TestTokenEnds_GoWithTheirKey(t *testing.T) {
+	c := newTrio(t)
+	founding := c.view("a").Issuer.KeyID
+	c.issue("ann", 40*day, "admin")
+	second := c.rotate(kindTokens)
+	c.issue("bob", 50*day, "admin")
+	c.rotate(kindTokens)
+	c.issue("cy", 60*day, "admin")
+	c.daysLeft("while former keys verify", map[string]int{"operator": 90, "auditor": 90, "admin": 40, "studio": 90})
+	c.endKey(founding)
+	c.daysLeft("without the first key", map[string]int{"admin": 50})
+	c.endKey(second)
+	c.daysLeft("without the second", map[string]int{"admin": 60})
+}
+
+func TestTokenEnds_OutlastAFullLog(t *testing.T) {
+	now := time.Now()
+	issued := func(holder string, at time.Time, life time.Duration) event {
+		return event{AtMS: at.UnixMilli(), Action: actionIssued, About: issuedToken{holder: holder, roles: []string{"admin"}, end: at.Add(life)}.about()}
+	}
+	routine := issued("bob", now, time.Hour)
+	r := &Record{Log: []event{issued("gone", now.Add(-100*day), 90*day), {Action: "key active", About: "tokens k2"}, issued("ann", now, 90*day)}}
+	r.Log = append(r.Log, slices.Repeat([]event{routine}, maxEvents-len(r.Log))...)
+	for range 5 {
+		if _, err := r.note(routine); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := r.lastingTokens(); len(r.Log) != maxEvents || len(got) != 1 || got[0].holder != "ann" || got[0].keyID != "k2" {
+		t.Errorf("%d events tell of %+v, want ann's token of key k2", len(r.Log), got)
+	}
+}
+
+func TestTokenEnds_TheFirstReleaseMadeNoToken(t *testing.T) {
+	c := newTrio(t)
+	v := *c.view("a")
+	first := v.firstAuthority()
+	first.MaxPathLen, first.MaxPathLenZero = 0, true
+	signer, err := transport.NewKeyPEM()
+	c.must(err)
+	block, _ := pem.Decode(signer)
+	private, err := x509.ParsePKCS8PrivateKey(block.Bytes)
+	c.must(err)
+	der, err := x509.CreateCertificate(rand.Reader, first, &x509.Certificate{}, first.PublicKey, private)
+	c.must(err)
+	v.authorities = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
+	if got := v.firstToken("acme"); got != nil {
+		t.Errorf("a token is made up: %+v", got)
+	}
+}
+
+func TestAuthorityEnd_FollowsTheNodesCertificate(t *testing.T) {
+	c := newTrio(t)
+	first, known := c.view("b").AuthorityEnd()
+	if left := time.Until(first).Round(day); !known || left != 3650*day {
+		t.Fatalf("the first authority has %v left (%v)", left, known)
+	}
+	c.passed = 10 * day
+	res := c.steps(kindAuthority, func() {
+		c.work()
+		v, want := c.view("b"), time.Duration(0)
+		if v.from.renewed != nil {
+			want = c.passed
+		}
+		if end, _ := v.AuthorityEnd(); end.Sub(first).Round(day) != want {
+			t.Errorf("the authority ends %v after the first, want %v", end.Sub(first), want)
+		}
+	})
+	if !res.GetDone() || c.view("b").from.renewed == nil {
+		t.Errorf("the rotation has not reached the node: %v", res)
+	}
+}
