@@ -5,13 +5,11 @@ package e2e
 import (
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
-	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
@@ -75,6 +73,7 @@ func firstYear(t *testing.T, window time.Duration) {
 	} {
 		p.measure(change.name, window, change.do)
 	}
+	p.logWorst(window)
 	h.scaleEdges(window)
 	signalPID(t, p.pid(), syscall.SIGINT)
 	// Nodes that joined replay the sessions of the new seed key too.
@@ -120,6 +119,7 @@ func (h *hosts) scaleEdges(window time.Duration) {
 			h.end(edge)
 		}
 	})
+	p.logWorst(window)
 	signalPID(h.t, p.pid(), syscall.SIGINT)
 	report := p.finish(1)
 	h.ok(h.run("cluster", "login"))
@@ -148,31 +148,6 @@ func (h *hosts) playAt(nodes []string) *playing {
 	p := h.playIn(path, 100_000_000, 3, "--pause", "20ms")
 	p.awaitSteps(3, 10, time.Time{})
 	return p
-}
-
-// measure makes a change, sees three players go on, and logs how long their steps took
-// in a window that begins with the change.
-func (p *playing) measure(name string, window time.Duration, change func()) {
-	p.t.Helper()
-	began := time.Now()
-	change()
-	took := time.Since(began)
-	time.Sleep(window - took) // the window is what is measured
-	p.awaitSteps(3, 20, time.Now())
-	p99, longest := p.latencies(began)
-	p.t.Logf("%-16s took %5.1f s, p99 %s, longest %s", name, took.Seconds(), p99, longest)
-}
-
-// latencies are those of the steps that were begun after since.
-func (p *playing) latencies(since time.Time) (p99, longest time.Duration) {
-	var all []time.Duration
-	for _, r := range p.look() {
-		if r.Kind == history.KindPlay && r.CallNS > since.UnixNano() {
-			all = append(all, time.Duration(r.ReturnNS-r.CallNS).Round(100*time.Microsecond))
-		}
-	}
-	slices.Sort(all)
-	return all[len(all)*99/100], all[len(all)-1]
 }
 
 // playBeside has another operator's players open sessions and leave them open.

@@ -17,7 +17,7 @@ import (
 // again. Only activate closes the way back.
 func TestUpgrade(t *testing.T) {
 	t.Parallel()
-	rollAndBack(t, "2s")
+	rollAndBack(t, "2s", 0)
 }
 
 // TestLong_Upgrade is paced, for the figures.
@@ -25,12 +25,12 @@ func TestLong_Upgrade(t *testing.T) {
 	if os.Getenv("EDGEREEL_LONG") == "" {
 		t.Skip("set EDGEREEL_LONG=1")
 	}
-	rollAndBack(t, "15s")
+	rollAndBack(t, "15s", time.Minute)
 }
 
 const firstVersion = "0.1.0"
 
-func rollAndBack(t *testing.T, pause string) {
+func rollAndBack(t *testing.T, pause string, window time.Duration) {
 	t.Helper()
 	builds := map[string]string{firstVersion: released.Program(t), programRelease: program(t)}
 	// Each build has to read the other's snapshots too.
@@ -39,11 +39,10 @@ func rollAndBack(t *testing.T, pause string) {
 	h := &hosts{cluster: c}
 	p := c.play(100_000_000, 3, "--pause", "20ms")
 	figures := func(name string, do func()) {
-		began := time.Now()
-		do()
-		p.awaitSteps(3, 150, time.Now()) // longer than a shard waits before it activates
-		p99, longest := p.latencies(began)
-		t.Logf("%-12s took %5.1f s, p99 %s, longest %s", name, time.Since(began).Seconds(), p99, longest)
+		p.measure(name, window, func() {
+			do()
+			p.awaitSteps(3, 130, time.Now()) // longer than a shard waits before it activates
+		})
 	}
 	figures("quiet", func() {
 		h.refused(c.run("cluster", "upgrade", "--to", programRelease, "--restart", "exit 3"), "exit status 3")
@@ -57,6 +56,7 @@ func rollAndBack(t *testing.T, pause string) {
 		t.Errorf("the doctor does not name the hold:\n%s", r.stdout)
 	}
 	figures("activate", func() { h.ok(c.run("cluster", "activate")) })
+	p.logWorst(window)
 	h.rotate("seeds")
 	signalPID(t, p.pid(), syscall.SIGINT)
 	c.verify(p, p.finish(1))

@@ -99,7 +99,7 @@ type trustEventReport struct {
 // Help is shown by --help.
 func (*clusterTrust) Help() string {
 	return `Shows when each node's certificate ends, the keys, open invitations, and who issued or
-changed what. The cluster keeps the last 1000 events; each also stands in the nodes' logs.
+changed what. The cluster keeps 1000 recent events; each also stands in the nodes' logs.
 
 Examples:
   edgereel cluster trust
