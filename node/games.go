@@ -10,6 +10,7 @@ import (
 
 	"github.com/edgereel/edgereel/consensus/plain"
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
@@ -101,7 +102,7 @@ func (n *Node) openRegistryCopy(machine *registry.Machine, st copyState) error {
 	n.registryLog, err = plain.Open(plain.Config{
 		Name: "registry", Node: n.cfg.Node, Voters: n.cfg.Registry.Voters, Timers: timers,
 		Logs: logs, Stable: logs, Snapshots: snapshots, Transport: stream, Machine: machine, Join: n.cfg.Registry.Join || st.Joins,
-		Guard: n.guard(registryGroup, kept), Healthy: n.peers.up,
+		Guard: n.peers.guard(n.life, n.store, registryGroup, kept, n.log), Healthy: n.peers.up,
 		Logger: log, RaftLogger: telemetry.HCLog(log, "raft"), OnFatal: n.fatal,
 	})
 	if err != nil {
@@ -159,7 +160,7 @@ func (n *Node) startGames() error {
 	}
 	n.releases, err = releases.New(n.ctx, releases.Config{
 		Node: n.cfg.Node, Host: n.host, Blobs: n.blobs, Registry: n.registry, Fetch: n.bulk, Peers: n.roster.alivePeers,
-		Builtin: builtin, MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Stakes: n.stakeLimits(), Now: n.now, Metrics: n.tel.Metrics, Logger: n.log,
+		Builtin: builtin, MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Stakes: stakeLimits(n.cfg.Limits), Now: n.now, Metrics: n.tel.Metrics, Logger: n.log,
 	})
 	if err != nil {
 		return fmt.Errorf("load the games of the program: %w", err)
@@ -181,19 +182,27 @@ func (n *Node) startReleases() {
 	n.onClose("releases of the shards", n.releases.Close)
 }
 
-// listGames joins what the releases say with whether the shards take rounds.
-func (n *Node) listGames() []gateway.Game {
+// gameList joins what the releases say with whether the shards take rounds.
+type gameList struct {
+	cfg      *config.Config
+	replicas map[uint32]*replica
+	registry *registry.Service
+	releases *releases.Service
+	modules  modulesOf
+}
+
+func (l gameList) games() []gateway.Game {
 	enabled := map[string]bool{}
 	// A node without a replica cannot tell; the shard decides at every round.
-	unknown := len(n.replicas) == 0
-	for _, s := range n.cfg.Votes() {
-		n.replicas[s.ID].group.View(func(sh *wallet.Shard) {
+	unknown := len(l.replicas) == 0
+	for _, s := range l.cfg.Votes() {
+		l.replicas[s.ID].group.View(func(sh *wallet.Shard) {
 			for _, g := range sh.Games() {
 				enabled[g.Game] = enabled[g.Game] || g.Enabled
 			}
 		})
 	}
-	state := n.registry.State()
+	state := l.registry.State()
 	var list []gateway.Game
 	known := map[string]bool{}
 	for _, want := range state.AllDesired() {
@@ -206,7 +215,7 @@ func (n *Node) listGames() []gateway.Game {
 		}
 		known[want.Game] = true
 		g := gateway.Game{ID: want.Game, Version: b.Version, Digest: b.Digest.String(), Enabled: enabled[want.Game] || unknown && want.Enabled}
-		if loaded := n.releases.Game(b.Digest); loaded != nil {
+		if loaded := l.releases.Game(b.Digest); loaded != nil {
 			g.Manifest = loaded.Manifest()
 		}
 		for _, mode := range b.Modes {
@@ -214,7 +223,7 @@ func (n *Node) listGames() []gateway.Game {
 		}
 		list = append(list, g)
 	}
-	for _, m := range n.modules {
+	for _, m := range l.modules {
 		man := m.Manifest()
 		if known[man.ID] {
 			continue
@@ -229,9 +238,9 @@ func (n *Node) listGames() []gateway.Game {
 }
 
 // stakeLimits gives the greatest stakes by currency and brand as the ledger has them.
-func (n *Node) stakeLimits() []wallet.StakeLimit {
+func stakeLimits(configured config.Limits) []wallet.StakeLimit {
 	var limits []wallet.StakeLimit
-	for _, s := range n.cfg.Limits.StakeLimits() {
+	for _, s := range configured.StakeLimits() {
 		limits = append(limits, wallet.StakeLimit{Operator: s.Operator, Currency: s.Currency, MaxStakeMinor: s.MaxStakeMinor})
 	}
 	return limits

@@ -6,11 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/consensus/plain"
+	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -21,35 +24,31 @@ const methodMarks = "marks"
 // folderMark is the mark that names the incarnation of the data folder.
 const folderMark = "folder"
 
-// knowLife finds out which run of which data folder this node is. A folder gets
+// readLife finds out which run of which data folder this node is. A folder gets
 // its name at its first start; one of an older build gets it now, which is in
 // time because nobody remembers anything of it yet.
-func (n *Node) knowLife() error {
+func readLife(store *storage.Store, random io.Reader) (consensus.Life, error) {
 	draw := make([]byte, 16)
-	if _, err := io.ReadFull(n.opts.Rand, draw); err != nil {
-		return fmt.Errorf("draw the name of this run: %w", err)
+	if _, err := io.ReadFull(random, draw); err != nil {
+		return consensus.Life{}, fmt.Errorf("draw the name of this run: %w", err)
 	}
-	n.life = consensus.Life{Boot: n.store.Boot(), Run: hex.EncodeToString(draw[:8])}
-	folder, named := n.store.Mark(folderMark)
+	folder, named := store.Mark(folderMark)
 	if !named {
 		folder = []byte(hex.EncodeToString(draw[8:]))
-		if err := n.store.SetMark(folderMark, folder); err != nil {
-			return fmt.Errorf("name the data folder: %w", err)
+		if err := store.SetMark(folderMark, folder); err != nil {
+			return consensus.Life{}, fmt.Errorf("name the data folder: %w", err)
 		}
 	}
-	n.life.Folder = string(folder)
-	var err error
-	n.recovered, err = readRecovered(n.store)
-	return err
+	return consensus.Life{Folder: string(folder), Boot: store.Boot(), Run: hex.EncodeToString(draw[:8])}, nil
 }
 
 // guard is what keeps this node out of a group where it lost what it promised. kept is
-// the number under which this node's store has its copy.
-func (n *Node) guard(group, kept uint32) *consensus.GuardConfig {
+// the number under which the store has its copy.
+func (p *peers) guard(life consensus.Life, store *storage.Store, group, kept uint32, log *slog.Logger) *consensus.GuardConfig {
 	return &consensus.GuardConfig{
-		Life: n.life, Store: n.store, Key: fmt.Sprintf("marks/%08x", kept), Logger: n.log.With("group", group),
+		Life: life, Store: store, Key: fmt.Sprintf("marks/%08x", kept), Logger: log.With("group", group),
 		Ask: func(ctx context.Context, node string, hello consensus.Hello) (consensus.Hello, error) {
-			return n.peers.hello(ctx, node, group, hello)
+			return p.hello(ctx, node, group, hello)
 		},
 	}
 }
@@ -77,7 +76,7 @@ func (p *peers) hello(ctx context.Context, node string, group uint32, hello cons
 }
 
 // serveMarks answers another replica. Who asks is what its certificate says.
-func (n *Node) serveMarks(peer string, body []byte) ([]byte, error) {
+func serveMarks(replicas map[uint32]*replica, registryLog *plain.Group, peer string, body []byte) ([]byte, error) {
 	var req edgereelv1.MarkRequest
 	if err := proto.Unmarshal(body, &req); err != nil {
 		return nil, fmt.Errorf("read marks: %w", err)
@@ -87,10 +86,10 @@ func (n *Node) serveMarks(peer string, body []byte) ([]byte, error) {
 		Founded: req.GetFounded(), Marks: marksFromWire(req.GetMarks()), Voters: req.GetVoters(), Config: req.GetConfig(),
 	}
 	var answer consensus.Hello
-	r := n.replicas[req.GetGroup()]
+	r := replicas[req.GetGroup()]
 	switch {
-	case req.GetGroup() == registryGroup && n.registryLog != nil:
-		answer = n.registryLog.Hello(from)
+	case req.GetGroup() == registryGroup && registryLog != nil:
+		answer = registryLog.Hello(from)
 	case r != nil:
 		answer = r.group.Hello(from)
 	default:

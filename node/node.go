@@ -62,6 +62,8 @@ type Node struct {
 	roster   *roster
 	cluster  *clusterService
 	tallies  *tallies
+	comparer *comparer
+	watcher  *watcher
 	members  *membership.Membership
 	store    *storage.Store
 	copies   copies
@@ -152,7 +154,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 		}
 	}
 	n.watchHealth()
-	n.watch()
+	n.wg.Go(func() { n.watcher.run(n.ctx) })
 	n.log.Info("node started", "build", Build(), "boot", n.store.Boot(), "public", n.cfg.Addresses.Public)
 	return n, nil
 }

@@ -201,13 +201,13 @@ func (n *Node) servePeer(ctx context.Context, peer transport.Identity, method st
 	case methodOperate:
 		return n.cluster.serveOperate(ctx, body)
 	case methodMarks:
-		return n.serveMarks(peer.Node, body)
+		return serveMarks(n.replicas, n.registryLog, peer.Node, body)
 	case methodTestify:
-		return n.serveTestify(ctx, body)
+		return serveTestify(ctx, n.replicas, body)
 	case methodHas:
 		return n.serveHas(body)
 	case methodCompare:
-		return n.serveCompare(body)
+		return serveCompare(n.replicas, body)
 	case methodMember:
 		return n.roster.serveMember(peer.Node, body)
 	case methodTiming:

@@ -93,7 +93,7 @@ func (n *Node) openCopy(shard config.Shard, st copyState) (*replica, error) {
 	r.group, err = consensus.Open(consensus.Config{
 		Cluster: n.cfg.Cluster, RecoveredFrom: n.recovered, Shard: shard.ID, Node: n.cfg.Node, Voters: shard.Voters, Join: shard.Join, HomeOf: n.roster.homeOf(shard.Home),
 		Timers: n.timers(), Logs: logs, Stable: logs, Snapshots: snapshots,
-		Transport: stream, Journal: r.journal, Peers: n.peers, Up: n.peers.up, Witness: witness{n.mesh, n.rpc}, Guard: n.guard(shard.ID, kept), Compare: n.compare(r), Bootstrap: n.bootstrap, LedgerVersion: n.peers.ledgerVersion,
+		Transport: stream, Journal: r.journal, Peers: n.peers, Up: n.peers.up, Witness: witness{n.mesh, n.rpc}, Guard: n.peers.guard(n.life, n.store, shard.ID, kept, n.log), Compare: n.comparer.config(r), Bootstrap: n.bootstrap, LedgerVersion: n.peers.ledgerVersion,
 		Now: n.now, Rand: n.opts.Rand, Logger: n.log, RaftLogger: raftLog, Observer: observer{n.cfg.Node, n.tel.Metrics, n.router, n.roster}, OnFatal: n.copies.ends(shard.ID, st),
 		QueueSize: n.cfg.Limits.Queue,
 	})
@@ -113,7 +113,7 @@ func (n *Node) openCopy(shard config.Shard, st copyState) (*replica, error) {
 	})
 	n.router.Attach(shard.ID, roomy{service, n.room, r.group.Leads}, r.group)
 	if st.Differs != nil {
-		n.differs(r, *st.Differs)
+		n.comparer.differs(r, *st.Differs)
 	}
 	return r, nil
 }

@@ -34,7 +34,7 @@ const (
 // one that has more.
 const resignEvery = 5 * time.Second
 
-// room knows how much of the data folder's disk is free. The goroutine of watch looks;
+// room knows how much of the data folder's disk is free. The watcher's goroutine looks;
 // the rest reads what it found.
 type room struct {
 	dir  string
@@ -42,7 +42,7 @@ type room struct {
 	log  *slog.Logger
 
 	short, full, last atomic.Bool
-	resigned          time.Time // by the goroutine of watch alone
+	resigned          time.Time // by the watcher's goroutine alone
 }
 
 // look reads the free room again; changed says that it crossed the first mark.
@@ -85,31 +85,31 @@ func (r *room) forSnapshot() error {
 }
 
 // lookAtRoom tells what is free, and resigns where that is little.
-func (n *Node) lookAtRoom() {
-	free, changed := n.room.look()
-	n.tel.Metrics.Disk(free)
-	for id, r := range n.replicas {
-		n.tel.Metrics.Journal(id, r.journal.Bytes())
+func (w *watcher) lookAtRoom(ctx context.Context) {
+	free, changed := w.room.look()
+	w.metrics.Disk(free)
+	for id, r := range w.replicas {
+		w.metrics.Journal(id, r.journal.Bytes())
 	}
-	short := n.room.short.Load()
+	short := w.room.short.Load()
 	if changed {
-		if err := n.members.UpdateMeta(func(s *membership.Status) { s.Short = short }); err != nil {
-			n.log.Warn("short disk not gossiped", "error", err)
+		if err := w.members.UpdateMeta(func(s *membership.Status) { s.Short = short }); err != nil {
+			w.log.Warn("short disk not gossiped", "error", err)
 		}
 	}
-	if !short || time.Since(n.room.resigned) < resignEvery {
+	if !short || time.Since(w.room.resigned) < resignEvery {
 		return
 	}
-	for _, r := range n.replicas {
+	for _, r := range w.replicas {
 		// Between nodes without room shards would only go round.
-		heirs := n.peers.withRoom(r.group.Voters())
+		heirs := w.peers.withRoom(r.group.Voters())
 		if r.group.Leads() && len(heirs) > 0 {
-			n.room.resigned = time.Now()
-			n.wg.Go(func() {
-				ctx, cancel := context.WithTimeout(n.ctx, giveWayTimeout)
+			w.room.resigned = time.Now()
+			w.wg.Go(func() {
+				ctx, cancel := context.WithTimeout(ctx, giveWayTimeout)
 				defer cancel()
 				if err := r.group.GiveTo(ctx, heirs...); err != nil {
-					n.log.Warn("a shard is still led by a node with little room", "shard", r.shard.ID, "error", err)
+					w.log.Warn("a shard is still led by a node with little room", "shard", r.shard.ID, "error", err)
 				}
 			})
 		}

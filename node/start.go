@@ -52,7 +52,11 @@ func (n *Node) startStore() error {
 	}
 	n.onClose("store", n.store.Close)
 	n.copies = newCopies(n.store, n.log, n.fatal)
-	return n.knowLife()
+	if n.life, err = readLife(n.store, n.opts.Rand); err != nil {
+		return err
+	}
+	n.recovered, err = readRecovered(n.store)
+	return err
 }
 
 // fsyncs turns the store's commits into metrics.
@@ -100,7 +104,8 @@ func (n *Node) startTransport() error {
 	}
 	n.identity.apply()
 	n.wg.Go(func() { n.identity.watch(n.ctx, before) })
-	if n.mesh, err = transport.NewMesh(transport.MeshConfig{Endpoint: endpoint, Resolve: n.resolve, OnGone: n.peerGone}); err != nil {
+	gone := func(node string) { suspect(n.groups.Load(), node) }
+	if n.mesh, err = transport.NewMesh(transport.MeshConfig{Endpoint: endpoint, Resolve: n.resolve, OnGone: gone}); err != nil {
 		return err
 	}
 	n.onClose("mesh", n.mesh.Close)
@@ -190,6 +195,10 @@ func (n *Node) startShards() error {
 		return err
 	}
 	n.router = router.New(router.Config{Node: n.cfg.Node, Slots: slots, Mesh: n.trunk, Logger: n.log, Tracer: n.tel.Tracer, Hint: n.roster.gossipedLeader, Voters: n.roster.votersOf})
+	n.comparer = &comparer{
+		rpc: n.rpc, copies: n.copies, roster: n.roster, router: n.router, metrics: n.tel.Metrics, now: n.now, log: n.log, wg: &n.wg,
+		renew: n.renewWhenSpare, renewAfter: n.opts.RenewAfter,
+	}
 	journals := map[uint32]*storage.Journal{}
 	for _, s := range n.cfg.Votes() {
 		r, err := n.openReplica(s)
@@ -208,12 +217,16 @@ func (n *Node) startShards() error {
 	}
 	n.cluster = &clusterService{cfg: &n.cfg, roster: n.roster, mesh: n.rpc, releases: n.releases, drain: n.drainNode, hold: n.peers.hold, log: n.log}
 	n.tallies = &tallies{roster: n.roster, peers: n.peers, times: n.times, now: n.now, log: n.log}
+	n.watcher = &watcher{
+		replicas: n.replicas, roster: n.roster, peers: n.peers, members: n.members, room: n.room, queueSize: n.cfg.Limits.Queue,
+		metrics: n.tel.Metrics, now: n.now, log: n.log, wg: &n.wg,
+	}
 	n.trust = n.newTrust()
 	n.startTiming()
 	n.runEndpoints()
 	rejoin := rejoiner{node: n.cfg.Node, copies: n.copies, roster: n.roster, cluster: n.cluster, mesh: n.rpc, log: n.log}
 	for id, r := range n.replicas {
-		n.wg.Go(func() { n.awaitVerdict(r) }) // not earlier: it looks at all replicas
+		n.wg.Go(func() { n.comparer.awaitVerdict(n.ctx, r) }) // not earlier: it looks at all replicas
 		if r.atStart.Joins {
 			n.wg.Go(func() { rejoin.run(n.ctx, id, r.atStart) })
 		}
@@ -238,7 +251,7 @@ func (n *Node) startPublic() error {
 	cfg := gateway.Config{
 		Studio: studio, Telemetry: n.tel, OpenModule: n.openModule,
 		Node: n.cfg.Node, Router: n.router, Keys: n.keys, Trust: n.trust, Upgrade: upgradeService{n.peers.hold, n.roster, n.log},
-		Games: n.listGames, Replica: n.roster.replicaOf, Audit: auditor, Cluster: n.cluster,
+		Games: gameList{&n.cfg, n.replicas, n.registry, n.releases, n.modules}.games, Replica: n.roster.replicaOf, Audit: auditor, Cluster: n.cluster,
 		AllowedOrigins: allowedOrigins(&n.cfg), RatePerSecond: n.cfg.Limits.RatePerSecond, Burst: n.cfg.Limits.Burst, Now: n.now, Rand: n.opts.Rand,
 		Metrics: n.tel.Metrics, Logger: n.log,
 	}
@@ -294,7 +307,7 @@ func (n *Node) startAdmin() error {
 	mux := n.tel.AdminMux()
 	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/metrics" {
-			n.look()
+			n.watcher.look()
 		}
 		mux.ServeHTTP(w, r)
 	})

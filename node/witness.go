@@ -29,20 +29,29 @@ func (w witness) Testify(ctx context.Context, node string, shard uint32, questio
 	return w.rpc.Call(ctx, node, methodTestify, append(binary.BigEndian.AppendUint32(nil, shard), question...))
 }
 
-func (n *Node) serveTestify(ctx context.Context, body []byte) ([]byte, error) {
-	if len(body) < 4 {
-		return nil, errors.New("the question is cut off")
+func serveTestify(ctx context.Context, replicas map[uint32]*replica, body []byte) ([]byte, error) {
+	r, question, err := askedReplica(replicas, body)
+	if err != nil {
+		return nil, err
 	}
-	r := n.replicas[binary.BigEndian.Uint32(body)]
-	if r == nil {
-		return nil, fmt.Errorf("no replica of shard %d", binary.BigEndian.Uint32(body))
-	}
-	return r.group.Testify(ctx, body[4:])
+	return r.group.Testify(ctx, question)
 }
 
-// peerGone passes evidence of the end of a node's process on.
-func (n *Node) peerGone(node string) {
-	if groups := n.groups.Load(); groups != nil {
+// askedReplica splits a call into the replica of the shard that it begins with, and the rest.
+func askedReplica(replicas map[uint32]*replica, body []byte) (r *replica, question []byte, err error) {
+	if len(body) < 4 {
+		return nil, nil, errors.New("the question is cut off")
+	}
+	shard := binary.BigEndian.Uint32(body)
+	if r = replicas[shard]; r == nil {
+		return nil, nil, fmt.Errorf("no replica of shard %d", shard)
+	}
+	return r, body[4:], nil
+}
+
+// suspect tells the groups that a node's process has ended. They are nil until all are open.
+func suspect(groups *[]*consensus.Group, node string) {
+	if groups != nil {
 		for _, g := range *groups {
 			g.Suspect(node)
 		}
