@@ -11,7 +11,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/node/router"
@@ -145,25 +144,5 @@ func (r roomy) Serve(ctx context.Context, call leader.Call) (proto.Message, erro
 }
 
 func (r *room) refuses(request proto.Message) bool {
-	return r.full.Load() && begins(request) || r.last.Load() && !ends(request)
-}
-
-func begins(request proto.Message) bool {
-	switch req := request.(type) {
-	case *edgereelv1.PlayRequest:
-		return req.GetStakeMinor() > 0
-	case *edgereelv1.OpenSessionRequest, *edgereelv1.DepositRequest, *edgereelv1.SetGameRequest, *edgereelv1.ClaimRequest, *edgereelv1.OpenClaimedRequest:
-		return true
-	}
-	return false
-}
-
-// ends says whether a request can end a round or a session, or stop a player.
-func ends(request proto.Message) bool {
-	switch request.(type) {
-	case *edgereelv1.PlayRequest, *edgereelv1.CloseSessionRequest, *edgereelv1.ResolveRoundRequest,
-		*edgereelv1.FindPlayerRequest, *edgereelv1.BlockWalletRequest:
-		return true
-	}
-	return false
+	return r.full.Load() && leader.BeginsWork(request) || r.last.Load() && !leader.EndsWork(request)
 }

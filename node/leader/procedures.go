@@ -5,58 +5,64 @@ import (
 	"strings"
 
 	"google.golang.org/protobuf/proto"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
 // procedure is one call that a shard answers.
 type procedure struct {
 	request proto.Message // a nil pointer of the request's type
 	serve   func(*Service, context.Context, *Call) (proto.Message, error)
-	// searches is set where the call may read much of the journal.
-	searches bool
+	traits  traits
 }
 
+// traits say how a node treats a procedure when it is busy or its disk is full.
+type traits uint8
+
+const (
+	searches traits = 1 << iota // see [Searches]
+	begins                      // see [BeginsWork]
+	ends                        // see [EndsWork]
+
+	ordinary traits = 0
+)
+
 var procedures = byName(
-	answers((*Service).getWallet),
-	answers((*Service).operatorGetWallet),
-	answers((*Service).openSession),
-	answers((*Service).play),
-	searches((*Service).lookUpStep),
-	answers((*Service).closeSession),
-	answers((*Service).claim),
-	answers((*Service).openClaimed),
-	answers((*Service).deposit),
-	answers((*Service).withdraw),
-	answers((*Service).reverse),
-	answers((*Service).setGame),
-	answers((*Service).setOperator),
-	answers((*Service).listOpenRounds),
-	answers((*Service).resolveRound),
-	answers((*Service).freezeRound),
-	searches((*Service).lookUpTransaction),
-	searches((*Service).getStatement),
-	answers((*Service).findPlayer),
-	answers((*Service).blockWallet),
-	answers((*Service).confirmClocks),
+	answers((*Service).getWallet, ordinary),
+	answers((*Service).operatorGetWallet, ordinary),
+	answers((*Service).openSession, begins),
+	answers((*Service).play, begins|ends),
+	answers((*Service).lookUpStep, searches),
+	answers((*Service).closeSession, ends),
+	answers((*Service).claim, begins),
+	answers((*Service).openClaimed, begins),
+	answers((*Service).deposit, begins),
+	answers((*Service).withdraw, ordinary),
+	answers((*Service).reverse, ordinary),
+	answers((*Service).setGame, begins),
+	answers((*Service).setOperator, ordinary),
+	answers((*Service).listOpenRounds, ordinary),
+	answers((*Service).resolveRound, ends),
+	answers((*Service).freezeRound, ordinary),
+	answers((*Service).lookUpTransaction, searches),
+	answers((*Service).getStatement, searches),
+	answers((*Service).findPlayer, ends),
+	answers((*Service).blockWallet, ends),
+	answers((*Service).confirmClocks, ordinary),
 )
 
 type handler[R proto.Message] = func(*Service, context.Context, *Call, R) (proto.Message, error)
 
 // answers makes the procedure of a handler's request type.
-func answers[R proto.Message](handle handler[R]) procedure {
+func answers[R proto.Message](handle handler[R], traits traits) procedure {
 	var request R
-	return procedure{request: request, serve: func(s *Service, ctx context.Context, call *Call) (proto.Message, error) {
+	return procedure{request: request, traits: traits, serve: func(s *Service, ctx context.Context, call *Call) (proto.Message, error) {
 		req, ok := call.Request.(R)
 		if !ok {
 			return nil, unknownProcedure(call)
 		}
 		return handle(s, ctx, call, req)
 	}}
-}
-
-func searches[R proto.Message](handle handler[R]) procedure {
-	p := answers(handle)
-	p.searches = true
-	return p
 }
 
 func byName(list ...procedure) map[string]procedure {
@@ -82,7 +88,18 @@ func NewRequest(procedure string) proto.Message {
 }
 
 // Searches says whether a procedure may read much of the journal.
-func Searches(procedure string) bool { return procedures[procedure].searches }
+func Searches(procedure string) bool { return procedures[procedure].traits&searches != 0 }
+
+// BeginsWork says whether a request brings a shard new work. A step without a stake does not.
+func BeginsWork(request proto.Message) bool {
+	if play, ok := request.(*edgereelv1.PlayRequest); ok && play.GetStakeMinor() <= 0 {
+		return false
+	}
+	return procedures[ProcedureOf(request)].traits&begins != 0
+}
+
+// EndsWork says whether a request can end a round or a session, or stop a player.
+func EndsWork(request proto.Message) bool { return procedures[ProcedureOf(request)].traits&ends != 0 }
 
 func (s *Service) serve(ctx context.Context, call *Call) (proto.Message, error) {
 	if p, ok := procedures[ProcedureOf(call.Request)]; ok {

@@ -3,6 +3,7 @@ package leader_test
 import (
 	"testing"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/leader"
 )
 
@@ -19,5 +20,22 @@ func TestProcedures_KeepTheirNames(t *testing.T) {
 	}
 	if req := leader.NewRequest("Drain"); req != nil {
 		t.Errorf("shards take %T", req)
+	}
+}
+
+// A full disk refuses what begins work, and in the end all that does not end any.
+func TestProcedures_BeginAndEndWork(t *testing.T) {
+	for name, want := range map[string]struct{ begins, ends bool }{
+		"OpenSession": {begins: true}, "Deposit": {begins: true}, "SetGame": {begins: true}, "Claim": {begins: true}, "OpenClaimed": {begins: true},
+		"Play": {ends: true}, "CloseSession": {ends: true}, "ResolveRound": {ends: true}, "FindPlayer": {ends: true}, "BlockWallet": {ends: true},
+		"GetWallet": {}, "Withdraw": {}, "Reverse": {}, "GetStatement": {},
+	} {
+		req := leader.NewRequest(name)
+		if begins, ends := leader.BeginsWork(req), leader.EndsWork(req); begins != want.begins || ends != want.ends {
+			t.Errorf("%s begins work: %v, ends it: %v", name, begins, ends)
+		}
+	}
+	if !leader.BeginsWork(&edgereelv1.PlayRequest{StakeMinor: 1}) {
+		t.Error("a step with a stake begins no work")
 	}
 }
