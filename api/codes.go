@@ -69,6 +69,12 @@ func RefuseFor(wait time.Duration, code, format string, args ...any) error {
 	return DetailedError(&edgereelv1.ErrorDetail{Effect: c.Effect, Code: code, Hint: c.Hint, RetryAfterMs: wait.Milliseconds()}, c.Status, format, args...)
 }
 
+// RefuseWithHint is [Refuse] with a hint that is more exact than the code's own.
+func RefuseWithHint(code, hint, format string, args ...any) error {
+	c := CodeFor(code, codeByName[code].Effect)
+	return Error(c.Effect, code, c.Status, hint, format, args...)
+}
+
 // Final says whether a refusal with this code speaks for every copy of its request, also
 // for one that was sent before and is still on its way: none took effect, and none ever
 // will. All other refusals speak for the attempt they answer. It holds because a shard

@@ -80,3 +80,11 @@ func TestForwarded_UnknownStaysUnknown(t *testing.T) {
 		})
 	}
 }
+
+func TestRefuseWithHint(t *testing.T) {
+	err := api.RefuseWithHint("unknown_game", "List the releases.", "there is no game %q", "x")
+	want := &edgereelv1.ErrorDetail{Effect: edgereelv1.Effect_EFFECT_NOT_APPLIED, Code: "unknown_game", Hint: "List the releases."}
+	if !proto.Equal(api.DetailOf(err), want) || connect.CodeOf(err) != connect.CodeNotFound {
+		t.Errorf("%v has the detail %v", err, api.DetailOf(err))
+	}
+}

@@ -63,8 +63,7 @@ func (s *studioService) Push(ctx context.Context, req *edgereelv1.PushRequest, s
 // submit has the registry decide and gives its answer the form of the API.
 func (s *studioService) submit(ctx context.Context, op registry.Op) error {
 	if registry.OfMachine(op.Person) {
-		return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, "invalid", connect.CodeInvalidArgument, "Name the person who asks for it.",
-			"%q is a name that only the cluster itself acts under", op.Person)
+		return api.RefuseWithHint("invalid", "Name the person who asks for it.", "%q is a name that only the cluster itself acts under", op.Person)
 	}
 	_, err := s.registry.Submit(ctx, op)
 	var refusal *registry.Refusal
@@ -73,7 +72,7 @@ func (s *studioService) submit(ctx context.Context, op registry.Op) error {
 	case err == nil:
 		return nil
 	case errors.As(err, &refusal):
-		status := connect.CodeFailedPrecondition
+		status := connect.CodeFailedPrecondition // also where the table of codes says not found
 		if refusal.Code == registry.CodeInvalid {
 			status = connect.CodeInvalidArgument
 		}
@@ -154,7 +153,7 @@ func unknownRelease(game, version string) error {
 	if version != "" {
 		code, what = registry.CodeUnknownVersion, fmt.Sprintf("there is no release %q of a game %q", version, game)
 	}
-	return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, string(code), connect.CodeNotFound, "List the releases.", "%s", what)
+	return api.RefuseWithHint(string(code), "List the releases.", "%s", what)
 }
 
 // GetRelease tells of one release, and what each shard runs of its game.
@@ -233,8 +232,7 @@ func readPiece(store *blobs.Store, digest blobs.Digest, offset uint64) (data []b
 	}
 	size = info.Size()
 	if offset > uint64(size) {
-		return nil, 0, api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, "invalid", connect.CodeInvalidArgument, "Begin at 0.",
-			"offset %d lies behind the %d bytes of the document", offset, size)
+		return nil, 0, api.RefuseWithHint("invalid", "Begin at 0.", "offset %d lies behind the %d bytes of the document", offset, size)
 	}
 	data, err = io.ReadAll(io.NewSectionReader(f, int64(offset), blobPiece))
 	if err != nil {

@@ -65,7 +65,7 @@ func APIError(err error) error {
 		if group.Code == consensus.CodeInternal {
 			return api.DetailedError(detail, connect.CodeInternal, "the shard could not prepare the request")
 		}
-		err := api.DetailedError(detail, connect.CodeUnavailable, "the shard did not answer: %w", reason(group))
+		err := api.DetailedError(detail, code.Status, "the shard did not answer: %w", reason(group))
 		return &forward.Refusal{Err: err, Leader: group.Leader}
 	}
 	// Package api gives an error that nobody wrote for a caller its effect,

@@ -12,11 +12,6 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// refuse blames the pushed documents, with a hint that is more exact than its code's own.
-func refuse(code, hint, format string, args ...any) error {
-	return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, code, connect.CodeFailedPrecondition, hint, format, args...)
-}
-
 // invalid blames the request.
 func invalid(format string, args ...any) error {
 	return api.Refuse("invalid", format, args...)
@@ -61,12 +56,13 @@ func envelopeError(err error) error {
 func registryError(err error) error {
 	var refusal *registry.Refusal
 	if errors.As(err, &refusal) {
-		return refuse(string(refusal.Code), refusal.Hint, "%s", refusal.Text)
+		// The status is the same for every code, whatever the table of codes says.
+		return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, string(refusal.Code), connect.CodeFailedPrecondition, refusal.Hint, "%s", refusal.Text)
 	}
 	var undecided *registry.Error
 	if errors.As(err, &undecided) && undecided.Effect == wallet.NotAppliedRetryable {
 		return fault("registry_unavailable", err)
 	}
-	return api.Error(edgereelv1.Effect_EFFECT_UNKNOWN, "registry_undecided", connect.CodeUnavailable,
-		"Push the same module again: it answers once the registry has a leader.", "the registry did not say what became of the release: %w", opaque{err})
+	return api.RefuseWithHint("registry_undecided", "Push the same module again: it answers once the registry has a leader.",
+		"the registry did not say what became of the release: %w", opaque{err})
 }

@@ -55,7 +55,7 @@ func (p *pushed) admit(ctx context.Context, job Job) error {
 		return api.Refuse("sheet_malformed", "the PAR sheet: %s", err)
 	}
 	if sheet.ID != m.ID || sheet.Release != m.Release {
-		return refuse("sheet_mismatch", "Push the sheet of this version.", "the PAR sheet is of %s %s, the module is %s %s", sheet.ID, sheet.Release, m.ID, m.Release)
+		return api.RefuseWithHint("sheet_mismatch", "Push the sheet of this version.", "the PAR sheet is of %s %s, the module is %s %s", sheet.ID, sheet.Release, m.ID, m.Release)
 	}
 	return nil
 }

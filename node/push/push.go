@@ -222,7 +222,7 @@ func (p *pushed) read(what string, d blobs.Digest, most int64) ([]byte, error) {
 		return nil, blobError(what, err)
 	}
 	if size > most {
-		return nil, refuse("blob_too_large", "Push another file.", "the %s has %d bytes, at most %d", what, size, most)
+		return nil, api.RefuseWithHint("blob_too_large", "Push another file.", "the %s has %d bytes, at most %d", what, size, most)
 	}
 	b, err := p.s.cfg.Blobs.Read(d)
 	if err != nil {
@@ -262,7 +262,7 @@ func (p *pushed) known() (*registry.Release, error) {
 		return nil, nil
 	}
 	if g.Studio != st.Studio {
-		return nil, refuse(string(registry.CodeWrongStudio), "Choose a game id of your own.", "game %s belongs to studio %s", st.Game, g.Studio)
+		return nil, api.RefuseWithHint(string(registry.CodeWrongStudio), "Choose a game id of your own.", "game %s belongs to studio %s", st.Game, g.Studio)
 	}
 	r := g.Release(st.Version)
 	switch {
