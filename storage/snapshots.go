@@ -7,7 +7,6 @@ import (
 	"io"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -38,8 +37,6 @@ type SnapshotConfig struct {
 // Snapshots keeps the snapshots of one Raft group, each in one file that is
 // written and read as a stream, in blocks with checksums of their own. A
 // snapshot appears under its name when it is whole and durable, or not at all.
-// Folders of the raft library's file store in the same place are read, too, and
-// removed once Keep newer snapshots stand here.
 //
 // reaping is the right to remove snapshots and is held across I/O; mu guards the
 // fields below it and never spans I/O. A Snapshots is safe for concurrent use.
@@ -51,9 +48,8 @@ type Snapshots struct {
 	reaping chan struct{}
 
 	mu      sync.Mutex
-	old     *raft.FileSnapshotStore // nil when the library has left nothing
-	latest  int64                   // the time in the last id given out
-	damaged map[string]bool         // ids whose content was found damaged by a reader
+	latest  int64           // the time in the last id given out
+	damaged map[string]bool // ids whose content was found damaged by a reader
 }
 
 // OpenSnapshots opens or creates the folder and removes what was never
@@ -81,9 +77,6 @@ func OpenSnapshots(cfg SnapshotConfig) (*Snapshots, error) {
 	return s, nil
 }
 
-// oldFolder is where the library's store keeps its folders.
-func (s *Snapshots) oldFolder() string { return filepath.Join(s.cfg.Dir, "snapshots") }
-
 func (s *Snapshots) open() error {
 	if s.fs == nil {
 		if err := disk.MakeDirs(s.cfg.Dir); err != nil {
@@ -106,15 +99,7 @@ func (s *Snapshots) open() error {
 		}
 	}
 	if removed {
-		if err := s.fs.SyncDir(); err != nil {
-			return err
-		}
-	}
-	if entries, err := os.ReadDir(s.oldFolder()); err == nil && len(entries) > 0 {
-		s.old, err = raft.NewFileSnapshotStore(s.cfg.Dir, max(s.cfg.Keep, len(entries)), io.Discard)
-		if err != nil {
-			return fmt.Errorf("read snapshots of an older build: %w", err)
-		}
+		return s.fs.SyncDir()
 	}
 	return nil
 }
@@ -122,42 +107,19 @@ func (s *Snapshots) open() error {
 // List returns what can be opened, newest first. A file that is not whole is
 // reported and left out.
 func (s *Snapshots) List() ([]*raft.SnapshotMeta, error) {
-	for {
-		old := s.ofLibrary()
-		metas, _, err := s.own()
-		if err != nil {
-			return nil, fmt.Errorf("list snapshots: %w", err)
-		}
-		if old == nil {
-			return metas, nil
-		}
-		more, err := old.List()
-		if s.ofLibrary() == nil {
-			continue // removed meanwhile: newer ones stand that own may not have seen
-		}
-		if err != nil {
-			return nil, fmt.Errorf("list snapshots of an older build: %w", err)
-		}
-		metas = append(metas, more...)
-		slices.SortStableFunc(metas, newestFirst)
-		return metas, nil
+	metas, _, err := s.scan()
+	if err != nil {
+		return nil, fmt.Errorf("list snapshots: %w", err)
 	}
-}
-
-// ofLibrary gives the library's store, nil once its snapshots are gone.
-func (s *Snapshots) ofLibrary() *raft.FileSnapshotStore {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.old
+	return metas, nil
 }
 
 func newestFirst(a, b *raft.SnapshotMeta) int {
 	return cmp.Or(cmp.Compare(b.Term, a.Term), cmp.Compare(b.Index, a.Index), cmp.Compare(len(b.ID), len(a.ID)), cmp.Compare(b.ID, a.ID))
 }
 
-// own lists the snapshots in the form of this package, newest first, and the ids
-// of those that are damaged.
-func (s *Snapshots) own() (metas []*raft.SnapshotMeta, damaged []string, err error) {
+// scan lists the snapshots, newest first, and the ids of those that are damaged.
+func (s *Snapshots) scan() (metas []*raft.SnapshotMeta, damaged []string, err error) {
 	names, err := s.fs.List()
 	if err != nil {
 		return nil, nil, err
@@ -230,11 +192,6 @@ func (s *Snapshots) reportDamage(id string, err error) {
 func (s *Snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	name := id + snapshotSuffix
 	f, err := s.fs.Open(name, false)
-	if errors.Is(err, os.ErrNotExist) {
-		if old := s.ofLibrary(); old != nil {
-			return old.Open(id)
-		}
-	}
 	if err != nil {
 		return nil, nil, fmt.Errorf("open snapshot %s: %w", id, err)
 	}
@@ -331,7 +288,7 @@ func (s *Snapshots) failed(err error) error {
 func (s *Snapshots) reap() error {
 	s.reaping <- struct{}{}
 	defer func() { <-s.reaping }()
-	metas, gone, err := s.own()
+	metas, gone, err := s.scan()
 	if err != nil || len(metas) < s.cfg.Keep {
 		return err
 	}
@@ -344,14 +301,9 @@ func (s *Snapshots) reap() error {
 		}
 	}
 	s.mu.Lock()
-	old := s.old
-	s.old = nil
 	for _, id := range gone {
 		delete(s.damaged, id)
 	}
 	s.mu.Unlock()
-	if old != nil {
-		return os.RemoveAll(s.oldFolder())
-	}
 	return nil
 }

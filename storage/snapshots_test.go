@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
 	"github.com/edgereel/edgereel/storage/memfs"
@@ -93,58 +92,24 @@ func TestSnapshots_RoundTrip(t *testing.T) {
 	}
 }
 
-// TestSnapshots_OldFolder: what the library's store has written is read beside
-// ours, and goes when enough of ours stand.
-func TestSnapshots_OldFolder(t *testing.T) {
+// TestSnapshots_EmptyLibraryFolder: `cluster recover` of the first release opened the raft
+// library's store only to list it, which left an empty folder among the snapshots.
+func TestSnapshots_EmptyLibraryFolder(t *testing.T) {
 	dir := t.TempDir()
-	old, err := raft.NewFileSnapshotStoreWithLogger(dir, 2, hclog.NewNullLogger())
-	if err != nil {
+	if err := os.Mkdir(filepath.Join(dir, "snapshots"), 0o700); err != nil {
 		t.Fatal(err)
-	}
-	_, trans := raft.NewInmemTransport("a")
-	for index := uint64(1); index < 3; index++ {
-		sink, err := old.Create(1, index, 1, testServers, 3, trans)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, err := sink.Write(image(index, 1000)); err != nil {
-			t.Fatal(err)
-		}
-		if err := sink.Close(); err != nil {
-			t.Fatal(err)
-		}
 	}
 	s, err := OpenSnapshots(SnapshotConfig{Dir: dir})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for step, want := range []string{"[2 1]", "[3 2 1]", "[4 3]", "[5 4]"} {
-		metas, err := s.List()
-		if err != nil {
-			t.Fatal(err)
-		}
-		var have []uint64
-		for _, m := range metas {
-			have = append(have, m.Index)
-			_, rc, err := s.Open(m.ID)
-			if err != nil {
-				t.Fatal(err)
-			}
-			got, err := io.ReadAll(rc)
-			if err != nil || !bytes.Equal(got, image(m.Index, 1000)) {
-				t.Fatalf("snapshot %s holds %d bytes, %v", m.ID, len(got), err)
-			}
-			_ = rc.Close()
-		}
-		if fmt.Sprint(have) != want {
-			t.Fatalf("step %d: snapshots of %v, should be %s", step, have, want)
-		}
-		if err := writeSnapshot(s, uint64(step+3), 1000); err != nil {
+	for index := uint64(1); index <= 3; index++ {
+		if err := writeSnapshot(s, index, 100); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, err := os.Stat(filepath.Join(dir, "snapshots")); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("the old folder is still there: %v", err)
+	if metas, err := s.List(); err != nil || len(metas) != 2 || metas[0].Index != 3 || s.Damaged() {
+		t.Errorf("listed %v, %v; damaged: %v", metas, err, s.Damaged())
 	}
 }
 
