@@ -9,7 +9,13 @@ import (
 // Invariant is a property of every run, whatever its faults. Reports name it by its number.
 type Invariant uint8
 
-// The numbers are in stored verdicts and never change. Those in between are unused.
+// The numbers are in stored verdicts and never change. No Problem has those in between:
+//
+//   - I9, no negative balance and no overflow: AddsUp reports the first, wallet's TestShard_Refusals checks the second.
+//   - I11, a deposed leader answers nothing from its old state: consensus's TestGroup_StaleLeader checks it.
+//   - I12, every shard goes on and every replica catches up after a fault: package shardsim checks it.
+//   - I13, each ledger entry is exported once: nothing checks it, because a node sends out no such events.
+//   - I14, the checks find planted faults: TestVerdict_FindsPlanted and package mutants check it.
 const (
 	Unnamed      Invariant = 0
 	Linear       Invariant = 1
