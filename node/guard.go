@@ -17,9 +17,9 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// methodMarks is the mesh call by which replicas tell each other what they
-// remember (PROTOCOL 22).
-const methodMarks = "marks"
+// methodHello is the mesh call by which replicas exchange the terms and log
+// positions that they remember of each voter (PROTOCOL 22).
+const methodHello = "marks"
 
 // folderMark is the mark that names the incarnation of the data folder.
 const folderMark = "folder"
@@ -60,7 +60,7 @@ func (p *peers) hello(ctx context.Context, node string, group uint32, hello cons
 		Founded: hello.Founded, Marks: marksToWire(hello.Marks), Voters: hello.Voters, Config: hello.Config,
 	}
 	var reply edgereelv1.MarkReply
-	err := p.call(ctx, node, methodMarks, req, &reply)
+	err := p.call(ctx, node, methodHello, req, &reply)
 	var failed *transport.CallError
 	switch {
 	case errors.As(err, &failed) && failed.Code == transport.CodeNoHandler:
@@ -75,8 +75,8 @@ func (p *peers) hello(ctx context.Context, node string, group uint32, hello cons
 	}, nil
 }
 
-// serveMarks answers another replica. Who asks is what its certificate says.
-func serveMarks(replicas map[uint32]*replica, registryLog *plain.Group, peer string, body []byte) ([]byte, error) {
+// serveHello answers another replica. Who asks is what its certificate says.
+func serveHello(replicas map[uint32]*replica, registryLog *plain.Group, peer string, body []byte) ([]byte, error) {
 	var req edgereelv1.MarkRequest
 	if err := proto.Unmarshal(body, &req); err != nil {
 		return nil, fmt.Errorf("read marks: %w", err)

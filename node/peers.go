@@ -200,8 +200,8 @@ func (n *Node) servePeer(ctx context.Context, peer transport.Identity, method st
 		return n.trust.Serve(ctx, peer.Node, body)
 	case methodOperate:
 		return n.cluster.serveOperate(ctx, body)
-	case methodMarks:
-		return serveMarks(n.replicas, n.registryLog, peer.Node, body)
+	case methodHello:
+		return serveHello(n.replicas, n.registryLog, peer.Node, body)
 	case methodTestify:
 		return serveTestify(ctx, n.replicas, body)
 	case methodHas:

@@ -25,7 +25,9 @@ const versionPacked = 3
 // versionBrief is the first one with brief results.
 const versionBrief = 4
 
-// versionFair is the first one in which nothing is chosen and nothing stuck.
+// versionFair is the first one in which a seed is committed before the player's is known,
+// and persons can end a round that its player left. It also adds blocked players, debts,
+// and stake limits by currency.
 const versionFair = 5
 
 // VersionOf is the version that must be active before an operation may be put

@@ -4,6 +4,7 @@
 // Votes between it and its stores. Each file that mends the library opens with the fault,
 // and may go once its test passes without it.
 //
-// Two things are promises of this project's own: answers wait for disks (held.go), and a
-// voter is believed as far as the others remember it (guard.go, hear.go, marks.go).
+// The package adds two rules of its own. Replies wait until the log is on disk (held.go).
+// A replica may not vote or acknowledge if another one remembers a later start, term or
+// log entry of it than its data folder has (guard.go, hear.go, progress.go).
 package strictraft

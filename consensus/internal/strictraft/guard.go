@@ -66,7 +66,7 @@ type GuardConfig struct {
 //
 // A nil guard lets every replica take part and knows nothing.
 //
-// The goroutine of run owns heard, evidence and founded. mu guards table, dirty, greeters
+// The goroutine of run owns heard, evidence and founded. mu guards progress, dirty, greeters
 // and told.
 type Guard struct {
 	cfg  GuardConfig
@@ -90,9 +90,9 @@ type Guard struct {
 	cancel  context.CancelFunc
 	wg      sync.WaitGroup
 
-	mu    sync.Mutex
-	table table
-	dirty bool
+	mu       sync.Mutex
+	progress progressTable
+	dirty    bool
 	// greeters have said hello since a shut guard last looked.
 	greeters []string
 	// told is the newest configuration that another replica named.
@@ -119,7 +119,7 @@ func newGuard(cfg GuardConfig, c *Config, refuse func(error)) (*Guard, error) {
 	}
 	g := &Guard{
 		cfg: cfg, node: c.Node, founders: c.Voters, joins: c.Join, log: cfg.Logger, refuse: refuse,
-		wake: make(chan struct{}, 1), greeted: make(chan struct{}, 1), table: t,
+		wake: make(chan struct{}, 1), greeted: make(chan struct{}, 1), progress: t,
 		heard: map[string]bool{}, evidence: map[string]Mark{},
 	}
 	if g.log == nil {
@@ -171,7 +171,7 @@ func (g *Guard) turnAway(rpc raft.RPC) {
 	})
 }
 
-// overhear marks what a caller shows of itself. A leader has, durable, what it
+// overhear records what a caller shows of itself. A leader has, durable, what it
 // calls committed; a candidate has its term.
 func (g *Guard) overhear(rpc raft.RPC) {
 	header, ok := rpc.Command.(raft.WithRPCHeader)
@@ -181,32 +181,32 @@ func (g *Guard) overhear(rpc raft.RPC) {
 	name := string(header.GetRPCHeader().ID)
 	switch c := rpc.Command.(type) {
 	case *raft.RequestVoteRequest:
-		g.mark(name, c.Term, place{})
+		g.recordProgress(name, c.Term, logPosition{})
 	case *raft.AppendEntriesRequest:
-		g.mark(name, c.Term, committed(c))
+		g.recordProgress(name, c.Term, committed(c))
 	case *raft.InstallSnapshotRequest:
-		g.mark(name, c.Term, place{c.LastLogTerm, c.LastLogIndex})
+		g.recordProgress(name, c.Term, logPosition{c.LastLogTerm, c.LastLogIndex})
 	}
 }
 
 // committed is the furthest entry that a request both names and calls committed.
-func committed(c *raft.AppendEntriesRequest) place {
-	best := place{}
+func committed(c *raft.AppendEntriesRequest) logPosition {
+	best := logPosition{}
 	if c.PrevLogEntry <= c.LeaderCommitIndex {
-		best = place{c.PrevLogTerm, c.PrevLogEntry}
+		best = logPosition{c.PrevLogTerm, c.PrevLogEntry}
 	}
 	for _, e := range c.Entries {
 		if e.Index <= c.LeaderCommitIndex {
-			best = place{e.Term, e.Index}
+			best = logPosition{e.Term, e.Index}
 		}
 	}
 	return best
 }
 
-// mark notes facts about a member and has a new term stored at once.
-func (g *Guard) mark(name string, term uint64, last place) {
+// recordProgress notes a member's term and log position. A new term is stored at once.
+func (g *Guard) recordProgress(name string, term uint64, last logPosition) {
 	g.mu.Lock()
-	before, after, news := g.table.change(name, func(m Mark) Mark { return m.saw(term, last) })
+	before, after, news := g.progress.change(name, func(m Mark) Mark { return m.advancedTo(term, last) })
 	g.dirty = g.dirty || news
 	g.mu.Unlock()
 	if after.Term > before.Term {
@@ -217,14 +217,14 @@ func (g *Guard) mark(name string, term uint64, last place) {
 	}
 }
 
-// answered marks what a voter's answer to entries proves: an empty request may
+// answered records what a voter's answer to entries proves: an empty request may
 // be answered before what came earlier is durable.
 func (g *Guard) answered(id raft.ServerID, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) {
-	last := place{}
+	last := logPosition{}
 	if n := len(args.Entries); n > 0 && resp.Success {
-		last = place{args.Entries[n-1].Term, args.Entries[n-1].Index}
+		last = logPosition{args.Entries[n-1].Term, args.Entries[n-1].Index}
 	}
-	g.mark(string(id), resp.Term, last)
+	g.recordProgress(string(id), resp.Term, last)
 }
 
 // Configured takes in a committed configuration.
@@ -234,7 +234,7 @@ func (g *Guard) Configured(index uint64, servers []raft.Server) {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.dirty = g.table.configure(index, servers) || g.dirty
+	g.dirty = g.progress.configure(index, servers) || g.dirty
 }
 
 func (g *Guard) ConfiguredBySnapshot(snaps raft.SnapshotStore) {
@@ -268,8 +268,8 @@ func (g *Guard) Hello(from Hello) Hello {
 func (g *Guard) helloLocked() Hello {
 	_, last := g.own()
 	return Hello{
-		Node: g.node, Life: g.cfg.Life, Founded: last.index > founding, Marks: maps.Clone(g.table.Marks),
-		Voters: g.table.Voters, Config: g.table.Config,
+		Node: g.node, Life: g.cfg.Life, Founded: last.index > founding, Marks: maps.Clone(g.progress.Marks),
+		Voters: g.progress.Voters, Config: g.progress.Config,
 	}
 }
 
@@ -279,13 +279,13 @@ func (g *Guard) learnLocked(from Hello) {
 	if len(from.Voters) > 0 && from.Config > g.told.config {
 		g.told.config, g.told.voters = from.Config, from.Voters
 	}
-	_, _, met := g.table.change(from.Node, func(m Mark) Mark { return m.met(from.Life) })
+	_, _, met := g.progress.change(from.Node, func(m Mark) Mark { return m.withLife(from.Life) })
 	others := maps.Clone(from.Marks)
 	mine, said := others[g.node]
 	delete(others, g.node)
-	g.dirty = g.table.learn(others) || met || g.dirty
+	g.dirty = g.progress.learn(others) || met || g.dirty
 	if said {
-		_, _, news := g.table.change(g.node, func(m Mark) Mark { m.Since = max(m.Since, mine.Since); return m })
+		_, _, news := g.progress.change(g.node, func(m Mark) Mark { m.Since = max(m.Since, mine.Since); return m })
 		g.dirty = g.dirty || news
 	}
 }
@@ -295,10 +295,10 @@ const founding = 1
 
 // own is how far this replica is: its term and the end of its log, or that of its
 // snapshot after an installation, when the library may still count the log it removed.
-func (g *Guard) own() (term uint64, last place) {
+func (g *Guard) own() (term uint64, last logPosition) {
 	stats := g.raft.Load().Stats()
-	last = place{number(stats, "last_log_term"), number(stats, "last_log_index")}
-	if snapshot := (place{number(stats, "last_snapshot_term"), number(stats, "last_snapshot_index")}); last.before(snapshot) {
+	last = logPosition{number(stats, "last_log_term"), number(stats, "last_log_index")}
+	if snapshot := (logPosition{number(stats, "last_snapshot_term"), number(stats, "last_snapshot_index")}); last.before(snapshot) {
 		last = snapshot
 	}
 	return number(stats, "term"), last

@@ -12,7 +12,7 @@ import (
 
 // openGuard is one that takes part and remembers nothing yet.
 func openGuard(node string) *Guard {
-	g := &Guard{node: node, wake: make(chan struct{}, 1), table: table{Marks: map[string]Mark{}}}
+	g := &Guard{node: node, wake: make(chan struct{}, 1), progress: progressTable{Marks: map[string]Mark{}}}
 	g.opened.Store(true)
 	return g
 }
@@ -45,7 +45,7 @@ func TestGuard_Proven(t *testing.T) {
 		} else {
 			g.admit(raft.RPC{Command: tc.call})
 		}
-		if got := g.table.Marks["b"]; got != tc.want {
+		if got := g.progress.Marks["b"]; got != tc.want {
 			t.Errorf("%s: remembered is %+v, want %+v", name, got, tc.want)
 		}
 	}
@@ -64,7 +64,7 @@ func TestGuard_ProvenByAnswers(t *testing.T) {
 		if err := h.InstallSnapshot("c", "c", snapshot, &raft.InstallSnapshotResponse{}, nil); err != nil {
 			t.Fatal(err)
 		}
-		if b, c := h.Guard.table.Marks["b"], h.Guard.table.Marks["c"]; b != (Mark{Term: 7}) || c != (Mark{Term: 7, LogTerm: 2, Index: 9}) {
+		if b, c := h.Guard.progress.Marks["b"], h.Guard.progress.Marks["c"]; b != (Mark{Term: 7}) || c != (Mark{Term: 7, LogTerm: 2, Index: 9}) {
 			t.Errorf("of a vote %+v is remembered, of a snapshot %+v", b, c)
 		}
 	})

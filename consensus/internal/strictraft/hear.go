@@ -20,7 +20,7 @@ const (
 	askTimeout   = 750 * time.Millisecond
 	firstAsk     = 50 * time.Millisecond
 	longestAsk   = time.Second
-	tendMarks    = time.Second
+	storeEvery   = time.Second
 	waitingNoted = 10 * time.Second
 )
 
@@ -47,7 +47,7 @@ func (g *Guard) run() {
 			return
 		}
 	}
-	tick := time.NewTicker(tendMarks)
+	tick := time.NewTicker(storeEvery)
 	defer tick.Stop()
 	for {
 		select {
@@ -215,7 +215,7 @@ func (g *Guard) takeAll(nodes []string, answers []*Hello) {
 // count: that voter will be refused itself.
 func (g *Guard) take(node string, answer *Hello) {
 	g.mu.Lock()
-	known := g.table.Marks[node]
+	known := g.progress.Marks[node]
 	g.mu.Unlock()
 	if err := known.contradicts(answer.Life); err != nil {
 		g.log.Warn("a voter is not the one it was: its answer does not count", "voter", node, "error", err)
@@ -232,9 +232,9 @@ func (g *Guard) take(node string, answer *Hello) {
 
 // judge compares this replica with what the voters said of it. Of several
 // memberships under this name the last one counts.
-func (g *Guard) judge(term uint64, last place) error {
+func (g *Guard) judge(term uint64, last logPosition) error {
 	g.mu.Lock()
-	since := g.table.Marks[g.node].Since
+	since := g.progress.Marks[g.node].Since
 	g.mu.Unlock()
 	for _, m := range g.evidence {
 		since = max(since, m.Since)
@@ -264,7 +264,7 @@ func (g *Guard) store() {
 	g.mu.Lock()
 	dirty := g.dirty
 	g.dirty = false
-	value, err := g.table.encode()
+	value, err := g.progress.encode()
 	g.mu.Unlock()
 	if !dirty {
 		return

@@ -56,14 +56,14 @@ func TestGuard_Judge(t *testing.T) {
 	old := Hello{Node: "a", Marks: map[string]Mark{"x": {Life: Life{"old", 5, "run"}}}}
 	for name, tc := range map[string]struct {
 		joins   bool
-		last    place
+		last    logPosition
 		answers []Hello
 		want    string // of the error, "" for none
 	}{
-		"a lost disk":  {last: place{1, 1}, answers: []Hello{old}, want: "It must not vote: remove it"},
+		"a lost disk":  {last: logPosition{1, 1}, answers: []Hello{old}, want: "It must not vote: remove it"},
 		"not yet left": {joins: true, answers: []Hello{old}, want: "It waits until that one has left the group"},
 		"left since":   {joins: true, answers: []Hello{old, {Node: "a"}}},
-		"a new member, by a snapshot from before it": {joins: true, last: place{3, 90}, answers: []Hello{old, {Node: "b", Marks: map[string]Mark{"x": {Since: 110}}}}},
+		"a new member, by a snapshot from before it": {joins: true, last: logPosition{3, 90}, answers: []Hello{old, {Node: "b", Marks: map[string]Mark{"x": {Since: 110}}}}},
 	} {
 		g := told(tc.joins)
 		if tc.last.index > 1 {

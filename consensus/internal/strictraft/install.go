@@ -38,7 +38,7 @@ func (i *installation) Read(p []byte) (int, error) {
 // install lets raft answer for a snapshot, unless all of it is here: then the
 // leader is told so, and goes on behind it.
 func (t *Transport) install(rpc raft.RPC, req *raft.InstallSnapshotRequest) raft.RPC {
-	last := place{req.LastLogTerm, req.LastLogIndex}
+	last := logPosition{req.LastLogTerm, req.LastLogIndex}
 	i := &installation{from: rpc.Reader, here: func() bool { return t.holds(last) }}
 	answered := make(chan raft.RPCResponse, 1)
 	caller := rpc.RespChan
@@ -75,7 +75,7 @@ func (t *Transport) held(term uint64) raft.RPCResponse {
 
 // holds says whether this replica's log, or what it applied, contains an entry and
 // with it all before it.
-func (t *Transport) holds(p place) bool {
+func (t *Transport) holds(p logPosition) bool {
 	r := t.raft.Load()
 	if p.index <= r.AppliedIndex() {
 		return true

@@ -19,12 +19,12 @@ import (
 // that a leader sends. Such a replica wins no election by them: the snapshot's entries
 // are committed, and whoever has them has a later term than this tail.
 type tail struct {
-	snapshot, last place
+	snapshot, last logPosition
 }
 
 // installed takes note of a snapshot that raft has installed, and of where it believes
 // its log to end.
-func (l *Log) installed(snapshot, last place) {
+func (l *Log) installed(snapshot, last logPosition) {
 	if last.index < snapshot.index {
 		l.tail.Store(nil)
 		return
@@ -48,7 +48,7 @@ func (l *Log) StoreLogs(logs []*raft.Log) error {
 // where one ended there; it then refuses all that comes, for ever. What a snapshot has is
 // committed, and such a call needs no previous entry.
 func (t *Transport) behindSnapshot(req *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
-	r, before := t.raft.Load(), place{req.PrevLogTerm, req.PrevLogEntry}
+	r, before := t.raft.Load(), logPosition{req.PrevLogTerm, req.PrevLogEntry}
 	if before.index == 0 || before.index > r.AppliedIndex() {
 		return req
 	}
@@ -59,7 +59,7 @@ func (t *Transport) behindSnapshot(req *raft.AppendEntriesRequest) *raft.AppendE
 	} else if log, own := t.logs.(*Log); !own || log.tail.Load() == nil {
 		return req
 	}
-	if stats := r.Stats(); before != (place{number(stats, "last_snapshot_term"), number(stats, "last_snapshot_index")}) {
+	if stats := r.Stats(); before != (logPosition{number(stats, "last_snapshot_term"), number(stats, "last_snapshot_index")}) {
 		return req
 	}
 	first := *req // a simulated network gives the leader's own
@@ -68,9 +68,9 @@ func (t *Transport) behindSnapshot(req *raft.AppendEntriesRequest) *raft.AppendE
 }
 
 // lastEntry is where raft believes its log to end.
-func lastEntry(r *raft.Raft) place {
+func lastEntry(r *raft.Raft) logPosition {
 	stats := r.Stats()
-	return place{number(stats, "last_log_term"), number(stats, "last_log_index")}
+	return logPosition{number(stats, "last_log_term"), number(stats, "last_log_index")}
 }
 
 // GetLog reads an entry, of the tail too.

@@ -16,8 +16,8 @@ import (
 // The library (v1.8.0) breaks some of Raft's promises. Each file that mends one opens
 // with the fault, and may go once the library passes that file's test without it:
 // heartbeat, candidate, rival, vote, shown, portion, install, overtaken, tail, pipeline, call,
-// transfer. Beside them it keeps what this package promises itself: answers that wait for
-// disks (held) and voters that are believed as far as they are remembered (guard).
+// transfer. Transport also delays replies until the log is on disk (held.go), and keeps
+// a replica out of the group until its Guard has opened (guard.go).
 //
 // mu guards silent and acked; feeding is the goroutine of receive, wg all others.
 type Transport struct {
@@ -256,7 +256,7 @@ func (t *Transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress,
 	if err == nil && resp.Success {
 		t.acknowledge(id, acknowledgement{args.Term, args.LastLogIndex})
 		if t.Guard != nil {
-			t.Guard.mark(string(id), resp.Term, place{args.LastLogTerm, args.LastLogIndex})
+			t.Guard.recordProgress(string(id), resp.Term, logPosition{args.LastLogTerm, args.LastLogIndex})
 		}
 	}
 	return err //nolint:wrapcheck // the library's own error goes back to it
@@ -268,7 +268,7 @@ var errShut = errors.New("this replica has not heard yet what a majority remembe
 func (t *Transport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
 	err := t.Transport.RequestVote(id, target, args, resp)
 	if err == nil && t.Guard != nil {
-		t.Guard.mark(string(id), resp.Term, place{})
+		t.Guard.recordProgress(string(id), resp.Term, logPosition{})
 	}
 	return err //nolint:wrapcheck // the library's own error goes back to it
 }

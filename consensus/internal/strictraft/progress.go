@@ -34,10 +34,10 @@ type Mark struct {
 	Index   uint64 `json:"index,omitempty"`
 }
 
-// place orders the ends of logs as raft's elections do.
-type place struct{ term, index uint64 }
+// logPosition is the term and index of an entry. Positions compare as in raft's elections.
+type logPosition struct{ term, index uint64 }
 
-func (p place) before(o place) bool {
+func (p logPosition) before(o logPosition) bool {
 	return p.term < o.term || p.term == o.term && p.index < o.index
 }
 
@@ -63,14 +63,14 @@ func (m Mark) contradicts(l Life) error {
 }
 
 // exceeds says in what way the mark knows more of a node than the node has.
-func (m Mark) exceeds(l Life, term uint64, last place) error {
+func (m Mark) exceeds(l Life, term uint64, last logPosition) error {
 	if err := m.contradicts(l); err != nil {
 		return err
 	}
 	switch {
 	case term < m.Term:
 		return ErrLostTerm
-	case last.before(place{m.LogTerm, m.Index}):
+	case last.before(logPosition{m.LogTerm, m.Index}):
 		return ErrLostLog
 	}
 	return nil
@@ -92,38 +92,38 @@ func (m Mark) merge(o Mark) Mark {
 		}
 		return m
 	}
-	m = m.met(o.Life)
-	return m.saw(o.Term, place{o.LogTerm, o.Index})
+	m = m.withLife(o.Life)
+	return m.advancedTo(o.Term, logPosition{o.LogTerm, o.Index})
 }
 
 // less orders marks by what their voters have done.
 func (m Mark) less(o Mark) bool {
-	mine, other := place{m.LogTerm, m.Index}, place{o.LogTerm, o.Index}
+	mine, other := logPosition{m.LogTerm, m.Index}, logPosition{o.LogTerm, o.Index}
 	return mine.before(other) || mine == other && m.Term < o.Term
 }
 
-// met takes note of a life unless it contradicts the one known.
-func (m Mark) met(l Life) Mark {
+// withLife records the voter's folder and run, unless they contradict the known ones.
+func (m Mark) withLife(l Life) Mark {
 	if l.Folder != "" && m.contradicts(l) == nil {
 		m.Life = l
 	}
 	return m
 }
 
-// saw takes note of a term and of the end of a log.
-func (m Mark) saw(term uint64, last place) Mark {
+// advancedTo raises the term and the log position. Neither goes back.
+func (m Mark) advancedTo(term uint64, last logPosition) Mark {
 	m.Term = max(m.Term, term)
-	if (place{m.LogTerm, m.Index}).before(last) {
+	if (logPosition{m.LogTerm, m.Index}).before(last) {
 		m.LogTerm, m.Index = last.term, last.index
 	}
 	return m
 }
 
-// table is what a replica remembers of the members of its group, itself
-// included, by name. Its members are those of the newest committed
+// progressTable has the highest known term and log position of each member of a
+// group, this replica included. Its members are those of the newest committed
 // configuration it has seen: what is remembered of a removed one is forgotten,
 // so that its name can come back with a new disk.
-type table struct {
+type progressTable struct {
 	// Config is the index of that configuration, 0 for none yet. Voters are its
 	// voters; a table of an older build has none.
 	Config uint64          `json:"config"`
@@ -136,10 +136,10 @@ const tableVersion = 1
 
 type storedTable struct {
 	Version int `json:"v"`
-	table
+	progressTable
 }
 
-func (t table) encode() ([]byte, error) {
+func (t progressTable) encode() ([]byte, error) {
 	b, err := json.Marshal(storedTable{tableVersion, t})
 	if err != nil {
 		return nil, fmt.Errorf("encode marks: %w", err)
@@ -147,26 +147,26 @@ func (t table) encode() ([]byte, error) {
 	return b, nil
 }
 
-func decodeTable(b []byte) (table, error) {
+func decodeTable(b []byte) (progressTable, error) {
 	stored := storedTable{}
 	if len(b) > 0 {
 		if err := json.Unmarshal(b, &stored); err != nil {
-			return table{}, fmt.Errorf("read marks: %w", err)
+			return progressTable{}, fmt.Errorf("read marks: %w", err)
 		}
 		if stored.Version != tableVersion {
-			return table{}, fmt.Errorf("read marks: version %d needs a newer build", stored.Version)
+			return progressTable{}, fmt.Errorf("read marks: version %d needs a newer build", stored.Version)
 		}
 	}
 	if stored.Marks == nil {
 		stored.Marks = map[string]Mark{}
 	}
-	return stored.table, nil
+	return stored.progressTable, nil
 }
 
 // configure takes in a committed configuration and reports whether it was news.
 // The first one a table ever sees names founders as far as it can know; whoever
 // saw the others come in says so, and its word replaces this one's.
-func (t *table) configure(index uint64, servers []raft.Server) bool {
+func (t *progressTable) configure(index uint64, servers []raft.Server) bool {
 	if index < t.Config || index == t.Config && len(t.Voters) > 0 {
 		return false
 	}
@@ -188,7 +188,7 @@ func (t *table) configure(index uint64, servers []raft.Server) bool {
 
 // learn merges what another replica remembers, of members alone. A replica that
 // has seen no configuration yet keeps everything until it does.
-func (t *table) learn(marks map[string]Mark) (news bool) {
+func (t *progressTable) learn(marks map[string]Mark) (news bool) {
 	for name, o := range marks {
 		m, known := t.Marks[name]
 		if !known && t.Config > 0 {
@@ -202,7 +202,7 @@ func (t *table) learn(marks map[string]Mark) (news bool) {
 }
 
 // change applies fn to a member's mark and reports whether that was news.
-func (t *table) change(name string, fn func(Mark) Mark) (before, after Mark, news bool) {
+func (t *progressTable) change(name string, fn func(Mark) Mark) (before, after Mark, news bool) {
 	before, known := t.Marks[name]
 	if !known && t.Config > 0 {
 		return before, before, false

@@ -14,22 +14,22 @@ func TestMark_Exceeds(t *testing.T) {
 	for name, tc := range map[string]struct {
 		life Life
 		term uint64
-		last place
+		last logPosition
 		want error
 	}{
-		"nothing lost":           {known, 7, place{3, 9}, nil},
-		"a later start":          {Life{"disk", 6, "next"}, 8, place{4, 1}, nil},
-		"another disk":           {Life{"new", 6, "next"}, 7, place{3, 9}, ErrLostDisk},
-		"a start less":           {Life{"disk", 4, "before"}, 7, place{3, 9}, ErrOlderCopy},
-		"a second fifth start":   {Life{"disk", 5, "twin"}, 7, place{3, 9}, ErrOlderCopy},
-		"a vote less":            {Life{"disk", 6, "next"}, 6, place{3, 9}, ErrLostTerm},
-		"an entry less":          {Life{"disk", 6, "next"}, 7, place{3, 8}, ErrLostLog},
-		"a longer log of before": {Life{"disk", 6, "next"}, 7, place{2, 99}, ErrLostLog},
+		"nothing lost":           {known, 7, logPosition{3, 9}, nil},
+		"a later start":          {Life{"disk", 6, "next"}, 8, logPosition{4, 1}, nil},
+		"another disk":           {Life{"new", 6, "next"}, 7, logPosition{3, 9}, ErrLostDisk},
+		"a start less":           {Life{"disk", 4, "before"}, 7, logPosition{3, 9}, ErrOlderCopy},
+		"a second fifth start":   {Life{"disk", 5, "twin"}, 7, logPosition{3, 9}, ErrOlderCopy},
+		"a vote less":            {Life{"disk", 6, "next"}, 6, logPosition{3, 9}, ErrLostTerm},
+		"an entry less":          {Life{"disk", 6, "next"}, 7, logPosition{3, 8}, ErrLostLog},
+		"a longer log of before": {Life{"disk", 6, "next"}, 7, logPosition{2, 99}, ErrLostLog},
 	} {
 		if err := mark.exceeds(tc.life, tc.term, tc.last); !errors.Is(err, tc.want) {
 			t.Errorf("%s: %v, want %v", name, err, tc.want)
 		}
-		if mark.contradicts(tc.life) != nil && mark.met(tc.life) != mark {
+		if mark.contradicts(tc.life) != nil && mark.withLife(tc.life) != mark {
 			t.Errorf("%s: it passes for the real one at its second start", name)
 		}
 	}
@@ -40,9 +40,9 @@ func TestMark_Exceeds(t *testing.T) {
 func TestTable_NewMembership(t *testing.T) {
 	with, without := servers("a", "b", "x"), servers("a", "b")
 	old := Mark{Life: Life{"old", 5, "run"}, Term: 7, LogTerm: 7, Index: 90}
-	away := table{Marks: map[string]Mark{"x": old}}
+	away := progressTable{Marks: map[string]Mark{"x": old}}
 	away.configure(1, with)
-	here := table{Marks: map[string]Mark{}}
+	here := progressTable{Marks: map[string]Mark{}}
 	here.configure(1, with)
 	here.learn(away.Marks)
 	if here.Marks["x"] != old {
@@ -50,13 +50,13 @@ func TestTable_NewMembership(t *testing.T) {
 	}
 	here.configure(100, without)
 	here.learn(away.Marks)
-	here.change("x", func(m Mark) Mark { return m.met(old.Life) })
+	here.change("x", func(m Mark) Mark { return m.withLife(old.Life) })
 	here.configure(110, with)
 	if m := here.Marks["x"]; m != (Mark{Since: 110}) {
 		t.Errorf("of the new member the old one is remembered: %+v", m)
 	}
 	here.learn(away.Marks)
-	here.change("x", func(m Mark) Mark { return m.met(Life{"new", 1, "run"}) })
+	here.change("x", func(m Mark) Mark { return m.withLife(Life{"new", 1, "run"}) })
 	want := Mark{Since: 110, Life: Life{"new", 1, "run"}}
 	away.learn(here.Marks)
 	if here.Marks["x"] != want || away.Marks["x"] != want {
@@ -77,10 +77,10 @@ func TestMark_TwoDisks(t *testing.T) {
 // is in already, by a snapshot. Since when, the others tell it: so it knows which of their
 // marks are of somebody before it.
 func TestGuard_ToldItsMembership(t *testing.T) {
-	g := &Guard{node: "x", table: table{Marks: map[string]Mark{}}}
+	g := &Guard{node: "x", progress: progressTable{Marks: map[string]Mark{}}}
 	g.Configured(120, servers("a", "b", "x"))
 	g.learnLocked(Hello{Node: "a", Marks: map[string]Mark{"x": {Since: 110, Life: Life{"old", 5, "run"}}}})
-	if m := g.table.Marks["x"]; m != (Mark{Since: 110}) {
+	if m := g.progress.Marks["x"]; m != (Mark{Since: 110}) {
 		t.Errorf("it remembers %+v of itself, and would tell the others so", m)
 	}
 }
