@@ -79,6 +79,7 @@ type Log struct {
 	workers   sync.WaitGroup
 	lag       disk.LagMeter
 	shut      atomic.Bool // closed, for readers
+	awaited   atomic.Bool // the writer waits for the next segment
 
 	mu           sync.Mutex
 	moved        *sync.Cond // durable, queued, failed, dropped or ended has changed

@@ -51,6 +51,7 @@ func (l *Log) prepare() error {
 		select {
 		case l.spare <- l.spares[0]:
 			l.spares = l.spares[1:]
+			l.awaited.Store(false) // here, so that it is down before the next one is begun
 		case <-l.sweepWake:
 			if err := l.removeDead(); err != nil {
 				return err
@@ -133,12 +134,15 @@ func (l *Log) makeSegment() (*segment, error) {
 }
 
 // fillInPortions fills a new file, with a sync between two portions. The caller syncs the
-// last one.
+// last one. Once the writer or Close waits for the file, more syncs only make that longer.
 func (l *Log) fillInPortions(f disk.File, size int64) error {
 	at := int64(0)
 	for ; size-at > zeroBytes; at += zeroBytes {
 		if err := l.fill(f, at, at+zeroBytes); err != nil {
 			return err
+		}
+		if l.awaited.Load() || l.shut.Load() {
+			continue
 		}
 		if err := f.Sync(); err != nil {
 			return err
@@ -171,19 +175,9 @@ func (l *Log) makeRoom(span int64) error {
 		return nil
 	}
 	if l.tail > sectorBytes {
-		wait := time.NewTimer(disk.FullWait)
-		defer wait.Stop()
-		select {
-		case s = <-l.spare:
-			if s == nil {
-				return fmt.Errorf("there is no room for the next segment: %w", syscall.ENOSPC)
-			}
-		case <-wait.C:
-			return fmt.Errorf("there was no room for the next segment for too long: %w", syscall.ENOSPC)
-		case <-l.broken:
-			return errors.New("there is no next segment")
-		case <-l.abandoned:
-			return disk.ErrClosed
+		var err error
+		if s, err = l.takeSpare(); err != nil {
+			return err
 		}
 		l.adopt(s)
 		l.tail = sectorBytes
@@ -206,6 +200,26 @@ func (l *Log) makeRoom(span int64) error {
 	}
 	s.size = l.tail + span
 	return nil
+}
+
+// takeSpare waits for the preparer's next segment.
+func (l *Log) takeSpare() (*segment, error) {
+	l.awaited.Store(true)
+	wait := time.NewTimer(disk.FullWait)
+	defer wait.Stop()
+	select {
+	case s := <-l.spare:
+		if s == nil {
+			return nil, fmt.Errorf("there is no room for the next segment: %w", syscall.ENOSPC)
+		}
+		return s, nil
+	case <-wait.C:
+		return nil, fmt.Errorf("there was no room for the next segment for too long: %w", syscall.ENOSPC)
+	case <-l.broken:
+		return nil, errors.New("there is no next segment")
+	case <-l.abandoned:
+		return nil, disk.ErrClosed
+	}
 }
 
 // adopt makes s the last segment.

@@ -3,6 +3,7 @@ package seglog
 import (
 	"bytes"
 	"errors"
+	"math/rand/v2"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -64,6 +65,77 @@ func TestMakeSegment_SyncsInPortions(t *testing.T) {
 		}
 		if got := weighed.mostBytes.Load(); got != zeroBytes {
 			t.Errorf("one sync brought %d bytes of zeros, want %d", got, zeroBytes)
+		}
+	})
+}
+
+// beginSegment opens a log whose preparer is about to make a segment of eight portions.
+// Each sync of that segment waits for step.
+func beginSegment(t *testing.T, files *memfs.FS, step func()) *Log {
+	t.Helper()
+	unfinished := func() bool { // an open file keeps its first name
+		names, _ := files.List()
+		return slices.Contains(names, segmentName(4)+newSuffix)
+	}
+	files.SetBefore(func(what, name string) {
+		if what == "sync" && name == segmentName(4)+newSuffix && unfinished() {
+			step()
+		}
+	})
+	cfg := memConfig(files)
+	cfg.SegmentBytes = 8 * zeroBytes
+	l := openTest(t, cfg)
+	for range 4 { // they fill the segments of 1 and 2 MiB, and begin that of 4
+		if err := storeLarge(l.Group(1)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	synctest.Wait()
+	return l
+}
+
+// storeLarge commits an entry of which a MiB holds one, and two hold two.
+func storeLarge(g *Group) error {
+	last, err := g.LastIndex()
+	return errors.Join(err, g.StoreLog(&raft.Log{Index: last + 1, Term: 1, Data: bytes.Repeat([]byte{1}, 900<<10)}), flushed(g))
+}
+
+// On a slow disk each sync costs its time. Who waits for the segment does not wait for portions.
+func TestMakeSegment_HurriesForWhoWaits(t *testing.T) {
+	for name, wait := range map[string]func(*Log) error{
+		"Close": (*Log).Close,
+		"a commit": func(l *Log) error {
+			g := l.Group(1)
+			return errors.Join(storeLarge(g), storeLarge(g), storeLarge(g), storeLarge(g))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var syncs atomic.Int64
+				l := beginSegment(t, memfs.New(), func() {
+					syncs.Add(1)
+					<-time.After(disk.FullWait / 6) // virtual time
+				})
+				if err := wait(l); err != nil || syncs.Load() != 2 {
+					t.Errorf("it waited for %d syncs, want the one under way and the last: %v", syncs.Load(), err)
+				}
+			})
+		})
+	}
+}
+
+// A crash between two portions leaves a part of a segment on the disk, which is no damage.
+func TestMakeSegment_CrashBetweenPortions(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		files, goOn := memfs.New(), make(chan struct{})
+		l := beginSegment(t, files, func() { <-goOn })
+		goOn <- struct{}{}
+		synctest.Wait()
+		after := files.Crash(rand.New(rand.NewPCG(1, 1)))
+		close(goOn)
+		l.Abandon()
+		if last, err := openTest(t, memConfig(after)).Group(1).LastIndex(); err != nil || last != 4 {
+			t.Errorf("%d entries are left of 4, %v", last, err)
 		}
 	})
 }
