@@ -44,7 +44,7 @@ func (v *View) AuthorityEnd() (end time.Time, known bool) {
 func (s *Store) TokenEnds() map[string]time.Time {
 	type grant struct{ holder, role string }
 	v, now := s.View(), s.now()
-	tokens := v.from.record.lastingTokens()
+	tokens := slices.DeleteFunc(v.from.record.lastingTokens(), v.inherited())
 	if len(s.cfg.Operators) > 0 {
 		tokens = append(tokens, v.firstToken(s.cfg.Operators[0].ID)...)
 	}
@@ -74,6 +74,7 @@ type issuedToken struct {
 	roles  []string
 	end    time.Time
 	number uint64
+	logged time.Time
 	// keyID names the key that signed, "" one of keys.tokens.
 	keyID string
 }
@@ -93,8 +94,9 @@ func (e event) lastingToken() (t issuedToken, is bool) {
 	}
 	end, err := time.Parse(time.RFC3339, e.About[until+len(" until "):])
 	t = issuedToken{holder: e.About[:as], roles: strings.Split(e.About[as+len(" as "):until], ","), end: end, number: e.Seq}
+	t.logged = time.UnixMilli(e.AtMS)
 	// The event is a moment younger than its token.
-	return t, err == nil && end.Sub(time.UnixMilli(e.AtMS)).Round(time.Hour) >= lastingLife
+	return t, err == nil && end.Sub(t.logged).Round(time.Hour) >= lastingLife
 }
 
 // nextSigner names the key that signs tokens from this event on.
@@ -103,11 +105,22 @@ func (e event) nextSigner() (keyID string, is bool) {
 	return keyID, is && e.Action == "key "+active
 }
 
-// tellsEnd says whether TokenEnds still needs the event.
-func (e event) tellsEnd(now time.Time) bool {
-	_, signs := e.nextSigner()
-	t, lasts := e.lastingToken()
-	return signs || lasts && !t.forgotten(now)
+// leastNeeded is the index of the oldest event that TokenEnds does not need, or else of the
+// oldest token. A revoked token is not needed, so it never outlasts its revocation.
+func (r *Record) leastNeeded(events []event, now time.Time) int {
+	oldestToken := -1
+	for i, e := range events {
+		if _, signs := e.nextSigner(); signs {
+			continue
+		}
+		if t, lasts := e.lastingToken(); !lasts || t.forgotten(now) || t.number < r.Holders[t.holder] {
+			return i
+		}
+		if oldestToken < 0 {
+			oldestToken = i
+		}
+	}
+	return max(oldestToken, 0)
 }
 
 func (r *Record) lastingTokens() (tokens []issuedToken) {
@@ -121,6 +134,13 @@ func (r *Record) lastingTokens() (tokens []issuedToken) {
 		}
 	}
 	return tokens
+}
+
+// inherited tells the tokens of the cluster before a recovery, which no node takes. The log
+// does not name their cluster, but they are older than this one's first authority.
+func (v *View) inherited() func(issuedToken) bool {
+	a := v.firstAuthority()
+	return func(t issuedToken) bool { return a != nil && !a.MaxPathLenZero && t.logged.Before(a.NotBefore) }
 }
 
 // firstToken is the administrators' token of cluster.json, which is older than the log.

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/provision"
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/transport"
 )
@@ -46,13 +47,17 @@ func (c *trio) endKey(id string) {
 func (c *trio) daysLeft(when string, want map[string]int) {
 	c.t.Helper()
 	c.start("b")
-	store, got := c.nodes["b"].Store, map[string]int{}
-	for role, end := range store.TokenEnds() {
-		got[role] = int(end.Sub(store.now()).Round(day) / day)
-	}
-	if !maps.Equal(got, want) {
+	if got := daysLeftIn(c.nodes["b"].Store); !maps.Equal(got, want) {
 		c.t.Errorf("%s: days left are %v, want %v", when, got, want)
 	}
+}
+
+func daysLeftIn(store *Store) map[string]int {
+	days := map[string]int{}
+	for role, end := range store.TokenEnds() {
+		days[role] = int(end.Sub(store.now()).Round(day) / day)
+	}
+	return days
 }
 
 func allRoles(days int) map[string]int {
@@ -162,5 +167,59 @@ func TestAuthorityEnd_FollowsTheNodesCertificate(t *testing.T) {
 	})
 	if !res.GetDone() || c.view("b").from.renewed == nil {
 		t.Errorf("the rotation has not reached the node: %v", res)
+	}
+}
+
+// recoverAs does to a stopped node what the manual does after `cluster recover`.
+func (c *trio) recoverAs(node, cluster string) *Store {
+	c.t.Helper()
+	cfg, now := *c.nodes[node].Store.cfg, c.nodes[node].Store.now
+	cfg.Cluster = cluster
+	authority, err := provision.NewAuthority(cluster, now())
+	c.must(err)
+	c.must(provision.Renew(authority, cfg, now(), provision.CertificateLife))
+	store, err := Open(&cfg, now, nil)
+	c.must(err)
+	c.must(store.ReadIdentity())
+	return store
+}
+
+// A recovered cluster inherits the log, and takes none of its tokens. They must neither
+// raise an alert nor pass for successors of the one token that works.
+func TestTokenEnds_NoneOfTheClusterBeforeARecovery(t *testing.T) {
+	c := newTrio(t)
+	c.issue("acme", 365*day, gateway.AllRoles()...)
+	c.issue("ann", 40*day, "auditor")
+	c.passed = 10 * day
+	store := c.recoverAs("b", "test-2")
+	if got := daysLeftIn(store); !maps.Equal(got, allRoles(90)) {
+		t.Errorf("days left are %v, want the 90 of the new cluster's token", got)
+	}
+}
+
+// Who reads of a token in the log must also read that it was revoked.
+func TestNote_KeepsNoTokenLongerThanItsRevocation(t *testing.T) {
+	now := time.Now()
+	issued := event{Seq: 1, AtMS: now.UnixMilli(), Action: actionIssued, About: issuedToken{holder: "ann", roles: []string{"admin"}, end: now.Add(90 * day)}.about()}
+	revoked, routine := event{Seq: 2, Action: "tokens revoked", About: "ann"}, event{AtMS: now.UnixMilli()}
+	r := &Record{Holders: map[string]uint64{"ann": revoked.Seq}, Log: append([]event{issued, revoked}, slices.Repeat([]event{routine}, maxEvents-2)...)}
+	if _, err := r.note(routine); err != nil {
+		t.Fatal(err)
+	}
+	if r.Log[0] != revoked {
+		t.Errorf("the log begins with %+v, want the revocation", r.Log[0])
+	}
+}
+
+// Without the event of their key, all later tokens would pass for those of an earlier one.
+func TestNote_KeepsTheSignerInALogFullOfTokens(t *testing.T) {
+	now := time.Now()
+	issued := event{AtMS: now.UnixMilli(), Action: actionIssued, About: issuedToken{holder: "ann", roles: []string{"admin"}, end: now.Add(90 * day)}.about()}
+	r := &Record{Log: append([]event{{Action: "key active", About: "tokens k2"}}, slices.Repeat([]event{issued}, maxEvents-1)...)}
+	if _, err := r.note(issued); err != nil {
+		t.Fatal(err)
+	}
+	if got := r.lastingTokens()[0].keyID; len(r.Log) != maxEvents || got != "k2" {
+		t.Errorf("%d events tell of tokens of key %q, want k2", len(r.Log), got)
 	}
 }

@@ -154,7 +154,7 @@ func (r *Record) note(e event) ([]byte, error) {
 		older, now := r.Log[:len(r.Log)/2], time.UnixMilli(e.AtMS)
 		i := slices.IndexFunc(older, func(e event) bool { return e.Action == actionRenewed })
 		if i < 0 {
-			i = max(slices.IndexFunc(older, func(e event) bool { return !e.tellsEnd(now) }), 0)
+			i = r.leastNeeded(older, now)
 		}
 		r.Log = slices.Delete(r.Log, i, i+1)
 	}
