@@ -113,7 +113,7 @@ export function Regions({ api }: { api: Api }) {
       <h2>Nodes</h2>
       <Table
         label="Nodes"
-        head={["Node", "State", ...(running ? ["Process"] : []), "Region", "Leads shards", "Version"]}
+        head={["Node", "State", ...(running ? ["Process"] : []), "Region", "Leads", "Version"]}
         rows={listed.map(({ name, region, own, up, version }) => [
           name,
           name,
@@ -124,7 +124,7 @@ export function Regions({ api }: { api: Api }) {
           region,
           led
             .filter((s) => s.leader === name)
-            .map((s) => s.shard)
+            .map((s, i) => (i === 0 ? `shard ${s.shard}` : s.shard))
             .join(", ") || "–",
           version ?? "–",
         ])}
