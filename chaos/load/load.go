@@ -118,7 +118,7 @@ func Run(ctx context.Context, cfg Config) (Result, error) {
 		players.Go(func() {
 			p := newPlayer(&cfg, i)
 			p.c, p.seat, p.handle, p.tickets, p.tally = c, seat, c.Player(seat.Token, seat.Wallet), &tickets, total
-			if errs[i] = p.run(ctx, i); errs[i] != nil {
+			if errs[i] = p.run(ctx); errs[i] != nil {
 				errs[i] = fmt.Errorf("player %s: %w", seat.Player, errs[i])
 			}
 		})
@@ -138,43 +138,48 @@ func closeAll(err error, out *history.Writer) error {
 // player is one seat at work. It belongs to its goroutine.
 type player struct {
 	cfg     *Config
+	number  int
 	c       *client.Client
 	seat    Seat
 	handle  *client.Player
 	rng     *rand.Rand
 	tickets *atomic.Int64
 	tally   *tally
+	session *client.Session
+	used    sessionUse
 }
 
 func newPlayer(cfg *Config, number int) *player {
-	return &player{cfg: cfg, rng: rand.New(rand.NewPCG(cfg.Seed, uint64(number)))} //nolint:gosec // a load, no outcome
+	return &player{cfg: cfg, number: number, rng: rand.New(rand.NewPCG(cfg.Seed, uint64(number)))} //nolint:gosec // a load, no outcome
 }
 
 // run plays rounds while there are tickets. Calls are not cut short when ctx
 // ends: the client's budget bounds them, and a known outcome is worth the wait.
-func (p *player) run(ctx context.Context, number int) error {
+func (p *player) run(ctx context.Context) error {
 	calls := context.WithoutCancel(ctx)
-	session, err := p.handle.Sit(calls, p.cfg.Game, fmt.Sprintf("load-%d-%d", p.cfg.Seed, number))
-	if err != nil {
+	if err := p.sit(calls); err != nil {
 		return err
 	}
 	defer func() { p.tally.player(p.handle.Stats()) }()
-	err = p.rounds(ctx, session)
-	if p.cfg.KeepSessions || session.Pending() || session.OpenRound() != nil {
+	err := p.rounds(ctx)
+	if p.cfg.KeepSessions || p.session.Pending() || p.session.OpenRound() != nil {
 		return err
 	}
-	_, closed := session.Close(calls)
+	_, closed := p.session.Close(calls)
 	return errors.Join(err, closed)
 }
 
 // rounds finishes what an earlier load left open, then plays.
-func (p *player) rounds(ctx context.Context, session *client.Session) error {
+func (p *player) rounds(ctx context.Context) error {
 	calls := context.WithoutCancel(ctx)
-	if err := p.finishRound(calls, session); err != nil {
+	if err := p.finishRound(calls); err != nil {
 		return err
 	}
 	for ctx.Err() == nil && p.tickets.Add(1) <= int64(p.cfg.Rounds) {
-		if err := p.round(calls, session); err != nil {
+		if err := p.leaveFullSession(calls); err != nil {
+			return err
+		}
+		if err := p.round(calls); err != nil {
 			return err
 		}
 		p.tally.round()
@@ -200,27 +205,27 @@ func (p *player) think(ctx context.Context) {
 }
 
 // round bets, and pays in when the wallet is empty.
-func (p *player) round(ctx context.Context, session *client.Session) error {
+func (p *player) round(ctx context.Context) error {
 	bet := client.Bet{Mode: p.cfg.Mode, StakeMinor: p.cfg.StakeMinor}
-	err := p.step(ctx, session, bet)
+	err := p.step(ctx, bet)
 	if client.CodeOf(err) == "insufficient_funds" && client.EffectOf(err) == client.NotApplied && p.cfg.OperatorToken != "" {
 		if err = p.topUp(ctx); err == nil {
-			err = p.step(ctx, session, bet)
+			err = p.step(ctx, bet)
 		}
 	}
 	if err != nil {
 		return err
 	}
-	return p.finishRound(ctx, session)
+	return p.finishRound(ctx)
 }
 
 // finishRound goes on with an open round, choosing among the offered actions.
-func (p *player) finishRound(ctx context.Context, session *client.Session) error {
-	for session.OpenRound() != nil {
-		if err := frozen(session.OpenRound()); err != nil {
+func (p *player) finishRound(ctx context.Context) error {
+	for p.session.OpenRound() != nil {
+		if err := frozen(p.session.OpenRound()); err != nil {
 			return err
 		}
-		if err := p.step(ctx, session, client.Bet{Action: p.choose(session.OpenRound().GetNextActions())}); err != nil {
+		if err := p.step(ctx, client.Bet{Action: p.choose(p.session.OpenRound().GetNextActions())}); err != nil {
 			return err
 		}
 	}
@@ -248,13 +253,16 @@ func (p *player) choose(mask uint32) uint32 {
 }
 
 // step makes one step, and asks for its outcome again while it is unknown.
-func (p *player) step(ctx context.Context, session *client.Session, bet client.Bet) error {
-	_, err := session.Play(ctx, bet)
+func (p *player) step(ctx context.Context, bet client.Bet) error {
+	played, err := p.session.Play(ctx, bet)
 	for range p.cfg.Patience {
-		if !session.Pending() {
+		if !p.session.Pending() {
 			break
 		}
-		_, err = session.Settle(ctx)
+		played, err = p.session.Settle(ctx)
+	}
+	if err == nil {
+		p.used.add(p.session.ID(), played)
 	}
 	return err
 }

@@ -128,7 +128,7 @@ func (p *playing) wait(what func() string, condition func() bool) {
 
 // finish waits for the end of the play and checks that nothing stayed unknown
 // and nothing was refused, but the stake of a wallet that was empty, where play
-// pays in and goes on, and of a session that had all its rounds.
+// pays in and goes on, and of a session that is too old.
 func (p *playing) finish(code int) played {
 	p.t.Helper()
 	if !p.await(2 * time.Minute) {
@@ -149,14 +149,11 @@ func (p *playing) finish(code int) played {
 	return report
 }
 
-// roundsOfSession is how many rounds a session has; the player then opens another.
-const roundsOfSession = 10_000
-
 // count gives the operations of the history, and how many of them were rightly
 // refused: the wallet's last acknowledged balance did not pay for the stake, or the
-// session was played to its end, or is too old.
+// session is too old.
 func (p *playing) count() (operations, refused uint64) {
-	balances, rounds := map[string]int64{}, map[string]int{}
+	balances := map[string]int64{}
 	for _, r := range p.look() {
 		if !r.Mutating() {
 			continue
@@ -166,11 +163,8 @@ func (p *playing) count() (operations, refused uint64) {
 		switch {
 		case r.Effect == history.Applied:
 			balances[r.Wallet] = r.BalanceMinor
-			if r.Kind == history.KindPlay && !r.RoundOpen {
-				rounds[r.Session]++
-			}
 		case r.Code == "insufficient_funds" && known && balance < r.StakeMinor,
-			r.Code == "session_expired" && (rounds[r.Session] == roundsOfSession || slices.Contains(p.aged, r.Session)):
+			r.Code == "session_expired" && slices.Contains(p.aged, r.Session):
 			refused++
 		}
 	}
