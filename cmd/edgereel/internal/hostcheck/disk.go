@@ -33,9 +33,9 @@ func dataFolder(path string) string {
 	}
 }
 
-func syncSpeed(folder string) finding.Finding {
+// syncSpeed judges what syncTimes gives.
+func syncSpeed(took []time.Duration, err error) finding.Finding {
 	const check = "disk speed"
-	took, err := syncTimes(folder)
 	if err != nil {
 		return finding.Fail(check, err.Error(), "give this user a folder that it may write, as `data` in node.yaml")
 	}
@@ -69,10 +69,10 @@ func syncTimes(folder string) (took []time.Duration, err error) {
 	return took, nil
 }
 
-// round leaves two or three digits.
+// round leaves two or three digits, or whole seconds.
 func round(d time.Duration) time.Duration {
 	unit := time.Microsecond
-	for d >= 1000*unit {
+	for unit < time.Second && d >= 1000*unit {
 		unit *= 10
 	}
 	return d.Round(unit)

@@ -21,14 +21,18 @@ const (
 
 // system is what the kernel gives a node.
 func system(data string) []finding.Finding {
-	return append(disk(data), openFiles(), udpBuffers(), timeService())
+	return append(disk(data), openFiles(fileLimit()), udpBuffers(grantedBuffers()), timeService(clockState()))
 }
 
-func openFiles() finding.Finding {
+func fileLimit() (limit unix.Rlimit, err error) {
+	err = unix.Getrlimit(unix.RLIMIT_NOFILE, &limit)
+	return limit, os.NewSyscallError("getrlimit", err)
+}
+
+func openFiles(limit unix.Rlimit, err error) finding.Finding {
 	const check = "open files"
-	var limit unix.Rlimit
-	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
-		return finding.Warn(check, os.NewSyscallError("getrlimit", err).Error(), "see yourself: ulimit -n")
+	if err != nil {
+		return finding.Warn(check, err.Error(), "see yourself: ulimit -Hn")
 	}
 	says := fmt.Sprintf("%d at a time", limit.Max) // Go raises the limit to this one by itself
 	if limit.Max < enoughFiles {
@@ -37,10 +41,8 @@ func openFiles() finding.Finding {
 	return finding.Good(check, says)
 }
 
-// udpBuffers asks for what quic-go will ask for.
-func udpBuffers() finding.Finding {
+func udpBuffers(receive, send int, err error) finding.Finding {
 	const check = "UDP buffers"
-	receive, send, err := grantedBuffers()
 	if err != nil {
 		return finding.Warn(check, err.Error(), "see yourself: sysctl net.core.rmem_max net.core.wmem_max")
 	}
@@ -51,6 +53,7 @@ func udpBuffers() finding.Finding {
 	return finding.Good(check, says)
 }
 
+// grantedBuffers asks for what quic-go will ask for.
 func grantedBuffers() (receive, send int, err error) {
 	conn, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
@@ -123,14 +126,18 @@ func fileSystem(folder string, kind uint32) finding.Finding {
 	return finding.Good(check, folder+" is on a disk of this host")
 }
 
-func timeService() finding.Finding {
-	const check = "clock"
+func clockState() (state int, status int32, err error) {
 	var t unix.Timex
-	state, err := unix.Adjtimex(&t)
+	state, err = unix.Adjtimex(&t)
+	return state, t.Status, os.NewSyscallError("adjtimex", err)
+}
+
+func timeService(state int, status int32, err error) finding.Finding {
+	const check = "clock"
 	switch {
 	case err != nil:
-		return finding.Warn(check, os.NewSyscallError("adjtimex", err).Error(), "see yourself: timedatectl")
-	case state == unix.TIME_ERROR || t.Status&unix.STA_UNSYNC != 0:
+		return finding.Warn(check, err.Error(), "see yourself: timedatectl")
+	case state == unix.TIME_ERROR || status&unix.STA_UNSYNC != 0:
 		return finding.Warn(check, "no time service keeps it right", "start chrony or systemd-timesyncd: a node whose clock is off by 2 s leads no shard")
 	}
 	return finding.Good(check, "kept right by a time service")
