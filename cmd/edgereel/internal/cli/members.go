@@ -21,6 +21,9 @@ const stepEvery = 500 * time.Millisecond
 // asideLimit bounds a step that a command can do without.
 const asideLimit = 5 * time.Second
 
+// glanceLimit bounds a status that only a message needs.
+const glanceLimit = time.Second
+
 // changeFlags are those of every verb that changes who votes.
 type changeFlags struct {
 	reachFlags
@@ -208,6 +211,21 @@ func (h *changer) expelFromOthers(ctx context.Context, status *statusReport, nod
 	}
 }
 
+// drain says what a node has to give away, and has it do so.
+func (h *changer) drain(ctx context.Context, node string) error {
+	glance, cancel := context.WithTimeout(ctx, glanceLimit)
+	status, err := h.status(glance)
+	cancel()
+	if err != nil {
+		h.tell("waiting for %s to give away what it leads; no node has said what that is", node)
+	} else if led := status.ledBy(node); len(led) > 0 {
+		h.tell("waiting for %s to give away the lead of %s", node, strings.Join(led, ", "))
+	} else {
+		h.tell("waiting for %s to take no new players; it is not known to lead anything", node)
+	}
+	return h.step(ctx, func(n *client.NodeCaller) error { return n.Drain(ctx, node) })
+}
+
 // begin opens the cluster for a change.
 func (f changeFlags) begin(ctx context.Context, std *streams) (*changer, func(), error) {
 	file, c, err := f.open(ctx)
@@ -232,6 +250,19 @@ func (r *statusReport) groupsOf(node string) (groups []uint32) {
 		groups = append(groups, 0)
 	}
 	return groups
+}
+
+// ledBy names the groups that a node leads.
+func (r *statusReport) ledBy(node string) (names []string) {
+	for _, s := range r.Shards {
+		if s.Leader == node {
+			names = append(names, groupName(s.Shard))
+		}
+	}
+	if r.Registry.Leader == node {
+		names = append(names, groupName(0))
+	}
+	return names
 }
 
 func (r *statusReport) alive(node string) bool {
@@ -328,7 +359,7 @@ func (d *clusterDrain) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	defer done()
-	if err := h.step(ctx, func(n *client.NodeCaller) error { return n.Drain(ctx, d.Node) }); err != nil {
+	if err := h.drain(ctx, d.Node); err != nil {
 		return fmt.Errorf("drain %s: %w", d.Node, err)
 	}
 	if d.JSON {
