@@ -41,7 +41,7 @@ func rollAndBack(t *testing.T, pause string, window time.Duration) {
 	figures := func(name string, do func()) {
 		p.measure(name, window, func() {
 			do()
-			p.awaitSteps(3, 130, time.Now()) // longer than a shard waits before it activates
+			p.awaitSteps(3, 150, time.Now()) // longer than a shard waits before it activates
 		})
 	}
 	figures("quiet", func() {
