@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"io/fs"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -23,7 +24,7 @@ import (
 
 var update = flag.Bool("update", false, "write the pages and the TypeScript schema anew")
 
-const written = "This page is written from the code (`go test ./api -update`).\n\n"
+const written = "This page is written from the code (`go test ./api -update`).\n"
 
 func comparePage(t *testing.T, path, want string) {
 	t.Helper()
@@ -37,11 +38,34 @@ func comparePage(t *testing.T, path, want string) {
 	}
 }
 
+// table has one row for all names of which the other columns say the same.
+type table struct {
+	columns []string
+	names   map[string][]string
+}
+
+func (t *table) add(name, columns string) {
+	if t.names == nil {
+		t.names = map[string][]string{}
+	}
+	if t.names[columns] == nil {
+		t.columns = append(t.columns, columns)
+	}
+	t.names[columns] = append(t.names[columns], name)
+}
+
+func (t *table) rows() (rows string) {
+	for _, columns := range t.columns {
+		rows += "| " + strings.Join(t.names[columns], ", ") + " | " + columns + " |\n"
+	}
+	return rows
+}
+
 func TestReference_Errors(t *testing.T) {
-	page := "# Errors\n\nEvery error reads `effect: code: text` and carries a hint. The table has the usual answer of each code. " +
+	page := "# Errors\n\nEvery error reads `effect: code: text` and carries a hint. Each code stands under its usual effect. " +
 		"**Act on the effect that the error itself names**: [what to do](operator-guide.md#what-to-do-when-a-call-fails). " +
-		"A *final* refusal also holds for every copy of the request that is still on its way. " + written +
-		"| code | effect | HTTP | what to do |\n|---|---|---|---|\n"
+		"A *final* refusal also holds for every copy of the request that is still on its way. " + written
+	effects := map[string]*table{}
 	for _, c := range api.Codes() {
 		effect := "`" + api.EffectWord(c.Effect) + "`"
 		if api.Final(c.Name) {
@@ -54,19 +78,31 @@ func TestReference_Errors(t *testing.T) {
 		if c.Effect == edgereelv1.Effect_EFFECT_NOT_APPLIED && w.Code == http.StatusTooManyRequests {
 			t.Errorf("%s will not get better, and libraries repeat a 429", c.Name)
 		}
-		page += fmt.Sprintf("| `%s` | %s | %d | %s |\n", c.Name, effect, w.Code, strings.ReplaceAll(c.Hint, "<", `\<`))
+		if effects[effect] == nil {
+			effects[effect] = &table{}
+		}
+		effects[effect].add("`"+c.Name+"`", fmt.Sprintf("%d | %s", w.Code, strings.ReplaceAll(c.Hint, "<", `\<`)))
+	}
+	for _, effect := range slices.Sorted(maps.Keys(effects)) {
+		page += "\n## " + effect + "\n\n| code | HTTP | what to do |\n|---|---|---|\n" + effects[effect].rows()
 	}
 	comparePage(t, "../docs/errors.md", page)
 }
 
 func TestReference_Procedures(t *testing.T) {
 	page := "# Procedures\n\nEach is a POST to `https://NODE/edgereel.v1.PROCEDURE`; [the schema](../api/proto/edgereel/v1) has the messages. " +
-		"A token needs one of the roles. A *keyed* call that was decided before is answered even with an expired token. " + written +
-		"| procedure | roles | access | number on the play stream |\n|---|---|---|---|\n"
+		"A token needs one of the roles. A *keyed* call that was decided before is answered even with an expired token. " +
+		"A number in parentheses names the procedure on the play stream. " + written +
+		"\n| procedures | roles | access |\n|---|---|---|\n"
+	var procedures table
 	for _, p := range api.Procedures() {
-		page += fmt.Sprintf("| `%s` | %s | %s | %.0d |\n", strings.TrimPrefix(p.Path, "/edgereel.v1."), strings.Join(p.Roles, ", "), p.Access, p.Frame)
+		name := "`" + strings.TrimPrefix(p.Path, "/edgereel.v1.") + "`"
+		if p.Frame != 0 {
+			name += fmt.Sprintf(" (%d)", p.Frame)
+		}
+		procedures.add(name, fmt.Sprintf("%s | %s", strings.Join(p.Roles, ", "), p.Access))
 	}
-	comparePage(t, "../docs/procedures.md", page)
+	comparePage(t, "../docs/procedures.md", page+procedures.rows())
 }
 
 func TestProcedures_AreThoseOfTheSchema(t *testing.T) {

@@ -14,8 +14,6 @@ const formatPage = `# Scenario files, version 1
 
 One YAML document. Unknown keys are refused. Times are written like ` + "`200ms` or `1m30s`" + `. This page is written from the code (` + "`go test ./chaos/scenario -update`" + `); ` + "`edgereel-chaos scenarios NAME`" + ` prints a ready file, and ` + "`edgereel-chaos faults`" + ` lists the faults with their parameters, the levels that have them and what they need (` + "`faults`" + `: a node built with that tag).
 
-| key | |
-|---|---|
 `
 
 const formatRules = `
@@ -30,14 +28,14 @@ On a cluster that is there its own regions, nodes and shards take the place of `
 
 // TestFormat keeps FORMAT.md with the code.
 func TestFormat(t *testing.T) {
-	table := reference.Table{
+	list := reference.List{
 		Root: "../..", Module: "github.com/edgereel/edgereel", Tag: "yaml", Elsewhere: map[string]bool{"chaos/scenario.Selector": true},
 	}
-	rows, err := table.Fields("chaos/scenario", "Scenario")
+	keys, err := list.Fields("", "chaos/scenario", "Scenario")
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := formatPage + rows + formatRules
+	got := formatPage + keys + formatRules
 	if *update {
 		if err := os.WriteFile("FORMAT.md", []byte(got), 0o600); err != nil {
 			t.Fatal(err)

@@ -118,18 +118,26 @@ func (t Type) Fields(tag string) ([]Field, bool) {
 	return fields, true
 }
 
+// Keys gives the key of each field by the field's name, as Sentence takes them.
+func Keys(fields []Field) map[string]string {
+	keys := map[string]string{}
+	for _, f := range fields {
+		keys[f.Name] = f.Key
+	}
+	return keys
+}
+
 // fieldName is a word that can be one: the first of the comment, or one with a capital
 // letter inside a sentence.
 var fieldName = regexp.MustCompile(`^[A-Z]\w*|[^.:] [A-Z]\w*|\b[A-Z][a-z]+[A-Z]\w*`)
 
-// Sentence puts a comment on one line of a table, with keys in place of the fields' names.
+// Sentence puts a comment on one line, with keys in place of the fields' names.
 func Sentence(comment string, keys map[string]string) string {
-	text := fieldName.ReplaceAllStringFunc(strings.Join(strings.Fields(comment), " "), func(found string) string {
+	return fieldName.ReplaceAllStringFunc(strings.Join(strings.Fields(comment), " "), func(found string) string {
 		word := found[strings.LastIndexByte(found, ' ')+1:]
 		if key := keys[word]; key != "" {
 			return strings.TrimSuffix(found, word) + "`" + key + "`"
 		}
 		return found
 	})
-	return strings.ReplaceAll(text, "|", "\\|")
 }

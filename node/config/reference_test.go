@@ -21,7 +21,7 @@ const referenceHead = `# node.yaml
 The configuration of one node, which ` + "`edgereel node --config node.yaml`" + ` reads. This page is written from the code (` +
 	"`go test ./node/config -update`" + `). ` + "`edgereel dev --data DIR`" + ` writes three complete examples into DIR/nodes.
 
-A key that nobody knows, a value of another type and a contradiction between two keys are errors that name the key. Relative paths start at the file's folder. A key of a section is overlaid by the environment: EDGEREEL_LIMITS_QUEUE is limits.queue; EDGEREEL_NODE, EDGEREEL_REGION, EDGEREEL_DATA and EDGEREEL_ROLES are the keys of these names. Lists come from the file alone. A live key changes by a [reload](upgrade.md#reload), the others by a restart.
+A key that nobody knows, a value of another type and a contradiction between two keys are errors that name the key. Relative paths start at the file's folder. A key of a section is overlaid by the environment: EDGEREEL_LIMITS_QUEUE is limits.queue; EDGEREEL_NODE, EDGEREEL_REGION, EDGEREEL_DATA and EDGEREEL_ROLES are the keys of these names. Lists come from the file alone. A key marked *live* changes by a [reload](upgrade.md#reload), the others by a restart. Each heading after the first is a key too; ` + "`[]`" + ` marks a list.
 `
 
 // page writes the reference from the types and their comments.
@@ -38,63 +38,81 @@ func (p *page) section(title, name string) {
 	if !ok {
 		p.t.Fatalf("%s is no struct", name)
 	}
-	fmt.Fprintf(p, "\n## %s\n\n%s\n\n| key | type | default | live | |\n|---|---|---|---|---|\n", title, reference.Sentence(described.Note, nil))
+	fmt.Fprintf(p, "\n## %s\n\n%s\n\n", title, reference.Sentence(described.Note, nil))
 	type inner struct{ title, name string }
 	var sections []inner
-	keys := map[string]string{} // by the field's name
+	var items []string
 	for _, f := range fields {
-		keys[f.Name] = f.Key
-	}
-	for _, f := range fields {
-		kind, list := f.Type, ""
-		if pointer, ok := kind.(*ast.StarExpr); ok {
-			kind = pointer.X
-		}
-		if array, ok := kind.(*ast.ArrayType); ok {
-			kind, list = array.Elt, "list of "
-		}
-		word, ok := kind.(*ast.Ident)
-		if !ok {
-			p.t.Fatalf("%s.%s has a type that this page cannot name", name, f.Key)
-		}
-		kindName := word.Name
-		if named, ok := p.types.Type(kindName); ok {
-			if _, isStruct := named.Fields("yaml"); isStruct {
-				path := strings.TrimPrefix(strings.TrimSuffix(title, "[]")+"."+f.Key, "The file.")
-				if list != "" {
-					path, list = path+"[]", "list: "
-				}
-				sections = append(sections, inner{path, kindName})
-				kindName = "[section](#" + strings.ToLower(strings.NewReplacer(".", "", "[", "", "]", "").Replace(path)) + ")"
-			} else {
-				kindName = "string"
+		path := strings.TrimPrefix(strings.TrimSuffix(title, "[]")+"."+f.Key, "The file.")
+		kind, list := p.kindOf(f)
+		facts := typeNames.Replace(kind)
+		named, own := p.types.Type(kind)
+		if _, isStruct := named.Fields("yaml"); isStruct {
+			if list {
+				path += "[]"
 			}
+			sections = append(sections, inner{path, kind})
+			if f.Note == "" {
+				continue // its heading says all
+			}
+			facts = "[section](#" + strings.NewReplacer(".", "", "[]", "").Replace(path) + ")"
+		} else if own {
+			facts = "string"
 		}
-		usual, live := defaultOf(title + "." + f.Key)
-		fmt.Fprintf(p, "| `%s` | %s%s | %s | %s | %s |\n", f.Key, list, typeNames.Replace(kindName), usual, live, reference.Sentence(f.Note, keys))
+		if list {
+			facts = "list of " + facts
+		}
+		// A key without a comment is described in that of the key before it.
+		if f.Note != "" {
+			items = append(items, reference.Sentence(f.Note, reference.Keys(fields)))
+		}
+		key, last := "`"+f.Key+"`", len(items)-1
+		if last < 0 || !strings.Contains(items[last], key) {
+			p.t.Fatalf("no comment names %s.%s", name, f.Name)
+		}
+		items[last] = strings.Replace(items[last], key, key+" ("+facts+defaultOf(path)+")", 1)
+	}
+	for _, item := range items {
+		fmt.Fprintf(p, "- %s\n", item)
 	}
 	for _, s := range sections {
 		p.section(s.title, s.name)
 	}
 }
 
-// defaultOf gives the two columns that the code itself knows.
-func defaultOf(key string) (value, live string) {
+// kindOf names the type of a field, or that of its elements where it is a list.
+func (p *page) kindOf(f reference.Field) (name string, list bool) {
+	kind := f.Type
+	if pointer, ok := kind.(*ast.StarExpr); ok {
+		kind = pointer.X
+	}
+	if array, ok := kind.(*ast.ArrayType); ok {
+		kind, list = array.Elt, true
+	}
+	word, ok := kind.(*ast.Ident)
+	if !ok {
+		p.t.Fatalf("%s has a type that this page cannot name", f.Key)
+	}
+	return word.Name, list
+}
+
+// defaultOf gives what the code itself knows of a key: its default, and whether it is live.
+func defaultOf(key string) (facts string) {
 	empty := Config{Storage: Storage{Archive: Archive{Folder: "any"}}}
 	filled := empty
 	filled.setDefaults()
 	for _, c := range empty.Changes(filled) {
 		if c.Key == key {
-			value = strings.Trim(c.To, `"`)
+			facts = ", default " + strings.Trim(c.To, `"`)
 		}
 	}
 	if slices.Contains(liveKeys, key) {
-		live = "yes"
+		facts += ", live"
 	}
-	return value, live
+	return facts
 }
 
-var typeNames = strings.NewReplacer("int64", "integer", "uint64", "integer", "uint32", "integer", "int", "integer", "float64", "number", "bool", "true or false")
+var typeNames = strings.NewReplacer("int64", "integer", "uint64", "integer", "uint32", "integer", "int", "integer", "float64", "number", "bool", "boolean")
 
 // TestReference keeps docs/node-yaml.md with the code.
 func TestReference(t *testing.T) {

@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -15,110 +16,113 @@ const (
 
 With ` + "`--json`" + ` a verb prints exactly one line of JSON on standard output. Progress and errors go to standard error. Every object has ` + "`\"schema\": 1`" + `: within a schema fields may be added; none changes its meaning or goes. This page is written from the code (` + "`go test ./cmd/edgereel/internal/cli -run JSON -update`" + `), and ` + "`cmd/edgereel/testdata/json`" + ` has an example of each format.
 
-Amounts (` + "`…_minor`" + `) are integers in the minor unit of the wallet's currency: 12345 is 123.45 EUR. Use a parser that keeps 64 bits. Identifiers and hashes are lower-case hexadecimal, ` + "`…_ms`" + ` of a moment counts from 1970. Fields without a word beside them are what their name says.
+Amounts (` + "`…_minor`" + `) are integers in the minor unit of the wallet's currency: 12345 is 123.45 EUR. Use a parser that keeps 64 bits. Identifiers and hashes are lower-case hexadecimal, ` + "`…_ms`" + ` of a moment counts from 1970. A heading names the verb or the format. The fields of an inner object are indented, and ` + "`[]`" + ` marks a list of objects. Fields without a word beside them are what their name says.
 
 | exit code | meaning |
 |---|---|
 | 0 | fine |
 | 1 | failed: standard error says the effect first, then why, then what to do |
 | 2 | usage: nothing was done |
-| 10 | a verdict: the question was answered, and the answer is no |
+| 10 | a verdict: the question was answered, and the answer is no, as when ` + "`ok`" + ` is false |
 | 11 | ` + "`studio check`, `round verify`" + `: nothing is wrong, and too little is proved |
 
-The effect is one of ` + "`not_applied`, `not_applied_retryable` and `unknown`" + `; [GUARANTEES.md](GUARANTEES.md#effects) says what each means for the money. A command that fails after it has changed the cluster or the files of a node, like a deposit that cannot print its result, says ` + "`unknown`" + `. A session that ` + "`play`" + ` opened without a step counts as no change.
+The effect is one of ` + "`not_applied`, `not_applied_retryable` and `unknown`" + `; the [operator guide](operator-guide.md#what-to-do-when-a-call-fails) says what each means for the money. A command that fails after it has changed the cluster or the files of a node, like a deposit that cannot print its result, says ` + "`unknown`" + `. A session that ` + "`play`" + ` opened without a step counts as no change.
 `
 )
 
-// jsonOutput is one format: the command that prints it, and the type that it is made of,
-// as folder and name. Without a type the text says everything.
+// jsonOutput is one format: its verb or name, what else there is to say, and the type that
+// it is made of, as folder and name. Without a type the text says everything.
 type jsonOutput struct{ name, text, folder, kind string }
 
 func jsonOutputs() []jsonOutput {
 	const cli, studio, bench = "cmd/edgereel/internal/cli", "cmd/edgereel/internal/studio", "cmd/edgereel/internal/bench"
 	return []jsonOutput{
-		{"play", "`edgereel play --game ID --rounds N --json`, once at the end. The exit code is 1 where `unknown` is not 0.", cli, "playReport"},
+		{"play", "Once at the end. The exit code is 1 where `unknown` is not 0.", cli, "playReport"},
 		{"history", "`edgereel play --history FILE` writes one line for each operation, with all its repeats.", "chaos/history", "Record"},
-		{"wallet-show", "`edgereel wallet show WALLET --json`.", cli, "walletReport"},
+		{"wallet show", "", cli, "walletReport"},
 		{"wallet-reverse", "`edgereel wallet reverse`, `deposit` and `withdraw` with `--json`.", cli, "cashReport"},
-		{"wallet-transaction", "`edgereel wallet transaction WALLET ID --json`. The exit code is 10 when it was never seen.", cli, "transactionReport"},
-		{"wallet-statement", "`edgereel wallet statement WALLET --json`.", cli, "statementReport"},
-		{"player-block", "`edgereel player block PLAYER --json`; `player unblock` prints the same.", cli, "playerReport"},
-		{"cluster-confirm-clocks", "`edgereel cluster confirm-clocks --json`.", cli, "clocksReport"},
-		{"games", "`edgereel games --json`: an array.", cli, "gameReport"},
-		{"node-check", "`edgereel node check --config FILE --json`. The exit code is 10 when `ok` is false.", cli, "nodeCheckReport"},
-		{"node-wrap", "`edgereel node wrap --config FILE --json`. The exit code is 10 when `ok` is false.", cli, "wrapReport"},
-		{"node-reload", "`edgereel node reload --config FILE --json`.", cli, "reloadReport"},
-		{"cluster-init", "`edgereel cluster init --plan FILE --out DIR --json`.", cli, "initReport"},
-		{"cluster-certificate", "`edgereel cluster certificate --config FILE --authority DIR --json`.", cli, "certificateReport"},
-		{"cluster-invite", "`edgereel cluster invite NODE --role ROLE --region REGION --address HOST:PORT --json`.", cli, "inviteReport"},
-		{"node-join", "`edgereel node join TOKEN --json`.", cli, "nodeJoinReport"},
-		{"cluster-login", "`edgereel cluster login --json`.", cli, "loginReport"},
-		{"cluster-use", "`edgereel cluster use --json`.", cli, "useReport"},
-		{"cluster-trust", "`edgereel cluster trust --json`.", cli, "trustReport"},
-		{"cluster-rotate", "`edgereel cluster rotate KIND --json`.", cli, "rotateReport"},
-		{"cluster-revoke", "`edgereel cluster revoke KIND NAME --json`.", cli, "revokeReport"},
-		{"cluster-seed-key", "`edgereel cluster seed-key FILE... --json`.", cli, "seedKeyReport"},
+		{"wallet transaction", "The exit code is 10 when it was never seen.", cli, "transactionReport"},
+		{"wallet statement", "", cli, "statementReport"},
+		{"player block", "`player unblock` prints the same.", cli, "playerReport"},
+		{"cluster confirm-clocks", "", cli, "clocksReport"},
+		{"games", "An array.", cli, "gameReport"},
+		{"node check", "", cli, "nodeCheckReport"},
+		{"node wrap", "", cli, "wrapReport"},
+		{"node reload", "", cli, "reloadReport"},
+		{"cluster init", "", cli, "initReport"},
+		{"cluster certificate", "", cli, "certificateReport"},
+		{"cluster invite", "", cli, "inviteReport"},
+		{"node join", "", cli, "nodeJoinReport"},
+		{"cluster login", "", cli, "loginReport"},
+		{"cluster use", "", cli, "useReport"},
+		{"cluster trust", "", cli, "trustReport"},
+		{"cluster rotate", "", cli, "rotateReport"},
+		{"cluster revoke", "", cli, "revokeReport"},
+		{"cluster seed-key", "", cli, "seedKeyReport"},
 		{"cluster-upgrade", "`edgereel cluster upgrade` and `activate` with `--json`.", cli, "upgradeReport"},
-		{"cluster-token", "`edgereel cluster token HOLDER --role ROLE --config FILE --json`.", cli, "tokenReport"},
-		{"cluster-status", "`edgereel cluster status --json`.", cli, "statusReport"},
-		{"doctor", "`edgereel doctor --json`. The exit code is 10 when `ok` is false.", cli, "doctorReport"},
-		{"support-bundle", "`edgereel support-bundle --json`.", cli, "bundleReport"},
+		{"cluster token", "", cli, "tokenReport"},
+		{"cluster status", "", cli, "statusReport"},
+		{"doctor", "", cli, "doctorReport"},
+		{"support-bundle", "", cli, "bundleReport"},
 		{"cluster-members", "`edgereel cluster join` and `decommission` with `--json`.", cli, "membersReport"},
-		{"cluster-drain", "`edgereel cluster drain --json`.", cli, "drainReport"},
-		{"cluster-keep-copy", "`edgereel cluster keep-copy --json`.", cli, "keepCopyReport"},
-		{"cluster-recover", "`edgereel cluster recover --json`.", cli, "recoverReport"},
-		{"operator-set", "`edgereel operator set OPERATOR --json`.", cli, "operatorReport"},
-		{"round-list", "`edgereel round list --json`.", cli, "roundListReport"},
-		{"round-freeze", "`edgereel round freeze WALLET-NUMBER --person NAME --reason TEXT --json`.", cli, "freezeReport"},
-		{"round-resolve", "`edgereel round resolve WALLET-NUMBER --as HOW --person NAME --reason TEXT --json`.", cli, "resolveReport"},
-		{"ledger-verify", "`edgereel ledger verify [--history FILE] --json`. The exit code is 10 when `ok` is false. Without a history the fields that need one are 0.", "chaos/verify", "Report"},
-		{"ledger-round", "`edgereel ledger round WALLET-NUMBER --json`: one round as the journal holds it, for `studio replay`. The exit code is 10 when no journal has it.", "gamelogic/record", "Round"},
-		{"studio-init", "`edgereel studio init NAME --lang L --json`.", studio, "InitReport"},
-		{"studio-build", "`edgereel studio build [DIR] --json`. The exit code is 10 when `admitted` is false. When nothing was built there is no line.", studio, "BuildReport"},
-		{"studio-inspect", "`edgereel studio inspect M.wasm --json`. The exit code is 10 when `admitted` is false.", studio, "InspectReport"},
-		{"studio-try", "`edgereel studio try M.wasm --json`: a line for each step. The exit code is 10, and nothing is printed, when `--until` found no round.", studio, "TryReport"},
-		{"studio-simulate", "`edgereel studio simulate M.wasm --mode M --json`.", studio, "SimulateReport"},
-		{"studio-exact", "`edgereel studio exact M.wasm --mode M --json`. The exit code is 10 when `countable` is false.", studio, "ExactReport"},
-		{"studio-check", "`edgereel studio check M.wasm --par par.json --json`. The exit code is 10 when `verdict` is `fail`, 11 when it is `unproved`. `edgereel studio report GAME@VERSION --json` prints what a push stored. There is no time and no host in it: the same module, sheet and flags give the same bytes.", "gamelogic/gate", "Report"},
-		{"studio-import-stake-engine", "`edgereel studio import stake-engine DIR --id ID --json`.", studio, "ImportReport"},
-		{"studio-replay", "`edgereel studio replay --module M.wasm --record round.json --json`. The exit code is 10 when `same` is false. `edgereel round verify` prints the same; its exit code is 0 only when `seed_first` is true as well, and 11 where nothing shows the order.", studio, "ReplayReport"},
-		{"studio-push", "`edgereel studio push M.wasm --par par.json --json`, once the check has ended; the exit code is 10 when it failed. `approve`, `canary`, `promote`, `rollback` and `retire` print the same.", cli, "releaseReport"},
-		{"studio-release", "`edgereel studio release GAME@VERSION --json`: as [studio-push](#studio-push), with `shards`.", "", ""},
-		{"studio-releases", "`edgereel studio releases [GAME] --json`: an array of what [studio-push](#studio-push) prints, without `shards`.", "", ""},
+		{"cluster drain", "", cli, "drainReport"},
+		{"cluster keep-copy", "", cli, "keepCopyReport"},
+		{"cluster recover", "", cli, "recoverReport"},
+		{"operator set", "", cli, "operatorReport"},
+		{"round list", "", cli, "roundListReport"},
+		{"round freeze", "", cli, "freezeReport"},
+		{"round resolve", "", cli, "resolveReport"},
+		{"ledger verify", "Without a history the fields that need one are 0.", "chaos/verify", "Report"},
+		{"ledger round", "One round as the journal holds it, for `studio replay`. The exit code is 10 when no journal has it.", "gamelogic/record", "Round"},
+		{"studio init", "", studio, "InitReport"},
+		{"studio build", "The exit code is 10 when `admitted` is false. When nothing was built there is no line.", studio, "BuildReport"},
+		{"studio inspect", "The exit code is 10 when `admitted` is false.", studio, "InspectReport"},
+		{"studio try", "A line for each step. The exit code is 10, and nothing is printed, when `--until` found no round.", studio, "TryReport"},
+		{"studio simulate", "", studio, "SimulateReport"},
+		{"studio exact", "The exit code is 10 when `countable` is false.", studio, "ExactReport"},
+		{"studio check", "The exit code is 10 when `verdict` is `fail`, 11 when it is `unproved`. `edgereel studio report GAME@VERSION --json` prints what a push stored. There is no time and no host in it: the same module, sheet and flags give the same bytes.", "gamelogic/gate", "Report"},
+		{"studio import stake-engine", "", studio, "ImportReport"},
+		{"studio replay", "The exit code is 10 when `same` is false. `edgereel round verify` prints the same; its exit code is 0 only when `seed_first` is true as well, and 11 where nothing shows the order.", studio, "ReplayReport"},
+		{"studio push", "Once the check has ended; the exit code is 10 when it failed. `approve`, `canary`, `promote`, `rollback` and `retire` print the same.", cli, "releaseReport"},
+		{"studio release", "As [studio push](#studio-push), with `shards`.", "", ""},
+		{"studio releases", "An array of what [studio push](#studio-push) prints, without `shards`.", "", ""},
 		{"studio-keys", "`edgereel studio keys list --json`: an array. `keys add` and `keys revoke` print one element of it.", cli, "studioReport"},
-		{"studio-keys-new", "`edgereel studio keys new --out FILE --json`.", studio, "KeysNewReport"},
-		{"bench-consensus", "`edgereel bench consensus --json`. A ledger that is not what was acknowledged is an error and prints nothing, here and below.", "chaos/trio", "ConsensusReport"},
-		{"bench-wallets", "`edgereel bench wallets --json`.", "chaos/trio", "WalletsReport"},
-		{"bench-spins", "`edgereel bench spins --json`.", bench, "SpinsReport"},
-		{"bench-failover", "`edgereel bench failover --json`.", bench, "FailoverReport"},
-		{"bench-wasm", "`edgereel bench wasm --json`. Times are processor time.", bench, "Report"},
-		{"chaos-run", "`edgereel-chaos run`, `live` and `verify` with `--json` print `result.json` of the run's folder. `exit_code` is 0 `pass`, 10 `money_broken`, 11 `slo_missed`, 12 `no_steady_state` or 13 `aborted`.", "chaos/experiment", "Result"},
+		{"studio keys new", "", studio, "KeysNewReport"},
+		{"bench consensus", "A ledger that is not what was acknowledged is an error and prints nothing, here and below.", "chaos/trio", "ConsensusReport"},
+		{"bench wallets", "", "chaos/trio", "WalletsReport"},
+		{"bench spins", "", bench, "SpinsReport"},
+		{"bench failover", "", bench, "FailoverReport"},
+		{"bench wasm", "Times are processor time.", bench, "Report"},
+		{"chaos-run", "`edgereel-chaos run`, `live` and `verify` with `--json` print `result.json` of the run's folder. [Each verdict has its `exit_code`](chaos-guide.md#kill-the-leader-five-times).", "chaos/experiment", "Result"},
 		{"chaos-live", "`edgereel-chaos live SCENARIO --json` without `--confirm`: what would be done.", "chaos/experiment", "Rehearsal"},
 		{"chaos-suite", "`edgereel-chaos suite`, and `verify` of its folder, print `suite.json`.", "chaos/suite", "Result"},
 		{"chaos-sim", "`edgereel-chaos sim --json`: a line for each piece ([below](#chaos-sim-piece)), then this one for all.", "cmd/edgereel-chaos/internal/cli", "simTotal"},
 		{"chaos-sim-piece", "One piece of `edgereel-chaos sim --json`.", "cmd/edgereel-chaos/internal/cli", "simPiece"},
-		{"chaos-mutants", "`edgereel-chaos mutants --json`. The exit code is 10 when `ok` is false.", "cmd/edgereel-chaos/internal/cli", "huntReport"},
+		{"chaos-mutants", "`edgereel-chaos mutants --json`.", "cmd/edgereel-chaos/internal/cli", "huntReport"},
 	}
 }
 
 // TestJSON_Reference keeps docs/cli-json.md with the code.
 func TestJSON_Reference(t *testing.T) {
-	table := reference.Table{
+	list := reference.List{
 		Root: "../../../..", Module: "github.com/edgereel/edgereel", Tag: "json", Leave: map[string]bool{"schema": true},
 		Elsewhere: map[string]bool{"gamelogic.Manifest": true}, // abi.md has it
 	}
 	var page strings.Builder
 	page.WriteString(jsonHead)
 	for _, o := range jsonOutputs() {
-		fmt.Fprintf(&page, "\n## %s\n\n%s\n", o.name, o.text)
+		fmt.Fprintf(&page, "\n## %s\n", o.name)
+		if o.text != "" {
+			fmt.Fprintf(&page, "\n%s\n", o.text)
+		}
 		if o.kind == "" {
 			continue
 		}
-		rows, err := table.Fields(o.folder, o.kind)
+		fields, err := list.Fields(o.name, o.folder, o.kind)
 		if err != nil {
 			t.Fatal(err)
 		}
-		fmt.Fprintf(&page, "\n| field | |\n|---|---|\n%s", rows)
+		fmt.Fprintf(&page, "\n%s", fields)
 	}
 	got := page.String()
 	if *update {
@@ -133,4 +137,52 @@ func TestJSON_Reference(t *testing.T) {
 	if string(want) != got {
 		t.Errorf("%s is not what the code says: go test ./cmd/edgereel/internal/cli -run JSON -update", jsonPage)
 	}
+}
+
+var (
+	fieldInPage = regexp.MustCompile("`([\\w\\[\\]]+)`")
+	fieldsAsIn  = regexp.MustCompile("fields as in `([^`]+)`(?: of .*\\(#(.+)\\))?$")
+	otherFormat = regexp.MustCompile(`\]\(#([\w-]+)\)`)
+)
+
+// listedFields gives the path of each field that a section of the page lists. It follows
+// the section's pointers to other objects and formats.
+func listedFields(document, anchor string) map[string]bool {
+	var section string
+	for s := range strings.SplitSeq(document, "\n## ") {
+		if heading, text, _ := strings.Cut(s, "\n"); strings.ReplaceAll(heading, " ", "-") == anchor {
+			section = text
+		}
+	}
+	if other := otherFormat.FindStringSubmatch(section); other != nil && !strings.Contains(section, "\n- ") {
+		return listedFields(document, other[1])
+	}
+	listed := map[string]bool{}
+	parents := []string{""} // by depth
+	for line := range strings.SplitSeq(section, "\n") {
+		indent, item, found := strings.Cut(line, "- ")
+		names := fieldInPage.FindAllStringSubmatch(item, -1)
+		if !found || strings.TrimSpace(indent) != "" || names == nil {
+			continue
+		}
+		parents = parents[:len(indent)/2+1]
+		before := parents[len(parents)-1]
+		for _, name := range names {
+			listed[before+name[1]] = true
+		}
+		own := before + names[0][1] + "."
+		parents = append(parents, own)
+		if as := fieldsAsIn.FindStringSubmatch(item); as != nil {
+			from := listed
+			if as[2] != "" {
+				from = listedFields(document, as[2])
+			}
+			for path := range from {
+				if inner, below := strings.CutPrefix(path, as[1]+"."); below {
+					listed[own+inner] = true
+				}
+			}
+		}
+	}
+	return listed
 }

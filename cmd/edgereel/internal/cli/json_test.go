@@ -7,7 +7,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -179,17 +178,7 @@ func TestJSON_Golden(t *testing.T) {
 // documented fails for a field, also an inner one, that docs/cli-json.md does not have.
 func documented(t *testing.T, name, document string, golden []byte) {
 	t.Helper()
-	_, section, found := strings.Cut(document, "\n## "+name+"\n")
-	if !found {
-		t.Errorf("docs/cli-json.md has no section %q", name)
-		return
-	}
-	section, _, _ = strings.Cut(section, "\n## ")
-	if _, other, same := strings.Cut(section, "](#"); same {
-		other, _, _ = strings.Cut(other, ")")
-		documented(t, other, document, golden)
-		return
-	}
+	listed := listedFields(document, name)
 	var value any
 	if err := json.Unmarshal(golden, &value); err != nil {
 		t.Fatal(err)
@@ -205,13 +194,13 @@ func documented(t *testing.T, name, document string, golden []byte) {
 	delete(fields, "manifest")     // abi.md has it
 	delete(fields, "presentation") // the studio's own
 	for _, path := range paths(fields, "") {
-		if !strings.Contains(section, "`"+path+"`") && !strings.Contains(section, "`"+path+"[]`") {
+		if !listed[path] && !listed[path+"[]"] {
 			t.Errorf("docs/cli-json.md does not have %s of %s", path, name)
 		}
 	}
 }
 
-// paths names all fields of an object as the page does: inner ones behind a dot, those of
+// paths names all fields of an object as listedFields does: inner ones behind a dot, those of
 // a list's objects behind brackets.
 func paths(object map[string]any, before string) []string {
 	var all []string
