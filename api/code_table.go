@@ -1,6 +1,8 @@
 package api
 
 import (
+	"net/http"
+
 	"connectrpc.com/connect/v2"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -18,6 +20,7 @@ const (
 	repeatSoon = "Repeat the same request after a moment."
 	repeatKey  = "Repeat the same request with the same key; it answers."
 	signAgain  = "Sign this module and this sheet with an active key of the studio (edgereel studio push does)."
+	callKnown  = "Call a procedure of the published schema."
 	pushAgain  = "Push again, at another node if it goes on; the operator finds the cause in this node's log."
 )
 
@@ -33,7 +36,7 @@ var codes = []Code{
 	{"wrong_content_encoding", notApplied, connect.CodeInvalidArgument, plain, "Send the body as it is, or packed with gzip."},
 	{"request_too_large", notApplied, connect.CodeResourceExhausted, plain, "Send a smaller request."},
 	{"unreadable_request", retryable, connect.CodeInvalidArgument, plain, "Send the request again."},
-	{"unknown_procedure", notApplied, connect.CodeUnimplemented, plain, "Call a procedure of the published schema."},
+	{"unknown_procedure", notApplied, connect.CodeUnimplemented, plain, callKnown},
 
 	// Tokens.
 	{"token_missing", notApplied, connect.CodeUnauthenticated, plain, "Send the header Authorization: Bearer <token>."},
@@ -169,4 +172,31 @@ var codes = []Code{
 	{"blob_unavailable", retryable, connect.CodeUnavailable, plain, "Repeat the request once the node that has it is up."},
 	{"registry_unavailable", retryable, connect.CodeUnavailable, plain, "Repeat the request once a majority of the registry's voters is up."},
 	{"registry_undecided", unknown, connect.CodeUnavailable, plain, "Look at the release or the studio before you repeat the request."},
+}
+
+// otherEffects has the codes that also come with another effect than in codes, and then
+// do not have the general answer of that effect; see [CodeFor].
+var otherEffects = []Code{
+	// A shard could not prepare the request.
+	{"internal", retryable, connect.CodeInternal, plain, repeatSoon},
+	// A node could not encode the call that it was to forward.
+	{"internal", notApplied, 0, plain, ""},
+	// A node of another release does not know the call that was forwarded to it.
+	{"unknown_procedure", retryable, connect.CodeUnimplemented, plain, "Finish the rolling upgrade."},
+}
+
+// unknownPath answers a URL that names no procedure of a known service.
+var unknownPath = Code{"unknown_procedure", notApplied, connect.CodeNotFound, plain, callKnown}
+
+// registryStatus is that of the registry's refusals, also where codes has another one.
+const registryStatus = connect.CodeFailedPrecondition
+
+// httpStatus has the codes whose HTTP status is not the one of their RPC code. HTTP
+// libraries repeat a 429 by themselves, so it must not stand for what will never be
+// taken.
+var httpStatus = map[string]int{
+	"wrong_method":           http.StatusMethodNotAllowed,
+	"wrong_content_type":     http.StatusUnsupportedMediaType,
+	"wrong_content_encoding": http.StatusUnsupportedMediaType,
+	"request_too_large":      http.StatusRequestEntityTooLarge,
 }

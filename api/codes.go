@@ -42,12 +42,15 @@ var codeByName = func() map[string]Code {
 func Codes() []Code { return slices.Clone(codes) }
 
 // CodeFor describes an error whose effect is known. Where the effect is not the usual one
-// of its code, or the code is not listed, status and hint follow the effect: nobody must
-// be told to change a request that may have been applied.
+// of its code, or the code is not listed, status and hint follow the effect unless the table
+// has a row for both: nobody must be told to change a request that may have been applied.
 func CodeFor(name string, effect edgereelv1.Effect) Code {
 	if c, ok := codeByName[name]; ok && (c.Effect == effect || c.class == decided && effect == notApplied) {
 		c.Effect = effect // a key that was decided long ago is looked up in either case
 		return c
+	}
+	if i := slices.IndexFunc(otherEffects, func(c Code) bool { return c.Name == name && c.Effect == effect }); i >= 0 {
+		return otherEffects[i]
 	}
 	switch effect {
 	case notApplied:
@@ -59,20 +62,37 @@ func CodeFor(name string, effect edgereelv1.Effect) Code {
 	}
 }
 
+// usual describes a code with the effect of its row. That of a code without one is unknown.
+func usual(name string) Code { return CodeFor(name, codeByName[name].Effect) }
+
+// Errorf is [Error] with the effect, status and hint of a code.
+func (c Code) Errorf(format string, args ...any) error { return c.WaitErrorf(0, format, args...) }
+
+// WaitErrorf is [Code.Errorf] with a time that the caller should wait.
+func (c Code) WaitErrorf(wait time.Duration, format string, args ...any) error {
+	return DetailedError(&edgereelv1.ErrorDetail{Effect: c.Effect, Code: c.Name, Hint: c.Hint, RetryAfterMs: wait.Milliseconds()}, c.Status, format, args...)
+}
+
 // Refuse is [Error] with the effect, status and hint that [Codes] has for a code. The
 // effect of a code that is not listed is unknown.
-func Refuse(code, format string, args ...any) error { return RefuseFor(0, code, format, args...) }
+func Refuse(code, format string, args ...any) error { return usual(code).Errorf(format, args...) }
 
 // RefuseFor is [Refuse] with a time that the caller should wait.
 func RefuseFor(wait time.Duration, code, format string, args ...any) error {
-	c := CodeFor(code, codeByName[code].Effect)
-	return DetailedError(&edgereelv1.ErrorDetail{Effect: c.Effect, Code: code, Hint: c.Hint, RetryAfterMs: wait.Milliseconds()}, c.Status, format, args...)
+	return usual(code).WaitErrorf(wait, format, args...)
 }
 
 // RefuseWithHint is [Refuse] with a hint that is more exact than the code's own.
 func RefuseWithHint(code, hint, format string, args ...any) error {
-	c := CodeFor(code, codeByName[code].Effect)
-	return Error(c.Effect, code, c.Status, hint, format, args...)
+	c := usual(code)
+	c.Hint = hint
+	return c.Errorf(format, args...)
+}
+
+// RefuseByRegistry passes on a decision of the registry, which brings its own hint. Nothing
+// was applied, also where a newer release decided with a code that is not listed.
+func RefuseByRegistry(code, hint, text string) error {
+	return Error(notApplied, code, registryStatus, hint, "%s", text)
 }
 
 // Final says whether a refusal with this code speaks for every copy of its request, also

@@ -123,11 +123,11 @@ func FromForwarded(forwarded *edgereelv1.ForwardedError) error {
 // internal hides an error nobody wrote for a caller. Its text may hold
 // anything, so it stays on this side as the cause.
 func internal(cause error) *connect.Error {
-	status := connect.CodeInternal
-	if code := connect.CodeOf(cause); code == connect.CodeCanceled || code == connect.CodeDeadlineExceeded {
-		status = code
+	c := usual("internal")
+	if status := connect.CodeOf(cause); status == connect.CodeCanceled || status == connect.CodeDeadlineExceeded {
+		c.Status = status
 	}
-	detail := &edgereelv1.ErrorDetail{Effect: unknown, Code: "internal", Hint: codeByName["internal"].Hint}
-	err := connect.NewError(status, wordUnknown+": internal: the node could not say what became of the request")
+	detail := &edgereelv1.ErrorDetail{Effect: c.Effect, Code: c.Name, Hint: c.Hint}
+	err := connect.NewError(c.Status, wordUnknown+": internal: the node could not say what became of the request")
 	return withDetail(err, detail).WithCause(cause)
 }

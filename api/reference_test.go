@@ -135,7 +135,7 @@ func TestProcedures_AreThoseOfTheSchema(t *testing.T) {
 }
 
 // namesCode finds the places where source code gives an error its code.
-var namesCode = regexp.MustCompile(`(?:[cC]ode\w*(?: +[\w.]*Code)? +=|[cC]ode:|\b(?:[rR]efuse|RefuseWithHint|fault)\(|RefuseFor\([^,]+,|Error\([\w.]+,|\{dsse\.\w+,) ?"([a-z_]+)"`)
+var namesCode = regexp.MustCompile(`(?:[cC]ode\w*(?: +[\w.]*Code)? +=|[cC]ode:|\b(?:[rR]efuse|RefuseWithHint|usual|CodeFor|fault)\(|RefuseFor\([^,]+,|Error\([\w.]+,|\{dsse\.\w+,) ?"([a-z_]+)"`)
 
 func TestCodes_AreThoseOfTheSource(t *testing.T) {
 	used := map[string]string{}

@@ -45,29 +45,22 @@ func Handler(server *connect.Server, options ...connecthttp.Option) http.Handler
 	mux := http.NewServeMux()
 	connecthttp.Mount(mux, server, options...)
 	writer := connecthttp.NewErrorWriter(options...)
-	refuse := func(w http.ResponseWriter, r *http.Request, status connect.Code, code, text string) {
-		// The caller is gone if this cannot be written.
-		_ = writer.Write(w, r, Error(notApplied, code, status, codeByName[code].Hint, "%s", text))
-	}
 	return http.HandlerFunc(func(response http.ResponseWriter, r *http.Request) {
 		w := &statusWriter{ResponseWriter: response}
 		call, unary := carriesCall(r.Header.Get("Content-Type"))
 		switch {
 		case r.Method != http.MethodPost:
-			w.code = "wrong_method"
 			w.Header().Set("Allow", http.MethodPost)
-			refuse(w, r, connect.CodeInvalidArgument, w.code, "procedures are called with POST")
+			w.refuse(r, writer, usual("wrong_method"), "procedures are called with POST")
 		case !call:
-			w.code = codeWrongContentType
 			r.Header.Set("Content-Type", "application/json") // the answer's form
-			refuse(w, r, connect.CodeInvalidArgument, w.code, "the content type is not one of an RPC")
+			w.refuse(r, writer, usual(codeWrongContentType), "the content type is not one of an RPC")
 		case unary && r.ContentLength > MaxRequestBytes:
 			// The answer is the same whether or not all of it arrives.
 			_, _ = io.CopyN(io.Discard, r.Body, discardedBytes)
-			w.code = codeTooLarge
-			_ = writer.Write(w, r, tooLarge(fmt.Sprintf("a request has at most %d bytes", MaxRequestBytes)))
+			w.refuse(r, writer, usual(codeTooLarge), fmt.Sprintf("a request has at most %d bytes", MaxRequestBytes))
 		case !namesProcedure(mux, r):
-			refuse(w, r, connect.CodeNotFound, codeUnknownProcedure, "no such service")
+			w.refuse(r, writer, unknownPath, "no such service")
 		default:
 			w.holds = true
 			mux.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), statusKey{}, w)))
@@ -84,10 +77,6 @@ func namesProcedure(mux *http.ServeMux, r *http.Request) bool {
 	service, procedure, ok := strings.Cut(strings.TrimPrefix(r.URL.EscapedPath(), "/"), "/")
 	_, pattern := mux.Handler(r)
 	return ok && procedure != "" && !strings.Contains(procedure, "/") && (pattern == r.URL.Path || pattern == "/"+service+"/")
-}
-
-func tooLarge(text string) error {
-	return Refuse(codeTooLarge, "%s", text)
 }
 
 // Effects gives every error its effect. A request that could not be read was
@@ -146,13 +135,14 @@ func unreadable(err error) error {
 	var notPacked flate.CorruptInputError
 	switch {
 	case errors.Is(err, gzip.ErrHeader), errors.Is(err, gzip.ErrChecksum), errors.As(err, &notPacked):
-		return Error(notApplied, codeMalformed, connect.CodeInvalidArgument,
-			"Pack the body with gzip, or leave out the header Content-Encoding.", "the body is not what gzip makes")
+		return RefuseWithHint(codeMalformed, "Pack the body with gzip, or leave out the header Content-Encoding.", "the body is not what gzip makes")
 	case errors.As(err, &bad):
 		return Refuse(bad.code, "%w", bad)
 	case status == connect.CodeResourceExhausted:
-		return tooLarge("the request is larger than this node reads")
+		return Refuse(codeTooLarge, "the request is larger than this node reads")
 	default:
-		return Error(retryable, "unreadable_request", status, codeByName["unreadable_request"].Hint, "the request did not arrive whole")
+		code := usual("unreadable_request")
+		code.Status = status // the library knows whether the caller left or its time was up
+		return code.Errorf("the request did not arrive whole")
 	}
 }

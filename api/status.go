@@ -2,7 +2,6 @@ package api
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"mime"
@@ -12,16 +11,6 @@ import (
 	"connectrpc.com/connect/v2"
 	"connectrpc.com/connect/v2/connecthttp"
 )
-
-// httpStatus has the codes whose HTTP status is not the one of their RPC code. HTTP
-// libraries repeat a 429 by themselves, so it must not stand for what will never be
-// taken.
-var httpStatus = map[string]int{
-	"wrong_method":           http.StatusMethodNotAllowed,
-	codeWrongContentType:     http.StatusUnsupportedMediaType,
-	"wrong_content_encoding": http.StatusUnsupportedMediaType,
-	codeTooLarge:             http.StatusRequestEntityTooLarge,
-}
 
 // statusWriter answers errors with the status that people's HTTP libraries expect.
 type statusWriter struct {
@@ -64,21 +53,28 @@ func (w *statusWriter) refuseHeld(r *http.Request, writer *connecthttp.ErrorWrit
 	if err := json.Unmarshal(w.said.Bytes(), &said); err != nil {
 		said.Message = http.StatusText(w.held)
 	}
-	status, hint := connect.CodeInvalidArgument, ""
+	var code Code
 	switch {
 	case w.held == http.StatusUnsupportedMediaType:
-		w.code, said.Message = codeWrongContentType, "the content type is not one of this procedure"
+		code, said.Message = usual(codeWrongContentType), "the content type is not one of this procedure"
 	case w.held == http.StatusNotFound:
-		w.code, status = codeUnknownProcedure, connect.CodeNotFound
+		code = unknownPath
 	case said.Code == connect.CodeUnimplemented.String():
-		w.code = "wrong_content_encoding"
+		code = usual("wrong_content_encoding")
 	default:
-		w.code, hint = codeMalformed, "Correct the header, or leave it out."
+		code = usual(codeMalformed)
+		code.Hint = "Correct the header, or leave it out."
 	}
 	w.holds, w.held = false, 0
 	r.Header.Set("Content-Type", "application/json") // the answer's form
+	w.refuse(r, writer, code, said.Message)
+}
+
+// refuse answers a request that reaches no handler.
+func (w *statusWriter) refuse(r *http.Request, writer *connecthttp.ErrorWriter, code Code, text string) {
+	w.code = code.Name
 	// The caller is gone if this cannot be written.
-	_ = writer.Write(w, r, Error(notApplied, w.code, status, cmp.Or(hint, codeByName[w.code].Hint), "%s", said.Message))
+	_ = writer.Write(w, r, code.Errorf("%s", text))
 }
 
 // Flush sends what a streaming call has written.

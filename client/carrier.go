@@ -11,7 +11,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edgereel/edgereel/api"
-	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/transport/play"
 )
 
@@ -66,8 +65,7 @@ var errNoStream = errors.New("the node has no play stream now")
 // drained is what a node that stops would say, without asking it.
 func (c *carrier) drained() error {
 	c.leaving()
-	return errors.Join(errNotAsked, api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE, codeDraining, connect.CodeUnavailable,
-		"Ask another node.", "the node is stopping"))
+	return errors.Join(errNotAsked, api.RefuseWithHint(codeDraining, "Ask another node.", "the node is stopping"))
 }
 
 // errNotAsked is of an attempt that ended before its node was asked, because

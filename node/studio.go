@@ -8,8 +8,6 @@ import (
 	"log/slog"
 	"slices"
 
-	"connectrpc.com/connect/v2"
-
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
@@ -71,12 +69,10 @@ func (s *studioService) submit(ctx context.Context, op registry.Op) error {
 	switch {
 	case err == nil:
 		return nil
-	case errors.As(err, &refusal):
-		status := connect.CodeFailedPrecondition // also where the table of codes says not found
-		if refusal.Code == registry.CodeInvalid {
-			status = connect.CodeInvalidArgument
-		}
-		return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, string(refusal.Code), status, refusal.Hint, "%s", refusal.Text)
+	case errors.As(err, &refusal) && refusal.Code == registry.CodeInvalid:
+		return api.RefuseWithHint("invalid", refusal.Hint, "%s", refusal.Text)
+	case refusal != nil:
+		return api.RefuseByRegistry(string(refusal.Code), refusal.Hint, refusal.Text)
 	case errors.As(err, &undecided) && undecided.Effect == wallet.NotAppliedRetryable:
 		s.log.WarnContext(ctx, "registry operation not decided", "error", err)
 		return api.Refuse("registry_unavailable", "the registry has no leader that this node can reach")

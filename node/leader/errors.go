@@ -3,8 +3,7 @@ package leader
 import (
 	"errors"
 	"fmt"
-
-	"connectrpc.com/connect/v2"
+	"time"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -47,25 +46,24 @@ func APIError(err error) error {
 	var group *consensus.Error
 	switch {
 	case errors.As(err, &refusal):
-		code := api.CodeFor(string(refusal.Code), effect(refusal.Effect))
-		detail := &edgereelv1.ErrorDetail{Effect: code.Effect, Code: code.Name, Hint: code.Hint}
+		var wait time.Duration
 		if refusal.Effect == wallet.NotAppliedRetryable {
-			detail.RetryAfterMs = 20
+			wait = 20 * time.Millisecond
 		}
-		return api.DetailedError(detail, code.Status, "%s", refusal.Detail)
+		return api.CodeFor(string(refusal.Code), effect(refusal.Effect)).WaitErrorf(wait, "%s", refusal.Detail)
 	case errors.As(err, &group):
-		code := api.CodeFor(string(group.Code), effect(group.Effect))
-		detail := &edgereelv1.ErrorDetail{Effect: code.Effect, Code: code.Name, Hint: code.Hint}
+		var wait time.Duration
 		if group.Effect == wallet.NotAppliedRetryable {
-			detail.RetryAfterMs = 50
+			wait = 50 * time.Millisecond
 			if group.RetryAfter > 0 {
-				detail.RetryAfterMs = max(group.RetryAfter.Milliseconds(), 1)
+				wait = max(group.RetryAfter, time.Millisecond)
 			}
 		}
+		code := api.CodeFor(string(group.Code), effect(group.Effect))
 		if group.Code == consensus.CodeInternal {
-			return api.DetailedError(detail, connect.CodeInternal, "the shard could not prepare the request")
+			return code.WaitErrorf(wait, "the shard could not prepare the request")
 		}
-		err := api.DetailedError(detail, code.Status, "the shard did not answer: %w", reason(group))
+		err := code.WaitErrorf(wait, "the shard did not answer: %w", reason(group))
 		return &forward.Refusal{Err: err, Leader: group.Leader}
 	}
 	// Package api gives an error that nobody wrote for a caller its effect,

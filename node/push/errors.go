@@ -3,11 +3,8 @@ package push
 import (
 	"errors"
 
-	"connectrpc.com/connect/v2"
-
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/api/dsse"
-	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -54,13 +51,10 @@ func envelopeError(err error) error {
 
 // registryError passes on what the registry said of an operation.
 func registryError(err error) error {
-	var refusal *registry.Refusal
-	if errors.As(err, &refusal) {
-		// The status is the same for every code, whatever the table of codes says.
-		return api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, string(refusal.Code), connect.CodeFailedPrecondition, refusal.Hint, "%s", refusal.Text)
+	if refusal, ok := errors.AsType[*registry.Refusal](err); ok {
+		return api.RefuseByRegistry(string(refusal.Code), refusal.Hint, refusal.Text)
 	}
-	var undecided *registry.Error
-	if errors.As(err, &undecided) && undecided.Effect == wallet.NotAppliedRetryable {
+	if undecided, ok := errors.AsType[*registry.Error](err); ok && undecided.Effect == wallet.NotAppliedRetryable {
 		return fault("registry_unavailable", err)
 	}
 	return api.RefuseWithHint("registry_undecided", "Push the same module again: it answers once the registry has a leader.",

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"time"
 
-	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edgereel/edgereel/api"
@@ -38,7 +37,7 @@ func (r *Refusal) Unwrap() error { return r.Err }
 func Call(ctx context.Context, mesh Mesh, node, method string, head *edgereelv1.Forwarded, req, res proto.Message) error {
 	message, err := encode(ctx, head, req)
 	if err != nil {
-		return &Refusal{Err: api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED, "internal", 0, "", "encode the call: %w", err)}
+		return &Refusal{Err: api.CodeFor("internal", edgereelv1.Effect_EFFECT_NOT_APPLIED).Errorf("encode the call: %w", err)}
 	}
 	raw, err := mesh.Call(ctx, node, method, message)
 	if err != nil {
@@ -103,8 +102,8 @@ func (s Server) Serve(ctx context.Context, body []byte) ([]byte, error) {
 func (s Server) answer(ctx context.Context, head *edgereelv1.Forwarded) (proto.Message, error) {
 	req := s.NewRequest(head.GetProcedure())
 	if head.GetVersion() != version || req == nil {
-		return nil, api.Error(edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE, "unknown_procedure", connect.CodeUnimplemented,
-			"Finish the rolling upgrade.", "this node does not know %q in version %d", head.GetProcedure(), head.GetVersion())
+		return nil, api.CodeFor("unknown_procedure", edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE).
+			Errorf("this node does not know %q in version %d", head.GetProcedure(), head.GetVersion())
 	}
 	if err := proto.Unmarshal(head.GetRequest(), req); err != nil {
 		return nil, api.Refuse("invalid", "read the request: %w", err)
