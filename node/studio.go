@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/internal/tally"
 	"github.com/edgereel/edgereel/node/push"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
@@ -159,24 +161,19 @@ func (s *studioService) GetRelease(ctx context.Context, req *edgereelv1.GetRelea
 	if r == nil {
 		return nil, unknownRelease(req.GetGame(), req.GetVersion())
 	}
-	shards, silent := releasesIn(s.tallies.Tallies(ctx, req.GetGame()), s.tallies.roster.cfg.Shards)
+	shards, silent := releasesIn(s.tallies.Tallies(ctx, req.GetGame()), req.GetGame(), s.tallies.roster.cfg.Shards)
 	return &edgereelv1.GetReleaseResponse{Release: push.Message(r, state.Seq()), Shards: shards, SilentShards: silent}, nil
 }
 
 // releasesIn lists what each shard runs. Once any shard has the game, one whose leader
 // answers without it is listed as running nothing, so that `promote --wait` waits for it.
 // A shard for which nobody answers is silent.
-func releasesIn(replies []*edgereelv1.TalliesReply, shards []config.Shard) (list []*edgereelv1.ShardRelease, silent []uint32) {
-	newest := map[uint32]*edgereelv1.ShardTallies{}
+func releasesIn(replies []*edgereelv1.TalliesReply, game string, shards []config.Shard) (list []*edgereelv1.ShardRelease, silent []uint32) {
+	newest := tally.Newest{}
 	var answered []uint32
 	for _, reply := range replies {
 		answered = append(answered, reply.GetLedShards()...)
-		for _, t := range reply.GetShards() {
-			// A leader of the past may answer too.
-			if old := newest[t.GetShard()]; old == nil || t.GetShardSeq() > old.GetShardSeq() {
-				newest[t.GetShard()] = t
-			}
-		}
+		newest.Take(reply, game)
 	}
 	for _, t := range newest {
 		list = append(list, t.GetRelease())
@@ -190,7 +187,7 @@ func releasesIn(replies []*edgereelv1.TalliesReply, shards []config.Shard) (list
 			list = append(list, &edgereelv1.ShardRelease{Shard: shard.ID})
 		}
 	}
-	slices.SortFunc(list, func(a, b *edgereelv1.ShardRelease) int { return int(a.GetShard()) - int(b.GetShard()) })
+	slices.SortFunc(list, func(a, b *edgereelv1.ShardRelease) int { return cmp.Compare(a.GetShard(), b.GetShard()) })
 	slices.Sort(silent)
 	return list, silent
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/node/internal/tally"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -100,7 +101,7 @@ type watched struct {
 	judged, missed bool
 	// shards has the newest answer for each shard: one that is missing for a
 	// moment does not take its rounds away.
-	shards map[uint32]*edgereelv1.ShardTallies
+	shards tally.Newest
 	// reason is set once it has to go back.
 	reason string
 	told   string
@@ -153,18 +154,14 @@ func (s *Service) round(ctx context.Context) {
 	for _, c := range s.cfg.Releases.Live() {
 		subjects = append(subjects, subject{c, true})
 	}
-	for c := range maps.Keys(s.watches) {
-		if !slices.Contains(subjects, c) {
-			delete(s.watches, c)
-		}
-	}
+	maps.DeleteFunc(s.watches, func(c subject, _ *watched) bool { return !slices.Contains(subjects, c) })
 	for _, c := range subjects {
 		if ctx.Err() != nil {
 			return
 		}
 		w := s.watches[c]
 		if w == nil {
-			w = &watched{watch: NewWatch(c.Module, nil, s.cfg.Alpha), shards: map[uint32]*edgereelv1.ShardTallies{}}
+			w = &watched{watch: NewWatch(c.Module, nil, s.cfg.Alpha), shards: tally.Newest{}}
 			s.watches[c] = w
 			s.cfg.Logger.Info("watching a release", "game", c.Game, "version", c.Version, "live", c.live, "module", c.Module.String())
 		}
@@ -253,14 +250,7 @@ func (s *Service) ask(ctx context.Context, c subject, w *watched) *Evidence {
 	defer cancel()
 	e := &Evidence{}
 	for _, reply := range s.cfg.Cluster.Tallies(ctx, c.Game) {
-		for _, sh := range reply.GetShards() {
-			if sh.GetGame() != c.Game {
-				continue
-			}
-			if old := w.shards[sh.GetShard()]; old.GetShardSeq() <= sh.GetShardSeq() {
-				w.shards[sh.GetShard()] = sh
-			}
-		}
+		w.shards.Take(reply, c.Game)
 		if !c.live {
 			e.Times = append(e.Times, timing(c.Canary, reply))
 		}
@@ -288,7 +278,7 @@ func timing(c Canary, reply *edgereelv1.TalliesReply) Timing {
 // merge adds up a module's tallies of all shards, by mode. Numbers of classes
 // that differ from this build's belong to another version of the ledger: such a
 // tally only counts its incidents.
-func merge(shards map[uint32]*edgereelv1.ShardTallies, module wallet.Hash) []wallet.Tally {
+func merge(shards tally.Newest, module wallet.Hash) []wallet.Tally {
 	sums := map[string]*wallet.Tally{}
 	for _, sh := range shards {
 		for _, b := range sh.GetBuckets() {
