@@ -1,0 +1,103 @@
+package gateway_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
+	"google.golang.org/protobuf/types/dynamicpb"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/node/leader"
+)
+
+// The rows of api.Procedures, the gateway's handlers and the list in node/leader/procedures.go
+// are written apart. TestAuthorize_EveryProcedure finds a row without a handler; this one
+// follows each row to the shards.
+func TestProcedures_AgreeWithTheShards(t *testing.T) {
+	sent := map[string]bool{}
+	for _, p := range api.Procedures() {
+		request, routed := callWell(t, p)
+		for _, r := range routed {
+			name := leader.ProcedureOf(r)
+			sent[name] = true
+			if leader.NewRequest(name) == nil {
+				t.Errorf("%s sends %s, which no shard answers", p.Path, name)
+			}
+			if p.Access == api.Reads && !onlyAsks(r) && (leader.BeginsWork(r) || leader.EndsWork(r)) {
+				t.Errorf("%s is said to read, and sends %s, which begins or ends work", p.Path, name)
+			}
+		}
+		// Only a shard refuses a keyed call whose token has expired.
+		if p.Access == api.Keyed && !slices.ContainsFunc(routed, func(r proto.Message) bool { return proto.MessageName(r) == request }) {
+			t.Errorf("%s is keyed, and its request reaches no shard", p.Path)
+		}
+	}
+	protoregistry.GlobalTypes.RangeMessages(func(message protoreflect.MessageType) bool {
+		if name := leader.ProcedureOf(message.New().Interface()); leader.NewRequest(name) != nil && !sent[name] {
+			t.Errorf("shards answer %s, and no procedure sends it", name)
+		}
+		return true
+	})
+}
+
+// onlyAsks is true of a claim that offers no wallet.
+func onlyAsks(request proto.Message) bool {
+	claim, ok := request.(*edgereelv1.ClaimRequest)
+	return ok && claim.GetCandidate() == ""
+}
+
+// goodFields are enough for every request to pass the gateway's checks.
+var goodFields = map[protoreflect.Name]any{
+	"wallet": euWallet, "player": "ann", "currency": "EUR", "home_region": "eu", "transaction_id": "t", "reason": "r", "ttl_seconds": int64(60),
+}
+
+// callWell calls a procedure with a good token and request. It gives the name of the request's
+// message, and what the gateway sent to the shards for it.
+func callWell(t *testing.T, p api.Procedure) (request protoreflect.FullName, routed []proto.Message) {
+	t.Helper()
+	found, err := protoregistry.GlobalFiles.FindDescriptorByName(protoreflect.FullName(strings.Replace(p.Path[1:], "/", ".", 1)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	req := dynamicpb.NewMessage(found.(protoreflect.MethodDescriptor).Input())
+	for name, value := range goodFields {
+		if field := req.Descriptor().Fields().ByName(name); field != nil && field.Kind() != protoreflect.Uint32Kind {
+			req.Set(field, protoreflect.ValueOf(value))
+		}
+	}
+	body, err := protojson.Marshal(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	d := newDoor(t, nil)
+	d.shards.answer = func(res proto.Message) error {
+		switch res := res.(type) {
+		case *edgereelv1.ClaimResponse:
+			res.Wallet = euWallet
+		case *edgereelv1.FindPlayerResponse:
+			res.Wallets, res.Currencies = []string{euWallet}, []string{"EUR"}
+		case *edgereelv1.GetStatementResponse:
+			res.Lines = []*edgereelv1.StatementLine{{WalletSeq: 1}} // or a watch would wait
+		}
+		return nil
+	}
+	bearer := d.player(t)
+	if p.Roles[0] != token.RolePlayer {
+		if bearer, err = d.issuer.Operator("acme", p.Roles[:1], time.Hour); err != nil {
+			t.Fatal(err)
+		}
+	}
+	d.post(t, strings.TrimPrefix(p.Path, "/edgereel.v1."), bearer, string(body))
+	for _, call := range d.shards.calls {
+		routed = append(routed, call.Request)
+	}
+	return req.Descriptor().FullName(), routed
+}
