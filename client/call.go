@@ -120,6 +120,20 @@ type progress struct {
 // unsure says whether an attempt may still commit.
 func (p *progress) unsure() bool { return p.uncertain || p.unheard.Load() > 0 }
 
+// invoke runs an operation that sends a request to a procedure, such as (*node).Deposit.
+func invoke[Request, Response proto.Message](ctx context.Context, h *handle, op operation,
+	procedure func(*node, context.Context, Request) (Response, error), request Request,
+) (Response, error) {
+	op.request = request
+	op.send = func(ctx context.Context, n *node) (proto.Message, error) { return procedure(n, ctx, request) }
+	response, err := h.run(ctx, op)
+	if err != nil {
+		var none Response
+		return none, err
+	}
+	return response.(Response), nil
+}
+
 // run makes attempts with the same request until the key answers.
 func (h *handle) run(ctx context.Context, op operation) (proto.Message, error) {
 	op.read = api.AccessOf(op.request) == api.Reads

@@ -16,6 +16,7 @@ import (
 	"connectrpc.com/connect/v2"
 	"connectrpc.com/connect/v2/connecthttp"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/transport"
 )
@@ -52,16 +53,17 @@ type Client struct {
 // node is one node with its service clients. It is immutable.
 type node struct {
 	Node
-	index     int
-	lane      *lane // nil without play streams
-	player    edgereelv1connect.PlayerServiceClient
-	operator  edgereelv1connect.OperatorServiceClient
-	audit     edgereelv1connect.AuditServiceClient
-	trust     edgereelv1connect.TrustServiceClient
-	upgrade   edgereelv1connect.UpgradeServiceClient
-	telemetry edgereelv1connect.TelemetryServiceClient
-	cluster   edgereelv1connect.ClusterServiceClient
-	studio    edgereelv1connect.StudioServiceClient
+	edgereelv1connect.PlayerServiceClient
+	edgereelv1connect.OperatorServiceClient
+	edgereelv1connect.AuditServiceClient
+	edgereelv1connect.ClusterServiceClient
+	edgereelv1connect.TrustServiceClient
+	edgereelv1connect.UpgradeServiceClient
+	edgereelv1connect.TelemetryServiceClient
+	edgereelv1connect.StudioServiceClient
+
+	index int
+	lane  *lane // nil without play streams
 	// goneAt is when a packet last found no process there, in nanoseconds since 1970.
 	goneAt atomic.Int64
 
@@ -71,6 +73,15 @@ type node struct {
 	waiting map[*overlap]struct{}
 	// late are attempts whose calls went on elsewhere, with what ends them.
 	late map[*overlap]func()
+}
+
+// playerWallet and operatorWallet tell the two procedures named GetWallet apart.
+func (n *node) playerWallet(ctx context.Context, request *edgereelv1.GetWalletRequest) (*edgereelv1.GetWalletResponse, error) {
+	return n.PlayerServiceClient.GetWallet(ctx, request)
+}
+
+func (n *node) operatorWallet(ctx context.Context, request *edgereelv1.OperatorGetWalletRequest) (*edgereelv1.OperatorGetWalletResponse, error) {
+	return n.OperatorServiceClient.GetWallet(ctx, request)
 }
 
 // New ranks the nodes and returns when the nearest one is known, or after
@@ -98,15 +109,15 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 		caller := connect.NewClient(carried)
 		c.nodes = append(c.nodes, &node{
 			Node: at, index: i, lane: carried.lane,
-			player:    edgereelv1connect.NewPlayerServiceClient(caller),
-			operator:  edgereelv1connect.NewOperatorServiceClient(caller),
-			audit:     edgereelv1connect.NewAuditServiceClient(caller),
-			cluster:   edgereelv1connect.NewClusterServiceClient(caller),
-			trust:     edgereelv1connect.NewTrustServiceClient(caller),
-			upgrade:   edgereelv1connect.NewUpgradeServiceClient(caller),
-			telemetry: edgereelv1connect.NewTelemetryServiceClient(caller),
-			studio:    edgereelv1connect.NewStudioServiceClient(caller),
-			waiting:   map[*overlap]struct{}{}, late: map[*overlap]func(){},
+			PlayerServiceClient:    edgereelv1connect.NewPlayerServiceClient(caller),
+			OperatorServiceClient:  edgereelv1connect.NewOperatorServiceClient(caller),
+			AuditServiceClient:     edgereelv1connect.NewAuditServiceClient(caller),
+			ClusterServiceClient:   edgereelv1connect.NewClusterServiceClient(caller),
+			TrustServiceClient:     edgereelv1connect.NewTrustServiceClient(caller),
+			UpgradeServiceClient:   edgereelv1connect.NewUpgradeServiceClient(caller),
+			TelemetryServiceClient: edgereelv1connect.NewTelemetryServiceClient(caller),
+			StudioServiceClient:    edgereelv1connect.NewStudioServiceClient(caller),
+			waiting:                map[*overlap]struct{}{}, late: map[*overlap]func(){},
 		})
 		if carried.lane != nil {
 			carried.lane.full = c.nodes[i]

@@ -28,32 +28,20 @@ func (p *Player) Wallet() string { return p.wallet }
 // nearest replica when stale is set.
 func (p *Player) GetWallet(ctx context.Context, stale bool) (*edgereelv1.GetWalletResponse, error) {
 	request := &edgereelv1.GetWalletRequest{Wallet: p.wallet, Stale: stale}
-	response, err := p.run(ctx, operation{
-		kind: "read", request: request, local: stale,
-		send: func(ctx context.Context, n *node) (proto.Message, error) { return n.player.GetWallet(ctx, request) },
-	})
-	return answer[*edgereelv1.GetWalletResponse](response, err)
+	return invoke(ctx, &p.handle, operation{kind: "read", local: stale}, (*node).playerWallet, request)
 }
 
 // ListGames lists what can be played.
 func (p *Player) ListGames(ctx context.Context) (*edgereelv1.ListGamesResponse, error) {
 	request := &edgereelv1.ListGamesRequest{}
-	response, err := p.run(ctx, operation{
-		kind: "list_games", request: request, local: true,
-		send: func(ctx context.Context, n *node) (proto.Message, error) { return n.player.ListGames(ctx, request) },
-	})
-	return answer[*edgereelv1.ListGamesResponse](response, err)
+	return invoke(ctx, &p.handle, operation{kind: "list_games", local: true}, (*node).ListGames, request)
 }
 
 // OpenSession starts a sitting at a game and commits its seed. The key makes it
 // idempotent: keep it while the effect is unknown.
 func (p *Player) OpenSession(ctx context.Context, game, key, clientSeed string) (*edgereelv1.OpenSessionResponse, error) {
 	request := &edgereelv1.OpenSessionRequest{Wallet: p.wallet, Game: game, Key: key, ClientSeed: clientSeed}
-	response, err := p.run(ctx, operation{
-		kind: "open_session", request: request,
-		send: func(ctx context.Context, n *node) (proto.Message, error) { return n.player.OpenSession(ctx, request) },
-	})
-	return answer[*edgereelv1.OpenSessionResponse](response, err)
+	return invoke(ctx, &p.handle, operation{kind: "open_session"}, (*node).OpenSession, request)
 }
 
 // CommitNext reads the wallet like GetWallet and has the seed of its next session
@@ -62,19 +50,14 @@ func (p *Player) OpenSession(ctx context.Context, game, key, clientSeed string) 
 // the first release, which refuse to be asked.
 func (p *Player) CommitNext(ctx context.Context) (*edgereelv1.GetWalletResponse, error) {
 	request := &edgereelv1.GetWalletRequest{Wallet: p.wallet, CommitNext: true}
-	response, err := p.run(ctx, operation{
-		kind: "read", request: request,
-		send: func(ctx context.Context, n *node) (proto.Message, error) { return n.player.GetWallet(ctx, request) },
-	})
+	found, err := invoke(ctx, &p.handle, operation{kind: "read"}, (*node).playerWallet, request)
 	if CodeOf(err) == codeUnknownField {
-		found, err := p.GetWallet(ctx, false)
-		if err == nil {
+		if found, err = p.GetWallet(ctx, false); err == nil {
 			found = proto.CloneOf(found)          // an observer has the answer
 			found.GetWallet().NextCommitment = "" // the node passes it on and would not take it
 		}
-		return found, err
 	}
-	return answer[*edgereelv1.GetWalletResponse](response, err)
+	return found, err
 }
 
 // OpenCommitted is OpenSession with the seed that the player was shown the commitment
@@ -83,11 +66,7 @@ func (p *Player) CommitNext(ctx context.Context) (*edgereelv1.GetWalletResponse,
 // must be new for each session, or the seed could be chosen for it all the same.
 func (p *Player) OpenCommitted(ctx context.Context, game, key, clientSeed, commitment string) (*edgereelv1.OpenSessionResponse, error) {
 	request := &edgereelv1.OpenSessionRequest{Wallet: p.wallet, Game: game, Key: key, ClientSeed: clientSeed, Commitment: commitment}
-	response, err := p.run(ctx, operation{
-		kind: "open_session", request: request,
-		send: func(ctx context.Context, n *node) (proto.Message, error) { return n.player.OpenSession(ctx, request) },
-	})
-	opened, err := answer[*edgereelv1.OpenSessionResponse](response, err)
+	opened, err := invoke(ctx, &p.handle, operation{kind: "open_session"}, (*node).OpenSession, request)
 	if commitment != "" && CodeOf(err) == codeUnknownField {
 		// While nodes are replaced, one of the first release may be asked after a newer one. It
 		// cannot be told the commitment, and its leader holds the session to it all the same.
@@ -114,12 +93,10 @@ func (p *Player) play(ctx context.Context, request *edgereelv1.PlayRequest, yiel
 	request.Wallet = p.wallet
 	ask := &edgereelv1.LookUpStepRequest{Wallet: p.wallet, Session: request.GetSession(), Step: request.GetStep()}
 	streamed := p.stats.Streamed
-	response, err := p.run(ctx, operation{
-		kind: "play", request: request, yields: yields,
-		send:   func(ctx context.Context, n *node) (proto.Message, error) { return n.player.Play(ctx, request) },
-		lookUp: func(ctx context.Context, n *node) (proto.Message, error) { return n.player.LookUpStep(ctx, ask) },
-	})
-	played, err := answer[*edgereelv1.PlayResponse](response, err)
+	played, err := invoke(ctx, &p.handle, operation{
+		kind: "play", yields: yields,
+		lookUp: func(ctx context.Context, n *node) (proto.Message, error) { return n.LookUpStep(ctx, ask) },
+	}, (*node).Play, request)
 	if err == nil {
 		p.inRound = played.GetRoundOpen()
 		p.c.sits(p.token, p.wallet)
@@ -133,29 +110,12 @@ func (p *Player) play(ctx context.Context, request *edgereelv1.PlayRequest, yiel
 // LookUpStep reads the result of a decided step.
 func (p *Player) LookUpStep(ctx context.Context, session string, step uint64) (*edgereelv1.PlayResponse, error) {
 	request := &edgereelv1.LookUpStepRequest{Wallet: p.wallet, Session: session, Step: step}
-	response, err := p.run(ctx, operation{
-		kind: "look_up_step", request: request,
-		send: func(ctx context.Context, n *node) (proto.Message, error) { return n.player.LookUpStep(ctx, request) },
-	})
-	return answer[*edgereelv1.PlayResponse](response, err)
+	return invoke(ctx, &p.handle, operation{kind: "look_up_step"}, (*node).LookUpStep, request)
 }
 
 // CloseSession ends a session and reveals its seed; repeating it answers the
 // same.
 func (p *Player) CloseSession(ctx context.Context, session string) (*edgereelv1.CloseSessionResponse, error) {
 	request := &edgereelv1.CloseSessionRequest{Wallet: p.wallet, Session: session}
-	response, err := p.run(ctx, operation{
-		kind: "close_session", request: request,
-		send: func(ctx context.Context, n *node) (proto.Message, error) { return n.player.CloseSession(ctx, request) },
-	})
-	return answer[*edgereelv1.CloseSessionResponse](response, err)
-}
-
-// answer gives a response its type back.
-func answer[T proto.Message](response proto.Message, err error) (T, error) {
-	if err != nil {
-		var none T
-		return none, err
-	}
-	return response.(T), nil
+	return invoke(ctx, &p.handle, operation{kind: "close_session"}, (*node).CloseSession, request)
 }

@@ -16,7 +16,7 @@ type seat struct{ token, wallet string }
 // read makes a request that the node answers by itself.
 func (s seat) read(ctx context.Context, n *node) error {
 	ctx = context.WithValue(ctx, attemptKey{}, &attempt{token: s.token})
-	_, err := n.player.GetWallet(ctx, &edgereelv1.GetWalletRequest{Wallet: s.wallet, Stale: true})
+	_, err := n.playerWallet(ctx, &edgereelv1.GetWalletRequest{Wallet: s.wallet, Stale: true})
 	return err
 }
 

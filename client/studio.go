@@ -43,67 +43,42 @@ type Studio struct{ handle }
 // auditor.
 func (c *Client) Studio(token string) *Studio { return &Studio{handle{c: c, token: token}} }
 
-// ask runs a call of the registry.
-func (s *Studio) ask(ctx context.Context, kind string, request proto.Message,
-	send func(context.Context, *node) (proto.Message, error),
-) (proto.Message, error) {
-	return s.run(ctx, operation{kind: kind, request: request, timeout: studioCall, send: send})
-}
-
 // AddKey lets a studio sign with a key. The same key twice is refused with
 // key_exists.
 func (s *Studio) AddKey(ctx context.Context, request *edgereelv1.AddStudioKeyRequest) (*edgereelv1.Studio, error) {
-	response, err := s.ask(ctx, "add_studio_key", request, func(ctx context.Context, n *node) (proto.Message, error) {
-		return n.studio.AddStudioKey(ctx, request)
-	})
-	found, err := answer[*edgereelv1.AddStudioKeyResponse](response, err)
+	found, err := invoke(ctx, &s.handle, operation{kind: "add_studio_key", timeout: studioCall}, (*node).AddStudioKey, request)
 	return found.GetStudio(), err
 }
 
 // RevokeKey ends a key for good.
 func (s *Studio) RevokeKey(ctx context.Context, request *edgereelv1.RevokeStudioKeyRequest) (*edgereelv1.Studio, error) {
-	response, err := s.ask(ctx, "revoke_studio_key", request, func(ctx context.Context, n *node) (proto.Message, error) {
-		return n.studio.RevokeStudioKey(ctx, request)
-	})
-	found, err := answer[*edgereelv1.RevokeStudioKeyResponse](response, err)
+	found, err := invoke(ctx, &s.handle, operation{kind: "revoke_studio_key", timeout: studioCall}, (*node).RevokeStudioKey, request)
 	return found.GetStudio(), err
 }
 
 // Studios lists all studios with their keys.
 func (s *Studio) Studios(ctx context.Context) ([]*edgereelv1.Studio, error) {
 	request := &edgereelv1.ListStudiosRequest{}
-	response, err := s.ask(ctx, "list_studios", request, func(ctx context.Context, n *node) (proto.Message, error) {
-		return n.studio.ListStudios(ctx, request)
-	})
-	found, err := answer[*edgereelv1.ListStudiosResponse](response, err)
+	found, err := invoke(ctx, &s.handle, operation{kind: "list_studios", timeout: studioCall}, (*node).ListStudios, request)
 	return found.GetStudios(), err
 }
 
 // Releases lists the releases of a game, of all games for "".
 func (s *Studio) Releases(ctx context.Context, game string) (*edgereelv1.ListReleasesResponse, error) {
 	request := &edgereelv1.ListReleasesRequest{Game: game}
-	response, err := s.ask(ctx, "list_releases", request, func(ctx context.Context, n *node) (proto.Message, error) {
-		return n.studio.ListReleases(ctx, request)
-	})
-	return answer[*edgereelv1.ListReleasesResponse](response, err)
+	return invoke(ctx, &s.handle, operation{kind: "list_releases", timeout: studioCall}, (*node).ListReleases, request)
 }
 
 // Release reads one release and how far each shard has come with its game.
 func (s *Studio) Release(ctx context.Context, game, version string) (*edgereelv1.GetReleaseResponse, error) {
 	request := &edgereelv1.GetReleaseRequest{Game: game, Version: version}
-	response, err := s.ask(ctx, "get_release", request, func(ctx context.Context, n *node) (proto.Message, error) {
-		return n.studio.GetRelease(ctx, request)
-	})
-	return answer[*edgereelv1.GetReleaseResponse](response, err)
+	return invoke(ctx, &s.handle, operation{kind: "get_release", timeout: studioCall}, (*node).GetRelease, request)
 }
 
 // Move takes a release one step on, or back. Where the effect is unknown,
 // Release tells.
 func (s *Studio) Move(ctx context.Context, request *edgereelv1.MoveReleaseRequest) (*edgereelv1.Release, error) {
-	response, err := s.ask(ctx, "move_release", request, func(ctx context.Context, n *node) (proto.Message, error) {
-		return n.studio.MoveRelease(ctx, request)
-	})
-	found, err := answer[*edgereelv1.MoveReleaseResponse](response, err)
+	found, err := invoke(ctx, &s.handle, operation{kind: "move_release", timeout: studioCall}, (*node).MoveRelease, request)
 	return found.GetRelease(), err
 }
 
@@ -112,10 +87,7 @@ func (s *Studio) Blob(ctx context.Context, digest string) ([]byte, error) {
 	var all []byte
 	for size := uint64(1); uint64(len(all)) < size; {
 		request := &edgereelv1.GetBlobRequest{Digest: digest, Offset: uint64(len(all))}
-		response, err := s.ask(ctx, "get_blob", request, func(ctx context.Context, n *node) (proto.Message, error) {
-			return n.studio.GetBlob(ctx, request)
-		})
-		piece, err := answer[*edgereelv1.GetBlobResponse](response, err)
+		piece, err := invoke(ctx, &s.handle, operation{kind: "get_blob", timeout: studioCall}, (*node).GetBlob, request)
 		if err != nil {
 			return nil, err
 		}
@@ -220,7 +192,7 @@ func (s *Studio) upload(ctx context.Context, b []byte, tell func(uint64)) (strin
 		end := min(request.GetOffset()+pieceBytes, request.GetSize())
 		request.Data = b[request.GetOffset():end]
 		response, failed := s.attempt(ctx, func(ctx context.Context, n *node) (proto.Message, error) {
-			return n.studio.UploadChunk(ctx, request)
+			return n.UploadChunk(ctx, request)
 		}, studioCall)
 		if failed != nil {
 			turns++
@@ -253,7 +225,7 @@ func (s *Studio) pushStream(ctx context.Context, request *edgereelv1.PushRequest
 	info.RequestHeader().Set("Authorization", "Bearer "+s.token)
 	stall := time.AfterFunc(streamStall, cancel)
 	defer stall.Stop()
-	stream, err := s.at.studio.Push(ctx, request)
+	stream, err := s.at.Push(ctx, request)
 	if err != nil {
 		return nil, err
 	}

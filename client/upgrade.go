@@ -3,8 +3,6 @@ package client
 import (
 	"context"
 
-	"google.golang.org/protobuf/proto"
-
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
@@ -12,16 +10,12 @@ import (
 // that follow an older version than the node's build knows.
 func (n *NodeCaller) Hold(ctx context.Context, held bool) (pending []uint32, err error) {
 	request := &edgereelv1.HoldRequest{Held: held}
-	res, err := answer[*edgereelv1.HoldResponse](n.once(ctx, "hold", request, func(ctx context.Context, at *node) (proto.Message, error) {
-		return at.upgrade.Hold(ctx, request)
-	}))
+	res, err := invoke(ctx, &n.handle, oneAttempt("hold"), (*node).Hold, request)
 	return res.GetPending(), err
 }
 
 // Telemetry gives the node's metrics and its newest events.
 func (n *NodeCaller) Telemetry(ctx context.Context) (*edgereelv1.GetTelemetryResponse, error) {
 	request := &edgereelv1.GetTelemetryRequest{}
-	return answer[*edgereelv1.GetTelemetryResponse](n.once(ctx, "telemetry", request, func(ctx context.Context, at *node) (proto.Message, error) {
-		return at.telemetry.GetTelemetry(ctx, request)
-	}))
+	return invoke(ctx, &n.handle, oneAttempt("telemetry"), (*node).GetTelemetry, request)
 }
