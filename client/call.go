@@ -11,6 +11,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 const (
@@ -377,12 +378,7 @@ func (h *handle) wait(ctx context.Context, p *progress) {
 	limit = min(limit, maxPause)
 	jitter := rand.N(limit/2 + 1) //nolint:gosec // spreads retries, guards nothing
 	pause := max(limit/2+jitter, time.Duration(p.last.detail.GetRetryAfterMs())*time.Millisecond)
-	timer := time.NewTimer(pause)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
+	wait.For(ctx, pause)
 }
 
 // giveUp ends a call whose budget or caller ended first.

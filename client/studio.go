@@ -13,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 const (
@@ -152,14 +153,7 @@ func (s *Studio) Push(ctx context.Context, p Pushed, tell func(*edgereelv1.PushR
 }
 
 func pauseFor(ctx context.Context, ms int64) bool {
-	timer := time.NewTimer(time.Duration(ms) * time.Millisecond)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return wait.For(ctx, time.Duration(ms)*time.Millisecond)
 }
 
 // pushHere makes one attempt at the present node.

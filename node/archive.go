@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -43,7 +44,7 @@ func (a archiver) run(ctx context.Context) {
 			told = time.Now()
 			a.log.Error("old journal segments stay in the data folder", "error", err)
 		}
-		if rest(ctx, min(archiveEvery, max(a.after, time.Second))) != nil {
+		if !wait.For(ctx, min(archiveEvery, max(a.after, time.Second))) {
 			return
 		}
 	}

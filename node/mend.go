@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/storage"
 )
 
@@ -52,7 +53,10 @@ func (m *mender) run(ctx context.Context, r *replica) {
 	verified := make(chan struct{})
 	go func() {
 		defer close(verified)
-		_ = r.journal.Verify(ctx, func(ctx context.Context) error { return rest(ctx, verifyPause) }) // what it finds is told by damaged
+		_ = r.journal.Verify(ctx, func(ctx context.Context) error { // what it finds is told by damaged
+			wait.For(ctx, verifyPause)
+			return ctx.Err()
+		})
 	}()
 	defer func() { <-verified }()
 	for {
@@ -62,7 +66,7 @@ func (m *mender) run(ctx context.Context, r *replica) {
 		case <-m.news:
 		}
 		for pause := firstMendPause; !m.mendAll(ctx, r); pause = min(2*pause, longestMendPause) {
-			if rest(ctx, pause) != nil {
+			if !wait.For(ctx, pause) {
 				return
 			}
 		}
@@ -113,16 +117,4 @@ func (m *mender) fetch(ctx context.Context, r *replica, ref storage.SegmentRef) 
 		return fmt.Errorf("mend journal: %w", err)
 	}
 	return nil
-}
-
-// rest waits for d, or gives the error of a context that ends before.
-func rest(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

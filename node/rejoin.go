@@ -9,6 +9,7 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -48,9 +49,7 @@ func (r rejoiner) run(ctx context.Context, shard uint32, st copyState) {
 			told, toldOut = time.Now(), out
 			r.log.Warn("the fresh copy of a shard does not vote yet", "shard", shard, "error", err)
 		}
-		select {
-		case <-time.After(rejoinEvery):
-		case <-ctx.Done():
+		if !wait.For(ctx, rejoinEvery) {
 			return
 		}
 	}

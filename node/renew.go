@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/membership"
 )
 
@@ -15,12 +16,7 @@ var ErrRenews = errors.New("the node starts again to bring a stopped replica bac
 
 // renewWhenSpare ends Run once a time has passed and no group needs this node.
 func (n *Node) renewWhenSpare(after time.Duration) {
-	for wait := after; ; wait = rejoinEvery {
-		select {
-		case <-time.After(wait):
-		case <-n.ctx.Done():
-			return
-		}
+	for pause := after; wait.For(n.ctx, pause); pause = rejoinEvery {
 		if n.roster.spare() {
 			n.renews()
 			return

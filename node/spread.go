@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
@@ -43,12 +44,7 @@ func (sp spread) awaitModule(ctx context.Context, r *registry.Release) error {
 		if !sp.now().Before(until) || ctx.Err() != nil {
 			return api.Refuse("module_not_spread", "%d of %d nodes have the module of %s %s, and a majority has to", has, len(voters), r.Game, r.Version)
 		}
-		wait := time.NewTimer(spreadEvery)
-		select {
-		case <-wait.C:
-		case <-ctx.Done():
-			wait.Stop()
-		}
+		wait.For(ctx, spreadEvery)
 	}
 }
 

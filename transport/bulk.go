@@ -9,6 +9,8 @@ import (
 	"log/slog"
 	"sync"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // Bulk moves blobs between nodes, in ranges striped over several connections:
@@ -353,12 +355,7 @@ func (l *bulkLane) patiently(ctx context.Context, r bulkRequest) ([]byte, int64,
 		if data, size, err = l.fetch(ctx, r); err == nil || errors.Is(err, ErrNoBlob) || ctx.Err() != nil {
 			return data, size, err
 		}
-		again := time.NewTimer(bulkRetry)
-		select {
-		case <-again.C:
-		case <-ctx.Done():
-		}
-		again.Stop()
+		wait.For(ctx, bulkRetry)
 	}
 	return nil, 0, err
 }

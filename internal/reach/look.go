@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -163,13 +164,8 @@ func (l *look) callUntilOpen(ctx context.Context, node string) {
 			return
 		}
 		l.tell(p)
-		if p.settled() {
+		if p.settled() || !wait.For(ctx, again) {
 			return
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(again):
 		}
 	}
 }

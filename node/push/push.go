@@ -11,6 +11,7 @@ import (
 	"github.com/edgereel/edgereel/api/dsse"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic/table"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage/blobs"
 )
@@ -183,7 +184,7 @@ func (p *pushed) verify(ctx context.Context) error {
 	// A key that was added at another node a moment ago may be on its way here.
 	for try := 0; ; try++ {
 		p.verified, err = p.signed(envelope)
-		if !errors.Is(err, dsse.ErrUnknownKey) || try == keyTries || !pause(ctx, keyPause) {
+		if !errors.Is(err, dsse.ErrUnknownKey) || try == keyTries || !wait.For(ctx, keyPause) {
 			break
 		}
 	}
@@ -202,18 +203,6 @@ func (p *pushed) signed(envelope []byte) (*dsse.Verified, error) {
 		}
 	}
 	return dsse.VerifyAmong(envelope, dsse.Subject{Module: p.module, ParSheet: p.sheet}, keys)
-}
-
-// pause waits for d or the end of ctx; false at its end.
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 func (p *pushed) read(what string, d blobs.Digest, most int64) ([]byte, error) {
@@ -245,7 +234,7 @@ func (p *pushed) awaitKnown(ctx context.Context) *registry.Release {
 		if known, err := p.known(); known != nil || err != nil {
 			return known
 		}
-		if !pause(ctx, keyPause/2) {
+		if !wait.For(ctx, keyPause/2) {
 			return nil
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"unicode"
 
 	"golang.org/x/text/unicode/norm"
+
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // What Apply decides by changes only with the rules, and those only once every voter
@@ -42,7 +44,7 @@ func (s *Service) raise(ctx context.Context) {
 				s.cfg.Logger.Warn("the registry's rules are not raised yet", "error", err)
 			}
 		}
-		if !pause(ctx, rulesEvery) {
+		if !wait.For(ctx, rulesEvery) {
 			return
 		}
 	}

@@ -16,6 +16,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -244,7 +245,7 @@ func (s *Service) decide(ctx context.Context, op *Op) (Result, error) {
 		}
 		s.setHint(leader)
 		s.cfg.Logger.Debug("registry operation not decided yet", "asked", node, "leader", leader, "error", err)
-		if !pause(ctx, retryPause) {
+		if !wait.For(ctx, retryPause) {
 			return Result{}, &Error{Effect: effect, Err: errors.Join(ctx.Err(), err)}
 		}
 	}
@@ -371,18 +372,14 @@ func (s *Service) await(ctx context.Context, seq uint64) {
 				return
 			}
 		}
-		again := time.NewTimer(retryPause)
 		select {
 		case <-changed:
-		case <-again.C:
+		case <-time.After(retryPause):
 		case <-limit.C:
-			again.Stop()
 			return
 		case <-ctx.Done():
-			again.Stop()
 			return
 		}
-		again.Stop()
 	}
 }
 
@@ -438,7 +435,7 @@ func (s *Service) ServeState(body []byte) ([]byte, error) {
 func (s *Service) learn(ctx context.Context) {
 	for {
 		s.learnOnce(ctx)
-		if !pause(ctx, learnEvery) {
+		if !wait.For(ctx, learnEvery) {
 			return
 		}
 	}
@@ -467,16 +464,4 @@ func (s *Service) learnFrom(ctx context.Context, voter string) error {
 		return err
 	}
 	return s.cfg.Machine.learn(reply.GetState())
-}
-
-// pause waits for d or the end of ctx; false at its end.
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

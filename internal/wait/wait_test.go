@@ -1,0 +1,24 @@
+package wait
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestFor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
+		defer cancel()
+		for _, step := range []struct {
+			asked, took time.Duration
+			lasts       bool
+		}{{0, 0, true}, {2 * time.Second, 2 * time.Second, true}, {2 * time.Second, time.Second, false}, {0, 0, false}} {
+			began := time.Now()
+			if lasts := For(ctx, step.asked); lasts != step.lasts || time.Since(began) != step.took {
+				t.Errorf("%t after %s, want %+v", lasts, time.Since(began), step)
+			}
+		}
+	})
+}
