@@ -12,6 +12,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/forward"
+	"github.com/edgereel/edgereel/node/internal/meshcall"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/releases"
 )
@@ -27,7 +28,7 @@ const operateTimeout = 4 * time.Second
 type clusterService struct {
 	cfg      *config.Config
 	roster   *roster
-	mesh     forward.Mesh
+	mesh     meshcall.Mesh
 	releases *releases.Service
 	hold     hold
 	// drain has this node give its leaderships away.

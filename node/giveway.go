@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -12,9 +11,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/node/internal/meshcall"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/rounds"
-	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -57,7 +56,7 @@ func (p *peers) having(ctx context.Context, voters []string, lack leader.Lack) [
 			has, err := p.has(ctx, v, lack)
 			mu.Lock()
 			defer mu.Unlock()
-			if failed := (*transport.CallError)(nil); errors.As(err, &failed) && failed.Code == transport.CodeNoHandler {
+			if meshcall.OlderBuild(err) {
 				perhaps = append(perhaps, v)
 			} else if has && err == nil {
 				sure = append(sure, v)
@@ -77,7 +76,7 @@ func (p *peers) has(ctx context.Context, node string, lack leader.Lack) (bool, e
 		req.ModuleDigest, req.MeterVersion, req.FuelPerStep = lack.Module[:], uint32(lack.MeterVersion), lack.FuelPerStep
 	}
 	var reply edgereelv1.HasReply
-	err := p.call(ctx, node, methodHas, req, &reply)
+	err := meshcall.Ask(ctx, p.rpc, node, methodHas, req, &reply)
 	return reply.GetHas(), err
 }
 

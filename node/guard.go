@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -13,8 +12,8 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/consensus/plain"
+	"github.com/edgereel/edgereel/node/internal/meshcall"
 	"github.com/edgereel/edgereel/storage"
-	"github.com/edgereel/edgereel/transport"
 )
 
 // methodHello is the mesh call by which replicas exchange the terms and log
@@ -60,10 +59,9 @@ func (p *peers) hello(ctx context.Context, node string, group uint32, hello cons
 		Founded: hello.Founded, Marks: marksToWire(hello.Marks), Voters: hello.Voters, Config: hello.Config,
 	}
 	var reply edgereelv1.MarkReply
-	err := p.call(ctx, node, methodHello, req, &reply)
-	var failed *transport.CallError
+	err := meshcall.Ask(ctx, p.rpc, node, methodHello, req, &reply)
 	switch {
-	case errors.As(err, &failed) && failed.Code == transport.CodeNoHandler:
+	case meshcall.OlderBuild(err):
 		// An older build remembers nothing; a rolling upgrade has to go on.
 		return consensus.Hello{Node: node}, nil
 	case err != nil:

@@ -17,6 +17,7 @@ import (
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/reach"
 	"github.com/edgereel/edgereel/internal/trust"
+	"github.com/edgereel/edgereel/node/internal/meshcall"
 	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/storage"
@@ -85,7 +86,7 @@ func (p *peers) Clocks(ctx context.Context, voters []string) ([]int64, error) {
 
 func (p *peers) clock(ctx context.Context, node string) (int64, error) {
 	var reply edgereelv1.ClockReply
-	if err := p.call(ctx, node, methodClock, &edgereelv1.ClockRequest{Version: peerVersion}, &reply); err != nil {
+	if err := meshcall.Ask(ctx, p.rpc, node, methodClock, &edgereelv1.ClockRequest{Version: peerVersion}, &reply); err != nil {
 		return 0, err
 	}
 	return reply.GetUnixMs(), nil
@@ -95,26 +96,11 @@ func (p *peers) clock(ctx context.Context, node string) (int64, error) {
 // node agree to.
 func (p *peers) ledgerVersion(ctx context.Context, node string) (uint8, error) {
 	var reply edgereelv1.ClockReply
-	if err := p.call(ctx, node, methodClock, &edgereelv1.ClockRequest{Version: peerVersion}, &reply); err != nil {
+	if err := meshcall.Ask(ctx, p.rpc, node, methodClock, &edgereelv1.ClockRequest{Version: peerVersion}, &reply); err != nil {
 		return 0, err
 	}
 	// A build that does not say knows the first one.
 	return uint8(min(max(reply.GetLedgerVersion(), 1), uint32(p.hold.version()))), nil
-}
-
-func (p *peers) call(ctx context.Context, node, method string, req, reply proto.Message) error {
-	body, err := proto.Marshal(req)
-	if err != nil {
-		return fmt.Errorf("encode %s: %w", method, err)
-	}
-	raw, err := p.rpc.Call(ctx, node, method, body)
-	if err != nil {
-		return err
-	}
-	if err := proto.Unmarshal(raw, reply); err != nil {
-		return fmt.Errorf("read the answer to %s: %w", method, err)
-	}
-	return nil
 }
 
 // Segment fetches a sealed segment from the first voter that has a good copy.
@@ -140,7 +126,7 @@ func (p *peers) segmentFrom(ctx context.Context, node string, shard uint32, ref 
 	var data []byte
 	for {
 		var reply edgereelv1.SegmentReply
-		err := p.call(ctx, node, methodSegment, &edgereelv1.SegmentRequest{
+		err := meshcall.Ask(ctx, p.rpc, node, methodSegment, &edgereelv1.SegmentRequest{
 			Version: peerVersion, Shard: shard, FirstSeq: ref.First, Digest: hex.EncodeToString(ref.Digest[:]), Offset: uint64(len(data)),
 		}, &reply)
 		if err != nil {

@@ -10,6 +10,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/internal/meshcall"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -104,9 +105,8 @@ func (r rejoiner) isMember(ctx context.Context, leader string, shard uint32) err
 	ctx, cancel := context.WithTimeout(ctx, operateTimeout)
 	defer cancel()
 	answer, err := r.mesh.Call(ctx, leader, methodMember, binary.BigEndian.AppendUint32(nil, shard))
-	var failed *transport.CallError
 	switch {
-	case errors.As(err, &failed) && failed.Code == transport.CodeNoHandler:
+	case meshcall.OlderBuild(err):
 		return nil // an older build does not say
 	case err != nil:
 		return fmt.Errorf("ask the group's leader %q: %w", leader, err)

@@ -2,16 +2,15 @@ package node
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"time"
 
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/internal/meshcall"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
-	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -62,8 +61,7 @@ func (sp spread) playableAt(ctx context.Context, voters []string, lack leader.La
 		}
 		asking.Go(func() {
 			has, err := sp.peers.has(ctx, voter, lack)
-			failed := (*transport.CallError)(nil)
-			answers <- err == nil && has || errors.As(err, &failed) && failed.Code == transport.CodeNoHandler
+			answers <- err == nil && has || meshcall.OlderBuild(err)
 		})
 	}
 	asking.Wait()

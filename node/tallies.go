@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/node/internal/meshcall"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -39,7 +40,7 @@ func (ta *tallies) Tallies(ctx context.Context, game string) []*edgereelv1.Talli
 	for i, node := range others {
 		calls.Go(func() {
 			reply := &edgereelv1.TalliesReply{}
-			if err := ta.peers.call(ctx, node, methodTallies, &edgereelv1.TalliesRequest{Version: peerVersion, Game: game}, reply); err != nil {
+			if err := meshcall.Ask(ctx, ta.peers.rpc, node, methodTallies, &edgereelv1.TalliesRequest{Version: peerVersion, Game: game}, reply); err != nil {
 				ta.log.DebugContext(ctx, "tallies not told", "peer", node, "error", err)
 				return
 			}

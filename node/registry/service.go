@@ -17,6 +17,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/internal/meshcall"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -219,7 +220,7 @@ func (s *Service) CatchUp(ctx context.Context) {
 		calls.Go(func() {
 			// Its sequence is enough: no state is newer than the last one there can be.
 			var reply edgereelv1.RegistryStateReply
-			if err := s.call(ctx, node, MethodState, &edgereelv1.RegistryStateRequest{Version: messageVersion, RegistrySeq: math.MaxUint64}, &reply); err != nil {
+			if err := meshcall.Ask(ctx, s.cfg.Mesh, node, MethodState, &edgereelv1.RegistryStateRequest{Version: messageVersion, RegistrySeq: math.MaxUint64}, &reply); err != nil {
 				s.cfg.Logger.Debug("a read may lack the registry's latest", "asked", node, "error", err)
 			}
 			known[i] = reply.GetRegistrySeq()
@@ -295,7 +296,7 @@ func (s *Service) ask(ctx context.Context, node string, op *Op) (Result, string,
 		return Result{}, "", err
 	}
 	var reply edgereelv1.RegistryReply
-	if err := s.call(ctx, node, MethodCommand, &edgereelv1.RegistryCommand{Version: messageVersion, Op: encoded}, &reply); err != nil {
+	if err := meshcall.Ask(ctx, s.cfg.Mesh, node, MethodCommand, &edgereelv1.RegistryCommand{Version: messageVersion, Op: encoded}, &reply); err != nil {
 		return Result{}, "", err
 	}
 	if len(reply.GetResult()) == 0 {
@@ -307,21 +308,6 @@ func (s *Service) ask(ctx context.Context, node string, op *Op) (Result, string,
 	}
 	res, err := DecodeResult(reply.GetResult())
 	return res, "", err
-}
-
-func (s *Service) call(ctx context.Context, node, method string, req, reply proto.Message) error {
-	body, err := proto.Marshal(req)
-	if err != nil {
-		return fmt.Errorf("encode %s: %w", method, err)
-	}
-	raw, err := s.cfg.Mesh.Call(ctx, node, method, body)
-	if err != nil {
-		return err
-	}
-	if err := proto.Unmarshal(raw, reply); err != nil {
-		return fmt.Errorf("read the answer to %s: %w", method, err)
-	}
-	return nil
 }
 
 // lead stamps the operation and commits it.
@@ -459,7 +445,7 @@ func (s *Service) learnFrom(ctx context.Context, voter string) error {
 	ctx, cancel := context.WithTimeout(ctx, learnTimeout)
 	defer cancel()
 	var reply edgereelv1.RegistryStateReply
-	err := s.call(ctx, voter, MethodState, &edgereelv1.RegistryStateRequest{Version: messageVersion, RegistrySeq: s.State().Seq()}, &reply)
+	err := meshcall.Ask(ctx, s.cfg.Mesh, voter, MethodState, &edgereelv1.RegistryStateRequest{Version: messageVersion, RegistrySeq: s.State().Seq()}, &reply)
 	if err != nil || len(reply.GetState()) == 0 {
 		return err
 	}

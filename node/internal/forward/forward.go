@@ -12,15 +12,11 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/node/internal/meshcall"
 )
 
 // version numbers the messages.
 const version = 1
-
-// Mesh reaches other nodes.
-type Mesh interface {
-	Call(ctx context.Context, node, method string, body []byte) ([]byte, error)
-}
 
 // Refusal is the error that a node answered with.
 type Refusal struct {
@@ -34,7 +30,7 @@ func (r *Refusal) Unwrap() error { return r.Err }
 
 // Call sends req under head, which it completes, and reads the answer into res. Any error
 // but a *Refusal means that no answer came.
-func Call(ctx context.Context, mesh Mesh, node, method string, head *edgereelv1.Forwarded, req, res proto.Message) error {
+func Call(ctx context.Context, mesh meshcall.Mesh, node, method string, head *edgereelv1.Forwarded, req, res proto.Message) error {
 	message, err := encode(ctx, head, req)
 	if err != nil {
 		return &Refusal{Err: api.CodeFor("internal", edgereelv1.Effect_EFFECT_NOT_APPLIED).Errorf("encode the call: %w", err)}
