@@ -1,8 +1,6 @@
 package node
 
 import (
-	"context"
-	"errors"
 	"net/http"
 	"slices"
 
@@ -74,14 +72,4 @@ func (n *Node) openModule(text string) ([]byte, error) {
 		return nil, api.Refuse("unknown_blob", "no module %s is open to players", digest)
 	}
 	return n.blobs.Read(digest)
-}
-
-// shutDown lets a server's requests end, for a while.
-func shutDown(server *transport.Public) error {
-	ctx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
-	defer cancel()
-	if err := server.Shutdown(ctx); !errors.Is(err, context.DeadlineExceeded) {
-		return err
-	}
-	return server.Close()
 }

@@ -106,7 +106,7 @@ func (n *Node) openRegistryCopy(machine *registry.Machine, st copyState) error {
 		Logger: log, RaftLogger: telemetry.HCLog(log, "raft"), OnFatal: n.fatal,
 	})
 	if err != nil {
-		return joinErr(noState(err, snapshots), stream.Close())
+		return errors.Join(noState(err, snapshots), stream.Close())
 	}
 	return nil
 }
@@ -139,7 +139,8 @@ func (n *Node) startGames() error {
 	}
 	n.onClose("blobs", n.blobs.Close)
 	compiled := openCompiled(filepath.Join(n.cfg.Data, compiledDir), n.log)
-	if n.host, err = gamelogic.NewHost(n.ctx, gamelogic.HostConfig{CompileCacheDir: compiled.dir}); err != nil {
+	host, err := gamelogic.NewHost(n.ctx, gamelogic.HostConfig{CompileCacheDir: compiled.dir})
+	if err != nil {
 		return fmt.Errorf("start module host: %w", err)
 	}
 	listCompiled := func() error {
@@ -149,8 +150,8 @@ func (n *Node) startGames() error {
 		return nil
 	}
 	n.onClose("compiled modules", listCompiled)
-	n.onClose("module host", n.host.Close)
-	n.bulk, err = transport.NewBulk(transport.BulkConfig{Mesh: n.mesh, Source: releases.BulkSource{Blobs: n.blobs}, Logger: n.log})
+	n.onClose("module host", host.Close)
+	bulk, err := transport.NewBulk(transport.BulkConfig{Mesh: n.mesh, Source: releases.BulkSource{Blobs: n.blobs}, Logger: n.log})
 	if err != nil {
 		return fmt.Errorf("serve blobs: %w", err)
 	}
@@ -159,7 +160,7 @@ func (n *Node) startGames() error {
 		builtin = append(builtin, releases.Builtin{Wasm: g.Wasm, Par: g.Par})
 	}
 	n.releases, err = releases.New(n.ctx, releases.Config{
-		Node: n.cfg.Node, Host: n.host, Blobs: n.blobs, Registry: n.registry, Fetch: n.bulk, Peers: n.roster.alivePeers,
+		Node: n.cfg.Node, Host: host, Blobs: n.blobs, Registry: n.registry, Fetch: bulk, Peers: n.roster.alivePeers,
 		Builtin: builtin, MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Stakes: stakeLimits(n.cfg.Limits), Now: n.now, Metrics: n.tel.Metrics, Logger: n.log,
 	})
 	if err != nil {
@@ -188,7 +189,7 @@ type gameList struct {
 	replicas map[uint32]*replica
 	registry *registry.Service
 	releases *releases.Service
-	modules  modulesOf
+	modules  []gamelogic.Game
 }
 
 func (l gameList) games() []gateway.Game {
@@ -214,12 +215,9 @@ func (l gameList) games() []gateway.Game {
 			continue
 		}
 		known[want.Game] = true
-		g := gateway.Game{ID: want.Game, Version: b.Version, Digest: b.Digest.String(), Enabled: enabled[want.Game] || unknown && want.Enabled}
+		g := gateway.Game{ID: want.Game, Version: b.Version, Digest: b.Digest.String(), Modes: listedModes(b.Modes), Enabled: enabled[want.Game] || unknown && want.Enabled}
 		if loaded := l.releases.Game(b.Digest); loaded != nil {
 			g.Manifest = loaded.Manifest()
-		}
-		for _, mode := range b.Modes {
-			g.Modes = append(g.Modes, gateway.Mode{Name: mode.Name, CostX100: uint32(mode.CostX100), RTP: mode.RTP, MaxWinX: uint64(mode.MaxWinX)})
 		}
 		list = append(list, g)
 	}
@@ -228,11 +226,17 @@ func (l gameList) games() []gateway.Game {
 		if known[man.ID] {
 			continue
 		}
-		g := gateway.Game{ID: man.ID, Version: man.Release, Digest: wallet.Hash(m.Digest()).String(), Enabled: unknown || enabled[man.ID], Manifest: man}
-		for _, mode := range man.Modes {
-			g.Modes = append(g.Modes, gateway.Mode{Name: mode.Name, CostX100: uint32(mode.CostX100), RTP: mode.RTP, MaxWinX: uint64(mode.MaxWinX)})
-		}
-		list = append(list, g)
+		list = append(list, gateway.Game{
+			ID: man.ID, Version: man.Release, Digest: wallet.Hash(m.Digest()).String(), Modes: listedModes(registry.Declared(man).Modes),
+			Enabled: unknown || enabled[man.ID], Manifest: man,
+		})
+	}
+	return list
+}
+
+func listedModes(modes []registry.Mode) (list []gateway.Mode) {
+	for _, m := range modes {
+		list = append(list, gateway.Mode{Name: m.Name, CostX100: uint32(m.CostX100), RTP: m.RTP, MaxWinX: uint64(m.MaxWinX)})
 	}
 	return list
 }

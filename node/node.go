@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -70,12 +69,10 @@ type Node struct {
 	life     consensus.Life
 	// recovered is the cluster this folder was recovered from, "" for none.
 	recovered string
-	host      *gamelogic.Host
-	modules   modulesOf
+	modules   []gamelogic.Game // those that came with the program
 	// times are those of this node's evaluations.
 	times       *leader.Times
 	blobs       *blobs.Store
-	bulk        *transport.Bulk
 	registry    *registry.Service
 	registryLog *plain.Group
 	// registryCopy is the state of the registry's replica at the start.
@@ -88,7 +85,6 @@ type Node struct {
 	// groups are those of replicas, once all are open.
 	groups    atomic.Pointer[[]*consensus.Group]
 	timing    *timing
-	public    *transport.Public
 	gateway   *gateway.Gateway
 	streams   *play.Server
 	endpoints endpoints
@@ -204,7 +200,7 @@ func (n *Node) RemoveVoter(ctx context.Context, req *edgereelv1.RemoveVoterReque
 // others told. It returns when that is done or ctx ends.
 func (n *Node) Drain(ctx context.Context) error {
 	err := n.drainNode(ctx)
-	return joinErr(err, n.members.Leave(leaveTimeout))
+	return errors.Join(err, n.members.Leave(leaveTimeout))
 }
 
 // drainNode has this node give its leaderships away. It goes on serving and voting, so
@@ -221,7 +217,7 @@ func (n *Node) drainNode(ctx context.Context) error {
 		n.wg.Go(func() { drained <- r.group.Drain(ctx) })
 	}
 	for range len(n.replicas) + 1 {
-		err = joinErr(err, <-drained)
+		err = errors.Join(err, <-drained)
 	}
 	return err
 }
@@ -261,30 +257,31 @@ func (n *Node) Run(ctx context.Context) error {
 	return cmp.Or(n.Close(), why)
 }
 
-func joinErr(a, b error) error {
-	switch {
-	case a == nil:
-		return b
-	case b == nil:
-		return a
-	}
-	return errors.Join(a, b)
+// runUntilClose runs work, and has Close end it and wait for it in its turn: before all that
+// was started earlier.
+func (n *Node) runUntilClose(name string, work func(context.Context)) {
+	ctx, cancel := context.WithCancel(n.ctx)
+	var running sync.WaitGroup
+	running.Go(func() { work(ctx) })
+	n.onClose(name, func() error {
+		cancel()
+		running.Wait()
+		return nil
+	})
 }
 
-// serveHTTP runs a server on a listener until it is closed.
-func (n *Node) serveHTTP(name string, server *http.Server, serve func() error) {
-	n.wg.Go(func() {
-		if err := serve(); err != nil && !errors.Is(err, http.ErrServerClosed) {
-			n.fatal(fmt.Errorf("serve %s: %w", name, err))
-		}
-	})
-	n.onClose(name, func() error {
-		ctx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
-		defer cancel()
-		err := server.Shutdown(ctx)
-		if errors.Is(err, context.DeadlineExceeded) {
-			return server.Close()
-		}
+// httpServer is an [http.Server] or a [transport.Public].
+type httpServer interface {
+	Shutdown(ctx context.Context) error
+	Close() error
+}
+
+// shutDown lets a server's requests end, for a while.
+func shutDown(server httpServer) error {
+	ctx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
+	defer cancel()
+	if err := server.Shutdown(ctx); !errors.Is(err, context.DeadlineExceeded) {
 		return err
-	})
+	}
+	return server.Close()
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/rounds"
@@ -128,7 +127,7 @@ func (r *replica) close() error {
 		err = r.group.Close()
 	}
 	if r.journal != nil {
-		err = joinErr(err, r.journal.Close())
+		err = errors.Join(err, r.journal.Close())
 	}
 	return err
 }
@@ -190,9 +189,6 @@ func (n *Node) bootstrap(s *wallet.Shard) []wallet.Op {
 	}
 	return ops
 }
-
-// modulesOf lists loaded modules in a fixed order.
-type modulesOf []gamelogic.Game
 
 // observer turns a group's events into metrics, routing and gossip.
 type observer struct {

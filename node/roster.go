@@ -57,10 +57,8 @@ func (ro *roster) leaderOf(shard uint32) string {
 // gossipedLeader is a hint where this node has no replica.
 func (ro *roster) gossipedLeader(shard uint32) string {
 	for _, m := range ro.members.Members() {
-		for _, id := range m.Leads {
-			if id == shard && m.State == membership.StateAlive {
-				return m.Node
-			}
+		if m.State == membership.StateAlive && slices.Contains(m.Leads, shard) {
+			return m.Node
 		}
 	}
 	return ""

@@ -69,7 +69,7 @@ func (f fsyncs) FsyncDone(d time.Duration, _, _ int) { f.metrics.Fsynced(d) }
 func (n *Node) startTransport() error {
 	n.identity = &identity{cfg: &n.cfg, keys: n.keys, endpoints: &n.endpoints, metrics: n.tel.Metrics, log: n.log}
 	before := n.identity.read()
-	if err := joinErr(n.keys.ReadIdentity(), n.identity.loadForBrowsers()); err != nil {
+	if err := errors.Join(n.keys.ReadIdentity(), n.identity.loadForBrowsers()); err != nil {
 		return err
 	}
 	creds := n.keys.View().Credentials
@@ -266,13 +266,13 @@ func (n *Node) startPublic() error {
 	handler := otelhttp.NewHandler(g.Handler(), "gateway", otelhttp.WithTracerProvider(n.tel.TracerProvider),
 		otelhttp.WithPropagators(n.tel.Propagator), otelhttp.WithSpanNameFormatter(func(operation string, _ *http.Request) string { return operation }),
 		otelhttp.WithMeterProvider(noop.NewMeterProvider()))
-	n.public, err = transport.ServePublic(transport.PublicConfig{
+	public, err := transport.ServePublic(transport.PublicConfig{
 		Endpoint: n.endpoints.public, Listener: n.opts.Sockets.PublicTCP, Handler: handler, MaxBodyBytes: n.cfg.Limits.MaxBodyBytes, Logger: n.log,
 	})
 	if err != nil {
 		return err
 	}
-	n.onClose("public address", func() error { return shutDown(n.public) })
+	n.onClose("public address", func() error { return shutDown(public) })
 	return n.startStreams(g, handler)
 }
 
@@ -312,7 +312,12 @@ func (n *Node) startAdmin() error {
 		mux.ServeHTTP(w, r)
 	})
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 5 * time.Second}
-	n.serveHTTP("admin address", server, func() error { return server.Serve(n.opts.Sockets.Admin) })
+	n.wg.Go(func() {
+		if err := server.Serve(n.opts.Sockets.Admin); !errors.Is(err, http.ErrServerClosed) {
+			n.fatal(fmt.Errorf("serve admin address: %w", err))
+		}
+	})
+	n.onClose("admin address", func() error { return shutDown(server) })
 	return nil
 }
 

@@ -72,14 +72,9 @@ func (n *Node) startTiming() {
 	n.groups.Store(&groups)
 	if len(groups) > 0 {
 		n.wg.Go(func() { n.timing.run(n.ctx) })
-		ctx, cancel := context.WithCancel(n.ctx)
-		ended := make(chan struct{})
-		n.wg.Go(func() {
-			defer close(ended)
+		n.runUntilClose("disk watchdog", func(ctx context.Context) { // it ends before the shards are closed
 			consensus.Watch(ctx, consensus.WatchdogConfig{Lag: n.store.Lag, Groups: groups, Logger: n.log, OnFatal: n.fatal})
 		})
-		// Before the shards are closed.
-		n.onClose("disk watchdog", func() error { cancel(); <-ended; return nil })
 	}
 }
 
@@ -104,14 +99,12 @@ func (t *timing) run(ctx context.Context) {
 
 // others are the voters this node shares a shard with.
 func (t *timing) others() []string {
-	all := map[string]bool{}
+	var all []string
 	for _, r := range t.replicas {
-		for _, v := range r.group.Voters() {
-			all[v] = v != t.cfg.Node
-		}
+		all = append(all, r.group.Voters()...)
 	}
-	maps.DeleteFunc(all, func(_ string, other bool) bool { return !other })
-	return slices.Sorted(maps.Keys(all))
+	slices.Sort(all)
+	return slices.DeleteFunc(slices.Compact(all), func(v string) bool { return v == t.cfg.Node })
 }
 
 // sample takes the connections' own figures.

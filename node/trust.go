@@ -26,17 +26,7 @@ func (n *Node) startTrust() error {
 			return err
 		}
 	}
-	ctx, cancel := context.WithCancel(n.ctx)
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		n.trust.Run(ctx)
-	}()
-	n.onClose("trust", func() error {
-		cancel()
-		<-ended
-		return nil
-	})
+	n.runUntilClose("trust", n.trust.Run)
 	return nil
 }
 
