@@ -31,8 +31,8 @@ const CodeUnknownPlayer wallet.Code = "unknown_player"
 
 // isCode says whether an error is a refusal with a code.
 func isCode(err error, code wallet.Code) bool {
-	var refusal *wallet.Refusal
-	return errors.As(err, &refusal) && refusal.Code == code
+	refusal, ok := errors.AsType[*wallet.Refusal](err)
+	return ok && refusal.Code == code
 }
 
 // refuse builds a final refusal outside the ledger.

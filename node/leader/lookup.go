@@ -41,7 +41,7 @@ func (s *Service) lookUpStep(ctx context.Context, call *Call, req *edgereelv1.Lo
 // findStep gives what a step came to, from the state or the journal. The read before
 // makes sure that this replica knows everything acknowledged so far.
 func (s *Service) findStep(ctx context.Context, call *Call, sess wallet.Ref, step uint64) (*wallet.Result, error) {
-	if _, _, err := s.readWallet(ctx, call, sess.Wallet.String()); err != nil {
+	if _, err := s.read(ctx, call, sess.Wallet.String()); err != nil {
 		return nil, err
 	}
 	var span wallet.StepSpan

@@ -88,11 +88,11 @@ func (s *Service) openClaimed(ctx context.Context, call *Call, req *edgereelv1.O
 	if _, err := s.commit(ctx, call, id, undecided, func() (wallet.Op, error) { return op, nil }); err != nil {
 		return nil, err
 	}
-	w, pos, err := s.readWallet(ctx, call, req.GetWallet())
+	res, err := s.read(ctx, call, req.GetWallet())
 	if err != nil {
 		return nil, err
 	}
-	return &edgereelv1.OpenWalletResponse{Wallet: w, Position: pos}, nil
+	return &edgereelv1.OpenWalletResponse{Wallet: WalletMessage(res.View), Position: s.position(res)}, nil
 }
 
 func (s *Service) deposit(ctx context.Context, call *Call, req *edgereelv1.DepositRequest) (proto.Message, error) {

@@ -15,29 +15,28 @@ import (
 )
 
 func (s *Service) getWallet(ctx context.Context, call *Call, req *edgereelv1.GetWalletRequest) (proto.Message, error) {
-	read := s.readWallet
+	read := s.read
 	if req.GetCommitNext() {
 		read = s.commitNext
 	}
-	w, pos, err := read(ctx, call, req.GetWallet())
+	res, err := read(ctx, call, req.GetWallet())
 	if err != nil {
 		return nil, err
 	}
-	return &edgereelv1.GetWalletResponse{Wallet: w, Position: pos}, nil
+	return &edgereelv1.GetWalletResponse{Wallet: WalletMessage(res.View), Position: s.position(res)}, nil
 }
 
-// readWallet answers from the entry the read rides in: what was acknowledged
-// before is in it.
-func (s *Service) readWallet(ctx context.Context, call *Call, text string) (*edgereelv1.Wallet, *edgereelv1.Position, error) {
-	return s.viewWallet(ctx, call, text, undecided, func(id wallet.ID) (wallet.Op, error) { return &wallet.Read{Wallet: id}, nil })
+// read answers from the entry the read rides in: what was acknowledged before is in it.
+func (s *Service) read(ctx context.Context, call *Call, text string) (*wallet.Result, error) {
+	return s.view(ctx, call, text, undecided, func(id wallet.ID) (wallet.Op, error) { return &wallet.Read{Wallet: id}, nil })
 }
 
 // commitNext reads a wallet and has the seed of its next session committed first,
 // in the same entry: the player's part of the randomness is not known here yet.
-func (s *Service) commitNext(ctx context.Context, call *Call, text string) (*edgereelv1.Wallet, *edgereelv1.Position, error) {
+func (s *Service) commitNext(ctx context.Context, call *Call, text string) (*wallet.Result, error) {
 	var basis wallet.SessionBasis
 	present := true
-	return s.viewWallet(ctx, call, text, func(sh *wallet.Shard) (*wallet.Result, error) {
+	return s.view(ctx, call, text, func(sh *wallet.Shard) (*wallet.Result, error) {
 		id, err := wallet.ParseID(text)
 		if err == nil {
 			err = call.own(sh, id)
@@ -62,22 +61,7 @@ func (s *Service) commitNext(ctx context.Context, call *Call, text string) (*edg
 	})
 }
 
-// viewWallet commits an operation that answers with a wallet.
-func (s *Service) viewWallet(ctx context.Context, call *Call, text string,
-	decide func(*wallet.Shard) (*wallet.Result, error), build func(wallet.ID) (wallet.Op, error),
-) (*edgereelv1.Wallet, *edgereelv1.Position, error) {
-	res, err := s.view(ctx, call, text, decide, build)
-	if err != nil {
-		return nil, nil, err
-	}
-	return WalletMessage(res.View), s.position(res), nil
-}
-
-// read answers with a wallet as everything acknowledged so far has made it.
-func (s *Service) read(ctx context.Context, call *Call, text string) (*wallet.Result, error) {
-	return s.view(ctx, call, text, undecided, func(id wallet.ID) (wallet.Op, error) { return &wallet.Read{Wallet: id}, nil })
-}
-
+// view commits an operation that answers with a wallet.
 func (s *Service) view(ctx context.Context, call *Call, text string,
 	decide func(*wallet.Shard) (*wallet.Result, error), build func(wallet.ID) (wallet.Op, error),
 ) (*wallet.Result, error) {
@@ -217,7 +201,7 @@ func (s *Service) closeSession(ctx context.Context, call *Call, req *edgereelv1.
 		}
 		return &wallet.CloseSession{Meta: meta(call, ""), Wallet: sess.Wallet, Session: sess.Number, Seed: seed}, nil
 	})
-	if refusal := (*wallet.Refusal)(nil); errors.As(err, &refusal) && refusal.Code == wallet.CodeAlreadyDecided {
+	if isCode(err, wallet.CodeAlreadyDecided) {
 		res, err = s.closedLongAgo(ctx, sess)
 	}
 	if err != nil {
@@ -238,7 +222,7 @@ func (s *Service) closedLongAgo(ctx context.Context, sess wallet.Ref) (wallet.Re
 		return wallet.Result{}, err
 	}
 	at, err := s.search(ctx, sess, math.MaxUint64, span)
-	if refusal := (*wallet.Refusal)(nil); errors.As(err, &refusal) && refusal.Code == wallet.CodeUnknownStep {
+	if isCode(err, wallet.CodeUnknownStep) {
 		return wallet.Result{}, refuse(wallet.CodeSessionExpired, "session %s ended with its epoch", sess)
 	}
 	if err != nil {
