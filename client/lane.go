@@ -172,11 +172,7 @@ func (l *lane) get(token string) (stream *play.Client, wait <-chan struct{}, err
 		return nil, nil, l.err
 	}
 	l.dialing, l.proving = make(chan struct{}), false
-	l.work.Add(1)
-	go func() {
-		defer l.work.Done()
-		l.dial(token)
-	}()
+	l.work.Go(func() { l.dial(token) })
 	return nil, l.dialing, nil
 }
 

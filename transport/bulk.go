@@ -97,28 +97,20 @@ func NewBulk(cfg BulkConfig) (*Bulk, error) {
 }
 
 func (b *Bulk) serve(ctx context.Context, conn *Conn) {
-	var work sync.WaitGroup
-	defer work.Wait()
-	for {
-		stream, err := conn.AcceptStream(ctx)
-		if err != nil {
+	conn.serveStreams(ctx, func(stream *Stream) {
+		select {
+		case b.slots <- struct{}{}:
+			defer func() { <-b.slots }()
+		case <-ctx.Done():
 			return
 		}
-		work.Go(func() {
-			select {
-			case b.slots <- struct{}{}:
-				defer func() { <-b.slots }()
-			case <-ctx.Done():
-				return
-			}
-			if err := b.serveRange(stream); err != nil {
-				b.cfg.Logger.Debug("range of a blob not served", "peer", conn.Peer().Node, "error", err)
-				stream.Abort(codeDone)
-				return
-			}
-			_ = stream.Close()
-		})
-	}
+		if err := b.serveRange(stream); err != nil {
+			b.cfg.Logger.Debug("range of a blob not served", "peer", conn.Peer().Node, "error", err)
+			stream.Abort(codeDone)
+			return
+		}
+		_ = stream.Close()
+	})
 }
 
 // bulkRequest asks for length bytes of a blob; length 0 asks for its size.

@@ -161,6 +161,20 @@ func (c *Conn) AcceptStream(ctx context.Context) (*Stream, error) {
 	return newStream(c, stream), nil
 }
 
+// serveStreams hands each stream of the peer to serve, in a goroutine of its own. It returns
+// when the connection or ctx has ended and all are served.
+func (c *Conn) serveStreams(ctx context.Context, serve func(*Stream)) {
+	var work sync.WaitGroup
+	defer work.Wait()
+	for {
+		stream, err := c.AcceptStream(ctx)
+		if err != nil {
+			return
+		}
+		work.Go(func() { serve(stream) })
+	}
+}
+
 // SendDatagram sends at most MaxDatagramBytes, unreliably. It may wait for the
 // congestion window, until the connection ends: it takes no context (upstream 4505).
 func (c *Conn) SendDatagram(data []byte) error {

@@ -103,7 +103,7 @@ func newCredentials(paths [3]string, contents [3][]byte, cfg LoadConfig) (*Crede
 	if now == nil {
 		now = time.Now
 	}
-	cas, err := decodeCerts(contents[0])
+	cas, err := ParseCertificates(contents[0])
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", paths[0], err)
 	}

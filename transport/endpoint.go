@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"net/netip"
 	"slices"
@@ -66,9 +67,7 @@ func (cfg *EndpointConfig) setDefaults() {
 		cfg.Accept = append(MeshALPNs(), PublicALPNs()...)
 	}
 	roles := defaultRoles()
-	for alpn, allowed := range cfg.Roles {
-		roles[alpn] = allowed
-	}
+	maps.Copy(roles, cfg.Roles)
 	cfg.Roles = roles
 	setDefault(&cfg.MeshIdleTimeout, time.Second)
 	setDefault(&cfg.MeshKeepAlive, 250*time.Millisecond)

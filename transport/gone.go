@@ -45,16 +45,15 @@ func (g *gone) since(node string, t time.Time) bool {
 
 // name remembers whose address is dialed.
 func (g *gone) name(addr netip.AddrPort, node string) {
-	addr = netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.names[addr] = node
+	g.names[unmap(addr)] = node
 }
 
 // refused is told by the socket.
 func (g *gone) refused(addr netip.AddrPort) {
 	g.mu.Lock()
-	node, known := g.names[netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())]
+	node, known := g.names[unmap(addr)]
 	g.mu.Unlock()
 	if known {
 		g.note(node)

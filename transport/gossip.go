@@ -150,11 +150,7 @@ func (g *Gossip) WriteToAddress(b []byte, addr memberlist.Address) (time.Time, e
 	if sender == nil {
 		sender = &gossipSender{addr: addr.Addr, queue: make(chan gossipPacket, g.cfg.QueuePackets)}
 		g.senders[addr.Addr] = sender
-		g.work.Add(1)
-		go func() {
-			defer g.work.Done()
-			g.send(sender)
-		}()
+		g.work.Go(func() { g.send(sender) })
 	}
 	select {
 	case sender.queue <- packet:

@@ -49,6 +49,14 @@ type h3Slot struct {
 	began           time.Time
 }
 
+// host gives what is known of a host:port, perhaps nothing yet; called with the mutex held.
+func (c *HTTPClient) host(addr string) *publicHost {
+	if c.hosts[addr] == nil {
+		c.hosts[addr] = &publicHost{}
+	}
+	return c.hosts[addr]
+}
+
 // slot gives a request its place on the host's live or running QUIC connection, to be
 // given back by release; a new dial if there is none, or always when fresh: then without a
 // place. It is nil while the host is one for TCP: no request waits for a dial
@@ -59,11 +67,7 @@ func (c *HTTPClient) slot(host string, fresh bool) (*h3Slot, error) {
 	if c.closed {
 		return nil, ErrClosed
 	}
-	known := c.hosts[host]
-	if known == nil {
-		known = &publicHost{}
-		c.hosts[host] = known
-	}
+	known := c.host(host)
 	known.refill()
 	overTCP := !known.tcpUntil.IsZero()
 	switch now := c.cfg.Now(); {
@@ -80,11 +84,7 @@ func (c *HTTPClient) slot(host string, fresh bool) (*h3Slot, error) {
 	if !known.slot.usable() {
 		known.slot = slot
 	}
-	c.work.Add(1)
-	go func() {
-		defer c.work.Done()
-		c.dial(host, slot)
-	}()
+	c.work.Go(func() { c.dial(host, slot) })
 	switch {
 	case fresh:
 	case overTCP:

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"strings"
 
 	"github.com/spiffe/go-spiffe/v2/spiffeid"
 )
@@ -66,31 +67,15 @@ func ParseIdentity(uri string) (Identity, error) {
 	if err != nil {
 		return Identity{}, fmt.Errorf("parse identity: %w", err)
 	}
-	domain := sid.TrustDomain().Name()
-	cluster := len(domain) - len(trustDomainSuffix)
-	if cluster <= 0 || domain[cluster:] != trustDomainSuffix {
+	cluster, ours := strings.CutSuffix(sid.TrustDomain().Name(), trustDomainSuffix)
+	if !ours || cluster == "" {
 		return Identity{}, fmt.Errorf("parse identity %q: trust domain does not end in %s", uri, trustDomainSuffix)
 	}
-	id := Identity{Cluster: domain[:cluster]}
-	parts := splitPath(sid.Path())
+	parts := strings.Split(strings.TrimPrefix(sid.Path(), "/"), "/")
 	if len(parts) != 6 || parts[0] != "region" || parts[2] != "node" || parts[4] != "role" {
 		return Identity{}, fmt.Errorf("parse identity %q: want /region/<r>/node/<n>/role/<role>", uri)
 	}
-	id.Region, id.Node, id.Role = parts[1], parts[3], Role(parts[5])
-	return id, nil
-}
-
-func splitPath(path string) []string {
-	var parts []string
-	for start := 1; start < len(path); {
-		end := start
-		for end < len(path) && path[end] != '/' {
-			end++
-		}
-		parts = append(parts, path[start:end])
-		start = end + 1
-	}
-	return parts
+	return Identity{Cluster: cluster, Region: parts[1], Node: parts[3], Role: Role(parts[5])}, nil
 }
 
 // certificateIdentity reads the one URI SAN a mesh certificate must have.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 )
@@ -76,10 +78,7 @@ func (m *Mesh) RTT(node string) (rtt time.Duration, ok bool) {
 // Close ends the connections this mesh dialed and every open Raft layer.
 func (m *Mesh) Close() error {
 	m.mu.Lock()
-	layers := make([]*raftLayer, 0, len(m.groups))
-	for _, layer := range m.groups {
-		layers = append(layers, layer)
-	}
+	layers := slices.Collect(maps.Values(m.groups))
 	m.mu.Unlock()
 	for _, layer := range layers {
 		_ = layer.Close()
@@ -173,11 +172,7 @@ func (c *connCache) slot(key connKey) (*connSlot, error) {
 	}
 	slot := &connSlot{ready: make(chan struct{})}
 	c.slots[key] = slot
-	c.work.Add(1)
-	go func() {
-		defer c.work.Done()
-		c.fill(key, slot)
-	}()
+	c.work.Go(func() { c.fill(key, slot) })
 	return slot, nil
 }
 

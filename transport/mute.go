@@ -47,11 +47,7 @@ func (c *HTTPClient) throughUDP(host string) {
 func (c *HTTPClient) Muted(host string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	known := c.hosts[host]
-	if known == nil {
-		known = &publicHost{}
-		c.hosts[host] = known
-	}
+	known := c.host(host)
 	if known.tcpUntil.IsZero() && !known.slot.open() {
 		known.tcpUntil = c.cfg.Now()
 	}

@@ -139,12 +139,8 @@ func (e *Endpoint) certificate(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 }
 
 func (e *Endpoint) verifyPeer(state tls.ConnectionState, usage x509.ExtKeyUsage, roles []Role) (Identity, error) {
-	return checkPeer(e.credentials.Load(), state, usage, roles, e.cfg)
-}
-
-func checkPeer(creds *Credentials, state tls.ConnectionState, usage x509.ExtKeyUsage, roles []Role, cfg EndpointConfig) (Identity, error) {
 	alpn := state.NegotiatedProtocol
-	id, err := creds.verify(state.PeerCertificates, usage, cfg.Now())
+	id, err := e.credentials.Load().verify(state.PeerCertificates, usage, e.cfg.Now())
 	if err != nil {
 		return Identity{}, &IdentityError{Peer: id, ALPN: alpn, Reason: "certificate is not trusted", Err: err}
 	}

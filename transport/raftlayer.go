@@ -42,24 +42,12 @@ func (m *Mesh) RaftLayer(group uint32) raft.StreamLayer {
 	m.groups[group] = layer
 	if !m.raftServed {
 		m.raftServed = true
-		m.cfg.Endpoint.Handle(ALPNRaft, m.serveRaft)
+		m.cfg.Endpoint.Handle(ALPNRaft, func(ctx context.Context, conn *Conn) { conn.serveStreams(ctx, m.deliverRaft) })
 	}
 	return layer
 }
 
-// serveRaft hands a peer's streams to their groups.
-func (m *Mesh) serveRaft(ctx context.Context, conn *Conn) {
-	var work sync.WaitGroup
-	defer work.Wait()
-	for {
-		stream, err := conn.AcceptStream(ctx)
-		if err != nil {
-			return
-		}
-		work.Go(func() { m.deliverRaft(stream) })
-	}
-}
-
+// deliverRaft hands a peer's stream to its group.
 func (m *Mesh) deliverRaft(stream *Stream) {
 	var header [4]byte
 	_ = stream.SetReadDeadline(time.Now().Add(groupHeaderTimeout))

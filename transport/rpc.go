@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"sync"
 	"time"
 
 	"go.opentelemetry.io/otel/propagation"
@@ -110,7 +109,7 @@ func NewRPC(cfg RPCConfig) (*RPC, error) {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	r := &RPC{cfg: cfg, slots: make(chan struct{}, cfg.MaxInFlight)}
-	cfg.Mesh.cfg.Endpoint.Handle(ALPNRPC, r.serve)
+	cfg.Mesh.cfg.Endpoint.Handle(ALPNRPC, func(ctx context.Context, conn *Conn) { conn.serveStreams(ctx, r.answer) })
 	return r, nil
 }
 
@@ -169,18 +168,6 @@ func exchange(stream *Stream, message []byte, maxBody int) (*rpcResponse, error)
 		return nil, errors.Join(writeErr, err)
 	}
 	return resp, nil
-}
-
-func (r *RPC) serve(ctx context.Context, conn *Conn) {
-	var work sync.WaitGroup
-	defer work.Wait()
-	for {
-		stream, err := conn.AcceptStream(ctx)
-		if err != nil {
-			return
-		}
-		work.Go(func() { r.answer(stream) })
-	}
 }
 
 func (r *RPC) answer(stream *Stream) {

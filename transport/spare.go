@@ -44,10 +44,7 @@ func (c *HTTPClient) greet(addr string) (*h3Slot, error) {
 		return c.slot(addr, true)
 	}
 	defer c.mu.Unlock()
-	if known == nil {
-		known = &publicHost{}
-		c.hosts[addr] = known
-	}
+	known = c.host(addr)
 	if known.spare.usable() && !known.spare.open() {
 		return known.spare, nil
 	}

@@ -26,12 +26,9 @@ func GenerationOf(cert *x509.Certificate) uint64 {
 	return generation
 }
 
-// ParseCertificates reads all certificates of a PEM text; there must be one.
-func ParseCertificates(text []byte) ([]*x509.Certificate, error) { return decodeCerts(text) }
-
 // ParseAuthority finds the authority of a private key among certificates, both in PEM.
 func ParseAuthority(certsPEM, keyPEM []byte) (*Authority, error) {
-	certs, err := decodeCerts(certsPEM)
+	certs, err := ParseCertificates(certsPEM)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", CAFile, err)
 	}
@@ -100,7 +97,7 @@ func (c *Credentials) current(shown []*x509.Certificate) []*x509.Certificate {
 	if len(shown) == 0 {
 		return nil
 	}
-	renewed, err := decodeCerts(c.renewed[shown[0].Subject.CommonName])
+	renewed, err := ParseCertificates(c.renewed[shown[0].Subject.CommonName])
 	if err != nil || !bytes.Equal(renewed[0].RawSubjectPublicKeyInfo, shown[0].RawSubjectPublicKeyInfo) || renewed[0].NotBefore.Before(shown[0].NotBefore) {
 		return shown
 	}

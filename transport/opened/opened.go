@@ -6,6 +6,7 @@ package opened
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 )
 
@@ -34,10 +35,5 @@ func (s *Set[T]) Len() int { return len(s.numbers) }
 
 // All lists them in the order they were added.
 func (s *Set[T]) All() []T {
-	all := make([]T, 0, len(s.numbers))
-	for one := range s.numbers {
-		all = append(all, one)
-	}
-	slices.SortFunc(all, func(a, b T) int { return cmp.Compare(s.numbers[a], s.numbers[b]) })
-	return all
+	return slices.SortedFunc(maps.Keys(s.numbers), func(a, b T) int { return cmp.Compare(s.numbers[a], s.numbers[b]) })
 }
