@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 
 	"connectrpc.com/connect/v2"
 	"google.golang.org/protobuf/proto"
@@ -85,8 +86,8 @@ func (c *carrier) overHTTP(ctx context.Context, spec connect.Spec) (connect.Clie
 // token is set before, the rest is written on its way and read after it.
 type attempt struct {
 	token    string
-	sure     flag // the request surely never left
-	streamed flag // it went over a play stream
+	sure     atomic.Bool // the request surely never left
+	streamed atomic.Bool // it went over a play stream
 }
 
 // attemptKey finds the *attempt in its context.

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/x509"
@@ -81,12 +82,12 @@ func (cfg Config) withDefaults() (Config, error) {
 		}
 		seen[node.Name] = true
 	}
-	setDuration(&cfg.AttemptTimeout, 300*time.Millisecond)
-	setDuration(&cfg.Budget, 15*time.Second)
-	setDuration(&cfg.ProbeEvery, 5*time.Minute)
-	setDuration(&cfg.SuspectTime, 2*time.Second)
-	setDuration(&cfg.ProbeWait, time.Second)
-	setDuration(&cfg.WarmEvery, 20*time.Second)
+	cfg.AttemptTimeout = cmp.Or(cfg.AttemptTimeout, 300*time.Millisecond)
+	cfg.Budget = cmp.Or(cfg.Budget, 15*time.Second)
+	cfg.ProbeEvery = cmp.Or(cfg.ProbeEvery, 5*time.Minute)
+	cfg.SuspectTime = cmp.Or(cfg.SuspectTime, 2*time.Second)
+	cfg.ProbeWait = cmp.Or(cfg.ProbeWait, time.Second)
+	cfg.WarmEvery = cmp.Or(cfg.WarmEvery, 20*time.Second)
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
@@ -107,10 +108,4 @@ func (cfg Config) withDefaults() (Config, error) {
 		return cfg, errors.New("a client that uses play streams only needs an HTTP that opens them")
 	}
 	return cfg, nil
-}
-
-func setDuration(field *time.Duration, value time.Duration) {
-	if *field == 0 {
-		*field = value
-	}
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"sync/atomic"
 	"time"
 
 	"connectrpc.com/connect/v2"
@@ -92,8 +91,7 @@ func EffectOf(err error) Effect {
 	if err == nil {
 		return Applied
 	}
-	var failure *Error
-	if errors.As(err, &failure) {
+	if failure, ok := errors.AsType[*Error](err); ok {
 		return failure.Effect
 	}
 	return Unknown
@@ -101,8 +99,7 @@ func EffectOf(err error) Effect {
 
 // CodeOf is the code of what a call returned, empty for nil.
 func CodeOf(err error) string {
-	var failure *Error
-	if errors.As(err, &failure) {
+	if failure, ok := errors.AsType[*Error](err); ok {
 		return failure.Code
 	}
 	return ""
@@ -155,9 +152,6 @@ func classify(err error) failure {
 	}
 	return f
 }
-
-// flag is written on an attempt's way, perhaps by another goroutine.
-type flag = atomic.Bool
 
 // watcher notes whether the request of an attempt surely never left. It sits
 // below Connect, which does not always keep a transport's error in its own.

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net"
@@ -37,9 +38,7 @@ func NewWAN(conn net.PacketConn, cfg WANConfig) (*WAN, error) {
 	if !ok {
 		return nil, errors.New("delay packets: the socket is not UDP")
 	}
-	if cfg.MaxBytes == 0 {
-		cfg.MaxBytes = 32 << 20
-	}
+	cfg.MaxBytes = cmp.Or(cfg.MaxBytes, 32<<20)
 	w := &WAN{tolerantUDP: &tolerantUDP{UDPConn: udp, lost: new(atomic.Uint64)}, lines: map[netip.AddrPort]*delayLine{}}
 	for addr, late := range cfg.OneWay {
 		if late <= 0 {

@@ -111,7 +111,7 @@ func Prepare(f Folder, plan Plan, now time.Time) (*Cluster, error) {
 		return nil, err
 	}
 	var err error
-	if c.authority, err = OpenAuthorityLike(f.Authority(), plan.Cluster, now, keys.Tokens); err != nil {
+	if c.authority, err = OpenAuthority(f.Authority(), plan.Cluster, now, keys.Tokens); err != nil {
 		return nil, err
 	}
 	for _, n := range plan.Nodes {
@@ -147,13 +147,9 @@ func (c *Cluster) copyKeys(cfg *config.Config) error {
 	return err
 }
 
-// OpenAuthority loads the authority of a folder, or makes it.
-func OpenAuthority(dir, cluster string, now time.Time) (*transport.Authority, error) {
-	return OpenAuthorityLike(dir, cluster, now, "")
-}
-
-// OpenAuthorityLike wraps the key of a new authority as the key file like is wrapped.
-func OpenAuthorityLike(dir, cluster string, now time.Time, like string) (*transport.Authority, error) {
+// OpenAuthority loads the authority of a folder, or makes it. The key of a new one is wrapped
+// as the key file like is, and plain for "".
+func OpenAuthority(dir, cluster string, now time.Time, like string) (*transport.Authority, error) {
 	if _, err := os.Stat(filepath.Join(dir, transport.CAFile)); !errors.Is(err, fs.ErrNotExist) {
 		return transport.LoadAuthority(dir)
 	}

@@ -102,7 +102,7 @@ func TestRenew(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	next, err := OpenAuthority(filepath.Join(t.TempDir(), "next"), "prod", now)
+	next, err := OpenAuthority(filepath.Join(t.TempDir(), "next"), "prod", now, "")
 	if err != nil {
 		t.Fatal(err)
 	}

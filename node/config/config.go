@@ -278,18 +278,12 @@ const (
 // setDefaults fills what the file left at 0. Election, lease and commit time
 // follow the heartbeat, so that one key tunes all four.
 func (c *Config) setDefaults() {
-	if c.Addresses.Mesh == "" {
-		c.Addresses.Mesh = c.Addresses.Public
-	}
-	if c.Storage.Log == "" {
-		c.Storage.Log = DefaultLog
-	}
+	orDefault(&c.Addresses.Mesh, c.Addresses.Public)
+	orDefault(&c.Storage.Log, DefaultLog)
 	if c.Storage.Archive.Folder != "" {
 		orDefault(&c.Storage.Archive.AfterHours, DefaultArchiveHours)
 	}
-	if c.Telemetry.LogLevel == "" {
-		c.Telemetry.LogLevel = "info"
-	}
+	orDefault(&c.Telemetry.LogLevel, "info")
 	if c.Telemetry.OTLPEndpoint != "" {
 		orDefault(&c.Telemetry.TraceRatio, 1)
 	}

@@ -3,12 +3,12 @@ package config
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/url"
 	"os"
 	"regexp"
 	"slices"
-	"sort"
 	"strconv"
 	"strings"
 )
@@ -240,12 +240,7 @@ func (c Config) validateNumbers(v *checks) {
 func (c Config) checkFiles() error {
 	v := &checks{}
 	paths := c.paths()
-	keys := make([]string, 0, len(paths))
-	for key := range paths {
-		keys = append(keys, key)
-	}
-	sort.Strings(keys)
-	for _, key := range keys {
+	for _, key := range slices.Sorted(maps.Keys(paths)) {
 		path := *paths[key]
 		voterOnly := key == "keys.seeds" || key == "keys.directory"
 		switch {

@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"maps"
 	"sync"
 	"time"
 
@@ -37,11 +38,7 @@ func (r *rates) allow(owner string) bool {
 	defer r.mu.Unlock()
 	if now.Sub(r.swept) > idleBucket {
 		r.swept = now
-		for name, b := range r.buckets {
-			if now.Sub(b.used) > idleBucket {
-				delete(r.buckets, name)
-			}
-		}
+		maps.DeleteFunc(r.buckets, func(_ string, b *bucket) bool { return now.Sub(b.used) > idleBucket })
 	}
 	b := r.buckets[owner]
 	if b == nil {

@@ -1,6 +1,7 @@
 package leader
 
 import (
+	"maps"
 	"sync"
 	"time"
 
@@ -30,11 +31,7 @@ func (c *cycles) set(id wallet.ID, now, until time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.until) >= max(c.sweepAt, firstSweep) {
-		for other, t := range c.until {
-			if !now.Before(t) {
-				delete(c.until, other)
-			}
-		}
+		maps.DeleteFunc(c.until, func(_ wallet.ID, t time.Time) bool { return !now.Before(t) })
 		c.sweepAt = 2 * len(c.until)
 	}
 	c.until[id] = until

@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -110,12 +111,8 @@ func New(cfg Config) (*Membership, error) {
 	if cfg.Node == "" || cfg.Transport == nil {
 		return nil, errors.New("open membership: Node and Transport are required")
 	}
-	if cfg.ProbeInterval == 0 {
-		cfg.ProbeInterval = 500 * time.Millisecond
-	}
-	if cfg.KeepGone == 0 {
-		cfg.KeepGone = time.Hour
-	}
+	cfg.ProbeInterval = cmp.Or(cfg.ProbeInterval, 500*time.Millisecond)
+	cfg.KeepGone = cmp.Or(cfg.KeepGone, time.Hour)
 	if cfg.LookupHost == nil {
 		cfg.LookupHost = lookupHost
 	}

@@ -3,6 +3,7 @@ package push
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/hex"
 	"encoding/json"
@@ -12,7 +13,9 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -92,16 +95,7 @@ func (c *Child) Prove(ctx context.Context, job Job, tell func(string, uint64, ui
 }
 
 func (l Limits) or(d Limits) Limits {
-	if l.CPU == 0 {
-		l.CPU = d.CPU
-	}
-	if l.MemoryBytes == 0 {
-		l.MemoryBytes = d.MemoryBytes
-	}
-	if l.Wall == 0 {
-		l.Wall = d.Wall
-	}
-	return l
+	return Limits{CPU: cmp.Or(l.CPU, d.CPU), MemoryBytes: cmp.Or(l.MemoryBytes, d.MemoryBytes), Wall: cmp.Or(l.Wall, d.Wall)}
 }
 
 // run runs one phase and gives the line it ended with.
@@ -151,7 +145,7 @@ func (c *Child) command(ctx context.Context, l Limits) (*exec.Cmd, error) {
 		}
 		line = []string{program, "gate-child"}
 	}
-	line = append(line[:len(line):len(line)], "--cpu-seconds", strconv.FormatInt(int64(l.CPU/time.Second), 10), "--memory-bytes", strconv.FormatInt(l.MemoryBytes, 10))
+	line = append(slices.Clip(line), "--cpu-seconds", strconv.FormatInt(int64(l.CPU/time.Second), 10), "--memory-bytes", strconv.FormatInt(l.MemoryBytes, 10))
 	cmd := exec.CommandContext(ctx, line[0], line[1:]...)
 	confine(cmd)
 	return cmd, nil
@@ -267,7 +261,7 @@ func killedFromOutside(s *os.ProcessState) bool {
 // outOfMemory recognises how a Go program ends that is refused memory.
 func outOfMemory(stderr string) bool {
 	for _, sign := range []string{"out of memory", "cannot allocate memory", "failed to create new OS thread"} {
-		if bytes.Contains([]byte(stderr), []byte(sign)) {
+		if strings.Contains(stderr, sign) {
 			return true
 		}
 	}
@@ -275,11 +269,11 @@ func outOfMemory(stderr string) bool {
 }
 
 func firstLine(text string) string {
-	line, _, _ := bytes.Cut([]byte(text), []byte("\n"))
-	if len(line) == 0 {
+	line, _, _ := strings.Cut(text, "\n")
+	if line == "" {
 		return "it said nothing"
 	}
-	return string(line[:min(len(line), 200)])
+	return line[:min(len(line), 200)]
 }
 
 // head keeps the first part of what a child says when it crashes.

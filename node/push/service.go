@@ -1,6 +1,7 @@
 package push
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -78,15 +79,9 @@ func New(cfg Config) (*Service, error) {
 	if cfg.Blobs == nil || cfg.Registry == nil || cfg.Gate == nil || cfg.Rand == nil || cfg.Logger == nil {
 		return nil, errors.New("open push: Blobs, Registry, Gate, Rand and Logger must be set")
 	}
-	if cfg.Rounds == 0 {
-		cfg.Rounds = DefaultRounds
-	}
-	if cfg.MaxRounds == 0 {
-		cfg.MaxRounds = DefaultMaxRounds
-	}
-	if cfg.MaxWrites == 0 {
-		cfg.MaxWrites = DefaultMaxWrites
-	}
+	cfg.Rounds = cmp.Or(cfg.Rounds, DefaultRounds)
+	cfg.MaxRounds = cmp.Or(cfg.MaxRounds, DefaultMaxRounds)
+	cfg.MaxWrites = cmp.Or(cfg.MaxWrites, DefaultMaxWrites)
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}

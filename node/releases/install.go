@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"time"
 
@@ -103,11 +104,8 @@ func (in *installer) missing(state *registry.State) (load, keep []blobs.Digest) 
 // needed lists the games this node should have loaded: those rounds wait for,
 // those its shards pin, those of releases.
 func (s *Service) needed(state *registry.State) []blobs.Digest {
-	var all []blobs.Digest
 	s.mu.Lock()
-	for d := range s.wanted {
-		all = append(all, d)
-	}
+	all := slices.Collect(maps.Keys(s.wanted))
 	s.mu.Unlock()
 	slices.SortFunc(all, func(a, b blobs.Digest) int { return slices.Compare(a[:], b[:]) })
 	for _, shard := range s.replicas() {

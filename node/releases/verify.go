@@ -3,6 +3,7 @@ package releases
 import (
 	"context"
 	"errors"
+	"maps"
 	"time"
 
 	"github.com/edgereel/edgereel/storage/blobs"
@@ -72,11 +73,7 @@ func (s *Service) lost(list []blobs.Digest) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for d := range s.have {
-		if !here[d] {
-			delete(s.have, d)
-		}
-	}
+	maps.DeleteFunc(s.have, func(d blobs.Digest, _ bool) bool { return !here[d] })
 }
 
 // damaged tells everybody of a file that changed; false where an error is about

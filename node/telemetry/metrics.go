@@ -147,11 +147,7 @@ func (m *Metrics) Refused(code, effect string) { m.refusals.WithLabelValues(code
 // LeaderChanged counts a change of leader, and whether this node leads now.
 func (m *Metrics) LeaderChanged(shard uint32, leads bool) {
 	m.leaderChanges.WithLabelValues(label(shard)).Inc()
-	value := 0.0
-	if leads {
-		value = 1
-	}
-	m.leads.WithLabelValues(label(shard)).Set(value)
+	m.leads.WithLabelValues(label(shard)).Set(oneIf(leads))
 }
 
 // Evaluated observes the time of one evaluation.
@@ -195,11 +191,7 @@ func (m *Metrics) Shard(shard uint32, sequence, lagEntries uint64) {
 // Differs sets whether this node's replica of a shard holds something else than the
 // others.
 func (m *Metrics) Differs(shard uint32, differs bool) {
-	value := 0.0
-	if differs {
-		value = 1
-	}
-	m.differs.WithLabelValues(label(shard)).Set(value)
+	m.differs.WithLabelValues(label(shard)).Set(oneIf(differs))
 }
 
 // StandsStill sets how far a replica is behind that has stopped to move, 0 where it moves.
@@ -244,15 +236,18 @@ func (m *Metrics) TokenExpires(role string, at time.Time) {
 
 // KeyProvider sets whether a provider unwraps this node's keys.
 func (m *Metrics) KeyProvider(name string, up bool) {
-	value := 0.0
-	if up {
-		value = 1
-	}
-	m.keyProviders.WithLabelValues(name).Set(value)
+	m.keyProviders.WithLabelValues(name).Set(oneIf(up))
 }
 
 // KeyProviderGone forgets a provider that wraps no key any more.
 func (m *Metrics) KeyProviderGone(name string) { m.keyProviders.DeleteLabelValues(name) }
+
+func oneIf(yes bool) float64 {
+	if yes {
+		return 1
+	}
+	return 0
+}
 
 func label(shard uint32) string { return strconv.FormatUint(uint64(shard), 10) }
 

@@ -71,7 +71,7 @@ func (k kube) serve(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Only for its key: the server wants one for tokens that nobody asks for.
-	if _, err := provision.OpenAuthority(filepath.Join(k.home, "signer"), "signer", time.Now()); err != nil {
+	if _, err := provision.OpenAuthority(filepath.Join(k.home, "signer"), "signer", time.Now(), ""); err != nil {
 		t.Fatal(err)
 	}
 	k.run(t, fmt.Sprintf(`umask 077

@@ -109,7 +109,7 @@ func (c *clusterCertificate) authority(ctx context.Context, cluster string, now 
 	fresh := c.Authority + ".new"
 	kept = c.Authority + ".of-" + authority.Cluster()
 	if err = os.RemoveAll(fresh); err == nil { // what an earlier attempt left
-		authority, err = provision.OpenAuthorityLike(fresh, cluster, now, filepath.Join(c.Authority, transport.CAKeyFile))
+		authority, err = provision.OpenAuthority(fresh, cluster, now, filepath.Join(c.Authority, transport.CAKeyFile))
 	}
 	if err == nil {
 		err = os.Rename(c.Authority, kept)
