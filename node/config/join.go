@@ -76,6 +76,9 @@ func markJoins(document *yamlv3.Node, shards []uint32, registry bool) error {
 	}
 	if registry {
 		r := valueOf(root, "registry")
+		if r != nil && r.Tag == "!!null" { // the key is there, with nothing below it
+			r.Kind, r.Tag, r.Value = yamlv3.MappingNode, "!!map", ""
+		}
 		if r == nil || r.Kind != yamlv3.MappingNode {
 			r = &yamlv3.Node{Kind: yamlv3.MappingNode}
 			root.Content = append(root.Content, &yamlv3.Node{Kind: yamlv3.ScalarNode, Value: "registry"}, r)

@@ -43,3 +43,14 @@ func TestJoin(t *testing.T) {
 		t.Error("a refused change is in the file")
 	}
 }
+
+// Who takes the registry's voters out of the file may leave its key behind.
+func TestJoin_EmptyRegistrySection(t *testing.T) {
+	path := folder(t, good+"registry:\n")
+	if _, err := config.Load(path); err != nil {
+		t.Fatal(err)
+	}
+	if c, err := config.Join(path, nil, true); err != nil || !c.Registry.Join {
+		t.Errorf("the registry is joined: %v, %v", c.Registry.Join, err)
+	}
+}
