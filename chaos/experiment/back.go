@@ -7,6 +7,7 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // errTurnedAway ends the faults: with one node less the next could take a majority.
@@ -53,7 +54,7 @@ func (r *run) awaitNode(ctx context.Context, name string) string {
 		if how, ended := r.stage.ended()[name]; ended {
 			return how
 		}
-		if !pause(ctx, backEvery) {
+		if !wait.For(ctx, backEvery) {
 			return why
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/edgereel/edgereel/chaos/scenario"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // makeLoseDisk takes the folders away: a node starts with an empty one.
@@ -72,7 +73,7 @@ func (in *spawned) supervise(ctx context.Context, nodes []string) error {
 					return err
 				}
 			}
-			if !pause(ctx, lookEvery) {
+			if !wait.For(ctx, lookEvery) {
 				return fmt.Errorf("%s does not serve with its own disk; the end of its log:\n%s", name, in.cluster.LastLines(name, 2))
 			}
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/outside"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // existing makes faults on a cluster that somebody else runs.
@@ -184,7 +185,7 @@ func (in *existing) ended() map[string]string {
 			continue
 		}
 		for {
-			if _, err = node.Status(ctx); err == nil || !pause(ctx, lookEvery) {
+			if _, err = node.Status(ctx); err == nil || !wait.For(ctx, lookEvery) {
 				break
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/edgereel/edgereel/api/faults"
 	"github.com/edgereel/edgereel/chaos/links"
 	"github.com/edgereel/edgereel/chaos/scenario"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // ErrNotHere means that this level cannot make a fault.
@@ -176,7 +177,7 @@ func makeCrashLoop(in *spawned, ctx context.Context, i scenario.Injection, nodes
 				done <- err
 				return
 			}
-			if !pause(loop, every) {
+			if !wait.For(loop, every) {
 				done <- nil
 				return
 			}
@@ -241,9 +242,9 @@ func makeFlap(in *spawned, ctx context.Context, i scenario.Injection, nodes []st
 		defer close(done)
 		for {
 			id := in.ways.set(links.Rule{Cut: true}, pairs)
-			again := pause(loop, every)
+			again := wait.For(loop, every)
 			in.ways.unset(id)
-			if !again || !pause(loop, every) {
+			if !again || !wait.For(loop, every) {
 				return
 			}
 		}

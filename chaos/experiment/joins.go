@@ -13,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/trust"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // joinLimit is enough for the others to notice that a node has ended.
@@ -59,7 +60,7 @@ func (s *successor) ask(ctx context.Context, token string, call func(*client.Nod
 		if err == nil {
 			err = call(n)
 		}
-		if refusal, ok := errors.AsType[*client.Error](err); err == nil || ok && refusal.Effect == client.NotApplied || !pause(ctx, silence) {
+		if refusal, ok := errors.AsType[*client.Error](err); err == nil || ok && refusal.Effect == client.NotApplied || !wait.For(ctx, silence) {
 			return err
 		}
 	}

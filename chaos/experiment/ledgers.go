@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/verify"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // copyTries is how often a node is asked for its whole ledger: one that has just
@@ -23,7 +24,7 @@ func (r *run) copyLedgers(ctx context.Context, f folder) error {
 	for _, name := range r.names() {
 		var err error
 		for range copyTries {
-			if err = r.copyLedger(ctx, name, f.path(ledgerDir)); err == nil || !pause(ctx, lookEvery) {
+			if err = r.copyLedger(ctx, name, f.path(ledgerDir)); err == nil || !wait.For(ctx, lookEvery) {
 				break
 			}
 		}
@@ -71,7 +72,7 @@ func (r *run) level(ctx context.Context) error {
 		for _, seqs := range heads {
 			level = level && len(seqs) == 1
 		}
-		if level || !pause(ctx, lookEvery) {
+		if level || !wait.For(ctx, lookEvery) {
 			return nil
 		}
 	}

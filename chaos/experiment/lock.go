@@ -9,6 +9,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // ErrBusy means that another experiment is under way on the same cluster.
@@ -65,7 +66,7 @@ func (t *turn) await(ctx context.Context, progress func(string)) error {
 		if !told {
 			progress("another experiment is under way or has just ended: waiting for its turn to be over")
 		}
-		if !pause(limited, time.Second) {
+		if !wait.For(limited, time.Second) {
 			return errors.Join(err, ctx.Err())
 		}
 	}
@@ -74,7 +75,7 @@ func (t *turn) await(ctx context.Context, progress func(string)) error {
 // keep takes span after span until ctx ends. While the cluster does not answer
 // nobody else can take one either.
 func (t *turn) keep(ctx context.Context) {
-	for pause(ctx, turnSpan/2) {
+	for wait.For(ctx, turnSpan/2) {
 		_ = t.take(ctx) // the next one is in half a span
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/chaos/scenario"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // officeEvery is how often each node is asked what it leads. A shard that nobody
@@ -23,7 +24,7 @@ func (r *run) look(ctx context.Context) {
 	var asking sync.WaitGroup
 	for _, name := range r.names() {
 		asking.Go(func() {
-			for pause(ctx, officeEvery) {
+			for wait.For(ctx, officeEvery) {
 				r.ask(name)
 			}
 		})

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/scenario"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // How a machine that is about to fail behaves: it stands still for about as long as
@@ -42,7 +43,7 @@ func makePauseKill(in *spawned, ctx context.Context, i scenario.Injection, nodes
 		if err := in.stand(ctx, nodes, d); err != nil {
 			return made, err
 		}
-		if !pause(ctx, going[n]) {
+		if !wait.For(ctx, going[n]) {
 			return made, errors.Join(ctx.Err(), in.killAll(context.WithoutCancel(ctx), nodes))
 		}
 		said = append(said, fmt.Sprintf("%d ms", d.Milliseconds()))
@@ -61,6 +62,6 @@ func (in *spawned) stand(ctx context.Context, nodes []string, d time.Duration) e
 		p.Pause()
 		defer p.Resume()
 	}
-	pause(ctx, d)
+	wait.For(ctx, d)
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // Config describes a run.
@@ -296,7 +297,7 @@ func (r *run) steady(ctx context.Context, within time.Duration) bool {
 			r.event(Event{Kind: EventSteady, Text: "the steady state holds"})
 			return true
 		}
-		if !pause(ctx, lookEvery) {
+		if !wait.For(ctx, lookEvery) {
 			r.event(Event{Kind: EventNoSteady, Text: fmt.Sprintf("no steady state within %s: %s", within, why)})
 			return false
 		}
@@ -328,16 +329,4 @@ func (r *run) event(e Event) {
 		}
 	}
 	r.cfg.Progress(text)
-}
-
-// pause waits; false where ctx ended first.
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return ctx.Err() == nil
-	case <-ctx.Done():
-		return false
-	}
 }

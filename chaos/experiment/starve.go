@@ -8,6 +8,7 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/processes"
 	"github.com/edgereel/edgereel/chaos/scenario"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // starveTurn is how long a starved process goes and stands still, together: what
@@ -40,9 +41,9 @@ func makeStarve(in *spawned, ctx context.Context, i scenario.Injection, nodes []
 }
 
 func starve(ctx context.Context, p *processes.Process, going time.Duration) {
-	for again := true; again; again = again && pause(ctx, going) {
+	for again := true; again; again = again && wait.For(ctx, going) {
 		p.Pause()
-		again = pause(ctx, starveTurn-going)
+		again = wait.For(ctx, starveTurn-going)
 		p.Resume()
 	}
 }

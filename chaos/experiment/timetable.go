@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/scenario"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // faults makes all faults at their times, heals each when its time is over, or
@@ -24,13 +25,13 @@ func (r *run) faults(ctx context.Context) {
 	} else {
 		for id, i := range r.cfg.Scenario.Plan() {
 			work.Go(func() {
-				if pause(ctx, time.Until(began.Add(i.At-i.Ahead()))) {
+				if wait.For(ctx, time.Until(began.Add(i.At-i.Ahead()))) {
 					r.fault(ctx, id+1, i, began.Add(i.At))
 				}
 			})
 		}
 	}
-	pause(ctx, time.Until(began.Add(length)))
+	wait.For(ctx, time.Until(began.Add(length)))
 	abort(nil)
 	work.Wait()
 }
@@ -40,7 +41,7 @@ func (r *run) faults(ctx context.Context) {
 func (r *run) inTurn(ctx context.Context, abort context.CancelCauseFunc, began time.Time) (late time.Duration) {
 	for id, i := range r.cfg.Scenario.Plan() {
 		at := began.Add(i.At + late)
-		if !pause(ctx, time.Until(at.Add(-i.Ahead()))) {
+		if !wait.For(ctx, time.Until(at.Add(-i.Ahead()))) {
 			break
 		}
 		nodes := r.fault(ctx, id+1, i, at)
@@ -59,7 +60,7 @@ func (r *run) inTurn(ctx context.Context, abort context.CancelCauseFunc, began t
 // guard aborts a run in which nothing is acknowledged for too long.
 func (r *run) guard(ctx context.Context, abort context.CancelCauseFunc, began time.Time) {
 	limit := time.Duration(r.cfg.Scenario.Abort.NoAckFor)
-	for pause(ctx, lookEvery) {
+	for wait.For(ctx, lookEvery) {
 		if silent := min(r.meter.silent(), time.Since(began)); silent > limit {
 			err := fmt.Errorf("nothing was acknowledged for %s", silent.Round(time.Second))
 			r.event(Event{Kind: EventAbort, Text: err.Error()})
@@ -88,7 +89,7 @@ func (r *run) fault(ctx context.Context, id int, i scenario.Injection, at time.T
 			trouble(err)
 			return nodes
 		}
-		if !pause(ctx, time.Until(at)) {
+		if !wait.For(ctx, time.Until(at)) {
 			return nodes
 		}
 	}
@@ -122,7 +123,7 @@ func (r *run) fault(ctx context.Context, id int, i scenario.Injection, at time.T
 // hold lets a fault last and watches what must not be meanwhile.
 func (r *run) hold(ctx context.Context, i scenario.Injection, made effect, event Event) {
 	if made.watch == nil {
-		pause(ctx, i.For)
+		wait.For(ctx, i.For)
 		return
 	}
 	end := time.Now().Add(i.For)
@@ -132,7 +133,7 @@ func (r *run) hold(ctx context.Context, i scenario.Injection, made effect, event
 			r.event(event)
 			return
 		}
-		if !pause(ctx, lookEvery) {
+		if !wait.For(ctx, lookEvery) {
 			return
 		}
 	}

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"math/bits"
 	"sync"
-	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // Double plays as Run does until ctx ends, but every step is sent to two nodes
@@ -114,18 +114,9 @@ func (p *twin) steps(ctx context.Context, session string, step uint64) error {
 			continue
 		}
 		request = bet(played.GetStep() + 1)
-		p.think(ctx)
+		wait.For(ctx, p.cfg.Think)
 	}
 	return nil
-}
-
-func (p *twin) think(ctx context.Context) {
-	timer := time.NewTimer(p.cfg.Think)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
 }
 
 // both sends a step by both ways at once and takes the first answer. It gives

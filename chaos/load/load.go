@@ -24,6 +24,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // Config describes a load.
@@ -186,22 +187,11 @@ func (p *player) rounds(ctx context.Context) error {
 		if p.cfg.Progress != nil {
 			p.cfg.Progress(1)
 		}
-		p.think(ctx)
+		if p.cfg.Think > 0 {
+			wait.For(ctx, p.cfg.Think)
+		}
 	}
 	return nil
-}
-
-// think pauses, as long as ctx lasts.
-func (p *player) think(ctx context.Context) {
-	if p.cfg.Think <= 0 {
-		return
-	}
-	timer := time.NewTimer(p.cfg.Think)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
 }
 
 // round bets, and pays in when the wallet is empty.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // expiry has a node run on a certificate that ends. Its connections outlive that;
@@ -24,11 +25,11 @@ func (c *Cluster) expiry(ctx context.Context, f Fault, target int) error {
 		if life != f.Hold {
 			continue
 		}
-		wait(ctx, f.Hold)
+		wait.For(ctx, f.Hold)
 		c.around(target, c.network.Cut)
-		wait(ctx, c.silence())
+		wait.For(ctx, c.silence())
 		c.around(target, c.network.Heal)
-		wait(ctx, f.Hold)
+		wait.For(ctx, f.Hold)
 	}
 	return nil
 }

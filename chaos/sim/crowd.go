@@ -15,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // What players play for.
@@ -141,7 +142,7 @@ func (w *crowd) pause(ctx context.Context, rng *rand.Rand) {
 	if w.storm.Load() {
 		think /= 8
 	}
-	wait(ctx, between(rng, think/2, think*3/2+2*time.Millisecond))
+	wait.For(ctx, between(rng, think/2, think*3/2+2*time.Millisecond))
 }
 
 // cashier pays in and out, and takes some of it back.

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/storage"
 )
 
@@ -106,10 +107,10 @@ func (c *Cluster) badSync(ctx context.Context, f Fault, target int) error {
 	m := c.members[target]
 	m.disk.failNext(f.Persisted)
 	for began := time.Now(); m.disk.failing() && time.Since(began) < f.Hold; {
-		wait(ctx, look)
+		wait.For(ctx, look)
 	}
 	if !m.disk.failing() {
-		for failed := time.Now(); m.Node.Err() == nil; wait(ctx, look) {
+		for failed := time.Now(); m.Node.Err() == nil; wait.For(ctx, look) {
 			if time.Since(failed) > stopsWithin {
 				return errors.New("it goes on after a failed write")
 			}
@@ -117,6 +118,6 @@ func (c *Cluster) badSync(ctx context.Context, f Fault, target int) error {
 	}
 	m.disk.heal()
 	c.Kill(f.KeepUnsynced, target)
-	wait(ctx, f.Hold/2)
+	wait.For(ctx, f.Hold/2)
 	return c.Start(ctx, target)
 }

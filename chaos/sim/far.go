@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/transport/simnet"
 )
@@ -19,7 +20,7 @@ func (c *Cluster) far(ctx context.Context, f Fault, target int) error {
 	}
 	link(simnet.Path{Delay: farthest / 2})
 	defer link(c.cfg.Between)
-	for began := time.Now(); time.Since(began) < f.Hold && ctx.Err() == nil; wait(ctx, look) {
+	for began := time.Now(); time.Since(began) < f.Hold && ctx.Err() == nil; wait.For(ctx, look) {
 		for _, status := range c.Statuses() {
 			for _, m := range status.GetMembers() {
 				if m.GetState() != string(membership.StateAlive) {

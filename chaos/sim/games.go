@@ -10,6 +10,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/swap"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/games/trials"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 const (
@@ -68,7 +69,7 @@ func (c *Cluster) swapBuild(ctx context.Context, f Fault) error {
 			if err := step(ctx); err != nil {
 				return err
 			}
-			wait(ctx, f.Hold/time.Duration(len(steps)))
+			wait.For(ctx, f.Hold/time.Duration(len(steps)))
 		}
 		return nil
 	})

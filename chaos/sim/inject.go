@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // Times of recovery. A cluster that is not whole again by then is a violation.
@@ -37,7 +39,7 @@ func (i Injected) String() string {
 // Inject makes a fault, holds it, heals it and waits for the recovery. An error
 // means that the cluster did not come back.
 func (c *Cluster) Inject(ctx context.Context, f Fault) (Injected, error) {
-	wait(ctx, f.Pause)
+	wait.For(ctx, f.Pause)
 	target := c.target(ctx, f)
 	done := Injected{Fault: f, Node: c.members[target].Name, Led: c.led(target), At: time.Now()}
 	err := c.apply(ctx, f, target)
@@ -55,16 +57,6 @@ func (c *Cluster) Inject(ctx context.Context, f Fault) (Injected, error) {
 	return done, nil
 }
 
-// wait lets time pass, as long as ctx does.
-func wait(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
-}
-
 // target waits a little for a leader; without one it is the shard's home.
 func (c *Cluster) target(ctx context.Context, f Fault) int {
 	leader := -1
@@ -72,7 +64,7 @@ func (c *Cluster) target(ctx context.Context, f Fault) int {
 		if leader = c.Leader(f.Shard); leader >= 0 {
 			break
 		}
-		wait(ctx, look)
+		wait.For(ctx, look)
 	}
 	if leader < 0 {
 		leader = int(f.Shard-1) % len(c.members)
@@ -99,7 +91,7 @@ func (c *Cluster) apply(ctx context.Context, f Fault, target int) error {
 	case Kill, Absence:
 		began := time.Now()
 		c.Kill(f.KeepUnsynced, target)
-		wait(ctx, f.Hold-time.Since(began))
+		wait.For(ctx, f.Hold-time.Since(began))
 		return c.Start(ctx, target)
 	case CrashLoop:
 		return c.crashLoop(ctx, f, target)
@@ -109,7 +101,7 @@ func (c *Cluster) apply(ctx context.Context, f Fault, target int) error {
 		if err := c.Stop(ctx, target); err != nil {
 			return err
 		}
-		wait(ctx, f.Hold)
+		wait.For(ctx, f.Hold)
 		return c.Start(ctx, target)
 	case Move:
 		return c.move(ctx, f)
@@ -128,20 +120,20 @@ func (c *Cluster) apply(ctx context.Context, f Fault, target int) error {
 	case Swap:
 		return c.swapBuild(ctx, f)
 	case Flap:
-		for began := time.Now(); time.Since(began) < f.Hold; wait(ctx, flapEvery) {
+		for began := time.Now(); time.Since(began) < f.Hold; wait.For(ctx, flapEvery) {
 			c.around(target, c.network.Cut)
-			wait(ctx, flapEvery)
+			wait.For(ctx, flapEvery)
 			c.around(target, c.network.Heal)
 		}
 		return nil
 	case Swizzle:
 		for i := range c.members {
 			c.around((target+i)%len(c.members), c.network.Cut)
-			wait(ctx, f.Hold/6)
+			wait.For(ctx, f.Hold/6)
 		}
 		for i := range c.members { // the one that was first is let back second
 			c.around((target+i+2)%len(c.members), c.network.Heal)
-			wait(ctx, f.Hold/6)
+			wait.For(ctx, f.Hold/6)
 		}
 		return nil
 	}
@@ -158,11 +150,11 @@ func (c *Cluster) apply(ctx context.Context, f Fault, target int) error {
 func (c *Cluster) crashLoop(ctx context.Context, f Fault, target int) error {
 	for range 4 {
 		c.Kill(f.KeepUnsynced, target)
-		wait(ctx, f.Hold/16)
+		wait.For(ctx, f.Hold/16)
 		if err := c.Start(ctx, target); err != nil {
 			return err
 		}
-		wait(ctx, f.Hold/8)
+		wait.For(ctx, f.Hold/8)
 	}
 	return nil
 }
@@ -170,12 +162,12 @@ func (c *Cluster) crashLoop(ctx context.Context, f Fault, target int) error {
 func (c *Cluster) blackout(ctx context.Context, f Fault) error {
 	began := time.Now()
 	c.Kill(f.KeepUnsynced, c.everyone()...)
-	wait(ctx, f.Hold/2-time.Since(began))
+	wait.For(ctx, f.Hold/2-time.Since(began))
 	for _, i := range c.everyone() {
 		if err := c.Start(ctx, i); err != nil {
 			return err
 		}
-		wait(ctx, f.Hold/6)
+		wait.For(ctx, f.Hold/6)
 	}
 	return nil
 }
@@ -189,7 +181,7 @@ func (c *Cluster) move(ctx context.Context, f Fault) error {
 			_ = c.members[leader].Node.Group(f.Shard).GiveAway(asked)
 			cancel()
 		}
-		wait(ctx, f.Hold/3)
+		wait.For(ctx, f.Hold/3)
 	}
 	return nil
 }

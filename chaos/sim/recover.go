@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // restartAfter is how long a supervisor takes to start a node again that stopped
@@ -21,7 +23,7 @@ func (c *Cluster) hold(ctx context.Context, d time.Duration) error {
 		if left <= 0 {
 			return nil
 		}
-		wait(ctx, min(left, time.Second))
+		wait.For(ctx, min(left, time.Second))
 		if err := c.supervise(ctx); err != nil {
 			return err
 		}
@@ -39,7 +41,7 @@ func (c *Cluster) supervise(ctx context.Context) error {
 		c.stopped++
 		m.disk.heal()
 		c.Kill(0, i)
-		wait(ctx, restartAfter)
+		wait.For(ctx, restartAfter)
 		if err := c.Start(ctx, i); err != nil {
 			return err
 		}
@@ -106,7 +108,7 @@ func (c *Cluster) until(ctx context.Context, limit time.Duration, holds func() e
 		if ctx.Err() != nil {
 			return fmt.Errorf("not within %s: %w", limit, err)
 		}
-		wait(ctx, look)
+		wait.For(ctx, look)
 	}
 }
 

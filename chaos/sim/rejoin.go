@@ -10,6 +10,7 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/storage/memfs"
 )
 
@@ -62,7 +63,7 @@ func (c *Cluster) oldFolder(ctx context.Context, f Fault, target int) error {
 		return err
 	}
 	// Long enough for the others to see it acknowledge something new.
-	wait(ctx, f.Hold+15*time.Second)
+	wait.For(ctx, f.Hold+15*time.Second)
 	c.Kill(f.KeepUnsynced, target)
 	if f.Persisted {
 		old = nil
@@ -84,7 +85,7 @@ func (c *Cluster) refused(ctx context.Context, target int, empty bool) error {
 		return err
 	}
 	defer c.Kill(0, target)
-	for began := time.Now(); time.Since(began) < refusedWithin; wait(ctx, look) {
+	for began := time.Now(); time.Since(began) < refusedWithin; wait.For(ctx, look) {
 		if m.Node.Err() != nil {
 			return nil
 		}
@@ -150,7 +151,7 @@ func (c *Cluster) change(ctx context.Context, target int, step func(context.Cont
 		if ctx.Err() != nil {
 			return fmt.Errorf("not within %s: %w", changedWithin, err)
 		}
-		wait(ctx, 4*look)
+		wait.For(ctx, 4*look)
 	}
 }
 
@@ -179,7 +180,7 @@ func (c *Cluster) rewind(ctx context.Context, f Fault) error {
 	}); err != nil {
 		return fmt.Errorf("keep the files: %w", err)
 	}
-	wait(ctx, f.Hold)
+	wait.For(ctx, f.Hold)
 	return restart(func(m *Member) error {
 		next := kept[0]
 		kept = kept[1:]

@@ -12,6 +12,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/chaos/verify"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -113,7 +114,7 @@ func Run(ctx context.Context, cfg Config) (result Result, err error) {
 			cfg.Progress(injected)
 		}
 	}
-	wait(ctx, max(3*time.Second, cfg.quiet-time.Since(began)))
+	wait.For(ctx, max(3*time.Second, cfg.quiet-time.Since(began)))
 	rest()
 	if err := <-done; err != nil {
 		result.violation("%v", err)
@@ -160,7 +161,7 @@ func (cfg *Config) pulse(ctx context.Context) (stop func()) {
 	beating.Go(func() {
 		for ctx.Err() == nil {
 			cfg.Pulse()
-			wait(ctx, time.Second)
+			wait.For(ctx, time.Second)
 		}
 	})
 	return func() {

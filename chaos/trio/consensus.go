@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // ConsensusConfig says what to measure.
@@ -114,7 +116,7 @@ func (c *Cluster) measure(ctx context.Context, cfg *ConsensusConfig, seats []*se
 		p.over.Store(true)
 		work.Wait()
 	}()
-	wait(ctx, cfg.WarmUp)
+	wait.For(ctx, cfg.WarmUp)
 	cfg.Progress(fmt.Sprintf("measuring for %s", cfg.Duration))
 	syncs, err := c.Fsyncs()
 	if err != nil {
@@ -122,7 +124,7 @@ func (c *Cluster) measure(ctx context.Context, cfg *ConsensusConfig, seats []*se
 	}
 	began, cpu := cfg.Now(), cfg.CPU()
 	p.counts.Store(true)
-	wait(ctx, cfg.Duration)
+	wait.For(ctx, cfg.Duration)
 	p.counts.Store(false)
 	took, cpu := cfg.Now().Sub(began), cfg.CPU()-cpu
 	after, err := c.Fsyncs()
@@ -147,16 +149,6 @@ func (c *Cluster) measure(ctx context.Context, cfg *ConsensusConfig, seats []*se
 	report.CPUUSPerOp = float64(cpu.Nanoseconds()) / 1e3 / float64(report.Operations)
 	report.FsyncsPerS = float64(after-syncs) / took.Seconds()
 	return nil
-}
-
-// wait returns after d or when ctx ends.
-func wait(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
 }
 
 // Milliseconds gives a time as a figure.

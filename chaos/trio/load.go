@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -105,7 +106,7 @@ func (s *seat) commit(ctx context.Context, op wallet.Op) error {
 			return fmt.Errorf("shard %d did not decide in time: %w", s.shard, err)
 		}
 		s.retries, s.last = s.retries+1, err
-		wait(ctx, min(time.Duration(tries+1)*time.Millisecond, longestPauseBetween))
+		wait.For(ctx, min(time.Duration(tries+1)*time.Millisecond, longestPauseBetween))
 	}
 	return fmt.Errorf("shard %d did not decide: %w", s.shard, s.last)
 }

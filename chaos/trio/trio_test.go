@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -180,11 +182,11 @@ func TestLongestPause(t *testing.T) {
 		pause, err := longestPause(t.Context(), time.Now, n.Load, func() error {
 			for range 20 {
 				n.Add(1)
-				wait(t.Context(), time.Millisecond)
+				wait.For(t.Context(), time.Millisecond)
 			}
-			wait(t.Context(), 40*time.Millisecond)
+			wait.For(t.Context(), 40*time.Millisecond)
 			n.Add(1)
-			wait(t.Context(), time.Millisecond)
+			wait.For(t.Context(), time.Millisecond)
 			return nil
 		})
 		if err != nil || pause < 40*time.Millisecond || pause > 42*time.Millisecond {

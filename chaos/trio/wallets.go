@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -240,9 +241,9 @@ func (w *crowd) load(ctx context.Context, cfg *WalletsConfig, wallets int) (floa
 	cfg.Progress(fmt.Sprintf("measuring %d wallets for %s", wallets, cfg.Duration))
 	var done atomic.Uint64
 	stop := w.run(ctx, wallets, &done)
-	wait(ctx, cfg.WarmUp)
+	wait.For(ctx, cfg.WarmUp)
 	began, before := cfg.Now(), done.Load()
-	wait(ctx, cfg.Duration)
+	wait.For(ctx, cfg.Duration)
 	rate := float64(done.Load()-before) / cfg.Now().Sub(began).Seconds()
 	if err := errors.Join(stop(), ctx.Err()); err != nil {
 		return 0, err
@@ -263,14 +264,14 @@ func (w *crowd) stalls(ctx context.Context, cfg *WalletsConfig, r *WalletsReport
 	applied := func() uint64 { return leader.Status().AppliedIndex }
 	var pauses, steady, took []time.Duration
 	for range snapshots {
-		wait(ctx, cfg.WarmUp)
+		wait.For(ctx, cfg.WarmUp)
 		began := cfg.Now()
 		pause, err := longestPause(ctx, cfg.Now, applied, leader.Snapshot)
 		if err != nil {
 			return err
 		}
 		length := cfg.Now().Sub(began)
-		calm, err := longestPause(ctx, cfg.Now, applied, func() error { wait(ctx, length); return ctx.Err() })
+		calm, err := longestPause(ctx, cfg.Now, applied, func() error { wait.For(ctx, length); return ctx.Err() })
 		if err != nil {
 			return err
 		}

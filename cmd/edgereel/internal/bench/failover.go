@@ -10,6 +10,7 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/dev"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // Ways to lose a shard's leader.
@@ -133,7 +134,7 @@ func (p *processes) lose(ctx context.Context, shard uint32, inject injection) (f
 	if err := inject.begin(ctx, leader); err != nil {
 		return fault{}, err
 	}
-	sleep(ctx, faultTime)
+	wait.For(ctx, faultTime)
 	if err := inject.end(context.WithoutCancel(ctx), leader); err != nil {
 		return fault{}, err
 	}
@@ -155,8 +156,7 @@ func (p *processes) awaitCalm(ctx context.Context, shard uint32) (leader string,
 		} else {
 			leader, since = now[shard], time.Now()
 		}
-		sleep(ctx, 100*time.Millisecond)
-		if ctx.Err() != nil {
+		if !wait.For(ctx, 100*time.Millisecond) {
 			return "", fmt.Errorf("the cluster is not well again after %s: %w", healWait, errors.Join(err, ctx.Err()))
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/cputime"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/dev"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // SpinsConfig says what to measure.
@@ -67,10 +68,10 @@ func Spins(ctx context.Context, cfg SpinsConfig) (_ *SpinsReport, err error) {
 	if err := await(ctx, "first round", time.Minute, func() bool { return rounds.Load() >= int64(cfg.Players) }, g.done); err != nil {
 		return nil, err
 	}
-	sleep(ctx, spinsWarmUp)
+	wait.For(ctx, spinsWarmUp)
 	p.cfg.Progress(fmt.Sprintf("measuring for %s", cfg.Duration))
 	began, nodes, own := time.Now(), p.cpu(), cputime.Used()
-	sleep(ctx, cfg.Duration)
+	wait.For(ctx, cfg.Duration)
 	ended := time.Now()
 	nodes, own = p.cpu()-nodes, cputime.Used()-own
 	records, err := g.end()
@@ -117,15 +118,6 @@ func rankMS(sorted []time.Duration, percent int) float64 {
 }
 
 func inMS(d time.Duration) float64 { return float64(d.Nanoseconds()) / 1e6 }
-
-func sleep(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
-}
 
 // await waits for a condition; over ends the waiting with what it was given.
 func await(ctx context.Context, what string, limit time.Duration, condition func() bool, over chan error) error {

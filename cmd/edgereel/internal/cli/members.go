@@ -12,6 +12,7 @@ import (
 
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/config"
 )
 
@@ -154,10 +155,8 @@ func (h *changer) until(ctx context.Context, do func(n *client.NodeCaller) (done
 		case err != nil:
 			h.tell("waiting: %v", err)
 		}
-		select {
-		case <-ctx.Done():
+		if !wait.For(ctx, stepEvery) {
 			return fmt.Errorf("out of time, repeat the command to go on: %w", errors.Join(err, context.DeadlineExceeded))
-		case <-time.After(stepEvery):
 		}
 	}
 }
@@ -475,10 +474,8 @@ func (j *clusterJoin) await(ctx context.Context, h *changer, node string) error 
 			return nil
 		}
 		h.tell("start the node now: edgereel node --config %s", j.Config)
-		select {
-		case <-ctx.Done():
+		if !wait.For(ctx, stepEvery) {
 			return fmt.Errorf("%s was not started, repeat the command to go on: %w", node, context.DeadlineExceeded)
-		case <-time.After(stepEvery):
 		}
 	}
 }

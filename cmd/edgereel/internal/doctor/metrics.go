@@ -10,6 +10,8 @@ import (
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
+
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // Metrics are two readings of a node's metrics.
@@ -33,10 +35,8 @@ func readMetrics(ctx context.Context, admin string) *Metrics {
 	if before == nil {
 		return nil
 	}
-	select {
-	case <-ctx.Done():
+	if !wait.For(ctx, interval) {
 		return nil
-	case <-time.After(interval):
 	}
 	after, text := scrape(ctx, admin)
 	if after == nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
 	"github.com/edgereel/edgereel/internal/reach"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/transport"
@@ -131,10 +132,8 @@ func answersTCP(ctx context.Context, address string) bool {
 		if err == nil {
 			return conn.Close() == nil
 		}
-		select {
-		case <-ctx.Done():
+		if !wait.For(ctx, 500*time.Millisecond) {
 			return false
-		case <-time.After(500 * time.Millisecond):
 		}
 	}
 }

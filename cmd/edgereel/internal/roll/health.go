@@ -34,7 +34,7 @@ type nodes []node
 
 // calm waits until the cluster can spare a node: serve finds nobody missing, and every
 // replica has applied what any had when all first answered.
-func (r *Roll) calm(ctx context.Context, w wait, serve func(nodes) error) (all nodes, err error) {
+func (r *Roll) calm(ctx context.Context, w patience, serve func(nodes) error) (all nodes, err error) {
 	var heads map[uint32]uint64
 	err = w.until(ctx, func() (err error) {
 		if all, err = r.ask(ctx); err == nil {

@@ -15,6 +15,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 const askEvery = 500 * time.Millisecond
@@ -185,16 +186,16 @@ func refused(err error) bool {
 // finalError is a reason to stop that waiting does not end.
 type finalError struct{ error }
 
-// wait is how long a state is waited for, and who hears of that.
-type wait struct {
+// patience is how long a state is waited for, and who hears of that.
+type patience struct {
 	within time.Duration
 	tell   func(format string, args ...any)
 }
 
-func (r *Roll) patient() wait { return wait{r.Within, r.Tell} }
+func (r *Roll) patient() patience { return patience{r.Within, r.Tell} }
 
 // until repeats a look until it finds nothing, and says what it waits for.
-func (w wait) until(ctx context.Context, look func() error) error {
+func (w patience) until(ctx context.Context, look func() error) error {
 	for end := time.Now().Add(w.within); ; {
 		err := look()
 		if final, ok := errors.AsType[finalError](err); ok {
@@ -207,18 +208,9 @@ func (w wait) until(ctx context.Context, look func() error) error {
 			return fmt.Errorf("after %s: %w", w.within, err)
 		}
 		w.tell("waiting: %v", err)
-		if err := pause(ctx, askEvery); err != nil {
-			return err
+		if !wait.For(ctx, askEvery) {
+			return ctx.Err()
 		}
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
 	}
 }
 

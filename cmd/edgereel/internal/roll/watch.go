@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 const (
@@ -25,10 +27,10 @@ var (
 // last look. Refusals cannot show a shard that stands still: a leader that goes home causes
 // the same ones, and clients repeat them. So no trouble may last long.
 func (r *Roll) watch(ctx context.Context, restarted string, last nodes) (nodes, error) {
-	short := wait{troubleTime, func(string, ...any) {}}
+	short := patience{troubleTime, func(string, ...any) {}}
 	for end := time.Now().Add(r.Pause); ; {
-		if err := pause(ctx, min(watchEvery, time.Until(end))); err != nil {
-			return nil, err
+		if !wait.For(ctx, min(watchEvery, time.Until(end))) {
+			return nil, ctx.Err()
 		}
 		now, err := r.calm(ctx, short, func(all nodes) error { return all.serveWith(restarted, r.To) })
 		if err == nil {
