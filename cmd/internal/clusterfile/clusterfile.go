@@ -12,6 +12,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/edgereel/edgereel/client"
 )
 
 // Schema numbers the form of the file.
@@ -77,6 +79,15 @@ func Read(path string) (*File, error) {
 	return f, nil
 }
 
+// Open reads the file that Find chooses.
+func Open(flag string) (*File, error) {
+	path, err := Find(flag)
+	if err != nil {
+		return nil, err
+	}
+	return Read(path)
+}
+
 func (f *File) check() error {
 	if f.Schema != Schema {
 		return fmt.Errorf("schema is %d, this build reads %d", f.Schema, Schema)
@@ -94,12 +105,20 @@ func (f *File) check() error {
 	return nil
 }
 
+// resolve lets a relative path start at the file's folder.
+func (f *File) resolve(path string) string {
+	if path == "" || filepath.IsAbs(path) {
+		return path
+	}
+	return filepath.Join(filepath.Dir(f.Path), path)
+}
+
+// CAFile is where CA is.
+func (f *File) CAFile() string { return f.resolve(f.CA) }
+
 // Roots are the authorities that vouch for the nodes.
 func (f *File) Roots() (*x509.CertPool, error) {
-	path := f.CA
-	if !filepath.IsAbs(path) {
-		path = filepath.Join(filepath.Dir(f.Path), path)
-	}
+	path := f.CAFile()
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("read the cluster's authority: %w", err)
@@ -109,6 +128,28 @@ func (f *File) Roots() (*x509.CertPool, error) {
 		return nil, fmt.Errorf("read the cluster's authority: %s holds no certificate", path)
 	}
 	return pool, nil
+}
+
+// ClientNodes are the nodes as a client takes them.
+func (f *File) ClientNodes() (nodes []client.Node) {
+	for _, n := range f.Nodes {
+		nodes = append(nodes, client.Node{Name: n.Node, Region: n.Region, Address: n.API})
+	}
+	return nodes
+}
+
+// ClientConfig configures a client that reaches the file's nodes.
+func (f *File) ClientConfig() (client.Config, error) {
+	roots, err := f.Roots()
+	return client.Config{Nodes: f.ClientNodes(), CA: roots}, err
+}
+
+// NodeNames lists the nodes in the file's order.
+func (f *File) NodeNames() (names []string) {
+	for _, n := range f.Nodes {
+		names = append(names, n.Node)
+	}
+	return names
 }
 
 // Wallet finds the wallet of one of the file's players by name; anything else it gives back.
@@ -122,12 +163,7 @@ func (f *File) Wallet(name string) string {
 }
 
 // StudioKeyFile is where StudioKey is, empty for none.
-func (f *File) StudioKeyFile() string {
-	if f.StudioKey == "" || filepath.IsAbs(f.StudioKey) {
-		return f.StudioKey
-	}
-	return filepath.Join(filepath.Dir(f.Path), f.StudioKey)
-}
+func (f *File) StudioKeyFile() string { return f.resolve(f.StudioKey) }
 
 // Write replaces the file in one step: a reader sees the old or the new one.
 func Write(path string, f *File) error {

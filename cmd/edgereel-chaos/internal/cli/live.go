@@ -14,7 +14,6 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/experiment"
 	"github.com/edgereel/edgereel/chaos/outside"
-	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
 
@@ -86,11 +85,7 @@ func (c *liveCommand) Run(ctx context.Context, std *streams) error {
 // existing reads what the cluster file and the flags say of the cluster.
 func (c *liveCommand) existing() (experiment.Existing, error) {
 	e := experiment.Existing{Admins: map[string]string{}}
-	path, err := clusterfile.Find(c.Cluster)
-	if err != nil {
-		return e, err
-	}
-	file, err := clusterfile.Read(path)
+	file, err := clusterfile.Open(c.Cluster)
 	if err != nil {
 		return e, err
 	}
@@ -101,12 +96,11 @@ func (c *liveCommand) existing() (experiment.Existing, error) {
 	if err != nil {
 		return e, fmt.Errorf("read the token: %w", err)
 	}
-	e.Token = strings.TrimSpace(string(token))
+	e.Nodes, e.Token = file.ClientNodes(), strings.TrimSpace(string(token))
 	for _, n := range file.Nodes {
-		e.Nodes = append(e.Nodes, client.Node{Name: n.Node, Region: n.Region, Address: n.API})
 		e.Admins[n.Node] = n.Admin
 	}
-	e.Adapter = outside.Local{PID: func(node string) (int, error) { return pidOf(path, node) }}
+	e.Adapter = outside.Local{PID: func(node string) (int, error) { return pidOf(file.Path, node) }}
 	if c.Kubernetes != "" {
 		e.Adapter = outside.Kubernetes{Namespace: c.Kubernetes}
 	}

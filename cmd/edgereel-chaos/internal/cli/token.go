@@ -38,11 +38,7 @@ func (c *tokenCommand) Run(ctx context.Context, std *streams) error {
 	if c.For <= 0 || c.For > longestToken {
 		return usage(fmt.Errorf("--for %s is not between 1s and %s", c.For, longestToken))
 	}
-	path, err := clusterfile.Find(c.Cluster)
-	if err != nil {
-		return usage(err)
-	}
-	file, err := clusterfile.Read(path)
+	file, err := clusterfile.Open(c.Cluster)
 	if err != nil {
 		return usage(err)
 	}
@@ -52,7 +48,7 @@ func (c *tokenCommand) Run(ctx context.Context, std *streams) error {
 	}
 	holder, err := token.Peek(file.OperatorToken)
 	if err != nil {
-		return usage(fmt.Errorf("%s names no operator: %w", path, err))
+		return usage(fmt.Errorf("%s names no operator: %w", file.Path, err))
 	}
 	name, err := clusterName(ctx, file)
 	if err != nil {
@@ -72,13 +68,9 @@ func (c *tokenCommand) Run(ctx context.Context, std *streams) error {
 
 // clusterName asks the first node that answers.
 func clusterName(ctx context.Context, file *clusterfile.File) (string, error) {
-	roots, err := file.Roots()
+	cfg, err := file.ClientConfig()
 	if err != nil {
 		return "", err
-	}
-	cfg := client.Config{CA: roots}
-	for _, n := range file.Nodes {
-		cfg.Nodes = append(cfg.Nodes, client.Node{Name: n.Node, Region: n.Region, Address: n.API})
 	}
 	c, err := client.New(ctx, cfg)
 	if err != nil {

@@ -86,7 +86,7 @@ func startProcesses(ctx context.Context, cfg ClusterConfig, o dev.Options, cuts 
 	if cuts {
 		p.distance(cfg.RTT)
 	}
-	clientConfig, err := p.clientConfig()
+	clientConfig, err := p.file.ClientConfig()
 	if err != nil {
 		return nil, err
 	}
@@ -135,18 +135,6 @@ func (p *processes) again() error {
 	return nil
 }
 
-func (p *processes) clientConfig() (client.Config, error) {
-	roots, err := p.file.Roots()
-	if err != nil {
-		return client.Config{}, err
-	}
-	cfg := client.Config{CA: roots}
-	for _, n := range p.file.Nodes {
-		cfg.Nodes = append(cfg.Nodes, client.Node{Name: n.Node, Region: n.Region, Address: n.API})
-	}
-	return cfg, nil
-}
-
 // cpu is the processor time of the nodes so far.
 func (p *processes) cpu() time.Duration {
 	var sum time.Duration
@@ -185,7 +173,7 @@ type playing struct {
 
 // play lets the seats play until end is called.
 func (p *processes) play(ctx context.Context, seats []load.Seat, progress func(int)) (*playing, error) {
-	cfg, err := p.clientConfig()
+	cfg, err := p.file.ClientConfig()
 	if err != nil {
 		return nil, err
 	}
@@ -224,10 +212,7 @@ func (g *playing) end() ([]history.Record, error) {
 func (p *processes) verify(ctx context.Context, records []history.Record, replay bool) error {
 	p.cfg.Progress(fmt.Sprintf("verifying the ledger against %d operations", len(records)))
 	// Seats were funded before the history began, so others used the wallets too.
-	cfg := verify.Config{Client: p.client, Token: p.file.OperatorToken, History: records, SkipReplay: !replay, CatchUp: 30 * time.Second}
-	for _, n := range p.file.Nodes {
-		cfg.Nodes = append(cfg.Nodes, n.Node)
-	}
+	cfg := verify.Config{Client: p.client, Nodes: p.file.NodeNames(), Token: p.file.OperatorToken, History: records, SkipReplay: !replay, CatchUp: 30 * time.Second}
 	report, err := verify.Ledger(ctx, cfg)
 	if err != nil {
 		return fmt.Errorf("verify the ledger: %w", err)

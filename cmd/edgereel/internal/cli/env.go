@@ -2,7 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"path/filepath"
 	"strings"
 
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
@@ -27,19 +26,11 @@ Examples:
 
 // Run prints the variables.
 func (c *clusterEnv) Run(std *streams) error {
-	path, err := clusterfile.Find(c.Cluster)
+	file, err := clusterfile.Open(c.Cluster)
 	if err != nil {
 		return err
 	}
-	file, err := clusterfile.Read(path)
-	if err != nil {
-		return err
-	}
-	ca := file.CA
-	if !filepath.IsAbs(ca) {
-		ca = filepath.Join(filepath.Dir(path), ca)
-	}
-	variables := [][2]string{{"NODE", file.Nodes[0].API}, {"ADMIN", file.Nodes[0].Admin}, {"CA", ca}, {"OPERATOR_TOKEN", file.OperatorToken}}
+	variables := [][2]string{{"NODE", file.Nodes[0].API}, {"ADMIN", file.Nodes[0].Admin}, {"CA", file.CAFile()}, {"OPERATOR_TOKEN", file.OperatorToken}}
 	if len(file.Players) > 0 {
 		variables = append(variables, [2]string{"TOKEN", file.Players[0].Token}, [2]string{"WALLET", file.Players[0].Wallet})
 	}

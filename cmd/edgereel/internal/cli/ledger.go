@@ -55,10 +55,7 @@ func (l *ledgerVerify) Run(ctx context.Context, std *streams) error {
 	if err := needOperator(file); err != nil {
 		return err
 	}
-	cfg := verify.Config{Client: c, Token: file.OperatorToken, History: records, Complete: l.Exclusive}
-	for _, n := range file.Nodes {
-		cfg.Nodes = append(cfg.Nodes, n.Node)
-	}
+	cfg := verify.Config{Client: c, Nodes: file.NodeNames(), Token: file.OperatorToken, History: records, Complete: l.Exclusive}
 	for _, path := range l.Module {
 		game, err := os.ReadFile(path)
 		if err != nil {

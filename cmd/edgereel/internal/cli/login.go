@@ -61,7 +61,7 @@ func withTicket(ctx context.Context, std *streams, t clusterfile.Ticket, limit t
 	if !roots.AppendCertsFromPEM([]byte(t.Authorities)) {
 		return usage("the token names no authority: copy all of it again")
 	}
-	c, err := newClient(ctx, clientConfig(file, roots))
+	c, err := newClient(ctx, client.Config{Nodes: file.ClientNodes(), CA: roots})
 	if err != nil {
 		return err
 	}

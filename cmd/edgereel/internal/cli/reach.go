@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -22,27 +21,12 @@ type reachFlags struct {
 
 // load reads the cluster's file and makes the configuration of a client.
 func (r reachFlags) load() (*clusterfile.File, client.Config, error) {
-	path, err := clusterfile.Find(r.Cluster)
+	file, err := clusterfile.Open(r.Cluster)
 	if err != nil {
 		return nil, client.Config{}, err
 	}
-	file, err := clusterfile.Read(path)
-	if err != nil {
-		return nil, client.Config{}, err
-	}
-	roots, err := file.Roots()
-	if err != nil {
-		return nil, client.Config{}, err
-	}
-	return file, clientConfig(file, roots), nil
-}
-
-func clientConfig(file *clusterfile.File, roots *x509.CertPool) client.Config {
-	cfg := client.Config{CA: roots}
-	for _, n := range file.Nodes {
-		cfg.Nodes = append(cfg.Nodes, client.Node{Name: n.Node, Region: n.Region, Address: n.API})
-	}
-	return cfg
+	cfg, err := file.ClientConfig()
+	return file, cfg, err
 }
 
 // open reaches the cluster.

@@ -58,10 +58,7 @@ func (r reachFlags) export(ctx context.Context, ref string) (*record.Round, erro
 	if err := needOperator(file); err != nil {
 		return nil, err
 	}
-	cfg := verify.Config{Client: c, Token: file.OperatorToken, CatchUp: 10 * time.Second}
-	for _, n := range file.Nodes {
-		cfg.Nodes = append(cfg.Nodes, n.Node)
-	}
+	cfg := verify.Config{Client: c, Nodes: file.NodeNames(), Token: file.OperatorToken, CatchUp: 10 * time.Second}
 	return verify.Round(ctx, cfg, ref)
 }
 
