@@ -114,14 +114,11 @@ func (c *cashFlags) book(ctx context.Context, std *streams, send func(*client.Op
 	if strings.TrimSpace(c.Transaction) == "" || strings.TrimSpace(c.Reason) == "" {
 		return usage("--transaction and --reason must not be empty")
 	}
-	file, conn, err := c.open(ctx)
+	file, conn, err := c.openAsOperator(ctx)
 	if err != nil {
 		return err
 	}
 	defer closeClient(conn)
-	if err := needOperator(file); err != nil {
-		return err
-	}
 	c.Wallet = file.Wallet(c.Wallet)
 	res, err := send(conn.Operator(file.OperatorToken))
 	if err != nil {

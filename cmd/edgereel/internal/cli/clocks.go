@@ -43,14 +43,11 @@ func (c *clusterConfirmClocks) Run(ctx context.Context, std *streams) error {
 	if strings.TrimSpace(c.Reason) == "" {
 		return usage("--reason must not be empty")
 	}
-	file, conn, err := c.open(ctx)
+	file, conn, err := c.openAsOperator(ctx)
 	if err != nil {
 		return err
 	}
 	defer closeClient(conn)
-	if err := needOperator(file); err != nil {
-		return err
-	}
 	res, err := conn.Operator(file.OperatorToken).ConfirmClocks(ctx, &edgereelv1.ConfirmClocksRequest{Reason: c.Reason})
 	if err != nil {
 		return err

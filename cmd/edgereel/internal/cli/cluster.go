@@ -120,14 +120,11 @@ type lagReport struct {
 
 // Run shows the cluster.
 func (s *clusterStatus) Run(ctx context.Context, std *streams) error {
-	file, c, err := s.open(ctx)
+	file, c, err := s.openAsOperator(ctx)
 	if err != nil {
 		return err
 	}
 	defer closeClient(c)
-	if err := needOperator(file); err != nil {
-		return err
-	}
 	report, err := askAll(ctx, file, c)
 	if err != nil {
 		return err

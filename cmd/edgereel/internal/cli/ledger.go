@@ -47,14 +47,11 @@ func (l *ledgerVerify) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	file, c, err := l.open(ctx)
+	file, c, err := l.openAsOperator(ctx)
 	if err != nil {
 		return err
 	}
 	defer closeClient(c)
-	if err := needOperator(file); err != nil {
-		return err
-	}
 	cfg := verify.Config{Client: c, Nodes: file.NodeNames(), Token: file.OperatorToken, History: records, Complete: l.Exclusive}
 	for _, path := range l.Module {
 		game, err := os.ReadFile(path)

@@ -226,13 +226,9 @@ func (h *changer) drain(ctx context.Context, node string) error {
 }
 
 // begin opens the cluster for a change.
-func (f changeFlags) begin(ctx context.Context, std *streams) (*changer, func(), error) {
-	file, c, err := f.open(ctx)
+func (r reachFlags) begin(ctx context.Context, std *streams) (*changer, func(), error) {
+	file, c, err := r.openAsOperator(ctx)
 	if err != nil {
-		return nil, nil, err
-	}
-	if err := needOperator(file); err != nil {
-		closeClient(c)
 		return nil, nil, err
 	}
 	return &changer{file: file, c: c, err: std.err}, func() { closeClient(c) }, nil
@@ -353,7 +349,7 @@ Example:
 
 // Run drains the node.
 func (d *clusterDrain) Run(ctx context.Context, std *streams) error {
-	h, done, err := changeFlags{reachFlags: d.reachFlags}.begin(ctx, std)
+	h, done, err := d.begin(ctx, std)
 	if err != nil {
 		return err
 	}

@@ -48,14 +48,11 @@ func (o *operatorSet) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	file, c, err := o.open(ctx)
+	file, c, err := o.openAsOperator(ctx)
 	if err != nil {
 		return err
 	}
 	defer closeClient(c)
-	if err := needOperator(file); err != nil {
-		return err
-	}
 	res, err := c.Operator(file.OperatorToken).SetOperator(ctx, req)
 	if err != nil {
 		return err

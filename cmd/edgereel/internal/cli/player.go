@@ -10,6 +10,7 @@ import (
 	"text/tabwriter"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
 )
 
 // playerGroup is `edgereel player`.
@@ -105,47 +106,36 @@ func (o *orderFlags) check() error {
 
 // Run blocks.
 func (p *playerBlock) Run(ctx context.Context, std *streams) error {
-	if err := p.check(); err != nil {
-		return err
-	}
-	file, c, err := p.open(ctx)
-	if err != nil {
-		return err
-	}
-	defer closeClient(c)
-	if err := needOperator(file); err != nil {
-		return err
-	}
-	res, err := c.Operator(file.OperatorToken).BlockPlayer(ctx, &edgereelv1.BlockPlayerRequest{
-		Player: p.Player, Key: p.Key, Person: p.Person, Reason: p.Reason, AllowDeposits: p.AllowDeposits, FreezeMoney: p.FreezeMoney,
+	return p.give(ctx, std, func(o *client.Operator) ([]*edgereelv1.BlockedWallet, error) {
+		res, err := o.BlockPlayer(ctx, &edgereelv1.BlockPlayerRequest{
+			Player: p.Player, Key: p.Key, Person: p.Person, Reason: p.Reason, AllowDeposits: p.AllowDeposits, FreezeMoney: p.FreezeMoney,
+		})
+		return res.GetWallets(), err
 	})
-	if err != nil {
-		return err
-	}
-	return p.show(std, res.GetWallets())
 }
 
 // Run lets back.
 func (p *playerUnblock) Run(ctx context.Context, std *streams) error {
-	if err := p.check(); err != nil {
+	return p.give(ctx, std, func(o *client.Operator) ([]*edgereelv1.BlockedWallet, error) {
+		res, err := o.UnblockPlayer(ctx, &edgereelv1.UnblockPlayerRequest{Player: p.Player, Key: p.Key, Person: p.Person, Reason: p.Reason})
+		return res.GetWallets(), err
+	})
+}
+
+// give completes the order, sends it, and prints the player's wallets.
+func (o *orderFlags) give(ctx context.Context, std *streams, send func(*client.Operator) ([]*edgereelv1.BlockedWallet, error)) error {
+	if err := o.check(); err != nil {
 		return err
 	}
-	file, c, err := p.open(ctx)
+	file, c, err := o.openAsOperator(ctx)
 	if err != nil {
 		return err
 	}
 	defer closeClient(c)
-	if err := needOperator(file); err != nil {
-		return err
-	}
-	res, err := c.Operator(file.OperatorToken).UnblockPlayer(ctx, &edgereelv1.UnblockPlayerRequest{Player: p.Player, Key: p.Key, Person: p.Person, Reason: p.Reason})
+	wallets, err := send(c.Operator(file.OperatorToken))
 	if err != nil {
 		return err
 	}
-	return p.show(std, res.GetWallets())
-}
-
-func (o *orderFlags) show(std *streams, wallets []*edgereelv1.BlockedWallet) error {
 	report := newPlayerReport(o.Player, wallets)
 	if o.JSON {
 		return printJSON(std.out, report)

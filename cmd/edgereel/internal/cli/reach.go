@@ -42,6 +42,19 @@ func (r reachFlags) open(ctx context.Context) (*clusterfile.File, *client.Client
 	return file, c, nil
 }
 
+// openAsOperator reaches the cluster for a verb that needs the operator's token.
+func (r reachFlags) openAsOperator(ctx context.Context) (*clusterfile.File, *client.Client, error) {
+	file, c, err := r.open(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := needOperator(file); err != nil {
+		closeClient(c)
+		return nil, nil, err
+	}
+	return file, c, nil
+}
+
 // closeClient ends a client whose work is done; what its sockets say to that
 // changes nothing any more.
 func closeClient(c *client.Client) { _ = c.Close() }

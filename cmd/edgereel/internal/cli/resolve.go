@@ -66,14 +66,11 @@ func (r *roundResolve) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	file, c, err := r.open(ctx)
+	file, c, err := r.openAsOperator(ctx)
 	if err != nil {
 		return err
 	}
 	defer closeClient(c)
-	if err := needOperator(file); err != nil {
-		return err
-	}
 	res, err := c.Operator(file.OperatorToken).ResolveRound(ctx, req)
 	if err != nil {
 		return err

@@ -50,14 +50,11 @@ func (l *ledgerRound) Run(ctx context.Context, std *streams) error {
 
 // export asks the cluster for a round.
 func (r reachFlags) export(ctx context.Context, ref string) (*record.Round, error) {
-	file, c, err := r.open(ctx)
+	file, c, err := r.openAsOperator(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer closeClient(c)
-	if err := needOperator(file); err != nil {
-		return nil, err
-	}
 	cfg := verify.Config{Client: c, Nodes: file.NodeNames(), Token: file.OperatorToken, CatchUp: 10 * time.Second}
 	return verify.Round(ctx, cfg, ref)
 }

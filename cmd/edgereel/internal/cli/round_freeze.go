@@ -44,14 +44,11 @@ func (r *roundFreeze) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	file, c, err := r.open(ctx)
+	file, c, err := r.openAsOperator(ctx)
 	if err != nil {
 		return err
 	}
 	defer closeClient(c)
-	if err := needOperator(file); err != nil {
-		return err
-	}
 	res, err := c.Operator(file.OperatorToken).FreezeRound(ctx, &edgereelv1.FreezeRoundRequest{Wallet: wallet, Round: r.Round, Person: r.Person, Reason: r.Reason})
 	if err != nil {
 		return err

@@ -55,14 +55,11 @@ func (r *roundList) Run(ctx context.Context, std *streams) error {
 	if r.MinAge < 0 || r.Limit == 0 {
 		return usage("--min-age must not be negative and --limit must be at least 1")
 	}
-	file, c, err := r.open(ctx)
+	file, c, err := r.openAsOperator(ctx)
 	if err != nil {
 		return err
 	}
 	defer closeClient(c)
-	if err := needOperator(file); err != nil {
-		return err
-	}
 	found, err := c.Operator(file.OperatorToken).ListOpenRounds(ctx, &edgereelv1.ListOpenRoundsRequest{
 		MinAgeSeconds: int64(r.MinAge / time.Second), Limit: r.Limit,
 	})

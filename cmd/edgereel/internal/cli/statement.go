@@ -93,14 +93,11 @@ func (w *walletStatement) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	file, c, err := w.open(ctx)
+	file, c, err := w.openAsOperator(ctx)
 	if err != nil {
 		return err
 	}
 	defer closeClient(c)
-	if err := needOperator(file); err != nil {
-		return err
-	}
 	req.Wallet = file.Wallet(req.GetWallet())
 	report, err := w.collect(ctx, c.Operator(file.OperatorToken), req)
 	switch {

@@ -46,14 +46,11 @@ type transactionReport struct {
 
 // Run looks a transaction up.
 func (w *walletTransaction) Run(ctx context.Context, std *streams) error {
-	file, c, err := w.open(ctx)
+	file, c, err := w.openAsOperator(ctx)
 	if err != nil {
 		return err
 	}
 	defer closeClient(c)
-	if err := needOperator(file); err != nil {
-		return err
-	}
 	found, err := c.Operator(file.OperatorToken).LookUpTransaction(ctx, &edgereelv1.LookUpTransactionRequest{Wallet: file.Wallet(w.Wallet), TransactionId: w.Transaction})
 	if err != nil {
 		return err

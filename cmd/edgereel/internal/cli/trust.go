@@ -32,7 +32,7 @@ func (f *trustFlags) with(ctx context.Context, std *streams, do func(context.Con
 const readTime = 30 * time.Second
 
 func (r reachFlags) within(ctx context.Context, std *streams, limit time.Duration, do func(context.Context, *changer) error) error {
-	h, done, err := changeFlags{reachFlags: r}.begin(ctx, std)
+	h, done, err := r.begin(ctx, std)
 	if err != nil {
 		return err
 	}

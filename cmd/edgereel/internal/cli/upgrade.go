@@ -21,7 +21,7 @@ type rollFlags struct {
 
 // roll reaches every node of the cluster file. restart is the shell command, if there is one.
 func (f rollFlags) roll(ctx context.Context, std *streams, to, restart string) (*roll.Roll, func(), error) {
-	h, done, err := changeFlags{reachFlags: f.reachFlags}.begin(ctx, std)
+	h, done, err := f.begin(ctx, std)
 	if err != nil {
 		return nil, nil, err
 	}

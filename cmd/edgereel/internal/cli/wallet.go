@@ -80,14 +80,11 @@ type roundReport struct {
 
 // Run shows a wallet.
 func (w *walletShow) Run(ctx context.Context, std *streams) error {
-	file, c, err := w.open(ctx)
+	file, c, err := w.openAsOperator(ctx)
 	if err != nil {
 		return err
 	}
 	defer closeClient(c)
-	if err := needOperator(file); err != nil {
-		return err
-	}
 	found, err := c.Operator(file.OperatorToken).GetWallet(ctx, file.Wallet(w.Wallet), w.Stale)
 	if err != nil {
 		return err
