@@ -8,6 +8,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/history"
@@ -171,8 +172,13 @@ type playing struct {
 	result load.Result
 }
 
-// play lets the seats play until end is called.
-func (p *processes) play(ctx context.Context, seats []load.Seat, progress func(int)) (*playing, error) {
+// play seats players, who play until end is called. It returns after as many rounds as
+// there are players.
+func (p *processes) play(ctx context.Context, players int) (*playing, error) {
+	seats, err := p.seats(ctx, players)
+	if err != nil {
+		return nil, err
+	}
 	cfg, err := p.file.ClientConfig()
 	if err != nil {
 		return nil, err
@@ -182,16 +188,38 @@ func (p *processes) play(ctx context.Context, seats []load.Seat, progress func(i
 	if err != nil {
 		return nil, fmt.Errorf("open the history: %w", err)
 	}
+	var rounds atomic.Int64
 	ctx, g.cancel = context.WithCancel(ctx)
 	go func() {
 		var err error
 		g.result, err = load.Run(ctx, load.Config{
 			Client: cfg, Seats: seats, Game: benchGame, StakeMinor: benchStake, Rounds: math.MaxInt32, Seed: 1,
-			Currency: benchCurrency, History: out, Progress: progress,
+			Currency: benchCurrency, History: out, Progress: func(n int) { rounds.Add(int64(n)) },
 		})
 		g.done <- errors.Join(err, out.Close())
 	}()
+	if err := g.awaitRounds(ctx, &rounds, players); err != nil {
+		g.cancel()
+		return nil, err
+	}
 	return g, nil
+}
+
+// awaitRounds waits until want rounds are played.
+func (g *playing) awaitRounds(ctx context.Context, rounds *atomic.Int64, want int) error {
+	const limit = time.Minute
+	for late := time.After(limit); rounds.Load() < int64(want); {
+		select {
+		case err := <-g.done:
+			return fmt.Errorf("the players stopped before first round: %w", err)
+		case <-late:
+			return fmt.Errorf("no first round within %s", limit)
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(10 * time.Millisecond):
+		}
+	}
+	return nil
 }
 
 // end stops the load and gives what its players did and saw.

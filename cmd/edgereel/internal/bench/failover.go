@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/chaos/trio"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/dev"
 	"github.com/edgereel/edgereel/internal/wait"
 )
@@ -75,19 +75,11 @@ func Failover(ctx context.Context, cfg FailoverConfig) (_ *FailoverReport, err e
 	if err != nil {
 		return nil, err
 	}
-	seats, err := p.seats(ctx, cfg.Players)
-	if err != nil {
-		return nil, err
-	}
-	var rounds atomic.Int64
-	g, err := p.play(ctx, seats, func(n int) { rounds.Add(int64(n)) })
+	g, err := p.play(ctx, cfg.Players)
 	if err != nil {
 		return nil, err
 	}
 	defer g.cancel()
-	if err := await(ctx, "first round", time.Minute, func() bool { return rounds.Load() >= int64(cfg.Players) }, g.done); err != nil {
-		return nil, err
-	}
 	var faults []fault
 	for i := range cfg.Faults {
 		f, err := p.lose(ctx, uint32(i%len(p.file.Nodes)+1), inject)
@@ -101,7 +93,7 @@ func Failover(ctx context.Context, cfg FailoverConfig) (_ *FailoverReport, err e
 	if err != nil {
 		return nil, err
 	}
-	report := &FailoverReport{Schema: 1, How: cfg.How, RTTMS: inMS(cfg.RTT), Kills: len(faults), Players: cfg.Players, Verified: len(records)}
+	report := &FailoverReport{Schema: 1, How: cfg.How, RTTMS: trio.Milliseconds(cfg.RTT), Kills: len(faults), Players: cfg.Players, Verified: len(records)}
 	if err := report.count(records, faults); err != nil {
 		return nil, err
 	}
@@ -207,7 +199,7 @@ func (r *FailoverReport) count(records []history.Record, faults []fault) error {
 		}
 		wait := time.Duration(first - f.atNS)
 		waits = append(waits, wait)
-		r.Each = append(r.Each, inMS(wait))
+		r.Each = append(r.Each, trio.Milliseconds(wait))
 	}
 	slices.Sort(waits)
 	r.MedianMS, r.P99MS, r.MaxMS = rankMS(waits, 50), rankMS(waits, 99), rankMS(waits, 100)

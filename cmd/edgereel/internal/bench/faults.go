@@ -4,9 +4,8 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"syscall"
-
-	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
 
 // injection makes a fault in a node and ends it. What ended is started again by
@@ -34,20 +33,12 @@ func (p *processes) injector(how string) (injection, error) {
 	return injection{}, fmt.Errorf("%q is no fault; use %s, %s, %s or %s", how, FaultKill, FaultFreeze, FaultCut, FaultDrain)
 }
 
-func (p *processes) node(name string) (clusterfile.Node, error) {
-	for _, n := range p.file.Nodes {
-		if n.Node == name {
-			return n, nil
-		}
-	}
-	return clusterfile.Node{}, fmt.Errorf("no node %q", name)
-}
-
 func (p *processes) signal(node string, s os.Signal) error {
-	n, err := p.node(node)
-	if err != nil {
-		return err
+	i := slices.Index(p.file.NodeNames(), node)
+	if i < 0 {
+		return fmt.Errorf("no node %q", node)
 	}
+	n := p.file.Nodes[i]
 	process, err := os.FindProcess(n.PID)
 	if err == nil {
 		err = process.Signal(s)

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 )
 
 // Modules that are made here, because no studio would: one that never ends and
@@ -17,38 +18,31 @@ const loopManifest = `{"manifest":1,"id":"endless","version":"1.0.0","name":"End
 func endless(wasi bool) []byte {
 	imports, first := []byte{}, byte(0)
 	if wasi {
-		imports = section(2, join([]byte{1}, name("wasi_snapshot_preview1"), name("sched_yield"), []byte{0, 0}))
+		imports = section(2, slices.Concat([]byte{1}, name("wasi_snapshot_preview1"), name("sched_yield"), []byte{0, 0}))
 		first = 1
 	}
 	function := func(code ...byte) []byte { // no locals
-		return join(binary.AppendUvarint(nil, uint64(len(code)+2)), []byte{0}, code, []byte{0x0b})
+		return slices.Concat(binary.AppendUvarint(nil, uint64(len(code)+2)), []byte{0}, code, []byte{0x0b})
 	}
-	export := func(s string, kind, index byte) []byte { return join(name(s), []byte{kind, index}) }
+	export := func(s string, kind, index byte) []byte { return slices.Concat(name(s), []byte{kind, index}) }
 	length := appendSigned([]byte{0x41}, int64(len(loopManifest)))
-	return join([]byte("\x00asm\x01\x00\x00\x00"),
+	return slices.Concat([]byte("\x00asm\x01\x00\x00\x00"),
 		section(1, []byte{2, 0x60, 0, 1, 0x7f, 0x60, 1, 0x7f, 1, 0x7f}), // () -> i32, i32 -> i32
 		imports,
 		section(3, []byte{3, 0, 0, 1}),
 		section(5, []byte{1, 0, 2}), // two pages
-		section(7, join([]byte{5}, export("memory", 2, 0), export("edgereel_abi_1", 0, first), export("edgereel_io", 0, first),
+		section(7, slices.Concat([]byte{5}, export("memory", 2, 0), export("edgereel_abi_1", 0, first), export("edgereel_io", 0, first),
 			export("edgereel_manifest", 0, first+1), export("edgereel_play", 0, first+2))),
-		section(10, join([]byte{3},
+		section(10, slices.Concat([]byte{3},
 			function(0x41, 0), // i32.const 0: the minor version, and the address of the block
 			function(length...),
 			function(0x03, 0x40, 0x0c, 0, 0x0b, 0x00))), // loop, br 0, end, unreachable
-		section(11, join([]byte{1, 0}, appendSigned([]byte{0x41}, 16384), []byte{0x0b}, name(loopManifest))),
+		section(11, slices.Concat([]byte{1, 0}, appendSigned([]byte{0x41}, 16384), []byte{0x0b}, name(loopManifest))),
 	)
 }
 
-func join(parts ...[]byte) (b []byte) {
-	for _, p := range parts {
-		b = append(b, p...)
-	}
-	return b
-}
-
 func section(id byte, body []byte) []byte {
-	return join([]byte{id}, binary.AppendUvarint(nil, uint64(len(body))), body)
+	return slices.Concat([]byte{id}, binary.AppendUvarint(nil, uint64(len(body))), body)
 }
 
 func name(s string) []byte { return append(binary.AppendUvarint(nil, uint64(len(s))), s...) }
@@ -75,20 +69,20 @@ func enlarge(wasm []byte, size int) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	per := len(join(bodies...)) + len(types)
+	per := len(slices.Concat(bodies...)) + len(types)
 	copies := max(1, 1+(size-len(wasm)+per-1)/per)
 	allTypes, allBodies := []byte{}, []byte{}
 	for range copies {
-		allTypes, allBodies = append(allTypes, types...), append(allBodies, join(bodies...)...)
+		allTypes, allBodies = append(allTypes, types...), append(allBodies, slices.Concat(bodies...)...)
 	}
 	count := binary.AppendUvarint(nil, uint64(copies*len(bodies)))
 	out := wasm[:8:8]
 	for _, s := range sections {
 		switch s.id {
 		case 3:
-			s.body = join(count, allTypes)
+			s.body = slices.Concat(count, allTypes)
 		case 10:
-			s.body = join(count, allBodies)
+			s.body = slices.Concat(count, allBodies)
 		}
 		out = append(out, section(s.id, s.body)...)
 	}

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/chaos/trio"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/cputime"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/dev"
 	"github.com/edgereel/edgereel/internal/wait"
@@ -55,19 +55,11 @@ func Spins(ctx context.Context, cfg SpinsConfig) (_ *SpinsReport, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, p.close()) }()
-	seats, err := p.seats(ctx, cfg.Players)
-	if err != nil {
-		return nil, err
-	}
-	var rounds atomic.Int64
-	g, err := p.play(ctx, seats, func(n int) { rounds.Add(int64(n)) })
+	g, err := p.play(ctx, cfg.Players)
 	if err != nil {
 		return nil, err
 	}
 	defer g.cancel()
-	if err := await(ctx, "first round", time.Minute, func() bool { return rounds.Load() >= int64(cfg.Players) }, g.done); err != nil {
-		return nil, err
-	}
 	wait.For(ctx, spinsWarmUp)
 	p.cfg.Progress(fmt.Sprintf("measuring for %s", cfg.Duration))
 	began, nodes, own := time.Now(), p.cpu(), cputime.Used()
@@ -81,7 +73,7 @@ func Spins(ctx context.Context, cfg SpinsConfig) (_ *SpinsReport, err error) {
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
-	report := &SpinsReport{Schema: 1, Players: cfg.Players, RTTMS: inMS(cfg.RTT), Seconds: ended.Sub(began).Seconds(), Verified: len(records)}
+	report := &SpinsReport{Schema: 1, Players: cfg.Players, RTTMS: trio.Milliseconds(cfg.RTT), Seconds: ended.Sub(began).Seconds(), Verified: len(records)}
 	report.count(records, began.UnixNano(), ended.UnixNano())
 	if report.Rounds == 0 {
 		return nil, errors.New("no round was acknowledged in the measured time: measure for longer")
@@ -111,31 +103,5 @@ func (r *SpinsReport) count(records []history.Record, fromNS, toNS int64) {
 
 // rankMS is the smallest of sorted times that percent of all are not above.
 func rankMS(sorted []time.Duration, percent int) float64 {
-	if len(sorted) == 0 {
-		return 0
-	}
-	return inMS(sorted[(len(sorted)*percent+99)/100-1])
-}
-
-func inMS(d time.Duration) float64 { return float64(d.Nanoseconds()) / 1e6 }
-
-// await waits for a condition; over ends the waiting with what it was given.
-func await(ctx context.Context, what string, limit time.Duration, condition func() bool, over chan error) error {
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	deadline := time.NewTimer(limit)
-	defer deadline.Stop()
-	for !condition() {
-		select {
-		case err := <-over:
-			over <- err
-			return fmt.Errorf("the players stopped before %s: %w", what, err)
-		case <-deadline.C:
-			return fmt.Errorf("no %s within %s", what, limit)
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-tick.C:
-		}
-	}
-	return nil
+	return trio.Milliseconds(trio.Quantile(sorted, percent))
 }

@@ -53,11 +53,8 @@ func (b *benchWasm) Run(ctx context.Context, std *streams) error {
 		return fmt.Errorf("read the Go kit's example: %w", err)
 	}
 	report, err := bench.Wasm(ctx, cfg)
-	if errors.Is(err, context.Canceled) {
-		return &failure{ExitFailed, errors.New("stopped before the end")}
-	}
 	if err != nil {
-		return err
+		return stopped(err)
 	}
 	if b.JSON {
 		return printJSON(std.out, report)

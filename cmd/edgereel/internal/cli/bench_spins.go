@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"text/tabwriter"
-	"time"
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/bench"
 )
@@ -54,38 +52,14 @@ func (b *benchSpins) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	r, err := bench.Spins(ctx, bench.SpinsConfig{
-		ClusterConfig: cluster, Players: b.Players, Duration: time.Duration(b.Seconds * float64(time.Second)), Replay: b.Replay,
+		ClusterConfig: cluster, Players: b.Players, Duration: seconds(b.Seconds), Replay: b.Replay,
 	})
 	if err = errors.Join(err, end()); err != nil {
 		return stopped(err)
 	}
-	if b.JSON {
-		return printJSON(std.out, r)
-	}
-	table := tabwriter.NewWriter(std.out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "PLAYERS\tROUNDS_PER_S\tP50_MS\tP99_MS\tNODES_US_PER_ROUND\tPLAYERS_US_PER_ROUND")
-	fmt.Fprintf(table, "%d\t%.0f\t%.2f\t%.2f\t%.0f\t%.0f\n", r.Players, r.RoundsPerS, r.P50MS, r.P99MS, r.NodesUSPerRound, r.PlayersUSPerRound)
-	if err := table.Flush(); err != nil {
-		return fmt.Errorf("print the figures: %w", err)
-	}
-	_, err = fmt.Fprintf(std.out, "\n%d operations compared with the ledger, which is right.\n", r.Verified)
-	return err
-}
-
-// cluster is what the benchmarks of processes start.
-func (f *benchFlags) cluster(store string, std *streams) (bench.ClusterConfig, func() error, error) {
-	if err := f.check(); err != nil {
-		return bench.ClusterConfig{}, nil, err
-	}
-	place, err := f.place()
-	if err != nil {
-		return bench.ClusterConfig{}, nil, err
-	}
-	log, end, err := createFile(f.Log)
-	if err != nil {
-		return bench.ClusterConfig{}, nil, err
-	}
-	return bench.ClusterConfig{Parent: place, Store: store, RTT: f.rtt(), Progress: said(std.err), Log: log}, end, nil
+	return b.print(std.out, r, "PLAYERS\tROUNDS_PER_S\tP50_MS\tP99_MS\tNODES_US_PER_ROUND\tPLAYERS_US_PER_ROUND",
+		fmt.Sprintf("%d\t%.0f\t%.2f\t%.2f\t%.0f\t%.0f", r.Players, r.RoundsPerS, r.P50MS, r.P99MS, r.NodesUSPerRound, r.PlayersUSPerRound),
+		fmt.Sprintf("%d operations compared with the ledger, which is right.", r.Verified))
 }
 
 type benchFailover struct {
@@ -131,15 +105,7 @@ func (b *benchFailover) Run(ctx context.Context, std *streams) error {
 	if err = errors.Join(err, end()); err != nil {
 		return stopped(err)
 	}
-	if b.JSON {
-		return printJSON(std.out, r)
-	}
-	table := tabwriter.NewWriter(std.out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "HOW\tKILLS\tMEDIAN_MS\tP99_MS\tMAX_MS\tREFUSED\tGAP_MEDIAN_MS\tGAP_MAX_MS")
-	fmt.Fprintf(table, "%s\t%d\t%.0f\t%.0f\t%.0f\t%d\t%.0f\t%.0f\n", r.How, r.Kills, r.MedianMS, r.P99MS, r.MaxMS, r.Refused, r.GapMedianMS, r.GapMaxMS)
-	if err := table.Flush(); err != nil {
-		return fmt.Errorf("print the figures: %w", err)
-	}
-	_, err = fmt.Fprintf(std.out, "\n%d operations compared with the ledger, which is right.\n", r.Verified)
-	return err
+	return b.print(std.out, r, "HOW\tKILLS\tMEDIAN_MS\tP99_MS\tMAX_MS\tREFUSED\tGAP_MEDIAN_MS\tGAP_MAX_MS",
+		fmt.Sprintf("%s\t%d\t%.0f\t%.0f\t%.0f\t%d\t%.0f\t%.0f", r.How, r.Kills, r.MedianMS, r.P99MS, r.MaxMS, r.Refused, r.GapMedianMS, r.GapMaxMS),
+		fmt.Sprintf("%d operations compared with the ledger, which is right.", r.Verified))
 }

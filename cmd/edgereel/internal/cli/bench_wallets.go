@@ -2,14 +2,9 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"text/tabwriter"
-	"time"
 
 	"github.com/edgereel/edgereel/chaos/trio"
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/cputime"
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/heap"
 )
 
 // Bounds of bench wallets: fewer say nothing, more fill the memory.
@@ -52,44 +47,16 @@ func (b *benchWallets) Run(ctx context.Context, std *streams) error {
 	if b.Wallets < minBenchWallets || b.Wallets > maxBenchWallets || b.Clients < 1 || b.Clients > b.Wallets/10 || b.Seconds <= 0 || b.Seconds > maxBenchSeconds {
 		return usage("--wallets is between %d and %d, --clients at most a tenth of it, --seconds at most %d", minBenchWallets, maxBenchWallets, maxBenchSeconds)
 	}
-	if err := b.check(); err != nil {
+	cfg := trio.ConsensusConfig{ClusterConfig: trio.ClusterConfig{Store: b.Store}, Clients: b.Clients, Duration: seconds(b.Seconds)}
+	var r *trio.WalletsReport
+	err := b.inProcess(ctx, std, cfg, b.Profile, func(ctx context.Context, cfg trio.ConsensusConfig) (err error) {
+		r, err = trio.Wallets(ctx, trio.WalletsConfig{ConsensusConfig: cfg, Wallets: b.Wallets})
 		return err
-	}
-	place, err := b.place()
-	if err != nil {
-		return err
-	}
-	ctx, stop := benchContext(ctx)
-	defer stop()
-	defer heap.Room()() // three nodes have the room of one
-	defer trio.Threads(b.Clients)()
-	log, endLog, err := createFile(b.Log)
-	if err != nil {
-		return err
-	}
-	end, err := profile(b.Profile)
-	if err != nil {
-		return errors.Join(err, endLog())
-	}
-	r, err := trio.Wallets(ctx, trio.WalletsConfig{
-		ConsensusConfig: trio.ConsensusConfig{
-			ClusterConfig: trio.ClusterConfig{Parent: place, Store: b.Store, RTT: b.rtt(), Log: log},
-			Clients:       b.Clients, Duration: time.Duration(b.Seconds * float64(time.Second)), CPU: cputime.Used, Progress: said(std.err),
-		},
-		Wallets: b.Wallets,
 	})
-	if err = errors.Join(err, end(), endLog()); err != nil {
-		return stopped(err)
+	if err != nil {
+		return err
 	}
-	if b.JSON {
-		return printJSON(std.out, r)
-	}
-	table := tabwriter.NewWriter(std.out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "WALLETS\tBYTES_PER_WALLET\tRESTART_MS\tSNAPSHOT_STALL_MS\tSTEADY_PAUSE_MS\tOPS_PER_S\tFEW_OPS_PER_S\tRATIO")
-	fmt.Fprintf(table, "%d\t%.0f\t%.0f\t%.1f\t%.1f\t%.0f\t%.0f\t%.2f\n", r.Wallets, r.BytesPerWallet, r.RestartMS, r.SnapshotStallMS, r.SteadyPauseMS, r.OpsPerS, r.FewOpsPerS, r.Ratio)
-	if err := table.Flush(); err != nil {
-		return fmt.Errorf("print the figures: %w", err)
-	}
-	_, err = fmt.Fprintf(std.out, "\n%d acknowledged operations found again, books zero, replicas equal.\n", r.Verified)
-	return err
+	return b.print(std.out, r, "WALLETS\tBYTES_PER_WALLET\tRESTART_MS\tSNAPSHOT_STALL_MS\tSTEADY_PAUSE_MS\tOPS_PER_S\tFEW_OPS_PER_S\tRATIO",
+		fmt.Sprintf("%d\t%.0f\t%.0f\t%.1f\t%.1f\t%.0f\t%.0f\t%.2f", r.Wallets, r.BytesPerWallet, r.RestartMS, r.SnapshotStallMS, r.SteadyPauseMS, r.OpsPerS, r.FewOpsPerS, r.Ratio),
+		fmt.Sprintf("%d acknowledged operations found again, books zero, replicas equal.", r.Verified))
 }
