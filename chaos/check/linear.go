@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -28,12 +29,8 @@ type LinearConfig struct {
 // agrees with the clients' clocks and explains every balance and sequence they
 // were told. records are those of Settle.
 func Linearizable(records []*history.Record, cfg LinearConfig) []Problem {
-	if cfg.Timeout == 0 {
-		cfg.Timeout = 30 * time.Second
-	}
-	if cfg.Parallel == 0 {
-		cfg.Parallel = 2
-	}
+	cfg.Timeout = cmp.Or(cfg.Timeout, 30*time.Second)
+	cfg.Parallel = cmp.Or(cfg.Parallel, 2)
 	wallets := map[string][]*history.Record{}
 	for _, r := range records {
 		if r.Kind == history.KindOpenWallet {

@@ -11,6 +11,7 @@
 package load
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -89,12 +90,8 @@ func Run(ctx context.Context, cfg Config) (Result, error) {
 	if len(cfg.Seats) == 0 || cfg.Rounds < 1 || cfg.Game == "" {
 		return Result{}, errors.New("a load needs a game, at least one player and at least one round")
 	}
-	if cfg.Mode == "" {
-		cfg.Mode = "base"
-	}
-	if cfg.Patience == 0 {
-		cfg.Patience = 4
-	}
+	cfg.Mode = cmp.Or(cfg.Mode, "base")
+	cfg.Patience = cmp.Or(cfg.Patience, 4)
 	total := newTally()
 	record := total.add
 	var out *history.Writer

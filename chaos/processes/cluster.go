@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -257,10 +259,7 @@ func (c *Cluster) process(name string) *Process {
 // Close ends every process and the links, and waits for them. The folder stays.
 func (c *Cluster) Close() error {
 	c.mu.Lock()
-	running := make([]*Process, 0, len(c.nodes))
-	for _, p := range c.nodes {
-		running = append(running, p)
-	}
+	running := slices.Collect(maps.Values(c.nodes))
 	c.mu.Unlock()
 	for _, p := range running {
 		p.Kill()

@@ -1,6 +1,7 @@
 package shardsim
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -67,12 +68,8 @@ type ClusterConfig struct {
 }
 
 func (cfg *ClusterConfig) setDefaults() {
-	if cfg.Nodes == 0 {
-		cfg.Nodes = 3
-	}
-	if cfg.Shards == 0 {
-		cfg.Shards = 1
-	}
+	cfg.Nodes = cmp.Or(cfg.Nodes, 3)
+	cfg.Shards = cmp.Or(cfg.Shards, 1)
 	if cfg.Between == (Link{}) {
 		cfg.Between = Link{Delay: 5 * time.Millisecond, Jitter: 2 * time.Millisecond}
 	}
@@ -87,15 +84,9 @@ func (cfg *ClusterConfig) setDefaults() {
 	if cfg.Sparse {
 		cfg.Timers.SnapshotEntries, cfg.Timers.SnapshotEvery, cfg.Timers.TrailingEntries = 1<<20, time.Hour, 0
 	}
-	if cfg.SegmentRecords == 0 {
-		cfg.SegmentRecords = 256
-	}
-	if cfg.Log == 0 {
-		cfg.Log = storage.LogSegments
-	}
-	if cfg.Build == 0 {
-		cfg.Build = wallet.Version
-	}
+	cfg.SegmentRecords = cmp.Or(cfg.SegmentRecords, 256)
+	cfg.Log = cmp.Or(cfg.Log, storage.LogSegments)
+	cfg.Build = cmp.Or(cfg.Build, wallet.Version)
 	cfg.Break.copies = new(atomic.Uint64)
 	if cfg.Output == nil {
 		cfg.Output = io.Discard

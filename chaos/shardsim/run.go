@@ -1,6 +1,7 @@
 package shardsim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -39,15 +40,9 @@ type Config struct {
 }
 
 func (cfg *Config) setDefaults() {
-	if cfg.Duration == 0 {
-		cfg.Duration = 2 * time.Minute
-	}
-	if cfg.Wallets == 0 {
-		cfg.Wallets = 4
-	}
-	if cfg.Think == 0 {
-		cfg.Think = time.Second
-	}
+	cfg.Duration = cmp.Or(cfg.Duration, 2*time.Minute)
+	cfg.Wallets = cmp.Or(cfg.Wallets, 4)
+	cfg.Think = cmp.Or(cfg.Think, time.Second)
 	cfg.Cluster.Seed = cfg.Seed
 	cfg.Cluster.setDefaults()
 	if cfg.Faults == nil {

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -68,9 +69,7 @@ func (cfg *ClusterConfig) setDefaults() {
 	if cfg.Regions == nil {
 		cfg.Regions = []string{"eu-west", "us-east", "ap-south"}
 	}
-	if cfg.Shards == 0 {
-		cfg.Shards = len(cfg.Regions)
-	}
+	cfg.Shards = cmp.Or(cfg.Shards, len(cfg.Regions))
 	if cfg.Between == (simnet.Path{}) {
 		cfg.Between = simnet.Path{Delay: 5 * time.Millisecond, Jitter: time.Millisecond, Loss: 0.001}
 	}
@@ -81,12 +80,8 @@ func (cfg *ClusterConfig) setDefaults() {
 			cfg.Raft = config.Raft{HeartbeatMS: cfg.Heartbeat.Milliseconds(), SnapshotEntries: 80, SnapshotCheckMS: 10_000, TrailingEntries: 30}
 		}
 	}
-	if cfg.SegmentRecords == 0 {
-		cfg.SegmentRecords = 256
-	}
-	if cfg.LogLevel == "" {
-		cfg.LogLevel = "warn"
-	}
+	cfg.SegmentRecords = cmp.Or(cfg.SegmentRecords, 256)
+	cfg.LogLevel = cmp.Or(cfg.LogLevel, "warn")
 	if cfg.LogOutput == nil {
 		cfg.LogOutput = io.Discard
 	}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -131,18 +132,10 @@ func Run(ctx context.Context, cfg Config) (result Result, err error) {
 }
 
 func (cfg *Config) setDefaults() {
-	if cfg.Duration == 0 {
-		cfg.Duration = 2 * time.Minute
-	}
-	if cfg.Rest == 0 {
-		cfg.Rest = usualRest
-	}
-	if cfg.Players == 0 {
-		cfg.Players = 6
-	}
-	if cfg.Think == 0 {
-		cfg.Think = 400 * time.Millisecond
-	}
+	cfg.Duration = cmp.Or(cfg.Duration, 2*time.Minute)
+	cfg.Rest = cmp.Or(cfg.Rest, usualRest)
+	cfg.Players = cmp.Or(cfg.Players, 6)
+	cfg.Think = cmp.Or(cfg.Think, 400*time.Millisecond)
 	cfg.Cluster.Seed = cfg.Seed
 	cfg.Cluster.setDefaults()
 	if cfg.Faults == nil {

@@ -1,6 +1,7 @@
 package trio
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,9 +55,7 @@ func (cfg *ConsensusConfig) setDefaults() error {
 	if cfg.Clients < 1 || cfg.Duration <= 0 {
 		return errors.New("a measurement needs at least one client and some time")
 	}
-	if cfg.WarmUp == 0 {
-		cfg.WarmUp = 250 * time.Millisecond
-	}
+	cfg.WarmUp = cmp.Or(cfg.WarmUp, 250*time.Millisecond)
 	if cfg.CPU == nil {
 		cfg.CPU = func() time.Duration { return 0 }
 	}

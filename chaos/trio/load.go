@@ -1,6 +1,7 @@
 package trio
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/hex"
@@ -164,12 +165,7 @@ func each(seats []*seat, fn func(*seat) error) error {
 	}
 	work.Wait()
 	// One reason is enough: a thousand clients fail for the same.
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return cmp.Or(errs...)
 }
 
 // phase says what clients do with what they measure.

@@ -1,6 +1,7 @@
 package trio
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -227,12 +228,7 @@ func (w *crowd) run(ctx context.Context, wallets int, done *atomic.Uint64) (stop
 	return func() error {
 		over.Store(true)
 		work.Wait()
-		for _, err := range errs {
-			if err != nil {
-				return err
-			}
-		}
-		return nil
+		return cmp.Or(errs...)
 	}
 }
 

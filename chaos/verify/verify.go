@@ -13,6 +13,7 @@
 package verify
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -143,9 +144,7 @@ var ErrNoNode = errors.New("no node answered")
 
 // Ledger verifies the ledger of a cluster.
 func Ledger(ctx context.Context, cfg Config) (*Report, error) {
-	if cfg.CatchUp == 0 {
-		cfg.CatchUp = 10 * time.Second
-	}
+	cfg.CatchUp = cmp.Or(cfg.CatchUp, 10*time.Second)
 	report := &Report{Schema: 1, Shards: []Shard{}, Nodes: []string{}, Unreachable: []string{}, Problems: []check.Problem{}, Compared: map[uint32][]string{}}
 	goal, err := barrier(ctx, cfg)
 	if err != nil {

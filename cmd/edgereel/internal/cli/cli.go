@@ -167,7 +167,8 @@ func helpOf(node *kong.Node, args []string) string {
 // report prints an error, effect first, and gives the exit code. changed says
 // that the verb had changed something before it failed.
 func report(stderr io.Writer, err error, help string, changed bool) int {
-	if err == nil || errors.Is(err, context.Canceled) && !isCall(err) {
+	call, isCall := errors.AsType[*client.Error](err)
+	if err == nil || errors.Is(err, context.Canceled) && !isCall {
 		return ExitOK
 	}
 	failed := &failure{code: ExitFailed, err: err}
@@ -179,15 +180,14 @@ func report(stderr io.Writer, err error, help string, changed bool) int {
 	if hint != "" {
 		hint = "See `" + hint + "`."
 	}
-	var call *client.Error
 	switch {
-	case errors.As(err, &call) && changed && call.Effect != client.Unknown:
+	case isCall && changed && call.Effect != client.Unknown:
 		// The call speaks for itself alone, and so does a hint that nothing was changed.
 		text, hint = "unknown"+strings.TrimPrefix(withEffectFirst(text, call), string(call.Effect)), changedHint
 		if call.Effect == client.NotApplied && call.Hint != "" {
 			hint += " " + call.Hint
 		}
-	case call != nil:
+	case isCall:
 		// The effect of the money comes first, whatever was on the way to it.
 		text = withEffectFirst(text, call)
 		if call.Hint != "" {
@@ -205,11 +205,6 @@ func report(stderr io.Writer, err error, help string, changed bool) int {
 		fmt.Fprintf(stderr, "  %s\n", hint)
 	}
 	return failed.code
-}
-
-func isCall(err error) bool {
-	var call *client.Error
-	return errors.As(err, &call)
 }
 
 // withEffectFirst moves "while doing something: " behind the effect.

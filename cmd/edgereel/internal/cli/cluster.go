@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -231,10 +232,7 @@ func (r *statusReport) print(out io.Writer) error {
 	for _, s := range r.Shards {
 		fmt.Fprintf(table, "%d\t%s\t%s\t%d\t%d\t%s\n", s.Shard, s.HomeRegion, s.Leader, s.Term, s.ShardSeq, r.lag(s.Shard))
 	}
-	leader := r.Registry.Leader
-	if leader == "" {
-		leader = "none"
-	}
+	leader := cmp.Or(r.Registry.Leader, "none")
 	fmt.Fprintf(table, "\nregistry of releases: leader %s, sequence %d\n", leader, r.Registry.RegistrySeq)
 	for _, n := range r.Nodes {
 		if strings.HasSuffix(n.Version, faultsMark) {

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -56,10 +57,7 @@ func (r reachFlags) openStudio(ctx context.Context) (*clusterfile.File, *client.
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	token := file.StudioToken
-	if token == "" {
-		token = file.OperatorToken
-	}
+	token := cmp.Or(file.StudioToken, file.OperatorToken)
 	if token == "" {
 		closeClient(c)
 		return nil, nil, nil, fmt.Errorf("%s holds neither studio_token nor operator_token: ask the operator for a file with one", file.Path)
@@ -138,13 +136,7 @@ func (p *studioPush) Run(ctx context.Context, std *streams) error {
 
 // pack signs with what the flags say, else with what the cluster file says.
 func (p *studioPush) pack(ctx context.Context, file *clusterfile.File) (*studio.Parcel, error) {
-	path, name := p.Key, p.Studio
-	if path == "" {
-		path = file.StudioKeyFile()
-	}
-	if name == "" {
-		name = file.Studio
-	}
+	path, name := cmp.Or(p.Key, file.StudioKeyFile()), cmp.Or(p.Studio, file.Studio)
 	switch {
 	case path == "":
 		return nil, usage("%s names no studio_key: give --key FILE (edgereel studio keys new makes one)", file.Path)

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -250,10 +251,7 @@ func (s *shardRelease) print(table io.Writer, version string) {
 	if rounds > 0 {
 		rtp = fmt.Sprintf("%.4f", float64(returned)/1e6/float64(rounds))
 	}
-	live := s.LiveVersion
-	if live == "" {
-		live = "none"
-	}
+	live := cmp.Or(s.LiveVersion, "none")
 	fmt.Fprintf(table, "%d\t%s\t%s\t%s\t%d\t%d\t%s\n", s.Shard, live, canary, takes, rounds, incidents, rtp)
 }
 

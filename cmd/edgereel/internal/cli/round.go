@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -60,10 +61,7 @@ func (r reachFlags) export(ctx context.Context, ref string) (*record.Round, erro
 }
 
 func printRound(out io.Writer, r *record.Round) error {
-	seed := r.Seed
-	if seed == "" {
-		seed = "still sealed: it is revealed when the session is closed"
-	}
+	seed := cmp.Or(r.Seed, "still sealed: it is revealed when the session is closed")
 	fmt.Fprintf(out, "round        %s of session %s, game %s\nmodule       %s\nmode         %s, stake %d\ncommitment   %s\nclient seed  %q\nseed         %s\n",
 		r.Round, r.Session, r.Game, r.ModuleDigest, r.Mode, r.StakeMinor, r.Commitment, r.ClientSeed, seed)
 	order := fmt.Sprintf("committed at sequence %d, before the player's was known at %d", r.CommittedSeq, r.OpenedSeq)

@@ -1,6 +1,7 @@
 package dev
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,9 +41,7 @@ type Options struct {
 // Run starts the cluster, shows how it goes and stops it when ctx ends. Then it
 // returns nil, unless the cluster never became ready.
 func Run(ctx context.Context, o Options) error {
-	if o.ReadyTimeout == 0 {
-		o.ReadyTimeout = time.Minute
-	}
+	o.ReadyTimeout = cmp.Or(o.ReadyTimeout, time.Minute)
 	if o.Out == nil {
 		o.Out = os.Stdout
 	}

@@ -165,9 +165,7 @@ func (l *layout) newState(path string, basePort int) error {
 		return fmt.Errorf("%s has nodes but no %s; name the folder of an earlier dev, or an empty one", l.dir, stateFile)
 	}
 	var id [4]byte
-	if _, err := rand.Read(id[:]); err != nil {
-		return fmt.Errorf("name the cluster: %w", err)
-	}
+	_, _ = rand.Read(id[:]) // it never fails
 	l.state = state{Version: 1, Cluster: "dev-" + hex.EncodeToString(id[:])}
 	if basePort == 0 {
 		if basePort, err = provision.FreePorts(2 * len(sites)); err != nil {

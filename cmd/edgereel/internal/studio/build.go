@@ -1,6 +1,7 @@
 package studio
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -49,10 +50,7 @@ Examples:
 
 // Do builds and reports; what the compiler says goes to log.
 func (b *Build) Do(ctx context.Context, out, log io.Writer) error {
-	file := b.Out
-	if file == "" {
-		file = filepath.Join(b.Dir, "game.wasm")
-	}
+	file := cmp.Or(b.Out, filepath.Join(b.Dir, "game.wasm"))
 	c, err := Compile(ctx, b.Dir, file, log)
 	if err != nil {
 		return err

@@ -1,6 +1,7 @@
 package studio
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -77,13 +78,7 @@ Examples:
 
 // Do imports and reports.
 func (i *ImportTable) Do(ctx context.Context, out io.Writer, p *Progress) error {
-	name, path := i.Name, i.Out
-	if name == "" {
-		name = i.ID
-	}
-	if path == "" {
-		path = i.ID + ".table"
-	}
+	name, path := cmp.Or(i.Name, i.ID), cmp.Or(i.Out, i.ID+".table")
 	err := table.Import(path, table.ImportConfig{
 		Content: os.DirFS(i.Dir), ID: i.ID, Release: i.Version, Name: name, Family: i.Family, Variant: i.Variant,
 		Progress: func(_ string, done, total uint64) { p.tell(done, total) },
@@ -97,10 +92,7 @@ func (i *ImportTable) Do(ctx context.Context, out io.Writer, p *Progress) error 
 		return err
 	}
 	defer done()
-	sheet := i.Par
-	if sheet == "" {
-		sheet = filepath.Join(filepath.Dir(path), i.ID+".par.json")
-	}
+	sheet := cmp.Or(i.Par, filepath.Join(filepath.Dir(path), i.ID+".par.json"))
 	if err := writeSheet(sheet, g); err != nil {
 		return err
 	}

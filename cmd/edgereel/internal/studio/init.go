@@ -1,6 +1,7 @@
 package studio
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -56,10 +57,7 @@ func (i *Init) Do(out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	dir := i.Dir
-	if dir == "" {
-		dir = i.Name
-	}
+	dir := cmp.Or(i.Dir, i.Name)
 	if err := emptyFolder(dir); err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package studio
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -147,10 +148,7 @@ func (x *tried) once(ctx context.Context, log *drawLog) error {
 }
 
 func (x *tried) rounds(ctx context.Context, m gamelogic.Game, log *drawLog) error {
-	mode := x.Mode
-	if mode == "" {
-		mode = m.Manifest().Modes[0].Name
-	}
+	mode := cmp.Or(x.Mode, m.Manifest().Modes[0].Name)
 	stakeMinor, err := stake(m, mode, x.Stake)
 	if err != nil {
 		return err
@@ -165,10 +163,7 @@ func (x *tried) rounds(ctx context.Context, m gamelogic.Game, log *drawLog) erro
 		}
 	}
 	g := &trying{x: x, m: m, mode: mode, stakeMinor: stakeMinor, log: log}
-	first, many := x.Round, uint64(x.Rounds)
-	if many == 0 {
-		many = 1
-	}
+	first, many := x.Round, max(uint64(x.Rounds), 1)
 	if x.until.search() {
 		if x.Rounds == 0 {
 			many = 1_000_000
