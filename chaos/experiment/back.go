@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
@@ -62,13 +61,7 @@ func (r *run) awaitNode(ctx context.Context, name string) string {
 
 // missing says what a node lacks to do its part, "" where it lacks nothing.
 func (r *run) missing(ctx context.Context, name string) string {
-	ctx, cancel := context.WithTimeout(ctx, statusLimit)
-	defer cancel()
-	node, err := r.client.Node(name, r.token)
-	var status *edgereelv1.StatusResponse
-	if err == nil {
-		status, err = node.Status(ctx)
-	}
+	status, err := r.status(ctx, name)
 	if err != nil {
 		return err.Error()
 	}

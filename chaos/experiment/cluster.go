@@ -28,13 +28,7 @@ func (r *run) describe(ctx context.Context) *Cluster {
 	c := &Cluster{Own: r.own, Nodes: r.names()}
 	latest := map[uint32]*edgereelv1.ShardStatus{}
 	for _, name := range c.Nodes {
-		limited, cancel := context.WithTimeout(ctx, statusLimit)
-		node, err := r.client.Node(name, r.token)
-		var status *edgereelv1.StatusResponse
-		if err == nil {
-			status, err = node.Status(limited)
-		}
-		cancel()
+		status, err := r.status(ctx, name)
 		if err != nil {
 			continue // the others tell as well
 		}

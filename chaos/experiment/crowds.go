@@ -19,13 +19,7 @@ func (r *run) game() string { return cmp.Or(r.cfg.Scenario.Load.Game, r.cfg.Game
 
 // guests lets more people play until it is healed.
 func (r *run) guests(ctx context.Context, count int, game string, play playing) effect {
-	loaded, stop := context.WithCancel(context.WithoutCancel(ctx))
-	done := make(chan error, 1)
-	go func() { done <- r.crowd(loaded, count, game, play) }()
-	return effect{heal: func(context.Context) error {
-		stop()
-		return <-done
-	}}
+	return effect{heal: untilHealed(ctx, func(ctx context.Context) error { return r.crowd(ctx, count, game, play) })}
 }
 
 // makeOverload lets more people play.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/edgereel/edgereel/api/faults"
 	"github.com/edgereel/edgereel/chaos/links"
+	"github.com/edgereel/edgereel/chaos/processes"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/internal/wait"
 )
@@ -25,6 +26,18 @@ type effect struct {
 	heal    func(ctx context.Context) error
 	watch   func(ctx context.Context) string
 	packets func() uint64
+}
+
+// untilHealed runs work beside the fault. The heal that it returns ends work's context and
+// waits for its result.
+func untilHealed(ctx context.Context, work func(context.Context) error) (heal func(context.Context) error) {
+	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
+	done := make(chan error, 1)
+	go func() { done <- work(ctx) }()
+	return func(context.Context) error {
+		stop()
+		return <-done
+	}
 }
 
 // maker makes one sort of fault on the chosen nodes.
@@ -91,17 +104,35 @@ func makeKill(in *spawned, ctx context.Context, _ scenario.Injection, nodes []st
 }
 
 func (in *spawned) killAll(ctx context.Context, nodes []string) error {
+	return in.endAll(ctx, nodes, (*processes.Process).Kill)
+}
+
+// endAll sends one node after the other a signal, and waits until it has ended.
+func (in *spawned) endAll(ctx context.Context, nodes []string, signal func(*processes.Process)) error {
 	for _, name := range nodes {
 		p, err := in.cluster.Node(name)
 		if err != nil {
 			return err
 		}
-		p.Kill()
+		signal(p)
 		if err := p.Wait(ctx); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// signalAll sends every node a signal.
+func (in *spawned) signalAll(nodes []string, signal func(*processes.Process)) error {
+	var errs []error
+	for _, name := range nodes {
+		p, err := in.cluster.Node(name)
+		if err == nil {
+			signal(p)
+		}
+		errs = append(errs, err)
+	}
+	return errors.Join(errs...)
 }
 
 func (in *spawned) startAll(nodes []string) func(context.Context) error {
@@ -117,15 +148,8 @@ func (in *spawned) startAll(nodes []string) func(context.Context) error {
 // makeStop ends the nodes as planned. The other build of an upgrade is the
 // same program unless the run was given another one.
 func makeStop(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
-	for _, name := range nodes {
-		p, err := in.cluster.Node(name)
-		if err != nil {
-			return effect{}, err
-		}
-		p.Stop()
-		if err := p.Wait(ctx); err != nil {
-			return effect{}, err
-		}
+	if err := in.endAll(ctx, nodes, (*processes.Process).Stop); err != nil {
+		return effect{}, err
 	}
 	if i.Fault.Name == "upgrade" && in.run.cfg.OtherBuild != "" {
 		in.cluster.Use(in.run.cfg.OtherBuild, nodes...)
@@ -134,29 +158,8 @@ func makeStop(in *spawned, ctx context.Context, i scenario.Injection, nodes []st
 }
 
 func makePause(in *spawned, _ context.Context, _ scenario.Injection, nodes []string) (effect, error) {
-	each := func(fn func(name string) error) error {
-		var errs []error
-		for _, name := range nodes {
-			errs = append(errs, fn(name))
-		}
-		return errors.Join(errs...)
-	}
-	resume := func(context.Context) error {
-		return each(func(name string) error {
-			p, err := in.cluster.Node(name)
-			if err == nil {
-				p.Resume()
-			}
-			return err
-		})
-	}
-	return effect{heal: resume}, each(func(name string) error {
-		p, err := in.cluster.Node(name)
-		if err == nil {
-			p.Pause()
-		}
-		return err
-	})
+	resume := func(context.Context) error { return in.signalAll(nodes, (*processes.Process).Resume) }
+	return effect{heal: resume}, in.signalAll(nodes, (*processes.Process).Pause)
 }
 
 // makeCrashLoop kills the nodes as often as asked for; in between they start.
@@ -165,28 +168,16 @@ func makeCrashLoop(in *spawned, ctx context.Context, i scenario.Injection, nodes
 	if err != nil {
 		return effect{}, err
 	}
-	loop, stop := context.WithCancel(context.WithoutCancel(ctx))
-	done := make(chan error, 1)
-	go func() {
+	return effect{heal: untilHealed(ctx, func(loop context.Context) error {
 		for {
 			if err := in.killAll(loop, nodes); err != nil && loop.Err() == nil {
-				done <- err
-				return
+				return err
 			}
-			if err := in.startAll(nodes)(loop); err != nil {
-				done <- err
-				return
-			}
-			if !wait.For(loop, every) {
-				done <- nil
-				return
+			if err := in.startAll(nodes)(loop); err != nil || !wait.For(loop, every) {
+				return err
 			}
 		}
-	}()
-	return effect{heal: func(context.Context) error {
-		stop()
-		return <-done
-	}}, nil
+	})}, nil
 }
 
 // linkRules are the faults of links, made from their parameters.
@@ -236,24 +227,17 @@ func makeFlap(in *spawned, ctx context.Context, i scenario.Injection, nodes []st
 	}
 	pairs := in.pairs(i, nodes)
 	before := in.ways.changed(pairs)
-	loop, stop := context.WithCancel(context.WithoutCancel(ctx))
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
+	heal := untilHealed(ctx, func(loop context.Context) error {
 		for {
 			id := in.ways.set(links.Rule{Cut: true}, pairs)
 			again := wait.For(loop, every)
 			in.ways.unset(id)
 			if !again || !wait.For(loop, every) {
-				return
+				return nil
 			}
 		}
-	}()
-	return effect{packets: func() uint64 { return in.ways.changed(pairs) - before }, heal: func(context.Context) error {
-		stop()
-		<-done
-		return nil
-	}}, nil
+	})
+	return effect{packets: func() uint64 { return in.ways.changed(pairs) - before }, heal: heal}, nil
 }
 
 // pairs are the one-way ways a fault of links is on: between the nodes and

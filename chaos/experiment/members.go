@@ -32,17 +32,22 @@ func (r *run) look(ctx context.Context) {
 	asking.Wait()
 }
 
-// ask asks a node where it stands and writes down what is new of leaders; nil where
-// it does not answer.
-func (r *run) ask(name string) *edgereelv1.StatusResponse {
-	ctx, cancel := context.WithTimeout(context.Background(), statusLimit)
+// status asks a node how it is, and waits for statusLimit at most.
+func (r *run) status(ctx context.Context, name string) (*edgereelv1.StatusResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, statusLimit)
 	defer cancel()
 	node, err := r.client.Node(name, r.token)
 	if err != nil {
-		return nil
+		return nil, err
 	}
+	return node.Status(ctx)
+}
+
+// ask asks a node where it stands and writes down what is new of leaders; nil where
+// it does not answer.
+func (r *run) ask(name string) *edgereelv1.StatusResponse {
 	asked := time.Now()
-	status, err := node.Status(ctx)
+	status, err := r.status(context.Background(), name)
 	if err != nil {
 		return nil
 	}
