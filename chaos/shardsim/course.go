@@ -1,6 +1,7 @@
 package shardsim
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -29,9 +30,7 @@ func (c *Cluster) load(m *member, shard uint32, operations int, every time.Durat
 // beat lets a heartbeat come at the one moment at which a term changes.
 func (c *Cluster) beat(f Fault, leader *member) error {
 	for rng, left := draws(f), f.Hold; left > 0; left -= time.Second {
-		if now := c.leader(f.Shard); now != nil {
-			leader = now
-		}
+		leader = cmp.Or(c.leader(f.Shard), leader)
 		if f.Persisted {
 			c.returning(f.Shard, leader, between(rng, 10*time.Millisecond, 60*time.Millisecond))
 		} else {
@@ -67,7 +66,7 @@ func (c *Cluster) overtaken(shard uint32, leader *member) {
 			return &wallet.Read{Wallet: id}, nil, nil
 		}}, time.Second)
 	})
-	c.standNow(shard, leader, c.members[(leader.number+1)%len(c.members)])
+	c.standNow(shard, leader, c.after(leader))
 	pause(thinkingTakes, nil)
 }
 
@@ -131,10 +130,8 @@ func (c *Cluster) followed(shard uint32, leader *member) bool {
 func (c *Cluster) refuseEntries(f Fault, leader *member) error {
 	defer c.wires.heal()
 	for rng, left := draws(f), f.Hold; left > 0; left -= exchangeTimeout {
-		if now := c.leader(f.Shard); now != nil {
-			leader = now
-		}
-		c.wires.cut(leader.name, c.members[(leader.number+1)%len(c.members)].name, true)
+		leader = cmp.Or(c.leader(f.Shard), leader)
+		c.wires.cut(leader.name, c.after(leader).name, true)
 		c.load(leader, f.Shard, int((exchangeTimeout+eve)/loadEvery), loadEvery)
 		c.wires.heal()
 		if err := c.wait(between(rng, 500*time.Millisecond, time.Second)); err != nil {
@@ -148,7 +145,7 @@ func (c *Cluster) refuseEntries(f Fault, leader *member) error {
 // leader's entries are in its log when that call goes on.
 func (c *Cluster) silent(f Fault, leader *member) error {
 	defer c.wires.heal()
-	away, next := c.members[(leader.number+1)%len(c.members)], c.members[(leader.number+2)%len(c.members)]
+	away, next := c.after(leader), c.after(c.after(leader))
 	c.wires.cut(leader.name, away.name, true)
 	c.load(leader, f.Shard, int(f.Hold/(2*loadEvery)), 2*loadEvery)
 	c.standNow(f.Shard, leader, next)
@@ -163,7 +160,7 @@ const loadEvery = 5 * time.Millisecond
 // that has given the leader up by then: no heartbeat came in the meantime. The others go
 // on alone.
 func (c *Cluster) orphan(f Fault, leader *member) error {
-	away := c.members[(leader.number+1)%len(c.members)]
+	away := c.after(leader)
 	c.kill(away)
 	if err := c.wait(f.Hold / 4); err != nil {
 		return err
@@ -171,9 +168,7 @@ func (c *Cluster) orphan(f Fault, leader *member) error {
 	// So much that the log which is kept does not reach back to it.
 	c.load(c.leader(f.Shard), f.Shard, 2*int(min(c.cfg.Timers.TrailingEntries, 100)), loadEvery)
 	c.cutLogs(f.Shard, away)
-	if now := c.leader(f.Shard); now != nil {
-		leader = now
-	}
+	leader = cmp.Or(c.leader(f.Shard), leader)
 	rng, timeout := draws(f), c.cfg.Timers.Heartbeat
 	var slow lateness
 	slow[snapshot] = always(2*timeout, 3*timeout)

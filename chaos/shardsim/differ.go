@@ -1,6 +1,7 @@
 package shardsim
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -48,9 +49,7 @@ func (c *Cluster) differ(f Fault, leader *member) error {
 	if err := c.Recovered(caughtUpWithin); err != nil {
 		return err
 	}
-	if now := c.leader(f.Shard); now != nil {
-		leader = now
-	}
+	leader = cmp.Or(c.leader(f.Shard), leader)
 	home := c.homeOf(f.Shard)(c.founders())
 	m := c.members[slices.IndexFunc(c.members, func(m *member) bool { return m != leader && m.name != home })]
 	c.rebuilt.Store(true)
@@ -89,8 +88,7 @@ func (c *Cluster) told(shard uint32, m *member) error {
 
 // differs says that a replica stands where another one had another hash.
 func (c *Cluster) differs(l *life, shard uint32) bool {
-	var head wallet.Head
-	l.group(shard).View(func(s *wallet.Shard) { head = s.Head() })
+	head := l.head(shard)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	seen, known := c.marks[shard][place{head.Epoch, head.Seq}]

@@ -1,6 +1,7 @@
 package shardsim
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -78,11 +79,9 @@ func (c *Cluster) Inject(f Fault) (Injected, error) {
 // terms are the latest terms any replica knows.
 func (c *Cluster) terms() map[uint32]uint64 {
 	terms := map[uint32]uint64{}
-	for _, m := range c.members {
-		if l := c.lifeOf(m); l != nil {
-			for shard := range c.shards() {
-				terms[shard] = max(terms[shard], l.group(shard).Status().Term)
-			}
+	for _, l := range c.lives() {
+		for shard := range c.shards() {
+			terms[shard] = max(terms[shard], l.group(shard).Status().Term)
 		}
 	}
 	return terms
@@ -101,7 +100,7 @@ func (c *Cluster) target(f Fault) *member {
 		leader = c.members[int(f.Shard)%len(c.members)]
 	}
 	if f.Follower {
-		return c.members[(leader.number+1)%len(c.members)]
+		return c.after(leader)
 	}
 	return leader
 }
@@ -374,9 +373,7 @@ func (c *Cluster) move(f Fault, m *member) error {
 		if err := c.wait(f.Hold / 4); err != nil {
 			return err
 		}
-		if next := c.leader(f.Shard); next != nil {
-			m = next
-		}
+		m = cmp.Or(c.leader(f.Shard), m)
 	}
 	return nil
 }

@@ -325,10 +325,8 @@ func (p peers) others(voters []string) []*life {
 		if m == p.l.member || life == nil || life.gate.isShut() || p.l.gate.isShut() || !p.l.c.wires.reach(p.l.member.name, m.name) {
 			continue
 		}
-		for _, v := range voters {
-			if v == m.name {
-				found = append(found, life)
-			}
+		if slices.Contains(voters, m.name) {
+			found = append(found, life)
 		}
 	}
 	return found

@@ -3,17 +3,37 @@ package shardsim
 import (
 	"errors"
 	"fmt"
+	"iter"
 
 	"github.com/edgereel/edgereel/wallet"
 )
+
+// lives yields the members that run, each with its life.
+func (c *Cluster) lives() iter.Seq2[*member, *life] {
+	return func(yield func(*member, *life) bool) {
+		for _, m := range c.members {
+			if l := c.lifeOf(m); l != nil && !yield(m, l) {
+				return
+			}
+		}
+	}
+}
+
+// head is where a replica stands.
+func (l *life) head(shard uint32) (head wallet.Head) {
+	l.group(shard).View(func(s *wallet.Shard) { head = s.Head() })
+	return head
+}
+
+// after is the member that follows m in the circle of all.
+func (c *Cluster) after(m *member) *member { return c.members[(m.number+1)%len(c.members)] }
 
 // leader is the member that leads a shard, nil while nobody does. Of two that
 // believe so, the one of the later term does.
 func (c *Cluster) leader(shard uint32) (found *member) {
 	var term uint64
-	for _, m := range c.members {
-		l := c.lifeOf(m)
-		if l == nil || !l.group(shard).Leads() {
+	for m, l := range c.lives() {
+		if !l.group(shard).Leads() {
 			continue
 		}
 		if st := l.group(shard).Status(); st.Term > term {
@@ -64,11 +84,9 @@ func (c *Cluster) accuse(format string, args ...any) {
 
 // lookAll looks at every replica.
 func (c *Cluster) lookAll() {
-	for _, m := range c.members {
-		if l := c.lifeOf(m); l != nil {
-			for shard := range c.shards() {
-				c.look(l, shard)
-			}
+	for _, l := range c.lives() {
+		for shard := range c.shards() {
+			c.look(l, shard)
 		}
 	}
 }
@@ -76,11 +94,7 @@ func (c *Cluster) lookAll() {
 // Close ends every node and waits for what is on its way.
 func (c *Cluster) Close() error {
 	var errs []error
-	for _, m := range c.members {
-		l := c.lifeOf(m)
-		if l == nil {
-			continue
-		}
+	for m, l := range c.lives() {
 		l.gate.open()
 		m.disk.heal()
 		c.mu.Lock()

@@ -1,6 +1,7 @@
 package shardsim
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -94,9 +95,7 @@ func (c *Cluster) trouble(shard uint32, rng *rand.Rand, within time.Duration) er
 		c.clear(leader)
 		next := leader
 		for began := time.Now(); next == leader && time.Since(began) < within; pause(time.Millisecond, nil) {
-			if now := c.leader(shard); now != nil {
-				next = now
-			}
+			next = cmp.Or(c.leader(shard), next)
 		}
 		pause(between(rng, 0, 100*time.Millisecond), nil)
 		c.kill(next)

@@ -29,9 +29,8 @@ func (c *Cluster) wait(d time.Duration) error {
 
 // supervise starts nodes again that told to stop. Only a disk may be why.
 func (c *Cluster) supervise() error {
-	for _, m := range c.members {
-		l := c.lifeOf(m)
-		if l == nil || l.fatals() == nil {
+	for m, l := range c.lives() {
+		if l.fatals() == nil {
 			continue
 		}
 		err := l.fatals()
@@ -53,28 +52,25 @@ func (c *Cluster) supervise() error {
 // and every replica holds what any replica held at the call.
 func (c *Cluster) Recovered(limit time.Duration) error {
 	goal := map[uint32]uint64{}
-	for _, m := range c.members {
-		if l := c.lifeOf(m); l != nil {
-			for shard := range c.shards() {
-				goal[shard] = max(goal[shard], l.seq(shard))
-			}
+	for _, l := range c.lives() {
+		for shard := range c.shards() {
+			goal[shard] = max(goal[shard], l.head(shard).Seq)
 		}
 	}
-	var err error
+	return c.within(limit, func() error { return c.whole(goal) })
+}
+
+// within supervises the nodes until holds has nothing to say.
+func (c *Cluster) within(limit time.Duration, holds func() error) (err error) {
 	for began := time.Now(); time.Since(began) < limit; pause(lookEvery, nil) {
 		if err = c.supervise(); err != nil {
 			return err
 		}
-		if err = c.whole(goal); err == nil {
+		if err = holds(); err == nil {
 			return nil
 		}
 	}
 	return fmt.Errorf("not within %s: %w", limit, err)
-}
-
-func (l *life) seq(shard uint32) (seq uint64) {
-	l.group(shard).View(func(s *wallet.Shard) { seq = s.Head().Seq })
-	return seq
 }
 
 func (c *Cluster) whole(goal map[uint32]uint64) error {
@@ -84,7 +80,7 @@ func (c *Cluster) whole(goal map[uint32]uint64) error {
 			return fmt.Errorf("%s is down", m.name)
 		}
 		for shard := range c.shards() {
-			if seq := l.seq(shard); seq < goal[shard] {
+			if seq := l.head(shard).Seq; seq < goal[shard] {
 				return fmt.Errorf("%s is at sequence %d of shard %d, others were at %d", m.name, seq, shard, goal[shard])
 			}
 		}
@@ -113,16 +109,7 @@ func (c *Cluster) answers(shard uint32) error {
 // Level waits until all replicas of each shard stand at one place: at one
 // sequence and one shard time, which a read moves too. Nobody may write meanwhile.
 func (c *Cluster) Level(limit time.Duration) error {
-	var err error
-	for began := time.Now(); time.Since(began) < limit; pause(lookEvery, nil) {
-		if err = c.supervise(); err != nil {
-			return err
-		}
-		if err = c.level(); err == nil {
-			return nil
-		}
-	}
-	return fmt.Errorf("not within %s: %w", limit, err)
+	return c.within(limit, c.level)
 }
 
 func (c *Cluster) level() error {
@@ -133,7 +120,7 @@ func (c *Cluster) level() error {
 			if l == nil {
 				return fmt.Errorf("%s is down", m.name)
 			}
-			l.group(shard).View(func(s *wallet.Shard) { heads = append(heads, s.Head()) })
+			heads = append(heads, l.head(shard))
 		}
 		for _, head := range heads {
 			if head.Seq != heads[0].Seq || head.TimeMS != heads[0].TimeMS {

@@ -184,11 +184,7 @@ func (c *Cluster) rejoin() error {
 // unseeded sees to it that a wallet has no session left whose seed could be drawn
 // from: the players may know what comes next.
 func (r *Result) unseeded(c *Cluster, shard uint32, id wallet.ID) {
-	for _, m := range c.members {
-		l := c.lifeOf(m)
-		if l == nil {
-			continue
-		}
+	for _, l := range c.lives() {
 		var v wallet.View
 		l.group(shard).View(func(s *wallet.Shard) { v, _ = s.View(id) })
 		for _, ses := range v.Sessions {

@@ -5,8 +5,6 @@ import (
 	"fmt"
 
 	"github.com/hashicorp/raft"
-
-	"github.com/edgereel/edgereel/wallet"
 )
 
 // essence is what tells a message from another one of its kind.
@@ -37,14 +35,9 @@ func essence(message any) []byte {
 // trace is the hash of every message so far and of where each replica's chain
 // stands now.
 func (c *Cluster) trace() string {
-	for _, m := range c.members {
-		l := c.lifeOf(m)
-		if l == nil {
-			continue
-		}
+	for m, l := range c.lives() {
 		for shard := range c.shards() {
-			var head wallet.Head
-			l.group(shard).View(func(s *wallet.Shard) { head = s.Head() })
+			head := l.head(shard)
 			c.wires.course.Head(m.name, shard, head.Seq, head.Hash)
 		}
 	}

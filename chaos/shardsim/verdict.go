@@ -153,14 +153,11 @@ func (j *journalReader) outcome(record *wallet.Record) {
 
 // versions sees to it that the shards follow what the builds have risen to.
 func (r *Result) versions(c *Cluster) {
-	for _, m := range c.members {
-		if l := c.lifeOf(m); l != nil {
-			for shard := range c.shards() {
-				var head wallet.Head
-				l.group(shard).View(func(s *wallet.Shard) { head = s.Head() })
-				if head.Version != c.build(m) {
-					r.violation("%s: shard %d follows version %d, all builds know %d", m.name, shard, head.Version, c.build(m))
-				}
+	for m, l := range c.lives() {
+		for shard := range c.shards() {
+			head := l.head(shard)
+			if head.Version != c.build(m) {
+				r.violation("%s: shard %d follows version %d, all builds know %d", m.name, shard, head.Version, c.build(m))
 			}
 		}
 	}
