@@ -7,7 +7,8 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// sessionRounds is how many rounds the ledger allows a session. No answer of a node names it.
+// sessionRounds is how many rounds the ledger allows a session. No answer of a node names it,
+// so a test ties it to the ledger's own.
 const sessionRounds = 10_000
 
 // sessionUse counts the rounds of the session that was played last.

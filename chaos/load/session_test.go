@@ -2,10 +2,13 @@ package load
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -17,6 +20,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // table is a node with one wallet, reached without a network. The mutex guards the sessions.
@@ -36,11 +40,11 @@ type table struct {
 func (n *table) GetWallet(context.Context, *edgereelv1.GetWalletRequest) (*edgereelv1.GetWalletResponse, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	wallet := &edgereelv1.Wallet{}
+	found := &edgereelv1.Wallet{}
 	if n.open != nil {
-		wallet.Sessions = []*edgereelv1.Session{n.open}
+		found.Sessions = []*edgereelv1.Session{n.open}
 	}
-	return &edgereelv1.GetWalletResponse{Wallet: wallet}, nil
+	return &edgereelv1.GetWalletResponse{Wallet: found}, nil
 }
 
 func (n *table) OpenSession(context.Context, *edgereelv1.OpenSessionRequest) (*edgereelv1.OpenSessionResponse, error) {
@@ -106,6 +110,17 @@ func TestRun_LeavesAFullSession(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// The wallet's own tests hold its limits to the file that is read here.
+func TestSessionRounds_IsTheLimitOfTheLedger(t *testing.T) {
+	rules, err := os.ReadFile(fmt.Sprintf("../../wallet/testdata/golden/v%d/decides.txt", wallet.Version))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := fmt.Sprintf("\nlimit sessionRounds %d\n", sessionRounds); !strings.Contains(strings.ReplaceAll(string(rules), "_", ""), want) {
+		t.Errorf("version %d of the ledger has no %q", wallet.Version, want)
 	}
 }
 
