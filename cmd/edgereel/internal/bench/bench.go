@@ -21,7 +21,6 @@ type Config struct {
 	Duration time.Duration
 	// GoModule is the built example of the Go kit; nil leaves its figures out.
 	GoModule []byte
-	Now      func() time.Time // nil means time.Now
 }
 
 // Report is what was measured.
@@ -54,15 +53,12 @@ const (
 
 // Wasm measures what the sandbox costs.
 func Wasm(ctx context.Context, cfg Config) (_ *Report, err error) {
-	if cfg.Now == nil {
-		cfg.Now = time.Now
-	}
 	b := &board{shelf: &shelf{ctx: ctx}}
 	defer func() { err = errors.Join(err, b.shelf.close()) }()
 	if err := b.set(cfg.GoModule); err != nil {
 		return nil, err
 	}
-	turns, err := takeTurns(ctx, b.sides, cpuTime, cfg.Now, cfg.Now().Add(cfg.Duration))
+	turns, err := takeTurns(ctx, b.sides, cpuTime, time.Now().Add(cfg.Duration))
 	if err != nil {
 		return nil, err
 	}

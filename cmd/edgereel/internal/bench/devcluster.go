@@ -33,8 +33,6 @@ type ClusterConfig struct {
 	Store string
 	// RTT is the round trip between any two nodes; 0 is this machine's own.
 	RTT time.Duration
-	// Executable is this program; empty is the running one.
-	Executable string
 	// Progress is told what happens; nil tells nobody. Log takes what dev shows;
 	// nil drops it.
 	Progress func(string)
@@ -65,7 +63,7 @@ func startProcesses(ctx context.Context, cfg ClusterConfig, o dev.Options, cuts 
 	if p.dir, err = os.MkdirTemp(cfg.Parent, "edgereel-bench-*"); err != nil {
 		return nil, fmt.Errorf("make a place for the nodes: %w", err)
 	}
-	o.Data, o.Out, o.Executable, o.Quiet, o.Store = p.dir, cfg.Log, cfg.Executable, true, cfg.Store
+	o.Data, o.Out, o.Quiet, o.Store = p.dir, cfg.Log, true, cfg.Store
 	if cuts {
 		p.links = openLinks(&o)
 	} else {

@@ -63,13 +63,13 @@ func (s *side) calibrate(now clock) error {
 
 // takeTurns runs every side once a turn until the time is over; at least three
 // turns, so that there is a median.
-func takeTurns(ctx context.Context, sides []*side, now clock, wall func() time.Time, until time.Time) (turns int, err error) {
+func takeTurns(ctx context.Context, sides []*side, now clock, until time.Time) (turns int, err error) {
 	for _, s := range sides {
 		if err := s.calibrate(now); err != nil {
 			return 0, err
 		}
 	}
-	for turns = 0; turns < 3 || wall().Before(until); turns++ {
+	for turns = 0; turns < 3 || time.Now().Before(until); turns++ {
 		for i := range sides {
 			s := sides[(i+turns)%len(sides)] // nobody is always behind the same one
 			if err := ctx.Err(); err != nil {
