@@ -170,7 +170,11 @@ func makeCrashLoop(in *spawned, ctx context.Context, i scenario.Injection, nodes
 	}
 	return effect{heal: untilHealed(ctx, func(loop context.Context) error {
 		for {
-			if err := in.killAll(loop, nodes); err != nil && loop.Err() == nil {
+			// The heal does not cut a kill short: a node starts only once its process has ended.
+			limited, cancel := context.WithTimeout(context.WithoutCancel(loop), faultLimit)
+			err := in.killAll(limited, nodes)
+			cancel()
+			if err != nil {
 				return err
 			}
 			if err := in.startAll(nodes)(loop); err != nil || !wait.For(loop, every) {
