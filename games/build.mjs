@@ -2,6 +2,10 @@
 // Arguments: the compiler's module, then for each module its source, its
 // variant and where to write it. Paths are relative to the repository.
 import { pathToFileURL } from "node:url";
+import { setFlagsFromString } from "node:v8";
+
+// The compiler's optimiser is WebAssembly. To optimise that in turn takes longer than the builds.
+setFlagsFromString("--liftoff-only");
 
 const [compiler, ...rest] = process.argv.slice(2);
 const { default: asc } = await import(pathToFileURL(compiler).href);

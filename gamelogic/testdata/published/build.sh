@@ -6,7 +6,7 @@ set -eu
 
 here=$(cd "$(dirname "$0")" && pwd)
 root=$here/../../..
-asc=sdk/assemblyscript/node_modules/assemblyscript/bin/asc.js
+asc=sdk/assemblyscript/node_modules/assemblyscript/dist/asc.js
 check=
 case ${1-} in
 '') ;;
@@ -21,10 +21,15 @@ fi
 out=$(mktemp -d)
 trap 'rm -rf "$out"' EXIT
 status=0
-for game in sizzling columbus atkins choice; do
-  from=gamelogic/testdata/published/$game.ts
+games='sizzling columbus atkins choice'
+set --
+for game in $games; do
+  set -- "$@" "gamelogic/testdata/published/$game.ts" 0 "$out/$game.wasm"
+done
+node games/build.mjs "$asc" "$@"
+
+for game in $games; do
   target=gamelogic/testdata/published/$game.wasm
-  node "$asc" "$from" -O3 --runtime stub --noAssert --use abort= -o "$out/$game.wasm"
   if [ -z "$check" ]; then
     cp "$out/$game.wasm" "$target"
     echo "built $target ($(wc -c <"$target") bytes)"
