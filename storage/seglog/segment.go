@@ -15,6 +15,9 @@ import (
 // behind such a sync: for a whole segment, tens of milliseconds.
 const zeroBytes = 1 << 20
 
+// zeros is what fill writes. Nothing changes it.
+var zeros [zeroBytes]byte
+
 // segment is one file of the log.
 type segment struct {
 	head segmentHead
@@ -153,14 +156,13 @@ func (l *Log) fillInPortions(f disk.File, size int64) error {
 
 // fill writes zeros, and stops when the log is abandoned.
 func (l *Log) fill(f disk.File, from, to int64) error {
-	zeros := make([]byte, min(zeroBytes, to-from))
-	for at := from; at < to; at += int64(len(zeros)) {
+	for at := from; at < to; at += zeroBytes {
 		select {
 		case <-l.abandoned:
 			return disk.ErrClosed
 		default:
 		}
-		if _, err := f.WriteAt(zeros[:min(int64(len(zeros)), to-at)], at); err != nil {
+		if _, err := f.WriteAt(zeros[:min(zeroBytes, to-at)], at); err != nil {
 			return err
 		}
 	}
