@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -39,7 +40,7 @@ func (g *Group) compact(ctx context.Context) {
 			continue
 		}
 		g.cfg.Logger.Warn("no snapshot taken", "shard", g.cfg.Shard, "error", err)
-		if !pause(ctx, snapshotPause) {
+		if !wait.For(ctx, snapshotPause) {
 			return
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -266,7 +267,7 @@ func (c *comparison) decide(ctx context.Context, own point) *Difference {
 		if votes.silent == 0 || time.Now().After(end) {
 			return &d
 		}
-		if !pause(ctx, compareEvery/2) {
+		if !wait.For(ctx, compareEvery/2) {
 			return nil
 		}
 	}
@@ -329,7 +330,7 @@ func (g *Group) part(ctx context.Context, d Difference) {
 	g.cfg.Logger.Error("replica stops", "shard", g.cfg.Shard, "error", d)
 	g.cfg.Compare.OnDiffers(d)
 	for began := time.Now(); g.isRaftLeader() && time.Since(began) < leaveTime; {
-		if !pause(ctx, compareEvery/10) {
+		if !wait.For(ctx, compareEvery/10) {
 			return
 		}
 	}

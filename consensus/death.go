@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edgereel/edgereel/consensus/internal/strictraft"
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // Witness is what a replica needs to find out that its leader's process has
@@ -244,7 +245,7 @@ func (g *Group) ended(ctx context.Context, s sight) bool {
 				return true
 			}
 			// The connection broke. What comes after it knows more.
-			if !pause(ctx, evidenceEvery) {
+			if !wait.For(ctx, evidenceEvery) {
 				return false
 			}
 			questions.Go(ask)
@@ -322,7 +323,7 @@ func (g *Group) outwaits(ctx context.Context, s sight) bool {
 	if left > g.heartbeat()/4 {
 		return false
 	}
-	return (left <= 0 || pause(ctx, left)) && g.still(s)
+	return (left <= 0 || wait.For(ctx, left)) && g.still(s)
 }
 
 // standUp asks the other voters and stands where all who answer agree, a majority

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edgereel/edgereel/consensus/internal/strictraft"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -280,7 +281,7 @@ func (g *Group) GiveTo(ctx context.Context, voters ...string) error {
 		if err == nil {
 			return nil
 		}
-		if !pause(ctx, moveRetry) {
+		if !wait.For(ctx, moveRetry) {
 			return fmt.Errorf("give leadership of shard %d away: %w", g.cfg.Shard, errors.Join(ctx.Err(), err))
 		}
 	}
@@ -321,16 +322,4 @@ func (g *Group) Close() error {
 		}
 	})
 	return g.closeErr
-}
-
-// pause waits for d or the end of ctx; false at its end.
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edgereel/edgereel/consensus/internal/strictraft"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -91,7 +92,7 @@ func (m *Members) Admit(ctx context.Context, node string) (Progress, error) {
 func (m *Members) keepsUp(ctx context.Context, node string) bool {
 	target := m.raft.LastIndex()
 	for end := time.Now().Add(m.election); m.acknowledged(node) < target; {
-		if time.Now().After(end) || !pause(ctx, m.election/20) {
+		if time.Now().After(end) || !wait.For(ctx, m.election/20) {
 			return false
 		}
 	}

@@ -189,6 +189,7 @@ func (p *proposer) prepareOne(f *flight, t *pending, active uint8) {
 	if mutantStaleRead && repeat == nil {
 		repeat = mutantRead(p.group, op)
 	}
+	// A repeat waits for no entry (PROTOCOL 20): what is applied stays true, whoever leads.
 	if err == nil && repeat != nil {
 		t.reply.answer = Answer{Result: *repeat, Queued: t.queued}
 		t.answered()

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -152,7 +153,7 @@ func (m *machine) covered(img image, seq uint64) bool {
 // fetchSegment asks until some voter delivers the segment or the node stops. Each try
 // begins with another voter: the copy of the one before may be damaged.
 func (m *machine) fetchSegment(ref storage.SegmentRef) error {
-	wait := 50 * time.Millisecond
+	pause := 50 * time.Millisecond
 	for try := 0; ; try++ {
 		err := m.fetchOnce(ref, turned(m.voters(), try))
 		var diverged *storage.DivergenceError
@@ -163,10 +164,10 @@ func (m *machine) fetchSegment(ref storage.SegmentRef) error {
 			return err
 		}
 		m.cfg.Logger.Warn("journal segment not fetched yet", "shard", m.cfg.Shard, "first_seq", ref.First, "error", err)
-		if !pause(m.stop, wait) {
+		if !wait.For(m.stop, pause) {
 			return errors.Join(m.stop.Err(), err)
 		}
-		wait = min(2*wait, 2*time.Second)
+		pause = min(2*pause, 2*time.Second)
 	}
 }
 

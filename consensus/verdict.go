@@ -3,6 +3,8 @@ package consensus
 import (
 	"context"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // verdictEvery is the pause between two polls of a stopped replica.
@@ -13,7 +15,7 @@ const verdictEvery = time.Second
 // majority holds what this replica does; otherwise verdict is the decided difference.
 func (g *Group) AwaitVerdict(ctx context.Context, d Difference) (verdict Difference, right bool, err error) {
 	question := compareMessage{point: d.point(), Stopped: true}
-	for pause(ctx, verdictEvery) {
+	for wait.For(ctx, verdictEvery) {
 		if hash, agree := g.comparison.poll(ctx, question).majority(); agree != nil {
 			d.Majority, d.Agree = hash, agree
 			return d, hash == d.Own, nil

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // How a guard hears what the others remember. It goes with guard.go.
@@ -29,7 +31,7 @@ const (
 // acknowledgements, tells the others.
 func (g *Guard) run() {
 	began, noted := time.Now(), time.Now()
-	for wait := firstAsk; !g.opened.Load(); {
+	for pause := firstAsk; !g.opened.Load(); {
 		err := g.hear(true)
 		switch {
 		case err == nil:
@@ -43,7 +45,7 @@ func (g *Guard) run() {
 			noted = time.Now()
 			g.log.Warn("this replica waits to take part", "error", err)
 		}
-		if wait = g.waitToAsk(wait); wait == 0 {
+		if pause = g.waitToAsk(pause); pause == 0 {
 			return
 		}
 	}
@@ -69,20 +71,20 @@ func (g *Guard) run() {
 
 // waitToAsk returns after a while, or soon after a voter that has not answered yet said
 // hello, and gives the next while; 0 where the guard ends.
-func (g *Guard) waitToAsk(wait time.Duration) (next time.Duration) {
-	timer := time.NewTimer(wait)
+func (g *Guard) waitToAsk(pause time.Duration) (next time.Duration) {
+	timer := time.NewTimer(pause)
 	defer timer.Stop()
 	for {
 		select {
 		case <-g.ctx.Done():
 			return 0
 		case <-timer.C:
-			return min(2*wait, longestAsk)
+			return min(2*pause, longestAsk)
 		case <-g.greeted:
 			if !g.somebodyCame() {
 				continue
 			}
-			if !pause(g.ctx, firstAsk) {
+			if !wait.For(g.ctx, firstAsk) {
 				return 0
 			}
 			return firstAsk

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/edgereel/edgereel/internal/wait"
 )
 
 // The library's own transfer of leadership (v1.8.0, upstream 696) refuses every entry
@@ -36,7 +38,7 @@ func (t *Transport) Transfer(ctx context.Context, r *raft.Raft, from, to string)
 	defer cancel()
 	id := raft.ServerID(to)
 	for term := r.CurrentTerm(); t.Acknowledged(id, term) < r.LastIndex(); {
-		if !pause(ctx, transferLook) {
+		if !wait.For(ctx, transferLook) {
 			return errBehind
 		}
 	}
@@ -52,21 +54,9 @@ func (t *Transport) Transfer(ctx context.Context, r *raft.Raft, from, to string)
 			}
 		default:
 		}
-		if !pause(ctx, transferLook) {
+		if !wait.For(ctx, transferLook) {
 			return errNotTaken
 		}
 	}
 	return nil
-}
-
-// pause waits for d or the end of ctx; false at its end.
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
