@@ -12,7 +12,7 @@ var update = flag.Bool("update", false, "write FORMAT.md anew")
 
 const formatPage = `# Scenario files, version 1
 
-One YAML document. Unknown keys are refused. Times are written like ` + "`200ms` or `1m30s`" + `. This page is written from the code (` + "`go test ./chaos/scenario -update`" + `); ` + "`edgereel-chaos scenarios NAME`" + ` prints a ready file, and ` + "`edgereel-chaos faults`" + ` lists the faults with their parameters, the levels that have them and what they need (` + "`faults`" + `: a node built with that tag).
+One YAML document. Unknown keys are refused. A key that its neighbour's sentence explains has no item of its own. Times are written like ` + "`200ms` or `1m30s`" + `. This page is written from the code (` + "`go test ./chaos/scenario -update`" + `); ` + "`edgereel-chaos scenarios NAME`" + ` prints a ready file, and ` + "`edgereel-chaos faults`" + ` lists the faults with their parameters, the levels that have them and what they need (` + "`faults`" + `: a node built with that tag).
 
 `
 

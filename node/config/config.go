@@ -180,7 +180,7 @@ type CORS struct {
 // Limits bound what one caller and all callers together may ask for. 0 stands
 // for the default.
 type Limits struct {
-	// MaxBodyBytes bounds a request.
+	// MaxBodyBytes bounds a request. A greater value does not take a call past 64 KiB.
 	MaxBodyBytes int64 `koanf:"max_body_bytes" yaml:"max_body_bytes,omitempty"`
 	// MaxStakeMinor bounds a stake in minor units of whatever currency, Stakes where
 	// a currency, or a brand's players in it, have a limit of their own.

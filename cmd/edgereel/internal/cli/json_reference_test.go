@@ -16,7 +16,7 @@ const (
 
 With ` + "`--json`" + ` a verb prints exactly one line of JSON on standard output. Progress and errors go to standard error. Every object has ` + "`\"schema\": 1`" + `: within a schema fields may be added; none changes its meaning or goes. This page is written from the code (` + "`go test ./cmd/edgereel/internal/cli -run JSON -update`" + `), and ` + "`cmd/edgereel/testdata/json`" + ` has an example of each format.
 
-Amounts (` + "`…_minor`" + `) are integers in the minor unit of the wallet's currency: 12345 is 123.45 EUR. Use a parser that keeps 64 bits. Identifiers and hashes are lower-case hexadecimal, ` + "`…_ms`" + ` of a moment counts from 1970. A heading names the verb or the format. The fields of an inner object are indented, and ` + "`[]`" + ` marks a list of objects. Fields without a word beside them are what their name says.
+Amounts (` + "`…_minor`" + `) are integers in the minor unit of the wallet's currency: 12345 is 123.45 EUR. Use a parser that keeps 64 bits. Identifiers and hashes are lower-case hexadecimal, ` + "`…_ms`" + ` of a moment counts from 1970. A heading names the verb or the format. The fields of an inner object are indented, and ` + "`[]`" + ` marks a list of objects. Fields without a word beside them are what their name says. A field that its neighbour's sentence explains has no item of its own.
 
 | exit code | meaning |
 |---|---|

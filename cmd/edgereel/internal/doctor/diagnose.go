@@ -276,7 +276,7 @@ func (c *cluster) refusals() {
 	for _, code := range codes {
 		texts = append(texts, fmt.Sprintf("%s %.0f", code, sum[code]))
 	}
-	c.warn("refusals", fmt.Sprintf("calls refused within %s: %s", interval, strings.Join(texts, ", ")), "what each code means stands in docs/operator-guide.md")
+	c.warn("refusals", fmt.Sprintf("calls refused within %s: %s", interval, strings.Join(texts, ", ")), "what each code means stands in docs/errors.md")
 }
 
 // growing gives the names of what grew, the most first.
