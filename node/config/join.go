@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
+	"strings"
 
 	yamlv3 "go.yaml.in/yaml/v3"
 
@@ -17,24 +19,26 @@ import (
 // rest of the file, comments included, stays as it is. It gives the completed
 // configuration; a file that could not be used then is left alone.
 func Join(path string, shards []uint32, registry bool) (Config, error) {
-	text, err := os.ReadFile(path)
+	want, err := read(path, nil)
+	if err == nil {
+		err = want.join(shards, registry)
+	}
 	if err != nil {
-		return Config{}, fmt.Errorf("read configuration: %w", err)
-	}
-	var document yamlv3.Node
-	if err := yamlv3.Unmarshal(text, &document); err != nil {
-		return Config{}, inFile(path, problem("", "not valid YAML: %v", err))
-	}
-	if err := markJoins(&document, shards, registry); err != nil {
 		return Config{}, inFile(path, err)
 	}
-	marked, err := yamlv3.Marshal(&document)
+	marked, err := withJoins(path, want)
 	if err != nil {
-		return Config{}, fmt.Errorf("encode configuration: %w", err)
+		return Config{}, err
 	}
 	temporary := path + ".new"
 	if err := storage.WriteFileAtomic(temporary, marked, 0o600); err != nil {
 		return Config{}, fmt.Errorf("write configuration: %w", err)
+	}
+	// YAML can give one value to several keys, and merge one map into another. An edit of
+	// such a file may miss a key or change a second one, so the result is compared.
+	if got, err := read(temporary, nil); err != nil || !reflect.DeepEqual(got, want) {
+		refusal := problem("", "join: true cannot be set without changing more; write shards and registry without anchors (&, *) and merges (<<)")
+		return Config{}, errors.Join(inFile(path, refusal), os.Remove(temporary))
 	}
 	c, err := Load(temporary)
 	if err != nil {
@@ -49,60 +53,68 @@ func Join(path string, shards []uint32, registry bool) (Config, error) {
 	return c, nil
 }
 
-func markJoins(document *yamlv3.Node, shards []uint32, registry bool) error {
-	if len(document.Content) != 1 || document.Content[0].Kind != yamlv3.MappingNode {
-		return problem("", "it is no map of keys")
-	}
-	root := document.Content[0]
-	list := valueOf(root, "shards")
-	if list == nil || list.Kind != yamlv3.SequenceNode {
+// join sets the marks that Join is asked for.
+func (c *Config) join(shards []uint32, registry bool) error {
+	if c.Shards == nil {
 		return problem("shards", "is missing; take it from the file of a node that votes")
 	}
-	marked := map[uint32]bool{}
-	for _, s := range list.Content {
-		var id uint32
-		if n := valueOf(s, "id"); n == nil || n.Decode(&id) != nil {
-			continue
-		}
-		if len(shards) == 0 || slices.Contains(shards, id) {
-			setTrue(s, "join")
-			marked[id] = true
-		}
-	}
 	for _, id := range shards {
-		if !marked[id] {
+		if !slices.ContainsFunc(c.Shards, func(s Shard) bool { return s.ID == id }) {
 			return problem("shards", "has no shard %d", id)
 		}
 	}
-	if registry {
-		r := valueOf(root, "registry")
-		if r != nil && r.Tag == "!!null" { // the key is there, with nothing below it
-			r.Kind, r.Tag, r.Value = yamlv3.MappingNode, "!!map", ""
-		}
-		if r == nil || r.Kind != yamlv3.MappingNode {
-			r = &yamlv3.Node{Kind: yamlv3.MappingNode}
-			root.Content = append(root.Content, &yamlv3.Node{Kind: yamlv3.ScalarNode, Value: "registry"}, r)
-		}
-		setTrue(r, "join")
+	for i, s := range c.Shards {
+		c.Shards[i].Join = s.Join || len(shards) == 0 || slices.Contains(shards, s.ID)
 	}
+	c.Registry.Join = c.Registry.Join || registry
 	return nil
 }
 
-// valueOf is the value of a key of a map, nil where there is none.
-func valueOf(m *yamlv3.Node, key string) *yamlv3.Node {
-	for i := 0; m.Kind == yamlv3.MappingNode && i+1 < len(m.Content); i += 2 {
-		if m.Content[i].Value == key {
+// withJoins gives the text of the file at path with the marks that c has.
+func withJoins(path string, c Config) ([]byte, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, fmt.Errorf("read configuration: %w", err)
+	}
+	var document yamlv3.Node
+	if err := yamlv3.Unmarshal(text, &document); err != nil || len(document.Content) != 1 {
+		return nil, inFile(path, problem("", "it is no map of keys"))
+	}
+	root := document.Content[0]
+	for i, s := range entry(root, "shards").Content {
+		if i < len(c.Shards) && c.Shards[i].Join {
+			setTrue(entry(s, "join"))
+		}
+	}
+	if c.Registry.Join {
+		setTrue(entry(entry(root, "registry"), "join"))
+	}
+	marked, err := yamlv3.Marshal(&document)
+	if err != nil {
+		return nil, fmt.Errorf("encode configuration: %w", err)
+	}
+	return marked, nil
+}
+
+// entry finds the value of a key in any letter case, as Load does. It adds a missing key, and
+// makes a map of an empty value.
+func entry(m *yamlv3.Node, key string) *yamlv3.Node {
+	if m.Kind == yamlv3.ScalarNode {
+		m.Kind, m.Tag, m.Value = yamlv3.MappingNode, "!!map", ""
+		if m.LineComment != "" { // the encoder drops it behind a map of several lines
+			m.Style = yamlv3.FlowStyle
+		}
+	}
+	for i := 0; i+1 < len(m.Content); i += 2 {
+		if strings.EqualFold(m.Content[i].Value, key) {
 			return m.Content[i+1]
 		}
 	}
-	return nil
+	value := &yamlv3.Node{Kind: yamlv3.ScalarNode, Tag: "!!null"}
+	m.Content = append(m.Content, &yamlv3.Node{Kind: yamlv3.ScalarNode, Value: key}, value)
+	return value
 }
 
-func setTrue(m *yamlv3.Node, key string) {
-	if v := valueOf(m, key); v != nil {
-		v.SetString("true")
-		v.Tag, v.Style = "!!bool", 0
-		return
-	}
-	m.Content = append(m.Content, &yamlv3.Node{Kind: yamlv3.ScalarNode, Value: key}, &yamlv3.Node{Kind: yamlv3.ScalarNode, Tag: "!!bool", Value: "true"})
+func setTrue(v *yamlv3.Node) {
+	v.Kind, v.Tag, v.Value, v.Style = yamlv3.ScalarNode, "!!bool", "true", 0
 }
