@@ -180,7 +180,7 @@ var otherEffects = []Code{
 	// A shard could not prepare the request.
 	{"internal", retryable, connect.CodeInternal, plain, repeatSoon},
 	// A node could not encode the call that it was to forward.
-	{"internal", notApplied, 0, plain, ""},
+	{"internal", notApplied, connect.CodeInternal, plain, "Correct the request."},
 	// A node of another release does not know the call that was forwarded to it.
 	{"unknown_procedure", retryable, connect.CodeUnimplemented, plain, "Finish the rolling upgrade."},
 }
