@@ -23,7 +23,7 @@ func makeLoseDisk(in *spawned, ctx context.Context, _ scenario.Injection, nodes 
 // has its own disk back.
 func (in *spawned) replaceDisks(ctx context.Context, nodes []string, put func(node, dir string) error) (effect, error) {
 	if err := in.killAll(ctx, nodes); err != nil {
-		return effect{}, err
+		return effect{heal: in.restartAll(nodes)}, err
 	}
 	away := map[string]string{}
 	heal := func(ctx context.Context) error {
@@ -87,32 +87,32 @@ func (in *spawned) supervise(ctx context.Context, nodes []string) error {
 // is put back before it starts again, unless it has been written over.
 func makeFlipByte(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	if err := in.killAll(ctx, nodes); err != nil {
-		return effect{}, err
+		return effect{heal: in.restartAll(nodes)}, err
 	}
 	var undo []func() error
-	for _, name := range nodes {
-		dir, err := in.cluster.Dir(name)
-		if err != nil {
-			return effect{}, err
-		}
-		path, err := largest(dir, i.With["file"])
-		if err != nil {
-			return effect{}, fmt.Errorf("find a file of %s: %w", name, err)
-		}
-		back, err := flip(path)
-		if err != nil {
-			return effect{}, fmt.Errorf("change a byte of %s: %w", filepath.Base(path), err)
-		}
-		undo = append(undo, back)
-	}
-	heal := func(ctx context.Context) error {
+	made := effect{heal: func(ctx context.Context) error {
 		errs := []error{in.killAll(ctx, nodes)}
 		for _, fn := range undo {
 			errs = append(errs, fn())
 		}
 		return errors.Join(append(errs, in.startAll(nodes)(ctx))...)
+	}}
+	for _, name := range nodes {
+		dir, err := in.cluster.Dir(name)
+		if err != nil {
+			return made, err
+		}
+		path, err := largest(dir, i.With["file"])
+		if err != nil {
+			return made, fmt.Errorf("find a file of %s: %w", name, err)
+		}
+		back, err := flip(path)
+		if err != nil {
+			return made, fmt.Errorf("change a byte of %s: %w", filepath.Base(path), err)
+		}
+		undo = append(undo, back)
 	}
-	return effect{heal: heal}, in.startAll(nodes)(ctx)
+	return made, in.startAll(nodes)(ctx)
 }
 
 // largest finds the largest file whose path below dir contains part.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"time"
 
 	"github.com/edgereel/edgereel/api/faults"
@@ -72,7 +73,9 @@ func makeFatal(in *spawned, ctx context.Context, i scenario.Injection, nodes []s
 			return made, err
 		}
 		err = in.hooks.Put(ctx, admins[n], faults.Fault{Name: i.Fault.Name, With: i.With})
-		if ended, _ := p.Ended(); err != nil && !ended {
+		// A node may die of the fault before it answers, and its end is known a moment later.
+		_, silent := errors.AsType[*url.Error](err)
+		if err != nil && (!silent || p.Wait(ctx) != nil) {
 			return made, err
 		}
 	}

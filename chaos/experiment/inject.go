@@ -40,7 +40,8 @@ func untilHealed(ctx context.Context, work func(context.Context) error) (heal fu
 	}
 }
 
-// maker makes one sort of fault on the chosen nodes.
+// maker makes one sort of fault on the chosen nodes. Once it has touched a node it gives a
+// heal, also with an error.
 type maker func(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error)
 
 // makers lists the faults that processes can have.
@@ -100,7 +101,10 @@ func NeedsFaults(s *scenario.Scenario) bool {
 }
 
 func makeKill(in *spawned, ctx context.Context, _ scenario.Injection, nodes []string) (effect, error) {
-	return effect{heal: in.startAll(nodes)}, in.killAll(ctx, nodes)
+	if err := in.killAll(ctx, nodes); err != nil {
+		return effect{heal: in.restartAll(nodes)}, err
+	}
+	return effect{heal: in.startAll(nodes)}, nil
 }
 
 func (in *spawned) killAll(ctx context.Context, nodes []string) error {
@@ -145,11 +149,16 @@ func (in *spawned) startAll(nodes []string) func(context.Context) error {
 	}
 }
 
+// restartAll is the heal of a fault that failed while it ended nodes: some may run still.
+func (in *spawned) restartAll(nodes []string) func(context.Context) error {
+	return func(ctx context.Context) error { return errors.Join(in.killAll(ctx, nodes), in.startAll(nodes)(ctx)) }
+}
+
 // makeStop ends the nodes as planned. The other build of an upgrade is the
 // same program unless the run was given another one.
 func makeStop(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	if err := in.endAll(ctx, nodes, (*processes.Process).Stop); err != nil {
-		return effect{}, err
+		return effect{heal: in.restartAll(nodes)}, err
 	}
 	if i.Fault.Name == "upgrade" && in.run.cfg.OtherBuild != "" {
 		in.cluster.Use(in.run.cfg.OtherBuild, nodes...)

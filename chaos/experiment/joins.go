@@ -100,7 +100,7 @@ func (s *successor) start(ctx context.Context) error {
 func makeJoinTwice(in *spawned, ctx context.Context, _ scenario.Injection, nodes []string) (effect, error) {
 	s, err := in.newSuccessor(ctx, nodes)
 	if err != nil {
-		return effect{}, err
+		return effect{heal: in.restartAll(nodes)}, err
 	}
 	made := effect{heal: s.start}
 	switch err := s.join(ctx, s.host.Folder+".second"); {
@@ -117,7 +117,7 @@ func makeJoinTwice(in *spawned, ctx context.Context, _ scenario.Injection, nodes
 func makeReplacedNode(in *spawned, ctx context.Context, _ scenario.Injection, nodes []string) (effect, error) {
 	s, err := in.newSuccessor(ctx, nodes)
 	if err != nil {
-		return effect{}, err
+		return effect{heal: in.restartAll(nodes)}, err
 	}
 	return effect{heal: s.start, watch: func(ctx context.Context) string {
 		if in.cluster.Ready(ctx, s.host.Node) {

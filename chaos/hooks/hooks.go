@@ -116,8 +116,12 @@ func (c Caller) renew(ctx context.Context, admins []string, f faults.Fault) {
 			return
 		case <-tick.C:
 			for _, admin := range admins {
-				// One that failed is tried again well before the lease is over.
-				_ = c.Put(ctx, admin, f)
+				if ctx.Err() != nil {
+					return
+				}
+				// One that failed is tried again well before the lease is over. The heal waits
+				// for the answer: a node could carry out an abandoned renewal after it.
+				_ = c.Put(context.WithoutCancel(ctx), admin, f)
 			}
 		}
 	}
