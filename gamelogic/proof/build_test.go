@@ -22,8 +22,10 @@ func TestModulesAreWhatTheirSourceBuilds(t *testing.T) {
 		t.Skipf("no AssemblyScript compiler, run games/build.sh once to install it: %v", missing)
 	}
 	// Read what only the child uses, so that the test cache knows of it.
-	for _, pattern := range []string{filepath.Join(folder, "*"), filepath.Join("..", "..", "games", "build.mjs"),
-		filepath.Join(kit, "package-lock.json"), filepath.Join(kit, "assembly", "*.ts")} {
+	for _, pattern := range []string{
+		filepath.Join(folder, "*"), filepath.Join("..", "..", "games", "build.mjs"),
+		filepath.Join(kit, "package-lock.json"), filepath.Join(kit, "assembly", "*.ts"),
+	} {
 		paths, err := filepath.Glob(pattern)
 		if err != nil || len(paths) == 0 {
 			t.Fatalf("nothing matches %s: %v", pattern, err)
