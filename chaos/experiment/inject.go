@@ -40,7 +40,7 @@ func untilHealed(ctx context.Context, work func(context.Context) error) (heal fu
 	}
 }
 
-// maker makes one sort of fault on the chosen nodes. Once it has touched a node it gives a
+// maker makes one sort of fault on the chosen nodes. Once it has ended a node it gives a
 // heal, also with an error.
 type maker func(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error)
 

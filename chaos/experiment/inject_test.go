@@ -92,6 +92,17 @@ func TestFlipByte_WithoutAFileLeavesNoNodeDown(t *testing.T) {
 	}
 }
 
+// A fault that is refused before it begins has nothing to heal: a heal would restart healthy nodes.
+func TestReplacement_OfSeveralNodesTouchesNone(t *testing.T) {
+	in := frailNodes(t)
+	for _, fault := range []string{"join_twice", "replaced_node"} {
+		made, err := in.make(t.Context(), scenario.Injection{Fault: scenario.Faults()[fault]}, in.cluster.Names())
+		if err == nil || made.heal != nil {
+			t.Errorf("%s: %v, with a heal: %t", fault, err, made.heal != nil)
+		}
+	}
+}
+
 // The time of these faults is over once the first node has its signal.
 func TestFault_CutShortLeavesNoNodeDown(t *testing.T) {
 	in := frailNodes(t)

@@ -28,9 +28,6 @@ type successor struct {
 }
 
 func (in *spawned) newSuccessor(ctx context.Context, nodes []string) (s *successor, err error) {
-	if len(nodes) != 1 {
-		return nil, fmt.Errorf("one node is replaced at a time, not %q", nodes)
-	}
 	folder, cfg, err := in.cluster.NodeConfig(nodes[0])
 	if err = errors.Join(err, in.killAll(ctx, nodes)); err != nil {
 		return nil, err
@@ -97,7 +94,17 @@ func (s *successor) start(ctx context.Context) error {
 	})
 }
 
+func onlyOne(nodes []string) error {
+	if len(nodes) != 1 {
+		return fmt.Errorf("one node is replaced at a time, not %q", nodes)
+	}
+	return nil
+}
+
 func makeJoinTwice(in *spawned, ctx context.Context, _ scenario.Injection, nodes []string) (effect, error) {
+	if err := onlyOne(nodes); err != nil {
+		return effect{}, err
+	}
 	s, err := in.newSuccessor(ctx, nodes)
 	if err != nil {
 		return effect{heal: in.restartAll(nodes)}, err
@@ -115,6 +122,9 @@ func makeJoinTwice(in *spawned, ctx context.Context, _ scenario.Injection, nodes
 }
 
 func makeReplacedNode(in *spawned, ctx context.Context, _ scenario.Injection, nodes []string) (effect, error) {
+	if err := onlyOne(nodes); err != nil {
+		return effect{}, err
+	}
 	s, err := in.newSuccessor(ctx, nodes)
 	if err != nil {
 		return effect{heal: in.restartAll(nodes)}, err
