@@ -13,7 +13,7 @@ import (
 // is the longest time between two acknowledgements of one of them, from their history.
 type Gap struct {
 	Shard uint32 `json:"shard"`
-	// Led says that a node that was hit led the shard at that moment.
+	// Led says that the fault hit the shard's leader.
 	Led bool `json:"led"`
 	// FaultMS is the gap from the fault until each player was answered again, and
 	// whatever comes after it until the fault is healed; ReturnMS the one from then
@@ -25,18 +25,18 @@ type Gap struct {
 	LeaderlessMS float64 `json:"leaderless_ms"`
 }
 
-// Gaps sums the gaps of a run up, each of a shard and a fault.
+// Gaps is the summary of the gaps of a run. Each fault has one gap for each shard.
 type Gaps struct {
-	// Fault counts the shards that a node led that was hit, or all of a fault that hit
-	// no leader; Return counts all.
-	Fault  Spread `json:"fault"`
+	// Fault is over the shards whose leader was hit, or over all where no leader was hit.
+	Fault Spread `json:"fault"`
+	// Return is over all shards, after each fault was healed.
 	Return Spread `json:"return"`
 	// Noticed counts the returns at which a player waited for more than a tenth of a
 	// second longer than usual.
 	Noticed int `json:"noticed"`
 	// Usual is the time between two acknowledgements of a player before the first fault.
 	Usual Spread `json:"usual"`
-	// Leaderless is what the nodes say: how long no node said that it leads a shard.
+	// Leaderless is how long no node said that it leads a shard.
 	Leaderless Spread `json:"leaderless"`
 }
 

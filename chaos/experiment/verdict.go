@@ -44,7 +44,7 @@ type Result struct {
 	Reasons     []string    `json:"reasons"`
 	Environment Environment `json:"environment"`
 	Seconds     float64     `json:"seconds"`
-	// BusyPercent is that of the timeline.
+	// BusyPercent is the share of the run in which some process waited for a processor.
 	BusyPercent float64 `json:"busy_percent"`
 
 	Acknowledged int     `json:"acknowledged"`
@@ -85,7 +85,7 @@ type Invariant struct {
 	Example string `json:"example,omitempty"`
 }
 
-// RPO is what was acknowledged and is not there: none may be missing.
+// RPO is what was acknowledged and is missing in the ledger; it must be 0.
 type RPO struct {
 	Operations  int   `json:"operations"`
 	AmountMinor int64 `json:"amount_minor"`

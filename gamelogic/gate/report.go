@@ -60,9 +60,10 @@ type Asked struct {
 	Rounds   uint64 `json:"rounds"` // in each mode
 	Seed     uint64 `json:"seed"`
 	FloorRTP string `json:"floor_rtp"`
-	// MaxRounds is how far rounds may go for that; left out where no mode was to be played on.
+	// MaxRounds bounds the simulation of a mode that cannot be counted; left out where none
+	// was to go on past Rounds.
 	MaxRounds uint64 `json:"max_rounds,omitempty"`
-	MarginRTP string `json:"margin_rtp,omitempty"` // what a return has to be told from
+	MarginRTP string `json:"margin_rtp,omitempty"` // how much less than declared a return may be unnoticed
 	MaxLeaves uint64 `json:"max_leaves"`
 }
 

@@ -19,7 +19,9 @@ const (
 	RoleVoter Role = "voter"
 )
 
-// Config describes one node. Paths are absolute once loaded.
+// Config describes one node.
+//
+// Load makes its paths absolute.
 type Config struct {
 	// Version is the form of the file: 1.
 	Version int `koanf:"version" yaml:"version"`
@@ -95,7 +97,7 @@ type Addresses struct {
 	Admin string `koanf:"admin" yaml:"admin"`
 }
 
-// Identity names the files that prove who this node is (package transport).
+// Identity names the files that prove who this node is.
 type Identity struct {
 	// CA is the file of the authorities that this node trusts.
 	CA string `koanf:"ca" yaml:"ca"`
@@ -104,8 +106,8 @@ type Identity struct {
 	Key  string `koanf:"key" yaml:"key"`
 }
 
-// Keys names the files of the secrets all nodes of a cluster share (package
-// seeds). An edge that votes in no shard needs only Tokens.
+// Keys names the files of the secrets that all nodes of a cluster share. An edge that
+// votes in no shard needs only Tokens.
 type Keys struct {
 	// Seeds seals the seeds of game sessions.
 	Seeds string `koanf:"seeds" yaml:"seeds,omitempty"`
@@ -151,7 +153,7 @@ type Registry struct {
 	// none are named. Like those of a shard they are founded once: later changes
 	// of this key change nothing.
 	Voters []string `koanf:"voters" yaml:"voters,flow,omitempty"`
-	// Join is that of Shard.
+	// Join gives this node an empty replica of the registry, as it does for a shard.
 	Join bool `koanf:"join" yaml:"join,omitempty"`
 }
 

@@ -38,7 +38,7 @@ func (p *page) section(title, name string) {
 	if !ok {
 		p.t.Fatalf("%s is no struct", name)
 	}
-	fmt.Fprintf(p, "\n## %s\n\n%s\n\n", title, reference.Sentence(described.Note, nil))
+	fmt.Fprintf(p, "\n## %s\n\n%s\n\n", title, introduction(title, name, described.Note, fields))
 	type inner struct{ title, name string }
 	var sections []inner
 	var items []string
@@ -78,6 +78,20 @@ func (p *page) section(title, name string) {
 	for _, s := range sections {
 		p.section(s.title, s.name)
 	}
+}
+
+// introduction is the first paragraph of a type's comment, in the words of the file: its
+// reader knows keys and no Go names. Further paragraphs are for Go programs.
+func introduction(title, name, comment string, fields []reference.Field) string {
+	subject := "`" + title + "`"
+	switch {
+	case name == "Config":
+		subject = "The file"
+	case strings.HasSuffix(title, "[]"):
+		subject = "Each item"
+	}
+	first, _, _ := strings.Cut(comment, "\n\n")
+	return subject + " " + reference.Sentence(strings.TrimPrefix(first, name), reference.Keys(fields))
 }
 
 // kindOf names the type of a field, or that of its elements where it is a list.

@@ -72,7 +72,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 		journal: gauge("journal_bytes", "Size of a shard's journal on this node; it only grows.", "shard"),
 
 		canaryRounds:    gauge("canary_rounds", "Rounds of a game's canary when this node last judged it.", "game", "mode"),
-		canaryReturn:    gauge("canary_return_ratio", "What they returned per unit of cost.", "game", "mode"),
+		canaryReturn:    gauge("canary_return_ratio", "What the rounds of a game's canary returned per unit of cost.", "game", "mode"),
 		canaryRollbacks: counter("canary_rollbacks_total", "Canaries that this node took back.", "game"),
 		liveAlarms:      counter("live_alarms_total", "Live versions found not to play as their report says.", "game"),
 	}

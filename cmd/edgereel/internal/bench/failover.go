@@ -37,15 +37,15 @@ type FailoverReport struct {
 	RTTMS  float64 `json:"rtt_ms"`
 	Kills  int     `json:"kills"`
 
-	// Of the times from a fault to the next acknowledged step in a shard that
-	// the lost node led.
+	// MedianMS, P99MS and MaxMS are of the time from a fault to the next acknowledged
+	// step in a shard that the lost node led.
 	MedianMS float64 `json:"median_ms"`
 	P99MS    float64 `json:"p99_ms"`
 	MaxMS    float64 `json:"max_ms"`
-	// Refused counts operations whose last answer was a refusal, but for those
-	// that ask for a new session after ten thousand rounds: that is no fault's.
+	// Refused counts operations whose last answer was a refusal. It leaves out the refusal
+	// that ends a session after ten thousand rounds.
 	Refused uint64 `json:"refused"`
-	// Of each player's longest time between two acknowledgements.
+	// GapMedianMS and GapMaxMS are of each player's longest time between two acknowledgements.
 	GapMedianMS float64 `json:"gap_median_ms"`
 	GapMaxMS    float64 `json:"gap_max_ms"`
 

@@ -102,7 +102,7 @@ type nodeReport struct {
 	Modules     []moduleReport `json:"modules"`
 }
 
-// moduleReport is one game on one node. Trouble is empty where nothing is wrong.
+// moduleReport is one game on one node.
 type moduleReport struct {
 	Digest   string `json:"digest"`
 	Loaded   bool   `json:"loaded"`

@@ -26,7 +26,7 @@ func (k *keysNew) Run(ctx context.Context, std *streams) error {
 	return k.Do(printsAfterChange(ctx, std.out))
 }
 
-// keyReport is one key of --json.
+// keyReport is one signing key of the studio.
 type keyReport struct {
 	KeyID       string `json:"key_id"`
 	State       string `json:"state"`  // active or revoked

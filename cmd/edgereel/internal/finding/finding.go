@@ -18,7 +18,7 @@ const (
 	Failed  State = "failed"
 )
 
-// Finding is what became known about one thing.
+// Finding is the result of one check.
 type Finding struct {
 	Check string `json:"check"`
 	State State  `json:"state"` // fine, warning or failed

@@ -53,7 +53,7 @@ type ExactReport struct {
 	Opening *ExactOpening `json:"opening"`
 	// Wins is the distribution of a whole round's win, only with --wins.
 	Wins []ExactWin `json:"wins,omitempty"`
-	// NoWins says why there is none.
+	// NoWins says why the distribution is missing.
 	NoWins string `json:"no_wins,omitempty"`
 }
 

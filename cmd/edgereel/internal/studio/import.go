@@ -44,7 +44,7 @@ type ImportReport struct {
 	Modes        []ImportedMode `json:"modes"`
 }
 
-// ImportedMode is one mode of ImportReport; rtp is a fraction of the cost.
+// ImportedMode is one bet mode of the table; rtp is a fraction of the cost.
 type ImportedMode struct {
 	Name         string  `json:"name"`
 	CostX100     int64   `json:"cost_x100"`
