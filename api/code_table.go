@@ -90,7 +90,7 @@ var codes = []Code{
 	{"action_not_allowed", notApplied, connect.CodeInvalidArgument, plain, "Send one of the actions of the last answer's mask."},
 	{"future_step", notApplied, connect.CodeFailedPrecondition, plain, "Read the next step from the session with GetWallet."},
 	{"unknown_step", notApplied, connect.CodeNotFound, plain, "Read the next step from the session with GetWallet."},
-	{"already_decided", unknown, connect.CodeFailedPrecondition, decided, "Ask for the step with LookUpStep."},
+	{"already_decided", unknown, connect.CodeFailedPrecondition, decided, "Ask for the step with LookUpStep. If that says the same, the operator finds it in the ledger."},
 	{"too_fast", retryable, connect.CodeUnavailable, plain, "Repeat the request after a moment."},
 	{"stale_evaluation", retryable, connect.CodeUnavailable, plain, repeatSoon},
 	{"state_budget", retryable, connect.CodeUnavailable, plain, "Repeat the same request later; the operator can end rounds that players left."},

@@ -64,7 +64,8 @@ func (t *table) rows() (rows string) {
 func TestReference_Errors(t *testing.T) {
 	page := "# Errors\n\nEvery error reads `effect: code: text` and carries a hint. Each code stands under its usual effect. " +
 		"**Act on the effect that the error itself names**: [what to do](operator-guide.md#what-to-do-when-a-call-fails). " +
-		"A *final* refusal also holds for every copy of the request that is still on its way. " + written
+		"A *final* refusal also holds for every copy of the request that is still on its way. " +
+		"Refusals of the registry of releases all have the status 400, and a path that names no procedure has 404. " + written
 	effects := map[string]*table{}
 	for _, c := range api.Codes() {
 		effect := "`" + api.EffectWord(c.Effect) + "`"

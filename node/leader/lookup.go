@@ -44,66 +44,75 @@ func (s *Service) findStep(ctx context.Context, call *Call, sess wallet.Ref, ste
 	if _, err := s.read(ctx, call, sess.Wallet.String()); err != nil {
 		return nil, err
 	}
-	var span wallet.StepSpan
-	var err error
-	s.cfg.Group.View(func(sh *wallet.Shard) { span, err = sh.FindStep(sess.Wallet, sess.Number, step) })
+	at, err := s.search(ctx, sess, step)
 	if err != nil {
 		return nil, err
 	}
-	if span.After != span.Before {
-		if span.Before, err = s.search(ctx, sess, step, span); err != nil {
-			return nil, err
-		}
-	}
-	res, err := s.recall(ctx, sess.Wallet, span.Before.Seq)
+	res, err := s.recall(ctx, sess.Wallet, at.Seq)
 	if err != nil {
 		return nil, err
+	}
+	// The search numbers a session's opening and closing like steps.
+	if res.Kind == wallet.KindOpenSession || res.Kind == wallet.KindCloseSession {
+		return nil, notDecided(sess, step)
 	}
 	return &res, nil
 }
 
-// search finds a step's record between two places. A session's steps stand in
-// order, so each one that is met brings an end nearer. It looks near both ends
-// and where an even pace of play would have the step, in windows that grow: what
-// it reads follows from how far apart the player's steps lie, not from how long
-// the journal is. One search runs at a time.
-func (s *Service) search(ctx context.Context, sess wallet.Ref, step uint64, span wallet.StepSpan) (wallet.Place, error) {
+// search finds a step's record between the two places that the state knows. A session's
+// steps stand in order, so each one that is met brings an end nearer. Two ways take turns,
+// with windows that grow:
+//
+//   - It follows the wallet's own records back from the later end. Other wallets cost
+//     nothing there, but records from before version 5 have no links.
+//   - It reads the shard's records near both ends, and where an even pace of play would
+//     have the step. That is the shorter way in a long session.
+//
+// One search runs at a time.
+func (s *Service) search(ctx context.Context, sess wallet.Ref, step uint64) (wallet.Place, error) {
+	f := &finder{ctx: ctx, service: s, sess: sess, step: step}
+	var err error
+	s.cfg.Group.View(func(sh *wallet.Shard) {
+		f.StepSpan, err = sh.FindStep(sess.Wallet, sess.Number, step)
+		view, _ := sh.View(sess.Wallet)
+		f.own = min(view.LastSeq, f.Before.Seq)
+	})
+	if err != nil || f.found() {
+		return f.Before, err
+	}
+	decided := f.After.Seq != 0 // the state knows the session, and that it made the step
 	select {
 	case s.searching <- struct{}{}:
 		defer func() { <-s.searching }()
 	case <-ctx.Done():
 		return wallet.Place{}, late()
 	}
-	absent := func() error {
-		if span.After.Seq != 0 {
-			return fmt.Errorf("look up step %d: session %s decided it, and the journal lacks it", step, sess)
-		}
-		return refuse(wallet.CodeUnknownStep, "step %d of session %s was not decided", step, sess)
-	}
-	f := &finder{ctx: ctx, journal: s.cfg.Journal, sess: sess, step: step, StepSpan: span}
-	for window := uint64(firstWindow); f.After.Seq+1 < f.Before.Seq; window = min(2*window, mostRead/8) {
-		for _, from := range []uint64{f.guess() - min(window/2, f.guess()), f.After.Seq + 1, f.Before.Seq - min(window, f.Before.Seq)} {
-			left, before := f.Before.Seq-f.After.Seq-1, f.count
-			err := f.read(from, window)
-			switch {
-			case ctx.Err() != nil:
-				return wallet.Place{}, late()
-			case err != nil:
-				return wallet.Place{}, fmt.Errorf("look up step %d: %w", step, err)
-			case f.After.Step == step && f.After == f.Before:
-				return f.After, nil
-			case f.count-before == left: // all that was between both ends
-				return wallet.Place{}, absent()
-			}
-		}
+	for window := uint64(firstWindow); f.open(); window = min(2*window, mostRead/8) {
 		if f.count > mostRead {
 			return wallet.Place{}, &wallet.Refusal{
 				Effect: wallet.Unknown, Code: wallet.CodeAlreadyDecided,
 				Detail: fmt.Sprintf("session %s goes too far back to be looked up here: the journal has it", sess),
 			}
 		}
+		err := f.narrow(window)
+		switch {
+		case ctx.Err() != nil:
+			return wallet.Place{}, late()
+		case err != nil:
+			return wallet.Place{}, fmt.Errorf("look up step %d: %w", step, err)
+		}
 	}
-	return wallet.Place{}, absent()
+	switch {
+	case f.found():
+		return f.After, nil
+	case decided:
+		return wallet.Place{}, fmt.Errorf("look up step %d: session %s decided it, and the journal lacks it", step, sess)
+	}
+	return wallet.Place{}, notDecided(sess, step)
+}
+
+func notDecided(sess wallet.Ref, step uint64) error {
+	return refuse(wallet.CodeUnknownStep, "step %d of session %s was not decided", step, sess)
 }
 
 func late() error {
@@ -113,11 +122,53 @@ func late() error {
 // finder is one search.
 type finder struct {
 	ctx     context.Context
-	journal Journal
+	service *Service
 	sess    wallet.Ref
 	step    uint64
 	wallet.StepSpan
-	count uint64 // records read
+	// own is the next of the wallet's records to follow, 0 where the links have ended.
+	own   uint64
+	count uint64 // records read in windows
+}
+
+func (f *finder) found() bool { return f.After == f.Before && f.After.Step == f.step }
+
+// open says whether any record is left between both ends.
+func (f *finder) open() bool { return f.After.Seq+1 < f.Before.Seq }
+
+// narrow gives each way one turn.
+func (f *finder) narrow(window uint64) error {
+	if err := f.follow(window); err != nil || !f.open() {
+		return err
+	}
+	for _, from := range []uint64{f.guess() - min(window/2, f.guess()), f.After.Seq + 1, f.Before.Seq - min(window, f.Before.Seq)} {
+		left, before := f.Before.Seq-f.After.Seq-1, f.count
+		if err := f.read(from, window); err != nil || !f.open() {
+			return err
+		}
+		if f.count-before == left { // all that was between both ends
+			f.Before.Seq = f.After.Seq
+			break
+		}
+	}
+	return nil
+}
+
+// follow reads up to n of the wallet's own records, and takes the later end along.
+func (f *finder) follow(n uint64) error {
+	for ; n > 0 && f.own != 0 && f.open() && f.ctx.Err() == nil; n-- {
+		res, err := f.service.recorded(f.ctx, f.sess.Wallet, f.own)
+		if err != nil {
+			return err
+		}
+		f.meet(res)
+		f.own = 0
+		if res.Wallet == f.sess.Wallet && res.Back != 0 && !f.found() {
+			f.own = res.Seq - res.Back
+			f.Before.Seq = min(f.Before.Seq, f.own+1)
+		}
+	}
+	return nil
 }
 
 // guess is where the step is if the steps between both ends came evenly.
@@ -137,21 +188,22 @@ func (f *finder) read(from, window uint64) error {
 	if from > to {
 		return nil
 	}
-	return f.journal.Scan(from, to, func(rec storage.Record) error { //nolint:wrapcheck // search says what it looked for
+	return f.service.cfg.Journal.Scan(from, to, func(rec storage.Record) error { //nolint:wrapcheck // search says what it looked for
 		f.count++
 		res, err := wallet.DecodeResult(rec.Result)
 		if err != nil {
 			return fmt.Errorf("read record %d: %w", rec.Seq, err)
 		}
-		if res.Wallet == f.sess.Wallet && res.Session == f.sess.Number {
-			f.meet(res)
-		}
+		f.meet(res)
 		return f.ctx.Err()
 	})
 }
 
-// meet moves an end to a record of the session.
+// meet moves an end to a record, if it is one of the session.
 func (f *finder) meet(res *wallet.Result) {
+	if res.Wallet != f.sess.Wallet || res.Session != f.sess.Number {
+		return
+	}
 	at := wallet.Place{Step: res.Step, Seq: res.Seq}
 	switch res.Kind {
 	case wallet.KindCloseSession:
@@ -164,6 +216,6 @@ func (f *finder) meet(res *wallet.Result) {
 		f.After = at
 	}
 	if at.Step >= f.step && at.Seq <= f.Before.Seq {
-		f.Before = at
+		f.Before, f.own = at, min(f.own, at.Seq)
 	}
 }

@@ -20,6 +20,11 @@ type counted struct {
 	read int
 }
 
+func (j *counted) Get(seq uint64) (storage.Record, error) {
+	j.read++
+	return j.Journal.Get(seq)
+}
+
 func (j *counted) Scan(from, to uint64, fn func(storage.Record) error) error {
 	return j.Journal.Scan(from, to, func(r storage.Record) error {
 		j.read++
@@ -93,22 +98,13 @@ func TestPlay_RepeatAfterTheWindow(t *testing.T) {
 }
 
 // TestLookUpStep_ReadsFewRecords looks up every step of sessions that others play
-// beside, with a long rest in the middle of the first. What is read follows from
-// the pace of play, and a step that was never played costs no record.
+// beside, with a long rest in the middle of the first. Without links, what is read follows
+// from the pace of play, and a step that was never played costs no record.
 func TestLookUpStep_ReadsFewRecords(t *testing.T) {
 	const steps, others, rest, sessions = 16, 40, 3000, 6
 	journal := &counted{}
-	b := newBench(t, oneshard.Operator, func(cfg *leader.Config) {
-		journal.Journal = cfg.Journal
-		cfg.Journal = journal
-	})
-	other, paid := b.Wallet(t, 2, oneshard.Rival, 1), 0
-	beside := func(n int) {
-		for range n {
-			paid++
-			b.apply(t, &wallet.Deposit{Cash: wallet.Cash{Operator: oneshard.Rival, Wallet: other, TransactionID: fmt.Sprint(paid), AmountMinor: 1, Currency: "EUR"}})
-		}
-	}
+	b := newBenchAt(t, unlinkedVersion, journal)
+	beside := b.depositor(t, oneshard.Rival, b.Wallet(t, 2, oneshard.Rival, 1))
 	id := b.wallet.String()
 	told := map[string][]*edgereelv1.PlayResponse{}
 	var order []string

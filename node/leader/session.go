@@ -215,13 +215,7 @@ func (s *Service) closeSession(ctx context.Context, call *Call, req *edgereelv1.
 // closedLongAgo finds the end of a session that the state has forgotten: the player
 // still gets the seed to check the rounds with.
 func (s *Service) closedLongAgo(ctx context.Context, sess wallet.Ref) (wallet.Result, error) {
-	var span wallet.StepSpan
-	var err error
-	s.cfg.Group.View(func(sh *wallet.Shard) { span, err = sh.FindStep(sess.Wallet, sess.Number, math.MaxUint64) })
-	if err != nil {
-		return wallet.Result{}, err
-	}
-	at, err := s.search(ctx, sess, math.MaxUint64, span)
+	at, err := s.search(ctx, sess, math.MaxUint64)
 	if isCode(err, wallet.CodeUnknownStep) {
 		return wallet.Result{}, refuse(wallet.CodeSessionExpired, "session %s ended with its epoch", sess)
 	}
