@@ -51,6 +51,9 @@ func (n *Node) startStore() error {
 		n.log.Info("data folder keeps the kind of log it was made with", "kind", got.String(), "configured", kind.String())
 	}
 	n.onClose("store", n.store.Close)
+	if err := keepShardList(n.store, n.cfg.Shards); err != nil {
+		return fmt.Errorf("open data folder: %w", err)
+	}
 	n.copies = newCopies(n.store, n.log, n.fatal)
 	if n.life, err = readLife(n.store, n.opts.Rand); err != nil {
 		return err
