@@ -31,8 +31,8 @@ type Config struct {
 	Node string `koanf:"node" yaml:"node"`
 	// Region is where it runs.
 	Region string `koanf:"region" yaml:"region"`
-	// Roles are edge (serves players and operators), voter (keeps wallets and runs
-	// games), or both.
+	// Roles are edge, voter, or both. Every node serves players and operators; a voter also
+	// keeps wallets and runs games.
 	Roles []Role `koanf:"roles" yaml:"roles,flow"`
 	// Data is the folder of everything durable; the node creates it.
 	Data      string     `koanf:"data" yaml:"data"`
@@ -132,14 +132,16 @@ type Peer struct {
 	Browser string `koanf:"browser" yaml:"browser,omitempty"`
 }
 
-// Shard is one wallet shard: its number from 1, the region its leader prefers
-// and the nodes it is founded by. Who votes later is the shard's own knowledge.
+// Shard is one of at most 256 wallet shards. Their ids are fixed when the cluster is
+// founded, and must be the same on every node. A data folder refuses other ids than it
+// first started with.
 type Shard struct {
 	// ID is its number, from 1.
 	ID uint32 `koanf:"id" yaml:"id"`
 	// Home is the region its leader prefers.
 	Home string `koanf:"home" yaml:"home"`
-	// Voters are the nodes that found it, 3 or 5 in production.
+	// Voters are the nodes that found it, 3 or 5 in production. Who votes later is the
+	// shard's own knowledge.
 	Voters []string `koanf:"voters" yaml:"voters,flow"`
 	// Join gives this node a replica of a shard that was founded without it, or
 	// with a disk that it lost: it begins empty and waits until the shard's
@@ -188,7 +190,8 @@ type Limits struct {
 	// a currency, or a brand's players in it, have a limit of their own.
 	MaxStakeMinor int64         `koanf:"max_stake_minor" yaml:"max_stake_minor,omitempty"`
 	Stakes        *[]StakeLimit `koanf:"stakes" yaml:"stakes,omitempty"`
-	// RatePerSecond and Burst hold for each token.
+	// RatePerSecond and Burst hold at each node for each player and each operator, over all
+	// their tokens. The default burst is twice the rate.
 	RatePerSecond float64 `koanf:"rate_per_second" yaml:"rate_per_second,omitempty"`
 	Burst         int     `koanf:"burst" yaml:"burst,omitempty"`
 	// Queue bounds the operations waiting in a shard; past it a call is
@@ -239,8 +242,9 @@ type Raft struct {
 	LeaseMS     int64 `koanf:"lease_ms" yaml:"lease_ms,omitempty"`
 	CommitMS    int64 `koanf:"commit_ms" yaml:"commit_ms,omitempty"`
 	// SnapshotEntries is how many entries make a snapshot worthwhile, checked
-	// every SnapshotCheckMS; TrailingEntries stay in the log after one. A shard also
-	// takes one after 16,384 entries or 64 MiB, unless its state is four times their size.
+	// every SnapshotCheckMS; at most TrailingEntries stay in the log after one, fewer where
+	// they exceed 64 MiB. A shard also takes one after 16,384 entries or 64 MiB, unless its
+	// state is four times their size.
 	SnapshotEntries uint64 `koanf:"snapshot_entries" yaml:"snapshot_entries,omitempty"`
 	SnapshotCheckMS int64  `koanf:"snapshot_check_ms" yaml:"snapshot_check_ms,omitempty"`
 	TrailingEntries uint64 `koanf:"trailing_entries" yaml:"trailing_entries,omitempty"`
@@ -292,7 +296,7 @@ func (c *Config) setDefaults() {
 	orDefault(&c.Limits.MaxBodyBytes, DefaultMaxBodyBytes)
 	orDefault(&c.Limits.MaxStakeMinor, DefaultMaxStakeMinor)
 	orDefault(&c.Limits.RatePerSecond, DefaultRatePerSecond)
-	orDefault(&c.Limits.Burst, int(min(2*c.Limits.RatePerSecond, 1<<20)))
+	orDefault(&c.Limits.Burst, int(min(max(2*c.Limits.RatePerSecond, 1), 1<<20)))
 	orDefault(&c.Limits.Queue, DefaultQueue)
 	orDefault(&c.Limits.MaxBlobBytes, DefaultMaxBlobBytes)
 	orDefault(&c.Limits.MaxUploads, DefaultMaxUploads)

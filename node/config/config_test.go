@@ -89,7 +89,8 @@ func TestLoad_Environment(t *testing.T) {
 	c, err := config.LoadWith(path, []string{
 		"EDGEREEL_TELEMETRY_LOG_LEVEL=debug", "EDGEREEL_TELEMETRY_TRACE_RATIO=0.5",
 		"EDGEREEL_RAFT_HEARTBEAT_MS=700", "EDGEREEL_ADDRESSES_PUBLIC=127.0.0.1:9000", "EDGEREEL_DATA=/elsewhere",
-		"EDGEREEL_ROLES=voter,edge", "EDGEREEL_STORAGE_LOG=segments",
+		"EDGEREEL_ROLES=voter,edge", "EDGEREEL_STORAGE_LOG=segments", "EDGEREEL_REGISTRY_JOIN=true",
+		"EDGEREEL_LIMITS_RATE_PER_SECOND=0.4", // whose default burst is still one call
 		// Not keys of a node: the commands' own, and what Kubernetes sets.
 		"EDGEREEL_CLUSTER=cluster.json", "EDGEREEL_SERVICE_HOST=10.0.0.1", "EDGEREEL_PORT=tcp://10.0.0.1:443", "HOME=/",
 	})
@@ -97,13 +98,15 @@ func TestLoad_Environment(t *testing.T) {
 		t.Fatal(err)
 	}
 	if c.Telemetry.LogLevel != "debug" || c.Telemetry.TraceRatio != 0.5 || c.Raft.ElectionMS != 700 ||
-		c.Addresses.Public != "127.0.0.1:9000" || c.SharesPort() || c.Data != "/elsewhere" || c.Roles[0] != config.RoleVoter || c.Storage.Log != config.LogSegments {
+		c.Addresses.Public != "127.0.0.1:9000" || c.SharesPort() || c.Data != "/elsewhere" || c.Roles[0] != config.RoleVoter || c.Storage.Log != config.LogSegments ||
+		!c.Registry.Join || c.Limits.Burst != 1 {
 		t.Errorf("the environment is not laid over: %+v", c)
 	}
 	for variable, want := range map[string]string{
 		"EDGEREEL_TELEMETRY_LOGLEVEL=debug":   "EDGEREEL_TELEMETRY_LOGLEVEL: section",
 		"EDGEREEL_RAFT_HEARTBEAT_MS=fast":     `"fast" is not a whole number`,
 		"EDGEREEL_TELEMETRY_TRACE_RATIO=half": `"half" is not a number`,
+		"EDGEREEL_REGISTRY_JOIN=perhaps":      `"perhaps" is not true or false`,
 	} {
 		if _, err := config.LoadWith(path, []string{variable}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", variable, err, want)

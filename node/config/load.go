@@ -188,6 +188,12 @@ func parseAs(kind reflect.Kind, value string) (any, error) {
 			return nil, fmt.Errorf("%q is not a whole number", value)
 		}
 		return n, nil
+	case reflect.Bool:
+		b, err := strconv.ParseBool(value)
+		if err != nil {
+			return nil, fmt.Errorf("%q is not true or false", value)
+		}
+		return b, nil
 	case reflect.Float64:
 		f, err := strconv.ParseFloat(value, 64)
 		if err != nil {

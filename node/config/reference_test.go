@@ -21,7 +21,7 @@ const referenceHead = `# node.yaml
 The configuration of one node, which ` + "`edgereel node --config node.yaml`" + ` reads. This page is written from the code (` +
 	"`go test ./node/config -update`" + `). ` + "`edgereel dev --data DIR`" + ` writes three complete examples into DIR/nodes.
 
-A key that nobody knows, a value of another type and a contradiction between two keys are errors that name the key. Relative paths start at the file's folder. A key of a section is overlaid by the environment: EDGEREEL_LIMITS_QUEUE is limits.queue; EDGEREEL_NODE, EDGEREEL_REGION, EDGEREEL_DATA and EDGEREEL_ROLES are the keys of these names. Lists come from the file alone. A key marked *live* changes by a [reload](upgrade.md#reload), the others by a restart. Each heading after the first is a key too; ` + "`[]`" + ` marks a list.
+A key that nobody knows, a value of another type and a contradiction between two keys are errors that name the key. Relative paths start at the file's folder. A key of a section is overlaid by the environment: EDGEREEL_LIMITS_QUEUE is limits.queue; EDGEREEL_NODE, EDGEREEL_REGION, EDGEREEL_DATA and EDGEREEL_ROLES are the keys of these names. Commas separate a list of strings there. Lists of sections and storage.archive come from the file alone. A key marked *live* changes by a [reload](upgrade.md#reload), the others by a restart. Each heading after the first is a key too; ` + "`[]`" + ` marks a list.
 `
 
 // page writes the reference from the types and their comments.
