@@ -36,7 +36,7 @@ type Gaps struct {
 	Noticed int `json:"noticed"`
 	// Usual is the time between two acknowledgements of a player before the first fault.
 	Usual Spread `json:"usual"`
-	// Leaderless is how long no node said that it leads a shard.
+	// Leaderless is how long no node said that it leads, over the same shards as Fault.
 	Leaderless Spread `json:"leaderless"`
 }
 

@@ -24,7 +24,7 @@ type Outage struct {
 	AckedDuring int `json:"acked_during"`
 	// NeverAcked counts players who wanted something and got no answer any more.
 	NeverAcked int `json:"never_acked"`
-	// WaitsMS are the single times behind RTO, one for each player, in order.
+	// WaitsMS are the single times behind RTO, the shortest first.
 	WaitsMS []float64 `json:"waits_ms"`
 	// Shards are the gaps that players of each shard saw.
 	Shards []Gap `json:"shards"`

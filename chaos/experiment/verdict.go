@@ -44,7 +44,8 @@ type Result struct {
 	Reasons     []string    `json:"reasons"`
 	Environment Environment `json:"environment"`
 	Seconds     float64     `json:"seconds"`
-	// BusyPercent is the share of the run in which some process waited for a processor.
+	// BusyPercent is the share of the run in which some process waited for a processor;
+	// 0 where the system does not tell.
 	BusyPercent float64 `json:"busy_percent"`
 
 	Acknowledged int     `json:"acknowledged"`

@@ -42,8 +42,8 @@ type FailoverReport struct {
 	MedianMS float64 `json:"median_ms"`
 	P99MS    float64 `json:"p99_ms"`
 	MaxMS    float64 `json:"max_ms"`
-	// Refused counts operations whose last answer was a refusal. It leaves out the refusal
-	// that ends a session after ten thousand rounds.
+	// Refused counts operations whose last answer was a refusal. It leaves out
+	// session_expired, which asks for a new session.
 	Refused uint64 `json:"refused"`
 	// GapMedianMS and GapMaxMS are of each player's longest time between two acknowledgements.
 	GapMedianMS float64 `json:"gap_median_ms"`

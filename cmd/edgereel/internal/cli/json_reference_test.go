@@ -14,7 +14,7 @@ const (
 	jsonPage = "../../../../docs/cli-json.md"
 	jsonHead = `# What scripts can read
 
-With ` + "`--json`" + ` a verb prints exactly one line of JSON on standard output. Progress and errors go to standard error. Every object has ` + "`\"schema\": 1`" + `: within a schema fields may be added; none changes its meaning or goes. This page is written from the code (` + "`go test ./cmd/edgereel/internal/cli -run JSON -update`" + `), and ` + "`cmd/edgereel/testdata/json`" + ` has an example of each format.
+With ` + "`--json`" + ` a verb prints one line of JSON on standard output, unless its section says otherwise. Progress and errors go to standard error. Every object has ` + "`\"schema\": 1`" + `: within a schema fields may be added; none changes its meaning or goes. This page is written from the code (` + "`go test ./cmd/edgereel/internal/cli -run JSON -update`" + `), and ` + "`cmd/edgereel/testdata/json`" + ` has examples.
 
 Amounts (` + "`…_minor`" + `) are integers in the minor unit of the wallet's currency: 12345 is 123.45 EUR. Use a parser that keeps 64 bits. Identifiers and hashes are lower-case hexadecimal, ` + "`…_ms`" + ` of a moment counts from 1970. A heading names the verb or the format. The fields of an inner object are indented, and ` + "`[]`" + ` marks a list of objects. Fields without a word beside them are what their name says. A field that its neighbour's sentence explains has no item of its own.
 
@@ -37,7 +37,7 @@ type jsonOutput struct{ name, text, folder, kind string }
 func jsonOutputs() []jsonOutput {
 	const cli, studio, bench = "cmd/edgereel/internal/cli", "cmd/edgereel/internal/studio", "cmd/edgereel/internal/bench"
 	return []jsonOutput{
-		{"play", "Once at the end. The exit code is 1 where `unknown` is not 0.", cli, "playReport"},
+		{"play", "Once at the end. The exit code is 1 where `unknown` is not 0, or a round is missing.", cli, "playReport"},
 		{"history", "`edgereel play --history FILE` writes one line for each operation, with all its repeats.", "chaos/history", "Record"},
 		{"wallet show", "", cli, "walletReport"},
 		{"wallet-reverse", "`edgereel wallet reverse`, `deposit` and `withdraw` with `--json`.", cli, "cashReport"},

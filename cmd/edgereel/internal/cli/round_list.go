@@ -31,7 +31,7 @@ type openRoundReport struct {
 	Exponent          uint32 `json:"exponent"`
 	StakeMinor        int64  `json:"stake_minor"`
 	WinSoFarMinor     int64  `json:"win_so_far_minor"`
-	HeldMinor         int64  `json:"held_minor"` // stake and wins
+	HeldMinor         int64  `json:"held_minor"` // cost and wins
 	SessionOpenedAtMS int64  `json:"session_opened_at_ms"`
 	State             string `json:"state"`    // open, abandoned or frozen
 	Approver          string `json:"approver"` // who asked for its end first, empty where nobody did
