@@ -143,7 +143,12 @@ func (f *finder) narrow(window uint64) error {
 	}
 	for _, from := range []uint64{f.guess() - min(window/2, f.guess()), f.After.Seq + 1, f.Before.Seq - min(window, f.Before.Seq)} {
 		left, before := f.Before.Seq-f.After.Seq-1, f.count
-		if err := f.read(from, window); err != nil || !f.open() {
+		err := f.read(from, window)
+		if errors.Is(err, storage.ErrArchived) && f.own != 0 {
+			f.count += window // the links may get there without the archive
+			continue
+		}
+		if err != nil || !f.open() {
 			return err
 		}
 		if f.count-before == left { // all that was between both ends
