@@ -135,7 +135,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	n.room = &room{dir: n.cfg.Data, free: opts.FreeBytes, log: n.log}
 	n.ctx, n.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	for _, start := range []func() error{
-		n.startSecrets, n.startStore, n.startTransport, n.startMembership, n.startRegistry, n.startRoster,
+		n.startSecrets, n.startStore, n.startTransport, n.startPlacement, n.startMembership, n.startRegistry, n.startRoster,
 		n.startGames, n.startShards, n.startTrust, n.startPublic, n.startAdmin,
 	} {
 		if err := start(); err != nil {

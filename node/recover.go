@@ -254,14 +254,10 @@ func rebuild(cfg config.Config, old *storage.Store, dir, cluster string, segment
 	if err = errors.Join(err, merr); err == nil {
 		err = next.SetMark(recoveredMark, mark)
 	}
-	// Not the list of cfg, which may leave a lost shard out for this step.
-	if shards, ok := old.Mark(shardListMark); ok && err == nil {
-		err = next.SetMark(shardListMark, shards)
-	}
 	if err = errors.Join(err, next.Close()); err != nil {
 		return nil, err
 	}
-	for _, name := range []string{blobsDir, compiledDir, trust.Folder} {
+	for _, name := range []string{blobsDir, compiledDir, trust.Folder, placementFile} {
 		if err := copyTree(filepath.Join(cfg.Data, name), filepath.Join(dir, name)); err != nil {
 			return nil, err
 		}

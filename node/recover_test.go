@@ -181,18 +181,6 @@ func TestRemains_SnapshotWithoutLog(t *testing.T) {
 	}
 }
 
-// A recovered folder holds the same wallets, so it keeps its list of shards.
-func TestRecover_KeepsShardList(t *testing.T) {
-	l := newLoner(t)
-	_, _, err := node.Recover(l.cfg, "test-2", 0)
-	must(t, err)
-	l.cfg.Cluster = "test-2"
-	l.cfg.Shards = append(l.cfg.Shards, config.Shard{ID: 2, Home: l.cfg.Region, Voters: []string{l.cfg.Node}})
-	if _, _, err := l.start(t, l.cfg); err == nil || !strings.Contains(err.Error(), "shards has the ids 1,2") {
-		t.Errorf("a start with another shard: %v", err)
-	}
-}
-
 // A shard of which the folder has nothing is never left out in silence.
 func TestRecover_ShardIsNotHere(t *testing.T) {
 	l := newLoner(t)

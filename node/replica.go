@@ -109,6 +109,7 @@ func (n *Node) openCopy(shard config.Shard, st copyState) (*replica, error) {
 		Seeds: n.keys, Directory: n.keys, Metrics: n.tel.Metrics, Now: n.now, Rand: n.opts.Rand, Logger: n.log,
 		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Freeze: r.group.Freeze, ConfirmClocks: r.group.ConfirmClocks,
 		Fetch: n.releases.Want, GiveAway: func() { n.wg.Go(func() { n.peers.giveWay(n.ctx, r, service, n.log) }) }, Times: n.times,
+		Owns: func(slot int) bool { return n.router.Slots().Of(slot).ID == shard.ID },
 	})
 	n.router.Attach(shard.ID, roomy{service, n.room, r.group.Leads}, r.group)
 	if st.Differs != nil {

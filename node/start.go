@@ -51,9 +51,6 @@ func (n *Node) startStore() error {
 		n.log.Info("data folder keeps the kind of log it was made with", "kind", got.String(), "configured", kind.String())
 	}
 	n.onClose("store", n.store.Close)
-	if err := keepShardList(n.store, n.cfg.Shards); err != nil {
-		return fmt.Errorf("open data folder: %w", err)
-	}
 	n.copies = newCopies(n.store, n.log, n.fatal)
 	if n.life, err = readLife(n.store, n.opts.Rand); err != nil {
 		return err
@@ -151,6 +148,12 @@ func (n *Node) runEndpoint(e *transport.Endpoint) {
 			n.fatal(fmt.Errorf("accept connections: %w", err))
 		}
 	})
+}
+
+// startPlacement comes before the node tells anybody of itself, and after what a first
+// start usually fails at.
+func (n *Node) startPlacement() error {
+	return keepPlacement(n.cfg.Data, placementOf(n.cfg.Shards, n.keys.View().Directory), n.log)
 }
 
 func (n *Node) startMembership() error {

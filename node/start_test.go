@@ -194,18 +194,6 @@ func badStarts() map[string]badStart {
 		return func(t *testing.T, _ *loner, cfg *config.Config) { rewrite(t, find(t, cfg.Data, suffix), change) }
 	}
 	return map[string]badStart{
-		"an added shard": {
-			spoil: func(_ *testing.T, _ *loner, cfg *config.Config) {
-				cfg.Shards = append(slices.Clone(cfg.Shards), config.Shard{ID: 2, Home: cfg.Region, Voters: []string{cfg.Node}})
-			},
-			says: []string{"shards has the ids 1,2", "a cluster with 1:", "put that list back"},
-		},
-		"a shard with another id": {
-			spoil: func(_ *testing.T, _ *loner, cfg *config.Config) {
-				cfg.Shards = []config.Shard{{ID: 7, Home: cfg.Region, Voters: []string{cfg.Node}}}
-			},
-			says: []string{"shards has the ids 7", "a cluster with 1:"},
-		},
 		"data of another cluster": {
 			spoil: func(_ *testing.T, _ *loner, cfg *config.Config) { cfg.Cluster = "other" },
 			says:  []string{"data folder", "other"}, kind: is(storage.ErrForeignCluster),

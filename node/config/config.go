@@ -113,7 +113,8 @@ type Keys struct {
 	Seeds string `koanf:"seeds" yaml:"seeds,omitempty"`
 	// Tokens signs and verifies the tokens of operators and players.
 	Tokens string `koanf:"tokens" yaml:"tokens"`
-	// Directory hides which player a wallet belongs to.
+	// Directory hides which player a wallet belongs to. No other file finds those wallets, so
+	// a data folder refuses one.
 	Directory string `koanf:"directory" yaml:"directory,omitempty"`
 	// Authority is the private key of an authority in identity.ca. Voters that have it
 	// renew certificates and let hosts join.
@@ -140,8 +141,8 @@ type Shard struct {
 	ID uint32 `koanf:"id" yaml:"id"`
 	// Home is the region its leader prefers.
 	Home string `koanf:"home" yaml:"home"`
-	// Voters are the nodes that found it, 3 or 5 in production. Who votes later is the
-	// shard's own knowledge.
+	// Voters are the nodes that found it, 3 or 5 in production. Change who votes with
+	// `edgereel cluster invite`: new nodes that are named here would found an empty shard.
 	Voters []string `koanf:"voters" yaml:"voters,flow"`
 	// Join gives this node a replica of a shard that was founded without it, or
 	// with a disk that it lost: it begins empty and waits until the shard's

@@ -102,6 +102,8 @@ type Config struct {
 	ConfirmClocks func(ctx context.Context, reason string) (wallet.Result, error)
 	// Times takes how long evaluations take, per module.
 	Times *Times
+	// Owns says whether the slot map gives a slot to this shard; nil gives it all.
+	Owns func(slot int) bool
 }
 
 // Service answers the calls of one shard.

@@ -2,6 +2,7 @@ package leader
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"unicode"
 
@@ -35,6 +36,10 @@ func (s *Service) claim(ctx context.Context, call *Call, req *edgereelv1.ClaimRe
 	}
 	operator := call.Principal.GetOperator()
 	lookup := wallet.Hash(s.cfg.Directory.Lookup(operator, req.GetPlayer(), req.GetCurrency()))
+	// A claim without a candidate is a question, and any shard says where to ask it.
+	if err := s.checkSlot(wallet.ID(lookup[:16])); err != nil && !candidate.IsZero() {
+		return nil, err
+	}
 	namesPersons := false
 	res, err := s.commit(ctx, call, wallet.ID(lookup[:16]), func(sh *wallet.Shard) (*wallet.Result, error) {
 		namesPersons = sh.Head().Version >= wallet.VersionOf(&wallet.Block{})
@@ -69,6 +74,18 @@ func (s *Service) claim(ctx context.Context, call *Call, req *edgereelv1.ClaimRe
 	return answer, nil
 }
 
+// checkSlot keeps a claim or a wallet from being made in the wrong shard, where it would be
+// a second, empty one. Other calls that go astray only find no wallet (PROTOCOL 1).
+func (s *Service) checkSlot(id wallet.ID) error {
+	if s.cfg.Owns == nil || s.cfg.Owns(id.Slot()) {
+		return nil
+	}
+	return &wallet.Refusal{
+		Effect: wallet.NotAppliedRetryable, Code: "not_here",
+		Detail: fmt.Sprintf("the node that was asked and node %s differ in shards or keys.directory of their node.yaml", s.cfg.Node),
+	}
+}
+
 // checkPlayer refuses a name that looks like another one: "carl" and " carl" would be
 // two players, with a wallet each.
 func checkPlayer(name string) error {
@@ -83,6 +100,9 @@ func (s *Service) openClaimed(ctx context.Context, call *Call, req *edgereelv1.O
 	id, err := wallet.ParseID(req.GetWallet())
 	if err != nil {
 		return nil, refuse(wallet.CodeInvalid, "%v", err)
+	}
+	if err := s.checkSlot(id); err != nil {
+		return nil, err
 	}
 	op := &wallet.OpenWallet{Meta: meta(call, ""), Operator: call.Principal.GetOperator(), Currency: req.GetCurrency(), Wallet: id}
 	if _, err := s.commit(ctx, call, id, undecided, func() (wallet.Op, error) { return op, nil }); err != nil {

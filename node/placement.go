@@ -1,0 +1,102 @@
+package node
+
+import (
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/seeds"
+	"github.com/edgereel/edgereel/storage"
+)
+
+// placementFile has the placement that the data folder first started with. It is a file of
+// its own so that it outlives a damaged node.db, and so that a person can remove a wrong one.
+const placementFile = "placement.json"
+
+const placementVersion = 1
+
+// placement is what decides where a player's wallet is found. With another one a node would
+// miss the wallets, and open their players empty ones (PROTOCOL 1).
+type placement struct {
+	Version int `json:"v"`
+	// Shards are the ids of all shards, rising. The slot map follows from them.
+	Shards []uint32 `json:"shards"`
+	// Directory is a fingerprint of the directory's lookup key, empty without one.
+	Directory string `json:"directory"`
+	CRC       uint32 `json:"crc"`
+}
+
+func placementOf(shards []config.Shard, directory *seeds.Directory) placement {
+	p := placement{Version: placementVersion}
+	for _, s := range shards {
+		p.Shards = append(p.Shards, s.ID)
+	}
+	slices.Sort(p.Shards)
+	if directory != nil {
+		nobody := directory.Lookup("", "", "")
+		p.Directory = hex.EncodeToString(nobody[:8])
+	}
+	return p
+}
+
+func (p placement) checksum() uint32 {
+	return crc32.Checksum(fmt.Appendf(nil, "%d %d %s", p.Version, p.Shards, p.Directory), crc32.MakeTable(crc32.Castagnoli))
+}
+
+// keepPlacement refuses another placement than the one that the data folder has. A folder
+// without one takes this one.
+func keepPlacement(data string, now placement, log *slog.Logger) error {
+	path := filepath.Join(data, placementFile)
+	kept, err := readPlacement(path, log)
+	if err != nil {
+		return err
+	}
+	wayOut := "If the first start was the wrong one, remove " + path
+	switch {
+	case kept == nil:
+	case !slices.Equal(kept.Shards, now.Shards):
+		return fmt.Errorf("shards has the ids %d, but the data folder began with %d: put that list back, because wallets cannot move between shards. %s",
+			now.Shards, kept.Shards, wayOut)
+	case kept.Directory == now.Directory || now.Directory == "":
+		return nil
+	case kept.Directory != "":
+		return fmt.Errorf("keys.directory is not the key that the data folder began with: put that file back, because no other one finds the players' wallets. %s", wayOut)
+	}
+	now.CRC = now.checksum()
+	b, err := json.Marshal(now)
+	if err == nil {
+		err = storage.WriteFileAtomic(path, append(b, '\n'), 0o600)
+	}
+	if err != nil {
+		return fmt.Errorf("write %s: %w", path, err)
+	}
+	return nil
+}
+
+// readPlacement gives nil where the file is missing or damaged.
+func readPlacement(path string, log *slog.Logger) (*placement, error) {
+	b, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil //nolint:nilnil // there is none
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read which shards the data folder began with: %w", err)
+	}
+	var p placement
+	if json.Unmarshal(b, &p) != nil || p.CRC != p.checksum() {
+		log.Warn("a damaged file is written anew from the configuration", "file", path)
+		return nil, nil //nolint:nilnil,nilerr // a damaged one counts as none
+	}
+	if p.Version != placementVersion {
+		return nil, fmt.Errorf("read %s: version %d needs a newer build", path, p.Version)
+	}
+	return &p, nil
+}

@@ -1,0 +1,141 @@
+package node_test
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/node"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/seeds"
+	"github.com/edgereel/edgereel/transport"
+)
+
+func otherDirectory(t *testing.T) string {
+	t.Helper()
+	directory, err := seeds.NewDirectory(rand.Reader)
+	must(t, err)
+	path := filepath.Join(t.TempDir(), "directory.json")
+	must(t, directory.Save(path))
+	return path
+}
+
+// A data folder refuses what would hide its wallets, also after a recovery. The way out that
+// the refusal names works.
+func TestPlacement_IsKept(t *testing.T) {
+	l := newLoner(t)
+	added, renamed, rekeyed := l.cfg, l.cfg, l.cfg
+	added.Shards = append(slices.Clone(l.cfg.Shards), config.Shard{ID: 2, Home: l.cfg.Region, Voters: []string{l.cfg.Node}})
+	renamed.Shards = []config.Shard{{ID: 7, Home: l.cfg.Region, Voters: []string{l.cfg.Node}}}
+	rekeyed.Keys.Directory = otherDirectory(t)
+	file := filepath.Join(l.cfg.Data, "placement.json")
+	refuses := func(cfg config.Config, says string) {
+		t.Helper()
+		n, _, err := l.start(t, cfg)
+		if err == nil {
+			must(t, n.Close())
+		}
+		if err == nil || !strings.Contains(err.Error(), says) || !strings.Contains(err.Error(), "remove "+file) {
+			t.Errorf("the start says %v, want %q", err, says)
+		}
+	}
+	starts := func(cfg config.Config) {
+		t.Helper()
+		n, _, err := l.start(t, cfg)
+		must(t, err)
+		must(t, n.Close())
+	}
+	refuses(added, "shards has the ids [1 2], but the data folder began with [1]")
+	refuses(renamed, "shards has the ids [7]")
+	refuses(rekeyed, "keys.directory is not the key")
+	starts(l.cfg)
+
+	must(t, os.Remove(file))
+	starts(rekeyed)
+	refuses(l.cfg, "keys.directory is not the key")
+	rewrite(t, file, func(b []byte) []byte { return []byte(strings.Replace(string(b), "[1]", "[3]", 1)) })
+	starts(l.cfg) // damage is no reason to refuse
+
+	before, err := os.ReadFile(file)
+	must(t, err)
+	_, _, err = node.Recover(l.cfg, "test-2", 0)
+	must(t, err)
+	if after, err := os.ReadFile(file); err != nil || string(after) != string(before) {
+		t.Errorf("the recovered folder has %q, %v; the old one had %q", after, err, before)
+	}
+}
+
+// A first start that fails before the node has a voice fixes no placement.
+func TestPlacement_FailedFirstStart(t *testing.T) {
+	l := &loner{layout: newLayout(t, nil)}
+	bad := l.configs[0]
+	bad.Shards, bad.Identity.Cert = bad.Shards[:2], bad.Identity.Cert+".missing"
+	if _, _, err := l.start(t, bad); err == nil {
+		t.Fatal("the node started without a certificate")
+	}
+	n, _, err := l.start(t, l.configs[0])
+	must(t, err)
+	must(t, n.Close())
+}
+
+// A new edge has an empty folder and believes its file. Whatever that says, a player gets
+// his own wallet or a refusal, because the shards' leaders know which slots are theirs.
+func TestPlacement_EdgeThatDiffers(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	var players []player
+	for i := range 24 {
+		players = append(players, c.newPlayer(t, fmt.Sprint("p", i), regions()[i%3], 1000))
+	}
+	for name, spoil := range map[string]func(*config.Config){
+		"fewer-shards": func(cfg *config.Config) { cfg.Shards = cfg.Shards[:2] },
+		"another-key":  func(cfg *config.Config) { cfg.Keys.Directory = otherDirectory(t) },
+	} {
+		edge, refusals := c.startEdge(t, name, spoil), 0
+		ops := edgereelv1connect.NewOperatorServiceClient(c.client(edge, c.operator))
+		for _, p := range players {
+			got := eventually(t, "an answer", func(ctx context.Context) (*edgereelv1.OpenWalletResponse, error) {
+				res, err := ops.OpenWallet(ctx, &edgereelv1.OpenWalletRequest{Player: p.name, Currency: "EUR", HomeRegion: "eu-west"})
+				if err != nil && api.DetailOf(err).GetCode() == "not_here" {
+					return nil, nil
+				}
+				return res, err
+			}).GetWallet()
+			if got == nil {
+				refusals++
+			} else if got.GetWallet() != p.wallet || got.GetBalanceMinor() != 1000 {
+				t.Errorf("with %s, %s gets %v in place of wallet %s", name, p.name, got, p.wallet)
+			}
+		}
+		if refusals == 0 {
+			t.Errorf("with %s, no call went to a wrong shard", name)
+		}
+	}
+}
+
+// startEdge adds an edge with a configuration of its own, and gives its number.
+func (c *cluster) startEdge(t *testing.T, name string, change func(*config.Config)) int {
+	t.Helper()
+	cfg, addresses, files := c.configs[0], freeAddrs(t, 3), t.TempDir()
+	cfg.Node, cfg.Roles, cfg.Data = name, []config.Role{config.RoleEdge}, filepath.Join(files, "data")
+	cfg.Addresses = config.Addresses{Mesh: addresses[0], Public: addresses[1], Admin: addresses[2]}
+	cfg.Peers = append(slices.Clone(cfg.Peers), config.Peer{Node: name, Region: cfg.Region, Mesh: addresses[0], Public: addresses[1]})
+	l := &loner{layout: c.layout}
+	l.reissue(t, &cfg, c.authority, transport.Identity{Cluster: cluster1, Region: cfg.Region, Node: name, Role: transport.RoleNode}, time.Hour)
+	change(&cfg)
+	must(t, cfg.Validate())
+	n, _, err := l.start(t, cfg)
+	must(t, err)
+	t.Cleanup(func() { must(t, n.Close()) })
+	c.configs = append(c.configs, cfg)
+	return len(c.configs) - 1
+}
