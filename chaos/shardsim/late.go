@@ -79,6 +79,13 @@ func (w *wires) delay(l lateness, to ...string) {
 	w.late, w.lateTo, w.sent = l, to, [sorts]int{}
 }
 
+// lateFor is how long the last late call is still on its way.
+func (w *wires) lateFor() time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return time.Until(w.overdue)
+}
+
 // sends says that a call of a sort set out to whom such are late.
 func (w *wires) sends(s sort) bool {
 	w.mu.Lock()

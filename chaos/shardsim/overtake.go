@@ -216,7 +216,17 @@ func (c *Cluster) install(f Fault) error {
 	var slow lateness
 	slow[snapshot] = late{share: 1, least: installTakes, most: installTakes + time.Second}
 	c.wires.delay(slow)
-	defer c.wires.heal()
+	err := c.whileInstalling(f, home, next)
+	c.wires.heal()
+	if err != nil {
+		return err
+	}
+	// A snapshot that set out just before the heal stays late, so the fault lasts until it is there.
+	return c.goesOn(f.Shard, c.wires.lateFor())
+}
+
+// whileInstalling starts the home node, and sees that the shard goes on under next.
+func (c *Cluster) whileInstalling(f Fault, home, next *member) error {
 	if err := c.holdAndStart(0, home); err != nil {
 		return err
 	}

@@ -155,3 +155,15 @@ func TestShards_Quit(t *testing.T) {
 		passes(t, shardsim.Config{Seed: seed, Think: 100 * time.Millisecond, Wallets: 8, Faults: []shardsim.Fault{{Kind: shardsim.Quit, Shard: 1, Hold: 3 * time.Second}}})
 	}
 }
+
+// TestShards_InstallEndsWithItsSnapshot: a leader that takes over during the fault sends the
+// snapshot again, and that one arrives after the heal. Its way is no part of the recovery.
+func TestShards_InstallEndsWithItsSnapshot(t *testing.T) {
+	install := shardsim.Fault{Kind: shardsim.Install, Shard: 1, Hold: 3 * time.Second, Persisted: true}
+	for _, seed := range seeds(t, 1, 1) {
+		result := passes(t, shardsim.Config{Seed: seed, KeepMajority: true, Cluster: shardsim.ClusterConfig{Nodes: 5}, Faults: []shardsim.Fault{install}})
+		if took := result.Faults[0].Recovery; took > 4*time.Second {
+			t.Errorf("seed %d: the recovery took %s of virtual time", seed, took)
+		}
+	}
+}
