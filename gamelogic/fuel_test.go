@@ -75,6 +75,31 @@ func TestPlay_Runaway(t *testing.T) {
 	}
 }
 
+// The call that is too deep can also be the first that the fuel does not cover.
+func TestPlay_OutOfFuelAndStackAtOnce(t *testing.T) {
+	wasm := newGuest(forever()["recursion"].play).build(t)
+	play := func(cfg gamelogic.HostConfig, want gamelogic.TrapKind) gamelogic.Outcome {
+		t.Helper()
+		h := hostOf(t, cfg, wasm)
+		defer h.Close()
+		m, err := h.Load(t.Context(), wasm)
+		if err != nil {
+			t.Fatal(err)
+		}
+		out, err := m.Play(t.Context(), step(1, 2, 3))
+		var trap *gamelogic.TrapError
+		if !errors.As(err, &trap) || trap.Kind != want {
+			t.Fatalf("fuel %d, interpreter %v: %v, want %q", cfg.FuelPerStep, cfg.Interpreter, err, want)
+		}
+		return out
+	}
+	for _, interpreter := range []bool{false, true} {
+		used := play(gamelogic.HostConfig{Interpreter: interpreter}, gamelogic.KindDepth).Fuel
+		play(gamelogic.HostConfig{Interpreter: interpreter, FuelPerStep: used}, gamelogic.KindDepth)
+		play(gamelogic.HostConfig{Interpreter: interpreter, FuelPerStep: used - 1}, gamelogic.KindExhausted)
+	}
+}
+
 // The fuel of a step is exact: what it spent is enough, one unit less is not.
 func TestPlay_FuelIsExact(t *testing.T) {
 	g := games.All()[1]

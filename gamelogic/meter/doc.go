@@ -65,7 +65,8 @@
 // no payment, because their height is known and bounded.
 //
 // A trap of the meter is told from one of the module by the globals: fuel
-// below zero is exhaustion, stack below zero is depth.
+// below zero is exhaustion, stack below zero is depth. Both below zero is
+// exhaustion.
 //
 // # Concurrency
 //

@@ -25,10 +25,16 @@ func kind(mod api.Module, err error) string {
 	if err == nil {
 		return ""
 	}
-	for name, kind := range map[string]string{FuelExport: "exhausted", StackExport: "depth"} {
-		if g := mod.ExportedGlobal(name); g != nil && int64(g.Get()) < 0 {
-			return kind
-		}
+	overdrawn := func(name string) bool {
+		g := mod.ExportedGlobal(name)
+		return g != nil && int64(g.Get()) < 0
+	}
+	// The entry of a function can overdraw both. The host asks in this order too.
+	switch {
+	case overdrawn(FuelExport):
+		return "exhausted"
+	case overdrawn(StackExport):
+		return "depth"
 	}
 	line, _, _ := strings.Cut(err.Error(), "\n")
 	return line
