@@ -31,7 +31,7 @@ func (s *Service) lookUpStep(ctx context.Context, call *Call, req *edgereelv1.Lo
 	if err != nil {
 		return nil, err
 	}
-	shown, err := s.presentation(res.Seq)
+	shown, err := s.presentation(ctx, res.Seq)
 	if err != nil {
 		return nil, err
 	}
@@ -149,7 +149,7 @@ func (f *finder) narrow(window uint64) error {
 			continue
 		}
 		if err != nil || !f.open() {
-			return err
+			return f.service.unreadable(f.ctx, max(from, f.After.Seq+1), err)
 		}
 		if f.count-before == left { // all that was between both ends
 			f.Before.Seq = f.After.Seq

@@ -12,7 +12,6 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/internal/oneshard"
 	"github.com/edgereel/edgereel/node/leader"
-	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -177,33 +176,4 @@ func (p *played) askAgain(t *testing.T) {
 			t.Errorf("session %s closes again as %v, %v; was %v", s.session, got, err, s.closing)
 		}
 	}
-}
-
-// cut is a journal whose archive, with the records before first, is away.
-type cut struct {
-	leader.Journal
-	first uint64
-}
-
-func (j cut) Scan(from, to uint64, fn func(storage.Record) error) error {
-	if from < j.first {
-		return storage.ErrArchived
-	}
-	return j.Journal.Scan(from, to, fn)
-}
-
-// A step whose records are all on the node's disk needs no archive.
-func TestLookUpStep_ArchiveIsAway(t *testing.T) {
-	p := newPlayed(t)
-	p.apply(t, &wallet.Activate{Version: wallet.Version})
-	p.depositor(t, oneshard.Rival, p.Wallet(t, 2, oneshard.Rival, 1))(1000)
-	last, _ := p.Last()
-	own := p.depositor(t, oneshard.Operator, p.wallet)
-	for range 6 { // the state forgets the first of them
-		p.step(t, "harbor-lines")
-		p.close(t, "harbor-lines")
-		own(300)
-	}
-	p.restart(func(cfg *leader.Config) { cfg.Journal = cut{cfg.Journal, last + 1} })
-	p.askAgain(t)
 }

@@ -72,7 +72,7 @@ func (s *Service) play(ctx context.Context, call *Call, req *edgereelv1.PlayRequ
 		return nil, err
 	}
 	if res.Repeat {
-		if presentation, err = s.presentation(res.Seq); err != nil {
+		if presentation, err = s.presentation(ctx, res.Seq); err != nil {
 			return nil, err
 		}
 	} else {
@@ -99,7 +99,7 @@ func (s *Service) playedLongAgo(ctx context.Context, call Call, step *wallet.Pla
 	case err != nil:
 		return nil, err
 	}
-	op, err := s.decidedOp(res.Seq)
+	op, err := s.decidedOp(ctx, res.Seq)
 	if err != nil {
 		return nil, err
 	}
@@ -201,23 +201,10 @@ func (s *Service) countStep(r *wallet.Result, mode string, minCycleMS int64) {
 
 // presentation reads what a decided step showed from the journal, so that a
 // repeat is byte-equal to the first answer.
-func (s *Service) presentation(seq uint64) ([]byte, error) {
-	op, err := s.decidedOp(seq)
+func (s *Service) presentation(ctx context.Context, seq uint64) ([]byte, error) {
+	op, err := s.decidedOp(ctx, seq)
 	if p, ok := op.(*wallet.Play); ok {
 		return p.Presentation, nil
 	}
 	return nil, err
-}
-
-// decidedOp reads the operation that decided a key from the journal.
-func (s *Service) decidedOp(seq uint64) (wallet.Op, error) {
-	rec, err := s.cfg.Journal.Get(seq)
-	if err != nil {
-		return nil, fmt.Errorf("read the decided step %d: %w", seq, err)
-	}
-	op, err := wallet.DecodeOp(rec.Input)
-	if err != nil {
-		return nil, fmt.Errorf("read the decided step %d: %w", seq, err)
-	}
-	return op, nil
 }

@@ -47,14 +47,32 @@ func (s *Service) record(ctx context.Context, id wallet.ID, seq uint64) (*wallet
 		}
 		rec, err = s.cfg.Journal.Get(seq)
 	}
-	if errors.Is(err, storage.ErrArchived) {
-		// Players need not know where; the log says it.
-		s.cfg.Logger.ErrorContext(ctx, "a decided operation cannot be answered", "shard", s.cfg.Shard, "shard_seq", seq, "error", err)
-		err = &consensus.Error{Effect: wallet.Unknown, Code: consensus.CodeUnresolved, Err: storage.ErrArchived}
-	}
 	if err != nil {
-		return nil, err //nolint:wrapcheck // recall says what it read
+		return nil, s.unreadable(ctx, seq, err)
 	}
 	kept := consensus.WalletRecord(rec)
 	return &kept, nil
+}
+
+// decidedOp reads the operation that decided a key from the journal.
+func (s *Service) decidedOp(ctx context.Context, seq uint64) (wallet.Op, error) {
+	rec, err := s.cfg.Journal.Get(seq)
+	if err != nil {
+		return nil, fmt.Errorf("read the decided operation %d: %w", seq, s.unreadable(ctx, seq, err))
+	}
+	op, err := wallet.DecodeOp(rec.Input)
+	if err != nil {
+		return nil, fmt.Errorf("read the decided operation %d: %w", seq, err)
+	}
+	return op, nil
+}
+
+// unreadable is what a caller hears of an error of the journal. An archive that is away
+// leaves the call unresolved. Players need not know where it is, so only the log says it.
+func (s *Service) unreadable(ctx context.Context, seq uint64, err error) error {
+	if !errors.Is(err, storage.ErrArchived) {
+		return err
+	}
+	s.cfg.Logger.ErrorContext(ctx, "a decided operation cannot be answered", "shard", s.cfg.Shard, "shard_seq", seq, "error", err)
+	return &consensus.Error{Effect: wallet.Unknown, Code: consensus.CodeUnresolved, Err: storage.ErrArchived}
 }

@@ -103,7 +103,7 @@ func (s *Service) openSession(ctx context.Context, call *Call, req *edgereelv1.O
 		Session: ref(id, res.Session), Game: res.Game, Commitment: res.Commitment.String(), ClientSeed: req.GetClientSeed(), NextStep: 1,
 	}
 	if res.Repeat {
-		if err := s.reopened(&res, req, session); err != nil {
+		if err := s.reopened(ctx, &res, req, session); err != nil {
 			return nil, err
 		}
 	}
@@ -122,14 +122,10 @@ func shown(named string, next *wallet.Committed) error {
 // reopened completes the answer to a key that opened a session before. One that
 // brings another client seed would take its seed for used, and one whose session is
 // closed would play on a session that takes no step.
-func (s *Service) reopened(res *wallet.Result, req *edgereelv1.OpenSessionRequest, session *edgereelv1.Session) error {
-	rec, err := s.cfg.Journal.Get(res.Seq)
+func (s *Service) reopened(ctx context.Context, res *wallet.Result, req *edgereelv1.OpenSessionRequest, session *edgereelv1.Session) error {
+	op, err := s.decidedOp(ctx, res.Seq)
 	if err != nil {
-		return fmt.Errorf("read the opening at %d: %w", res.Seq, err)
-	}
-	op, err := wallet.DecodeOp(rec.Input)
-	if err != nil {
-		return fmt.Errorf("read the opening at %d: %w", res.Seq, err)
+		return err
 	}
 	if o, ok := op.(*wallet.OpenSession); !ok || o.ClientSeed != req.GetClientSeed() {
 		return refuse(wallet.CodeKeyReused, "key %q opened the session with another client seed", req.GetKey())
