@@ -15,6 +15,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/secretfile"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/seeds"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/transport"
 )
@@ -135,6 +136,9 @@ func (h Host) install(cfg config.Config, key []byte, res *edgereelv1.JoinRespons
 		return cfg, fmt.Errorf("the token is for %v in %s at %s, and %s says otherwise: correct or remove that file", sent.Roles, sent.Region, sent.Self().Public, h.Config())
 	}
 	files := res.GetFiles()
+	if err := h.checkKept(cfg, sent, files); err != nil {
+		return cfg, err
+	}
 	err = errors.Join(storage.WriteFileAtomic(cfg.Identity.CA, files[sent.Identity.CA], 0o644), storage.WriteFileAtomic(cfg.Identity.Cert, files[sent.Identity.Cert], 0o644))
 	for path, text := range map[string][]byte{
 		cfg.Identity.Key: key, cfg.Keys.Seeds: files[sent.Keys.Seeds], cfg.Keys.Tokens: files[sent.Keys.Tokens],
@@ -152,6 +156,37 @@ func (h Host) install(cfg config.Config, key []byte, res *edgereelv1.JoinRespons
 		return cfg, err
 	}
 	return cfg, installTrust(&cfg, res)
+}
+
+// checkKept refuses files in the folder that are not this cluster's. The node would miss
+// wallets with them, or seal seeds that no other node opens (PROTOCOL 1).
+func (h Host) checkKept(cfg, sent config.Config, files map[string][]byte) error {
+	var errs []error
+	if kept, ours := shardIDs(cfg), shardIDs(sent); !slices.Equal(kept, ours) {
+		errs = append(errs, fmt.Errorf("%s has the shards %d, and the cluster has %d: correct or remove that file", h.Config(), kept, ours))
+	}
+	for _, key := range []struct{ path, name string }{
+		{cfg.Keys.Seeds, sent.Keys.Seeds}, {cfg.Keys.Tokens, sent.Keys.Tokens}, {cfg.Keys.Directory, sent.Keys.Directory},
+	} {
+		if _, missing := os.Stat(key.path); missing != nil || files[key.name] == nil {
+			continue
+		}
+		kept, err := secretfile.Read(key.path)
+		if err == nil && !seeds.Related(kept, files[key.name]) {
+			err = fmt.Errorf("%s has no key of this cluster: move it away", key.path)
+		}
+		errs = append(errs, err)
+	}
+	return errors.Join(errs...)
+}
+
+func shardIDs(cfg config.Config) []uint32 {
+	var ids []uint32
+	for _, s := range cfg.Shards {
+		ids = append(ids, s.ID)
+	}
+	slices.Sort(ids)
+	return ids
 }
 
 func (h Host) writeConfig(cfg config.Config) (config.Config, error) {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/edgereel/edgereel/internal/secretfile"
 )
@@ -88,4 +89,21 @@ func newKeyID(random io.Reader) (string, error) {
 		return "", err
 	}
 	return hex.EncodeToString(id[:]), nil
+}
+
+// Related says whether two key files of one kind are of the same cluster: directories with the
+// same lookup key, or seed or token keys with an id in common.
+func Related(a, b []byte) bool {
+	type key struct {
+		ID string `json:"id"`
+	}
+	var x, y struct {
+		Lookup []byte `json:"lookup_key"`
+		Keys   []key  `json:"keys"`
+	}
+	if json.Unmarshal(a, &x) != nil || json.Unmarshal(b, &y) != nil {
+		return false
+	}
+	return len(x.Lookup) > 0 && bytes.Equal(x.Lookup, y.Lookup) ||
+		slices.ContainsFunc(x.Keys, func(k key) bool { return slices.Contains(y.Keys, k) })
 }
