@@ -75,7 +75,8 @@ func (s *Service) claim(ctx context.Context, call *Call, req *edgereelv1.ClaimRe
 }
 
 // checkSlot keeps a claim or a wallet from being made in the wrong shard, where it would be
-// a second, empty one. Other calls that go astray only find no wallet (PROTOCOL 1).
+// a second, empty one. The router has refused senders with other shards, but it sees neither
+// another directory key nor the shards of the first release (PROTOCOL 1).
 func (s *Service) checkSlot(id wallet.ID) error {
 	if s.cfg.Owns == nil || s.cfg.Owns(id.Slot()) {
 		return nil

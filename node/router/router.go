@@ -227,7 +227,9 @@ func (r *Router) attempt(ctx context.Context, node string, local Local, reign co
 }
 
 func (r *Router) forward(ctx context.Context, node string, shard Shard, procedure string, call leader.Call, res proto.Message) error {
-	head := &edgereelv1.Forwarded{Procedure: procedure, Principal: call.Principal, Shard: shard.ID, UnlessDecided: call.UnlessDecided}
+	head := &edgereelv1.Forwarded{
+		Procedure: procedure, Principal: call.Principal, Shard: shard.ID, UnlessDecided: call.UnlessDecided, SlotMap: r.cfg.Slots.checksum,
+	}
 	err := forward.Call(ctx, r.cfg.Mesh, node, Method, head, call.Request, res)
 	if forward.Answered(err) {
 		return err

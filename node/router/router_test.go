@@ -92,6 +92,9 @@ func (l local) Serve(ctx context.Context, call leader.Call) (proto.Message, erro
 }
 
 // newRouter routes as node a; its replica of shard 1 says that b leads.
+// shardOneAlone is the checksum of newRouter's slot map. Nodes of two releases must agree on it.
+const shardOneAlone = 0x5643ef8a
+
 func newRouter(t *testing.T, m *mesh, at *replica) *router.Router {
 	t.Helper()
 	slots, err := router.NewSlotMap(shards(1))
@@ -191,6 +194,7 @@ func TestCall_CarriesTheWholeCall(t *testing.T) {
 		}
 		want := &edgereelv1.Forwarded{
 			Version: 1, Procedure: "Deposit", Principal: &edgereelv1.Principal{Operator: "acme"}, Request: body, Shard: 1, UnlessDecided: "token_expired",
+			SlotMap: shardOneAlone,
 		}
 		if !proto.Equal(got, want) {
 			t.Errorf("forwarded %v, want %v", got, want)
@@ -390,7 +394,9 @@ func TestServeForwarded(t *testing.T) {
 		effect edgereelv1.Effect
 		code   string
 	}{
-		"served":            {change: func(*edgereelv1.Forwarded) {}},
+		"served":            {change: func(f *edgereelv1.Forwarded) { f.SlotMap = shardOneAlone }},
+		"first release":     {change: func(*edgereelv1.Forwarded) {}},
+		"other shards":      {func(f *edgereelv1.Forwarded) { f.SlotMap = shardOneAlone + 1 }, retryable, "not_here"},
 		"unknown procedure": {func(f *edgereelv1.Forwarded) { f.Procedure = "Steal" }, retryable, "unknown_procedure"},
 		"newer version":     {func(f *edgereelv1.Forwarded) { f.Version = 2 }, retryable, "unknown_procedure"},
 		"no replica":        {func(f *edgereelv1.Forwarded) { f.Shard = 9 }, retryable, "unreachable"},

@@ -38,6 +38,11 @@ func (r *Router) ServeForwarded(ctx context.Context, body []byte) ([]byte, error
 }
 
 func (r *Router) answer(ctx context.Context, head *edgereelv1.Forwarded, req proto.Message) (proto.Message, error) {
+	// Such a sender seeks wallets in the wrong shards, and leaves shards out where it asks
+	// all. No answer of this shard would be true for its caller (PROTOCOL 1).
+	if sent := head.GetSlotMap(); sent != 0 && sent != r.cfg.Slots.checksum {
+		return nil, api.Refuse("not_here", "the node that was asked and node %s differ in the shards of their node.yaml", r.cfg.Node)
+	}
 	r.mu.Lock()
 	var local Local
 	if st := r.shards[head.GetShard()]; st != nil {

@@ -1,7 +1,9 @@
 package router
 
 import (
+	"encoding/binary"
 	"fmt"
+	"hash/crc32"
 	"slices"
 
 	"github.com/edgereel/edgereel/wallet"
@@ -23,6 +25,8 @@ type Shard struct {
 type SlotMap struct {
 	shards []Shard
 	owner  [wallet.Slots]int
+	// checksum differs between maps of other shard ids, and is never 0.
+	checksum uint32
 }
 
 // NewSlotMap spreads the slots over the shards.
@@ -34,6 +38,11 @@ func NewSlotMap(shards []Shard) (*SlotMap, error) {
 	for slot := range m.owner {
 		m.owner[slot] = slot * len(shards) / wallet.Slots
 	}
+	var ids []byte
+	for _, s := range m.shards {
+		ids = binary.BigEndian.AppendUint32(ids, s.ID)
+	}
+	m.checksum = max(1, crc32.ChecksumIEEE(ids))
 	return m, nil
 }
 

@@ -39,6 +39,9 @@ type Forwarded struct {
 	// anything else is refused with this code (an expired token, a rate limit),
 	// because a key is looked up before everything that could refuse it.
 	UnlessDecided string `protobuf:"bytes,7,opt,name=unless_decided,json=unlessDecided,proto3" json:"unless_decided,omitempty"`
+	// A checksum of the shard ids that the sender routes by. A node with other ids
+	// refuses the call. The first release sends 0, which every node takes.
+	SlotMap       uint32 `protobuf:"fixed32,8,opt,name=slot_map,json=slotMap,proto3" json:"slot_map,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -120,6 +123,13 @@ func (x *Forwarded) GetUnlessDecided() string {
 		return x.UnlessDecided
 	}
 	return ""
+}
+
+func (x *Forwarded) GetSlotMap() uint32 {
+	if x != nil {
+		return x.SlotMap
+	}
+	return 0
 }
 
 // ClaimRequest asks the directory shard for the wallet of a player, which it
@@ -2115,7 +2125,7 @@ var File_edgereel_v1_mesh_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\n" +
-	"\x16edgereel/v1/mesh.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\x1a\x18edgereel/v1/studio.proto\"\xed\x01\n" +
+	"\x16edgereel/v1/mesh.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\x1a\x18edgereel/v1/studio.proto\"\x88\x02\n" +
 	"\tForwarded\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1c\n" +
 	"\tprocedure\x18\x02 \x01(\tR\tprocedure\x124\n" +
@@ -2123,7 +2133,8 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\arequest\x18\x04 \x01(\fR\arequest\x12\x1b\n" +
 	"\tbudget_ms\x18\x05 \x01(\x03R\bbudgetMs\x12\x14\n" +
 	"\x05shard\x18\x06 \x01(\rR\x05shard\x12%\n" +
-	"\x0eunless_decided\x18\a \x01(\tR\runlessDecided\"`\n" +
+	"\x0eunless_decided\x18\a \x01(\tR\runlessDecided\x12\x19\n" +
+	"\bslot_map\x18\b \x01(\aR\aslotMap\"`\n" +
 	"\fClaimRequest\x12\x16\n" +
 	"\x06player\x18\x01 \x01(\tR\x06player\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1c\n" +
