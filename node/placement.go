@@ -51,25 +51,32 @@ func (p placement) checksum() uint32 {
 	return crc32.Checksum(fmt.Appendf(nil, "%d %d %s", p.Version, p.Shards, p.Directory), crc32.MakeTable(crc32.Castagnoli))
 }
 
-// keepPlacement refuses another placement than the one that the data folder has. A folder
-// without one takes this one.
-func keepPlacement(data string, now placement, log *slog.Logger) error {
+// checkPlacement refuses another placement than the one that the data folder has. It says
+// whether the folder lacks this one, or a part of it.
+func checkPlacement(data string, now placement, log *slog.Logger) (lacks bool, err error) {
 	path := filepath.Join(data, placementFile)
 	kept, err := readPlacement(path, log)
 	if err != nil {
-		return err
+		return false, err
 	}
 	wayOut := "If the first start was the wrong one, remove " + path
 	switch {
 	case kept == nil:
 	case !slices.Equal(kept.Shards, now.Shards):
-		return fmt.Errorf("shards has the ids %d, but the data folder began with %d: put that list back, because wallets cannot move between shards. %s",
-			now.Shards, kept.Shards, wayOut)
+		return false, &config.Problem{Key: "shards", Text: fmt.Sprintf(
+			"the ids are %d, but the data folder began with %d: put that list back, because wallets cannot move between shards. %s", now.Shards, kept.Shards, wayOut)}
 	case kept.Directory == now.Directory || now.Directory == "":
-		return nil
+		return false, nil
 	case kept.Directory != "":
-		return fmt.Errorf("keys.directory is not the key that the data folder began with: put that file back, because no other one finds the players' wallets. %s", wayOut)
+		return false, &config.Problem{
+			Key: "keys.directory", Text: "the data folder began with another key: put that file back, because no other one finds the players' wallets. " + wayOut,
+		}
 	}
+	return true, nil
+}
+
+func writePlacement(data string, now placement) error {
+	path := filepath.Join(data, placementFile)
 	now.CRC = now.checksum()
 	b, err := json.Marshal(now)
 	if err == nil {

@@ -3,7 +3,9 @@ package node_test
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -54,14 +56,14 @@ func TestPlacement_IsKept(t *testing.T) {
 		must(t, err)
 		must(t, n.Close())
 	}
-	refuses(added, "shards has the ids [1 2], but the data folder began with [1]")
-	refuses(renamed, "shards has the ids [7]")
-	refuses(rekeyed, "keys.directory is not the key")
+	refuses(added, "shards: the ids are [1 2], but the data folder began with [1]")
+	refuses(renamed, "shards: the ids are [7]")
+	refuses(rekeyed, "keys.directory: the data folder began with another key")
 	starts(l.cfg)
 
 	must(t, os.Remove(file))
 	starts(rekeyed)
-	refuses(l.cfg, "keys.directory is not the key")
+	refuses(l.cfg, "keys.directory: the data folder began with another key")
 	rewrite(t, file, func(b []byte) []byte { return []byte(strings.Replace(string(b), "[1]", "[3]", 1)) })
 	starts(l.cfg) // damage is no reason to refuse
 
@@ -71,6 +73,37 @@ func TestPlacement_IsKept(t *testing.T) {
 	must(t, err)
 	if after, err := os.ReadFile(file); err != nil || string(after) != string(before) {
 		t.Errorf("the recovered folder has %q, %v; the old one had %q", after, err, before)
+	}
+}
+
+// A start that is refused changes nothing. A node with a damaged node.db would otherwise
+// prepare its return for the wrong shards.
+func TestPlacement_RefusedStartChangesNothing(t *testing.T) {
+	l := &loner{layout: newLayout(t, nil)}
+	cfg := l.configs[0]
+	n, _, err := l.start(t, cfg)
+	must(t, err)
+	must(t, n.Close())
+	rewrite(t, filepath.Join(cfg.Data, "node.db"), func(b []byte) []byte {
+		return append(make([]byte, 2*os.Getpagesize()), b[2*os.Getpagesize():]...)
+	})
+	files := func() (all []string) {
+		must(t, filepath.Walk(cfg.Data, func(path string, info fs.FileInfo, err error) error {
+			if err == nil {
+				all = append(all, fmt.Sprintln(path, info.Size(), info.ModTime()))
+			}
+			return err
+		}))
+		return all
+	}
+	before := files()
+	cfg.Shards = cfg.Shards[:2]
+	_, _, err = l.start(t, cfg)
+	if _, unusable := errors.AsType[*config.Problem](err); !unusable {
+		t.Errorf("the start says %v, and blames no key of node.yaml", err)
+	}
+	if after := files(); !slices.Equal(after, before) {
+		t.Errorf("the folder had\n%s\nand has\n%s", before, after)
 	}
 }
 
@@ -118,6 +151,43 @@ func TestPlacement_EdgeThatDiffers(t *testing.T) {
 		}
 		if refusals == 0 {
 			t.Errorf("with %s, no call went to a wrong shard", name)
+		}
+	}
+}
+
+// An edge that lacks a shard would leave that shard out of a block, and would seek wallets
+// in the wrong ones. So the leaders take no call from it.
+func TestPlacement_EdgeThatLacksAShard(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t)
+	right := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
+	edge := c.startEdge(t, "fewer-shards", func(cfg *config.Config) { cfg.Shards = cfg.Shards[:2] })
+	wrong := edgereelv1connect.NewOperatorServiceClient(c.client(edge, c.operator))
+	// answer waits until the edge has reached a leader.
+	answer := func(call func(context.Context) error) error {
+		return eventually(t, "an answer", func(ctx context.Context) (error, error) { //nolint:revive,staticcheck // the first is the answer
+			err := call(ctx)
+			if api.Transient(api.DetailOf(err).GetCode()) {
+				return nil, err
+			}
+			return err, nil
+		})
+	}
+	for _, region := range regions() {
+		p := c.newPlayer(t, "in-"+region, region, 1000)
+		deposit := &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: "twice", AmountMinor: 5, Currency: "EUR"}
+		eventually(t, "a deposit", func(ctx context.Context) (*edgereelv1.CashResponse, error) { return right.Deposit(ctx, deposit) })
+
+		err := answer(func(ctx context.Context) error { _, err := wrong.Deposit(ctx, deposit); return err })
+		if d := api.DetailOf(err); d.GetCode() != "not_here" || d.GetEffect() != edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE {
+			t.Errorf("the repeat of a deposit in %s is told %v (%v)", region, err, d)
+		}
+		err = answer(func(ctx context.Context) error {
+			_, err := wrong.BlockPlayer(ctx, &edgereelv1.BlockPlayerRequest{Player: p.name, Key: "case-" + p.name, Person: "ann", Reason: "asked for a break"})
+			return err
+		})
+		if err == nil || !strings.Contains(err.Error(), "differ in the shards") {
+			t.Errorf("a block in %s is told %v", region, err)
 		}
 	}
 }

@@ -262,7 +262,7 @@ func rebuild(cfg config.Config, old *storage.Store, dir, cluster string, segment
 			return nil, err
 		}
 	}
-	return taken, nil
+	return taken, storage.SyncDir(dir)
 }
 
 // fill copies the groups.

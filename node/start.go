@@ -150,10 +150,23 @@ func (n *Node) runEndpoint(e *transport.Endpoint) {
 	})
 }
 
-// startPlacement comes before the node tells anybody of itself, and after what a first
-// start usually fails at.
+// startPlacement refuses other shards before anything in the data folder is changed.
 func (n *Node) startPlacement() error {
-	return keepPlacement(n.cfg.Data, placementOf(n.cfg.Shards, n.keys.View().Directory), n.log)
+	now := placementOf(n.cfg.Shards, n.keys.View().Directory)
+	lacks, err := checkPlacement(n.cfg.Data, now, n.log)
+	if lacks {
+		n.newPlacement = &now
+	}
+	return err
+}
+
+// keepPlacement comes before the node tells anybody of itself, and after what a first
+// start usually fails at.
+func (n *Node) keepPlacement() error {
+	if n.newPlacement == nil {
+		return nil
+	}
+	return writePlacement(n.cfg.Data, *n.newPlacement)
 }
 
 func (n *Node) startMembership() error {

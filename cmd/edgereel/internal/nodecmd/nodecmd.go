@@ -46,10 +46,11 @@ const (
 // ExitCode is the exit code for what Run returned.
 func ExitCode(err error) int {
 	var bad *config.Error
+	var unfit *config.Problem // of a configuration that is valid, but not for this data folder
 	switch {
 	case err == nil:
 		return ExitOK
-	case errors.As(err, &bad):
+	case errors.As(err, &bad), errors.As(err, &unfit):
 		return ExitUsage
 	default:
 		return ExitFailed

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/nodecmd"
+	"github.com/edgereel/edgereel/internal/provision"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 )
@@ -32,7 +33,11 @@ func oneNode(t *testing.T) (path string, cfg config.Config) {
 			t.Fatal(err)
 		}
 	}
-	admin, public := freeAddress(t), freeAddress(t)
+	port, err := provision.FreePorts(2)
+	if err != nil {
+		t.Fatal(err)
+	}
+	admin, public := net.JoinHostPort(provision.Loopback, strconv.Itoa(port)), net.JoinHostPort(provision.Loopback, strconv.Itoa(port+1))
 	cfg = config.Config{
 		Version: 1, Cluster: "dev", Node: "a", Region: "r", Data: "data",
 		Roles:     []config.Role{config.RoleEdge, config.RoleVoter},
@@ -47,16 +52,6 @@ func oneNode(t *testing.T) (path string, cfg config.Config) {
 		t.Fatal(err)
 	}
 	return path, cfg
-}
-
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer listener.Close()
-	return listener.Addr().String()
 }
 
 // closeSockets does what a node does in the end.
@@ -290,6 +285,13 @@ func TestRun_Fails(t *testing.T) {
 	err = nodecmd.RunWith(t.Context(), nodecmd.Options{Config: path + ".none"}, fails)
 	if nodecmd.ExitCode(err) != nodecmd.ExitUsage {
 		t.Errorf("no configuration: %v, exit %d", err, nodecmd.ExitCode(err))
+	}
+	unfit := func(_ context.Context, o node.Options) (nodecmd.Node, error) {
+		defer closeSockets(t, o)
+		return nil, &config.Problem{Key: "shards", Text: "the data folder began with others"}
+	}
+	if err = nodecmd.RunWith(t.Context(), nodecmd.Options{Config: path}, unfit); nodecmd.ExitCode(err) != nodecmd.ExitUsage {
+		t.Errorf("a configuration that the data folder refuses: %v, exit %d", err, nodecmd.ExitCode(err))
 	}
 	taken, err := new(net.ListenConfig).Listen(t.Context(), "tcp", cfg.Addresses.Admin)
 	if err != nil {
