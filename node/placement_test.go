@@ -164,14 +164,14 @@ func TestPlacement_EdgeThatLacksAShard(t *testing.T) {
 	edge := c.startEdge(t, "fewer-shards", func(cfg *config.Config) { cfg.Shards = cfg.Shards[:2] })
 	wrong := edgereelv1connect.NewOperatorServiceClient(c.client(edge, c.operator))
 	// answer waits until the edge has reached a leader.
-	answer := func(call func(context.Context) error) error {
-		return eventually(t, "an answer", func(ctx context.Context) (error, error) { //nolint:revive,staticcheck // the first is the answer
-			err := call(ctx)
-			if api.Transient(api.DetailOf(err).GetCode()) {
+	answer := func(call func(context.Context) error) (err error) {
+		eventually(t, "an answer", func(ctx context.Context) (any, error) {
+			if err = call(ctx); api.Transient(api.DetailOf(err).GetCode()) {
 				return nil, err
 			}
-			return err, nil
+			return nil, nil
 		})
+		return err
 	}
 	for _, region := range regions() {
 		p := c.newPlayer(t, "in-"+region, region, 1000)
