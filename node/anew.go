@@ -15,13 +15,17 @@ import (
 
 // openStore opens the data folder's store. Where it is damaged and the others can do
 // without this node, the node comes back as a new member of its groups.
-func openStore(node *config.Config, cfg storage.Config, log *slog.Logger) (*storage.Store, error) {
+func openStore(node *config.Config, cfg storage.Config, now placement, log *slog.Logger) (*storage.Store, error) {
 	if !storage.BegunAnew(cfg.Dir) {
 		store, err := storage.Open(cfg)
 		if !storage.IsDamage(err) || !nodeReplaceable(node) || cfg.LogFS != nil {
 			return store, err
 		}
 		log.Error("the data folder is damaged: this node takes what it had from the others", "error", err)
+	}
+	// The new store is prepared for the configured shards, so those must be the right ones.
+	if _, err := checkPlacement(cfg.Dir, now, log); err != nil {
+		return nil, err
 	}
 	store, kept, err := storage.OpenAnew(cfg, func(store *storage.Store) error { return noteAnew(node, store) })
 	if err == nil && kept != "" {

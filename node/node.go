@@ -69,9 +69,7 @@ type Node struct {
 	life     consensus.Life
 	// recovered is the cluster this folder was recovered from, "" for none.
 	recovered string
-	// newPlacement is what the data folder has yet to keep, nil where it has it.
-	newPlacement *placement
-	modules      []gamelogic.Game // those that came with the program
+	modules   []gamelogic.Game // those that came with the program
 	// times are those of this node's evaluations.
 	times       *leader.Times
 	blobs       *blobs.Store
@@ -137,7 +135,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	n.room = &room{dir: n.cfg.Data, free: opts.FreeBytes, log: n.log}
 	n.ctx, n.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	for _, start := range []func() error{
-		n.startSecrets, n.startPlacement, n.startStore, n.startTransport, n.keepPlacement, n.startMembership, n.startRegistry, n.startRoster,
+		n.startSecrets, n.startStore, n.startTransport, n.startPlacement, n.startMembership, n.startRegistry, n.startRoster,
 		n.startGames, n.startShards, n.startTrust, n.startPublic, n.startAdmin,
 	} {
 		if err := start(); err != nil {

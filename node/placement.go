@@ -75,7 +75,11 @@ func checkPlacement(data string, now placement, log *slog.Logger) (lacks bool, e
 	return true, nil
 }
 
-func writePlacement(data string, now placement) error {
+// keepPlacement is checkPlacement, and a folder without a placement takes this one.
+func keepPlacement(data string, now placement, log *slog.Logger) error {
+	if lacks, err := checkPlacement(data, now, log); err != nil || !lacks {
+		return err
+	}
 	path := filepath.Join(data, placementFile)
 	now.CRC = now.checksum()
 	b, err := json.Marshal(now)

@@ -19,6 +19,7 @@ import (
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
+	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -76,9 +77,9 @@ func TestPlacement_IsKept(t *testing.T) {
 	}
 }
 
-// A start that is refused changes nothing. A node with a damaged node.db would otherwise
+// A start that is refused leaves a damaged folder as it is. The node would otherwise
 // prepare its return for the wrong shards.
-func TestPlacement_RefusedStartChangesNothing(t *testing.T) {
+func TestPlacement_RefusedStartOnDamagedFolder(t *testing.T) {
 	l := &loner{layout: newLayout(t, nil)}
 	cfg := l.configs[0]
 	n, _, err := l.start(t, cfg)
@@ -104,6 +105,21 @@ func TestPlacement_RefusedStartChangesNothing(t *testing.T) {
 	}
 	if after := files(); !slices.Equal(after, before) {
 		t.Errorf("the folder had\n%s\nand has\n%s", before, after)
+	}
+}
+
+// The folder of another cluster is refused as such. The advice to take that cluster's key,
+// or to remove its placement.json, would be wrong.
+func TestPlacement_FolderOfAnotherCluster(t *testing.T) {
+	l := newLoner(t)
+	cfg := l.cfg
+	cfg.Cluster, cfg.Keys.Directory = "other", otherDirectory(t)
+	n, _, err := l.start(t, cfg)
+	if err == nil {
+		must(t, n.Close())
+	}
+	if !errors.Is(err, storage.ErrForeignCluster) {
+		t.Errorf("the start says %v", err)
 	}
 }
 

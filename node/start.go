@@ -44,7 +44,7 @@ func (n *Node) startStore() error {
 	if n.opts.Storage != nil {
 		n.opts.Storage(&cfg)
 	}
-	if n.store, err = openStore(&n.cfg, cfg, n.log); err != nil {
+	if n.store, err = openStore(&n.cfg, cfg, placementOf(n.cfg.Shards, n.keys.View().Directory), n.log); err != nil {
 		return fmt.Errorf("open data folder: %w", err)
 	}
 	if got := n.store.LogKind(); got != kind {
@@ -150,23 +150,10 @@ func (n *Node) runEndpoint(e *transport.Endpoint) {
 	})
 }
 
-// startPlacement refuses other shards before anything in the data folder is changed.
-func (n *Node) startPlacement() error {
-	now := placementOf(n.cfg.Shards, n.keys.View().Directory)
-	lacks, err := checkPlacement(n.cfg.Data, now, n.log)
-	if lacks {
-		n.newPlacement = &now
-	}
-	return err
-}
-
-// keepPlacement comes before the node tells anybody of itself, and after what a first
+// startPlacement comes before the node tells anybody of itself, and after what a first
 // start usually fails at.
-func (n *Node) keepPlacement() error {
-	if n.newPlacement == nil {
-		return nil
-	}
-	return writePlacement(n.cfg.Data, *n.newPlacement)
+func (n *Node) startPlacement() error {
+	return keepPlacement(n.cfg.Data, placementOf(n.cfg.Shards, n.keys.View().Directory), n.log)
 }
 
 func (n *Node) startMembership() error {

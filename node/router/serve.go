@@ -38,19 +38,29 @@ func (r *Router) ServeForwarded(ctx context.Context, body []byte) ([]byte, error
 }
 
 func (r *Router) answer(ctx context.Context, head *edgereelv1.Forwarded, req proto.Message) (proto.Message, error) {
-	// Such a sender seeks wallets in the wrong shards, and leaves shards out where it asks
-	// all. No answer of this shard would be true for its caller (PROTOCOL 1).
-	if sent := head.GetSlotMap(); sent != 0 && sent != r.cfg.Slots.checksum {
-		return nil, api.Refuse("not_here", "the node that was asked and node %s differ in the shards of their node.yaml", r.cfg.Node)
-	}
 	r.mu.Lock()
 	var local Local
+	var replica Replica
 	if st := r.shards[head.GetShard()]; st != nil {
-		local = st.local
+		local, replica = st.local, st.replica
 	}
 	r.mu.Unlock()
 	if local == nil {
 		return nil, unreachable("this node has no replica of the shard")
 	}
+	if sent := head.GetSlotMap(); sent != 0 && sent != r.cfg.Slots.checksum {
+		return nil, r.otherShards(replica.Leader())
+	}
 	return local.Serve(ctx, leader.Call{Principal: head.GetPrincipal(), Request: req, UnlessDecided: head.GetUnlessDecided()})
+}
+
+// otherShards refuses a sender that lists other shards. It may seek wallets in the wrong
+// shard, or leave a shard out where it asks all (PROTOCOL 1). The wrong list may also be
+// this node's, so a follower lets the sender go on to the leader.
+func (r *Router) otherShards(leads string) error {
+	const text = "the node that was asked and node %s differ in the shards of their node.yaml"
+	if leads != r.cfg.Node {
+		return &forward.Refusal{Err: api.Refuse("not_leader", text, r.cfg.Node), Leader: leads}
+	}
+	return api.Refuse("not_here", text, r.cfg.Node)
 }

@@ -440,6 +440,12 @@ func (j *clusterJoin) mark(status *statusReport) (node string, groups []uint32, 
 	if before.Cluster != status.Cluster {
 		return "", nil, fmt.Errorf("%s is for cluster %q, the cluster asked is %q", j.Config, before.Cluster, status.Cluster)
 	}
+	// The status lacks a shard whose voters did not answer, so the file may have more.
+	for _, s := range status.Shards {
+		if !slices.ContainsFunc(before.Shards, func(listed config.Shard) bool { return listed.ID == s.Shard }) {
+			return "", nil, fmt.Errorf("%s lacks shard %d: copy the list of shards from a node that runs", j.Config, s.Shard)
+		}
+	}
 	// The others need some seconds to notice that a node has ended.
 	ended := !status.alive(node) || slices.Contains(status.Unreachable, node)
 	if votes := status.groupsOf(node); len(votes) > 0 && ended {

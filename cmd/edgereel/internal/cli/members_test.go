@@ -116,6 +116,7 @@ func TestClusterJoin_Marks(t *testing.T) {
 	}
 	for what, spoil := range map[string]func(*statusReport){
 		"is for cluster":         func(s *statusReport) { s.Cluster = "other" },
+		"lacks shard 3":          func(s *statusReport) { s.Shards = append(s.Shards, shardReport{Shard: 3}) },
 		"cluster decommission d": func(s *statusReport) { s.Shards[0].Voters = []string{"a", "b", "d"} },
 		// It has just ended, and the others have not noticed.
 		"d still votes": func(s *statusReport) {
