@@ -118,17 +118,7 @@ func crowdOf(b *testing.B, authority *transport.Authority, players int, back boo
 // doorOf opens a node that answers each step at once.
 func doorOf(b *testing.B, authority *transport.Authority, name string, players int) (*listener, net.PacketConn) {
 	credentials := issue(b, authority, name, name)
-	var socket net.PacketConn
-	var tcp net.Listener
-	for tries := 0; tcp == nil; tries++ { // a port may be free on UDP alone
-		var err error
-		if socket, err = transport.ListenUDP("127.0.0.1:0"); err != nil {
-			b.Fatal(err)
-		}
-		if tcp, err = net.Listen("tcp", socket.LocalAddr().String()); err != nil && tries == 50 {
-			b.Fatal(err)
-		}
-	}
+	socket, tcp := listenOnBoth(b)
 	server := connect.NewServer(api.Effects())
 	edgereelv1connect.RegisterPlayerServiceHandler(server, trivial{answer: &edgereelv1.PlayResponse{Step: 1, Position: &edgereelv1.Position{Node: name}}})
 	endpoint, err := transport.NewEndpoint(transport.EndpointConfig{PacketConn: socket, Credentials: credentials, Accept: transport.PublicALPNs()})

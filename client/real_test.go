@@ -21,16 +21,27 @@ type realNode struct {
 	stop    func()
 }
 
+// listenOnBoth opens one port on UDP and TCP. A port may be free on one of them alone.
+func listenOnBoth(t testing.TB) (net.PacketConn, net.Listener) {
+	t.Helper()
+	for tries := 0; ; tries++ {
+		socket, err := transport.ListenUDP("127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		tcp, err := net.Listen("tcp", socket.LocalAddr().String())
+		if err == nil {
+			return socket, tcp
+		}
+		if _ = socket.Close(); tries == 50 {
+			t.Fatal(err)
+		}
+	}
+}
+
 func startNode(t *testing.T, authority *transport.Authority, b *bank, name, region string) *realNode {
 	t.Helper()
-	tcp, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	socket, err := transport.ListenUDP(tcp.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
+	socket, tcp := listenOnBoth(t)
 	l := listen(t, &branch{bank: b, node: name}, issue(t, authority, name, region), socket, tcp)
 	stop := sync.OnceFunc(func() {
 		if err := l.stop(); err != nil {
