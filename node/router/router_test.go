@@ -91,10 +91,10 @@ func (l local) Serve(ctx context.Context, call leader.Call) (proto.Message, erro
 	return l.serve(ctx, call)
 }
 
-// newRouter routes as node a; its replica of shard 1 says that b leads.
 // shardOneAlone is the checksum of newRouter's slot map. Nodes of two releases must agree on it.
 const shardOneAlone = 0x5643ef8a
 
+// newRouter routes as node a; its replica of shard 1 says that b leads.
 func newRouter(t *testing.T, m *mesh, at *replica) *router.Router {
 	t.Helper()
 	slots, err := router.NewSlotMap(shards(1))
