@@ -87,7 +87,7 @@ func (c *checker) claims(s *modeState, r *Mode) {
 
 // sharesClaimed holds what a sheet's ranges return to the simulation, where nothing else
 // is known of the wins.
-func (c *checker) sharesClaimed(s *modeState, r *Mode, t *tally, put func(bool, flag)) {
+func (c *checker) sharesClaimed(s *modeState, r *Mode, t *tally, put func(flag)) {
 	if c.sheetMode(s) == nil || len(c.known(s, r.StakeMinor)) > 0 {
 		return
 	}
@@ -106,12 +106,13 @@ func (c *checker) sharesClaimed(s *modeState, r *Mode, t *tally, put func(bool, 
 			}
 		}
 		// A range may have prizes that so many rounds need not have met.
-		half := z999*math.Sqrt(square)/n + unseenRounds*min(float(in.to)*float64(r.StakeMinor)/cost, mostPerCost(s))/n + max(1e-6, float(tolerance(x.RTPShare)))
-		if math.Abs(sum/n-float(said)) > half {
-			put(true, flag{
-				"par-wins",
+		unseen := unseenRounds * min(float(in.to)*float64(r.StakeMinor)/cost, mostPerCost(s)) / n
+		g := gap{distance: math.Abs(sum/n - float(said)), se: math.Sqrt(square) / n, slack: unseen + max(1e-6, float(tolerance(x.RTPShare)))}
+		if g.verdict() != Pass {
+			put(flag{
+				g.verdict(), "par-wins",
 				fmt.Sprintf("mode %q: wins[%d] of the PAR sheet, above %s up to %s stakes, has the share %q of the return, %d rounds show %.6f and 99.9 %% of such runs are within %.6f",
-					s.mode.Name, i, x.From, x.To, x.RTPShare, t.res.Rounds, sum/n, half),
+					s.mode.Name, i, x.From, x.To, x.RTPShare, t.res.Rounds, sum/n, g.half()),
 				[]Figure{{"rtp_share", x.RTPShare}, {"simulated", fmt.Sprintf("%.6f", sum/n)}},
 			})
 		}
@@ -216,45 +217,55 @@ func (c *checker) deviationClaimed(s *modeState) {
 
 // features holds what a sheet says of its feature to the rounds of more than
 // one step, which is what a feature is from outside.
-func (c *checker) features(s *modeState, r *Mode, t *tally, put func(bool, flag)) {
+func (c *checker) features(s *modeState, r *Mode, t *tally, put func(flag)) {
 	p := c.sheetMode(s)
 	if p == nil || p.FeatureOneIn == "" && p.FeatureX == "" && p.FeatureSpins == "" {
 		return
 	}
 	f, n := t.features(), float64(t.res.Rounds)
-	compare := func(key, written string, seen, half float64) {
+	// most is the greatest value that one feature can have; 0 where none was seen.
+	compare := func(key, written string, seen, se, most float64) {
 		said, ok := decimal(written)
 		if written == "" || !ok {
 			return
 		}
-		put(math.Abs(float(said)-seen) > half+max(1e-3*max(1, seen), rounding(written, seen)), flag{
-			"par-" + strings.ReplaceAll(key, "_", "-"),
+		g := gap{distance: math.Abs(float(said) - seen), se: se, slack: max(1e-3*max(1, seen), rounding(written, seen))}
+		if most > 0 {
+			g.unseen = unseenRounds * jump(float(said), seen, most, f.rounds)
+		}
+		half := z999 * se
+		put(flag{
+			g.verdict(), "par-" + strings.ReplaceAll(key, "_", "-"),
 			fmt.Sprintf("the PAR sheet says %s for %s of mode %q, %d rounds show %.6f and 99.9 %% of such runs are within %.6f (a feature is what comes behind a round's first step)", written, key, s.mode.Name, t.res.Rounds, seen, half),
 			[]Figure{{"written", written}, {"simulated", fmt.Sprintf("%.6f", seen)}, {"half_width_999", fmt.Sprintf("%.6f", half)}},
 		})
 	}
 	if said, ok := decimal(p.FeatureOneIn); ok && said.Sign() > 0 {
 		share := 1 / float(said)
-		half := z999*math.Sqrt(max(0, share*(1-share))/n) + 1e-9
-		put(math.Abs(f.rounds/n-share) > half+share*max(5e-4, min(1, share)*rounding(p.FeatureOneIn, float(said))), flag{
-			"par-feature-one-in",
+		g := gap{
+			distance: math.Abs(f.rounds/n - share), se: math.Sqrt(max(0, share*(1-share)) / n), jump: jump(f.rounds/n, share, 1, n),
+			slack: 1e-9 + share*max(5e-4, min(1, share)*rounding(p.FeatureOneIn, float(said))),
+		}
+		put(flag{
+			g.verdict(), "par-feature-one-in",
 			fmt.Sprintf("the PAR sheet says that the feature of mode %q comes once in %s rounds, %.0f of %.0f rounds took more than one step", s.mode.Name, p.FeatureOneIn, f.rounds, n),
 			[]Figure{{"written", p.FeatureOneIn}, {"rounds_with_more_steps", fmt.Sprintf("%.0f", f.rounds)}},
 		})
 	}
 	if f.rounds < 2 {
 		if p.FeatureOneIn == "" {
-			compare("feature_x", p.FeatureX, 0, 0)
-			compare("feature_spins", p.FeatureSpins, 0, 0)
+			compare("feature_x", p.FeatureX, 0, 0, 0)
+			compare("feature_spins", p.FeatureSpins, 0, 0, 0)
 		}
 		return
 	}
-	half := func(sum, square float64) (mean, half float64) {
+	average := func(sum, square float64) (mean, se float64) {
 		mean = sum / f.rounds
-		return mean, z999 * math.Sqrt(max(0, square/f.rounds-mean*mean)/f.rounds)
+		return mean, math.Sqrt(max(0, square/f.rounds-mean*mean) / f.rounds)
 	}
-	won, wide := half(f.won, f.wonSquare)
-	compare("feature_x", p.FeatureX, won/float64(r.StakeMinor), wide/float64(r.StakeMinor))
-	steps, wide := half(f.steps, f.stepsSquare)
-	compare("feature_spins", p.FeatureSpins, steps, wide)
+	won, se := average(f.won, f.wonSquare)
+	compare("feature_x", p.FeatureX, won/float64(r.StakeMinor), se/float64(r.StakeMinor), float64(s.mode.MaxWinX))
+	// A manifest names no longest feature. Twice the longest round allows for a retrigger.
+	steps, se := average(f.steps, f.stepsSquare)
+	compare("feature_spins", p.FeatureSpins, steps, se, 2*float64(t.steps))
 }

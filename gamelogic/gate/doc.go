@@ -23,7 +23,9 @@
 //
 // No single flag fails a module. A simulated figure outside its 99.9 % interval
 // or a chi-square below 1e-6 (after Bonferroni over all modes) is flagged and
-// played again with a fresh seed; it fails if the second run flags too.
+// played again with a fresh seed. Both runs together then decide: a gap that
+// chance can explain is a warning, a wider one fails. A cluster draws the seed, so
+// an honest game has to pass with nearly every one.
 //
 // # Concurrency
 //

@@ -23,7 +23,8 @@ type trial struct {
 	config func(*gate.Config)
 }
 
-func (x trial) check(t *testing.T) *gate.Report {
+// build gives the module and its sheet.
+func (x trial) build(t *testing.T) (wasm []byte, sheet string) {
 	t.Helper()
 	g := tiny.New(x.play)
 	m := &g.Manifest
@@ -39,12 +40,17 @@ func (x trial) check(t *testing.T) *gate.Report {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sheet := string(head[:len(head)-1]) + `,"modes":[` + string(mode[:len(mode)-1]) + x.sheet + `}]}`
+	return g.Build(), string(head[:len(head)-1]) + `,"modes":[` + string(mode[:len(mode)-1]) + x.sheet + `}]}`
+}
+
+func (x trial) check(t *testing.T) *gate.Report {
+	t.Helper()
+	wasm, sheet := x.build(t)
 	change := x.config
 	if change == nil {
 		change = func(*gate.Config) {}
 	}
-	return check(t, g.Build(), sheet, change)
+	return check(t, wasm, sheet, change)
 }
 
 // Pieces of the games below.

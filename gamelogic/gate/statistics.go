@@ -89,14 +89,15 @@ func (c *checker) expectation(s *modeState, r *Mode) {
 	}
 }
 
-// flag is one figure of a simulation that is not what it should be.
+// flag is one figure of a simulation beside what it should be.
 type flag struct {
+	verdict      Verdict
 	name, detail string
 	figures      []Figure
 }
 
 // againstSimulated judges the simulation. What it flags is played as long again,
-// and all rounds together decide.
+// and all rounds together decide. They fail only what chance cannot explain.
 func (c *checker) againstSimulated(ctx context.Context, s *modeState, r *Mode) error {
 	if s.tally == nil {
 		return nil
@@ -123,12 +124,14 @@ func (c *checker) againstSimulated(ctx context.Context, s *modeState, r *Mode) e
 		}
 	}
 	for _, f := range flags {
-		if f.name == "simulated-rtp" && c.couldBeUnseen(s, s.tally) {
-			c.add(StageFigures, f.name, s.mode.Name, Unproved, f.figures,
-				"%s; a prize up to max_win_x that is too rare to be seen could make up for it: give the sheet a distribution, or fewer draws to the game so that it can be counted", f.detail)
-			continue
+		switch {
+		case f.verdict == Warn:
+			f.detail += "; chance can explain this, and another seed will tell"
+		case f.name == "simulated-rtp" && c.couldBeUnseen(s, s.tally):
+			f.verdict = Unproved
+			f.detail += "; a prize up to max_win_x that is too rare to be seen could make up for it: give the sheet a distribution, or fewer draws to the game so that it can be counted"
 		}
-		c.add(StageFigures, f.name, s.mode.Name, Fail, f.figures, "%s", f.detail)
+		c.add(StageFigures, f.name, s.mode.Name, f.verdict, f.figures, "%s", f.detail)
 	}
 	for _, f := range passed {
 		s.agrees = s.agrees || f.name == "prizes"
@@ -142,8 +145,8 @@ func (c *checker) againstSimulated(ctx context.Context, s *modeState, r *Mode) e
 
 // flags looks at one simulation.
 func (c *checker) flags(s *modeState, r *Mode, t *tally) (flags, passed []flag) {
-	put := func(bad bool, f flag) {
-		if bad {
+	put := func(f flag) {
+		if f.verdict != Pass {
 			flags = append(flags, f)
 		} else {
 			passed = append(passed, f)
@@ -151,23 +154,27 @@ func (c *checker) flags(s *modeState, r *Mode, t *tally) (flags, passed []flag) 
 	}
 	n, name := float64(t.res.Rounds), s.mode.Name
 	rtp, hit, sd, from := c.expected(s, t)
-	half := z999*sd/math.Sqrt(n) + 1e-12
-	put(math.Abs(t.res.RTP-rtp) > half, flag{
-		"simulated-rtp", fmt.Sprintf("mode %q returned %.6f in %d rounds of %s, %s is %.6f and 99.9 %% of such runs are within %.6f", name, t.res.RTP, t.res.Rounds, t.seeds(), from, rtp, half),
+	g := gap{distance: math.Abs(t.res.RTP - rtp), se: sd / math.Sqrt(n), slack: 1e-12}
+	if s.exact != nil { // a measured deviation grows with each jackpot that came
+		g.jump = jump(t.res.RTP, rtp, mostPerCost(s), n)
+	}
+	half := g.half()
+	put(flag{
+		g.verdict(), "simulated-rtp", fmt.Sprintf("mode %q returned %.6f in %d rounds of %s, %s is %.6f and 99.9 %% of such runs are within %.6f", name, t.res.RTP, t.res.Rounds, t.seeds(), from, rtp, half),
 		[]Figure{{"simulated", fmt.Sprintf("%.9f", t.res.RTP)}, {"expected", fmt.Sprintf("%.9f", rtp)}, {"half_width_999", fmt.Sprintf("%.9f", half)}},
 	})
 	off := 0.0 // by how much the figure may be rounded, which adds as much to a variance
 	if s.exact == nil {
 		off = float(tolerance(s.mode.HitFrequency))
 	}
-	half = z999*math.Sqrt((hit*(1-hit)+off)/n) + off + 1e-9
-	put(math.Abs(t.res.HitFrequency-hit) > half, flag{
-		"simulated-hit-frequency", fmt.Sprintf("%.6f of the rounds of mode %q pay with %s, %s is %.6f and 99.9 %% of such runs are within %.6f", t.res.HitFrequency, name, t.seeds(), from, hit, half),
+	g = gap{distance: math.Abs(t.res.HitFrequency - hit), se: math.Sqrt((hit*(1-hit) + off) / n), slack: off + 1e-9, jump: jump(t.res.HitFrequency, hit, 1, n)}
+	half = g.half()
+	put(flag{
+		g.verdict(), "simulated-hit-frequency", fmt.Sprintf("%.6f of the rounds of mode %q pay with %s, %s is %.6f and 99.9 %% of such runs are within %.6f", t.res.HitFrequency, name, t.seeds(), from, hit, half),
 		[]Figure{{"simulated", fmt.Sprintf("%.9f", t.res.HitFrequency)}, {"expected", fmt.Sprintf("%.9f", hit)}, {"half_width_999", fmt.Sprintf("%.9f", half)}},
 	})
 	if s.cells != nil {
-		f, bad := c.chiSquare(s, r, t)
-		put(bad, f)
+		put(c.chiSquare(s, r, t))
 	}
 	c.features(s, r, t, put)
 	c.sharesClaimed(s, r, t, put)
@@ -185,15 +192,15 @@ func (c *checker) expected(s *modeState, t *tally) (rtp, hit, sd float64, from s
 }
 
 // chiSquare compares how often each prize came with how often it should have.
-func (c *checker) chiSquare(s *modeState, r *Mode, t *tally) (flag, bool) {
+func (c *checker) chiSquare(s *modeState, r *Mode, t *tally) flag {
 	seen := make([]float64, len(s.cells))
 	for _, win := range sortedWins(t.wins) {
 		i := find(s.cells, win, r.StakeMinor)
 		if i < 0 || s.cells[i].probability.Sign() == 0 {
 			return flag{
-				"prizes", fmt.Sprintf("mode %q paid %d minor units at a stake of %d with %s, a win that there is not", s.mode.Name, win, r.StakeMinor, t.seeds()),
+				Fail, "prizes", fmt.Sprintf("mode %q paid %d minor units at a stake of %d with %s, a win that there is not", s.mode.Name, win, r.StakeMinor, t.seeds()),
 				[]Figure{{"win_minor", fmt.Sprint(win)}, {"rounds", fmt.Sprint(t.wins[win])}},
-			}, true
+			}
 		}
 		seen[i] += float64(t.wins[win])
 	}
@@ -201,10 +208,13 @@ func (c *checker) chiSquare(s *modeState, r *Mode, t *tally) (flag, bool) {
 	p := chiTail(statistic, groups-1)
 	limit := alpha / float64(len(c.modes))
 	f := flag{
-		"prizes", fmt.Sprintf("the wins of mode %q with %s against the %s distribution: chi-square %.2f over %d cells, p = %.3g", s.mode.Name, t.seeds(), s.source, statistic, groups, p),
+		Pass, "prizes", fmt.Sprintf("the wins of mode %q with %s against the %s distribution: chi-square %.2f over %d cells, p = %.3g", s.mode.Name, t.seeds(), s.source, statistic, groups, p),
 		[]Figure{{"chi_square", fmt.Sprintf("%.4f", statistic)}, {"cells", fmt.Sprint(groups)}, {"p", fmt.Sprintf("%.6g", p)}, {"limit", fmt.Sprintf("%.3g", limit)}},
 	}
-	return f, p < limit
+	if p < limit {
+		f.verdict = Fail
+	}
+	return f
 }
 
 // pooled puts neighbouring cells together until each expects enough.
