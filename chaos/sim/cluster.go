@@ -198,7 +198,7 @@ func (c *Cluster) Start(ctx context.Context, i int) error {
 	dead := make(chan struct{})
 	m.end = sync.OnceFunc(func() { close(dead) })
 	m.Node, err = node.New(ctx, node.Options{
-		Config: m.config, Telemetry: tel, Sockets: sockets, Games: trials.Program(), Gate: &push.InProcess{Workers: 1},
+		Config: m.config, Telemetry: tel, Sockets: sockets, Games: trials.Program(), Gate: &seededGate{push.InProcess{Workers: 1}, c.cfg.Seed},
 		SegmentRecords: c.cfg.SegmentRecords, Now: m.clock.now, MeshIdle: 4 * c.cfg.Heartbeat,
 		Storage: func(s *storage.Config) { s.LogFS, s.SegmentBytes, s.Commit = m.logs, segmentBytes, m.disk.commit },
 		Logs:    func(log storage.GroupLog) storage.GroupLog { return fence{log, dead} },

@@ -9,8 +9,10 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/chaos/swap"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/games/trials"
 	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node/push"
 )
 
 const (
@@ -83,4 +85,16 @@ func (c *Cluster) asOperator(ctx context.Context, do func(*client.Client) error)
 	}
 	defer func() { _ = reach.Close() }() // what it had to say was said
 	return do(reach)
+}
+
+// seededGate checks with the run's seed in place of one that the node draws, so that a
+// run can be repeated.
+type seededGate struct {
+	push.InProcess
+	seed uint64
+}
+
+func (g *seededGate) Prove(ctx context.Context, job push.Job, tell func(stage string, done, total uint64)) (*gate.Report, error) {
+	job.Seed = g.seed
+	return g.InProcess.Prove(ctx, job, tell)
 }

@@ -10,6 +10,7 @@ import (
 	"crypto/ed25519"
 	"crypto/sha256"
 	"fmt"
+	"strings"
 
 	"github.com/edgereel/edgereel/api/dsse"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -88,7 +89,7 @@ func (s *Swap) Push(ctx context.Context) error {
 		return fmt.Errorf("push %s: %w", s.Game, err)
 	}
 	if state := pushed.GetRelease().GetState(); state != "checked" {
-		return fmt.Errorf("%s %s is %q after its check", s.Game, nextVersion, state)
+		return fmt.Errorf("%s %s is %q after its check: %s", s.Game, nextVersion, state, strings.Join(pushed.GetFailures(), "; "))
 	}
 	return s.Approve(ctx)
 }
