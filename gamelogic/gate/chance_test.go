@@ -1,6 +1,7 @@
 package gate_test
 
 import (
+	"bytes"
 	"slices"
 	"testing"
 
@@ -54,5 +55,18 @@ func TestCheck_HonestGamesPassWithUnluckySeeds(t *testing.T) {
 				t.Errorf("%s, want a pass with a warning of %s: %+v", r.Verdict, c.finding, r.Checks)
 			}
 		})
+	}
+}
+
+// 1,610 rounds tell this return from one that is lower by the margin. The second run reaches
+// that number, but it is too short to put a gap down to chance.
+func TestCheck_ShortSecondRunExcusesNoReturn(t *testing.T) {
+	r := trial{
+		play:   tiny.Join(bytes.Repeat(uncountable, 3), coinToss),
+		change: func(g *tiny.Game) { declares("0.57", 2)(g); g.Manifest.MaxDraws = 20 },
+		config: func(c *gate.Config) { c.Rounds, c.MaxRounds, c.MarginRTP, c.Seed = 820, 820, "0.07", 18 },
+	}.check(t)
+	if r.Verdict != gate.Unproved || !hasFinding(r, "proof", gate.Pass) || !hasFinding(r, "simulated-rtp", gate.Unproved) {
+		t.Errorf("%s, want a return that is not proved: %+v", r.Verdict, r.Checks)
 	}
 }

@@ -223,7 +223,7 @@ func (c *checker) features(s *modeState, r *Mode, t *tally, put func(flag)) {
 		return
 	}
 	f, n := t.features(), float64(t.res.Rounds)
-	// most is the greatest value that one feature can have; 0 where none was seen.
+	// most is the greatest value that one feature can have; 0 allows for no unseen feature.
 	compare := func(key, written string, seen, se, most float64) {
 		said, ok := decimal(written)
 		if written == "" || !ok {
@@ -264,7 +264,14 @@ func (c *checker) features(s *modeState, r *Mode, t *tally, put func(flag)) {
 		return mean, math.Sqrt(max(0, square/f.rounds-mean*mean) / f.rounds)
 	}
 	won, se := average(f.won, f.wonSquare)
-	compare("feature_x", p.FeatureX, won/float64(r.StakeMinor), se/float64(r.StakeMinor), float64(s.mode.MaxWinX))
+	most := float64(s.mode.MaxWinX)
+	// No unseen prize excuses features that would pay more than the whole mode returns.
+	rtp, _, _, _ := c.expected(s, t)
+	leastShare := (f.rounds - z999*math.Sqrt(f.rounds)) / n
+	if said, ok := decimal(p.FeatureX); ok && float(said)*leastShare > rtp*float64(r.CostMinor)/float64(r.StakeMinor) {
+		most = 0
+	}
+	compare("feature_x", p.FeatureX, won/float64(r.StakeMinor), se/float64(r.StakeMinor), most)
 	// A manifest names no longest feature. Twice the longest round allows for a retrigger.
 	steps, se := average(f.steps, f.stepsSquare)
 	compare("feature_spins", p.FeatureSpins, steps, se, 2*float64(t.steps))

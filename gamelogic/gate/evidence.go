@@ -74,6 +74,12 @@ func (c *checker) couldBeUnseen(s *modeState, t *tally) bool {
 	return missing > 0 && missing <= unseenRounds*mostPerCost(s)/n
 }
 
+// rulesOutMargin tells whether the rounds so far would fail a return that is off by the
+// margin. They may not where MaxRounds cut the first run short.
+func (c *checker) rulesOutMargin(s *modeState) bool {
+	return s.exact != nil || (zFail+zPower)*c.deviation(s, s.tally) <= c.margin*math.Sqrt(float64(s.tally.res.Rounds))
+}
+
 // proved says whether a mode that cannot be counted was played often enough.
 func (c *checker) proved(s *modeState) {
 	if s.exact != nil || s.tally == nil {

@@ -164,6 +164,12 @@ func TestCheck_DishonestGames(t *testing.T) {
 		"a feature that pays less": {
 			trial{play: tiny.If(tiny.Load(tiny.StateLength), coinToss, tiny.Open(tiny.I32(0), tiny.I32(7), 1<<2)), sheet: `,"feature_one_in":"1","feature_x":"0.9"`}, "par-feature-x", "says 0.9",
 		},
+		"a feature that would pay more than its mode, beside a jackpot": {
+			trial{
+				play:   featured(100, coinToss, tiny.If(oneIn(1000), tiny.If(oneIn(1000), tiny.Close(tiny.I32(10_000)), coinToss), coinToss)),
+				change: declares("0.5099", 10_000), sheet: `,"feature_one_in":"100","feature_x":"100"`,
+			}, "par-feature-x", "says 100",
+		},
 		"a feature of more steps": {
 			trial{play: tiny.If(tiny.Load(tiny.StateLength), coinToss, tiny.Open(tiny.I32(0), tiny.I32(7), 1<<2)), sheet: `,"feature_one_in":"1","feature_spins":"8"`}, "par-feature-spins", "says 8",
 		},

@@ -125,6 +125,9 @@ func (c *checker) againstSimulated(ctx context.Context, s *modeState, r *Mode) e
 	}
 	for _, f := range flags {
 		switch {
+		case f.name == "simulated-rtp" && f.verdict == Warn && !c.rulesOutMargin(s):
+			f.verdict = Unproved
+			f.detail += "; so few rounds do not tell chance from a return that is off by the margin: allow more rounds"
 		case f.verdict == Warn:
 			f.detail += "; chance can explain this, and another seed will tell"
 		case f.name == "simulated-rtp" && c.couldBeUnseen(s, s.tally):
@@ -156,7 +159,7 @@ func (c *checker) flags(s *modeState, r *Mode, t *tally) (flags, passed []flag) 
 	rtp, hit, sd, from := c.expected(s, t)
 	g := gap{distance: math.Abs(t.res.RTP - rtp), se: sd / math.Sqrt(n), slack: 1e-12}
 	if s.exact != nil { // a measured deviation grows with each jackpot that came
-		g.jump = jump(t.res.RTP, rtp, mostPerCost(s), n)
+		g.jump = jump(t.res.RTP, rtp, t.res.MaxWinX, n)
 	}
 	half := g.half()
 	put(flag{
