@@ -442,7 +442,9 @@ func (j *clusterJoin) mark(status *statusReport) (node string, groups []uint32, 
 	}
 	// The status lacks a shard whose voters did not answer, so the file may have more.
 	for _, s := range status.Shards {
-		if !slices.ContainsFunc(before.Shards, func(listed config.Shard) bool { return listed.ID == s.Shard }) {
+		// A node whose own file has a shard too many reports one that never ran.
+		ran := s.Leader != "" || s.ShardSeq > 0
+		if ran && !slices.ContainsFunc(before.Shards, func(listed config.Shard) bool { return listed.ID == s.Shard }) {
 			return "", nil, fmt.Errorf("%s lacks shard %d: copy the list of shards from a node that runs", j.Config, s.Shard)
 		}
 	}

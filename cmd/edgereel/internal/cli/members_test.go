@@ -114,9 +114,14 @@ func TestClusterJoin_Marks(t *testing.T) {
 	if _, groups, err := (&clusterJoin{Config: joinFile(t), Replace: "c", Shards: []uint32{2}}).mark(status); err != nil || len(groups) != 2 || groups[0] != 2 || groups[1] != 0 {
 		t.Errorf("replacing c joins %v, %v", groups, err)
 	}
+	extra := *status
+	extra.Shards = append([]shardReport{{Shard: 3}}, status.Shards...)
+	if _, _, err := (&clusterJoin{Config: joinFile(t), Replace: "c"}).mark(&extra); err != nil {
+		t.Errorf("a right file is refused beside a node that lists a shard too many: %v", err)
+	}
 	for what, spoil := range map[string]func(*statusReport){
 		"is for cluster":         func(s *statusReport) { s.Cluster = "other" },
-		"lacks shard 3":          func(s *statusReport) { s.Shards = append(s.Shards, shardReport{Shard: 3}) },
+		"lacks shard 3":          func(s *statusReport) { s.Shards = append(s.Shards, shardReport{Shard: 3, ShardSeq: 1}) },
 		"cluster decommission d": func(s *statusReport) { s.Shards[0].Voters = []string{"a", "b", "d"} },
 		// It has just ended, and the others have not noticed.
 		"d still votes": func(s *statusReport) {
