@@ -3,7 +3,8 @@ package gate
 import "math"
 
 // zFail is the number of standard errors at which two runs together fail a figure. It is
-// the width of the first run's interval. An honest figure is that far off 3 times in a million.
+// the width of the first run's interval. A normally distributed figure is that far off
+// 3 times in a million.
 const zFail = z999 * math.Sqrt2
 
 // gap is the distance of a simulated mean from the expected one, with what may explain it.

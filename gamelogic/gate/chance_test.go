@@ -58,8 +58,8 @@ func TestCheck_HonestGamesPassWithUnluckySeeds(t *testing.T) {
 	}
 }
 
-// 1,610 rounds tell this return from one that is lower by the margin. The second run reaches
-// that number, but it is too short to put a gap down to chance.
+// About 1,600 rounds tell this return from one that is lower by the margin. The second run
+// reaches that number, but it is too short to put a gap down to chance.
 func TestCheck_ShortSecondRunExcusesNoReturn(t *testing.T) {
 	r := trial{
 		play:   tiny.Join(bytes.Repeat(uncountable, 3), coinToss),

@@ -23,8 +23,7 @@ type trial struct {
 	config func(*gate.Config)
 }
 
-// build gives the module and its sheet.
-func (x trial) build(t *testing.T) (wasm []byte, sheet string) {
+func (x trial) check(t *testing.T) *gate.Report {
 	t.Helper()
 	g := tiny.New(x.play)
 	m := &g.Manifest
@@ -40,17 +39,12 @@ func (x trial) build(t *testing.T) (wasm []byte, sheet string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return g.Build(), string(head[:len(head)-1]) + `,"modes":[` + string(mode[:len(mode)-1]) + x.sheet + `}]}`
-}
-
-func (x trial) check(t *testing.T) *gate.Report {
-	t.Helper()
-	wasm, sheet := x.build(t)
+	sheet := string(head[:len(head)-1]) + `,"modes":[` + string(mode[:len(mode)-1]) + x.sheet + `}]}`
 	change := x.config
 	if change == nil {
 		change = func(*gate.Config) {}
 	}
-	return check(t, wasm, sheet, change)
+	return check(t, g.Build(), sheet, change)
 }
 
 // Pieces of the games below.

@@ -129,7 +129,7 @@ func (c *checker) againstSimulated(ctx context.Context, s *modeState, r *Mode) e
 			f.verdict = Unproved
 			f.detail += "; so few rounds do not tell chance from a return that is off by the margin: allow more rounds"
 		case f.verdict == Warn:
-			f.detail += "; chance can explain this, and another seed will tell"
+			f.detail += "; chance can explain this"
 		case f.name == "simulated-rtp" && c.couldBeUnseen(s, s.tally):
 			f.verdict = Unproved
 			f.detail += "; a prize up to max_win_x that is too rare to be seen could make up for it: give the sheet a distribution, or fewer draws to the game so that it can be counted"
