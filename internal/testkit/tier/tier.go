@@ -1,0 +1,35 @@
+// Package tier assigns tests to the three tiers that CONTRIBUTING.md describes.
+// A test that calls nothing here runs in every tier, starting with "go test ./...".
+package tier
+
+import (
+	"os"
+	"testing"
+)
+
+// CI skips the test unless EDGEREEL_CI=1, which .ci/run sets, or EDGEREEL_LONG=1.
+func CI(tb testing.TB) {
+	tb.Helper()
+	if os.Getenv("EDGEREEL_CI") != "1" && !isLong() {
+		tb.Skip("runs in .ci/run; set EDGEREEL_CI=1 to run it here")
+	}
+}
+
+// Long skips the test unless EDGEREEL_LONG=1, which .ci/long sets.
+func Long(tb testing.TB) {
+	tb.Helper()
+	if !isLong() {
+		tb.Skip("runs in .ci/long; set EDGEREEL_LONG=1 to run it here")
+	}
+}
+
+// Size returns long in .ci/long and quick otherwise. Tests use it for their
+// number of seeds or rounds.
+func Size[T any](quick, long T) T {
+	if isLong() {
+		return long
+	}
+	return quick
+}
+
+func isLong() bool { return os.Getenv("EDGEREEL_LONG") == "1" }
