@@ -12,6 +12,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/edgereel/edgereel/internal/durable"
 )
 
 // compiled is the folder of compiled modules. It only saves time at a start, and what lies
@@ -106,10 +108,7 @@ func (c compiled) list() error {
 		return fmt.Errorf("list compiled modules: %w", err)
 	}
 	path := filepath.Join(c.dir, compiledSums)
-	if err := os.WriteFile(path+".new", sums.Bytes(), 0o600); err != nil {
-		return fmt.Errorf("list compiled modules: %w", err)
-	}
-	return os.Rename(path+".new", path)
+	return durable.WriteFile(path, sums.Bytes(), 0o600)
 }
 
 // each visits the files by their names below the folder. A file that cannot be read has no

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"github.com/edgereel/edgereel/storage/internal/disk"
+	"github.com/edgereel/edgereel/internal/durable"
 )
 
 // anewName is a file that is locked while a store begins anew. It says how far that is: the
@@ -71,7 +71,7 @@ func OpenAnew(cfg Config, note func(*Store) error) (s *Store, kept string, err e
 		err = os.Remove(lock.Name())
 	}
 	if err == nil {
-		err = disk.SyncDir(cfg.Dir)
+		err = durable.SyncDir(cfg.Dir)
 	}
 	if err != nil {
 		return nil, kept, errors.Join(fmt.Errorf("begin anew in %s: %w", cfg.Dir, err), s.Close())
@@ -116,13 +116,13 @@ func moveStore(dir string, stage *os.File, again bool) (kept string, err error) 
 	}
 	if !again {
 		if err = note(anewBegun); err == nil {
-			err = disk.SyncDir(dir)
+			err = durable.SyncDir(dir)
 		}
 	}
 	for n := 1; err == nil; n++ {
 		kept = filepath.Join(dir, damagedName, fmt.Sprint(n))
 		if _, err = os.Stat(kept); errors.Is(err, fs.ErrNotExist) {
-			err = disk.MakeDirs(kept)
+			err = durable.MakeDirs(kept)
 			break
 		}
 	}
@@ -133,7 +133,7 @@ func moveStore(dir string, stage *os.File, again bool) (kept string, err error) 
 		if err := os.Rename(filepath.Join(dir, name), filepath.Join(kept, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return "", err
 		}
-		if err := errors.Join(disk.SyncDir(kept), disk.SyncDir(dir)); err != nil {
+		if err := errors.Join(durable.SyncDir(kept), durable.SyncDir(dir)); err != nil {
 			return "", err
 		}
 	}

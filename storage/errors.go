@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 
+	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
@@ -60,7 +61,7 @@ type (
 // either the old bytes or the new ones, and returns when the new ones are
 // durable.
 func WriteFileAtomic(path string, data []byte, mode os.FileMode) error {
-	return disk.WriteFile(path, data, mode, (*os.File).Sync)
+	return durable.WriteFile(path, data, mode)
 }
 
 // FreeBytes gives the bytes that are free for this process on the disk of a folder, and
@@ -68,7 +69,7 @@ func WriteFileAtomic(path string, data []byte, mode os.FileMode) error {
 func FreeBytes(dir string) (free, size uint64, err error) { return disk.Free(dir) }
 
 // SyncDir makes the names in dir durable.
-func SyncDir(dir string) error { return disk.SyncDir(dir) }
+func SyncDir(dir string) error { return durable.SyncDir(dir) }
 
 // DivergenceError says that a record already in the journal and a record that
 // should be the same differ: replicas have diverged, and this one must halt.

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
@@ -116,7 +117,7 @@ func (j *Journal) toArchive(ref SegmentRef, r io.Reader) error {
 		return err
 	}
 	path := j.archivePath(ref)
-	if err := disk.MakeDirs(filepath.Dir(path)); err != nil {
+	if err := durable.MakeDirs(filepath.Dir(path)); err != nil {
 		return err
 	}
 	f, err := os.CreateTemp(filepath.Dir(path), incomingMark+"*")
@@ -137,7 +138,7 @@ func (j *Journal) toArchive(ref SegmentRef, r io.Reader) error {
 	if err := j.checkArchived(f.Name(), ref); err != nil {
 		return err
 	}
-	return disk.Rename(f.Name(), path, func(folder *os.File) error { return j.fsync(folder.Sync) })
+	return durable.Rename(f.Name(), path, func(folder *os.File) error { return j.fsync(folder.Sync) })
 }
 
 // checkArchived reads a file of the archive whole.

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
@@ -37,7 +38,7 @@ func (d journalDir) Folder(name string, create bool) (FS, error) {
 	if !create {
 		return disk.Dir(dir), nil
 	}
-	return disk.Dir(dir), disk.MakeDirs(dir)
+	return disk.Dir(dir), durable.MakeDirs(dir)
 }
 
 // openToWrite opens a file that may be sealed.

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
@@ -66,7 +67,7 @@ func (j *Journal) readMark() (syncMark, error) {
 
 func (j *Journal) open() error {
 	if j.files == nil {
-		if err := disk.MakeDirs(j.cfg.Dir); err != nil {
+		if err := durable.MakeDirs(j.cfg.Dir); err != nil {
 			return err
 		}
 		j.files = journalDir{disk.Dir(j.cfg.Dir)}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
@@ -79,7 +80,7 @@ func OpenSnapshots(cfg SnapshotConfig) (*Snapshots, error) {
 
 func (s *Snapshots) open() error {
 	if s.fs == nil {
-		if err := disk.MakeDirs(s.cfg.Dir); err != nil {
+		if err := durable.MakeDirs(s.cfg.Dir); err != nil {
 			return err
 		}
 		s.fs = disk.Dir(s.cfg.Dir)

@@ -15,6 +15,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/storage/internal/disk"
 	"github.com/edgereel/edgereel/storage/seglog"
 )
@@ -162,7 +163,7 @@ func Open(cfg Config) (*Store, error) {
 
 // open returns the groups that need cleaning.
 func (s *Store) open() ([]*Group, error) {
-	if err := disk.MakeDirs(s.cfg.Dir); err != nil {
+	if err := durable.MakeDirs(s.cfg.Dir); err != nil {
 		return nil, err
 	}
 	path := filepath.Join(s.cfg.Dir, nodeFileName)
@@ -308,7 +309,7 @@ func claim(tmp, path string) error {
 	if err != nil && !errors.Is(err, os.ErrExist) {
 		return err
 	}
-	return disk.SyncDir(filepath.Dir(path))
+	return durable.SyncDir(filepath.Dir(path))
 }
 
 // removeUnfinished removes node files that were never given their name.

@@ -18,6 +18,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/internal/secretfile"
 )
 
@@ -99,7 +100,7 @@ func (a *Authority) SaveLike(dir, like string) error {
 	if err := secretfile.Write(keyPath, keyPEM, like); err != nil {
 		return fmt.Errorf("save authority key: %w", err)
 	}
-	if err := writeFile(filepath.Join(dir, CAFile), a.CertPEM(), 0o644); err != nil {
+	if err := durable.WriteFile(filepath.Join(dir, CAFile), a.CertPEM(), 0o644); err != nil {
 		return fmt.Errorf("save authority certificate: %w", err)
 	}
 	return nil
@@ -207,10 +208,10 @@ func (i *Issued) SaveAs(ca, cert, key string) error {
 	if err := secretfile.Write(key, i.KeyPEM, key); err != nil {
 		return fmt.Errorf("save key: %w", err)
 	}
-	if err := writeFile(cert, i.CertPEM, 0o644); err != nil {
+	if err := durable.WriteFile(cert, i.CertPEM, 0o644); err != nil {
 		return fmt.Errorf("save certificate: %w", err)
 	}
-	if err := writeFile(ca, i.CAPEM, 0o644); err != nil {
+	if err := durable.WriteFile(ca, i.CAPEM, 0o644); err != nil {
 		return fmt.Errorf("save authority certificate: %w", err)
 	}
 	return nil
@@ -287,24 +288,4 @@ func decodeKey(data []byte) (*ecdsa.PrivateKey, error) {
 		return nil, fmt.Errorf("key is %T, want ECDSA", key)
 	}
 	return ec, nil
-}
-
-// writeFile replaces a file whole, so that a crash leaves the old one.
-func writeFile(path string, data []byte, mode os.FileMode) error {
-	tmp, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
-	if err != nil {
-		return err
-	}
-	defer func() { _ = os.Remove(tmp.Name()) }() // gone already once it was renamed
-	if err := errors.Join(tmp.Chmod(mode), writeSync(tmp, data), tmp.Close()); err != nil {
-		return err
-	}
-	return os.Rename(tmp.Name(), path)
-}
-
-func writeSync(f *os.File, data []byte) error {
-	if _, err := f.Write(data); err != nil {
-		return err
-	}
-	return f.Sync()
 }

@@ -8,7 +8,8 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
+
+	"github.com/edgereel/edgereel/internal/durable"
 )
 
 // checkpoint is the file of finished blocks, version 1.
@@ -100,17 +101,8 @@ func (r *run) save() error {
 	if err != nil {
 		return fmt.Errorf("encode the checkpoint: %w", err)
 	}
-	f, err := os.CreateTemp(filepath.Dir(r.cfg.Checkpoint), ".checkpoint-*")
-	if err != nil {
+	if err := durable.WriteFile(r.cfg.Checkpoint, append(raw, '\n'), 0o600); err != nil {
 		return fmt.Errorf("write the checkpoint: %w", err)
-	}
-	_, err = f.Write(append(raw, '\n'))
-	err = errors.Join(err, f.Sync(), f.Close())
-	if err == nil {
-		err = os.Rename(f.Name(), r.cfg.Checkpoint)
-	}
-	if err != nil {
-		return fmt.Errorf("write the checkpoint: %w", errors.Join(err, os.Remove(f.Name())))
 	}
 	return nil
 }

@@ -11,13 +11,13 @@ import (
 	"math"
 	"math/big"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/internal/durable"
 )
 
 // ImportError says what content breaks which rule, and where.
@@ -73,26 +73,8 @@ type engineMode struct {
 
 // Import writes a table file of published content to path, whole or not at all.
 // *ImportError for content that breaks the format's rules.
-func Import(path string, cfg ImportConfig) (err error) {
-	tmp, err := os.CreateTemp(filepath.Dir(path), ".import-*")
-	if err != nil {
-		return fmt.Errorf("write table: %w", err)
-	}
-	defer func() {
-		// Both fail only after a success renamed the file or closed it.
-		_ = tmp.Close()
-		_ = os.Remove(tmp.Name())
-	}()
-	if err := importTo(tmp, cfg); err != nil {
-		return err
-	}
-	if err := errors.Join(tmp.Sync(), tmp.Chmod(0o644), tmp.Close()); err != nil {
-		return fmt.Errorf("write table: %w", err)
-	}
-	if err := os.Rename(tmp.Name(), path); err != nil {
-		return fmt.Errorf("write table: %w", err)
-	}
-	return nil
+func Import(path string, cfg ImportConfig) error {
+	return durable.Write(path, 0o644, func(f *os.File) error { return importTo(f, cfg) })
 }
 
 func importTo(file *os.File, cfg ImportConfig) error {

@@ -11,6 +11,8 @@ import (
 	"os"
 
 	"filippo.io/age"
+
+	"github.com/edgereel/edgereel/internal/durable"
 )
 
 // IdentityFile is the name of the age identity in a node's folder, where nobody chose another.
@@ -52,7 +54,7 @@ func (a Age) makeMissing() error {
 	}
 	identity, err := age.GenerateX25519Identity()
 	if err == nil {
-		err = put(a.Identity, fmt.Appendf(nil, "# public key: %s\n%s\n", identity.Recipient(), identity), os.Link)
+		err = durable.CreateFile(a.Identity, fmt.Appendf(nil, "# public key: %s\n%s\n", identity.Recipient(), identity), 0o600)
 	}
 	if err != nil && !errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("make the identity: %w: choose a folder that this user can write to, or make it with age-keygen", err)

@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
-	"runtime"
+
+	"github.com/edgereel/edgereel/internal/durable"
 )
 
 // Write replaces the file at path whole or not at all, for its owner alone, and returns when
@@ -102,33 +102,10 @@ func (w wrapping) write(path string, data []byte) (err error) {
 		data, err = encode(path, data, w.key, w.slots)
 	}
 	if err == nil {
-		err = put(path, data, os.Rename)
+		err = durable.WriteFile(path, data, 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
 	return nil
-}
-
-// put writes a file of mode 0600 beside path, and has name give it its name. Package
-// storage does the same, but is too much for the programs that import package client.
-func put(path string, data []byte, name func(from, to string) error) error {
-	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(data)
-	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
-		err = name(f.Name(), path)
-	}
-	_ = os.Remove(f.Name()) // gone already if it was renamed
-	// Windows cannot sync a folder.
-	if err != nil || runtime.GOOS == "windows" {
-		return err
-	}
-	folder, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return err
-	}
-	return errors.Join(folder.Sync(), folder.Close())
 }

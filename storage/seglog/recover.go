@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
@@ -33,7 +34,7 @@ type bad struct {
 // seen.
 func (l *Log) recover() error {
 	if _, ok := l.cfg.FS.(disk.Dir); ok {
-		if err := disk.MakeDirs(l.cfg.Dir); err != nil {
+		if err := durable.MakeDirs(l.cfg.Dir); err != nil {
 			return fmt.Errorf("create folder: %w", err)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/durable"
 )
 
 // Schema numbers the form of the file.
@@ -176,25 +177,10 @@ func Write(path string, f *File) error {
 	if err != nil {
 		return fmt.Errorf("write cluster file: %w", err)
 	}
-	if err := replace(path, append(text, '\n')); err != nil {
+	if err := durable.WriteFile(path, append(text, '\n'), 0o600); err != nil {
 		return fmt.Errorf("write cluster file: %w", err)
 	}
 	return nil
-}
-
-func replace(path string, text []byte) error {
-	temporary, err := os.CreateTemp(filepath.Dir(path), ".cluster-*") // 0600
-	if err != nil {
-		return err
-	}
-	defer func() { _ = os.Remove(temporary.Name()) }() // gone after the rename
-	if _, err := temporary.Write(text); err != nil {
-		return errors.Join(err, temporary.Close())
-	}
-	if err := temporary.Close(); err != nil {
-		return err
-	}
-	return os.Rename(temporary.Name(), path)
 }
 
 // stopped says whether a dev kept its state beside a cluster file that is gone.

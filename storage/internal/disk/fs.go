@@ -4,6 +4,8 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+
+	"github.com/edgereel/edgereel/internal/durable"
 )
 
 // FS is a folder of files of one kind, the segments of a log or snapshots. After a crash a name created, renamed or removed
@@ -58,7 +60,7 @@ func (d Dir) Open(name string, create bool) (File, error) {
 
 func (d Dir) Rename(from, to string) error { return os.Rename(d.path(from), d.path(to)) }
 func (d Dir) Remove(name string) error     { return os.Remove(d.path(name)) }
-func (d Dir) SyncDir() error               { return SyncDir(string(d)) }
+func (d Dir) SyncDir() error               { return durable.SyncDir(string(d)) }
 
 type diskFile struct{ *os.File }
 

@@ -16,6 +16,7 @@ import (
 
 	"github.com/edgereel/edgereel/api/dsse"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/nodecmd"
+	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/internal/pages"
 	"github.com/edgereel/edgereel/internal/provision"
 	"github.com/edgereel/edgereel/node/config"
@@ -179,7 +180,7 @@ func (l *layout) newState(path string, basePort int) error {
 func (l *layout) saveState(path string) error {
 	text, err := json.MarshalIndent(l.state, "", "  ")
 	if err == nil {
-		err = os.WriteFile(path, append(text, '\n'), 0o600)
+		err = durable.WriteFile(path, append(text, '\n'), 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("write %s: %w", stateFile, err)

@@ -3,12 +3,12 @@ package studio
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
+	"github.com/edgereel/edgereel/internal/durable"
 )
 
 // Check are the flags of `edgereel studio check`.
@@ -100,13 +100,8 @@ func writeReport(path string, r *gate.Report) error {
 	if err := r.WriteHTML(&page); err != nil {
 		return err
 	}
-	beside := path + ".part"
-	err := os.WriteFile(beside, page.Bytes(), 0o644) //nolint:gosec // a report is for everybody who may read the folder
-	if err == nil {
-		err = os.Rename(beside, path)
-	}
-	if err != nil {
-		return fmt.Errorf("write the report: %w", errors.Join(err, os.Remove(beside)))
+	if err := durable.WriteFile(path, page.Bytes(), 0o644); err != nil {
+		return fmt.Errorf("write the report: %w", err)
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-package disk
+package durable
 
 import (
 	"errors"
@@ -40,7 +40,7 @@ func TestWriteFile_SyncsBytesAndName(t *testing.T) {
 			t.Fatal(err)
 		}
 		var seen []string
-		err := WriteFile(path, []byte("new"), 0o600, func(f *os.File) error {
+		err := write(path, 0o600, content([]byte("new")), os.Rename, func(f *os.File) error {
 			info, err := f.Stat()
 			if err != nil {
 				return err
