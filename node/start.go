@@ -28,7 +28,7 @@ import (
 
 func (n *Node) startSecrets() (err error) {
 	n.onClose("log of unwrapped keys", logUnwraps(&n.cfg, n.log))
-	n.keys, err = trust.Open(&n.cfg, n.now, n.opts.Rand)
+	n.keys, err = trust.OpenForService(&n.cfg, n.now, n.opts.Rand)
 	return err
 }
 

@@ -20,11 +20,8 @@ func (n *Node) newTrust() *trust.Service {
 }
 
 func (n *Node) startTrust() error {
-	// No rotation waits for an edge that is down, so it may know neither keys nor revocations.
-	if !n.cfg.HasRole(config.RoleVoter) {
-		if err := n.trust.Learn(n.ctx); err != nil {
-			return err
-		}
+	if err := n.trust.Prepare(n.ctx); err != nil {
+		return err
 	}
 	n.runUntilClose("trust", n.trust.Run)
 	return nil

@@ -75,7 +75,7 @@ func (c *trio) start(nodes ...string) {
 	for _, node := range nodes {
 		cfg, err := config.LoadWith(c.folder.Config(node), nil)
 		c.must(err)
-		store, err := Open(&cfg, func() time.Time { return time.Now().Add(c.passed + c.wrong[node]) }, nil)
+		store, err := OpenForService(&cfg, func() time.Time { return time.Now().Add(c.passed + c.wrong[node]) }, nil)
 		c.must(err)
 		c.must(store.ReadIdentity())
 		c.nodes[node] = &Service{Store: store, Registry: c.registry, Follows: func() bool { return true }, Members: c, Mesh: line{c, node}, Rand: rand.Reader}

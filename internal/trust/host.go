@@ -203,7 +203,11 @@ func (h Host) writeConfig(cfg config.Config) (config.Config, error) {
 
 // installTrust ends with what the node does at its start.
 func installTrust(cfg *config.Config, res *edgereelv1.JoinResponse) error {
-	if err := (&Store{cfg: cfg}).write(recordFile, res.GetRecord()); err != nil {
+	record, err := decodeRecord(res.GetRecord(), cfg.Cluster, fromCache)
+	if err == nil {
+		err = (&Store{cfg: cfg}).writeRecord(record)
+	}
+	if err != nil {
 		return err
 	}
 	s, err := Open(cfg, time.Now, nil)

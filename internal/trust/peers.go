@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -65,7 +66,7 @@ func (s *Service) answer(ctx context.Context, peer string, q question) (a answer
 	a.NowMS = s.Store.now().UnixMilli()
 	a.Votes, a.Lacks, a.Outdated, a.ExpiresAtMS = v.Ring != nil, v.lacks(), v.outdated(v.Credentials.Leaf()), v.Credentials.NotAfter().UnixMilli()
 	switch {
-	case q.After != nil && *q.After < v.from.record.Seq:
+	case q.After != nil && *q.After < v.from.record.Seq && v.from.record.origin != fromUncheckedFile:
 		a.Record, err = json.Marshal(v.from.record)
 	case q.Proof != nil && v.Ring != nil:
 		if want, err := v.Ring.Proof(peer); err != nil || !hmac.Equal(want, q.Proof) {
@@ -167,13 +168,33 @@ func olderBuild(err error) bool {
 	return errors.As(err, &call) && call.Code == transport.CodeNoHandler
 }
 
+// Prepare fetches the trust record from the voters if the cached one is not reliable.
+// A node calls it before it accepts requests. An edge always fetches the record, because
+// rotations do not wait for an edge that is down.
+func (s *Service) Prepare(ctx context.Context) error {
+	cached := s.Store.View().from.record
+	unchecked := cached.Seq > 0 && cached.origin == fromUncheckedFile
+	if s.Store.cfg.HasRole(config.RoleVoter) && s.Store.corrupt == nil && !unchecked {
+		return nil
+	}
+	if err := s.Learn(ctx); err != nil {
+		return err
+	}
+	if s.Store.View().from.record.Seq == 0 {
+		return s.Store.corrupt
+	}
+	return nil
+}
+
 // Learn asks all voters for the record, since one of them may be cut off from the others.
-// A node without a vote calls it before it serves.
 func (s *Service) Learn(ctx context.Context) (err error) {
-	known := s.Store.View().from.record.Seq
+	var known uint64
+	if r := s.Store.View().from.record; r.origin != fromUncheckedFile {
+		known = r.Seq
+	}
 	for _, st := range s.askAll(ctx, s.Members.Voters(), question{After: &known}) {
 		if st.Record != nil {
-			err = errors.Join(err, s.Store.takeRecord(st.Record))
+			err = errors.Join(err, s.Store.takeRecord(st.Record, fromCache))
 		}
 	}
 	return err

@@ -54,6 +54,8 @@ type Record struct {
 	Out map[string]bool `json:"out"`
 	// Renewed has the newest renewed certificate of each node, in PEM.
 	Renewed map[string][]byte `json:"renewed"`
+
+	origin recordOrigin
 }
 
 type key struct {
@@ -109,8 +111,8 @@ const (
 
 // decodeRecord reads a record for a cluster. A recovered cluster has another name, another
 // authority and other tokens: it inherits only the keys and the log.
-func decodeRecord(text []byte, cluster string) (*Record, error) {
-	r := &Record{}
+func decodeRecord(text []byte, cluster string, origin recordOrigin) (*Record, error) {
+	r := &Record{origin: origin}
 	if err := json.Unmarshal(text, r); err != nil {
 		return nil, fmt.Errorf("read the trust record: %w", err)
 	}

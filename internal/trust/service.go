@@ -109,8 +109,8 @@ func (s *Service) repeat(ctx context.Context, name string, job func(context.Cont
 }
 
 func (s *Service) takeFrom(state *registry.State) error {
-	if t := state.Trust(); t != nil && t.Seq > s.Store.View().from.record.Seq {
-		return s.Store.takeRecord(t.Record)
+	if t := state.Trust(); t != nil && (&Record{Seq: t.Seq, origin: fromRegistry}).outranks(s.Store.View().from.record) {
+		return s.Store.takeRecord(t.Record, fromRegistry)
 	}
 	return nil
 }
@@ -125,8 +125,14 @@ func (s *Service) latest(ctx context.Context) (*View, error) {
 	if !state.KeepsTrust() {
 		return nil, api.Refuse("not_activated", "the cluster still follows the rules of an earlier release")
 	}
-	err := s.takeFrom(state)
-	return s.Store.View(), err
+	if err := s.takeFrom(state); err != nil {
+		return nil, err
+	}
+	v := s.Store.View()
+	if r := v.from.record; r.Seq > 0 && r.origin != fromRegistry {
+		return nil, api.Refuse("not_here", "the registry replica of node %s has not caught up yet", s.Store.cfg.Node)
+	}
+	return v, nil
 }
 
 // change commits what edit makes of the newest record. edit runs again where another change
@@ -166,7 +172,7 @@ func (s *Service) commit(ctx context.Context, e event, next *Record) error {
 	var failed *registry.Error
 	switch {
 	case err == nil:
-		return s.Store.takeRecord(text)
+		return s.Store.takeRecord(text, fromRegistry)
 	case errors.As(err, &refusal) && refusal.Code == registry.CodeStale:
 		return errOvertaken
 	case refusal != nil:

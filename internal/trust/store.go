@@ -1,11 +1,9 @@
 package trust
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"sync/atomic"
@@ -18,11 +16,8 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-const (
-	// Folder is below the data folder.
-	Folder     = "trust"
-	recordFile = "record.json"
-)
+// Folder is the subdirectory of the data directory that a Store writes to.
+const Folder = "trust"
 
 // Store keeps a node's part of the trust on its disk, and the present View.
 type Store struct {
@@ -31,20 +26,37 @@ type Store struct {
 	view atomic.Pointer[View]
 	// saved is the Seq of the record on the disk.
 	saved atomic.Uint64
+	// written is the record that saveRecord stored last. It starts as nil, so every
+	// start rewrites both copies and thereby repairs a corrupt one.
+	written *Record
+	// corrupt is the reason why no cached record could be read at the start, or nil.
+	corrupt error
 	// changed has a value when there is a view that the service has not looked at.
 	changed chan struct{}
 }
 
-// Open reads a node's keys. It writes nothing. random nil is the system's.
+// Open reads a node's keys and its cached trust record, and writes nothing. If random
+// is nil, the system's source is used.
 func Open(cfg *config.Config, now func() time.Time, random io.Reader) (*Store, error) {
+	s, err := OpenForService(cfg, now, random)
+	if err != nil {
+		return nil, err
+	}
+	if s.corrupt != nil {
+		return nil, s.corrupt
+	}
+	return s, nil
+}
+
+// OpenForService is like Open, but tolerates a corrupt trust record. The caller must
+// call [Service.Prepare], which fetches the record, before it accepts requests.
+func OpenForService(cfg *config.Config, now func() time.Time, random io.Reader) (*Store, error) {
 	s := &Store{cfg: cfg, now: now, changed: make(chan struct{}, 1)}
 	from, err := s.readKeys(random)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.readFolder(&from); err != nil {
-		return nil, err
-	}
+	s.readFolder(&from)
 	s.saved.Store(from.record.Seq)
 	s.view.Store(newView(cfg, from, now))
 	return s, nil
@@ -75,15 +87,9 @@ func (s *Store) readKeys(random io.Reader) (from sources, err error) {
 }
 
 // readFolder leaves out a secret or a certificate that it cannot read: the node gets them again.
-func (s *Store) readFolder(from *sources) error {
-	from.record, from.secrets = &Record{Version: recordVersion, Cluster: s.cfg.Cluster}, map[string][]byte{}
-	text, err := os.ReadFile(s.path(recordFile))
-	if err == nil {
-		from.record, err = decodeRecord(text, s.cfg.Cluster)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("%s: %w; copy that file from another node", s.path(recordFile), err)
-	}
+func (s *Store) readFolder(from *sources) {
+	from.record, s.corrupt = s.readRecord()
+	from.secrets = map[string][]byte{}
 	for _, k := range from.record.Keys {
 		if secret := s.readSecret(k.ID); secret != nil {
 			from.secrets[k.ID] = secret
@@ -92,7 +98,6 @@ func (s *Store) readFolder(from *sources) error {
 	if chain, err := os.ReadFile(s.path(transport.CertFile)); err == nil {
 		from.renewed = chain
 	}
-	return nil
 }
 
 func (s *Store) readSecret(id string) []byte {
@@ -148,11 +153,11 @@ func (s *Store) ReadIdentity() error {
 }
 
 // takeRecord uses a newer record at once: a revocation does not wait for a disk.
-func (s *Store) takeRecord(text []byte) error {
-	r, err := decodeRecord(text, s.cfg.Cluster)
+func (s *Store) takeRecord(text []byte, origin recordOrigin) error {
+	r, err := decodeRecord(text, s.cfg.Cluster, origin)
 	if err == nil {
 		s.update(func(from *sources) {
-			if r.Seq > from.record.Seq {
+			if r.outranks(from.record) {
 				from.record = r
 			}
 		})
@@ -163,16 +168,14 @@ func (s *Store) takeRecord(text []byte) error {
 // saveRecord is called by one goroutine. It removes the secrets that nobody needs any more.
 func (s *Store) saveRecord() error {
 	r := s.View().from.record
-	if r.Seq <= s.saved.Load() {
+	if r == s.written || r.origin == fromUncheckedFile {
 		return nil
 	}
-	text, err := json.Marshal(r)
-	if err == nil {
-		err = s.write(recordFile, text)
-	}
+	err := s.writeRecord(r)
 	if err != nil {
 		return fmt.Errorf("store the trust record: %w", err)
 	}
+	s.written = r
 	s.saved.Store(r.Seq)
 	for _, k := range r.Keys {
 		if !k.needed() {

@@ -92,6 +92,13 @@ func (v *View) credentials(cfg *config.Config, now func() time.Time) (*transport
 		return load.Check(&transport.Issued{CAPEM: v.authorities, CertPEM: cert, KeyPEM: v.from.identity.KeyPEM})
 	}
 	creds, err := check(v.from.renewed)
+	// The record's copy of the certificate replaces a file that is corrupt. A
+	// valid file with another certificate is kept, because it can be ahead of the record.
+	if cert := v.from.record.Renewed[cfg.Node]; cert != nil && v.from.renewed != nil && (err != nil || bytes.HasPrefix(v.from.renewed, cert)) {
+		if recorded, unfit := check(slices.Concat(cert, v.from.record.crossSigned())); unfit == nil {
+			creds, err = recorded, nil
+		}
+	}
 	if err != nil {
 		creds, err = check(v.from.identity.CertPEM)
 	}
@@ -155,14 +162,20 @@ func (v *View) sign(issue transport.IssueConfig, public any) ([]byte, error) {
 		return nil, err
 	}
 	chain, err := a.Sign(issue, public)
+	return append(chain, v.from.record.crossSigned()...), err
+}
+
+// crossSigned returns the cross-signed CA certificates that follow a node's certificate
+// in its chain, newest first.
+func (r *Record) crossSigned() (chain []byte) {
 	shown := 0
-	for _, k := range slices.Backward(v.from.record.Keys) {
+	for _, k := range slices.Backward(r.Keys) {
 		if k.CrossSigned != nil && k.State != staged && shown < crossSignedShown {
 			chain = append(chain, k.CrossSigned...)
 			shown++
 		}
 	}
-	return chain, err
+	return chain
 }
 
 // outdated says whether a certificate is of another authority than the active one.

@@ -1,0 +1,106 @@
+package trust
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+)
+
+// recordFiles are two copies of the node's cache of the trust record. The registry
+// holds the original, but a node needs the CAs and revocations before it can connect
+// to anyone, so it must be able to start with one corrupt copy. v0.2.0 uses only the
+// first file.
+var recordFiles = []string{"record.json", "record.copy.json"}
+
+// ErrRecordCorrupt means that the node has cached a trust record and no copy of it is
+// readable. Until the node fetches the record again, it does not know what is revoked.
+var ErrRecordCorrupt = errors.New("the cached trust record is corrupt; start the node while another voter runs, or copy trust/record.json from another node")
+
+// recordOrigin is where a node got a record from, ordered by reliability.
+type recordOrigin int
+
+const (
+	// fromUncheckedFile is a file without a checksum, as v0.2.0 wrote it. The node
+	// uses such a record, but neither stores it again nor passes it on.
+	fromUncheckedFile recordOrigin = iota
+	// fromCache is a file with a valid checksum, or another node.
+	fromCache
+	// fromRegistry is the replicated state. Only such a record is the base of a change.
+	fromRegistry
+)
+
+// outranks reports whether r should replace other.
+func (r *Record) outranks(other *Record) bool {
+	return r.Seq > other.Seq || r.Seq == other.Seq && r.origin > other.origin
+}
+
+const checksumPrefix = `{"checksum":"`
+
+// withChecksum starts a JSON object with the checksum of fields, which is the text
+// after the object's opening brace. v0.2.0 ignores the additional field.
+func withChecksum(fields []byte) []byte {
+	return fmt.Appendf(nil, `%s%x",%s`, checksumPrefix, sha256.Sum256(fields), fields)
+}
+
+// writeRecord stores both copies of r.
+func (s *Store) writeRecord(r *Record) error {
+	text, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	text = withChecksum(text[1:])
+	for _, name := range recordFiles {
+		if err := s.write(name, text); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// readRecord returns the best readable copy, or an empty record if there is none. If
+// there is none because of corruption, it also returns ErrRecordCorrupt.
+func (s *Store) readRecord() (*Record, error) {
+	best := &Record{Version: recordVersion, Cluster: s.cfg.Cluster}
+	var corrupt error
+	for _, name := range recordFiles {
+		switch r, err := readRecordFile(s.path(name), s.cfg.Cluster); {
+		case errors.Is(err, fs.ErrNotExist):
+		case err != nil:
+			corrupt = fmt.Errorf("%w: %s: %w", ErrRecordCorrupt, s.path(name), err)
+		case r.outranks(best):
+			best = r
+		}
+	}
+	if best.Seq > 0 {
+		return best, nil
+	}
+	return best, corrupt
+}
+
+func readRecordFile(path, cluster string) (*Record, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	origin := fromUncheckedFile
+	if bytes.HasPrefix(text, []byte(checksumPrefix)) {
+		if _, fields, _ := bytes.Cut(text, []byte(",")); !bytes.Equal(text, withChecksum(fields)) {
+			return nil, errors.New("the checksum does not match")
+		}
+		origin = fromCache
+	}
+	r, err := decodeRecord(text, cluster, origin)
+	if err != nil {
+		return nil, err
+	}
+	// A sequence number that corruption has raised would outrank the registry. Every
+	// change logs an event with the same number, so this shows without a checksum.
+	if origin == fromUncheckedFile && (len(r.Log) == 0 || r.Log[len(r.Log)-1].Seq != r.Seq) {
+		return nil, errors.New("the sequence number does not match the audit log")
+	}
+	return r, nil
+}

@@ -1,0 +1,119 @@
+package trust
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"os"
+	"reflect"
+	"testing"
+	"time"
+
+	"github.com/edgereel/edgereel/transport"
+)
+
+// revokedTrio returns three nodes that have revoked the tokens of the holder "former".
+func revokedTrio(t *testing.T) *trio {
+	t.Helper()
+	c := newTrio(t)
+	c.must(c.nodes["a"].change(t.Context(), event{Action: "tokens revoked"}, func(_ *View, next *Record) error {
+		next.Holders["former"] = next.Seq
+		return nil
+	}))
+	c.work()
+	return c
+}
+
+func flipBit(text []byte, at int) []byte {
+	text = bytes.Clone(text)
+	text[at] ^= 2
+	return text
+}
+
+func TestRecordCache_SurvivesAnyFlippedBit(t *testing.T) {
+	c := revokedTrio(t)
+	s := c.nodes["a"].Store
+	want, err := s.readRecord()
+	if err != nil || want.Holders["former"] == 0 {
+		t.Fatalf("the stored record is %+v: %v", want, err)
+	}
+	for _, name := range recordFiles {
+		intact, err := os.ReadFile(s.path(name))
+		c.must(err)
+		for at := range intact {
+			c.must(os.WriteFile(s.path(name), flipBit(intact, at), 0o600))
+			if got, err := s.readRecord(); err != nil || !reflect.DeepEqual(got, want) {
+				t.Fatalf("byte %d of %s: read %+v, %v", at, name, got, err)
+			}
+		}
+		c.start("a")
+		c.work()
+		if repaired, _ := os.ReadFile(s.path(name)); !bytes.Equal(repaired, intact) {
+			t.Errorf("%s was not repaired: %s", name, repaired)
+		}
+	}
+}
+
+// v0.2.0 stored one copy without a checksum.
+func TestRecordCache_UncheckedFileNeverOutranksTheRegistry(t *testing.T) {
+	c := revokedTrio(t)
+	for _, before := range []string{`"holders":{"`, `"cluster":"`, `"seq":`, `{`} {
+		for _, asksPeers := range []bool{false, true} {
+			s := c.nodes["a"].Store
+			text, err := json.Marshal(s.View().from.record)
+			c.must(err)
+			c.must(os.WriteFile(s.path(recordFiles[0]), flipBit(text, bytes.Index(text, []byte(before))+len(before)), 0o600))
+			c.must(os.Remove(s.path(recordFiles[1])))
+			c.start("a")
+			if a, err := c.nodes["a"].answer(t.Context(), "b", question{After: new(uint64)}); err != nil || a.Record != nil {
+				t.Errorf("after %s: the node passes on its unchecked record: %s, %v", before, a.Record, err)
+			}
+			if asksPeers {
+				c.must(c.nodes["a"].Prepare(t.Context()))
+				if c.view("a").NumberOf("former") == 0 {
+					t.Errorf("after %s: the node starts to serve without the revocation", before)
+				}
+			}
+			c.must(c.nodes["a"].change(t.Context(), event{Action: actionIssued}, func(*View, *Record) error { return nil }))
+			c.work()
+			for _, node := range c.Voters() {
+				if c.view(node).NumberOf("former") == 0 {
+					t.Fatalf("after %s: node %s accepts the revoked tokens", before, node)
+				}
+			}
+		}
+	}
+}
+
+func TestRecordCache_NodeWithoutARecordDoesNotServe(t *testing.T) {
+	c := revokedTrio(t)
+	for _, s := range c.nodes {
+		for _, name := range recordFiles {
+			c.must(os.Truncate(s.Store.path(name), 100))
+		}
+	}
+	c.start(c.Voters()...)
+	if err := c.nodes["a"].Prepare(t.Context()); !errors.Is(err, ErrRecordCorrupt) {
+		t.Errorf("Prepare returned %v", err)
+	}
+	if _, err := Open(c.nodes["a"].Store.cfg, time.Now, nil); !errors.Is(err, ErrRecordCorrupt) {
+		t.Errorf("Open returned %v", err)
+	}
+}
+
+// After a CA rotation, the certificate in identity.cert is no longer a fallback.
+func TestRenewedCertificate_ComesFromTheRecordIfItsFileIsCorrupt(t *testing.T) {
+	c := newTrio(t)
+	c.rotate(kindAuthority)
+	want := c.view("a").Credentials.Leaf()
+	path := c.nodes["a"].Store.path(transport.CertFile)
+	intact, err := os.ReadFile(path)
+	c.must(err)
+	for at := 0; at < len(intact); at += 97 {
+		c.must(os.WriteFile(path, flipBit(intact, at), 0o600))
+		c.start("a")
+		if !c.view("a").Credentials.Leaf().Equal(want) {
+			t.Errorf("byte %d: the node uses another certificate", at)
+		}
+	}
+}
