@@ -1,23 +1,25 @@
 #!/usr/bin/env bash
-# Compares what programs can name in the Go packages with the first release; with
-# --write it notes that release again, which needs its commit in the clone.
+# Compares the exported Go declarations with those of every release.
+# "--write RELEASE COMMIT" records a release; the commit must be in this clone.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-first_release=d713114
 case "${1:-}" in
 "") exec go -C tools run ./exports -root .. ;;
 --write)
-	if ! git cat-file -e "$first_release^{commit}" 2>/dev/null; then
-		echo "this clone has no commit $first_release; get the whole history: git fetch --unshallow" >&2
+	release=${2:?name the release, such as v0.2.0} commit=${3:?name the commit of the release}
+	if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then
+		echo "this clone has no commit $commit; get the whole history: git fetch --unshallow" >&2
 		exit 1
 	fi
-	folder=$(mktemp -d)
-	trap 'rm -rf "$folder"' EXIT
-	git archive "$first_release" | tar -x -C "$folder"
-	go -C tools run ./exports -root "$folder" -write
+	checkout=$(mktemp -d)
+	trap 'rm -rf "$checkout"' EXIT
+	git archive "$commit" | tar -x -C "$checkout"
+	mkdir -p "tools/exports/$release"
+	touch "tools/exports/$release/accepted.txt"
+	go -C tools run ./exports -root "$checkout" -write "$release"
 	;;
 *)
-	echo "usage: tools/exports.sh [--write]" >&2
+	echo "usage: tools/exports.sh [--write RELEASE COMMIT]" >&2
 	exit 2
 	;;
 esac

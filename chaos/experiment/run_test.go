@@ -155,7 +155,7 @@ func TestLong_FromFirstRelease(t *testing.T) {
 	defer cancel()
 	dir := filepath.Join(t.TempDir(), "out")
 	r, err := Run(ctx, Config{
-		Scenario: s, Text: text, Dir: dir, Executable: released.Program(t), OtherBuild: binary(t, ""), Seed: 7, Game: "comet-spins", StakeMinor: 100,
+		Scenario: s, Text: text, Dir: dir, Executable: released.V010.Program(t), OtherBuild: binary(t, ""), Seed: 7, Game: "comet-spins", StakeMinor: 100,
 		Progress: func(text string) { t.Log(text) },
 	})
 	if err != nil {

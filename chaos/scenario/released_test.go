@@ -8,7 +8,7 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/released"
 )
 
-// askReleased prints the scenarios of the first release with what it understood.
+// askReleased prints the scenarios of a release and how it parses them.
 const askReleased = `package main
 
 import (
@@ -33,10 +33,12 @@ func main() {
 }
 `
 
-// TestReleased_Scenarios: a file of the first release says to this one what it said then.
-func TestReleased_Scenarios(t *testing.T) {
-	kept := released.Kept(t, "testdata/released.json", func(checkout string) map[string]any {
-		all, _ := released.Decode(t, released.Run(t, checkout, askReleased)).(map[string]any)
+// TestReleased_Scenarios checks that released scenario files keep their meaning.
+func TestReleased_Scenarios(t *testing.T) { released.Each(t, checkReleasedScenarios) }
+
+func checkReleasedScenarios(t *testing.T, r released.Release) {
+	kept := released.Recorded(t, r, r.File("parsed.json"), func() map[string]any {
+		all, _ := released.Decode(t, r.Run(t, askReleased)).(map[string]any)
 		return all
 	})
 	if len(kept) < 30 {

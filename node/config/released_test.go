@@ -11,7 +11,7 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 )
 
-// releasedKeys are all keys of the first release, none with its default. Keys of a
+// releasedKeys are all keys of v0.1.0, none with its default. Keys of a
 // section follow good, which has the others.
 const releasedKeys = `storage: {log: bolt}
 registry: {voters: [us-east-1], join: true}
@@ -21,7 +21,18 @@ telemetry: {log_level: debug, otlp_endpoint: "http://127.0.0.1:4318", trace_rati
 emulation: {delays: [{node: us-east-1, one_way_ms: 40}]}
 `
 
-// askReleased is how the first release tells what it understood.
+// keysV020 adds the keys that v0.2.0 introduced to a file with those of v0.1.0.
+var keysV020 = strings.NewReplacer(
+	"log: bolt", "log: bolt, archive: {folder: archive, after_hours: 1.5}",
+	"directory: directory.json", "directory: directory.json, authority: node-key.pem",
+	`public: "127.0.0.1:7002"`, `public: "127.0.0.1:7002", browser: "https://us.play.example"`,
+	"queue: 5", `queue: 5, rtp_margin: "0.002", stakes: [{currency: EUR, operator: demo, max_stake_minor: 5}]`,
+	"emulation:", `browser: {address: "127.0.0.1:7301", cert: node.pem, key: node-key.pem, open_games: [comet-spins]}
+cors: {allowed_origins: ["https://play.example"]}
+emulation:`,
+)
+
+// askReleased prints a node.yaml as a release parses it.
 const askReleased = `package main
 
 import (
@@ -42,18 +53,23 @@ func main() {
 }
 `
 
-// TestReleased_Files: a file of the first release means to this one what it meant then.
-func TestReleased_Files(t *testing.T) {
+// TestReleased_Files checks that released node.yaml files keep their meaning.
+func TestReleased_Files(t *testing.T) { released.Each(t, checkReleasedFiles) }
+
+func checkReleasedFiles(t *testing.T, r released.Release) {
 	files := map[string]string{
 		"all keys": strings.NewReplacer("home: eu-west, ", "home: eu-west, join: true, ", "min_cycle_ms: 0, second_approver: false", "min_cycle_ms: 9, second_approver: true",
 			`public: "127.0.0.1:7001", admin`, `public: "127.0.0.1:7001", mesh: "127.0.0.1:7201", admin`).Replace(good) + releasedKeys,
 		"defaults": good,
 	}
-	kept := released.Kept(t, "testdata/released.json", func(checkout string) map[string]any {
+	if r != released.V010 {
+		files["all keys"] = keysV020.Replace(files["all keys"])
+	}
+	kept := released.Recorded(t, r, r.File("parsed.json"), func() map[string]any {
 		meant := map[string]any{}
 		for name, text := range files {
 			path := folder(t, text)
-			meant[name] = released.Decode(t, placeless(path, released.Run(t, checkout, askReleased, path)))
+			meant[name] = released.Decode(t, placeless(path, r.Run(t, askReleased, path)))
 		}
 		return meant
 	})

@@ -41,5 +41,5 @@ func judge(found []string, list string) error {
 	if len(problems) == 0 {
 		return nil
 	}
-	return errors.New("programs written for the first release would not compile. Keep the old name, marked Deprecated, or give a reason in tools/" + acceptedFile + ":\n  " + strings.Join(problems, "\n  "))
+	return errors.New("programs written for this release would not compile. Keep the old name, marked Deprecated, or give a reason in " + acceptedFile + ":\n  " + strings.Join(problems, "\n  "))
 }

@@ -2,9 +2,9 @@
 
 package e2e
 
-// questions are what scripts and clients of the first release ask, in this order. A new
-// one is answered by that release first; see released.FolderVariable.
-var questions = []question{
+// questionsV010 are calls that v0.1.0 supports. After adding one, record every
+// release again; see released.Release.Recording.
+var questionsV010 = []question{
 	// A player's money, as in the operators' guide.
 	{call: "OperatorService/OpenWallet", body: `{"player":"anna","currency":"EUR","home_region":"eu-west"}`, keep: map[string]string{"wallet": "answer.wallet.wallet"}},
 	{call: "OperatorService/OpenWallet", body: `{"player":"anna","currency":"EUR","home_region":"eu-west"}`},
@@ -108,4 +108,45 @@ var questions = []question{
 	{call: "PlayerService/ListGames", kind: "text/plain", body: `{}`},
 	{call: "PlayerService/NoSuch", body: `{}`},
 	{call: "/", method: "GET"},
+}
+
+// questionsV020 are the calls that v0.2.0 added. They run after questionsV010.
+var questionsV020 = []question{
+	// The back office.
+	{call: "OperatorService/LookUpTransaction", body: `{"wallet":"$wallet","transaction_id":"pay-1"}`},
+	{call: "OperatorService/LookUpTransaction", body: `{"wallet":"$wallet","transaction_id":"never-2"}`},
+	{call: "OperatorService/GetStatement", body: `{"wallet":"$wallet","limit":3}`},
+	{call: "OperatorService/ListOpenRounds", body: `{"min_age_seconds":86400}`},
+	{call: "OperatorService/FreezeRound", body: `{"wallet":"$wallet","round":"$round","person":"ann","reason":"test"}`},
+	{call: "OperatorService/OpenWallet", body: `{"player":"bea","currency":"EUR","home_region":"eu-west"}`, keep: map[string]string{"second": "answer.wallet.wallet"}},
+	{call: "OperatorService/Deposit", body: `{"wallet":"$second","transaction_id":"pay-1","amount_minor":1000,"currency":"EUR"}`},
+	{call: "OperatorService/Withdraw", body: `{"wallet":"$second","transaction_id":"out-1","amount_minor":600,"currency":"EUR"}`},
+	{run: "wallet transaction $second pay-1 --json"},
+	{run: "wallet statement $second --csv"},
+	{call: "OperatorService/Reverse", body: `{"wallet":"$second","transaction_id":"back-1","original_transaction_id":"pay-1","reason":"chargeback"}`},
+	{call: "OperatorService/GetWallet", body: `{"wallet":"$second"}`},
+	{call: "OperatorService/BlockPlayer", body: `{"player":"bea","key":"block-1","person":"ann","reason":"test"}`},
+	{call: "OperatorService/Deposit", body: `{"wallet":"$second","transaction_id":"pay-2","amount_minor":1000,"currency":"EUR"}`},
+	{call: "OperatorService/UnblockPlayer", body: `{"player":"bea","key":"unblock-1","person":"ann","reason":"test"}`},
+	{run: "player block bea --person ben --reason test --json"},
+	{run: "player unblock bea --person ben --reason test --json"},
+	{call: "OperatorService/SetOperator", body: `{"operator":"demo","second_approver":true,"reason":"test"}`},
+	{call: "OperatorService/Withdraw", body: `{"wallet":"$wallet","transaction_id":"out-3","amount_minor":1,"currency":"EUR"}`},
+	{call: "OperatorService/ConfirmClocks", body: `{"reason":"test"}`},
+
+	// Seed commitments and modules.
+	{call: "PlayerService/GetWallet", as: "player", body: `{"wallet":"$wallet","commit_next":true}`},
+	{call: "LobbyService/GetModule", as: "player", body: `{"digest":"2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824"}`},
+
+	// Tokens, invitations and upgrades.
+	{call: "TrustService/IssueToken", body: `{"holder":"ann","roles":["auditor"],"ttl_seconds":3600,"person":"ben","reason":"test"}`, keep: map[string]string{"auditor": "answer.token"}},
+	{call: "TrustService/Login", as: "auditor", body: `{}`},
+	{call: "TrustService/GetTrust", as: "auditor", body: `{}`},
+	{call: "TrustService/Rotate", as: "auditor", body: `{"kind":"seeds"}`},
+	{call: "TrustService/Rotate", body: `{"kind":"no-such","person":"ben","reason":"test"}`},
+	{call: "TrustService/Invite", body: `{"invitation":{"node":"sa-east-e1","region":"sa-east","role":"edge","address":"127.0.0.1:7449"},"ttl_seconds":600,"person":"ben","reason":"test"}`},
+	{call: "TrustService/Join", body: `{}`},
+	{call: "TrustService/Revoke", body: `{"holder":"ann","person":"ben","reason":"test"}`},
+	{call: "TrustService/Login", as: "auditor", body: `{}`},
+	{call: "UpgradeService/Hold", body: `{"held":false}`},
 }

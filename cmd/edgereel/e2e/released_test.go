@@ -4,14 +4,13 @@ package e2e
 
 import (
 	"fmt"
-	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/edgereel/edgereel/internal/testkit/released"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
-
-const releasedAnswers = "testdata/released/answers.json"
 
 // moving are fields that follow elections and load, and those that another build of a
 // game or another version of the ledger changes.
@@ -20,38 +19,51 @@ var moving = []string{
 	"bytes", "fuel", "fuel_per_init", "input", "leaf", "maxWinX", "max_win_x", "moduleBytes", "module_bytes", "result", "rtp", "version",
 }
 
-// corrected are the answers of the first release that were wrong.
-var corrected = map[string]string{
+// corrected are the released responses that were wrong.
+var corrected = map[released.Release]map[string]string{released.V010: {
 	"GET /: status: 405 in place of 400":                                 "proxies and libraries know a wrong method by it",
 	"GET PlayerService/ListGames: status: 405 in place of 400":           "the same",
 	"PlayerService/ListGames text/plain {}: status: 415 in place of 400": "they know a wrong content type by it",
-}
+}}
 
-// TestReleased_Answers asks a cluster what scripts and clients of the first release ask,
-// and holds the answers against those that they got.
+// TestReleased_Answers makes the calls of scripts and clients written for earlier
+// releases, and compares the responses with those that each release gave.
 func TestReleased_Answers(t *testing.T) {
-	if folder := released.Folder(); folder != "" {
-		shared.build = func() (string, error) { return filepath.Join(folder, "edgereel"), nil }
-		released.KeepAnswers(t, releasedAnswers, talk(t), moving...)
-		return
-	}
-	kept, now := released.Read[map[string]any](t, releasedAnswers), talk(t)
-	var found []string
-	for question, answer := range kept {
-		for _, difference := range released.Differences(answer, now[question]) {
-			found = append(found, question+": "+difference)
+	tier.CI(t)
+	for _, r := range released.All {
+		if r.Recording() {
+			released.RecordResponses(t, r.File("answers.json"), talk(t, r.Program(t), questionsUpTo(r)), moving...)
+			return
 		}
 	}
-	if len(kept) < len(questions) {
-		t.Errorf("only %d of %d questions have the first release's answer", len(kept), len(questions))
-	}
-	released.Judge(t, found, corrected)
+	now := talk(t, program(t), questionsUpTo(released.All[len(released.All)-1]))
+	released.Each(t, func(t *testing.T, r released.Release) {
+		recorded := released.Read[map[string]any](t, r.File("answers.json"))
+		var found []string
+		for question, answer := range recorded {
+			for _, difference := range released.Differences(answer, now[question]) {
+				found = append(found, question+": "+difference)
+			}
+		}
+		if want := len(questionsUpTo(r)); len(recorded) < want {
+			t.Errorf("only %d of %d calls have a recorded response", len(recorded), want)
+		}
+		released.Judge(t, found, corrected[r])
+	})
 }
 
-// talk asks all questions in their order. A name is kept from an answer for the later ones.
-func talk(t *testing.T) map[string]any {
+// questionsUpTo returns the calls that a release supports, oldest first.
+func questionsUpTo(r released.Release) []question {
+	if r == released.V010 {
+		return questionsV010
+	}
+	return slices.Concat(questionsV010, questionsV020)
+}
+
+// talk starts a cluster of the given binary and makes the calls in order.
+func talk(t *testing.T, bin string, questions []question) map[string]any {
 	// Nobody dies here, so a busy machine gets time before it takes a leader for dead.
-	c := startClusterWith(t, t.TempDir(), []string{"EDGEREEL_RAFT_HEARTBEAT_MS=2000"})
+	c := startClusterOf(t, bin, t.TempDir(), []string{"EDGEREEL_RAFT_HEARTBEAT_MS=2000"})
 	s := newScript(c)
 	answers := map[string]any{}
 	for _, q := range questions {

@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -11,30 +10,41 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/testkit/released"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
-// TestUpgrade rolls a cluster of the first release to this build under play, back, and on
-// again. Only activate closes the way back.
+// TestUpgrade rolls a cluster from the latest release to this build under play.
 func TestUpgrade(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
-	rollAndBack(t, "2s", 0)
+	rollThrough(t, released.V020, []string{programRelease}, "1s", 0)
 }
 
-// TestLong_Upgrade is paced, for the figures.
+// TestLong_UpgradeAndRollback upgrades a cluster of each release under play, rolls
+// it back, and upgrades it again.
+func TestLong_UpgradeAndRollback(t *testing.T) {
+	tier.Long(t)
+	released.Each(t, func(t *testing.T, from released.Release) {
+		t.Parallel()
+		rollThrough(t, from, []string{programRelease, from.Version, programRelease}, "2s", 0)
+	})
+}
+
+// TestLong_Upgrade runs at an operator's pace and logs what players experience.
 func TestLong_Upgrade(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("set EDGEREEL_LONG=1")
-	}
-	rollAndBack(t, "15s", time.Minute)
+	tier.Long(t)
+	rollThrough(t, released.V020, []string{programRelease, released.V020.Version, programRelease}, "15s", time.Minute)
 }
 
-const firstVersion = "0.1.0"
-
-func rollAndBack(t *testing.T, pause string, window time.Duration) {
+// rollThrough starts a cluster of a release, rolls it to each of the versions in turn, and
+// activates the last one.
+func rollThrough(t *testing.T, from released.Release, versions []string, pause string, window time.Duration) {
 	t.Helper()
-	builds := map[string]string{firstVersion: released.Program(t), programRelease: program(t)}
+	builds := map[string]string{from.Version: from.Program(t), programRelease: program(t)}
+	// v0.2.0 has the same ledger and registry versions as this build.
+	newRules := from == released.V010
 	// Each build has to read the other's snapshots too.
-	c := startClusterOf(t, builds[firstVersion], t.TempDir(), []string{"EDGEREEL_RAFT_SNAPSHOT_ENTRIES=200", "EDGEREEL_RAFT_SNAPSHOT_CHECK_MS=1000"})
+	c := startClusterOf(t, builds[from.Version], t.TempDir(), []string{"EDGEREEL_RAFT_SNAPSHOT_ENTRIES=200", "EDGEREEL_RAFT_SNAPSHOT_CHECK_MS=1000"})
 	c.bin = builds[programRelease]
 	h := &hosts{cluster: c}
 	p := c.play(100_000_000, 3, "--pause", "20ms")
@@ -46,12 +56,14 @@ func rollAndBack(t *testing.T, pause string, window time.Duration) {
 	}
 	figures("quiet", func() {
 		h.refused(c.run("cluster", "upgrade", "--to", programRelease, "--restart", "exit 3"), "exit status 3")
-		h.refused(c.run("cluster", "upgrade", "--to", programRelease, "--restart", "true", "--within", "3s"), "runs "+firstVersion+", not")
+		h.refused(c.run("cluster", "upgrade", "--to", programRelease, "--restart", "true", "--within", "3s"), "runs "+from.Version+", not")
 	})
-	for _, to := range []string{programRelease, firstVersion, programRelease} {
-		figures("to "+to, func() { c.upgrade(to, builds[to], pause) })
+	for _, to := range versions {
+		figures("to "+to, func() { c.upgrade(to, builds[to], pause, from == released.V010 && to == programRelease) })
 	}
-	h.refused(c.run("cluster", "rotate", "seeds", "--within", "3s"), "not_activated")
+	if newRules {
+		h.refused(c.run("cluster", "rotate", "seeds", "--within", "3s"), "not_activated")
+	}
 	if r := c.run("doctor"); !strings.Contains(r.stdout, "edgereel cluster activate") {
 		t.Errorf("the doctor does not name the hold:\n%s", r.stdout)
 	}
@@ -61,14 +73,17 @@ func rollAndBack(t *testing.T, pause string, window time.Duration) {
 	signalPID(t, p.pid(), syscall.SIGINT)
 	c.verify(p, p.finish(1))
 
-	c.restart("eu-west-1", builds[firstVersion])
+	if !newRules {
+		return
+	}
+	c.restart("eu-west-1", builds[from.Version])
 	if old := c.hand["eu-west-1"]; !old.await(time.Minute) || old.code() == 0 {
-		t.Error("the first release runs after the activation")
+		t.Errorf("%s still runs after the activation", from)
 	}
 }
 
 // upgrade is the hosts' supervisor: it restarts each node that the command asks for.
-func (c *cluster) upgrade(to, bin, pause string) {
+func (c *cluster) upgrade(to, bin, pause string, wantDrain bool) {
 	c.t.Helper()
 	p := launch(c.t, c.command("cluster", "upgrade", "--to", to, "--pause", pause, "--restart", `echo "restart $NODE now"`,
 		"--cluster", filepath.Join(c.dir, "cluster.json")), syscall.SIGKILL)
@@ -77,7 +92,7 @@ func (c *cluster) upgrade(to, bin, pause string) {
 		for name := range c.nodes {
 			if !done[name] && strings.Contains(p.stderr.String(), "restart "+name+" now") {
 				done[name] = true
-				if drained := strings.Contains(p.stderr.String(), name+": draining"); drained != (to != firstVersion) {
+				if drained := strings.Contains(p.stderr.String(), name+": draining"); drained != wantDrain {
 					c.t.Errorf("on the way to %s, %s was drained: %t", to, name, drained)
 				}
 				c.restart(name, bin)

@@ -2,16 +2,17 @@ package cli
 
 import (
 	"bytes"
-	"path/filepath"
 	"testing"
 
 	"github.com/edgereel/edgereel/internal/testkit/released"
 )
 
-// TestReleased_Verbs types every verb and flag of the first release.
-func TestReleased_Verbs(t *testing.T) {
-	noted := released.Kept(t, "testdata/released/verbs.json", func(folder string) []released.Verb {
-		return released.Verbs(released.HelpOf(filepath.Join(folder, "edgereel-chaos")))
+// TestReleased_Verbs checks that every released command and flag still exists.
+func TestReleased_Verbs(t *testing.T) { released.Each(t, checkReleasedVerbs) }
+
+func checkReleasedVerbs(t *testing.T, r released.Release) {
+	noted := released.Recorded(t, r, r.File("verbs.json"), func() []released.Verb {
+		return released.Verbs(released.HelpOf(r.Binary(t, "edgereel-chaos")))
 	})
 	help := func(verb ...string) string {
 		var out bytes.Buffer

@@ -10,12 +10,12 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/released"
 )
 
-const releasedFolder = "../../testdata/released"
+// TestReleased_Verbs checks that every released command and flag still exists.
+func TestReleased_Verbs(t *testing.T) { released.Each(t, checkReleasedVerbs) }
 
-// TestReleased_Verbs types every verb and flag of the first release.
-func TestReleased_Verbs(t *testing.T) {
-	noted := released.Kept(t, filepath.Join(releasedFolder, "verbs.json"), func(folder string) []released.Verb {
-		return released.Verbs(released.HelpOf(filepath.Join(folder, "edgereel")))
+func checkReleasedVerbs(t *testing.T, r released.Release) {
+	noted := released.Recorded(t, r, filepath.Join("../..", r.File("verbs.json")), func() []released.Verb {
+		return released.Verbs(released.HelpOf(r.Program(t)))
 	})
 	help := func(verb ...string) string {
 		var out bytes.Buffer
@@ -25,18 +25,21 @@ func TestReleased_Verbs(t *testing.T) {
 	if len(noted) < 30 {
 		t.Errorf("only %d verbs", len(noted))
 	}
-	released.Judge(t, released.VerbDifferences(noted, help), map[string]string{
+	accepted := map[released.Release]map[string]string{released.V010: {
 		"node: 1 to 1 arguments in place of 0 to 0": "it has verbs of its own, of which run may be left out",
 		"node: no --config=":                        "it is a flag of run",
-	})
+	}}
+	released.Judge(t, released.VerbDifferences(noted, help), accepted[r])
 }
 
-// TestReleased_JSON: an example of each line that the first release printed with --json
-// has no field that today's has not. TestJSON_Golden keeps today's true.
-func TestReleased_JSON(t *testing.T) {
-	noted := released.Kept(t, filepath.Join(releasedFolder, "json.json"), func(folder string) map[string]any {
+// TestReleased_JSON checks that --json output still has every released field. It
+// compares the examples, which TestJSON_Golden keeps up to date.
+func TestReleased_JSON(t *testing.T) { released.Each(t, checkReleasedJSON) }
+
+func checkReleasedJSON(t *testing.T, r released.Release) {
+	noted := released.Recorded(t, r, filepath.Join("../..", r.File("json.json")), func() map[string]any {
 		shapes := map[string]any{}
-		for name, example := range examples(t, filepath.Join(folder, "cmd/edgereel/testdata/json")) {
+		for name, example := range examples(t, filepath.Join(r.Source(t), "cmd/edgereel/testdata/json")) {
 			shapes[name] = released.Shape(example)
 		}
 		return shapes

@@ -13,28 +13,29 @@ import (
 	"testing"
 )
 
-// FolderVariable names a checkout of the first release with its programs built in its
-// top folder. Where it is set, tests note that release's answers anew:
+// Recording reports whether the tests should record this release's behaviour
+// again. To record a new release, add it to All and run:
 //
-//	git worktree add --detach /tmp/first d713114
-//	go -C /tmp/first build -o . ./cmd/...
-//	EDGEREEL_FIRST_RELEASE=/tmp/first go test ./... -run Released
-const FolderVariable = "EDGEREEL_FIRST_RELEASE"
+//	EDGEREEL_RECORD=v0.2.0 EDGEREEL_CI=1 go test -count=1 -run Released ./...
+func (r Release) Recording() bool { return os.Getenv("EDGEREEL_RECORD") == r.String() }
 
-// Folder is that checkout, "" where nothing is noted.
-func Folder() string { return os.Getenv(FolderVariable) }
+// File returns the path of one of the release's recordings, relative to the
+// directory that contains testdata.
+func (r Release) File(name string) string {
+	return filepath.Join("testdata", "released", r.String(), name)
+}
 
-// Kept reads what a file keeps of the first release. note gives its content where it is
-// written anew.
-func Kept[T any](t *testing.T, path string, note func(folder string) T) T {
+// Recorded returns the recording at path. If r is being recorded, Recorded first
+// replaces the file with the result of record.
+func Recorded[T any](t *testing.T, r Release, path string, record func() T) T {
 	t.Helper()
-	if folder := Folder(); folder != "" {
-		keep(t, path, note(folder))
+	if r.Recording() {
+		write(t, path, record())
 	}
 	return Read[T](t, path)
 }
 
-// Read is Kept of a file that is not written here.
+// Read returns the recording at path.
 func Read[T any](t *testing.T, path string) T {
 	t.Helper()
 	content, err := os.ReadFile(path)
@@ -50,10 +51,10 @@ func Read[T any](t *testing.T, path string) T {
 	return kept
 }
 
-// KeepAnswers notes the answers to questions. What is noted already is widened, so that
-// after a few times only what is always the same has to be the same; of the fields that
-// move that is their type.
-func KeepAnswers(t *testing.T, path string, answers map[string]any, moving ...string) {
+// RecordResponses adds responses to the recording at path. Existing patterns are
+// widened, so after several runs only values that never vary must match exactly.
+// For the fields named in moving, only the type is recorded.
+func RecordResponses(t *testing.T, path string, answers map[string]any, moving ...string) {
 	t.Helper()
 	kept := map[string]any{}
 	if _, err := os.Stat(path); err == nil {
@@ -66,11 +67,11 @@ func KeepAnswers(t *testing.T, path string, answers map[string]any, moving ...st
 			kept[question] = Note(answer, moving...)
 		}
 	}
-	keep(t, path, kept)
+	write(t, path, kept)
 }
 
-// keep writes a list or an object with a line for each element.
-func keep(t *testing.T, path string, content any) {
+// write stores a list or an object as JSON, with one element per line.
+func write(t *testing.T, path string, content any) {
 	t.Helper()
 	var lines []string
 	line := func(before string, element any) {
@@ -106,11 +107,12 @@ func keep(t *testing.T, path string, content any) {
 	}
 }
 
-// Run runs a Go program that uses the first release's packages, and gives what it prints.
-func Run(t *testing.T, folder, program string, args ...string) []byte {
+// Run compiles a Go program against the release's packages, runs it and returns
+// its output.
+func (r Release) Run(t *testing.T, program string, args ...string) []byte {
 	t.Helper()
-	// Inside the module, or go would not find its packages.
-	dir, err := os.MkdirTemp(folder, "asked") //nolint:usetesting // t.TempDir lies elsewhere
+	source := r.Source(t)
+	dir, err := os.MkdirTemp(source, "program") //nolint:usetesting // it must be inside the module to import internal packages
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,13 +121,7 @@ func Run(t *testing.T, folder, program string, args ...string) []byte {
 	if err := os.WriteFile(path, []byte(program), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), "go", append([]string{"run", path}, args...)...)
-	cmd.Dir, cmd.Stderr = folder, os.Stderr
-	out, err := cmd.Output()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return out
+	return []byte(run(t, "go", append([]string{"-C", source, "run", path}, args...)...))
 }
 
 // Decode reads JSON as patterns want it.
@@ -153,7 +149,7 @@ func Judge(t *testing.T, found []string, reasons map[string]string) {
 	t.Helper()
 	for _, difference := range found {
 		if reasons[difference] == "" {
-			t.Errorf("programs written for the first release break: %s", difference)
+			t.Errorf("programs written for this release would break: %s", difference)
 		}
 	}
 	for difference := range reasons {

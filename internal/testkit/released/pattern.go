@@ -1,9 +1,3 @@
-// Package released compares what today's programs answer with what those of the first
-// release answered, for the tests that keep old scripts and clients working.
-//
-// An answer is kept as a pattern: JSON in which the values that change by nature give
-// way to what they look like. More fields, elements, verbs and flags than it has are no
-// difference.
 package released
 
 import (

@@ -1,0 +1,118 @@
+// Package released supports the compatibility tests. It builds the binaries of
+// earlier releases, records their responses, and compares the current build's
+// responses with the recordings.
+//
+// A response is recorded as a pattern: JSON in which placeholders replace the
+// values that vary between runs. Additional fields, list elements, commands and
+// flags do not count as differences.
+package released
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+)
+
+// Release is a published version of Edgereel.
+type Release struct {
+	// Version is the version that the release's nodes report, such as "0.2.0".
+	Version string
+	Commit  string
+}
+
+// The releases that the current build must stay compatible with. tools/exports
+// has a file of declarations for each.
+var (
+	V010 = Release{Version: "0.1.0", Commit: "d713114"}
+	V020 = Release{Version: "0.2.0", Commit: "d6449d9"}
+	All  = []Release{V010, V020}
+)
+
+// String returns the release's name, such as "v0.2.0".
+func (r Release) String() string { return "v" + r.Version }
+
+// Each runs test as a subtest for every release.
+func Each(t *testing.T, test func(*testing.T, Release)) {
+	t.Helper()
+	for _, r := range All {
+		t.Run(r.String(), func(t *testing.T) { test(t, r) })
+	}
+}
+
+// Program returns the path of the release's edgereel binary.
+func (r Release) Program(t *testing.T) string {
+	t.Helper()
+	return r.Binary(t, "edgereel")
+}
+
+// Binary returns the path of the binary built from the release's cmd/name. A
+// release never changes, so the binary is built once and kept in the user's cache
+// directory. The caller must not modify it.
+func (r Release) Binary(t *testing.T, name string) string {
+	t.Helper()
+	return r.cached(t, name, func(path string) {
+		stamp := "-ldflags=-X github.com/edgereel/edgereel/internal/stamp.Release=" + r.Version
+		run(t, "go", "-C", r.Source(t), "build", "-buildvcs=false", stamp, "-o", path, "./cmd/"+name)
+	})
+}
+
+// Source returns a cached directory with the release's source. If the clone lacks
+// the release's commit, Source skips the test, or fails it in CI.
+func (r Release) Source(t *testing.T) string {
+	t.Helper()
+	return r.cached(t, "source", func(path string) {
+		if err := exec.CommandContext(t.Context(), "git", "cat-file", "-e", r.Commit+"^{commit}").Run(); err != nil {
+			stop := t.Skipf
+			if os.Getenv("CI") == "true" {
+				stop = t.Fatalf
+			}
+			stop("this clone lacks commit %s (%s); run git fetch --unshallow: %v", r.Commit, r, err)
+		}
+		top := strings.TrimSpace(run(t, "git", "rev-parse", "--show-toplevel"))
+		run(t, "git", "-C", top, "archive", "--prefix=source/", "--output", path+".tar", r.Commit)
+		run(t, "tar", "-x", "-C", filepath.Dir(path), "-f", path+".tar")
+	})
+}
+
+// cached returns the path of a cache entry, calling create if it is missing. The
+// entry is renamed into place, so concurrent test processes never see part of one.
+func (r Release) cached(t *testing.T, name string, create func(path string)) string {
+	t.Helper()
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		cache = t.TempDir()
+	}
+	dir := filepath.Join(cache, "edgereel-test", r.Commit+"-"+runtime.GOOS+"-"+runtime.GOARCH)
+	path := filepath.Join(dir, name)
+	if _, err := os.Stat(path); err == nil {
+		return path
+	}
+	if err := os.MkdirAll(dir, 0o750); err != nil {
+		t.Fatal(err)
+	}
+	staging, err := os.MkdirTemp(dir, "staging") //nolint:usetesting // a rename cannot cross file systems
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = os.RemoveAll(staging) }()
+	create(filepath.Join(staging, name))
+	if err := os.Rename(filepath.Join(staging, name), path); err != nil && !os.IsExist(err) {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func run(t *testing.T, name string, args ...string) string {
+	t.Helper()
+	var stderr strings.Builder
+	cmd := exec.CommandContext(t.Context(), name, args...)
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", cmd, err, stderr.String())
+	}
+	return string(out)
+}
