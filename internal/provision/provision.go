@@ -209,7 +209,7 @@ func CertificateOf(cfg config.Config, now time.Time, life time.Duration) (transp
 	}
 	if ip := net.ParseIP(host); ip == nil {
 		issue.DNSNames = []string{host}
-	} else if !ip.IsLoopback() { // every certificate has that
+	} else if host != Loopback && !ip.Equal(net.IPv6loopback) { // every node certificate lists these two
 		issue.IPs = []net.IP{ip}
 	}
 	return issue, nil
