@@ -71,7 +71,7 @@ func (n *Node) openCopy(shard config.Shard, st copyState) (*replica, error) {
 	var err error
 	r.journal, err = storage.OpenJournal(storage.JournalConfig{
 		Archive: archiveOf(n.cfg.Storage.Archive.Folder, shard.ID), Dir: n.store.JournalDir(kept), Shard: shard.ID, SegmentRecords: n.opts.SegmentRecords, VerifySegments: verifiedSegments,
-		SetAside: len(shard.Voters) > 1 || shard.Join, OnDamage: r.mend.damaged, Logger: n.log, OnFatal: n.fatal,
+		SetAside: len(shard.Voters) > 1 || shard.Join, Room: n.room.forSegment, OnDamage: r.mend.damaged, Logger: n.log, OnFatal: n.fatal,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("open shard %d: %w", shard.ID, err)

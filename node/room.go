@@ -83,6 +83,16 @@ func (r *room) forSnapshot() error {
 	return nil
 }
 
+// forSegment keeps downloaded journal segments out of the reserve. It measures the disk
+// itself, because a download can fill the reserve between two checks by the watcher.
+func (r *room) forSegment(sizeBytes int64) error {
+	free, size, err := r.free(r.dir)
+	if err == nil && free < uint64(sizeBytes)+min(workBytes, size/workShare) {
+		return fmt.Errorf("only the reserve is left on the disk of %s: enlarge the disk, or set storage.archive to the archive that the other voters share", r.dir)
+	}
+	return nil
+}
+
 // lookAtRoom tells what is free, and resigns where that is little.
 func (w *watcher) lookAtRoom(ctx context.Context) {
 	free, changed := w.room.look()

@@ -30,6 +30,9 @@ type JournalConfig struct {
 	// Archive is the folder for segments that Archive moves away, of this shard alone.
 	// Several nodes may share it. Its parent must exist.
 	Archive string
+	// Room is called before InstallSegment adds a segment of the given size to the disk.
+	// If it returns an error, nothing is written and the call can be retried. It may be nil.
+	Room func(sizeBytes int64) error
 	// OnDamage hears once of each sealed segment that turns out to be damaged or
 	// unreadable while the journal is open. It must return at once.
 	OnDamage func(SegmentRef)

@@ -190,6 +190,10 @@ func (j *Journal) installSegment(ref SegmentRef, r io.Reader) error {
 			return nil
 		}
 		name = segmentName(ref.First)
+	} else if j.cfg.Room != nil { // a repair replaces a file, so it may borrow from the reserve
+		if err := j.cfg.Room(ref.Bytes); err != nil {
+			return err
+		}
 	}
 	if _, err := j.files.Folder(stagedName, true); err != nil {
 		return err

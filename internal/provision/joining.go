@@ -29,8 +29,9 @@ func listenAt(address string) (config.Addresses, error) {
 	return at, nil
 }
 
-// Joining makes the configuration of a node that joins a running cluster. It takes from a
-// member's what holds for all nodes, and nothing that is about the member's host.
+// Joining returns the configuration of a node that joins a running cluster. It copies the
+// cluster-wide settings from an existing member. A voter also inherits the archive, because
+// it would otherwise download the whole history to a disk sized for the recent part.
 func Joining(member config.Config, alive []config.Peer, self config.Peer, votes bool) (config.Config, error) {
 	addresses, err := listenAt(self.Public)
 	if err != nil {
@@ -44,6 +45,7 @@ func Joining(member config.Config, alive []config.Peer, self config.Peer, votes 
 	}
 	if votes {
 		cfg.Roles = append(cfg.Roles, config.RoleVoter)
+		cfg.Storage.Archive = member.Storage.Archive
 	}
 	founders := slices.Clone(cfg.Registry.Voters)
 	for i := range cfg.Shards {

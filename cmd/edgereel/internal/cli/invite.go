@@ -126,7 +126,11 @@ func (j *nodeJoin) Run(ctx context.Context, std *streams) error {
 			return fmt.Errorf("the join token ended at %s: `edgereel cluster invite` makes another", timeOf(claims.Expires.UnixMilli()))
 		case err != nil:
 			return partly(err)
-		case j.JSON:
+		}
+		if archive := cfg.Storage.Archive.Folder; archive != "" {
+			fmt.Fprintf(std.err, "This node archives to %s. Mount that directory before you start the node, or change storage.archive in node.yaml.\n", archive)
+		}
+		if j.JSON {
 			return printJSON(std.out, nodeJoinReport{1, cfg.Cluster, cfg.Node, cfg.HasRole(config.RoleVoter), host.Config()})
 		}
 		_, err = fmt.Fprintf(std.out, "%s belongs to cluster %s. Start it: edgereel node --config %s\n", cfg.Node, cfg.Cluster, host.Config())

@@ -24,5 +24,5 @@ func Run(ctx context.Context, cfg config.Config, wait time.Duration) []finding.F
 // Beside is what can be checked while the node runs.
 func Beside(cfg config.Config) []finding.Finding {
 	folder := dataFolder(cfg.Data)
-	return slices.Concat(keyProviders(cfg), []finding.Finding{certificate(cfg, time.Now()), keys(cfg), syncSpeed(syncTimes(folder))}, system(folder))
+	return slices.Concat(keyProviders(cfg), []finding.Finding{certificate(cfg, time.Now()), keys(cfg), syncSpeed(syncTimes(folder))}, archive(cfg.Storage.Archive.Folder), system(folder))
 }
