@@ -230,7 +230,7 @@ func Remember(path string) error {
 		err = os.MkdirAll(filepath.Dir(note), 0o700)
 	}
 	if err == nil {
-		err = replace(note, []byte(path+"\n"))
+		err = durable.WriteFile(note, []byte(path+"\n"), 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("remember the cluster file: %w", err)

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/edgereel/edgereel/internal/durable"
 )
 
 const ticketPrefix = "edgereel1."
@@ -57,7 +59,7 @@ func (t Ticket) Store(f *File) error {
 	f.Nodes, f.OperatorToken, f.CA = nodes, t.Token, filepath.Base(ca)
 	err := os.MkdirAll(filepath.Dir(f.Path), 0o700)
 	if err == nil {
-		err = replace(ca, []byte(t.Authorities))
+		err = durable.WriteFile(ca, []byte(t.Authorities), 0o600)
 	}
 	if err != nil {
 		return fmt.Errorf("write the cluster's authorities: %w", err)
