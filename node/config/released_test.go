@@ -25,7 +25,7 @@ emulation: {delays: [{node: us-east-1, one_way_ms: 40}]}
 var keysV020 = strings.NewReplacer(
 	"log: bolt", "log: bolt, archive: {folder: archive, after_hours: 1.5}",
 	"directory: directory.json", "directory: directory.json, authority: node-key.pem",
-	`public: "127.0.0.1:7002"`, `public: "127.0.0.1:7002", browser: "https://us.play.example"`,
+	`public: "127.0.0.1:7001"}`, `public: "127.0.0.1:7001", browser: "https://eu.play.example"}`,
 	"queue: 5", `queue: 5, rtp_margin: "0.002", stakes: [{currency: EUR, operator: demo, max_stake_minor: 5}]`,
 	"emulation:", `browser: {address: "127.0.0.1:7301", cert: node.pem, key: node-key.pem, open_games: [comet-spins]}
 cors: {allowed_origins: ["https://play.example"]}

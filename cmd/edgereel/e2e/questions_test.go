@@ -135,7 +135,8 @@ var questionsV020 = []question{
 	{call: "OperatorService/ConfirmClocks", body: `{"reason":"test"}`},
 
 	// Seed commitments and modules.
-	{call: "PlayerService/GetWallet", as: "player", body: `{"wallet":"$wallet","commit_next":true}`},
+	{call: "OperatorService/IssuePlayerToken", body: `{"player":"bea","wallet":"$second","ttl_seconds":"3600"}`, keep: map[string]string{"bea": "answer.token"}},
+	{call: "PlayerService/GetWallet", as: "bea", body: `{"wallet":"$second","commit_next":true}`},
 	{call: "LobbyService/GetModule", as: "player", body: `{"digest":"2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824"}`},
 
 	// Tokens, invitations and upgrades.

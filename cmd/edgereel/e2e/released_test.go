@@ -13,10 +13,12 @@ import (
 )
 
 // moving are fields that follow elections and load, and those that another build of a
-// game or another version of the ledger changes.
+// game or another version of the ledger changes. The last line lists prose and credentials.
 var moving = []string{
 	"applied_index", "appliedIndex", "lag", "last_index", "lastIndex", "leader", "leads", "load_percent", "loadPercent", "node", "term", "voters",
 	"bytes", "fuel", "fuel_per_init", "input", "leaf", "maxWinX", "max_win_x", "moduleBytes", "module_bytes", "result", "rtp", "version",
+	"committed_first", "drawn_at_opening", "last_round", "ledger_version", "opened_seq", "roundTripUs", "shardSeq", "shard_seq",
+	"about", "authorities", "meaning", "problem", "seed_problem", "token",
 }
 
 // corrected are the released responses that were wrong.
