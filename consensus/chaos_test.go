@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -297,9 +297,7 @@ func TestChaos_Pipeline(t *testing.T) { histories(t, distant, 21, 22) }
 
 // TestChaos_LongHistory is the same with many more seeds.
 func TestChaos_LongHistory(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("minutes of faults: set EDGEREEL_LONG=1")
-	}
+	tier.Long(t)
 	for s := range uint64(24) {
 		histories(t, hostile, 100+s)
 		histories(t, distant, 200+s)

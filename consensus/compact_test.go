@@ -3,11 +3,11 @@ package consensus
 import (
 	"bytes"
 	"fmt"
-	"os"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -91,9 +91,7 @@ func TestMachine_AsksForSnapshot(t *testing.T) {
 // TestLong_CompactsInReplay: a start that replays a long log takes one snapshot, long before
 // Raft's timer, and the next start goes on from it.
 func TestLong_CompactsInReplay(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("set EDGEREEL_LONG=1")
-	}
+	tier.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 82)
 		c.segment, c.names = 4096, []string{"a"}

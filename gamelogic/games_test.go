@@ -4,13 +4,13 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"math"
-	"os"
 	"strconv"
 	"testing"
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/games/par"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 func loadGame(t testing.TB, id string) (*gamelogic.Module, *par.Sheet) {
@@ -144,10 +144,7 @@ func onStrips(strips [][]int, grid par.Screen) bool {
 
 // Displayed outcome = decided outcome, on random rounds of every game and mode.
 func TestGames_DisplayedIsDecided(t *testing.T) {
-	rounds := 3000
-	if testing.Short() {
-		rounds = 300
-	}
+	rounds := tier.Size(300, 3000)
 	for _, g := range games.All() {
 		m, s := loadGame(t, g.ID)
 		if s.Design.Design == nil {
@@ -215,9 +212,7 @@ func TestGames_StopsShowTheStrips(t *testing.T) {
 // The whole cycle of Harbor Lines through the module gives the sheet's return
 // exactly, not closely.
 func TestLong_FullCycleThroughTheModule(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("7.2 million steps: set EDGEREEL_LONG=1")
-	}
+	tier.Long(t)
 	m, s := loadGame(t, "harbor-lines")
 	sim, err := m.NewSimulator(t.Context())
 	if err != nil {
@@ -254,17 +249,11 @@ func TestLong_FullCycleThroughTheModule(t *testing.T) {
 // The return of simulated rounds lies within 4 standard errors of the sheet.
 // The seed is fixed, so this fails only when module, draws or sheet change.
 func TestGames_SimulatedReturn(t *testing.T) {
-	if testing.Short() {
-		simulatedReturn(t, 50_000)
-	} else {
-		simulatedReturn(t, 500_000)
-	}
+	simulatedReturn(t, tier.Size(50_000, 500_000))
 }
 
 func TestLong_SimulatedReturn(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("21 million rounds: set EDGEREEL_LONG=1")
-	}
+	tier.Long(t)
 	simulatedReturn(t, 10_000_000)
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic/meter"
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // spinner runs base spins of a reference game on the bare engine, with draws
@@ -130,10 +131,7 @@ func (s *spinner) history(tb testing.TB, n int) (digest [32]byte, features int) 
 
 // The reference games answer the same bytes with meters as without.
 func TestMetering_SameAnswers(t *testing.T) {
-	n := 50_000
-	if testing.Short() {
-		n = 5_000
-	}
+	n := tier.Size(5_000, 50_000)
 	for _, g := range games.All() {
 		want, features := newSpinner(t, g.Wasm).history(t, n)
 		if got, _ := newSpinner(t, metered(t, g.Wasm)).history(t, n); got != want {

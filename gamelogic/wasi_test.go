@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // goGuest builds testdata/goguest with the toolchain that runs the tests.
@@ -62,6 +63,7 @@ func result(out gamelogic.Outcome, err error) string {
 // before, in a fresh one, and under the interpreter: with garbage collected,
 // goroutines left running, clocks, random numbers and NaNs.
 func TestWASI_Deterministic(t *testing.T) {
+	tier.CI(t)
 	m, slow := loadGo(t, false), loadGo(t, true)
 	if m.Profile() != gamelogic.ProfileWASI {
 		t.Fatalf("profile %q", m.Profile())

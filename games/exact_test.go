@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/big"
-	"os"
 	"strconv"
 	"testing"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/proof"
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/games/par"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 func loadModule(t *testing.T, g games.Game) (*gamelogic.Module, *par.Sheet) {
@@ -44,9 +44,7 @@ func TestExact(t *testing.T) {
 }
 
 func TestLong_Exact(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("30 million leaves: set EDGEREEL_LONG=1")
-	}
+	tier.Long(t)
 	exact(t, func(string, string) bool { return true })
 }
 

@@ -9,11 +9,13 @@ import (
 
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/games/par"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // The compiler is not part of Go's toolchain: without it the check is skipped,
 // except in CI, which installs it by games/build.sh.
 func TestModulesAreWhatTheirSourceBuilds(t *testing.T) {
+	tier.CI(t)
 	compiler := filepath.Join("..", "sdk", "assemblyscript", "node_modules", "assemblyscript", "bin", "asc.js")
 	_, missing := os.Stat(compiler)
 	if _, err := exec.LookPath("node"); err != nil {

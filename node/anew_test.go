@@ -10,11 +10,13 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // Two of three stores look damaged at once. What is left acknowledges nothing and elects
 // nobody. With the old files put back everything is there.
 func TestNode_TwoDamagedAtOnce(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts nodes again and again")

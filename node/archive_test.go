@@ -10,12 +10,14 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 )
 
 // Three nodes share an archive. Everything is read and verified through it, and a node that
 // cannot reach it serves on and says where the old records are.
 func TestNode_Archives(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	archive := t.TempDir()
 	c := newClusterWith(t, func(cfg *config.Config) {

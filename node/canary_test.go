@@ -13,6 +13,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic/gate"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
 	"github.com/edgereel/edgereel/storage/blobs"
@@ -46,6 +47,7 @@ func (c *cluster) store(t *testing.T, b []byte) registry.Digest {
 // TestCanary: a canary whose rounds are not those of its report is taken back
 // by the cluster itself, in every region, and its history says why.
 func TestCanary(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts three nodes and plays a thousand rounds")

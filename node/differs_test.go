@@ -16,6 +16,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/storage"
@@ -64,6 +65,7 @@ func (c *cluster) awaitFollowing(t *testing.T, node int, shard uint32) {
 // for a new start, which takes a fresh copy from them and keeps the old files. Where the file is
 // damaged that says so, the start after that does.
 func TestReplicaDiffers(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	for _, damaged := range []bool{false, true} {
 		t.Run(fmt.Sprint("node file damaged ", damaged), func(t *testing.T) { replicaDiffers(t, damaged) })
@@ -168,6 +170,7 @@ func (d stuckDisk) StoreLog(l *raft.Log) error { return d.StoreLogs([]*raft.Log{
 
 // A replica that stands still while its leader commits is named by status, metric and log.
 func TestReplicaStandsStill(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	const shard, still = 1, 2
 	freed, free := context.WithCancel(t.Context())

@@ -14,12 +14,14 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // One byte turns in a file of a node that is down, in each kind of file once, and the
 // others go on without it for longer than their logs reach back. The node starts, and soon
 // serves the same as they do.
 func TestNode_FlippedByte(t *testing.T) {
+	tier.Long(t)
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts a node for each kind of file")

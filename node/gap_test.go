@@ -13,6 +13,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -57,6 +58,7 @@ func (c *cluster) rejournal(t *testing.T, i int, as func(entry []byte) []byte) {
 // An earlier build left an entry out while it stopped, and journaled the next. Such nodes
 // start and hold what was committed. One whose entry was applied in another way stops.
 func TestNode_JournalBehindGap(t *testing.T) {
+	tier.Long(t)
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts nodes again and again")

@@ -3,13 +3,13 @@ package node_test
 import (
 	"context"
 	"errors"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
 )
@@ -17,9 +17,7 @@ import (
 // A leader without a session's seed key gives way to a voter that has it. Where none has
 // it, the leader stays, and only that session suffers.
 func TestLong_GiveWay(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("waits for half a minute: set EDGEREEL_LONG=1")
-	}
+	tier.Long(t)
 	var without, with string
 	c := newClusterWith(t, func(cfg *config.Config) {
 		if without == "" {

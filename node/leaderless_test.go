@@ -5,10 +5,13 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // A node that has lost its majority says so once, not with each election that fails.
 func TestLog_LostQuorum(t *testing.T) {
+	tier.Long(t)
 	t.Parallel()
 	const lost, back = "shards have no leader", "every shard has a leader again"
 	c := newCluster(t)

@@ -11,12 +11,14 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // One bit turns in each of three old journal segments of a node: in a record, in a
 // trailer, and in the same record on the peer that is asked first. The node starts and
 // gets good copies, and so does that peer.
 func TestNode_MendsJournal(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	c := newCluster(t)
 	p := c.newPlayer(t, "ann", "us-east", 5000)

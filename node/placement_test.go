@@ -16,6 +16,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
@@ -139,6 +140,7 @@ func TestPlacement_FailedFirstStart(t *testing.T) {
 // A new edge has an empty folder and believes its file. Whatever that says, a player gets
 // his own wallet or a refusal, because the shards' leaders know which slots are theirs.
 func TestPlacement_EdgeThatDiffers(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	c := newCluster(t)
 	var players []player
@@ -174,6 +176,7 @@ func TestPlacement_EdgeThatDiffers(t *testing.T) {
 // An edge that lacks a shard would leave that shard out of a block, and would seek wallets
 // in the wrong ones. So the leaders take no call from it.
 func TestPlacement_EdgeThatLacksAShard(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	c := newCluster(t)
 	right := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))

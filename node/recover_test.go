@@ -15,6 +15,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
@@ -46,6 +47,7 @@ func (c *cluster) become(id string) {
 // Two of three nodes are lost for good. What the third has becomes a cluster of
 // its own that answers for every wallet, in a new epoch.
 func TestRecover(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	for _, damaged := range []bool{false, true} {
 		t.Run(fmt.Sprint("old history damaged ", damaged), func(t *testing.T) { recoverLast(t, damaged) })

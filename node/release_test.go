@@ -20,6 +20,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
@@ -89,6 +90,7 @@ func (c *cluster) follows(t *testing.T, version string) time.Duration {
 // one node has, a registry that loses its leader, a round that stays with its
 // version, a way back, and a file that changes on disk.
 func TestReleases(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts three nodes")

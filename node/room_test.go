@@ -9,12 +9,14 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // The leader's disk fills: it hands its shard over. All disks fill: new work is refused
 // with a repeat asked for, what is decided is answered, and no node ends. With room again
 // everything goes on.
 func TestNode_DisksFill(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	c := newCluster(t)
 	p := c.newPlayer(t, "ann", "us-east", 5000)

@@ -9,12 +9,14 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/gamelogic/meter"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/registry"
 )
 
 // TestMoveRelease_ModuleNotSpread: a release whose module the cluster does not have goes to
 // no player, and goes live once the nodes have fetched it.
 func TestMoveRelease_ModuleNotSpread(t *testing.T) {
+	tier.Long(t)
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts three nodes")

@@ -13,6 +13,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/secretfile"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/transport"
 )
@@ -20,6 +21,7 @@ import (
 // TestExpiryGauges: a node shows the ends of tokens that another one issued, and that of
 // the certificate which it has for browsers now.
 func TestExpiryGauges(t *testing.T) {
+	tier.CI(t)
 	const day = 24 * time.Hour
 	address := freeAddrs(t, 1)[0]
 	c := newClusterWith(t, func(cfg *config.Config) {

@@ -12,6 +12,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/storage"
@@ -88,6 +89,7 @@ func (c *cluster) startsAgain(t *testing.T, i int) {
 // Two replicas differ while the third is down. Both stay stopped through restarts, until a
 // person keeps one copy.
 func TestKeepCopy(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	c, deposit := newBentCluster(t)
 	must(t, c.nodes[0].Close())
@@ -119,6 +121,7 @@ func TestKeepCopy(t *testing.T) {
 
 // A replica that stopped without a majority goes on with its own copy once the others agree.
 func TestUndecided_FoundRight(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	c, deposit := newBentCluster(t)
 	deposit("first")
@@ -154,6 +157,7 @@ func (c *cluster) awaitBentLog(t *testing.T, words string) {
 // The disk is as bad as before, so the fresh copy differs too. The start after that takes
 // another one.
 func TestRejoin_DiffersAgain(t *testing.T) {
+	tier.Long(t)
 	t.Parallel()
 	c := newOutvotedCluster(t)
 	c.startsAgain(t, bentNode)
@@ -166,6 +170,7 @@ func TestRejoin_DiffersAgain(t *testing.T) {
 
 // A node that was taken out of its shard does not let itself in again. An operator can.
 func TestRejoin_Decommissioned(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	c := newOutvotedCluster(t)
 	name := c.configs[bentNode].Node
@@ -186,6 +191,7 @@ func TestRejoin_Decommissioned(t *testing.T) {
 
 // Nor does one whose fresh copy was taken out before it had its vote.
 func TestRejoin_RemovedWhileCatchingUp(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	c := newOutvotedCluster(t)
 	name := c.configs[bentNode].Node

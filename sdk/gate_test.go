@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // The examples pass the gate of every release, with one PAR sheet for all.
 func TestExamplesPassTheGate(t *testing.T) {
+	tier.CI(t)
 	for _, language := range []string{"rust", "assemblyscript", "c"} {
 		passesTheGate(t, language)
 	}
@@ -17,9 +19,7 @@ func TestExamplesPassTheGate(t *testing.T) {
 
 // A Go guest takes a hundred times as long to load, and the gate loads it often.
 func TestLongGoExamplePassesTheGate(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("EDGEREEL_LONG=1 plays it")
-	}
+	tier.Long(t)
 	passesTheGate(t, "go")
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 func load(t testing.TB, wasm []byte) *gamelogic.Module {
@@ -152,10 +153,7 @@ func checkAdvice(t *testing.T, m *gamelogic.Module, s gamelogic.Step, v vector) 
 // Thousands of rounds with the same draws: all kits give the same wins, states
 // and presentations, which are the model's.
 func kitsPlayTheSameGame(t *testing.T, modules map[string]*gamelogic.Module) {
-	rounds := 2000
-	if testing.Short() {
-		rounds = 200
-	}
+	rounds := tier.Size(200, 2000)
 	players := map[string]*gamelogic.Simulator{}
 	for _, language := range languages {
 		p, err := modules[language].NewSimulator(t.Context())

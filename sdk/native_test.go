@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // program finds a compiler or an engine. Without one of the names the test is
@@ -60,6 +62,7 @@ func reads(t *testing.T, patterns ...string) {
 }
 
 func TestVectors_Node(t *testing.T) {
+	tier.CI(t)
 	node := program(t, "assemblyscript", "node")
 	reads(t, "vectors/*", "*/example/example.wasm")
 	for _, language := range languages {
@@ -71,6 +74,7 @@ func TestVectors_Node(t *testing.T) {
 }
 
 func TestVectors_RustNative(t *testing.T) {
+	tier.CI(t)
 	// Debian's, which the pinned build has anyway, or any other: only the crate
 	// itself is needed.
 	cargo := program(t, "rust", "/usr/bin/cargo", "cargo")
@@ -87,6 +91,7 @@ func TestVectors_RustNative(t *testing.T) {
 }
 
 func TestVectors_CNative(t *testing.T) {
+	tier.CI(t)
 	cc := program(t, "c", "cc", "clang", "gcc")
 	reads(t, "c/*.h", "c/example/*.c", "c/test/*.c", "vectors/*")
 	bin := filepath.Join(t.TempDir(), "vectors")
@@ -100,6 +105,7 @@ func TestVectors_CNative(t *testing.T) {
 
 // The kit is a module of its own, so the tests of this one do not reach it.
 func TestVectors_GoNative(t *testing.T) {
+	tier.CI(t)
 	reads(t, "go/*.go", "go/go.mod", "go/example/*.go", "vectors/*")
 	env := []string{"GOWORK=off"}
 	run(t, "go", env, "go", "vet", "./...")
@@ -107,6 +113,7 @@ func TestVectors_GoNative(t *testing.T) {
 }
 
 func TestModulesAreWhatTheirSourceBuilds(t *testing.T) {
+	tier.CI(t)
 	reads(t, "build.sh", "rust/src/*", "rust/example/*", "assemblyscript/package-lock.json", "assemblyscript/assembly/*", "assemblyscript/example/*",
 		"c/*.h", "c/example/*", "go/*.go", "go/go.mod", "go/example/*")
 	skips := 0

@@ -9,6 +9,7 @@ import (
 	"testing/fstest"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/sdk"
 )
 
@@ -45,6 +46,7 @@ func newestClang(t *testing.T) string {
 // What the newest compiler makes of the kit for C with nothing but its own features on is
 // taken, and plays.
 func TestNewestClang(t *testing.T) {
+	tier.CI(t)
 	clang, dir := newestClang(t), t.TempDir()
 	reads(t, "c/*.h", "c/example/*.c")
 	source := filepath.Join(dir, "pointers.c")
@@ -76,6 +78,7 @@ func newestRustc(t *testing.T) string {
 // Rust turns on reference types and more by itself since 1.82. The kit's example plays
 // with them, and so does a game that uses the standard library, which is built with them.
 func TestNewestRust(t *testing.T) {
+	tier.CI(t)
 	rustc, dir := newestRustc(t), t.TempDir()
 	reads(t, "rust/src/*", "rust/example/*.rs", "testdata/*.rs")
 	build := func(kind, name string, args ...string) string {
@@ -94,6 +97,7 @@ func TestNewestRust(t *testing.T) {
 
 // A new project builds with the newest cargo, without a warning.
 func TestNewestRust_Project(t *testing.T) {
+	tier.CI(t)
 	rustc, dir := newestRustc(t), t.TempDir()
 	project, err := sdk.Project("rust", "owl-run", "Owl Run")
 	if err != nil {

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // The child process of TestLong_KilledChild is this test binary again.
@@ -132,9 +134,7 @@ func TestChild(t *testing.T) {
 // TestLong_KilledChild kills a process with SIGKILL that writes to a real disk,
 // again and again on the same folder, and compares with what it said.
 func TestLong_KilledChild(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("set EDGEREEL_LONG=1 to run")
-	}
+	tier.Long(t)
 	for _, kind := range kinds {
 		t.Run(kind.String(), func(t *testing.T) {
 			dir := t.TempDir()

@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"testing"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage/internal/logtest"
 	"github.com/edgereel/edgereel/storage/memfs"
 )
@@ -47,11 +47,11 @@ func openGroup(kind LogKind, cache int) logtest.Opener {
 func TestGroup_Conformance(t *testing.T) {
 	for _, kind := range kinds {
 		for _, reopen := range []bool{false, true} {
-			if reopen && testing.Short() {
-				continue
-			}
 			for _, cache := range []int{1, 300, 1 << 20} {
 				t.Run(fmt.Sprintf("%v,reopen=%v,cache=%d", kind, reopen, cache), func(t *testing.T) {
+					if reopen && cache != 300 {
+						tier.Long(t)
+					}
 					logtest.Conform(t, openGroup(kind, cache), reopen)
 				})
 			}
@@ -61,9 +61,7 @@ func TestGroup_Conformance(t *testing.T) {
 
 // TestLong_ConformanceOnDisk is the same with segments on real files.
 func TestLong_ConformanceOnDisk(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("set EDGEREEL_LONG=1 to run")
-	}
+	tier.Long(t)
 	logtest.Conform(t, func(dir string) (logtest.Store, func(bool) error, error) {
 		s, err := Open(Config{Dir: dir, Cluster: "c", Node: "n", Log: LogSegments, CacheBytes: 1, SegmentBytes: 2 << 10})
 		if err != nil {

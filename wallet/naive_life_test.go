@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -18,9 +18,7 @@ func TestShard_Naive(t *testing.T) { naiveRuns(t, 6, 2000) }
 
 // TestShard_NaiveLong does so for some minutes.
 func TestShard_NaiveLong(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("minutes of operations: set EDGEREEL_LONG=1")
-	}
+	tier.Long(t)
 	naiveRuns(t, 100, 8000)
 }
 

@@ -4,10 +4,11 @@ import (
 	"encoding/binary"
 	"io"
 	"math/rand/v2"
-	"os"
 	"runtime"
 	"testing"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // maxWalletBytes is what a wallet without an open session may take of the heap:
@@ -63,9 +64,7 @@ func TestSize_RestingWallets(t *testing.T) { measureResting(t, 100_000) }
 
 // TestLong_Size is the same for ten million, which takes some gigabytes.
 func TestLong_Size(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("gigabytes of wallets: set EDGEREEL_LONG=1")
-	}
+	tier.Long(t)
 	measureResting(t, 1_000_000)
 	measureResting(t, 10_000_000)
 }

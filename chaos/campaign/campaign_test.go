@@ -12,6 +12,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/campaign"
 	"github.com/edgereel/edgereel/chaos/plan"
 	"github.com/edgereel/edgereel/chaos/sim"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // serves makes the test's own program the process of a piece.
@@ -115,6 +116,7 @@ func TestRun_Pieces(t *testing.T) {
 // TestMinimize plants a cluster-wide loss of what was synced among faults that
 // are borne, and must be left with it alone.
 func TestMinimize(t *testing.T) {
+	tier.CI(t)
 	p := campaign.Piece{Stack: campaign.Whole, Seed: 5, Virtual: time.Minute, Faults: []plan.Fault{
 		{Kind: sim.Slow, Shard: 1, Pause: 10 * time.Second, Hold: time.Second},
 		{Kind: sim.Rewind, Shard: 1, Pause: 5 * time.Second, Hold: 20 * time.Second},

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -193,7 +194,7 @@ func TestNoInventionSinceOpening(t *testing.T) {
 // TestLinearizable_WithoutJournal must find the faults from the clients' side
 // alone, also where others used the wallets.
 func TestLinearizable_WithoutJournal(t *testing.T) {
-	w := newWorld(t, 11, 4).run(600)
+	w := newWorld(t, 11, 4).run(tier.Size(200, 600))
 	lost := slices.Clone(w.records)
 	i := pick(t, lost, acknowledgedPlay)
 	lost = slices.Delete(lost, i, i+1)

@@ -2,21 +2,19 @@ package experiment
 
 import (
 	"context"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/scenario"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // TestLong_Promised plays the ready scenarios that GUARANTEES.md and the manual rest on. They
 // have to pass. Only a measured latency above its goal is just logged: it depends on the machine.
 func TestLong_Promised(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("breaks eight clusters: set EDGEREEL_LONG=1")
-	}
+	tier.Long(t)
 	program := binary(t, "faults")
 	for _, name := range []string{
 		"cut-off-nearest", "blocked-udp", "shard-without-quorum", "filling-disks",

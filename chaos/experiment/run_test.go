@@ -13,6 +13,7 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/internal/testkit/released"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -45,6 +46,7 @@ length: 11s
 // TestRun carries a small scenario out on real processes, and recomputes its
 // verdict from the files.
 func TestRun(t *testing.T) {
+	tier.CI(t)
 	s, err := scenario.Parse("small.yaml", []byte(small))
 	if err != nil {
 		t.Fatal(err)
@@ -99,6 +101,7 @@ func TestRun(t *testing.T) {
 // TestRun_KillsInTurn kills the busiest leader four times, twice after it stood still;
 // each comes back with its own disk before the next dies.
 func TestRun_KillsInTurn(t *testing.T) {
+	tier.Long(t)
 	_, text, err := scenario.Ready("kill-busiest-leader")
 	if err != nil {
 		t.Fatal(err)
@@ -144,9 +147,7 @@ func TestRun_KillsInTurn(t *testing.T) {
 // TestLong_FromFirstRelease rolls a cluster of the first released program to this one
 // under play, while leaders of both are killed. Every shard takes up this one's ledger.
 func TestLong_FromFirstRelease(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("builds an old program and rolls a cluster of it: set EDGEREEL_LONG=1")
-	}
+	tier.Long(t)
 	s, text, err := scenario.Ready("upgrade-with-kills")
 	if err != nil {
 		t.Fatal(err)
@@ -211,9 +212,7 @@ heal: {within: 1m}
 // TestLong_Within makes each fault within nodes once. How long players wait is
 // not judged here.
 func TestLong_Within(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("breaks a cluster for two minutes: set EDGEREEL_LONG=1")
-	}
+	tier.Long(t)
 	s, err := scenario.Parse("within.yaml", []byte(withinNodes))
 	if err != nil {
 		t.Fatal(err)

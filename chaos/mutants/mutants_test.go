@@ -2,13 +2,13 @@ package mutants_test
 
 import (
 	"context"
-	"os"
 	"os/exec"
 	"runtime"
 	"strings"
 	"testing"
 
 	"github.com/edgereel/edgereel/chaos/mutants"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 func TestNamed(t *testing.T) {
@@ -35,9 +35,7 @@ func TestNamed(t *testing.T) {
 // TestLong_Hunt hunts two mutants and
 // one that was tamed: what nobody finds must be told.
 func TestLong_Hunt(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("set EDGEREEL_LONG=1: the product is built anew")
-	}
+	tier.Long(t)
 	binary, err := mutants.Build(t.Context(), ".", t.TempDir())
 	if err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/links"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // binary builds the program once for all tests of the package.
@@ -29,6 +30,7 @@ func binary(t *testing.T) string {
 
 // TestCluster: six nodes in three regions, of which five vote, killed, frozen and cut off.
 func TestCluster(t *testing.T) {
+	tier.CI(t)
 	c, err := New(Config{
 		Name: "test", Dir: filepath.Join(t.TempDir(), "c"), Executable: binary(t),
 		Regions: []string{"eu-west", "us-east", "ap-south"}, Nodes: []int{2, 2, 2}, Rand: rand.New(rand.NewPCG(1, 1)),

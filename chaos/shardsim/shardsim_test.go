@@ -11,6 +11,7 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/shardsim"
 	"github.com/edgereel/edgereel/chaos/sim"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage"
 )
 
@@ -84,8 +85,8 @@ func seeds(t *testing.T, first uint64, count int) []uint64 {
 // TestShards_HourOfFaults is an hour of a cluster's life in which it loses its
 // leader at least fifty times.
 func TestShards_HourOfFaults(t *testing.T) {
-	duration, least := time.Hour, 50
-	if testing.Short() || raceDetector {
+	duration, least := tier.Size(5*time.Minute, time.Hour), tier.Size(4, 50)
+	if raceDetector {
 		duration, least = 5*time.Minute, 4
 	}
 	for _, seed := range seeds(t, 1, 1) {
@@ -110,9 +111,7 @@ func TestShards_Crowded(t *testing.T) {
 // TestLong_Shards is some virtual hours with three voters and five, one shard and
 // two. Long times are for edgereel-chaos sim --stack shards.
 func TestLong_Shards(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("set EDGEREEL_LONG=1 for long simulations")
-	}
+	tier.Long(t)
 	var whole, spent time.Duration
 	acknowledged, unknown, losses := 0, 0, 0
 	kinds := map[shardsim.Kind]int{}

@@ -1,19 +1,17 @@
 package sim_test
 
 import (
-	"os"
 	"testing"
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/sim"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // TestLong_Kinds makes every kind of fault four times in a row: of the leader and
 // of a follower, in both of its forms.
 func TestLong_Kinds(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("set EDGEREEL_LONG=1 for long simulations")
-	}
+	tier.Long(t)
 	kinds := map[sim.Kind]bool{}
 	for _, f := range sim.Plan(1, time.Hour, 1, time.Second, 0) {
 		kinds[f.Kind] = true

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/sim"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // bubble runs a simulation in virtual time, and says how to run it again where
@@ -72,10 +73,7 @@ func seeds(t *testing.T, first uint64, count int) []uint64 {
 // TestSim_LosesLeaderUnderLoad kills, freezes and cuts off leaders while people
 // play, and holds everything they were told against the ledger.
 func TestSim_LosesLeaderUnderLoad(t *testing.T) {
-	count, duration, least := 2, 100*time.Second, 6
-	if testing.Short() {
-		count, duration, least = 1, 30*time.Second, 2
-	}
+	count, duration, least := tier.Size(1, 2), tier.Size(30*time.Second, 100*time.Second), tier.Size(2, 6)
 	for _, seed := range seeds(t, 1, count) {
 		result := passes(t, sim.Config{Seed: seed, Duration: duration, Players: 5, Think: time.Second})
 		if len(result.Faults) < least {
@@ -87,9 +85,7 @@ func TestSim_LosesLeaderUnderLoad(t *testing.T) {
 // TestSim_LongLosesLeaderUnderLoad is the same for 20 virtual minutes. Long times
 // are for edgereel-chaos sim, whose clusters have more patience than these.
 func TestSim_LongLosesLeaderUnderLoad(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("set EDGEREEL_LONG=1 for long simulations")
-	}
+	tier.Long(t)
 	for _, seed := range seeds(t, 100, 1) {
 		passes(t, sim.Config{Seed: seed, Duration: 20 * time.Minute})
 	}

@@ -13,10 +13,11 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { goleak.VerifyTestMain(tier.InMemory(m)) }
 
 func logOf(t *testing.T) io.Writer {
 	if os.Getenv("EDGEREEL_LOG") == "" {
@@ -160,6 +161,7 @@ func TestQuantile(t *testing.T) {
 }
 
 func TestWallets_Smoke(t *testing.T) {
+	tier.CI(t)
 	wallets, few := 4000, 400
 	if raceDetector { // each wallet has an opener of its own, and thousands leave Raft no time
 		wallets, few = 400, 100

@@ -13,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/internal/tiny"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // trial is a small game with what its sheet says beside the manifest's figures.
@@ -75,6 +76,7 @@ func many(c *gate.Config) { c.Rounds, c.MarginRTP = 50_000, "0.05" }
 // Games that are not what their sheets say. None passes, and the report names
 // the reason.
 func TestCheck_DishonestGames(t *testing.T) {
+	tier.CI(t)
 	const far = 90_000 // an address
 	for name, c := range map[string]struct {
 		trial
@@ -282,6 +284,7 @@ func TestCheck_MaximumThatNobodySaw(t *testing.T) {
 
 // Games that are right and not like others.
 func TestCheck_UnusualGames(t *testing.T) {
+	tier.CI(t)
 	hits := func(rtp, hit string, maxWinX int64) func(*tiny.Game) {
 		return func(g *tiny.Game) { declares(rtp, maxWinX)(g); g.Manifest.Modes[0].HitFrequency = hit }
 	}

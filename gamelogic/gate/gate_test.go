@@ -13,6 +13,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/gamelogic/internal/tiny"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
@@ -122,6 +123,7 @@ func TestCheck_Golden(t *testing.T) {
 }
 
 func TestCheck_ReferenceGames(t *testing.T) {
+	tier.Long(t)
 	if testing.Short() {
 		t.Skip("whole games")
 	}

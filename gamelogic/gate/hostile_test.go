@@ -8,10 +8,12 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/gamelogic/gate"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // No module of the hostile corpus passes, and none for want of a sheet alone.
 func TestCheck_HostileCorpus(t *testing.T) {
+	tier.CI(t)
 	if testing.Short() {
 		t.Skip("the whole corpus")
 	}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"runtime"
 	"slices"
 	"syscall"
@@ -12,6 +11,8 @@ import (
 	"time"
 
 	"github.com/tetratelabs/wazero"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // rows repeats instructions up to a size.
@@ -108,16 +109,14 @@ func admit(t testing.TB, module []byte, limits Limits) int64 {
 }
 
 // The largest compile bombs that are admitted compile within 1 GiB, and a larger one is
-// refused. In short, one profile at a tenth of its effort.
+// refused. The quick tier checks one profile at a tenth of its effort.
 //
 // Their time depends on the machine, so BenchmarkCompile_Bombs has it. What bounds it is the
 // limit of the child process, which gatechild tests.
 func TestLong_CompileBombs(t *testing.T) {
-	profiles := []Limits{DefaultLimits(), RuntimeLimits()}
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		profiles = profiles[:1]
-		profiles[0].Effort /= 10
-	}
+	reduced := DefaultLimits()
+	reduced.Effort /= 10
+	profiles := tier.Size([]Limits{reduced}, []Limits{DefaultLimits(), RuntimeLimits()})
 	for _, limits := range profiles {
 		for name, body := range bombs(limits.BodyBytes, limits.Floats) {
 			module := bomb(t, body, limits)

@@ -9,6 +9,8 @@ import (
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // floatOps are the instructions that give a float, by how many floats of which
@@ -138,10 +140,7 @@ func TestRewrite_OneNaN(t *testing.T) {
 // Modules with floats made at random end the same way in both engines, with
 // the same memory, and pay for what they run.
 func TestRewrite_FloatsAreTheSame(t *testing.T) {
-	n := 400
-	if testing.Short() {
-		n = 60
-	}
+	n := tier.Size(60, 400)
 	rng := rand.New(rand.NewPCG(5, 9))
 	limits := RuntimeLimits()
 	results := 0

@@ -11,6 +11,8 @@ import (
 
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 const testFuel = 100_000
@@ -201,10 +203,7 @@ func compareUnder(t testing.TB, wasm []byte, limits Limits, fine grain) (byMeter
 // Modules made at random behave the same with meters, pay for at least what
 // they run, and end the same way compiled and interpreted.
 func TestRewrite_Equivalent(t *testing.T) {
-	n := 1500
-	if testing.Short() {
-		n = 200
-	}
+	n := tier.Size(200, 1500)
 	rng := rand.New(rand.NewPCG(3, 14))
 	var byMeter, byTrap, results int
 	var saved savings

@@ -5,11 +5,14 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // The compiler is not part of Go's toolchain: without it the check is skipped,
 // except in CI, which installs it by games/build.sh.
 func TestModulesAreWhatTheirSourceBuilds(t *testing.T) {
+	tier.CI(t)
 	folder, kit := filepath.Join("..", "testdata", "published"), filepath.Join("..", "..", "sdk", "assemblyscript")
 	_, missing := os.Stat(filepath.Join(kit, "node_modules", "assemblyscript", "bin", "asc.js"))
 	if _, err := exec.LookPath("node"); err != nil {

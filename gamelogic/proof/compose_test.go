@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // The published figure of a game with free spins is opening + p·10·f/(1-10·r):
@@ -17,9 +18,7 @@ import (
 // that pay the same whatever the number of spins left, and without a limit on
 // them: TestLong_PublishedExact shares neither assumption.
 func TestLong_PublishedComposed(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("100 million leaves: set EDGEREEL_LONG=1")
-	}
+	tier.Long(t)
 	for _, game := range []struct {
 		name  string
 		stake int64

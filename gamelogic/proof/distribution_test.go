@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/gamelogic/proof"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // Half of the rounds end with nothing, the others take one stake.
@@ -28,6 +29,7 @@ func TestExact_Distribution(t *testing.T) {
 
 // What the distribution says of a whole published game is what the solver says.
 func TestExact_DistributionAgrees(t *testing.T) {
+	tier.Long(t)
 	if testing.Short() {
 		t.Skip("ten million leaves")
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic/internal/tiny"
 	"github.com/edgereel/edgereel/gamelogic/proof"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // counter pays a stake for one of two, and two when it was played more often
@@ -25,6 +26,7 @@ func counter(than int32, inMemory bool) *tiny.Game {
 // What a module remembers is no part of any figure: every step meets what a
 // player's meets. A module that shows soon enough that it remembers is refused.
 func TestFiguresAreAPlayers(t *testing.T) {
+	tier.CI(t)
 	for name, c := range map[string]struct {
 		pages    int
 		inMemory bool

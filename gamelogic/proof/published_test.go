@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/gamelogic/proof"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // published are the games of testdata/published with the figures of their
@@ -25,17 +26,12 @@ var published = []struct {
 }
 
 func TestPublished_Simulated(t *testing.T) {
-	rounds := uint64(1_000_000)
-	if testing.Short() {
-		rounds = 100_000
-	}
+	rounds := tier.Size[uint64](100_000, 1_000_000)
 	simulatePublished(t, rounds)
 }
 
 func TestLong_PublishedSimulated(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("60 million rounds: set EDGEREEL_LONG=1")
-	}
+	tier.Long(t)
 	simulatePublished(t, 20_000_000)
 }
 
@@ -55,9 +51,7 @@ func simulatePublished(t *testing.T, rounds uint64) {
 // leaves, since a free spin is walked for every number of spins left; only
 // EDGEREEL_LONG=all waits for the latter.
 func TestLong_PublishedExact(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("minutes of walking: set EDGEREEL_LONG=1")
-	}
+	tier.Long(t)
 	for _, game := range published {
 		t.Run(game.name, func(t *testing.T) {
 			if game.limit > 1e8 && os.Getenv("EDGEREEL_LONG") != "all" {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/proof"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // reels pay 25 stakes where each of the first three stops at one of six places, and one
@@ -55,10 +56,7 @@ func TestSimulate_Strata(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	runs, missed, sum, width := 100, 0, 0.0, 0.0
-	if testing.Short() {
-		runs = 20
-	}
+	runs, missed, sum, width := tier.Size(20, 100), 0, 0.0, 0.0
 	cfg.Strata = true
 	for seed := range runs {
 		cfg.Seed = uint64(seed)

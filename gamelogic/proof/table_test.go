@@ -7,6 +7,7 @@ import (
 
 	"github.com/edgereel/edgereel/gamelogic/proof"
 	"github.com/edgereel/edgereel/gamelogic/table"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // A table game is simulated on the same path, and agrees with what its weights say.
@@ -25,7 +26,7 @@ func TestSimulate_TableGame(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		res, err := proof.Simulate(t.Context(), g, proof.SimulateConfig{Mode: mode.Name, StakeMinor: 100, Rounds: 50_000, Seed: 3})
+		res, err := proof.Simulate(t.Context(), g, proof.SimulateConfig{Mode: mode.Name, StakeMinor: 100, Rounds: tier.Size[uint64](10_000, 50_000), Seed: 3})
 		if err != nil {
 			t.Fatal(err)
 		}

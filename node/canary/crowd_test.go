@@ -4,11 +4,11 @@ import (
 	"container/heap"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"testing"
 	"time"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/canary"
 	"github.com/edgereel/edgereel/node/internal/oneshard"
 	"github.com/edgereel/edgereel/wallet"
@@ -17,15 +17,14 @@ import (
 // TestWatch_Crowd: many players begin at once, on the real ledger. The rounds that win
 // nothing end first, and the watch must not take the game for one that pays too little.
 func TestWatch_Crowd(t *testing.T) {
+	tier.CI(t)
 	for players, rounds := range map[int]int{50: 30_000, 1000: 60_000} {
 		t.Run(fmt.Sprint(players), func(t *testing.T) { watchCrowd(t, players, rounds) })
 	}
 }
 
 func TestLong_WatchCrowd(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("a minute: set EDGEREEL_LONG=1")
-	}
+	tier.Long(t)
 	watchCrowd(t, 20_000, 1_000_000)
 }
 

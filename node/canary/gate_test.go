@@ -8,6 +8,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/gate"
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/canary"
 	"github.com/edgereel/edgereel/wallet"
 )
@@ -16,6 +17,7 @@ import (
 // module's own rounds raise no alarm in any mode, those of one mode under the
 // other's name do at the first look.
 func TestWatch_ReferenceGame(t *testing.T) {
+	tier.CI(t)
 	const rounds, stakeMinor = 60_000, 10
 	module, laws := referenceGame(t)
 	digest := wallet.Hash(module.Digest())

@@ -1,12 +1,12 @@
 package canary_test
 
 import (
-	"os"
 	"runtime"
 	"sync"
 	"sync/atomic"
 	"testing"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/canary"
 )
 
@@ -18,9 +18,7 @@ const yearRounds = 365 * 24 * 600
 func TestWatch_Year(t *testing.T) { watchYears(t, 100, 0) }
 
 func TestLong_WatchYear(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("minutes: set EDGEREEL_LONG=1")
-	}
+	tier.Long(t)
 	watchYears(t, 10_000, 5) // four deviations above one
 }
 

@@ -15,6 +15,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"go.yaml.in/yaml/v3"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 const (
@@ -227,6 +229,7 @@ func TestAlerts_SayWhatToDo(t *testing.T) {
 
 // TestAlerts_Fire has Prometheus' own tool load the rules and play series through them.
 func TestAlerts_Fire(t *testing.T) {
+	tier.CI(t)
 	// Each alert is seen to fire, and looked for where it must not.
 	var tests struct {
 		Tests []struct {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 	"pgregory.net/rapid"
 
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/storage/internal/disk"
 	"github.com/edgereel/edgereel/storage/memfs"
 )
@@ -256,9 +256,7 @@ func TestLog_RandomCrashes(t *testing.T) {
 }
 
 func TestLong_RandomCrashes(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("set EDGEREEL_LONG=1 to run")
-	}
+	tier.Long(t)
 	for range 2000 { // the rarest fault found needed tens of thousands of runs
 		randomCrashes(t)
 	}

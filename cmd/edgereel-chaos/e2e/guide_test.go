@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // programs builds the programs of the guide and gives their folder.
@@ -28,9 +30,7 @@ func programs(t *testing.T) string {
 // TestLong_Guide types every block of docs/chaos-guide.md but the one that
 // builds, in one shell that begins in an empty folder.
 func TestLong_Guide(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("a game day takes minutes: set EDGEREEL_LONG=1")
-	}
+	tier.Long(t)
 	page, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "chaos-guide.md"))
 	if err != nil {
 		t.Fatal(err)

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // devCluster is a running `edgereel dev`, which knows nothing of experiments.
@@ -124,9 +125,7 @@ func state(pid int) string {
 // TestLong_Live: a cluster that runs already is shown what would be done, is
 // broken, and heals although the runner is killed in the middle.
 func TestLong_Live(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("starts a cluster and breaks it: set EDGEREEL_LONG=1")
-	}
+	tier.Long(t)
 	d := startDev(t, "edgereel")
 	pause, kill := d.scenario("pause", "us-east-1", ""), d.scenario("kill", "ap-south-1", "")
 
@@ -172,9 +171,7 @@ func TestLong_Live(t *testing.T) {
 // of another process, start again after one they must not survive, and heal when
 // the runner is killed.
 func TestLong_LiveWithin(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("starts a cluster and breaks it: set EDGEREEL_LONG=1")
-	}
+	tier.Long(t)
 	d := startDev(t, "edgereel-faults")
 	status, err := exec.CommandContext(t.Context(), filepath.Join(d.bin, "edgereel"), "cluster", "status", "--cluster", d.file).Output()
 	if err != nil || strings.Count(string(status), "is a build for trials") != 3 {

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 var (
@@ -18,7 +20,7 @@ var (
 // The manual's "Begin", with a network namespace and a working folder for each host. A
 // command that names a node's folder is typed on its host, any other by the administrators.
 func TestLong_BeginOnThreeHosts(t *testing.T) {
-	needLong(t)
+	tier.Long(t)
 	bin, hub := program(t), newHub(t)
 	section := manualSection(t, "Begin")
 	admin, hosts, readers := newReader(t, bin), map[string]netHost{}, map[string]*reader{}

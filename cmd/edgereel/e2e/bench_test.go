@@ -7,6 +7,8 @@ import (
 	"os"
 	"os/exec"
 	"testing"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // bench runs a benchmark for a moment: what it judges, it judges itself, and
@@ -33,6 +35,7 @@ func bench(t *testing.T, report any, args ...string) {
 }
 
 func TestBench_Spins(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	var r struct {
 		Schema     int     `json:"schema"`
@@ -49,6 +52,7 @@ func TestBench_Spins(t *testing.T) {
 }
 
 func TestBench_Failover(t *testing.T) {
+	tier.Long(t)
 	t.Parallel()
 	var r struct {
 		Schema   int       `json:"schema"`

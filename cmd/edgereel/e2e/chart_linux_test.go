@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 const (
@@ -23,6 +25,7 @@ var (
 
 // The chart is installed as docs/kubernetes.md says, with a namespace for each region.
 func TestChart(t *testing.T) {
+	tier.CI(t)
 	bin, k := program(t), newKube(t)
 	k.serve(t)
 	in(t, k.home, bin, "cluster", "init", "--offline", "--plan", "plan.yaml", "--out", "prod")

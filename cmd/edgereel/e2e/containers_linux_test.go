@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // site is where a release is installed as the manual says: a network of the test's own, the
@@ -38,7 +40,7 @@ func manualSection(t *testing.T, title string) string {
 // move a node.
 func newSite(t *testing.T, addressOf func(s *site, node, planned string) string) *site {
 	t.Helper()
-	needLong(t)
+	tier.Long(t)
 	if _, err := exec.LookPath("podman"); err != nil || runtime.GOARCH != "amd64" {
 		lacking(t, "needs amd64 and podman: run deploy/image/install.sh")
 	}
@@ -167,7 +169,7 @@ services: {eu-west-1: *limits, us-east-1: *limits, ap-south-1: *limits}
 
 // The Debian package runs three hosts under a real systemd, with all that the unit forbids.
 func TestLong_Service(t *testing.T) {
-	needLong(t)
+	tier.Long(t)
 	debian := cached(t, "debian")
 	var nodes []string
 	s := newSite(t, func(s *site, node, _ string) string {

@@ -3,6 +3,7 @@
 // `ledger verify`. It has no code to import.
 //
 // Everything waits for conditions; a time here is only the point at which a
-// test gives up. With -short nothing runs. With EDGEREEL_LONG=1 the tests named
-// Long run too, and write their figures to the file EDGEREEL_REPORT names.
+// test gives up. Most tests need EDGEREEL_CI=1 or EDGEREEL_LONG=1; see
+// CONTRIBUTING.md. Long tests write their measurements to the file that
+// EDGEREEL_REPORT names.
 package e2e

@@ -23,6 +23,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/hooks"
 	"github.com/edgereel/edgereel/internal/provision"
 	"github.com/edgereel/edgereel/internal/secretfile"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/internal/trust"
 	"github.com/edgereel/edgereel/node/config"
 )
@@ -30,9 +31,7 @@ import (
 // TestLong_Doctor gives each of twenty real clusters one fault. The doctor has to name it
 // first; how long that takes is a figure.
 func TestLong_Doctor(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("set EDGEREEL_LONG=1")
-	}
+	tier.Long(t)
 	bin := filepath.Join(t.TempDir(), "edgereel")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-tags", "faults", "-o", bin, "..").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
@@ -132,6 +131,7 @@ func (h *hosts) inject(node string, f faults.Fault) {
 // TestBundle_PlantedSecrets plants secrets in all that a node is told, and packs the node
 // alive and dead.
 func TestBundle_PlantedSecrets(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	var secrets []string
 	plant := func() string {

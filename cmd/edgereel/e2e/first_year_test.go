@@ -12,20 +12,20 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // TestFirstYear does under play what the first year brings. The players know only the
 // founders and the first authority, and none of their calls is refused, unknown or lost.
 func TestFirstYear(t *testing.T) {
+	tier.Long(t)
 	t.Parallel()
 	firstYear(t, 0)
 }
 
 // TestLong_FirstYear gives each change a window of its own, for the figures.
 func TestLong_FirstYear(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("set EDGEREEL_LONG=1")
-	}
+	tier.Long(t)
 	firstYear(t, time.Minute)
 }
 

@@ -24,6 +24,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // kept is what a program said of its folder before it was stopped: every wallet,
@@ -271,6 +272,7 @@ func (c *cluster) views(wallets []string) []walletView {
 // and round is there, every key has its answer, before and after the ledger's newest
 // version is active, and the ledger verifies with what is played then.
 func TestOpensEarlierFolders(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	program(t)
 	archives, err := filepath.Glob("testdata/folders/*.tar.gz")

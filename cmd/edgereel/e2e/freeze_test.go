@@ -20,12 +20,14 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/transport"
 )
 
 // A region freezes while three players play, the others take over, and it
 // thaws in the belief that nothing has happened.
 func TestRegionFreeze(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	c := startCluster(t, t.TempDir())
 	p := c.play(1200, 3)
@@ -62,6 +64,7 @@ func TestRegionFreeze(t *testing.T) {
 // lease is over. This one's are stretched, so that it goes on believing until
 // it hears of the newer term.
 func TestThawedLeaderSaysNothingOld(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	thawLeader(t, 1)
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // TestGuideCommands types the commands of each guide in docs/guides one after
@@ -16,6 +18,7 @@ import (
 // compiler is missing is skipped with what the program said, except where all
 // compilers are promised to be there.
 func TestGuideCommands(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	bin := program(t)
 	pages, err := filepath.Glob(filepath.Join("..", "..", "..", "docs", "guides", "*.md"))

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 const (
@@ -81,7 +82,7 @@ type fault struct {
 // five times. In the end
 // every acknowledged operation is in the ledger of three equal replicas.
 func TestLongRegionKills(t *testing.T) {
-	needLong(t)
+	tier.Long(t)
 	report := &figures{
 		Schema: 1, How: howMeasured, CPUs: runtime.NumCPU(), OS: runtime.GOOS + "/" + runtime.GOARCH, Go: runtime.Version(), Missed: []string{},
 	}
@@ -109,15 +110,8 @@ func TestLongRegionKills(t *testing.T) {
 
 // The race that TestThawedLeaderSaysNothingOld runs, more often.
 func TestLongThawedLeader(t *testing.T) {
-	needLong(t)
+	tier.Long(t)
 	thawLeader(t, longThaws)
-}
-
-func needLong(t *testing.T) {
-	t.Helper()
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("takes minutes: set EDGEREEL_LONG=1")
-	}
 }
 
 // timeDevStart is how long dev takes until players can play.

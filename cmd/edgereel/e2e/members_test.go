@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // givesUpJoin lets a node that is down into shard 1, where it gets no vote. Decommission takes it out.
@@ -41,6 +43,7 @@ func (c *cluster) givesUpJoin(name string) {
 // do; after that it is taken out, and comes back under its name with the new
 // disk.
 func TestLostDisk(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	c := startCluster(t, t.TempDir())
 	p := c.play(900, 3)

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // packing is a repository with our deploy folder and a program that is built at once.
@@ -68,6 +70,7 @@ var packageInPage = regexp.MustCompile(`[./]*(edgereel[-_]\d\S*(?:deb|tar\.gz))`
 
 // A release is the same to the byte wherever it is made, and has what the manual installs.
 func TestPackages(t *testing.T) {
+	tier.CI(t)
 	dir := packing(t)
 	sums := in(t, dir, "deploy/release.sh", "1.0.0", "amd64")
 	again := filepath.Join(t.TempDir(), "again")
@@ -110,6 +113,7 @@ func TestPackages(t *testing.T) {
 
 // The image holds the program of a release, and starts it.
 func TestPackages_Image(t *testing.T) {
+	tier.CI(t)
 	podman, err := exec.LookPath("podman")
 	if err != nil {
 		lacking(t, "there is no podman: run deploy/image/install.sh")

@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 const webFolder = "../../../web"
@@ -43,13 +45,14 @@ func pageTests(t *testing.T) func(p *process, file string, env ...string) {
 	}
 }
 
-func TestPages(t *testing.T) { pages(t, "20") }
+func TestPages(t *testing.T) {
+	tier.CI(t)
+	pages(t, "20")
+}
 
 // TestLong_Pages has a ledger of 10,000 rounds, and audits more views.
 func TestLong_Pages(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("set EDGEREEL_LONG=1")
-	}
+	tier.Long(t)
 	pages(t, "10000")
 }
 
@@ -72,6 +75,7 @@ func pages(t *testing.T, rounds string) {
 // The Go kit's example brings a runtime, so the page needs its constant system too. This
 // browser trusts no key of ours, as a newcomer's does not.
 func TestPages_Preview(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	run := pageTests(t)
 	module, err := filepath.Abs("../../../sdk/go/example/example.wasm")

@@ -17,12 +17,13 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // A real Prometheus watches real nodes by the files of deploy. It is silent about a healthy
 // cluster, fills the dashboard, and pages when the majority is gone.
 func TestLong_Prometheus(t *testing.T) {
-	needLong(t)
+	tier.Long(t)
 	c := startCluster(t, t.TempDir())
 	p := startPrometheus(t, c)
 	playing := c.play(100_000_000, 3, "--pause", "20ms")

@@ -17,6 +17,7 @@ import (
 
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // The commands a reader is told to type are run as they stand there. Markers on
@@ -36,6 +37,7 @@ import (
 // with neither a dev block nor nodes of its own gets a dev. Ports from 7443 on stand for
 // free ones, and an export holds for the blocks below it.
 func TestReadmeCommands(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	bin := program(t)
 	root := filepath.Join("..", "..", "..")

@@ -8,12 +8,15 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // What cannot be done is refused with its effect first, and costs nothing. The
 // command line's own errors, which need no cluster, are in the scripts of the
 // program's package.
 func TestBadInput(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	c := startCluster(t, t.TempDir())
 	before := c.wallets()

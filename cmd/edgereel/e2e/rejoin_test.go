@@ -11,10 +11,12 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // A service manager starts a node on its new disk before anybody has invited it.
 func TestLostDiskStartedBeforeJoin(t *testing.T) {
+	tier.Long(t)
 	t.Parallel()
 	h := startHosts(t)
 	loseDisk := func(logs string) []string {
@@ -38,6 +40,7 @@ func TestLostDiskStartedBeforeJoin(t *testing.T) {
 }
 
 func TestEdgeBecomesVoter(t *testing.T) {
+	tier.Long(t)
 	t.Parallel()
 	h := startHosts(t)
 	h.join("sa-1", "edge")
@@ -56,6 +59,7 @@ func TestEdgeBecomesVoter(t *testing.T) {
 }
 
 func TestEdgeWithoutFounders(t *testing.T) {
+	tier.Long(t)
 	t.Parallel()
 	h := startHosts(t)
 	for _, old := range founders {
@@ -81,6 +85,7 @@ func TestEdgeWithoutFounders(t *testing.T) {
 }
 
 func TestJoinRecoveredCluster(t *testing.T) {
+	tier.Long(t)
 	t.Parallel()
 	h := startHosts(t)
 	h.rotate("seeds")

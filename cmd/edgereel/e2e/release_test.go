@@ -20,6 +20,7 @@ import (
 	"github.com/edgereel/edgereel/api/dsse"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // release is what these tests read of a release in JSON.
@@ -225,6 +226,7 @@ func count(all map[string]string, digest string) int {
 // TestRelease takes a version of a game from its studio to every player and
 // back, while what may go wrong goes wrong.
 func TestRelease(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	c := startCluster(t, t.TempDir())
 	live := c.show("1.0.0")

@@ -9,9 +9,12 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 func TestReload(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	h := startHosts(t)
 	h.file = h.readFile()

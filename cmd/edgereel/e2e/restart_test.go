@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // walletView is what `wallet show --json` says of a wallet and not of the
@@ -69,6 +70,7 @@ func (c *cluster) leaveRoundOpen() {
 // A cluster that was stopped goes on with the same folder: the same balances,
 // the same sessions, the same open round, which is then played to its end.
 func TestRestartKeepsBalances(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	dir := t.TempDir()
 	first := startCluster(t, dir)
@@ -120,6 +122,7 @@ func (p *playing) continued(before []walletView) {
 
 // What dev cannot do it says, and ends.
 func TestDevSaysWhyItCannot(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	bin := program(t)
 	c := &cluster{t: t, bin: bin, home: t.TempDir()}

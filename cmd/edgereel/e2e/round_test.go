@@ -14,11 +14,13 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/gamelogic/record"
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // A bought feature is played at a cluster, its session closed, its round read
 // out of the ledger and played again with nothing but the module.
 func TestRoundReplaysOffline(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	c := startCluster(t, t.TempDir())
 	p := c.file.Players[0]

@@ -12,9 +12,11 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 func TestJoinTokens(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	h := startHosts(t)
 	join := func(word, folder string, flags ...string) result {
@@ -56,6 +58,7 @@ func TestJoinTokens(t *testing.T) {
 // A rotation names the voter that it waits for, and goes on when that is back. A host that
 // returns after its name was given to another is refused, and disturbs nobody.
 func TestAbsentVoter(t *testing.T) {
+	tier.Long(t)
 	t.Parallel()
 	h := startHosts(t)
 	h.rotate("authority")
@@ -81,6 +84,7 @@ func TestAbsentVoter(t *testing.T) {
 }
 
 func TestStaffTokens(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	h := startHosts(t)
 	h.ok(h.runAny("cluster", "login", h.ok(h.run("cluster", "token", "ann", "--role", "auditor", "--login", "--person", "Bob")), "--name", "audit"))

@@ -18,6 +18,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 const typeScriptClient = "../../../sdk/client/typescript"
@@ -79,6 +81,7 @@ export async function careless(session: Session) {
 }
 
 func TestTypeScriptClient(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	program(t)
 	project := typeScriptProject(t)

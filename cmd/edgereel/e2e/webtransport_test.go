@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -27,6 +26,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/transport"
 	playstream "github.com/edgereel/edgereel/transport/play"
@@ -34,9 +34,7 @@ import (
 
 // TestLong_WebTransport logs what browsers cost one node. A missed goal does not fail it.
 func TestLong_WebTransport(t *testing.T) {
-	if os.Getenv("EDGEREEL_LONG") == "" {
-		t.Skip("set EDGEREEL_LONG=1")
-	}
+	tier.Long(t)
 	c, b := startCluster(t, t.TempDir()), &webBench{t: t}
 	roots, err := c.file.Roots()
 	b.must(err)

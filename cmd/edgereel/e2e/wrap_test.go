@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 // startVault runs a real server on loopback, and gives the reader its command, $VAULT and a folder $SAFE.
@@ -40,6 +41,7 @@ func (r *reader) startVault() *process {
 
 // TestWrappedKeys types docs/wrapped-keys.md, with all that befalls a key service in between.
 func TestWrappedKeys(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	r := newReader(t, program(t))
 	vault := r.startVault()

@@ -23,13 +23,14 @@ func Long(tb testing.TB) {
 	}
 }
 
-// Size returns long in .ci/long and quick otherwise. Tests use it for their
-// number of seeds or rounds.
+// Size returns long if EDGEREEL_LONG=1 and -short is not set, and quick otherwise.
+// Tests use it for their number of seeds or rounds.
 func Size[T any](quick, long T) T {
-	if isLong() {
+	if isLong() && !testing.Short() {
 		return long
 	}
 	return quick
 }
 
-func isLong() bool { return os.Getenv("EDGEREEL_LONG") == "1" }
+// isLong accepts any value, because EDGEREEL_LONG=all includes the long tier.
+func isLong() bool { return os.Getenv("EDGEREEL_LONG") != "" }

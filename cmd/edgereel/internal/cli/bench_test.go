@@ -9,6 +9,7 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/trio"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/bench"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 func benchOutputs() map[string]any {
@@ -40,6 +41,7 @@ func benchOutputs() map[string]any {
 // The bench measures everything it names on whatever machine, and says how it
 // stands to the goals.
 func TestBench_Wasm(t *testing.T) {
+	tier.Long(t)
 	var stdout, stderr bytes.Buffer
 	missing := filepath.Join(t.TempDir(), "missing.wasm")
 	code := Main(t.Context(), []string{"bench", "wasm", "--seconds", "0", "--go", missing, "--json"}, strings.NewReader(""), &stdout, &stderr)

@@ -11,6 +11,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/studio"
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/gamelogic/gate"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
 func studioOutputs() map[string]any {
@@ -181,6 +182,7 @@ func TestStudio_SimulateJSON(t *testing.T) {
 // repository. Blocks that need a cluster have a marker above them and are run
 // by the end-to-end tests.
 func TestStudio_Guide(t *testing.T) {
+	tier.CI(t)
 	t.Chdir(filepath.Join("..", "..", "..", ".."))
 	page, err := os.ReadFile(filepath.Join("docs", "studio-guide.md"))
 	if err != nil {

@@ -21,6 +21,7 @@ import (
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/nodecmd"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 )
 
@@ -130,6 +131,7 @@ func balance(t *testing.T, f *clusterfile.File) int64 {
 }
 
 func TestRun_KillFreezeRestart(t *testing.T) {
+	tier.CI(t)
 	if testing.Short() {
 		t.Skip("starts three processes, twice")
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/sdk"
 )
 
@@ -47,6 +48,7 @@ func buildOrSkip(t *testing.T, b *Build) BuildReport {
 // A new project of every language builds, would be taken, and plays what its
 // PAR sheet says.
 func TestInitAndBuild(t *testing.T) {
+	tier.CI(t)
 	for _, language := range sdk.Languages() {
 		t.Run(language, func(t *testing.T) {
 			dir := newProject(t, language)
