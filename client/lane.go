@@ -62,6 +62,8 @@ const (
 	fullWait = 20 * time.Millisecond
 	// soonAgain is how often a request that waits for a dial looks whether it still should.
 	soonAgain = 100 * time.Millisecond
+	// handoverWait is how long a dial gets to report that it has taken a probe's connection.
+	handoverWait = 5 * time.Millisecond
 	// muteFor is how long a line may be without any packet, though it was asked, before
 	// another one is dialed.
 	muteFor = 2 * time.Second
@@ -110,6 +112,8 @@ type lane struct {
 	ctx    context.Context
 	cancel context.CancelFunc
 	work   sync.WaitGroup // dials and proofs; Add only while not closed
+	// probed is set if the current dial began while a probe's connection was available.
+	probed atomic.Bool
 	// proven is the last stream on which a request has succeeded.
 	proven atomic.Pointer[play.Client]
 
@@ -180,18 +184,29 @@ func (l *lane) get(token string) (stream *play.Client, wait <-chan struct{}, err
 // carries the calls, or where the dial has the connection of a probe, which is open or about
 // to be: a busy node would answer no other handshake sooner. Otherwise it does not wait.
 func (l *lane) wait(ctx context.Context, dialed <-chan struct{}) error {
-	again := time.NewTicker(soonAgain)
-	defer again.Stop()
-	for l.alone || l.soon() {
+	for handover := false; ; {
+		pause := soonAgain
+		switch {
+		case l.alone || l.soon():
+		case l.probed.Load() && !handover:
+			// For a moment after the dial takes the probe's connection, neither the
+			// transport nor the lane reports it. Falling back to HTTP then would cost
+			// the node a second handshake, so check once more.
+			handover, pause = true, handoverWait
+		default:
+			if handover {
+				l.probed.Store(false)
+			}
+			return nil
+		}
 		select {
 		case <-dialed:
 			return nil
-		case <-again.C:
+		case <-time.After(pause):
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
-	return nil
 }
 
 func (l *lane) soon() bool {
@@ -201,6 +216,11 @@ func (l *lane) soon() bool {
 	if reached {
 		return !quiet
 	}
+	return l.hasProbeConnection()
+}
+
+// hasProbeConnection reports whether a dial would reuse the connection of a probe.
+func (l *lane) hasProbeConnection() bool {
 	greeter, ok := l.streams.(Greeter)
 	return ok && greeter.Linked(l.address)
 }
@@ -380,6 +400,7 @@ func (l *lane) retire() {
 func (l *lane) dial(token string) {
 	ctx, cancel := context.WithTimeout(l.ctx, streamDial)
 	defer cancel()
+	l.probed.Store(l.hasProbeConnection())
 	link, err := l.streams.DialLink(ctx, l.address, transport.ALPNPlay)
 	var stream *play.Client
 	if err == nil {
