@@ -66,7 +66,7 @@ type testimony struct {
 	slow bool
 	// replaying says that it has much of its log to apply before it could answer anybody.
 	replaying bool
-	// leaving says that it is about to stop.
+	// leaving says that it is about to stop, or is not eligible to lead.
 	leaving bool
 	// silent says that it has heard nothing of the leader for a whole timeout.
 	silent              bool
@@ -158,7 +158,7 @@ func (g *Group) Testify(ctx context.Context, asked []byte) ([]byte, error) {
 		return nil, fmt.Errorf("shard %d: %w", g.cfg.Shard, err)
 	}
 	s, follows := g.sees()
-	t := testimony{term: s.term, leading: g.isRaftLeader(), slow: g.slow(), leaving: g.isDraining()}
+	t := testimony{term: s.term, leading: g.isRaftLeader(), slow: g.slow(), leaving: g.isDraining() || !g.transport.Eligible()}
 	same := follows && s.leader == q.leader && s.term == q.term
 	switch {
 	case q.kind == askDisk:
@@ -330,7 +330,7 @@ func (g *Group) outwaits(ctx context.Context, s sight) bool {
 // with this one, and none of them would be the better leader.
 func (g *Group) standUp(ctx context.Context, s sight, raftInput injector, kind byte, agrees func(*testimony) bool) bool {
 	voters := g.Voters()
-	if !slices.Contains(voters, g.cfg.Node) {
+	if !slices.Contains(voters, g.cfg.Node) || !g.transport.Eligible() {
 		return false
 	}
 	others := slices.DeleteFunc(slices.Clone(voters), func(v string) bool { return v == g.cfg.Node || v == s.leader })

@@ -46,6 +46,11 @@ type Members struct {
 	work   sync.WaitGroup
 }
 
+// SetEligible sets whether this replica may become the leader. Unlike the other methods it
+// works on any replica. An ineligible replica still votes and replicates, and one that
+// already leads continues until its leadership is transferred.
+func (m *Members) SetEligible(eligible bool) { m.transport.SetEligible(eligible) }
+
 // Progress is how far a node is that was or is to be added.
 type Progress struct {
 	// Voter says that it votes, by a committed configuration.

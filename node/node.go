@@ -136,7 +136,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	n.ctx, n.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	for _, start := range []func() error{
 		n.startSecrets, n.startStore, n.startTransport, n.startPlacement, n.startMembership, n.startRegistry, n.startRoster,
-		n.startGames, n.startShards, n.startTrust, n.startPublic, n.startAdmin,
+		n.startGames, n.startShards, n.startEligibility, n.startTrust, n.startPublic, n.startAdmin,
 	} {
 		if err := start(); err != nil {
 			if n.ctx.Err() != nil {

@@ -181,7 +181,7 @@ func (n *Node) servePeer(ctx context.Context, peer transport.Identity, method st
 	case methodClock:
 		return proto.Marshal(&edgereelv1.ClockReply{Version: peerVersion, UnixMs: n.now().UnixMilli(), LedgerVersion: uint32(n.peers.hold.version())})
 	case reach.Method:
-		return reach.Serve(ctx, n.rpc, peer.Node, n.now)
+		return reach.Serve(ctx, n.mesh, peer.Node, n.now)
 	case trust.Method:
 		return n.trust.Serve(ctx, peer.Node, body)
 	case methodOperate:

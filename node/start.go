@@ -105,7 +105,7 @@ func (n *Node) startTransport() error {
 	n.identity.apply()
 	n.wg.Go(func() { n.identity.watch(n.ctx, before) })
 	gone := func(node string) { suspect(n.groups.Load(), node) }
-	if n.mesh, err = transport.NewMesh(transport.MeshConfig{Endpoint: endpoint, Resolve: n.resolve, OnGone: gone}); err != nil {
+	if n.mesh, err = transport.NewMesh(transport.MeshConfig{Endpoint: endpoint, Resolve: n.resolve, OnGone: gone, UseReturnPath: true}); err != nil {
 		return err
 	}
 	n.onClose("mesh", n.mesh.Close)

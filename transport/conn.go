@@ -74,6 +74,9 @@ func (e *Endpoint) newConn(qc *quic.Conn, usage x509.ExtKeyUsage) (*Conn, error)
 		}
 	}
 	e.conns.Add(c)
+	if usage == x509.ExtKeyUsageClientAuth && c.peer.Role == RoleNode {
+		e.inbound.Add(c)
+	}
 	if len(c.peerCerts) > 0 {
 		c.expiry = time.AfterFunc(c.lifeLeft(), c.expire)
 	}
@@ -104,6 +107,7 @@ func (c *Conn) forget() {
 	c.endpoint.mu.Lock()
 	defer c.endpoint.mu.Unlock()
 	c.endpoint.conns.Remove(c)
+	c.endpoint.inbound.Remove(c)
 	if c.expiry != nil {
 		c.expiry.Stop()
 	}

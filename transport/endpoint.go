@@ -97,7 +97,7 @@ func setDefault[T comparable](value *T, fallback T) {
 }
 
 // Endpoint is one UDP socket that accepts and dials connections. The mutex
-// guards handlers, conns and closed; everything else is set at the start.
+// guards handlers, conns, inbound and closed; everything else is set at the start.
 type Endpoint struct {
 	cfg         EndpointConfig
 	socket      net.PacketConn
@@ -112,6 +112,7 @@ type Endpoint struct {
 	mu       sync.Mutex
 	handlers map[string]func(context.Context, *Conn)
 	conns    opened.Set[*Conn]
+	inbound  opened.Set[*Conn] // those of conns that other nodes dialed
 	closed   bool
 
 	work sync.WaitGroup // accept loop and handlers; Add only while not closed

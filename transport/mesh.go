@@ -23,6 +23,9 @@ type MeshConfig struct {
 	// OnGone, when set, hears that there is new evidence of the end of a node's
 	// process (see Gone). It must return at once.
 	OnGone func(node string)
+	// UseReturnPath retries a failed dial at the address that the node's own connections
+	// come from. That reaches a node whose load balancer has failed.
+	UseReturnPath bool
 }
 
 // Mesh keeps one connection per peer node and protocol: dialed on demand, by
@@ -88,17 +91,30 @@ func (m *Mesh) Close() error {
 }
 
 func (m *Mesh) dial(ctx context.Context, key connKey) (*Conn, error) {
-	addr, err := m.cfg.Resolve(key.peer)
+	var conn *Conn
+	addr, err := m.resolve(ctx, key.peer)
+	if err == nil {
+		conn, err = m.cfg.Endpoint.Dial(ctx, addr, key.alpn, WantNode(key.peer))
+	}
+	if err != nil && m.cfg.UseReturnPath {
+		return m.dialReturnPath(ctx, key, addr, err)
+	}
+	return conn, err
+}
+
+// resolve returns a node's advertised address as ip:port.
+func (m *Mesh) resolve(ctx context.Context, node string) (string, error) {
+	addr, err := m.cfg.Resolve(node)
 	if err != nil {
-		return nil, fmt.Errorf("resolve node %s: %w", key.peer, err)
+		return "", fmt.Errorf("resolve node %s: %w", node, err)
 	}
 	udp, err := resolveUDP(ctx, m.cfg.Endpoint.cfg.LookupHost, addr)
 	if err != nil {
-		return nil, fmt.Errorf("resolve node %s: %w", key.peer, err)
+		return "", fmt.Errorf("resolve node %s: %w", node, err)
 	}
 	// Named before the dial: it may be what finds out that nobody listens.
-	m.gone.name(udp.AddrPort(), key.peer)
-	return m.cfg.Endpoint.Dial(ctx, udp.String(), key.alpn, WantNode(key.peer))
+	m.gone.name(udp.AddrPort(), node)
+	return udp.String(), nil
 }
 
 type connKey struct{ peer, alpn string }

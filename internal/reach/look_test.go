@@ -146,21 +146,16 @@ func TestLook_WaysThatAreClosed(t *testing.T) {
 	})
 }
 
-// calls answer as a node does.
-type calls map[string]error
+// dialResult is what every dial ends with.
+type dialResult struct{ err error }
 
-func (c calls) Call(_ context.Context, node, method string, _ []byte) ([]byte, error) {
-	if err := c[method]; err != nil {
-		return nil, &transport.CallError{Node: node, Method: method, Answered: true, Code: err.Error()}
-	}
-	return answerClock(time.Now)
-}
+func (d dialResult) CheckAddress(context.Context, string) error { return d.err }
 
 func TestServe(t *testing.T) {
-	if _, err := Serve(t.Context(), calls{}, "eu", time.Now); err != nil {
+	if _, err := Serve(t.Context(), dialResult{}, "eu", time.Now); err != nil {
 		t.Error(err)
 	}
-	_, err := Serve(t.Context(), calls{MethodClock: errors.New("silent")}, "eu", time.Now)
+	_, err := Serve(t.Context(), dialResult{errors.New("silent")}, "eu", time.Now)
 	var code *transport.CodeError
 	if !errors.As(err, &code) || code.Code != codeNoWayBack {
 		t.Errorf("a node that could not call back answered %v", err)

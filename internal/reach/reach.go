@@ -3,7 +3,7 @@
 // same time find each other.
 //
 // A call of Method makes the other side call back before it answers, so that one answer
-// proves both ways. Nodes serve it with Serve.
+// proves both ways. Nodes serve it with Serve, and voters watch their own address with Monitor.
 package reach
 
 import (
@@ -39,10 +39,18 @@ type Calls interface {
 	Call(ctx context.Context, node, method string, body []byte) ([]byte, error)
 }
 
-// Serve answers a call of Method from a node: once that one has answered in its turn.
-func Serve(ctx context.Context, calls Calls, node string, now func() time.Time) ([]byte, error) {
-	if _, err := callBack(ctx, calls, node, now); err != nil {
-		return nil, err
+// AddressChecker dials a node at its advertised address. *transport.Mesh is one.
+type AddressChecker interface {
+	CheckAddress(ctx context.Context, node string) error
+}
+
+// Serve responds to a call of Method after it has dialed the caller. An open connection
+// would prove nothing, because it may use the return path.
+func Serve(ctx context.Context, mesh AddressChecker, node string, now func() time.Time) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, backTimeout)
+	defer cancel()
+	if err := mesh.CheckAddress(ctx, node); err != nil {
+		return nil, &transport.CodeError{Code: codeNoWayBack, Err: err}
 	}
 	return answerClock(now)
 }

@@ -44,6 +44,8 @@ type Transport struct {
 	portions portions
 	// campaign is this replica's last one; nil before the first.
 	campaign atomic.Pointer[campaign]
+	// ineligible blocks campaigns (eligible.go).
+	ineligible atomic.Bool
 
 	ctx         context.Context
 	cancel      context.CancelFunc
@@ -154,6 +156,11 @@ func (t *Transport) receive() {
 			rpc = t.intercept(rpc, req)
 		case *raft.InstallSnapshotRequest:
 			rpc = t.install(rpc, req)
+		case *raft.TimeoutNowRequest:
+			if !t.Eligible() {
+				rpc.Respond(nil, errIneligible)
+				continue
+			}
 		case *raft.RequestPreVoteRequest:
 			if t.outranks(req) {
 				t.refusePreVote(rpc, req)
@@ -278,6 +285,9 @@ func (t *Transport) RequestVote(id raft.ServerID, target raft.ServerAddress, arg
 func (t *Transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	if t.Guard != nil && !t.Guard.opened.Load() {
 		return errShut
+	}
+	if !t.Eligible() {
+		return errIneligible
 	}
 	c := t.campaigns(args)
 	err := t.preVote.RequestPreVote(id, target, args, resp)

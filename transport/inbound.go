@@ -1,0 +1,62 @@
+package transport
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// newestInbound returns the newest open connection that a node dialed to this endpoint for
+// one of the protocols, or nil.
+func (e *Endpoint) newestInbound(node string, alpns ...string) *Conn {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, conn := range slices.Backward(e.inbound.All()) {
+		if conn.peer.Node == node && slices.Contains(alpns, conn.alpn) {
+			return conn
+		}
+	}
+	return nil
+}
+
+// InboundPackets counts the packets received on the newest gossip connection that a node
+// dialed to this one, or returns 0 without one. Gossip only dials advertised addresses and
+// sends keep-alives, so the count changes as long as this node's address works for that node.
+func (m *Mesh) InboundPackets(node string) uint64 {
+	conn := m.cfg.Endpoint.newestInbound(node, ALPNGossip)
+	if conn == nil {
+		return 0
+	}
+	return conn.quic.ConnectionStats().PacketsReceived
+}
+
+// CheckAddress returns nil if a node accepts a new connection at its advertised address.
+func (m *Mesh) CheckAddress(ctx context.Context, node string) error {
+	addr, err := m.resolve(ctx, node)
+	if err != nil {
+		return err
+	}
+	conn, err := m.cfg.Endpoint.Dial(ctx, addr, ALPNRPC, WantNode(node))
+	if err != nil {
+		return err
+	}
+	conn.Close(codeDone, "")
+	return nil
+}
+
+// dialReturnPath dials a node at the address that its own connections come from, after its
+// advertised address failed with cause. Every node dials from the socket that it listens on,
+// so to a NAT or a load balancer on the way these packets are replies in an existing flow.
+// The peer's certificate is verified as on any other dial.
+func (m *Mesh) dialReturnPath(ctx context.Context, key connKey, advertised string, cause error) (*Conn, error) {
+	inbound := m.cfg.Endpoint.newestInbound(key.peer, MeshALPNs()...)
+	if inbound == nil || inbound.RemoteAddr().String() == advertised {
+		return nil, cause
+	}
+	conn, err := m.cfg.Endpoint.Dial(ctx, inbound.RemoteAddr().String(), key.alpn, WantNode(key.peer))
+	if err != nil {
+		return nil, errors.Join(cause, fmt.Errorf("use the return path: %w", err))
+	}
+	return conn, nil
+}
