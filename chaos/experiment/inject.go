@@ -57,6 +57,7 @@ func makers() map[string]maker {
 		m[name] = makeLink
 	}
 	m["flap"] = makeFlap
+	m["dead_forwarder"] = makeDeadForwarder
 	for _, name := range []string{faults.ClockJump, faults.ClockDrift, faults.DiskSlow, faults.DiskShort, faults.Snapshot, faults.MoveLeader} {
 		m[name] = makeHooked
 	}

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/netip"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -80,6 +81,8 @@ type front struct {
 	real  netip.AddrPort
 	conn  net.PacketConn
 	ended chan struct{}
+	// broken drops all packets that pass this front, in both directions.
+	broken atomic.Bool
 }
 
 type sessionKey struct {
@@ -139,7 +142,10 @@ func (l *Links) read(f *front, conn net.PacketConn) {
 
 // Shut closes the sockets that stand for a node whose process has ended, so that
 // others hear from the system that nobody listens there, as they would without links.
-func (l *Links) Shut(node string) error {
+func (l *Links) Shut(node string) error { return l.closeFront(node, true) }
+
+// closeFront closes a node's front, and with outbound also its sessions at other fronts.
+func (l *Links) closeFront(node string, outbound bool) error {
 	l.mu.Lock()
 	f := l.fronts[node]
 	if f == nil || f.conn == nil || l.closed {
@@ -149,7 +155,7 @@ func (l *Links) Shut(node string) error {
 	conns, ended := []net.PacketConn{f.conn}, f.ended
 	f.conn = nil
 	for key, s := range l.sessions {
-		if s.peer == node {
+		if outbound && s.peer == node {
 			conns = append(conns, s.conn)
 			delete(l.sessions, key)
 		}
@@ -248,7 +254,7 @@ func (l *Links) readFront(f *front, conn net.PacketConn) {
 			continue
 		}
 		s := l.session(f, addrOf(from))
-		if s == nil {
+		if s == nil || f.broken.Load() {
 			continue
 		}
 		l.carry(s.peer, f.node, buf[:n], s.conn, f.real)
@@ -266,7 +272,7 @@ func (l *Links) readSession(f *front, s *session) {
 			}
 			continue
 		}
-		if addrOf(from) != f.real {
+		if addrOf(from) != f.real || f.broken.Load() {
 			continue
 		}
 		if out := l.touch(s, f); out != nil {

@@ -74,6 +74,8 @@ const (
 	SortPercent  Sort = "percent"  // 0 to 100
 	SortCount    Sort = "count"    // from 1
 	SortWord     Sort = "word"
+	// SortRejection is how packets are rejected.
+	SortRejection Sort = "refuse|drop"
 )
 
 // check says what is wrong with a value.
@@ -92,6 +94,10 @@ func (s Sort) check(v string) error {
 	case SortCount:
 		if n, err := strconv.ParseUint(v, 10, 31); err != nil || n == 0 {
 			return fmt.Errorf("%q is no whole number from 1", v)
+		}
+	case SortRejection:
+		if v != "refuse" && v != "drop" {
+			return fmt.Errorf("%q is neither refuse nor drop", v)
 		}
 	case SortWord:
 		if v == "" || strings.ContainsAny(v, " \t\n") {
@@ -159,6 +165,10 @@ func linkFaults() []Fault {
 		link("cut", "lets nothing through, either way", nil),
 		{Name: "black_hole", Does: "lets nothing through, either way, to players either", Lasts: true, Link: true, Players: true, Levels: everywhere},
 		{Name: "block_udp", Does: "drops the players' packets over UDP, as many firewalls do; TCP stays open", Lasts: true, Link: true, Players: true, Levels: []Level{Run}},
+		{
+			Name: "dead_forwarder", Does: "breaks the load balancer in front of the node, which can still call the others", Lasts: true, Downs: true, Levels: spawned,
+			Params: map[string]Param{"mode": {SortRejection, "refuse"}},
+		},
 		link("mute", "lets the node hear the others, but not be heard", nil),
 		link("deaf", "lets the node be heard, but not hear", nil),
 		link("flap", "cuts and heals in turn", map[string]Param{"every": {SortDuration, "500ms"}}),

@@ -111,6 +111,8 @@ func (c *Cluster) apply(ctx context.Context, f Fault, target int) error {
 		return c.oldFolder(ctx, f, target)
 	case Expiry:
 		return c.expiry(ctx, f, target)
+	case DeadForwarder:
+		return c.deadForwarder(ctx, f, target)
 	case Far:
 		return c.far(ctx, f, target)
 	case Rewind:

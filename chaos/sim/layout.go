@@ -8,6 +8,7 @@ import (
 	"github.com/edgereel/edgereel/internal/provision"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/transport/simnet"
 )
 
 // Names and ports of a simulated cluster.
@@ -23,6 +24,7 @@ func (c *Cluster) layout() error {
 	p := provision.Plan{Cluster: clusterName, Shards: c.cfg.Shards}
 	for _, m := range c.members {
 		ip := c.network.AddHost(m.Name)
+		c.network.SetForwarder(m.Name, simnet.Forwarding)
 		peer := config.Peer{
 			Node: m.Name, Region: m.Region, Mesh: netip.AddrPortFrom(ip, meshPort).String(), Public: netip.AddrPortFrom(ip, publicPort).String(),
 		}

@@ -36,6 +36,9 @@ const (
 	// Mute lets the node hear the others, but not be heard; Deaf is the reverse.
 	Mute Kind = "mute"
 	Deaf Kind = "deaf"
+	// DeadForwarder breaks the forwarder in front of the node, which can still call the
+	// others. The forwarder refuses packets, or with Persisted drops them silently.
+	DeadForwarder Kind = "dead_forwarder"
 	// Bridge cuts the node off from one other, so that only a third reaches both.
 	Bridge Kind = "bridge"
 	// Flap cuts the node off and lets it back several times a second.
@@ -87,7 +90,7 @@ const usualRest = 2500 * time.Millisecond
 func cards() []Kind {
 	return []Kind{
 		Kill, Kill, Kill, Freeze, Freeze, Partition, Partition, Stop, Move, Blackout, Mute, Deaf, Bridge, Flap, Swizzle, Slow, Lossy,
-		CrashLoop, Absence, SlowDisk, HungDisk, BadSync, OldFolder, Skew, Drift, Expiry, Storm, Trap, Runaway, Swap,
+		CrashLoop, Absence, SlowDisk, HungDisk, BadSync, OldFolder, Skew, Drift, Expiry, Storm, Trap, Runaway, Swap, DeadForwarder,
 	}
 }
 

@@ -127,6 +127,7 @@ func Run(ctx context.Context, cfg Config) (result Result, err error) {
 	}
 	result.count(records)
 	result.waits(records)
+	result.checkPlayContinued(records)
 	result.judge(ctx, c, people.clients[0], records)
 	return result, nil
 }

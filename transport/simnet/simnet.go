@@ -77,6 +77,8 @@ type host struct {
 	ip   netip.Addr
 	down bool
 	port uint16 // next ephemeral port
+	// forwarder is nil where packets reach the host directly.
+	forwarder *forwarder
 }
 
 // New starts a network; Close ends it.
@@ -238,7 +240,9 @@ func (n *Network) path(from, to string) Path {
 // send puts a packet on its way.
 func (n *Network) send(from, to netip.AddrPort, data []byte) {
 	n.mu.Lock()
-	src, dst := n.byIP[from.Addr()], n.byIP[to.Addr()]
+	src := n.byIP[from.Addr()]
+	to, reply := src.routeOut(to)
+	dst := n.byIP[to.Addr()]
 	if dst == nil || src.down || len(data) > mtuBytes {
 		n.lost++
 		n.mu.Unlock()
@@ -258,7 +262,7 @@ func (n *Network) send(from, to netip.AddrPort, data []byte) {
 	}
 	f := flight{
 		due:  time.Now().Add(path.Delay + time.Duration(jitter*float64(path.Jitter))),
-		from: from, to: to, src: src, dst: dst, data: append([]byte(nil), data...),
+		from: from, to: to, src: src, dst: dst, data: append([]byte(nil), data...), reply: reply,
 	}
 	if damage < path.Damage && len(data) > 0 {
 		f.data[bit/8%len(data)] ^= 1 << (bit % 8)
@@ -322,10 +326,10 @@ func (n *Network) land(now time.Time) (wait time.Duration, refused []func()) {
 			if s != nil && s.refused != nil {
 				refused = append(refused, func() { s.refused(next.from) })
 			}
-		case s == nil:
+		case s == nil || next.dst.refuses(next):
 			n.lost++
 			n.refuse(next, now)
-		case !s.offer(next):
+		case !next.dst.routeIn(next, s):
 			n.lost++
 		case n.cfg.Arrived != nil:
 			n.cfg.Arrived(now, next.src.name, next.dst.name, next.data)
@@ -353,6 +357,8 @@ type flight struct {
 	data     []byte
 	// refusal is no packet, but word that from has no socket.
 	refusal bool
+	// reply belongs to a flow that dst started, so it bypasses dst's forwarder.
+	reply bool
 }
 
 // flights is a heap by due time, then by order of sending.

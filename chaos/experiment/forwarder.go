@@ -1,0 +1,29 @@
+package experiment
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/edgereel/edgereel/chaos/scenario"
+)
+
+// makeDeadForwarder breaks the forwarders in front of nodes. A closed port cannot count
+// packets, so a status call before the repair shows that the fault was real.
+func makeDeadForwarder(in *spawned, _ context.Context, i scenario.Injection, nodes []string) (effect, error) {
+	heal := func(ctx context.Context) error {
+		var errs []error
+		for _, name := range nodes {
+			if _, err := in.run.status(ctx, name); err == nil {
+				errs = append(errs, fmt.Errorf("the fault had no effect: %s responded although its forwarder was dead", name))
+			}
+			errs = append(errs, in.cluster.Links().RestoreForwarder(name))
+		}
+		return errors.Join(errs...)
+	}
+	var errs []error
+	for _, name := range nodes {
+		errs = append(errs, in.cluster.Links().BreakForwarder(name, i.With["mode"] == "refuse"))
+	}
+	return effect{heal: heal}, errors.Join(errs...)
+}

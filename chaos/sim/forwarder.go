@@ -1,0 +1,69 @@
+package sim
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/transport/simnet"
+)
+
+// forwarderLimit is how long after a forwarder's failure its node may still lead.
+func (c *Cluster) forwarderLimit() time.Duration { return 6*time.Second + 6*c.cfg.Heartbeat }
+
+// deadForwarder breaks the forwarder in front of a node. The cluster has forwarderLimit to
+// move leadership, and for the fault's hold after that the node must lead nothing.
+func (c *Cluster) deadForwarder(ctx context.Context, f Fault, target int) error {
+	// After a rushed fault there may be no voter yet that can take over.
+	if err := c.Recovered(ctx, c.limit()); err != nil {
+		return err
+	}
+	name, state := c.members[target].Name, simnet.Refusing
+	if f.Persisted {
+		state = simnet.Dropping
+	}
+	c.network.SetForwarder(name, state)
+	defer c.network.SetForwarder(name, simnet.Forwarding)
+	wait.For(ctx, c.forwarderLimit())
+	for began := time.Now(); time.Since(began) < f.Hold && ctx.Err() == nil; wait.For(ctx, look) {
+		if led := c.led(target); len(led) > 0 {
+			return fmt.Errorf("it leads shards %v although its address is unreachable", led)
+		}
+		for _, status := range c.Statuses() {
+			if status.GetRegistry().GetLeader() == name {
+				return fmt.Errorf("%s follows it in the registry although its address is unreachable", status.GetNode())
+			}
+		}
+	}
+	return nil
+}
+
+// checkPlayContinued reports each wallet that tried to play while a forwarder was dead and
+// had no spin acknowledged before the forwarder returned.
+func (r *Result) checkPlayContinued(records []history.Record) {
+	for _, f := range r.Faults {
+		if f.Fault.Kind != DeadForwarder {
+			continue
+		}
+		from, due, until := f.At.UnixNano(), f.Healed.Add(-f.Fault.Hold).UnixNano(), f.Healed.UnixNano()
+		served := map[string]bool{}
+		var waiting []string
+		for i := range records {
+			switch p := &records[i]; {
+			case p.Kind != history.KindPlay || p.CallNS < from:
+			case p.Effect == history.Applied && p.ReturnNS <= until:
+				served[p.Wallet] = true
+			case p.CallNS <= due && (p.Effect != history.NotApplied || p.ReturnNS > until):
+				waiting = append(waiting, p.Wallet)
+			}
+		}
+		for _, wallet := range waiting {
+			if !served[wallet] {
+				r.violation("wallet %s could not play while the forwarder of %s was dead", wallet, f.Node)
+				served[wallet] = true // report it once
+			}
+		}
+	}
+}

@@ -1,0 +1,87 @@
+package simnet
+
+import "net/netip"
+
+// ForwarderState is what the forwarder in front of a host does with packets.
+type ForwarderState int
+
+// States of a forwarder.
+const (
+	// Forwarding passes packets in both directions.
+	Forwarding ForwarderState = iota
+	// Refusing responds with "port unreachable", as after the forwarder's process has exited.
+	Refusing
+	// Dropping discards packets silently.
+	Dropping
+	// Stale discards the packets of the flows that exist when it is set, and passes new flows.
+	// Connection tracking does that while its entries point to a deleted pod.
+	Stale
+)
+
+// forwarder is a UDP proxy in front of all ports of a host. The network's mutex guards it.
+type forwarder struct {
+	state  ForwarderState
+	byEnds map[[2]netip.AddrPort]*flow
+	byAddr map[netip.AddrPort]*flow
+}
+
+// flow is one client at one port. The host sees the client at addr.
+type flow struct {
+	client, addr netip.AddrPort
+	stale        bool
+}
+
+// SetForwarder puts a host behind a forwarder, as behind a load balancer, or changes the
+// forwarder's state. Flows that the host starts bypass its own forwarder, provided that the
+// other host has a forwarder too: that is how its replies are recognized.
+func (n *Network) SetForwarder(name string, state ForwarderState) {
+	ip := n.AddHost(name)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	h := n.byIP[ip]
+	if h.forwarder == nil {
+		h.forwarder = &forwarder{byEnds: map[[2]netip.AddrPort]*flow{}, byAddr: map[netip.AddrPort]*flow{}}
+	}
+	h.forwarder.state = state
+	for _, f := range h.forwarder.byAddr {
+		f.stale = state == Stale
+	}
+}
+
+func (w *forwarder) passes(f *flow) bool {
+	return w.state == Forwarding || w.state == Stale && !f.stale
+}
+
+// routeOut returns where a packet that the host sends really goes, and whether it is a reply
+// through the forwarder. The address is zero if the packet is lost.
+func (h *host) routeOut(to netip.AddrPort) (_ netip.AddrPort, reply bool) {
+	if h.forwarder == nil || h.forwarder.byAddr[to] == nil {
+		return to, false
+	}
+	if f := h.forwarder.byAddr[to]; h.forwarder.passes(f) {
+		return f.client, true
+	}
+	return netip.AddrPort{}, true
+}
+
+// refuses reports whether the host's forwarder refuses an arriving packet.
+func (h *host) refuses(packet flight) bool {
+	return h.forwarder != nil && !packet.reply && h.forwarder.state == Refusing
+}
+
+// routeIn offers an arriving packet to a socket through the host's forwarder, if it has one.
+func (h *host) routeIn(packet flight, s *socket) (delivered bool) {
+	w := h.forwarder
+	if w == nil || packet.reply {
+		return s.offer(packet)
+	}
+	ends := [2]netip.AddrPort{packet.from, packet.to}
+	f := w.byEnds[ends]
+	if f == nil {
+		h.port++
+		f = &flow{client: packet.from, addr: netip.AddrPortFrom(h.ip, h.port)}
+		w.byEnds[ends], w.byAddr[f.addr] = f, f
+	}
+	packet.from = f.addr
+	return w.passes(f) && s.offer(packet)
+}
