@@ -17,9 +17,9 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// Version is the version of this program. A build that takes injected faults
-// says so in it, and with it everywhere a version is told.
-const Version = "0.1.0" + config.BuildMark
+// Version is the version that a build from source reports. A build with fault
+// injection adds a suffix to it.
+const Version = "0.3.0-dev" + config.BuildMark
 
 // Build is what a node calls its program in logs, metrics and status: the number of its
 // release, or Version where it is none.

@@ -8,6 +8,7 @@ import (
 	"compress/gzip"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"math/rand/v2"
 	"net"
@@ -24,7 +25,9 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // kept is what a program said of its folder before it was stopped: every wallet,
@@ -32,6 +35,8 @@ import (
 type kept struct {
 	Wallets []walletView `json:"wallets"`
 	Keys    []keptKey    `json:"keys"`
+	// RevokedToken is empty for v0.1.0, which had no revocations.
+	RevokedToken string `json:"revoked_token,omitempty"`
 }
 
 // keptKey is a request that has its answer. Who has a player is that player's.
@@ -125,6 +130,9 @@ func covers(now, before any) bool {
 		return false
 	}
 	for name, value := range was {
+		if name == "repeat" {
+			value = true // the response to a retry is marked as such (PROTOCOL 11)
+		}
 		if !covers(is[name], value) {
 			return false
 		}
@@ -139,7 +147,7 @@ func TestWriteFolder(t *testing.T) {
 	if dir == "" {
 		t.Skip("writes the folder that EDGEREEL_WRITE_FOLDER names")
 	}
-	c := startCluster(t, dir)
+	c := startClusterOf(t, released.All[len(released.All)-1].Program(t), dir, nil)
 	a := &asker{c: c, players: map[string]*client.Player{}}
 	var k kept
 	ask := func(kind, player, wallet string, m proto.Message) json.RawMessage {
@@ -156,6 +164,14 @@ func TestWriteFolder(t *testing.T) {
 	c.studio("approve", name, "--person", "ben", "--reason", "read the report")
 	c.studio("canary", name, "--share", "50%", "--wait", "--person", "ben", "--reason", "look")
 	c.play(150, 3, "--keep-sessions").finish(0)
+
+	// Sessions from here on are sealed with a rotated key.
+	h := &hosts{cluster: c}
+	h.ok(c.run("cluster", "rotate", "seeds"))
+	var issued struct{ Token string }
+	c.ask(&issued, "cluster", "token", "former", "--role", "auditor", "--for", "87600h")
+	h.ok(c.run("cluster", "revoke", "holder", "former"))
+	k.RevokedToken = issued.Token
 
 	// One node writes snapshots, the others keep their whole log.
 	snapshots := func() []string {
@@ -290,8 +306,10 @@ func TestOpensEarlierFolders(t *testing.T) {
 			}
 			c := startCluster(t, dir)
 			c.keeps(&k)
-			eventually(t, time.Minute, text("the newest version is not active"), func() bool { return c.risen() == len(c.file.Nodes) })
-			c.keeps(&k)
+			if filepath.Base(archive) != fmt.Sprintf("ledger-%d.tar.gz", wallet.Version) {
+				eventually(t, time.Minute, text("the newest version is not active"), func() bool { return c.risen() == len(c.file.Nodes) })
+				c.keeps(&k)
+			}
 			goOn(c, &k)
 			resumed := c.play(90, 3)
 			resumed.aged = k.agedSessions()
@@ -304,6 +322,13 @@ func TestOpensEarlierFolders(t *testing.T) {
 // keeps checks that nothing of what a folder held is lost or otherwise.
 func (c *cluster) keeps(k *kept) {
 	c.t.Helper()
+	if k.RevokedToken != "" {
+		s := newScript(c)
+		s.names["former"] = k.RevokedToken
+		if _, response := s.call(question{call: "ClusterService/Status", as: "former", body: `{}`}); !strings.Contains(response, "token_revoked") {
+			c.t.Errorf("the revoked token gets the response %s", response)
+		}
+	}
 	var wallets []string
 	for _, v := range k.Wallets {
 		wallets = append(wallets, v.Wallet)
