@@ -39,9 +39,9 @@ func newKeyIndex() keyIndex {
 	return keyIndex{seed: maphash.MakeSeed(), places: []*indexPage{{}}}
 }
 
-// hash is that of a key's first half: keys are digests, and two that share it stand on
-// one page.
-func (x *keyIndex) hash(id *ID) uint64 { return maphash.Bytes(x.seed, id[:len(id)/2]) >> slotHash }
+// hash covers the whole key. Wallets that share a transaction id have keys with the same
+// first half.
+func (x *keyIndex) hash(id *ID) uint64 { return maphash.Bytes(x.seed, id[:]) >> slotHash }
 
 func (x *keyIndex) page(hash uint64) *indexPage { return x.places[hash>>(hashBits-x.depth)] }
 
