@@ -124,6 +124,7 @@ var codes = []Code{
 	{"not_drained", retryable, connect.CodeUnavailable, plain, repeatSoon},
 	{"unknown_shard", notApplied, connect.CodeNotFound, plain, "Ask a voter of the shard."},
 	{"unknown_seq", notApplied, connect.CodeNotFound, plain, "Ask for a sequence the journal holds."},
+	{"journal_corrupt", notApplied, connect.CodeFailedPrecondition, plain, "Ask another voter of the shard. The node replaces a sealed segment by itself if another voter has a good copy."},
 	{"archived", notApplied, connect.CodeFailedPrecondition, plain, "Give the node its archive, or ask another voter of the shard."},
 
 	// Pushing a game.

@@ -37,6 +37,13 @@ func (n *NodeCaller) Status(ctx context.Context) (*edgereelv1.StatusResponse, er
 	return invoke(ctx, &n.handle, operation{kind: "status", pinned: true}, (*node).Status, request)
 }
 
+// StatusWithMetrics is Status with the node's metrics. Nodes of v0.2.0 and older refuse it
+// with the code unknown_field.
+func (n *NodeCaller) StatusWithMetrics(ctx context.Context) (*edgereelv1.StatusResponse, error) {
+	request := &edgereelv1.StatusRequest{WithMetrics: true}
+	return invoke(ctx, &n.handle, operation{kind: "status", pinned: true, timeout: operateCall}, (*node).Status, request)
+}
+
 // AddVoter brings another node one step nearer to voting in a shard; shard 0 is
 // the registry of releases. It is repeated until the answer says that it votes.
 func (n *NodeCaller) AddVoter(ctx context.Context, shard uint32, voter string) (*edgereelv1.AddVoterResponse, error) {

@@ -221,7 +221,10 @@ func (n *Node) startShards() error {
 	if n.opts.OnStore != nil {
 		n.opts.OnStore(n.store, journals)
 	}
-	n.cluster = &clusterService{cfg: &n.cfg, roster: n.roster, mesh: n.rpc, releases: n.releases, drain: n.drainNode, hold: n.peers.hold, log: n.log}
+	n.cluster = &clusterService{
+		cfg: &n.cfg, roster: n.roster, mesh: n.rpc, releases: n.releases, drain: n.drainNode, hold: n.peers.hold, log: n.log,
+		keys: n.keys, metrics: n.tel.MetricsText,
+	}
 	n.tallies = &tallies{roster: n.roster, peers: n.peers, times: n.times, now: n.now, log: n.log}
 	n.watcher = &watcher{
 		replicas: n.replicas, roster: n.roster, peers: n.peers, members: n.members, room: n.room, queueSize: n.cfg.Limits.Queue,

@@ -8,12 +8,12 @@ import (
 )
 
 // Status tells what this node knows of the cluster.
-func (c *clusterService) Status(context.Context, *edgereelv1.StatusRequest) (*edgereelv1.StatusResponse, error) {
+func (c *clusterService) Status(_ context.Context, req *edgereelv1.StatusRequest) (*edgereelv1.StatusResponse, error) {
 	res := &edgereelv1.StatusResponse{Cluster: c.cfg.Cluster, Node: c.cfg.Node, Region: c.cfg.Region, Version: Build(), Held: c.hold.held()}
 	for _, m := range c.roster.members.Members() {
 		res.Members = append(res.Members, &edgereelv1.Member{
 			Node: m.Node, Region: m.Region, Roles: m.Roles, State: string(m.State), ApiAddress: m.Public, MeshAddress: m.Mesh,
-			Leads: m.Leads, LoadPercent: m.LoadPercent, RoundTripUs: uint32(m.RTT.Microseconds()), Version: m.Build,
+			Leads: m.Leads, LoadPercent: m.LoadPercent, RoundTripUs: uint32(m.RTT.Microseconds()), Version: m.Build, Draining: &m.Draining,
 		})
 	}
 	for _, s := range c.cfg.Votes() {
@@ -33,6 +33,16 @@ func (c *clusterService) Status(context.Context, *edgereelv1.StatusRequest) (*ed
 	}
 	res.Registry = &edgereelv1.RegistryStatus{
 		Voters: c.roster.registryVoters(), Leader: c.roster.registry.Leader(), RegistrySeq: c.roster.registry.State().Seq(),
+	}
+	for _, s := range c.cfg.Shards {
+		res.ShardIds = append(res.ShardIds, s.ID)
+	}
+	res.RevokedNodes = c.keys.View().RevokedNodes()
+	if req.GetWithMetrics() {
+		var err error
+		if res.Metrics, err = c.metrics(); err != nil {
+			return nil, err
+		}
 	}
 	return res, nil
 }

@@ -63,6 +63,17 @@ func (s *Service) knows(r *Record, node string) bool {
 // Out says whether a node was revoked and has not joined again.
 func (v *View) Out(node string) bool { return v.from.record.Out[node] }
 
+// RevokedNodes returns the sorted names of the nodes that are Out.
+func (v *View) RevokedNodes() (names []string) {
+	for name, out := range v.from.record.Out {
+		if out {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
 func (r *Record) revokeNode(node string) {
 	r.Nodes[node], r.Out[node] = r.Seq, true
 	delete(r.Invitations, node)

@@ -10,6 +10,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"io/fs"
 	"slices"
 
 	"github.com/edgereel/edgereel/api"
@@ -105,7 +107,7 @@ func (s *Service) HashAt(_ context.Context, req *edgereelv1.HashAtRequest) (*edg
 		return nil, api.Refuse("unknown_seq", "the journal of shard %d ends at %d", req.GetShard(), last)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read sequence %d: %w", req.GetShardSeq(), told(err))
+		return nil, fmt.Errorf("read sequence %d: %w", req.GetShardSeq(), readError(req.GetShardSeq(), err))
 	}
 	return &edgereelv1.HashAtResponse{ShardHash: wallet.ChainHash(rec.Prev, rec.Leaf).String()}, nil
 }
@@ -118,7 +120,7 @@ func (s *Service) ReadJournal(ctx context.Context, req *edgereelv1.ReadJournalRe
 	}
 	from, to := bounds(r.Journal, req.GetFromSeq(), req.GetToSeq())
 	batch, size := &edgereelv1.ReadJournalResponse{}, 0
-	err = r.Journal.Scan(from, to, func(rec storage.Record) error {
+	err = scan(r.Journal, from, to, func(rec storage.Record) error {
 		batch.Entries = append(batch.Entries, &edgereelv1.JournalEntry{
 			Epoch: rec.Epoch, ShardSeq: rec.Seq, PrevHash: rec.Prev[:], Leaf: rec.Leaf[:], Salt: rec.Salt[:],
 			Input: rec.Input, Result: rec.Result,
@@ -135,17 +137,36 @@ func (s *Service) ReadJournal(ctx context.Context, req *edgereelv1.ReadJournalRe
 		err = stream.Send(batch)
 	}
 	if err != nil {
-		return fmt.Errorf("stream the journal of shard %d: %w", req.GetShard(), told(err))
+		return fmt.Errorf("stream the journal of shard %d: %w", req.GetShard(), err)
 	}
 	return nil
 }
 
-// told has the caller hear where records are that this node cannot reach.
-func told(err error) error {
-	if !errors.Is(err, storage.ErrArchived) {
+// scan is Journal.Scan with read errors that the caller can see. An error of visit is
+// returned unchanged.
+func scan(j Journal, from, to uint64, visit func(storage.Record) error) error {
+	next := from
+	var visitErr error
+	err := j.Scan(from, to, func(rec storage.Record) error {
+		next, visitErr = rec.Seq+1, visit(rec)
+		return visitErr
+	})
+	if visitErr != nil {
 		return err
 	}
-	return api.Refuse("archived", "%w", err)
+	return readError(next, err)
+}
+
+// readError gives an error code to a failure to read the record at seq. The gateway hides
+// the text of an error that has no code.
+func readError(seq uint64, err error) error {
+	switch {
+	case errors.Is(err, storage.ErrArchived):
+		return api.Refuse("archived", "%w", err)
+	case storage.IsDamage(err), errors.Is(err, fs.ErrNotExist), errors.Is(err, io.EOF):
+		return api.Refuse("journal_corrupt", "the segment that holds sequence %d is corrupt or missing: %w", seq, err)
+	}
+	return err
 }
 
 // bounds cuts a range to what the journal holds; to 0 means its end.

@@ -21,7 +21,7 @@ func (s *Service) Replay(ctx context.Context, req *edgereelv1.ReplayRequest) (*e
 	from, to := bounds(r.Journal, req.GetFromSeq(), req.GetToSeq())
 	p := NewReplayer(s.Modules, s.Seeds)
 	res := &edgereelv1.ReplayResponse{}
-	err = r.Journal.Scan(1, to, func(rec storage.Record) error {
+	err = scan(r.Journal, 1, to, func(rec storage.Record) error {
 		check, err := p.Next(rec.Seq, rec.Input, rec.Result)
 		if err != nil {
 			return err
@@ -36,7 +36,7 @@ func (s *Service) Replay(ctx context.Context, req *edgereelv1.ReplayRequest) (*e
 		return ctx.Err()
 	})
 	if err != nil {
-		return nil, fmt.Errorf("replay shard %d: %w", req.GetShard(), told(err))
+		return nil, fmt.Errorf("replay shard %d: %w", req.GetShard(), err)
 	}
 	res.Unrevealed = p.Unrevealed(from)
 	return res, nil

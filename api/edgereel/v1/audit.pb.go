@@ -1033,7 +1033,9 @@ func (*DrainResponse) Descriptor() ([]byte, []int) {
 }
 
 type StatusRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Also return the node's metrics.
+	WithMetrics   bool `protobuf:"varint,1,opt,name=with_metrics,json=withMetrics,proto3" json:"with_metrics,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1068,6 +1070,13 @@ func (*StatusRequest) Descriptor() ([]byte, []int) {
 	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{18}
 }
 
+func (x *StatusRequest) GetWithMetrics() bool {
+	if x != nil {
+		return x.WithMetrics
+	}
+	return false
+}
+
 type StatusResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Cluster string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
@@ -1080,7 +1089,13 @@ type StatusResponse struct {
 	Modules  []*ModuleStatus `protobuf:"bytes,7,rep,name=modules,proto3" json:"modules,omitempty"`
 	Registry *RegistryStatus `protobuf:"bytes,8,opt,name=registry,proto3" json:"registry,omitempty"`
 	// An upgrade is not activated yet; see UpgradeService.
-	Held          bool `protobuf:"varint,9,opt,name=held,proto3" json:"held,omitempty"`
+	Held bool `protobuf:"varint,9,opt,name=held,proto3" json:"held,omitempty"`
+	// Every shard of the cluster, including those that this node has no replica of.
+	ShardIds []uint32 `protobuf:"varint,10,rep,packed,name=shard_ids,json=shardIds,proto3" json:"shard_ids,omitempty"`
+	// Nodes that were revoked or replaced and have not joined again.
+	RevokedNodes []string `protobuf:"bytes,11,rep,name=revoked_nodes,json=revokedNodes,proto3" json:"revoked_nodes,omitempty"`
+	// The node's metrics in the Prometheus text format, if with_metrics was set.
+	Metrics       string `protobuf:"bytes,12,opt,name=metrics,proto3" json:"metrics,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1176,6 +1191,27 @@ func (x *StatusResponse) GetHeld() bool {
 		return x.Held
 	}
 	return false
+}
+
+func (x *StatusResponse) GetShardIds() []uint32 {
+	if x != nil {
+		return x.ShardIds
+	}
+	return nil
+}
+
+func (x *StatusResponse) GetRevokedNodes() []string {
+	if x != nil {
+		return x.RevokedNodes
+	}
+	return nil
+}
+
+func (x *StatusResponse) GetMetrics() string {
+	if x != nil {
+		return x.Metrics
+	}
+	return ""
 }
 
 // ModuleStatus is how one game stands on the answering node.
@@ -1326,8 +1362,11 @@ type Member struct {
 	// Share of the node's capacity in use, in percent.
 	LoadPercent uint32 `protobuf:"varint,8,opt,name=load_percent,json=loadPercent,proto3" json:"load_percent,omitempty"`
 	// From the answering node, by its last answered probe; 0 for none.
-	RoundTripUs   uint32 `protobuf:"varint,9,opt,name=round_trip_us,json=roundTripUs,proto3" json:"round_trip_us,omitempty"`
-	Version       string `protobuf:"bytes,10,opt,name=version,proto3" json:"version,omitempty"`
+	RoundTripUs uint32 `protobuf:"varint,9,opt,name=round_trip_us,json=roundTripUs,proto3" json:"round_trip_us,omitempty"`
+	Version     string `protobuf:"bytes,10,opt,name=version,proto3" json:"version,omitempty"`
+	// The node takes no new players and leads nothing until it is restarted.
+	// Absent if the responding node runs v0.2.0 or older.
+	Draining      *bool `protobuf:"varint,11,opt,name=draining,proto3,oneof" json:"draining,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1430,6 +1469,13 @@ func (x *Member) GetVersion() string {
 		return x.Version
 	}
 	return ""
+}
+
+func (x *Member) GetDraining() bool {
+	if x != nil && x.Draining != nil {
+		return *x.Draining
+	}
+	return false
 }
 
 type ShardStatus struct {
@@ -1626,8 +1672,9 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x06voters\x18\x01 \x03(\tR\x06voters\"\"\n" +
 	"\fDrainRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"\x0f\n" +
-	"\rDrainResponse\"\x0f\n" +
-	"\rStatusRequest\"\xd3\x02\n" +
+	"\rDrainResponse\"2\n" +
+	"\rStatusRequest\x12!\n" +
+	"\fwith_metrics\x18\x01 \x01(\bR\vwithMetrics\"\xaf\x03\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
@@ -1637,7 +1684,11 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x06shards\x18\x06 \x03(\v2\x18.edgereel.v1.ShardStatusR\x06shards\x123\n" +
 	"\amodules\x18\a \x03(\v2\x19.edgereel.v1.ModuleStatusR\amodules\x127\n" +
 	"\bregistry\x18\b \x01(\v2\x1b.edgereel.v1.RegistryStatusR\bregistry\x12\x12\n" +
-	"\x04held\x18\t \x01(\bR\x04held\"~\n" +
+	"\x04held\x18\t \x01(\bR\x04held\x12\x1b\n" +
+	"\tshard_ids\x18\n" +
+	" \x03(\rR\bshardIds\x12#\n" +
+	"\rrevoked_nodes\x18\v \x03(\tR\frevokedNodes\x12\x18\n" +
+	"\ametrics\x18\f \x01(\tR\ametrics\"~\n" +
 	"\fModuleStatus\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x16\n" +
 	"\x06loaded\x18\x02 \x01(\bR\x06loaded\x12\x18\n" +
@@ -1646,7 +1697,7 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x0eRegistryStatus\x12\x16\n" +
 	"\x06voters\x18\x01 \x03(\tR\x06voters\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\tR\x06leader\x12!\n" +
-	"\fregistry_seq\x18\x03 \x01(\x04R\vregistrySeq\"\x9b\x02\n" +
+	"\fregistry_seq\x18\x03 \x01(\x04R\vregistrySeq\"\xc9\x02\n" +
 	"\x06Member\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
 	"\x06region\x18\x02 \x01(\tR\x06region\x12\x14\n" +
@@ -1659,7 +1710,9 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\fload_percent\x18\b \x01(\rR\vloadPercent\x12\"\n" +
 	"\rround_trip_us\x18\t \x01(\rR\vroundTripUs\x12\x18\n" +
 	"\aversion\x18\n" +
-	" \x01(\tR\aversion\"\x95\x02\n" +
+	" \x01(\tR\aversion\x12\x1f\n" +
+	"\bdraining\x18\v \x01(\bH\x00R\bdraining\x88\x01\x01B\v\n" +
+	"\t_draining\"\x95\x02\n" +
 	"\vShardStatus\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x1f\n" +
 	"\vhome_region\x18\x02 \x01(\tR\n" +
@@ -1761,6 +1814,7 @@ func file_edgereel_v1_audit_proto_init() {
 	if File_edgereel_v1_audit_proto != nil {
 		return
 	}
+	file_edgereel_v1_audit_proto_msgTypes[22].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -24,12 +24,12 @@ export interface HashAtResponse { shardHash: string }
 export interface ReplayRequest { shard: number; fromSeq: string; toSeq: string }
 export interface ReplayMismatch { shardSeq: string; detail: string }
 export interface ReplayResponse { replayed: string; unrevealed: string; mismatches: ReplayMismatch[] }
-export interface StatusRequest {  }
-export interface Member { node: string; region: string; roles: string[]; state: string; apiAddress: string; meshAddress: string; leads: number[]; loadPercent: number; roundTripUs: number; version: string }
+export interface StatusRequest { withMetrics: boolean }
+export interface Member { node: string; region: string; roles: string[]; state: string; apiAddress: string; meshAddress: string; leads: number[]; loadPercent: number; roundTripUs: number; version: string; draining: boolean }
 export interface ShardStatus { shard: number; homeRegion: string; leader: string; term: string; appliedIndex: string; lastIndex: string; shardSeq: string; lag: string; voters: string[]; trouble: string }
 export interface ModuleStatus { digest: string; loaded: boolean; trouble: string; verifiedAtMs: string }
 export interface RegistryStatus { voters: string[]; leader: string; registrySeq: string }
-export interface StatusResponse { cluster: string; node: string; region: string; version: string; members: Member[]; shards: ShardStatus[]; modules: ModuleStatus[]; registry: RegistryStatus; held: boolean }
+export interface StatusResponse { cluster: string; node: string; region: string; version: string; members: Member[]; shards: ShardStatus[]; modules: ModuleStatus[]; registry: RegistryStatus; held: boolean; shardIds: number[]; revokedNodes: string[]; metrics: string }
 export interface GetTelemetryRequest {  }
 export interface Metric { name: string; labels: Record<string, string>; value: string; boundsX1000000: string[]; counts: string[] }
 export interface Event { timeMs: string; level: string; message: string; about: string }
