@@ -33,6 +33,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 type copyOf struct {
 	shard   *wallet.Shard
 	records []storage.Record
+	scanErr error // returned by Scan, if set
 }
 
 func (c *copyOf) View(fn func(*wallet.Shard)) { fn(c.shard) }
@@ -50,6 +51,9 @@ func (c *copyOf) Get(seq uint64) (storage.Record, error) {
 }
 
 func (c *copyOf) Scan(from, to uint64, fn func(storage.Record) error) error {
+	if c.scanErr != nil {
+		return c.scanErr
+	}
 	for seq := from; seq <= to; seq++ {
 		if err := fn(c.records[seq-1]); err != nil {
 			return err

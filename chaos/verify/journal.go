@@ -2,10 +2,13 @@ package verify
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/chaos/check"
+	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -14,15 +17,37 @@ type journal struct {
 	facts  []*check.Fact
 	games  []recorded // what concerns game sessions, in order
 	seeds  seedOrder
-	swaps  []check.Problem // sessions with another seed than was committed
-	at     wallet.Hash     // chain hash at the common sequence
-	broken error           // what is wrong with it
-	err    error           // why it could not be read
+	swaps  []check.Problem   // sessions with another seed than was committed
+	hashes map[uint64]string // the chain hash at each checkpoint that was reached
+	broken error             // what is wrong with it
+	err    error             // why it could not be read
+	gone   bool              // the node stopped responding
 }
 
-// readJournal walks through a whole journal up to the replica's head.
-func readJournal(ctx context.Context, shard uint32, r *replica, common uint64, keep bool) journal {
-	var j journal
+// corrupt reports whether the node said that a segment of the journal is corrupt.
+func (j *journal) corrupt() bool { return client.CodeOf(j.err) == "journal_corrupt" }
+
+// readJournal reads a replica's journal. After a failure it distinguishes a node that went
+// away from one that still responds, which gets a second attempt.
+func readJournal(ctx context.Context, shard uint32, r *replica, checkpoints []uint64, keep bool) journal {
+	j := scanJournal(ctx, shard, r, checkpoints, keep)
+	if j.err == nil || j.broken != nil || j.corrupt() || errors.Is(j.err, ErrBadCopy) {
+		return j
+	}
+	probe, cancel := context.WithTimeout(ctx, meetTime)
+	defer cancel()
+	now, err := meet(probe, r.node)
+	// A node that has restarted may not be back at the head that it reported.
+	if j.gone = err != nil || now.heads[shard].GetShardSeq() < r.heads[shard].GetShardSeq(); j.gone {
+		return j
+	}
+	return scanJournal(ctx, shard, r, checkpoints, keep)
+}
+
+// scanJournal recomputes the chain up to the replica's head. With keep it also collects
+// the operations.
+func scanJournal(ctx context.Context, shard uint32, r *replica, checkpoints []uint64, keep bool) journal {
+	j := journal{hashes: map[uint64]string{}}
 	head := r.heads[shard]
 	if head.GetShardSeq() == 0 {
 		return j
@@ -42,13 +67,14 @@ func readJournal(ctx context.Context, shard uint32, r *replica, common uint64, k
 			return nil //nolint:nilerr // a finding, not a failure to read
 		}
 		seq, hash := chain.Head()
-		if seq == common {
-			j.at = hash
+		if slices.Contains(checkpoints, seq) {
+			j.hashes[seq] = hash.String()
 		}
 		if keep {
 			opened, err := j.seeds.follow(seq, chain.Op(), entry.GetResult())
 			if err != nil {
-				return err
+				j.broken = err
+				return nil //nolint:nilerr // a finding, not a failure to read
 			}
 			if opened != nil && opened.fault != "" {
 				j.swaps = append(j.swaps, check.Problem{Check: check.ReplayMismatch, Wallet: fact.Wallet, Shard: shard, Seq: seq, Detail: opened.fault})

@@ -19,11 +19,14 @@ type inspection struct {
 	result Shard
 	// since is the first sequence the history speaks of, 0 for none.
 	since uint64
+	// goal is the highest head that was known when the verification began.
+	goal uint64
 	// holders are the replicas that were read, the most advanced first, and first
 	// its journal: acknowledged operations are looked for there.
 	holders  []*replica
 	first    journal
 	gone     []string
+	empty    []string // nodes whose replica has no operation yet
 	problems []check.Problem
 
 	replayed, revealed, unrevealed, strange int
@@ -31,13 +34,13 @@ type inspection struct {
 
 // inspect reads all shards at all replicas, at the same time. A node that goes
 // away meanwhile is left out and named.
-func inspect(ctx context.Context, cfg Config, replicas []*replica) ([]*inspection, error) {
-	shards := shardsOf(replicas)
+func inspect(ctx context.Context, cfg Config, replicas []*replica, goal map[uint32]uint64) ([]*inspection, error) {
+	shards := slices.Sorted(maps.Keys(goal))
 	all, errs := make([]*inspection, len(shards)), make([]error, len(shards))
 	first := since(cfg.History)
 	var work sync.WaitGroup
 	for i, shard := range shards {
-		all[i] = &inspection{cfg: cfg, since: first[shard], result: Shard{Shard: shard, HashEqual: true}}
+		all[i] = &inspection{cfg: cfg, since: first[shard], goal: goal[shard], result: Shard{Shard: shard, HashEqual: true}}
 		work.Go(func() { errs[i] = all[i].read(ctx, replicas) })
 	}
 	work.Wait()
@@ -47,57 +50,133 @@ func inspect(ctx context.Context, cfg Config, replicas []*replica) ([]*inspectio
 // read compares the replicas of one shard.
 func (x *inspection) read(ctx context.Context, replicas []*replica) error {
 	shard := x.result.Shard
+	var all []*replica
 	for _, r := range replicas {
-		if r.heads[shard] != nil {
-			x.holders = append(x.holders, r)
+		switch {
+		case x.seq(r) > 0:
+			all = append(all, r)
+		case r.heads[shard] != nil:
+			x.empty = append(x.empty, r.node.Name())
 		}
 	}
-	slices.SortStableFunc(x.holders, func(a, b *replica) int {
-		return cmp.Compare(b.heads[shard].GetShardSeq(), a.heads[shard].GetShardSeq())
-	})
-	for {
-		x.result.ShardSeq = x.holders[len(x.holders)-1].heads[shard].GetShardSeq()
-		gone := x.chains(ctx)
-		if len(gone) == 0 {
-			break
-		}
-		for _, err := range gone {
-			if errors.Is(err, ErrBadCopy) {
-				return fmt.Errorf("shard %d: %w", shard, err) // a file that was changed is no node that is away
-			}
-		}
-		if len(gone) == len(x.holders) {
-			return fmt.Errorf("read the journal of shard %d: %w: %w", shard, ErrNoNode, gone[x.holders[0]])
-		}
-		x.gone = append(x.gone, namesOf(gone)...)
-		x.holders = slices.DeleteFunc(x.holders, func(r *replica) bool { return gone[r] != nil })
+	slices.SortStableFunc(all, func(a, b *replica) int { return cmp.Compare(x.seq(b), x.seq(a)) })
+	journals := x.readAll(ctx, all)
+	if err := ctx.Err(); err != nil {
+		return err
 	}
-	x.result.Replicas, x.result.SumMinor = len(x.holders), worstSum(shard, x.holders)
-	x.states()
+	for i, j := range journals {
+		if errors.Is(j.err, ErrBadCopy) {
+			return fmt.Errorf("shard %d: %w", shard, j.err)
+		}
+		x.add(all[i], j)
+	}
+	if len(all) > 0 && len(x.gone) == len(all) {
+		return fmt.Errorf("read the journal of shard %d: %w: %w", shard, ErrNoNode, journals[0].err)
+	}
+	switch {
+	case len(all) == 0:
+		x.fault(check.Untold, 0, fmt.Sprintf("no node that responded holds an operation of shard %d", shard))
+	case !x.complete():
+		x.fault(check.Untold, x.goal, "no replica could be read up to this sequence, the highest known head")
+	}
+	x.result.Replicas, x.result.SumMinor = len(x.holders), worstSum(shard, all)
+	x.compareHashes(all)
+	x.compareStates(all)
 	return nil
 }
 
-// states holds what the replicas say of their states beside the journal: a sum for
-// each currency that moved, and the same of all that stand at the same sequence.
-func (x *inspection) states() {
+// seq is a replica's last sequence in this shard.
+func (x *inspection) seq(r *replica) uint64 { return r.heads[x.result.Shard].GetShardSeq() }
+
+// complete reports whether a replica was read up to the goal.
+func (x *inspection) complete() bool { return len(x.holders) > 0 && x.seq(x.holders[0]) >= x.goal }
+
+// readAll reads the journals concurrently. The first that is readable comes with its operations.
+func (x *inspection) readAll(ctx context.Context, replicas []*replica) []journal {
 	shard := x.result.Shard
-	first := x.holders[0].heads[shard]
-	moved := map[string]bool{}
-	for _, f := range x.first.facts {
-		if f.AmountMinor != 0 && f.Seq <= x.result.ShardSeq {
-			moved[f.Currency] = true
+	journals, checkpoints := make([]journal, len(replicas)), make([]uint64, len(replicas))
+	for i, r := range replicas {
+		checkpoints[i] = x.seq(r)
+	}
+	var reading sync.WaitGroup
+	for i, r := range replicas {
+		if i == 0 || !r.copies(replicas[0], shard) {
+			reading.Go(func() { journals[i] = readJournal(ctx, shard, r, checkpoints, i == 0) })
 		}
 	}
-	for _, r := range x.holders {
+	reading.Wait()
+	for i, r := range replicas {
+		if i > 0 && r.copies(replicas[0], shard) {
+			journals[i] = journals[0]
+		}
+	}
+	for i := 1; i < len(replicas) && journals[i-1].err != nil; i++ {
+		if journals[i].err == nil {
+			journals[i] = readJournal(ctx, shard, replicas[i], checkpoints, true)
+		}
+	}
+	return journals
+}
+
+// add records the result of reading one replica. The most advanced replica comes first.
+func (x *inspection) add(r *replica, j journal) {
+	name := r.node.Name()
+	if j.broken != nil {
+		x.result.HashEqual = false
+		x.fault(check.Chain, x.seq(r), fmt.Sprintf("node %s: %v", name, j.broken))
+	}
+	switch {
+	case j.gone:
+		x.gone = append(x.gone, name)
+	case j.corrupt():
+		x.fault(check.Chain, x.seq(r), fmt.Sprintf("node %s: %v", name, j.err))
+	case j.err != nil:
+		x.fault(check.Untold, x.seq(r), fmt.Sprintf("node %s responds, but its journal could not be read; check its log: %v", name, j.err))
+	default:
+		if len(x.holders) == 0 {
+			x.first = j
+		}
+		x.holders, x.result.ShardSeq = append(x.holders, r), x.seq(r)
+	}
+}
+
+// compareHashes compares each replica, at its own last sequence, with the most advanced
+// journal. A replica whose journal could not be read has still reported its head.
+func (x *inspection) compareHashes(replicas []*replica) {
+	for _, r := range replicas {
+		got := r.heads[x.result.Shard].GetShardHash()
+		if want, ok := x.first.hashes[x.seq(r)]; ok && got != want && r != x.holders[0] {
+			x.result.HashEqual = false
+			x.fault(check.Chain, x.seq(r), fmt.Sprintf("the replicas have diverged: node %s has the chain hash %s, node %s has %s",
+				r.node.Name(), got, x.holders[0].node.Name(), want))
+		}
+	}
+}
+
+// compareStates checks what the replicas, sorted by sequence, report beside their journals:
+// each has a sum for every currency that moved, and those at one sequence have equal counts.
+func (x *inspection) compareStates(replicas []*replica) {
+	shard := x.result.Shard
+	firstMoved := map[string]uint64{}
+	for _, f := range x.first.facts {
+		if f.AmountMinor != 0 && firstMoved[f.Currency] == 0 {
+			firstMoved[f.Currency] = f.Seq
+		}
+	}
+	var peer *replica // the first replica at the same sequence
+	for _, r := range replicas {
 		head := r.heads[shard]
-		for _, currency := range slices.Sorted(maps.Keys(moved)) {
-			if !slices.ContainsFunc(head.GetSums(), func(s *edgereelv1.CurrencySum) bool { return s.GetCurrency() == currency }) {
+		for _, currency := range slices.Sorted(maps.Keys(firstMoved)) {
+			if firstMoved[currency] <= x.seq(r) && !slices.ContainsFunc(head.GetSums(), func(s *edgereelv1.CurrencySum) bool { return s.GetCurrency() == currency }) {
 				x.fault(check.Untold, head.GetShardSeq(), fmt.Sprintf("node %s tells no sum of its accounts in %s", r.node.Name(), currency))
 			}
 		}
-		if head.GetShardSeq() == first.GetShardSeq() && (head.GetWallets() != first.GetWallets() || head.GetOpenRounds() != first.GetOpenRounds() || head.GetEpoch() != first.GetEpoch()) {
+		if peer == nil || x.seq(peer) != x.seq(r) {
+			peer = r
+		}
+		if other := peer.heads[shard]; head.GetWallets() != other.GetWallets() || head.GetOpenRounds() != other.GetOpenRounds() || head.GetEpoch() != other.GetEpoch() {
 			x.fault(check.Chain, head.GetShardSeq(), fmt.Sprintf("node %s has %d wallets and %d open rounds in epoch %d, node %s %d and %d in epoch %d", r.node.Name(),
-				head.GetWallets(), head.GetOpenRounds(), head.GetEpoch(), x.holders[0].node.Name(), first.GetWallets(), first.GetOpenRounds(), first.GetEpoch()))
+				head.GetWallets(), head.GetOpenRounds(), head.GetEpoch(), peer.node.Name(), other.GetWallets(), other.GetOpenRounds(), other.GetEpoch()))
 		}
 	}
 }
@@ -114,54 +193,6 @@ func worstSum(shard uint32, holders []*replica) int64 {
 		}
 	}
 	return worst
-}
-
-func namesOf(gone map[*replica]error) []string {
-	var names []string
-	for r := range gone {
-		names = append(names, r.node.Name())
-	}
-	slices.Sort(names)
-	return names
-}
-
-// chains reads the journal of every replica, recomputes its chain and compares
-// the replicas at their common sequence. It returns the replicas it could not
-// read, and then has reported nothing.
-func (x *inspection) chains(ctx context.Context) map[*replica]error {
-	shard, holders, common := x.result.Shard, x.holders, x.result.ShardSeq
-	journals := make([]journal, len(holders))
-	var reading sync.WaitGroup
-	for i, r := range holders {
-		if i == 0 || !r.copies(holders[0], shard) {
-			reading.Go(func() { journals[i] = readJournal(ctx, shard, r, common, i == 0) })
-		}
-	}
-	reading.Wait()
-	for i, r := range holders[1:] {
-		if r.copies(holders[0], shard) {
-			journals[i+1] = journal{at: journals[0].at, broken: journals[0].broken, err: journals[0].err}
-		}
-	}
-	gone := map[*replica]error{}
-	for i, j := range journals {
-		if j.err != nil {
-			gone[holders[i]] = j.err
-		}
-	}
-	if len(gone) > 0 {
-		return gone
-	}
-	for i, j := range journals {
-		if j.broken != nil {
-			x.fault(check.Chain, common, fmt.Sprintf("node %s: %v", holders[i].node.Name(), j.broken))
-		}
-		if j.broken != nil || j.at != journals[0].at {
-			x.result.HashEqual = false
-		}
-	}
-	x.first = journals[0]
-	return nil
 }
 
 // copies says that a replica's files tell the same as another's, byte for byte:
@@ -181,6 +212,9 @@ func (x *inspection) fault(kind string, seq uint64, detail string) {
 // replay has the outcomes evaluated again, here where their seeds are public by now,
 // and by a replica that holds all of them, another one for each shard.
 func (x *inspection) replay(ctx context.Context) error {
+	if len(x.holders) == 0 {
+		return nil
+	}
 	shard := x.result.Shard
 	last, from := x.holders[0].heads[shard].GetShardSeq(), max(x.since, 1)
 	if last < from || len(x.cfg.History) > 0 && x.since == 0 {
@@ -201,6 +235,9 @@ func (x *inspection) replay(ctx context.Context) error {
 		return fmt.Errorf("replay shard %d at %s: %w", shard, asked.node.Name(), err)
 	}
 	x.replayed, x.unrevealed = int(answer.GetReplayed()), int(answer.GetUnrevealed())
+	if steps := sealed + x.revealed; x.replayed < steps {
+		x.fault(check.Untold, last, fmt.Sprintf("node %s replayed %d of the journal's %d game steps", asked.node.Name(), x.replayed, steps))
+	}
 	for _, m := range answer.GetMismatches() {
 		x.fault(check.ReplayMismatch, m.GetShardSeq(), fmt.Sprintf("node %s: %s", asked.node.Name(), m.GetDetail()))
 	}

@@ -1,11 +1,12 @@
 // Package verify asks the nodes of a running cluster whether the ledger is what
-// it should be: the replicas equal at a common sequence, every entry part of
+// it should be: every replica a prefix of the most advanced one, every entry part of
 // the chain, the books balanced, the outcomes reproducible, and everything a
 // client was told still there.
 //
-// What it promises: Report.OK is true only when every question was asked and
-// answered well. A node that cannot be reached is named and does not spoil the
-// verdict; that no node answers is an error. It changes nothing anywhere.
+// Report.OK is true only if no check found anything and every shard was read up to the
+// highest head known when the verification began. A node that cannot be reached is listed
+// and does not change the verdict. A node that responds but cannot read its journal is a
+// finding. It is an error if no node responds. Verification changes nothing.
 //
 // # Concurrency
 //
@@ -52,6 +53,9 @@ type Config struct {
 	Client *client.Client
 	// Nodes are the names of all nodes of the cluster.
 	Nodes []string
+	// Heads lists shards that must be verified, each at least up to the given sequence.
+	// Without it, a shard is known only if one of its replicas responds.
+	Heads map[uint32]uint64
 	// Token is an operator's.
 	Token string
 	// History is compared with the journal; nil compares nothing.
@@ -88,9 +92,10 @@ func (cfg *Config) nodes() ([]Node, error) {
 
 // Report is the verdict.
 type Report struct {
-	Schema int     `json:"schema"`
-	OK     bool    `json:"ok"` // no check found anything
-	Shards []Shard `json:"shards"`
+	Schema   int       `json:"schema"`
+	OK       bool      `json:"ok"` // every shard was read up to its highest known head, and no check found anything
+	Shards   []Shard   `json:"shards"`
+	Replicas []Replica `json:"replicas"` // those that were read or are empty; in each shard the most advanced first
 
 	Acknowledged int `json:"acknowledged"` // operations that the history says were, each key once
 	Missing      int `json:"missing"`      // of those, how many are not in the journal
@@ -124,15 +129,22 @@ type Report struct {
 	Compared map[uint32][]string `json:"-"`
 }
 
+// Replica is one node's copy of a shard.
+type Replica struct {
+	Shard    uint32 `json:"shard"`
+	Node     string `json:"node"`
+	ShardSeq uint64 `json:"shard_seq"` // its last sequence, at which it was compared; 0 if it is empty
+}
+
 // Shard is the verdict on one shard.
 type Shard struct {
 	Shard uint32 `json:"shard"`
-	// ShardSeq is the sequence at which the replicas were compared.
+	// ShardSeq is the sequence up to which all compared replicas reach.
 	ShardSeq  uint64 `json:"shard_seq"`
 	HashEqual bool   `json:"hash_equal"` // whether all replicas have the same chain
 	// SumMinor is the worst sum over all accounts of a currency at any node.
 	SumMinor int64 `json:"sum_minor"`
-	// Replicas is how many nodes were compared.
+	// Replicas is how many nodes were compared. An empty replica does not count.
 	Replicas int `json:"replicas"`
 }
 
@@ -145,10 +157,13 @@ var ErrNoNode = errors.New("no node answered")
 // Ledger verifies the ledger of a cluster.
 func Ledger(ctx context.Context, cfg Config) (*Report, error) {
 	cfg.CatchUp = cmp.Or(cfg.CatchUp, 10*time.Second)
-	report := &Report{Schema: 1, Shards: []Shard{}, Nodes: []string{}, Unreachable: []string{}, Problems: []check.Problem{}, Compared: map[uint32][]string{}}
+	report := &Report{Schema: 1, Shards: []Shard{}, Replicas: []Replica{}, Nodes: []string{}, Unreachable: []string{}, Problems: []check.Problem{}, Compared: map[uint32][]string{}}
 	goal, err := barrier(ctx, cfg)
 	if err != nil {
 		return nil, err
+	}
+	for shard, seq := range cfg.Heads {
+		goal[shard] = max(goal[shard], seq)
 	}
 	nodes, err := cfg.nodes()
 	if err != nil {
@@ -166,11 +181,16 @@ func Ledger(ctx context.Context, cfg Config) (*Report, error) {
 		wallets[cfg.History[i].Wallet] = true
 	}
 	ledger := check.NewLedger(func(wallet string) bool { return cfg.Alone || wallets[wallet] })
-	shards, err := inspect(ctx, cfg, replicas)
+	shards, err := inspect(ctx, cfg, replicas, goal)
 	if err != nil {
 		return nil, err
 	}
 	for _, s := range shards {
+		if !s.complete() && s.goal > 0 {
+			// An operation that could not be read must not be reported as lost.
+			cfg.History = withoutShard(cfg.History, s.result.Shard)
+			continue
+		}
 		for _, fact := range s.first.facts {
 			ledger.Add(fact)
 		}
@@ -193,6 +213,17 @@ func Ledger(ctx context.Context, cfg Config) (*Report, error) {
 	}
 	report.conclude(shards, problems)
 	return report, nil
+}
+
+// withoutShard returns a history without the wallets of one shard.
+func withoutShard(records []history.Record, shard uint32) []history.Record {
+	wallets := map[string]bool{}
+	for i := range records {
+		if records[i].Shard == shard {
+			wallets[records[i].Wallet] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(records), func(r history.Record) bool { return wallets[r.Wallet] })
 }
 
 // judge holds the history against the ledger. The checks read both, and run at the
@@ -227,10 +258,17 @@ func judge(e *check.Evidence, ledger *check.Ledger, cfg *Config) []check.Problem
 
 // conclude sums up what was found.
 func (r *Report) conclude(shards []*inspection, problems []check.Problem) {
+	if len(shards) == 0 {
+		problems = append(problems, check.Problem{Check: check.Untold, Detail: "no node that responded holds a replica"})
+	}
 	for _, s := range shards {
 		r.Shards = append(r.Shards, s.result)
 		for _, holder := range s.holders {
 			r.Compared[s.result.Shard] = append(r.Compared[s.result.Shard], holder.node.Name())
+			r.Replicas = append(r.Replicas, Replica{s.result.Shard, holder.node.Name(), s.seq(holder)})
+		}
+		for _, name := range s.empty {
+			r.Replicas = append(r.Replicas, Replica{Shard: s.result.Shard, Node: name})
 		}
 		r.Unreachable = append(r.Unreachable, s.gone...)
 		r.Replayed, r.Revealed, r.Unrevealed = r.Replayed+s.replayed, r.Revealed+s.revealed, r.Unrevealed+s.unrevealed
