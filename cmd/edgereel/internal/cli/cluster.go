@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 	"text/tabwriter"
@@ -13,13 +14,14 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
 
 // clusterGroup is `edgereel cluster`.
 type clusterGroup struct {
 	Init          clusterInit          `cmd:"" help:"Make certificates, keys and configurations for a new cluster."`
-	Status        clusterStatus        `cmd:"" help:"Show members, shards, leaders and lag."`
+	Status        clusterStatus        `cmd:"" help:"Show members, voters, versions, leaders and lag."`
 	Join          clusterJoin          `cmd:"" help:"Let a new node vote, or one with a new disk."`
 	Drain         clusterDrain         `cmd:"" help:"Have a node lead nothing, before it is stopped."`
 	Decommission  clusterDecommission  `cmd:"" help:"Take a node out of everything it votes in."`
@@ -44,7 +46,9 @@ type clusterStatus struct{ reachFlags }
 
 // Help is shown by --help.
 func (*clusterStatus) Help() string {
-	return `Asks every node of the cluster file. A node that does not answer is named.
+	return `Asks every member of the cluster, including nodes that the cluster file lacks, and lists
+those that do not respond. VOTES shows the shards in which a node votes, and "registry" if
+it votes in the registry of releases. A drained node is "draining" until it is restarted.
 
 Examples:
   edgereel cluster status
@@ -78,6 +82,9 @@ type memberReport struct {
 	Mesh        string   `json:"mesh"`  // where nodes reach it
 	Leads       []uint32 `json:"leads"` // shards
 	LoadPercent uint32   `json:"load_percent"`
+	Votes       []uint32 `json:"votes"`              // the shards in which it votes; 0 is the registry of releases
+	Version     string   `json:"version"`            // empty if it is not known
+	Draining    *bool    `json:"draining,omitempty"` // whether it is running and drained; nodes of v0.2.0 and older do not report it
 }
 
 // shardReport is a shard as its leader sees it, or else the most advanced node.
@@ -121,12 +128,12 @@ type lagReport struct {
 
 // Run shows the cluster.
 func (s *clusterStatus) Run(ctx context.Context, std *streams) error {
-	file, c, err := s.openAsOperator(ctx)
+	cluster, err := s.discover(ctx, statusTime)
 	if err != nil {
 		return err
 	}
-	defer closeClient(c)
-	report, err := askAll(ctx, file, c)
+	defer cluster.Close()
+	report, err := newStatusReport(cluster.Nodes)
 	if err != nil {
 		return err
 	}
@@ -140,9 +147,9 @@ func (s *clusterStatus) Run(ctx context.Context, std *streams) error {
 // an operator wait for a frozen node when the answer is needed most.
 const statusTime = 3 * time.Second
 
+// askAll asks the nodes of the cluster file only.
 func askAll(ctx context.Context, file *clusterfile.File, c *client.Client) (*statusReport, error) {
-	answers := make([]*edgereelv1.StatusResponse, len(file.Nodes))
-	errs := make([]error, len(file.Nodes))
+	nodes := make([]discovery.Node, len(file.Nodes))
 	var asking sync.WaitGroup
 	for i, n := range file.Nodes {
 		asking.Go(func() {
@@ -150,49 +157,75 @@ func askAll(ctx context.Context, file *clusterfile.File, c *client.Client) (*sta
 			defer cancel()
 			node, err := c.Node(n.Node, file.OperatorToken)
 			if err == nil {
-				answers[i], err = node.Status(within)
+				nodes[i].Status, err = node.Status(within)
 			}
-			errs[i] = err
+			nodes[i].Name, nodes[i].Err = n.Node, err
 		})
 	}
 	asking.Wait()
+	return newStatusReport(nodes)
+}
+
+// newStatusReport combines the nodes' responses. It fails if there is none.
+func newStatusReport(nodes []discovery.Node) (*statusReport, error) {
 	report := &statusReport{
 		Schema: 1, Members: []memberReport{}, Shards: []shardReport{}, Nodes: []nodeReport{}, Unreachable: []string{},
 	}
-	for i, answer := range answers {
-		if errs[i] != nil {
-			report.Unreachable = append(report.Unreachable, file.Nodes[i].Node)
+	var view discovery.View
+	var errs []error
+	for _, n := range nodes {
+		if n.Err != nil {
+			report.Unreachable, errs = append(report.Unreachable, n.Name), append(errs, n.Err)
 			continue
 		}
-		report.add(answer)
+		view = append(view, n.Status)
+		report.add(n.Status)
 	}
-	if len(report.Nodes) == 0 {
+	if len(view) == 0 {
 		return nil, fmt.Errorf("no node answered: %w", errors.Join(errs...))
+	}
+	registry := view.Registry()
+	report.Registry = registryReport{Leader: registry.GetLeader(), RegistrySeq: registry.GetRegistrySeq(), Voters: notNil(registry.GetVoters())}
+	for _, m := range view[0].GetMembers() {
+		report.addMember(view, m)
 	}
 	return report, nil
 }
 
-// add takes in one node's view. Members are those of the first node that
-// answered; of a shard the view with the highest term counts.
+// addMember adds a member, after the shards and the registry are known.
+func (r *statusReport) addMember(view discovery.View, x *edgereelv1.Member) {
+	m := memberReport{
+		Node: x.GetNode(), Region: x.GetRegion(), Roles: notNil(x.GetRoles()), State: x.GetState(), API: x.GetApiAddress(),
+		Mesh: x.GetMeshAddress(), Leads: notNil(x.GetLeads()), LoadPercent: x.GetLoadPercent(), Votes: []uint32{}, Version: x.GetVersion(),
+	}
+	for _, s := range r.Shards {
+		if slices.Contains(s.Voters, m.Node) {
+			m.Votes = append(m.Votes, s.Shard)
+		}
+	}
+	if slices.Contains(r.Registry.Voters, m.Node) {
+		m.Votes = append(m.Votes, 0)
+	}
+	for _, n := range r.Nodes {
+		if n.Node == m.Node {
+			m.Version = n.Version
+		}
+	}
+	if draining, known := view.Draining(m.Node); known {
+		m.Draining = &draining
+	}
+	r.Members = append(r.Members, m)
+}
+
+// add takes in one node's view. Of a shard the view with the highest term counts.
 func (r *statusReport) add(m *edgereelv1.StatusResponse) {
 	r.Cluster = m.GetCluster()
 	known := m.GetRegistry()
 	node := nodeReport{
 		Node: m.GetNode(), Region: m.GetRegion(), Version: m.GetVersion(), Lag: []lagReport{}, RegistrySeq: known.GetRegistrySeq(), Modules: []moduleReport{},
 	}
-	if r.Registry.Voters == nil || known.GetRegistrySeq() > r.Registry.RegistrySeq {
-		r.Registry = registryReport{Leader: known.GetLeader(), RegistrySeq: known.GetRegistrySeq(), Voters: notNil(known.GetVoters())}
-	}
 	for _, x := range m.GetModules() {
 		node.Modules = append(node.Modules, moduleReport{x.GetDigest(), x.GetLoaded(), x.GetTrouble(), x.GetVerifiedAtMs()})
-	}
-	if len(r.Nodes) == 0 {
-		for _, x := range m.GetMembers() {
-			r.Members = append(r.Members, memberReport{
-				Node: x.GetNode(), Region: x.GetRegion(), Roles: notNil(x.GetRoles()), State: x.GetState(), API: x.GetApiAddress(),
-				Mesh: x.GetMeshAddress(), Leads: notNil(x.GetLeads()), LoadPercent: x.GetLoadPercent(),
-			})
-		}
 	}
 	for _, x := range m.GetShards() {
 		node.Lag = append(node.Lag, lagReport{x.GetShard(), x.GetAppliedIndex(), x.GetLastIndex(), x.GetLag(), x.GetTrouble()})
@@ -222,15 +255,36 @@ func notNil[T any](list []T) []T {
 	return list
 }
 
+// state is the STATE column.
+func (m memberReport) state() string {
+	if m.Draining != nil && *m.Draining {
+		return m.State + ", draining"
+	}
+	return m.State
+}
+
+// votes is the VOTES column.
+func (m memberReport) votes() string {
+	var groups []string
+	for _, shard := range m.Votes {
+		if shard == 0 {
+			groups = append(groups, "registry")
+		} else {
+			groups = append(groups, fmt.Sprint(shard))
+		}
+	}
+	return cmp.Or(strings.Join(groups, ","), "none")
+}
+
 func (r *statusReport) print(out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(table, "cluster %s\n\nNODE\tREGION\tSTATE\tLEADS\tAPI\n", r.Cluster)
+	fmt.Fprintf(table, "cluster %s\n\nNODE\tREGION\tSTATE\tLEADS\tAPI\tVOTES\tVERSION\n", r.Cluster)
 	for _, m := range r.Members {
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", m.Node, m.Region, m.State, strings.Trim(fmt.Sprint(m.Leads), "[]"), m.API)
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", m.Node, m.Region, m.state(), strings.Trim(fmt.Sprint(m.Leads), "[]"), m.API, m.votes(), cmp.Or(m.Version, "unknown"))
 	}
-	fmt.Fprintln(table, "\nSHARD\tHOME\tLEADER\tTERM\tSEQUENCE\tLAG")
+	fmt.Fprintln(table, "\nSHARD\tHOME\tLEADER\tTERM\tSEQUENCE\tLAG\tVOTERS")
 	for _, s := range r.Shards {
-		fmt.Fprintf(table, "%d\t%s\t%s\t%d\t%d\t%s\n", s.Shard, s.HomeRegion, s.Leader, s.Term, s.ShardSeq, r.lag(s.Shard))
+		fmt.Fprintf(table, "%d\t%s\t%s\t%d\t%d\t%s\t%s\n", s.Shard, s.HomeRegion, s.Leader, s.Term, s.ShardSeq, r.lag(s.Shard), strings.Join(s.Voters, ","))
 	}
 	leader := cmp.Or(r.Registry.Leader, "none")
 	fmt.Fprintf(table, "\nregistry of releases: leader %s, sequence %d\n", leader, r.Registry.RegistrySeq)

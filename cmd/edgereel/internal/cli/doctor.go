@@ -20,9 +20,10 @@ type doctorReport struct {
 
 // Help is shown by --help.
 func (*doctorCommand) Help() string {
-	return `Asks every node how it is, looks why one does not answer, and reads the nodes' metrics
-where it reaches them. It names what is wrong, the most likely cause first, and what to do.
-It changes nothing and takes some seconds.
+	return `Checks every member of the cluster, including nodes that the cluster file lacks. It reads
+their status and metrics, and finds out why a node does not respond. It reports what is
+wrong, the most likely cause first, and what to do. A check that could not run is a warning.
+It needs a token with the role auditor, changes nothing and takes a few seconds.
 
 Exit codes: 0 nothing failed, 1 it could not look, 2 usage, 10 something failed.
 
@@ -33,26 +34,19 @@ Examples:
 
 // Run looks at the cluster.
 func (d *doctorCommand) Run(ctx context.Context, std *streams) error {
-	file, cfg, err := d.load()
+	cluster, err := d.discover(ctx, statusTime)
 	if err != nil {
 		return err
 	}
-	if err := needOperator(file); err != nil {
-		return err
-	}
-	c, err := newClient(ctx, cfg)
-	if err != nil {
-		return err
-	}
-	defer closeClient(c)
-	nodes := doctor.Look(ctx, file, c, cfg.CA)
-	report := doctorReport{Schema: 1, Findings: notNil(doctor.Diagnose(nodes))}
+	defer cluster.Close()
+	nodes := doctor.Look(ctx, cluster)
+	report := doctorReport{Schema: 1, Findings: notNil(doctor.Diagnose(nodes, cluster.Revoked))}
 	report.OK = finding.OK(report.Findings)
 	switch {
 	case d.JSON:
 		err = printJSON(std.out, report)
 	case len(report.Findings) == 0:
-		_, err = fmt.Fprintf(std.out, "Nothing is wrong with the %d nodes of %s.\n", len(nodes), file.Path)
+		_, err = fmt.Fprintf(std.out, "Nothing is wrong with the %d nodes of %s.\n", len(nodes), nodes[0].Status.GetCluster())
 	default:
 		err = finding.Print(std.out, report.Findings)
 	}

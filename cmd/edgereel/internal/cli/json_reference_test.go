@@ -24,7 +24,7 @@ Amounts (` + "`…_minor`" + `) are integers in the minor unit of the wallet's c
 | 1 | failed: standard error says the effect first, then why, then what to do |
 | 2 | usage: nothing was done |
 | 10 | a verdict: the question was answered, and the answer is no, as when ` + "`ok`" + ` is false |
-| 11 | ` + "`studio check`, `round verify`" + `: nothing is wrong, and too little is proved |
+| 11 | ` + "`studio check`, `round verify`, `ledger verify`" + `: nothing is wrong, and too little is proved |
 
 The effect is one of ` + "`not_applied`, `not_applied_retryable` and `unknown`" + `; the [operator guide](operator-guide.md#what-to-do-when-a-call-fails) says what each means for the money. A command that fails after it has changed the cluster or the files of a node, like a deposit that cannot print its result, says ` + "`unknown`" + `. A session that ` + "`play`" + ` opened without a step counts as no change.
 `

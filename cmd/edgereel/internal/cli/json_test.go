@@ -14,6 +14,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/chaos/verify"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
 	"github.com/edgereel/edgereel/node/config"
 )
@@ -37,12 +38,11 @@ func exampleSession() *edgereelv1.Session {
 
 // outputs is one example of everything a script can read.
 func outputs() map[string]any {
-	status := &statusReport{Schema: 1, Members: []memberReport{}, Shards: []shardReport{}, Nodes: []nodeReport{}, Unreachable: []string{"us-east-1"}}
-	status.add(&edgereelv1.StatusResponse{
+	response := &edgereelv1.StatusResponse{
 		Cluster: "dev-12953fd8", Node: "eu-west-1", Region: "eu-west", Version: "0.1.0",
 		Members: []*edgereelv1.Member{{
 			Node: "eu-west-1", Region: "eu-west", Roles: []string{"edge", "voter"}, State: "alive", ApiAddress: "127.0.0.1:26896",
-			MeshAddress: "127.0.0.1:26896", Leads: []uint32{1}, LoadPercent: 3,
+			MeshAddress: "127.0.0.1:26896", Leads: []uint32{1}, LoadPercent: 3, Draining: new(false),
 		}},
 		Shards: []*edgereelv1.ShardStatus{{
 			Shard: 1, HomeRegion: "eu-west", Leader: "eu-west-1", Term: 3, AppliedIndex: 230, LastIndex: 231, ShardSeq: 221, Lag: 1, Trouble: "stands still",
@@ -53,7 +53,11 @@ func outputs() map[string]any {
 			{Digest: exampleHash, Trouble: "none of 2 nodes delivered the blob"},
 		},
 		Registry: &edgereelv1.RegistryStatus{Leader: "eu-west-1", RegistrySeq: 7, Voters: []string{"eu-west-1", "us-east-1", "ap-south-1"}},
-	})
+	}
+	status, err := newStatusReport([]discovery.Node{{Name: "eu-west-1", Status: response}, {Name: "us-east-1", Err: discovery.ErrDead}})
+	if err != nil {
+		panic(err)
+	}
 	return map[string]any{
 		"play": playReport{Schema: 1, Result: load.Result{
 			Rounds: 200, Steps: 210, Acknowledged: 212, StakeTotalMinor: 20000, WinTotalMinor: 24410,
@@ -118,6 +122,7 @@ func outputs() map[string]any {
 		"cluster-token":    &tokenReport{Schema: 1, Holder: "ann", Roles: []string{"auditor"}, ExpiresAtMS: 1_797_765_236_000, Token: "eyJhbGciOiJFZERTQSJ9.e30.c2ln"},
 		"ledger-verify": &verify.Report{
 			Schema: 1, Shards: []verify.Shard{{Shard: 1, ShardSeq: 221, HashEqual: true, Replicas: 2}},
+			Replicas:     []verify.Replica{{Shard: 1, Node: "eu-west-1", ShardSeq: 224}, {Shard: 1, Node: "ap-south-1", ShardSeq: 221}},
 			Acknowledged: 212, Missing: 1, Replayed: 210, Unrevealed: 4, CommittedFirst: 9, DrawnAtOpening: 2, NotShown: 1, Nodes: []string{"eu-west-1", "ap-south-1"}, Unreachable: []string{"us-east-1"},
 			Problems: []check.Problem{{
 				Check: check.Missing, Wallet: exampleWallet, Key: exampleWallet + "-3/7", Shard: 1, Seq: 97, Detail: "acknowledged, but not in the journal",

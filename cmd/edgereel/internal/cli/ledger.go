@@ -5,9 +5,12 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"text/tabwriter"
+	"time"
 
+	"github.com/edgereel/edgereel/chaos/check"
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/chaos/verify"
 	"github.com/edgereel/edgereel/gamelogic/record"
@@ -28,12 +31,16 @@ type ledgerVerify struct {
 
 // Help is shown by --help.
 func (*ledgerVerify) Help() string {
-	return `Compares all reachable replicas of every shard at a common sequence, recomputes
-every journal's chain, checks that all entries sum to zero, and has the recorded
-outcomes evaluated again. With a history, everything acknowledged must be in the
-journal once, with the same win and balance.
+	return `Asks every member of the cluster. It compares each replica, at its own last sequence, with
+the most advanced one, recomputes every journal's chain, checks that all entries sum to
+zero, and has the recorded outcomes evaluated again. With a history, everything acknowledged
+must be in the journal once, with the same win and balance.
 
-Exit codes: 0 the ledger is right, 10 it is not, 1 nobody could be asked.
+A node that does not respond is listed and does not change the verdict. A corrupt journal
+segment is a finding.
+
+Exit codes: 0 the ledger is right, 10 it is not, 1 nobody could be asked, 11 nothing wrong
+was found, but a shard or the journal of a responding node could not be read to its end.
 
 Examples:
   edgereel ledger verify
@@ -41,18 +48,28 @@ Examples:
   edgereel ledger verify --history h.jsonl --json`
 }
 
+// verifyStatusTime is how long a node has to respond before its replicas are left out.
+const verifyStatusTime = 5 * time.Second
+
 // Run verifies the ledger.
 func (l *ledgerVerify) Run(ctx context.Context, std *streams) error {
 	records, err := readHistory(l.History)
 	if err != nil {
 		return err
 	}
-	file, c, err := l.openAsOperator(ctx)
+	cluster, err := l.discover(ctx, verifyStatusTime)
 	if err != nil {
 		return err
 	}
-	defer closeClient(c)
-	cfg := verify.Config{Client: c, Nodes: file.NodeNames(), Token: file.OperatorToken, History: records, Complete: l.Exclusive}
+	defer cluster.Close()
+	status, err := newStatusReport(cluster.Nodes)
+	if err != nil {
+		return err
+	}
+	cfg := verify.Config{Client: cluster.Client, Heads: cluster.View().Heads(), Token: cluster.Token, History: records, Complete: l.Exclusive}
+	for _, n := range status.Nodes {
+		cfg.Nodes = append(cfg.Nodes, n.Node)
+	}
 	for _, path := range l.Module {
 		game, err := os.ReadFile(path)
 		if err != nil {
@@ -64,15 +81,26 @@ func (l *ledgerVerify) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
+	report.Unreachable = append(report.Unreachable, status.Unreachable...)
+	slices.Sort(report.Unreachable)
 	if l.JSON {
 		err = printJSON(std.out, report)
 	} else {
-		err = printVerdict(std.out, report, l.History != "")
+		err = printVerdict(std.out, report, cfg.Heads, l.History != "")
 	}
-	if err == nil && !report.OK {
-		return errVerdict
+	switch {
+	case err != nil || report.OK:
+		return err
+	case onlyIncomplete(report):
+		return errUnproved
 	}
-	return err
+	return errVerdict
+}
+
+// onlyIncomplete reports whether all that a report found is that something could not be checked.
+func onlyIncomplete(r *verify.Report) bool {
+	return len(r.Found) > 0 && check.Count(r.Found, check.Untold) == len(r.Found) &&
+		!slices.ContainsFunc(r.Shards, func(s verify.Shard) bool { return !s.HashEqual || s.SumMinor != 0 })
 }
 
 func readHistory(path string) ([]history.Record, error) {
@@ -91,15 +119,23 @@ func readHistory(path string) ([]history.Record, error) {
 	return records, nil
 }
 
-func printVerdict(out io.Writer, r *verify.Report, withHistory bool) error {
+// printVerdict prints a report. Under load replicas always differ by a few operations, so one
+// is listed as behind only if it has not reached the shard's head from the start of the run.
+func printVerdict(out io.Writer, r *verify.Report, headsAtStart map[uint32]uint64, withHistory bool) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "SHARD\tSEQUENCE\tREPLICAS\tHASH\tSUM")
+	heads := map[uint32]uint64{}
+	for _, replica := range r.Replicas {
+		heads[replica.Shard] = max(heads[replica.Shard], replica.ShardSeq)
+	}
 	for _, s := range r.Shards {
 		equal := "equal"
 		if !s.HashEqual {
 			equal = "DIFFERENT"
+		} else if s.Replicas < 2 {
+			equal = "not compared"
 		}
-		fmt.Fprintf(table, "%d\t%d\t%d\t%s\t%d\n", s.Shard, s.ShardSeq, s.Replicas, equal, s.SumMinor)
+		fmt.Fprintf(table, "%d\t%d\t%d\t%s\t%d\n", s.Shard, heads[s.Shard], s.Replicas, equal, s.SumMinor)
 	}
 	fmt.Fprintf(table, "\noutcomes\t%d evaluated again by nodes, %d here, %d differ; %d from seeds not revealed yet\n",
 		r.Replayed, r.Revealed, r.ReplayMismatch, r.Unrevealed)
@@ -112,6 +148,11 @@ func printVerdict(out io.Writer, r *verify.Report, withHistory bool) error {
 		fmt.Fprintf(table, "history\t%d acknowledged: %d missing, %d duplicated, %d mismatched, %d with conflicting results\n",
 			r.Acknowledged, r.Missing, r.Duplicated, r.Mismatched, r.ConflictingResults)
 	}
+	for _, replica := range r.Replicas {
+		if replica.ShardSeq < headsAtStart[replica.Shard] {
+			fmt.Fprintf(table, "behind\t%s has shard %d up to sequence %d\n", replica.Node, replica.Shard, replica.ShardSeq)
+		}
+	}
 	if len(r.Unreachable) > 0 {
 		fmt.Fprintf(table, "not reached\t%s\n", strings.Join(r.Unreachable, ", "))
 	}
@@ -122,7 +163,9 @@ func printVerdict(out io.Writer, r *verify.Report, withHistory bool) error {
 		fmt.Fprintln(out, "  "+p.String())
 	}
 	verdict := "The ledger is right."
-	if !r.OK {
+	if onlyIncomplete(r) {
+		verdict = "The ledger is NOT verified: a part of it could not be checked."
+	} else if !r.OK {
 		verdict = "The ledger is NOT right."
 	}
 	_, err := fmt.Fprintln(out, "\n"+verdict)

@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"time"
 
 	"golang.org/x/term"
 
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
 
@@ -53,6 +55,18 @@ func (r reachFlags) openAsOperator(ctx context.Context) (*clusterfile.File, *cli
 		return nil, nil, err
 	}
 	return file, c, nil
+}
+
+// discover finds the cluster's current members, each of which has timeout to respond.
+func (r reachFlags) discover(ctx context.Context, timeout time.Duration) (*discovery.Cluster, error) {
+	file, err := clusterfile.Open(r.Cluster)
+	if err != nil {
+		return nil, err
+	}
+	if err := needOperator(file); err != nil {
+		return nil, err
+	}
+	return discovery.Find(ctx, file, timeout)
 }
 
 // closeClient ends a client whose work is done; what its sockets say to that

@@ -89,21 +89,14 @@ func (s *supportBundle) Run(ctx context.Context, std *streams) (err error) {
 
 // cluster adds what the nodes say.
 func (s *supportBundle) cluster(ctx context.Context, b *bundle.Bundle) error {
-	file, cfg, err := s.load()
-	if err == nil {
-		err = needOperator(file)
-	}
+	cluster, err := s.discover(ctx, statusTime)
 	if err != nil {
 		b.Lacks("what the nodes say", err)
 		return nil
 	}
-	c, err := newClient(ctx, cfg)
-	if err != nil {
-		return err
-	}
-	defer closeClient(c)
-	nodes := doctor.Look(ctx, file, c, cfg.CA)
-	if err := b.AddJSON("findings.json", notNil(doctor.Diagnose(nodes))); err != nil {
+	defer cluster.Close()
+	nodes := doctor.Look(ctx, cluster)
+	if err := b.AddJSON("findings.json", notNil(doctor.Diagnose(nodes, cluster.Revoked))); err != nil {
 		return err
 	}
 	for _, n := range nodes {
@@ -115,7 +108,7 @@ func (s *supportBundle) cluster(ctx context.Context, b *bundle.Bundle) error {
 			return err
 		}
 		if n.Metrics == nil {
-			b.Lacks("the metrics of "+n.Name, errors.New("its admin address does not answer here"))
+			b.Lacks("the metrics of "+n.Name, n.MetricsErr)
 		} else if err := b.Add("nodes/"+n.Name+"/metrics.txt", n.Metrics.Text); err != nil {
 			return err
 		}

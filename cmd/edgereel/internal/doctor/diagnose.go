@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
 )
 
@@ -23,16 +23,25 @@ const (
 )
 
 // Diagnose says what is wrong: what failed first, and a cause before what follows from it.
-// Nothing is found where nothing is wrong.
-func Diagnose(nodes []Node) []finding.Finding {
+// It finds nothing only if every check ran and passed. revoked are the nodes of the cluster
+// file that are no longer members.
+func Diagnose(nodes []Node, revoked []string) []finding.Finding {
 	c := &cluster{nodes: nodes, silent: map[string]bool{}}
 	for _, n := range nodes {
 		if n.Status == nil {
 			c.silent[n.Name] = true
+		} else {
+			c.view = append(c.view, n.Status)
 		}
 	}
-	for _, look := range []func(){c.access, c.silence, c.certificates, c.keyProviders, c.clocks, c.disks, c.links, c.leaders, c.replicas, c.margins, c.modules, c.games, c.builds, c.refusals} {
+	for _, look := range []func(){
+		c.access, c.silence, c.unseenShards, c.certificates, c.keyProviders, c.clocks, c.disks, c.links, c.leaders, c.replicas,
+		c.voterCounts, c.drained, c.modules, c.games, c.builds, c.refusals, c.unchecked,
+	} {
 		look()
+	}
+	if len(revoked) > 0 {
+		c.warn("cluster file", "it lists nodes that were revoked or replaced: "+strings.Join(revoked, ", "), updateFile)
 	}
 	slices.SortStableFunc(c.found, func(a, b finding.Finding) int { return cmp.Compare(rank(a), rank(b)) })
 	return c.found
@@ -47,6 +56,7 @@ func rank(f finding.Finding) int {
 
 type cluster struct {
 	nodes  []Node
+	view   discovery.View
 	silent map[string]bool
 	found  []finding.Finding
 }
@@ -73,22 +83,9 @@ func (c *cluster) access() {
 	}
 }
 
-func (c *cluster) silence() {
-	for _, n := range c.nodes {
-		if n.Status != nil || n.Silence.Ours {
-			continue
-		}
-		says := n.Silence.Says
-		if stopped := c.stoppedBy(n.Name); len(stopped) > 0 {
-			says += fmt.Sprintf("; %s cannot decide without it", shards(stopped))
-		}
-		c.fail("node "+n.Name, says, n.Silence.Do)
-	}
-}
-
 // stoppedBy gives the shards that have lost their majority, a silent voter among them.
 func (c *cluster) stoppedBy(node string) (stopped []uint32) {
-	for _, s := range c.shards() {
+	for _, s := range c.view.Shards() {
 		if slices.Contains(s.GetVoters(), node) && !c.majority(s.GetVoters()) {
 			stopped = append(stopped, s.GetShard())
 		}
@@ -104,20 +101,6 @@ func (c *cluster) majority(voters []string) bool {
 		}
 	}
 	return 2*answer > len(voters)
-}
-
-// shards are as the node with the newest term sees each.
-func (c *cluster) shards() []*edgereelv1.ShardStatus {
-	newest := map[uint32]*edgereelv1.ShardStatus{}
-	for _, n := range c.nodes {
-		for _, s := range n.Status.GetShards() {
-			known := newest[s.GetShard()]
-			if known == nil || s.GetTerm() > known.GetTerm() || s.GetTerm() == known.GetTerm() && known.GetLeader() == "" {
-				newest[s.GetShard()] = s
-			}
-		}
-	}
-	return slices.SortedFunc(maps.Values(newest), func(a, b *edgereelv1.ShardStatus) int { return cmp.Compare(a.GetShard(), b.GetShard()) })
 }
 
 func shards(numbers []uint32) string {
@@ -153,12 +136,18 @@ func (c *cluster) clocks() {
 		}
 	}
 	if len(offsets) < 3 {
+		// Too few for a median, so this machine's clock is the only reference.
+		for _, n := range c.nodes {
+			if off := offsets[n.Name]; off.Abs() > clockLimit {
+				c.warn("clock of "+n.Name, fmt.Sprintf("it differs from this machine's by %s", off.Round(100*time.Millisecond)), "check the time service on both hosts")
+			}
+		}
 		return
 	}
 	median := slices.Sorted(maps.Values(offsets))[len(offsets)/2]
 	for _, n := range c.nodes {
-		if off := offsets[n.Name] - median; offsets[n.Name] != 0 && off.Abs() > clockLimit {
-			c.fail("clock of "+n.Name, fmt.Sprintf("it is off by %s: the node leads no shard", off.Round(100*time.Millisecond)), "repair the time service of its host")
+		if off, read := offsets[n.Name]; read && (off-median).Abs() > clockLimit {
+			c.fail("clock of "+n.Name, fmt.Sprintf("it is off by %s: the node leads no shard", (off-median).Round(100*time.Millisecond)), "repair the time service of its host")
 		}
 	}
 }
@@ -193,14 +182,15 @@ func (c *cluster) answers(node string) bool {
 
 // leaders names only what no silent node explains.
 func (c *cluster) leaders() {
-	for _, s := range c.shards() {
+	for _, s := range c.view.Shards() {
 		if s.GetLeader() == "" && c.majority(s.GetVoters()) {
 			c.fail(fmt.Sprintf("shard %d", s.GetShard()), "it has no leader, although a majority of its voters answers",
 				"ask again in ten seconds; if it lasts, the logs of "+strings.Join(s.GetVoters(), ", ")+" say why nobody is elected")
 		}
 	}
 	for _, n := range c.nodes {
-		if r := n.Status.GetRegistry(); r != nil && r.GetLeader() == "" && c.majority(r.GetVoters()) {
+		// A node without a vote learns the leader only when it next calls the registry.
+		if r := n.Status.GetRegistry(); slices.Contains(r.GetVoters(), n.Name) && r.GetLeader() == "" && c.majority(r.GetVoters()) {
 			c.warn("registry", n.Name+" knows no leader of the registry of releases: games are played, and none is released", "ask again in ten seconds; if it lasts, look at the nodes' logs")
 			return
 		}
@@ -288,15 +278,4 @@ func growing(grown map[string]float64) (names []string) {
 	}
 	slices.SortFunc(names, func(a, b string) int { return cmp.Or(cmp.Compare(grown[b], grown[a]), cmp.Compare(a, b)) })
 	return names
-}
-
-// margins names shards that the loss of one node would stop.
-func (c *cluster) margins() {
-	for _, n := range c.nodes {
-		for _, s := range n.Status.GetShards() {
-			if s.GetLeader() == n.Name && len(s.GetVoters()) < 3 {
-				c.warn(fmt.Sprintf("shard %d", s.GetShard()), fmt.Sprintf("it has %d voters, and stops at the next loss", len(s.GetVoters())), "`edgereel cluster invite` adds one")
-			}
-		}
-	}
 }

@@ -1,29 +1,27 @@
 // Package doctor finds out what is wrong with a running cluster, and says it with the most
 // likely cause first.
 //
-// It asks every node how it and the cluster are, looks why one does not answer, and reads
-// the nodes' metrics twice where it reaches them. It changes nothing.
+// It examines every member of the cluster: it finds out why a node does not respond, and
+// reads each node's metrics twice. A check that cannot run is itself a finding. It changes
+// nothing.
 package doctor
 
 import (
 	"context"
-	"crypto/x509"
 	"sync"
 	"time"
 
-	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
 )
 
 // Node is what became known about one node.
 type Node struct {
-	Name, Region string
-	// Status is what it says, nil where it does not answer; Silence is why then.
-	Status  *edgereelv1.StatusResponse
+	discovery.Node
+	// Silence explains a missing status.
 	Silence Silence
-	// Metrics are its own, nil where they cannot be read from here.
-	Metrics *Metrics
+	// Metrics are the node's own. If they are nil, MetricsErr is the reason.
+	Metrics    *Metrics
+	MetricsErr error
 }
 
 const (
@@ -33,24 +31,16 @@ const (
 	interval   = 3 * time.Second
 )
 
-// Look asks all nodes of a cluster file.
-func Look(ctx context.Context, file *clusterfile.File, c *client.Client, roots *x509.CertPool) []Node {
-	nodes := make([]Node, len(file.Nodes))
+// Look examines all members of a cluster.
+func Look(ctx context.Context, c *discovery.Cluster) []Node {
+	nodes := make([]Node, len(c.Nodes))
 	var work sync.WaitGroup
-	for i, n := range file.Nodes {
-		nodes[i] = Node{Name: n.Node, Region: n.Region}
-		work.Go(func() { nodes[i].Metrics = readMetrics(ctx, n.Admin) })
-		work.Go(func() {
-			within, cancel := context.WithTimeout(ctx, answerTime)
-			defer cancel()
-			node, err := c.Node(n.Node, file.OperatorToken)
-			if err == nil {
-				nodes[i].Status, err = node.Status(within)
-			}
-			if err != nil {
-				nodes[i].Status, nodes[i].Silence = nil, whySilent(ctx, n.API, roots, err)
-			}
-		})
+	for i, n := range c.Nodes {
+		nodes[i].Node = n
+		work.Go(func() { nodes[i].Metrics, nodes[i].MetricsErr = readMetrics(ctx, c, n) })
+		if n.Err != nil {
+			work.Go(func() { nodes[i].Silence = whySilent(ctx, n.API, c.Roots, n.Err) })
+		}
 	}
 	work.Wait()
 	return nodes

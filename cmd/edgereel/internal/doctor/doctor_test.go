@@ -15,6 +15,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
 )
 
@@ -27,12 +28,12 @@ func healthy(t *testing.T) []Node {
 	for _, name := range names {
 		status := &edgereelv1.StatusResponse{Node: name, Version: "1.0.0", Registry: &edgereelv1.RegistryStatus{Voters: names, Leader: "eu"}}
 		for _, other := range names {
-			status.Members = append(status.Members, &edgereelv1.Member{Node: other, State: "alive", MeshAddress: other + ":7443"})
+			status.Members = append(status.Members, &edgereelv1.Member{Node: other, State: "alive", MeshAddress: other + ":7443", Draining: new(false)})
 		}
 		for shard := range uint32(2) {
 			status.Shards = append(status.Shards, &edgereelv1.ShardStatus{Shard: shard + 1, Leader: "eu", Term: 3, Voters: names})
 		}
-		nodes = append(nodes, Node{Name: name, Region: name, Status: status, Metrics: metrics(t, nil)})
+		nodes = append(nodes, Node{Node: discovery.Node{Name: name, Region: name, Status: status}, Metrics: metrics(t, nil)})
 	}
 	return nodes
 }
@@ -84,7 +85,7 @@ func silent(n *Node) {
 
 // Each cause is named first, with what to do, and nothing is found in a healthy cluster.
 func TestDiagnose(t *testing.T) {
-	if found := Diagnose(healthy(t)); len(found) != 0 {
+	if found := Diagnose(healthy(t), nil); len(found) != 0 {
 		t.Errorf("a healthy cluster: %+v", found)
 	}
 	for _, c := range []struct {
@@ -103,7 +104,7 @@ func TestDiagnose(t *testing.T) {
 		}, "node us", "shards 1, 2 cannot decide without it", 1},
 		{"a token that ended", func(_ *testing.T, n []Node) {
 			for i := range n {
-				n[i] = Node{Name: n[i].Name, Silence: Silence{Says: "it refuses", Do: "make a new one", Ours: true}}
+				n[i] = Node{Node: discovery.Node{Name: n[i].Name}, Silence: Silence{Says: "it refuses", Do: "make a new one", Ours: true}}
 			}
 		}, "cluster file", "it refuses", 0},
 		{"one key provider of two", func(t *testing.T, n []Node) {
@@ -146,16 +147,51 @@ func TestDiagnose(t *testing.T) {
 				n[i].Metrics = nil
 			}
 			n[1].Status.Registry.Leader = ""
-		}, "registry", "us knows no leader", 0},
+		}, "registry", "us knows no leader", 3},
+		{"a v0.2.0 node without an admin address", func(t *testing.T, n []Node) {
+			n[1].Metrics, n[1].MetricsErr = readMetrics(t.Context(), nil, n[1].Node)
+		}, "metrics of us", "not checked: its release serves metrics only on the admin address", 0},
+		{"only v0.2.0 nodes", func(_ *testing.T, n []Node) {
+			for i := range n {
+				for _, m := range n[i].Status.GetMembers() {
+					m.Draining = nil
+				}
+			}
+		}, "draining", "not checked on eu, us, ap", 0},
+		{"a drained node", func(_ *testing.T, n []Node) { n[1].Status.Members[1].Draining = new(true) }, "node us", "draining", 0},
+		{"four voters", func(_ *testing.T, n []Node) { n[0].Status.Shards[0].Voters = []string{"eu", "us", "ap", "sa"} }, "shard 1", "even number", 0},
+		{"a shard without a responding replica", func(_ *testing.T, n []Node) { n[0].Status.ShardIds = []uint32{1, 2, 3} }, "shard 3", "not checked", 0},
+		{"a wrong clock among two", func(t *testing.T, n []Node) {
+			n[0].Metrics, n[1].Metrics = metrics(t, map[string]float64{`edgereel_clock_seconds`: float64(time.Now().Unix() + 60)}), nil
+		}, "clock of eu", "this machine", 1},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			nodes := healthy(t)
 			c.harm(t, nodes)
-			found := Diagnose(nodes)
+			found := Diagnose(nodes, nil)
 			if len(found) != 1+c.others || found[0].Check != c.check || !strings.Contains(found[0].Says, c.says) || found[0].Do == "" || found[0].State == finding.Fine {
 				t.Errorf("found %+v", found)
 			}
 		})
+	}
+}
+
+func TestDiagnose_NodesThatJoinedLater(t *testing.T) {
+	nodes := append(healthy(t), Node{Metrics: metrics(t, nil), Node: discovery.Node{Name: "edge", Unlisted: true, Status: &edgereelv1.StatusResponse{
+		Node: "edge", Version: "1.0.0", Registry: &edgereelv1.RegistryStatus{Voters: names},
+		Members: []*edgereelv1.Member{{Node: "edge", State: "alive", Draining: new(false)}},
+	}}})
+	if found := Diagnose(nodes, nil); len(found) != 0 {
+		t.Errorf("a healthy edge: %+v", found)
+	}
+	silent(&nodes[3])
+	if found := Diagnose(nodes, []string{"old"}); len(found) != 2 || !finding.OK(found) {
+		t.Errorf("want two warnings for a dead edge and a revoked node: %+v", found)
+	}
+	nodes[2].Unlisted = true
+	silent(&nodes[2])
+	if found := Diagnose(nodes, nil); finding.OK(found) || found[0].Check != "node ap" {
+		t.Errorf("want a failure for a dead voter: %+v", found)
 	}
 }
 

@@ -3,6 +3,8 @@ package doctor
 import (
 	"bytes"
 	"context"
+	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"time"
@@ -11,6 +13,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
@@ -26,45 +29,67 @@ type Metrics struct {
 // maxMetricsBytes is far more than a node tells.
 const maxMetricsBytes = 8 << 20
 
-// readMetrics reads twice; nil where that fails.
-func readMetrics(ctx context.Context, admin string) *Metrics {
-	if admin == "" {
-		return nil
+// readMetrics reads a node's metrics twice.
+func readMetrics(ctx context.Context, c *discovery.Cluster, n discovery.Node) (*Metrics, error) {
+	m := &Metrics{}
+	for i := range 2 {
+		if i > 0 && !wait.For(ctx, interval) {
+			return nil, ctx.Err()
+		}
+		text, err := fetchMetrics(ctx, c, n)
+		if err != nil {
+			return nil, err
+		}
+		m.Text, m.at, m.before = text, time.Now(), m.after
+		parser := expfmt.NewTextParser(model.UTF8Validation)
+		if m.after, err = parser.TextToMetricFamilies(bytes.NewReader(text)); err != nil {
+			return nil, fmt.Errorf("parse its metrics: %w", err)
+		}
+		if _, ok := m.gauge("edgereel_disk_free_bytes"); !ok {
+			return nil, errors.New("its metrics lack edgereel_disk_free_bytes")
+		}
 	}
-	before, _ := scrape(ctx, admin)
-	if before == nil {
-		return nil
-	}
-	if !wait.For(ctx, interval) {
-		return nil
-	}
-	after, text := scrape(ctx, admin)
-	if after == nil {
-		return nil
-	}
-	return &Metrics{text, before, after, time.Now()}
+	return m, nil
 }
 
-func scrape(ctx context.Context, admin string) (families map[string]*dto.MetricFamily, text []byte) {
+// fetchMetrics uses the status call. The admin address serves for a node that did not respond
+// to it, and for v0.2.0 and older, which report no shard ids and refuse with_metrics.
+func fetchMetrics(ctx context.Context, c *discovery.Cluster, n discovery.Node) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
+	switch {
+	case len(n.Status.GetShardIds()) > 0:
+		caller, err := c.Client.Node(n.Name, c.Token)
+		if err != nil {
+			return nil, err
+		}
+		status, err := caller.StatusWithMetrics(ctx)
+		if err == nil && status.GetNode() != n.Name {
+			err = discovery.ErrOtherNode
+		}
+		return []byte(status.GetMetrics()), err
+	case n.Admin != "":
+		return scrape(ctx, n.Admin)
+	case n.Status == nil:
+		return nil, errors.New("the node returned no status")
+	}
+	return nil, errors.New("its release serves metrics only on the admin address, which the cluster file lacks")
+}
+
+func scrape(ctx context.Context, admin string) ([]byte, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+admin+"/metrics", nil)
 	if err != nil {
-		return nil, nil
+		return nil, err
 	}
-	answer, err := http.DefaultClient.Do(request)
+	response, err := http.DefaultClient.Do(request)
 	if err != nil {
-		return nil, nil
+		return nil, err
 	}
-	defer func() { _ = answer.Body.Close() }()
-	if text, err = io.ReadAll(io.LimitReader(answer.Body, maxMetricsBytes)); err != nil || answer.StatusCode != http.StatusOK {
-		return nil, nil
+	defer func() { _ = response.Body.Close() }()
+	if response.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("%s returned %s", request.URL, response.Status)
 	}
-	parser := expfmt.NewTextParser(model.UTF8Validation)
-	if families, err = parser.TextToMetricFamilies(bytes.NewReader(text)); err != nil {
-		return nil, nil
-	}
-	return families, text
+	return io.ReadAll(io.LimitReader(response.Body, maxMetricsBytes))
 }
 
 // gauge is the sum of a gauge over its labels; false where there is none.

@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
 )
 
 // Silence is why a node does not answer, and what to do about it.
@@ -25,6 +26,12 @@ type Silence struct {
 // whySilent looks at the node's address from below: is there a host, a process, a valid
 // certificate?
 func whySilent(ctx context.Context, address string, roots *x509.CertPool, failed error) Silence {
+	switch {
+	case errors.Is(failed, discovery.ErrNoAddress), errors.Is(failed, discovery.ErrDead):
+		return Silence{Says: failed.Error(), Do: "start it; if its host is lost, see `edgereel cluster invite --help`"}
+	case errors.Is(failed, discovery.ErrOtherNode):
+		return Silence{Says: failed.Error(), Do: "give it an address of its own in the cluster file"}
+	}
 	if code := client.CodeOf(failed); code != "" && code != client.CodeNoAnswer {
 		return Silence{
 			Says: "it refuses: " + failed.Error(), Do: "make a new token with `edgereel cluster token`, and put it into the cluster file with --into",

@@ -1,0 +1,129 @@
+package discovery
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+)
+
+// View combines status responses. If they disagree, the best informed node counts.
+type View []*edgereelv1.StatusResponse
+
+// Shards returns each shard that has a responding replica, in order, as the replica with
+// the newest term sees it. Within a term, one that knows the leader and is furthest counts.
+func (v View) Shards() []*edgereelv1.ShardStatus {
+	newest := map[uint32]*edgereelv1.ShardStatus{}
+	for _, status := range v {
+		for _, s := range status.GetShards() {
+			known := newest[s.GetShard()]
+			if known == nil || cmp.Or(
+				cmp.Compare(s.GetTerm(), known.GetTerm()),
+				cmp.Compare(s.GetLeader(), known.GetLeader()), // a term has one leader, which sorts after ""
+				cmp.Compare(s.GetAppliedIndex(), known.GetAppliedIndex()),
+			) > 0 {
+				newest[s.GetShard()] = s
+			}
+		}
+	}
+	return slices.SortedFunc(maps.Values(newest), func(a, b *edgereelv1.ShardStatus) int { return cmp.Compare(a.GetShard(), b.GetShard()) })
+}
+
+// Heads returns the highest reported sequence of every known shard. It is 0 for a shard
+// without a responding replica.
+func (v View) Heads() map[uint32]uint64 {
+	heads := map[uint32]uint64{}
+	for _, status := range v {
+		ids := slices.Clone(status.GetShardIds())
+		for _, m := range status.GetMembers() {
+			ids = append(ids, m.GetLeads()...) // v0.2.0 does not report shard_ids
+		}
+		for _, id := range ids {
+			if _, known := heads[id]; !known {
+				heads[id] = 0
+			}
+		}
+		for _, s := range status.GetShards() {
+			heads[s.GetShard()] = max(heads[s.GetShard()], s.GetShardSeq())
+		}
+	}
+	return heads
+}
+
+// Registry returns the state of the release registry, or nil if no node responded.
+func (v View) Registry() *edgereelv1.RegistryStatus { return v.registrySource().GetRegistry() }
+
+// registrySource is the node that is furthest in the registry. Among equals it is the leader,
+// or else a voter: other nodes only guess who votes.
+func (v View) registrySource() *edgereelv1.StatusResponse {
+	if len(v) == 0 {
+		return nil
+	}
+	rank := func(s *edgereelv1.StatusResponse) int {
+		switch {
+		case s.GetRegistry().GetLeader() == s.GetNode():
+			return 2
+		case slices.Contains(s.GetRegistry().GetVoters(), s.GetNode()):
+			return 1
+		}
+		return 0
+	}
+	return slices.MaxFunc(v, func(a, b *edgereelv1.StatusResponse) int {
+		return cmp.Or(cmp.Compare(a.GetRegistry().GetRegistrySeq(), b.GetRegistry().GetRegistrySeq()), cmp.Compare(rank(a), rank(b)))
+	})
+}
+
+func (v View) voters() []string {
+	names := slices.Clone(v.Registry().GetVoters())
+	for _, s := range v.Shards() {
+		names = append(names, s.GetVoters()...)
+	}
+	return names
+}
+
+// Votes reports whether a node votes in a shard or in the registry.
+func (v View) Votes(node string) bool { return slices.Contains(v.voters(), node) }
+
+// revoked reports whether a node was revoked and has lost its votes.
+func (v View) revoked(node string) bool {
+	return slices.Contains(v.registrySource().GetRevokedNodes(), node) && !v.Votes(node)
+}
+
+// Names returns the sorted names of all voters and of all nodes that gossip knows.
+func (v View) Names() []string {
+	names := v.voters()
+	for _, status := range v {
+		for _, m := range status.GetMembers() {
+			names = append(names, m.GetNode())
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// Member returns what gossip knows of a node, preferring a report that it is alive. It
+// returns nil if no responding node knows it.
+func (v View) Member(node string) (found *edgereelv1.Member) {
+	for _, status := range v {
+		for _, m := range status.GetMembers() {
+			if m.GetNode() == node && found.GetState() != "alive" {
+				found = m
+			}
+		}
+	}
+	return found
+}
+
+// Draining reports whether a node is running and drained. Its own report outranks gossip.
+// known is false if no response covers it, as in a cluster of v0.2.0 nodes.
+func (v View) Draining(node string) (draining, known bool) {
+	for _, status := range v {
+		for _, m := range status.GetMembers() {
+			if m.GetNode() == node && m.Draining != nil && (!known || status.GetNode() == node) {
+				draining, known = m.GetDraining() && m.GetState() == "alive", true
+			}
+		}
+	}
+	return draining, known
+}

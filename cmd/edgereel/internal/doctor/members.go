@@ -1,0 +1,94 @@
+package doctor
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
+)
+
+const updateFile = "`edgereel cluster login` updates the cluster file"
+
+// silence names the nodes that did not respond. That is a failure for a voter, and for an
+// edge that the cluster file lists.
+func (c *cluster) silence() {
+	for _, n := range c.nodes {
+		if n.Status != nil || n.Silence.Ours {
+			continue
+		}
+		check, says, member := "node "+n.Name, n.Silence.Says, c.view.Member(n.Name)
+		switch {
+		case errors.Is(n.Err, discovery.ErrOtherNode) && member.GetState() == "alive":
+			c.warn(check, "not checked: "+says, n.Silence.Do)
+		case len(c.view.Shards()) == 0 || c.view.Votes(n.Name):
+			if stopped := c.stoppedBy(n.Name); len(stopped) > 0 {
+				says += fmt.Sprintf("; %s cannot decide without it", shards(stopped))
+			}
+			c.fail(check, says, n.Silence.Do)
+		case n.Unlisted:
+			c.warn(check, "not checked: "+says, n.Silence.Do)
+		default:
+			c.fail(check, says, n.Silence.Do+". If it was removed on purpose, "+updateFile)
+		}
+	}
+}
+
+// unseenShards names the shards that no responding node has a replica of.
+func (c *cluster) unseenShards() {
+	unseen := c.view.Heads()
+	for _, s := range c.view.Shards() {
+		delete(unseen, s.GetShard())
+	}
+	if len(unseen) > 0 {
+		c.fail(shards(slices.Sorted(maps.Keys(unseen))), "not checked: no replica responded", "start the voters, or check the network path to them")
+	}
+}
+
+// voterCounts names the groups that have fewer than three voters, or an even number.
+func (c *cluster) voterCounts() {
+	count := func(group string, voters []string) {
+		switch n := len(voters); {
+		case n == 0: // only a joining replica responded
+		case n < 3:
+			c.warn(group, fmt.Sprintf("it has %d voters, and stops at the next loss", n), "`edgereel cluster invite` adds one")
+		case n%2 == 0:
+			c.warn(group, fmt.Sprintf("it has %d voters (%s): an even number needs a larger quorum and survives no more failures than %d", n, strings.Join(voters, ", "), n-1),
+				"unless a replacement is in progress, add a voter with `edgereel cluster invite` or remove one with `edgereel cluster decommission`")
+		}
+	}
+	for _, s := range c.view.Shards() {
+		count(fmt.Sprintf("shard %d", s.GetShard()), s.GetVoters())
+	}
+	count("registry", c.view.Registry().GetVoters())
+}
+
+func (c *cluster) drained() {
+	for _, n := range c.nodes {
+		if draining, _ := c.view.Draining(n.Name); draining && n.Status != nil {
+			c.warn("node "+n.Name, "it is draining: it takes no new players and leads no shard", "restart it to put it back into service")
+		}
+	}
+}
+
+// unchecked says which checks could not run on the nodes that responded.
+func (c *cluster) unchecked() {
+	var old []string
+	for _, n := range c.nodes {
+		if n.Status == nil {
+			continue
+		}
+		if n.Metrics == nil {
+			c.warn("metrics of "+n.Name, fmt.Sprintf("its disk, clock, certificate, key providers and error counts were not checked: %v", n.MetricsErr),
+				"run doctor again; a node of v0.2.0 or older needs an upgrade, or a reachable `admin` address in the cluster file")
+		}
+		if _, known := c.view.Draining(n.Name); !known {
+			old = append(old, n.Name)
+		}
+	}
+	if len(old) > 0 {
+		c.warn("draining", "not checked on "+strings.Join(old, ", ")+": v0.2.0 and older do not report it", "upgrade the nodes, or read /healthz/ready on their admin addresses")
+	}
+}
