@@ -13,6 +13,34 @@ import (
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 )
 
+// A voter that discards its corrupt store must rejoin the registry as well as the shards.
+func TestNode_CorruptStoreRejoinsRegistry(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
+	const victim = 2
+	c := newCluster(t)
+	awaitRegistry := func() {
+		t.Helper()
+		eventually(t, "the node follows the registry", func(context.Context) (struct{}, error) {
+			if r := c.status(t, victim).GetRegistry(); r.GetLeader() == "" || r.GetRegistrySeq() == 0 || len(r.GetVoters()) != len(c.nodes) {
+				return struct{}{}, fmt.Errorf("its status is {%v}", r)
+			}
+			return struct{}{}, nil
+		})
+	}
+	awaitRegistry()
+	must(t, c.nodes[victim].Close())
+	data := c.configs[victim].Data
+	db, err := os.ReadFile(filepath.Join(data, "node.db"))
+	must(t, err)
+	clear(db[:2*os.Getpagesize()]) // both meta pages
+	must(t, os.WriteFile(filepath.Join(data, "node.db"), db, 0o600))
+	c.start(victim)
+	_, err = os.Stat(filepath.Join(data, "damaged", "1", "node.db"))
+	must(t, err)
+	awaitRegistry()
+}
+
 // Two of three stores look damaged at once. What is left acknowledges nothing and elects
 // nobody. With the old files put back everything is there.
 func TestNode_TwoDamagedAtOnce(t *testing.T) {

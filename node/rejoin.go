@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -62,12 +63,30 @@ var (
 	errNoMember = errors.New("this node was taken out of the group: `edgereel cluster join` lets it in again")
 )
 
+// step makes the next membership change at the group's leader. An empty replica hears from
+// no leader until its predecessor has been removed. Gossip names the leaders of shards but
+// not that of the registry, so there step tries each voter; only the leader accepts.
 func (r rejoiner) step(ctx context.Context, group uint32, st copyState) (copyState, error) {
-	shard := group
-	if group == registryGroup {
-		shard = 0 // as operators' calls name it
+	if group != registryGroup {
+		return r.stepAt(ctx, r.roster.leaderOf(group), group, st)
 	}
-	at := r.roster.leaderOf(shard)
+	const registryShard = 0 // its number in the cluster API
+	candidates := slices.DeleteFunc(slices.Clone(r.roster.registry.Presumed()), func(node string) bool { return node == r.node })
+	if leader := r.roster.leaderOf(registryShard); leader != "" {
+		candidates = []string{leader}
+	}
+	errs := errors.New("no voter of the registry accepted the change")
+	for _, node := range candidates {
+		next, err := r.stepAt(ctx, node, registryShard, st)
+		if err == nil {
+			return next, nil
+		}
+		errs = errors.Join(errs, err)
+	}
+	return st, errs
+}
+
+func (r rejoiner) stepAt(ctx context.Context, at string, shard uint32, st copyState) (copyState, error) {
 	if st.Renews {
 		if at == r.node {
 			return st, errLeads
