@@ -64,6 +64,7 @@ func (s *Shard) ApplyIn(m *Memory, data []byte) (Outcome, error) {
 			}
 			m.records = append(m.records, s.seal(&seal, op, res, i, input))
 			s.save()
+			s.expireKeys()
 		}
 		if res.Recall {
 			res.Kind = op.Kind()

@@ -194,26 +194,20 @@ func (s *Shard) moveCash(a *account, delta int64, key cashKey, rec *cashRecord) 
 	return res, nil
 }
 
-// keepCash records a key and lets the oldest ones expire: only their digest
-// stays, so that they are refused as expired for ever.
+// keepCash stores what a key was used for.
 func (s *Shard) keepCash(key cashKey, rec *cashRecord) {
 	rec.timeMS = s.nowMS
+	s.keysAdded++
 	if s.version >= versionPacked {
-		s.keepPackedCash(key, rec)
+		if !rec.tombstone {
+			rec.answer.seq = s.seq + 1
+		}
+		s.cashKeys.add(key.packed, s.packCash(rec))
 		return
 	}
 	kept := *rec
 	s.cash[key] = &kept
 	s.cashOrder = append(s.cashOrder, key)
-	for range expiredAtOnce {
-		if len(s.cashOrder) == 0 || s.nowMS-s.cash[s.cashOrder[0]].timeMS <= cashRetentionMS {
-			return
-		}
-		old := s.cashOrder[0]
-		s.cashOrder = s.cashOrder[1:]
-		delete(s.cash, old)
-		s.expired[expiredKey(old)] = struct{}{}
-	}
 }
 
 func (s *Shard) reverse(o *Reverse) (*Result, error) {

@@ -35,6 +35,9 @@ func Currencies(version uint8) (list []Currency) {
 	return list
 }
 
+// OverflowedKeys returns how many keys did not fit into their page of the index.
+func (s *Shard) OverflowedKeys() int { return len(s.cashKeys.index.overflow) }
+
 // SkipTo makes the next operation of the ledger the given sequence.
 func (s *Shard) SkipTo(seq uint64) { s.seq = seq - 1 }
 

@@ -2,19 +2,23 @@ package wallet
 
 import "hash/maphash"
 
-// keyIndex finds the numbers of keys by a hash of them: the leading bits choose a
-// page, the rest a slot of it, from which on the key's is searched. A page that is
-// full is split in two, so growing never stops the shard for longer than one page
-// takes (extendible hashing).
+// keyIndex maps keys to their numbers in a keyLog by extendible hashing. The leading bits of
+// a key's hash select a page, which is probed linearly. A full page is split in two, so the
+// index grows without ever rehashing more than one page.
 //
-// The hash is this process's own: nobody can choose keys that collide, and where a
-// key stands here differs between replicas. Nothing else may follow from it.
+// The seed is random in each process, so callers cannot compute colliding keys. The layout
+// therefore differs between replicas, and no result may depend on it. The cost is bounded
+// even if hashes do collide: a page never holds more than fullPage keys, and the directory
+// grows only in proportion to the number of keys.
 type keyIndex struct {
 	seed maphash.Seed
 	// depth is how many bits choose among places; a page with fewer stands at all
 	// places that begin with them.
 	depth  uint8
 	places []*indexPage
+	// overflow holds the keys whose page was full and could not be split. It stays nil as
+	// long as hashes are spread evenly.
+	overflow map[ID]uint64
 }
 
 // indexPage is 4 KiB. A slot has the key's hash above its number plus one, 0 where
@@ -27,8 +31,11 @@ type indexPage struct {
 
 const (
 	pageSlots = 511
-	// fullPage keeps searches short.
+	// fullPage leaves a quarter of the slots free. Every probe ends at a free slot.
 	fullPage = pageSlots * 3 / 4
+	// minKeysPerPlace is how many keys the index must hold for each directory entry before
+	// the directory may double. With evenly spread hashes it holds about 300.
+	minKeysPerPlace = 64
 	// hashBits and what they leave for numbers: 68 billion keys are beyond any memory.
 	hashBits   = 28
 	slotHash   = 64 - hashBits
@@ -53,9 +60,17 @@ func first(hash uint64) uint64 {
 	return (hash * odd & (1<<hashBits - 1)) * pageSlots >> hashBits
 }
 
-func (x *keyIndex) add(hash, number uint64) {
+// add indexes a key. Numbers are consecutive, so number is also the count of earlier keys.
+func (x *keyIndex) add(id ID, hash, number uint64) {
 	p := x.page(hash)
-	for p.used >= fullPage && p.depth < hashBits {
+	for p.used >= fullPage {
+		if p.depth == x.depth && (x.depth == hashBits || number < minKeysPerPlace<<x.depth) {
+			if x.overflow == nil {
+				x.overflow = map[ID]uint64{}
+			}
+			x.overflow[id] = number
+			return
+		}
 		x.split(p, hash)
 		p = x.page(hash)
 	}

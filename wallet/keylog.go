@@ -70,7 +70,8 @@ func (l *keyLog) find(id *ID) (number uint64, ok bool) {
 			return slot&slotNumber - 1, true
 		}
 	}
-	return 0, false
+	number, ok = l.index.overflow[*id]
+	return number, ok
 }
 
 // add puts a key that is not there yet at the end.
@@ -88,12 +89,11 @@ func (l *keyLog) add(id ID, value []byte) {
 	c := &l.chunks[len(l.chunks)-1]
 	c.keys, c.values = append(c.keys, id), append(c.values, value...)
 	c.ends = append(c.ends, uint16(len(c.values)))
-	l.index.add(l.index.hash(&id), l.count)
+	l.index.add(id, l.index.hash(&id), l.count)
 	l.count++
 }
 
-// mark sets bits in the first byte of a value. Of a key that has expired there is none:
-// the key of a reversal may have let its original expire a moment before.
+// mark sets bits in the first byte of a value. It does nothing if the key has expired.
 func (l *keyLog) mark(number uint64, bits byte) {
 	if number < l.live {
 		return

@@ -87,21 +87,14 @@ func TestKeyLog_Oracle(t *testing.T) {
 	}
 }
 
-// TestKeyIndex_SharedHashes fills pages with keys whose hashes are equal.
+// TestKeyIndex_SharedHashes adds keys whose hashes are equal, in groups of four or all of them.
 func TestKeyIndex_SharedHashes(t *testing.T) {
-	x := newKeyIndex()
-	for n := range uint64(4000) {
-		x.add(n/4<<3&(1<<hashBits-1), n)
-	}
-	found := 0
-	for _, p := range x.places {
-		for i := range p.slots {
-			if p.slots[i] != 0 {
-				found++
-			}
+	const keys = 4000
+	for _, sharing := range []uint64{4, keys} {
+		x := newKeyIndex()
+		for n := range uint64(keys) {
+			x.add(ID{byte(n), byte(n >> 8)}, n/sharing<<3, n)
 		}
-	}
-	if found < 4000 {
-		t.Fatalf("%d of 4000 numbers are there", found)
+		checkIndexBounds(t, &x, keys)
 	}
 }

@@ -22,11 +22,44 @@ func TestShard_NaiveLong(t *testing.T) {
 	naiveRuns(t, 100, 8000)
 }
 
+// TestShard_NaiveSharedIDs has thousands of wallets of two brands use the same few transaction
+// ids (PROTOCOL 8), across upgrades, restores and the expiry of those ids.
+func TestShard_NaiveSharedIDs(t *testing.T) {
+	tier.CI(t)
+	const wallets = 3000
+	met := map[string]int{}
+	l := newLife(t, rand.New(rand.NewPCG(1, 78)), met, wallets)
+	for turn, version := range []uint8{2, 4, 5, 5, 5, 5, 5, wallet.Version} {
+		if version > l.n.version {
+			l.n.version = version
+			l.do(&wallet.Activate{Version: version})
+		}
+		l.next = turn + 1
+		for k, s := range l.places {
+			i := turn*wallets + k + 1
+			l.cash(i, l.orderWithID(s, strconv.Itoa(turn)))
+			l.cash(i, l.sent[l.r.IntN(len(l.sent))])
+			l.play(i, s, s.seats[0])
+			l.compare(i, s)
+		}
+		l.twin = restored(t, l.twin)
+		l.goOn(40 * dayMS)
+	}
+	if n := l.w.s.OverflowedKeys(); n != 0 {
+		t.Errorf("%d keys collided in the index", n)
+	}
+	for _, outcome := range []string{"ok", "repeat", "key_reused", "key_expired"} {
+		if met[outcome] < 500 {
+			t.Errorf("only %d operations led to %q: %v", met[outcome], outcome, met)
+		}
+	}
+}
+
 func naiveRuns(t *testing.T, runs uint64, ops int) {
 	met := map[string]int{}
 	for seed := range runs {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
-			l := newLife(t, rand.New(rand.NewPCG(seed, 77)), met)
+			l := newLife(t, rand.New(rand.NewPCG(seed, 77)), met, 6)
 			for i := range ops {
 				l.live(i, ops)
 			}
@@ -68,18 +101,19 @@ type place struct {
 	seats              []*seat
 }
 
-func newLife(t *testing.T, r *rand.Rand, met map[string]int) *life {
+func newLife(t *testing.T, r *rand.Rand, met map[string]int, wallets int) *life {
 	l := &life{
 		t: t, r: r, w: newWorld(t), met: met, anchored: true, backMS: -yearMS,
 		n: &naive{version: 1, purses: map[wallet.ID]*purse{}, paid: map[string]*payment{}, second: map[string]bool{}},
 	}
 	l.w.must(&wallet.Operator{Operator: "beta", MinCycleMS: cycleMS})
 	l.twin = restored(t, l.w.s)
-	for i := range 6 {
+	for i := range wallets {
 		p := &place{
 			id: walletID(byte(i + 1)), operator: []string{operator, "beta"}[i%2], currency: []string{"JPY", "EUR", "KWD"}[i%3],
 			seats: []*seat{{game: "lines"}, {game: "spins"}},
 		}
+		p.id[3] = byte((i + 1) >> 8)
 		l.do(&wallet.OpenWallet{Operator: p.operator, Currency: p.currency, Wallet: p.id})
 		l.places, l.n.purses[p.id] = append(l.places, p), &purse{beganMS: -yearMS}
 	}
@@ -170,7 +204,7 @@ func (l *life) compare(i int, s *place) {
 	if p.debt > 0 {
 		l.met["debt"]++
 	}
-	if i%100 == 0 {
+	if i%max(100, len(l.places)) == 0 {
 		checkSums(l.t, l.w.s)
 		if !bytes.Equal(l.w.s.Snapshot(), l.twin.Snapshot()) {
 			l.t.Fatalf("operation %d: the replicas write other snapshots", i)
@@ -293,6 +327,11 @@ func (l *life) order(s *place) *order {
 	if l.next++; l.r.IntN(3) == 0 {
 		id = strconv.Itoa(l.recent(l.next))
 	}
+	return l.orderWithID(s, id)
+}
+
+// orderWithID draws a cash operation with the given transaction id.
+func (l *life) orderWithID(s *place, id string) *order {
 	r := &order{key: s.operator + "/" + id, brand: s.operator, alone: l.r.IntN(3) == 0, payment: payment{wallet: s.id, kind: "dwr"[l.r.IntN(3)]}}
 	r.amount = []int64{1, 7, 100, 5000, 1e15, math.MaxInt64 / 3, math.MaxInt64}[min(6, l.r.IntN(40)/6)]
 	if r.kind == 'w' && l.r.IntN(2) == 0 {

@@ -86,7 +86,6 @@ func (s *Shard) cashKey(operator string, wallet ID, id string) cashKey {
 		return key
 	}
 	if _, kept := s.cashKeys.find(&key.packed); !kept {
-		// The first half chooses the index page, which was just read.
 		half := key.packed[len(wallet)/2:]
 		for i := range half {
 			half[i] ^= wallet[i] ^ wallet[len(half)+i]
@@ -158,28 +157,6 @@ func (s *Shard) markReversed(key cashKey, rec *cashRecord) {
 func (s *Shard) answerCash(operator, id string, res *Result) {
 	if s.version < versionPacked {
 		s.cash[cashKey{operator: operator, id: id}].answer = s.answerOf(res)
-	}
-}
-
-// keepPackedCash keeps a key and lets old ones expire, as keepCash does.
-func (s *Shard) keepPackedCash(key cashKey, rec *cashRecord) {
-	if !rec.tombstone {
-		rec.answer.seq = s.seq + 1
-	}
-	s.cashKeys.add(key.packed, s.packCash(rec))
-	for range expiredAtOnce {
-		if s.cashSinceMS == 0 {
-			var oldest cashRecord
-			if err := oldest.unpack(s.cashKeys.value(s.cashKeys.live)); err != nil {
-				panic(fmt.Sprintf("oldest cash key: %v", err))
-			}
-			s.cashSinceMS = oldest.timeMS
-		}
-		if s.age(s.cashSinceMS) <= cashRetentionMS {
-			return // at the latest at the key that came now
-		}
-		s.cashKeys.expire()
-		s.cashSinceMS = 0
 	}
 }
 

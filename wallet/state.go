@@ -65,6 +65,8 @@ type Shard struct {
 	// Clock; they outlive no Apply.
 	proposer string
 	sinceMS  int64
+	// keysAdded counts the keys that the current operation stored; see expireKeys.
+	keysAdded int
 }
 
 // Checkpoint is the chain hash after a sequence.

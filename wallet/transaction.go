@@ -55,7 +55,7 @@ func (s *Shard) FindTransaction(operator string, wallet ID, id string) Transacti
 
 // reversalKey is a second name of a reversal: that of what it undoes, with the bits of its
 // second half turned. To find an id that leads there is as hard as to find two with one
-// digest. The first half chooses the index page, which was just read for the original.
+// digest.
 func reversalKey(original cashKey) cashKey {
 	half := original.packed[len(original.packed)/2:]
 	for i := range half {
