@@ -172,7 +172,7 @@ func (s *Service) cash(ctx context.Context, call *Call, text string, build func(
 // setGame switches a game of this shard on or off.
 func (s *Service) setGame(ctx context.Context, call *Call, req *edgereelv1.SetGameRequest) (proto.Message, error) {
 	var entry *wallet.Catalogue
-	res, err := s.commit(ctx, call, wallet.ID{}, func(sh *wallet.Shard) (*wallet.Result, error) {
+	res, err := s.commitShardWide(ctx, call, func(sh *wallet.Shard) (*wallet.Result, error) {
 		for _, g := range sh.Games() {
 			if g.Game == req.GetGame() {
 				entry = &g
@@ -193,7 +193,7 @@ func (s *Service) setGame(ctx context.Context, call *Call, req *edgereelv1.SetGa
 // setOperator changes an operator's profile in this shard.
 func (s *Service) setOperator(ctx context.Context, call *Call, req *edgereelv1.SetOperatorRequest) (proto.Message, error) {
 	var profile wallet.Operator
-	res, err := s.commit(ctx, call, wallet.ID{}, func(sh *wallet.Shard) (*wallet.Result, error) {
+	res, err := s.commitShardWide(ctx, call, func(sh *wallet.Shard) (*wallet.Result, error) {
 		held, ok := sh.OperatorProfile(req.GetOperator())
 		if !ok {
 			return nil, refuse(wallet.CodeUnknownOperator, "operator %q is not set up", req.GetOperator())

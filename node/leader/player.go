@@ -46,39 +46,54 @@ func (s *Service) play(ctx context.Context, call *Call, req *edgereelv1.PlayRequ
 	if err != nil {
 		return nil, err
 	}
-	step := wallet.PlayRequest{
+	p := &spin{service: s, call: call, step: wallet.PlayRequest{
 		Wallet: sess.Wallet, Session: sess.Number, Step: req.GetStep(), Mode: req.GetMode(), StakeMinor: req.GetStakeMinor(),
 		Action: req.GetAction(), Choice: req.GetChoice(),
-	}
-	var ev wallet.Evaluation
-	var presentation []byte
-	res, err := s.commit(ctx, call, sess.Wallet, func(sh *wallet.Shard) (repeat *wallet.Result, err error) {
-		if err = call.own(sh, sess.Wallet); err == nil {
-			ev, repeat, err = sh.PreparePlay(step)
-		}
-		return repeat, err
-	}, func() (wallet.Op, error) {
-		op, err := s.evaluate(ctx, meta(call, ""), step, ev)
-		presentation = nil
-		if p, ok := op.(*wallet.Play); ok {
-			presentation = p.Presentation
-		}
-		return op, err
-	})
+	}}
+	res, err := s.propose(ctx, call, sess.Wallet, p)
 	if isCode(err, wallet.CodeAlreadyDecided) {
-		return s.playedLongAgo(ctx, *call, &step)
+		return s.playedLongAgo(ctx, *call, &p.step)
 	}
 	if err != nil {
 		return nil, err
 	}
 	if res.Repeat {
-		if presentation, err = s.presentation(ctx, res.Seq); err != nil {
+		if p.presentation, err = s.presentation(ctx, res.Seq); err != nil {
 			return nil, err
 		}
 	} else {
-		s.countStep(&res, step.Mode, ev.MinCycleMS)
+		s.countStep(&res, p.step.Mode, p.evaluation.MinCycleMS)
 	}
-	return s.playResponse(&res, presentation), nil
+	return s.playResponse(&res, p.presentation), nil
+}
+
+// spin is the proposal for one step of a round.
+type spin struct {
+	service *Service
+	call    *Call
+	step    wallet.PlayRequest
+
+	evaluation   wallet.Evaluation // set by lookUp
+	presentation []byte            // set by evaluate; nil after an incident
+}
+
+// lookUp checks the owner, the idempotency key and the limits.
+func (p *spin) lookUp(sh *wallet.Shard) (committed *wallet.Result, err error) {
+	if err := p.call.own(sh, p.step.Wallet); err != nil {
+		return nil, err
+	}
+	p.evaluation, committed, err = sh.PreparePlay(p.step)
+	return committed, err
+}
+
+// evaluate opens the session's seed and runs the module.
+func (p *spin) evaluate(ctx context.Context) (wallet.Op, error) {
+	op, err := p.service.evaluate(ctx, meta(p.call, ""), p.step, p.evaluation)
+	p.presentation = nil
+	if play, ok := op.(*wallet.Play); ok {
+		p.presentation = play.Presentation
+	}
+	return op, err
 }
 
 // playedLongAgo answers the repeat of a step that the state has forgotten, as it was
