@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/edgereel/edgereel/consensus/internal/busy"
 	"github.com/edgereel/edgereel/consensus/internal/strictraft"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
@@ -88,6 +89,11 @@ type machine struct {
 	full                            chan struct{}
 	// appliedIndex is that of the last entry that this run applied.
 	appliedIndex atomic.Uint64
+
+	// applying times Raft's goroutine and preparing times the proposer; see Group.Stalled.
+	// Both include the wait for mu. A stuck proposer commits nothing, so it leaves the apply
+	// loop idle and needs its own timer.
+	applying, preparing busy.Timer
 }
 
 var (
@@ -117,6 +123,7 @@ func (m *machine) Apply(l *raft.Log) any { return m.ApplyBatch([]*raft.Log{l})[0
 func (m *machine) ApplyBatch(logs []*raft.Log) []any {
 	answers := make([]any, len(logs))
 	err := m.awaitBoot()
+	defer m.applying.Stop()
 	for i, l := range logs {
 		a := &applied{err: err}
 		if err == nil {
@@ -174,6 +181,7 @@ func (m *machine) awaitBoot() error {
 
 func (m *machine) applyOne(l *raft.Log) *applied {
 	a := &applied{term: l.Term, start: m.cfg.Now()}
+	m.applying.Start(a.start)
 	if l.Type == raft.LogConfiguration {
 		m.StoreConfiguration(l.Index, raft.DecodeConfiguration(l.Data))
 	}
@@ -235,6 +243,8 @@ func (m *machine) Snapshot() (raft.FSMSnapshot, error) {
 	if err := m.awaitBoot(); err != nil {
 		return nil, err
 	}
+	m.applying.Start(m.cfg.Now())
+	defer m.applying.Stop()
 	snap := &snapshot{journal: m.cfg.Journal, frozen: m.freeze(), size: &m.imageBytes, stop: m.stop}
 	if m.log != nil {
 		snap.log, snap.ticket = m.log, m.log.Ticket()

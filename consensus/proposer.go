@@ -152,6 +152,8 @@ func (p *proposer) batch(ctx context.Context) {
 // prepare evaluates the tasks that are next. Results decided before are
 // answered at once: they are committed facts.
 func (p *proposer) prepare() *flight {
+	p.group.machine.preparing.Start(p.cfg.Now())
+	defer p.group.machine.preparing.Stop()
 	f := &flight{term: p.term.number, waiting: make([]waiting, 0, min(p.queues.readyCount(), maxEntryOps))}
 	active, start := p.version(), time.Now()
 	for p.draft.Ops() < maxEntryOps && p.draft.Size() <= maxEntryBytes && len(f.waiting) < 2*maxEntryOps {

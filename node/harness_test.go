@@ -202,6 +202,8 @@ type cluster struct {
 	disk func(i int, logs storage.GroupLog) storage.GroupLog
 	// free is the free room of each node's disk in MiB, of 100,000.
 	free [3]atomic.Uint64
+	// clockAhead is added to every node's clock, in nanoseconds.
+	clockAhead atomic.Int64
 	// logs are what the nodes wrote since their last start.
 	logs [3]*logBuffer
 	// stopped is the node of the planned stop, finn the player who saw it.
@@ -272,6 +274,7 @@ func (c *cluster) start(i int) {
 	sockets, err := node.OpenSockets(cfg)
 	must(c.t, err)
 	opts := node.Options{Config: cfg, Telemetry: tel, Sockets: sockets, SegmentRecords: 32, RenewAfter: time.Second}
+	opts.Now = func() time.Time { return time.Now().Add(time.Duration(c.clockAhead.Load())) }
 	opts.FreeBytes = func(string) (free, size uint64, err error) { return c.free[i].Load() << 20, 100_000 << 20, nil }
 	if c.disk != nil {
 		opts.Logs = func(logs storage.GroupLog) storage.GroupLog { return c.disk(i, logs) }

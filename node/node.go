@@ -149,6 +149,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 			return nil, err
 		}
 	}
+	n.watchLiveness()
 	n.watchHealth()
 	n.wg.Go(func() { n.watcher.run(n.ctx) })
 	n.log.Info("node started", "build", Build(), "boot", n.store.Boot(), "public", n.cfg.Addresses.Public)

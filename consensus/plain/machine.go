@@ -8,10 +8,12 @@ import (
 	"hash/crc32"
 	"io"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/consensus/internal/busy"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -26,6 +28,8 @@ type machine struct {
 	// began is set by the first call of raft after its start: until then a
 	// snapshot that cannot be read makes raft try the one before it.
 	began bool
+	// applying times the current command; see Group.Stalled.
+	applying busy.Timer
 }
 
 var _ raft.FSM = (*machine)(nil)
@@ -53,6 +57,8 @@ func (m *machine) die(err error) error {
 
 // Apply applies one committed entry.
 func (m *machine) Apply(l *raft.Log) any {
+	m.applying.Start(time.Now())
+	defer m.applying.Stop()
 	m.began = true
 	err := m.failure()
 	if err == nil {
@@ -64,6 +70,11 @@ func (m *machine) Apply(l *raft.Log) any {
 	}
 	// It is committed: whoever goes on from the log will apply it.
 	return &answer{err: &consensus.Error{Effect: wallet.Unknown, Code: consensus.CodeUnresolved, Err: err}}
+}
+
+// Stalled returns an error if this replica is stuck applying a command. It never blocks.
+func (g *Group) Stalled() error {
+	return g.machine.applying.Check("apply loop", time.Now(), busy.Limit)
 }
 
 // Snapshot copies the state; it is written beside new entries.

@@ -1,0 +1,25 @@
+package consensus
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/edgereel/edgereel/consensus/internal/busy"
+)
+
+// slowestVisitBytesPerSecond extends the stall limit for a large shard. Activate and NewEpoch
+// may visit the whole state, and a restart would only begin that visit again.
+const slowestVisitBytesPerSecond = 4 << 20
+
+// Stalled returns an error if this replica is stuck applying, journaling or preparing an
+// entry. It does not take the shard's lock, so it is safe to call from a liveness probe.
+//
+// A replica that is idle, has no quorum, replays a long log, or restores a snapshot and
+// fetches its journal is not stalled.
+func (g *Group) Stalled() error { return g.machine.stalled() }
+
+func (m *machine) stalled() error {
+	now := m.cfg.Now()
+	limit := busy.Limit + time.Duration(m.imageBytes.Load()/slowestVisitBytesPerSecond)*time.Second
+	return cmp.Or(m.applying.Check("apply loop", now, limit), m.preparing.Check("proposer", now, limit))
+}
