@@ -35,7 +35,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 45 # allows for cold caches
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.26.8-bookworm # tools/simdet patches this version of Go
       options: --privileged --init --shm-size 8g # see ci.yaml
     steps:
       - uses: actions/checkout@v5
