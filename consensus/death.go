@@ -272,6 +272,20 @@ func (g *Group) ask(ctx context.Context, node string, kind byte, s sight) *testi
 	return &t
 }
 
+// CheckLeader returns nil if a node responds that it leads a shard. The caller needs no replica.
+func CheckLeader(ctx context.Context, w Witness, node string, shard uint32) error {
+	// A question that names no leader makes the replica suspect nobody.
+	response, err := w.Testify(ctx, node, shard, question{kind: askEnd}.encode())
+	if err != nil {
+		return fmt.Errorf("shard %d: %w", shard, err)
+	}
+	t, err := decodeTestimony(response)
+	if err == nil && !t.leading {
+		return fmt.Errorf("%s does not lead shard %d", node, shard)
+	}
+	return err
+}
+
 // askAll puts a question to several voters. Once enough have answered, the others
 // have as long again: a lost region answers nothing.
 func (g *Group) askAll(ctx context.Context, voters []string, kind byte, s sight, enough int) []*testimony {

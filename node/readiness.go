@@ -9,7 +9,7 @@ import (
 
 // watchHealth says when this node can serve: every shard it votes in has a
 // leader and this replica has caught up with what it knows to be committed.
-// Being alive never depends on a quorum.
+// An edge must reach a leader instead. Being alive never depends on a quorum.
 func (n *Node) watchHealth() {
 	for _, s := range n.cfg.Votes() {
 		r := n.replicas[s.ID]
@@ -19,6 +19,11 @@ func (n *Node) watchHealth() {
 			}
 			return unready(r.group.Status())
 		})
+	}
+	if len(n.replicas) == 0 {
+		n.tel.Health.Ready.Set(upstreamCheck, errNoUpstream)
+		u := &upstream{roster: n.roster, witness: witness{n.mesh, n.rpc}, ready: n.tel.Health.Ready, log: n.log}
+		n.runUntilClose("readiness of the edge", u.run)
 	}
 	n.tel.Health.Started()
 }
