@@ -12,7 +12,7 @@ import (
 )
 
 // eligibility keeps this node from leading a group while a majority of the group's voters
-// cannot reach its advertised address. Raft does not notice that by itself, because a leader
+// cannot reach its advertised address (PROTOCOL 32). Raft does not notice that, because a leader
 // only uses connections that it dialed. Requiring a majority means that the node only steps
 // back when the others can elect a leader without it. The monitor's goroutine owns it.
 type eligibility struct {

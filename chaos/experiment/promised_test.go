@@ -17,7 +17,7 @@ func TestLong_Promised(t *testing.T) {
 	tier.Long(t)
 	program := binary(t, "faults")
 	for _, name := range []string{
-		"cut-off-nearest", "blocked-udp", "shard-without-quorum", "filling-disks",
+		"cut-off-nearest", "blocked-udp", "shard-without-quorum", "filling-disks", "dead-forwarder",
 		"key-service-down", "expired-certificate", "join-token-twice", "replaced-node-returns",
 	} {
 		t.Run(name, func(t *testing.T) {

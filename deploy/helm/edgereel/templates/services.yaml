@@ -37,7 +37,7 @@ spec:
   {{- if $isIP }}
   {{ ternary "loadBalancerIP" "clusterIP" $balanced }}: {{ quote .host }}
   {{- end }}
-  {{- /* A voter gets ready only after the others have reached it. */}}
+  {{- /* Voters must reach each other to elect a leader, and none is ready before that. */}}
   publishNotReadyAddresses: true
   selector: {{- include "edgereel.labels" $ | nindent 4 }}
     statefulset.kubernetes.io/pod-name: {{ .pod }}
