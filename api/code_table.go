@@ -16,24 +16,25 @@ const (
 
 // Hints that several codes share.
 const (
-	signIn     = "Sign in again; the same key then answers."
-	repeatSoon = "Repeat the same request after a moment."
-	repeatKey  = "Repeat the same request with the same key; it answers."
-	signAgain  = "Sign this module and this sheet with an active key of the studio (edgereel studio push does)."
-	callKnown  = "Call a procedure of the published schema."
-	pushAgain  = "Push again, at another node if it goes on; the operator finds the cause in this node's log."
+	signIn       = "Sign in again, then retry with the same idempotency key."
+	retrySoon    = "Retry the same request after a moment."
+	retrySameKey = "Retry the same request with the same idempotency key to learn its outcome."
+	signAgain    = "Sign this module and PAR sheet with an active studio key; edgereel studio push does this for you."
+	callKnown    = "Call a procedure of the published schema."
+	pushAgain    = "Push again, and try another node if the error persists. The cause is in this node's log."
 )
 
-// codes has every code that a node answers with. docs/errors.md is written from it.
+// codes lists every error code that a node returns. docs/errors.md is generated from
+// it.
 var codes = []Code{
 	// Requests.
 	{"invalid", notApplied, connect.CodeInvalidArgument, plain, "Correct the request."},
-	{"malformed_request", notApplied, connect.CodeInvalidArgument, plain, "Send the request message of this procedure."},
+	{"malformed_request", notApplied, connect.CodeInvalidArgument, plain, "Send a body that matches the procedure's request message."},
 	{"unknown_field", notApplied, connect.CodeInvalidArgument, plain, "Remove the field or correct its name."},
 	{"not_an_integer", notApplied, connect.CodeInvalidArgument, plain, "Send whole minor units: 10.00 EUR is 1000."},
 	{"wrong_method", notApplied, connect.CodeInvalidArgument, plain, "Send the request with POST."},
 	{"wrong_content_type", notApplied, connect.CodeInvalidArgument, plain, "Send the header Content-Type: application/json."},
-	{"wrong_content_encoding", notApplied, connect.CodeInvalidArgument, plain, "Send the body as it is, or packed with gzip."},
+	{"wrong_content_encoding", notApplied, connect.CodeInvalidArgument, plain, "Send the body uncompressed or compressed with gzip."},
 	{"request_too_large", notApplied, connect.CodeResourceExhausted, plain, "Send a smaller request."},
 	{"unreadable_request", retryable, connect.CodeInvalidArgument, plain, "Send the request again."},
 	{"unknown_procedure", notApplied, connect.CodeUnimplemented, plain, callKnown},
@@ -43,37 +44,37 @@ var codes = []Code{
 	{"token_invalid", notApplied, connect.CodeUnauthenticated, plain, signIn},
 	{"token_forged", notApplied, connect.CodeUnauthenticated, plain, signIn},
 	{"token_expired", notApplied, connect.CodeUnauthenticated, plain, signIn},
-	{"token_revoked", notApplied, connect.CodeUnauthenticated, plain, "Ask the operator for a new token; a blocked player gets none."},
-	{"token_wrong_audience", notApplied, connect.CodeUnauthenticated, plain, "Use a token of this cluster."},
+	{"token_revoked", notApplied, connect.CodeUnauthenticated, plain, "Ask the operator for a new token. A blocked player cannot get one."},
+	{"token_wrong_audience", notApplied, connect.CodeUnauthenticated, plain, "Use a token issued by this cluster."},
 	{"invitation_ended", notApplied, connect.CodeFailedPrecondition, plain, "Ask for a new join token: edgereel cluster invite."},
 	{"node_runs", retryable, connect.CodeFailedPrecondition, plain, "Stop that node, or choose another name."},
-	{"trust_undecided", unknown, connect.CodeUnavailable, plain, "Repeat the request; edgereel cluster trust shows what was done."},
-	{"no_authority", notApplied, connect.CodeFailedPrecondition, plain, "Give every voter the authority's key as keys.authority, or use edgereel cluster certificate."},
+	{"trust_undecided", unknown, connect.CodeUnavailable, plain, "Retry the request. Run edgereel cluster trust to see whether it was applied."},
+	{"no_authority", notApplied, connect.CodeFailedPrecondition, plain, "Configure the CA key as keys.authority on every voter, or use edgereel cluster certificate."},
 	{"not_activated", retryable, connect.CodeFailedPrecondition, plain, "Upgrade every voter, then run edgereel cluster activate."},
-	{"token_not_yet_valid", retryable, connect.CodeUnavailable, plain, "Repeat the same request, at another node if it goes on."},
+	{"token_not_yet_valid", retryable, connect.CodeUnavailable, plain, "Retry the same request, and try another node if the error persists."},
 	{"wrong_role", notApplied, connect.CodePermissionDenied, plain, "Use a token issued for this wallet and purpose."},
 	{"wrong_wallet", notApplied, connect.CodePermissionDenied, plain, "Use a token issued for this wallet and purpose."},
 	{"wrong_operator", notApplied, connect.CodePermissionDenied, plain, "Use the token of the operator that opened the wallet."},
-	{"wrong_player", notApplied, connect.CodePermissionDenied, plain, "Name the player that the wallet was opened for."},
-	{"rate_limited", retryable, connect.CodeResourceExhausted, plain, repeatSoon},
+	{"wrong_player", notApplied, connect.CodePermissionDenied, plain, "Specify the player who owns the wallet."},
+	{"rate_limited", retryable, connect.CodeResourceExhausted, plain, retrySoon},
 
 	// Wallets and payments.
 	{"unknown_wallet", notApplied, connect.CodeNotFound, plain, "Check the wallet id; OpenWallet returns it."},
-	{"unknown_player", notApplied, connect.CodeNotFound, plain, "Check the player id: it is the one that OpenWallet was given."},
+	{"unknown_player", notApplied, connect.CodeNotFound, plain, "Use the player id that was passed to OpenWallet."},
 	{"unknown_operator", notApplied, connect.CodeFailedPrecondition, plain, "Have an administrator add the operator to the cluster."},
-	{"unknown_region", notApplied, connect.CodeInvalidArgument, plain, "Name a region that is home to a shard."},
+	{"unknown_region", notApplied, connect.CodeInvalidArgument, plain, "Specify a region that is the home region of a shard."},
 	{"unknown_currency", notApplied, connect.CodeInvalidArgument, plain, "Use an ISO 4217 code."},
-	{"wrong_currency", notApplied, connect.CodeInvalidArgument, final, "Send the wallet's currency; each currency has a wallet of its own."},
+	{"wrong_currency", notApplied, connect.CodeInvalidArgument, final, "Send the wallet's currency. Each currency needs a separate wallet."},
 	{"insufficient_funds", notApplied, connect.CodeFailedPrecondition, plain, "Lower the stake or deposit first."},
 	{"overflow", notApplied, connect.CodeInvalidArgument, plain, "Send a smaller amount."},
 	{"player_blocked", notApplied, connect.CodePermissionDenied, plain, "The operator can lift the block with UnblockPlayer."},
-	{"second_approver_required", notApplied, connect.CodePermissionDenied, plain, "Let a second person approve it."},
-	{"key_reused", notApplied, connect.CodeAlreadyExists, final, "Use a new key for a new request; a retry repeats the same body."},
+	{"second_approver_required", notApplied, connect.CodePermissionDenied, plain, "Have a second approver confirm the request."},
+	{"key_reused", notApplied, connect.CodeAlreadyExists, final, "Use a new idempotency key for a new request. A retry must have the same body as the original."},
 	{"key_expired", unknown, connect.CodeFailedPrecondition, decided, "Look the transaction up in the ledger; do not send it again under another id."},
 	{"reversed", notApplied, connect.CodeFailedPrecondition, final, "The transaction was cancelled; start a new one."},
-	{"already_reversed", notApplied, connect.CodeFailedPrecondition, final, "Nothing is left to do: another reversal has undone it."},
+	{"already_reversed", notApplied, connect.CodeFailedPrecondition, final, "No action is needed: the transaction has already been reversed."},
 	{"reversal_of_reversal", notApplied, connect.CodeFailedPrecondition, final, "Make a new deposit or withdrawal instead."},
-	{"wallet_mismatch", notApplied, connect.CodeFailedPrecondition, final, "Name the wallet that the transaction belongs to."},
+	{"wallet_mismatch", notApplied, connect.CodeFailedPrecondition, final, "Specify the wallet that the transaction belongs to."},
 
 	// Sessions and rounds.
 	{"unknown_game", notApplied, connect.CodeNotFound, plain, "List the games with ListGames."},
@@ -83,69 +84,69 @@ var codes = []Code{
 	{"session_expired", notApplied, connect.CodeFailedPrecondition, final, "Close the session and open a new one."},
 	{"session_exists", notApplied, connect.CodeFailedPrecondition, plain, "Continue the open session, or close it first."},
 	{"too_many_sessions", notApplied, connect.CodeFailedPrecondition, plain, "Close another session of the wallet first."},
-	{"commitment_changed", notApplied, connect.CodeFailedPrecondition, plain, "Read the wallet with commit_next, then open with that commitment and a fresh client seed."},
-	{"bad_seed", notApplied, connect.CodeFailedPrecondition, plain, "Tell whoever runs the cluster: a node has opened a wrong seed."},
+	{"commitment_changed", notApplied, connect.CodeFailedPrecondition, plain, "Call GetWallet with commit_next, then open the session with the new commitment and a new client seed."},
+	{"bad_seed", notApplied, connect.CodeFailedPrecondition, plain, "Report this to the cluster's administrator: a node decrypted a seed that does not match its commitment."},
 	{"bad_stake", notApplied, connect.CodeInvalidArgument, plain, "Send a stake the game accepts, in minor units."},
 	{"stake_limit", notApplied, connect.CodeFailedPrecondition, plain, "Choose a stake inside the game's limits."},
-	{"action_not_allowed", notApplied, connect.CodeInvalidArgument, plain, "Send one of the actions of the last answer's mask."},
-	{"future_step", notApplied, connect.CodeFailedPrecondition, plain, "Read the next step from the session with GetWallet."},
-	{"unknown_step", notApplied, connect.CodeNotFound, plain, "Read the next step from the session with GetWallet."},
-	{"already_decided", unknown, connect.CodeFailedPrecondition, decided, "Ask for the step with LookUpStep. If that says the same, the operator finds it in the ledger."},
-	{"too_fast", retryable, connect.CodeUnavailable, plain, "Repeat the request after a moment."},
-	{"stale_evaluation", retryable, connect.CodeUnavailable, plain, repeatSoon},
-	{"state_budget", retryable, connect.CodeUnavailable, plain, "Repeat the same request later; the operator can end rounds that players left."},
+	{"action_not_allowed", notApplied, connect.CodeInvalidArgument, plain, "Send an action allowed by next_actions in the previous response."},
+	{"future_step", notApplied, connect.CodeFailedPrecondition, plain, "Call GetWallet to get the session's next step number."},
+	{"unknown_step", notApplied, connect.CodeNotFound, plain, "Call GetWallet to get the session's next step number."},
+	{"already_decided", unknown, connect.CodeFailedPrecondition, decided, "Call LookUpStep to get the result. If it returns the same error, the operator can find the step in the ledger."},
+	{"too_fast", retryable, connect.CodeUnavailable, plain, "Retry the request after a moment."},
+	{"stale_evaluation", retryable, connect.CodeUnavailable, plain, retrySoon},
+	{"state_budget", retryable, connect.CodeUnavailable, plain, "Retry the same request later. The operator can free capacity by resolving abandoned rounds."},
 	{"unknown_round", notApplied, connect.CodeNotFound, plain, "List the open rounds with ListOpenRounds."},
 	{"round_open", notApplied, connect.CodeFailedPrecondition, plain, "Finish the open round first."},
 	{"round_frozen", notApplied, connect.CodeFailedPrecondition, plain, "Wait until the operator has resolved the round."},
-	{"round_not_frozen", notApplied, connect.CodeFailedPrecondition, plain, "Leave it to its player. It can be ended once he is blocked, or its session is 30 days old."},
-	{"round_not_still", notApplied, connect.CodeFailedPrecondition, plain, "Wait until nobody has played it for a day; it can be ended when its session is 30 days old."},
-	{"no_strategy", notApplied, connect.CodeFailedPrecondition, plain, "Have two persons end the round by a refund or its win so far."},
-	{"resolution_mismatch", notApplied, connect.CodeFailedPrecondition, plain, "Agree on one resolution."},
+	{"round_not_frozen", notApplied, connect.CodeFailedPrecondition, plain, "Let the player finish the round. It can be resolved once the player is blocked or the session is 30 days old."},
+	{"round_not_still", notApplied, connect.CodeFailedPrecondition, plain, "Wait until the round has been idle for a day. It can be resolved when its session is 30 days old."},
+	{"no_strategy", notApplied, connect.CodeFailedPrecondition, plain, "Have two approvers resolve the round with a refund or with its win so far."},
+	{"resolution_mismatch", notApplied, connect.CodeFailedPrecondition, plain, "Both approvers must choose the same resolution."},
 
 	// Nodes and shards.
-	{"not_leader", retryable, connect.CodeUnavailable, transient, "Repeat the same request; another node leads now."},
-	{"not_ready", retryable, connect.CodeUnavailable, transient, repeatSoon},
-	{"unreachable", retryable, connect.CodeUnavailable, transient, repeatSoon},
-	{"draining", retryable, connect.CodeUnavailable, transient, "Repeat the same request at another node."},
-	{"unavailable", retryable, connect.CodeUnavailable, transient, "Repeat the same request at another node."},
-	{"unresolved", unknown, connect.CodeUnavailable, transient, repeatKey},
-	{"deadline", unknown, connect.CodeUnavailable, transient, repeatKey},
-	{"internal", unknown, connect.CodeInternal, plain, "Repeat the request with the same key; it answers once the outcome is known."},
-	{"overloaded", retryable, connect.CodeUnavailable, plain, repeatSoon},
-	{"no_leader", retryable, connect.CodeUnavailable, plain, repeatSoon},
-	{"not_here", retryable, connect.CodeUnavailable, plain, "Repeat the request at another node."},
-	{"disk_full", retryable, connect.CodeUnavailable, plain, "Repeat the same request later; the operator has to make room on the node's disk."},
-	{"shards_left", unknown, connect.CodeUnavailable, plain, "Repeat the same request until no shard is left; it is harmless where it is done already."},
-	{"unsupported_version", retryable, connect.CodeUnavailable, plain, "Repeat the same request once every voter runs this release and it is activated: edgereel cluster activate."},
-	{"not_initialised", retryable, connect.CodeUnavailable, plain, repeatSoon},
-	{"already_initialised", notApplied, connect.CodeFailedPrecondition, plain, "Nothing is left to do: the shard is founded."},
+	{"not_leader", retryable, connect.CodeUnavailable, transient, "Retry the same request. Another node is now the leader."},
+	{"not_ready", retryable, connect.CodeUnavailable, transient, retrySoon},
+	{"unreachable", retryable, connect.CodeUnavailable, transient, retrySoon},
+	{"draining", retryable, connect.CodeUnavailable, transient, "Retry the same request on another node."},
+	{"unavailable", retryable, connect.CodeUnavailable, transient, "Retry the same request on another node."},
+	{"unresolved", unknown, connect.CodeUnavailable, transient, retrySameKey},
+	{"deadline", unknown, connect.CodeUnavailable, transient, retrySameKey},
+	{"internal", unknown, connect.CodeInternal, plain, "Retry the request with the same idempotency key until its outcome is known."},
+	{"overloaded", retryable, connect.CodeUnavailable, plain, retrySoon},
+	{"no_leader", retryable, connect.CodeUnavailable, plain, retrySoon},
+	{"not_here", retryable, connect.CodeUnavailable, plain, "Retry the request on another node."},
+	{"disk_full", retryable, connect.CodeUnavailable, plain, "Retry the same request later. An administrator must free disk space on the node."},
+	{"shards_left", unknown, connect.CodeUnavailable, plain, "Retry the same request until every shard has applied it. Shards that already have are not affected."},
+	{"unsupported_version", retryable, connect.CodeUnavailable, plain, "Upgrade every voter, run edgereel cluster activate, then retry the same request."},
+	{"not_initialised", retryable, connect.CodeUnavailable, plain, retrySoon},
+	{"already_initialised", notApplied, connect.CodeFailedPrecondition, plain, "No action is needed: the shard is already initialised."},
 	{"unknown_node", retryable, connect.CodeFailedPrecondition, plain, "Start the node with its configuration first."},
-	{"no_majority", notApplied, connect.CodeUnavailable, plain, "Start the voters that are down, or remove those first."},
-	{"not_drained", retryable, connect.CodeUnavailable, plain, repeatSoon},
-	{"unknown_shard", notApplied, connect.CodeNotFound, plain, "Ask a voter of the shard."},
-	{"unknown_seq", notApplied, connect.CodeNotFound, plain, "Ask for a sequence the journal holds."},
+	{"no_majority", notApplied, connect.CodeUnavailable, plain, "The change would leave no quorum. Start the voters that are down, or remove those first."},
+	{"not_drained", retryable, connect.CodeUnavailable, plain, retrySoon},
+	{"unknown_shard", notApplied, connect.CodeNotFound, plain, "Send the request to a voter of the shard."},
+	{"unknown_seq", notApplied, connect.CodeNotFound, plain, "Request a sequence number that is in the journal."},
 	{"journal_corrupt", notApplied, connect.CodeFailedPrecondition, plain, "Ask another voter of the shard. The node replaces a sealed segment by itself if another voter has a good copy."},
-	{"archived", notApplied, connect.CodeFailedPrecondition, plain, "Give the node its archive, or ask another voter of the shard."},
+	{"archived", notApplied, connect.CodeFailedPrecondition, plain, "Make the archive available to the node, or send the request to another voter of the shard."},
 
 	// Pushing a game.
-	{"upload_busy", retryable, connect.CodeResourceExhausted, plain, repeatSoon},
-	{"too_many_uploads", retryable, connect.CodeResourceExhausted, plain, repeatSoon},
-	{"gate_busy", retryable, connect.CodeResourceExhausted, plain, repeatSoon},
+	{"upload_busy", retryable, connect.CodeResourceExhausted, plain, retrySoon},
+	{"too_many_uploads", retryable, connect.CodeResourceExhausted, plain, retrySoon},
+	{"gate_busy", retryable, connect.CodeResourceExhausted, plain, retrySoon},
 	{"digest_mismatch", notApplied, connect.CodeFailedPrecondition, plain, "Read the file again and upload it under its SHA-256."},
-	{"size_mismatch", notApplied, connect.CodeFailedPrecondition, plain, "Announce the size of the whole file with every piece."},
-	{"blob_too_large", notApplied, connect.CodeFailedPrecondition, plain, "Make it smaller, or ask the operator for a higher limit."},
-	{"blob_missing", retryable, connect.CodeFailedPrecondition, plain, "Upload it to the node that is asked to check it."},
+	{"size_mismatch", notApplied, connect.CodeFailedPrecondition, plain, "Send the total file size with every chunk."},
+	{"blob_too_large", notApplied, connect.CodeFailedPrecondition, plain, "Reduce the file's size, or ask the operator for a higher limit."},
+	{"blob_missing", retryable, connect.CodeFailedPrecondition, plain, "Upload the file to the node that runs the check."},
 	{"envelope_malformed", notApplied, connect.CodeFailedPrecondition, plain, signAgain},
 	{"envelope_unsigned", notApplied, connect.CodeFailedPrecondition, plain, signAgain},
 	{"envelope_payload_type", notApplied, connect.CodeFailedPrecondition, plain, signAgain},
 	{"signature_invalid", notApplied, connect.CodeFailedPrecondition, plain, signAgain},
 	{"module_mismatch", notApplied, connect.CodeFailedPrecondition, plain, signAgain},
 	{"sheet_mismatch", notApplied, connect.CodeFailedPrecondition, plain, signAgain},
-	{"manifest_mismatch", notApplied, connect.CodeFailedPrecondition, plain, "Sign what the module says of itself (edgereel studio push does)."},
-	{"sheet_malformed", notApplied, connect.CodeFailedPrecondition, plain, "Correct the PAR sheet; docs/studio-guide.md shows its form."},
+	{"manifest_mismatch", notApplied, connect.CodeFailedPrecondition, plain, "Sign a statement that matches the module's manifest; edgereel studio push does this for you."},
+	{"sheet_malformed", notApplied, connect.CodeFailedPrecondition, plain, "Correct the PAR sheet; docs/studio-guide.md describes the format."},
 	{"module_too_large", notApplied, connect.CodeFailedPrecondition, plain, "Make the module smaller."},
-	{"module_refused", notApplied, connect.CodeFailedPrecondition, plain, "Look at it with edgereel studio inspect, correct it and push again."},
-	{"older_nodes", retryable, connect.CodeUnavailable, plain, "Push again once all nodes run this release and it is activated: edgereel cluster activate."},
+	{"module_refused", notApplied, connect.CodeFailedPrecondition, plain, "Check the module with edgereel studio inspect, correct it and push again."},
+	{"older_nodes", retryable, connect.CodeUnavailable, plain, "Upgrade every node, run edgereel cluster activate, then push again."},
 	{"check_stopped", retryable, connect.CodeCanceled, plain, "Push again."},
 	{"check_failed", retryable, connect.CodeUnavailable, plain, pushAgain},
 	{"upload_failed", retryable, connect.CodeUnavailable, plain, pushAgain},
@@ -155,46 +156,48 @@ var codes = []Code{
 
 	// Studios and releases.
 	{"unknown_studio", notApplied, connect.CodeFailedPrecondition, plain, "Add the studio's first key."},
-	{"wrong_studio", notApplied, connect.CodeFailedPrecondition, plain, "Name the studio that the key belongs to."},
+	{"wrong_studio", notApplied, connect.CodeFailedPrecondition, plain, "Specify the studio that the key belongs to."},
 	{"unknown_key", notApplied, connect.CodeFailedPrecondition, plain, "Have an administrator add the key: edgereel studio keys add."},
-	{"key_exists", notApplied, connect.CodeFailedPrecondition, plain, "It may sign already."},
+	{"key_exists", notApplied, connect.CodeFailedPrecondition, plain, "No action is needed: the key is already registered."},
 	{"key_revoked", notApplied, connect.CodeFailedPrecondition, plain, "Sign with an active key: edgereel studio keys list shows them."},
 	{"unknown_version", notApplied, connect.CodeNotFound, plain, "List the releases."},
 	{"version_exists", notApplied, connect.CodeFailedPrecondition, plain, "Raise the version in the manifest, sign and push again."},
-	{"rtp_changed", notApplied, connect.CodeFailedPrecondition, plain, "Give it a game id of its own, and in a family a variant of its own."},
-	{"second_person_required", notApplied, connect.CodeFailedPrecondition, plain, "Let somebody else approve it."},
-	{"wrong_state", notApplied, connect.CodeFailedPrecondition, plain, "Look at the release: it cannot go there from its present phase."},
-	{"stale", notApplied, connect.CodeFailedPrecondition, plain, "Look at the release again."},
-	{"stale_release", notApplied, connect.CodeFailedPrecondition, plain, "Move the game's release: the registry decides which build runs."},
-	{"too_many", notApplied, connect.CodeFailedPrecondition, plain, "Stay below the limit that the message names."},
-	{"id_reused", notApplied, connect.CodeFailedPrecondition, plain, "Use an id of its own for every operation."},
-	{"module_not_spread", retryable, connect.CodeUnavailable, plain, "Repeat the request in a moment; if it goes on, start the node that took the module in, or push it again."},
-	{"unknown_blob", notApplied, connect.CodeNotFound, plain, "Name the envelope, the sheet or the report of a release."},
-	{"blob_unavailable", retryable, connect.CodeUnavailable, plain, "Repeat the request once the node that has it is up."},
-	{"registry_unavailable", retryable, connect.CodeUnavailable, plain, "Repeat the request once a majority of the registry's voters is up."},
-	{"registry_undecided", unknown, connect.CodeUnavailable, plain, "Look at the release or the studio before you repeat the request."},
+	{"rtp_changed", notApplied, connect.CodeFailedPrecondition, plain, "A different RTP needs a new game id and, within a game family, a new variant."},
+	{"second_person_required", notApplied, connect.CodeFailedPrecondition, plain, "Have a different approver confirm the release."},
+	{"wrong_state", notApplied, connect.CodeFailedPrecondition, plain, "Check the release's current phase, which does not allow this transition."},
+	{"stale", notApplied, connect.CodeFailedPrecondition, plain, "The release has changed. Check its current state before you retry."},
+	{"stale_release", notApplied, connect.CodeFailedPrecondition, plain, "Promote or roll back the game's release instead: the registry decides which build runs."},
+	{"too_many", notApplied, connect.CodeFailedPrecondition, plain, "Stay within the limit given in the error message."},
+	{"id_reused", notApplied, connect.CodeFailedPrecondition, plain, "Use a unique id for each operation."},
+	{"module_not_spread", retryable, connect.CodeUnavailable, plain, "Retry after a moment. If the error persists, start the node that received the module, or push the module again."},
+	{"unknown_blob", notApplied, connect.CodeNotFound, plain, "Specify the digest of a release's envelope, PAR sheet or report."},
+	{"blob_unavailable", retryable, connect.CodeUnavailable, plain, "Retry once the node that stores the file is up."},
+	{"registry_unavailable", retryable, connect.CodeUnavailable, plain, "Retry once a quorum of the registry's voters is up."},
+	{"registry_undecided", unknown, connect.CodeUnavailable, plain, "Check whether the release or studio has changed before you retry."},
 }
 
-// otherEffects has the codes that also come with another effect than in codes, and then
-// do not have the general answer of that effect; see [CodeFor].
+// otherEffects lists codes that can occur with a different effect than their row in
+// codes, and that then need a status or hint other than the default for that effect.
+// See [CodeFor].
 var otherEffects = []Code{
 	// A shard could not prepare the request.
-	{"internal", retryable, connect.CodeInternal, plain, repeatSoon},
-	// A node could not encode the call that it was to forward.
+	{"internal", retryable, connect.CodeInternal, plain, retrySoon},
+	// A node could not encode a call for forwarding.
 	{"internal", notApplied, connect.CodeInternal, plain, "Correct the request."},
-	// A node of another release does not know the call that was forwarded to it.
+	// A call was forwarded to a node whose release does not implement it.
 	{"unknown_procedure", retryable, connect.CodeUnimplemented, plain, "Finish the rolling upgrade."},
 }
 
-// unknownPath answers a URL that names no procedure of a known service.
+// unknownPath is the error for a URL that does not belong to a known service.
 var unknownPath = Code{"unknown_procedure", notApplied, connect.CodeNotFound, plain, callKnown}
 
-// registryStatus is that of the registry's refusals, also where codes has another one.
+// registryStatus is the status of every rejection by the release registry. It
+// overrides the status listed in codes.
 const registryStatus = connect.CodeFailedPrecondition
 
-// httpStatus has the codes whose HTTP status is not the one of their RPC code. HTTP
-// libraries repeat a 429 by themselves, so it must not stand for what will never be
-// taken.
+// httpStatus overrides the HTTP status that Connect derives from the RPC code. For
+// example, HTTP libraries retry a 429 automatically, so it must not be used for a
+// request that can never succeed.
 var httpStatus = map[string]int{
 	"wrong_method":           http.StatusMethodNotAllowed,
 	"wrong_content_type":     http.StatusUnsupportedMediaType,

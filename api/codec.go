@@ -13,13 +13,12 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// StrictCodecs are the codecs of a server: a request with a field this build
-// does not know is refused. A client that believes it set a limit or a mode
-// must never have it ignored in silence. Responses hold every scalar field,
-// zero or not, so that a win of nothing reads "0" and not absent.
+// StrictCodecs returns the server's codecs, which reject requests with unknown fields.
+// A limit or mode that a client sets must never be silently ignored. JSON responses
+// include scalar fields with zero values, so a win of zero appears as "0".
 //
-// Clients use Connect's own codecs, which are lenient: a newer node may answer
-// with more than they know.
+// Clients use Connect's lenient default codecs, because a newer node may return fields
+// that they do not know.
 func StrictCodecs() []connect.Codec {
 	json := connectproto.NewJSONCodec()
 	json.UnmarshalOptions.DiscardUnknown = false
@@ -30,7 +29,7 @@ func StrictCodecs() []connect.Codec {
 	}
 }
 
-// malformed is what is wrong with the bytes of a request.
+// malformed is the error for a request that cannot be decoded.
 type malformed struct {
 	code string
 	text string
@@ -40,8 +39,8 @@ func (m *malformed) Error() string { return m.text }
 
 type strictJSON struct{ *connectproto.JSONCodec }
 
-// UnmarshalRead names what it refuses: the unknown field, the integer with a
-// point, or where the text stops being JSON for this message.
+// UnmarshalRead decodes a JSON request. Its error identifies the unknown field, the
+// badly formatted integer or the position of the syntax error.
 func (c strictJSON) UnmarshalRead(_ context.Context, src io.Reader, message any) error {
 	target, ok := message.(proto.Message)
 	if !ok {
@@ -49,11 +48,11 @@ func (c strictJSON) UnmarshalRead(_ context.Context, src io.Reader, message any)
 	}
 	data, err := io.ReadAll(src)
 	if err != nil {
-		return err // the transport's own error, not one of the message
+		return err // a transport error, not a malformed message
 	}
 	if err := c.UnmarshalOptions.Unmarshal(data, target); err != nil {
-		// protojson begins with "proto:" and a space that varies by build, so
-		// that nobody depends on it.
+		// protojson errors start with "proto:" and a space character that deliberately
+		// varies between builds.
 		text := strings.TrimLeft(strings.TrimPrefix(err.Error(), "proto:"), " \u00a0")
 		if strings.Contains(text, "unknown field") {
 			return &malformed{code: "unknown_field", text: text}
@@ -79,8 +78,8 @@ func (c strictBinary) UnmarshalRead(ctx context.Context, src io.Reader, message 
 	return nil
 }
 
-// refuseUnknown looks for fields this build does not know, at any depth. No
-// message of the schema has map fields.
+// refuseUnknown returns an error if message has an unknown field at any depth. It
+// skips map fields, which no request has.
 func refuseUnknown(message protoreflect.Message) error {
 	if len(message.GetUnknown()) > 0 {
 		return &malformed{
@@ -104,8 +103,8 @@ func refuseUnknown(message protoreflect.Message) error {
 	return err
 }
 
-// readErrors remembers that the transport failed, so that its error is not
-// taken for a malformed message.
+// readErrors records read errors, so that a transport failure is not reported as a
+// malformed message.
 type readErrors struct {
 	io.Reader
 

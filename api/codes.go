@@ -9,8 +9,9 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// Code is one reason for an error, with what such an error usually says. An error may
-// know better: a deadline that ended before the request was proposed applied nothing.
+// Code describes an error code with its usual effect, status and hint. An individual
+// error may have a different effect. For example, if a deadline expires before the
+// request is proposed, the request is known not to have been applied.
 type Code struct {
 	Name   string
 	Effect edgereelv1.Effect
@@ -20,7 +21,8 @@ type Code struct {
 	Hint string
 }
 
-// class says how routers and clients go on after a code; see [Final], [Decided] and [Transient].
+// class determines how routers and clients react to a code. See [Final], [Decided] and
+// [Transient].
 type class uint8
 
 const (
@@ -38,15 +40,16 @@ var codeByName = func() map[string]Code {
 	return named
 }()
 
-// Codes lists every code that a node answers with.
+// Codes returns every error code that a node can respond with.
 func Codes() []Code { return slices.Clone(codes) }
 
-// CodeFor describes an error whose effect is known. Where the effect is not the usual one
-// of its code, or the code is not listed, status and hint follow the effect unless the table
-// has a row for both: nobody must be told to change a request that may have been applied.
+// CodeFor returns the description of a code that occurred with the given effect. If
+// the table has no row for that combination, the status and hint are the defaults for
+// the effect. This ensures that a caller is never told to change a request that may
+// have been applied.
 func CodeFor(name string, effect edgereelv1.Effect) Code {
 	if c, ok := codeByName[name]; ok && (c.Effect == effect || c.class == decided && effect == notApplied) {
-		c.Effect = effect // a key that was decided long ago is looked up in either case
+		c.Effect = effect // with either effect, the caller should look up the old result
 		return c
 	}
 	if i := slices.IndexFunc(otherEffects, func(c Code) bool { return c.Name == name && c.Effect == effect }); i >= 0 {
@@ -56,56 +59,64 @@ func CodeFor(name string, effect edgereelv1.Effect) Code {
 	case notApplied:
 		return Code{Name: name, Effect: effect, Status: connect.CodeFailedPrecondition, Hint: codeByName["invalid"].Hint}
 	case retryable:
-		return Code{Name: name, Effect: effect, Status: connect.CodeUnavailable, Hint: repeatSoon}
+		return Code{Name: name, Effect: effect, Status: connect.CodeUnavailable, Hint: retrySoon}
 	default:
-		return Code{Name: name, Effect: unknown, Status: connect.CodeUnavailable, Hint: repeatKey}
+		return Code{Name: name, Effect: unknown, Status: connect.CodeUnavailable, Hint: retrySameKey}
 	}
 }
 
-// usual describes a code with the effect of its row. That of a code without one is unknown.
+// usual returns the description of a code with its usual effect. An unlisted code has
+// the effect unknown.
 func usual(name string) Code { return CodeFor(name, codeByName[name].Effect) }
 
-// Errorf is [Error] with the effect, status and hint of a code.
+// Errorf is like [Error], but takes the effect, status and hint from c.
 func (c Code) Errorf(format string, args ...any) error { return c.WaitErrorf(0, format, args...) }
 
-// WaitErrorf is [Code.Errorf] with a time that the caller should wait.
+// WaitErrorf is like [Code.Errorf], and also sets how long the caller should wait
+// before retrying.
 func (c Code) WaitErrorf(wait time.Duration, format string, args ...any) error {
 	return DetailedError(&edgereelv1.ErrorDetail{Effect: c.Effect, Code: c.Name, Hint: c.Hint, RetryAfterMs: wait.Milliseconds()}, c.Status, format, args...)
 }
 
-// Refuse is [Error] with the effect, status and hint that [Codes] has for a code. The
-// effect of a code that is not listed is unknown.
+// Refuse is like [Error], but takes the effect, status and hint from the code's entry
+// in [Codes]. An unlisted code has the effect unknown.
 func Refuse(code, format string, args ...any) error { return usual(code).Errorf(format, args...) }
 
-// RefuseFor is [Refuse] with a time that the caller should wait.
+// RefuseFor is like [Refuse], and also sets how long the caller should wait before
+// retrying.
 func RefuseFor(wait time.Duration, code, format string, args ...any) error {
 	return usual(code).WaitErrorf(wait, format, args...)
 }
 
-// RefuseWithHint is [Refuse] with a hint that is more exact than the code's own.
+// RefuseWithHint is like [Refuse], but replaces the default hint with a more specific
+// one.
 func RefuseWithHint(code, hint, format string, args ...any) error {
 	c := usual(code)
 	c.Hint = hint
 	return c.Errorf(format, args...)
 }
 
-// RefuseByRegistry passes on a decision of the registry, which brings its own hint. Nothing
-// was applied, also where a newer release decided with a code that is not listed.
+// RefuseByRegistry converts a rejection by the release registry, which supplies its
+// own hint. The effect is always not_applied, even for an unlisted code from a newer
+// release.
 func RefuseByRegistry(code, hint, text string) error {
 	return Error(notApplied, code, registryStatus, hint, "%s", text)
 }
 
-// Final says whether a refusal with this code speaks for every copy of its request, also
-// for one that was sent before and is still on its way: none took effect, and none ever
-// will. All other refusals speak for the attempt they answer. It holds because a shard
-// looks up the key first and refuses only what stands behind a committed entry; what the
-// codes say is true for good.
+// Final reports whether a rejection with this code applies to every attempt of the
+// request, including earlier attempts that are still in flight. If so, no attempt took
+// effect and none ever will. Any other rejection applies only to the attempt that
+// received it.
+//
+// This is safe because a shard looks up the idempotency key first and bases rejections
+// only on committed entries, and because these codes describe permanent conditions.
 func Final(code string) bool { return codeByName[code].class == final }
 
-// Decided says whether a refusal tells that the key was decided long ago: asking again
-// does not help, and how it was decided has to be looked up.
+// Decided reports whether the code means that the request's idempotency key is too old
+// for the shard to remember its result. Retrying does not help. The caller must look
+// the result up.
 func Decided(code string) bool { return codeByName[code].class == decided }
 
-// Transient says whether a code is one of a shard between two leaders. A node repeats
-// such a call by itself while it has time.
+// Transient reports whether the code is expected during a leader change. A node
+// retries such a call internally until its deadline.
 func Transient(code string) bool { return codeByName[code].class == transient }

@@ -43,7 +43,7 @@ func TestCodes_UnusualAnswersStay(t *testing.T) {
 		status connect.Code
 		hint   string
 	}{
-		{api.CodeFor("internal", retryable).Errorf("text"), retryable, connect.CodeInternal, "Repeat the same request after a moment."},
+		{api.CodeFor("internal", retryable).Errorf("text"), retryable, connect.CodeInternal, "Retry the same request after a moment."},
 		{api.CodeFor("unknown_procedure", retryable).Errorf("text"), retryable, connect.CodeUnimplemented, "Finish the rolling upgrade."},
 		{api.RefuseByRegistry("unknown_version", "Look.", "text"), notApplied, connect.CodeFailedPrecondition, "Look."},
 		{api.RefuseByRegistry("of_a_later_release", "Look.", "text"), notApplied, connect.CodeFailedPrecondition, "Look."},

@@ -1,12 +1,12 @@
-// Package api is the edge of the wire: strict requests, errors that say what
-// happened to the money, and the limits of a call. The schema is in proto/,
-// its generated code in edgereel/v1, signed tokens in token.
+// Package api implements the public wire protocol: strict request decoding, request
+// size limits, and errors that state whether an operation was applied. The schema is
+// in proto/, the generated code in edgereel/v1, and signed tokens in package token.
 //
-// What it promises: a server mounted through [Handler] with [Effects] among
-// its interceptors refuses requests it does not understand completely, and
-// every error such a server sends begins with its effect and carries an
-// edgereelv1.ErrorDetail. [Procedures] says who may call what, and [Codes] what
-// each error means. The package decides nothing about money.
+// A server that is mounted with [Handler] and uses the [Effects] interceptor rejects
+// any request that it does not fully understand. Every error from such a server starts
+// with its effect and carries an edgereelv1.ErrorDetail. [Procedures] lists the roles
+// that may call each procedure, and [Codes] lists the error codes. The package
+// contains no wallet logic.
 //
 // # Concurrency
 //
@@ -14,6 +14,6 @@
 //
 // # Errors
 //
-// [Refuse] and [Error] build them, [DetailOf] reads them. An error without a detail is of
-// unknown effect: whoever made it did not say, so nobody may guess.
+// [Refuse] and [Error] create errors, and [DetailOf] inspects them. An error without a
+// detail has the effect unknown: the operation may or may not have been applied.
 package api

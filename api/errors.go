@@ -10,15 +10,15 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// The words an error message begins with.
+// The effect names that error messages start with.
 const (
 	wordNotApplied          = "not_applied"
 	wordNotAppliedRetryable = "not_applied_retryable"
 	wordUnknown             = "unknown"
 )
 
-// EffectWord is the stable word of an effect; an unspecified effect is
-// "unknown".
+// EffectWord returns the stable name of an effect. It returns "unknown" for an
+// unspecified effect.
 func EffectWord(effect edgereelv1.Effect) string {
 	switch effect {
 	case edgereelv1.Effect_EFFECT_NOT_APPLIED:
@@ -32,16 +32,15 @@ func EffectWord(effect edgereelv1.Effect) string {
 	}
 }
 
-// Error builds the error of a call. Its message reads
-// "not_applied: insufficient_funds: stake 500 exceeds balance 120" and is sent
-// to the caller, so it must hold no secret. code is the stable word, hint says
-// in one sentence what the caller can do next. A single %w argument stays on
-// this side of the wire as the cause.
+// Error returns an API error with a message such as "not_applied: insufficient_funds:
+// stake 500 exceeds balance 120". The message is sent to the caller, so it must not
+// contain secrets. code is the stable error code, and hint tells the caller what to do
+// next. A single %w argument is kept locally as the error's cause.
 func Error(effect edgereelv1.Effect, code string, status connect.Code, hint, format string, args ...any) error {
 	return DetailedError(&edgereelv1.ErrorDetail{Effect: effect, Code: code, Hint: hint}, status, format, args...)
 }
 
-// DetailedError is [Error] for a detail with more to say, such as
+// DetailedError is like [Error], but takes a complete detail, for example to set
 // retry_after_ms.
 func DetailedError(detail *edgereelv1.ErrorDetail, status connect.Code, format string, args ...any) error {
 	text := fmt.Errorf(format, args...)
@@ -52,17 +51,16 @@ func DetailedError(detail *edgereelv1.ErrorDetail, status connect.Code, format s
 func withDetail(err *connect.Error, detail *edgereelv1.ErrorDetail) *connect.Error {
 	packed, packErr := connectproto.NewErrorDetail(detail)
 	if packErr != nil {
-		// Only a string that is not UTF-8 cannot be packed. The caller then
-		// sees no detail, which reads as unknown: the safe side.
+		// Encoding fails only on invalid UTF-8. The caller then receives no detail and
+		// treats the effect as unknown, which is safe.
 		return err.WithCause(packErr)
 	}
 	return err.WithDetail(packed)
 }
 
-// DetailOf reads the detail of any error, from this process or from a peer.
-// It never returns nil: an error that carries no detail, a broken connection
-// or a timeout for instance, has the effect unknown and an empty code. A nil
-// error has no effect to ask for and answers the same.
+// DetailOf returns the detail of a local or remote error. It never returns nil. If err
+// has no detail, as with a broken connection or a timeout, or if err is nil, the
+// result has the effect unknown and an empty code.
 func DetailOf(err error) *edgereelv1.ErrorDetail {
 	if detail := findDetail(err); detail != nil {
 		return detail
@@ -91,8 +89,8 @@ func findDetail(err error) *edgereelv1.ErrorDetail {
 	return nil
 }
 
-// ToForwarded packs an error for the node that forwarded the call. leader is
-// the shard's leader where it is another node, or empty.
+// ToForwarded encodes an error for the node that forwarded the call. leader names the
+// shard's leader if that is another node, and is empty otherwise.
 func ToForwarded(err error, leader string) *edgereelv1.ForwardedError {
 	var failure *connect.Error
 	if !errors.As(err, &failure) || findDetail(err) == nil {
@@ -106,8 +104,8 @@ func ToForwarded(err error, leader string) *edgereelv1.ForwardedError {
 	}
 }
 
-// FromForwarded is the error ToForwarded packed, ready to be returned to the
-// caller unchanged.
+// FromForwarded decodes an error encoded by ToForwarded. The result can be returned to
+// the caller unchanged.
 func FromForwarded(forwarded *edgereelv1.ForwardedError) error {
 	var status connect.Code
 	if err := status.UnmarshalText([]byte(forwarded.GetStatus())); err != nil {
@@ -120,14 +118,14 @@ func FromForwarded(forwarded *edgereelv1.ForwardedError) error {
 	return withDetail(connect.NewError(status, forwarded.GetMessage()), detail)
 }
 
-// internal hides an error nobody wrote for a caller. Its text may hold
-// anything, so it stays on this side as the cause.
+// internal replaces an unexpected error with a generic one. The original text could
+// contain secrets, so it is only kept locally as the cause.
 func internal(cause error) *connect.Error {
 	c := usual("internal")
 	if status := connect.CodeOf(cause); status == connect.CodeCanceled || status == connect.CodeDeadlineExceeded {
 		c.Status = status
 	}
 	detail := &edgereelv1.ErrorDetail{Effect: c.Effect, Code: c.Name, Hint: c.Hint}
-	err := connect.NewError(c.Status, wordUnknown+": internal: the node could not say what became of the request")
+	err := connect.NewError(c.Status, wordUnknown+": internal: the node could not determine the outcome of the request")
 	return withDetail(err, detail).WithCause(cause)
 }

@@ -11,14 +11,13 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// ServeFrame answers one request of a play stream by the procedures registered
-// with server, whose interceptors hold as they do over HTTP: strictly read, with
-// an effect in every error. It appends the response to out. The server must
-// have been given to [Handler].
+// ServeFrame dispatches one play stream request to server and appends the response to
+// out. As over HTTP, the request is decoded strictly, the interceptors run, and every
+// error has an effect. The server must have been passed to [Handler].
 func ServeFrame(ctx context.Context, server *connect.Server, method uint32, request, out []byte) ([]byte, error) {
 	procedure := FrameProcedure(method)
 	if procedure == "" {
-		procedure = fmt.Sprintf("method %d", method) // nobody registers this: the unknown handler answers
+		procedure = fmt.Sprintf("method %d", method) // never registered, so the unknown-procedure handler responds
 	}
 	stream := &frameStream{request: request, out: out}
 	if err := server.Call(ctx, procedure, &connect.CallInfo{Protocol: "play", Codec: connect.CodecNameProto}, stream); err != nil {
@@ -27,7 +26,7 @@ func ServeFrame(ctx context.Context, server *connect.Server, method uint32, requ
 	return stream.out, nil
 }
 
-// frameStream is one unary call as a connect server sees it.
+// frameStream adapts one unary call to connect.ServerStream.
 type frameStream struct {
 	request, out []byte
 	received     bool
@@ -62,20 +61,20 @@ func (s *frameStream) Send(message any) error {
 	return nil
 }
 
-// AppendFrameError appends what a play stream says of an error; it is the form
-// nodes forward errors in.
+// AppendFrameError appends the play stream encoding of err to out. Nodes use the same
+// encoding for errors of forwarded calls.
 func AppendFrameError(out []byte, err error) []byte {
 	encoded, marshalErr := (proto.MarshalOptions{}).MarshalAppend(out, ToForwarded(err, ""))
 	if marshalErr != nil {
-		// Only text that is not UTF-8 cannot be encoded. An empty error reads as
-		// unknown: the safe side.
+		// Encoding fails only on invalid UTF-8. The client treats an empty error as
+		// having the effect unknown, which is safe.
 		return out
 	}
 	return encoded
 }
 
-// FrameError is the error AppendFrameError wrote. What cannot be read is of
-// unknown effect.
+// FrameError decodes an error written by AppendFrameError. If body cannot be decoded,
+// the effect is unknown.
 func FrameError(body []byte) error {
 	var packed edgereelv1.ForwardedError
 	if err := proto.Unmarshal(body, &packed); err != nil {

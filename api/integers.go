@@ -9,13 +9,13 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// wholeNumber is how an integer is written: no point and no exponent.
+// wholeNumber matches an integer without a decimal point or exponent.
 var wholeNumber = regexp.MustCompile(`^-?[0-9]+$`)
 
-// checkIntegers refuses integers that are written as something else. Protobuf's
-// JSON takes "10.00" and 1e1 for 10, and a brand that sends decimal euros would
-// pay in ten cents. data has been read into a message of this type before, so its
-// form is known to be right.
+// checkIntegers rejects integer fields written with a decimal point or exponent.
+// protojson reads "10.00" and 1e1 as 10, so an operator that sent decimal euros would
+// deposit ten cents. data must already have been decoded successfully as this message
+// type.
 func checkIntegers(data []byte, message protoreflect.MessageDescriptor) error {
 	decoder := json.NewDecoder(bytes.NewReader(data))
 	decoder.UseNumber()
@@ -69,7 +69,7 @@ func checkValue(value any, field protoreflect.FieldDescriptor) error {
 		if !wholeNumber.MatchString(text) {
 			return &malformed{
 				code: "not_an_integer",
-				text: fmt.Sprintf("%s is %q; an integer has no point and no exponent", field.Name(), text),
+				text: fmt.Sprintf("%s is %q; an integer must not have a decimal point or an exponent", field.Name(), text),
 			}
 		}
 	default:

@@ -12,15 +12,17 @@ import (
 	"github.com/edgereel/edgereel/api/token"
 )
 
-// Procedure is one public call. The gateway admits callers by it, the play stream
-// numbers requests by it, and the client knows from it what a lost answer can mean.
+// Procedure describes one public RPC. The gateway uses it for authorization, the play
+// stream for method numbers, and the client to decide whether a call with a lost
+// response may have taken effect.
 type Procedure struct {
-	// Path is that of its URL, like "/edgereel.v1.PlayerService/Play".
+	// Path is the URL path, such as "/edgereel.v1.PlayerService/Play".
 	Path string
-	// Roles may call it; a token needs one of them.
+	// Roles lists the roles that may call the procedure. A token needs one of them.
 	Roles  []string
 	Access Access
-	// Frame is its number on the play stream, 0 for none. A number is never used again.
+	// Frame is the method number on the play stream, or 0 if there is none. Numbers
+	// are never reused.
 	Frame uint32
 }
 
@@ -28,12 +30,14 @@ type Procedure struct {
 type Access string
 
 const (
-	// Reads leaves nothing in doubt when its answer is lost.
+	// Reads marks a procedure that is safe to retry because it changes nothing.
 	Reads Access = "reads"
-	// Changes may have taken effect when its answer is lost.
+	// Changes marks a procedure that may have taken effect even if its response is
+	// lost.
 	Changes Access = "changes"
-	// Keyed changes a wallet once for each key. A decided key is answered even where the
-	// token has expired or is over its rate (PROTOCOL 9).
+	// Keyed marks a procedure that changes a wallet at most once per idempotency key.
+	// A retry of a committed request gets the original result even if the token has
+	// expired or is rate limited (PROTOCOL 9).
 	Keyed Access = "keyed"
 )
 
@@ -131,11 +135,12 @@ var accessByRequest = func() map[protoreflect.FullName]Access {
 	return access
 }()
 
-// AccessOf is the access of the procedure that takes a request, "" for any other message.
+// AccessOf returns the Access of the procedure that takes request, or "" if the
+// message is not a request.
 func AccessOf(request proto.Message) Access { return accessByRequest[proto.MessageName(request)] }
 
-// FrameProcedure is the procedure behind a method number of the play stream,
-// "" for a number that has none.
+// FrameProcedure returns the procedure for a play stream method number, or "" if the
+// number is unassigned.
 func FrameProcedure(number uint32) string {
 	for i := range procedures {
 		if number != 0 && procedures[i].Frame == number {
@@ -145,8 +150,8 @@ func FrameProcedure(number uint32) string {
 	return ""
 }
 
-// FrameMethod is the number of a procedure, 0 for one the play stream does not
-// carry.
+// FrameMethod returns the play stream method number of a procedure, or 0 if the
+// procedure is not available on the play stream.
 func FrameMethod(procedure string) uint32 {
 	for i := range procedures {
 		if procedures[i].Path == procedure {

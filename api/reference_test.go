@@ -24,7 +24,7 @@ import (
 
 var update = flag.Bool("update", false, "write the pages and the TypeScript schema anew")
 
-const written = "This page is written from the code (`go test ./api -update`).\n"
+const written = "This page is generated from the code (`go test ./api -update`).\n"
 
 func comparePage(t *testing.T, path, want string) {
 	t.Helper()
@@ -62,10 +62,10 @@ func (t *table) rows() (rows string) {
 }
 
 func TestReference_Errors(t *testing.T) {
-	page := "# Errors\n\nEvery error reads `effect: code: text` and carries a hint. Each code stands under its usual effect. " +
-		"**Act on the effect that the error itself names**: [what to do](operator-guide.md#what-to-do-when-a-call-fails). " +
-		"A *final* refusal also holds for every copy of the request that is still on its way. " +
-		"Refusals of the registry of releases all have the status 400, and a path that names no procedure has 404. " + written
+	page := "# Errors\n\nEvery error has the form `effect: code: text` and carries a hint. Each code is listed under its usual effect. " +
+		"**Act on the effect in the error you received**; see [what to do](operator-guide.md#what-to-do-when-a-call-fails). " +
+		"A *final* rejection also applies to earlier attempts of the request that are still in flight. " +
+		"All rejections by the release registry have HTTP status 400, and an unknown path returns 404. " + written
 	effects := map[string]*table{}
 	for _, c := range api.Codes() {
 		effect := "`" + api.EffectWord(c.Effect) + "`"
@@ -91,9 +91,9 @@ func TestReference_Errors(t *testing.T) {
 }
 
 func TestReference_Procedures(t *testing.T) {
-	page := "# Procedures\n\nEach is a POST to `https://NODE/edgereel.v1.PROCEDURE`; [the schema](../api/proto/edgereel/v1) has the messages. " +
-		"A token needs one of the roles. A *keyed* call that was decided before is answered even with an expired token. " +
-		"A number in parentheses names the procedure on the play stream. " + written +
+	page := "# Procedures\n\nEach procedure is a POST to `https://NODE/edgereel.v1.PROCEDURE`; [the schema](../api/proto/edgereel/v1) defines the messages. " +
+		"A token needs one of the roles. A *keyed* call has an idempotency key: once it is committed, a retry returns the original result even if the token has expired. " +
+		"A number in parentheses is the method number on the play stream. " + written +
 		"\n| procedures | roles | access |\n|---|---|---|\n"
 	var procedures table
 	for _, p := range api.Procedures() {

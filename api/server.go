@@ -14,12 +14,12 @@ import (
 	"connectrpc.com/connect/v2/connecthttp"
 )
 
-// MaxRequestBytes bounds a request message, before and after decompression.
-// The largest honest request is well below 1 KiB.
+// MaxRequestBytes limits the size of a request message, before and after
+// decompression. Typical requests are well below 1 KiB.
 const MaxRequestBytes = 64 << 10
 
-// discardedBytes is how much of a request that is too large is read and thrown
-// away, so that its sender reads the answer and not a broken connection.
+// discardedBytes is how much of an oversized request is read and discarded, so that
+// the sender receives the error instead of a connection reset.
 const discardedBytes = 16 << 20
 
 const (
@@ -29,17 +29,17 @@ const (
 	codeUnknownProcedure = "unknown_procedure"
 )
 
-// Handler serves the registered procedures of server over Connect, gRPC and
-// gRPC-Web with strict codecs and bounded requests, and answers everything
-// else with an error as well. Build the server with [Effects] as its first
-// interceptor; Handler takes over its unknown handler. Later options win.
+// Handler serves the procedures of server over Connect, gRPC and gRPC-Web, with strict
+// codecs and a request size limit. Any other request gets an API error. The server's
+// first interceptor must be [Effects]. Handler replaces the server's handler for
+// unknown procedures. Later options override earlier ones.
 func Handler(server *connect.Server, options ...connecthttp.Option) http.Handler {
 	options = append([]connecthttp.Option{
 		connecthttp.WithCodecs(StrictCodecs()...),
 		connecthttp.WithReadMaxBytes(MaxRequestBytes),
 	}, options...)
 	server.SetUnknownHandler(func(ctx context.Context, _ connect.Spec, _ connect.ServerStream) error {
-		begins(ctx)
+		markStarted(ctx)
 		return unknownProcedure()
 	})
 	mux := http.NewServeMux()
@@ -51,14 +51,14 @@ func Handler(server *connect.Server, options ...connecthttp.Option) http.Handler
 		switch {
 		case r.Method != http.MethodPost:
 			w.Header().Set("Allow", http.MethodPost)
-			w.refuse(r, writer, usual("wrong_method"), "procedures are called with POST")
+			w.refuse(r, writer, usual("wrong_method"), "procedures must be called with POST")
 		case !call:
-			r.Header.Set("Content-Type", "application/json") // the answer's form
-			w.refuse(r, writer, usual(codeWrongContentType), "the content type is not one of an RPC")
+			r.Header.Set("Content-Type", "application/json") // selects the response format
+			w.refuse(r, writer, usual(codeWrongContentType), "the content type is not supported")
 		case unary && r.ContentLength > MaxRequestBytes:
-			// The answer is the same whether or not all of it arrives.
+			// The response is the same even if this read fails.
 			_, _ = io.CopyN(io.Discard, r.Body, discardedBytes)
-			w.refuse(r, writer, usual(codeTooLarge), fmt.Sprintf("a request has at most %d bytes", MaxRequestBytes))
+			w.refuse(r, writer, usual(codeTooLarge), fmt.Sprintf("the request exceeds the limit of %d bytes", MaxRequestBytes))
 		case !namesProcedure(mux, r):
 			w.refuse(r, writer, unknownPath, "no such service")
 		default:
@@ -71,21 +71,21 @@ func Handler(server *connect.Server, options ...connecthttp.Option) http.Handler
 	})
 }
 
-// namesProcedure says whether the path is that of a procedure of a known service. Others
-// are not corrected: a mux would redirect them.
+// namesProcedure reports whether the path is exactly /service/procedure for a known
+// service. Other paths must not reach the mux, which would redirect them.
 func namesProcedure(mux *http.ServeMux, r *http.Request) bool {
 	service, procedure, ok := strings.Cut(strings.TrimPrefix(r.URL.EscapedPath(), "/"), "/")
 	_, pattern := mux.Handler(r)
 	return ok && procedure != "" && !strings.Contains(procedure, "/") && (pattern == r.URL.Path || pattern == "/"+service+"/")
 }
 
-// Effects gives every error its effect. A request that could not be read was
-// not applied; an error a handler returned without a detail is of unknown
-// effect, and its text stays on this side of the wire.
+// Effects returns an interceptor that ensures every error has an effect. A request
+// that could not be read was not applied. A handler error without a detail gets the
+// effect unknown, and its text is not sent to the caller.
 func Effects() connect.ServerInterceptor {
 	return func(next connect.ServerFunc) connect.ServerFunc {
 		return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
-			begins(ctx)
+			markStarted(ctx)
 			return withEffect(next(ctx, spec, readStream{stream, ctx}))
 		}
 	}
@@ -97,7 +97,7 @@ func withEffect(err error) error {
 	case err == nil:
 		return nil
 	case !errors.As(err, &failure) || failure.IsRemote():
-		// What a peer said to us is not ours to say to the caller.
+		// A peer's error describes our call to that peer, so do not pass it on.
 		return internal(err)
 	case findDetail(err) != nil:
 		return err
@@ -112,11 +112,11 @@ func unknownProcedure() error {
 	return Refuse(codeUnknownProcedure, "this node does not serve the procedure")
 }
 
-// readStream refuses what the transport could not read as a request.
+// readStream converts errors from reading a request into API errors.
 type readStream struct {
 	connect.ServerStream
 
-	ctx context.Context //nolint:containedctx // the call's own, as long as its stream
+	ctx context.Context //nolint:containedctx // the stream lives only as long as the call
 }
 
 func (s readStream) Receive(message any) error {
@@ -125,7 +125,7 @@ func (s readStream) Receive(message any) error {
 		return err
 	}
 	refusal := unreadable(err)
-	endsWith(s.ctx, DetailOf(refusal).GetCode())
+	setErrorCode(s.ctx, DetailOf(refusal).GetCode())
 	return refusal
 }
 
@@ -135,14 +135,14 @@ func unreadable(err error) error {
 	var notPacked flate.CorruptInputError
 	switch {
 	case errors.Is(err, gzip.ErrHeader), errors.Is(err, gzip.ErrChecksum), errors.As(err, &notPacked):
-		return RefuseWithHint(codeMalformed, "Pack the body with gzip, or leave out the header Content-Encoding.", "the body is not what gzip makes")
+		return RefuseWithHint(codeMalformed, "Compress the body with gzip, or omit the Content-Encoding header.", "the body is not valid gzip")
 	case errors.As(err, &bad):
 		return Refuse(bad.code, "%w", bad)
 	case status == connect.CodeResourceExhausted:
-		return Refuse(codeTooLarge, "the request is larger than this node reads")
+		return Refuse(codeTooLarge, "the request exceeds this node's size limit")
 	default:
 		code := usual("unreadable_request")
-		code.Status = status // the library knows whether the caller left or its time was up
-		return code.Errorf("the request did not arrive whole")
+		code.Status = status // keeps the distinction between cancellation and timeout
+		return code.Errorf("the request was not received completely")
 	}
 }

@@ -12,17 +12,18 @@ import (
 	"connectrpc.com/connect/v2/connecthttp"
 )
 
-// statusWriter answers errors with the status that people's HTTP libraries expect.
+// statusWriter sends errors with the HTTP status that ordinary HTTP clients expect.
 type statusWriter struct {
 	http.ResponseWriter
 
-	// code is that of the error the call ends with, where httpStatus has it.
+	// code is the call's error code, which is looked up in httpStatus.
 	code string
-	// holds is true until the call has begun: what the RPC library answers by itself
-	// before says no effect. held is the status of such an answer and said its body.
+	// holds is true until the call reaches our handlers. Errors that Connect writes
+	// before then have no effect field, so they are held back for rewriting. held is
+	// the status of such a response, and body is its body.
 	holds bool
 	held  int
-	said  bytes.Buffer
+	body  bytes.Buffer
 }
 
 func (w *statusWriter) WriteHeader(status int) {
@@ -41,39 +42,39 @@ func (w *statusWriter) WriteHeader(status int) {
 
 func (w *statusWriter) Write(p []byte) (int, error) {
 	if w.held != 0 {
-		return w.said.Write(p)
+		return w.body.Write(p)
 	}
 	return w.ResponseWriter.Write(p)
 }
 
-// refuseHeld says in our words what the library refused: the content type of another kind
-// of call, or a header that it could not read.
+// refuseHeld rewrites a held-back Connect error as an API error. The usual causes are
+// a content type that does not suit the procedure and an invalid header.
 func (w *statusWriter) refuseHeld(r *http.Request, writer *connecthttp.ErrorWriter) {
-	var said struct{ Code, Message string }
-	if err := json.Unmarshal(w.said.Bytes(), &said); err != nil {
-		said.Message = http.StatusText(w.held)
+	var original struct{ Code, Message string }
+	if err := json.Unmarshal(w.body.Bytes(), &original); err != nil {
+		original.Message = http.StatusText(w.held)
 	}
 	var code Code
 	switch {
 	case w.held == http.StatusUnsupportedMediaType:
-		code, said.Message = usual(codeWrongContentType), "the content type is not one of this procedure"
+		code, original.Message = usual(codeWrongContentType), "this procedure does not support the content type"
 	case w.held == http.StatusNotFound:
 		code = unknownPath
-	case said.Code == connect.CodeUnimplemented.String():
+	case original.Code == connect.CodeUnimplemented.String():
 		code = usual("wrong_content_encoding")
 	default:
 		code = usual(codeMalformed)
 		code.Hint = "Correct the header, or leave it out."
 	}
 	w.holds, w.held = false, 0
-	r.Header.Set("Content-Type", "application/json") // the answer's form
-	w.refuse(r, writer, code, said.Message)
+	r.Header.Set("Content-Type", "application/json") // selects the response format
+	w.refuse(r, writer, code, original.Message)
 }
 
-// refuse answers a request that reaches no handler.
+// refuse writes the error for a request that does not reach a handler.
 func (w *statusWriter) refuse(r *http.Request, writer *connecthttp.ErrorWriter, code Code, text string) {
 	w.code = code.Name
-	// The caller is gone if this cannot be written.
+	// A write error means that the caller has disconnected.
 	_ = writer.Write(w, r, code.Errorf("%s", text))
 }
 
@@ -82,7 +83,7 @@ func (w *statusWriter) Flush() {
 	if w.held != 0 {
 		return
 	}
-	// A writer that cannot flush has nothing to keep back.
+	// A writer that does not support flushing has nothing buffered.
 	_ = http.NewResponseController(w.ResponseWriter).Flush()
 }
 
@@ -91,25 +92,28 @@ func (w *statusWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
 type statusKey struct{}
 
-// begins tells the call's HTTP answer, if it has one, that from here on it is ours.
-func begins(ctx context.Context) {
+// markStarted records that the call has reached our handlers, so its errors need no
+// rewriting. It does nothing for calls that did not arrive over HTTP.
+func markStarted(ctx context.Context) {
 	if w, ok := ctx.Value(statusKey{}).(*statusWriter); ok {
 		w.holds = false
 	}
 }
 
-// endsWith tells the call's HTTP answer, if it has one, which error it is.
-func endsWith(ctx context.Context, code string) {
+// setErrorCode records the call's error code for choosing the HTTP status. It does
+// nothing for calls that did not arrive over HTTP.
+func setErrorCode(ctx context.Context, code string) {
 	if w, ok := ctx.Value(statusKey{}).(*statusWriter); ok {
 		w.code = code
 	}
 }
 
-// unaryTypes carry one message in the body as it is.
+// unaryTypes are the content types whose body is a single unframed message.
 var unaryTypes = map[string]bool{"application/json": true, "application/proto": true}
 
-// carriesCall says whether the content type is one of an RPC, and whether the body
-// is a single message. A form, which is what curl sends by default, is none.
+// carriesCall reports whether contentType is an RPC content type, and whether the body
+// is a single message. Form encoding, which curl sends by default, is not an RPC
+// content type.
 func carriesCall(contentType string) (call, unary bool) {
 	media, _, err := mime.ParseMediaType(contentType)
 	if err != nil {

@@ -1,14 +1,13 @@
-// Package dsse signs and verifies what a studio says about a release: an
-// in-toto statement in a DSSE envelope, with Ed25519 and nothing else.
+// Package dsse signs and verifies a studio's release attestation, which is an in-toto
+// statement in a DSSE envelope. Ed25519 is the only supported algorithm.
 //
-// What it promises: [Verify] returns a statement only if exactly one key, known
-// and not revoked, signed exactly these bytes, and the statement is about
-// exactly this module and PAR sheet. It does not know whether the module is any
-// good, nor which studio may release which game.
+// [Verify] returns a statement only if it has exactly one valid signature from a
+// known, unrevoked key, and if its digests match the given module and PAR sheet. It
+// does not check the module itself, or whether the studio may release the game.
 //
-// The forms are public ones: DSSE 1.0 (payload type
-// application/vnd.in-toto+json), in-toto Statement v1, and a predicate of this
-// project, [PredicateType]. Other tools for those forms can make and read them.
+// The formats are DSSE 1.0 (payload type application/vnd.in-toto+json) and in-toto
+// Statement v1 with Edgereel's own [PredicateType], so other tools can create and read
+// the envelopes.
 //
 // # Concurrency
 //
@@ -16,8 +15,7 @@
 //
 // # Errors
 //
-// Every refusal of Verify is exactly one of the sentinels, with a sentence that
-// says where.
+// Every error from Verify matches exactly one of the sentinel errors.
 package dsse
 
 import (
@@ -33,18 +31,18 @@ import (
 	"strconv"
 )
 
-// What is wrong with an envelope.
+// Errors returned by [Verify].
 var (
-	// ErrMalformed means the bytes are no envelope with one statement of this
-	// form; unknown and repeated keys count.
+	// ErrMalformed means the input is not an envelope with one valid statement. This
+	// includes unknown and duplicate JSON keys.
 	ErrMalformed = errors.New("the envelope is malformed")
 	// ErrUnsigned means the envelope carries no signature.
 	ErrUnsigned = errors.New("the envelope is not signed")
-	// ErrPayloadType means the envelope carries something else than a statement.
-	ErrPayloadType = errors.New("the envelope holds another type of payload")
-	// ErrUnknownKey means no studio has the key that the envelope names.
-	ErrUnknownKey = errors.New("the key is not a studio's")
-	// ErrRevokedKey means the key was a studio's and was taken back.
+	// ErrPayloadType means the payload is not an in-toto statement.
+	ErrPayloadType = errors.New("the envelope has the wrong payload type")
+	// ErrUnknownKey means the signing key is not registered for any studio.
+	ErrUnknownKey = errors.New("the key is not registered for any studio")
+	// ErrRevokedKey means the signing key has been revoked.
 	ErrRevokedKey = errors.New("the key is revoked")
 	// ErrSignature means the named key did not sign these bytes.
 	ErrSignature = errors.New("the signature is not valid")
@@ -52,31 +50,31 @@ var (
 	ErrWrongModule = errors.New("the statement is about another module")
 	// ErrWrongSheet means the statement is about another PAR sheet.
 	ErrWrongSheet = errors.New("the statement is about another PAR sheet")
-	// ErrWrongStudio means the statement names another studio than its key's.
-	ErrWrongStudio = errors.New("the statement names another studio than that of the key")
+	// ErrWrongStudio means the key does not belong to the studio in the statement.
+	ErrWrongStudio = errors.New("the key does not belong to the studio in the statement")
 )
 
 const (
 	// PayloadType is the type of every payload.
 	PayloadType = "application/vnd.in-toto+json"
-	// MaxBytes bounds an envelope; an honest one has about 1 KiB.
+	// MaxBytes is the maximum size of an envelope. A typical one is about 1 KiB.
 	MaxBytes = 64 << 10
-	// keyIDLength of a key id in hexadecimal digits.
+	// keyIDLength is the length of a key ID in hexadecimal digits.
 	keyIDLength = 16
 )
 
-// Key is a studio's public key as the registry holds it.
+// Key is a studio's public key as stored in the registry.
 type Key struct {
 	Studio  string
 	Public  ed25519.PublicKey
 	Revoked bool
 }
 
-// KeyFunc looks a key up by its id; false says that no studio has it. The id is empty
-// where the envelope names no key.
+// KeyFunc looks up a key by ID and reports whether it was found. The ID is empty if
+// the envelope does not specify one.
 type KeyFunc func(keyID string) (Key, bool)
 
-// Subject is what an envelope has to be about.
+// Subject identifies the files that an envelope must attest to.
 type Subject struct {
 	// Module and ParSheet are the SHA-256 of the two files.
 	Module, ParSheet [32]byte
@@ -101,8 +99,8 @@ type Verified struct {
 	KeyID     string
 }
 
-// PAE is DSSE's pre-authentication encoding: what is signed in place of the
-// payload, so that no signature serves for another type.
+// PAE returns DSSE's pre-authentication encoding. It is signed instead of the bare
+// payload, so that a signature cannot be reused for another payload type.
 func PAE(payloadType string, payload []byte) []byte {
 	var b bytes.Buffer
 	b.WriteString("DSSEv1 " + strconv.Itoa(len(payloadType)) + " " + payloadType + " " + strconv.Itoa(len(payload)) + " ")
@@ -110,11 +108,11 @@ func PAE(payloadType string, payload []byte) []byte {
 	return b.Bytes()
 }
 
-// Sign makes the envelope of a release, one line of JSON. It is the same for
-// the same release and key.
+// Sign returns the signed envelope for a release as one line of JSON. The output is
+// deterministic.
 func Sign(r Release, s Subject, key ed25519.PrivateKey) ([]byte, error) {
 	if len(key) != ed25519.PrivateKeySize {
-		return nil, errors.New("sign a release: the key is no Ed25519 private key")
+		return nil, errors.New("sign a release: the key is not an Ed25519 private key")
 	}
 	payload, err := newStatement(r, s)
 	if err != nil {
@@ -131,8 +129,8 @@ func Sign(r Release, s Subject, key ed25519.PrivateKey) ([]byte, error) {
 	return append(text, '\n'), nil
 }
 
-// Verify reads an envelope that a key of keys signed about the subject. The
-// signature is checked before anything in the payload is looked at.
+// Verify checks that the envelope was signed by one of keys and attests to the
+// subject. It verifies the signature before it parses the payload.
 func Verify(text []byte, about Subject, keys KeyFunc) (*Verified, error) {
 	v, key, err := open(text, keys)
 	if err != nil {
@@ -151,8 +149,8 @@ func Verify(text []byte, about Subject, keys KeyFunc) (*Verified, error) {
 	return v, nil
 }
 
-// VerifyAmong is [Verify] for keys that can be listed. It also takes an envelope that does
-// not name its key, as DSSE allows, and finds the one that signed it.
+// VerifyAmong is like [Verify], but takes a list of keys. If the envelope has no key
+// ID, which DSSE allows, it tries each key.
 func VerifyAmong(text []byte, about Subject, keys []Key) (*Verified, error) {
 	e, payload, sig, err := parse(text)
 	if err != nil {
@@ -183,10 +181,10 @@ func open(text []byte, keys KeyFunc) (*Verified, Key, error) {
 		id = KeyID(key.Public)
 	}
 	switch {
-	// The id is derived from the key, so that a table that holds the wrong key
-	// under an id cannot make a statement look like somebody else's.
+	// Recompute the ID from the key, so that a key stored under the wrong ID cannot
+	// attribute a statement to the wrong signer.
 	case !known || len(key.Public) != ed25519.PublicKeySize || KeyID(key.Public) != id:
-		return nil, Key{}, fmt.Errorf("%w: key id %s", ErrUnknownKey, cmp.Or(id, "is not given, and none of those known signed it"))
+		return nil, Key{}, fmt.Errorf("%w: key id %s", ErrUnknownKey, cmp.Or(id, "is missing, and no known key matches the signature"))
 	case key.Revoked:
 		return nil, Key{}, fmt.Errorf("%w: key id %s of studio %q", ErrRevokedKey, id, key.Studio)
 	case !ed25519.Verify(key.Public, PAE(e.PayloadType, payload), sig):
@@ -199,10 +197,11 @@ func open(text []byte, keys KeyFunc) (*Verified, Key, error) {
 	return &Verified{Statement: *s, KeyID: id}, key, nil
 }
 
-// parse reads an envelope up to what has to be known before a key is asked for.
+// parse validates an envelope and returns it with its decoded payload and signature.
+// It does not verify the signature.
 func parse(text []byte) (*envelope, []byte, []byte, error) {
 	if len(text) > MaxBytes {
-		return nil, nil, nil, malformed("it has %d bytes, at most %d", len(text), MaxBytes)
+		return nil, nil, nil, malformed("it has %d bytes, the limit is %d", len(text), MaxBytes)
 	}
 	e := &envelope{}
 	if err := strict(text, e); err != nil {
@@ -215,7 +214,7 @@ func parse(text []byte) (*envelope, []byte, []byte, error) {
 	case n == 0:
 		return nil, nil, nil, ErrUnsigned
 	case n > 1:
-		return nil, nil, nil, malformed("it has %d signatures, a release has the one of its studio", n)
+		return nil, nil, nil, malformed("it has %d signatures, want exactly one", n)
 	}
 	payload, err := fromBase64(e.Payload)
 	if err != nil {
@@ -232,12 +231,13 @@ func parse(text []byte) (*envelope, []byte, []byte, error) {
 		return nil, nil, nil, malformed("signatures[0].sig: %w", err)
 	}
 	if id := e.Signatures[0].KeyID; id != "" && !isHex(id, keyIDLength) {
-		return nil, nil, nil, malformed("signatures[0].keyid: %.64q has not the form of a key id, %d hexadecimal digits", id, keyIDLength)
+		return nil, nil, nil, malformed("signatures[0].keyid: %.64q is not a key id of %d hexadecimal digits", id, keyIDLength)
 	}
 	return e, payload, sig, nil
 }
 
-// fromBase64 reads either alphabet, as DSSE asks of a verifier.
+// fromBase64 decodes standard or URL-safe base64. DSSE requires verifiers to accept
+// both.
 func fromBase64(text string) ([]byte, error) {
 	b, err := base64.StdEncoding.Strict().DecodeString(text)
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 	"runtime"
 )
 
-// KeyID names a public key: the first 16 hexadecimal digits of the SHA-256 of
-// its 32 bytes.
+// KeyID returns the ID of a public key: the first 16 hexadecimal digits of the SHA-256
+// of its 32 bytes.
 func KeyID(public ed25519.PublicKey) string {
 	sum := sha256.Sum256(public)
 	return hex.EncodeToString(sum[:])[:keyIDLength]
@@ -24,15 +24,15 @@ func KeyID(public ed25519.PublicKey) string {
 const (
 	privateBlock = "PRIVATE KEY"
 	publicBlock  = "PUBLIC KEY"
-	// maxKeyFile is what is read of a key file at most.
+	// maxKeyFile is the maximum number of bytes read from a key file.
 	maxKeyFile = 64 << 10
 )
 
-// ErrKeyFile says that a file is no key file of this form.
-var ErrKeyFile = errors.New("no Ed25519 key file")
+// ErrKeyFile means that a file does not contain the expected kind of Ed25519 key.
+var ErrKeyFile = errors.New("not an Ed25519 key file")
 
-// WritePrivate makes a new file that its owner alone can read: PEM with PKCS #8.
-// A file that is there already is left as it is.
+// WritePrivate writes key to a new PKCS #8 PEM file that only its owner can read. It
+// fails if the file exists.
 func WritePrivate(path string, key ed25519.PrivateKey) error {
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
@@ -41,7 +41,7 @@ func WritePrivate(path string, key ed25519.PrivateKey) error {
 	return writeNew(path, 0o600, &pem.Block{Type: privateBlock, Bytes: der})
 }
 
-// WritePublic makes a new file for everybody to read: PEM with PKIX.
+// WritePublic writes key to a new, world-readable PKIX PEM file.
 func WritePublic(path string, key ed25519.PublicKey) error {
 	der, err := x509.MarshalPKIXPublicKey(key)
 	if err != nil {
@@ -65,15 +65,15 @@ func writeNew(path string, mode fs.FileMode, block *pem.Block) error {
 	return nil
 }
 
-// ReadPrivate reads what WritePrivate wrote, and refuses a file that others
-// can read.
+// ReadPrivate reads a key written by WritePrivate. It rejects a file that other users
+// can access.
 func ReadPrivate(path string) (ed25519.PrivateKey, error) {
 	der, mode, err := readBlock(path, privateBlock)
 	if err != nil {
 		return nil, err
 	}
 	if runtime.GOOS != "windows" && mode.Perm()&0o077 != 0 {
-		return nil, fmt.Errorf("read private key %s: others can read it (mode %#o): run chmod 600 on it, and revoke the key if somebody may have", path, mode.Perm())
+		return nil, fmt.Errorf("read private key %s: others can read it (mode %#o): run chmod 600 on it, and revoke the key if it may have been exposed", path, mode.Perm())
 	}
 	key, err := x509.ParsePKCS8PrivateKey(der)
 	if err != nil {
@@ -86,7 +86,7 @@ func ReadPrivate(path string) (ed25519.PrivateKey, error) {
 	return private, nil
 }
 
-// ReadPublic reads what WritePublic wrote.
+// ReadPublic reads a key written by WritePublic.
 func ReadPublic(path string) (ed25519.PublicKey, error) {
 	der, _, err := readBlock(path, publicBlock)
 	if err != nil {

@@ -7,9 +7,10 @@ import (
 )
 
 const (
-	// StatementType is in-toto's.
+	// StatementType identifies an in-toto Statement v1.
 	StatementType = "https://in-toto.io/Statement/v1"
-	// PredicateType is that of [Release]; its last part is its version.
+	// PredicateType identifies a [Release] predicate. The last path element is its
+	// version.
 	PredicateType = "https://github.com/edgereel/edgereel/attestation/release/v1"
 )
 
@@ -21,19 +22,19 @@ type Statement struct {
 	Predicate     Release          `json:"predicate"`
 }
 
-// SubjectDigests names what a statement is about: "game@version".
+// SubjectDigests identifies the subject of a statement. Name is "game@version".
 type SubjectDigests struct {
 	Name   string  `json:"name"`
 	Digest Digests `json:"digest"`
 }
 
-// Digests are those of one file, in hexadecimal.
+// Digests holds the digests of one file, in hexadecimal.
 type Digests struct {
 	SHA256 string `json:"sha256"`
 }
 
-// Release is what a studio vouches for: this module is this version of this
-// game, and its figures are those of this sheet.
+// Release is the studio's claim that the module is this version of this game and
+// matches this PAR sheet.
 type Release struct {
 	Studio  string `json:"studio"`
 	Game    string `json:"game"`
@@ -43,12 +44,12 @@ type Release struct {
 	Variant string `json:"variant"`
 	// ParSheet is filled in by Sign.
 	ParSheet Digests `json:"par_sheet"`
-	// MeterVersion is that of the metering the studio's tools proved the module
-	// with.
+	// MeterVersion is the fuel metering version that the studio's tools used to verify
+	// the module.
 	MeterVersion int `json:"meter_version"`
 }
 
-// Name is the subject's: what people call the release.
+// Name returns "game@version", the name of the statement's subject.
 func (r Release) Name() string { return r.Game + "@" + r.Version }
 
 func newStatement(r Release, s Subject) ([]byte, error) {
@@ -74,7 +75,7 @@ func parseStatement(payload []byte) (*Statement, error) {
 	return s, nil
 }
 
-// check holds whatever is signed and whatever was.
+// check validates a statement. It runs both before signing and after verification.
 func (s *Statement) check() error {
 	if s.Type != StatementType {
 		return fmt.Errorf("_type is %q, want %q", s.Type, StatementType)
@@ -83,7 +84,7 @@ func (s *Statement) check() error {
 		return fmt.Errorf("predicateType is %q, want %q", s.PredicateType, PredicateType)
 	}
 	if len(s.Subject) != 1 {
-		return fmt.Errorf("subject has %d elements, a release is one module", len(s.Subject))
+		return fmt.Errorf("subject has %d elements, want exactly one module", len(s.Subject))
 	}
 	r := &s.Predicate
 	for _, f := range []struct {
@@ -97,23 +98,24 @@ func (s *Statement) check() error {
 		{"variant", r.Variant, true},
 	} {
 		if !isName(f.value) && (!f.optional || f.value != "") {
-			return fmt.Errorf("predicate.%s is %q: 1 to 64 of letters, digits and -._+ are wanted", f.key, f.value)
+			return fmt.Errorf("predicate.%s is %q: want 1 to 64 letters, digits or -._+", f.key, f.value)
 		}
 	}
 	switch {
 	case r.MeterVersion < 0:
 		return fmt.Errorf("predicate.meter_version is %d", r.MeterVersion)
 	case !isHex(r.ParSheet.SHA256, 64):
-		return fmt.Errorf("predicate.par_sheet.sha256 is no SHA-256 in lower-case hexadecimal")
+		return fmt.Errorf("predicate.par_sheet.sha256 is not a SHA-256 in lower-case hexadecimal")
 	case !isHex(s.Subject[0].Digest.SHA256, 64):
-		return fmt.Errorf("subject[0].digest.sha256 is no SHA-256 in lower-case hexadecimal")
+		return fmt.Errorf("subject[0].digest.sha256 is not a SHA-256 in lower-case hexadecimal")
 	case s.Subject[0].Name != r.Name():
 		return fmt.Errorf("subject[0].name is %q, the predicate is about %q", s.Subject[0].Name, r.Name())
 	}
 	return nil
 }
 
-// isName allows what file names, commands and "game@version" need no quotes for.
+// isName reports whether text can be used unquoted in file names, commands and
+// "game@version".
 func isName(text string) bool {
 	if text == "" || len(text) > 64 {
 		return false

@@ -12,9 +12,9 @@ import (
 	"unicode/utf8"
 )
 
-// strict decodes one JSON document and refuses whatever two readers could
-// understand differently: keys that into has no field for, in another case, or
-// twice; null; a second document; text that is not UTF-8.
+// strict decodes one JSON document. It rejects input that two parsers could interpret
+// differently: unknown, duplicate or wrongly capitalized keys, null, trailing data,
+// and invalid UTF-8.
 func strict(text []byte, into any) error {
 	if !utf8.Valid(text) {
 		return errors.New("it is not UTF-8")
@@ -24,18 +24,18 @@ func strict(text []byte, into any) error {
 		return err
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return errors.New("something follows the JSON document")
+		return errors.New("unexpected data after the JSON document")
 	}
 	return json.Unmarshal(text, into)
 }
 
-// value walks one value beside the type it will become. The types of this
-// package nest at most four deep, so that the recursion is bounded by them.
+// value checks the next JSON value against the type t. The recursion is bounded
+// because this package's types nest at most four levels deep.
 func value(d *json.Decoder, t reflect.Type, at string) error {
 	if t.Kind() != reflect.Struct && t.Kind() != reflect.Slice {
 		token, err := d.Token()
 		if err == nil && (token == nil || fmt.Sprintf("%T", token) == "json.Delim") {
-			err = errors.New("a plain value is wanted")
+			err = errors.New("expected a scalar value")
 		}
 		return where(at, err)
 	}
@@ -46,18 +46,18 @@ func value(d *json.Decoder, t reflect.Type, at string) error {
 	if token, err := d.Token(); err != nil {
 		return where(at, err)
 	} else if token != open {
-		return where(at, fmt.Errorf("%q is wanted", rune(open)))
+		return where(at, fmt.Errorf("expected %q", rune(open)))
 	}
 	if err := inside(d, t, at); err != nil {
 		return err
 	}
-	_, err := d.Token() // the end; More said so
+	_, err := d.Token() // the closing delimiter
 	return where(at, err)
 }
 
-// extensible are the objects that may have keys which this package does not know: DSSE
-// asks readers to ignore those of an envelope and its signatures, and a file may have
-// digests of further algorithms.
+// extensible lists the types that may have unknown keys. DSSE requires readers to
+// ignore unknown keys in envelopes and signatures, and a file may have digests for
+// other algorithms.
 var extensible = []reflect.Type{reflect.TypeFor[envelope](), reflect.TypeFor[signature](), reflect.TypeFor[Digests]()}
 
 func array(d *json.Decoder, t reflect.Type, at string) error {
@@ -86,7 +86,7 @@ func object(d *json.Decoder, t reflect.Type, at string) error {
 		field, known := fields[key]
 		switch {
 		case seen[key]:
-			return where(name, errors.New("the key comes twice"))
+			return where(name, errors.New("the key appears twice"))
 		case !known && !(open && !anyCase(fields, key)):
 			return where(name, errors.New("unknown key"))
 		}
@@ -109,7 +109,8 @@ func object(d *json.Decoder, t reflect.Type, at string) error {
 	return nil
 }
 
-// anyCase says whether a key is a known one in other letters: encoding/json would take it.
+// anyCase reports whether key matches a known field case-insensitively, in which case
+// encoding/json would decode it into that field.
 func anyCase(fields map[string]reflect.Type, key string) bool {
 	for known := range fields {
 		if strings.EqualFold(known, key) {
@@ -124,7 +125,7 @@ func where(at string, err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, io.EOF):
-		err = errors.New("it ends in the middle")
+		err = errors.New("unexpected end of input")
 	}
 	if at == "" {
 		return err

@@ -1,44 +1,44 @@
-// Package faults is how a node that was built for it is told of faults: over
-// HTTP on its admin address, under a token of its own role.
+// Package faults defines the fault injection API. A node serves it over HTTP on its
+// admin address and requires a token with [Role].
 //
-//	PUT    /faults/NAME   makes a fault, or renews it when it is the same
-//	DELETE /faults/NAME   heals it
-//	GET    /faults/       lists what is made
+//	PUT    /faults/NAME   injects a fault, or renews an identical one
+//	DELETE /faults/NAME   removes the fault
+//	GET    /faults/       lists the active faults
 //
-// A fault that is not renewed for [Lease] heals by itself. Only builds with the
-// tag faults answer; see package node/inject.
+// A fault expires if it is not renewed within [Lease]. Only binaries built with the
+// faults tag serve this API. See package node/inject.
 package faults
 
 import "time"
 
-// Path is where the calls begin.
+// Path is the URL prefix of the API.
 const Path = "/faults/"
 
-// Role is what the token needs. None has it unless somebody issues one.
+// Role is the token role that the API requires. No token has it by default.
 const Role = "chaos"
 
 // Lease is how long a fault lasts without being renewed.
 const Lease = 10 * time.Second
 
-// Names of the faults.
+// Fault names. The comments list their parameters.
 const (
-	ClockJump    = "clock_jump"    // by: a time, may be negative
-	ClockDrift   = "clock_drift"   // ppm: microseconds a second
-	DiskSlow     = "disk_slow"     // by: what each fsync takes more
-	DiskHang     = "disk_hang"     // no fsync returns
+	ClockJump    = "clock_jump"    // by: a duration, which may be negative
+	ClockDrift   = "clock_drift"   // ppm: microseconds per second
+	DiskSlow     = "disk_slow"     // by: the delay added to each fsync
+	DiskHang     = "disk_hang"     // every fsync blocks
 	DiskFull     = "disk_full"     // every write fails
-	DiskShort    = "disk_short"    // left_mb: the free room that the node finds
+	DiskShort    = "disk_short"    // left_mb: the free disk space that the node sees
 	FsyncError   = "fsync_error"   // the bytes are written, but the fsync fails
-	LoseUnsynced = "lose_unsynced" // the process ends, and with it what was not synced
-	TornWrite    = "torn_write"    // the process ends within its next write
-	Snapshot     = "snapshot"      // every shard takes one now
-	MoveLeader   = "move_leader"   // the node gives its shards away
+	LoseUnsynced = "lose_unsynced" // the process exits and unsynced data is lost
+	TornWrite    = "torn_write"    // the process exits partway through its next write
+	Snapshot     = "snapshot"      // every shard takes a snapshot now
+	MoveLeader   = "move_leader"   // the node transfers leadership of its shards
 )
 
-// Fault is the body of a PUT, and a line of the list.
+// Fault is the body of a PUT request and an element of the GET response.
 type Fault struct {
 	Name string            `json:"name,omitempty"`
 	With map[string]string `json:"with,omitempty"`
-	// LeftMS is how long it lasts if nobody renews it; only in the list.
+	// LeftMS is the time until the fault expires. It is set only in GET responses.
 	LeftMS int64 `json:"left_ms,omitempty"`
 }

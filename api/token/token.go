@@ -1,20 +1,21 @@
-// Package token issues and verifies the signed tokens of players and
-// operators: JWTs signed with EdDSA over Ed25519, and with nothing else.
+// Package token issues and verifies player and operator tokens. Tokens are JWTs, and
+// EdDSA over Ed25519 is the only accepted algorithm.
 //
-// What it promises: [Verifier.Verify] returns claims only for a token that was
-// signed by one of its keys, for its audience, and is valid at its clock. It
-// does not decide what a role may do, and it cannot take a token back before
-// it expires: a shard does, by its generation. Removing its key refuses all tokens of that key.
+// [Verifier.Verify] succeeds only if a token is signed by one of the verifier's keys,
+// has the right audience and is currently valid. It does not decide what a role may
+// do, and it does not check revocation. Shards do that by comparing
+// [Claims.Generation]. Removing a key from the verifier invalidates all tokens signed
+// with it.
 //
 // # Concurrency
 //
-// Issuer and Verifier are read-only after construction and safe for concurrent
-// use. A new set of keys is a new Verifier.
+// Issuer and Verifier are read-only after construction and safe for concurrent use. To
+// change the keys, create a new Verifier.
 //
 // # Errors
 //
-// Every refusal is exactly one of the sentinels, so that a caller can tell a
-// player to sign in again from an attack.
+// Every verification error is exactly one of the sentinel errors, so a caller can
+// distinguish a player who needs to sign in again from an attack.
 package token
 
 import (
@@ -29,17 +30,17 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 )
 
-// What is wrong with a token.
+// Errors returned for an invalid token.
 var (
 	// ErrMissing means the call carried no bearer token.
 	ErrMissing = errors.New("no token")
-	// ErrMalformed means the text is not a token of this form.
+	// ErrMalformed means the token cannot be parsed or lacks required claims.
 	ErrMalformed = errors.New("the token is malformed")
 	// ErrForged means no known key signed exactly these claims.
 	ErrForged = errors.New("the token's signature is not valid")
-	// ErrExpired means the token was valid once.
+	// ErrExpired means the token is authentic but has expired.
 	ErrExpired = errors.New("the token has expired")
-	// ErrNotYetValid means the token begins to be valid later.
+	// ErrNotYetValid means the token's validity period has not started.
 	ErrNotYetValid = errors.New("the token is not valid yet")
 	// ErrWrongAudience means the token was made for another cluster.
 	ErrWrongAudience = errors.New("the token is for another cluster")
@@ -53,26 +54,28 @@ const (
 	slack = 10 * time.Second
 )
 
-// RolePlayer is the one role of a player's token.
+// RolePlayer is the only role in a player's token.
 const RolePlayer = "player"
 
-// Roles of tokens beside a player's. Where several operators share a cluster,
-// each holds RoleOperator alone: the others reach beyond its own wallets.
+// Roles other than RolePlayer. If several operators share a cluster, give each of them
+// only RoleOperator, because the other roles are not limited to one operator's
+// wallets.
 const (
-	// RoleOperator: the operator's own wallets.
+	// RoleOperator grants access to the operator's own wallets.
 	RoleOperator = "operator"
-	// RoleAuditor: every shard's journal, replay and the state of the cluster.
+	// RoleAuditor may read and replay every shard's journal and read the cluster's
+	// status.
 	RoleAuditor = "auditor"
-	// RoleAdmin: switching games on and off for all operators, releasing them
-	// and keeping the studios' keys.
+	// RoleAdmin may enable, disable and release games for all operators, and manage
+	// studio keys.
 	RoleAdmin = "admin"
-	// RoleStudio: pushing modules; who signed them is another question.
+	// RoleStudio may push modules. Their signatures are checked separately.
 	RoleStudio = "studio"
-	// RoleJoin: redeeming the invitation of the node that the token names.
+	// RoleJoin may redeem the invitation of the node named in the token.
 	RoleJoin = "join"
 )
 
-// Claims is what a verified token says. Player and Wallet are empty in an
+// Claims holds the contents of a verified token. Player and Wallet are empty in an
 // operator's token.
 type Claims struct {
 	Operator string
@@ -80,10 +83,11 @@ type Claims struct {
 	Wallet   string
 	Roles    []string
 	Expires  time.Time
-	// Generation is the number of the wallet's tokens; a block ends all that were issued
-	// with a lower one. Other tokens have a number of their own here, by which they are revoked.
+	// Generation is used for revocation. In a player's token it is the wallet's token
+	// generation. Blocking the player raises that generation, which revokes older
+	// tokens. In other tokens it is the token's serial number.
 	Generation uint64
-	// KeyID names the key that signed.
+	// KeyID identifies the signing key.
 	KeyID string
 }
 
@@ -95,7 +99,7 @@ type privateClaims struct {
 	Player   string   `json:"player,omitempty"`
 	Wallet   string   `json:"wallet,omitempty"`
 	Roles    []string `json:"roles"`
-	// Generation is left out where it is 0, as in all tokens of the first release.
+	// Generation is omitted if it is 0, as in all tokens issued by v0.1.0.
 	Generation uint64 `json:"generation,omitempty"`
 }
 
@@ -104,7 +108,7 @@ type Issuer struct {
 	Key ed25519.PrivateKey
 	// KeyID names the public key to verifiers.
 	KeyID string
-	// Audience is the cluster the tokens are good for.
+	// Audience is the cluster that the tokens are valid for.
 	Audience string
 	// Now is the wall clock; nil means time.Now.
 	Now func() time.Time
@@ -116,8 +120,9 @@ func (i Issuer) Player(operator, player, wallet string, ttl time.Duration) (stri
 	return i.PlayerOf(operator, player, wallet, 0, ttl)
 }
 
-// PlayerOf is Player for a wallet whose tokens a block has ended before: generation is the
-// one that OperatorService/GetWallet tells.
+// PlayerOf is like Player, but sets the token generation. This is required once the
+// player has been blocked and unblocked. OperatorService/GetWallet returns the current
+// generation.
 func (i Issuer) PlayerOf(operator, player, wallet string, generation uint64, ttl time.Duration) (string, error) {
 	if player == "" || wallet == "" {
 		return "", errors.New("issue player token: player and wallet are required")
@@ -130,10 +135,11 @@ func (i Issuer) Operator(operator string, roles []string, ttl time.Duration) (st
 	return i.Numbered(operator, roles, 0, ttl)
 }
 
-// Numbered is Operator for a token that outlives the revocation of lower numbers.
+// Numbered is like Operator, but gives the token a serial number. The token stays
+// valid when lower numbers are revoked.
 func (i Issuer) Numbered(operator string, roles []string, number uint64, ttl time.Duration) (string, error) {
 	if len(roles) == 0 || slices.Contains(roles, RolePlayer) {
-		return "", errors.New("issue operator token: at least one role and not the player's is required")
+		return "", errors.New("issue operator token: at least one role is required, and the player role is not allowed")
 	}
 	return i.issue(privateClaims{Operator: operator, Roles: roles, Generation: number}, ttl)
 }
@@ -143,7 +149,7 @@ func (i Issuer) issue(claims privateClaims, ttl time.Duration) (string, error) {
 		return "", errors.New("issue token: the issuer has no key, key id or audience")
 	}
 	if claims.Operator == "" || ttl < time.Second {
-		return "", errors.New("issue token: an operator and at least one second to live are required")
+		return "", errors.New("issue token: an operator and a lifetime of at least one second are required")
 	}
 	now := clock(i.Now)
 	signer, err := jose.NewSigner(
@@ -168,17 +174,18 @@ func (i Issuer) issue(claims privateClaims, ttl time.Duration) (string, error) {
 
 // Verifier checks tokens. All fields but Now are required.
 type Verifier struct {
-	// Keys by key id. Keep an old key until its last token has expired.
+	// Keys maps key IDs to public keys. Keep an old key until its last token has
+	// expired.
 	Keys map[string]ed25519.PublicKey
-	// Audience is the cluster this verifier speaks for.
+	// Audience is the cluster that tokens must have been issued for.
 	Audience string
 	// Now is the wall clock; nil means time.Now.
 	Now func() time.Time
 }
 
-// Verify returns the claims of a valid token, or one of the package's errors.
-// Beside ErrExpired it returns the claims too: their owner is known, and a key
-// that was decided is answered even to a token that has expired since.
+// Verify returns the claims of a valid token, or one of the package's errors. With
+// ErrExpired it also returns the claims, because a retry of a committed request gets
+// its result even if the token has expired since.
 func (v Verifier) Verify(text string) (Claims, error) {
 	if text == "" {
 		return Claims{}, ErrMissing
@@ -186,8 +193,8 @@ func (v Verifier) Verify(text string) (Claims, error) {
 	if len(text) > maxLength {
 		return Claims{}, ErrMalformed
 	}
-	// The list of algorithms is ours and never the token's: "none" or an HMAC
-	// keyed with our public key must not verify.
+	// Never let the token choose the algorithm: "none" or an HMAC keyed with our
+	// public key must not verify.
 	parsed, err := jwt.ParseSigned(text, []jose.SignatureAlgorithm{jose.EdDSA})
 	if err != nil {
 		if algorithm := (*jose.ErrUnexpectedSignatureAlgorithm)(nil); errors.As(err, &algorithm) {
@@ -205,7 +212,7 @@ func (v Verifier) Verify(text string) (Claims, error) {
 	var private privateClaims
 	var public jwt.Claims
 	if err := parsed.Claims(key, &private, &public); err != nil {
-		// The library reads no claims before the signature has held.
+		// The library verifies the signature before it parses the claims.
 		if errors.Is(err, jose.ErrCryptoFailure) {
 			return Claims{}, ErrForged
 		}
@@ -215,7 +222,7 @@ func (v Verifier) Verify(text string) (Claims, error) {
 }
 
 func (v Verifier) accept(private privateClaims, public jwt.Claims, keyID string) (Claims, error) {
-	// An empty audience of ours must never match a token without one.
+	// A verifier with an empty audience must not accept any token.
 	if v.Audience == "" || !public.Audience.Contains(v.Audience) || public.Issuer != issuer {
 		return Claims{}, ErrWrongAudience
 	}
@@ -246,8 +253,8 @@ func (v Verifier) accept(private privateClaims, public jwt.Claims, keyID string)
 	return claims, nil
 }
 
-// Peek reads what a token says without verifying anything, for its holder: when
-// it ends, and whether it is the right one. Nobody may be admitted by it.
+// Peek returns a token's claims without verifying it, so that its holder can check its
+// purpose and expiry. Never use the result for authorization.
 func Peek(text string) (Claims, error) {
 	parsed, err := jwt.ParseSigned(text, []jose.SignatureAlgorithm{jose.EdDSA})
 	var private privateClaims
@@ -261,8 +268,8 @@ func Peek(text string) (Claims, error) {
 	return Claims{Operator: private.Operator, Player: private.Player, Wallet: private.Wallet, Roles: private.Roles, Expires: public.Expiry.Time()}, nil
 }
 
-// Bearer takes the token out of an Authorization header: ErrMissing when the
-// header is empty, ErrMalformed when it is of another scheme.
+// Bearer extracts the token from an Authorization header. It returns ErrMissing if the
+// header is empty and ErrMalformed if it uses another scheme.
 func Bearer(authorization string) (string, error) {
 	if authorization == "" {
 		return "", ErrMissing
