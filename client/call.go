@@ -15,35 +15,36 @@ import (
 )
 
 const (
-	// maxAttemptTime is what an attempt may grow to.
+	// maxAttemptTime is the upper limit of the per-attempt timeout.
 	maxAttemptTime = 3 * time.Second
-	// firstPause and maxPause bound the wait after a refusal of one attempt.
+	// firstPause and maxPause are the initial and maximum backoff between attempts.
 	firstPause = 20 * time.Millisecond
 	maxPause   = 250 * time.Millisecond
-	// patience is how many refusals in a row make a call ask another node.
-	patience = 3
+	// maxRefusals is the number of consecutive rejections after which a call tries
+	// another node.
+	maxRefusals = 3
 )
 
-// Call is a finished call, for whoever keeps a history of them.
+// Call describes a finished call. It is passed to Config.Observe.
 type Call struct {
-	// Kind is the operation's word: "play", "open_session", "deposit" ...
+	// Kind names the operation, such as "play", "open_session" or "deposit".
 	Kind string
 	// Request was sent unchanged in every attempt. Response is nil after an
 	// error.
 	Request, Response proto.Message
 	// Err is nil for an acknowledged call.
 	Err *Error
-	// Node answered last; Attempts counts all of them.
+	// Node is the last node used. Attempts counts the attempts on all nodes.
 	Node     string
 	Attempts int
-	// Began and Ended are the client's clock around the whole call.
+	// Began and Ended are the start and end of the whole call on the client's clock.
 	Began, Ended time.Time
 }
 
-// Stats are the figures of one Player, Operator or Node.
+// Stats holds the counters of one Player, Operator or NodeCaller.
 type Stats struct {
 	Calls, Attempts uint64
-	// Streamed counts the attempts a play stream answered.
+	// Streamed counts the attempts that got their response over a play stream.
 	Streamed uint64
 	// Failovers counts moves to another node because of a failure.
 	Failovers uint64
@@ -51,74 +52,76 @@ type Stats struct {
 	LongestGap time.Duration
 }
 
-// repeatKey marks a context in which a key of unknown effect is repeated.
+// repeatKey is the context key set by AfterUnknown.
 type repeatKey struct{}
 
-// AfterUnknown marks the calls under ctx as repeats of a key whose effect an
-// earlier call left unknown. A refusal is then not final either: the attempts
-// of the earlier call can still commit.
+// AfterUnknown returns a context for retrying a call that ended with the effect
+// unknown. The earlier call's attempts can still commit, so the retry does not treat
+// an ordinary rejection as final.
 func AfterUnknown(ctx context.Context) context.Context {
 	return context.WithValue(ctx, repeatKey{}, true)
 }
 
-// handle is one caller's way through the cluster. It belongs to the caller's
-// goroutine.
+// handle holds one caller's token and routing state. It is not safe for concurrent
+// use.
 type handle struct {
 	c     *Client
 	token string
 	// at is the node in use, nil before the first call.
 	at *node
-	// leads is the node that decided the last operation; nil where none is known.
+	// leads is the shard leader that committed the last operation, or nil if unknown.
 	leads *node
-	// inRound pins the node: nobody is moved during a round.
+	// inRound keeps the caller on its node during an open round, unless the node
+	// fails.
 	inRound bool
 	stats   Stats
 	lastAck time.Time
 }
 
-// operation is one call with everything that stays the same in its attempts.
+// operation holds the parameters that all attempts of a call share.
 type operation struct {
 	kind    string
 	request proto.Message
 	// send makes one attempt.
 	send func(ctx context.Context, n *node) (proto.Message, error)
-	// lookUp answers for a key that left the retained window; nil without one.
+	// lookUp fetches the result of a request that is too old for the shard's
+	// idempotency window. It may be nil.
 	lookUp func(ctx context.Context, n *node) (proto.Message, error)
-	// read is a call that cannot move money; run looks it up.
+	// read marks a call that cannot move money. It is set by run.
 	read bool
-	// local is a call that a node answers by itself, also one that has lost its
+	// local marks a call that a node can serve even when it is cut off from the
 	// cluster.
 	local bool
-	// yields ends the call where it is refused while an earlier attempt may still
-	// commit: the caller has a way to refuse that one, too.
+	// yields makes the call return on a rejection even if an earlier attempt may still
+	// commit. The caller has its own means of blocking that attempt.
 	yields bool
-	// pinned calls are for one node and never fail over; once is for a single attempt.
+	// pinned disables failover to other nodes. once disables retries.
 	pinned, once bool
-	// timeout replaces the attempt's, for calls that take long by nature.
+	// timeout overrides the per-attempt timeout for calls that are inherently slow.
 	timeout time.Duration
 }
 
-// progress is what a running call has learned. It lives as long as the call.
+// progress tracks the state of one call across its attempts.
 type progress struct {
 	attempts int
-	// uncertain is set once an attempt ended without an answer that speaks for
-	// it: it may commit at any later time. unheard counts those whose time is
-	// over and that have not spoken yet; see overlap.
+	// uncertain is set once an attempt has ended with an unknown outcome, so that it
+	// may commit at any later time. unheard counts the hedged attempts that have not
+	// returned a definite rejection. See hedge.
 	uncertain bool
 	unheard   atomic.Int32
-	refusals  int       // in a row, from the present node
-	since     time.Time // when the present node was first asked
-	silences  int       // all together
+	refusals  int       // consecutive rejections from the current node
+	since     time.Time // when the current node was first tried
+	silences  int       // attempts without a response, on all nodes
 	visited   map[*node]bool
-	stayed    bool // at the present node, because the others seem to have ended
-	// left are the nodes that were asked in vain; late says that the answer came from
-	// the last of them after all.
+	stayed    bool // stayed on the current node because the others seem to be down
+	// left lists the nodes that the call gave up on. late is set if the last of them
+	// returned the response after all.
 	left []int
 	late bool
 	last failure
 }
 
-// unsure says whether an attempt may still commit.
+// unsure reports whether an earlier attempt may still commit.
 func (p *progress) unsure() bool { return p.uncertain || p.unheard.Load() > 0 }
 
 // invoke runs an operation that sends a request to a procedure, such as (*node).Deposit.
@@ -135,7 +138,7 @@ func invoke[Request, Response proto.Message](ctx context.Context, h *handle, op 
 	return response.(Response), nil
 }
 
-// run makes attempts with the same request until the key answers.
+// run retries the same request until its outcome is known or the time budget is spent.
 func (h *handle) run(ctx context.Context, op operation) (proto.Message, error) {
 	op.read = api.AccessOf(op.request) == api.Reads
 	began := h.c.cfg.Now()
@@ -167,20 +170,20 @@ func (h *handle) attempts(ctx context.Context, op operation, p *progress) (proto
 		}
 		p.last = *failed
 		if p.last.detail.GetCode() == codeKeyExpired && p.last.effect == Unknown {
-			return nil, p.fail(Unknown) // it was decided, and no node can say more
+			return nil, p.fail(Unknown) // no node remembers the result any more
 		}
 		if p.last.detail.GetCode() == codeAlreadyDecided && !op.read {
 			if op.lookUp == nil {
 				return nil, p.fail(Unknown)
 			}
-			p.uncertain = true // decided, but how is not known yet
+			p.uncertain = true // the result exists but is not known yet
 			p.attempts++
 			if response, failed = h.attempt(ctx, op.lookUp, h.attemptTime(op, p)); failed == nil {
 				return response, nil
 			}
 			p.last = *failed
 			if p.last.effect == NotApplied && p.last.detail.GetCode() == codeUnknownStep {
-				return nil, p.fail(NotApplied) // its session is closed and forgotten, and never made it
+				return nil, p.fail(NotApplied) // the session was closed before it played this step
 			}
 		}
 		if failed := h.judge(op, p); failed != nil {
@@ -193,8 +196,8 @@ func (h *handle) attempts(ctx context.Context, op operation, p *progress) (proto
 	}
 }
 
-// judge decides what a failed attempt means for the call: an error ends it,
-// nil goes on. It also chooses the node of the next attempt.
+// judge handles a failed attempt. It returns an error if the call should end.
+// Otherwise it selects the node for the next attempt and returns nil.
 func (h *handle) judge(op operation, p *progress) *Error {
 	code := p.last.detail.GetCode()
 	if p.last.effect == NotApplied && !op.pinned {
@@ -204,7 +207,7 @@ func (h *handle) judge(op operation, p *progress) *Error {
 	case p.last.effect == NotApplied && (op.read || !p.unsure() || api.Final(code)):
 		return p.fail(NotApplied)
 	case p.last.effect == NotApplied && api.Decided(code):
-		return p.fail(Unknown) // by an earlier attempt, perhaps; asking on does not help
+		return p.fail(Unknown) // an earlier attempt may have committed, and retrying will not tell
 	case p.last.effect == NotApplied && op.yields:
 		failed := p.fail(Unknown)
 		failed.refused = true
@@ -220,7 +223,7 @@ func (h *handle) judge(op operation, p *progress) *Error {
 	switch {
 	case code == codeDraining || code == codeOverloaded || code == codeNotHere:
 		h.move(op, p)
-	case p.refusals >= patience || h.c.cfg.Now().Sub(p.since) >= h.c.cfg.AttemptTimeout:
+	case p.refusals >= maxRefusals || h.c.cfg.Now().Sub(p.since) >= h.c.cfg.AttemptTimeout:
 		p.leave(h.at)
 		h.move(op, p)
 	}
@@ -233,7 +236,8 @@ func (p *progress) leave(n *node) {
 	}
 }
 
-// silence is a node that said nothing in its time: another one is asked.
+// silence marks the current node as suspect after it failed to respond, and moves to
+// another node.
 func (h *handle) silence(op operation, p *progress) {
 	p.silences++
 	p.leave(h.at)
@@ -241,18 +245,18 @@ func (h *handle) silence(op operation, p *progress) {
 	h.move(op, p)
 }
 
-// ask makes one attempt at the present node. Where the call went on with others
-// before it ended, over has what the call came to.
-func (h *handle) ask(ctx context.Context, op operation, p *progress) (response proto.Message, failed *failure, over *overlap) {
+// ask makes one attempt on the current node. If the attempt was slow enough to start a
+// hedge, over holds the result of the whole call.
+func (h *handle) ask(ctx context.Context, op operation, p *progress) (response proto.Message, failed *failure, over *hedge) {
 	at, limit := h.at, h.attemptTime(op, p)
-	if !h.overlaps(op) {
+	if !h.canHedge(op) {
 		response, failed = h.attempt(ctx, op.send, limit)
 		return response, failed, nil
 	}
 	sending, cancel := context.WithTimeout(ctx, lateTimes*limit)
 	defer cancel()
 	var own Stats
-	over = h.overlapAfter(ctx, limit, op, p, cancel)
+	over = h.hedgeAfter(ctx, limit, op, p, cancel)
 	response, failed = h.c.send(sending, at, h.token, op.send, &own)
 	began := over.end(p, response, failed)
 	h.stats.Streamed += own.Streamed
@@ -265,18 +269,18 @@ func (h *handle) ask(ctx context.Context, op operation, p *progress) (response p
 	return nil, nil, over
 }
 
-// attempt sends once to the present node and waits for limit at most.
+// attempt sends one request to the current node with the timeout limit.
 func (h *handle) attempt(ctx context.Context, send func(context.Context, *node) (proto.Message, error), limit time.Duration) (proto.Message, *failure) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	return h.c.send(ctx, h.at, h.token, send, &h.stats)
 }
 
-// send makes an attempt and says what it came to.
+// send makes one attempt on n and returns the response or the classified failure.
 func (c *Client) send(ctx context.Context, n *node, token string, call func(context.Context, *node) (proto.Message, error), stats *Stats) (proto.Message, *failure) {
 	a := &attempt{token: token}
 	began := c.cfg.Now()
-	c.used.Store(began.UnixNano()) // a call may take longer than the standby is kept
+	c.used.Store(began.UnixNano()) // keeps the standby connection open during a long call
 	response, err := call(context.WithValue(ctx, attemptKey{}, a), n)
 	if a.streamed.Load() {
 		stats.Streamed++
@@ -292,13 +296,13 @@ func (c *Client) send(ctx context.Context, n *node, token string, call func(cont
 	return nil, &failed
 }
 
-// slowTimes is how many times longer than usual an answer takes before another
-// node is asked: a busy cluster is not asked twice for being busy.
+// slowTimes is the multiple of the recent average latency that must pass before
+// another node is tried. This avoids doubling the load on a busy cluster.
 const slowTimes = 4
 
-// attemptTime grows with every node that stayed silent, so that a slow cluster
-// gets its answer in at last. A node that left its last call to another one gets no
-// longer than answers usually take.
+// attemptTime returns the timeout for the next attempt. It grows after each attempt
+// without a response, so that a slow cluster can eventually respond. A node whose last
+// call had to fail over gets a shorter timeout, based on recent latency.
 func (h *handle) attemptTime(op operation, p *progress) time.Duration {
 	if op.timeout > 0 {
 		return op.timeout
@@ -315,9 +319,9 @@ func (h *handle) attemptTime(op operation, p *progress) time.Duration {
 	return h.at.lane.bound(min(limit, maxAttemptTime))
 }
 
-// settle takes the client's preferred node where the caller may be moved, or the
-// one that leads the caller's shard where that is as near: every other node would
-// have to ask it.
+// settle selects the node on which a call starts, unless the caller is pinned or in a
+// round. It picks the client's preferred node, or the shard's leader if that is about
+// as near, because any other node would forward to the leader.
 func (h *handle) settle(op operation) {
 	if op.pinned || h.inRound && h.at != nil {
 		return
@@ -325,7 +329,7 @@ func (h *handle) settle(op operation) {
 	h.at = h.c.choose(h.leads)
 }
 
-// learn notes which node leads the caller's shard: it is the one that decides.
+// learn records the shard leader named in a response.
 func (h *handle) learn(op operation, response proto.Message) {
 	decided, ok := response.(interface{ GetPosition() *edgereelv1.Position })
 	if !ok || op.read || op.pinned {
@@ -336,9 +340,10 @@ func (h *handle) learn(op operation, response proto.Message) {
 	}
 }
 
-// move goes to the best node this call has not asked yet, and starts over when
-// it has asked them all. Where only nodes are left whose process seems to have ended, it
-// stays once before it asks them: that may be forged, and they may be back.
+// move switches to the best node that this call has not tried, and starts over once it
+// has tried them all. If only nodes that seem to be down remain, it first retries the
+// current node once. It still tries them afterwards, because the report that they are
+// down may be forged or out of date.
 func (h *handle) move(op operation, p *progress) {
 	p.refusals, p.since = 0, h.c.cfg.Now()
 	if op.pinned || len(h.c.nodes) == 1 {
@@ -365,8 +370,9 @@ func (h *handle) move(op operation, p *progress) {
 	h.stats.Failovers++
 }
 
-// wait pauses before the next attempt: not after the first silences, when
-// another node can answer at once; otherwise longer each time, with jitter.
+// wait sleeps before the next attempt, with exponential backoff and jitter. It does
+// not sleep after an unresponsive or draining node while other nodes remain to be
+// tried.
 func (h *handle) wait(ctx context.Context, p *progress) {
 	if p.last.silent && p.silences < len(h.c.nodes) || p.last.unasked && p.attempts < len(h.c.nodes) {
 		return
@@ -376,12 +382,13 @@ func (h *handle) wait(ctx context.Context, p *progress) {
 		limit *= 2
 	}
 	limit = min(limit, maxPause)
-	jitter := rand.N(limit/2 + 1) //nolint:gosec // spreads retries, guards nothing
+	jitter := rand.N(limit/2 + 1) //nolint:gosec // jitter is not security sensitive
 	pause := max(limit/2+jitter, time.Duration(p.last.detail.GetRetryAfterMs())*time.Millisecond)
 	wait.For(ctx, pause)
 }
 
-// giveUp ends a call whose budget or caller ended first.
+// giveUp returns the error for a call that was canceled or ran out of time or
+// attempts.
 func (p *progress) giveUp(ctx context.Context, op operation) *Error {
 	if p.last.err == nil {
 		p.last = classify(context.Cause(ctx)) // nothing was sent
@@ -404,14 +411,14 @@ func (p *progress) fail(effect Effect) *Error {
 	switch {
 	case effect == Unknown && failed.Code == codeKeyExpired:
 	case effect == Unknown:
-		failed.Hint = "Repeat the call with the same key; it answers once the outcome is known."
+		failed.Hint = "Retry the call with the same idempotency key until its outcome is known."
 	case failed.Hint == "" && effect == NotAppliedRetryable:
 		failed.Hint = "Nothing was changed; check that the cluster is up and call again."
 	}
 	return failed
 }
 
-// finish keeps the figures and tells the observer.
+// finish updates statistics and node health, and calls Config.Observe.
 func (h *handle) finish(op operation, p *progress, began time.Time, response proto.Message, failed *Error) {
 	ended := h.c.cfg.Now()
 	if !op.pinned && (failed == nil || failed.Effect == NotApplied) {
@@ -441,5 +448,5 @@ func (h *handle) finish(op operation, p *progress, began time.Time, response pro
 // the old one has expired.
 func (h *handle) Renew(token string) { h.token = token }
 
-// Stats reads the figures so far.
+// Stats returns the caller's counters.
 func (h *handle) Stats() Stats { return h.stats }

@@ -15,20 +15,21 @@ import (
 	"github.com/edgereel/edgereel/transport/play"
 )
 
-// carrier brings the attempts for one node there: over its play stream where it
-// has one and the procedure is carried, over HTTP otherwise.
+// carrier is the connect.Transport for one node. It uses the node's play stream if one
+// is open and supports the procedure, and HTTP otherwise.
 type carrier struct {
 	http connect.Transport
 	mode Stream
-	lane *lane // nil where no stream can be opened
-	// leaving is told that the node stops, busy that its stream may soon be full.
+	lane *lane // nil if play streams are unavailable
+	// leaving is called when the node is draining, and busy when its stream is nearly
+	// full.
 	leaving, busy func()
 	buffers       *sync.Pool
 }
 
 var _ connect.Transport = (*carrier)(nil)
 
-// NewClientStream chooses the way of one attempt.
+// NewClientStream chooses between the play stream and HTTP for one attempt.
 func (c *carrier) NewClientStream(ctx context.Context, spec connect.Spec) (connect.ClientStream, error) {
 	method := uint32(0)
 	if c.lane != nil && spec.StreamType == connect.StreamTypeUnary {
@@ -61,17 +62,16 @@ func (c *carrier) NewClientStream(ctx context.Context, spec connect.Spec) (conne
 	return c.overHTTP(ctx, spec)
 }
 
-var errNoStream = errors.New("the node has no play stream now")
+var errNoStream = errors.New("no play stream to the node is open")
 
-// drained is what a node that stops would say, without asking it.
+// drained returns the error that a draining node would send, without contacting it.
 func (c *carrier) drained() error {
 	c.leaving()
-	return errors.Join(errNotAsked, api.RefuseWithHint(codeDraining, "Ask another node.", "the node is stopping"))
+	return errors.Join(errNotAsked, api.RefuseWithHint(codeDraining, "Retry on another node.", "the node is stopping"))
 }
 
-// errNotAsked is of an attempt that ended before its node was asked, because
-// another one should be.
-var errNotAsked = errors.New("not asked")
+// errNotAsked marks an attempt that was not sent because another node should be used.
+var errNotAsked = errors.New("request not sent")
 
 func (c *carrier) overHTTP(ctx context.Context, spec connect.Spec) (connect.ClientStream, error) {
 	if a := attemptOf(ctx); a.token != "" {
@@ -82,18 +82,18 @@ func (c *carrier) overHTTP(ctx context.Context, spec connect.Spec) (connect.Clie
 	return c.http.NewClientStream(ctx, spec)
 }
 
-// attempt is one sending of a call: its token, and what became of it. The
-// token is set before, the rest is written on its way and read after it.
+// attempt holds the token and delivery status of one attempt. The caller sets the
+// token. The transport sets the other fields, which the caller reads afterwards.
 type attempt struct {
 	token    string
-	sure     atomic.Bool // the request surely never left
-	streamed atomic.Bool // it went over a play stream
+	sure     atomic.Bool // the request was definitely not sent
+	streamed atomic.Bool // the response came over a play stream
 }
 
-// attemptKey finds the *attempt in its context.
+// attemptKey is the context key for the *attempt.
 type attemptKey struct{}
 
-// attemptOf is never nil: a call outside of an attempt has one without a token.
+// attemptOf returns the attempt stored in ctx, or an empty attempt if there is none.
 func attemptOf(ctx context.Context) *attempt {
 	if a, ok := ctx.Value(attemptKey{}).(*attempt); ok {
 		return a
@@ -101,8 +101,8 @@ func attemptOf(ctx context.Context) *attempt {
 	return &attempt{}
 }
 
-// frameCall is one attempt over a play stream. Its request waits for Receive,
-// which does the round trip. It belongs to one goroutine.
+// frameCall is one attempt over a play stream. Send only stores the request, and
+// Receive does the round trip. It is not safe for concurrent use.
 type frameCall struct {
 	carrier *carrier
 	ctx     context.Context
@@ -112,7 +112,7 @@ type frameCall struct {
 	attempt *attempt
 	request proto.Message
 	over    bool
-	http    connect.ClientStream // after falling back, else nil
+	http    connect.ClientStream // set only after falling back to HTTP
 }
 
 func (*frameCall) SendHeaders() error { return nil }
@@ -127,7 +127,7 @@ func (f *frameCall) Send(message any) error {
 	return nil
 }
 
-// Receive sends the request and waits for its answer.
+// Receive sends the request and waits for the response.
 func (f *frameCall) Receive(message any) error {
 	if f.over {
 		return io.EOF
@@ -137,7 +137,7 @@ func (f *frameCall) Receive(message any) error {
 	if !ok {
 		return fmt.Errorf("receive %T: not a protobuf message", message)
 	}
-	// Two halves of one piece of memory: the request, then the answer.
+	// One pooled object holds both the request buffer and the response buffer.
 	buffer := f.carrier.buffers.Get().(*frameBuffer)
 	defer f.carrier.buffers.Put(buffer)
 	var err error
@@ -161,12 +161,12 @@ func (f *frameCall) Receive(message any) error {
 	return nil
 }
 
-// frameBuffer is pooled memory of one attempt.
+// frameBuffer holds the reusable buffers for one attempt.
 type frameBuffer struct{ request, answer []byte }
 
-// failed decides about an attempt without an answer. One that surely was not
-// sent, because the stream is gone or the request too large for it, goes over
-// HTTP instead.
+// failed handles an attempt that got no response. If the request was definitely not
+// sent, because the stream is closed or the request is too large, it falls back to
+// HTTP.
 func (f *frameCall) failed(err error, response proto.Message) error {
 	var failure *play.Error
 	if !errors.As(err, &failure) || failure.Sent {

@@ -21,36 +21,39 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// maxResponseBytes bounds one message of a node, a chunk of a journal included.
+// maxResponseBytes limits the size of a response message, including journal chunks.
 const maxResponseBytes = 16 << 20
 
-// Client knows the nodes of a cluster and which of them is nearest. The mutex
-// guards rank and served; everything else but the atomic fields is set at the start.
+// Client connects to the nodes of a cluster and tracks which is nearest. It is safe
+// for concurrent use. The mutex guards rank and served. All other fields are atomic or
+// immutable.
 type Client struct {
 	cfg   Config
 	nodes []*node
 
-	cancel context.CancelFunc
-	work   sync.WaitGroup
-	probe  chan struct{} // asks for a ranking now
-	seated chan struct{} // the first player has played
-	busy   chan struct{} // a stream may soon have no place for a request
+	cancel      context.CancelFunc
+	work        sync.WaitGroup
+	probe       chan struct{} // requests a new ranking
+	playerKnown chan struct{} // signals that a player token is available
+	busy        chan struct{} // signals that a stream is nearly full
 
-	// typical is what answers take of late, in nanoseconds.
+	// typical is the moving average of response latency, in nanoseconds.
 	typical atomic.Int64
-	// used is when the last call began, in nanoseconds since 1970; playing is that of the
-	// last one that came soon after another one.
+	// used is the start of the last call, in Unix nanoseconds. playing is the start of
+	// the last call that followed its predecessor within standbyFor.
 	used, playing atomic.Int64
-	// seat is a player's who has played: his token opens the standby's stream. nil before.
-	seat atomic.Pointer[seat]
+	// playerAuth holds the credentials of an active player, which are used to open the
+	// standby stream. It is nil until a player has played.
+	playerAuth atomic.Pointer[playerAuth]
 
 	mu   sync.Mutex
 	rank *ranking
-	// served is the node that answered a call last, if only with a refusal; -1 before.
+	// served is the index of the last node that returned a result or a rejection, or
+	// -1.
 	served int
 }
 
-// node is one node with its service clients. It is immutable.
+// node holds the service clients and in-flight attempts for one node.
 type node struct {
 	Node
 	edgereelv1connect.PlayerServiceClient
@@ -64,15 +67,16 @@ type node struct {
 
 	index int
 	lane  *lane // nil without play streams
-	// goneAt is when a packet last found no process there, in nanoseconds since 1970.
+	// goneAt is when the node's port was last reported unreachable, in Unix
+	// nanoseconds.
 	goneAt atomic.Int64
 
-	// mu guards waiting and late. waiting are attempts under way here whose calls may go
-	// on elsewhere.
+	// mu guards waiting and late. waiting holds the in-flight attempts whose hedges
+	// have not started.
 	mu      sync.Mutex
-	waiting map[*overlap]struct{}
-	// late are attempts whose calls went on elsewhere, with what ends them.
-	late map[*overlap]func()
+	waiting map[*hedge]struct{}
+	// late maps the attempts whose hedges have started to their cancel functions.
+	late map[*hedge]func()
 }
 
 // playerWallet and operatorWallet tell the two procedures named GetWallet apart.
@@ -84,14 +88,15 @@ func (n *node) operatorWallet(ctx context.Context, request *edgereelv1.OperatorG
 	return n.OperatorServiceClient.GetWallet(ctx, request)
 }
 
-// New ranks the nodes and returns when the nearest one is known, or after
-// Config.ProbeWait. No node needs to answer: calls try them all.
+// New returns a client once the nodes have been ranked by latency, or after
+// Config.ProbeWait. It succeeds even if no node responds, because calls try every
+// node.
 func New(ctx context.Context, cfg Config) (*Client, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
 		return nil, fmt.Errorf("open client: %w", err)
 	}
-	c := &Client{cfg: cfg, probe: make(chan struct{}, 1), seated: make(chan struct{}, 1), busy: make(chan struct{}, 1), rank: newRanking(len(cfg.Nodes)), served: -1}
+	c := &Client{cfg: cfg, probe: make(chan struct{}, 1), playerKnown: make(chan struct{}, 1), busy: make(chan struct{}, 1), rank: newRanking(len(cfg.Nodes)), served: -1}
 	doer := &http.Client{Transport: watcher{cfg.HTTP}, CheckRedirect: func(*http.Request, []*http.Request) error {
 		return http.ErrUseLastResponse // a redirect could carry the token elsewhere
 	}}
@@ -117,7 +122,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 			UpgradeServiceClient:   edgereelv1connect.NewUpgradeServiceClient(caller),
 			TelemetryServiceClient: edgereelv1connect.NewTelemetryServiceClient(caller),
 			StudioServiceClient:    edgereelv1connect.NewStudioServiceClient(caller),
-			waiting:                map[*overlap]struct{}{}, late: map[*overlap]func(){},
+			waiting:                map[*hedge]struct{}{}, late: map[*hedge]func(){},
 		})
 		if carried.lane != nil {
 			carried.lane.full = c.nodes[i]
@@ -147,8 +152,8 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 	return c, nil
 }
 
-// Close ends the background work and all connections. Calls in flight end with
-// the effect unknown.
+// Close stops the background work and closes all connections. Calls in flight fail
+// with the effect unknown.
 func (c *Client) Close() error {
 	c.cancel()
 	c.work.Wait()
@@ -160,7 +165,8 @@ func (c *Client) Close() error {
 	return c.cfg.HTTP.Close()
 }
 
-// Nearest is the name of the node players are sent to, empty when none answered.
+// Nearest returns the name of the node that players are sent to, or "" if no node has
+// responded.
 func (c *Client) Nearest() string {
 	now := c.cfg.Now()
 	c.mu.Lock()
@@ -171,21 +177,22 @@ func (c *Client) Nearest() string {
 	return c.nodes[c.rank.order(now)[0]].Name
 }
 
-// NewKey makes an idempotency key or transaction id. Keep it until the call it
-// is for has been answered.
+// NewKey returns a random idempotency key or transaction ID. Keep it until the outcome
+// of its call is known.
 func (c *Client) NewKey() (string, error) {
 	var key [16]byte
 	if _, err := io.ReadFull(c.cfg.Rand, key[:]); err != nil {
-		return "", fmt.Errorf("make a key: %w", err)
+		return "", fmt.Errorf("generate an idempotency key: %w", err)
 	}
 	return hex.EncodeToString(key[:]), nil
 }
 
-// restAfter is how long after the last call a client leaves the nodes alone: those of
-// players who only left the table open would cost them more than playing ones.
+// restAfter is the idle time after which a client stops probing. Otherwise idle
+// players would cost the nodes more than active ones.
 const restAfter = time.Minute
 
-// wake notes a call. The first one after a rest has the ranking looked after.
+// wake records the start of a call. The first call after an idle period requests a new
+// ranking.
 func (c *Client) wake(now time.Time) {
 	switch pause := now.Sub(time.Unix(0, c.used.Swap(now.UnixNano()))); {
 	case pause >= restAfter:
@@ -197,24 +204,25 @@ func (c *Client) wake(now time.Time) {
 
 func (c *Client) rests() bool { return c.since(&c.used) >= restAfter }
 
-// since is how long ago a moment was that is kept in nanoseconds since 1970.
+// since returns the time elapsed since moment, which is in Unix nanoseconds.
 func (c *Client) since(moment *atomic.Int64) time.Duration {
 	return c.cfg.Now().Sub(time.Unix(0, moment.Load()))
 }
 
-// ask has the nodes ranked now.
+// ask requests a new ranking of the nodes.
 func (c *Client) ask() { signal(c.probe) }
 
-// signal leaves a token in a channel with room for one.
+// signal does a non-blocking send on a channel with capacity one.
 func signal(to chan struct{}) {
 	select {
 	case to <- struct{}{}:
-	default: // there is one
+	default: // already signaled
 	}
 }
 
-// watch ranks the nodes again and again, sooner while one of them is suspect or seen
-// nearer for the first time, and tends the standby, but not while no calls are made.
+// watch is the background loop that ranks the nodes and maintains the standby
+// connection. It probes more often while a node is suspect or a nearer node awaits
+// confirmation, and not at all while the client is idle.
 func (c *Client) watch(ctx context.Context, first chan<- struct{}) {
 	c.measure(ctx)
 	close(first)
@@ -222,9 +230,9 @@ func (c *Client) watch(ctx context.Context, first chan<- struct{}) {
 	defer ranking.Stop()
 	warming := time.NewTimer(max(c.cfg.WarmEvery, 0))
 	defer warming.Stop()
-	seated, opened, alone := c.seated, time.Time{}, false
+	playerKnown, opened, alone := c.playerKnown, time.Time{}, false
 	if c.cfg.WarmEvery < 0 {
-		seated = nil
+		playerKnown = nil
 		warming.Stop()
 	}
 	for {
@@ -232,15 +240,16 @@ func (c *Client) watch(ctx context.Context, first chan<- struct{}) {
 		case <-ctx.Done():
 			return
 		case <-c.probe:
-			// Not at once: thousands may have met the same silence, and now ask another node.
-			ranking.Reset(c.cfg.SuspectTime/4 + rand.N(c.cfg.SuspectTime)) //nolint:gosec // spreads probes, guards nothing
+			// Delay the probe. Thousands of clients may be failing over at the same
+			// time.
+			ranking.Reset(c.cfg.SuspectTime/4 + rand.N(c.cfg.SuspectTime)) //nolint:gosec // jitter is not security sensitive
 			continue
 		case <-ranking.C:
 			if !c.rests() {
 				c.measure(ctx)
 			}
-		case <-seated:
-			seated = nil
+		case <-playerKnown:
+			playerKnown = nil
 			warming.Reset(c.firstWarm())
 			continue
 		case <-c.busy:
@@ -259,26 +268,27 @@ func (c *Client) watch(ctx context.Context, first chan<- struct{}) {
 	}
 }
 
-// pause spreads the probes of many clients, so that they do not all measure
-// each other's probes.
+// pause returns the time until the next ranking. Jitter keeps the probes of many
+// clients from coinciding and distorting each other.
 func (c *Client) pause() time.Duration {
 	c.mu.Lock()
-	soon := c.rank.challenger >= 0 || slices.ContainsFunc(c.rank.standing, func(s standing) bool { return s.doubted })
+	soon := c.rank.challenger >= 0 || slices.ContainsFunc(c.rank.health, func(s health) bool { return s.doubted })
 	c.mu.Unlock()
 	base := c.cfg.ProbeEvery
 	if soon {
 		base = c.cfg.SuspectTime
 	}
-	return base - base/10 + rand.N(base/5+1) //nolint:gosec // spreads probes, guards nothing
+	return base - base/10 + rand.N(base/5+1) //nolint:gosec // jitter is not security sensitive
 }
 
-// measure probes every node whose round trip is not known, all nodes at once: three
-// times for a ranking, once where only silent ones are asked whether they are there.
+// measure concurrently probes the nodes whose round-trip time is not known. It uses
+// three probes per node for a full ranking, and one when it only rechecks unresponsive
+// nodes.
 func (c *Client) measure(ctx context.Context) {
 	c.mu.Lock()
 	known := c.rank.known(c.cfg.Now(), c.cfg.ProbeEvery*4/5)
 	before, doubted := slices.Clone(c.rank.rtt), make([]bool, len(known))
-	for i, s := range c.rank.standing {
+	for i, s := range c.rank.health {
 		doubted[i] = s.doubted
 	}
 	c.mu.Unlock()
@@ -292,7 +302,7 @@ func (c *Client) measure(ctx context.Context) {
 		if doubted[i] && n.lane != nil {
 			if rtt[i], unsure[i] = n.lane.there(); rtt[i] == 0 && unsure[i] {
 				rtt[i] = before[i]
-				continue // its line will tell, and a handshake would cost it more than the answer
+				continue // the open stream will show whether the node is up, more cheaply than a handshake
 			}
 			unsure[i] = false
 		}
@@ -307,15 +317,16 @@ func (c *Client) measure(ctx context.Context) {
 	now := c.cfg.Now()
 	c.mu.Lock()
 	for i := range rtt {
-		if known[i] == 0 && !unsure[i] { // the others were not asked
-			c.rank.standing[i].probed(rtt[i] > 0, now, c.cfg.SuspectTime)
+		if known[i] == 0 && !unsure[i] { // only these nodes were checked
+			c.rank.health[i].probed(rtt[i] > 0, now, c.cfg.SuspectTime)
 		}
 	}
 	c.rank.measured(rtt)
 	c.mu.Unlock()
 }
 
-// nearest is the best of some handshakes, 0 if the first one fails.
+// nearest returns the shortest round-trip time of up to tries handshakes, or 0 if the
+// first one fails.
 func (c *Client) nearest(ctx context.Context, n *node, tries int) time.Duration {
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.ProbeWait)
 	defer cancel()
@@ -323,7 +334,7 @@ func (c *Client) nearest(ctx context.Context, n *node, tries int) time.Duration 
 	for range tries {
 		rtt, err := c.cfg.HTTP.Probe(ctx, n.Address)
 		if err != nil {
-			c.cfg.Logger.Debug("node did not answer a probe", "node", n.Name, "error", err)
+			c.cfg.Logger.Debug("node did not respond to a probe", "node", n.Name, "error", err)
 			break
 		}
 		if best == 0 || rtt < best {
@@ -340,49 +351,51 @@ func (c *Client) order() []int {
 	return c.rank.order(now)
 }
 
-// roundTrip is the node's last measured one, 0 when it did not answer. struck says
-// that it left its last call to another node.
+// roundTrip returns the node's last measured round-trip time, or 0 if it did not
+// respond. struck reports whether its last call had to fail over.
 func (c *Client) roundTrip(n *node) (rtt time.Duration, struck bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.rank.rtt[n.index], c.rank.standing[n.index].strikes > 0
+	return c.rank.rtt[n.index], c.rank.health[n.index].strikes > 0
 }
 
-// suspect moves a silent node to the end of the order until a probe has found out
-// whether it is there.
+// suspect moves an unresponsive node to the end of the order until a probe shows
+// whether it is up.
 func (c *Client) suspect(n *node) {
 	now := c.cfg.Now()
 	c.mu.Lock()
-	ask := c.rank.standing[n.index].doubt(now, c.cfg.SuspectTime)
+	ask := c.rank.health[n.index].doubt(now, c.cfg.SuspectTime)
 	c.mu.Unlock()
 	if ask {
 		c.ask()
 	}
 }
 
-// leaving makes a node that stops the last choice for a while, whatever it
-// still answers.
+// leaving makes a draining node the last choice for a while, even if it still
+// responds.
 func (c *Client) leaving(node int) {
 	until := c.cfg.Now().Add(awayFor)
 	c.mu.Lock()
-	c.rank.standing[node].leavingUntil = until
+	c.rank.health[node].leavingUntil = until
 	c.mu.Unlock()
 }
 
-// took learns from an answer. Of two callers at once one may not be heard.
+// took adds a latency sample to the moving average. A concurrent update may be lost,
+// which is harmless.
 func (c *Client) took(d time.Duration) {
 	before := c.typical.Load()
 	c.typical.Store(before + (int64(d)-before)/16)
 }
 
-// answered notes the node that is in use.
+// answered records the node that is in use.
 func (c *Client) answered(by *node) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.served = by.index
 }
 
-// decided takes in which node answered a call and which ones had left it.
+// decided updates node health after a successful call. by is the node that responded,
+// and left lists the nodes that the call gave up on.
 func (c *Client) decided(by *node, late bool, left []int) {
 	now := c.cfg.Now()
 	c.mu.Lock()
@@ -390,8 +403,8 @@ func (c *Client) decided(by *node, late bool, left []int) {
 	c.rank.decided(by.index, late, left, now, c.cfg.SuspectTime)
 }
 
-// refused takes in which node knew that a call is refused and which ones had left it.
-// That node may do so by itself, so it is no more trusted than before.
+// refused penalizes the nodes that a call gave up on before the node by rejected it.
+// The health of by does not improve, because even an isolated node can reject a call.
 func (c *Client) refused(by *node, left []int) {
 	now := c.cfg.Now()
 	c.mu.Lock()
@@ -399,7 +412,8 @@ func (c *Client) refused(by *node, left []int) {
 	c.rank.blame(by.index, left, now, c.cfg.SuspectTime)
 }
 
-// gone lets all that wait for a node ask another one, too.
+// gone marks the node at address as down and immediately hedges all attempts that are
+// waiting for it.
 func (c *Client) gone(address string) {
 	for _, n := range c.nodes {
 		if n.Address == address {
@@ -409,8 +423,8 @@ func (c *Client) gone(address string) {
 	}
 }
 
-// choose gives the node a call begins with; leads is nil where nobody knows who leads
-// the caller's shard.
+// choose returns the node on which a call starts. leads is the leader of the caller's
+// shard, or nil if unknown.
 func (c *Client) choose(leads *node) *node {
 	leader := -1
 	if leads != nil {
@@ -422,7 +436,7 @@ func (c *Client) choose(leads *node) *node {
 	return c.nodes[c.rank.choose(leader, now, c.cfg.SuspectTime)]
 }
 
-// named gives one of the client's nodes, nil where it does not know the name.
+// named returns the node with the given name, or nil.
 func (c *Client) named(name string) *node {
 	if i := slices.IndexFunc(c.nodes, func(n *node) bool { return n.Name == name }); i >= 0 {
 		return c.nodes[i]

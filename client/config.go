@@ -15,17 +15,17 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// Node is where one regional node serves players.
+// Node identifies a node and its public address.
 type Node struct {
 	Name, Region string
-	// Address is host:port, the same number on UDP and TCP.
+	// Address is host:port. UDP and TCP use the same port number.
 	Address string
 }
 
-// HTTP carries requests to the nodes and measures how far they are. RoundTrip
-// is an http.RoundTripper's; an error of it that is a *transport.HTTPError says
-// whether the request surely never left. Probe measures the round trip to
-// host:port by a fresh handshake and fails where nobody answers.
+// HTTP sends requests to nodes and measures their latency. RoundTrip behaves as in
+// http.RoundTripper, and may return a *transport.HTTPError to report that the request
+// was definitely not sent. Probe measures the round-trip time to host:port with a new
+// handshake, and fails if there is no response.
 type HTTP interface {
 	RoundTrip(request *http.Request) (*http.Response, error)
 	Probe(ctx context.Context, address string) (time.Duration, error)
@@ -36,41 +36,41 @@ type HTTP interface {
 type Config struct {
 	// Nodes are the nodes to choose from, at least one.
 	Nodes []Node
-	// CA is the cluster's authority; nil trusts the system's.
+	// CA holds the cluster's CA certificates. If nil, the system roots are used.
 	CA *x509.CertPool
-	// HTTP reaches the nodes, and the client closes it; nil is HTTP/3 with a
+	// HTTP is the transport, which the client closes. The default is HTTP/3 with a
 	// fallback to HTTP/2.
 	HTTP HTTP
-	// Stream says whether calls go over play streams; the zero value uses them
-	// where a node offers them and HTTP is one that can (Streams).
+	// Stream controls the use of play streams. By default they are used if the node
+	// offers them and HTTP implements [Streams].
 	Stream Stream
-	// AttemptTimeout is how long a call waits for its first node, on top of four
-	// round trips to it, before it asks another one as well; whoever answers first
-	// decides. It is longer where answers take long of late, and each further
-	// attempt on a silent cluster gets half as long again, up to 3 s. 0 is 300 ms.
+	// AttemptTimeout, plus four round trips, is how long a call waits for a node
+	// before it sends a hedged request to another. The first result wins. The wait is
+	// longer if recent responses were slow, and grows by 50% after each attempt
+	// without a response, up to 3 s. The default is 300 ms.
 	AttemptTimeout time.Duration
-	// Budget bounds a call with all of its attempts; 0 is 15 s.
+	// Budget is the timeout of a call, including all retries. The default is 15 s.
 	Budget time.Duration
-	// ProbeEvery is the pause between two rankings of the nodes; 0 is 5 min. A
-	// node that failed is probed again every SuspectTime; 0 is 2 s.
+	// ProbeEvery is the interval between rankings of the nodes (default 5 min).
+	// SuspectTime is the interval between probes of a failed node (default 2 s).
 	ProbeEvery, SuspectTime time.Duration
-	// ProbeWait bounds how long New waits for the first ranking; 0 is 1 s.
+	// ProbeWait limits how long New waits for the first ranking. The default is 1 s.
 	ProbeWait time.Duration
-	// WarmEvery is how often the standby's connection is used to keep it open while
-	// calls are made; 0 is 20 s, negative is never.
+	// WarmEvery is the keep-alive interval of the standby connection while the client
+	// is active. The default is 20 s. A negative value disables the standby.
 	WarmEvery time.Duration
-	// Observe is told of every finished call, in the goroutine of the caller.
+	// Observe, if set, is called after every call, on the caller's goroutine.
 	Observe func(Call)
-	// Now is the clock of the figures; nil is time.Now.
+	// Now returns the current time. The default is time.Now.
 	Now func() time.Time
-	// Rand gives keys and jitter; nil is the system's. It is read by several
-	// goroutines at once.
+	// Rand is the source of idempotency keys and client seeds. It must be safe for
+	// concurrent use. The default is crypto/rand.
 	Rand io.Reader
-	// Logger; nil is silent.
+	// Logger receives debug messages. If nil, nothing is logged.
 	Logger *slog.Logger
 }
 
-// withDefaults checks the configuration and fills what was left out.
+// withDefaults validates the configuration and fills in defaults.
 func (cfg Config) withDefaults() (Config, error) {
 	if len(cfg.Nodes) == 0 {
 		return cfg, errors.New("a client needs at least one node")
@@ -78,7 +78,7 @@ func (cfg Config) withDefaults() (Config, error) {
 	seen := map[string]bool{}
 	for _, node := range cfg.Nodes {
 		if node.Name == "" || node.Address == "" || seen[node.Name] {
-			return cfg, fmt.Errorf("node %q needs an address and a name of its own", node.Name)
+			return cfg, fmt.Errorf("node %q needs an address and a unique name", node.Name)
 		}
 		seen[node.Name] = true
 	}
@@ -105,7 +105,7 @@ func (cfg Config) withDefaults() (Config, error) {
 		cfg.HTTP = reach
 	}
 	if _, ok := cfg.HTTP.(Streams); !ok && cfg.Stream == StreamOnly {
-		return cfg, errors.New("a client that uses play streams only needs an HTTP that opens them")
+		return cfg, errors.New("with StreamOnly, Config.HTTP must implement Streams")
 	}
 	return cfg, nil
 }

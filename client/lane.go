@@ -12,144 +12,155 @@ import (
 	"github.com/edgereel/edgereel/transport/play"
 )
 
-// Stream chooses how the calls a play stream carries are sent.
+// Stream selects the transport for procedures that play streams support.
 type Stream int
 
-// Ways of sending.
+// Stream modes.
 const (
-	// StreamAuto uses a node's play stream where it has one and HTTP meanwhile.
+	// StreamAuto uses a node's play stream when it is open, and HTTP otherwise.
 	StreamAuto Stream = iota
-	// StreamOff uses HTTP alone.
+	// StreamOff uses only HTTP.
 	StreamOff
-	// StreamOnly never sends over HTTP what a stream carries.
+	// StreamOnly never falls back to HTTP for procedures that play streams support.
 	StreamOnly
 )
 
-// Streams is an HTTP that can also open play streams; *transport.HTTPClient is
-// one.
+// Streams is an optional extension of [HTTP] that opens play streams.
+// *transport.HTTPClient implements it.
 type Streams interface {
-	// DialLink connects to host:port for a public protocol and opens a stream;
-	// transport.ErrNotServed is of a node that lacks the protocol.
+	// DialLink connects to host:port with the given protocol and opens a stream. It
+	// returns transport.ErrNotServed if the node does not support the protocol.
 	DialLink(ctx context.Context, address, alpn string) (*transport.Link, error)
 }
 
-// Greeter is an HTTP whose probes connect for play streams; *transport.HTTPClient is one.
+// Greeter is an optional extension of [HTTP] whose probe connections can be reused for
+// play streams. *transport.HTTPClient implements it.
 type Greeter interface {
-	// ProbeFor names the protocol. It is called before the first probe.
+	// ProbeFor sets the protocol that probes negotiate. It is called before the first
+	// probe.
 	ProbeFor(alpn string)
-	// Linked says whether DialLink finds a probe's connection to an address.
+	// Linked reports whether DialLink can reuse a probe's connection to address.
 	Linked(address string) bool
-	// Muted has requests to an address go over TCP for now, because nothing is heard over UDP.
+	// Muted temporarily switches requests to address to TCP, because no UDP packets
+	// are arriving.
 	Muted(address string)
 }
 
-// Obituaries is an HTTP that notices when the process behind an address has ended;
-// *transport.HTTPClient is one.
+// Obituaries is an optional extension of [HTTP] that detects when the process at an
+// address has exited. *transport.HTTPClient implements it.
 type Obituaries interface {
-	// OnGone sets who hears of the address; fn returns at once. It may be wrong.
+	// OnGone sets the function to call with such an address. fn must not block, and
+	// must tolerate false reports.
 	OnGone(fn func(address string))
 }
 
-// Times of streams.
+// Stream timeouts and intervals.
 const (
-	// streamDial bounds a dial with its hello. A node to which thousands return at once
-	// takes seconds for them all, and HTTP carries the calls meanwhile.
+	// streamDial is the timeout for a dial, including the hello exchange. A node needs
+	// seconds if thousands of clients reconnect at once. Calls use HTTP meanwhile.
 	streamDial = 10 * time.Second
-	// firstRedial and lastRedial bound the pause after a dial that failed.
+	// firstRedial and lastRedial are the initial and maximum backoff after a failed
+	// dial.
 	firstRedial = 100 * time.Millisecond
 	lastRedial  = time.Minute
-	// fullWait is how long a request waits for a place on a stream before HTTP takes it.
+	// fullWait is how long a request waits on a full stream before it falls back to
+	// HTTP.
 	fullWait = 20 * time.Millisecond
-	// soonAgain is how often a request that waits for a dial looks whether it still should.
+	// soonAgain is how often a request rechecks whether a dial is still worth waiting
+	// for.
 	soonAgain = 100 * time.Millisecond
 	// handoverWait is how long a dial gets to report that it has taken a probe's connection.
 	handoverWait = 5 * time.Millisecond
-	// muteFor is how long a line may be without any packet, though it was asked, before
-	// another one is dialed.
+	// muteFor is how long a connection may receive no packets after a request before
+	// it is replaced.
 	muteFor = 2 * time.Second
-	// vouchFor is how long what came after a request says that its node is there.
+	// vouchFor is how long after a request received packets count as evidence that the
+	// node is up.
 	vouchFor = 2 * muteFor
-	// proveAfter is how long a new stream waits for a call before it is given one.
+	// proveAfter is how long a new stream may stay unused before prove sends a request
+	// on it.
 	proveAfter = time.Second
-	// unservedFor is how long a node without streams is not asked for one.
+	// unservedFor is the redial delay for a node that does not support streams.
 	unservedFor = 10 * time.Minute
-	// drainedFor is how long a node that drains is not asked for a stream, and
-	// awayFor how long it is the last choice of all.
+	// drainedFor is the redial delay for a draining node, and awayFor is how long that
+	// node is ranked last.
 	drainedFor = time.Second
 	awayFor    = 10 * time.Second
 )
 
-// A request waits for a sign that the line works for quietFor at least and four round trips
-// more, and each lane for up to quietSpread on top. QUIC acknowledges within 25 ms, but a node
-// to which thousands come at once is late for all of them, and a handshake with it costs as
-// much as twenty requests.
+// A connection counts as quiet if no packet follows a request within quietFor, plus
+// four round trips, plus per-lane jitter of up to quietSpread. QUIC normally
+// acknowledges within 25 ms, but a node is much slower when thousands of clients
+// arrive at once, and each needless handshake costs it as much as twenty requests.
 const (
 	quietFor    = time.Second
 	quietSpread = 250 * time.Millisecond
 )
 
-// errQuiet is of a line on which nothing is heard.
-var errQuiet = errors.New("nothing is heard on the play stream")
+// errQuiet means that the stream's connection is receiving no packets.
+var errQuiet = errors.New("the play stream is receiving no packets")
 
-// errDrained is of a node that said that it stops.
+// errDrained means that the node has announced that it is shutting down.
 var errDrained = errors.New("the node is draining")
 
-// lane keeps the play stream to one node: dialed on use, one dial at a time,
-// not again for a while after a failure. The mutex guards everything below it.
+// lane manages the play stream to one node. It dials on demand, one dial at a time,
+// and backs off after a failure. mu guards the fields below it.
 type lane struct {
 	address string
 	streams Streams
 	now     func() time.Time
-	// full is told of a request that finds no place on the stream; fullWait bounds how
-	// long it waits for one. Both are set before the first use.
+	// full is notified when a request finds the stream full, and fullWait limits how
+	// long that request waits. Both are set before first use.
 	full     play.Crowd
 	fullWait time.Duration
-	// quietFor is this lane's; see the constant.
+	// quietFor is the constant quietFor plus this lane's jitter.
 	quietFor time.Duration
-	// alone says that nothing else carries the calls; set before the first use.
+	// alone means that there is no HTTP fallback. It is set before first use.
 	alone bool
 
 	ctx    context.Context
 	cancel context.CancelFunc
-	work   sync.WaitGroup // dials and proofs; Add only while not closed
+	work   sync.WaitGroup // dial and prove goroutines; do not add after close
 	// probed is set if the current dial began while a probe's connection was available.
 	probed atomic.Bool
 	// proven is the last stream on which a request has succeeded.
 	proven atomic.Pointer[play.Client]
 
 	mu sync.Mutex
-	// stream is the newest one, nil before; old ones still answer what they were
-	// asked.
+	// stream is the current stream, or nil. Streams in old finish their pending
+	// requests.
 	stream  *play.Client
-	link    *transport.Link // the stream's, or of the dial that says hello
-	heard   uint64          // packets it had received when heardAt was set
+	link    *transport.Link // the connection of stream, or of the dial in progress
+	heard   uint64          // packets received on link as of heardAt
 	heardAt time.Time
-	// got is what it had received when asked was set, at the first request since then.
+	// got is the packet count of link at the time asked, which is when the first
+	// request saw that count.
 	got     uint64
 	asked   time.Time
 	old     []*play.Client
-	dialing chan struct{} // closed when the dial under way has ended, nil without
-	reached bool          // that dial has a connection, and says hello
+	dialing chan struct{} // closed when the current dial finishes; nil if not dialing
+	reached bool          // the current dial has connected and is exchanging hellos
 	proving bool          // prove has been called since the last dial began
-	err     error         // of the last dial
-	// notBefore is when to dial again; failures are the dials since a success.
+	err     error         // the error of the last dial
+	// notBefore is the earliest time for the next dial. failures counts consecutive
+	// failed dials.
 	notBefore time.Time
 	failures  int
-	// drained is until when the node is known to drain.
+	// drained is the time until which the node is considered to be draining.
 	drained time.Time
 	closed  bool
 }
 
 func newLane(address string, streams Streams, now func() time.Time) *lane {
 	l := &lane{address: address, streams: streams, now: now}
-	l.quietFor = quietFor + rand.N(quietSpread) //nolint:gosec // spreads handshakes, guards nothing
+	l.quietFor = quietFor + rand.N(quietSpread) //nolint:gosec // jitter is not security sensitive
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	return l
 }
 
-// get gives the live stream. Where there is none, a dial is begun unless it is
-// too early for one, and wait is closed when it has ended; without a wait, err
-// says why there is no stream now.
+// get returns the open stream. If there is none, it starts a dial unless it is backing
+// off, and returns a channel that is closed when the dial finishes. If both stream and
+// wait are nil, err gives the reason.
 func (l *lane) get(token string) (stream *play.Client, wait <-chan struct{}, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -180,9 +191,10 @@ func (l *lane) get(token string) (stream *play.Client, wait <-chan struct{}, err
 	return nil, l.dialing, nil
 }
 
-// wait waits for the end of a dial: to the end of the request's time where nothing else
-// carries the calls, or where the dial has the connection of a probe, which is open or about
-// to be: a busy node would answer no other handshake sooner. Otherwise it does not wait.
+// wait blocks until the dial finishes or ctx is done, but only if there is no HTTP
+// fallback or the dial already has a connection, such as a probe's. A busy node would
+// not complete a new HTTP handshake any sooner. In all other cases wait returns
+// immediately.
 func (l *lane) wait(ctx context.Context, dialed <-chan struct{}) error {
 	for handover := false; ; {
 		pause := soonAgain
@@ -225,7 +237,7 @@ func (l *lane) hasProbeConnection() bool {
 	return ok && greeter.Linked(l.address)
 }
 
-// await says whether there is a stream, after the dial for one.
+// await dials if necessary and reports whether a stream is open afterwards.
 func (l *lane) await(ctx context.Context, token string) bool {
 	stream, wait, _ := l.get(token)
 	if wait == nil {
@@ -240,8 +252,8 @@ func (l *lane) await(ctx context.Context, token string) bool {
 	}
 }
 
-// succeeded is told of each request that did on a stream. From the first one on the node
-// keeps the stream, and HTTP is not needed beside it.
+// succeeded records a successful request on stream. After the first one the node keeps
+// the stream open, so the HTTP connection is no longer needed.
 func (l *lane) succeeded(stream *play.Client) {
 	if l.proven.Load() == stream {
 		return
@@ -254,9 +266,9 @@ func (l *lane) succeeded(stream *play.Client) {
 	}
 }
 
-// prove has a request made on a new stream unless a call takes it soon, once for each dial.
-// A node ends a stream without a success after 10 s: who plays more slowly would dial at each
-// step, and never find it open.
+// prove sends request on a new stream unless a real call uses the stream soon. It does
+// so once per dial. A node closes a stream that has had no successful request after 10
+// s, so a slower player would otherwise redial at every step and never use the stream.
 func (l *lane) prove(request func(context.Context)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -267,7 +279,7 @@ func (l *lane) prove(request func(context.Context)) {
 	dialed := l.dialing
 	l.work.Go(func() {
 		if dialed != nil {
-			<-dialed // ends with the lane
+			<-dialed // closing the lane cancels the dial
 		}
 		select {
 		case <-time.After(proveAfter):
@@ -286,7 +298,8 @@ func (l *lane) unproven() bool {
 	return l.stream != nil && l.stream != l.proven.Load()
 }
 
-// bound shortens the time of an attempt to the moment at which the line counts as quiet.
+// bound shortens an attempt's timeout so that it expires when the connection would
+// count as quiet.
 func (l *lane) bound(limit time.Duration) time.Duration {
 	if l == nil || l.alone {
 		return limit
@@ -302,8 +315,9 @@ func (l *lane) bound(limit time.Duration) time.Duration {
 	return limit
 }
 
-// quiet says that nothing has come for a while since a request or the hello was sent, not
-// even an acknowledgement. HTTP, told to go over TCP, carries the calls until something does.
+// quiet reports whether no packet, not even an acknowledgement, has arrived for too
+// long after a request or hello. If so, calls use HTTP over TCP until a packet
+// arrives.
 func (l *lane) quiet() bool {
 	now := l.now()
 	if got := l.link.Received(); got != l.got {
@@ -319,9 +333,9 @@ func (l *lane) quiet() bool {
 	return true
 }
 
-// there gives the round trip to a node that was asked a moment ago and has sent something
-// since: it needs no handshake to say that it is there. It is 0 where that is not known; open
-// says that the line may still tell.
+// there returns the round-trip time if the node has sent a packet after a recent
+// request, which shows without a handshake that it is up. Otherwise rtt is 0, and open
+// reports whether such a packet may still arrive in time.
 func (l *lane) there() (rtt time.Duration, open bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -340,16 +354,17 @@ func (l *lane) there() (rtt time.Duration, open bool) {
 	return 0, asked < muteFor
 }
 
-// silent is told of a request on a stream that got no answer in its time. The connection
-// itself waits long before it gives up; where not even an acknowledgement comes, a new one
-// is better.
+// silent is called when a request on stream times out. It closes the connection if not
+// even acknowledgements are arriving, because the connection's own timeout is much
+// longer.
 func (l *lane) silent(stream *play.Client) {
 	if link := l.mute(stream); link != nil {
-		link.Close(0, "nothing is heard")
+		link.Close(0, "no packets received")
 	}
 }
 
-// mute gives the link of a stream that is not used any more because nothing is heard.
+// mute retires stream and returns its link if no packet has arrived for muteFor.
+// Otherwise it returns nil.
 func (l *lane) mute(stream *play.Client) *transport.Link {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -368,7 +383,7 @@ func (l *lane) mute(stream *play.Client) *transport.Link {
 	return l.link
 }
 
-// letGo ends the stream unless a request is under way on it.
+// letGo closes the stream unless a request is in flight on it.
 func (l *lane) letGo() {
 	l.mu.Lock()
 	stream := l.stream
@@ -381,7 +396,7 @@ func (l *lane) letGo() {
 	stream.Close()
 }
 
-// retire lets a stream that takes no more requests finish by itself.
+// retire moves the current stream to l.old, where it finishes its pending requests.
 func (l *lane) retire() {
 	if l.stream.Draining() {
 		l.drained = l.now().Add(drainedFor)
@@ -426,7 +441,7 @@ func (l *lane) dial(token string) {
 	for range min(l.failures-1, 16) {
 		pause = min(2*pause, lastRedial)
 	}
-	pause += rand.N(pause/4 + 1) //nolint:gosec // spreads dials, guards nothing
+	pause += rand.N(pause/4 + 1) //nolint:gosec // jitter is not security sensitive
 	var away *play.AwayError
 	switch {
 	case errors.Is(err, transport.ErrNotServed):
@@ -439,7 +454,7 @@ func (l *lane) dial(token string) {
 	l.notBefore = l.now().Add(pause)
 }
 
-// close ends the streams; what is in flight fails with its outcome unknown.
+// close closes all streams. Requests in flight fail with the effect unknown.
 func (l *lane) close() {
 	l.mu.Lock()
 	l.closed = true

@@ -6,36 +6,38 @@ import (
 	"time"
 )
 
-// minGain is how much nearer a node must be, besides two thirds of the present
-// round trip, before a player is moved to it.
+// minGain is the minimum improvement in round-trip time for which a player moves to
+// another node. See nearerByEnough.
 const minGain = 10 * time.Millisecond
 
-// confirmations is how often in a row a nearer node must be seen.
+// confirmations is the number of consecutive rankings that a nearer node must win.
 const confirmations = 2
 
-// ranking orders nodes by their round trip and remembers which one players
-// should use. It is a value without a lock: its owner guards it.
+// ranking orders nodes by round-trip time and tracks the preferred node. The caller
+// must synchronize access.
 type ranking struct {
-	// rtt of each node; 0 is a node that did not answer last time.
-	rtt      []time.Duration
-	standing []standing
-	// preferred is the node to use, -1 before the first one answered.
+	// rtt holds each node's round-trip time, or 0 if its last probe failed.
+	rtt    []time.Duration
+	health []health
+	// preferred is the node to use, or -1 until a node has responded.
 	preferred int
-	// challenger was nearer by enough in its last streak rankings.
+	// challenger is a node that is significantly nearer than preferred, or -1. streak
+	// counts the consecutive rankings that it has won.
 	challenger, streak int
-	// complete is when every node was probed last.
+	// complete is when all nodes were last probed.
 	complete time.Time
 }
 
 func newRanking(nodes int) *ranking {
 	return &ranking{
-		rtt: make([]time.Duration, nodes), standing: make([]standing, nodes), preferred: -1, challenger: -1,
+		rtt: make([]time.Duration, nodes), health: make([]health, nodes), preferred: -1, challenger: -1,
 	}
 }
 
-// known are the round trips that need no probe yet, 0 for a node that does. While
-// one node is silent only that one is asked again and again: the others have its
-// players to serve, and a handshake costs them more than a step of a game.
+// known returns the round-trip times that are still fresh, with 0 for each node that
+// needs a probe. While a node is unresponsive, only that node is probed repeatedly.
+// The others are busy serving its players, and a handshake costs more than a game
+// step.
 func (r *ranking) known(now time.Time, every time.Duration) []time.Duration {
 	known := make([]time.Duration, len(r.rtt))
 	if r.preferred < 0 || r.challenger >= 0 || now.Sub(r.complete) >= every {
@@ -43,14 +45,14 @@ func (r *ranking) known(now time.Time, every time.Duration) []time.Duration {
 		return known
 	}
 	for i, rtt := range r.rtt {
-		if !r.standing[i].doubted {
+		if !r.health[i].doubted {
 			known[i] = rtt
 		}
 	}
 	return known
 }
 
-// measured takes in a round trip to every node.
+// measured records new round-trip times and updates the preferred node.
 func (r *ranking) measured(rtt []time.Duration) {
 	copy(r.rtt, rtt)
 	best := r.best()
@@ -75,7 +77,7 @@ func (r *ranking) prefer(node int) {
 	r.preferred, r.challenger, r.streak = node, -1, 0
 }
 
-// best is the nearest node that answered, -1 if none did.
+// best returns the nearest node that responded, or -1 if none did.
 func (r *ranking) best() int {
 	best := -1
 	for i, rtt := range r.rtt {
@@ -86,25 +88,26 @@ func (r *ranking) best() int {
 	return best
 }
 
-// nearerByEnough keeps players from swinging between nodes about as near.
+// nearerByEnough reports whether candidate is enough of an improvement to move
+// players. The margin prevents flapping between nodes with similar latency.
 func nearerByEnough(present, candidate time.Duration) bool {
 	return 3*candidate < 2*present && present-candidate >= minGain
 }
 
-// asNear says whether a node answers and is not farther than another by as much as
-// players are moved for.
+// asNear reports whether node is healthy and less than minGain farther away than
+// other.
 func (r *ranking) asNear(node, other int, now time.Time) bool {
 	return r.rtt[node] > 0 && !r.avoided(node, now) && r.rtt[node]-r.rtt[other] < minGain
 }
 
-// avoided says whether a node is suspect or stops.
+// avoided reports whether a node is suspect or draining.
 func (r *ranking) avoided(node int, now time.Time) bool {
-	return now.Before(r.standing[node].avoidUntil) || now.Before(r.standing[node].leavingUntil)
+	return now.Before(r.health[node].avoidUntil) || now.Before(r.health[node].leavingUntil)
 }
 
-// order lists all nodes in the order they should be tried: those not suspect
-// first, the preferred one before the others, then by round trip. Suspects that do not
-// answer probes either come last.
+// order returns all nodes in the order in which to try them. Healthy nodes come first,
+// starting with the preferred node and then by round-trip time. Suspect nodes that
+// also fail probes come last.
 func (r *ranking) order(now time.Time) []int {
 	nodes := make([]int, len(r.rtt))
 	for i := range nodes {

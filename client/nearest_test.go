@@ -41,14 +41,14 @@ func TestRanking_Order(t *testing.T) {
 	now := time.Unix(1000, 0)
 	r := newRanking(5)
 	r.measured([]time.Duration{60 * ms, 5 * ms, 0, 40 * ms, 7 * ms})
-	r.standing[1].avoidUntil = now.Add(time.Second)
+	r.health[1].avoidUntil = now.Add(time.Second)
 	if got := r.order(now); !slices.Equal(got, []int{4, 3, 0, 2, 1}) {
 		t.Errorf("order %v: suspects come last, silent nodes before them", got)
 	}
 	if got := r.order(now.Add(time.Second)); got[0] != 1 {
 		t.Errorf("order %v: a suspicion ends", got)
 	}
-	r.standing[2].avoidUntil = now.Add(time.Second)
+	r.health[2].avoidUntil = now.Add(time.Second)
 	if got := r.order(now); !slices.Equal(got, []int{4, 3, 0, 1, 2}) {
 		t.Errorf("order %v: of the suspects, one that answers probes comes before one that does not", got)
 	}
@@ -69,10 +69,10 @@ func TestRanking_Known(t *testing.T) {
 	expect("at first", 0, 0, 0)
 	r.measured([]time.Duration{near, far, far})
 	expect("after a ranking", near, far, far)
-	r.standing[1].doubted = true
+	r.health[1].doubted = true
 	expect("one is suspect", near, 0, far)
 	r.measured([]time.Duration{near, 0, far})
-	r.standing[1].doubted = false
+	r.health[1].doubted = false
 	now = now.Add(2 * time.Second)
 	expect("it is still silent", near, 0, far)
 	now = now.Add(every)

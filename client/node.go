@@ -12,26 +12,26 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// longCall bounds calls that walk through a journal.
+// longCall is the timeout for calls that scan a journal.
 const longCall = 2 * time.Minute
 
-// NodeCaller asks one chosen node for what its own replica holds, and never
-// another one. It belongs to one goroutine.
+// NodeCaller sends calls to one specific node and never fails over. It is not safe for
+// concurrent use.
 type NodeCaller struct{ handle }
 
-// Node addresses one node with an operator token.
+// Node returns a NodeCaller for the named node that authenticates with token.
 func (c *Client) Node(name, token string) (*NodeCaller, error) {
 	at := c.named(name)
 	if at == nil {
-		return nil, &Error{Effect: NotApplied, Code: CodeNoNode, Err: fmt.Errorf("no node %q among the client's", name)}
+		return nil, &Error{Effect: NotApplied, Code: CodeNoNode, Err: fmt.Errorf("the client has no node %q", name)}
 	}
 	return &NodeCaller{handle: handle{c: c, token: token, at: at}}, nil
 }
 
-// Name is the node's name.
+// Name returns the node's name.
 func (n *NodeCaller) Name() string { return n.at.Name }
 
-// Status is what the node knows of the cluster.
+// Status returns the node's view of the cluster.
 func (n *NodeCaller) Status(ctx context.Context) (*edgereelv1.StatusResponse, error) {
 	request := &edgereelv1.StatusRequest{}
 	return invoke(ctx, &n.handle, operation{kind: "status", pinned: true}, (*node).Status, request)
@@ -44,52 +44,52 @@ func (n *NodeCaller) StatusWithMetrics(ctx context.Context) (*edgereelv1.StatusR
 	return invoke(ctx, &n.handle, operation{kind: "status", pinned: true, timeout: operateCall}, (*node).Status, request)
 }
 
-// AddVoter brings another node one step nearer to voting in a shard; shard 0 is
-// the registry of releases. It is repeated until the answer says that it votes.
+// AddVoter performs the next step of adding a voter to a shard. Shard 0 is the release
+// registry. Call it repeatedly until the response reports that the node is a voter.
 func (n *NodeCaller) AddVoter(ctx context.Context, shard uint32, voter string) (*edgereelv1.AddVoterResponse, error) {
 	request := &edgereelv1.AddVoterRequest{Shard: shard, Node: voter}
 	return invoke(ctx, &n.handle, operation{kind: "add_voter", pinned: true, timeout: operateCall}, (*node).AddVoter, request)
 }
 
-// RemoveVoter takes a node out of a shard and gives who votes then.
+// RemoveVoter removes a node from a shard and returns the remaining voters.
 func (n *NodeCaller) RemoveVoter(ctx context.Context, shard uint32, voter string) ([]string, error) {
 	request := &edgereelv1.RemoveVoterRequest{Shard: shard, Node: voter}
 	found, err := invoke(ctx, &n.handle, operation{kind: "remove_voter", pinned: true, timeout: operateCall}, (*node).RemoveVoter, request)
 	return found.GetVoters(), err
 }
 
-// Drain has a node give its leaderships away and take no more.
+// Drain makes a node transfer leadership of its shards and accept no new leadership.
 func (n *NodeCaller) Drain(ctx context.Context, name string) error {
 	request := &edgereelv1.DrainRequest{Node: name}
 	_, err := invoke(ctx, &n.handle, operation{kind: "drain", pinned: true, timeout: operateCall}, (*node).Drain, request)
 	return err
 }
 
-// operateCall is what one step of an operator may take.
+// operateCall is the timeout for one attempt of an administrative call.
 const operateCall = 6 * time.Second
 
-// GetShards tells where the node's replicas stand.
+// GetShards returns the positions of the node's replicas.
 func (n *NodeCaller) GetShards(ctx context.Context) (*edgereelv1.GetShardsResponse, error) {
 	request := &edgereelv1.GetShardsRequest{}
 	return invoke(ctx, &n.handle, operation{kind: "get_shards", pinned: true}, (*node).GetShards, request)
 }
 
-// HashAt is the chain hash after a sequence, from the node's journal.
+// HashAt returns the chain hash after sequence number seq in the node's journal.
 func (n *NodeCaller) HashAt(ctx context.Context, shard uint32, seq uint64) (string, error) {
 	request := &edgereelv1.HashAtRequest{Shard: shard, ShardSeq: seq}
 	found, err := invoke(ctx, &n.handle, operation{kind: "hash_at", pinned: true}, (*node).HashAt, request)
 	return found.GetShardHash(), err
 }
 
-// Replay evaluates the recorded game steps of a range again on the node.
+// Replay makes the node re-evaluate the recorded game steps in a range.
 func (n *NodeCaller) Replay(ctx context.Context, shard uint32, fromSeq, toSeq uint64) (*edgereelv1.ReplayResponse, error) {
 	request := &edgereelv1.ReplayRequest{Shard: shard, FromSeq: fromSeq, ToSeq: toSeq}
 	return invoke(ctx, &n.handle, operation{kind: "replay", pinned: true, timeout: longCall}, (*node).Replay, request)
 }
 
-// ReadJournal hands every operation of a range to visit, in order; toSeq 0 is
-// the head. It stops with visit's error. A broken stream is an error after the
-// entries that arrived: ask again from there.
+// ReadJournal calls visit for each operation in a range, in order. If toSeq is 0, it
+// reads to the end. It stops if visit returns an error. If the stream breaks, it
+// returns an error, and the caller can resume after the last entry visited.
 func (n *NodeCaller) ReadJournal(ctx context.Context, shard uint32, fromSeq, toSeq uint64, visit func(*edgereelv1.JournalEntry) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -103,7 +103,7 @@ func (n *NodeCaller) ReadJournal(ctx context.Context, shard uint32, fromSeq, toS
 	if err != nil {
 		return fail(err)
 	}
-	defer func() { _ = stream.Close() }() // abandoned or at its end already
+	defer func() { _ = stream.Close() }() // the stream is finished or abandoned
 	for {
 		stall := time.AfterFunc(n.c.cfg.Budget, cancel)
 		chunk, err := stream.Receive()

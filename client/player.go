@@ -9,67 +9,67 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// Player makes the calls of one player with one wallet. It belongs to one
-// goroutine.
+// Player makes calls for one player and wallet. It is not safe for concurrent use.
 type Player struct {
 	handle
 	wallet string
 }
 
-// Player speaks for the holder of a player token.
+// Player returns a Player for wallet that authenticates with token.
 func (c *Client) Player(token, wallet string) *Player {
 	return &Player{handle: handle{c: c, token: token}, wallet: wallet}
 }
 
-// Wallet is the wallet the player plays with.
+// Wallet returns the ID of the player's wallet.
 func (p *Player) Wallet() string { return p.wallet }
 
-// GetWallet reads balance and open sessions: linearizable, or at once from the
-// nearest replica when stale is set.
+// GetWallet returns the balance and open sessions. The read is linearizable unless
+// stale is set, in which case the nearest replica responds immediately.
 func (p *Player) GetWallet(ctx context.Context, stale bool) (*edgereelv1.GetWalletResponse, error) {
 	request := &edgereelv1.GetWalletRequest{Wallet: p.wallet, Stale: stale}
 	return invoke(ctx, &p.handle, operation{kind: "read", local: stale}, (*node).playerWallet, request)
 }
 
-// ListGames lists what can be played.
+// ListGames lists the available games.
 func (p *Player) ListGames(ctx context.Context) (*edgereelv1.ListGamesResponse, error) {
 	request := &edgereelv1.ListGamesRequest{}
 	return invoke(ctx, &p.handle, operation{kind: "list_games", local: true}, (*node).ListGames, request)
 }
 
-// OpenSession starts a sitting at a game and commits its seed. The key makes it
-// idempotent: keep it while the effect is unknown.
+// OpenSession opens a game session and commits to its server seed. key is the
+// idempotency key. Reuse it when retrying after the effect unknown.
 func (p *Player) OpenSession(ctx context.Context, game, key, clientSeed string) (*edgereelv1.OpenSessionResponse, error) {
 	request := &edgereelv1.OpenSessionRequest{Wallet: p.wallet, Game: game, Key: key, ClientSeed: clientSeed}
 	return invoke(ctx, &p.handle, operation{kind: "open_session"}, (*node).OpenSession, request)
 }
 
-// CommitNext reads the wallet like GetWallet and has the seed of its next session
-// committed, if that is not done yet: NextCommitment of the answer is for
-// OpenCommitted. It is empty where the cluster cannot commit ahead yet, and from nodes of
-// the first release, which refuse to be asked.
+// CommitNext is like GetWallet, but also makes the cluster commit to the seed of the
+// next session if it has not yet done so. Pass the returned NextCommitment to
+// OpenCommitted. It is empty if the cluster does not support advance commitments yet,
+// or if the node runs v0.1.0.
 func (p *Player) CommitNext(ctx context.Context) (*edgereelv1.GetWalletResponse, error) {
 	request := &edgereelv1.GetWalletRequest{Wallet: p.wallet, CommitNext: true}
 	found, err := invoke(ctx, &p.handle, operation{kind: "read"}, (*node).playerWallet, request)
 	if CodeOf(err) == codeUnknownField {
 		if found, err = p.GetWallet(ctx, false); err == nil {
-			found = proto.CloneOf(found)          // an observer has the answer
-			found.GetWallet().NextCommitment = "" // the node passes it on and would not take it
+			found = proto.CloneOf(found)          // Config.Observe may have kept the original
+			found.GetWallet().NextCommitment = "" // this node relays the commitment but would reject it in a request
 		}
 	}
 	return found, err
 }
 
-// OpenCommitted is OpenSession with the seed that the player was shown the commitment
-// of before: a session that opens with another is an error with the code
-// CodeCommitmentBroken, given with the answer that names the session. The client seed
-// must be new for each session, or the seed could be chosen for it all the same.
+// OpenCommitted is like OpenSession, but requires the session to use the server seed
+// of an earlier commitment. If the session opens with a different seed, it returns
+// both the response and an error with CodeCommitmentBroken. Use a new client seed for
+// each session, or the server could choose its seed to suit the known client seed.
 func (p *Player) OpenCommitted(ctx context.Context, game, key, clientSeed, commitment string) (*edgereelv1.OpenSessionResponse, error) {
 	request := &edgereelv1.OpenSessionRequest{Wallet: p.wallet, Game: game, Key: key, ClientSeed: clientSeed, Commitment: commitment}
 	opened, err := invoke(ctx, &p.handle, operation{kind: "open_session"}, (*node).OpenSession, request)
 	if commitment != "" && CodeOf(err) == codeUnknownField {
-		// While nodes are replaced, one of the first release may be asked after a newer one. It
-		// cannot be told the commitment, and its leader holds the session to it all the same.
+		// During a rolling upgrade the call may reach a v0.1.0 node, which rejects the
+		// commitment field. The leader uses the committed seed even without that
+		// field.
 		opened, err = p.OpenSession(ctx, game, key, clientSeed)
 	}
 	if got := opened.GetSession().GetCommitment(); err == nil && commitment != "" && got != commitment {
@@ -81,9 +81,9 @@ func (p *Player) OpenCommitted(ctx context.Context, game, key, clientSeed, commi
 	return opened, err
 }
 
-// Play settles one step. (session, step) is its key: calling again with the
-// same request returns the first result. A step that left the retained window
-// is looked up, and then answers whatever body decided it.
+// Play settles one step. The idempotency key is (session, step), so a retry returns
+// the original result. If the step is too old for the idempotency window, Play looks
+// up its result without comparing the request bodies.
 func (p *Player) Play(ctx context.Context, request *edgereelv1.PlayRequest) (*edgereelv1.PlayResponse, error) {
 	return p.play(ctx, request, false)
 }
@@ -99,22 +99,21 @@ func (p *Player) play(ctx context.Context, request *edgereelv1.PlayRequest, yiel
 	}, (*node).Play, request)
 	if err == nil {
 		p.inRound = played.GetRoundOpen()
-		p.c.sits(p.token, p.wallet)
+		p.c.rememberPlayer(p.token, p.wallet)
 		if p.stats.Streamed == streamed {
-			p.c.keepStream(p.at, seat{token: p.token, wallet: p.wallet})
+			p.c.keepStream(p.at, playerAuth{token: p.token, wallet: p.wallet})
 		}
 	}
 	return played, err
 }
 
-// LookUpStep reads the result of a decided step.
+// LookUpStep returns the result of a committed step.
 func (p *Player) LookUpStep(ctx context.Context, session string, step uint64) (*edgereelv1.PlayResponse, error) {
 	request := &edgereelv1.LookUpStepRequest{Wallet: p.wallet, Session: session, Step: step}
 	return invoke(ctx, &p.handle, operation{kind: "look_up_step"}, (*node).LookUpStep, request)
 }
 
-// CloseSession ends a session and reveals its seed; repeating it answers the
-// same.
+// CloseSession closes a session and reveals its seed. It is idempotent.
 func (p *Player) CloseSession(ctx context.Context, session string) (*edgereelv1.CloseSessionResponse, error) {
 	request := &edgereelv1.CloseSessionRequest{Wallet: p.wallet, Session: session}
 	return invoke(ctx, &p.handle, operation{kind: "close_session"}, (*node).CloseSession, request)

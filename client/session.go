@@ -9,9 +9,9 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// Session is a player's sitting at one game: it counts the steps, goes on with
-// a round left open, and takes a new seed when the node asks for it. It belongs
-// to the goroutine of its Player.
+// Session manages a player's play of one game. It numbers the steps, resumes an open
+// round, and rotates the seed when the node requires it. Use it only from the
+// goroutine that uses its Player.
 type Session struct {
 	player     *Player
 	game       string
@@ -19,23 +19,25 @@ type Session struct {
 	state      *edgereelv1.Session
 	// pending is the step whose outcome is unknown, nil when there is none.
 	pending *edgereelv1.PlayRequest
-	// unsure is set once an attempt at the pending step was left unknown.
+	// unsure is set once an attempt of the pending step has ended with the effect
+	// unknown.
 	unsure bool
-	// expired is set from the refusal of a step until a new session is open.
+	// expired is set when the session accepts no more steps, until a new session is
+	// open.
 	expired bool
 }
 
-// Bet is what a player decides about one step. Mode and StakeMinor are for the
-// first step of a round, Action and Choice for what the game offers then.
+// Bet holds the player's input for one step. Mode and StakeMinor apply to the first
+// step of a round. Action and Choice select among the options that the game offers.
 type Bet struct {
 	Mode           string
 	StakeMinor     int64
 	Action, Choice uint32
 }
 
-// Sit continues the player's open session of a game, or opens one. Each session it
-// opens has the client seed with fresh random digits behind it, where both fit into
-// 64 bytes: a seed that is known ahead would let the house choose its own for it.
+// Sit resumes the player's open session of a game, or opens one. For each new session
+// it appends random digits to clientSeed if the result fits in 64 bytes. A predictable
+// client seed would let the house choose a favorable server seed.
 func (p *Player) Sit(ctx context.Context, game, clientSeed string) (*Session, error) {
 	s := &Session{player: p, game: game, clientSeed: clientSeed}
 	if err := s.sit(ctx); err != nil {
@@ -44,8 +46,8 @@ func (p *Player) Sit(ctx context.Context, game, clientSeed string) (*Session, er
 	return s, nil
 }
 
-// sit looks for an open session before it opens one. It therefore also finds
-// the session of an opening whose answer was lost.
+// sit looks for an open session before it opens one, so it also recovers from a lost
+// OpenSession response.
 func (s *Session) sit(ctx context.Context) error {
 	for range 2 {
 		found, err := s.player.CommitNext(ctx)
@@ -59,7 +61,7 @@ func (s *Session) sit(ctx context.Context) error {
 			}
 		}
 		err = s.open(ctx, found.GetWallet().GetNextCommitment())
-		closed := err == nil && s.state.GetClosed() // by another client, before the answer came
+		closed := err == nil && s.state.GetClosed() // another client closed it before the response arrived
 		if code := CodeOf(err); !closed && code != codeSessionExists && code != codeNewCommitment {
 			return err
 		}
@@ -76,15 +78,15 @@ func (s *Session) take(state *edgereelv1.Session) {
 	s.player.inRound = state.GetOpenRound() != nil
 }
 
-// A client seed has at most maxClientSeed bytes; freshBytes of a random key stand
-// behind what the player gave.
+// maxClientSeed is the maximum length of a client seed. freshBytes is the length of
+// the random suffix appended to the player's seed.
 const (
 	maxClientSeed = 64
 	freshBytes    = 16
 )
 
-// open takes the seed that was committed for the session; one that is not yet known
-// to the cluster is drawn by it.
+// open opens a session with the committed server seed. If there is no commitment, the
+// cluster generates a seed.
 func (s *Session) open(ctx context.Context, commitment string) error {
 	key, err := s.player.c.NewKey()
 	var fresh string
@@ -113,8 +115,8 @@ func (s *Session) open(ctx context.Context, commitment string) error {
 	return nil
 }
 
-// refuse closes a session with another seed than the one shown: who sits down again would
-// be given it.
+// refuse closes a session whose seed does not match the commitment. Otherwise the next
+// Sit would resume it.
 func (s *Session) refuse(ctx context.Context, session string, broken *Error) error {
 	if _, err := s.player.CloseSession(ctx, session); err != nil {
 		broken.Effect, broken.Err = Unknown, errors.Join(broken.Err, err)
@@ -124,19 +126,21 @@ func (s *Session) refuse(ctx context.Context, session string, broken *Error) err
 	return broken
 }
 
-// ID names the session.
+// ID returns the session ID.
 func (s *Session) ID() string { return s.state.GetSession() }
 
-// OpenRound is the round that waits for its next step, nil when there is none.
+// OpenRound returns the round that is waiting for its next step, or nil.
 func (s *Session) OpenRound() *edgereelv1.Round { return s.state.GetOpenRound() }
 
-// Pending tells whether the last step is undecided: Settle asks for it.
+// Pending reports whether the outcome of the last step is unknown. If so, call Settle.
 func (s *Session) Pending() bool { return s.pending != nil }
 
-// Play makes the next step. When the session takes no more, because its seed is due
-// for rotation or another client has closed it, a new round is opened in a new session; a
-// step of a round that ended there is refused. After an error with the effect unknown
-// nothing else can be played: Settle asks for the outcome with the same key.
+// Play plays the next step. If the session accepts no more steps, because its seed is
+// due for rotation or another client closed it, Play starts a new round in a new
+// session. A step that continues a round of the old session is rejected.
+//
+// After an error with the effect unknown, Play fails until Settle has determined the
+// outcome.
 func (s *Session) Play(ctx context.Context, bet Bet) (*edgereelv1.PlayResponse, error) {
 	if s.pending != nil {
 		return nil, &Error{
@@ -164,8 +168,9 @@ func (s *Session) Play(ctx context.Context, bet Bet) (*edgereelv1.PlayResponse, 
 	}
 }
 
-// refuseStake keeps a stake back while the round is still open. If a copy of it were lost, it
-// would stay unknown: the session cannot be closed for it.
+// refuseStake rejects a stake locally if the round is still open. If such a request
+// were sent and lost, its outcome would stay unknown, because a session with an open
+// round cannot be closed to rule it out.
 func (s *Session) refuseStake(ctx context.Context) error {
 	found, err := s.player.GetWallet(ctx, false)
 	if err != nil {
@@ -175,15 +180,16 @@ func (s *Session) refuseStake(ctx context.Context) error {
 		if round := open.GetOpenRound(); open.GetSession() == s.ID() && round != nil && !round.GetFrozen() {
 			return &Error{
 				Effect: NotApplied, Code: codeBadStake, Hint: "Finish the open round first.",
-				Err: errors.New("a further step of a round takes no stake"),
+				Err: errors.New("only the first step of a round can have a stake"),
 			}
 		}
 	}
 	return nil
 }
 
-// ended says whether a step was refused because its session takes no more: its seed is
-// due for rotation, or another client of the player has closed it, perhaps long ago.
+// ended reports whether a step was rejected because its session accepts no more steps.
+// Either the seed is due for rotation, or another client closed the session, possibly
+// long ago.
 func ended(err error) bool {
 	code := CodeOf(err)
 	return EffectOf(err) == NotApplied && (code == codeSessionExpired || code == codeUnknownSession || code == codeUnknownStep)
@@ -196,10 +202,10 @@ func (s *Session) request(bet Bet) *edgereelv1.PlayRequest {
 	}
 }
 
-// Settle sends the undecided step again, unchanged. Without one it fails.
+// Settle retries the pending step unchanged. It fails if no step is pending.
 func (s *Session) Settle(ctx context.Context) (*edgereelv1.PlayResponse, error) {
 	if s.pending == nil {
-		return nil, &Error{Effect: NotApplied, Code: "nothing_pending", Err: errors.New("no step waits for its outcome")}
+		return nil, &Error{Effect: NotApplied, Code: "nothing_pending", Err: errors.New("no step is pending")}
 	}
 	if s.unsure {
 		ctx = AfterUnknown(ctx)
@@ -207,11 +213,11 @@ func (s *Session) Settle(ctx context.Context) (*edgereelv1.PlayResponse, error) 
 	played, err := s.player.play(ctx, s.pending, true)
 	var failed *Error
 	if errors.As(err, &failed) && failed.refused {
-		played, err = s.forestall(ctx, failed)
+		played, err = s.fence(ctx, failed)
 	}
 	if err != nil {
 		if ended(err) {
-			// A session closes only after its round.
+			// A session cannot close while a round is open, so the round is over too.
 			s.expired, s.state.OpenRound, s.player.inRound = true, nil, false
 		}
 		if s.unsure = EffectOf(err) == Unknown; !s.unsure {
@@ -224,31 +230,33 @@ func (s *Session) Settle(ctx context.Context) (*edgereelv1.PlayResponse, error) 
 	return played, nil
 }
 
-// forestall settles a step that was refused while its first copy may still be on its
-// way, too poor for it now or the game switched off: a closed session refuses that copy
-// as well, and answers a step it has decided.
-func (s *Session) forestall(ctx context.Context, refused *Error) (*edgereelv1.PlayResponse, error) {
+// fence determines the outcome of a step that was rejected, for example for
+// insufficient funds or a disabled game, while an earlier attempt may still be in
+// flight. It closes the session and retries. A closed session returns the step's
+// result if it was committed, and otherwise rejects every attempt.
+func (s *Session) fence(ctx context.Context, refused *Error) (*edgereelv1.PlayResponse, error) {
 	final := *refused
 	final.Effect, final.refused = NotApplied, false
 	if s.pending.GetStakeMinor() == 0 && (refused.Code == codeActionNotAllowed || refused.Code == codeUnknownMode) {
-		// What a round offers at a step never changes, and no round opens without a stake.
+		// The earlier attempt must fail too: the actions allowed at a step never
+		// change, and a round cannot open without a stake.
 		final.Hint = api.CodeFor(refused.Code, edgereelv1.Effect_EFFECT_NOT_APPLIED).Hint
 		return nil, &final
 	}
 	err := s.end(ctx)
-	if err != nil && CodeOf(err) != codeRoundOpen { // the step itself may have opened it
+	if err != nil && CodeOf(err) != codeRoundOpen { // the pending step may have opened the round
 		return nil, refused
 	}
 	s.expired = err == nil
 	played, err := s.player.play(AfterUnknown(ctx), s.pending, true)
 	if s.expired && EffectOf(err) == NotApplied {
-		final.Hint = "Nothing was changed, and the session was closed for it; play on when the reason is gone."
+		final.Hint = "The step was not played, and the session was closed to make sure of that. Fix the cause and play again."
 		return nil, &final
 	}
 	return played, err
 }
 
-// after moves the session's state on as the node's has moved.
+// after updates the local session state from the result of a step.
 func (s *Session) after(request *edgereelv1.PlayRequest, played *edgereelv1.PlayResponse) {
 	s.state.NextStep = played.GetStep() + 1
 	if !played.GetRoundOpen() {
@@ -275,16 +283,16 @@ func (s *Session) rotate(ctx context.Context) error {
 	return s.sit(ctx)
 }
 
-// end sees to it that the session takes no more steps.
+// end closes the session if it is not closed already.
 func (s *Session) end(ctx context.Context) error {
 	_, err := s.player.CloseSession(ctx, s.ID())
 	if code := CodeOf(err); code == codeAlreadyDecided || EffectOf(err) == NotApplied && api.Final(code) {
-		return nil // it ended before
+		return nil // already closed
 	}
 	return err
 }
 
-// Close ends the session and reveals its seed. A round must not be open.
+// Close closes the session and reveals its seed. It fails if a round is open.
 func (s *Session) Close(ctx context.Context) (*edgereelv1.CloseSessionResponse, error) {
 	return s.player.CloseSession(ctx, s.ID())
 }

@@ -10,18 +10,19 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// seat is whose token opens the play stream to the standby.
-type seat struct{ token, wallet string }
+// playerAuth holds the player credentials used to open the standby stream.
+type playerAuth struct{ token, wallet string }
 
-// read makes a request that the node answers by itself.
-func (s seat) read(ctx context.Context, n *node) error {
+// read sends a stale wallet read, which the node serves locally.
+func (s playerAuth) read(ctx context.Context, n *node) error {
 	ctx = context.WithValue(ctx, attemptKey{}, &attempt{token: s.token})
 	_, err := n.playerWallet(ctx, &edgereelv1.GetWalletRequest{Wallet: s.wallet, Stale: true})
 	return err
 }
 
-// keepStream has a node keep the stream that opened while HTTP carried a player's step.
-func (c *Client) keepStream(n *node, player seat) {
+// keepStream keeps alive a stream that opened while a player's step was sent over
+// HTTP. See lane.prove.
+func (c *Client) keepStream(n *node, player playerAuth) {
 	if n.lane == nil {
 		return
 	}
@@ -29,34 +30,37 @@ func (c *Client) keepStream(n *node, player seat) {
 		ctx, cancel := context.WithTimeout(ctx, c.cfg.ProbeWait)
 		defer cancel()
 		if err := player.read(ctx, n); err != nil {
-			c.cfg.Logger.Debug("a new play stream did not answer", "node", n.Name, "error", err)
+			c.cfg.Logger.Debug("a new play stream did not respond", "node", n.Name, "error", err)
 		}
 	})
 }
 
-// sits notes a player who plays. The first one has the standby warmed soon.
-func (c *Client) sits(token, wallet string) {
-	if c.seat.Load() != nil || !c.seat.CompareAndSwap(nil, &seat{token: token, wallet: wallet}) {
+// rememberPlayer stores an active player's credentials if none are stored, and
+// schedules the standby connection.
+func (c *Client) rememberPlayer(token, wallet string) {
+	if c.playerAuth.Load() != nil || !c.playerAuth.CompareAndSwap(nil, &playerAuth{token: token, wallet: wallet}) {
 		return
 	}
-	signal(c.seated)
+	signal(c.playerKnown)
 }
 
-// firstWarm spreads the standbys of players who come together, and is short enough to find
-// the standby's connection from its probe.
+// firstWarm returns a random delay before the standby stream is opened. It spreads out
+// clients that start together, but is short enough to reuse the probe's connection.
 func (c *Client) firstWarm() time.Duration {
-	return rand.N(c.cfg.WarmEvery/20 + 1) //nolint:gosec // spreads connections, guards nothing
+	return rand.N(c.cfg.WarmEvery/20 + 1) //nolint:gosec // jitter is not security sensitive
 }
 
-// standbyFor is how long after the last call the standby is kept at least. An open
-// connection costs a node some 50 KB, whoever sits behind it.
+// standbyFor is the minimum time for which the standby stays open after the last call.
+// Even an idle connection costs a node about 50 KB.
 const standbyFor = 20 * time.Second
 
-// tend keeps the standby's connection open while calls are made, and lets it go after the
-// last one; alone says that it did, and next is when to look again. It is opened again for a
-// player who plays on, not for a single call: a handshake takes a node as much time as
-// minutes of an open connection, and who plays a step now and then does not come together
-// with thousands when his node dies.
+// tend keeps the standby connection open while the client is active and closes it when
+// the client is idle. It returns whether the standby is now closed, to be passed as
+// alone next time, and when to run again.
+//
+// A single call does not reopen the standby; only continued play does. A handshake
+// costs a node as much CPU as minutes of an open connection, and occasional players do
+// not all reconnect at once when their node dies.
 func (c *Client) tend(ctx context.Context, alone bool) (_ bool, next time.Duration) {
 	switch idle := c.since(&c.used); {
 	case idle >= standbyFor:
@@ -64,15 +68,15 @@ func (c *Client) tend(ctx context.Context, alone bool) (_ bool, next time.Durati
 		return true, c.cfg.WarmEvery
 	case alone && c.since(&c.playing) >= standbyFor:
 		return true, c.cfg.WarmEvery
-	case !alone && idle >= standbyFor/2: // he may have stopped
+	case !alone && idle >= standbyFor/2: // the player may have stopped
 		return false, standbyFor - idle
 	}
 	c.warm(ctx)
 	return false, c.cfg.WarmEvery
 }
 
-// inUse is the node that answered last, the nearest one before any did. The two differ for
-// a player who goes straight to his shard's leader.
+// inUse returns the node that responded last, or the nearest node if none has. The two
+// differ if a player calls their shard's leader directly.
 func (c *Client) inUse() int {
 	c.mu.Lock()
 	served := c.served
@@ -83,7 +87,7 @@ func (c *Client) inUse() int {
 	return served
 }
 
-// letGo ends the streams to all nodes but the one that is in use.
+// letGo closes the streams to all nodes except the one in use.
 func (c *Client) letGo() {
 	served := c.inUse()
 	for i, n := range c.nodes {
@@ -93,8 +97,8 @@ func (c *Client) letGo() {
 	}
 }
 
-// warm uses the connection to the best node outside the region of the one in use, so that a
-// failover finds it open.
+// warm sends a request to the best node outside the current region, so that its
+// connection is open for a failover.
 func (c *Client) warm(ctx context.Context) {
 	region := c.nodes[c.inUse()].Region
 	for _, i := range c.order() {
@@ -102,37 +106,37 @@ func (c *Client) warm(ctx context.Context) {
 			continue
 		}
 		if err := c.touch(ctx, c.nodes[i]); err != nil {
-			c.cfg.Logger.Debug("standby did not answer", "node", c.nodes[i].Name, "error", err)
+			c.cfg.Logger.Debug("standby did not respond", "node", c.nodes[i].Name, "error", err)
 		}
 		return
 	}
 }
 
-// doubts says whether a node was silent when it was asked last.
+// doubts reports whether a node failed to respond when it was last contacted.
 func (c *Client) doubts(node int) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.rank.standing[node].doubted
+	return c.rank.health[node].doubted
 }
 
-// touch makes a request that the node answers by itself: over the play stream where a
-// player is known to open it, so that thousands who lose their node at once need no
-// handshake; any answer over HTTP will do otherwise.
+// touch sends a request that n serves locally. It uses the play stream if player
+// credentials are available, so that a mass failover needs no handshakes. Otherwise it
+// uses HTTP and accepts any response.
 func (c *Client) touch(ctx context.Context, n *node) error {
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.ProbeWait)
 	defer cancel()
-	if seat := c.seat.Load(); seat != nil && n.lane != nil && n.lane.await(ctx, seat.token) {
-		err := seat.read(ctx, n)
+	if auth := c.playerAuth.Load(); auth != nil && n.lane != nil && n.lane.await(ctx, auth.token) {
+		err := auth.read(ctx, n)
 		if err != nil {
-			c.seat.CompareAndSwap(seat, nil) // its token may have ended
+			c.playerAuth.CompareAndSwap(auth, nil) // the token may have expired
 		}
 		return err
 	}
 	return c.touchHTTP(ctx, n)
 }
 
-// openHTTP has connections for what finds no place on a stream, at the nearest node and at
-// the one that is asked after it.
+// openHTTP opens HTTP connections to the two best nodes, for requests that do not fit
+// on a full stream.
 func (c *Client) openHTTP(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.ProbeWait)
 	defer cancel()
@@ -140,7 +144,7 @@ func (c *Client) openHTTP(ctx context.Context) {
 	for _, i := range c.order()[:min(2, len(c.nodes))] {
 		both.Go(func() {
 			if err := c.touchHTTP(ctx, c.nodes[i]); err != nil {
-				c.cfg.Logger.Debug("node did not answer over HTTP", "node", c.nodes[i].Name, "error", err)
+				c.cfg.Logger.Debug("node did not respond over HTTP", "node", c.nodes[i].Name, "error", err)
 			}
 		})
 	}

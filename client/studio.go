@@ -17,41 +17,38 @@ import (
 )
 
 const (
-	// studioCall is what an attempt at a call to the registry may take: longer
-	// than the registry needs for an election, because a repeat of a step that
-	// was taken is refused.
+	// studioCall is the timeout for one attempt of a registry call. It outlasts a
+	// registry election, because a retry of an applied operation is rejected.
 	studioCall = 10 * time.Second
-	// pieceBytes of an upload stay below what a node reads in one request.
+	// pieceBytes is the upload chunk size, which is below a node's request size limit.
 	pieceBytes = 48 << 10
-	// maxBlobBytes bounds a document that is read whole.
+	// maxBlobBytes limits the size of a document that Blob reads into memory.
 	maxBlobBytes = 64 << 20
-	// streamStall is how long a push may be silent; a node tells of it every
-	// two seconds.
+	// streamStall is how long a push waits for a progress message. A node sends one
+	// every two seconds.
 	streamStall = 15 * time.Second
 )
 
-// Codes of nodes a push acts upon.
+// Node error codes that Push handles specially.
 const (
 	codeGateBusy    = "gate_busy"
 	codeBlobMissing = "blob_missing"
 )
 
-// Studio makes the calls of a studio and of those who release its games. It
-// belongs to one goroutine.
+// Studio makes the calls for pushing and releasing games. It is not safe for
+// concurrent use.
 type Studio struct{ handle }
 
-// Studio speaks for the holder of a token with the role studio, admin or
-// auditor.
+// Studio returns a Studio that authenticates with a studio, admin or auditor token.
 func (c *Client) Studio(token string) *Studio { return &Studio{handle{c: c, token: token}} }
 
-// AddKey lets a studio sign with a key. The same key twice is refused with
-// key_exists.
+// AddKey registers a studio's signing key. Adding a key twice fails with key_exists.
 func (s *Studio) AddKey(ctx context.Context, request *edgereelv1.AddStudioKeyRequest) (*edgereelv1.Studio, error) {
 	found, err := invoke(ctx, &s.handle, operation{kind: "add_studio_key", timeout: studioCall}, (*node).AddStudioKey, request)
 	return found.GetStudio(), err
 }
 
-// RevokeKey ends a key for good.
+// RevokeKey revokes a signing key permanently.
 func (s *Studio) RevokeKey(ctx context.Context, request *edgereelv1.RevokeStudioKeyRequest) (*edgereelv1.Studio, error) {
 	found, err := invoke(ctx, &s.handle, operation{kind: "revoke_studio_key", timeout: studioCall}, (*node).RevokeStudioKey, request)
 	return found.GetStudio(), err
@@ -64,26 +61,26 @@ func (s *Studio) Studios(ctx context.Context) ([]*edgereelv1.Studio, error) {
 	return found.GetStudios(), err
 }
 
-// Releases lists the releases of a game, of all games for "".
+// Releases lists the releases of a game, or of all games if game is empty.
 func (s *Studio) Releases(ctx context.Context, game string) (*edgereelv1.ListReleasesResponse, error) {
 	request := &edgereelv1.ListReleasesRequest{Game: game}
 	return invoke(ctx, &s.handle, operation{kind: "list_releases", timeout: studioCall}, (*node).ListReleases, request)
 }
 
-// Release reads one release and how far each shard has come with its game.
+// Release returns a release and its game's rollout progress in each shard.
 func (s *Studio) Release(ctx context.Context, game, version string) (*edgereelv1.GetReleaseResponse, error) {
 	request := &edgereelv1.GetReleaseRequest{Game: game, Version: version}
 	return invoke(ctx, &s.handle, operation{kind: "get_release", timeout: studioCall}, (*node).GetRelease, request)
 }
 
-// Move takes a release one step on, or back. Where the effect is unknown,
-// Release tells.
+// Move promotes or rolls back a release. After the effect unknown, call Release to
+// find out what happened.
 func (s *Studio) Move(ctx context.Context, request *edgereelv1.MoveReleaseRequest) (*edgereelv1.Release, error) {
 	found, err := invoke(ctx, &s.handle, operation{kind: "move_release", timeout: studioCall}, (*node).MoveRelease, request)
 	return found.GetRelease(), err
 }
 
-// Blob reads a stored document whole and verifies it against its digest.
+// Blob downloads a stored document and verifies its digest.
 func (s *Studio) Blob(ctx context.Context, digest string) ([]byte, error) {
 	var all []byte
 	for size := uint64(1); uint64(len(all)) < size; {
@@ -93,29 +90,30 @@ func (s *Studio) Blob(ctx context.Context, digest string) ([]byte, error) {
 			return nil, err
 		}
 		if size = piece.GetSize(); size > maxBlobBytes || len(piece.GetData()) == 0 && uint64(len(all)) < size {
-			return nil, fmt.Errorf("read blob %s: a node says that it has %d bytes and gives %d at %d", digest, size, len(piece.GetData()), len(all))
+			return nil, fmt.Errorf("read blob %s: the node reported a size of %d bytes and returned %d bytes at offset %d", digest, size, len(piece.GetData()), len(all))
 		}
 		all = append(all, piece.GetData()...)
 	}
 	if sum := sha256.Sum256(all); hex.EncodeToString(sum[:]) != digest {
-		return nil, fmt.Errorf("read blob %s: the node sent other bytes", digest)
+		return nil, fmt.Errorf("read blob %s: the content does not match the digest", digest)
 	}
 	return all, nil
 }
 
-// Pushed are the documents of a push.
+// Pushed holds the input of a push.
 type Pushed struct {
 	Module, Envelope, ParSheet []byte
-	// Rounds are simulated in each mode; 0 leaves it to the cluster.
+	// Rounds is the number of rounds to simulate per mode. If 0, the cluster's default
+	// is used.
 	Rounds uint64
 	Person string
 }
 
-// Push uploads the documents to one node and has it check them. tell hears of
-// the upload (stage "upload", in bytes), of the check, and of waiting (stage
-// "waiting") while every node checks something else. The answer is the stream's
-// last message. A node that fails is replaced by another one, where everything
-// begins anew: pushing is harmless to repeat.
+// Push uploads the documents to one node, has that node check them, and returns the
+// final message. It calls tell with the progress of the upload (stage "upload", in
+// bytes) and of the check, and with the stage "waiting" while the nodes are busy with
+// other checks. If the node fails, Push starts over on another node. It is safe to
+// retry.
 func (s *Studio) Push(ctx context.Context, p Pushed, tell func(*edgereelv1.PushResponse)) (*edgereelv1.PushResponse, error) {
 	s.settle(operation{})
 	state := &progress{visited: map[*node]bool{}}
@@ -141,7 +139,7 @@ func (s *Studio) Push(ctx context.Context, p Pushed, tell func(*edgereelv1.PushR
 		if silences >= 2*len(s.c.nodes) {
 			return nil, state.fail(state.last.effect)
 		}
-		// After one round of the nodes a pause, whatever they said.
+		// Back off once every node has been tried, whatever the errors were.
 		all := len(state.visited) >= len(s.c.nodes)-1
 		if code != codeBlobMissing {
 			s.move(operation{}, state)
@@ -156,7 +154,7 @@ func pauseFor(ctx context.Context, ms int64) bool {
 	return wait.For(ctx, time.Duration(ms)*time.Millisecond)
 }
 
-// pushHere makes one attempt at the present node.
+// pushHere makes one attempt on the current node.
 func (s *Studio) pushHere(ctx context.Context, p Pushed, tell func(*edgereelv1.PushResponse)) (*edgereelv1.PushResponse, error) {
 	request := &edgereelv1.PushRequest{Rounds: p.Rounds, Person: p.Person}
 	total := uint64(len(p.Module) + len(p.Envelope) + len(p.ParSheet))
@@ -177,8 +175,7 @@ func (s *Studio) pushHere(ctx context.Context, p Pushed, tell func(*edgereelv1.P
 	return s.pushStream(ctx, request, tell)
 }
 
-// upload brings one blob to the present node, from where an earlier attempt
-// ended.
+// upload sends one blob to the current node, resuming any earlier partial upload.
 func (s *Studio) upload(ctx context.Context, b []byte, tell func(uint64)) (string, error) {
 	sum := sha256.Sum256(b)
 	request := &edgereelv1.UploadChunkRequest{Digest: hex.EncodeToString(sum[:]), Size: uint64(len(b))}
@@ -200,7 +197,8 @@ func (s *Studio) upload(ctx context.Context, b []byte, tell func(uint64)) (strin
 			tell(request.GetSize())
 			return request.GetDigest(), nil
 		}
-		// A node may ask for any offset; one that asks for none of use is left.
+		// The node may request any offset. Give up if it is out of range or repeatedly
+		// makes no progress.
 		if next := piece.GetNextOffset(); next > request.GetSize() || next <= request.GetOffset() {
 			if turns++; turns > 20 || next > request.GetSize() {
 				return "", fmt.Errorf("the node wants offset %d of a blob of %d bytes", next, request.GetSize())
@@ -211,7 +209,7 @@ func (s *Studio) upload(ctx context.Context, b []byte, tell func(uint64)) (strin
 	}
 }
 
-// pushStream starts the check and listens to its end.
+// pushStream starts the check and relays its progress until it finishes.
 func (s *Studio) pushStream(ctx context.Context, request *edgereelv1.PushRequest, tell func(*edgereelv1.PushResponse)) (*edgereelv1.PushResponse, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -223,7 +221,7 @@ func (s *Studio) pushStream(ctx context.Context, request *edgereelv1.PushRequest
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = stream.Close() }() // abandoned or at its end already
+	defer func() { _ = stream.Close() }() // the stream is finished or abandoned
 	for {
 		message, err := stream.Receive()
 		if errors.Is(err, io.EOF) {

@@ -1,0 +1,132 @@
+package client
+
+import (
+	"slices"
+	"time"
+)
+
+const (
+	// longestAvoidance is the maximum backoff before a failing node gets a trial call.
+	longestAvoidance = time.Minute
+	// lateAnswers is the number of consecutive late responses that count as a failure.
+	lateAnswers = 2
+)
+
+// health is the client's view of whether a node is working. A node that is cut off
+// from its cluster completes handshakes but cannot commit anything. Failed calls are
+// therefore cleared only by a successful call, never by a probe.
+type health struct {
+	// avoidUntil is when the node may be tried first again.
+	avoidUntil time.Time
+	// leavingUntil is when a draining node may be tried first again.
+	leavingUntil time.Time
+	// greeted is the time of the last successful probe. doubted is set if the node has
+	// failed to respond since then.
+	greeted time.Time
+	doubted bool
+	// strikes counts consecutive calls that another node had to complete. late counts
+	// consecutive responses that arrived after the attempt timeout.
+	strikes, late int
+	// onTrial is set while a trial call tests whether the node has recovered.
+	onTrial bool
+}
+
+// doubt records that a call got no response, and reports whether the node should be
+// probed. If a probe succeeded recently, the node is up and the call's shard is the
+// likely cause.
+func (s *health) doubt(now time.Time, suspectTime time.Duration) (probe bool) {
+	if s.doubted || now.Sub(s.greeted) < suspectTime {
+		return false
+	}
+	s.doubted = true
+	s.avoid(now.Add(2 * suspectTime))
+	return true
+}
+
+// probed records the result of a probe.
+func (s *health) probed(answered bool, now time.Time, suspectTime time.Duration) {
+	switch {
+	case !answered:
+		s.doubted = true
+		s.avoid(now.Add(2 * suspectTime))
+	case s.strikes == 0:
+		s.greeted, s.doubted, s.avoidUntil = now, false, time.Time{}
+	default:
+		s.greeted, s.doubted = now, false
+	}
+}
+
+func (s *health) avoid(until time.Time) {
+	if until.After(s.avoidUntil) {
+		s.avoidUntil = until
+	}
+}
+
+// strike records a call that another node had to complete. Concurrent failures count
+// only once.
+func (s *health) strike(now time.Time, suspectTime time.Duration) {
+	if s.strikes > 0 && now.Before(s.avoidUntil) && !s.onTrial {
+		return
+	}
+	s.avoid(now.Add(s.backoff(suspectTime)))
+	s.strikes++
+	s.late, s.onTrial = 0, false
+}
+
+// backoff returns how long the node is avoided after its next strike.
+func (s *health) backoff(suspectTime time.Duration) time.Duration {
+	backoff := suspectTime
+	for range min(s.strikes, 8) {
+		backoff = min(2*backoff, longestAvoidance)
+	}
+	return backoff
+}
+
+// reset clears all recorded failures.
+func (s *health) reset() {
+	s.avoidUntil, s.doubted, s.strikes, s.late, s.onTrial = time.Time{}, false, 0, 0, false
+}
+
+// choose returns the node on which a call starts. That is the first node in order, or
+// the shard leader leads (-1 if unknown) if it is about as near. A node whose backoff
+// has expired gets one trial call, and other calls avoid it meanwhile.
+func (r *ranking) choose(leads int, now time.Time, suspectTime time.Duration) int {
+	chosen := r.order(now)[0]
+	if leads >= 0 && r.asNear(leads, chosen, now) {
+		chosen = leads
+	}
+	if s := &r.health[chosen]; s.strikes > 0 && !now.Before(s.avoidUntil) {
+		s.onTrial = true
+		s.avoid(now.Add(s.backoff(suspectTime)))
+	}
+	return chosen
+}
+
+// decided records that the node by completed a call after the nodes in left had not.
+// If by is itself in left, the shard was at fault and no node is penalized. late means
+// that the response arrived after a hedge had started.
+func (r *ranking) decided(by int, late bool, left []int, now time.Time, suspectTime time.Duration) {
+	s := &r.health[by]
+	switch {
+	case late && len(left) == 1:
+		if s.late++; s.late >= lateAnswers || s.onTrial {
+			s.strike(now, suspectTime)
+		}
+		return
+	case late:
+		return
+	}
+	s.reset()
+	r.blame(by, left, now, suspectTime)
+}
+
+// blame gives a strike to each node in left, unless by, which completed the call, had
+// also failed it earlier.
+func (r *ranking) blame(by int, left []int, now time.Time, suspectTime time.Duration) {
+	if slices.Contains(left, by) {
+		return
+	}
+	for _, node := range left {
+		r.health[node].strike(now, suspectTime)
+	}
+}

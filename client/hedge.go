@@ -1,0 +1,126 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+)
+
+// lateTimes is the multiple of its timeout for which a hedged attempt stays open. By
+// then the node is certain to have dropped it.
+const lateTimes = 3
+
+// errLate is recorded for an attempt that has timed out but is still in flight.
+var errLate = errors.New("the node did not respond in time")
+
+// hedge continues a call on other nodes while a slow attempt is still in flight. The
+// first result wins, which is safe because an idempotency key has the same result on
+// every node. Without hedging, the client would discard a slow node's response and
+// then wait for the next node, which may be down.
+//
+// Once the hedge starts, its goroutine owns the handle and progress until done is
+// closed. Until then, timer is guarded by at.mu.
+type hedge struct {
+	at     *node
+	timer  *time.Timer
+	cancel context.CancelFunc
+	done   chan struct{}
+
+	response proto.Message
+	failed   *Error
+}
+
+// canHedge reports whether op may be in flight on two nodes at once.
+func (h *handle) canHedge(op operation) bool {
+	return !op.pinned && op.timeout == 0 && len(h.c.nodes) > 1
+}
+
+// hedgeAfter schedules a hedge to start after limit, or as soon as the current node
+// seems to be down. If the hedge completes the call, it calls stop to cancel the
+// original attempt.
+func (h *handle) hedgeAfter(ctx context.Context, limit time.Duration, op operation, p *progress, stop func()) *hedge {
+	o := &hedge{at: h.at, done: make(chan struct{})}
+	ctx, o.cancel = context.WithCancel(ctx)
+	o.at.mu.Lock()
+	defer o.at.mu.Unlock()
+	o.at.waiting[o] = struct{}{}
+	o.timer = time.AfterFunc(limit, func() {
+		defer close(o.done)
+		defer stop()
+		o.at.overdue(o, stop)
+		defer o.at.overdue(o, nil)
+		p.unheard.Add(1)
+		p.last = failure{effect: Unknown, silent: true, err: errLate}
+		h.silence(op, p)
+		h.wait(ctx, p)
+		o.response, o.failed = h.attempts(ctx, op, p)
+	})
+	return o
+}
+
+// hurry immediately starts the hedges of all attempts in flight on n.
+func (n *node) hurry() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for o := range n.waiting {
+		if o.timer.Stop() {
+			o.timer.Reset(0)
+		}
+	}
+	clear(n.waiting)
+}
+
+// overdue registers the cancel function of an attempt whose hedge has started. A nil
+// stop removes the registration.
+func (n *node) overdue(o *hedge, stop func()) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if stop == nil {
+		delete(n.late, o)
+	} else {
+		n.late[o] = stop
+	}
+}
+
+// Full cancels the attempts whose hedges have started. It is called when the stream is
+// full, so that an unresponsive shard cannot use up the capacity that other shards'
+// players need.
+func (n *node) Full() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, stop := range n.late {
+		stop()
+	}
+	clear(n.late)
+}
+
+// stopTimer prevents the hedge from starting. It returns false if the hedge has
+// already started.
+func (o *hedge) stopTimer() bool {
+	o.at.mu.Lock()
+	defer o.at.mu.Unlock()
+	delete(o.at.waiting, o)
+	return o.timer.Stop()
+}
+
+// end handles the result of the original attempt and reports whether the hedge had
+// started. If so, o.response and o.failed hold the result of the call.
+func (o *hedge) end(p *progress, response proto.Message, failed *failure) (began bool) {
+	defer o.cancel()
+	if o.stopTimer() {
+		return false
+	}
+	if failed == nil {
+		o.cancel()
+		<-o.done
+		o.response, o.failed = response, nil
+		return true
+	}
+	if failed.effect != Unknown {
+		p.unheard.Add(-1) // this attempt can no longer commit
+	}
+	<-o.done
+	return true
+}
