@@ -196,11 +196,11 @@ func badStarts() map[string]badStart {
 	return map[string]badStart{
 		"data of another cluster": {
 			spoil: func(_ *testing.T, _ *loner, cfg *config.Config) { cfg.Cluster = "other" },
-			says:  []string{"data folder", "other"}, kind: is(storage.ErrForeignCluster),
+			says:  []string{"data directory", "other"}, kind: is(storage.ErrForeignCluster),
 		},
 		"data of another node": {
 			spoil: func(_ *testing.T, _ *loner, cfg *config.Config) { cfg.Node = "us-east-1" },
-			says:  []string{"data folder", "us-east-1"}, kind: is(storage.ErrForeignNode),
+			says:  []string{"data directory", "us-east-1"}, kind: is(storage.ErrForeignNode),
 		},
 		"node file lost": {
 			spoil: func(t *testing.T, _ *loner, cfg *config.Config) { must(t, os.Remove(find(t, cfg.Data, "node.db"))) },

@@ -2,8 +2,8 @@ package storage
 
 import "github.com/hashicorp/raft"
 
-// tailCache keeps the newest entries of a log, contiguous and within a budget
-// of bytes, for the replication that reads them right after they are stored.
+// tailCache holds a contiguous run of the newest log entries, up to a byte limit.
+// Replication reads these entries right after they are stored.
 type tailCache struct {
 	limit int
 	bytes int
@@ -17,7 +17,8 @@ func (c *tailCache) get(index uint64) (raft.Log, bool) {
 	return c.logs[index-c.logs[0].Index], true
 }
 
-// store appends entries; what does not continue the tail replaces it.
+// store adds entries. It first drops cached entries that the new ones overwrite or
+// would not be contiguous with.
 func (c *tailCache) store(recs []encoded) {
 	first := recs[0].log.Index
 	if n := len(c.logs); n > 0 && c.logs[n-1].Index+1 != first {
@@ -38,7 +39,7 @@ func (c *tailCache) store(recs []encoded) {
 	c.drop(n)
 }
 
-// trim removes what lies outside r.
+// trim removes the entries outside r.
 func (c *tailCache) trim(r logRange) {
 	if len(c.logs) == 0 {
 		return
@@ -69,7 +70,7 @@ func (c *tailCache) truncate(index uint64) {
 func (c *tailCache) drop(n int) {
 	for i := range n {
 		c.bytes -= logSize(&c.logs[i])
-		c.logs[i] = raft.Log{} // let the record go
+		c.logs[i] = raft.Log{} // allow garbage collection
 	}
 	c.logs = c.logs[n:]
 	if len(c.logs) == 0 {

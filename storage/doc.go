@@ -1,34 +1,33 @@
-// Package storage keeps what a node must not forget: the Raft logs and stable
-// values of all its groups, what it remembers about its peers, the journal of
-// operations of each shard, and the snapshots.
+// Package storage holds a node's durable state: the Raft log and stable store of each
+// group, metadata about its peers, each shard's journal of operations, and snapshots.
 //
-// It promises that a call which returned nil is on disk, with two exceptions: a
-// write to a [GroupLog] is durable when Await of the next ticket returns, and
-// [Journal.Append] after the next [Journal.Sync]. A torn unacknowledged tail is
-// truncated and reported, and damage anywhere before it is refused with an error
-// that names the place. It does not know wallets, rounds or the meaning of a
-// record, and never repairs damage by guessing.
+// A write that returns nil is durable, with two exceptions. A write to a [GroupLog] is
+// durable once Await returns for a ticket taken after the write. [Journal.Append] is
+// durable after the next [Journal.Sync].
+//
+// On open, a torn tail that was never acknowledged is truncated and reported.
+// Corruption before the tail causes an error that gives its location. The package does
+// not interpret records and never repairs data by guessing.
 //
 // # Concurrency
 //
-// [Store], [GroupLog] and [Snapshots] are safe for concurrent use. One writer
-// goroutine per Store commits the pending changes of the node file in one
-// transaction with one fsync; a log of segments has a writer of its own. A
-// [Journal] has one appender, any number of readers and a goroutine that syncs
-// what was sealed.
+// [Store], [GroupLog] and [Snapshots] are safe for concurrent use. Each Store has one
+// writer goroutine, which commits all pending changes to the node file (node.db) in
+// one transaction. A segment log has its own writer. A [Journal] has one appender, any
+// number of readers, and a goroutine that syncs sealed segments.
 //
 // # Durability
 //
-// An error of a commit or an fsync is final: the Store calls Config.OnFatal
-// once and refuses every later write, because after a failed fsync nobody knows
-// what the disk holds. A Journal behaves in the same way. Nothing is retried.
+// A failed commit or fsync is fatal and is never retried, because the disk's contents
+// are unknown afterwards. The Store calls Config.OnFatal once and rejects all later
+// writes. A Journal does the same.
 //
 // # Errors
 //
 // [ErrForeignCluster], [ErrForeignNode], [ErrNewerFormat], [ErrLocked] and
-// [ErrMissing] refuse a folder. [DamageError] names a damaged place.
-// [DivergenceError] says that two replicas disagree. [ErrFailed] and
-// [ErrClosed] refuse writes for good.
+// [ErrMissing] mean that a data directory cannot be opened. [DamageError] reports
+// corruption, and [DivergenceError] reports that two replicas disagree. After
+// [ErrFailed] or [ErrClosed], no write will succeed.
 //
-// DESIGN.md gives the reasons, FORMAT.md the bytes.
+// DESIGN.md explains the design, and FORMAT.md specifies the file formats.
 package storage

@@ -9,51 +9,51 @@ import (
 	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
-// Refusals of a data folder; the wrapping text says what to do.
+// Errors from opening a data directory. They are wrapped in a message that says what
+// to do.
 var (
-	// ErrForeignCluster refuses the folder of another cluster.
+	// ErrForeignCluster means that the directory belongs to another cluster.
 	ErrForeignCluster = disk.ErrForeignCluster
-	// ErrForeignNode refuses the folder of another node.
+	// ErrForeignNode means that the directory belongs to another node.
 	ErrForeignNode = disk.ErrForeignNode
-	// ErrNewerFormat refuses files written by a newer version.
+	// ErrNewerFormat means that a file was written by a newer version.
 	ErrNewerFormat = disk.ErrNewerFormat
-	// ErrLocked refuses a file that another process has open.
+	// ErrLocked means that another process has the file open.
 	ErrLocked = disk.ErrLocked
-	// ErrMissing refuses a folder that has lost its node file or its log.
+	// ErrMissing means that a used directory has lost its node file or its log.
 	ErrMissing = disk.ErrMissing
 )
 
-// Refusals of a call.
+// Errors from reads and writes.
 var (
-	// ErrClosed refuses calls after Close or Abandon. A write refused by
-	// Abandon may still have reached the disk.
+	// ErrClosed is returned after Close or Abandon. A write interrupted by Abandon may
+	// still have reached the disk.
 	ErrClosed = disk.ErrClosed
-	// ErrFailed refuses every write after a failed commit or fsync. The write
-	// that met the failure may still have reached the disk.
+	// ErrFailed is returned for every write after a failed commit or fsync. The write
+	// that failed may still have reached the disk.
 	ErrFailed = disk.ErrFailed
-	// ErrNotFound says that the journal holds no record of that sequence.
+	// ErrNotFound means that the journal has no record with that sequence number.
 	ErrNotFound = disk.ErrNotFound
-	// ErrMiddle refuses a DeleteRange that would leave a hole in the log.
+	// ErrMiddle means that a DeleteRange would leave a gap in the log.
 	ErrMiddle = disk.ErrMiddle
-	// ErrTermBack fails the store where a replica would go back to a term it had left.
-	ErrTermBack = errors.New("a term never goes back: this process must end, and its next start goes on from the stored one")
+	// ErrTermBack is the fatal error for an attempt to lower a stored Raft term.
+	ErrTermBack = errors.New("the Raft term must not decrease; the process must exit and will resume from the stored term")
 )
 
 type (
-	// DamageError names a place whose bytes are not what was written. The node
-	// must not go on with this file: restore it or let the node rejoin as a new
-	// member.
+	// DamageError reports the location of corrupt data. The node must not keep using
+	// the file. Restore it, or let the node rejoin as a new member.
 	DamageError = disk.DamageError
-	// Observer is told of every commit.
+	// Observer is notified of every commit.
 	Observer = disk.Observer
-	// CommitFunc runs one commit, or fails or delays it.
+	// CommitFunc wraps a commit so that tests can delay or fail it.
 	CommitFunc = disk.CommitFunc
-	// FS is a folder that a log or snapshots lie in; package memfs has one that
-	// loses what was not synced.
+	// FS is a directory that holds a log or snapshots. Package memfs has an
+	// implementation that simulates power loss.
 	FS = disk.FS
 	// File is an open file of an FS.
 	File = disk.File
-	// Dir is an FS of a real folder.
+	// Dir implements FS with an operating system directory.
 	Dir = disk.Dir
 )
 
@@ -64,15 +64,16 @@ func WriteFileAtomic(path string, data []byte, mode os.FileMode) error {
 	return durable.WriteFile(path, data, mode)
 }
 
-// FreeBytes gives the bytes that are free for this process on the disk of a folder, and
-// the size of that disk. Where the system does not tell it is errors.ErrUnsupported.
+// FreeBytes returns the space available to this process and the total size of the file
+// system that contains dir. It returns errors.ErrUnsupported on platforms other than
+// Linux.
 func FreeBytes(dir string) (free, size uint64, err error) { return disk.Free(dir) }
 
-// SyncDir makes the names in dir durable.
+// SyncDir makes the directory entries of dir durable.
 func SyncDir(dir string) error { return durable.SyncDir(dir) }
 
-// DivergenceError says that a record already in the journal and a record that
-// should be the same differ: replicas have diverged, and this one must halt.
+// DivergenceError means that a new record conflicts with one already in the journal.
+// The replicas have diverged, and this one must halt.
 type DivergenceError struct {
 	Shard  uint32
 	Seq    uint64

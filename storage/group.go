@@ -17,7 +17,8 @@ const (
 	// sliceKeys bounds the keys one transaction deletes, so that an append
 	// never waits long behind a compaction.
 	sliceKeys = 1000
-	// appendFill fills pages of a log to the brim: keys only grow.
+	// appendFill is bbolt's page fill ratio for logs. It can be high because keys are
+	// appended in order.
 	appendFill = 0.95
 )
 
@@ -29,20 +30,20 @@ var (
 
 // Group is the log and stable store of one Raft group, both in the node file.
 //
-// The writer of the Store owns disk and diskStable. mu guards view, stable and
-// cache, which show the durable state, and is never held during I/O.
+// The Store's writer goroutine owns disk and diskStable. mu guards view, stable and
+// cache, which reflect the durable state. It is never held during I/O.
 type Group struct {
 	store   *Store
 	id      uint32
-	tickets atomic.Uint64 // durable changes of the log
-	taken   atomic.Uint64 // bytes stored since the front was cut
+	tickets atomic.Uint64 // number of durable changes to the log
+	taken   atomic.Uint64 // bytes appended since the last compaction
 
 	mu     sync.Mutex
 	view   logRange
 	stable map[string][]byte // values are never changed in place
 	cache  tailCache
 
-	// writer
+	// Owned by the writer goroutine.
 	disk       logRange
 	diskStable map[string][]byte
 }
@@ -51,8 +52,8 @@ func newGroup(s *Store, id uint32) *Group {
 	return &Group{store: s, id: id, cache: tailCache{limit: s.cfg.CacheBytes}}
 }
 
-// Group returns the log and stable store of a group; the same handle for the
-// same id. A group takes up room in the file after its first write.
+// Group returns the log and stable store of a group. The same id always returns the
+// same handle. A group uses no disk space until its first write.
 func (s *Store) Group(id uint32) GroupLog {
 	if s.log != nil {
 		return segmentGroup{s.log.Group(id), s.group(id)}
@@ -71,9 +72,9 @@ func (s *Store) group(id uint32) *Group {
 	return g
 }
 
-// IsMonotonic is true: raft then removes the whole old log after it restores a
-// snapshot. Left in place, entries of an old term below the gap could be sent
-// to a follower by a later leader and make it truncate committed ones.
+// IsMonotonic returns true, which makes Raft delete the whole log after it restores a
+// snapshot. Otherwise a later leader could send stale entries from before the gap and
+// cause a follower to truncate committed entries.
 func (g *Group) IsMonotonic() bool { return true }
 
 // FirstIndex returns the first index of the log, 0 when it is empty.
@@ -106,9 +107,9 @@ func (s *Store) readable() error {
 	return nil
 }
 
-// GetLog fills in the entry at index, or returns raft.ErrLogNotFound. Data is
-// shared between callers and must not be changed. A record whose checksum does
-// not match is refused with a *DamageError.
+// GetLog reads the entry at index into out, or returns raft.ErrLogNotFound. Data is
+// shared between callers and must not be modified. A checksum mismatch returns a
+// *DamageError.
 func (g *Group) GetLog(index uint64, out *raft.Log) error {
 	if err := g.store.readable(); err != nil {
 		return err
@@ -139,7 +140,7 @@ func (g *Group) readLog(index uint64, out *raft.Log) error {
 			return nil
 		}
 		found = true
-		// The bytes of v are gone with the transaction.
+		// v is valid only during the transaction.
 		l, err := decodeLog(slices.Clone(v), g.id, index)
 		if err != nil {
 			return damaged(g.id, index, err)
@@ -153,7 +154,7 @@ func (g *Group) readLog(index uint64, out *raft.Log) error {
 	if err != nil || found {
 		return err
 	}
-	// It may have been deleted since the look at the range.
+	// The entry may have been deleted since GetLog checked the range.
 	g.mu.Lock()
 	gone := !g.view.has(index)
 	g.mu.Unlock()
@@ -166,12 +167,11 @@ func (g *Group) readLog(index uint64, out *raft.Log) error {
 // StoreLog is StoreLogs with one entry.
 func (g *Group) StoreLog(l *raft.Log) error { return g.StoreLogs([]*raft.Log{l}) }
 
-// StoreLogs appends contiguous entries and returns when they are durable, all
-// or none. They normally start right after the last index; entries that start
-// at or before it replace the old ones from there on. Entries that start beyond
-// it replace the whole log: raft writes such entries only when a snapshot
-// covers the hole (a crash came between the snapshot and the removal of the old
-// log).
+// StoreLogs atomically appends contiguous entries and returns once they are durable.
+// They normally start right after the last index. If they start earlier, they replace
+// the log from that point. If they leave a gap, they replace the whole log. Raft does
+// that only when a snapshot covers the gap, after a crash between storing the snapshot
+// and deleting the old log.
 func (g *Group) StoreLogs(logs []*raft.Log) error {
 	if len(logs) == 0 {
 		return g.store.readable()
@@ -192,7 +192,7 @@ func (g *Group) StoreLogs(logs []*raft.Log) error {
 	return nil
 }
 
-// encoded is an entry with its record; the entry's Data lies in the record.
+// encoded is a log entry and its encoding. log.Data points into rec.
 type encoded struct {
 	log raft.Log
 	rec []byte
@@ -278,8 +278,8 @@ func (g *Group) putRange(gb *bbolt.Bucket, r logRange) error {
 	return gb.Put([]byte(keyRange), seal(groupBucket(g.id)+"/"+keyRange, r.encode()))
 }
 
-// bucket returns the bucket of the group, created with empty content when this
-// is the first write. It is called by the writer only.
+// bucket returns the group's bucket, creating it on the first write. Only the writer
+// goroutine calls it.
 func (g *Group) bucket(tx *bbolt.Tx) (*bbolt.Bucket, error) {
 	name := []byte(groupBucket(g.id))
 	if b := tx.Bucket(name); b != nil {

@@ -2,34 +2,32 @@ package storage
 
 import "github.com/hashicorp/raft"
 
-// GroupLog is the log and stable store of one Raft group. Stable values are
-// durable when Set returns. Of the log one kind writes in the calls (bolt), the
-// other behind them (segments); a ticket tells them apart for nobody: what was
-// handed over before a ticket was taken is on disk once Await of that ticket
-// has returned nil.
+// GroupLog is the log and stable store of one Raft group. Stable values are durable
+// when Set returns. Log writes are synchronous with LogBolt and asynchronous with
+// LogSegments. With either kind, take a Ticket after a write and call Await to be sure
+// that the write is durable.
 type GroupLog interface {
 	raft.LogStore
 	raft.StableStore
 	raft.MonotonicLogStore
-	// Ticket numbers what was handed to the log so far: a StoreLogs or
-	// DeleteRange that has returned nil is covered. It never goes back, whatever
-	// is truncated.
+	// Ticket returns a number that covers every StoreLogs and DeleteRange call that
+	// has succeeded so far. It never decreases, even after truncation.
 	Ticket() uint64
-	// Await returns nil once everything up to a ticket is on disk, or the error
-	// that keeps it from getting there: ErrFailed, or ErrClosed after Close or
-	// Abandon. It must not be called with a ticket that was not given out.
+	// Await blocks until all writes covered by ticket are durable. It returns
+	// ErrFailed if a write failed, or ErrClosed after Close or Abandon. The ticket
+	// must come from Ticket.
 	Await(ticket uint64) error
-	// LogBytes is how much the log has taken in since its front was last cut, or
-	// since it was opened: what snapshots are triggered by.
+	// LogBytes returns the bytes appended since the log was last compacted or opened.
+	// It is used to trigger snapshots.
 	LogBytes() uint64
 }
 
 var _ GroupLog = (*Group)(nil)
 
-// Ticket counts the calls that have changed the log.
+// Ticket returns the number of calls that have changed the log.
 func (g *Group) Ticket() uint64 { return g.tickets.Load() }
 
-// Await never waits: a ticket is given out when its change is durable.
+// Await never blocks, because this log issues tickets only for durable changes.
 func (g *Group) Await(uint64) error { return g.store.readable() }
 
 // LogBytes implements GroupLog.

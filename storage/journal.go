@@ -12,46 +12,47 @@ import (
 	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
-// JournalConfig says where the journal of one shard lies.
+// JournalConfig configures the journal of one shard.
 type JournalConfig struct {
-	Dir   string // folder of this shard alone, see Store.JournalDir
+	Dir   string // this shard's own directory; see Store.JournalDir
 	Shard uint32
-	// SegmentRecords is the number of records in a sealed segment, 4096 by
-	// default. It must be the same on all replicas and for ever.
+	// SegmentRecords is the number of records in a sealed segment. The default is
+	// 4096. It must be the same on all replicas and must never change.
 	SegmentRecords uint32
 	// VerifySegments bounds how many of the newest sealed segments have their
 	// digest recomputed at open; 0 is all of them. The others are checked for
 	// size, trailer and chain, and record by record when they are read.
 	VerifySegments int
-	// SetAside opens a journal that is damaged below what was synced, too. It ends
-	// before the damage then, and has to be completed with InstallSegment and ResetTo
-	// before anything is appended. Without it such a journal is refused.
+	// SetAside allows opening a journal whose synced data is corrupt, which otherwise
+	// fails. The journal then ends before the corruption, and must be completed with
+	// InstallSegment and ResetTo before anything is appended.
 	SetAside bool
-	// Archive is the folder for segments that Archive moves away, of this shard alone.
+	// Archive is the directory to which [Journal.Archive] moves this shard's segments.
 	// Several nodes may share it. Its parent must exist.
 	Archive string
 	// Room is called before InstallSegment adds a segment of the given size to the disk.
 	// If it returns an error, nothing is written and the call can be retried. It may be nil.
 	Room func(sizeBytes int64) error
-	// OnDamage hears once of each sealed segment that turns out to be damaged or
-	// unreadable while the journal is open. It must return at once.
+	// OnDamage is called once for each sealed segment that is found to be corrupt or
+	// unreadable while the journal is open. It must not block.
 	OnDamage func(SegmentRef)
-	FS       Tree // nil is the folder Dir
+	FS       Tree // if nil, the directory Dir is used
 	Logger   *slog.Logger
 	OnFatal  func(error) // called once when a write or fsync has failed
-	Fsync    CommitFunc  // fault injection around every fsync; nil syncs
+	Fsync    CommitFunc  // optional fault injection around every fsync
 }
 
-// Journal is the append-only record of a shard's operations, in segments of a
+// Journal is the append-only record of a shard's operations, stored in segments with a
 // fixed number of records.
 //
-// One goroutine appends; others may read, sync and install at the same time.
-// installing is the right to bring in a peer's segments, turn the right to append,
-// syncing the right to fsync files and to write the mark of what is synced; a reset
-// needs all three. They are held across I/O, so they are channels, and are taken in
-// this order: an append never waits for the disk of an install. mu guards the
-// fields below it and never spans I/O. A goroutine of the Journal's own syncs
-// when sealed segments pile up.
+// One goroutine appends, while others may read, sync and install concurrently. A
+// background goroutine syncs sealed segments as they accumulate.
+//
+// Three channels act as locks that may be held across I/O. installing guards the
+// installation of a peer's segments, turn guards appends, and syncing guards fsyncs
+// and the sync mark. A reset needs all three. They are acquired in that order, so an
+// append never waits for an installation's I/O. mu guards the fields below it and is
+// never held during I/O.
 type Journal struct {
 	cfg        JournalConfig
 	files      Tree
@@ -61,27 +62,27 @@ type Journal struct {
 	turn       chan struct{}
 	syncing    chan struct{}
 	abandoned  chan struct{}
-	behind     chan struct{} // one slot: sealed segments pile up
+	behind     chan struct{} // signals that unsynced sealed segments have accumulated
 	quit       chan struct{}
 	quitOnce   sync.Once
 	worker     sync.WaitGroup
-	buf        []byte // of the batch before; used by the holder of turn only
-	indexed    int    // segments in the index of archived ones; used by the holder of installing only
+	buf        []byte // reusable append buffer; guarded by turn
+	indexed    int    // number of segments in the archive index; guarded by installing
 
 	mu     sync.Mutex
 	sealed []sealedSegment
-	// sealedBytes is their size.
+	// sealedBytes is the total size of the sealed segments on local disk.
 	sealedBytes int64
-	// archived is how many of them, from the first on, lie in an archive alone, and
-	// archivedTo is that archive.
+	// archived is the number of leading segments that exist only in the archive, and
+	// archivedTo is the archive's path.
 	archived   uint64
 	archivedTo string
 	active     *activeSegment
 	unsynced   []unsyncedSegment // sealed, not known to be durable, oldest first
-	rotten     map[uint64]bool   // first sequences of sealed segments that cannot be read
-	doubted    map[uint64]bool   // those that could not be read while a reset replaced files; nil while none does
-	newNames   bool              // names in the folder that are not known to be durable
-	marked     syncMark          // as last written
+	corrupt    map[uint64]bool   // corrupt or unreadable sealed segments, by first sequence number
+	doubted    map[uint64]bool   // segments that failed to read during a reset; nil outside a reset
+	newNames   bool              // the directory has unsynced changes
+	marked     syncMark          // the sync mark that was last written
 	failed     error
 	closed     bool
 }
@@ -97,14 +98,14 @@ type activeSegment struct {
 	file File
 	run
 	synced int64     // bytes known to be durable
-	digest hash.Hash // of the bytes so far; used by the holder of turn only
+	digest hash.Hash // running hash of the file; guarded by turn
 }
 
-// maxBuffer is what an appender keeps for its next batch.
+// maxBuffer is the largest append buffer that is kept for reuse.
 const maxBuffer = 1 << 20
 
-// OpenJournal opens or creates a journal. A torn unsynced tail is truncated and
-// reported; damage before it is refused with a *DamageError.
+// OpenJournal opens or creates a journal. A torn, unsynced tail is truncated and
+// reported. Corruption before the tail returns a *DamageError.
 func OpenJournal(cfg JournalConfig) (*Journal, error) {
 	if cfg.Dir == "" {
 		return nil, errors.New("open journal: Dir must be set")
@@ -128,7 +129,7 @@ func OpenJournal(cfg JournalConfig) (*Journal, error) {
 		abandoned:  make(chan struct{}),
 		behind:     make(chan struct{}, 1),
 		quit:       make(chan struct{}),
-		rotten:     map[uint64]bool{},
+		corrupt:    map[uint64]bool{},
 	}
 	if err := j.open(); err != nil {
 		return nil, fmt.Errorf("open journal of shard %d: %w", cfg.Shard, errors.Join(err, j.closeFiles()))
@@ -137,7 +138,7 @@ func OpenJournal(cfg JournalConfig) (*Journal, error) {
 	return j, nil
 }
 
-// Report returns what OpenJournal found and did.
+// Report returns the results of the recovery done by OpenJournal.
 func (j *Journal) Report() Report {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -173,7 +174,7 @@ func (j *Journal) Sealed() []SegmentRef {
 	return refs
 }
 
-// Bytes is the size of all its records here, without those that are archived alone.
+// Bytes returns the journal's size on local disk, excluding archived segments.
 func (j *Journal) Bytes() int64 {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -183,12 +184,13 @@ func (j *Journal) Bytes() int64 {
 	return j.sealedBytes
 }
 
-// Append adds records with one write and no fsync. They are readable when it
-// returns and durable after the next Sync, which comes by itself behind every
-// few segments. A record
-// whose sequence is already present must be the same, which makes replaying a
-// log harmless; a different one is a *DivergenceError. A gap is an error. The
-// first record of an empty journal may carry any Prev: it is the log's origin.
+// Append writes records without an fsync. They are readable immediately and durable
+// after the next Sync, which also runs automatically every few segments.
+//
+// A record that is already present is skipped, so replaying the log is safe. If it
+// differs from the stored record, Append returns a *DivergenceError. A gap in the
+// sequence is an error. The first record of an empty journal may have any Prev, which
+// becomes the origin of the hash chain.
 func (j *Journal) Append(recs []Record) error {
 	j.turn <- struct{}{}
 	defer func() { <-j.turn }()
@@ -241,21 +243,22 @@ func (j *Journal) skipPresent(recs []Record) (int, error) {
 			return 0, fmt.Errorf("shard %d: sequence %d does not follow %d", j.cfg.Shard, recs[i].Seq, seq)
 		}
 		if seq > 0 && recs[i].Prev != after {
-			return 0, &DivergenceError{j.cfg.Shard, recs[i].Seq, "its previous hash is not the hash of the record before"}
+			return 0, &DivergenceError{j.cfg.Shard, recs[i].Seq, "its previous hash does not match the preceding record"}
 		}
 		seq, after = recs[i].Seq, recs[i].Hash()
 	}
 	return skip, nil
 }
 
-// appendSome appends what fits into the active segment.
+// appendSome appends as many records as fit in the active segment and returns their
+// number.
 func (j *Journal) appendSome(recs []Record) (int, error) {
 	a, err := j.activeFor(&recs[0])
 	if err != nil {
 		return 0, j.fail(err)
 	}
 	n := min(len(recs), int(j.cfg.SegmentRecords)-len(a.offsets))
-	buf := j.buf[:0] // used again: the bytes of a batch are as good as the next's
+	buf := j.buf[:0] // reuse the previous batch's buffer
 	offsets := a.offsets
 	for i := range n {
 		offsets = append(offsets, a.end+int64(len(buf)))
@@ -314,8 +317,8 @@ func (j *Journal) activeFor(r *Record) (*activeSegment, error) {
 	return a, nil
 }
 
-// seal ends a full segment: index, trailer, read-only. It is synced later, and
-// the next segment begins at once.
+// seal writes the index and trailer of a full segment and makes it read-only. The
+// segment is synced later, so the next one can start immediately.
 func (j *Journal) seal(a *activeSegment) error {
 	index := j.shape.appendIndex(nil, a.offsets)
 	_, _ = a.digest.Write(index)
@@ -348,7 +351,7 @@ func (j *Journal) seal(a *activeSegment) error {
 	return nil
 }
 
-// writeAt waits for room where the disk is full.
+// writeAt writes b at the given offset, and waits for space if the disk is full.
 func (j *Journal) writeAt(f io.WriterAt, b []byte, at int64) error {
 	return disk.WhenFull(j.abandoned, func() error {
 		_, err := f.WriteAt(b, at)
@@ -358,7 +361,7 @@ func (j *Journal) writeAt(f io.WriterAt, b []byte, at int64) error {
 
 func segmentName(first uint64) string { return fmt.Sprintf("%020d.seg", first) }
 
-// fsync makes a file or the names in a folder durable.
+// fsync runs a file or directory sync through the fault injection hook.
 func (j *Journal) fsync(sync func() error) error {
 	return j.cfg.Fsync(j.abandoned, func() error {
 		select {
@@ -370,7 +373,8 @@ func (j *Journal) fsync(sync func() error) error {
 	})
 }
 
-// fail refuses all later writes and returns err.
+// fail makes the journal reject all later writes, and returns err wrapped in
+// ErrFailed.
 func (j *Journal) fail(err error) error {
 	j.mu.Lock()
 	first := j.failed == nil && !j.closed
@@ -379,7 +383,7 @@ func (j *Journal) fail(err error) error {
 	}
 	j.mu.Unlock()
 	if first {
-		j.cfg.Logger.Error("journal write failed, no more writes are taken", "shard", j.cfg.Shard, "error", err)
+		j.cfg.Logger.Error("journal write failed, rejecting all further writes", "shard", j.cfg.Shard, "error", err)
 		if j.cfg.OnFatal != nil {
 			j.cfg.OnFatal(err)
 		}

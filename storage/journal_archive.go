@@ -15,42 +15,43 @@ import (
 	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
-// ErrArchived says that a record is in an archive that cannot be read from here. The text
-// around it names the archive.
+// ErrArchived means that a record is in an archive that this node cannot read. The
+// wrapping error gives the archive's path.
 var ErrArchived = errors.New("the record is archived")
 
-// archivePerFolder is how many segments lie in one folder of an archive.
+// archivePerFolder is the number of segments per archive subdirectory.
 const archivePerFolder = 1024
 
-// archivePath is where an archive has a segment. The name holds the digest: a file gets it
-// when it is whole and durable, and copies of one journal share it.
+// archivePath returns a segment's path in the archive. The name includes the digest
+// and is the same for all replicas. A file gets this name only once it is complete and
+// durable.
 func (j *Journal) archivePath(ref SegmentRef) string {
 	folder := fmt.Sprintf("%08d", j.shape.number(ref.First)/archivePerFolder)
 	return filepath.Join(j.cfg.Archive, folder, fmt.Sprintf("%020d-%x.seg", ref.First, ref.Digest))
 }
 
-// archiveThere refuses an archive that is not mounted, so that nobody writes under its
-// name or takes its segments for lost.
+// archiveThere returns ErrArchived if the archive is not configured or not mounted.
+// This prevents writing to a bare mount point or treating archived segments as lost.
 func (j *Journal) archiveThere() error {
 	j.mu.Lock()
 	archived, last := j.archived, j.archivedTo
 	j.mu.Unlock()
 	where := j.cfg.Archive
 	if where == "" {
-		return fmt.Errorf("%w: records 1 to %d of shard %d are in %s; name that folder in storage.archive.folder of node.yaml",
+		return fmt.Errorf("%w: records 1 to %d of shard %d are in %s; set storage.archive.folder in node.yaml to that directory",
 			ErrArchived, archived*uint64(j.cfg.SegmentRecords), j.cfg.Shard, last)
 	}
 	root := where
 	if archived == 0 {
-		root = filepath.Dir(where) // this journal makes its own folder
+		root = filepath.Dir(where) // the shard's subdirectory may not exist yet
 	}
 	if _, err := os.Stat(root); err != nil {
-		return fmt.Errorf("%w: %s cannot be read, is it mounted?: %s", ErrArchived, root, err) //nolint:errorlint // no missing file of the journal
+		return fmt.Errorf("%w: %s cannot be read, is it mounted?: %s", ErrArchived, root, err) //nolint:errorlint // ErrNotExist would be mistaken for a lost segment
 	}
 	return nil
 }
 
-// FirstHere gives the oldest sealed segment that is not archived yet.
+// FirstHere returns the oldest sealed segment that has not been archived.
 func (j *Journal) FirstHere() (SegmentRef, bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -60,9 +61,9 @@ func (j *Journal) FirstHere() (SegmentRef, bool) {
 	return j.sealed[j.archived].ref, true
 }
 
-// Archive moves the segment of FirstHere to the archive. Its file here goes only when the
-// archive has it durably and it was read back there. A failure of the archive changes
-// nothing; Archive may be called again then.
+// Archive moves the segment returned by FirstHere to the archive. The local file is
+// removed only after the archived copy is durable and has been read back. If writing
+// to the archive fails, the journal is unchanged and the call can be retried.
 func (j *Journal) Archive(ref SegmentRef) error {
 	j.installing <- struct{}{}
 	defer func() { <-j.installing }()
@@ -77,22 +78,22 @@ func (j *Journal) Archive(ref SegmentRef) error {
 
 func (j *Journal) archive(ref SegmentRef) error {
 	if first, ok := j.FirstHere(); !ok || first != ref {
-		return errors.New("not the oldest segment here")
+		return errors.New("not the oldest local segment")
 	}
-	if err := j.Sync(); err != nil { // the index promises all that is before its end
+	if err := j.Sync(); err != nil { // everything up to the end of the archive index must be durable
 		return err
 	}
 	f, err := j.files.Open(segmentName(ref.First), false)
 	if err != nil {
-		return j.spoiled(ref.First, err)
+		return j.markCorrupt(ref.First, err)
 	}
 	r, err := streamOf(f)
 	if err == nil {
 		err = j.toArchive(ref, r)
 	}
-	_ = f.Close() // only read
+	_ = f.Close() // nothing was written
 	if err != nil {
-		if IsDamage(err) { // perhaps of the file here: then a peer's copy comes first
+		if IsDamage(err) { // the local file may be corrupt and need repair from a peer first
 			return errors.Join(err, j.VerifySegment(ref))
 		}
 		return err
@@ -110,8 +111,8 @@ func (j *Journal) archive(ref SegmentRef) error {
 	return j.files.Remove(segmentName(ref.First))
 }
 
-// toArchive writes a segment into the archive. Each node writes its own copy over that of
-// another: whoever made that one may have failed to sync it.
+// toArchive writes a segment to the archive. It overwrites any copy from another node,
+// because that node may have failed to sync it.
 func (j *Journal) toArchive(ref SegmentRef, r io.Reader) error {
 	if err := j.archiveThere(); err != nil {
 		return err
@@ -124,7 +125,7 @@ func (j *Journal) toArchive(ref SegmentRef, r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = os.Remove(f.Name()) }() // gone already once it was renamed
+	defer func() { _ = os.Remove(f.Name()) }() // fails harmlessly after the rename
 	_, err = io.Copy(f, io.LimitReader(r, ref.Bytes+1))
 	if err == nil {
 		err = f.Chmod(0o400)
@@ -141,25 +142,25 @@ func (j *Journal) toArchive(ref SegmentRef, r io.Reader) error {
 	return durable.Rename(f.Name(), path, func(folder *os.File) error { return j.fsync(folder.Sync) })
 }
 
-// checkArchived reads a file of the archive whole.
+// checkArchived reads an archived file and verifies it against ref.
 func (j *Journal) checkArchived(path string, ref SegmentRef) error {
 	f, err := os.Open(path)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = f.Close() }() // only read
+	defer func() { _ = f.Close() }() // nothing was written
 	info, err := f.Stat()
 	if err != nil {
 		return err
 	}
 	s, err := j.readSealed(f, info.Size(), ref.First, true)
 	if err == nil && s.ref != ref {
-		err = j.damage(ref.First, ref.First, -1, errors.New("segment has another digest than the journal knows"))
+		err = j.damage(ref.First, ref.First, -1, errors.New("segment digest does not match the journal"))
 	}
 	return err
 }
 
-// openSegment opens the file of a segment, here or in the archive.
+// openSegment opens a segment file on local disk or in the archive.
 func (j *Journal) openSegment(first uint64) (File, error) {
 	for {
 		j.mu.Lock()
@@ -188,8 +189,8 @@ func (j *Journal) isArchived(seq uint64) bool {
 	return j.shape.number(seq) < j.archived
 }
 
-// archivePrefix counts the first of refs that the archive has. What cannot be looked up
-// there comes from a peer.
+// archivePrefix returns how many leading refs are in the archive. It stops at a read
+// error, so the remaining segments are fetched from a peer.
 func (j *Journal) archivePrefix(refs []SegmentRef) (n int) {
 	if j.cfg.Archive == "" {
 		return 0
@@ -202,7 +203,7 @@ func (j *Journal) archivePrefix(refs []SegmentRef) (n int) {
 			folder = filepath.Dir(path)
 			entries, err := os.ReadDir(folder)
 			if err != nil && !errors.Is(err, fs.ErrNotExist) {
-				j.cfg.Logger.Warn("the archive cannot be looked into", "shard", j.cfg.Shard, "error", err)
+				j.cfg.Logger.Warn("cannot list the archive", "shard", j.cfg.Shard, "error", err)
 				break
 			}
 			clear(names)
@@ -217,10 +218,10 @@ func (j *Journal) archivePrefix(refs []SegmentRef) (n int) {
 	return n
 }
 
-// archivedName is the index of what is archived, archivedCopy the same once more: one of
-// them may be damaged. Layout: a sealed header with shard, records of a segment and the
-// archive's folder, then for each segment its size, digest and the chain hash after it,
-// sealed with its place.
+// archivedName is the index of archived segments, and archivedCopy is a duplicate in
+// case one is corrupted. The header holds the shard, the records per segment and the
+// archive's path. Each item holds a segment's size, digest and final chain hash, with
+// a checksum that also covers the item's position.
 const (
 	archivedName = "archived"
 	archivedCopy = "archived.copy"
@@ -242,8 +243,8 @@ func encodeArchived(b []byte, i int, s sealedSegment) []byte {
 	return append(b, seal(archivedPlace(i), item)...)
 }
 
-// noteArchived makes the index durable. Where all but the last segment stand in it
-// already, only that one is written.
+// noteArchived durably writes the archive index. If only the last segment is new, it
+// appends just that item.
 func (j *Journal) noteArchived(index []sealedSegment) error {
 	if len(index) == 0 {
 		for _, name := range []string{archivedName, archivedCopy} {
@@ -289,13 +290,14 @@ func (j *Journal) appendArchived(name string, at int64, item []byte) error {
 	return errors.Join(err, f.Close())
 }
 
-// readArchived reads the index: each item from whichever file has it whole. It is written
-// anew where the two are not the same, as after a crash between them.
+// readArchived reads the archive index, taking each item from whichever copy has it
+// intact. If the copies differ, as after a crash between the two writes, it rewrites
+// both.
 func (j *Journal) readArchived() ([]sealedSegment, error) {
 	var copies [2][]byte
 	for i, name := range []string{archivedName, archivedCopy} {
 		b, err := j.readFile(name)
-		if err != nil && !unsound(err) {
+		if err != nil && !isDataLoss(err) {
 			return nil, err
 		}
 		copies[i] = b
@@ -321,24 +323,24 @@ func (j *Journal) readArchived() ([]sealedSegment, error) {
 		h := decoder{b: payload}
 		shard, records, to := h.uint32(), h.uint32(), string(h.bytes())
 		if h.finish() != nil || shard != j.cfg.Shard || records != j.cfg.SegmentRecords {
-			return nil, damage(fmt.Sprintf("it is of shard %d with %d records a segment", shard, records))
+			return nil, damage(fmt.Sprintf("it belongs to shard %d with %d records per segment", shard, records))
 		}
 		head, items[i] = to, d.b
 	}
 	if head == "" {
-		return nil, damage("neither file of the index has its head")
+		return nil, damage("neither copy of the index has a valid header")
 	}
 	j.mu.Lock()
 	j.archivedTo = head
 	j.mu.Unlock()
-	for i, b := range copies { // the length of the head is the other's
+	for i, b := range copies { // skip a corrupt header by using the other copy's header length
 		if from := len(copies[1-i]) - len(items[1-i]); items[i] == nil && len(b) > from {
 			items[i] = b[from:]
 		}
 	}
 	index, err := j.joinArchived(items, damage)
 	if err == nil && string(copies[0]) != string(copies[1]) {
-		j.note(0, "the index of archived segments was not twice the same and is written anew", "shard", j.cfg.Shard, "segments", len(index))
+		j.note(0, "the two copies of the archive index differ; rewriting both", "shard", j.cfg.Shard, "segments", len(index))
 		err = j.noteArchived(index)
 	}
 	j.indexed = len(index)
@@ -365,11 +367,12 @@ func (j *Journal) joinArchived(items [2][]byte, damage func(string) error) (inde
 			break
 		}
 		if s.ref.First == 0 {
-			// The last one may be torn: its file is still here then.
+			// The last item may be torn. In that case its segment is still on local
+			// disk.
 			if i == n-1 && j.isHere(uint64(i)*records+1) {
 				break
 			}
-			return nil, damage(fmt.Sprintf("neither file of the index has segment %d", i+1))
+			return nil, damage(fmt.Sprintf("neither copy of the index has segment %d", i+1))
 		}
 		if i > 0 {
 			s.before = index[i-1].after
@@ -379,9 +382,10 @@ func (j *Journal) joinArchived(items [2][]byte, damage func(string) error) (inde
 	return index, nil
 }
 
-// dropArchived removes what a crash left here of archived segments, and gives the others.
-// Where the archive does not have the last ones, but this folder does, they count as never
-// archived: somebody has brought them back.
+// dropArchived removes local copies of archived segments left by a crash, and returns
+// the remaining local segments and the index. If the last indexed segments exist
+// locally but not in the archive, an administrator has moved them back, so they are
+// dropped from the index.
 func (j *Journal) dropArchived(firsts []uint64, index []sealedSegment) ([]uint64, []sealedSegment, error) {
 	n := 0
 	for n < len(firsts) && j.shape.number(firsts[n]) < uint64(len(index)) {
@@ -389,11 +393,11 @@ func (j *Journal) dropArchived(firsts []uint64, index []sealedSegment) ([]uint64
 	}
 	for n > 0 && firsts[n-1] == index[len(index)-1].ref.First && !j.archiveHas(index[len(index)-1].ref) {
 		n, index = n-1, index[:len(index)-1]
-		j.indexed = 0 // the next one is written whole
+		j.indexed = 0 // rewrite the whole index next time
 	}
 	for _, first := range firsts[:n] {
 		if !j.archiveHas(index[j.shape.number(first)].ref) {
-			j.note(0, "an archived segment stays here, because the archive does not have it", "shard", j.cfg.Shard, "file", segmentName(first))
+			j.note(0, "keeping the local copy of a segment that is missing from the archive", "shard", j.cfg.Shard, "file", segmentName(first))
 		} else if err := j.files.Remove(segmentName(first)); err != nil {
 			return nil, nil, err
 		}
@@ -414,15 +418,16 @@ func (j *Journal) archiveHas(ref SegmentRef) bool {
 	return err == nil
 }
 
-// continues says whether a segment can follow one whose chain hash is known, or was never
-// read here: that of a journal which was installed behind an archive.
+// continues reports whether s can follow a segment that ends with the chain hash
+// after. A zero hash matches anything. It stands for an archived segment that this
+// node has never read.
 func (s sealedSegment) continues(after [32]byte) bool {
 	return after == [32]byte{} || s.before == after
 }
 
 func (r *run) continues(after [32]byte) bool { return after == [32]byte{} || r.before == after }
 
-// clearStaged removes what interrupted installs have left.
+// clearStaged removes the temporary files of interrupted installations.
 func (j *Journal) clearStaged() error {
 	staged, err := j.files.Folder(stagedName, false)
 	if err != nil {
@@ -442,8 +447,9 @@ func (j *Journal) clearStaged() error {
 	return nil
 }
 
-// resetArchived makes the index list what a plan leaves to the archive. Chain hashes are
-// known of segments that were archived here, and of the last one by what follows it.
+// resetArchived rewrites the archive index to match a reset plan. Chain hashes are
+// known only for segments that this node archived, and for the last segment, whose
+// hash is taken from its successor.
 func (j *Journal) resetArchived(p resetPlan, tail run) error {
 	had, err := j.readArchived()
 	if err != nil || len(had) == int(p.archived) {

@@ -11,19 +11,19 @@ import (
 	"syscall"
 )
 
-// damagedName is the folder for segments that a journal was opened without.
+// damagedName is the subdirectory to which corrupt files are moved.
 const damagedName = "damaged"
 
-// Verify recomputes the digest of every sealed segment, here or in the archive, oldest
-// first, and goes on behind one that is damaged or cannot be read; it returns what it
-// found of all of them. OpenJournal leaves that to it where VerifySegments bounds what is
-// read. next is called before each segment and may take its time; an error of its ends
-// the run.
+// Verify recomputes the digest of every sealed segment, local or archived, oldest
+// first. It continues past corrupt or unreadable segments and returns all errors
+// joined. Use it to check the segments that OpenJournal skipped because of
+// VerifySegments. next is called before each segment and may block to limit the rate.
+// Verify stops if next returns an error.
 func (j *Journal) Verify(ctx context.Context, next func(context.Context) error) error {
 	var found error
 	for _, ref := range j.Sealed() {
 		if errors.Is(found, ErrArchived) && j.isArchived(ref.First) {
-			continue // the archive is away
+			continue // the archive is unavailable
 		}
 		err := next(ctx)
 		if err == nil {
@@ -39,51 +39,52 @@ func (j *Journal) Verify(ctx context.Context, next func(context.Context) error) 
 	return found
 }
 
-// VerifySegment recomputes the digest of one sealed segment. One that was found damaged and
-// is whole now could only not be read for a moment.
+// VerifySegment recomputes the digest of one sealed segment. If a segment that was
+// marked as damaged verifies, the earlier error was transient and the mark is cleared.
 func (j *Journal) VerifySegment(ref SegmentRef) error {
 	var s sealedSegment
 	f, err := j.openSegment(ref.First)
 	if err == nil {
 		s, err = j.readSealed(f, ref.Bytes, ref.First, true)
-		_ = f.Close() // only read
+		_ = f.Close() // nothing was written
 	}
 	if err == nil && s.ref != ref {
-		err = j.damage(ref.First, ref.First, -1, errors.New("segment has another digest than when it was opened"))
+		err = j.damage(ref.First, ref.First, -1, errors.New("segment digest has changed since the journal was opened"))
 	}
 	if err == nil {
-		j.mended(ref)
+		j.markRepaired(ref)
 		return nil
 	}
 	if now, ok := j.sealedAt(ref.First); !ok || now.ref != ref {
-		return nil // replaced since
+		return nil // the segment was replaced concurrently
 	}
-	return fmt.Errorf("verify journal of shard %d: %w", j.cfg.Shard, j.spoiled(ref.First, err))
+	return fmt.Errorf("verify journal of shard %d: %w", j.cfg.Shard, j.markCorrupt(ref.First, err))
 }
 
-// Damaged lists the sealed segments that were found damaged or unreadable since the
-// journal was opened and have not been mended. InstallSegment mends one.
+// Damaged returns the sealed segments that have been found corrupt or unreadable since
+// the journal was opened and are not yet repaired. Use InstallSegment to repair one.
 func (j *Journal) Damaged() []SegmentRef {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	refs := make([]SegmentRef, 0, len(j.rotten))
-	for first := range j.rotten {
+	refs := make([]SegmentRef, 0, len(j.corrupt))
+	for first := range j.corrupt {
 		refs = append(refs, j.sealed[j.shape.number(first)].ref)
 	}
 	slices.SortFunc(refs, func(a, b SegmentRef) int { return int(int64(a.First - b.First)) })
 	return refs
 }
 
-// unsound says whether an error is one of the stored bytes, not of the caller.
-func unsound(err error) bool {
+// isDataLoss reports whether err means that stored data is corrupt, unreadable,
+// missing or truncated.
+func isDataLoss(err error) bool {
 	var damage *DamageError
 	return errors.As(err, &damage) || errors.Is(err, syscall.EIO) || errors.Is(err, os.ErrNotExist) || errors.Is(err, io.EOF)
 }
 
-// spoiled notes that the sealed segment of seq cannot be read as it was written, and
-// returns err.
-func (j *Journal) spoiled(seq uint64, err error) error {
-	if !unsound(err) {
+// markCorrupt marks the sealed segment that contains seq as corrupt if err indicates
+// data loss. It returns err.
+func (j *Journal) markCorrupt(seq uint64, err error) error {
+	if !isDataLoss(err) {
 		return err
 	}
 	j.mu.Lock()
@@ -94,15 +95,15 @@ func (j *Journal) spoiled(seq uint64, err error) error {
 		ref = j.sealed[i].ref
 	}
 	switch {
-	case sealed && j.doubted != nil: // perhaps the reset has taken the file away
+	case sealed && j.doubted != nil: // a running reset may have removed the file
 		j.doubted[ref.First], sealed = true, false
 	case sealed:
-		sealed = !j.rotten[ref.First]
-		j.rotten[ref.First] = true
+		sealed = !j.corrupt[ref.First]
+		j.corrupt[ref.First] = true
 	}
 	j.mu.Unlock()
 	if sealed {
-		j.cfg.Logger.Error("journal segment cannot be read as it was written", "shard", j.cfg.Shard, "file", segmentName(ref.First), "error", err)
+		j.cfg.Logger.Error("journal segment is corrupt or unreadable", "shard", j.cfg.Shard, "file", segmentName(ref.First), "error", err)
 		if j.cfg.OnDamage != nil {
 			j.cfg.OnDamage(ref)
 		}
@@ -110,13 +111,13 @@ func (j *Journal) spoiled(seq uint64, err error) error {
 	return err
 }
 
-// SegmentAt gives the sealed segment that begins at a sequence.
+// SegmentAt returns the sealed segment that starts at sequence number first.
 func (j *Journal) SegmentAt(first uint64) (SegmentRef, bool) {
 	s, ok := j.sealedAt(first)
 	return s.ref, ok
 }
 
-// sealedAt gives the sealed segment that begins at a sequence.
+// sealedAt is like SegmentAt, but includes the chain hashes.
 func (j *Journal) sealedAt(first uint64) (sealedSegment, bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -127,20 +128,20 @@ func (j *Journal) sealedAt(first uint64) (sealedSegment, bool) {
 	return j.sealed[i], true
 }
 
-func (j *Journal) isRotten(first uint64) bool {
+func (j *Journal) isCorrupt(first uint64) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return j.rotten[first]
+	return j.corrupt[first]
 }
 
-// setAside ends the journal before a place that is damaged below the mark. The file
-// there is kept in another folder; the segments behind it wait as installed ones do,
-// so that a reset has to fetch only what is damaged. Every step may already have been
-// done: until the mark is lowered the next open comes here again.
+// setAside truncates the journal before the segment bad, whose synced data is corrupt.
+// That segment moves to the damaged directory. Later synced segments move to the
+// staging directory, so a reset needs to fetch only the corrupt one. Every step is
+// idempotent, because an open repeats this until the sync mark has been lowered.
 func (l *loading) setAside(bad uint64, cause error) error {
 	j := l.j
-	j.note(0, "journal is damaged and ends before that place until a peer has delivered it", "shard", j.cfg.Shard, "file", segmentName(bad), "error", cause)
-	for _, s := range l.unsynced { // the new mark vouches for them
+	j.note(0, "journal is damaged and stays truncated before this segment until a peer supplies it", "shard", j.cfg.Shard, "file", segmentName(bad), "error", cause)
+	for _, s := range l.unsynced { // the new sync mark will cover these
 		if err := j.fsync(s.file.Sync); err != nil {
 			return err
 		}
@@ -151,7 +152,7 @@ func (l *loading) setAside(bad uint64, cause error) error {
 	l.sealed = l.sealed[:n]
 	l.unsynced = nil
 	j.mu.Lock()
-	maps.DeleteFunc(j.rotten, func(first uint64, _ bool) bool { return first >= bad })
+	maps.DeleteFunc(j.corrupt, func(first uint64, _ bool) bool { return first >= bad })
 	j.mu.Unlock()
 	firsts, err := j.listSegments()
 	if err != nil {
@@ -170,7 +171,8 @@ func (l *loading) setAside(bad uint64, cause error) error {
 		case first == bad:
 			err = j.files.Rename(segmentName(first), damagedName+"/"+segmentName(first))
 		case first >= l.mark.first:
-			// Never synced: a reset would vouch for it, and the log still has its records.
+			// This segment was never synced, but a reset would treat it as durable.
+			// The Raft log still has its records.
 			err = j.files.Remove(segmentName(first))
 		default:
 			err = j.files.Rename(segmentName(first), stagedSegment(first))
@@ -188,8 +190,8 @@ func (l *loading) setAside(bad uint64, cause error) error {
 	return j.writeMark(l.mark)
 }
 
-// guessMark stands in for a mark that cannot be read: an appender never gets further
-// ahead of the disk than maxBehind segments.
+// guessMark returns a conservative replacement for an unreadable sync mark. An
+// appender is never more than maxBehind segments ahead of the last sync.
 func (j *Journal) guessMark(firsts []uint64) syncMark {
 	if n := len(firsts) - 2*maxBehind; n > 0 {
 		return syncMark{first: firsts[n]}

@@ -13,16 +13,18 @@ import (
 	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
-// Tree is a folder that a journal lies in. Its files can also be cut: they have the
-// method Truncate of an os.File.
+// Tree is an FS with subdirectories, as a journal needs. Its files must also have a
+// Truncate method like that of os.File.
 type Tree interface {
 	FS
-	// Folder gives a folder inside; create makes it durably where it is missing. Open and
-	// Rename reach its files as "folder/file", and Remove takes it away when it is empty.
+	// Folder returns a subdirectory. If create is set, a missing one is created
+	// durably. The parent's Open and Rename accept paths such as "subdir/file", and
+	// its Remove deletes an empty subdirectory.
 	Folder(name string, create bool) (FS, error)
 }
 
-// journalDir is a real folder. Sealed segments are read-only there.
+// journalDir implements Tree with an operating system directory, in which sealed
+// segments are read-only.
 type journalDir struct{ disk.Dir }
 
 func (d journalDir) Open(name string, create bool) (File, error) {
@@ -41,7 +43,7 @@ func (d journalDir) Folder(name string, create bool) (FS, error) {
 	return disk.Dir(dir), durable.MakeDirs(dir)
 }
 
-// openToWrite opens a file that may be sealed.
+// openToWrite makes a possibly read-only segment writable and opens it.
 func (j *Journal) openToWrite(name string) (File, error) {
 	f, err := j.files.Open(name, false)
 	if err != nil {
@@ -53,7 +55,7 @@ func (j *Journal) openToWrite(name string) (File, error) {
 	return j.files.Open(name, false)
 }
 
-// setMode changes who may write a file, where files have that.
+// setMode changes a file's permissions if its implementation supports that.
 func setMode(f File, mode os.FileMode) error {
 	if real, ok := f.(interface{ Chmod(os.FileMode) error }); ok {
 		return real.Chmod(mode)
@@ -86,14 +88,15 @@ func (j *Journal) readFile(name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = f.Close() }() // only read
+	defer func() { _ = f.Close() }() // nothing was written
 	return bytesOf(f)
 }
 
-// tempMark is in the name of a file that is to take another's place.
+// tempMark identifies the temporary files of atomic writes.
 const tempMark = ".tmp-"
 
-// writeFile replaces a file durably, and waits for room where the disk is full.
+// writeFile replaces a file atomically and durably. It waits for space if the disk is
+// full.
 func (j *Journal) writeFile(name string, b []byte) error {
 	temp := "." + name + tempMark + "new"
 	return disk.WhenFull(j.abandoned, func() error {
@@ -106,7 +109,7 @@ func (j *Journal) writeFile(name string, b []byte) error {
 	})
 }
 
-// create makes a file, also where an earlier one of that name was never finished.
+// create creates an empty file, replacing any leftover file with that name.
 func (j *Journal) create(name string) (File, error) {
 	f, err := j.files.Open(name, true)
 	if errors.Is(err, fs.ErrExist) {
@@ -117,7 +120,8 @@ func (j *Journal) create(name string) (File, error) {
 	return f, err
 }
 
-// keep closes a written file and gives it its name, durably, or removes it.
+// keep syncs and closes f and durably renames it from temp to name. If err is not nil
+// or a step fails, it removes temp.
 func (j *Journal) keep(f File, err error, temp, name string) error {
 	if err == nil {
 		err = j.fsync(f.Sync)
@@ -135,7 +139,7 @@ func (j *Journal) keep(f File, err error, temp, name string) error {
 	return j.syncNames(path.Dir(name))
 }
 
-// syncNames makes the names in the journal's folder durable, ".", or in one inside.
+// syncNames syncs a subdirectory, or the journal's own directory for ".".
 func (j *Journal) syncNames(folder string) error {
 	if folder == "." {
 		return j.fsync(j.files.SyncDir)
@@ -147,7 +151,7 @@ func (j *Journal) syncNames(folder string) error {
 	return j.fsync(inside.SyncDir)
 }
 
-// drop removes a folder inside with all its files.
+// drop removes a subdirectory and its files.
 func (j *Journal) drop(folder string) error {
 	inside, err := j.files.Folder(folder, false)
 	if err != nil {
@@ -166,7 +170,7 @@ func (j *Journal) drop(folder string) error {
 	return j.files.Remove(folder)
 }
 
-// stream reads a file from its begin.
+// stream reads a file sequentially from the start.
 type stream struct {
 	io.Reader
 	io.Closer

@@ -49,15 +49,15 @@ func ChainHash(prev, leaf [32]byte) [32]byte {
 // Hash returns the chain hash after the record.
 func (r *Record) Hash() [32]byte { return ChainHash(r.Prev, r.Leaf) }
 
-// SegmentRef names a sealed segment. Replicas with the same records have
-// byte-equal segments, so a ref names the same bytes everywhere.
+// SegmentRef identifies a sealed segment. Replicas with the same records have
+// byte-identical segments, so a ref is valid on every replica.
 type SegmentRef struct {
 	First, Last uint64
 	Digest      [32]byte // SHA-256 of the file without its trailer
 	Bytes       int64    // size of the whole file
 }
 
-// Check says whether b are the bytes of the segment.
+// Check returns an error unless b matches the segment's size and digest.
 func (r SegmentRef) Check(b []byte) error {
 	if int64(len(b)) != r.Bytes || len(b) < trailerSize || sha256.Sum256(b[:len(b)-trailerSize]) != r.Digest {
 		return fmt.Errorf("these %d bytes are not segment %d to %d", len(b), r.First, r.Last)
@@ -65,7 +65,7 @@ func (r SegmentRef) Check(b []byte) error {
 	return nil
 }
 
-// segmentShape is what is the same in every segment of a journal.
+// segmentShape holds the parameters that all segments of a journal share.
 type segmentShape struct {
 	shard   uint32
 	records uint32 // records in a full segment
@@ -77,7 +77,7 @@ func (s segmentShape) firstOf(seq uint64) uint64 {
 	return (seq-1)/n*n + 1
 }
 
-// number counts the segment that holds seq from 0.
+// number returns the zero-based index of the segment that holds seq.
 func (s segmentShape) number(seq uint64) uint64 { return (seq - 1) / uint64(s.records) }
 
 func (s segmentShape) header(first uint64) []byte {
@@ -101,7 +101,7 @@ func (s segmentShape) checkHeader(b []byte, first uint64) error {
 		return fmt.Errorf("segment has version %d, this build knows %d: %w", b[4], segmentVersion, ErrNewerFormat)
 	}
 	if got != s || binary.BigEndian.Uint64(b[16:]) != first {
-		return fmt.Errorf("segment is of shard %d with %d records a segment, first sequence %d; expected shard %d, %d, %d",
+		return fmt.Errorf("segment belongs to shard %d with %d records per segment, first sequence %d; expected shard %d, %d, %d",
 			got.shard, got.records, binary.BigEndian.Uint64(b[16:]), s.shard, s.records, first)
 	}
 	return nil
@@ -210,7 +210,7 @@ func (s segmentShape) appendIndex(dst []byte, offsets []int64) []byte {
 	return s.appendFrame(dst, frameIndex, p)
 }
 
-// run is a stretch of consecutive records as they lie in a file.
+// run describes consecutive records and their positions in a file.
 type run struct {
 	first   uint64
 	before  [32]byte // chain hash before the first record
@@ -221,9 +221,9 @@ type run struct {
 
 func (r *run) next() uint64 { return r.first + uint64(len(r.offsets)) }
 
-// parse reads records from b[at:] until one is not whole, which err describes;
-// a whole record with a wrong sequence or chain hash is errMisplaced. before is
-// checked unless nil.
+// parse reads records from b[at:] and stops with an error at the first invalid one.
+// The error is errMisplaced if the record is intact but has the wrong sequence number
+// or chain hash. If before is not nil, it must match the first record's Prev.
 func (s segmentShape) parse(b []byte, at int64, first uint64, before *[32]byte) (run, error) {
 	r := run{first: first, end: at}
 	if before != nil {
@@ -241,7 +241,7 @@ func (s segmentShape) parse(b []byte, at int64, first uint64, before *[32]byte) 
 			r.before, r.after = rec.Prev, rec.Prev
 		}
 		if rec.Prev != r.after {
-			return r, fmt.Errorf("%w: chain hash does not continue the record before", errMisplaced)
+			return r, fmt.Errorf("%w: chain hash does not continue the previous record", errMisplaced)
 		}
 		r.offsets = append(r.offsets, r.end)
 		r.after = rec.Hash()

@@ -10,10 +10,10 @@ import (
 	"path"
 )
 
-// At returns the state of the journal as of seq, which must be present: the
-// sealed segments that end at or before it and the records after them as one
-// blob for ResetTo. Records never change, so a snapshot can note its sequence
-// at once and ask for the rest later.
+// At returns the journal's state as of seq, which must be present, in the form that
+// ResetTo accepts: the sealed segments up to seq, and the remaining records encoded as
+// a tail. Records are immutable, so a snapshot can save its sequence number first and
+// call At later.
 func (j *Journal) At(seq uint64) ([]SegmentRef, []byte, error) {
 	if last, _ := j.Last(); seq > last {
 		return nil, nil, fmt.Errorf("journal of shard %d ends at %d, not at %d: %w", j.cfg.Shard, last, seq, ErrNotFound)
@@ -36,8 +36,8 @@ func (j *Journal) Tail() ([]byte, error) {
 	return tail, err
 }
 
-// tail encodes the records first to last of one segment, which begins with first; none
-// when last < first.
+// tail encodes the records first through last of the segment that starts at first. The
+// tail is empty if last < first.
 func (j *Journal) tail(first, last uint64) ([]byte, error) {
 	if last < first {
 		var before [32]byte
@@ -50,15 +50,15 @@ func (j *Journal) tail(first, last uint64) ([]byte, error) {
 	}
 	frames, _, err := j.framesOf(first, last)
 	if err != nil {
-		return nil, j.spoiled(first, err)
+		return nil, j.markCorrupt(first, err)
 	}
 	r, err := j.shape.parse(frames, 0, first, nil)
 	if err == nil && r.next() != last+1 {
 		err = errShortRecord
 	}
-	if err != nil { // nobody could be restored from it
+	if err != nil { // a corrupt tail would make the snapshot unusable
 		bad := min(r.next(), last)
-		return nil, j.spoiled(bad, j.damage(first, bad, -1, err))
+		return nil, j.markCorrupt(bad, j.damage(first, bad, -1, err))
 	}
 	return j.shape.encodeTail(first, r.before, uint32(last-first+1), frames), nil
 }
@@ -100,15 +100,15 @@ func (s segmentShape) decodeTail(b []byte) (r run, frames []byte, err error) {
 	return r, d.b, err
 }
 
-// Missing returns those of refs that are neither sealed here nor archived nor installed
-// and waiting for ResetTo, in other words what must be fetched from a peer. A sealed one
-// that was found damaged is missing, too.
+// Missing returns the refs that must be fetched from a peer, because they are not in
+// the journal, the archive or the staging directory. It also returns segments that are
+// marked as damaged.
 func (j *Journal) Missing(refs []SegmentRef) ([]SegmentRef, error) {
 	archived := j.archivePrefix(refs)
 	var missing []SegmentRef
 	for i, ref := range refs {
 		if have, ok := j.sealedAt(ref.First); ok && have.ref == ref {
-			if j.isRotten(ref.First) {
+			if j.isCorrupt(ref.First) {
 				missing = append(missing, ref)
 			}
 			continue
@@ -116,7 +116,7 @@ func (j *Journal) Missing(refs []SegmentRef) ([]SegmentRef, error) {
 		if i < archived {
 			continue
 		}
-		// Read whole: what was set aside with a damaged neighbour was not looked at.
+		// Verify the digest, because setAside stages segments without checking them.
 		s, err := j.readStaged(ref.First, true)
 		if err != nil {
 			return nil, err
@@ -128,11 +128,11 @@ func (j *Journal) Missing(refs []SegmentRef) ([]SegmentRef, error) {
 	return missing, nil
 }
 
-// stagedSegment is the file of a segment that waits for a reset.
+// stagedSegment returns the path at which an installed segment waits for ResetTo.
 func stagedSegment(first uint64) string { return stagedName + "/" + segmentName(first) }
 
-// readStaged reads the trailer of an installed segment, and where check says so
-// its digest; zero when there is none or it is not whole.
+// readStaged reads the trailer of a staged segment, and verifies its digest if check
+// is set. It returns the zero value if the segment is missing or invalid.
 func (j *Journal) readStaged(first uint64, check bool) (sealedSegment, error) {
 	f, err := j.files.Open(stagedSegment(first), false)
 	if errors.Is(err, os.ErrNotExist) {
@@ -141,7 +141,7 @@ func (j *Journal) readStaged(first uint64, check bool) (sealedSegment, error) {
 	if err != nil {
 		return sealedSegment{}, err
 	}
-	defer func() { _ = f.Close() }() // read, or synced before
+	defer func() { _ = f.Close() }() // no unsynced writes
 	size, err := f.Size()
 	if err != nil {
 		return sealedSegment{}, err
@@ -153,11 +153,11 @@ func (j *Journal) readStaged(first uint64, check bool) (sealedSegment, error) {
 	return s, nil
 }
 
-// InstallSegment reads a sealed segment from a peer, verifies its digest, every
-// record and its chain, and stores it durably beside the journal. ResetTo makes
-// it part of the journal. Where the journal's own copy was found damaged, the peer's
-// takes its place at once. A segment already present with another digest is a
-// *DivergenceError.
+// InstallSegment reads a sealed segment from a peer, verifies its digest, records and
+// hash chain, and stores it durably in the staging directory. ResetTo then adds it to
+// the journal. If the journal's own copy is marked as damaged, it is replaced
+// immediately. If the journal has the segment with a different digest, InstallSegment
+// returns a *DivergenceError.
 func (j *Journal) InstallSegment(ref SegmentRef, r io.Reader) error {
 	j.installing <- struct{}{}
 	defer func() { <-j.installing }()
@@ -173,20 +173,20 @@ func (j *Journal) InstallSegment(ref SegmentRef, r io.Reader) error {
 func (j *Journal) installSegment(ref SegmentRef, r io.Reader) error {
 	n := uint64(j.cfg.SegmentRecords)
 	if ref.First == 0 || j.shape.firstOf(ref.First) != ref.First || ref.Last != ref.First+n-1 {
-		return errors.New("not the bounds of a segment")
+		return errors.New("range does not match segment boundaries")
 	}
 	name := stagedSegment(ref.First)
 	if have, ok := j.sealedAt(ref.First); ok {
 		switch {
 		case have.ref != ref:
 			return &DivergenceError{j.cfg.Shard, ref.First, "a sealed segment with another digest is already present"}
-		case !j.isRotten(ref.First):
+		case !j.isCorrupt(ref.First):
 			return nil
 		case j.isArchived(ref.First):
 			if err := j.toArchive(ref, r); err != nil {
 				return err
 			}
-			j.mended(ref)
+			j.markRepaired(ref)
 			return nil
 		}
 		name = segmentName(ref.First)
@@ -203,8 +203,8 @@ func (j *Journal) installSegment(ref SegmentRef, r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = j.files.Remove(temp) }() // gone already once it was renamed
-	defer func() { _ = f.Close() }()            // read, or synced before
+	defer func() { _ = j.files.Remove(temp) }() // fails harmlessly after the rename
+	defer func() { _ = f.Close() }()            // no unsynced writes
 	if got, err := io.Copy(io.NewOffsetWriter(f, 0), io.LimitReader(r, ref.Bytes+1)); err != nil {
 		return fmt.Errorf("receive: %w", err)
 	} else if got != ref.Bytes {
@@ -225,14 +225,14 @@ func (j *Journal) installSegment(ref SegmentRef, r io.Reader) error {
 	if err := j.syncNames(path.Dir(name)); err != nil {
 		return err
 	}
-	j.mended(ref)
+	j.markRepaired(ref)
 	return nil
 }
 
-func (j *Journal) mended(ref SegmentRef) {
+func (j *Journal) markRepaired(ref SegmentRef) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	delete(j.rotten, ref.First)
+	delete(j.corrupt, ref.First)
 }
 
 func (j *Journal) verifySegment(f io.ReaderAt, ref SegmentRef) error {
@@ -241,7 +241,7 @@ func (j *Journal) verifySegment(f io.ReaderAt, ref SegmentRef) error {
 		return err
 	}
 	if s.ref != ref {
-		return errors.New("digest is not the one asked for")
+		return errors.New("digest does not match the requested segment")
 	}
 	b := make([]byte, ref.Bytes)
 	if _, err := f.ReadAt(b, 0); err != nil {
@@ -264,7 +264,7 @@ func (j *Journal) verifySegment(f io.ReaderAt, ref SegmentRef) error {
 	return nil
 }
 
-// neighbour gives the segment that begins at a sequence, sealed here or installed.
+// neighbour returns the sealed or staged segment that starts at first.
 func (j *Journal) neighbour(first uint64) (sealedSegment, bool) {
 	if s, ok := j.sealedAt(first); ok {
 		return s, true
@@ -273,8 +273,8 @@ func (j *Journal) neighbour(first uint64) (sealedSegment, bool) {
 	return s, err == nil && s.ref.First != 0 && s.ref.First == first
 }
 
-// InstallTail is ResetTo with the segments that lie before the tail: those
-// sealed here, then those installed.
+// InstallTail calls ResetTo with tail and all sealed or staged segments that precede
+// it.
 func (j *Journal) InstallTail(tail []byte) error {
 	r, _, err := j.shape.decodeTail(tail)
 	if err != nil {

@@ -21,12 +21,13 @@ const (
 	markName   = "synced"
 	resetName  = "reset"
 	stagedName = "staged"
-	// incomingMark begins the name of a segment that is being received.
+	// incomingMark is the file name prefix of a segment that is being received.
 	incomingMark = "incoming-"
 )
 
-// syncMark says how far the active segment is known to be durable: damage below
-// it is refused, a torn end beyond it is truncated.
+// syncMark is the position up to which the journal is known to be durable. Invalid
+// data before it is corruption. Invalid data after it is a torn write and is
+// truncated.
 type syncMark struct {
 	first  uint64 // first sequence of the segment
 	offset int64
@@ -53,7 +54,7 @@ func (j *Journal) readMark() (syncMark, error) {
 		shard := d.uint32()
 		m := syncMark{first: d.uint64(), offset: int64(d.uint64())}
 		if err = d.finish(); err == nil && shard != j.cfg.Shard {
-			err = fmt.Errorf("it is of shard %d", shard)
+			err = fmt.Errorf("it belongs to shard %d", shard)
 		}
 		if err == nil {
 			return m, nil
@@ -78,8 +79,8 @@ func (j *Journal) open() error {
 	err := j.finishReset()
 	var damage *DamageError
 	if j.cfg.SetAside && errors.As(err, &damage) && damage.File == resetName {
-		// What the plan was for is found missing again, and planned anew.
-		j.note(0, "plan of an interrupted reset of the journal is damaged and dropped", "shard", j.cfg.Shard, "error", err)
+		// The caller will find the same data missing and start a new reset.
+		j.note(0, "discarding the damaged plan of an interrupted journal reset", "shard", j.cfg.Shard, "error", err)
 		err = j.files.Remove(resetName)
 	}
 	if err != nil {
@@ -88,10 +89,10 @@ func (j *Journal) open() error {
 	return j.loadFiles(j.cfg.VerifySegments)
 }
 
-// loadFiles reads the segments of the folder. verify is the number of newest
-// sealed segments whose digest is recomputed, 0 for all, negative for none; what
-// was never covered by a Sync is read whole in any case. The caller holds
-// syncing, or is alone.
+// loadFiles loads the segments in the directory. It recomputes the digests of the
+// newest verify sealed segments: all if verify is 0, and none if it is negative.
+// Unsynced segments are always verified. The caller must hold syncing or have
+// exclusive access.
 func (j *Journal) loadFiles(verify int) error {
 	firsts, err := j.listSegments()
 	if err != nil {
@@ -105,9 +106,9 @@ func (j *Journal) loadFiles(verify int) error {
 		return err
 	}
 	mark, err := j.readMark()
-	if j.cfg.SetAside && (unsound(err) || err == nil && mark.first == 0) {
+	if j.cfg.SetAside && (isDataLoss(err) || err == nil && mark.first == 0) {
 		if err != nil {
-			j.note(0, "mark of what is synced is damaged and dropped", "shard", j.cfg.Shard, "error", err)
+			j.note(0, "discarding the journal's damaged sync mark", "shard", j.cfg.Shard, "error", err)
 		}
 		mark, err = j.guessMark(firsts), nil
 	}
@@ -124,7 +125,7 @@ func (j *Journal) loadFiles(verify int) error {
 		if err == nil && !more {
 			err = l.dropFrom(firsts[i:])
 		}
-		if j.cfg.SetAside && err != nil && unsound(err) {
+		if j.cfg.SetAside && err != nil && isDataLoss(err) {
 			more, err = false, l.setAside(uint64(len(archived)+i)*uint64(j.cfg.SegmentRecords)+1, err)
 		}
 		if err != nil {
@@ -136,7 +137,7 @@ func (j *Journal) loadFiles(verify int) error {
 		}
 	}
 	err = j.checkMark(l.mark, l.sealed, l.active)
-	if j.cfg.SetAside && err != nil && unsound(err) {
+	if j.cfg.SetAside && err != nil && isDataLoss(err) {
 		err = l.setAside(uint64(len(l.sealed))*uint64(j.cfg.SegmentRecords)+1, err)
 	}
 	if err != nil {
@@ -144,7 +145,7 @@ func (j *Journal) loadFiles(verify int) error {
 		return err
 	}
 	j.mu.Lock()
-	maps.DeleteFunc(j.rotten, func(first uint64, _ bool) bool { return j.shape.number(first) >= uint64(len(l.sealed)) })
+	maps.DeleteFunc(j.corrupt, func(first uint64, _ bool) bool { return j.shape.number(first) >= uint64(len(l.sealed)) })
 	j.sealedBytes, j.archived = 0, uint64(len(archived))
 	for _, s := range l.sealed[len(archived):] {
 		j.sealedBytes += s.ref.Bytes
@@ -166,14 +167,13 @@ type loading struct {
 	sealed   []sealedSegment
 	unsynced []unsyncedSegment
 	active   *activeSegment
-	changed  bool // names were removed
+	changed  bool // files were removed
 }
 
-// segment reads one segment and reports whether the next may follow it. Below
-// the mark everything was promised: what is not whole is damage. From the mark
-// on a power loss may have taken any of it, pages and whole files, in any order;
-// the journal then ends at the first place that is not whole, and raft's log
-// still holds what came later.
+// segment loads one segment and reports whether loading should continue. Data before
+// the sync mark was durable, so any defect there is corruption. After the mark, a
+// power loss may have dropped any pages or files. The journal then ends at the first
+// defect, and the Raft log still holds the later records.
 func (l *loading) segment(first uint64, check bool) (more bool, err error) {
 	j := l.j
 	want := uint64(len(l.sealed))*uint64(j.cfg.SegmentRecords) + 1
@@ -201,9 +201,9 @@ func (l *loading) segment(first uint64, check bool) (more bool, err error) {
 	return false, err
 }
 
-// again writes a segment that was never synced once more: after an fsync that
-// failed in an earlier process the kernel may show pages that the disk never
-// got, and hold them as clean.
+// again rewrites an unsynced segment in place. After a failed fsync in an earlier
+// process, the kernel may cache pages as clean even though they never reached the
+// disk.
 func (l *loading) again(s sealedSegment) error {
 	f, err := l.j.openToWrite(segmentName(s.ref.First))
 	if err != nil {
@@ -223,8 +223,8 @@ func (l *loading) again(s sealedSegment) error {
 	return nil
 }
 
-// dropFrom removes the segments behind the place where the journal ends now,
-// durably: they would seem to continue what is appended there.
+// dropFrom durably removes the segments after the journal's new end. Otherwise they
+// would later appear to continue newly appended records.
 func (l *loading) dropFrom(firsts []uint64) error {
 	if len(firsts) > 0 && l.active != nil && firsts[0] == l.active.first || len(firsts) > 0 && l.changed {
 		firsts = firsts[1:]
@@ -234,7 +234,7 @@ func (l *loading) dropFrom(firsts []uint64) error {
 	}
 	l.changed = true
 	for _, first := range slices.Backward(firsts) {
-		l.j.note(1, "unsynced segment of the journal behind a torn one removed", "shard", l.j.cfg.Shard, "file", segmentName(first))
+		l.j.note(1, "removed an unsynced journal segment that followed a torn segment", "shard", l.j.cfg.Shard, "file", segmentName(first))
 		if err := l.j.files.Remove(segmentName(first)); err != nil {
 			return err
 		}
@@ -269,7 +269,7 @@ func (j *Journal) listSegments() ([]uint64, error) {
 		}
 		first, err := strconv.ParseUint(number, 10, 64)
 		if err != nil || segmentName(first) != name {
-			return nil, &DamageError{File: name, Group: j.cfg.Shard, Offset: -1, Reason: "not a name of a segment"}
+			return nil, &DamageError{File: name, Group: j.cfg.Shard, Offset: -1, Reason: "invalid segment file name"}
 		}
 		firsts = append(firsts, first)
 	}
@@ -284,7 +284,7 @@ func (j *Journal) loadSealed(first uint64, check bool) (sealedSegment, error) {
 	if err != nil {
 		return sealedSegment{}, err
 	}
-	defer func() { _ = f.Close() }() // read, or synced before
+	defer func() { _ = f.Close() }() // no unsynced writes
 	size, err := f.Size()
 	if err != nil {
 		return sealedSegment{}, err
@@ -324,7 +324,8 @@ func (j *Journal) readSealed(f io.ReaderAt, size int64, first uint64, check bool
 	return sealedSegment{SegmentRef{t.first, t.last, t.digest, size}, t.before, t.after}, nil
 }
 
-// locate names the first damaged record of a segment whose digest is wrong.
+// locate returns an error that identifies the first corrupt record in a segment with a
+// wrong digest.
 func (j *Journal) locate(f io.ReaderAt, size int64, first uint64) error {
 	b := make([]byte, size)
 	if _, err := f.ReadAt(b, 0); err != nil {
@@ -379,8 +380,8 @@ func (j *Journal) loadActive(first uint64, mark syncMark) (a *activeSegment, err
 	return a, nil
 }
 
-// cutTorn cuts the segment off behind its last whole record and writes what was
-// never synced once more; see loading.again.
+// cutTorn truncates the segment after its last complete record and rewrites the
+// unsynced part. See loading.again for the reason.
 func (j *Journal) cutTorn(a *activeSegment, b []byte, synced int64) error {
 	j.mu.Lock()
 	j.report.Records += len(a.offsets)
@@ -411,21 +412,22 @@ func (j *Journal) note(torn int, msg string, args ...any) {
 	j.report.add(torn, msg, args...)
 }
 
-// checkJoin checks that the newest segment continues the one before.
+// checkJoin checks that the newest segment continues the previous segment's hash
+// chain.
 func (j *Journal) checkJoin(sealed []sealedSegment, active *activeSegment) error {
 	n := len(sealed)
 	switch {
 	case active != nil && n > 0 && len(active.offsets) == 0:
 		active.before, active.after = sealed[n-1].after, sealed[n-1].after
 	case active != nil && n > 0 && !active.continues(sealed[n-1].after):
-		return j.damage(active.first, active.first, segmentHeader, errors.New("chain hash does not continue the segment before"))
+		return j.damage(active.first, active.first, segmentHeader, errors.New("chain hash does not continue the previous segment"))
 	case active == nil && n > 1 && !sealed[n-1].continues(sealed[n-2].after):
-		return j.damage(sealed[n-1].ref.First, sealed[n-1].ref.First, segmentHeader, errors.New("chain hash does not continue the segment before"))
+		return j.damage(sealed[n-1].ref.First, sealed[n-1].ref.First, segmentHeader, errors.New("chain hash does not continue the previous segment"))
 	}
 	return nil
 }
 
-// checkMark refuses a folder that has lost a segment known to be synced.
+// checkMark returns an error if a segment covered by the sync mark is missing.
 func (j *Journal) checkMark(m syncMark, sealed []sealedSegment, active *activeSegment) error {
 	if m.first == 0 || active != nil && m.first <= active.first {
 		return nil

@@ -14,26 +14,26 @@ import (
 func (j *Journal) Get(seq uint64) (Record, error) {
 	b, err := j.frameOf(seq)
 	if err != nil {
-		return Record{}, fmt.Errorf("get record %d of shard %d: %w", seq, j.cfg.Shard, j.spoiled(seq, err))
+		return Record{}, fmt.Errorf("get record %d of shard %d: %w", seq, j.cfg.Shard, j.markCorrupt(seq, err))
 	}
 	r, _, err := j.shape.record(b)
 	if err == nil && r.Seq != seq {
 		err = fmt.Errorf("%w: found sequence %d", errMisplaced, r.Seq)
 	}
 	if err != nil {
-		return Record{}, j.spoiled(seq, j.damage(j.shape.firstOf(seq), seq, -1, err))
+		return Record{}, j.markCorrupt(seq, j.damage(j.shape.firstOf(seq), seq, -1, err))
 	}
 	return r, nil
 }
 
-// place says where a stretch of records lies, found under the lock and used
-// without it.
+// place describes a segment to read from. It is captured under the lock and used after
+// unlocking.
 type place struct {
-	file  File // of the active segment; nil when sealed
+	file  File // the active segment's file; nil for a sealed segment
 	first uint64
 	last  uint64
-	size  int64   // of a sealed file; end of records of the active one
-	offs  []int64 // of the active segment
+	size  int64   // file size if sealed, otherwise the end of the last record
+	offs  []int64 // record offsets; only for the active segment
 }
 
 // placeOf finds the segment of seq.
@@ -66,8 +66,8 @@ func (j *Journal) frameOf(seq uint64) ([]byte, error) {
 	return b, err
 }
 
-// framesOf returns the stored bytes of the records from from to last, which is to, or
-// the last one of the same segment.
+// framesOf returns the stored bytes of the records in [from, to], stopping at the end
+// of the segment. last is the sequence number of the last record returned.
 func (j *Journal) framesOf(from, to uint64) (b []byte, last uint64, err error) {
 	for range readTries {
 		var p place
@@ -83,8 +83,9 @@ func (j *Journal) framesOf(from, to uint64) (b []byte, last uint64, err error) {
 	return nil, 0, err
 }
 
-// present compares the first records, up to the sequence last, with what is stored: as
-// many as one read of one segment has, since a replayed log brings thousands.
+// present compares a prefix of recs, up to sequence number last, with the stored
+// records and returns its length. It covers as much of one segment as possible in a
+// single read, because a log replay checks thousands of records.
 func (j *Journal) present(recs []Record, last uint64) (n int, err error) {
 	first := recs[0].Seq
 	if first == 0 {
@@ -94,7 +95,8 @@ func (j *Journal) present(recs []Record, last uint64) (n int, err error) {
 		n++
 	}
 	if j.isArchived(first) {
-		// Known by its digest. The chain hash of the records behind it shows a difference.
+		// Do not read the archive. Any divergence will show in the chain hash of later
+		// records.
 		return min(n, int(j.shape.firstOf(first)+uint64(j.cfg.SegmentRecords)-first)), nil
 	}
 	stored, end, err := j.framesOf(first, first+uint64(n-1))
@@ -102,14 +104,15 @@ func (j *Journal) present(recs []Record, last uint64) (n int, err error) {
 		n = int(end - first + 1)
 		err = j.same(recs[:n], stored)
 	}
-	if err != nil && unsound(j.spoiled(first, err)) && j.isRotten(j.shape.firstOf(first)) {
-		// A peer's copy with the known digest takes the segment's place.
+	if err != nil && isDataLoss(j.markCorrupt(first, err)) && j.isCorrupt(j.shape.firstOf(first)) {
+		// Skip the corrupt segment. It will be replaced by a peer's copy with the
+		// known digest.
 		return min(n, int(j.shape.firstOf(first)+uint64(j.cfg.SegmentRecords)-first)), nil
 	}
 	return n, err
 }
 
-// same compares records with stored bytes that are to hold exactly them.
+// same returns an error unless stored is exactly the encoding of recs.
 func (j *Journal) same(recs []Record, stored []byte) (err error) {
 	var want []byte
 	for i := range recs {
@@ -128,14 +131,14 @@ func (j *Journal) same(recs []Record, stored []byte) (err error) {
 		}
 		stored = stored[len(want):]
 	}
-	if len(stored) > 0 { // what was expected is there: only the index can be wrong
+	if len(stored) > 0 { // all records matched, so the index must be wrong
 		seq := recs[len(recs)-1].Seq
-		return j.damage(j.shape.firstOf(seq), seq, -1, errors.New("index points behind the record"))
+		return j.damage(j.shape.firstOf(seq), seq, -1, errors.New("index points past the record"))
 	}
 	return nil
 }
 
-// readFrames reads the stored bytes of the records from to to of one segment.
+// readFrames reads the stored bytes of the records in [from, to] from one segment.
 func (j *Journal) readFrames(p place, from, to uint64) ([]byte, error) {
 	f := p.file
 	if f == nil {
@@ -143,7 +146,7 @@ func (j *Journal) readFrames(p place, from, to uint64) ([]byte, error) {
 		if f, err = j.openSegment(p.first); err != nil {
 			return nil, err
 		}
-		defer func() { _ = f.Close() }() // read, or synced before
+		defer func() { _ = f.Close() }() // no unsynced writes
 	}
 	start, end, err := j.bounds(f, p, from, to)
 	if err != nil {
@@ -156,8 +159,8 @@ func (j *Journal) readFrames(p place, from, to uint64) ([]byte, error) {
 	return b, nil
 }
 
-// bounds returns the offsets of the first byte of from and of the byte after
-// to. A sealed segment carries its own index.
+// bounds returns the byte range of the records in [from, to]. For a sealed segment it
+// reads the index in the file.
 func (j *Journal) bounds(f io.ReaderAt, p place, from, to uint64) (start, end int64, err error) {
 	i, k := from-p.first, to-p.first
 	if p.file != nil {
@@ -188,9 +191,8 @@ func (j *Journal) bounds(f io.ReaderAt, p place, from, to uint64) (start, end in
 	return start, end, nil
 }
 
-// Scan calls fn with the records from to to (both included, cut to what is
-// present) in order, and stops at its first error. The record's bytes are fn's
-// to keep.
+// Scan calls fn in order for each existing record in [from, to], and stops at the
+// first error. fn may retain the record's bytes.
 func (j *Journal) Scan(from, to uint64, fn func(Record) error) error {
 	if last, _ := j.Last(); to > last {
 		to = last
@@ -209,16 +211,17 @@ func (j *Journal) Scan(from, to uint64, fn func(Record) error) error {
 	return nil
 }
 
-// scanSegment reads through a handle of its own, which survives a seal.
+// scanSegment opens its own file handle, which stays valid if the segment is sealed
+// during the scan.
 func (j *Journal) scanSegment(p place, from, to uint64, fn func(Record) error) error {
 	f, err := j.openSegment(p.first)
 	if err != nil {
-		return j.spoiled(from, err)
+		return j.markCorrupt(from, err)
 	}
-	defer func() { _ = f.Close() }() // read, or synced before
+	defer func() { _ = f.Close() }() // no unsynced writes
 	start, end, err := j.bounds(f, p, from, to)
 	if err != nil {
-		return j.spoiled(from, err)
+		return j.markCorrupt(from, err)
 	}
 	r := bufio.NewReaderSize(io.NewSectionReader(f, start, end-start), 1<<18)
 	for seq := from; seq <= to; seq++ {
@@ -227,7 +230,7 @@ func (j *Journal) scanSegment(p place, from, to uint64, fn func(Record) error) e
 			err = fmt.Errorf("%w: found sequence %d", errMisplaced, rec.Seq)
 		}
 		if err != nil {
-			return j.spoiled(seq, j.damage(p.first, seq, start, err))
+			return j.markCorrupt(seq, j.damage(p.first, seq, start, err))
 		}
 		start += int64(size)
 		if err := fn(rec); err != nil {
@@ -260,9 +263,9 @@ func (j *Journal) damage(first, seq uint64, offset int64, err error) error {
 	return &DamageError{File: segmentName(first), Group: j.cfg.Shard, Index: seq, Offset: offset, Reason: err.Error()}
 }
 
-// OpenSegment returns the bytes of a sealed segment, for a replica to install.
-// A segment that is not present with that digest, or was found damaged, is
-// ErrNotFound.
+// OpenSegment returns a reader for a sealed segment, for another replica to install.
+// It returns ErrNotFound if there is no segment with that digest or it is marked as
+// damaged.
 func (j *Journal) OpenSegment(ref SegmentRef) (io.ReadCloser, error) {
 	j.mu.Lock()
 	closed := j.closed
@@ -270,7 +273,7 @@ func (j *Journal) OpenSegment(ref SegmentRef) (io.ReadCloser, error) {
 	if closed {
 		return nil, ErrClosed
 	}
-	if s, ok := j.sealedAt(ref.First); !ok || s.ref != ref || j.isRotten(ref.First) {
+	if s, ok := j.sealedAt(ref.First); !ok || s.ref != ref || j.isCorrupt(ref.First) {
 		return nil, fmt.Errorf("segment %d to %d of shard %d: %w", ref.First, ref.Last, j.cfg.Shard, ErrNotFound)
 	}
 	f, err := j.openSegment(ref.First)

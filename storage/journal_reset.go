@@ -9,11 +9,11 @@ import (
 	"strings"
 )
 
-// ResetTo makes the journal hold exactly the segments refs, which must be
-// present or installed, and the records in tail; what lies beyond is dropped,
-// to be appended again by the replay of the log. A crash leaves either the old
-// journal or the new one. Records present on both sides must be the same:
-// otherwise it is a *DivergenceError and nothing changes.
+// ResetTo makes the journal consist of exactly the segments in refs, which must be
+// present or installed, followed by the records in tail. Later records are dropped,
+// and the log replay appends them again. A crash leaves either the old journal or the
+// new one. If a record differs between the two, ResetTo returns a *DivergenceError and
+// changes nothing.
 func (j *Journal) ResetTo(refs []SegmentRef, tail []byte) error {
 	j.installing <- struct{}{}
 	defer func() { <-j.installing }()
@@ -29,7 +29,7 @@ func (j *Journal) ResetTo(refs []SegmentRef, tail []byte) error {
 	if err != nil {
 		return fmt.Errorf("reset journal of shard %d: %w", j.cfg.Shard, err)
 	}
-	if err := j.syncAll(); err != nil { // the plan relies on the segments before it
+	if err := j.syncAll(); err != nil { // the plan assumes that existing segments are durable
 		return fmt.Errorf("reset journal of shard %d: %w", j.cfg.Shard, j.fail(err))
 	}
 	err = j.writeFile(resetName, seal(resetName, plan.encode()))
@@ -58,7 +58,7 @@ func (j *Journal) ResetTo(refs []SegmentRef, tail []byte) error {
 	return nil
 }
 
-// settleDoubts looks again at the segments that could not be read during a reset.
+// settleDoubts rechecks the segments that could not be read during a reset.
 func (j *Journal) settleDoubts() {
 	j.mu.Lock()
 	doubted := j.doubted
@@ -66,17 +66,17 @@ func (j *Journal) settleDoubts() {
 	j.mu.Unlock()
 	for first := range doubted {
 		if ref, ok := j.SegmentAt(first); ok {
-			_ = j.VerifySegment(ref) // what it finds is told by spoiled
+			_ = j.VerifySegment(ref) // reports corruption through markCorrupt
 		}
 	}
 }
 
-// resetPlan is what a reset was told to do, written down before it begins so
-// that the next open can finish it.
+// resetPlan holds the arguments of a reset. It is persisted first, so that the next
+// open can finish an interrupted reset.
 type resetPlan struct {
 	refs []SegmentRef
 	tail []byte
-	// archived is how many of refs are in the archive, where there are such.
+	// archived is the number of leading refs that are in the archive.
 	archived uint32
 }
 
@@ -107,7 +107,8 @@ func decodeResetPlan(b []byte) (resetPlan, error) {
 	return p, d.finish()
 }
 
-// checkPlan also gives the last sequence of the journal that a plan describes.
+// checkPlan validates a plan and returns the last sequence number of the resulting
+// journal.
 func (j *Journal) checkPlan(p *resetPlan) (end uint64, err error) {
 	after, err := j.checkRefs(p)
 	if err != nil {
@@ -126,8 +127,8 @@ func (j *Journal) checkPlan(p *resetPlan) (end uint64, err error) {
 	return t.next() - 1, j.checkOverlap(t, frames)
 }
 
-// checkRefs checks that the segments are here, or the first of them archived, and join;
-// it returns the chain hash after the last.
+// checkRefs checks that the plan's segments are available, locally or as an archived
+// prefix, and that they form one hash chain. It returns the final chain hash.
 func (j *Journal) checkRefs(p *resetPlan) (after [32]byte, err error) {
 	j.mu.Lock()
 	p.archived = uint32(min(j.archived, uint64(len(p.refs))))
@@ -154,7 +155,7 @@ func (j *Journal) checkRefs(p *resetPlan) (after [32]byte, err error) {
 		case s.ref != ref:
 			return after, &DivergenceError{j.cfg.Shard, ref.First, "a segment with another digest is present"}
 		case i > 0 && !s.continues(after):
-			return after, &DivergenceError{j.cfg.Shard, ref.First, "chain hash does not continue the segment before"}
+			return after, &DivergenceError{j.cfg.Shard, ref.First, "chain hash does not continue the previous segment"}
 		}
 		after = s.after
 		if err := j.checkActive(s); err != nil {
@@ -164,8 +165,8 @@ func (j *Journal) checkRefs(p *resetPlan) (after [32]byte, err error) {
 	return after, nil
 }
 
-// checkActive compares our unsealed records with an installed segment that is
-// to take their place.
+// checkActive compares the active segment's records with the staged segment that will
+// replace it.
 func (j *Journal) checkActive(s sealedSegment) error {
 	j.mu.Lock()
 	a := j.active
@@ -184,7 +185,8 @@ func (j *Journal) checkActive(s sealedSegment) error {
 	return j.checkOverlap(r, b)
 }
 
-// checkOverlap compares records lying in b with the same sequences of ours.
+// checkOverlap compares the records in b with the journal's records that have the same
+// sequence numbers.
 func (j *Journal) checkOverlap(r run, b []byte) error {
 	last, _ := j.Last()
 	for i, start := range r.offsets {
@@ -204,7 +206,7 @@ func (j *Journal) checkOverlap(r run, b []byte) error {
 		if err == nil {
 			err = j.same([]Record{theirs}, ours)
 		}
-		if err != nil && !unsound(err) && !errors.Is(err, ErrArchived) { // the reset replaces a damaged record by the snapshot's
+		if err != nil && !isDataLoss(err) && !errors.Is(err, ErrArchived) { // a corrupt record is about to be replaced from the snapshot
 			return err
 		}
 	}
@@ -232,14 +234,14 @@ func (j *Journal) finishReset() error {
 	return j.apply(p)
 }
 
-// apply carries out a plan. Every step may already have been done.
+// apply executes a plan. Every step is idempotent.
 func (j *Journal) apply(p resetPlan) error {
 	t, frames, err := j.shape.decodeTail(p.tail)
 	if err != nil {
 		return err
 	}
-	// The mark goes first: until the tail is in place nothing may claim that a
-	// longer one was synced.
+	// Clear the sync mark first, so that it never covers data that the reset has
+	// removed.
 	if err := j.writeMark(syncMark{}); err != nil {
 		return err
 	}
@@ -259,8 +261,8 @@ func (j *Journal) apply(p resetPlan) error {
 		return err
 	}
 	for _, ref := range p.refs[p.archived:] {
-		// The staged file may be older than the journal's own: it was set aside, and the
-		// log's replay wrote the segment again.
+		// Prefer the journal's own file. The staged one may have been set aside
+		// earlier, before a log replay rewrote the segment.
 		if have, err := j.loadSealed(ref.First, false); err == nil && have.ref == ref {
 			continue
 		}

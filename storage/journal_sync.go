@@ -6,17 +6,17 @@ import (
 )
 
 const (
-	// kickBehind is how many sealed segments wait before they are synced
-	// together: a sync of one drags the file system's journal along, which the
-	// log beside it would wait for.
+	// kickBehind is the number of unsynced sealed segments that triggers a background
+	// sync. Syncs are batched because each one commits the file system's journal,
+	// which delays Raft log writes.
 	kickBehind = 8
-	// maxBehind is where an appender syncs itself: what is unsynced is read
-	// whole at the next open.
+	// maxBehind is the number of unsynced segments at which Append itself syncs. It
+	// limits how much the next open must verify.
 	maxBehind = 32
 )
 
-// unsyncedSegment is a sealed segment that a power loss may still tear. Its file
-// stays open: only then does an fsync tell of every failed write before it.
+// unsyncedSegment is a sealed segment that is not durable yet. Its file stays open,
+// because only an fsync on the same descriptor reports all earlier write errors.
 type unsyncedSegment struct {
 	file   File
 	first  uint64
@@ -24,13 +24,13 @@ type unsyncedSegment struct {
 	synced int64 // bytes that were synced before it was sealed
 }
 
-// syncBehind is the goroutine that syncs sealed segments beside the appender.
+// syncBehind syncs sealed segments in the background.
 func (j *Journal) syncBehind() {
 	for {
 		select {
 		case <-j.behind:
 			if j.Sync() != nil {
-				return // closed or failed, and told so
+				return // closed, or failed and already reported
 			}
 		case <-j.quit:
 			return
@@ -38,7 +38,7 @@ func (j *Journal) syncBehind() {
 	}
 }
 
-// keepUp lets an appender that is far ahead of the disk wait for it.
+// keepUp applies backpressure by syncing if too many segments are unsynced.
 func (j *Journal) keepUp() error {
 	j.mu.Lock()
 	behind := len(j.unsynced)
@@ -63,8 +63,8 @@ func (j *Journal) Sync() error {
 	return nil
 }
 
-// syncAll makes sealed segments, the active one and the names in the folder
-// durable, and then says so in the mark. The caller holds syncing.
+// syncAll syncs the sealed segments, the active segment and the directory, and then
+// advances the sync mark. The caller holds syncing.
 func (j *Journal) syncAll() error {
 	j.mu.Lock()
 	a, files, names, target := j.active, j.unsynced, j.newNames, syncMark{}
@@ -123,10 +123,9 @@ func (j *Journal) Close() error {
 	return err
 }
 
-// Abandon drops the journal as a crash would: nothing is synced, later calls on
-// this handle are refused, and of the bytes that were never synced only the
-// first keepUnsynced survive (all of them when it is negative). The folder can
-// be opened again at once. It is meant for simulations.
+// Abandon simulates a crash. It closes the journal without syncing and keeps only the
+// first keepUnsynced bytes of unsynced data, or all of it if keepUnsynced is negative.
+// Later calls fail. The directory can be reopened immediately.
 func (j *Journal) Abandon(keepUnsynced int64) {
 	j.mu.Lock()
 	dead := j.closed
@@ -173,7 +172,7 @@ func (j *Journal) closeFiles() error {
 	return err
 }
 
-// lose cuts off all unsynced bytes but the first keep.
+// lose discards all but the first keep bytes of unsynced data.
 func (j *Journal) lose(keep int64) {
 	j.mu.Lock()
 	files := j.unsynced

@@ -10,17 +10,17 @@ import (
 	"github.com/edgereel/edgereel/storage/seglog"
 )
 
-// LogKind says where the Raft logs of a folder lie. It is recorded in the node
-// file when the folder is made and never changes.
+// LogKind selects how Raft logs are stored. It is recorded in the node file when the
+// data directory is created and never changes.
 type LogKind uint8
 
 // The kinds of log.
 const (
-	// LogBolt keeps the logs in the node file; a write returns when it is
-	// durable. Folders of builds before segments are of this kind.
+	// LogBolt stores the logs in the node file. A write returns once it is durable.
+	// Directories that predate the segment log use this kind.
 	LogBolt LogKind = 1
-	// LogSegments keeps them in segment files in the folder log; a write
-	// returns when it is queued, and Await tells when it is durable.
+	// LogSegments stores the logs in segment files under LogDir. A write returns once
+	// it is queued, and Await blocks until it is durable.
 	LogSegments LogKind = 2
 )
 
@@ -43,10 +43,10 @@ func ParseLogKind(name string) (LogKind, error) {
 			return k, nil
 		}
 	}
-	return 0, fmt.Errorf("%q is no kind of log: use %s or %s", name, LogSegments, LogBolt)
+	return 0, fmt.Errorf("%q is not a valid log kind: use %s or %s", name, LogSegments, LogBolt)
 }
 
-// LogKind returns the kind of this folder's log.
+// LogKind returns the kind of this directory's log.
 func (s *Store) LogKind() LogKind {
 	if s.log != nil {
 		return LogSegments
@@ -54,7 +54,7 @@ func (s *Store) LogKind() LogKind {
 	return LogBolt
 }
 
-// LogDir is the folder of the segments within a data folder.
+// LogDir is the subdirectory of the data directory that holds the log segments.
 const LogDir = "log"
 
 func (c Config) logDir() string { return filepath.Join(c.Dir, LogDir) }
@@ -66,12 +66,12 @@ func (c Config) logFS() FS {
 	return disk.Dir(c.logDir())
 }
 
-// openLog opens the segments of a folder that has them. A folder that was made
-// but never opened to the end has none yet; any other must.
+// openLog opens the segment log if the store uses one. Segments must already exist
+// unless the store has never been opened successfully.
 func (s *Store) openLog() error {
 	if s.identity.log == LogBolt {
 		if names, err := s.cfg.logFS().List(); err == nil && len(names) > 0 {
-			return fmt.Errorf("%w: %s is of a folder without segments, yet the log beside it holds some; restore the file that belongs to them, or remove the whole folder and let the node rejoin as a new member",
+			return fmt.Errorf("%w: %s specifies a bolt log, but log segments exist; restore the matching file, or remove the whole directory and let the node rejoin as a new member",
 				ErrMissing, nodeFileName)
 		}
 		return nil
@@ -92,8 +92,8 @@ func (s *Store) openLog() error {
 	return nil
 }
 
-// segmentGroup is a group whose log lies in segments: stable values stay in the
-// node file and are durable when a call returns.
+// segmentGroup combines a segment log with a stable store in the node file. Writes to
+// the stable store are synchronous.
 type segmentGroup struct {
 	*seglog.Group
 	stable *Group
@@ -108,9 +108,9 @@ func (g segmentGroup) SetUint64(key []byte, value uint64) error {
 }
 func (g segmentGroup) GetUint64(key []byte) (uint64, error) { return g.stable.GetUint64(key) }
 
-// Synchronous returns g with a StoreLogs and a DeleteRange that return when
-// they are durable, for a group whose acknowledgements nobody holds until
-// Await: without it such a group would acknowledge what a crash takes away.
+// Synchronous wraps g so that StoreLogs and DeleteRange return only once they are
+// durable. Use it for a group that does not call Await before it acknowledges entries.
+// Otherwise a crash could lose acknowledged entries.
 func Synchronous(g GroupLog) GroupLog { return synchronous{g} }
 
 type synchronous struct{ GroupLog }

@@ -2,11 +2,10 @@ package storage
 
 import "time"
 
-// Lag returns how long the oldest request that is not yet on disk has waited, 0
-// when there is none, and the time that 99 of the last hundred or more stayed
-// within. A disk that hangs shows in oldest at once; p99 moves only as requests
-// come through, and is the log's alone where that has files of its own. Both
-// are what a watchdog compares.
+// Lag returns the age of the oldest pending write, or 0 if there is none, and the p99
+// latency of recent writes. A watchdog compares the two: a hung disk raises oldest
+// immediately, while p99 changes only as writes complete. With a segment log, p99
+// covers only that log.
 func (s *Store) Lag() (oldest, p99 time.Duration) {
 	oldest, p99 = s.lag.Lag()
 	if s.log != nil {

@@ -155,8 +155,8 @@ func (l *loaded) visitLog(id uint32, g *loadedGroup, key, value []byte) error {
 	return nil
 }
 
-// check compares what was found with what the records say must be there: a
-// flipped count in a page header makes keys vanish without any bad checksum.
+// check verifies that all expected keys were found. A corrupt count in a page header
+// can hide keys without causing any checksum mismatch.
 func (l *loaded) check() error {
 	if l.identity.boot == 0 || l.marks == nil {
 		return damaged(0, 0, errors.New("identity or marks are missing"))

@@ -2,5 +2,6 @@
 
 package storage
 
-// A seeded fault: a constant here, a switch in a build with the tag mutants.
+// A deliberate bug for mutation testing. It can be enabled only with the mutants build
+// tag.
 const mutantForgottenTerm = false

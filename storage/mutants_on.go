@@ -2,8 +2,8 @@
 
 package storage
 
-// mutantForgottenTerm takes any term, also one below the stored one.
+// mutantForgottenTerm allows the stored term to decrease.
 var mutantForgottenTerm bool
 
-// Mutants are the seeded faults of this package by their names.
+// Mutants returns the switches for this package's deliberate bugs, by name.
 func Mutants() map[string]*bool { return map[string]*bool{"forgotten-term": &mutantForgottenTerm} }

@@ -47,9 +47,9 @@ func parsePageMeta(b []byte) (pageMeta, bool) {
 	return m, ok
 }
 
-// flippedBit reports whether the meta is exactly one bit away from a valid
-// one. A torn write is a mix of two metas and practically never is, so this
-// tells rot of an acknowledged transaction from a torn unacknowledged one.
+// flippedBit reports whether the meta page is exactly one bit away from being valid. A
+// torn write mixes two versions of the page and almost never is. This distinguishes
+// bit rot in an acknowledged transaction from a torn, unacknowledged one.
 func flippedBit(b []byte) bool {
 	c := slices.Clone(b[:metaSize])
 	for i := range metaSize * 8 {
@@ -72,7 +72,7 @@ type pageWalk struct {
 	visit func(path []string, key, value []byte) error
 }
 
-// pageError is damage of a page.
+// pageError reports a corrupt page.
 type pageError struct {
 	page   uint64
 	reason string
@@ -114,12 +114,12 @@ func (w *pageWalk) readMeta() error {
 	case ok0:
 		w.meta, w.torn = m0, true
 		if second == nil || flippedBit(second) {
-			return &pageError{1, "meta page has lost a bit or is missing"}
+			return &pageError{1, "meta page has a flipped bit or is missing"}
 		}
 	default:
 		w.meta, w.torn = m1, true
 		if flippedBit(first) {
-			return &pageError{0, "meta page has lost a bit"}
+			return &pageError{0, "meta page has a flipped bit"}
 		}
 	}
 	return nil
@@ -263,7 +263,7 @@ func (w *pageWalk) bucket(id uint64, path []string, value []byte) error {
 	return w.elements(id, value[16:], path, nil, nil)
 }
 
-// asDamage turns a page error into the public error of the file.
+// asDamage converts a pageError to a *DamageError.
 func asDamage(file string, pageSize uint32, err error) error {
 	var pe *pageError
 	if errors.As(err, &pe) {

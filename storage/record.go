@@ -28,8 +28,8 @@ var (
 	errShortRecord = errors.New("record is too short")
 )
 
-// groupCRC covers the group id too, so that a page of one group that turns up
-// in another is refused.
+// groupCRC returns a checksum of the group ID and b, so that data found under the
+// wrong group is rejected.
 func groupCRC(group uint32, b []byte) uint32 {
 	var id [4]byte
 	binary.BigEndian.PutUint32(id[:], group)
@@ -94,12 +94,14 @@ func decodeLog(b []byte, group uint32, index uint64) (raft.Log, error) {
 	return l, nil
 }
 
-// identityVersion of a folder with a segment log: a build that knows only bolt
-// must not open it. A folder with bolt logs keeps version 1.
+// identityVersion is the identity record's version in a directory with a segment log.
+// It keeps bolt-only binaries from opening the directory. Directories with bolt logs
+// keep version 1.
 const identityVersion = 2
 
-// seal wraps a payload as version, payload, CRC32C over place, version and
-// payload. The place keeps a value from being read under another key.
+// seal encodes a value as version, payload and CRC32C. The checksum also covers place,
+// which is the value's key or file name, so a value stored in the wrong location is
+// rejected.
 func seal(place string, payload []byte) []byte { return sealAs(formatVersion, place, payload) }
 
 func sealAs(version byte, place string, payload []byte) []byte {
@@ -131,7 +133,7 @@ func unsealUpTo(known byte, place string, b []byte) (version byte, payload []byt
 	return body[0], body[1:], nil
 }
 
-// identity is the record that says whose folder this is.
+// identity records the cluster and node that own the data directory.
 type identity struct {
 	boot    uint64
 	cluster string
@@ -140,7 +142,7 @@ type identity struct {
 	log     LogKind
 }
 
-// seal gives the record in the oldest version that can say it.
+// seal encodes the identity in the oldest version that can represent it.
 func (id identity) seal() []byte {
 	if id.log == LogBolt {
 		return seal(keyIdentity, id.encode())

@@ -24,11 +24,11 @@ const (
 	maxDescription   = 1 << 20
 )
 
-// snapshotHead is what a snapshot file says about itself.
+// snapshotHead is the decoded header of a snapshot file.
 type snapshotHead struct {
-	meta raft.SnapshotMeta // without id; size comes from the end of the file
-	sum  uint32            // of the head; seeds the sums of the blocks
-	size int64             // bytes of the head
+	meta raft.SnapshotMeta // ID is unset; Size comes from the trailer
+	sum  uint32            // header checksum, which seeds the block checksums
+	size int64             // header size in bytes
 }
 
 func encodeSnapshotHead(m raft.SnapshotMeta) []byte {
@@ -48,7 +48,7 @@ func decodeSnapshotHead(r io.ReaderAt) (h snapshotHead, err error) {
 	}
 	n := binary.BigEndian.Uint32(fixed[8:])
 	if string(fixed[:4]) != snapshotMagic || n > maxDescription {
-		return h, errors.New("not the head of a snapshot")
+		return h, errors.New("invalid snapshot header")
 	}
 	b := make([]byte, snapshotFixed+int(n)+crcSize)
 	if _, err := r.ReadAt(b, 0); err != nil {
@@ -84,7 +84,8 @@ func decodeConfiguration(b []byte) (c raft.Configuration, err error) {
 	return raft.DecodeConfiguration(b), nil
 }
 
-// blockSum covers the file and the block's place in it.
+// blockSum returns a block's checksum, which also covers the file's seed and the block
+// number.
 func blockSum(seed uint32, number uint64, data []byte) uint32 {
 	var b [16]byte
 	binary.BigEndian.PutUint32(b[:], seed)
@@ -93,7 +94,7 @@ func blockSum(seed uint32, number uint64, data []byte) uint32 {
 	return crc32.Update(crc32.Checksum(b[:], castagnoli), castagnoli, data)
 }
 
-// sealBlock fills in the head of a block whose data begins at blockHeader.
+// sealBlock fills in the header of the block b, whose data starts at blockHeader.
 func sealBlock(b []byte, seed uint32, number uint64) {
 	data := b[blockHeader:]
 	binary.BigEndian.PutUint32(b, uint32(len(data)))
@@ -107,7 +108,8 @@ func encodeSnapshotTrailer(seed uint32, blocks uint64, size int64) []byte {
 	return binary.BigEndian.AppendUint32(b, crc32.Update(seed, castagnoli, b))
 }
 
-// readSnapshotEnds reads head and trailer; size is that of the file.
+// readSnapshotEnds verifies the header and trailer, and returns the header and the
+// file size.
 func readSnapshotEnds(f File, name string) (h snapshotHead, size int64, err error) {
 	damage := func(off int64, err error) error {
 		if errors.Is(err, ErrNewerFormat) {
@@ -130,7 +132,7 @@ func readSnapshotEnds(f File, name string) (h snapshotHead, size int64, err erro
 		return h, size, fmt.Errorf("read %s: %w", name, err)
 	}
 	if string(b[:4]) != snapshotEnd || crc32.Update(h.sum, castagnoli, b[:20]) != binary.BigEndian.Uint32(b[20:]) {
-		return h, size, damage(at, errors.New("no trailer: the file was cut off"))
+		return h, size, damage(at, errors.New("no trailer: the file is truncated"))
 	}
 	blocks, bytes := binary.BigEndian.Uint64(b[4:]), binary.BigEndian.Uint64(b[12:])
 	if bytes+blocks*blockHeader != uint64(at-h.size) {

@@ -9,22 +9,22 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// syncEvery bounds how much of a snapshot is written without an fsync: one at
-// the end alone would keep the disk from the log for long.
+// syncEvery is the number of snapshot bytes between fsyncs. One large fsync at the end
+// would stall Raft log writes.
 const syncEvery = 8 << 20
 
-// snapshotSink writes one snapshot. One goroutine uses it.
+// snapshotSink writes one snapshot. It is not safe for concurrent use.
 type snapshotSink struct {
 	store  *Snapshots
 	file   File
 	meta   raft.SnapshotMeta
 	seed   uint32
-	block  []byte // under construction, its head included
+	block  []byte // the block being filled, including its header
 	blocks uint64
-	at     int64 // end of what is written
+	at     int64 // offset of the next write
 	synced int64
 	ended  bool
-	err    error // the first failure; everything after it is refused
+	err    error // the first error, which later writes also return
 }
 
 func newSnapshotSink(s *Snapshots, f File, meta raft.SnapshotMeta) *snapshotSink {
@@ -63,7 +63,7 @@ func (k *snapshotSink) sync() error {
 // ID implements raft.SnapshotSink.
 func (k *snapshotSink) ID() string { return k.meta.ID }
 
-// Write adds to the snapshot. It keeps a block of it in memory, no more.
+// Write appends to the snapshot. It buffers at most one block.
 func (k *snapshotSink) Write(p []byte) (int, error) {
 	n := 0
 	for n < len(p) && k.refused() == nil {
@@ -72,7 +72,7 @@ func (k *snapshotSink) Write(p []byte) (int, error) {
 		n += m
 		if len(k.block) == cap(k.block) {
 			if k.err = k.flush(); k.err != nil {
-				// Its room is given back now, not when the writer gets to Cancel.
+				// Free the disk space now instead of waiting for the caller to cancel.
 				k.err = errors.Join(k.err, k.Cancel())
 			}
 		}
@@ -104,9 +104,9 @@ func (k *snapshotSink) flush() error {
 	return nil
 }
 
-// Close makes the snapshot durable and visible; when it cannot, nothing of the
-// snapshot is left. Raft closes again what was closed or cancelled: that does
-// nothing.
+// Close makes the snapshot durable and visible. If it cannot be written, the partial
+// file is removed. Raft may call Close again after Close or Cancel, which has no
+// effect.
 func (k *snapshotSink) Close() error {
 	if k.ended {
 		return k.err
@@ -150,19 +150,19 @@ func (k *snapshotSink) Cancel() error {
 	return nil
 }
 
-// snapshotReader reads the content of a snapshot, each block checked before a
-// byte of it is given out. One goroutine uses it.
+// snapshotReader reads a snapshot and verifies each block before returning any of it.
+// It is not safe for concurrent use.
 type snapshotReader struct {
 	file  File
 	name  string
 	seed  uint32
-	at    int64 // of the next block
-	end   int64 // of the blocks
+	at    int64 // offset of the next block
+	end   int64 // offset of the trailer
 	next  uint64
 	block []byte
-	rest  []byte // of the block, not read yet
+	rest  []byte // unread part of the current block
 	err   error
-	// onDamage hears of damage before the reader's caller does.
+	// onDamage is called before Read returns a corruption error.
 	onDamage func(error)
 }
 
@@ -199,7 +199,7 @@ func (r *snapshotReader) fill() error {
 	b := r.block[:min(int64(len(r.block)), r.end-r.at)]
 	if _, err := r.file.ReadAt(b, r.at); err != nil {
 		err = fmt.Errorf("read %s: %w", r.name, err)
-		if unsound(err) {
+		if isDataLoss(err) {
 			r.onDamage(err)
 		}
 		return err

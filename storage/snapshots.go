@@ -21,26 +21,26 @@ import (
 
 var _ raft.SnapshotStore = (*Snapshots)(nil)
 
-// SnapshotConfig says where the snapshots of one group lie.
+// SnapshotConfig configures the snapshot store of one group.
 type SnapshotConfig struct {
-	Dir    string // folder of this group alone, see Store.SnapshotDir; created when missing
-	Keep   int    // how many of the newest stay, 2 by default
+	Dir    string // this group's own directory, created if missing; see Store.SnapshotDir
+	Keep   int    // number of snapshots to retain, 2 by default
 	Now    func() time.Time
 	Logger *slog.Logger
 	// OnFatal is called when an fsync has failed. The process should exit.
 	OnFatal func(error)
-	// Room is asked before each step of a new snapshot whether the disk has room for
-	// more of it. Its error ends the snapshot: the ledger needs the room more.
+	// Room is called before each write to check for disk space. An error aborts the
+	// snapshot, which leaves the remaining space to the log and journal.
 	Room func() error
-	FS   FS // nil is the folder Dir
+	FS   FS // if nil, the directory Dir is used
 }
 
-// Snapshots keeps the snapshots of one Raft group, each in one file that is
-// written and read as a stream, in blocks with checksums of their own. A
-// snapshot appears under its name when it is whole and durable, or not at all.
+// Snapshots stores the snapshots of one Raft group. Each is a file of checksummed
+// blocks that is written and read as a stream. A snapshot becomes visible only once it
+// is complete and durable.
 //
-// reaping is the right to remove snapshots and is held across I/O; mu guards the
-// fields below it and never spans I/O. A Snapshots is safe for concurrent use.
+// Snapshots is safe for concurrent use. reaping is the lock for removing snapshots and
+// is held across I/O. mu guards the fields below it and is never held during I/O.
 type Snapshots struct {
 	cfg   SnapshotConfig
 	fs    FS
@@ -49,12 +49,11 @@ type Snapshots struct {
 	reaping chan struct{}
 
 	mu      sync.Mutex
-	latest  int64           // the time in the last id given out
+	latest  int64           // timestamp in the most recent snapshot ID
 	damaged map[string]bool // ids whose content was found damaged by a reader
 }
 
-// OpenSnapshots opens or creates the folder and removes what was never
-// finished.
+// OpenSnapshots opens or creates the directory and removes unfinished snapshots.
 func OpenSnapshots(cfg SnapshotConfig) (*Snapshots, error) {
 	if cfg.Dir == "" {
 		return nil, errors.New("open snapshots: Dir must be set")
@@ -105,8 +104,8 @@ func (s *Snapshots) open() error {
 	return nil
 }
 
-// List returns what can be opened, newest first. A file that is not whole is
-// reported and left out.
+// List returns the usable snapshots, newest first. Corrupt files are logged and
+// omitted.
 func (s *Snapshots) List() ([]*raft.SnapshotMeta, error) {
 	metas, _, err := s.scan()
 	if err != nil {
@@ -138,8 +137,8 @@ func (s *Snapshots) scan() (metas []*raft.SnapshotMeta, damaged []string, err er
 		switch {
 		case err == nil:
 			metas = append(metas, meta)
-		case errors.Is(err, os.ErrNotExist): // removed since
-		case unsound(err):
+		case errors.Is(err, os.ErrNotExist): // removed concurrently
+		case isDataLoss(err):
 			s.reportDamage(id, err)
 			damaged = append(damaged, id)
 		default:
@@ -150,13 +149,13 @@ func (s *Snapshots) scan() (metas []*raft.SnapshotMeta, damaged []string, err er
 	return metas, damaged, nil
 }
 
-// meta reads the ends of a snapshot.
+// meta reads a snapshot's metadata from its header and trailer.
 func (s *Snapshots) meta(id string) (*raft.SnapshotMeta, error) {
 	f, err := s.fs.Open(id+snapshotSuffix, false)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = f.Close() }() // only read
+	defer func() { _ = f.Close() }() // nothing was written
 	head, _, err := readSnapshotEnds(f, id+snapshotSuffix)
 	head.meta.ID = id
 	return &head.meta, err
@@ -168,28 +167,28 @@ func (s *Snapshots) isDamaged(id string) bool {
 	return s.damaged[id]
 }
 
-// Damaged says whether a snapshot was found damaged since the folder was opened, by List
-// or by a reader.
+// Damaged reports whether List or a reader has found a corrupt snapshot that has not
+// been removed yet.
 func (s *Snapshots) Damaged() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.damaged) > 0
 }
 
-// reportDamage leaves a snapshot out from now on, so that raft starts from the one
-// before and a leader sends that.
+// reportDamage excludes a snapshot from List, so that Raft restores and sends the
+// previous one instead.
 func (s *Snapshots) reportDamage(id string, err error) {
 	s.mu.Lock()
 	known := s.damaged[id]
 	s.damaged[id] = true
 	s.mu.Unlock()
 	if !known {
-		s.cfg.Logger.Error("snapshot is damaged and left out", "snapshot", id, "error", err)
+		s.cfg.Logger.Error("snapshot is damaged and will be ignored", "snapshot", id, "error", err)
 	}
 }
 
-// Open returns a snapshot as a stream. What is read is checked block by block:
-// damage ends the stream with a *DamageError instead of the end of file.
+// Open returns a reader for a snapshot. The reader verifies each block and returns a
+// *DamageError if one is corrupt.
 func (s *Snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	name := id + snapshotSuffix
 	f, err := s.fs.Open(name, false)
@@ -212,7 +211,7 @@ func (s *Snapshots) Create(version raft.SnapshotVersion, index, term uint64, con
 	configurationIndex uint64, _ raft.Transport,
 ) (raft.SnapshotSink, error) {
 	if version != 1 {
-		return nil, fmt.Errorf("create snapshot: raft's version %d is not known", version)
+		return nil, fmt.Errorf("create snapshot: unsupported Raft snapshot version %d", version)
 	}
 	id, err := s.newID(term, index)
 	if err != nil {
@@ -233,8 +232,9 @@ func (s *Snapshots) Create(version raft.SnapshotVersion, index, term uint64, con
 	return k, nil
 }
 
-// newID names a snapshot by term, index and time. The time sets it apart from
-// earlier ones of the same state and is later than theirs, whatever the clock says.
+// newID returns an ID made of term, index and timestamp. The timestamp is greater than
+// that of any earlier snapshot with the same term and index, even if the clock has
+// gone back.
 func (s *Snapshots) newID(term, index uint64) (string, error) {
 	state := fmt.Sprintf("%d-%d-", term, index)
 	names, err := s.fs.List()
@@ -255,7 +255,8 @@ func (s *Snapshots) newID(term, index uint64) (string, error) {
 	return state + strconv.FormatInt(at, 10), nil
 }
 
-// install gives a whole and durable file its name and lets old ones go.
+// install renames a complete, synced snapshot to its final name and removes old
+// snapshots.
 func (s *Snapshots) install(id string) error {
 	name := id + snapshotSuffix
 	if err := s.fs.Rename(name+unfinishedSuffix, name); err != nil {
@@ -267,8 +268,8 @@ func (s *Snapshots) install(id string) error {
 	if err := s.fs.SyncDir(); err != nil {
 		return s.failed(err)
 	}
-	if err := s.reap(); err != nil { // the snapshot stands; the room is won back next time
-		s.cfg.Logger.Warn("old snapshots are still there", "error", err)
+	if err := s.reap(); err != nil { // the new snapshot is safe, and the next one retries the cleanup
+		s.cfg.Logger.Warn("failed to remove old snapshots", "error", err)
 	}
 	return nil
 }
@@ -284,8 +285,8 @@ func (s *Snapshots) failed(err error) error {
 	return fmt.Errorf("%w: %w", ErrFailed, err)
 }
 
-// reap removes all but the newest snapshots. Once enough of them stand, damaged ones
-// are of no use to anybody.
+// reap removes all but the newest Keep snapshots. It removes corrupt ones only once
+// Keep valid snapshots exist.
 func (s *Snapshots) reap() error {
 	s.reaping <- struct{}{}
 	defer func() { <-s.reaping }()

@@ -8,18 +8,18 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// onlyRise are the integers that a replica's promises rest on: one that voted in a
-// term and takes an older one for the present may vote again, differently.
+// onlyRise lists the stable values that must never decrease. A replica that went back
+// to an older term could vote twice in the same term.
 var onlyRise = []string{"CurrentTerm", "LastVoteTerm"}
 
-// Set stores a value of raft's stable store and returns when it is durable. It
-// goes through the same queue as the log, so it keeps its place among appends.
+// Set stores a value in Raft's stable store and returns once it is durable. It shares
+// a queue with the node file's log, so it is ordered with those appends.
 func (g *Group) Set(key, value []byte) error {
 	return g.set(string(key), slices.Clone(value), func([]byte) error { return nil })
 }
 
-// set stores a value unless check, told the one before, gives an error, which fails
-// the store.
+// set calls check with the previous value and then stores the new one. An error from
+// check is fatal for the store.
 func (g *Group) set(name string, value []byte, check func(before []byte) error) error {
 	if value == nil {
 		value = []byte{}
@@ -67,8 +67,8 @@ func (g *Group) Get(key []byte) ([]byte, error) {
 	return []byte{}, nil
 }
 
-// SetUint64 stores an integer. A term below the stored one fails the store: the
-// process must end before it breaks a promise.
+// SetUint64 stores an integer. Lowering a term is fatal for the store, so that the
+// process exits before it can violate Raft's voting rules.
 func (g *Group) SetUint64(key []byte, value uint64) error {
 	name := string(key)
 	return g.set(name, binary.BigEndian.AppendUint64(nil, value), func(before []byte) error {
@@ -86,7 +86,7 @@ func (g *Group) GetUint64(key []byte) (uint64, error) {
 		return 0, err
 	}
 	if len(v) != 8 {
-		return 0, fmt.Errorf("get %q of group %d: value of %d bytes is no integer", key, g.id, len(v))
+		return 0, fmt.Errorf("get %q of group %d: value of %d bytes is not an integer", key, g.id, len(v))
 	}
 	return binary.BigEndian.Uint64(v), nil
 }

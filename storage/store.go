@@ -20,7 +20,7 @@ import (
 	"github.com/edgereel/edgereel/storage/seglog"
 )
 
-// Folders in the data folder that have one of each group.
+// Subdirectories of the data directory. Each contains one directory per group.
 const (
 	journalFolder  = "journal"
 	snapshotFolder = "snapshots"
@@ -29,19 +29,19 @@ const (
 // growBytes is how much the node file grows at a time.
 const growBytes = 1 << 20
 
-// newSuffix marks a node file in the making.
+// newSuffix marks a node file that is still being created.
 const newSuffix = ".new"
 
-// lockWait is how long Open waits for another process to let go of the file.
+// lockWait is how long Open waits for another process to release the file lock.
 const lockWait = time.Second
 
-// Config says where a node's durable state lies and whose it is.
+// Config configures a Store.
 type Config struct {
-	Dir     string // data folder of the node; created when missing
-	Cluster string // cluster id; a folder of another cluster is refused
-	Node    string // node name; a folder of another node is refused
-	// Log is the kind of log a new folder gets, LogBolt by default. A folder
-	// that is there keeps its own.
+	Dir     string // data directory of the node; created when missing
+	Cluster string // cluster id; a directory of another cluster is refused
+	Node    string // node name; a directory of another node is refused
+	// Log is the log kind for a new directory. The default is LogBolt. An existing
+	// directory keeps its kind.
 	Log    LogKind
 	Logger *slog.Logger
 	// OnFatal is called once, without locks held, when a commit or fsync has
@@ -49,20 +49,20 @@ type Config struct {
 	OnFatal    func(error)
 	Observer   Observer
 	Now        func() time.Time // for durations given to Observer
-	Commit     CommitFunc       // fault injection around every commit; nil commits
-	NodeCommit CommitFunc       // the same for the node file alone; nil is Commit
+	Commit     CommitFunc       // optional fault injection around every commit
+	NodeCommit CommitFunc       // overrides Commit for the node file if not nil
 	CacheBytes int              // bytes of recent log records kept per group, 8 MiB by default
 
-	// For a folder with a segment log.
-	SegmentBytes int64     // what segments grow to; seglog has the default
-	Rand         io.Reader // salts of segments; nil is crypto/rand
-	LogFS        FS        // nil is the folder log in Dir
+	// These fields apply only to a segment log.
+	SegmentBytes int64     // see seglog.Config.SegmentBytes
+	Rand         io.Reader // source of segment salts; crypto/rand by default
+	LogFS        FS        // if nil, LogDir under Dir is used
 
-	// anew says that the journals of an earlier store stay, see OpenAnew.
+	// anew allows creating a store next to existing journals. See OpenAnew.
 	anew bool
 }
 
-// Report says what Open found and did.
+// Report describes the verification and recovery done on open.
 type Report struct {
 	// Torn counts dropped torn tails: transactions or bytes that were never
 	// acknowledged.
@@ -83,18 +83,17 @@ func (s *Store) note(torn int, msg string, args ...any) {
 	s.report.add(torn, msg, args...)
 }
 
-// Store is the durable state of one node: the logs and stable values of all its
-// groups and its marks, in one bbolt file with one writer, or with the logs in
-// segment files beside it.
+// Store holds a node's Raft logs, stable stores and marks, which are small metadata
+// values. They are stored in the node file, a bbolt database, except that the logs may
+// be in separate segment files.
 //
-// The writer goroutine owns the bbolt write transaction, the fields under
-// "writer" and each group's disk state. mu guards the rest and is never held
-// during I/O.
+// The writer goroutine owns the bbolt write transaction, the fields marked below and
+// each group's disk state. mu guards the rest and is never held during I/O.
 type Store struct {
 	cfg       Config
 	db        *bbolt.DB
 	report    Report
-	wake      chan struct{} // one slot: pending is not empty, or stopping
+	wake      chan struct{} // signals pending requests or shutdown
 	done      chan struct{} // closed when the writer has stopped
 	abandoned chan struct{}
 
@@ -112,13 +111,13 @@ type Store struct {
 	log       *seglog.Log // nil when the logs are in the node file
 	fatal     sync.Once
 
-	// writer
+	// Owned by the writer goroutine.
 	identity  identity
 	diskMarks map[string][]byte
 }
 
-// Open opens or creates the node file in cfg.Dir, verifies it, counts the boot
-// and starts the writer. The Store must be closed.
+// Open opens or creates the node file in cfg.Dir, verifies it, increments the boot
+// counter and starts the writer. The caller must close the Store.
 func Open(cfg Config) (*Store, error) {
 	if cfg.Dir == "" || cfg.Cluster == "" || cfg.Node == "" {
 		return nil, errors.New("open storage: Dir, Cluster and Node must be set")
@@ -161,7 +160,8 @@ func Open(cfg Config) (*Store, error) {
 	return s, nil
 }
 
-// open returns the groups that need cleaning.
+// open opens the files and returns the groups with leftover keys from an interrupted
+// truncation.
 func (s *Store) open() ([]*Group, error) {
 	if err := durable.MakeDirs(s.cfg.Dir); err != nil {
 		return nil, err
@@ -196,14 +196,14 @@ func (s *Store) open() ([]*Group, error) {
 	return dirty, nil
 }
 
-// check refuses a folder that is not ours.
+// check returns an error if the directory belongs to another cluster or node.
 func (c Config) check(l *loaded) error {
 	if l.identity.cluster != c.Cluster {
-		return fmt.Errorf("%w: it is of cluster %q, this node is configured for %q; point it at its own data folder",
+		return fmt.Errorf("%w: it was created for cluster %q, this node is configured for %q; point it at its own data directory",
 			ErrForeignCluster, l.identity.cluster, c.Cluster)
 	}
 	if l.identity.node != c.Node {
-		return fmt.Errorf("%w: it is of node %q, this node is %q; point it at its own data folder",
+		return fmt.Errorf("%w: it was created for node %q, this node is %q; point it at its own data directory",
 			ErrForeignNode, l.identity.node, c.Node)
 	}
 	return nil
@@ -236,11 +236,11 @@ func putIdentity(tx *bbolt.Tx, id identity) error {
 	return tx.Bucket([]byte(bucketNode)).Put([]byte(keyIdentity), id.seal())
 }
 
-// create makes the node file under another name and renames it when it is
-// whole, so that a node file always says whose it is.
+// create initializes the node file under a temporary name and then moves it into
+// place, so a node file always has an identity.
 func create(cfg Config, path string) error {
 	if names, err := cfg.logFS().List(); err == nil && len(names) > 0 {
-		return fmt.Errorf("%w: the log of %s is there but no %s; restore the file, or remove the whole folder and let the node rejoin as a new member",
+		return fmt.Errorf("%w: %s has a log but no %s; restore the file, or remove the whole directory and let the node rejoin as a new member",
 			ErrMissing, cfg.Dir, nodeFileName)
 	}
 	for _, name := range []string{journalFolder, snapshotFolder} {
@@ -248,17 +248,18 @@ func create(cfg Config, path string) error {
 			continue
 		}
 		if entries, err := os.ReadDir(filepath.Join(cfg.Dir, name)); err == nil && len(entries) > 0 {
-			return fmt.Errorf("%w: %s has a %s folder but no %s; restore the file, or remove the whole folder and let the node rejoin as a new member",
+			return fmt.Errorf("%w: %s has a %s directory but no %s; restore the file, or remove the whole directory and let the node rejoin as a new member",
 				ErrMissing, cfg.Dir, name, nodeFileName)
 		}
 	}
-	// A name of its own: another process may be making the same folder.
+	// Use a unique name, because another process may be initializing the same
+	// directory.
 	f, err := os.CreateTemp(cfg.Dir, nodeFileName+newSuffix+"-*")
 	if err != nil {
 		return fmt.Errorf("create node file: %w", err)
 	}
 	tmp := f.Name()
-	defer func() { _ = os.Remove(tmp) }() // only the other name counts
+	defer func() { _ = os.Remove(tmp) }() // claim has linked the file to its final name
 	if err := f.Close(); err != nil {
 		return fmt.Errorf("create node file: %w", err)
 	}
@@ -291,17 +292,17 @@ func create(cfg Config, path string) error {
 	return nil
 }
 
-// claim gives the node file its name unless another process has made one meanwhile:
-// a rename would take away what that one has voted. The lock of the file then tells
-// who may go on.
+// claim links tmp to path unless another process has created path first. A rename
+// could overwrite that process's votes. The file lock then decides which process
+// continues.
 func claim(tmp, path string) error {
 	err := os.Link(tmp, path)
-	if errors.Is(err, os.ErrPermission) || errors.Is(err, errors.ErrUnsupported) { // no hard links here
+	if errors.Is(err, os.ErrPermission) || errors.Is(err, errors.ErrUnsupported) { // hard links are not supported
 		if _, serr := os.Stat(path); errors.Is(serr, os.ErrNotExist) {
 			err = os.Rename(tmp, path)
 		}
 	}
-	if errors.Is(err, os.ErrNotExist) { // the other process has tidied up behind itself
+	if errors.Is(err, os.ErrNotExist) { // the other process may have removed our temporary file
 		if _, serr := os.Stat(path); serr == nil {
 			err = nil
 		}
@@ -312,7 +313,7 @@ func claim(tmp, path string) error {
 	return durable.SyncDir(filepath.Dir(path))
 }
 
-// removeUnfinished removes node files that were never given their name.
+// removeUnfinished removes leftover temporary node files.
 func removeUnfinished(dir string) error {
 	left, err := filepath.Glob(filepath.Join(dir, nodeFileName+newSuffix+"*"))
 	for _, path := range left {
@@ -323,10 +324,10 @@ func removeUnfinished(dir string) error {
 	return err
 }
 
-// boltOptions: the freelist is not written with every commit, since after a
-// compaction it is long; the price, a scan at open, is one we pay anyway to
-// verify checksums. The map is large enough that remapping (which waits for
-// readers) is rare.
+// boltOptions returns the options for the node file. The freelist is not persisted,
+// because it is large after a compaction. Rebuilding it needs a scan on open, which
+// checksum verification needs anyway. The initial mapping is large so that remapping,
+// which waits for readers, is rare.
 func boltOptions() *bbolt.Options {
 	return &bbolt.Options{
 		Timeout:         lockWait,
@@ -337,8 +338,8 @@ func boltOptions() *bbolt.Options {
 	}
 }
 
-// openVerified locks the file, walks it, and only then lets bbolt map it. Pages that are
-// damaged later can end the process (upstream 1225); the next walk names them.
+// openVerified locks and verifies the file before bbolt maps it. Corruption that
+// occurs later can crash the process (bbolt issue 1225), and the next open reports it.
 func openVerified(path string, check func(*loaded) error) (db *bbolt.DB, l *loaded, err error) {
 	var file *os.File
 	defer func() {
@@ -376,7 +377,7 @@ func lockAndLoad(f *os.File) (*loaded, error) {
 			break
 		}
 		if waited >= lockWait {
-			return nil, fmt.Errorf("%w: %s; stop the other process or use another data folder", ErrLocked, f.Name())
+			return nil, fmt.Errorf("%w: %s; stop the other process or use another data directory", ErrLocked, f.Name())
 		}
 		time.Sleep(pause) //nolint:forbidigo // another process holds the lock: there is nothing to wait on
 	}
@@ -388,12 +389,13 @@ func lockAndLoad(f *os.File) (*loaded, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Votes must not end a node whose disk is full. Without a reserve they need room as they come.
+	// Preallocate space so that storing a vote on a full disk is not fatal. If this
+	// fails, space is allocated on demand.
 	_ = disk.Reserve(f, growBytes)
 	return l, nil
 }
 
-// loadSettled reads a node file, and makes durable what it has seen.
+// loadSettled loads a node file and makes the loaded state durable.
 func loadSettled(f metaFile, size int64) (*loaded, error) {
 	l, err := load(nodeFileName, f, size)
 	if err != nil {
@@ -402,10 +404,10 @@ func loadSettled(f metaFile, size int64) (*loaded, error) {
 	return l, settleMetas(f, int64(l.pageSize))
 }
 
-// settleMetas makes the two meta pages durable as they were read. After a sync that
-// failed in an earlier process the kernel may show one that the disk never got, and
-// hold it as clean; the next transaction would write over pages that the disk's own
-// meta page needs.
+// settleMetas rewrites and syncs both meta pages. After a failed fsync in an earlier
+// process, the kernel may cache a meta page as clean even though it never reached the
+// disk. The next transaction would then overwrite pages that the on-disk meta page
+// still references.
 func settleMetas(f metaFile, pageSize int64) error {
 	b := make([]byte, 2*pageSize)
 	_, err := f.ReadAt(b, 0)
@@ -427,36 +429,36 @@ type metaFile interface {
 	Sync() error
 }
 
-// Boot returns how often this folder has been opened. It never repeats.
+// Boot returns the boot counter, which increases every time the directory is opened.
 func (s *Store) Boot() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.identity.boot
 }
 
-// Cluster returns the cluster id of the folder.
+// Cluster returns the cluster id of the directory.
 func (s *Store) Cluster() string { return s.cfg.Cluster }
 
-// Node returns the node name of the folder.
+// Node returns the node name of the directory.
 func (s *Store) Node() string { return s.cfg.Node }
 
-// Report returns what Open found and did.
+// Report returns the results of the recovery done by Open.
 func (s *Store) Report() Report { return s.report }
 
-// SnapshotDir returns the folder for raft's file snapshots of a group. It is
+// SnapshotDir returns the directory for raft's file snapshots of a group. It is
 // not created here.
 func (s *Store) SnapshotDir(group uint32) string {
 	return filepath.Join(s.cfg.Dir, snapshotFolder, fmt.Sprintf("%08x", group))
 }
 
-// JournalDir returns the folder for the journal of a shard. It is not created
+// JournalDir returns the directory for the journal of a shard. It is not created
 // here.
 func (s *Store) JournalDir(shard uint32) string {
 	return filepath.Join(s.cfg.Dir, journalFolder, fmt.Sprintf("%08x", shard))
 }
 
-// Groups lists, in order, every group that has left something in the folder: a
-// vote, a log, snapshots or a journal.
+// Groups returns the sorted IDs of all groups that have a vote, log, snapshot or
+// journal in the directory.
 func (s *Store) Groups() ([]uint32, error) {
 	var ids []uint32
 	s.mu.Lock()
@@ -503,14 +505,14 @@ func (s *Store) Marks() []string {
 	return keys
 }
 
-// SetMark remembers value under key and returns when it is durable.
+// SetMark stores a metadata value under key and returns once it is durable.
 func (s *Store) SetMark(key string, value []byte) error {
 	return s.SetMarks(map[string][]byte{key: value})
 }
 
-// SetMarks remembers all the values in one transaction and returns when they
-// are durable, all or none. The table is written as a whole and is meant for
-// few small values (1 MiB in all). Values that are there already cost no write.
+// SetMarks atomically stores metadata values and returns once they are durable. Each
+// change rewrites the whole table, which is meant for a few small values and is
+// limited to 1 MiB. Nothing is written if no value changes.
 func (s *Store) SetMarks(values map[string][]byte) error {
 	change := make(map[string][]byte, len(values))
 	size := 0

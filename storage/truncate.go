@@ -8,12 +8,13 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// DeleteRange removes the entries lo to hi, which must be a prefix or a suffix
-// of the log or all of it; a range outside the log is nothing to do. Readers
-// and a crash see either all of the range or none of it: one small transaction
-// moves the end of the log, then the keys outside are removed, at most 1000 in
-// a transaction, so that appends of other groups never wait long. It returns
-// when all is done; what a crash leaves behind is removed by the next Open.
+// DeleteRange atomically removes the entries in [lo, hi], which must be a prefix, a
+// suffix or all of the log. A range outside the log is a no-op.
+//
+// One small transaction updates the log's range. The obsolete keys are then deleted in
+// transactions of at most 1000, so that other groups' appends are not delayed for
+// long. DeleteRange returns once all are deleted. After a crash, the next Open deletes
+// the rest.
 func (g *Group) DeleteRange(lo, hi uint64) error {
 	r, err := g.extent()
 	if err != nil || hi < lo || r.first == 0 || hi < r.first || lo > r.last {
@@ -33,7 +34,7 @@ func (g *Group) DeleteRange(lo, hi uint64) error {
 	return nil
 }
 
-// cut moves an end of the log and reports whether keys are still to be removed.
+// cut shrinks the log's range and reports whether obsolete keys remain.
 func (g *Group) cut(lo, hi uint64) (more bool, err error) {
 	var next logRange
 	err = g.store.submit(&request{
@@ -63,7 +64,7 @@ func (g *Group) cut(lo, hi uint64) (more bool, err error) {
 	return more, err
 }
 
-// without cuts lo to hi off an end of the range.
+// without returns the range after removing [lo, hi] from either end.
 func (r logRange) without(lo, hi uint64) (logRange, error) {
 	switch {
 	case r.first == 0 || hi < r.first || lo > r.last:
@@ -79,7 +80,7 @@ func (r logRange) without(lo, hi uint64) (logRange, error) {
 	}
 }
 
-// clean removes the keys outside the log's range, a slice per transaction.
+// clean removes the keys outside the log's range, up to sliceKeys per transaction.
 func (g *Group) clean() error {
 	for more := true; more; {
 		err := g.store.submit(&request{
@@ -123,7 +124,7 @@ func (g *Group) sweep(b *bbolt.Bucket) (more bool, err error) {
 	return len(doomed) == sliceKeys, nil
 }
 
-// cleanLeftovers removes what a crash in the middle of a truncation left.
+// cleanLeftovers finishes truncations that were interrupted by a crash.
 func (s *Store) cleanLeftovers(groups []*Group) error {
 	for _, g := range groups {
 		s.note(0, "removing the rest of an interrupted log truncation", "group", g.id)

@@ -13,14 +13,14 @@ import (
 type request struct {
 	records int
 	bytes   int
-	// apply must check before it changes anything and return a refusal when it
-	// cannot go on; any other error fails the store.
+	// apply may reject the request by returning a refusal, but only before it changes
+	// anything. Any other error is fatal for the store.
 	apply   func(*bbolt.Tx) error
 	publish func()
-	result  chan error // one slot
+	result  chan error // has capacity one
 }
 
-// refusal is an error of one request that leaves the transaction whole.
+// refusal is an error that rejects one request without aborting the transaction.
 type refusal struct{ error }
 
 func (r refusal) Unwrap() error { return r.error }
@@ -74,8 +74,8 @@ func (s *Store) kick() {
 	}
 }
 
-// write is the writer goroutine: everything that queued up while one commit ran
-// goes into the next. There is no linger: an idle disk starts at once.
+// write runs the writer goroutine. Requests that arrive during one commit form the
+// next batch. If the disk is idle, a commit starts immediately.
 func (s *Store) write() {
 	for range s.wake {
 		batch, stop := s.takePending()
@@ -103,8 +103,8 @@ func (s *Store) takePending() (batch []*request, stop bool) {
 	return batch, s.closed
 }
 
-// commit writes one batch in one transaction, publishes it and answers the
-// callers. An error fails the store.
+// commit writes a batch in one transaction, publishes it and notifies the callers. An
+// error is fatal for the store.
 func (s *Store) commit(batch []*request) error {
 	if len(batch) == 0 {
 		return nil
@@ -142,7 +142,8 @@ func (s *Store) commit(batch []*request) error {
 		r.publish()
 	}
 	s.lag.End(len(batch))
-	// As the segment log does: whoever has an answer finds it counted.
+	// Notify the observer first, so that metrics include a write by the time it
+	// returns.
 	if s.cfg.Observer != nil {
 		s.cfg.Observer.FsyncDone(s.cfg.Now().Sub(start), records, bytes)
 	}
@@ -175,7 +176,7 @@ func (s *Store) finish(tx *bbolt.Tx) error {
 	return err
 }
 
-// answer gives err to every request that has no answer yet and returns it.
+// answer sends err to every request that has no result yet, and returns err.
 func answer(batch []*request, err error) error {
 	out := ErrClosed
 	if !errors.Is(err, ErrClosed) {
@@ -184,13 +185,14 @@ func answer(batch []*request, err error) error {
 	for _, r := range batch {
 		select {
 		case r.result <- out:
-		default: // refused before
+		default: // already rejected
 		}
 	}
 	return err
 }
 
-// fail ends the writer. OnFatal runs last and may call Close or Abandon.
+// fail rejects all pending requests and stops the writer. OnFatal runs last, so it may
+// call Close or Abandon.
 func (s *Store) fail(err error) {
 	s.mu.Lock()
 	abandoned := s.dropped
@@ -203,11 +205,12 @@ func (s *Store) fail(err error) {
 	if abandoned {
 		return
 	}
-	s.cfg.Logger.Error("commit failed, no more writes are taken", "file", nodeFileName, "error", err)
+	s.cfg.Logger.Error("commit failed, rejecting all further writes", "file", nodeFileName, "error", err)
 	s.onFatal(err)
 }
 
-// onFatal tells the owner once, whichever part has failed.
+// onFatal calls Config.OnFatal at most once, whether the node file or the segment log
+// failed.
 func (s *Store) onFatal(err error) {
 	s.fatal.Do(func() {
 		if s.cfg.OnFatal != nil {
@@ -216,17 +219,15 @@ func (s *Store) onFatal(err error) {
 	})
 }
 
-// Close commits what is pending, stops the writer and releases the file. It is
-// idempotent; calls after it are refused with ErrClosed.
+// Close commits pending writes, stops the writer and closes the files. It is
+// idempotent. Later reads and writes return ErrClosed.
 func (s *Store) Close() error { return s.stop(false) }
 
-// Abandon drops the Store as a crash of the process would: pending writes are
-// refused, a commit that has begun either completes or does not, nothing is
-// flushed, and every handle taken from this Store refuses reads and writes from
-// now on, so that goroutines left over from the "dead" node cannot touch files
-// that its successor has opened. The same folder can be opened again at once.
-// It is meant for simulations; bbolt syncs in every commit, so the file holds
-// exactly the completed commits.
+// Abandon simulates a process crash. Pending writes fail, and a commit in progress may
+// or may not complete. All handles from this Store then reject reads and writes, so
+// leftover goroutines cannot touch the files, and the directory can be reopened
+// immediately. bbolt syncs every commit, so the file holds exactly the completed
+// commits.
 func (s *Store) Abandon() { _ = s.stop(true) }
 
 func (s *Store) stop(drop bool) error {

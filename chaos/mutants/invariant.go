@@ -31,7 +31,7 @@ const (
 // signs are what the violations of an invariant say.
 var signs = map[Invariant][]string{
 	Once:     {"duplicated ", "invented ", "conflicting_results ", "was reversed before it arrived and is applied"},
-	Durable:  {"missing ", "mismatched ", "than this data folder holds", "but later batches follow", "no whole batch here, but batch"},
+	Durable:  {"missing ", "mismatched ", "than this data folder holds", "but later batches follow", "no valid batch here, but batch"},
 	Linear:   {"order ", "not_linearizable "},
 	Equal:    {"is another than that of", "diverges at sequence", "the state was"},
 	Rounds:   {"round wallet ", "re-rolled: "},
@@ -43,7 +43,7 @@ var signs = map[Invariant][]string{
 	CaughtUp: {", others were at"},
 	Ends:     {"does not stop"},
 	Told:     {"and nobody is told"},
-	Stays:    {"stopped by itself", "a term never goes back", "the stored term went back", "remembers more of node"},
+	Stays:    {"stopped by itself", "the Raft term must not decrease", "the stored term went back", "remembers more of node"},
 }
 
 // reported gives the first of the invariants that a violation speaks of, with

@@ -1,27 +1,26 @@
-// Package blobs keeps a node's content-addressed files: modules, envelopes,
-// sheets, reports, table containers. A blob is named by the SHA-256 of its
-// bytes and never changes.
+// Package blobs stores a node's content-addressed files: modules, envelopes, PAR
+// sheets, reports and table containers. A blob is immutable and is named by the
+// SHA-256 of its content.
 //
-// It promises that a blob which [Store.Put] or [Store.Append] stored is on disk
-// under its name with exactly the bytes of that name, and that bytes which do
-// not match their name are never served once anybody looked: [Store.Read] and
-// [Store.Verify] move such a file aside (its name then ends in ".damaged"). It
-// does not know what a blob means, who may have it or who still needs it.
+// Once [Store.Put] or [Store.Append] has stored a blob, it is durable and matches its
+// digest. If [Store.Read] or [Store.Verify] later finds a mismatch, it renames the
+// file with the suffix ".damaged", and the file is never served again. The package
+// does not interpret blobs, control access or track references.
 //
 // # Concurrency
 //
-// A [Store] is safe for concurrent use. One upload has one writer at a time; a
-// second one is refused with [ErrBusy].
+// A [Store] is safe for concurrent use. Each upload has one writer at a time. A second
+// writer gets [ErrBusy].
 //
 // # Durability
 //
-// A blob is written to a file of another name, hashed, synced, renamed, and its
-// folder synced, before the call returns. A crash leaves at worst an unfinished
-// upload, which goes on where it was, or a temporary file, which [Open] removes.
+// Before a call returns, the blob is written to a temporary file, hashed, synced and
+// renamed, and its directory is synced. At worst a crash leaves a partial upload,
+// which can be resumed, or a temporary file, which [Open] removes.
 //
 // # Errors
 //
-// [ErrNotFound], [ErrBusy], [ErrTooLarge] and [ErrTooMany] refuse a call;
-// [DigestError] says that the bytes are not those of the name, [OffsetError]
-// where an upload goes on, [DamageError] that a stored file has changed.
+// [ErrNotFound], [ErrBusy], [ErrTooLarge] and [ErrTooMany] reject a call.
+// [DigestError] reports content that does not match its digest, [OffsetError] the
+// offset at which to resume an upload, and [DamageError] a corrupt stored file.
 package blobs

@@ -6,21 +6,21 @@ import (
 	"fmt"
 )
 
-// Refusals of a call.
+// Errors returned by a Store.
 var (
-	// ErrNotFound says that no such blob is stored here.
+	// ErrNotFound means that the blob is not in this store.
 	ErrNotFound = errors.New("blob is not stored here")
-	// ErrBusy says that another call writes the same upload.
+	// ErrBusy means that another call is writing to the same upload.
 	ErrBusy = errors.New("another upload of the same blob is being written")
-	// ErrTooLarge refuses a blob above the limit of one blob.
-	ErrTooLarge = errors.New("blob is larger than this node takes")
-	// ErrTooMany refuses an upload while unfinished ones fill their room.
+	// ErrTooLarge means that the blob exceeds Config.MaxBytes.
+	ErrTooLarge = errors.New("blob exceeds this node's size limit")
+	// ErrTooMany means that unfinished uploads have reached their count or size limit.
 	ErrTooMany = errors.New("too many unfinished uploads")
-	// ErrClosed refuses calls after Close.
+	// ErrClosed is returned after Close.
 	ErrClosed = errors.New("blob store is closed")
 )
 
-// DigestError says that received bytes are not those of their name. Nothing was
+// DigestError means that the received content does not match its digest. Nothing was
 // stored.
 type DigestError struct {
 	Want, Got Digest
@@ -31,7 +31,7 @@ func (e *DigestError) Error() string {
 	return fmt.Sprintf("the %d bytes received have SHA-256 %s, not %s; send the blob again", e.Size, e.Got, e.Want)
 }
 
-// SizeError says that a blob ended early, or went on, against its stated size.
+// SizeError means that a blob is shorter or longer than its declared size.
 type SizeError struct {
 	Digest    Digest
 	Want, Got int64
@@ -41,23 +41,23 @@ func (e *SizeError) Error() string {
 	return fmt.Sprintf("blob %s was announced with %d bytes, not %d", e.Digest, e.Want, e.Got)
 }
 
-// OffsetError says where an upload goes on.
+// OffsetError means that a chunk has the wrong offset. The upload must resume at Want.
 type OffsetError struct {
 	Digest    Digest
 	Want, Got int64
 }
 
 func (e *OffsetError) Error() string {
-	return fmt.Sprintf("upload of %s goes on at offset %d, not %d", e.Digest, e.Want, e.Got)
+	return fmt.Sprintf("upload of %s must resume at offset %d, not %d", e.Digest, e.Want, e.Got)
 }
 
-// DamageError says that a stored file no longer has the bytes of its name. It
-// was moved aside and the blob is no longer here.
+// DamageError means that a stored file no longer matches its digest. The file has been
+// moved aside, so the store no longer has the blob.
 type DamageError struct {
 	Digest Digest
 	// Got is the digest of the bytes that were found.
 	Got Digest
-	// File is where they are now.
+	// File is the path that the corrupt file was moved to.
 	File string
 }
 
@@ -70,7 +70,7 @@ type Digest [32]byte
 
 func (d Digest) String() string { return hex.EncodeToString(d[:]) }
 
-// ParseDigest reads 64 hexadecimal digits in lower case.
+// ParseDigest parses 64 lowercase hexadecimal digits.
 func ParseDigest(text string) (Digest, error) {
 	var d Digest
 	if len(text) != 2*len(d) {

@@ -10,7 +10,7 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// folder is a real one. sync makes its files and names durable.
+// folder is an operating system directory. It uses sync to fsync its files and itself.
 type folder struct {
 	storage.Dir
 	sync func(*os.File) error
@@ -31,7 +31,7 @@ func (f file) Size() (int64, error) {
 	return info.Size(), nil
 }
 
-// Open opens a file to write it, or only to read it where that is all one may.
+// Open opens a file for reading and writing, or read-only if writing is not permitted.
 func (d folder) Open(name string, create bool) (storage.File, error) {
 	path, flag := filepath.Join(string(d.Dir), name), os.O_RDWR
 	if create {

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// partial is an unfinished upload. Who set busy owns next and the file; the
-// store's mu guards busy and touched.
+// partial is an unfinished upload. The goroutine that set busy owns next and the file.
+// Store.mu guards busy and touched.
 type partial struct {
 	size    int64
 	next    int64
@@ -20,14 +20,14 @@ type partial struct {
 	touched time.Time
 }
 
-// partialName names the file of an upload by digest and announced size, so that
-// a restart finds both.
+// partialName returns the file name of an upload. It contains the digest and declared
+// size, so that both survive a restart.
 func partialName(d Digest, size int64) string {
 	return partialDir + "/" + d.String() + "." + strconv.FormatInt(size, 10)
 }
 
-// loadPartials takes up what an earlier run left. What a power loss did to the
-// bytes is found out at the end, by their digest.
+// loadPartials restores the unfinished uploads of an earlier process. Any corruption
+// from a power loss is caught by the final digest check.
 func (s *Store) loadPartials() error {
 	names, err := s.list(partialDir)
 	if err != nil {
@@ -55,12 +55,12 @@ func (s *Store) sizeOf(name string) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	defer func() { _ = f.Close() }() // only read
+	defer func() { _ = f.Close() }() // nothing was written
 	return f.Size()
 }
 
-// Next tells where the upload of a blob goes on, and whether the blob is stored
-// already; an upload nobody began goes on at 0.
+// Next returns the offset at which to resume an upload, and whether the blob is
+// already stored. The offset of a new upload is 0.
 func (s *Store) Next(d Digest) (offset int64, stored bool) {
 	if size, err := s.Stat(d); err == nil {
 		return size, true
@@ -73,11 +73,13 @@ func (s *Store) Next(d Digest) (offset int64, stored bool) {
 	return 0, false
 }
 
-// Append adds one piece to the upload of a blob of size bytes and tells where
-// the next one begins. A piece at another offset is answered with *OffsetError;
-// a first piece with another size begins anew.
-// With the last piece the whole is verified and stored: stored is true, or the
-// upload is forgotten and begins anew; bytes that are not the blob's are *DigestError.
+// Append adds one chunk to the upload of a blob of size bytes and returns the offset
+// of the next chunk. It returns an *OffsetError for an unexpected offset. A first
+// chunk with a different size restarts the upload.
+//
+// The last chunk causes the blob to be verified and stored, and stored is then true.
+// If that fails, the upload is discarded and must start again. A digest mismatch is
+// reported as a *DigestError.
 func (s *Store) Append(d Digest, size, offset int64, data []byte) (next int64, stored bool, err error) {
 	if have, err := s.Stat(d); err == nil {
 		if err := s.settle(d); err != nil {
@@ -86,7 +88,7 @@ func (s *Store) Append(d Digest, size, offset int64, data []byte) (next int64, s
 		return have, true, nil
 	}
 	if offset == 0 && s.otherSize(d, size) {
-		// Whoever announced another size must not stand in the way.
+		// An earlier upload with the wrong size must not block this one.
 		if err := s.Abort(d); err != nil {
 			return 0, false, err
 		}
@@ -118,7 +120,7 @@ func (s *Store) otherSize(d Digest, size int64) bool {
 	return p != nil && p.size != size
 }
 
-// take begins or goes on with an upload, for one caller at a time.
+// take starts or resumes an upload and gives the caller exclusive access to it.
 func (s *Store) take(d Digest, size, offset, length int64) (*partial, error) {
 	if size < 0 || size > s.cfg.MaxBytes {
 		return nil, fmt.Errorf("%w: %d bytes, at most %d", ErrTooLarge, size, s.cfg.MaxBytes)
@@ -155,7 +157,8 @@ func (s *Store) take(d Digest, size, offset, length int64) (*partial, error) {
 	return p, nil
 }
 
-// room says whether one more upload fits; mu is held.
+// room returns ErrTooMany if another upload would exceed the limits. The caller holds
+// mu.
 func (s *Store) room(size int64) error {
 	total := size
 	for _, p := range s.partials {
@@ -168,7 +171,7 @@ func (s *Store) room(size int64) error {
 	return nil
 }
 
-// write puts a piece at the end of an upload that this caller took.
+// write appends a chunk to an upload that the caller acquired with take.
 func (s *Store) write(d Digest, p *partial, data []byte) (int64, error) {
 	name := partialName(d, p.size)
 	f, err := s.files.Open(name, false)
@@ -188,9 +191,9 @@ func (s *Store) write(d Digest, p *partial, data []byte) (int64, error) {
 	return p.next + int64(len(data)), nil
 }
 
-// complete verifies an upload that has all its bytes and stores it, or removes it: after
-// a sync that failed the same bytes would pass for durable at the next one, though the
-// disk may never have got them.
+// complete verifies and stores a fully received upload. It removes the file on
+// failure, because after a failed fsync a second fsync can succeed even though the
+// data never reached the disk.
 func (s *Store) complete(d Digest, size int64) error {
 	name := partialName(d, size)
 	f, err := s.files.Open(name, false)
@@ -211,7 +214,8 @@ func (s *Store) complete(d Digest, size int64) error {
 	return err
 }
 
-// giveBack ends a caller's turn; gone forgets the upload.
+// giveBack releases an upload acquired with take. If gone is set, it discards the
+// upload.
 func (s *Store) giveBack(d Digest, p *partial, next int64, gone bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -221,7 +225,7 @@ func (s *Store) giveBack(d Digest, p *partial, next int64, gone bool) {
 	}
 }
 
-// expire forgets uploads that rested for too long.
+// expire removes uploads that have been idle for longer than PartialTTL.
 func (s *Store) expire() error {
 	limit := s.cfg.Now().Add(-s.cfg.PartialTTL)
 	old := map[Digest]int64{}
@@ -229,7 +233,7 @@ func (s *Store) expire() error {
 	for d, p := range s.partials {
 		if !p.busy && p.touched.Before(limit) {
 			old[d] = p.size
-			p.busy = true // nobody takes it up while its file goes
+			p.busy = true // prevent a resume while the file is being removed
 		}
 	}
 	s.mu.Unlock()
@@ -239,7 +243,7 @@ func (s *Store) expire() error {
 			s.mu.Lock()
 			s.partials[d].busy = false
 			s.mu.Unlock()
-			return fmt.Errorf("forget an old upload: %w", err)
+			return fmt.Errorf("remove an expired upload: %w", err)
 		}
 		s.mu.Lock()
 		delete(s.partials, d)
@@ -248,7 +252,7 @@ func (s *Store) expire() error {
 	return nil
 }
 
-// Abort forgets an upload.
+// Abort discards an unfinished upload.
 func (s *Store) Abort(d Digest) error {
 	s.mu.Lock()
 	p := s.partials[d]

@@ -18,25 +18,27 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// Config says where the blobs lie and how much may lie there unfinished.
+// Config sets the location and limits of a Store.
 type Config struct {
-	// Dir is made when it is missing.
+	// Dir is the store's directory. It is created if necessary.
 	Dir string
-	// MaxBytes bounds one blob; the default is 1 GiB.
+	// MaxBytes limits the size of one blob. The default is 1 GiB.
 	MaxBytes int64
-	// MaxPartials and MaxPartialBytes bound the unfinished uploads, the latter
-	// by their announced sizes; the defaults are 32 and 4 GiB.
+	// MaxPartials and MaxPartialBytes limit the number and total declared size of
+	// unfinished uploads. The defaults are 32 and 4 GiB.
 	MaxPartials     int
 	MaxPartialBytes int64
-	// PartialTTL is how long an upload may rest before it is forgotten; the
-	// default is an hour.
+	// PartialTTL is the idle time after which an upload is discarded. The default is
+	// an hour.
 	PartialTTL time.Duration
-	// Now is the clock of PartialTTL; nil is the system's.
+	// Now is the clock for PartialTTL. The default is time.Now.
 	Now    func() time.Time
 	Logger *slog.Logger
-	// Sync makes a file or folder durable; nil is fsync. A test fails it.
+	// Sync makes a file or directory durable. The default is fsync. Tests use it to
+	// inject failures.
 	Sync func(*os.File) error
-	// FS is what the blobs lie on; nil is the folder Dir, which Open needs.
+	// FS replaces the directory Dir if it is not nil. [Store.Open] always reads from
+	// Dir.
 	FS storage.Tree
 }
 
@@ -46,21 +48,21 @@ const (
 	damagedSuffix = ".damaged"
 )
 
-// Store is one node's blobs. mu guards the fields below it and is never held
-// during I/O.
+// Store holds one node's blobs. mu guards the fields below it and is never held during
+// I/O.
 type Store struct {
 	cfg   Config
 	files storage.Tree
 
 	mu       sync.Mutex
-	puts     int // begun, to name their files
+	puts     int // counter for temporary file names
 	partials map[Digest]*partial
-	settled  map[Digest]bool // blobs whose names this process has made durable
+	settled  map[Digest]bool // blobs whose directory entries this process has synced
 	closed   bool
 }
 
-// Open opens or makes the folder, removes what a crash left behind and takes
-// unfinished uploads up again.
+// Open opens or creates a store. It removes temporary files left by a crash and
+// restores unfinished uploads.
 func Open(cfg Config) (*Store, error) {
 	if cfg.Dir == "" {
 		return nil, errors.New("open blobs: Dir must be set")
@@ -124,7 +126,7 @@ func (s *Store) makeFolders() error {
 	return nil
 }
 
-// list gives the names in a folder inside.
+// list returns the names in a subdirectory.
 func (s *Store) list(name string) ([]string, error) {
 	inside, err := s.files.Folder(name, false)
 	if err != nil {
@@ -133,7 +135,8 @@ func (s *Store) list(name string) ([]string, error) {
 	return inside.List()
 }
 
-// Close refuses later calls. There is nothing to wait for.
+// Close makes later calls fail with ErrClosed. The store has no background work to
+// wait for.
 func (s *Store) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -150,9 +153,9 @@ func (s *Store) usable() error {
 	return nil
 }
 
-// Put stores a blob of size bytes read from r, and returns when it is durable.
-// One that is here already is not read again. Bytes of another size or digest
-// are stored nowhere.
+// Put stores a blob of size bytes from r and returns once it is durable. If the blob
+// already exists, r is not read. Nothing is stored if the size or digest does not
+// match.
 func (s *Store) Put(d Digest, size int64, r io.Reader) error {
 	if err := s.put(d, size, r); err != nil {
 		return fmt.Errorf("store blob: %w", err)
@@ -179,7 +182,7 @@ func (s *Store) put(d Digest, size int64, r io.Reader) error {
 		return err
 	}
 	sum := sha256.New()
-	// One byte more than announced shows a stream that goes on.
+	// Read one extra byte to detect input that is too long.
 	n, err := io.Copy(io.MultiWriter(io.NewOffsetWriter(f, 0), sum), io.LimitReader(r, size+1))
 	if err == nil && n != size {
 		err = &SizeError{Digest: d, Want: size, Got: n}
@@ -207,7 +210,7 @@ func finish(f storage.File, err error) error {
 	return err
 }
 
-// install gives a complete, synced file its name.
+// install durably renames a complete, synced file to its final name.
 func (s *Store) install(from string, d Digest) error {
 	to := nameOf(d)
 	dir, err := s.files.Folder(path.Dir(to), true)
@@ -215,13 +218,14 @@ func (s *Store) install(from string, d Digest) error {
 		return err
 	}
 	s.mu.Lock()
-	delete(s.settled, d) // that was a name it had before it was deleted or damaged
+	delete(s.settled, d) // any earlier sync was for a file that has since been removed
 	s.mu.Unlock()
 	if err := s.files.Rename(from, to); err != nil {
 		return err
 	}
 	if err := dir.SyncDir(); err != nil {
-		// A second sync would prove nothing of this name, so it is made anew.
+		// Retrying the sync would prove nothing, so remove the file and make the
+		// caller start again.
 		return errors.Join(err, s.files.Remove(to))
 	}
 	s.mu.Lock()
@@ -230,8 +234,8 @@ func (s *Store) install(from string, d Digest) error {
 	return nil
 }
 
-// settle makes the name of a blob durable that an earlier process gave it: that one may
-// have ended before it did.
+// settle syncs the directory entry of an existing blob. An earlier process may have
+// exited between the rename and the sync.
 func (s *Store) settle(d Digest) error {
 	s.mu.Lock()
 	done := s.settled[d]
@@ -248,7 +252,7 @@ func (s *Store) settle(d Digest) error {
 	return nil
 }
 
-// syncNames makes the names in the folder of a blob durable.
+// syncNames syncs the directory that contains a blob.
 func (s *Store) syncNames(d Digest) error {
 	dir, err := s.files.Folder(path.Dir(nameOf(d)), false)
 	if err != nil {
@@ -257,19 +261,19 @@ func (s *Store) syncNames(d Digest) error {
 	return dir.SyncDir()
 }
 
-// nameOf is where a blob lies.
+// nameOf returns a blob's path relative to the store.
 func nameOf(d Digest) string {
 	name := d.String()
 	return name[:2] + "/" + name
 }
 
-// Has reports whether the blob is here.
+// Has reports whether the blob is stored.
 func (s *Store) Has(d Digest) bool {
 	_, err := s.Stat(d)
 	return err == nil
 }
 
-// Stat tells the size of a blob in bytes.
+// Stat returns the size of a blob in bytes.
 func (s *Store) Stat(d Digest) (int64, error) {
 	size, err := s.sizeOf(nameOf(d))
 	if err != nil {
@@ -285,8 +289,8 @@ func missing(d Digest, err error) error {
 	return err
 }
 
-// Open opens a blob for reading in any order. Its bytes are not verified:
-// whoever acts on them uses Read, or verifies them by itself.
+// Open opens a blob for random access without verifying it. Callers that depend on the
+// content must verify it themselves or use Read.
 func (s *Store) Open(d Digest) (*os.File, error) {
 	if err := s.usable(); err != nil {
 		return nil, fmt.Errorf("open blob: %w", err)
@@ -298,7 +302,7 @@ func (s *Store) Open(d Digest) (*os.File, error) {
 	return f, nil
 }
 
-// stream gives the bytes of a blob.
+// stream returns a reader for a blob's unverified content.
 func (s *Store) stream(d Digest) (io.Reader, io.Closer, error) {
 	if err := s.usable(); err != nil {
 		return nil, nil, fmt.Errorf("open blob: %w", err)
@@ -314,8 +318,8 @@ func (s *Store) stream(d Digest) (io.Reader, io.Closer, error) {
 	return io.NewSectionReader(f, 0, size), f, nil
 }
 
-// Read gives the verified bytes of a blob. A damaged file is moved aside and
-// answered with *DamageError.
+// Read returns the verified content of a blob. If the file is corrupt, Read moves it
+// aside and returns a *DamageError.
 func (s *Store) Read(d Digest) ([]byte, error) {
 	r, f, err := s.stream(d)
 	if err != nil {
@@ -332,8 +336,8 @@ func (s *Store) Read(d Digest) ([]byte, error) {
 	return data, nil
 }
 
-// Verify reads a blob and compares it with its name, without keeping it in
-// memory. A damaged file is moved aside and answered with *DamageError.
+// Verify checks a blob against its digest without loading it into memory. If the file
+// is corrupt, Verify moves it aside and returns a *DamageError.
 func (s *Store) Verify(d Digest) error {
 	r, f, err := s.stream(d)
 	if err != nil {
@@ -351,8 +355,8 @@ func (s *Store) Verify(d Digest) error {
 	return nil
 }
 
-// moveAside keeps the bytes of a damaged blob for whoever looks into it; a
-// later one of the same name replaces them.
+// moveAside renames a corrupt blob so that it can be inspected. It overwrites any
+// earlier corrupt copy of that blob.
 func (s *Store) moveAside(d, got Digest) error {
 	aside := nameOf(d) + damagedSuffix
 	damage := &DamageError{Digest: d, Got: got, File: filepath.Join(s.cfg.Dir, aside)}
@@ -367,7 +371,7 @@ func (s *Store) moveAside(d, got Digest) error {
 	return damage
 }
 
-// List gives the digests of all blobs in order.
+// List returns the sorted digests of all blobs.
 func (s *Store) List() ([]Digest, error) {
 	var all []Digest
 	folders, err := s.files.List()
@@ -392,7 +396,7 @@ func (s *Store) List() ([]Digest, error) {
 	return all, nil
 }
 
-// Delete removes a blob; one that is not here is no error.
+// Delete removes a blob. It returns nil if the blob does not exist.
 func (s *Store) Delete(d Digest) error {
 	if err := s.files.Remove(nameOf(d)); errors.Is(err, fs.ErrNotExist) {
 		return nil

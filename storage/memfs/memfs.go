@@ -1,10 +1,10 @@
-// Package memfs is a folder in memory that knows what a power loss may take
-// away: of what was not synced any sector, and any tail of the changes of
-// names. Tests and simulations run logs, journals, snapshots and blobs on it and crash
-// it as often as they like. It can also be full, and rot.
+// Package memfs is an in-memory file system that simulates power loss. A crash may
+// drop any unsynced sector and any suffix of the unsynced directory changes. It can
+// also simulate a full disk and bit rot. Tests and simulations use it for logs,
+// journals, snapshots and blobs.
 //
-// It promises that what was synced survives a Crash and that nothing reaches
-// the disk of a process that has died. It is not meant to be fast.
+// Synced data always survives Crash, and a dead process cannot write anything. The
+// package is not designed for speed.
 //
 // # Concurrency
 //
@@ -26,31 +26,31 @@ import (
 	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
-// sectorBytes is what a disk writes as a whole.
+// sectorBytes is the unit that a disk writes atomically.
 const sectorBytes = 512
 
-// ErrDisk is what a fault gives, and every call of a process that has died.
+// ErrDisk is returned for injected faults, and for writes after Exit or Crash.
 var ErrDisk = errors.New("disk is broken")
 
-// Fault decides about one change or sync: fail it, and if so, whether it takes
-// effect all the same. what is create, write, sync, rename, remove or syncdir.
-// It is called with the folder locked.
+// Fault decides whether an operation fails and, if so, whether it still takes effect.
+// what is "create", "write", "sync", "rename", "remove" or "syncdir". It is called
+// with the FS locked.
 type Fault func(what, name string) (fail, persisted bool)
 
-// FS is a folder in memory.
+// FS is an in-memory directory tree.
 type FS struct {
-	mu     *sync.Mutex         // shared with the process before
+	mu     *sync.Mutex         // shared with the previous FS after Exit
 	names  map[string]*memData // as the process sees them
 	stable map[string]*memData
-	moves  []move // not known to be durable, in their order
+	moves  []move // unsynced directory changes, in order
 	fault  Fault
 	before func(what, name string)
-	dead   bool // the process is gone: nothing reaches the disk any more
+	dead   bool // set by Exit and Crash; blocks all writes
 	syncs  int
-	limit  int // bytes of all files together; 0 is no limit
+	limit  int // maximum total size in bytes; 0 means no limit
 }
 
-// move is a change of names in some folders.
+// move is a create, rename or remove, with the directories that it affects.
 type move struct {
 	apply   func(map[string]*memData)
 	folders []string
@@ -65,7 +65,7 @@ type memData struct {
 type memWrite struct {
 	at  int64
 	b   []byte
-	cut bool // the file ends at at
+	cut bool // truncate the file to the length at
 }
 
 // New returns an empty folder.
@@ -73,7 +73,7 @@ func New() *FS {
 	return &FS{mu: new(sync.Mutex), names: map[string]*memData{}, stable: map[string]*memData{}}
 }
 
-// on gives the bytes of a file after the write.
+// on applies the write to the file content b and returns the result.
 func (w memWrite) on(b []byte) []byte {
 	if w.cut {
 		return b[:min(w.at, int64(len(b)))]
@@ -89,15 +89,15 @@ func patch(b []byte, at int64, p []byte) []byte {
 	return b
 }
 
-// SetFault lets f decide about every change and sync from now on; nil ends it.
+// SetFault installs f for all later changes and syncs. A nil f disables faults.
 func (m *FS) SetFault(f Fault) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.fault = f
 }
 
-// SetBefore has f called before every change and sync, with nothing locked: it
-// may take its time, which makes a slow disk, or not come back, a hung one.
+// SetBefore installs a hook that runs before every change and sync, with no lock held.
+// It can sleep to simulate a slow disk, or block to simulate a hung one.
 func (m *FS) SetBefore(f func(what, name string)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -113,7 +113,8 @@ func (m *FS) wait(what, name string) {
 	}
 }
 
-// step asks for a fault. It returns whether to go on and the error to give.
+// step consults the fault hook. It returns whether to apply the operation and which
+// error to report.
 func (m *FS) step(what, name string) (bool, error) {
 	if m.dead {
 		return false, ErrDisk
@@ -126,10 +127,10 @@ func (m *FS) step(what, name string) (bool, error) {
 	return true, nil
 }
 
-// List implements the log's FS.
+// List returns the names in the root directory.
 func (m *FS) List() ([]string, error) { return m.list("."), nil }
 
-// list gives the names in a folder, those of folders too.
+// list returns the names of the files and subdirectories in a directory.
 func (m *FS) list(in string) []string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -147,24 +148,24 @@ func (m *FS) list(in string) []string {
 	return slices.Collect(maps.Keys(names))
 }
 
-// Folder gives a folder inside. It needs no making.
+// Folder returns a subdirectory. Subdirectories exist implicitly.
 func (m *FS) Folder(name string, _ bool) (disk.FS, error) { return m.In(name), nil }
 
-// In gives a folder inside, whose files are also "name/file" here.
+// In returns a subdirectory, whose files appear in m as "name/file".
 func (m *FS) In(name string) Folder { return Folder{m, name} }
 
-// Folder is one inside of an FS, with folders of its own.
+// Folder is a subdirectory of an FS.
 type Folder struct {
 	fs   *FS
 	name string
 }
 
-// Folder gives a folder inside.
+// Folder returns a subdirectory.
 func (f Folder) Folder(name string, _ bool) (disk.FS, error) {
 	return f.fs.In(path.Join(f.name, name)), nil
 }
 
-// List returns the names in the folder.
+// List returns the names in the directory.
 func (f Folder) List() ([]string, error) { return f.fs.list(f.name), nil }
 
 // Open opens or creates a file.
@@ -172,15 +173,15 @@ func (f Folder) Open(name string, create bool) (disk.File, error) {
 	return f.fs.Open(path.Join(f.name, name), create)
 }
 
-// Rename gives a file another name.
+// Rename renames a file.
 func (f Folder) Rename(from, to string) error {
 	return f.fs.Rename(path.Join(f.name, from), path.Join(f.name, to))
 }
 
-// Remove takes a name away.
+// Remove removes a file.
 func (f Folder) Remove(name string) error { return f.fs.Remove(path.Join(f.name, name)) }
 
-// SyncDir makes the name changes durable.
+// SyncDir makes the directory's changes durable.
 func (f Folder) SyncDir() error { return f.fs.syncDir(f.name) }
 
 func (m *FS) change(what, name string, f func(map[string]*memData), others ...string) error {
@@ -215,7 +216,7 @@ func (m *FS) Open(name string, create bool) (disk.File, error) {
 	return &memFile{fs: m, name: name, data: d}, nil
 }
 
-// Rename gives a file another name.
+// Rename renames a file.
 func (m *FS) Rename(from, to string) error {
 	return m.change("rename", to, func(n map[string]*memData) {
 		if d := n[from]; d != nil {
@@ -225,16 +226,17 @@ func (m *FS) Rename(from, to string) error {
 	}, path.Dir(from))
 }
 
-// Remove takes a name away.
+// Remove removes a file.
 func (m *FS) Remove(name string) error {
 	return m.change("remove", name, func(n map[string]*memData) { delete(n, name) })
 }
 
-// SyncDir makes the name changes durable. Unlike a file's pages they are not
-// forgotten when it fails: a file system whose journal fails goes read-only.
+// SyncDir makes the root directory's changes durable. Unlike file writes, they stay
+// pending if the sync fails, because a real file system becomes read-only when its
+// journal fails.
 func (m *FS) SyncDir() error { return m.syncDir(".") }
 
-// syncDir makes the changes in one folder durable, and with them those before.
+// syncDir makes the changes in one directory durable, along with all earlier changes.
 func (m *FS) syncDir(in string) error {
 	m.wait("syncdir", in)
 	m.mu.Lock()
@@ -284,7 +286,7 @@ func (f *memFile) WriteAt(p []byte, at int64) (int, error) {
 	}
 	var full error
 	if more := int(at) + len(p) - len(f.data.now); f.fs.limit > 0 && more > 0 && f.fs.total()+more > f.fs.limit {
-		// What has room is written, as a real disk does.
+		// Like a real disk, write the part that fits.
 		p, full = p[:max(0, len(p)-(f.fs.total()+more-f.fs.limit))], syscall.ENOSPC
 	}
 	goOn, err := f.fs.step("write", f.name)
@@ -302,7 +304,7 @@ func (f *memFile) write(w memWrite) {
 	f.data.dirty = append(f.data.dirty, w)
 }
 
-// Truncate ends the file at a size that it has already.
+// Truncate shortens the file. It cannot extend it.
 func (f *memFile) Truncate(size int64) error {
 	f.fs.wait("write", f.name)
 	f.fs.mu.Lock()
@@ -317,8 +319,8 @@ func (f *memFile) Truncate(size int64) error {
 	return err
 }
 
-// Sync makes the bytes durable. One that failed leaves the pages clean, as
-// Linux does: a later Sync does not write them.
+// Sync makes the file's content durable. As on Linux, a failed Sync marks the pages
+// clean, so a later Sync does not write them.
 func (f *memFile) Sync() error {
 	f.fs.wait("sync", f.name)
 	f.fs.mu.Lock()
@@ -353,8 +355,8 @@ func (f *memFile) Close() error {
 	return nil
 }
 
-// Exit is the death of the process alone: everything written is still there.
-// The folder it returns is the successor's; this one is dead.
+// Exit simulates a process exit without power loss, so all written data stays visible.
+// It disables m and returns the FS for the next process.
 func (m *FS) Exit() *FS {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -362,9 +364,9 @@ func (m *FS) Exit() *FS {
 	return &FS{mu: m.mu, names: m.names, stable: m.stable, moves: m.moves}
 }
 
-// Crash is a power loss: what is left is what was synced, any sectors of later
-// writes and some first of the later name changes, as r draws them. The folder
-// it returns is the successor's; this one is dead.
+// Crash simulates a power loss. Synced data survives, along with random unsynced
+// sectors and a random prefix of the unsynced directory changes. It disables m and
+// returns the FS for the next process.
 func (m *FS) Crash(r *rand.Rand) *FS {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -375,7 +377,7 @@ func (m *FS) Crash(r *rand.Rand) *FS {
 		done.apply(stable)
 	}
 	keep := r.Float64()
-	for _, name := range slices.Sorted(maps.Keys(stable)) { // the same draws in every run
+	for _, name := range slices.Sorted(maps.Keys(stable)) { // sorted for determinism
 		d := stable[name]
 		b := slices.Clone(d.stable)
 		for _, w := range d.dirty {
@@ -393,7 +395,7 @@ func (m *FS) Crash(r *rand.Rand) *FS {
 	return left
 }
 
-// Clone is a copy of what the process sees, all of it durable.
+// Clone returns a copy of the current contents in which everything is durable.
 func (m *FS) Clone() *FS {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -404,7 +406,7 @@ func (m *FS) Clone() *FS {
 	return c
 }
 
-// Put gives a file durable content, as an operator or a rotten disk would.
+// Put durably replaces a file's content, to simulate a manual edit or corruption.
 func (m *FS) Put(name string, b []byte) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -416,8 +418,8 @@ func (m *FS) Put(name string, b []byte) {
 	d.now, d.stable, d.dirty = slices.Clone(b), slices.Clone(b), nil
 }
 
-// Bytes returns what the process sees of a file, nil when there is none. It is
-// the folder's own memory: a change to it is not noticed as a write.
+// Bytes returns a file's current content, or nil if it does not exist. The slice is
+// not a copy, and changes to it are not tracked as writes.
 func (m *FS) Bytes(name string) []byte {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -427,8 +429,8 @@ func (m *FS) Bytes(name string) []byte {
 	return nil
 }
 
-// Flip changes one bit of a file, as rot does, and gives its name; "" where the folder
-// holds nothing.
+// Flip flips one random bit and returns the name of the affected file, or "" if there
+// is no data.
 func (m *FS) Flip(r *rand.Rand) string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -448,7 +450,7 @@ func (m *FS) Flip(r *rand.Rand) string {
 	return ""
 }
 
-// Drop takes a file away at once and durably.
+// Drop removes a file immediately and durably.
 func (m *FS) Drop(name string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -456,15 +458,15 @@ func (m *FS) Drop(name string) {
 	delete(m.stable, name)
 }
 
-// Total is how many bytes the files hold.
+// Total returns the total size of all files.
 func (m *FS) Total() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.total()
 }
 
-// SetLimit bounds how many bytes the files may hold together; a write beyond it finds
-// the disk full. 0 takes the limit away.
+// SetLimit limits the total size of all files. Writes beyond it fail with ENOSPC. Zero
+// removes the limit.
 func (m *FS) SetLimit(bytes int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -478,7 +480,7 @@ func (m *FS) total() (n int) {
 	return n
 }
 
-// Syncs is how many files have been synced.
+// Syncs returns the number of file syncs so far.
 func (m *FS) Syncs() int {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -6,17 +6,16 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// tailCache keeps the newest entries of a log, contiguous: all that are not yet
-// on disk, whatever they weigh, and before them what a budget of bytes allows,
-// for the replication that reads them right after they are stored. It keeps
-// them as they were stored, without a copy.
+// tailCache holds a contiguous run of the newest log entries, without copying them. It
+// always keeps the entries that are not yet durable. It keeps older entries up to a
+// byte limit, because replication reads them soon after they are stored.
 type tailCache struct {
 	limit  int
 	bytes  int
 	chunks []chunk // oldest first, none empty
 }
 
-// chunk is what one StoreLogs brought, or what is left of it.
+// chunk holds the remaining entries of one StoreLogs call.
 type chunk struct {
 	logs   []raft.Log
 	bytes  int
@@ -36,7 +35,8 @@ func (c *tailCache) get(i uint64, out *raft.Log) bool {
 	return true
 }
 
-// store adds entries; what does not continue the cached ones replaces them.
+// store adds entries. It first drops cached entries that the new ones overwrite or
+// would not be contiguous with.
 func (c *tailCache) store(logs []raft.Log, bytes int, ticket uint64) {
 	if n := len(c.chunks); n > 0 && c.chunks[n-1].last()+1 != logs[0].Index {
 		c.trim(extent{c.chunks[0].first(), logs[0].Index - 1})
@@ -48,7 +48,7 @@ func (c *tailCache) store(logs []raft.Log, bytes int, ticket uint64) {
 	c.bytes += bytes
 }
 
-// evict drops the oldest entries over the budget, as far as they are on disk.
+// evict drops the oldest durable entries until the cache is within its limit.
 func (c *tailCache) evict(flushed uint64) {
 	n := 0
 	for over := c.bytes - c.limit; over > 0 && n < len(c.chunks) && c.chunks[n].ticket <= flushed; n++ {
@@ -59,7 +59,7 @@ func (c *tailCache) evict(flushed uint64) {
 	}
 }
 
-// trim removes what lies outside e.
+// trim removes the entries outside e.
 func (c *tailCache) trim(e extent) {
 	if e.first == 0 || e.last < e.first {
 		c.dropFirst(len(c.chunks))
@@ -84,7 +84,7 @@ func (c *tailCache) trim(e extent) {
 	}
 }
 
-// keep leaves a chunk only some of its entries.
+// keep reduces chunk k to the entries in logs.
 func (c *tailCache) keep(k *chunk, logs []raft.Log) {
 	c.bytes -= k.bytes
 	k.logs, k.bytes = logs, 0
@@ -97,7 +97,7 @@ func (c *tailCache) keep(k *chunk, logs []raft.Log) {
 func (c *tailCache) dropFirst(n int) {
 	for i := range n {
 		c.bytes -= c.chunks[i].bytes
-		c.chunks[i] = chunk{} // let the records go
+		c.chunks[i] = chunk{} // allow garbage collection
 	}
 	c.chunks = c.chunks[n:]
 }

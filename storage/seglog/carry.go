@@ -3,18 +3,18 @@ package seglog
 import "fmt"
 
 const (
-	// garbageFactor and spareSegments bound the size of the log: more segments
-	// than this multiple of the live bytes and a few on top are cleaned.
+	// The oldest segment is compacted when the log, excluding its newest spareSegments
+	// segments, is more than garbageFactor times the size of its live records.
 	garbageFactor = 4
 	spareSegments = 4
-	// carryBytes bounds what one cleaning batch copies, so that appends never
-	// wait long behind it.
+	// carryBytes limits the size of one compaction batch, so that it does not delay
+	// appends for long.
 	carryBytes = 256 << 10
 )
 
-// carry is the carrier goroutine. A group that rarely writes keeps its few
-// entries in an old segment, and with it all that follow; so they are copied to
-// the tail.
+// carry runs the carrier goroutine, which copies live entries from the oldest segment
+// to the end of the log. Otherwise a few entries of an idle group would prevent the
+// removal of that segment and all later ones.
 func (l *Log) carry() error {
 	for {
 		select {
@@ -31,8 +31,8 @@ func (l *Log) carry() error {
 	}
 }
 
-// carrySlice copies some live entries of the target and reports whether there
-// may be more.
+// carrySlice copies one batch of live entries out of l.carrySegment and reports
+// whether more may remain.
 func (l *Log) carrySlice() (more bool, err error) {
 	l.mu.Lock()
 	target := l.carrySegment
@@ -54,13 +54,13 @@ func (l *Log) carrySlice() (more bool, err error) {
 			return false, err
 		}
 		more := l.enqueue(r) == nil && l.await(r.ticket) == nil
-		return more, nil // a refusal means that the log ends
+		return more, nil // an error here means that the log is closed or has failed
 	}
 	return false, nil
 }
 
-// liveIn returns a request to carry the group's first entries that lie in a
-// segment, without their records, or nil.
+// liveIn returns a request to copy the group's first live entries in a segment, or nil
+// if there are none. readRecords fills in their data.
 func (g *Group) liveIn(segment uint32) *request {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -100,8 +100,9 @@ func (l *Log) readRecords(r *request, segment uint32) (ok bool, err error) {
 	return true, nil
 }
 
-// keepLive drops the entries that were truncated, overwritten or moved since
-// the request was made. It is called by the writer, which alone changes places.
+// keepLive drops the entries that were truncated, overwritten or moved since the
+// request was created, and reports whether any remain. It runs on the writer
+// goroutine, which is the only one that changes entry locations.
 func (r *request) keepLive() bool {
 	now := r.group.index.extent()
 	at, kept, n := 0, 0, 0

@@ -12,9 +12,9 @@ import (
 	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
-// A segment is a header sector and batches, each beginning on a sector of its
-// own, so that no write touches a sector of an acknowledged batch. What follows
-// the last batch is zero. FORMAT.md lists the offsets.
+// A segment consists of a header sector, batches, and zeros. Each batch starts on a
+// sector boundary, so a write never touches a sector of an acknowledged batch.
+// FORMAT.md lists the offsets.
 const (
 	formatVersion = 1
 	sectorBytes   = 512
@@ -26,15 +26,15 @@ const (
 	ownerSize     = 16
 )
 
-// segmentHead is what a segment says about itself.
+// segmentHead is the header of a segment file.
 type segmentHead struct {
 	number uint64
-	salt   uint64 // random: bytes of another segment, or made up by a user, never look like a batch here
-	size   uint64 // bytes of the file when it was made; it may have grown
+	salt   uint64 // random checksum seed, so that stale or user-supplied bytes cannot pass as a batch
+	size   uint64 // initial file size; the file may have grown
 	owner  [ownerSize]byte
 }
 
-// ownerOf names a node of a cluster in a header.
+// ownerOf returns the hash that identifies a cluster and node in segment headers.
 func ownerOf(cluster, node string) (o [ownerSize]byte) {
 	h := sha256.Sum256(binary.BigEndian.AppendUint32([]byte(cluster+"\x00"+node), uint32(len(cluster))))
 	copy(o[:], h[:])
@@ -70,7 +70,7 @@ func decodeSegmentHead(b []byte) (h segmentHead, err error) {
 	}
 	body := b[:sectorBytes-crcSize]
 	if string(b[:4]) != segmentMagic || crc32.Checksum(body, castagnoli) != binary.BigEndian.Uint32(b[len(body):]) {
-		return h, errors.New("header is not one of a log segment or does not match its checksum")
+		return h, errors.New("log segment header has a wrong magic number or checksum")
 	}
 	if b[4] != formatVersion {
 		return h, fmt.Errorf("segment has version %d, this build knows %d: %w", b[4], formatVersion, disk.ErrNewerFormat)
@@ -84,18 +84,18 @@ func decodeSegmentHead(b []byte) (h segmentHead, err error) {
 
 // batchHead describes a batch; the payload follows it.
 type batchHead struct {
-	number uint64 // counts the batches of the log without a hole
-	length uint32 // bytes of the payload
-	sum    uint32 // of the payload
-	second uint32 // of the payload by another polynomial; 0 in batches of older builds
+	number uint64 // consecutive across the whole log
+	length uint32 // payload size
+	sum    uint32 // CRC32C of the payload
+	second uint32 // IEEE CRC of the payload; 0 if written by an older build
 }
 
-// span is the room of a batch in a segment.
+// span returns the size of a batch on disk, rounded up to whole sectors.
 func span(payload int) int64 {
 	return (int64(batchHeader+payload) + sectorBytes - 1) / sectorBytes * sectorBytes
 }
 
-// place seeds a checksum with where the batch lies.
+// place returns the checksum seed for a batch at offset in this segment.
 func (h segmentHead) place(offset int64) uint32 {
 	var b [24]byte
 	binary.BigEndian.PutUint64(b[:], h.salt)
@@ -104,7 +104,7 @@ func (h segmentHead) place(offset int64) uint32 {
 	return crc32.Checksum(b[:], castagnoli)
 }
 
-// sealBatch fills in the head of a batch whose payload begins at batchHeader.
+// sealBatch fills in the header of the batch b, whose payload starts at batchHeader.
 func (h segmentHead) sealBatch(b []byte, number uint64, offset int64) {
 	seed := h.place(offset)
 	copy(b, batchMagic)
@@ -118,7 +118,7 @@ func (h segmentHead) sealBatch(b []byte, number uint64, offset int64) {
 
 var errNoBatch = errors.New("no batch header")
 
-// decodeBatchHead reads the head of the batch at an offset of the segment.
+// decodeBatchHead decodes the header of the batch at offset.
 func (h segmentHead) decodeBatchHead(b []byte, offset int64) (batchHead, error) {
 	if len(b) < batchHeader || string(b[:4]) != batchMagic ||
 		crc32.Update(h.place(offset), castagnoli, b[:28]) != binary.BigEndian.Uint32(b[28:]) {

@@ -16,18 +16,18 @@ var (
 	_ raft.MonotonicLogStore = (*Group)(nil)
 )
 
-// Group is the log of one Raft group. Its stable values are kept elsewhere: see
+// Group is the log of one Raft group. Its stable store is separate; see
 // storage.GroupLog.
 //
-// mu is never held during I/O. view is the log as callers see it: all that was
-// handed over. index is what is on disk and where, flushed the last request in
-// it; both move behind view, in the order of the queue. An entry of view that
-// the cache does not hold is in index.
+// view is the range that readers see, including queued writes. index locates the
+// durable entries, and flushed is the ticket of the last durable request. Both trail
+// view, in queue order. Every entry in view is in the cache or the index. mu is never
+// held during I/O.
 type Group struct {
 	log    *Log
 	id     uint32
-	ticket atomic.Uint64 // of the last request
-	taken  atomic.Uint64 // bytes stored since the front was cut
+	ticket atomic.Uint64 // ticket of the last request
+	taken  atomic.Uint64 // bytes appended since the last compaction
 
 	mu      sync.Mutex
 	view    extent
@@ -35,13 +35,13 @@ type Group struct {
 	index   index
 	flushed uint64
 
-	// writer
+	// Owned by the writer goroutine.
 	disk extent
 }
 
-// IsMonotonic is true: raft then removes the whole old log after it restores a
-// snapshot. Left in place, entries of an old term below the gap could be sent
-// to a follower by a later leader and make it truncate committed ones.
+// IsMonotonic returns true, which makes Raft delete the whole log after it restores a
+// snapshot. Otherwise a later leader could send stale entries from before the gap and
+// cause a follower to truncate committed entries.
 func (g *Group) IsMonotonic() bool { return true }
 
 // FirstIndex returns the first index of the log, 0 when it is empty.
@@ -65,21 +65,20 @@ func (g *Group) extent() (extent, error) {
 	return g.view, nil
 }
 
-// Ticket numbers what was handed to this log so far; it never goes back.
+// Ticket returns a number that covers all of the group's writes so far. It never
+// decreases.
 func (g *Group) Ticket() uint64 { return g.ticket.Load() }
 
-// Await returns nil once everything up to a ticket is on disk, or the error
-// that keeps it from getting there: disk.ErrFailed, or disk.ErrClosed after
-// Close or Abandon.
+// Await blocks until all writes covered by ticket are durable. It returns
+// disk.ErrFailed if a write failed, or disk.ErrClosed after Close or Abandon.
 func (g *Group) Await(ticket uint64) error { return g.log.await(ticket) }
 
-// LogBytes is how much the log has taken in since its front was last cut, or
-// since it was opened.
+// LogBytes returns the bytes appended since the log was last compacted or opened.
 func (g *Group) LogBytes() uint64 { return g.taken.Load() }
 
-// GetLog fills in the entry at index, or returns raft.ErrLogNotFound. Data is
-// shared between callers and must not be changed. A record whose checksum does
-// not match is refused with a *disk.DamageError.
+// GetLog reads the entry at index into out, or returns raft.ErrLogNotFound. Data is
+// shared between callers and must not be modified. A checksum mismatch returns a
+// *disk.DamageError.
 func (g *Group) GetLog(index uint64, out *raft.Log) error {
 	for {
 		if g.log.shut.Load() {
@@ -98,7 +97,7 @@ func (g *Group) GetLog(index uint64, out *raft.Log) error {
 		g.mu.Unlock()
 		s := g.log.hold(p.segment)
 		if s == nil {
-			continue // truncated or carried away since
+			continue // the entry was truncated or moved concurrently
 		}
 		l, err := s.read(make([]byte, p.length), p, g.id, index)
 		g.log.letGo(s)
@@ -116,7 +115,7 @@ func (s *segment) read(b []byte, p loc, group uint32, index uint64) (raft.Log, e
 	}
 	l, n, err := decodeRecord(b, group)
 	if err == nil && (n != len(b) || l.Index != index) {
-		err = errors.New("another record lies here")
+		err = errors.New("found a different record at this offset")
 	}
 	if err != nil {
 		return raft.Log{}, &disk.DamageError{
@@ -129,13 +128,14 @@ func (s *segment) read(b []byte, p loc, group uint32, index uint64) (raft.Log, e
 // StoreLog is StoreLogs with one entry.
 func (g *Group) StoreLog(l *raft.Log) error { return g.StoreLogs([]*raft.Log{l}) }
 
-// StoreLogs appends contiguous entries and returns when they have their place in
-// the log and readers see them; Await of the ticket taken then tells when they
-// are durable, all or none. It waits only while the writer is far behind. They normally start right after the last index; entries that start
-// at or before it replace the old ones from there on. Entries that start beyond
-// it replace the whole log: raft writes such entries only when a snapshot
-// covers the hole (a crash came between the snapshot and the removal of the old
-// log).
+// StoreLogs atomically appends contiguous entries and returns once they are queued and
+// visible to readers. Use Ticket and Await to wait until they are durable. It blocks
+// only if the queue is full.
+//
+// The entries normally start right after the last index. If they start earlier, they
+// replace the log from that point. If they leave a gap, they replace the whole log.
+// Raft does that only when a snapshot covers the gap, after a crash between storing
+// the snapshot and deleting the old log.
 func (g *Group) StoreLogs(logs []*raft.Log) error {
 	if len(logs) == 0 {
 		return g.log.refused()
@@ -158,7 +158,7 @@ func (g *Group) encode(logs []*raft.Log) (*request, error) {
 		}
 		n := recordSize(l)
 		if total += n; n > maxRecordBytes || total > maxCallBytes {
-			return nil, fmt.Errorf("store entries of group %d: entry %d of %d bytes exceeds %d, or all together %d",
+			return nil, fmt.Errorf("store entries of group %d: entry %d of %d bytes exceeds %d, or the total exceeds %d",
 				g.id, l.Index, n, maxRecordBytes, maxCallBytes)
 		}
 	}
@@ -178,8 +178,8 @@ func (g *Group) encode(logs []*raft.Log) (*request, error) {
 	return r, nil
 }
 
-// aliased lets an entry's bytes lie in its record: the cache must not keep the
-// caller's buffers.
+// aliased returns l with Data and Extensions pointing into rec, so that the cache does
+// not retain the caller's buffers.
 func aliased(l raft.Log, rec []byte) raft.Log {
 	n, m := len(l.Data), len(l.Extensions)
 	rec = rec[recordHeader : recordHeader+n+m : recordHeader+n+m]
@@ -193,19 +193,17 @@ func aliased(l raft.Log, rec []byte) raft.Log {
 	return l
 }
 
-// DeleteRange removes the entries lo to hi, which must be a prefix or a suffix
-// of the log or all of it; a range outside the log is nothing to do. Readers
-// and a crash see either all of the range or none of it. It returns when the
-// truncation has its place in the log; the next ticket covers it. Only the new
-// extent is written; room is won back later, by whole segments, beside the
-// appends.
+// DeleteRange atomically removes the entries in [lo, hi], which must be a prefix, a
+// suffix or all of the log. A range outside the log is a no-op. It returns once the
+// truncation is queued, and the next ticket covers it. Only the new extent is written.
+// Disk space is reclaimed in the background, one segment at a time.
 func (g *Group) DeleteRange(lo, hi uint64) error {
 	e, err := g.extent()
 	if err != nil {
 		return err
 	}
 	if hi < lo || e.first == 0 || hi < e.first || lo > e.last {
-		return g.log.refused() // a log that has failed says so also where nothing is left to delete
+		return g.log.refused() // report a failed log even if there is nothing to delete
 	}
 	if err := g.log.enqueue(&request{kind: opCut, group: g, lo: lo, hi: hi}); err != nil {
 		return fmt.Errorf("delete %d to %d of group %d: %w", lo, hi, g.id, err)
@@ -213,8 +211,8 @@ func (g *Group) DeleteRange(lo, hi uint64) error {
 	return nil
 }
 
-// plan says what the log is after a request, and whether that is a change. It
-// is called with the group locked.
+// plan sets r.after to the log's extent after the request, and reports whether the
+// request changes anything. The caller holds g.mu.
 func (g *Group) plan(r *request) (change bool, err error) {
 	switch r.kind {
 	case opAppend:
@@ -223,13 +221,12 @@ func (g *Group) plan(r *request) (change bool, err error) {
 	case opCut:
 		r.after, err = g.view.without(r.lo, r.hi)
 		return err == nil && r.after != g.view, err
-	default: // what is carried is found out when it is written
+	default: // the writer determines later which carried entries are still live
 		return true, nil
 	}
 }
 
-// show lets readers see a request that has its place in the queue. It is called
-// with the group locked.
+// show makes a queued request visible to readers. The caller holds g.mu.
 func (g *Group) show(r *request) {
 	switch r.kind {
 	case opAppend:

@@ -1,13 +1,14 @@
 package seglog
 
-// loc is where an entry's record lies; length 0 means nowhere yet.
+// loc is the location of an entry's record. A length of 0 means that it is not known
+// yet.
 type loc struct {
 	segment uint32
 	offset  uint32
 	length  uint32
 }
 
-// index says where the entries of a log lie: locs[i] is of entry first+i.
+// index maps log entries to locations. locs[i] is the location of entry first+i.
 type index struct {
 	first uint64
 	locs  []loc
@@ -22,8 +23,8 @@ func (x *index) extent() extent {
 
 func (x *index) at(i uint64) loc { return x.locs[i-x.first] }
 
-// resize gives the log another extent. release is told of every place that is
-// no longer needed; entries that are new lie nowhere yet.
+// resize changes the index to cover the extent to. It calls release for each dropped
+// location. New entries get a zero loc.
 func (x *index) resize(to extent, release func(loc)) {
 	now := x.extent()
 	if now.first == 0 || to.first == 0 || to.first > now.last || to.last < now.first || to.first < now.first {
@@ -52,7 +53,7 @@ func (x *index) resize(to extent, release func(loc)) {
 	}
 }
 
-// put moves an entry of the log to another place.
+// put sets the location of entry i and releases its previous location.
 func (x *index) put(i uint64, l loc, release func(loc)) {
 	release(x.at(i))
 	x.locs[i-x.first] = l

@@ -18,40 +18,42 @@ const (
 	firstSegmentBytes   = 1 << 20
 	minSegmentBytes     = 4 * sectorBytes
 	defaultCacheBytes   = 8 << 20
-	// maxBatchBytes bounds what one fsync carries, so that no caller waits
-	// behind an endless write.
+	// maxBatchBytes limits the data per fsync, and so the time that one batch can
+	// delay later writes.
 	maxBatchBytes = 8 << 20
-	// maxCallBytes bounds one StoreLogs, which is written as a whole.
+	// maxCallBytes limits the size of one StoreLogs call, which is never split across
+	// batches.
 	maxCallBytes = 1 << 30
 )
 
-// Config says where a node's log lies and whose it is.
+// Config configures a Log.
 type Config struct {
-	Dir     string // folder of the log alone; created when missing
+	Dir     string // the log's own directory; created if missing
 	Cluster string // cluster id; a log of another cluster is refused
 	Node    string // node name; a log of another node is refused
-	// Existing says that this node has used its log before: then a folder
-	// without segments is refused, not taken for a new one.
+	// Existing means that this node has used its log before, so a directory without
+	// segments is an error.
 	Existing bool
 
-	// SegmentBytes is what segments grow to, 16 MiB by default; rounded up to
-	// sectors. The first has 1 MiB at most.
+	// SegmentBytes is the full segment size, rounded up to whole sectors. The default
+	// is 16 MiB. The first segment is at most 1 MiB, and each later one doubles up to
+	// this size.
 	SegmentBytes int64
 	CacheBytes   int // bytes of recent entries kept in memory per group, 8 MiB by default
 
 	Logger *slog.Logger
-	// OnFatal is called once, without locks held, when a write, an fsync or
-	// another change of the folder has failed, or a record to be moved is
-	// damaged. The process should exit: the Log takes no more writes.
+	// OnFatal is called once, with no locks held, if a write, fsync or directory
+	// operation fails or the carrier finds a corrupt record. The process should exit,
+	// because the Log accepts no more writes.
 	OnFatal  func(error)
 	Observer disk.Observer
 	Now      func() time.Time // for durations given to Observer
-	Rand     io.Reader        // salts of segments
+	Rand     io.Reader        // source of segment salts
 	Commit   disk.CommitFunc  // fault injection around write and fsync of a batch
-	FS       disk.FS          // nil is the real folder Dir
+	FS       disk.FS          // if nil, the directory Dir is used
 }
 
-// Report says what Open found and did.
+// Report describes the verification and recovery done on open.
 type Report struct {
 	Torn     int      // dropped torn tails, which were never acknowledged
 	Notes    []string // log lines about what was dropped
@@ -59,34 +61,33 @@ type Report struct {
 	Records  int      // records whose checksum was verified
 }
 
-// Log is the Raft log of all groups of a node: segment files with one writer.
+// Log stores the Raft logs of all of a node's groups in shared segment files.
 //
-// The writer goroutine owns the fields under "writer", the live counts of the
-// segments and each group's disk extent; nobody else changes an index. mu
-// guards the fields after it and is never held during I/O. Where both are
-// needed a Group's mu is taken before this one.
+// The writer goroutine owns the fields marked below, segment.live and Group.disk, and
+// is the only goroutine that modifies an index. mu guards the block of fields that
+// follows it and is never held during I/O. Acquire Group.mu before Log.mu.
 type Log struct {
 	cfg       Config
 	owner     [ownerSize]byte
 	report    Report
-	wake      chan struct{} // one slot: pending is not empty, or closing
-	sweepWake chan struct{} // one slot: dead is not empty
-	carryWake chan struct{} // one slot: carrySegment is set
+	wake      chan struct{} // signals pending requests or shutdown
+	sweepWake chan struct{} // signals that dead is not empty
+	carryWake chan struct{} // signals that carrySegment is set
 	spare     chan *segment // from the preparer to the writer
 	broken    chan struct{} // closed when the log has failed
 	stopped   chan struct{} // closed when the writer has stopped
 	abandoned chan struct{}
 	workers   sync.WaitGroup
 	lag       disk.LagMeter
-	shut      atomic.Bool // closed, for readers
+	shut      atomic.Bool // lock-free copy of closed
 	awaited   atomic.Bool // the writer waits for the next segment
 
 	mu           sync.Mutex
-	moved        *sync.Cond // durable, queued, failed, dropped or ended has changed
+	moved        *sync.Cond // broadcast when durable, queued, failed, dropped or ended changes
 	pending      []*request
-	ticket       uint64 // of the last request taken in
+	ticket       uint64 // ticket of the last queued request
 	durable      uint64 // all requests up to this ticket are on disk
-	queued       int    // bytes of requests that are not
+	queued       int    // bytes queued but not yet durable
 	closed       bool
 	dropped      bool // abandoned: pending requests are not written any more
 	ended        bool // the writer has stopped
@@ -99,19 +100,19 @@ type Log struct {
 	closeOnce sync.Once
 	closeErr  error
 
-	// writer
-	spent  []*request // the queue before, to be used again
+	// Owned by the writer goroutine.
+	spent  []*request // previous pending slice, kept for reuse
 	order  []*segment // oldest first; the last is written to
 	tail   int64      // offset of the next batch in the last segment
-	number uint64     // of the next batch
+	number uint64     // number of the next batch
 	live   int64      // bytes of live records in all segments
 	buf    []byte     // the batch under construction
 
-	// preparer
-	spares    []*segment // made ahead of time, oldest first
-	full      bool       // the disk had no room for the next one
+	// Owned by the preparer goroutine.
+	spares    []*segment // preallocated segments, oldest first
+	full      bool       // the last preallocation failed because the disk was full
 	next      uint64     // number of the next segment to make
-	nextBytes int64      // its size: doubled each time, so that a quiet node stays small
+	nextBytes int64      // size of that segment; starts small and doubles, so idle nodes use little space
 }
 
 // Open opens or creates the log in cfg.Dir, verifies every record and starts
@@ -180,7 +181,7 @@ func (c *Config) setDefaults() {
 	}
 }
 
-// Group returns the log of a group; the same handle for the same id.
+// Group returns the log of a group. The same id always returns the same handle.
 func (l *Log) Group(id uint32) *Group {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -192,16 +193,15 @@ func (l *Log) Group(id uint32) *Group {
 	return g
 }
 
-// Report returns what Open found and did.
+// Report returns the results of the recovery done by Open.
 func (l *Log) Report() Report { return l.report }
 
-// Lag returns how long the oldest request not yet on disk has waited, and the
-// time that 99 of 100 stayed within.
+// Lag returns the age of the oldest pending write and the p99 latency of recent
+// writes.
 func (l *Log) Lag() (oldest, p99 time.Duration) { return l.lag.Lag() }
 
-// fail refuses every write from now on and reports whether this is the first
-// failure of a Log that still matters to its owner. What was queued stays
-// visible; it will never be durable.
+// fail makes the Log reject all later writes. It returns false if the Log had already
+// failed or was abandoned. Queued entries stay visible but never become durable.
 func (l *Log) fail(err error) (first bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -215,8 +215,8 @@ func (l *Log) fail(err error) (first bool) {
 	return true
 }
 
-// run runs one of the Log's goroutines. Its error fails the Log; OnFatal comes
-// after the goroutine is accounted for, so that it may call Close.
+// run starts f in a goroutine and fails the Log if f returns an error. OnFatal is
+// called after workers.Done, so that it can call Close without a deadlock.
 func (l *Log) run(f func() error) {
 	l.workers.Add(1)
 	go func() {
@@ -226,23 +226,22 @@ func (l *Log) run(f func() error) {
 		if !first {
 			return
 		}
-		l.cfg.Logger.Error("log has failed, no more writes are taken", "error", err)
+		l.cfg.Logger.Error("log has failed, rejecting all further writes", "error", err)
 		if l.cfg.OnFatal != nil {
 			l.cfg.OnFatal(err)
 		}
 	}()
 }
 
-// Close writes what is pending and a mark that all of it was acknowledged,
-// stops the goroutines and releases the files. It is idempotent; calls after it
-// are refused with disk.ErrClosed.
+// Close flushes pending writes, appends a clean-shutdown marker, stops the goroutines
+// and closes the files. It is idempotent. Later calls to other methods return
+// disk.ErrClosed.
 func (l *Log) Close() error { return l.stop(false) }
 
-// Abandon drops the Log as a crash of the process would: pending writes are
-// refused, a batch that has begun either completes or does not, and afterwards
-// no handle taken from this Log touches the files, so that the folder can be
-// opened again at once. Bytes that were written without an fsync stay in the
-// file; losing them, too, is the business of the FS.
+// Abandon simulates a process crash. Pending writes fail, and a batch in progress may
+// or may not complete. Afterwards this Log and its groups never touch the files, so
+// the directory can be reopened immediately. Unsynced data stays in the files unless
+// the FS simulates its loss.
 func (l *Log) Abandon() { _ = l.stop(true) }
 
 func (l *Log) stop(drop bool) error {

@@ -2,8 +2,8 @@
 
 package seglog
 
-// Seeded faults: constants here, switches in a build with the tag mutants, which
-// shows that the chaos suite finds them.
+// Deliberate bugs that the chaos suite must detect. They can be enabled only with the
+// mutants build tag.
 const (
 	mutantLostTail    = false
 	mutantSkippedSync = false

@@ -9,7 +9,7 @@ var (
 	mutantSkippedSync bool
 )
 
-// Mutants are the seeded faults of this package by their names.
+// Mutants returns the switches for this package's deliberate bugs, by name.
 func Mutants() map[string]*bool {
 	return map[string]*bool{
 		"lost-tail":     &mutantLostTail,

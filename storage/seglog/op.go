@@ -9,10 +9,10 @@ import (
 // Kinds of operations in a batch.
 const (
 	opRanges = 1 // the extents of all groups; the first operation of a segment
-	opAppend = 2 // entries, and the first index of the log after them
+	opAppend = 2 // new entries, and the log's resulting first index
 	opCut    = 3 // the extent of a group after a truncation
 	opCarry  = 4 // copies of live entries out of an old segment
-	opClose  = 5 // the log was closed: what comes before was acknowledged
+	opClose  = 5 // clean shutdown: all earlier batches are durable
 )
 
 // extent is the range of a group's log; both are 0 when it is empty.
@@ -43,7 +43,7 @@ type op struct {
 	ranges  map[uint32]extent
 }
 
-// record is where an entry lies in the payload of its batch.
+// record locates an entry within its batch's payload.
 type record struct {
 	index  uint64
 	at     uint32
@@ -64,7 +64,7 @@ func appendExtent(b []byte, e extent) []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, e.first), e.last)
 }
 
-// appendEntries writes the head of an append or carry and its records.
+// appendEntries encodes an append or carry operation with its records.
 func appendEntries(b []byte, kind byte, group uint32, first uint64, records []byte) []byte {
 	b = append(b, kind)
 	b = binary.BigEndian.AppendUint32(b, group)
@@ -73,7 +73,7 @@ func appendEntries(b []byte, kind byte, group uint32, first uint64, records []by
 	return append(b, records...)
 }
 
-// entriesHead is the size of what appendEntries puts before the records.
+// entriesHead is the size of the header that appendEntries writes.
 const entriesHead = 17
 
 func appendCut(b []byte, group uint32, e extent) []byte {

@@ -1,7 +1,7 @@
 package seglog
 
-// place gives a log its extent and the entries from first on their places. It
-// is called by the writer with the group locked, and by recovery.
+// place sets a group's extent and records the locations of its entries starting at
+// first. It is called during recovery, and by the writer with g.mu held.
 func (l *Log) place(g *Group, after extent, first uint64, places []loc) {
 	g.index.resize(after, l.release)
 	for i, p := range places {
@@ -9,7 +9,7 @@ func (l *Log) place(g *Group, after extent, first uint64, places []loc) {
 	}
 }
 
-// move gives an entry another place.
+// move sets the location of entry i and updates the live byte counts.
 func (l *Log) move(g *Group, i uint64, p loc) {
 	g.index.put(i, p, l.release)
 	if s := l.segments[p.segment]; s != nil {
@@ -18,7 +18,7 @@ func (l *Log) move(g *Group, i uint64, p loc) {
 	}
 }
 
-// release forgets a place that no log needs any more.
+// release subtracts an obsolete record from the live byte counts.
 func (l *Log) release(p loc) {
 	if p.length == 0 {
 		return

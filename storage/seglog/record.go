@@ -28,8 +28,8 @@ var (
 
 func recordSize(l *raft.Log) int { return recordHeader + len(l.Data) + len(l.Extensions) + crcSize }
 
-// groupSum covers the group too, so that a record found under another group is
-// refused.
+// groupSum returns a checksum of the group ID and b, so that a record found under the
+// wrong group is rejected.
 func groupSum(group uint32, b []byte) uint32 {
 	var id [4]byte
 	binary.BigEndian.PutUint32(id[:], group)

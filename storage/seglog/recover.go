@@ -15,27 +15,27 @@ import (
 // scan is the state of a recovery.
 type scan struct {
 	log   *Log
-	total uint64 // bytes of all segments: bounds what an extent may claim
+	total uint64 // total size of all segments, used to reject implausible extents
 	begun bool   // a batch was read
 	end   int    // segment of the last batch
-	last  []byte // the last batch as it lies in its segment
+	last  []byte // raw bytes of the last batch
 	at    int64  // its offset
 	tail  int64  // end of the last batch
-	stop  *bad   // what ended the last segment that holds batches
+	stop  *bad   // where and why the last non-empty segment ends
 }
 
-// bad is the place where the batches of a segment end.
+// bad describes the position at which a segment's valid batches end.
 type bad struct {
 	offset int64
-	reason string // empty: only zeros follow
+	reason string // empty if only zeros follow
 }
 
-// recover reads the segments, truncates a torn tail and makes durable what was
-// seen.
+// recover reads the segments, truncates any torn tail and makes the recovered state
+// durable.
 func (l *Log) recover() error {
 	if _, ok := l.cfg.FS.(disk.Dir); ok {
 		if err := durable.MakeDirs(l.cfg.Dir); err != nil {
-			return fmt.Errorf("create folder: %w", err)
+			return fmt.Errorf("create directory: %w", err)
 		}
 	}
 	numbers, err := l.list()
@@ -62,8 +62,7 @@ func (l *Log) recover() error {
 	return s.settle()
 }
 
-// list returns the numbers of the segments in order. Segments whose making was
-// interrupted are removed.
+// list returns the sorted segment numbers and removes partially created segments.
 func (l *Log) list() ([]uint64, error) {
 	names, err := l.cfg.FS.List()
 	if err != nil {
@@ -93,7 +92,7 @@ func (l *Log) list() ([]uint64, error) {
 // begin starts an empty log.
 func (l *Log) begin() error {
 	if l.cfg.Existing {
-		return fmt.Errorf("%w: %s holds no log segment; restore the folder, or let the node rejoin as a new member",
+		return fmt.Errorf("%w: %s holds no log segment; restore the directory, or let the node rejoin as a new member",
 			disk.ErrMissing, l.cfg.Dir)
 	}
 	s, err := l.makeSegment()
@@ -129,12 +128,12 @@ func (l *Log) openSegment(n uint64, s *scan) error {
 	case err != nil:
 		return &disk.DamageError{File: name, Offset: 0, Reason: err.Error()}
 	case head.owner != l.owner:
-		return fmt.Errorf("%w: %s is not of node %q of cluster %q; point the node at its own data folder",
+		return fmt.Errorf("%w: %s does not belong to node %q of cluster %q; point the node at its own data directory",
 			disk.ErrForeignNode, name, l.cfg.Node, l.cfg.Cluster)
 	case head.number != n:
 		return &disk.DamageError{File: name, Offset: 0, Reason: fmt.Sprintf("it is segment %d under another name", head.number)}
 	case uint64(seg.size) < head.size:
-		return &disk.DamageError{File: name, Offset: seg.size, Reason: fmt.Sprintf("file of %d bytes was cut off", head.size)}
+		return &disk.DamageError{File: name, Offset: seg.size, Reason: fmt.Sprintf("file of %d bytes has been truncated", head.size)}
 	}
 	seg.head = head
 	l.nextBytes = min(max(2*int64(head.size), minSegmentBytes), l.cfg.SegmentBytes)
@@ -178,7 +177,7 @@ func (s *scan) segment(i int) error {
 	if err != nil {
 		return err
 	}
-	// A segment after the last batch must be empty: it was made ahead of time.
+	// A segment after the last batch was only preallocated, so it must be empty.
 	if s.end == i || s.stop == nil {
 		s.stop = stop
 	} else if stop.reason != "" {
@@ -194,7 +193,7 @@ func (s *scan) segment(i int) error {
 func (s *scan) batch(i int, off int64, bh batchHead, p []byte) error {
 	l, seg := s.log, s.log.order[i]
 	if i != s.end && i > 0 {
-		// The writer goes on to a segment only when the one before is full.
+		// The writer starts a new segment only when the previous one is full.
 		before := s.log.order[i-1]
 		if s.end != i-1 {
 			return before.damage(sectorBytes, "no batch here, but later ones follow")
@@ -256,13 +255,13 @@ func (s *scan) op(seg *segment, base int64, o op) error {
 	return nil
 }
 
-// mostGone is how many removed segments a log is believed to have had at once.
+// mostGone caps the number of removed segments that mostEntries allows for.
 const mostGone = 1024
 
-// mostEntries bounds what an extent may claim, and so the memory for it. A segment tells
-// of the entries that its log had when it was begun. Those of earlier segments may be gone
-// since, because a later batch removes them from the log: a whole log goes at once when a
-// snapshot replaces it.
+// mostEntries returns the largest plausible extent, which limits the memory that a
+// corrupt one can allocate. A segment's first batch lists the extents at that time.
+// They may include entries in segments that have since been removed, for example
+// because a snapshot replaced the whole log.
 func (s *scan) mostEntries() uint64 {
 	gone := min(s.log.order[0].head.number, mostGone)
 	return (s.total + gone*uint64(max(s.log.cfg.SegmentBytes, defaultSegmentBytes))) / recordHeader
@@ -295,7 +294,7 @@ func (s *scan) ranges(want map[uint32]extent) error {
 	return nil
 }
 
-// complete checks that every entry was found: a lost first segment shows here.
+// complete checks that every entry was found, which detects a lost first segment.
 func (s *scan) complete() error {
 	l := s.log
 	for id, g := range l.groups {
@@ -311,12 +310,13 @@ func (s *scan) complete() error {
 	return nil
 }
 
-// settle makes what was seen durable and truncates the torn tail, before anyone
-// can act on it: an entry seen now must not vanish, one not seen must not come
-// back. After a failed fsync the kernel may hold pages as clean though the disk
-// never got them, whatever they show; so the last batch and the zeros behind it
-// are written again, and segments made ahead of time are made anew. The mark of
-// a clean close is no excuse: a batch after it may have been torn since.
+// settle makes the recovered state durable before anything depends on it. Recovered
+// entries must not vanish in a later crash, and truncated entries must not reappear.
+//
+// After a failed fsync, the kernel may cache pages as clean even though they never
+// reached the disk. settle therefore rewrites the last batch and the zeros after it,
+// and removes preallocated segments. It does so even after a clean-shutdown marker,
+// because a later batch may have been torn.
 func (s *scan) settle() error {
 	l := s.log
 	if s.end < 0 { // no batch at all
@@ -340,7 +340,7 @@ func (s *scan) settle() error {
 	}
 	if s.last != nil {
 		of := seg
-		if s.tail == sectorBytes { // it ends the segment before
+		if s.tail == sectorBytes { // the last batch is in the previous segment
 			of = l.order[s.end-1]
 		}
 		if _, err := of.file.WriteAt(s.last, s.at); err != nil {
@@ -361,7 +361,7 @@ func (s *scan) dropSpares() error {
 	l := s.log
 	spares := l.order[s.end+1:]
 	l.order = l.order[:s.end+1]
-	for i, spare := range slices.Backward(spares) { // the newest first: no hole in the numbers
+	for i, spare := range slices.Backward(spares) { // newest first, so that a crash leaves no gap in the numbering
 		delete(l.segments, spare.id())
 		err := spare.file.Close()
 		if rerr := l.cfg.FS.Remove(spare.name()); err == nil {
@@ -387,16 +387,16 @@ func (s *segment) damage(off int64, reason string) error {
 	return &disk.DamageError{File: s.name(), Offset: off, Reason: reason}
 }
 
-// ending judges what follows the last whole batch. Zeros are the clean end. A
-// later batch anywhere, or a batch that is one bit away from whole, means that
-// the batch here was acknowledged: damage. The rest is a torn batch.
+// ending classifies the bytes after the last valid batch. All zeros is a clean end. A
+// later batch, or a single flipped bit, shows that the invalid batch was once durable,
+// which is reported as corruption. Anything else is a torn write.
 func (s *segment) ending(b []byte, off int64, number uint64) (*bad, error) {
 	if allZero(b[off:]) {
 		return &bad{offset: off}, nil
 	}
 	for at := off + sectorBytes; at < int64(len(b)); at += sectorBytes {
 		if bh, err := s.head.decodeBatchHead(b[at:], at); err == nil && bh.number > number {
-			return nil, s.damage(off, fmt.Sprintf("no whole batch here, but batch %d follows at offset %d", bh.number, at))
+			return nil, s.damage(off, fmt.Sprintf("no valid batch here, but batch %d follows at offset %d", bh.number, at))
 		}
 	}
 	reason := "batch header is incomplete"
@@ -406,16 +406,16 @@ func (s *segment) ending(b []byte, off int64, number uint64) (*bad, error) {
 		if int64(bh.length) <= int64(len(p)) {
 			p = p[:bh.length]
 			if bit := flippedBit(p, s.head.place(off), bh.sum); bit >= 0 && s.isRot(b, off, bh, bit) {
-				return nil, s.damage(off+batchHeader+int64(bit/8), "one bit of a whole batch has flipped")
+				return nil, s.damage(off+batchHeader+int64(bit/8), "one bit of a complete batch has flipped")
 			}
 		}
 	} else if s.headFlipped(b[off:], off) {
-		return nil, s.damage(off, "one bit of a whole batch header has flipped")
+		return nil, s.damage(off, "one bit of a complete batch header has flipped")
 	}
 	return &bad{offset: off, reason: reason}, nil
 }
 
-// headFlipped says whether the batch header is one bit away from a valid one.
+// headFlipped reports whether the batch header is one bit away from being valid.
 func (s *segment) headFlipped(b []byte, off int64) bool {
 	if len(b) < batchHeader {
 		return false
@@ -431,9 +431,9 @@ func (s *segment) headFlipped(b []byte, off int64) bool {
 	return false
 }
 
-// flippedBit finds the bit that makes b match its checksum, or -1. A CRC is
-// linear: the difference of the sums is that of a single bit, moved one step of
-// the polynomial for every bit behind it.
+// flippedBit returns the index of the single bit that would make b match its checksum,
+// or -1. A CRC is linear, so the XOR of the two checksums equals the CRC of that bit
+// alone, advanced by one polynomial step for each bit that follows it.
 func flippedBit(b []byte, seed, sum uint32) int {
 	diff := crcUpdate(seed, b) ^ sum
 	one := uint32(1) // the top bit of the last byte, before its last step
@@ -446,9 +446,9 @@ func flippedBit(b []byte, seed, sum uint32) int {
 	return -1
 }
 
-// isRot says whether a batch is whole but for the bit that makes it match its first
-// checksum. In a torn batch some bit does so by chance, once in 500 of 1 MiB; the second
-// checksum does not agree then. Batches of older builds have none.
+// isRot reports whether the given bit is the only defect in a batch. In about one of
+// 500 torn 1 MiB batches, some bit fixes the first checksum by chance, so the second
+// checksum must confirm it. Batches from older builds have no second checksum.
 func (s *segment) isRot(b []byte, off int64, bh batchHead, bit int) bool {
 	at := off + batchHeader + int64(bit/8)
 	if bh.second == 0 {
@@ -460,9 +460,9 @@ func (s *segment) isRot(b []byte, off int64, bh batchHead, bit int) bool {
 	return crc32.Update(s.head.place(off), crc32.IEEETable, p) == bh.second
 }
 
-// restoreBit completes a segment's last batch where it lacks the only set bit of a sector.
-// A power loss and rot leave the same bytes then. Keeping the batch is right after both, and
-// two checksums prove its content.
+// restoreBit repairs a segment's last batch if its only defect is a cleared bit in an
+// otherwise all-zero sector. Power loss and bit rot look the same in that case.
+// Keeping the batch is correct for both, and the two checksums confirm its content.
 func (s *segment) restoreBit(b []byte, off int64, bh batchHead, payload []byte) (bool, error) {
 	bit := flippedBit(payload, s.head.place(off), bh.sum)
 	at := off + batchHeader + int64(bit/8)
@@ -481,8 +481,8 @@ func (s *segment) restoreBit(b []byte, off int64, bh batchHead, payload []byte) 
 	return true, nil
 }
 
-// lostSector says whether the sector around at is empty but for one byte: then
-// a write that did not reach the disk explains it better than a flipped bit.
+// lostSector reports whether the sector is all zeros, ignoring the byte b[at]. If so,
+// a lost write is more likely than a flipped bit.
 func lostSector(b []byte, at int64) bool {
 	from := at / sectorBytes * sectorBytes
 	return allZero(b[from:at]) && allZero(b[at+1:min(from+sectorBytes, int64(len(b)))])

@@ -11,19 +11,19 @@ import (
 	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
-// zeroBytes is how much of a new segment is written and synced at a time. Commits wait
-// behind such a sync: for a whole segment, tens of milliseconds.
+// zeroBytes is how much of a new segment is written per sync. Syncing a whole segment
+// at once would delay commits by tens of milliseconds.
 const zeroBytes = 1 << 20
 
-// zeros is what fill writes. Nothing changes it.
+// zeros is the read-only source buffer for fill.
 var zeros [zeroBytes]byte
 
 // segment is one file of the log.
 type segment struct {
 	head segmentHead
 	file disk.File
-	size int64 // writer: bytes of the file
-	live int64 // writer: bytes of records that a log still holds
+	size int64 // file size; owned by the writer
+	live int64 // bytes of records that are still in use; owned by the writer
 
 	// guarded by Log.mu
 	readers int
@@ -54,7 +54,7 @@ func (l *Log) prepare() error {
 		select {
 		case l.spare <- l.spares[0]:
 			l.spares = l.spares[1:]
-			l.awaited.Store(false) // here, so that it is down before the next one is begun
+			l.awaited.Store(false) // clear before preparing the next segment
 		case <-l.sweepWake:
 			if err := l.removeDead(); err != nil {
 				return err
@@ -65,20 +65,20 @@ func (l *Log) prepare() error {
 	}
 }
 
-// roomPause is how often the preparer tries again on a full disk.
+// roomPause is the preparer's retry interval on a full disk.
 const roomPause = time.Second
 
-// awaitRoom lets some time pass on a full disk. The writer has the rest of its segment
-// meanwhile; old segments that go make room, too. more is false once the writer has
-// stopped.
+// awaitRoom pauses after a disk-full error and then removes obsolete segments to free
+// space. Meanwhile the writer can use the rest of its current segment. more is false
+// if the writer has stopped.
 func (l *Log) awaitRoom(cause error) (more bool, err error) {
 	l.lag.Full()
 	if !l.full {
 		l.full = true
-		l.cfg.Logger.Error("the disk is full: the log has no next segment yet", "error", cause)
+		l.cfg.Logger.Error("the disk is full: cannot preallocate the next log segment", "error", cause)
 	}
 	var none chan *segment
-	if l.shut.Load() { // who closes the log does not wait for room
+	if l.shut.Load() { // send the writer nil, so that Close does not wait for disk space
 		none = l.spare
 	}
 	pause := time.NewTimer(roomPause)
@@ -93,21 +93,20 @@ func (l *Log) awaitRoom(cause error) (more bool, err error) {
 	return true, l.removeDead()
 }
 
-// makeSegment writes a segment under another name and renames it when it is
-// whole and durable, so that a bad header is always damage. Zeros are written,
-// not reserved: the blocks are then initialised, and an fsync of a batch has no
-// metadata to write.
+// makeSegment creates a segment under a temporary name and renames it once it is
+// durable, so an invalid header always means corruption. It writes zeros instead of
+// using fallocate, so that later syncs have no metadata to update.
 func (l *Log) makeSegment() (*segment, error) {
 	head := segmentHead{number: l.next, size: uint64(l.nextBytes), owner: l.owner}
 	var salt [8]byte
 	if _, err := io.ReadFull(l.cfg.Rand, salt[:]); err != nil {
-		return nil, fmt.Errorf("draw salt: %w", err)
+		return nil, fmt.Errorf("generate salt: %w", err)
 	}
 	head.salt = binary.BigEndian.Uint64(salt[:])
 	name := segmentName(l.next)
 	f, err := l.cfg.FS.Open(name+newSuffix, true)
 	if err != nil {
-		return nil, fmt.Errorf("make %s: %w", name, err)
+		return nil, fmt.Errorf("create %s: %w", name, err)
 	}
 	err = l.fillInPortions(f, l.nextBytes)
 	if err == nil {
@@ -124,20 +123,21 @@ func (l *Log) makeSegment() (*segment, error) {
 	}
 	if err != nil {
 		_ = f.Close()
-		if disk.IsFull(err) { // it is begun anew, and its room is needed meanwhile
+		if disk.IsFull(err) { // free the space; the retry starts from scratch
 			if rerr := l.cfg.FS.Remove(name + newSuffix); rerr != nil {
 				return nil, rerr
 			}
 		}
-		return nil, fmt.Errorf("make %s: %w", name, err)
+		return nil, fmt.Errorf("create %s: %w", name, err)
 	}
 	l.next++
 	l.nextBytes = min(2*l.nextBytes, l.cfg.SegmentBytes)
 	return &segment{head: head, file: f, size: int64(head.size)}, nil
 }
 
-// fillInPortions fills a new file, with a sync between two portions. The caller syncs the
-// last one. Once the writer or Close waits for the file, more syncs only make that longer.
+// fillInPortions zeroes a new file and syncs between portions. The caller syncs the
+// last portion. The intermediate syncs are skipped if the writer or Close is already
+// waiting for the file.
 func (l *Log) fillInPortions(f disk.File, size int64) error {
 	at := int64(0)
 	for ; size-at > zeroBytes; at += zeroBytes {
@@ -169,8 +169,8 @@ func (l *Log) fill(f disk.File, from, to int64) error {
 	return nil
 }
 
-// makeRoom sees to it that a batch of that span fits at the tail. A batch
-// larger than a segment gets a segment that is grown for it.
+// makeRoom ensures that span bytes fit at the tail, switching to the next segment if
+// necessary. It extends that segment if the batch is larger than the segment.
 func (l *Log) makeRoom(span int64) error {
 	s := l.order[len(l.order)-1]
 	if l.tail+span <= s.size {
@@ -212,11 +212,11 @@ func (l *Log) takeSpare() (*segment, error) {
 	select {
 	case s := <-l.spare:
 		if s == nil {
-			return nil, fmt.Errorf("there is no room for the next segment: %w", syscall.ENOSPC)
+			return nil, fmt.Errorf("no disk space for the next segment: %w", syscall.ENOSPC)
 		}
 		return s, nil
 	case <-wait.C:
-		return nil, fmt.Errorf("there was no room for the next segment for too long: %w", syscall.ENOSPC)
+		return nil, fmt.Errorf("timed out waiting for disk space for the next segment: %w", syscall.ENOSPC)
 	case <-l.broken:
 		return nil, errors.New("there is no next segment")
 	case <-l.abandoned:
@@ -232,9 +232,9 @@ func (l *Log) adopt(s *segment) {
 	l.mu.Unlock()
 }
 
-// reclaim hands dead segments at the old end to the preparer. The last segment
-// then begins with the extents of all logs, so nothing is forgotten. When live
-// records keep too many old segments, the oldest is named to the carrier.
+// reclaim passes leading segments without live records to the preparer for removal. No
+// state is lost, because every segment starts with the extents of all logs. If live
+// records pin too many old segments, it asks the carrier to empty the oldest.
 func (l *Log) reclaim() {
 	n := 0
 	for n < len(l.order)-1 && l.order[n].live == 0 {
@@ -267,8 +267,8 @@ func (l *Log) reclaim() {
 	}
 }
 
-// removeDead removes files, oldest first and each durably before the next: a
-// hole in the numbers would be taken for a lost segment.
+// removeDead removes obsolete segments, oldest first, and syncs after each one.
+// Recovery would treat a gap in the numbering as a lost segment.
 func (l *Log) removeDead() error {
 	l.mu.Lock()
 	dead := l.dead
@@ -308,7 +308,8 @@ func (l *Log) remove(s *segment) error {
 	return err
 }
 
-// hold keeps the file of a segment open; nil when it is gone.
+// hold returns a segment and keeps its file open until letGo. It returns nil if the
+// segment has been removed.
 func (l *Log) hold(id uint32) *segment {
 	l.mu.Lock()
 	defer l.mu.Unlock()

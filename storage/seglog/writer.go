@@ -12,31 +12,31 @@ import (
 	"github.com/edgereel/edgereel/storage/internal/disk"
 )
 
-// maxQueuedBytes bounds what waits for the disk: beyond it callers wait, too.
+// maxQueuedBytes is the queue size above which callers block.
 const maxQueuedBytes = 64 << 20
 
-// request is one change of a group, or the mark of a clean close.
+// request is one change to a group's log, or the clean-shutdown marker.
 type request struct {
 	kind   byte
 	group  *Group
 	ticket uint64
 	after  extent // the group's log after an append or cut, set in the queue's order
-	// append, carry
+	// For opAppend and opCarry.
 	records []byte
-	places  []loc      // of each record: at first in records, when written in its segment
-	logs    []raft.Log // append: aliasing records, for the cache
-	from    []loc      // carry: where the entries lay
-	indexes []uint64   // carry
-	// cut
+	places  []loc      // record locations: relative to records at first, then to the segment
+	logs    []raft.Log // opAppend: entries for the cache, pointing into records
+	from    []loc      // opCarry: the old locations
+	indexes []uint64   // opCarry: the log indexes
+	// For opCut.
 	lo, hi uint64
 }
 
 func (r *request) size() int { return len(r.records) + entriesHead + 16 }
 
-// enqueue hands a request to the writer and shows it to readers. When it
-// returns nil the request has its place in the order of the log and a ticket,
-// but is not durable: await tells that. So a leader replicates in parallel with
-// its own write, and holds every acknowledgement until the ticket (PROTOCOL 24).
+// enqueue queues a request, assigns its ticket and makes it visible to readers. The
+// request is not durable until await returns. This lets a leader replicate in parallel
+// with its own write, provided that it awaits the ticket before any acknowledgement
+// (PROTOCOL 24).
 func (l *Log) enqueue(r *request) error {
 	if err := l.admit(); err != nil {
 		return err
@@ -90,7 +90,7 @@ func (l *Log) refusedLocked() error {
 	return nil
 }
 
-// await waits until a ticket is durable, or will never be.
+// await blocks until the ticket is durable, or the log fails or is closed.
 func (l *Log) await(ticket uint64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -107,12 +107,12 @@ func (l *Log) await(ticket uint64) error {
 	}
 }
 
-// write is the writer goroutine: everything that queued up while one batch was
-// written goes into the next. There is no linger: an idle disk starts at once.
+// write runs the writer goroutine. Requests that arrive during one batch form the next
+// batch. If the disk is idle, a write starts immediately.
 func (l *Log) write() (err error) {
 	defer func() {
 		l.mu.Lock()
-		l.ended = err == nil // else it is about to fail, which is what await tells
+		l.ended = err == nil // after an error, await must report the failure instead of ErrClosed
 		l.mu.Unlock()
 		l.moved.Broadcast()
 		close(l.stopped)
@@ -142,7 +142,8 @@ func (l *Log) takePending() (batch []*request, more, stop bool) {
 	n, size := 0, 0
 	limit := int(min(maxBatchBytes, l.order[len(l.order)-1].size/2))
 	for n < len(l.pending) && (n == 0 || size+l.pending[n].size() <= limit) {
-		// What is carried must be live when its batch is built, so it goes alone.
+		// A carry request gets its own batch, so that no other request in the batch
+		// can invalidate its entries.
 		if carry := l.pending[n].kind == opCarry; carry && n > 0 {
 			break
 		} else if carry {
@@ -153,7 +154,7 @@ func (l *Log) takePending() (batch []*request, more, stop bool) {
 		n++
 	}
 	batch = l.pending[:n:n]
-	if n == len(l.pending) { // two queues take turns
+	if n == len(l.pending) { // swap the two slices to avoid allocation
 		l.pending, l.spent = l.spent[:0], l.pending
 	} else {
 		l.pending = l.pending[n:]
@@ -161,8 +162,8 @@ func (l *Log) takePending() (batch []*request, more, stop bool) {
 	return batch, len(l.pending) > 0, l.closed
 }
 
-// markClosed tells the next Open that all batches were acknowledged, so that a
-// bad last one is damage and no torn tail.
+// markClosed appends the clean-shutdown marker. The next Open then treats a defect in
+// the last data batch as corruption rather than a torn write.
 func (l *Log) markClosed() error {
 	l.mu.Lock()
 	skip := l.dropped || l.failed != nil
@@ -173,10 +174,10 @@ func (l *Log) markClosed() error {
 	if err := l.commit([]*request{{kind: opClose}}); !disk.IsFull(err) {
 		return err
 	}
-	return nil // without the mark the next Open writes the last batch again
+	return nil // the marker is optional; the next Open rewrites the last batch
 }
 
-// commit writes one batch, publishes it and tells those who wait for it.
+// commit writes and publishes one batch, then wakes the waiters.
 func (l *Log) commit(batch []*request) error {
 	if len(batch) == 0 {
 		return nil
@@ -198,7 +199,7 @@ func (l *Log) commit(batch []*request) error {
 	}
 	l.lag.End(len(batch))
 	l.mu.Lock()
-	if l.failed == nil { // else another goroutine's failure has been told to those who wait
+	if l.failed == nil { // otherwise waiters have already seen another goroutine's failure
 		l.durable = max(l.durable, batch[len(batch)-1].ticket)
 	}
 	l.queued -= size
@@ -208,7 +209,7 @@ func (l *Log) commit(batch []*request) error {
 	return nil
 }
 
-// publishAll shows a durable batch to readers.
+// publishAll updates the indexes and metrics after a batch has become durable.
 func (l *Log) publishAll(applied []*request, start time.Time) {
 	written := len(l.buf)
 	base := uint32(l.tail)
@@ -241,13 +242,14 @@ func (l *Log) build(batch []*request) (applied []*request, err error) {
 	}
 	for _, r := range batch {
 		if !l.encode(r) {
-			return nil, nil // carried entries travel alone
+			return nil, nil // a carry request is alone in its batch, so there is nothing to write
 		}
 	}
 	return batch, nil
 }
 
-// encode adds a request to buf, unless nothing is left of it to write.
+// encode appends a request to buf. It returns false for a carry request with no live
+// entries left.
 func (l *Log) encode(r *request) bool {
 	switch r.kind {
 	case opAppend:
@@ -275,8 +277,8 @@ func (l *Log) encodeEntries(r *request) {
 	}
 }
 
-// with is the log after an append: entries that do not continue it replace
-// what is there from their start on, or all of it across a hole.
+// with returns the extent after appending [first, last]. Overlapping entries replace
+// the rest of the log. Entries that leave a gap replace the whole log.
 func (e extent) with(first, last uint64) extent {
 	if e.first == 0 || !e.has(first) && first != e.last+1 {
 		return extent{first, last}
@@ -284,7 +286,7 @@ func (e extent) with(first, last uint64) extent {
 	return extent{e.first, last}
 }
 
-// without cuts lo to hi off an end of the log.
+// without returns the extent after removing [lo, hi] from either end.
 func (e extent) without(lo, hi uint64) (extent, error) {
 	switch {
 	case e.first == 0 || hi < e.first || lo > e.last:
@@ -350,7 +352,8 @@ func (l *Log) persist() error {
 	return err
 }
 
-// publish shows a durable request to readers; base is the offset of its batch.
+// publish applies a durable request to its group's index. base is the offset of its
+// batch.
 func (l *Log) publish(r *request, base uint32) {
 	if r.kind == opClose {
 		return

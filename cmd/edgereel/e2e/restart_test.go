@@ -160,7 +160,7 @@ func TestDevSaysWhyItCannot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	fails("data folder belongs to another cluster", "dev", "--data", mine, "--base-port", firstPort(t, string(ports)))
+	fails("data directory belongs to another cluster", "dev", "--data", mine, "--base-port", firstPort(t, string(ports)))
 }
 
 // firstPort reads a base port that was free a moment ago.

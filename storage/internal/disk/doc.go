@@ -1,5 +1,4 @@
-// Package disk is what the stores of a node have in common: their refusals, the
-// seams for faults and measurements, and the few steps by which a file or a
-// name becomes durable. It keeps no state of its own. Package storage gives its
-// exported names to everybody else.
+// Package disk contains the stateless code that a node's stores share: errors, the
+// file system interface, and hooks for fault injection and metrics. Package storage
+// re-exports the names that other packages need.
 package disk

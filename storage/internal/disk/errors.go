@@ -6,40 +6,40 @@ import (
 	"strings"
 )
 
-// Refusals of a data folder; the wrapping text says what to do.
+// Errors from opening a data directory. They are wrapped in a message that says what
+// to do.
 var (
-	// ErrForeignCluster refuses the folder of another cluster.
-	ErrForeignCluster = errors.New("data folder belongs to another cluster")
-	// ErrForeignNode refuses the folder of another node.
-	ErrForeignNode = errors.New("data folder belongs to another node")
-	// ErrNewerFormat refuses files written by a newer version.
+	// ErrForeignCluster means that the directory belongs to another cluster.
+	ErrForeignCluster = errors.New("data directory belongs to another cluster")
+	// ErrForeignNode means that the directory belongs to another node.
+	ErrForeignNode = errors.New("data directory belongs to another node")
+	// ErrNewerFormat means that a file was written by a newer version.
 	ErrNewerFormat = errors.New("data was written by a newer version")
-	// ErrLocked refuses a file that another process has open.
+	// ErrLocked means that another process has the file open.
 	ErrLocked = errors.New("data file is in use by another process")
-	// ErrMissing refuses a folder that has lost its node file.
-	ErrMissing = errors.New("node file is missing from a used data folder")
+	// ErrMissing means that a used directory has lost its node file or its log.
+	ErrMissing = errors.New("node file is missing from a used data directory")
 )
 
-// Refusals of a call.
+// Errors from reads and writes.
 var (
-	// ErrClosed refuses calls after Close or Abandon. A write refused by
-	// Abandon may still have reached the disk.
+	// ErrClosed is returned after Close or Abandon. A write interrupted by Abandon may
+	// still have reached the disk.
 	ErrClosed = errors.New("storage is closed")
-	// ErrFailed refuses every write after a failed commit or fsync. The write
-	// that met the failure may still have reached the disk.
+	// ErrFailed is returned for every write after a failed commit or fsync. The write
+	// that failed may still have reached the disk.
 	ErrFailed = errors.New("storage has failed and accepts no more writes")
-	// ErrNotFound says that the journal holds no record of that sequence.
+	// ErrNotFound means that the journal has no record with that sequence number.
 	ErrNotFound = errors.New("record not found")
-	// ErrMiddle refuses a DeleteRange that would leave a hole in the log.
-	ErrMiddle = errors.New("range lies inside the log")
+	// ErrMiddle means that a DeleteRange would leave a gap in the log.
+	ErrMiddle = errors.New("range is in the middle of the log")
 )
 
-// DamageError names a place whose bytes are not what was written. The node
-// must not go on with this file: restore it or let the node rejoin as a new
-// member.
+// DamageError reports the location of corrupt data. The node must not keep using the
+// file. Restore it, or let the node rejoin as a new member.
 type DamageError struct {
 	File   string
-	Group  uint32 // group or shard; 0 when the place belongs to none
+	Group  uint32 // group or shard; 0 if not applicable
 	Index  uint64 // log index or journal sequence; 0 when unknown
 	Offset int64  // byte offset in File; -1 when unknown
 	Reason string

@@ -5,8 +5,8 @@ import (
 	"syscall"
 )
 
-// Free gives the bytes that are free for this process on the disk of a folder, and the
-// size of that disk.
+// Free returns the space available to this process and the total size of the file
+// system that contains dir.
 func Free(dir string) (free, size uint64, err error) {
 	var s syscall.Statfs_t
 	if err := syscall.Statfs(dir, &s); err != nil {

@@ -8,14 +8,14 @@ import (
 	"github.com/edgereel/edgereel/internal/durable"
 )
 
-// FS is a folder of files of one kind, the segments of a log or snapshots. After a crash a name created, renamed or removed
-// is certain only once SyncDir has returned; the bytes of a file only once its
-// Sync has.
+// FS is a directory of log segments or snapshots. A create, rename or remove is
+// durable only after SyncDir returns. A file's content is durable only after its Sync
+// returns.
 type FS interface {
-	// List returns the names in the folder, in any order.
+	// List returns the names in the directory, in any order.
 	List() ([]string, error)
-	// Open opens a file for reading and writing; create makes a new, empty one
-	// and fails when the name is taken.
+	// Open opens a file for reading and writing. If create is set, it creates an empty
+	// file and fails if the file exists.
 	Open(name string, create bool) (File, error)
 	Rename(from, to string) error
 	Remove(name string) error
@@ -32,7 +32,7 @@ type File interface {
 	Sync() error
 }
 
-// Dir is a real folder.
+// Dir implements FS with an operating system directory.
 type Dir string
 
 func (d Dir) path(name string) string { return filepath.Join(string(d), name) }
@@ -64,7 +64,7 @@ func (d Dir) SyncDir() error               { return durable.SyncDir(string(d)) }
 
 type diskFile struct{ *os.File }
 
-// OpenToRead opens a file that nobody may write.
+// OpenToRead opens a file read-only.
 func OpenToRead(path string) (File, error) {
 	f, err := os.Open(path)
 	if err != nil {

@@ -6,20 +6,21 @@ import (
 	"time"
 )
 
-// A full disk is often full for a moment: a snapshot gives way, an operator or another
-// program makes room. Whoever must write waits for that as long as FullWait.
+// A disk is often full only briefly, until a snapshot is canceled or someone frees
+// space. Essential writes are therefore retried every fullPause for up to FullWait.
 const (
 	FullWait  = 30 * time.Second
 	fullPause = 100 * time.Millisecond
 )
 
-// IsFull says whether an error is that of a full disk.
+// IsFull reports whether err means that the disk is full or the quota is exhausted.
 func IsFull(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
 
-// WhenFull repeats write while the disk is full, until it has room, FullWait is over or
-// stop is closed. write must begin anew each time: no sync is ever tried again.
+// WhenFull calls write and retries it while the disk is full, until FullWait elapses
+// or stop is closed. write must redo all of its work each time, because retrying only
+// a failed fsync is unsafe.
 func WhenFull(stop <-chan struct{}, write func() error) error {
 	err := write()
 	for waited := time.Duration(0); IsFull(err) && waited < FullWait; waited += fullPause {

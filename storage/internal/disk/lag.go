@@ -6,23 +6,23 @@ import (
 	"time"
 )
 
-// lagSamples is how many of the newest requests the normal time is taken from:
-// few enough to follow a disk that has changed, enough for one in a hundred.
+// lagSamples is the number of recent requests used to compute p99 latency. It is small
+// enough to track changes in the disk and large enough for a meaningful p99.
 const lagSamples = 1024
 
-// LagMeter knows how old the oldest request is that is not on disk, and how
-// long requests normally take. mu is never held during I/O.
+// LagMeter tracks the age of the oldest pending write and recent write latency. mu is
+// never held during I/O.
 type LagMeter struct {
 	Now func() time.Time
 
 	mu      sync.Mutex
-	waiting []time.Time // when each request not yet on disk was handed over, oldest first
-	full    time.Time   // when the disk last answered that it has no room
+	waiting []time.Time // start times of pending requests, oldest first
+	full    time.Time   // time of the last disk-full error
 	took    []time.Duration
 	next    int // slot of the next sample
 }
 
-// Begin notes a request; the caller keeps the order of the queue.
+// Begin records the start of a request. Callers must call it in queue order.
 func (m *LagMeter) Begin() {
 	now := m.Now()
 	m.mu.Lock()
@@ -30,7 +30,7 @@ func (m *LagMeter) Begin() {
 	m.mu.Unlock()
 }
 
-// End notes that the n oldest requests are on disk, or refused.
+// End records that the n oldest requests are durable or were rejected.
 func (m *LagMeter) End(n int) {
 	now := m.Now()
 	m.mu.Lock()
@@ -46,7 +46,8 @@ func (m *LagMeter) End(n int) {
 	m.waiting = m.waiting[:copy(m.waiting, m.waiting[n:])]
 }
 
-// Full notes that the disk has no room. It does answer: it does not hang.
+// Full records a disk-full error. The disk is responding, so the wait so far does not
+// count as a hang.
 func (m *LagMeter) Full() {
 	now := m.Now()
 	m.mu.Lock()
@@ -54,8 +55,8 @@ func (m *LagMeter) Full() {
 	m.mu.Unlock()
 }
 
-// Lag returns how long the oldest request not yet on disk has waited for an answer, 0
-// when there is none, and the time that 99 of 100 stayed within.
+// Lag returns how long the oldest pending request has waited for the disk, or 0 if
+// none is pending, and the p99 latency of recent requests.
 func (m *LagMeter) Lag() (oldest, p99 time.Duration) {
 	now := m.Now()
 	m.mu.Lock()

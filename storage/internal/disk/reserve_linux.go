@@ -5,8 +5,9 @@ import (
 	"syscall"
 )
 
-// Reserve takes room on the disk for the first size bytes of a file, and for all that it
-// has, so that writes there need none. What the file holds stays; a shorter one grows.
+// Reserve preallocates disk space for the whole file and extends it to at least size
+// bytes, so that writes in that range need no more space. Existing content is
+// unchanged.
 func Reserve(f *os.File, size int64) error {
 	info, err := f.Stat()
 	if err != nil {
@@ -14,7 +15,7 @@ func Reserve(f *os.File, size int64) error {
 	}
 	for {
 		err = syscall.Fallocate(int(f.Fd()), 0, 0, max(size, info.Size()))
-		if err != syscall.EINTR { //nolint:errorlint // a plain number
+		if err != syscall.EINTR { //nolint:errorlint // an unwrapped errno
 			return os.NewSyscallError("fallocate", err)
 		}
 	}

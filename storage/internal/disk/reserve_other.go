@@ -7,5 +7,5 @@ import (
 	"os"
 )
 
-// Reserve is known on Linux alone.
+// Reserve is supported only on Linux.
 func Reserve(*os.File, int64) error { return errors.ErrUnsupported }

@@ -6,13 +6,13 @@ import (
 	"syscall"
 )
 
-// datasync leaves the time stamps alone: inside a preallocated file that saves
-// a write of the file system's own journal.
+// datasync uses fdatasync, which does not flush timestamps. For a preallocated file
+// this avoids a file system journal write.
 func datasync(f *os.File) error {
 	for {
 		err := syscall.Fdatasync(int(f.Fd()))
 		if errors.Is(err, syscall.EINTR) {
-			continue // not begun, so this is no second try of a failed sync
+			continue // the sync was interrupted rather than failed, so retrying is safe
 		}
 		return os.NewSyscallError("fdatasync", err)
 	}

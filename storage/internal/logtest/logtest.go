@@ -10,14 +10,13 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Store is what the conformance suite asks of an implementation.
+// Store is the interface that the conformance suite tests.
 type Store interface {
 	raft.LogStore
 	raft.StableStore
 }
 
-// Opener opens the store kept in a folder; shut releases it in the way
-// named by crash.
+// Opener opens the store in dir. shut closes it, or simulates a crash if crash is set.
 type Opener func(dir string) (s Store, shut func(crash bool) error, err error)
 
 // model is the naive store that an implementation is compared with.
@@ -52,8 +51,8 @@ func (m *model) delete(lo, hi uint64) {
 	}
 }
 
-// Conform runs random operations against the model, reopening (cleanly or by a
-// crash) as one of them.
+// Conform applies random operations to a store and compares it with a model. The
+// operations include reopening after a clean close or a crash.
 func Conform(t *testing.T, open Opener, reopenEveryStep bool) {
 	rapid.Check(t, func(rt *rapid.T) {
 		dir := t.TempDir()
@@ -138,7 +137,7 @@ func appendSome(rt *rapid.T, s Store, m *model, at uint64) {
 		c := *l
 		c.Data, c.Extensions = append([]byte(nil), l.Data...), append([]byte(nil), l.Extensions...)
 		m.store(c)
-		clear(l.Data) // a store that kept the caller's buffer is found out
+		clear(l.Data) // detects a store that retains the caller's buffer
 	}
 }
 

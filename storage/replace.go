@@ -11,57 +11,58 @@ import (
 	"github.com/edgereel/edgereel/internal/durable"
 )
 
-// anewName is a file that is locked while a store begins anew. It says how far that is: the
-// old store is being moved away, its node file first, or it is gone and the new one has not
-// been noted yet.
+// anewName is the lock file of OpenAnew. Its content records the progress. anewBegun
+// means that the old store is being moved aside, starting with node.db. anewMoved
+// means that the move is complete, but the new store is not yet marked for rejoining.
 const (
 	anewName  = "anew"
 	anewBegun = "begun\n"
 	anewMoved = "moved\n"
 )
 
-// IsDamage says whether an error is one of stored bytes that are not what was written,
-// or cannot be read.
+// IsDamage reports whether err means that stored data is corrupt or unreadable.
 func IsDamage(err error) bool {
 	var damage *DamageError
 	return errors.As(err, &damage) || errors.Is(err, syscall.EIO)
 }
 
-// BegunAnew says that an OpenAnew was interrupted: Open must not be called before one has
-// ended.
+// BegunAnew reports whether a call to OpenAnew was interrupted. If so, OpenAnew must
+// complete before Open may be called.
 func BegunAnew(dir string) bool {
 	info, err := os.Stat(filepath.Join(dir, anewName))
 	return err == nil && info.Size() > 0
 }
 
-// OpenAnew opens a data folder whose store is damaged with a new, empty one. What the node
-// had voted, logged and snapshotted is moved to the folder kept; journals and blobs stay,
-// because their digests say what of them is good. note writes into the new store that the
-// node has to come back as a new member of its groups (PROTOCOL 22); until it has
-// returned the next start must begin anew again. A store that is not damaged is opened as
-// it is, and kept is empty.
+// OpenAnew replaces a corrupt store with an empty one and opens it. It moves the old
+// votes, logs and snapshots to a directory whose path it returns as kept. Journals and
+// blobs stay in place, because they can be verified by their digests.
+//
+// note must record in the new store that the node has to rejoin its groups as a new
+// member (PROTOCOL 22). If the process exits before note returns, the next start must
+// call OpenAnew again. If the store is not corrupt, it is opened unchanged and kept is
+// empty.
 func OpenAnew(cfg Config, note func(*Store) error) (s *Store, kept string, err error) {
 	if cfg.LogFS != nil {
-		return nil, "", errors.New("begin anew: the log is not in the data folder")
+		return nil, "", errors.New("replace damaged store: the log is not in the data directory")
 	}
 	lock, err := lockAnew(filepath.Join(cfg.Dir, anewName))
 	if err != nil {
-		return nil, "", fmt.Errorf("begin anew in %s: %w", cfg.Dir, err)
+		return nil, "", fmt.Errorf("replace damaged store in %s: %w", cfg.Dir, err)
 	}
-	defer func() { _ = lock.Close() }() // synced where it matters
+	defer func() { _ = lock.Close() }() // every write to it is already synced
 	stage, err := os.ReadFile(lock.Name())
 	if err != nil {
-		return nil, "", fmt.Errorf("begin anew in %s: %w", cfg.Dir, err)
+		return nil, "", fmt.Errorf("replace damaged store in %s: %w", cfg.Dir, err)
 	}
 	moved := string(stage) == anewMoved
 	if _, err := os.Stat(filepath.Join(cfg.Dir, nodeFileName)); len(stage) == 0 || err == nil && !moved {
-		// A disk that was away for a moment has looked like a damaged one.
+		// Try again first: a transient I/O error can look like corruption.
 		if s, err = Open(cfg); err == nil || !IsDamage(err) {
 			return s, "", errors.Join(err, os.Remove(lock.Name()))
 		}
 	}
 	if kept, err = moveStore(cfg.Dir, lock, moved); err != nil {
-		return nil, "", fmt.Errorf("begin anew in %s: %w", cfg.Dir, err)
+		return nil, "", fmt.Errorf("replace damaged store in %s: %w", cfg.Dir, err)
 	}
 	cfg.anew = true
 	if s, err = Open(cfg); err != nil {
@@ -74,12 +75,13 @@ func OpenAnew(cfg Config, note func(*Store) error) (s *Store, kept string, err e
 		err = durable.SyncDir(cfg.Dir)
 	}
 	if err != nil {
-		return nil, kept, errors.Join(fmt.Errorf("begin anew in %s: %w", cfg.Dir, err), s.Close())
+		return nil, kept, errors.Join(fmt.Errorf("replace damaged store in %s: %w", cfg.Dir, err), s.Close())
 	}
 	return s, kept, nil
 }
 
-// lockAnew gives the one process the file that may begin anew.
+// lockAnew opens and exclusively locks the lock file, so that only one process can
+// replace the store.
 func lockAnew(path string) (*os.File, error) {
 	for {
 		f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
@@ -100,12 +102,12 @@ func lockAnew(path string) (*os.File, error) {
 		if now, err := os.Stat(path); err == nil && os.SameFile(now, mine) {
 			return f, nil
 		}
-		_ = f.Close() // another process has ended its own meanwhile
+		_ = f.Close() // another process finished and removed the file, so retry
 	}
 }
 
-// moveStore moves all but journals and blobs into a folder of its own. again says that the
-// store is one that was made after such a move.
+// moveStore moves node.db, the log and the snapshots into a new subdirectory. again
+// means that this store is itself the replacement from an interrupted OpenAnew.
 func moveStore(dir string, stage *os.File, again bool) (kept string, err error) {
 	note := func(s string) error {
 		_, err := stage.WriteAt([]byte(s), 0)
