@@ -787,9 +787,9 @@ func (x *AddVoterRequest) GetNode() string {
 
 type AddVoterResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// It votes, by a committed configuration.
+	// The node is a voter in a committed configuration.
 	Voter bool `protobuf:"varint,1,opt,name=voter,proto3" json:"voter,omitempty"`
-	// How far it has acknowledged the log, and how far the leader's log reaches.
+	// The last log index that the node has acknowledged, and the leader's last index.
 	AckedIndex    uint64   `protobuf:"varint,2,opt,name=acked_index,json=ackedIndex,proto3" json:"acked_index,omitempty"`
 	LastIndex     uint64   `protobuf:"varint,3,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
 	Voters        []string `protobuf:"bytes,4,rep,name=voters,proto3" json:"voters,omitempty"`
@@ -1214,15 +1214,15 @@ func (x *StatusResponse) GetMetrics() string {
 	return ""
 }
 
-// ModuleStatus is how one game stands on the answering node.
+// ModuleStatus is the state of one game module on the responding node.
 type ModuleStatus struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Digest string                 `protobuf:"bytes,1,opt,name=digest,proto3" json:"digest,omitempty"`
 	Loaded bool                   `protobuf:"varint,2,opt,name=loaded,proto3" json:"loaded,omitempty"`
-	// Why it is not loaded, or could not be when last tried; empty where nothing
-	// is wrong.
+	// The reason that the module is not loaded or last failed to load. Empty if there is
+	// no problem.
 	Trouble string `protobuf:"bytes,3,opt,name=trouble,proto3" json:"trouble,omitempty"`
-	// When its file was last compared with its digest; 0 for what is not loaded.
+	// When the file was last verified against its digest. 0 if the module is not loaded.
 	VerifiedAtMs  int64 `protobuf:"varint,4,opt,name=verified_at_ms,json=verifiedAtMs,proto3" json:"verified_at_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1286,12 +1286,11 @@ func (x *ModuleStatus) GetVerifiedAtMs() int64 {
 	return 0
 }
 
-// RegistryStatus is where the registry of releases stands on the answering
-// node.
+// RegistryStatus is the state of the release registry on the responding node.
 type RegistryStatus struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Voters []string               `protobuf:"bytes,1,rep,name=voters,proto3" json:"voters,omitempty"`
-	// Empty where none is known.
+	// Empty if no leader is known.
 	Leader        string `protobuf:"bytes,2,opt,name=leader,proto3" json:"leader,omitempty"`
 	RegistrySeq   uint64 `protobuf:"varint,3,opt,name=registry_seq,json=registrySeq,proto3" json:"registry_seq,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1361,7 +1360,8 @@ type Member struct {
 	Leads       []uint32 `protobuf:"varint,7,rep,packed,name=leads,proto3" json:"leads,omitempty"`
 	// Share of the node's capacity in use, in percent.
 	LoadPercent uint32 `protobuf:"varint,8,opt,name=load_percent,json=loadPercent,proto3" json:"load_percent,omitempty"`
-	// From the answering node, by its last answered probe; 0 for none.
+	// Round-trip time of the responding node's last successful probe, or 0 if there was
+	// none.
 	RoundTripUs uint32 `protobuf:"varint,9,opt,name=round_trip_us,json=roundTripUs,proto3" json:"round_trip_us,omitempty"`
 	Version     string `protobuf:"bytes,10,opt,name=version,proto3" json:"version,omitempty"`
 	// The node takes no new players and leads nothing until it is restarted.
@@ -1487,11 +1487,11 @@ type ShardStatus struct {
 	AppliedIndex uint64                 `protobuf:"varint,5,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
 	LastIndex    uint64                 `protobuf:"varint,6,opt,name=last_index,json=lastIndex,proto3" json:"last_index,omitempty"`
 	ShardSeq     uint64                 `protobuf:"varint,7,opt,name=shard_seq,json=shardSeq,proto3" json:"shard_seq,omitempty"`
-	// Entries this node is behind what its leader has committed.
+	// The number of committed entries by which this node trails its leader.
 	Lag    uint64   `protobuf:"varint,8,opt,name=lag,proto3" json:"lag,omitempty"`
 	Voters []string `protobuf:"bytes,9,rep,name=voters,proto3" json:"voters,omitempty"`
-	// What keeps this node's replica from doing its part, and what to do about it: it
-	// differs from the others, or stands still. Empty: nothing.
+	// Describes the problem and its remedy if this node's replica has diverged or stalled.
+	// Empty otherwise.
 	Trouble       string `protobuf:"bytes,10,opt,name=trouble,proto3" json:"trouble,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

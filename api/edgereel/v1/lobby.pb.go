@@ -119,7 +119,7 @@ func (x *WatchWalletResponse) GetChanges() []*WalletChange {
 	return nil
 }
 
-// WalletChange is what a player may see of a statement's line.
+// WalletChange is the part of a statement line that a player may see.
 type WalletChange struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	WalletSeq     uint64                 `protobuf:"varint,1,opt,name=wallet_seq,json=walletSeq,proto3" json:"wallet_seq,omitempty"`

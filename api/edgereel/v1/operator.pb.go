@@ -25,12 +25,13 @@ type Resolution int32
 
 const (
 	Resolution_RESOLUTION_UNSPECIFIED Resolution = 0
-	// Give the stake back, void the wins of the round.
+	// Refund the stake and void the round's wins.
 	Resolution_RESOLUTION_REFUND Resolution = 1
 	// Pay what the round has won so far.
 	Resolution_RESOLUTION_PAY_WIN_SO_FAR Resolution = 2
-	// Let the game play on with its declared strategy until the round is over, and pay what it
-	// wins. Not for a frozen round. A long one may take several calls of the same request.
+	// Play the round to its end with the game's declared strategy and pay the win. Not
+	// allowed for a frozen round. A long round may need several calls with the same
+	// request.
 	Resolution_RESOLUTION_PLAY_ON Resolution = 3
 )
 
@@ -81,15 +82,16 @@ type TransactionState int32
 
 const (
 	TransactionState_TRANSACTION_STATE_UNSPECIFIED TransactionState = 0
-	// No copy of it was applied: it was refused, never sent, or is still on its way. To be
-	// sure that none comes, cancel the id with Reverse.
+	// The transaction has not been applied. It was rejected, never sent, or is still in
+	// flight. To ensure that it is never applied, cancel it with Reverse.
 	TransactionState_TRANSACTION_STATE_NEVER_SEEN TransactionState = 1
 	TransactionState_TRANSACTION_STATE_APPLIED    TransactionState = 2
 	// It was applied, and undone later.
 	TransactionState_TRANSACTION_STATE_REVERSED TransactionState = 3
 	// It was reversed before it arrived, and is refused when it does.
 	TransactionState_TRANSACTION_STATE_CANCELLED TransactionState = 4
-	// It was applied or cancelled longer ago than ids are kept, and no record of it was found.
+	// It was applied or cancelled before the retention period for IDs, and no record of it
+	// was found.
 	TransactionState_TRANSACTION_STATE_EXPIRED TransactionState = 5
 )
 
@@ -142,8 +144,8 @@ func (TransactionState) EnumDescriptor() ([]byte, []int) {
 
 type OpenWalletRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The brand's own id of the player: 1 to 128 bytes, each character one that can be
-	// seen, and no blank at either end.
+	// The operator's ID for the player: 1 to 128 bytes of printable characters, without
+	// leading or trailing spaces.
 	Player   string `protobuf:"bytes,1,opt,name=player,proto3" json:"player,omitempty"`
 	Currency string `protobuf:"bytes,2,opt,name=currency,proto3" json:"currency,omitempty"`
 	// Region whose shard keeps the wallet, e.g. "eu-west".
@@ -207,8 +209,8 @@ type OpenWalletResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Wallet   *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	Position *Position              `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
-	// Where the wallet is at home: for one that was open already not always the region
-	// that was asked for.
+	// The wallet's home region. If the wallet already existed, this may differ from the
+	// requested region.
 	HomeRegion    string `protobuf:"bytes,3,opt,name=home_region,json=homeRegion,proto3" json:"home_region,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -322,9 +324,10 @@ type OperatorGetWalletResponse struct {
 	Wallet   *Wallet                `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	Position *Position              `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
 	Stale    bool                   `protobuf:"varint,3,opt,name=stale,proto3" json:"stale,omitempty"`
-	// What the player is kept from; absent where that is nothing.
+	// The player's current restrictions. Absent if there are none.
 	Block *PlayerBlock `protobuf:"bytes,4,opt,name=block,proto3" json:"block,omitempty"`
-	// How many blocks have ended the tokens of this wallet; new ones carry the number.
+	// The number of times a block has revoked this wallet's tokens. New tokens carry this
+	// number.
 	TokenGeneration uint64 `protobuf:"varint,5,opt,name=token_generation,json=tokenGeneration,proto3" json:"token_generation,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -398,8 +401,8 @@ func (x *OperatorGetWalletResponse) GetTokenGeneration() uint64 {
 type DepositRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	// Your own id: 1 to 64 bytes. It names one payment of this wallet; for another wallet
-	// it would be another payment.
+	// Your ID for the payment, 1 to 64 bytes. It identifies one payment of this wallet.
+	// The same ID with another wallet is not a retry.
 	TransactionId string `protobuf:"bytes,2,opt,name=transaction_id,json=transactionId,proto3" json:"transaction_id,omitempty"`
 	AmountMinor   int64  `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	Currency      string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
@@ -480,7 +483,7 @@ type WithdrawRequest struct {
 	AmountMinor   int64                  `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
 	Currency      string                 `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
 	Reason        string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
-	// The second person, where the operator's profile demands one.
+	// The second approver, if the operator's profile requires one.
 	Approver      string `protobuf:"bytes,6,opt,name=approver,proto3" json:"approver,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -564,7 +567,7 @@ type ReverseRequest struct {
 	TransactionId         string                 `protobuf:"bytes,2,opt,name=transaction_id,json=transactionId,proto3" json:"transaction_id,omitempty"`
 	OriginalTransactionId string                 `protobuf:"bytes,3,opt,name=original_transaction_id,json=originalTransactionId,proto3" json:"original_transaction_id,omitempty"`
 	Reason                string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	// The second person, where the operator's profile demands one.
+	// The second approver, if the operator's profile requires one.
 	Approver      string `protobuf:"bytes,5,opt,name=approver,proto3" json:"approver,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -639,15 +642,16 @@ type CashResponse struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	BalanceMinor int64                  `protobuf:"varint,1,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
 	Position     *Position              `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
-	// Set where a reversal found nothing and left a tombstone.
+	// Set if a reversal did not find the original and left a tombstone.
 	Tombstone bool `protobuf:"varint,3,opt,name=tombstone,proto3" json:"tombstone,omitempty"`
-	// What a reversal could not take back because it was spent already.
+	// The amount that a reversal could not recover because it had been spent.
 	ShortfallMinor int64 `protobuf:"varint,4,opt,name=shortfall_minor,json=shortfallMinor,proto3" json:"shortfall_minor,omitempty"`
-	// What the wallet owes after this operation.
+	// The wallet's debt after this operation.
 	DebtMinor int64 `protobuf:"varint,5,opt,name=debt_minor,json=debtMinor,proto3" json:"debt_minor,omitempty"`
-	// The transaction was decided before: all of the above is as it was then.
+	// Set if the transaction was already committed. The fields above are then those of the
+	// original response.
 	Repeat bool `protobuf:"varint,6,opt,name=repeat,proto3" json:"repeat,omitempty"`
-	// Set in the answer to a repeat: the balance of now.
+	// The current balance. Set only if repeat is true.
 	BalanceNowMinor *int64 `protobuf:"varint,7,opt,name=balance_now_minor,json=balanceNowMinor,proto3,oneof" json:"balance_now_minor,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
@@ -949,14 +953,14 @@ func (x *SetGameResponse) GetPositions() []*Position {
 	return nil
 }
 
-// SetOperatorRequest changes what is set and leaves the rest as it is.
+// SetOperatorRequest changes only the fields that are set.
 type SetOperatorRequest struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	Operator     string                 `protobuf:"bytes,1,opt,name=operator,proto3" json:"operator,omitempty"`
 	Jurisdiction *string                `protobuf:"bytes,2,opt,name=jurisdiction,proto3,oneof" json:"jurisdiction,omitempty"`
 	// The shortest time between two rounds of a wallet.
 	MinCycleMs *int64 `protobuf:"varint,3,opt,name=min_cycle_ms,json=minCycleMs,proto3,oneof" json:"min_cycle_ms,omitempty"`
-	// Whether withdrawals and reversals need a second person.
+	// Whether withdrawals and reversals need a second approver.
 	SecondApprover *bool  `protobuf:"varint,4,opt,name=second_approver,json=secondApprover,proto3,oneof" json:"second_approver,omitempty"`
 	Reason         string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields  protoimpl.UnknownFields
@@ -1074,9 +1078,9 @@ func (x *SetOperatorResponse) GetPositions() []*Position {
 
 type ListOpenRoundsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Only rounds of sessions that were opened at least so long ago; 0 is all.
+	// List only rounds whose session is at least this old. 0 lists all.
 	MinAgeSeconds int64 `protobuf:"varint,1,opt,name=min_age_seconds,json=minAgeSeconds,proto3" json:"min_age_seconds,omitempty"`
-	// 1 to 1000; 0 is 100.
+	// 1 to 1000. The default is 100.
 	Limit         uint32 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1129,9 +1133,9 @@ func (x *ListOpenRoundsRequest) GetLimit() uint32 {
 type ListOpenRoundsResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Rounds []*OpenRound           `protobuf:"bytes,1,rep,name=rounds,proto3" json:"rounds,omitempty"`
-	// How many there are, listed or not.
+	// The number of matching rounds, including those beyond the limit.
 	Total uint64 `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`
-	// Where the shards stood that were read.
+	// The position at which each shard was read.
 	Positions     []*Position `protobuf:"bytes,3,rep,name=positions,proto3" json:"positions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1198,12 +1202,12 @@ type OpenRound struct {
 	Round    *Round                 `protobuf:"bytes,6,opt,name=round,proto3" json:"round,omitempty"`
 	// Stake and wins, held until the round ends.
 	HeldMinor int64 `protobuf:"varint,7,opt,name=held_minor,json=heldMinor,proto3" json:"held_minor,omitempty"`
-	// When its session was opened; the round is younger by a day at most.
+	// When the round's session was opened. The round started at most a day later.
 	SessionOpenedAtMs int64 `protobuf:"varint,8,opt,name=session_opened_at_ms,json=sessionOpenedAtMs,proto3" json:"session_opened_at_ms,omitempty"`
-	// ResolveRound can end it though it is not frozen. Its player can go on with it, unless
-	// he is blocked.
+	// ResolveRound can settle this round even though it is not frozen. The player can
+	// still continue it unless they are blocked.
 	Abandoned bool `protobuf:"varint,9,opt,name=abandoned,proto3" json:"abandoned,omitempty"`
-	// Who asked for a resolution first, where somebody did.
+	// The first approver of a pending resolution, if any.
 	Approver      string `protobuf:"bytes,10,opt,name=approver,proto3" json:"approver,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1314,7 +1318,7 @@ type ResolveRoundRequest struct {
 	Wallet  string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	Session string                 `protobuf:"bytes,2,opt,name=session,proto3" json:"session,omitempty"`
 	Round   string                 `protobuf:"bytes,3,opt,name=round,proto3" json:"round,omitempty"`
-	// The person who asks.
+	// The approver making this request.
 	Approver      string     `protobuf:"bytes,4,opt,name=approver,proto3" json:"approver,omitempty"`
 	Resolution    Resolution `protobuf:"varint,5,opt,name=resolution,proto3,enum=edgereel.v1.Resolution" json:"resolution,omitempty"`
 	Reason        string     `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
@@ -1396,7 +1400,7 @@ func (x *ResolveRoundRequest) GetReason() string {
 
 type ResolveRoundResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// False while a second person's approval is missing.
+	// False until the second approver has confirmed.
 	Resolved      bool      `protobuf:"varint,1,opt,name=resolved,proto3" json:"resolved,omitempty"`
 	BalanceMinor  int64     `protobuf:"varint,2,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
 	Position      *Position `protobuf:"bytes,3,opt,name=position,proto3" json:"position,omitempty"`
@@ -1459,7 +1463,7 @@ type FreezeRoundRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	Round  string                 `protobuf:"bytes,2,opt,name=round,proto3" json:"round,omitempty"`
-	// Who says that the round is stuck, and what is known of it.
+	// The person who reports the round as stuck.
 	Person        string `protobuf:"bytes,3,opt,name=person,proto3" json:"person,omitempty"`
 	Reason        string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1577,13 +1581,13 @@ func (x *FreezeRoundResponse) GetPosition() *Position {
 	return nil
 }
 
-// PlayerBlock is what an operator keeps from a player.
+// PlayerBlock lists the restrictions on a player.
 type PlayerBlock struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// No session opens and no step is played.
+	// The player cannot open sessions or play.
 	Play     bool `protobuf:"varint,1,opt,name=play,proto3" json:"play,omitempty"`
 	Deposits bool `protobuf:"varint,2,opt,name=deposits,proto3" json:"deposits,omitempty"`
-	// The operator itself pays nothing out either.
+	// Withdrawals are rejected, including the operator's own.
 	Withdrawals   bool   `protobuf:"varint,3,opt,name=withdrawals,proto3" json:"withdrawals,omitempty"`
 	Reason        string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	Person        string `protobuf:"bytes,5,opt,name=person,proto3" json:"person,omitempty"`
@@ -1666,16 +1670,16 @@ func (x *PlayerBlock) GetTimeMs() int64 {
 
 type BlockPlayerRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The player as OpenWallet named him.
+	// The player ID that was passed to OpenWallet.
 	Player string `protobuf:"bytes,1,opt,name=player,proto3" json:"player,omitempty"`
-	// Your own id of this order, at most 64 bytes: a late copy of it changes nothing.
+	// Idempotency key, at most 64 bytes. A delayed duplicate of the request has no effect.
 	Key string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
-	// Who gives the order, and why.
+	// The person who requests the block.
 	Person string `protobuf:"bytes,3,opt,name=person,proto3" json:"person,omitempty"`
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	// Deposits go on, e.g. to pay a debt back.
+	// Keep accepting deposits, e.g. to repay a debt.
 	AllowDeposits bool `protobuf:"varint,5,opt,name=allow_deposits,json=allowDeposits,proto3" json:"allow_deposits,omitempty"`
-	// Withdrawals are refused too, yours included.
+	// Also reject withdrawals, including the operator's own.
 	FreezeMoney   bool `protobuf:"varint,6,opt,name=freeze_money,json=freezeMoney,proto3" json:"freeze_money,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1800,7 +1804,7 @@ func (x *BlockPlayerResponse) GetWallets() []*BlockedWallet {
 type UnblockPlayerRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Player string                 `protobuf:"bytes,1,opt,name=player,proto3" json:"player,omitempty"`
-	// Your own id of this order, not that of the block.
+	// Idempotency key. It must differ from the key of the block.
 	Key           string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
 	Person        string `protobuf:"bytes,3,opt,name=person,proto3" json:"person,omitempty"`
 	Reason        string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
@@ -1910,13 +1914,15 @@ func (x *UnblockPlayerResponse) GetWallets() []*BlockedWallet {
 	return nil
 }
 
-// BlockedWallet is a wallet after an order about its player.
+// BlockedWallet is the state of a wallet after BlockPlayer or UnblockPlayer.
 type BlockedWallet struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Sessions that are left have an open round, which ResolveRound can end now.
+	// After a block, any remaining session has an open round, which ResolveRound can now
+	// settle.
 	Wallet   *Wallet   `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	Position *Position `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
-	// What the player is kept from now: after a late copy of an order, that of a later one.
+	// The current restrictions. For a delayed duplicate request, they may come from a
+	// later request.
 	Block         *PlayerBlock `protobuf:"bytes,3,opt,name=block,proto3" json:"block,omitempty"`
 	SessionsEnded uint32       `protobuf:"varint,4,opt,name=sessions_ended,json=sessionsEnded,proto3" json:"sessions_ended,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2038,15 +2044,16 @@ type LookUpTransactionResponse struct {
 	State TransactionState       `protobuf:"varint,1,opt,name=state,proto3,enum=edgereel.v1.TransactionState" json:"state,omitempty"`
 	// What the state means, and what to do next.
 	Meaning string `protobuf:"bytes,2,opt,name=meaning,proto3" json:"meaning,omitempty"`
-	// Of another wallet, where the id was used for that one.
+	// The transaction's wallet, which may differ from the one in the request.
 	Wallet   string `protobuf:"bytes,3,opt,name=wallet,proto3" json:"wallet,omitempty"`
 	Currency string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
 	Exponent uint32 `protobuf:"varint,5,opt,name=exponent,proto3" json:"exponent,omitempty"`
-	// The operation, where it is in the ledger.
+	// The operation, if it is in the ledger.
 	Transaction *StatementLine `protobuf:"bytes,6,opt,name=transaction,proto3" json:"transaction,omitempty"`
-	// What undid or cancelled it; absent where that is older than version 5 of the ledger.
+	// The reversal that undid or cancelled it. Absent if that reversal predates ledger
+	// version 5.
 	Reversal *StatementLine `protobuf:"bytes,7,opt,name=reversal,proto3" json:"reversal,omitempty"`
-	// Where the shard stood when it answered.
+	// The position at which the shard was read.
 	Position      *Position `protobuf:"bytes,8,opt,name=position,proto3" json:"position,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2141,15 +2148,14 @@ func (x *LookUpTransactionResponse) GetPosition() *Position {
 type GetStatementRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	// Operations from this moment on and before that one, in milliseconds since 1970; 0 is no
-	// bound.
+	// The time range [from_ms, to_ms) in Unix milliseconds. 0 means no bound.
 	FromMs int64 `protobuf:"varint,2,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
 	ToMs   int64 `protobuf:"varint,3,opt,name=to_ms,json=toMs,proto3" json:"to_ms,omitempty"`
-	// 1 to 500 lines; 0 is 100.
+	// 1 to 500 lines. The default is 100.
 	Limit uint32 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
-	// next_cursor of the page before.
+	// The next_cursor of the previous page.
 	Cursor string `protobuf:"bytes,5,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	// Begin with the newest page, each page with its newest line.
+	// Return pages and lines in reverse chronological order.
 	NewestFirst   bool `protobuf:"varint,6,opt,name=newest_first,json=newestFirst,proto3" json:"newest_first,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2238,10 +2244,10 @@ type GetStatementResponse struct {
 	Lines        []*StatementLine `protobuf:"bytes,6,rep,name=lines,proto3" json:"lines,omitempty"`
 	// Empty on the last page.
 	NextCursor string `protobuf:"bytes,7,opt,name=next_cursor,json=nextCursor,proto3" json:"next_cursor,omitempty"`
-	// Operations before the oldest line that no statement has: they are older than version 5
-	// of the ledger. The opening balance contains them.
+	// The number of earlier operations that cannot be listed because they predate ledger
+	// version 5. The opening balance includes them.
 	Earlier uint64 `protobuf:"varint,8,opt,name=earlier,proto3" json:"earlier,omitempty"`
-	// Where the shard stood when it answered.
+	// The position at which the shard was read.
 	Position      *Position `protobuf:"bytes,9,opt,name=position,proto3" json:"position,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2343,18 +2349,19 @@ func (x *GetStatementResponse) GetPosition() *Position {
 // StatementLine is one operation of a wallet.
 type StatementLine struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Counts the wallet's operations.
+	// The operation's sequence number within the wallet.
 	WalletSeq uint64 `protobuf:"varint,1,opt,name=wallet_seq,json=walletSeq,proto3" json:"wallet_seq,omitempty"`
 	TimeMs    int64  `protobuf:"varint,2,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
-	// "deposit", "withdraw", "reverse", "play", "open_session" and the ledger's other words.
+	// The operation type, e.g. "deposit", "withdraw", "reverse", "play" or "open_session".
 	Kind string `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
-	// What the operation did to the balance.
+	// The change in the balance.
 	ChangeMinor  int64 `protobuf:"varint,4,opt,name=change_minor,json=changeMinor,proto3" json:"change_minor,omitempty"`
 	BalanceMinor int64 `protobuf:"varint,5,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
-	// Stakes and wins of open rounds, and what the wallet owes, after it.
+	// The escrow of open rounds and the wallet's debt after the operation.
 	HeldMinor int64 `protobuf:"varint,6,opt,name=held_minor,json=heldMinor,proto3" json:"held_minor,omitempty"`
 	DebtMinor int64 `protobuf:"varint,7,opt,name=debt_minor,json=debtMinor,proto3" json:"debt_minor,omitempty"`
-	// Of a step or a resolution: what it cost, and what it won. A round that goes on holds both.
+	// The cost and win of a step or resolution. Both stay in escrow while the round is
+	// open.
 	CostMinor     int64  `protobuf:"varint,8,opt,name=cost_minor,json=costMinor,proto3" json:"cost_minor,omitempty"`
 	WinMinor      int64  `protobuf:"varint,9,opt,name=win_minor,json=winMinor,proto3" json:"win_minor,omitempty"`
 	TransactionId string `protobuf:"bytes,10,opt,name=transaction_id,json=transactionId,proto3" json:"transaction_id,omitempty"`
@@ -2365,9 +2372,9 @@ type StatementLine struct {
 	Round                 string `protobuf:"bytes,14,opt,name=round,proto3" json:"round,omitempty"`
 	Step                  uint64 `protobuf:"varint,15,opt,name=step,proto3" json:"step,omitempty"`
 	Reason                string `protobuf:"bytes,16,opt,name=reason,proto3" json:"reason,omitempty"`
-	// Who approved it or gave the order, where somebody did.
+	// The person who approved or requested the operation, if any.
 	Person string `protobuf:"bytes,17,opt,name=person,proto3" json:"person,omitempty"`
-	// Its place in the ledger.
+	// The operation's position in the shard's ledger.
 	ShardSeq      uint64 `protobuf:"varint,18,opt,name=shard_seq,json=shardSeq,proto3" json:"shard_seq,omitempty"`
 	ShardHash     string `protobuf:"bytes,19,opt,name=shard_hash,json=shardHash,proto3" json:"shard_hash,omitempty"`
 	unknownFields protoimpl.UnknownFields

@@ -24,11 +24,11 @@ const (
 type GetWalletRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Wallet string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
-	// Answer from this node's replica at once, labelled with its sequence.
+	// Read immediately from this node's replica, which may be behind. The response's
+	// position shows how current it is.
 	Stale bool `protobuf:"varint,2,opt,name=stale,proto3" json:"stale,omitempty"`
-	// Have the seed of the wallet's next session drawn, if it is not yet, and show
-	// its commitment as next_commitment. Ask for it before the client seed of that
-	// session is sent anywhere.
+	// Generate the next session's server seed if necessary, and return its commitment as
+	// next_commitment. Do this before disclosing that session's client seed.
 	CommitNext    bool `protobuf:"varint,3,opt,name=commit_next,json=commitNext,proto3" json:"commit_next,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -234,7 +234,7 @@ type Game struct {
 	// Theoretical return of the base mode, a decimal fraction.
 	Rtp     string `protobuf:"bytes,5,opt,name=rtp,proto3" json:"rtp,omitempty"`
 	Enabled bool   `protobuf:"varint,6,opt,name=enabled,proto3" json:"enabled,omitempty"`
-	// From the manifest; empty while the answering node has not loaded the game.
+	// From the manifest. Empty if the responding node has not loaded the game.
 	Name               string    `protobuf:"bytes,7,opt,name=name,proto3" json:"name,omitempty"`
 	StakeMultipleMinor int64     `protobuf:"varint,8,opt,name=stake_multiple_minor,json=stakeMultipleMinor,proto3" json:"stake_multiple_minor,omitempty"`
 	Actions            []*Action `protobuf:"bytes,9,rep,name=actions,proto3" json:"actions,omitempty"`
@@ -337,10 +337,10 @@ func (x *Game) GetActions() []*Action {
 
 type Action struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Its bit in next_actions.
+	// The action's bit position in next_actions.
 	Id   uint32 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	// How many things it picks from; 0 where it picks nothing.
+	// The number of options to choose from, or 0 if the action has no choice.
 	Choices       uint32 `protobuf:"varint,3,opt,name=choices,proto3" json:"choices,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -472,10 +472,11 @@ type OpenSessionRequest struct {
 	Game   string                 `protobuf:"bytes,2,opt,name=game,proto3" json:"game,omitempty"`
 	// Idempotency key of the client, at most 64 bytes.
 	Key string `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`
-	// The player's own part of the randomness, at most 64 bytes.
+	// The player's contribution to the randomness, at most 64 bytes.
 	ClientSeed string `protobuf:"bytes,4,opt,name=client_seed,json=clientSeed,proto3" json:"client_seed,omitempty"`
-	// The next_commitment that the player was shown: the session takes exactly that
-	// seed or does not open. Without it the order is not proved to the player.
+	// The next_commitment that the player received. The session opens only with that seed.
+	// Without it, the player has no proof that the server seed was chosen before the
+	// client seed.
 	Commitment    string `protobuf:"bytes,5,opt,name=commitment,proto3" json:"commitment,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -705,7 +706,7 @@ type PlayResponse struct {
 	NextActions   uint32                 `protobuf:"varint,8,opt,name=next_actions,json=nextActions,proto3" json:"next_actions,omitempty"`
 	ModuleDigest  string                 `protobuf:"bytes,9,opt,name=module_digest,json=moduleDigest,proto3" json:"module_digest,omitempty"`
 	DrawsDigest   string                 `protobuf:"bytes,10,opt,name=draws_digest,json=drawsDigest,proto3" json:"draws_digest,omitempty"`
-	// What the studio's front end shows; the node never reads it.
+	// Data for the studio's front end. It is opaque to the node.
 	Presentation []byte `protobuf:"bytes,11,opt,name=presentation,proto3" json:"presentation,omitempty"`
 	// Set when the module failed and the step became an incident.
 	Incident string `protobuf:"bytes,12,opt,name=incident,proto3" json:"incident,omitempty"`
@@ -950,7 +951,7 @@ func (x *CloseSessionRequest) GetSession() string {
 
 type CloseSessionResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The revealed server seed; SHA-256 with its domain is the commitment.
+	// The revealed server seed. Its domain-separated SHA-256 equals the commitment.
 	Seed          string    `protobuf:"bytes,1,opt,name=seed,proto3" json:"seed,omitempty"`
 	Commitment    string    `protobuf:"bytes,2,opt,name=commitment,proto3" json:"commitment,omitempty"`
 	Position      *Position `protobuf:"bytes,3,opt,name=position,proto3" json:"position,omitempty"`

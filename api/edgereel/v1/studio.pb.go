@@ -535,7 +535,7 @@ func (x *UploadChunkRequest) GetData() []byte {
 
 type UploadChunkResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Where the next piece begins; the size once the blob is stored.
+	// The offset of the next chunk. It equals the size once the blob is stored.
 	NextOffset    uint64 `protobuf:"varint,1,opt,name=next_offset,json=nextOffset,proto3" json:"next_offset,omitempty"`
 	Stored        bool   `protobuf:"varint,2,opt,name=stored,proto3" json:"stored,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -593,7 +593,7 @@ type PushRequest struct {
 	Module   string `protobuf:"bytes,1,opt,name=module,proto3" json:"module,omitempty"`
 	Envelope string `protobuf:"bytes,2,opt,name=envelope,proto3" json:"envelope,omitempty"`
 	ParSheet string `protobuf:"bytes,3,opt,name=par_sheet,json=parSheet,proto3" json:"par_sheet,omitempty"`
-	// Rounds the check simulates in each mode, where that is more than the cluster does.
+	// Rounds to simulate per mode. Used only if it exceeds the cluster's setting.
 	Rounds uint64 `protobuf:"varint,4,opt,name=rounds,proto3" json:"rounds,omitempty"`
 	// The person who pushes; the same person cannot approve.
 	Person        string `protobuf:"bytes,5,opt,name=person,proto3" json:"person,omitempty"`
@@ -668,13 +668,14 @@ func (x *PushRequest) GetPerson() string {
 
 type PushResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// What the check is doing, and how far: 0 of 0 where that has no measure.
+	// The current stage and its progress. done and total are 0 if progress cannot be
+	// measured.
 	Stage string `protobuf:"bytes,1,opt,name=stage,proto3" json:"stage,omitempty"`
 	Done  uint64 `protobuf:"varint,2,opt,name=done,proto3" json:"done,omitempty"`
 	Total uint64 `protobuf:"varint,3,opt,name=total,proto3" json:"total,omitempty"`
 	// Set in the last message.
 	Release *Release `protobuf:"bytes,4,opt,name=release,proto3" json:"release,omitempty"`
-	// The check's verdict in the last message; false beside a rejected release.
+	// The verdict, set in the last message. False if the release was rejected.
 	Passed bool `protobuf:"varint,5,opt,name=passed,proto3" json:"passed,omitempty"`
 	// One sentence for each failed check, in the last message.
 	Failures      []string `protobuf:"bytes,6,rep,name=failures,proto3" json:"failures,omitempty"`
@@ -850,7 +851,7 @@ type Release struct {
 	ModuleBytes uint64         `protobuf:"varint,13,opt,name=module_bytes,json=moduleBytes,proto3" json:"module_bytes,omitempty"`
 	Modes       []*Mode        `protobuf:"bytes,14,rep,name=modes,proto3" json:"modes,omitempty"`
 	History     []*ReleaseStep `protobuf:"bytes,15,rep,name=history,proto3" json:"history,omitempty"`
-	// Sequence of the registry this was read at.
+	// The registry sequence number at which the release was read.
 	RegistrySeq   uint64 `protobuf:"varint,16,opt,name=registry_seq,json=registrySeq,proto3" json:"registry_seq,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1150,9 +1151,9 @@ func (x *GetReleaseRequest) GetVersion() string {
 type GetReleaseResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Release *Release               `protobuf:"bytes,1,opt,name=release,proto3" json:"release,omitempty"`
-	// How far each shard has come, and what it counted.
+	// Rollout progress and round statistics for each shard.
 	Shards []*ShardRelease `protobuf:"bytes,2,rep,name=shards,proto3" json:"shards,omitempty"`
-	// The shards whose leader did not answer. What they run is not known.
+	// Shards whose leader did not respond, so their version is unknown.
 	SilentShards  []uint32 `protobuf:"varint,3,rep,packed,name=silent_shards,json=silentShards,proto3" json:"silent_shards,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1209,8 +1210,7 @@ func (x *GetReleaseResponse) GetSilentShards() []uint32 {
 	return nil
 }
 
-// ShardRelease is a game in one shard: which version it runs, and what players
-// met there.
+// ShardRelease holds a game's active versions and round statistics in one shard.
 type ShardRelease struct {
 	state             protoimpl.MessageState `protogen:"open.v1"`
 	Shard             uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
@@ -1309,7 +1309,7 @@ type ModeTally struct {
 	Mode      string                 `protobuf:"bytes,2,opt,name=mode,proto3" json:"mode,omitempty"`
 	Rounds    uint64                 `protobuf:"varint,3,opt,name=rounds,proto3" json:"rounds,omitempty"`
 	Incidents uint64                 `protobuf:"varint,4,opt,name=incidents,proto3" json:"incidents,omitempty"`
-	// Sum over rounds of win per cost, in millionths.
+	// The sum of the rounds' win-to-cost ratios, in millionths.
 	ReturnX1000000 uint64 `protobuf:"varint,5,opt,name=return_x1000000,json=returnX1000000,proto3" json:"return_x1000000,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache

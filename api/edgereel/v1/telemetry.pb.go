@@ -61,9 +61,9 @@ type GetTelemetryResponse struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Node   string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	TimeMs int64                  `protobuf:"varint,2,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
-	// The metrics whose names begin with "edgereel_", but for ratios.
+	// All metrics with the prefix "edgereel_", except ratios.
 	Metrics []*Metric `protobuf:"bytes,3,rep,name=metrics,proto3" json:"metrics,omitempty"`
-	// The newest lines of the log and the newest spans, each the oldest first.
+	// Recent log events and spans, oldest first.
 	Events        []*Event `protobuf:"bytes,4,rep,name=events,proto3" json:"events,omitempty"`
 	Spans         []*Span  `protobuf:"bytes,5,rep,name=spans,proto3" json:"spans,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -139,9 +139,9 @@ type Metric struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Name   string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Labels map[string]string      `protobuf:"bytes,2,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// Of a histogram, how many values it has counted.
+	// The metric's value. For a histogram, the number of observations.
 	Value int64 `protobuf:"varint,3,opt,name=value,proto3" json:"value,omitempty"`
-	// Of a histogram: counts[i] values were at most bounds_x1000000[i] millionths.
+	// For a histogram, counts[i] observations were at most bounds_x1000000[i] millionths.
 	BoundsX1000000 []int64  `protobuf:"varint,4,rep,packed,name=bounds_x1000000,json=boundsX1000000,proto3" json:"bounds_x1000000,omitempty"`
 	Counts         []uint64 `protobuf:"varint,5,rep,packed,name=counts,proto3" json:"counts,omitempty"`
 	unknownFields  protoimpl.UnknownFields
@@ -219,7 +219,8 @@ type Event struct {
 	// "INFO", "WARN" or "ERROR".
 	Level   string `protobuf:"bytes,2,opt,name=level,proto3" json:"level,omitempty"`
 	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
-	// Which shard, node or game it is about. The log itself has all other fields.
+	// The shard, node or game that the event concerns. Other attributes are only in the
+	// node's log.
 	About         string `protobuf:"bytes,4,opt,name=about,proto3" json:"about,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -63,7 +63,7 @@ type GetTrustResponse struct {
 	Nodes       []*TrustedNode         `protobuf:"bytes,2,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	Keys        []*TrustKey            `protobuf:"bytes,3,rep,name=keys,proto3" json:"keys,omitempty"`
 	Invitations []*Invitation          `protobuf:"bytes,4,rep,name=invitations,proto3" json:"invitations,omitempty"`
-	// The oldest first.
+	// The audit log, oldest first.
 	Events        []*TrustEvent `protobuf:"bytes,5,rep,name=events,proto3" json:"events,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -138,7 +138,7 @@ type TrustedNode struct {
 	state                  protoimpl.MessageState `protogen:"open.v1"`
 	Node                   string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	CertificateExpiresAtMs int64                  `protobuf:"varint,2,opt,name=certificate_expires_at_ms,json=certificateExpiresAtMs,proto3" json:"certificate_expires_at_ms,omitempty"`
-	// What the node has yet to take; empty when it is up to date.
+	// The updates that the node has not applied yet. Empty if it is up to date.
 	Behind        string `protobuf:"bytes,3,opt,name=behind,proto3" json:"behind,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -271,9 +271,9 @@ type Invitation struct {
 	Region string                 `protobuf:"bytes,2,opt,name=region,proto3" json:"region,omitempty"`
 	// "voter" or "edge".
 	Role string `protobuf:"bytes,3,opt,name=role,proto3" json:"role,omitempty"`
-	// Where players and nodes reach it, host:port.
+	// The host:port at which players and other nodes reach the node.
 	Address string `protobuf:"bytes,4,opt,name=address,proto3" json:"address,omitempty"`
-	// The voter that leaves once this one votes.
+	// The voter to remove once this node has become a voter.
 	Replaces      string `protobuf:"bytes,5,opt,name=replaces,proto3" json:"replaces,omitempty"`
 	ExpiresAtMs   int64  `protobuf:"varint,6,opt,name=expires_at_ms,json=expiresAtMs,proto3" json:"expires_at_ms,omitempty"`
 	Used          bool   `protobuf:"varint,7,opt,name=used,proto3" json:"used,omitempty"`
@@ -492,7 +492,7 @@ func (*LoginRequest) Descriptor() ([]byte, []int) {
 type LoginResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Cluster string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
-	// The certificates of the trusted authorities, in PEM.
+	// The trusted CA certificates, in PEM.
 	Authorities   string        `protobuf:"bytes,2,opt,name=authorities,proto3" json:"authorities,omitempty"`
 	Nodes         []*PublicNode `protobuf:"bytes,3,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -689,7 +689,7 @@ func (x *IssueTokenRequest) GetReason() string {
 type IssueTokenResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Token string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
-	// Later tokens have greater numbers.
+	// The token's serial number. Later tokens have higher numbers.
 	Number        uint64 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
 	ExpiresAtMs   int64  `protobuf:"varint,3,opt,name=expires_at_ms,json=expiresAtMs,proto3" json:"expires_at_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -870,9 +870,9 @@ func (x *InviteResponse) GetExpiresAtMs() int64 {
 
 type JoinRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// PKCS #10 in DER. A repeat with the same key is answered again.
+	// PKCS #10 in DER. The call can be retried with the same public key.
 	CertificateRequest []byte `protobuf:"bytes,1,opt,name=certificate_request,json=certificateRequest,proto3" json:"certificate_request,omitempty"`
-	// The host still has the node's data folder, so the node keeps its votes.
+	// The host still has the node's data directory, so the node remains a voter.
 	HasData       bool `protobuf:"varint,2,opt,name=has_data,json=hasData,proto3" json:"has_data,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -924,9 +924,10 @@ func (x *JoinRequest) GetHasData() bool {
 
 type JoinResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The files of the node's folder, by name.
+	// The files for the node's directory, by name.
 	Files map[string][]byte `protobuf:"bytes,1,rep,name=files,proto3" json:"files,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	// The cluster's trust record, and for a voter the keys that it names, by id.
+	// The cluster's trust record. For a voter, secrets holds the keys that it references,
+	// by ID.
 	Record        []byte            `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`
 	Secrets       map[string][]byte `protobuf:"bytes,3,rep,name=secrets,proto3" json:"secrets,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
@@ -987,7 +988,8 @@ func (x *JoinResponse) GetSecrets() map[string][]byte {
 type RotateRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
-	// 0 in the first call, which changes nothing; then that of the response.
+	// 0 in the first call, which changes nothing. In later calls, the value from the
+	// response.
 	Rotation      uint64 `protobuf:"varint,2,opt,name=rotation,proto3" json:"rotation,omitempty"`
 	Person        string `protobuf:"bytes,3,opt,name=person,proto3" json:"person,omitempty"`
 	Reason        string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
@@ -1059,7 +1061,8 @@ type RotateResponse struct {
 	KeyId string                 `protobuf:"bytes,2,opt,name=key_id,json=keyId,proto3" json:"key_id,omitempty"`
 	// What this step did, or which nodes it waits for.
 	Progress string `protobuf:"bytes,3,opt,name=progress,proto3" json:"progress,omitempty"`
-	// Counts the rotations of this kind, so that a repeated call begins no second one.
+	// The rotation's number for this kind of key. It keeps a retry from starting a second
+	// rotation.
 	Rotation      uint64 `protobuf:"varint,4,opt,name=rotation,proto3" json:"rotation,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1129,7 +1132,7 @@ type RevokeRequest struct {
 	Node     string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
 	Holder   string                 `protobuf:"bytes,2,opt,name=holder,proto3" json:"holder,omitempty"`
 	TokenKey string                 `protobuf:"bytes,3,opt,name=token_key,json=tokenKey,proto3" json:"token_key,omitempty"`
-	// The holder's tokens with this number or a greater one stay; 0 ends all.
+	// Revoke only the holder's tokens with a lower serial number. 0 revokes all.
 	BeforeNumber  uint64 `protobuf:"varint,4,opt,name=before_number,json=beforeNumber,proto3" json:"before_number,omitempty"`
 	Person        string `protobuf:"bytes,5,opt,name=person,proto3" json:"person,omitempty"`
 	Reason        string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`

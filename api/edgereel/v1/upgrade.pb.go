@@ -23,7 +23,7 @@ const (
 
 type HoldRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// False ends the hold.
+	// False releases the hold.
 	Held          bool `protobuf:"varint,1,opt,name=held,proto3" json:"held,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -68,7 +68,8 @@ func (x *HoldRequest) GetHeld() bool {
 
 type HoldResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The groups of this node that follow an older version than its build knows; 0 is the registry.
+	// The node's groups whose version is older than its binary supports. 0 is the
+	// registry.
 	Pending       []uint32 `protobuf:"varint,1,rep,packed,name=pending,proto3" json:"pending,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

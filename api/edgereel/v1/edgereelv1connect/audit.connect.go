@@ -78,7 +78,7 @@ var (
 // AuditServiceClient is a client for the edgereel.v1.AuditService service.
 type AuditServiceClient interface {
 	GetShards(context.Context, *v1.GetShardsRequest) (*v1.GetShardsResponse, error)
-	// HashAt gives the chain hash after one sequence, from the journal.
+	// HashAt returns the journal's chain hash after the given sequence number.
 	HashAt(context.Context, *v1.HashAtRequest) (*v1.HashAtResponse, error)
 	// ReadJournal streams operations of one shard in order.
 	ReadJournal(context.Context, *v1.ReadJournalRequest) (AuditServiceReadJournalClientStream, error)
@@ -115,7 +115,7 @@ func (s AuditServiceReadJournalClientStream) Close() error {
 // AuditServiceHandler is an implementation of the edgereel.v1.AuditService service.
 type AuditServiceHandler interface {
 	GetShards(context.Context, *v1.GetShardsRequest) (*v1.GetShardsResponse, error)
-	// HashAt gives the chain hash after one sequence, from the journal.
+	// HashAt returns the journal's chain hash after the given sequence number.
 	HashAt(context.Context, *v1.HashAtRequest) (*v1.HashAtResponse, error)
 	// ReadJournal streams operations of one shard in order.
 	ReadJournal(context.Context, *v1.ReadJournalRequest, AuditServiceReadJournalServerStream) error
@@ -285,14 +285,14 @@ var (
 // ClusterServiceClient is a client for the edgereel.v1.ClusterService service.
 type ClusterServiceClient interface {
 	Status(context.Context, *v1.StatusRequest) (*v1.StatusResponse, error)
-	// AddVoter brings a node one step nearer to voting in a shard and says how far
-	// it is; it is repeated until the node votes. It needs a token with the role
-	// admin, as all that follow; any node brings it to the one that leads.
+	// AddVoter performs the next step of adding a voter to a shard and reports the
+	// progress. Call it repeatedly until voter is true. Any node forwards it to the
+	// leader. AddVoter, RemoveVoter and Drain require the admin role.
 	AddVoter(context.Context, *v1.AddVoterRequest) (*v1.AddVoterResponse, error)
-	// RemoveVoter takes a node out of a shard; repeating it is harmless.
+	// RemoveVoter removes a node from a shard. It is safe to retry.
 	RemoveVoter(context.Context, *v1.RemoveVoterRequest) (*v1.RemoveVoterResponse, error)
-	// Drain has a node give its leaderships away and take no more, until it is
-	// started again.
+	// Drain makes a node transfer leadership of its shards and accept no new leadership
+	// until it restarts.
 	Drain(context.Context, *v1.DrainRequest) (*v1.DrainResponse, error)
 }
 
@@ -305,14 +305,14 @@ func NewClusterServiceClient(client *connect.Client) ClusterServiceClient {
 // ClusterServiceHandler is an implementation of the edgereel.v1.ClusterService service.
 type ClusterServiceHandler interface {
 	Status(context.Context, *v1.StatusRequest) (*v1.StatusResponse, error)
-	// AddVoter brings a node one step nearer to voting in a shard and says how far
-	// it is; it is repeated until the node votes. It needs a token with the role
-	// admin, as all that follow; any node brings it to the one that leads.
+	// AddVoter performs the next step of adding a voter to a shard and reports the
+	// progress. Call it repeatedly until voter is true. Any node forwards it to the
+	// leader. AddVoter, RemoveVoter and Drain require the admin role.
 	AddVoter(context.Context, *v1.AddVoterRequest) (*v1.AddVoterResponse, error)
-	// RemoveVoter takes a node out of a shard; repeating it is harmless.
+	// RemoveVoter removes a node from a shard. It is safe to retry.
 	RemoveVoter(context.Context, *v1.RemoveVoterRequest) (*v1.RemoveVoterResponse, error)
-	// Drain has a node give its leaderships away and take no more, until it is
-	// started again.
+	// Drain makes a node transfer leadership of its shards and accept no new leadership
+	// until it restarts.
 	Drain(context.Context, *v1.DrainRequest) (*v1.DrainResponse, error)
 }
 

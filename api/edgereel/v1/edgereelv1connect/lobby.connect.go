@@ -49,11 +49,11 @@ var (
 
 // LobbyServiceClient is a client for the edgereel.v1.LobbyService service.
 type LobbyServiceClient interface {
-	// WatchWallet gives the wallet's operations after a sequence, and waits up to 20 s
-	// where there is none. Any node goes on where another one stopped.
+	// WatchWallet returns the wallet's operations after after_seq, waiting up to 20 s if
+	// there are none. A caller can resume on any node.
 	WatchWallet(context.Context, *v1.WatchWalletRequest) (*v1.WatchWalletResponse, error)
-	// GetModule gives a game's module, so that a player can compute a round again.
-	// Nodes give only those that browser.open_games names.
+	// GetModule returns a game's module, so that a player can verify a round. Only games
+	// listed in browser.open_games are available.
 	GetModule(context.Context, *v1.GetModuleRequest) (*v1.GetModuleResponse, error)
 }
 
@@ -65,11 +65,11 @@ func NewLobbyServiceClient(client *connect.Client) LobbyServiceClient {
 
 // LobbyServiceHandler is an implementation of the edgereel.v1.LobbyService service.
 type LobbyServiceHandler interface {
-	// WatchWallet gives the wallet's operations after a sequence, and waits up to 20 s
-	// where there is none. Any node goes on where another one stopped.
+	// WatchWallet returns the wallet's operations after after_seq, waiting up to 20 s if
+	// there are none. A caller can resume on any node.
 	WatchWallet(context.Context, *v1.WatchWalletRequest) (*v1.WatchWalletResponse, error)
-	// GetModule gives a game's module, so that a player can compute a round again.
-	// Nodes give only those that browser.open_games names.
+	// GetModule returns a game's module, so that a player can verify a round. Only games
+	// listed in browser.open_games are available.
 	GetModule(context.Context, *v1.GetModuleRequest) (*v1.GetModuleResponse, error)
 }
 

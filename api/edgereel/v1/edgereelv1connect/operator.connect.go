@@ -190,38 +190,40 @@ type OperatorServiceClient interface {
 	GetWallet(context.Context, *v1.OperatorGetWalletRequest) (*v1.OperatorGetWalletResponse, error)
 	Deposit(context.Context, *v1.DepositRequest) (*v1.CashResponse, error)
 	Withdraw(context.Context, *v1.WithdrawRequest) (*v1.CashResponse, error)
-	// Reverse undoes one deposit or withdrawal. An unknown original leaves a
-	// tombstone that refuses it when it arrives late.
+	// Reverse undoes a deposit or withdrawal. If the original has not arrived, it leaves a
+	// tombstone that rejects the original later.
 	Reverse(context.Context, *v1.ReverseRequest) (*v1.CashResponse, error)
 	IssuePlayerToken(context.Context, *v1.IssuePlayerTokenRequest) (*v1.IssuePlayerTokenResponse, error)
 	// SetGame enables or disables a game in every shard, for all operators; it
 	// needs a token with the role admin.
 	SetGame(context.Context, *v1.SetGameRequest) (*v1.SetGameResponse, error)
-	// ListOpenRounds lists the operator's rounds that stand open, the oldest first: what
-	// players walked away from, and what waits for a resolution.
+	// ListOpenRounds lists the operator's open rounds, oldest first, including abandoned
+	// rounds and rounds awaiting resolution.
 	ListOpenRounds(context.Context, *v1.ListOpenRoundsRequest) (*v1.ListOpenRoundsResponse, error)
-	// ResolveRound ends a round that is frozen, whose player is blocked, or whose session is 30
-	// days old. Two different persons must ask for the same resolution: the first call records,
-	// the second one executes. RESOLUTION_PLAY_ON needs one person.
+	// ResolveRound settles a round that is frozen, whose player is blocked, or whose
+	// session is 30 days old. Two different approvers must request the same resolution.
+	// The first call records it, and the second executes it. RESOLUTION_PLAY_ON needs only
+	// one approver.
 	ResolveRound(context.Context, *v1.ResolveRoundRequest) (*v1.ResolveRoundResponse, error)
-	// FreezeRound holds a round that its player cannot go on with, until ResolveRound ends it.
-	// Nobody may have played it for a day, and it pays its cost or its win, whichever is greater.
+	// FreezeRound freezes a round that the player cannot continue, until ResolveRound
+	// settles it. The round must have been idle for a day. It pays the greater of its cost
+	// and its win.
 	FreezeRound(context.Context, *v1.FreezeRoundRequest) (*v1.FreezeRoundResponse, error)
-	// SetOperator changes an operator's profile in every shard; it needs a token with
-	// the role admin. Repeating it is harmless.
+	// SetOperator changes an operator's profile in every shard. It requires the admin role
+	// and is safe to retry.
 	SetOperator(context.Context, *v1.SetOperatorRequest) (*v1.SetOperatorResponse, error)
-	// LookUpTransaction tells what became of a transaction id, and sends nothing again.
+	// LookUpTransaction returns the outcome of a transaction without resubmitting it.
 	LookUpTransaction(context.Context, *v1.LookUpTransactionRequest) (*v1.LookUpTransactionResponse, error)
-	// GetStatement gives a wallet's operations by pages: opening_minor and the changes of the
-	// lines add up to closing_minor.
+	// GetStatement returns one page of a wallet's operations. opening_minor plus the
+	// changes of all lines equals closing_minor.
 	GetStatement(context.Context, *v1.GetStatementRequest) (*v1.GetStatementResponse, error)
-	// BlockPlayer keeps a player from all wallets he has at the operator, ends the sessions in
-	// which no round is open, and every token issued to him before.
+	// BlockPlayer blocks a player in all their wallets with this operator. It closes
+	// sessions that have no open round and revokes the player's existing tokens.
 	BlockPlayer(context.Context, *v1.BlockPlayerRequest) (*v1.BlockPlayerResponse, error)
-	// UnblockPlayer lets him back. He needs a new token.
+	// UnblockPlayer lifts a block. The player needs a new token afterwards.
 	UnblockPlayer(context.Context, *v1.UnblockPlayerRequest) (*v1.UnblockPlayerResponse, error)
-	// ConfirmClocks tells every shard that the voters' clocks are right now, after they had
-	// jumped and were not believed. It needs a token with the role admin.
+	// ConfirmClocks tells every shard to trust the voters' clocks again after a clock
+	// jump. It requires the admin role.
 	ConfirmClocks(context.Context, *v1.ConfirmClocksRequest) (*v1.ConfirmClocksResponse, error)
 }
 
@@ -238,38 +240,40 @@ type OperatorServiceHandler interface {
 	GetWallet(context.Context, *v1.OperatorGetWalletRequest) (*v1.OperatorGetWalletResponse, error)
 	Deposit(context.Context, *v1.DepositRequest) (*v1.CashResponse, error)
 	Withdraw(context.Context, *v1.WithdrawRequest) (*v1.CashResponse, error)
-	// Reverse undoes one deposit or withdrawal. An unknown original leaves a
-	// tombstone that refuses it when it arrives late.
+	// Reverse undoes a deposit or withdrawal. If the original has not arrived, it leaves a
+	// tombstone that rejects the original later.
 	Reverse(context.Context, *v1.ReverseRequest) (*v1.CashResponse, error)
 	IssuePlayerToken(context.Context, *v1.IssuePlayerTokenRequest) (*v1.IssuePlayerTokenResponse, error)
 	// SetGame enables or disables a game in every shard, for all operators; it
 	// needs a token with the role admin.
 	SetGame(context.Context, *v1.SetGameRequest) (*v1.SetGameResponse, error)
-	// ListOpenRounds lists the operator's rounds that stand open, the oldest first: what
-	// players walked away from, and what waits for a resolution.
+	// ListOpenRounds lists the operator's open rounds, oldest first, including abandoned
+	// rounds and rounds awaiting resolution.
 	ListOpenRounds(context.Context, *v1.ListOpenRoundsRequest) (*v1.ListOpenRoundsResponse, error)
-	// ResolveRound ends a round that is frozen, whose player is blocked, or whose session is 30
-	// days old. Two different persons must ask for the same resolution: the first call records,
-	// the second one executes. RESOLUTION_PLAY_ON needs one person.
+	// ResolveRound settles a round that is frozen, whose player is blocked, or whose
+	// session is 30 days old. Two different approvers must request the same resolution.
+	// The first call records it, and the second executes it. RESOLUTION_PLAY_ON needs only
+	// one approver.
 	ResolveRound(context.Context, *v1.ResolveRoundRequest) (*v1.ResolveRoundResponse, error)
-	// FreezeRound holds a round that its player cannot go on with, until ResolveRound ends it.
-	// Nobody may have played it for a day, and it pays its cost or its win, whichever is greater.
+	// FreezeRound freezes a round that the player cannot continue, until ResolveRound
+	// settles it. The round must have been idle for a day. It pays the greater of its cost
+	// and its win.
 	FreezeRound(context.Context, *v1.FreezeRoundRequest) (*v1.FreezeRoundResponse, error)
-	// SetOperator changes an operator's profile in every shard; it needs a token with
-	// the role admin. Repeating it is harmless.
+	// SetOperator changes an operator's profile in every shard. It requires the admin role
+	// and is safe to retry.
 	SetOperator(context.Context, *v1.SetOperatorRequest) (*v1.SetOperatorResponse, error)
-	// LookUpTransaction tells what became of a transaction id, and sends nothing again.
+	// LookUpTransaction returns the outcome of a transaction without resubmitting it.
 	LookUpTransaction(context.Context, *v1.LookUpTransactionRequest) (*v1.LookUpTransactionResponse, error)
-	// GetStatement gives a wallet's operations by pages: opening_minor and the changes of the
-	// lines add up to closing_minor.
+	// GetStatement returns one page of a wallet's operations. opening_minor plus the
+	// changes of all lines equals closing_minor.
 	GetStatement(context.Context, *v1.GetStatementRequest) (*v1.GetStatementResponse, error)
-	// BlockPlayer keeps a player from all wallets he has at the operator, ends the sessions in
-	// which no round is open, and every token issued to him before.
+	// BlockPlayer blocks a player in all their wallets with this operator. It closes
+	// sessions that have no open round and revokes the player's existing tokens.
 	BlockPlayer(context.Context, *v1.BlockPlayerRequest) (*v1.BlockPlayerResponse, error)
-	// UnblockPlayer lets him back. He needs a new token.
+	// UnblockPlayer lifts a block. The player needs a new token afterwards.
 	UnblockPlayer(context.Context, *v1.UnblockPlayerRequest) (*v1.UnblockPlayerResponse, error)
-	// ConfirmClocks tells every shard that the voters' clocks are right now, after they had
-	// jumped and were not believed. It needs a token with the role admin.
+	// ConfirmClocks tells every shard to trust the voters' clocks again after a clock
+	// jump. It requires the admin role.
 	ConfirmClocks(context.Context, *v1.ConfirmClocksRequest) (*v1.ConfirmClocksResponse, error)
 }
 

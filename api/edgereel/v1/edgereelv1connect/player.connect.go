@@ -88,12 +88,13 @@ type PlayerServiceClient interface {
 	// GetWallet reads the wallet: linearizable unless stale is set.
 	GetWallet(context.Context, *v1.GetWalletRequest) (*v1.GetWalletResponse, error)
 	ListGames(context.Context, *v1.ListGamesRequest) (*v1.ListGamesResponse, error)
-	// OpenSession commits a fresh sealed seed. The key makes it idempotent.
+	// OpenSession opens a session and commits to its secret server seed. It is idempotent
+	// per key.
 	OpenSession(context.Context, *v1.OpenSessionRequest) (*v1.OpenSessionResponse, error)
-	// Play settles one step. (session, step) is its key: a retry of the same
-	// step returns the same result, whatever happened in between.
+	// Play settles one step. Its idempotency key is (session, step), so a retry returns
+	// the original result.
 	Play(context.Context, *v1.PlayRequest) (*v1.PlayResponse, error)
-	// LookUpStep answers for a decided step of which only the number is known.
+	// LookUpStep returns the result of a committed step by its number.
 	LookUpStep(context.Context, *v1.LookUpStepRequest) (*v1.PlayResponse, error)
 	// CloseSession ends the session and reveals its seed.
 	CloseSession(context.Context, *v1.CloseSessionRequest) (*v1.CloseSessionResponse, error)
@@ -110,12 +111,13 @@ type PlayerServiceHandler interface {
 	// GetWallet reads the wallet: linearizable unless stale is set.
 	GetWallet(context.Context, *v1.GetWalletRequest) (*v1.GetWalletResponse, error)
 	ListGames(context.Context, *v1.ListGamesRequest) (*v1.ListGamesResponse, error)
-	// OpenSession commits a fresh sealed seed. The key makes it idempotent.
+	// OpenSession opens a session and commits to its secret server seed. It is idempotent
+	// per key.
 	OpenSession(context.Context, *v1.OpenSessionRequest) (*v1.OpenSessionResponse, error)
-	// Play settles one step. (session, step) is its key: a retry of the same
-	// step returns the same result, whatever happened in between.
+	// Play settles one step. Its idempotency key is (session, step), so a retry returns
+	// the original result.
 	Play(context.Context, *v1.PlayRequest) (*v1.PlayResponse, error)
-	// LookUpStep answers for a decided step of which only the number is known.
+	// LookUpStep returns the result of a committed step by its number.
 	LookUpStep(context.Context, *v1.LookUpStepRequest) (*v1.PlayResponse, error)
 	// CloseSession ends the session and reveals its seed.
 	CloseSession(context.Context, *v1.CloseSessionRequest) (*v1.CloseSessionResponse, error)

@@ -113,25 +113,25 @@ var (
 
 // StudioServiceClient is a client for the edgereel.v1.StudioService service.
 type StudioServiceClient interface {
-	// AddStudioKey makes a public key one that a studio signs with. The first
-	// key founds the studio.
+	// AddStudioKey registers a studio's public signing key. The first key creates the
+	// studio.
 	AddStudioKey(context.Context, *v1.AddStudioKeyRequest) (*v1.AddStudioKeyResponse, error)
-	// RevokeStudioKey ends a key: what it signed is not taken any more, and what
-	// was not approved yet never will be.
+	// RevokeStudioKey revokes a key. Its signatures are no longer accepted, and releases
+	// signed with it can no longer be approved.
 	RevokeStudioKey(context.Context, *v1.RevokeStudioKeyRequest) (*v1.RevokeStudioKeyResponse, error)
 	ListStudios(context.Context, *v1.ListStudiosRequest) (*v1.ListStudiosResponse, error)
-	// UploadChunk brings one piece of a blob to the node that answers. Pieces
-	// come in order; an offset that is not the expected one is answered with the
-	// expected one, so that an upload goes on where it broke.
+	// UploadChunk uploads one chunk of a blob to the receiving node. Chunks must arrive in
+	// order. If the offset is wrong, the response has the expected offset, so an
+	// interrupted upload can resume.
 	UploadChunk(context.Context, *v1.UploadChunkRequest) (*v1.UploadChunkResponse, error)
-	// Push checks uploaded blobs and records the release. Its stream tells how
-	// far the check is and ends with the release as it stands.
+	// Push checks the uploaded blobs and records the release. It streams the check's
+	// progress, and the last message contains the release.
 	Push(context.Context, *v1.PushRequest) (StudioServicePushClientStream, error)
 	ListReleases(context.Context, *v1.ListReleasesRequest) (*v1.ListReleasesResponse, error)
 	GetRelease(context.Context, *v1.GetReleaseRequest) (*v1.GetReleaseResponse, error)
-	// GetBlob reads a piece of a stored document: a report, an envelope, a sheet.
+	// GetBlob reads a chunk of a stored report, envelope or PAR sheet.
 	GetBlob(context.Context, *v1.GetBlobRequest) (*v1.GetBlobResponse, error)
-	// MoveRelease takes a release one step on, or back.
+	// MoveRelease promotes, rolls back or retires a release.
 	MoveRelease(context.Context, *v1.MoveReleaseRequest) (*v1.MoveReleaseResponse, error)
 }
 
@@ -163,25 +163,25 @@ func (s StudioServicePushClientStream) Close() error {
 
 // StudioServiceHandler is an implementation of the edgereel.v1.StudioService service.
 type StudioServiceHandler interface {
-	// AddStudioKey makes a public key one that a studio signs with. The first
-	// key founds the studio.
+	// AddStudioKey registers a studio's public signing key. The first key creates the
+	// studio.
 	AddStudioKey(context.Context, *v1.AddStudioKeyRequest) (*v1.AddStudioKeyResponse, error)
-	// RevokeStudioKey ends a key: what it signed is not taken any more, and what
-	// was not approved yet never will be.
+	// RevokeStudioKey revokes a key. Its signatures are no longer accepted, and releases
+	// signed with it can no longer be approved.
 	RevokeStudioKey(context.Context, *v1.RevokeStudioKeyRequest) (*v1.RevokeStudioKeyResponse, error)
 	ListStudios(context.Context, *v1.ListStudiosRequest) (*v1.ListStudiosResponse, error)
-	// UploadChunk brings one piece of a blob to the node that answers. Pieces
-	// come in order; an offset that is not the expected one is answered with the
-	// expected one, so that an upload goes on where it broke.
+	// UploadChunk uploads one chunk of a blob to the receiving node. Chunks must arrive in
+	// order. If the offset is wrong, the response has the expected offset, so an
+	// interrupted upload can resume.
 	UploadChunk(context.Context, *v1.UploadChunkRequest) (*v1.UploadChunkResponse, error)
-	// Push checks uploaded blobs and records the release. Its stream tells how
-	// far the check is and ends with the release as it stands.
+	// Push checks the uploaded blobs and records the release. It streams the check's
+	// progress, and the last message contains the release.
 	Push(context.Context, *v1.PushRequest, StudioServicePushServerStream) error
 	ListReleases(context.Context, *v1.ListReleasesRequest) (*v1.ListReleasesResponse, error)
 	GetRelease(context.Context, *v1.GetReleaseRequest) (*v1.GetReleaseResponse, error)
-	// GetBlob reads a piece of a stored document: a report, an envelope, a sheet.
+	// GetBlob reads a chunk of a stored report, envelope or PAR sheet.
 	GetBlob(context.Context, *v1.GetBlobRequest) (*v1.GetBlobResponse, error)
-	// MoveRelease takes a release one step on, or back.
+	// MoveRelease promotes, rolls back or retires a release.
 	MoveRelease(context.Context, *v1.MoveReleaseRequest) (*v1.MoveReleaseResponse, error)
 }
 

@@ -41,7 +41,8 @@ var (
 
 // TelemetryServiceClient is a client for the edgereel.v1.TelemetryService service.
 type TelemetryServiceClient interface {
-	// GetTelemetry also has the node trace one request a second for the next 10 s.
+	// GetTelemetry returns recent telemetry. It also makes the node trace one request per
+	// second for the next 10 s.
 	GetTelemetry(context.Context, *v1.GetTelemetryRequest) (*v1.GetTelemetryResponse, error)
 }
 
@@ -53,7 +54,8 @@ func NewTelemetryServiceClient(client *connect.Client) TelemetryServiceClient {
 
 // TelemetryServiceHandler is an implementation of the edgereel.v1.TelemetryService service.
 type TelemetryServiceHandler interface {
-	// GetTelemetry also has the node trace one request a second for the next 10 s.
+	// GetTelemetry returns recent telemetry. It also makes the node trace one request per
+	// second for the next 10 s.
 	GetTelemetry(context.Context, *v1.GetTelemetryRequest) (*v1.GetTelemetryResponse, error)
 }
 

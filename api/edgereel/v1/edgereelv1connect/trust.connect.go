@@ -96,17 +96,17 @@ var (
 type TrustServiceClient interface {
 	// GetTrust lists nodes, keys, invitations and the audit log.
 	GetTrust(context.Context, *v1.GetTrustRequest) (*v1.GetTrustResponse, error)
-	// Login tells the holder of a token how to reach the cluster today.
+	// Login returns the cluster's current addresses and CA certificates.
 	Login(context.Context, *v1.LoginRequest) (*v1.LoginResponse, error)
-	// IssueToken makes a token for an operator, an auditor, a studio or an administrator.
+	// IssueToken issues a token for an operator, auditor, studio or administrator.
 	IssueToken(context.Context, *v1.IssueTokenRequest) (*v1.IssueTokenResponse, error)
-	// Invite makes a join token. It ends earlier invitations of the same node.
+	// Invite issues a join token and invalidates earlier invitations for the same node.
 	Invite(context.Context, *v1.InviteRequest) (*v1.InviteResponse, error)
-	// Join redeems the join token that it is called with.
+	// Join redeems the join token that authenticates the call.
 	Join(context.Context, *v1.JoinRequest) (*v1.JoinResponse, error)
-	// Rotate makes one step of replacing a key. It is repeated until it is done.
+	// Rotate performs one step of a key rotation. Call it repeatedly until done is true.
 	Rotate(context.Context, *v1.RotateRequest) (*v1.RotateResponse, error)
-	// Revoke ends a node's certificates, a holder's tokens or a former token key.
+	// Revoke revokes a node's certificates, a holder's tokens or an old token signing key.
 	Revoke(context.Context, *v1.RevokeRequest) (*v1.RevokeResponse, error)
 }
 
@@ -120,17 +120,17 @@ func NewTrustServiceClient(client *connect.Client) TrustServiceClient {
 type TrustServiceHandler interface {
 	// GetTrust lists nodes, keys, invitations and the audit log.
 	GetTrust(context.Context, *v1.GetTrustRequest) (*v1.GetTrustResponse, error)
-	// Login tells the holder of a token how to reach the cluster today.
+	// Login returns the cluster's current addresses and CA certificates.
 	Login(context.Context, *v1.LoginRequest) (*v1.LoginResponse, error)
-	// IssueToken makes a token for an operator, an auditor, a studio or an administrator.
+	// IssueToken issues a token for an operator, auditor, studio or administrator.
 	IssueToken(context.Context, *v1.IssueTokenRequest) (*v1.IssueTokenResponse, error)
-	// Invite makes a join token. It ends earlier invitations of the same node.
+	// Invite issues a join token and invalidates earlier invitations for the same node.
 	Invite(context.Context, *v1.InviteRequest) (*v1.InviteResponse, error)
-	// Join redeems the join token that it is called with.
+	// Join redeems the join token that authenticates the call.
 	Join(context.Context, *v1.JoinRequest) (*v1.JoinResponse, error)
-	// Rotate makes one step of replacing a key. It is repeated until it is done.
+	// Rotate performs one step of a key rotation. Call it repeatedly until done is true.
 	Rotate(context.Context, *v1.RotateRequest) (*v1.RotateResponse, error)
-	// Revoke ends a node's certificates, a holder's tokens or a former token key.
+	// Revoke revokes a node's certificates, a holder's tokens or an old token signing key.
 	Revoke(context.Context, *v1.RevokeRequest) (*v1.RevokeResponse, error)
 }
 

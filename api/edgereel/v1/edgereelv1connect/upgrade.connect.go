@@ -40,8 +40,9 @@ var (
 
 // UpgradeServiceClient is a client for the edgereel.v1.UpgradeService service.
 type UpgradeServiceClient interface {
-	// Hold concerns the asked node, and outlasts its restarts. No group takes up a newer
-	// version while one of its voters holds.
+	// Hold sets or releases the receiving node's upgrade hold, which persists across
+	// restarts. A group does not activate a newer version while any of its voters has a
+	// hold.
 	Hold(context.Context, *v1.HoldRequest) (*v1.HoldResponse, error)
 }
 
@@ -53,8 +54,9 @@ func NewUpgradeServiceClient(client *connect.Client) UpgradeServiceClient {
 
 // UpgradeServiceHandler is an implementation of the edgereel.v1.UpgradeService service.
 type UpgradeServiceHandler interface {
-	// Hold concerns the asked node, and outlasts its restarts. No group takes up a newer
-	// version while one of its voters holds.
+	// Hold sets or releases the receiving node's upgrade hold, which persists across
+	// restarts. A group does not activate a newer version while any of its voters has a
+	// hold.
 	Hold(context.Context, *v1.HoldRequest) (*v1.HoldResponse, error)
 }
 
