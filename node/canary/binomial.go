@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 )
 
-// upperTail is P(X >= k) and lowerTail P(X <= k) of a binomial distribution,
-// exact but for rounding, at any n and p.
+// upperTail returns P(X >= k) for a binomial distribution; lowerTail returns P(X <=
+// k). Both are exact for any n and p, apart from rounding errors.
 func upperTail(k, n uint64, p float64) float64 {
 	switch {
 	case k == 0:
@@ -34,14 +34,14 @@ func lowerTail(k, n uint64, p float64) float64 {
 		return 1
 	}
 	if float64(k) <= float64(n)*p {
-		// The far side of the mirrored count is beyond its mean.
+		// P(X <= k) is P(n-X >= n-k), and n-k is at or above the mean of n-X.
 		return mirrored(n-k, n, 1-p)
 	}
 	return 1 - upperTail(k+1, n, p)
 }
 
-// mirrored is upperTail for a count at or beyond the mean, which must not turn
-// back to lowerTail.
+// mirrored is upperTail for a count at or above the mean. Unlike upperTail it never
+// calls lowerTail, which could recurse forever.
 func mirrored(k, n uint64, p float64) float64 {
 	switch {
 	case p <= 0:
@@ -67,8 +67,9 @@ func logPMF(k, n uint64, p float64) float64 {
 	return a - b - c + float64(k)*math.Log(p) + float64(n-k)*math.Log1p(-p)
 }
 
-// drawBinomial draws a count: by inversion where few are expected, else by
-// Hörmann's transformed rejection (1993), which is exact too.
+// drawBinomial samples a binomial distribution. It uses inversion if the expected
+// count is small, and otherwise Hörmann's transformed rejection (1993). Both methods
+// are exact.
 func drawBinomial(r *rand.Rand, n uint64, p float64) uint64 {
 	switch {
 	case n == 0 || p <= 0:

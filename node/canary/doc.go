@@ -1,51 +1,53 @@
-// Package canary watches a game's new version while a share of the wallets
-// plays it, and takes it back by itself when it does not play as its report
-// says it does.
+// Package canary monitors a new version of a game while a share of the wallets plays
+// it. It rolls the version back automatically if its results do not match the report
+// of its release check.
 //
-// # What it looks at
+// # What is monitored
 //
-//   - Incidents: one step of the canary's module that failed is enough.
-//   - Return: the mean win per cost of whole rounds, against the distribution
-//     of the gate's report.
-//   - Frequencies: how many rounds ended in each of the ledger's classes of win
-//     per cost, against the same distribution. A prize that comes too often or
-//     too rarely shows here long before it shows in the return.
-//   - Evaluation time: the 99th percentile against that of the live version on
-//     the same node, or a fixed bound where there is none.
+//   - Incidents: a single failed step of the canary's module causes a rollback.
+//   - Return: the mean win per unit of cost over complete rounds is compared with the
+//     distribution in the report.
+//   - Frequencies: the number of rounds in each of the ledger's win classes is
+//     compared with the same distribution. A prize that occurs too often or too rarely
+//     shows up here long before it affects the return.
+//   - Evaluation time: the 99th percentile is compared with that of the live version
+//     on the same node, or with a fixed limit if there is no live version.
 //
-// Live versions that have a report are held to it in the same way, but only
-// people take those back: an alarm is logged and counted.
+// Live versions that have a report are also tested against it, but are never rolled
+// back automatically. An alarm is logged and counted instead.
 //
-// # How it decides
+// # Statistical tests
 //
-// No test assumes that sums of wins are normal: at the numbers of rounds a
-// canary has they are not, in either tail. The tail of the return is measured
-// by Monte Carlo under a tilted distribution, which draws the rare event often
-// and weighs it down exactly, so that a probability of 1e-9 costs as little as
-// one of 1e-3. Frequencies are tested by exact binomial tails, at any number of
-// rounds.
+// No test assumes that sums of wins are normally distributed, because at a canary's
+// sample sizes that is false in both tails. The tail probability of the return is
+// estimated by importance sampling from an exponentially tilted distribution, so a
+// probability of 1e-9 is as cheap to estimate as one of 1e-3. Frequencies are tested
+// with exact binomial tails at any sample size.
 //
-// It looks again and again, so each look may only spend a part of what all may:
-// the j-th look at a mode spends Alpha / modes / (j (j+1)), half of it on the
-// return and half on the classes, two-sided. All looks at a canary together
-// raise a false alarm with a probability of at most Alpha, 1e-4 by default, but
-// for the few per cent by which a measured tail may be off.
-// Looks come when a mode has 1,000 rounds and then each time it has half as
-// many again; a watcher that takes over from another one looks at once, which
-// repeats at most one look of each mode.
+// The tests are repeated as rounds accumulate. As in sequential analysis, each
+// repetition is called a look and spends part of the false-alarm budget. Look j at a
+// mode spends Alpha / modes / (j (j+1)), half on the return and half on the classes,
+// in two-sided tests. The total probability of a false alarm for a canary is therefore
+// at most Alpha (1e-4 by default), apart from an error of a few per cent in the
+// estimated tails.
 //
-// A distribution that was itself simulated is treated as the sample it is.
+// The first look is due when a mode reaches 1,000 rounds, and another each time the
+// count grows by 50%. A watcher that takes over from another node tests immediately,
+// which repeats at most one look per mode.
 //
-// # What it does not promise
+// If the report's distribution was simulated, the tests allow for its sampling error.
 //
-// It sees rounds, not intentions: a module that behaves while it is a canary
-// and not after is caught by the proof of its bytes, not here. Evaluation times
-// depend on the machine and carry no false-alarm probability; three looks a
-// minute apart have to agree before they count.
+// # Limits
+//
+// The watcher sees only rounds that have been played. It cannot detect a module that
+// is built to misbehave after the canary phase; that is the job of the release check.
+// Evaluation times depend on the machine, so Alpha does not cover them. Instead, three
+// checks a minute apart must find the canary too slow.
 //
 // # Concurrency
 //
-// A [Watch] belongs to one goroutine. A [Service] runs one; its methods are
-// safe for concurrent use. Everything is a function of the tallies, the report
-// and a seed: the same evidence gives the same decision on every node.
+// A [Watch] must be used by only one goroutine. A [Service] runs its own goroutine,
+// and its methods are safe for concurrent use. Decisions depend only on the tallies,
+// the report and a seed, so every node reaches the same decision from the same
+// evidence.
 package canary

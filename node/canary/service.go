@@ -20,65 +20,66 @@ type Canary struct {
 	Game    string
 	Version string
 	Module  wallet.Hash
-	// Live is the module of the other wallets, zero where there is none.
+	// Live is the module that all other wallets play, or zero if there is none.
 	Live wallet.Hash
 }
 
-// Releases is the registry as a watcher needs it.
+// Releases is the part of the registry that the watcher uses.
 type Releases interface {
-	// Leads: only the node that leads the registry watches.
+	// Leads reports whether this node is the registry leader. Only the leader watches
+	// releases.
 	Leads() bool
-	// Canaries lists those that should run now, Live the versions of everybody
-	// else that have a report.
+	// Canaries returns the canaries that should be running now. Live returns the live
+	// versions that have a report.
 	Canaries() []Canary
 	Live() []Canary
-	// Report gives the JSON of a canary's check.
+	// Report returns the JSON report of a version's release check.
 	Report(ctx context.Context, c Canary) ([]byte, error)
-	// Rollback takes a canary back in every shard. A repeat is harmless.
+	// Rollback rolls a canary back in every shard. It is idempotent.
 	Rollback(ctx context.Context, c Canary, reason string) error
 }
 
-// Cluster asks the nodes.
+// Cluster collects game statistics from the nodes.
 type Cluster interface {
-	// Tallies gives the answers of the nodes that answer in time. A shard that
-	// is missing in some is asked for again at the next look.
+	// Tallies returns the responses that arrive before ctx is done. A shard may be
+	// missing from them; the next poll asks for it again.
 	Tallies(ctx context.Context, game string) []*edgereelv1.TalliesReply
 }
 
-// Metrics shows what the watcher does.
+// Metrics records the watcher's activity.
 type Metrics interface {
-	// CanaryLooked is told of each test: how often the mode was played and what
-	// it returned, per unit of cost.
+	// CanaryLooked is called after each test with the mode's number of rounds and its
+	// return per unit of cost.
 	CanaryLooked(game, version, mode string, rounds uint64, returned float64)
-	// CanaryRolledBack counts the canaries taken back, LiveAlarm the live
-	// versions that do not play as their report says.
+	// CanaryRolledBack counts a canary rollback. LiveAlarm counts a live version whose
+	// results do not match its report.
 	CanaryRolledBack(game string)
 	LiveAlarm(game string)
 }
 
-// Config is what a watcher is made of; all but Every and Alpha is required.
+// Config configures a Service. All fields except Every and Alpha are required.
 type Config struct {
 	Releases Releases
 	Cluster  Cluster
 	Metrics  Metrics
 	Now      func() time.Time
 	Logger   *slog.Logger
-	// Every is the time between two rounds of questions, 0 for 3 s.
+	// Every is the polling interval. Zero means 3 s.
 	Every time.Duration
 	// Alpha bounds the probability of a false alarm for each canary; 0 is
 	// DefaultAlpha.
 	Alpha float64
 }
 
-// Times of the service.
+// The default polling interval and the timeouts of the service.
 const (
 	askEvery   = 3 * time.Second
 	askTimeout = 2 * time.Second
 	actTimeout = 10 * time.Second
 )
 
-// Service watches while this node leads the registry. One goroutine owns the
-// watches.
+// Service watches releases while this node is the registry leader. A single goroutine
+// owns the watches.
 type Service struct {
 	cfg     Config
 	cancel  context.CancelFunc
@@ -86,23 +87,23 @@ type Service struct {
 	watches map[subject]*watched
 }
 
-// subject is what is watched: a canary, which can be taken back, or a live
-// version, of which people are told.
+// subject is a watched version: either a canary, which can be rolled back, or a live
+// version, which only raises an alarm.
 type subject struct {
 	Canary
 	live bool
 }
 
-// watched is a version and all that is known of it.
+// watched is the monitoring state of one version.
 type watched struct {
 	watch *Watch
-	// judged is set once the laws of the report are in the watch, missed once
-	// the log told that they are not.
-	judged, missed bool
-	// shards has the newest answer for each shard: one that is missing for a
-	// moment does not take its rounds away.
+	// reportLoaded is set once the report has been fetched. missLogged is set once a
+	// failure to fetch it has been logged.
+	reportLoaded, missLogged bool
+	// shards holds the latest tallies of each shard, so that its rounds still count
+	// while the shard is unreachable.
 	shards tally.Newest
-	// reason is set once it has to go back.
+	// reason is set once the version has failed a test.
 	reason string
 	told   string
 }
@@ -121,7 +122,7 @@ func New(cfg Config) (*Service, error) {
 	return s, nil
 }
 
-// Close ends the watcher and waits for it.
+// Close stops the watcher and waits for it to exit.
 func (s *Service) Close() error {
 	s.cancel()
 	s.wg.Wait()
@@ -141,7 +142,7 @@ func (s *Service) run(ctx context.Context) {
 	}
 }
 
-// round looks at every canary once.
+// round checks every watched version once.
 func (s *Service) round(ctx context.Context) {
 	if !s.cfg.Releases.Leads() {
 		clear(s.watches)
@@ -170,8 +171,8 @@ func (s *Service) round(ctx context.Context) {
 }
 
 func (s *Service) look(ctx context.Context, c subject, w *watched) {
-	if !w.judged {
-		s.judge(ctx, c, w)
+	if !w.reportLoaded {
+		s.loadReport(ctx, c, w)
 	}
 	if w.reason == "" {
 		d := w.watch.Decide(s.ask(ctx, c, w), s.cfg.Now())
@@ -185,11 +186,11 @@ func (s *Service) look(ctx context.Context, c subject, w *watched) {
 		s.alarm(c, w)
 		return
 	}
-	// What was decided stands, however often the registry has to be asked.
+	// The decision is final. A failed rollback is retried at every poll.
 	ctx, cancel := context.WithTimeout(ctx, actTimeout)
 	defer cancel()
 	if err := s.cfg.Releases.Rollback(ctx, c.Canary, w.reason); err != nil {
-		s.cfg.Logger.Error("canary not rolled back yet", "game", c.Game, "version", c.Version, "reason", w.reason, "error", err)
+		s.cfg.Logger.Error("canary rollback failed; retrying", "game", c.Game, "version", c.Version, "reason", w.reason, "error", err)
 		return
 	}
 	if w.told != w.reason {
@@ -199,38 +200,39 @@ func (s *Service) look(ctx context.Context, c subject, w *watched) {
 	}
 }
 
-// alarm tells of a live version, once for each leader of the registry: whether
-// it goes is for people to decide, since every player is on it.
+// alarm reports a failing live version, once per registry leader. The rollback is left
+// to a human because it would affect every player.
 func (s *Service) alarm(c subject, w *watched) {
 	if w.told == w.reason {
 		return
 	}
 	w.told = w.reason
 	s.cfg.Metrics.LiveAlarm(c.Game)
-	s.cfg.Logger.Error("a live version does not play as its report says", "game", c.Game, "version", c.Version, "module", c.Module.String(), "reason", w.reason)
+	s.cfg.Logger.Error("the results of a live version do not match its report", "game", c.Game, "version", c.Version, "module", c.Module.String(), "reason", w.reason)
 }
 
-// judge gets the report. Until it is there, incidents and times are watched.
-func (s *Service) judge(ctx context.Context, c subject, w *watched) {
+// loadReport fetches the version's report. Until that succeeds, only incidents and
+// evaluation times are monitored.
+func (s *Service) loadReport(ctx context.Context, c subject, w *watched) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	report, err := s.cfg.Releases.Report(ctx, c.Canary)
 	if err != nil {
-		if !w.missed {
-			w.missed = true
-			s.cfg.Logger.Warn("the report is not at hand: only incidents and times are watched", "game", c.Game, "version", c.Version, "error", err)
+		if !w.missLogged {
+			w.missLogged = true
+			s.cfg.Logger.Warn("cannot fetch the report; monitoring only incidents and evaluation times", "game", c.Game, "version", c.Version, "error", err)
 		}
 		return
 	}
-	w.judged = true
+	w.reportLoaded = true
 	laws, err := Laws(report)
 	if err != nil {
-		// No later attempt reads it either.
-		s.cfg.Logger.Error("the report is of no use: only incidents and times are watched", "game", c.Game, "version", c.Version, "error", err)
+		// A parse error is permanent, so do not retry.
+		s.cfg.Logger.Error("cannot parse the report; monitoring only incidents and evaluation times", "game", c.Game, "version", c.Version, "error", err)
 		return
 	}
 	modes := slices.Sorted(maps.Keys(laws))
-	s.cfg.Logger.Info("a release is held to its report", "game", c.Game, "version", c.Version, "modes", modes)
+	s.cfg.Logger.Info("monitoring a release against its report", "game", c.Game, "version", c.Version, "modes", modes)
 	w.watch = NewWatch(c.Module, laws, s.cfg.Alpha)
 }
 
@@ -239,12 +241,12 @@ func (s *Service) tell(c subject, d *Decision) {
 		if !c.live {
 			s.cfg.Metrics.CanaryLooked(c.Game, c.Version, k.Mode, k.Rounds, k.Return)
 		}
-		s.cfg.Logger.Info("a release was looked at", "game", c.Game, "version", c.Version, "live", c.live, "mode", k.Mode, "look", k.Number, "rounds", k.Rounds,
+		s.cfg.Logger.Info("tested a release against its report", "game", c.Game, "version", c.Version, "live", c.live, "mode", k.Mode, "look", k.Number, "rounds", k.Rounds,
 			"return", k.Return, "return_tail", k.ReturnTail, "class", className(k.Class), "class_tail", k.ClassTail, "spends", k.Spends)
 	}
 }
 
-// ask brings the evidence up to date.
+// ask polls the nodes and returns the updated evidence.
 func (s *Service) ask(ctx context.Context, c subject, w *watched) *Evidence {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
@@ -275,9 +277,9 @@ func timing(c Canary, reply *edgereelv1.TalliesReply) Timing {
 	return t
 }
 
-// merge adds up a module's tallies of all shards, by mode. Numbers of classes
-// that differ from this build's belong to another version of the ledger: such a
-// tally only counts its incidents.
+// merge sums a module's tallies over all shards, by mode. A tally with an unexpected
+// number of classes comes from another ledger version, so only its incidents are
+// counted.
 func merge(shards tally.Newest, module wallet.Hash) []wallet.Tally {
 	sums := map[string]*wallet.Tally{}
 	for _, sh := range shards {
@@ -308,5 +310,5 @@ func merge(shards tally.Newest, module wallet.Hash) []wallet.Tally {
 	return list
 }
 
-// String names a canary for people.
+// String returns the game and the version.
 func (c Canary) String() string { return fmt.Sprintf("%s %s", c.Game, c.Version) }

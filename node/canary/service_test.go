@@ -265,13 +265,13 @@ func TestService_LiveAlarm(t *testing.T) {
 		})
 		c.play(1, 10, tallyOf(lines(1), 1, 2000))
 		pass(30 * time.Second)
-		if strings.Contains(log.String(), "does not play") {
+		if strings.Contains(log.String(), "do not match") {
 			t.Fatal("a healthy version raised an alarm")
 		}
 		c.play(1, 20, tallyOf(game{{150, 0.9}}, 1, 5000))
 		pass(time.Minute)
 		_, rolled, attempts, _ := c.state()
-		if rolled != nil || attempts != 0 || c.alarms != 1 || strings.Count(log.String(), "does not play as its report says") != 1 {
+		if rolled != nil || attempts != 0 || c.alarms != 1 || strings.Count(log.String(), "do not match its report") != 1 {
 			t.Errorf("rolled back %v, %d attempts, %d alarms:\n%s", rolled, attempts, c.alarms, log)
 		}
 	})

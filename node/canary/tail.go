@@ -5,24 +5,27 @@ import (
 	"math/rand/v2"
 )
 
-// trials of one Monte Carlo tail: its relative error is a few per cent.
+// trials is the number of Monte Carlo trials per tail estimate. It results in a
+// relative error of a few per cent.
 const trials = 2000
 
-// rounding is what the ledger's millionths take from a mean at most.
+// rounding is the most that a mean can lose because the ledger stores returns in
+// millionths.
 const rounding = 1e-6
 
-// plain is the bound on a tail above which it is not worth measuring.
-const plain = 0.3
+// estimateBelow is the threshold for running a Monte Carlo estimate. If the upper
+// bound of a tail is larger, the bound itself is good enough.
+const estimateBelow = 0.3
 
-// returnTail gives the probability that a healthy mode's mean return over n
-// rounds is at least as far on the observed side of its own as observed is. It
-// is measured where it is small, an upper bound elsewhere.
+// returnTail returns the one-sided probability that the mean return of n rounds of a
+// correct game deviates at least as far as observed does. A small probability is
+// estimated; for a large one the result is an upper bound.
 //
-// For the tail of a sum S of n draws beyond s, each draw is tilted: x comes with
-// p(x) e^{tx} / M(t), with the t at which s is the mean. Trials then end near s,
-// and each counts with e^{-tS} M(t)^n, which makes the estimate of the original
-// tail unbiased, however small it is. Where the law is itself a sample of m
-// rounds, the statistic is the difference of both means, tilted together.
+// The tail of a sum S of n draws beyond s is estimated by exponential tilting. Each
+// value x is drawn with probability p(x) e^{tx} / M(t), with t chosen so that the mean
+// of S is s. Trials then end near s, and weighting each by e^{-tS} M(t)^n makes the
+// estimate unbiased however small the tail is. If the distribution is itself a sample
+// of m rounds, the statistic is the difference of the two means, and both are tilted.
 func (l *Law) returnTail(n uint64, observed float64, seed [2]uint64) float64 {
 	atoms, centre := l.atoms, l.Mean
 	switch {
@@ -40,11 +43,11 @@ func (l *Law) returnTail(n uint64, observed float64, seed [2]uint64) float64 {
 	t := tilt{atoms: atoms, n: float64(n), m: float64(l.Rounds), centre: centre}
 	theta, ok := t.solve(observed-centre, upper)
 	if !ok {
-		return 0 // no rounds of this law come that far
+		return 0 // the distribution cannot produce such a mean
 	}
 	logWeight := t.cumulant(theta)
 	bound := math.Exp(logWeight - theta*(observed-centre))
-	if bound > plain {
+	if bound > estimateBelow {
 		return min(1, bound)
 	}
 	r := rand.New(rand.NewPCG(seed[0], seed[1])) //nolint:gosec // the same evidence must give the same decision
@@ -65,9 +68,10 @@ func (l *Law) returnTail(n uint64, observed float64, seed [2]uint64) float64 {
 	return min(1, sum/trials)
 }
 
-// withUnseen adds the greatest declared win with the probability that so many
-// rounds without it leave possible (19 times of 20): a simulation cannot show
-// a rare prize, and the first one a player wins is no fault.
+// withUnseen returns the atoms plus the maximum declared win. That win gets
+// probability 3/Rounds, the 95% upper confidence bound for an event that was never
+// observed. A simulation can miss a rare prize, and the first player to win it must
+// not cause a rollback.
 func (l *Law) withUnseen() []atom {
 	unseen := 3 / float64(l.Rounds)
 	last := l.atoms[len(l.atoms)-1]
@@ -81,15 +85,15 @@ func (l *Law) withUnseen() []atom {
 	return append(atoms, atom{l.greatest, unseen})
 }
 
-// tilt is the law of the statistic: the mean of n rounds less the centre, or
-// less the mean of m rounds of the report.
+// tilt describes the test statistic: the mean of n rounds minus centre or, if m > 0,
+// minus the mean of the report's m simulated rounds.
 type tilt struct {
 	atoms        []atom
 	n, m, centre float64
 }
 
-// solve finds the tilt at which the statistic's mean is d; false where it never
-// gets there.
+// solve finds the tilt at which the statistic's mean is d. It returns false if no such
+// tilt exists.
 func (t *tilt) solve(d float64, upper bool) (theta float64, ok bool) {
 	sign := 1.0
 	if !upper {
@@ -114,8 +118,8 @@ func (t *tilt) solve(d float64, upper bool) (theta float64, ok bool) {
 	return 0, false
 }
 
-// mean is the statistic's mean under a tilt, cumulant the logarithm of its
-// moment generating function.
+// mean returns the statistic's mean under the tilt theta. cumulant returns the
+// logarithm of its moment generating function.
 func (t *tilt) mean(theta float64) float64 {
 	m := t.centre
 	if t.m > 0 {
@@ -157,7 +161,7 @@ func meanOf(atoms []atom) (m float64) {
 	return m
 }
 
-// drawMean draws the mean of n rounds, as the counts of each atom.
+// drawMean samples the mean of n rounds by drawing a count for each atom.
 func drawMean(r *rand.Rand, atoms []atom, n uint64) float64 {
 	left, rest := n, 1.0
 	var sum float64
@@ -175,8 +179,8 @@ func drawMean(r *rand.Rand, atoms []atom, n uint64) float64 {
 	return sum / float64(n)
 }
 
-// Band gives the mean returns of n rounds between which a healthy mode stays,
-// but for a probability of alpha on each side.
+// Band returns the expected range of the mean return over n rounds. A correct game
+// falls outside it with probability alpha on each side.
 func (l *Law) Band(n uint64, alpha float64, seed [2]uint64) (low, high float64) {
 	edge := func(inside, outside float64) float64 {
 		for range 30 {
@@ -192,13 +196,13 @@ func (l *Law) Band(n uint64, alpha float64, seed [2]uint64) (low, high float64) 
 	return edge(l.Worst, 0), edge(l.Best, l.atoms[len(l.atoms)-1].x)
 }
 
-// classTail gives the smallest probability, of more and of fewer, that a
-// healthy mode's count of a class is as far out as the observed one.
+// classTail returns the smaller of the upper and lower tail probabilities of seeing
+// count out of n rounds in a win class, assuming a correct game.
 func (l *Law) classTail(class int, count, n uint64) float64 {
 	if l.Rounds > 0 {
-		// Both samples share what they have of the class as a coin would, whose
-		// two sides are their numbers of rounds; it is wider than the truth where
-		// the class is common, never narrower.
+		// Two-sample test: the combined hits of the class split binomially between the
+		// samples, in proportion to their sizes. For a common class this overestimates
+		// the variance; it never underestimates it.
 		share := float64(n) / (float64(n) + float64(l.Rounds))
 		both := count + uint64(math.Round(l.low[class]*float64(l.Rounds)))
 		most := count + uint64(math.Round(l.high[class]*float64(l.Rounds)))

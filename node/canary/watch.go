@@ -11,43 +11,43 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// DefaultAlpha is the probability that a healthy canary is ever taken back for
-// its return or its frequencies.
+// DefaultAlpha is the default probability that a correct canary is ever rolled back
+// because of its return or its win frequencies.
 const DefaultAlpha = 1e-4
 
-// Looks come at this many rounds of a mode, and then at half as many again.
+// A mode is first tested at firstLook rounds, then each time the count grows by 50%.
 const (
 	firstLook = 1000
-	// maxLooks is beyond 10^17 rounds.
+	// maxLooks is enough for about 10^17 rounds.
 	maxLooks = 80
 )
 
-// Bounds of evaluation times.
+// Limits on evaluation times.
 const (
-	// leastSteps make a percentile worth comparing.
+	// leastSteps is the minimum sample size for comparing percentiles.
 	leastSteps = 1000
-	// slowRatio of the live version's 99th percentile is too slow, once it is
-	// also over slowFloor; calmRatio ends the suspicion.
+	// A canary is too slow if its 99th percentile exceeds both slowFloor and slowRatio
+	// times that of the live version. At calmRatio or below, its strikes are reset.
 	slowRatio = 3.0
 	calmRatio = 2.0
 	slowFloor = 500 * time.Microsecond
-	// slowAlone is too slow where there is no live version to compare with.
+	// slowAlone is the limit if there is no live version to compare with.
 	slowAlone = 10 * time.Millisecond
-	// strikes looks have to agree, strikeEvery apart.
+	// A rollback needs this many slow checks, at least strikeEvery apart.
 	strikes     = 3
 	strikeEvery = time.Minute
 )
 
-// Evidence is what is known of a canary: all of it so far, over all shards.
+// Evidence holds the cumulative observations of a canary over all shards.
 type Evidence struct {
 	// Tallies are those of the canary's module.
 	Tallies []wallet.Tally
-	// Quarantined: a shard has taken the module out of play.
+	// Quarantined is true if a shard has quarantined the module.
 	Quarantined bool
 	Times       []Timing
 }
 
-// Timing is how long evaluations of both versions took on one node lately.
+// Timing holds one node's recent evaluation times for the canary and the live version.
 type Timing struct {
 	Node        string
 	CanarySteps uint64
@@ -56,32 +56,34 @@ type Timing struct {
 	LiveP99     time.Duration
 }
 
-// Look is one test of a mode.
+// Look is the result of one statistical test of a mode.
 type Look struct {
 	Mode string
-	// Number counts the looks of the mode, from 1.
+	// Number is the look's position in the mode's sequence, starting at 1.
 	Number int
 	Rounds uint64
-	// Spends is what this look adds to the probability of a false alarm.
+	// Spends is this look's share of the false-alarm probability.
 	Spends float64
-	// Return is the mean win per cost, ReturnTail how probable one so far out is.
+	// Return is the observed mean win per unit of cost. ReturnTail is the probability
+	// of a deviation at least that large.
 	Return     float64
 	ReturnTail float64
-	// Class is the one furthest out, ClassTail how probable that is.
+	// Class is the win class with the least likely count. ClassTail is the tail
+	// probability of that count.
 	Class     int
 	ClassTail float64
 }
 
-// Decision is what a watch makes of the evidence.
+// Decision is the result of [Watch.Decide].
 type Decision struct {
 	Rollback bool
-	// Reason is a sentence for people where Rollback is set.
+	// Reason is a human-readable explanation if Rollback is set.
 	Reason string
-	// Looks are those that fell due.
+	// Looks are the tests that were run for this decision.
 	Looks []Look
 }
 
-// Watch follows one canary. It belongs to one goroutine.
+// Watch monitors one canary. It is not safe for concurrent use.
 type Watch struct {
 	laws   map[string]*Law
 	alpha  float64
@@ -90,14 +92,15 @@ type Watch struct {
 	slow   map[string]*suspicion
 }
 
-// suspicion counts the looks at which a node was too slow.
+// suspicion counts the checks at which the canary was too slow on one node.
 type suspicion struct {
 	strikes int
 	at      time.Time
 }
 
-// NewWatch begins to watch a canary by the laws of its modes; without any, only
-// incidents and times count. alpha 0 is DefaultAlpha.
+// NewWatch returns a Watch that tests a canary against the distributions of its modes.
+// If laws is empty, it checks only incidents and evaluation times. An alpha of 0 means
+// DefaultAlpha.
 func NewWatch(digest wallet.Hash, laws map[string]*Law, alpha float64) *Watch {
 	if alpha <= 0 {
 		alpha = DefaultAlpha
@@ -105,7 +108,8 @@ func NewWatch(digest wallet.Hash, laws map[string]*Law, alpha float64) *Watch {
 	return &Watch{laws: laws, alpha: alpha, digest: digest, looked: map[string]int{}, slow: map[string]*suspicion{}}
 }
 
-// Decide looks at the evidence. now is only compared with that of earlier looks.
+// Decide tests the evidence and decides whether to roll back. It uses now only to
+// measure the time since earlier calls.
 func (w *Watch) Decide(e *Evidence, now time.Time) Decision {
 	var d Decision
 	if reason := failed(e); reason != "" {
@@ -150,7 +154,8 @@ func failed(e *Evidence) string {
 	return ""
 }
 
-// LookNumber is how many looks are due at a number of rounds.
+// LookNumber returns the number of looks that are due after the given number of
+// rounds.
 func LookNumber(rounds uint64) int {
 	number := 0
 	for due := uint64(firstLook); due <= rounds && number < maxLooks; due += due / 2 {
@@ -159,7 +164,7 @@ func LookNumber(rounds uint64) int {
 	return number
 }
 
-// lookRounds is how many rounds make a look due.
+// lookRounds returns the number of rounds at which the given look is due.
 func lookRounds(number int) uint64 {
 	due := uint64(firstLook)
 	for range min(number, maxLooks) - 1 {
@@ -168,14 +173,14 @@ func lookRounds(number int) uint64 {
 	return due
 }
 
-// spend is what the look of a mode may add to the probability of a false alarm:
-// over all looks of all modes that is alpha.
+// spend returns the false-alarm budget of one look at one mode. The budgets of all
+// looks at all modes add up to alpha.
 func (w *Watch) spend(number int) float64 {
 	return w.alpha / float64(len(w.laws)) / float64(number*(number+1))
 }
 
-// Shares of a look's spending: half for the return, half for the classes, each
-// on two sides.
+// returnLevel and classLevel split a look's budget into significance levels: half for
+// the return and half for the classes, each divided between two tails.
 func returnLevel(spends float64) float64 { return spends / 4 }
 func classLevel(spends float64) float64  { return spends / 4 / wallet.Classes }
 
@@ -197,7 +202,7 @@ func (l *Law) look(t *wallet.Tally, number int, spends float64) Look {
 	return look
 }
 
-// alarm says why a look takes the canary back, "" where it does not.
+// alarm returns the reason for a rollback, or "" if the look passed.
 func (k *Look) alarm(l *Law) string {
 	switch {
 	case k.ClassTail < classLevel(k.Spends):
@@ -223,8 +228,9 @@ func className(class int) string {
 	return x(class) + " to " + x(class+1)
 }
 
-// tooSlow follows each node's times. Three looks in a row have to agree, and a
-// node between the two ratios neither gains nor loses a strike.
+// tooSlow checks each node's evaluation times and returns the reason for a rollback
+// once a node has three strikes, or "" otherwise. A time between calmRatio and
+// slowRatio neither adds a strike nor resets the count.
 func (w *Watch) tooSlow(e *Evidence, now time.Time) string {
 	for _, t := range e.Times {
 		if t.CanarySteps < leastSteps {
@@ -254,10 +260,10 @@ func (w *Watch) tooSlow(e *Evidence, now time.Time) string {
 	return ""
 }
 
-// RoundsToSee gives after how many rounds of the mode a look takes a faulty
-// version back with the given probability, where a watch spends alpha on it. It
-// reckons with normal distributions, and only with the best of the tests, so it
-// is a plan and no promise; 0 where ten thousand million rounds do not suffice.
+// RoundsToSee estimates how many rounds a watch with budget alpha needs to detect the
+// faulty distribution with probability power. It uses a normal approximation and only
+// the most sensitive test, so the result is a planning aid, not a guarantee. It
+// returns 0 if 10^10 rounds are not enough.
 func (l *Law) RoundsToSee(faulty *Law, alpha, power float64) uint64 {
 	w := &Watch{laws: map[string]*Law{l.Mode: l}, alpha: alpha}
 	for number := 1; ; number++ {
@@ -280,7 +286,7 @@ func (l *Law) RoundsToSee(faulty *Law, alpha, power float64) uint64 {
 	}
 }
 
-// normal is the distribution function of the standard normal distribution,
-// quantile how many deviations have alpha beyond them.
+// normal is the CDF of the standard normal distribution. quantile returns the z-score
+// whose upper tail has probability alpha.
 func normal(z float64) float64       { return math.Erfc(-z/math.Sqrt2) / 2 }
 func quantile(alpha float64) float64 { return math.Sqrt2 * math.Erfcinv(2*alpha) }

@@ -12,35 +12,40 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// maxAtoms bounds the points that the tail of the return is drawn from.
+// maxAtoms is the maximum number of points in the distribution that returnTail
+// samples.
 const maxAtoms = 256
 
-// Law is what a whole round of a mode comes to, by its report. It is immutable.
+// Law is the probability distribution of the win of a complete round in one mode,
+// according to the release check's report. It is immutable.
 type Law struct {
 	Mode string
-	// Rounds were simulated to find it; 0 where it is exact.
+	// Rounds is the number of simulated rounds behind the distribution, or 0 if the
+	// distribution is exact.
 	Rounds uint64
-	// Mean and SD are of the win per cost.
+	// Mean and SD are the mean and standard deviation of the win per unit of cost.
 	Mean, SD float64
-	// Worst and Best are the returns that players can choose between; both are
-	// Mean where they have no Choice. With one, frequencies say nothing.
+	// Worst and Best are the returns of the worst and the best player strategy. If
+	// Choice is false, both equal Mean. If it is true, frequencies depend on the
+	// strategy and are not tested.
 	Worst, Best float64
 	Choice      bool
 
-	// greatest is the greatest win per cost that the game declares, for a
-	// distribution that was simulated: that shows no prize rarer than its rounds.
+	// greatest is the maximum win per unit of cost that the game declares. It is set
+	// only for a simulated distribution, which may lack very rare prizes.
 	greatest float64
-	// atoms are the points, close ones together at their mean, ascending.
+	// atoms are the points of the distribution in ascending order. Nearby points are
+	// merged at their mean.
 	atoms []atom
-	// low and high bound the probability of each class: they differ where the
-	// report put points together that may lie on both sides of a border.
+	// low and high bound the probability of each win class. They differ if the report
+	// merged points that may be on both sides of a class boundary.
 	low, high [wallet.Classes]float64
 }
 
 type atom struct{ x, p float64 }
 
-// Laws reads the distributions of a gate's report, by mode. A mode without one
-// is left out.
+// Laws parses a release check's report and returns the distribution of each mode.
+// Modes without a usable distribution are omitted.
 func Laws(report []byte) (map[string]*Law, error) {
 	r, err := gate.ParseReport(report)
 	if err != nil {
@@ -63,8 +68,8 @@ func Laws(report []byte) (map[string]*Law, error) {
 	return laws, nil
 }
 
-// lawOf gives nil for a mode whose figures depend on what players choose in a
-// way that the report does not bound.
+// lawOf returns the distribution of a mode. It returns nil if the results depend on
+// player choices and the report does not bound their effect.
 func lawOf(r *gate.Report, m *gate.Mode) (*Law, error) {
 	law, err := NewLaw(m.Mode, m.Distribution)
 	if err != nil {
@@ -72,7 +77,7 @@ func lawOf(r *gate.Report, m *gate.Mode) (*Law, error) {
 	}
 	if m.Distribution.Source == sourceSimulated {
 		if m.Simulated == nil || m.Simulated.Rounds == 0 || m.CostMinor <= 0 {
-			return nil, fmt.Errorf("mode %s: a simulated distribution of no rounds", m.Mode)
+			return nil, fmt.Errorf("mode %s: the simulated distribution has no rounds or no cost", m.Mode)
 		}
 		law.Rounds = m.Simulated.Rounds
 		law.greatest = float64(m.Declared.MaxWinX) * float64(m.StakeMinor) / float64(m.CostMinor)
@@ -82,7 +87,7 @@ func lawOf(r *gate.Report, m *gate.Mode) (*Law, error) {
 		best, ok1 := new(big.Rat).SetString(m.Exact.RTPOptimal)
 		worst, ok2 := new(big.Rat).SetString(m.Exact.RTPWorst)
 		if !ok1 || !ok2 {
-			return nil, fmt.Errorf("mode %s: returns %.40q and %.40q", m.Mode, m.Exact.RTPWorst, m.Exact.RTPOptimal)
+			return nil, fmt.Errorf("mode %s: cannot parse the returns %.40q and %.40q", m.Mode, m.Exact.RTPWorst, m.Exact.RTPOptimal)
 		}
 		law.Best, _ = best.Float64()
 		law.Worst, _ = worst.Float64()
@@ -93,27 +98,27 @@ func lawOf(r *gate.Report, m *gate.Mode) (*Law, error) {
 	return law, nil
 }
 
-// decidesNothing says whether the check found that players of a mode have nothing to
-// decide, whatever the manifest leaves room for.
+// decidesNothing reports whether the release check found that the mode offers players
+// no decisions, even if the manifest allows some.
 func decidesNothing(r *gate.Report, mode string) bool {
 	return slices.ContainsFunc(r.Checks, func(c gate.Result) bool {
 		return c.Name == "player-choices" && c.Mode == mode && c.Verdict == gate.Pass
 	})
 }
 
-// offersChoice says whether a manifest leaves room for a player's choice.
+// offersChoice reports whether the manifest allows player choices.
 func offersChoice(m *gamelogic.Manifest) bool {
 	if m == nil {
 		return true
 	}
-	// The first action opens a round; with one more there is nothing to choose.
+	// The first action opens a round. A single further action is not a choice.
 	return len(m.Actions) > 2 || slices.ContainsFunc(m.Actions, func(a gamelogic.Action) bool { return a.Choices > 1 })
 }
 
 // sourceSimulated marks a distribution that is itself a sample.
 const sourceSimulated = "simulated"
 
-// NewLaw takes an exact distribution of rounds without a choice.
+// NewLaw returns the Law for an exact distribution of a mode without player choices.
 func NewLaw(mode string, d *gate.Distribution) (*Law, error) {
 	if d.CostMinor <= 0 {
 		return nil, fmt.Errorf("mode %s: a round costs %d", mode, d.CostMinor)
@@ -153,15 +158,15 @@ func (l *Law) moments() {
 	l.SD = math.Sqrt(max(0, square-l.Mean*l.Mean))
 }
 
-// classes sums up the probability of each class. Where points were put
-// together, the one at each border of a class may belong to its neighbour.
+// classes computes the probability bounds of each win class. If the report merged
+// points, the point next to a class boundary may belong to either class.
 func (l *Law) classes(points []gate.Point, d *gate.Distribution) {
 	last := -1
 	for i, p := range points {
 		class, _ := wallet.ClassOf(p.WinMinor, d.CostMinor)
 		l.low[class] += p.Probability
 		l.high[class] += p.Probability
-		// Losing rounds are a point of their own, whatever was merged.
+		// Losing rounds (class 0) are never merged with other points.
 		if d.Merged && last > 0 && class != last {
 			before := points[i-1].Probability
 			l.low[last] -= before
@@ -179,9 +184,9 @@ func (l *Law) classes(points []gate.Point, d *gate.Distribution) {
 	}
 }
 
-// mergeAtoms puts neighbours together at their mean, which keeps the return
-// exactly and takes next to nothing from the deviation: a bin is as wide as it
-// must be for maxAtoms of them, usually a few per cent.
+// mergeAtoms merges neighbouring points at their mean until at most maxAtoms remain.
+// This preserves the return exactly and barely reduces the standard deviation, because
+// a bin is usually only a few per cent wide.
 func mergeAtoms(atoms []atom) []atom {
 	for width := 1.01; len(atoms) > maxAtoms; width = 1 + 2*(width-1) {
 		var merged []atom
