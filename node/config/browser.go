@@ -5,16 +5,19 @@ import (
 	"strings"
 )
 
-// Browser gives a node an address for browsers. It serves the play page, the console and
-// the API over HTTPS, and the play stream over WebTransport.
+// Browser configures the listener for browsers. It serves the play page, the console
+// and the API over HTTPS, and the play stream over WebTransport.
 type Browser struct {
-	// Address is host:port, on TCP and UDP. Without it the node serves no pages.
+	// Address is the host:port to listen on, for both TCP and UDP. If it is empty, the
+	// node serves no pages.
 	Address string `koanf:"address" yaml:"address,omitempty"`
-	// Cert is the file of a certificate chain that browsers trust, Key that of its private key.
+	// Cert is the path of a certificate chain that browsers trust, and Key is the path
+	// of its private key.
 	Cert string `koanf:"cert" yaml:"cert,omitempty"`
 	Key  string `koanf:"key" yaml:"key,omitempty"`
-	// OpenGames are the games whose modules every player may download to verify a round;
-	// `*` is all. A module shows a game's whole maths, so ask its studio.
+	// OpenGames lists the games whose modules any player may download to verify a
+	// round; `*` means all games. A module reveals all of a game's maths, so get the
+	// studio's consent first.
 	OpenGames []string `koanf:"open_games" yaml:"open_games,flow,omitempty"`
 }
 
@@ -22,16 +25,16 @@ func (c Config) validateBrowser(v *checks) {
 	for i, p := range c.Peers {
 		plain := origin.MatchString(p.Browser) && strings.HasPrefix(p.Browser, "https://") && !strings.Contains(p.Browser, "*") && !strings.HasSuffix(p.Browser, ":443")
 		v.want(p.Browser == "" || plain, fmt.Sprintf("peers[%d].browser", i),
-			"%q is not an origin such as https://eu.play.example: lower case, no path, and no port where it is 443", p.Browser)
+			"%q is not an origin such as https://eu.play.example: use lower case, no path, and omit port 443", p.Browser)
 	}
 	b := c.Browser
 	if b.Address == "" {
-		v.want(b.Cert == "" && b.Key == "", "browser.address", "is missing; name host:port, or leave browser.cert and browser.key out")
+		v.want(b.Cert == "" && b.Key == "", "browser.address", "is missing; set it to host:port, or remove browser.cert and browser.key")
 		return
 	}
 	v.address("browser.address", b.Address)
 	a := c.Addresses
-	v.want(b.Address != a.Public && b.Address != a.Mesh && b.Address != a.Admin, "browser.address", "is also one of addresses; browsers need a port of their own")
+	v.want(b.Address != a.Public && b.Address != a.Mesh && b.Address != a.Admin, "browser.address", "is already used under addresses; browsers need a port of their own")
 	v.want(b.Cert != "" && b.Key != "", "browser.cert", "and browser.key are both needed with browser.address")
-	v.want(c.Self().Browser != "", "peers", "does not say where browsers reach %s; add `browser: https://HOST` to its entry", c.Node)
+	v.want(c.Self().Browser != "", "peers", "has no browser URL for %s; add `browser: https://HOST` to its entry", c.Node)
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Version is the newest form of the file this build reads.
+// Version is the newest file format version that this build reads.
 const Version = 1
 
 // Role is what a node does for the cluster.
@@ -14,8 +14,8 @@ type Role string
 const (
 	// RoleEdge serves players and operators: gateway, sessions, catalogue.
 	RoleEdge Role = "edge"
-	// RoleVoter keeps wallet shards, votes in them and runs the games of the
-	// shards it leads.
+	// RoleVoter stores replicas of wallet shards, votes in their Raft groups and runs
+	// the games of the shards that it leads.
 	RoleVoter Role = "voter"
 )
 
@@ -23,18 +23,18 @@ const (
 //
 // Load makes its paths absolute.
 type Config struct {
-	// Version is the form of the file: 1.
+	// Version is the version of the file format. It must be 1.
 	Version int `koanf:"version" yaml:"version"`
-	// Cluster is the id that the certificates of all nodes carry.
+	// Cluster is the cluster ID, which appears in every node's certificate.
 	Cluster string `koanf:"cluster" yaml:"cluster"`
-	// Node is the name of this node, its own in the whole cluster.
+	// Node is the name of this node. It must be unique in the cluster.
 	Node string `koanf:"node" yaml:"node"`
-	// Region is where it runs.
+	// Region is the region in which this node runs.
 	Region string `koanf:"region" yaml:"region"`
-	// Roles are edge, voter, or both. Every node serves players and operators; a voter also
-	// keeps wallets and runs games.
+	// Roles are edge, voter, or both. Every node serves players and operators; a voter
+	// also stores wallets and runs games.
 	Roles []Role `koanf:"roles" yaml:"roles,flow"`
-	// Data is the folder of everything durable; the node creates it.
+	// Data is the directory for all durable state. The node creates it.
 	Data      string     `koanf:"data" yaml:"data"`
 	Storage   Storage    `koanf:"storage" yaml:"storage,omitempty"`
 	Addresses Addresses  `koanf:"addresses" yaml:"addresses"`
@@ -53,55 +53,59 @@ type Config struct {
 	Faults    Faults     `koanf:"faults" yaml:"faults,omitempty"`
 }
 
-// The kinds of log a new data folder can get.
+// The Raft log backends available for a new data directory.
 const (
 	LogSegments = "segments"
 	LogBolt     = "bolt"
 )
 
-// DefaultLog is the kind a new data folder gets when none is named.
+// DefaultLog is the backend of a new data directory if storage.log is not set.
 const DefaultLog = LogSegments
 
-// Storage says how the data folder is laid out.
+// Storage configures the layout of the data directory.
 type Storage struct {
-	// Log is where the Raft logs lie: segments, in preallocated files of their
-	// own, or bolt, in the node file. A folder that exists keeps the kind it was
-	// made with, so a node changes its kind by rejoining with a new folder.
+	// Log selects how Raft logs are stored: `segments` uses preallocated files, and
+	// `bolt` uses node.db. An existing data directory keeps the backend that it was
+	// created with. To switch, rejoin the node with a new directory.
 	Log string `koanf:"log" yaml:"log,omitempty"`
-	// Archive takes old segments of the journals; without it they stay in the data folder.
+	// Archive moves old journal segments out of the data directory. By default they
+	// stay there.
 	Archive Archive `koanf:"archive" yaml:"archive,omitempty"`
 }
 
-// Archive says where old segments of the journals go. The node reads them there, so the
-// folder must stay: look-ups, statements and audits reach back for ever.
+// Archive configures where old journal segments are moved. The archive must remain
+// available, because the node reads it for lookups, statements and audits of any age.
 type Archive struct {
-	// Folder must exist, on a disk or below the mount point of a target. Nodes may share one: a
-	// new node then fetches only what is not there, and the target has the only copy.
+	// Folder is the archive directory, on a local disk or on mounted storage. It must
+	// already exist. Nodes may share one directory. A new node then fetches only the
+	// segments that are not in it, and the shared storage holds the only copy.
 	Folder string `koanf:"folder" yaml:"folder,omitempty"`
-	// AfterHours is how old a segment's last operation is when it goes.
+	// AfterHours is the age at which a segment is archived, measured from its last
+	// operation.
 	AfterHours float64 `koanf:"after_hours" yaml:"after_hours,omitempty"`
 }
 
-// After is AfterHours.
+// After returns AfterHours as a duration.
 func (a Archive) After() time.Duration { return time.Duration(a.AfterHours * float64(time.Hour)) }
 
-// Addresses are what the node listens on, each host:port.
+// Addresses are the node's listen addresses, each in the form host:port.
 type Addresses struct {
 	// Public serves players and operators: UDP for HTTP/3, TCP for HTTP/2.
 	Public string `koanf:"public" yaml:"public"`
-	// Mesh serves other nodes on UDP. Empty means the public address, which
-	// then serves both, told apart by ALPN.
+	// Mesh serves other nodes over UDP. If it is empty, the public address serves both
+	// kinds of traffic, and ALPN distinguishes them.
 	Mesh string `koanf:"mesh" yaml:"mesh,omitempty"`
 	// Admin serves metrics and health on TCP, without authentication: keep it
 	// on a private address.
 	Admin string `koanf:"admin" yaml:"admin"`
 }
 
-// Identity names the files that prove who this node is.
+// Identity names the files of this node's TLS identity.
 type Identity struct {
-	// CA is the file of the authorities that this node trusts.
+	// CA is the path of the bundle of CAs that this node trusts.
 	CA string `koanf:"ca" yaml:"ca"`
-	// Cert is the file of this node's certificate, Key that of its private key.
+	// Cert is the path of this node's certificate, and Key is the path of its private
+	// key.
 	Cert string `koanf:"cert" yaml:"cert"`
 	Key  string `koanf:"key" yaml:"key"`
 }
@@ -109,112 +113,121 @@ type Identity struct {
 // Keys names the files of the secrets that all nodes of a cluster share. An edge that
 // votes in no shard needs only Tokens.
 type Keys struct {
-	// Seeds seals the seeds of game sessions.
+	// Seeds holds the keys that encrypt the seeds of game sessions.
 	Seeds string `koanf:"seeds" yaml:"seeds,omitempty"`
-	// Tokens signs and verifies the tokens of operators and players.
+	// Tokens holds the keys that sign and verify operator and player tokens.
 	Tokens string `koanf:"tokens" yaml:"tokens"`
-	// Directory hides which player a wallet belongs to. No other file finds those wallets, so
-	// a data folder refuses one.
+	// Directory holds the key that derives wallet IDs from player IDs, which hides the
+	// owner of a wallet. A different key would not find the existing wallets, so a
+	// node with existing data refuses to start with one.
 	Directory string `koanf:"directory" yaml:"directory,omitempty"`
-	// Authority is the private key of an authority in identity.ca. Voters that have it
-	// renew certificates and let hosts join.
+	// Authority holds the private key of a CA in identity.ca. Voters that have this
+	// key renew certificates and admit new hosts.
 	Authority string `koanf:"authority" yaml:"authority,omitempty"`
 }
 
-// Peer is one node as the others reach it.
+// Peer describes how to reach one node of the cluster.
 type Peer struct {
-	// Node and Region are its own keys of these names.
+	// Node and Region must match the values in that node's own configuration.
 	Node   string `koanf:"node" yaml:"node"`
 	Region string `koanf:"region" yaml:"region"`
-	// Mesh is where other nodes reach it, Public where players do, each host:port.
+	// Mesh is the host:port that other nodes connect to, and Public is the one that
+	// players connect to.
 	Mesh   string `koanf:"mesh" yaml:"mesh"`
 	Public string `koanf:"public" yaml:"public"`
-	// Browser is where browsers reach its browser.address, like `https://eu.play.example`.
+	// Browser is the public URL of that node's browser.address, such as
+	// `https://eu.play.example`.
 	Browser string `koanf:"browser" yaml:"browser,omitempty"`
 }
 
-// Shard is one of at most 256 wallet shards. Their ids are fixed when the cluster is
-// founded, and must be the same on every node. A data folder refuses other ids than it
-// first started with.
+// Shard is one of at most 256 wallet shards. Shard IDs are fixed when the cluster is
+// created and must be the same on every node. A node refuses to start if they differ
+// from the IDs recorded in its data directory.
 type Shard struct {
-	// ID is its number, from 1.
+	// ID is the shard number, starting at 1.
 	ID uint32 `koanf:"id" yaml:"id"`
-	// Home is the region its leader prefers.
+	// Home is the preferred region of the shard's leader.
 	Home string `koanf:"home" yaml:"home"`
-	// Voters are the nodes that found it, 3 or 5 in production. Change who votes with
-	// `edgereel cluster invite`: new nodes that are named here would found an empty shard.
+	// Voters are the nodes that bootstrap the shard, 3 or 5 in production. To change
+	// the voters later, use `edgereel cluster invite`. New nodes listed here would
+	// bootstrap a separate, empty shard.
 	Voters []string `koanf:"voters" yaml:"voters,flow"`
-	// Join gives this node a replica of a shard that was founded without it, or
-	// with a disk that it lost: it begins empty and waits until the shard's
-	// leader adds it. Where there is a log already it changes nothing.
+	// Join makes this node start with an empty replica and wait for the shard's leader
+	// to add it. Set it if the shard was created without this node, or if the node
+	// lost its disk. It has no effect if the node already has a log for the shard.
 	Join bool `koanf:"join" yaml:"join,omitempty"`
 }
 
-// Registry says who keeps the registry of studios and releases.
+// Registry configures the Raft group that stores studios and releases.
 type Registry struct {
-	// Voters keep it, 3 or 5 in production; the voters of the first shard where
-	// none are named. Like those of a shard they are founded once: later changes
-	// of this key change nothing.
+	// Voters are the nodes that bootstrap the registry, 3 or 5 in production. The
+	// default is the voters of the first shard. Changing this key after the bootstrap
+	// has no effect.
 	Voters []string `koanf:"voters" yaml:"voters,flow,omitempty"`
-	// Join gives this node an empty replica of the registry, as it does for a shard.
+	// Join makes this node start with an empty registry replica and wait to be added,
+	// like the same key of a shard.
 	Join bool `koanf:"join" yaml:"join,omitempty"`
 }
 
-// Operator is the profile a brand is founded with. Later changes are entries
-// of the shards, not of this file.
+// Operator is the initial profile of a brand. Later changes are recorded in the
+// shards; they are not read from this file.
 type Operator struct {
-	// ID is the brand's, as its tokens name it.
+	// ID identifies the brand in its tokens.
 	ID string `koanf:"id" yaml:"id"`
-	// Jurisdiction stands in each of the brand's records.
+	// Jurisdiction is written to each of the brand's records.
 	Jurisdiction string `koanf:"jurisdiction" yaml:"jurisdiction"`
-	// MinCycleMS is the shortest time between two rounds of one wallet. A player has a
-	// wallet for each currency: where a rule counts by player, open one in one currency alone.
+	// MinCycleMS is the minimum time between two rounds of one wallet. A player has
+	// one wallet per currency, so if a regulation applies per player, open wallets in
+	// only one currency for each player.
 	MinCycleMS int64 `koanf:"min_cycle_ms" yaml:"min_cycle_ms"`
-	// SecondApprover asks for a second person on withdrawals and reversals.
+	// SecondApprover requires dual approval for withdrawals and reversals.
 	SecondApprover bool `koanf:"second_approver" yaml:"second_approver"`
 }
 
-// CORS says which web pages may call this node from a browser.
+// CORS controls which web pages may call this node from a browser.
 type CORS struct {
-	// AllowedOrigins are where such pages come from, like `https://play.example`. One star
-	// stands for any text, as in `https://*.play.example`; alone it is every page.
-	// Browsers bring no cookies along: a page can do what its script has a token for.
+	// AllowedOrigins lists origins such as `https://play.example`. An origin may
+	// contain one wildcard, as in `https://*.play.example`, and `*` alone allows every
+	// origin. Cookies are not used, so a page can do only what its token permits.
 	AllowedOrigins []string `koanf:"allowed_origins" yaml:"allowed_origins,flow,omitempty"`
 }
 
-// Limits bound what one caller and all callers together may ask for. 0 stands
-// for the default.
+// Limits restrict what callers may request, individually and in total. A value of 0
+// selects the default.
 type Limits struct {
-	// MaxBodyBytes bounds a request. A greater value does not take a call past 64 KiB.
+	// MaxBodyBytes is the maximum size of a request. A call is limited to 64 KiB even
+	// if this value is larger.
 	MaxBodyBytes int64 `koanf:"max_body_bytes" yaml:"max_body_bytes,omitempty"`
-	// MaxStakeMinor bounds a stake in minor units of whatever currency, Stakes where
-	// a currency, or a brand's players in it, have a limit of their own.
+	// MaxStakeMinor is the maximum stake in minor units of any currency, and Stakes
+	// overrides it for a currency, or for one brand in a currency.
 	MaxStakeMinor int64         `koanf:"max_stake_minor" yaml:"max_stake_minor,omitempty"`
 	Stakes        *[]StakeLimit `koanf:"stakes" yaml:"stakes,omitempty"`
-	// RatePerSecond and Burst hold at each node for each player and each operator, over all
-	// their tokens. The default burst is twice the rate.
+	// RatePerSecond and Burst set the rate limit. Each node applies it to each player
+	// and each operator, across all of their tokens. The default burst is twice the
+	// rate.
 	RatePerSecond float64 `koanf:"rate_per_second" yaml:"rate_per_second,omitempty"`
 	Burst         int     `koanf:"burst" yaml:"burst,omitempty"`
-	// Queue bounds the operations waiting in a shard; past it a call is
-	// refused at once.
+	// Queue is the maximum number of operations waiting in a shard. If the queue is
+	// full, calls are rejected immediately.
 	Queue int `koanf:"queue" yaml:"queue,omitempty"`
-	// MaxBlobBytes bounds one stored document of a release, MaxUploads how many
-	// uploads may be unfinished and MaxUploadBytes how much they may announce
-	// together.
+	// MaxBlobBytes is the maximum size of one stored file of a release. MaxUploads
+	// limits the number of unfinished uploads, and MaxUploadBytes limits their total
+	// declared size.
 	MaxBlobBytes   int64 `koanf:"max_blob_bytes" yaml:"max_blob_bytes,omitempty"`
 	MaxUploads     int   `koanf:"max_uploads" yaml:"max_uploads,omitempty"`
 	MaxUploadBytes int64 `koanf:"max_upload_bytes" yaml:"max_upload_bytes,omitempty"`
-	// FloorRTP is the least theoretical return of any mode that a release may
-	// have, a decimal like "0.85"; empty is none.
+	// FloorRTP is the minimum theoretical return to player (RTP) of every mode of a
+	// release, as a decimal such as "0.85". Empty means no minimum.
 	FloorRTP string `koanf:"floor_rtp" yaml:"floor_rtp,omitempty"`
-	// RTPMargin is how much less than declared a release may return without its
-	// check finding out, a decimal; empty is half a point, "0.005". A check of a
-	// game that cannot be counted takes longer by the square of it.
+	// RTPMargin is the largest shortfall from the declared RTP that the release check
+	// may fail to detect, as a decimal. Empty means "0.005", half a percentage point.
+	// For a game whose RTP cannot be computed exactly, halving the margin makes the
+	// check take four times as long.
 	RTPMargin string `koanf:"rtp_margin" yaml:"rtp_margin,omitempty"`
 }
 
-// StakeLimits are Stakes, none where they are left out. Limits hold them by a pointer so
-// that programs can compare Limits.
+// StakeLimits returns the Stakes list, or nil if it is not set. The field is a pointer
+// so that Limits stays comparable with ==.
 func (l Limits) StakeLimits() []StakeLimit {
 	if l.Stakes == nil {
 		return nil
@@ -222,50 +235,53 @@ func (l Limits) StakeLimits() []StakeLimit {
 	return *l.Stakes
 }
 
-// StakeLimit is the greatest stake in one currency. Without an operator it holds for all
-// that have none of their own.
+// StakeLimit is the maximum stake in one currency. If it names no operator, it applies
+// to every operator that has no limit of its own.
 type StakeLimit struct {
-	// Currency is an ISO 4217 code, Operator a brand's id.
+	// Currency is an ISO 4217 code, and Operator is the ID of a brand.
 	Currency string `koanf:"currency" yaml:"currency"`
 	Operator string `koanf:"operator" yaml:"operator,omitempty"`
 	// MaxStakeMinor is in the minor units of the currency.
 	MaxStakeMinor int64 `koanf:"max_stake_minor" yaml:"max_stake_minor"`
 }
 
-// Raft tunes the shards. 0 stands for the default; the times of heartbeats,
-// elections and leases then follow the measured round trips between the voters.
-// Election, lease and commit time follow a configured heartbeat.
+// Raft tunes the shards' Raft groups. A value of 0 selects the default. By default,
+// the heartbeat, election and lease timeouts adapt to the measured round-trip times
+// between voters. If the heartbeat is set, the election, lease and commit timeouts
+// default to values derived from it.
 type Raft struct {
-	// HeartbeatMS, ElectionMS, LeaseMS and CommitMS are Raft's times. Leave them out
-	// unless a measurement asks for them.
+	// HeartbeatMS, ElectionMS, LeaseMS and CommitMS are the Raft timeouts. Leave them
+	// unset unless measurements show a need to change them.
 	HeartbeatMS int64 `koanf:"heartbeat_ms" yaml:"heartbeat_ms,omitempty"`
 	ElectionMS  int64 `koanf:"election_ms" yaml:"election_ms,omitempty"`
 	LeaseMS     int64 `koanf:"lease_ms" yaml:"lease_ms,omitempty"`
 	CommitMS    int64 `koanf:"commit_ms" yaml:"commit_ms,omitempty"`
-	// SnapshotEntries is how many entries make a snapshot worthwhile, checked
-	// every SnapshotCheckMS; at most TrailingEntries stay in the log after one, fewer where
-	// they exceed 64 MiB. A shard also takes one after 16,384 entries or 64 MiB, unless its
-	// state is four times their size.
+	// SnapshotEntries is the number of new log entries that triggers a snapshot,
+	// checked every SnapshotCheckMS. After a snapshot, at most TrailingEntries stay in
+	// the log, or fewer if they exceed 64 MiB. A shard also takes a snapshot after
+	// 16,384 entries or 64 MiB of log, unless its state is four times the size of
+	// those entries.
 	SnapshotEntries uint64 `koanf:"snapshot_entries" yaml:"snapshot_entries,omitempty"`
 	SnapshotCheckMS int64  `koanf:"snapshot_check_ms" yaml:"snapshot_check_ms,omitempty"`
 	TrailingEntries uint64 `koanf:"trailing_entries" yaml:"trailing_entries,omitempty"`
 }
 
-// Telemetry says what the node tells about itself.
+// Telemetry configures logging and tracing.
 type Telemetry struct {
-	// LogLevel is debug, info, warn or error; empty is info.
+	// LogLevel is debug, info, warn or error.
 	LogLevel string `koanf:"log_level" yaml:"log_level,omitempty"`
-	// OTLPEndpoint is the URL traces are sent to; empty sends nothing.
+	// OTLPEndpoint is the URL that traces are sent to. If it is empty, tracing is
+	// disabled.
 	OTLPEndpoint string `koanf:"otlp_endpoint" yaml:"otlp_endpoint,omitempty"`
-	// TraceRatio is the share of traces that are recorded, above 0 to 1; 0 is
-	// all where there is an endpoint. No endpoint records nothing.
+	// TraceRatio is the fraction of traces to sample, up to 1. A value of 0 selects
+	// the default, which samples all traces. It has no effect without an endpoint.
 	TraceRatio float64 `koanf:"trace_ratio" yaml:"trace_ratio,omitempty"`
 }
 
 // Defaults of Limits, Raft and Archive.
 //
-// Raft's heartbeat, election and lease have none here: they follow the round
-// trips that voters measure.
+// The Raft heartbeat, election and lease timeouts have no fixed defaults. They adapt
+// to the round-trip times that the voters measure.
 const (
 	DefaultMaxBodyBytes    = 64 << 10
 	DefaultMaxStakeMinor   = 1_000_000
@@ -278,12 +294,12 @@ const (
 	DefaultSnapshotCheckMS = 30_000
 	DefaultTrailingEntries = 10_240
 	DefaultArchiveHours    = 720
-	// minHeartbeatMS keeps timers above what a loaded scheduler can honour.
+	// minHeartbeatMS is the shortest timeout that a loaded machine can honour.
 	minHeartbeatMS = 50
 )
 
-// setDefaults fills what the file left at 0. Election, lease and commit time
-// follow the heartbeat, so that one key tunes all four.
+// setDefaults fills in unset fields. The election, lease and commit timeouts are
+// derived from the heartbeat, so that one key tunes all four.
 func (c *Config) setDefaults() {
 	orDefault(&c.Addresses.Mesh, c.Addresses.Public)
 	orDefault(&c.Storage.Log, DefaultLog)
@@ -326,13 +342,13 @@ func (c Config) HasRole(role Role) bool { return slices.Contains(c.Roles, role) 
 // SharesPort reports whether one UDP socket serves mesh and public.
 func (c Config) SharesPort() bool { return c.Addresses.Mesh == c.Addresses.Public }
 
-// Self is this node's own entry of the address book.
+// Self returns this node's entry in Peers.
 func (c Config) Self() Peer {
 	p, _ := c.Peer(c.Node)
 	return p
 }
 
-// Peer looks a node up in the address book.
+// Peer returns the named node's entry in Peers.
 func (c Config) Peer(node string) (Peer, bool) {
 	i := slices.IndexFunc(c.Peers, func(p Peer) bool { return p.Node == node })
 	if i < 0 {
@@ -341,8 +357,8 @@ func (c Config) Peer(node string) (Peer, bool) {
 	return c.Peers[i], true
 }
 
-// Votes lists the shards this node votes in, or is to vote in, in the order of
-// the file.
+// Votes returns the shards that this node votes in or is configured to join, in file
+// order.
 func (c Config) Votes() []Shard {
 	var shards []Shard
 	for _, s := range c.Shards {
@@ -353,19 +369,21 @@ func (c Config) Votes() []Shard {
 	return shards
 }
 
-// Heartbeat is how long a follower waits for its leader; 0 is measured.
+// Heartbeat returns how long a follower waits to hear from its leader. Zero means that
+// the timeout is derived from measured round-trip times.
 func (r Raft) Heartbeat() time.Duration { return milliseconds(r.HeartbeatMS) }
 
 // Election is how long a candidate waits for votes.
 func (r Raft) Election() time.Duration { return milliseconds(r.ElectionMS) }
 
-// Lease is how long a leader goes on without hearing a majority.
+// Lease returns how long a leader keeps its role without hearing from a quorum.
 func (r Raft) Lease() time.Duration { return milliseconds(r.LeaseMS) }
 
-// Commit is the pause after which followers hear of a commit anyway.
+// Commit returns how long an idle leader waits before it sends its commit index to the
+// followers.
 func (r Raft) Commit() time.Duration { return milliseconds(r.CommitMS) }
 
-// SnapshotCheck is the time between two looks at the log's length.
+// SnapshotCheck returns the interval between checks for a due snapshot.
 func (r Raft) SnapshotCheck() time.Duration { return milliseconds(r.SnapshotCheckMS) }
 
 // MinCycle is the shortest time between two rounds of one wallet.

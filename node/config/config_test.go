@@ -168,7 +168,7 @@ func TestLoad_Refuses(t *testing.T) {
 		"missing file":       {"seeds.json", "none.json", "keys.seeds:"},
 		"unnamed file":       {"cert: node.pem", `cert: ""`, "identity.cert: is missing"},
 		"folder for a file":  {"cert: node.pem", `cert: "."`, "is not a file"},
-		"file for data":      {"data: data", "data: ca.pem", "is not a folder"},
+		"file for data":      {"data: data", "data: ca.pem", "is not a directory"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if !strings.Contains(good, c.old) {

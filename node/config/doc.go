@@ -1,21 +1,22 @@
-// Package config is the configuration of one node: a YAML file, overlaid by
-// the environment, read into one typed value.
+// Package config loads the configuration of one node from a YAML file and environment
+// variables.
 //
-// It promises that what it returns was understood completely: a key nobody
-// knows, a value of another type and a contradiction between two keys are
-// errors that name the key and say what to do. It does not open ports, read
-// key material or create folders; it only checks that the named files exist.
+// Loading is strict. An unknown key, a value of the wrong type and a conflict between
+// two keys are errors that name the key and suggest a fix. The package does not open
+// ports, read key material or create directories; it only checks that the named files
+// exist.
 //
 // # Environment
 //
-// A key of a section is overlaid by EDGEREEL_SECTION_KEY, for example
-// EDGEREEL_TELEMETRY_LOG_LEVEL or EDGEREEL_ADDRESSES_PUBLIC, and four keys
-// without a section by EDGEREEL_NODE, EDGEREEL_REGION, EDGEREEL_DATA and
-// EDGEREEL_ROLES (comma separated). The cluster and the lists of peers, shards
-// and operators are the same on every node and come from the file alone; the
-// variable EDGEREEL_CLUSTER belongs to the commands of players and operators.
-// A variable of a known section with an unknown key is an error; variables of
-// other sections are not ours and are left alone.
+// EDGEREEL_SECTION_KEY overrides a key in a section, for example
+// EDGEREEL_TELEMETRY_LOG_LEVEL or EDGEREEL_ADDRESSES_PUBLIC. EDGEREEL_NODE,
+// EDGEREEL_REGION, EDGEREEL_DATA and EDGEREEL_ROLES (comma separated) override four
+// top-level keys. The cluster ID and the lists of peers, shards and operators are the
+// same on every node and can be set only in the file. EDGEREEL_CLUSTER is used by the
+// client commands, not by the node.
+//
+// A variable with a known section but an unknown key is an error. Variables with an
+// unknown section are ignored.
 //
 // # Errors
 //

@@ -5,25 +5,25 @@ import (
 	"time"
 )
 
-// Emulation makes the network between nodes worse than it is, for trials on one
-// machine. It has no place in production.
+// Emulation adds artificial network latency between nodes, for testing on one machine.
+// Do not use it in production.
 type Emulation struct {
-	// Delays say how much later packets of the mesh arrive at another node; its
-	// own file says so for the way back.
+	// Delays apply to the mesh packets that this node sends. The delay in the opposite
+	// direction is set in the other node's file.
 	Delays []Delay `koanf:"delays" yaml:"delays,omitempty"`
 }
 
-// Delay is how long a packet takes to a node.
+// Delay is the latency added to packets sent to one node.
 type Delay struct {
-	// Node is where the packet goes, OneWayMS how much longer it takes.
+	// Node is the destination, and OneWayMS is the added latency.
 	Node     string  `koanf:"node" yaml:"node"`
 	OneWayMS float64 `koanf:"one_way_ms" yaml:"one_way_ms"`
 }
 
-// maxOneWayMS is far above what any path on earth takes.
+// maxOneWayMS is far above the latency of any terrestrial route.
 const maxOneWayMS = 1000
 
-// OneWay is the delay as a time.
+// OneWay returns OneWayMS as a duration.
 func (d Delay) OneWay() time.Duration { return time.Duration(d.OneWayMS * float64(time.Millisecond)) }
 
 func (c Config) validateEmulation(v *checks) {

@@ -1,12 +1,13 @@
 package config
 
-// Faults lets this node be given faults from outside. Only builds with the tag
-// faults have them; any other refuses the section.
+// Faults configures remote fault injection. It is available only in builds with the
+// `faults` tag; other builds refuse to start if it is enabled.
 type Faults struct {
-	// Enabled opens /faults on the admin address to tokens with the role chaos.
+	// Enabled serves /faults on the admin address. Callers need a token with the chaos
+	// role.
 	Enabled bool `koanf:"enabled" yaml:"enabled,omitempty"`
 }
 
 func (c Config) validateFaults(v *checks) {
-	v.want(!c.Faults.Enabled || TakesFaults, "faults.enabled", "this build takes no faults; remove the section, or build a node for trials with `go build -tags faults`")
+	v.want(!c.Faults.Enabled || TakesFaults, "faults.enabled", "this build does not support fault injection; remove the section, or make a test build with `go build -tags faults`")
 }

@@ -2,8 +2,8 @@
 
 package config
 
-// TakesFaults says whether this build can be given faults.
+// TakesFaults is true if this build supports fault injection.
 const TakesFaults = false
 
-// BuildMark is what a build for trials adds to its version.
+// BuildMark is the version suffix that marks a build with fault injection.
 const BuildMark = ""

@@ -14,10 +14,11 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// Join marks shards of the file at path, all for none, and the registry where
-// asked, so that the node opens its replicas empty and waits to be added. The
-// rest of the file, comments included, stays as it is. It gives the completed
-// configuration; a file that could not be used then is left alone.
+// Join edits the file at path so that the node starts with empty replicas and waits to
+// be added. It sets join: true on the given shards, or on all shards if the list is
+// empty, and on the registry if requested. The rest of the file, including comments,
+// is preserved. Join returns the loaded configuration. If the result would be invalid,
+// the file is not changed.
 func Join(path string, shards []uint32, registry bool) (Config, error) {
 	want, err := read(path, nil)
 	if err == nil {
@@ -34,10 +35,10 @@ func Join(path string, shards []uint32, registry bool) (Config, error) {
 	if err := storage.WriteFileAtomic(temporary, marked, 0o600); err != nil {
 		return Config{}, fmt.Errorf("write configuration: %w", err)
 	}
-	// YAML can give one value to several keys, and merge one map into another. An edit of
-	// such a file may miss a key or change a second one, so the result is compared.
+	// With YAML anchors and merges, an edit can miss a key or change a second one.
+	// Read the result back to verify it.
 	if got, err := read(temporary, nil); err != nil || !reflect.DeepEqual(got, want) {
-		refusal := problem("", "join: true cannot be set without changing more; write shards and registry without anchors (&, *) and merges (<<)")
+		refusal := problem("", "join: true cannot be set without changing other keys; write shards and registry without anchors (&, *) and merges (<<)")
 		return Config{}, errors.Join(inFile(path, refusal), os.Remove(temporary))
 	}
 	c, err := Load(temporary)
@@ -53,10 +54,10 @@ func Join(path string, shards []uint32, registry bool) (Config, error) {
 	return c, nil
 }
 
-// join sets the marks that Join is asked for.
+// join sets the Join fields of the selected shards and of the registry.
 func (c *Config) join(shards []uint32, registry bool) error {
 	if c.Shards == nil {
-		return problem("shards", "is missing; take it from the file of a node that votes")
+		return problem("shards", "is missing; copy it from the configuration of a voter")
 	}
 	for _, id := range shards {
 		if !slices.ContainsFunc(c.Shards, func(s Shard) bool { return s.ID == id }) {
@@ -70,7 +71,8 @@ func (c *Config) join(shards []uint32, registry bool) error {
 	return nil
 }
 
-// withJoins gives the text of the file at path with the marks that c has.
+// withJoins returns the contents of the file at path with the Join fields of c
+// applied.
 func withJoins(path string, c Config) ([]byte, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -78,7 +80,7 @@ func withJoins(path string, c Config) ([]byte, error) {
 	}
 	var document yamlv3.Node
 	if err := yamlv3.Unmarshal(text, &document); err != nil || len(document.Content) != 1 {
-		return nil, inFile(path, problem("", "it is no map of keys"))
+		return nil, inFile(path, problem("", "the file is not a YAML mapping"))
 	}
 	root := document.Content[0]
 	for i, s := range entry(root, "shards").Content {
@@ -96,12 +98,12 @@ func withJoins(path string, c Config) ([]byte, error) {
 	return marked, nil
 }
 
-// entry finds the value of a key in any letter case, as Load does. It adds a missing key, and
-// makes a map of an empty value.
+// entry returns the value of key in m, ignoring case as Load does. It adds the key if
+// it is missing, and converts m to a mapping if m is an empty value.
 func entry(m *yamlv3.Node, key string) *yamlv3.Node {
 	if m.Kind == yamlv3.ScalarNode {
 		m.Kind, m.Tag, m.Value = yamlv3.MappingNode, "!!map", ""
-		if m.LineComment != "" { // the encoder drops it behind a map of several lines
+		if m.LineComment != "" { // the encoder drops a line comment on a block-style mapping
 			m.Style = yamlv3.FlowStyle
 		}
 	}

@@ -10,15 +10,15 @@ import (
 // liveKeys can change while a node runs.
 var liveKeys = []string{"cors.allowed_origins", "limits.burst", "limits.rate_per_second", "telemetry.log_level"}
 
-// Change is a key with two values, each as JSON.
+// Change holds the old and new value of a key, each encoded as JSON.
 type Change struct {
 	Key  string `json:"key"`
 	From string `json:"from"`
 	To   string `json:"to"`
-	Live bool   `json:"live"` // it needs no restart
+	Live bool   `json:"live"` // the change takes effect without a restart
 }
 
-// Changes lists what differs in next. A list is one value.
+// Changes returns the keys whose values differ in next. Lists are compared as a whole.
 func (c Config) Changes(next Config) []Change {
 	return changes("", reflect.ValueOf(c), reflect.ValueOf(next))
 }
@@ -38,7 +38,7 @@ func changes(prefix string, from, to reflect.Value) (all []Change) {
 func shown(v reflect.Value) string {
 	text, err := json.Marshal(v.Interface())
 	if err != nil {
-		return fmt.Sprint(v) // an infinite number
+		return fmt.Sprint(v) // JSON cannot encode infinity
 	}
 	if string(text) == "null" {
 		return "[]"

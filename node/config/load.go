@@ -24,11 +24,11 @@ import (
 
 const envPrefix = "EDGEREEL_"
 
-// Load reads, overlays, completes and checks the configuration at path, with
-// this process's environment. Every failure is an *Error.
+// Load reads the configuration at path, applies overrides from the environment, fills
+// in defaults and validates the result. Every failure is an *Error.
 func Load(path string) (Config, error) { return LoadWith(path, os.Environ()) }
 
-// LoadWith is Load with an environment of its own, in the form of os.Environ.
+// LoadWith is like Load but uses environ, which has the format of os.Environ.
 func LoadWith(path string, environ []string) (Config, error) {
 	c, err := read(path, environ)
 	if err == nil {
@@ -40,7 +40,7 @@ func LoadWith(path string, environ []string) (Config, error) {
 	return c, nil
 }
 
-// Complete fills in what was left out, and checks the whole as Validate does.
+// Complete fills in defaults and calls Validate.
 func (c *Config) Complete() error {
 	c.setDefaults()
 	return c.Validate()
@@ -60,13 +60,13 @@ func read(path string, environ []string) (Config, error) {
 	text, err := os.ReadFile(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return Config{}, problem("--config", "there is no such file; name the node's configuration file")
+		return Config{}, problem("--config", "there is no such file; pass the path of the node's configuration file")
 	case err != nil:
 		return Config{}, problem("--config", "cannot be read: %v", err)
 	}
 	absolute, err := filepath.Abs(path)
 	if err != nil {
-		return Config{}, problem("--config", "find its folder: %v", err)
+		return Config{}, problem("--config", "cannot resolve the path: %v", err)
 	}
 	k := koanf.New(".")
 	if err := k.Load(rawbytes.Provider(text), yaml.Parser()); err != nil {
@@ -89,8 +89,9 @@ func read(path string, environ []string) (Config, error) {
 	return c, nil
 }
 
-// decode refuses unknown keys. The YAML library's KnownFields cannot take its place: it
-// knows no environment, and refuses keys in another letter case, which the first release reads.
+// decode converts k to a Config and rejects unknown keys. The YAML library's
+// KnownFields option is not a substitute: it does not see environment overrides, and
+// it rejects keys that differ only in case, which v0.1.0 accepts.
 func decode(k *koanf.Koanf) (Config, error) {
 	var c Config
 	var meta mapstructure.Metadata
@@ -111,8 +112,8 @@ func decode(k *koanf.Koanf) (Config, error) {
 	return c, errors.Join(unknown...)
 }
 
-// wholeNumbers refuses 1.5 where an integer is asked for; the decoder would
-// cut it off in silence.
+// wholeNumbers rejects a value such as 1.5 for an integer field. The decoder would
+// silently truncate it.
 func wholeNumbers(from, to reflect.Type, data any) (any, error) {
 	whole := to.Kind() >= reflect.Int && to.Kind() <= reflect.Uint64
 	if f, ok := data.(float64); ok && whole {
@@ -138,7 +139,7 @@ func envKinds() map[string]reflect.Kind {
 	return kinds
 }
 
-// envOverlay turns variables into keys and collects what is wrong with them.
+// envOverlay converts environment variables to configuration keys and collects errors.
 type envOverlay struct {
 	kinds    map[string]reflect.Kind
 	problems []error
@@ -205,7 +206,7 @@ func parseAs(kind reflect.Kind, value string) (any, error) {
 	}
 }
 
-// paths are the keys that name files or folders.
+// paths returns the fields that hold file or directory paths, by key.
 func (c *Config) paths() map[string]*string {
 	return map[string]*string{
 		"data":        &c.Data,
@@ -224,8 +225,8 @@ func (c *Config) resolvePaths(folder string) {
 	}
 }
 
-// Write stores the configuration as YAML, readable by its owner alone and
-// whole or not at all.
+// Write atomically stores the configuration as YAML in a file that only its owner can
+// read.
 func (c Config) Write(path string) error {
 	text, err := yamlv3.Marshal(c)
 	if err != nil {

@@ -18,10 +18,14 @@ const referencePage = "../../docs/node-yaml.md"
 
 const referenceHead = `# node.yaml
 
-The configuration of one node, which ` + "`edgereel node --config node.yaml`" + ` reads. This page is written from the code (` +
+The configuration of one node, which ` + "`edgereel node --config node.yaml`" + ` reads. This page is generated from the code (` +
 	"`go test ./node/config -update`" + `). ` + "`edgereel dev --data DIR`" + ` writes three complete examples into DIR/nodes.
 
-A key that nobody knows, a value of another type and a contradiction between two keys are errors that name the key. Relative paths start at the file's folder. A key of a section is overlaid by the environment: EDGEREEL_LIMITS_QUEUE is limits.queue; EDGEREEL_NODE, EDGEREEL_REGION, EDGEREEL_DATA and EDGEREEL_ROLES are the keys of these names. Commas separate a list of strings there. Lists of sections and storage.archive come from the file alone. A key marked *live* changes by a [reload](upgrade.md#reload), the others by a restart. Each heading after the first is a key too; ` + "`[]`" + ` marks a list.
+An unknown key, a value of the wrong type and a conflict between two keys are errors that name the key. Relative paths are resolved from the directory of the file.
+
+Environment variables override keys. For example, EDGEREEL_LIMITS_QUEUE overrides limits.queue. EDGEREEL_NODE, EDGEREEL_REGION, EDGEREEL_DATA and EDGEREEL_ROLES override the top-level keys with those names. Separate the items of a string list with commas. Lists of sections and storage.archive can be set only in the file.
+
+A key marked *live* takes effect after a [reload](upgrade.md#reload); all other keys need a restart. Each heading after the first is also a key, and ` + "`[]`" + ` marks a list.
 `
 
 // page writes the reference from the types and their comments.

@@ -9,16 +9,16 @@ import (
 	"slices"
 )
 
-// SecretFiles are the files with the node's private keys, which are wrapped and watched
-// together. browser.key is not among them: its issuer's program writes it. With an error
-// come those that are known all the same.
+// SecretFiles returns the paths of the node's private key files, which are wrapped and
+// monitored as a set. It omits browser.key, which the certificate issuer's tooling
+// manages. On error it still returns the paths found so far.
 func (c *Config) SecretFiles() ([]string, error) {
 	files := []string{c.Identity.Key, c.Keys.Seeds, c.Keys.Tokens, c.Keys.Directory, c.Keys.Authority}
 	files = slices.DeleteFunc(files, func(file string) bool { return file == "" })
 	trust := filepath.Join(c.Data, "trust")
 	entries, err := os.ReadDir(trust)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return files, fmt.Errorf("look for keys: %w: run this as the node's user", err)
+		return files, fmt.Errorf("list key files: %w: run this as the node's user", err)
 	}
 	for _, entry := range entries {
 		if filepath.Ext(entry.Name()) == ".key" {

@@ -13,8 +13,8 @@ import (
 	"strings"
 )
 
-// Problem is one thing wrong with a configuration: the key (or variable) and
-// what to do.
+// Problem is one configuration error. Key is the key or environment variable, and Text
+// describes the error and its fix.
 type Problem struct{ Key, Text string }
 
 func (p *Problem) Error() string {
@@ -67,12 +67,12 @@ var (
 	nodeName  = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9_-]{0,61}[A-Za-z0-9])?$`)
 	rtpMargin = regexp.MustCompile(`^0\.([1-4][0-9]{0,17}|0[0-9]{0,16}[1-9])$`)
 	floorRTP  = regexp.MustCompile(`^(0(\.[0-9]{1,18})?|1(\.0{1,18})?)$`)
-	// An origin as browsers write it: no path, not even a slash at its end.
+	// origin matches a browser's Origin header: no path and no trailing slash.
 	origin      = regexp.MustCompile(`^(\*|https?://[a-z0-9.*-]+|https?://\[[0-9a-f:]+\])(:([0-9]{1,5}|\*))?$`)
 	clusterName = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
 )
 
-const namesHint = "use letters, digits, - and _, at most 63"
+const namesHint = "use letters, digits, - and _, at most 63 characters"
 
 // checks collects problems.
 type checks struct{ problems []error }
@@ -87,13 +87,13 @@ func (v *checks) want(ok bool, key, format string, args ...any) {
 // joins one *Problem for each.
 func (c Config) Validate() error {
 	v := &checks{}
-	v.want(c.Version == Version, "version", "is %d, this build reads version %d; write \"version: %d\" or use the build the file was made for", c.Version, Version, Version)
-	v.want(clusterName.MatchString(c.Cluster), "cluster", "%q is not a cluster id; use a-z, 0-9 and -, at most 63", c.Cluster)
-	v.want(nodeName.MatchString(c.Node), "node", "%q is not a name; %s", c.Node, namesHint)
-	v.want(nodeName.MatchString(c.Region), "region", "%q is not a name; %s", c.Region, namesHint)
-	v.want(c.Data != "", "data", "is missing; name a folder for the node's files")
+	v.want(c.Version == Version, "version", "is %d, but this build reads version %d; write \"version: %d\" or use the build the file was made for", c.Version, Version, Version)
+	v.want(clusterName.MatchString(c.Cluster), "cluster", "%q is not a cluster id; use a-z, 0-9 and -, at most 63 characters", c.Cluster)
+	v.want(nodeName.MatchString(c.Node), "node", "%q is not a valid name; %s", c.Node, namesHint)
+	v.want(nodeName.MatchString(c.Region), "region", "%q is not a valid name; %s", c.Region, namesHint)
+	v.want(c.Data != "", "data", "is missing; set it to a directory for the node's files")
 	v.want(c.Storage.Archive.AfterHours >= 0, "storage.archive.after_hours", "%v hours: use 0 or more", c.Storage.Archive.AfterHours)
-	v.want(c.Storage.Log == LogSegments || c.Storage.Log == LogBolt, "storage.log", "%q is no kind of log; use %s or %s", c.Storage.Log, LogSegments, LogBolt)
+	v.want(c.Storage.Log == LogSegments || c.Storage.Log == LogBolt, "storage.log", "%q is not a log backend; use %s or %s", c.Storage.Log, LogSegments, LogBolt)
 	c.validateRoles(v)
 	v.address("addresses.public", c.Addresses.Public)
 	v.address("addresses.admin", c.Addresses.Admin)
@@ -107,7 +107,7 @@ func (c Config) Validate() error {
 	c.validateOperators(v)
 	for i, allowed := range c.CORS.AllowedOrigins {
 		v.want(origin.MatchString(allowed) && strings.Count(allowed, "*") <= 1 && !strings.HasPrefix(allowed, "*:"), fmt.Sprintf("cors.allowed_origins[%d]", i),
-			"%q is not an origin such as https://play.example: scheme, host and perhaps port, in lower case, with at most one *", allowed)
+			"%q is not an origin such as https://play.example: use a scheme, a host and an optional port, in lower case, with at most one *", allowed)
 	}
 	c.validateBrowser(v)
 	c.validateNumbers(v)
@@ -125,7 +125,7 @@ func (c Config) validateRoles(v *checks) {
 	}
 	votes := len(c.Votes()) > 0
 	v.want(!c.HasRole(RoleVoter) || votes, "roles", "has %s, but no shard lists %q among its voters; add it there or drop the role", RoleVoter, c.Node)
-	v.want(c.HasRole(RoleVoter) || !votes, "roles", "lacks %s, but a shard lists %q among its voters; add the role or take the node out", RoleVoter, c.Node)
+	v.want(c.HasRole(RoleVoter) || !votes, "roles", "lacks %s, but a shard lists %q among its voters; add the role or remove the node from the shard", RoleVoter, c.Node)
 }
 
 func (v *checks) address(key, addr string) {
@@ -134,7 +134,7 @@ func (v *checks) address(key, addr string) {
 		v.want(false, key, "%q is not host:port", addr)
 		return
 	}
-	v.want(host != "", key, "%q has no host; write 0.0.0.0 to listen on all", addr)
+	v.want(host != "", key, "%q has no host; write 0.0.0.0 to listen on all interfaces", addr)
 	n, err := strconv.Atoi(port)
 	v.want(err == nil && n >= 1 && n <= 65535, key, "port %q is not between 1 and 65535", port)
 }
@@ -143,17 +143,17 @@ func (c Config) validatePeers(v *checks) {
 	seen := map[string]string{}
 	for i, p := range c.Peers {
 		key := fmt.Sprintf("peers[%d]", i)
-		v.want(nodeName.MatchString(p.Node), key+".node", "%q is not a name; %s", p.Node, namesHint)
-		v.want(nodeName.MatchString(p.Region), key+".region", "%q is not a name; %s", p.Region, namesHint)
+		v.want(nodeName.MatchString(p.Node), key+".node", "%q is not a valid name; %s", p.Node, namesHint)
+		v.want(nodeName.MatchString(p.Region), key+".region", "%q is not a valid name; %s", p.Region, namesHint)
 		v.address(key+".mesh", p.Mesh)
 		v.address(key+".public", p.Public)
 		for _, id := range []string{"node " + p.Node, "mesh address " + p.Mesh, "public address " + p.Public} {
-			v.want(seen[id] == "", key, "%s is already that of %s", id, seen[id])
+			v.want(seen[id] == "", key, "%s is already used by %s", id, seen[id])
 			seen[id] = key
 		}
 	}
 	self, ok := c.Peer(c.Node)
-	v.want(ok, "peers", "does not list this node %q; the address book holds every node", c.Node)
+	v.want(ok, "peers", "does not list this node %q; every node must be listed", c.Node)
 	v.want(!ok || self.Region == c.Region, "region", "is %q, but peers lists %q in %q; make them the same", c.Region, c.Node, self.Region)
 }
 
@@ -163,7 +163,7 @@ func (c Config) validateShards(v *checks) {
 	for i, s := range c.Shards {
 		key := fmt.Sprintf("shards[%d]", i)
 		v.want(s.ID >= 1 && s.ID < 1<<24, key+".id", "must be 1 to 16777215")
-		v.want(!ids[s.ID], key+".id", "%d is taken; every shard has its own", s.ID)
+		v.want(!ids[s.ID], key+".id", "%d is taken; shard IDs must be unique", s.ID)
 		ids[s.ID] = true
 		v.want(len(s.Voters)%2 == 1, key+".voters", "has %d nodes; use an odd number, 3 or 5 in production", len(s.Voters))
 		atHome := false
@@ -193,7 +193,7 @@ func (c Config) validateOperators(v *checks) {
 	ids := map[string]bool{}
 	for i, o := range c.Operators {
 		key := fmt.Sprintf("operators[%d]", i)
-		v.want(nodeName.MatchString(o.ID), key+".id", "%q is not a name; %s", o.ID, namesHint)
+		v.want(nodeName.MatchString(o.ID), key+".id", "%q is not a valid name; %s", o.ID, namesHint)
 		v.want(!ids[o.ID], key+".id", "%q is listed twice", o.ID)
 		ids[o.ID] = true
 		v.want(o.Jurisdiction != "", key+".jurisdiction", "is missing")
@@ -208,7 +208,7 @@ func (c Config) validateNumbers(v *checks) {
 	stakes := l.StakeLimits()
 	for i, s := range stakes {
 		key := fmt.Sprintf("limits.stakes[%d]", i)
-		v.want(len(s.Currency) == 3 && s.Currency == strings.ToUpper(s.Currency), key+".currency", "is %q; an ISO 4217 code like EUR is due", s.Currency)
+		v.want(len(s.Currency) == 3 && s.Currency == strings.ToUpper(s.Currency), key+".currency", "is %q; use an ISO 4217 code such as EUR", s.Currency)
 		v.want(s.MaxStakeMinor > 0, key+".max_stake_minor", "must be positive")
 		v.want(!slices.ContainsFunc(stakes[:i], func(x StakeLimit) bool { return x.Currency == s.Currency && x.Operator == s.Operator }),
 			key, "names a currency and operator that have a limit already")
@@ -218,17 +218,17 @@ func (c Config) validateNumbers(v *checks) {
 	v.want(l.Queue > 0, "limits.queue", "must be positive")
 	v.want(l.MaxBlobBytes >= 1<<20, "limits.max_blob_bytes", "is %d; modules need at least 1048576", l.MaxBlobBytes)
 	v.want(l.MaxUploads > 0, "limits.max_uploads", "must be positive")
-	v.want(l.MaxUploadBytes >= l.MaxBlobBytes, "limits.max_upload_bytes", "is %d; one blob may announce %d already", l.MaxUploadBytes, l.MaxBlobBytes)
+	v.want(l.MaxUploadBytes >= l.MaxBlobBytes, "limits.max_upload_bytes", "is %d; it must be at least max_blob_bytes (%d)", l.MaxUploadBytes, l.MaxBlobBytes)
 	v.want(l.FloorRTP == "" || floorRTP.MatchString(l.FloorRTP), "limits.floor_rtp", "%q is not a decimal between 0 and 1, such as 0.85", l.FloorRTP)
 	v.want(l.RTPMargin == "" || rtpMargin.MatchString(l.RTPMargin), "limits.rtp_margin", "%q is not a decimal above 0 and below 0.5, such as 0.005", l.RTPMargin)
-	v.want(r.HeartbeatMS == 0 || r.HeartbeatMS >= minHeartbeatMS, "raft.heartbeat_ms", "is %d; below %d a busy machine loses its leaders", r.HeartbeatMS, minHeartbeatMS)
+	v.want(r.HeartbeatMS == 0 || r.HeartbeatMS >= minHeartbeatMS, "raft.heartbeat_ms", "is %d; use at least %d, or leaders will time out on a busy machine", r.HeartbeatMS, minHeartbeatMS)
 	v.want(r.ElectionMS >= r.HeartbeatMS && (r.ElectionMS == 0 || r.HeartbeatMS > 0), "raft.election_ms", "is %d; it may not be below heartbeat_ms (%d)", r.ElectionMS, r.HeartbeatMS)
 	v.want(r.LeaseMS >= 0 && (r.LeaseMS <= r.HeartbeatMS || r.HeartbeatMS == 0), "raft.lease_ms", "is %d; it must be positive and at most heartbeat_ms (%d)", r.LeaseMS, r.HeartbeatMS)
 	v.want(r.CommitMS >= 0, "raft.commit_ms", "is %d; it must be positive", r.CommitMS)
-	v.want(r.LeaseMS == 0 || r.LeaseMS >= minHeartbeatMS/2, "raft.lease_ms", "is %d; below %d a busy machine loses its leaders", r.LeaseMS, minHeartbeatMS/2)
+	v.want(r.LeaseMS == 0 || r.LeaseMS >= minHeartbeatMS/2, "raft.lease_ms", "is %d; use at least %d, or leaders will time out on a busy machine", r.LeaseMS, minHeartbeatMS/2)
 	v.want(r.SnapshotCheckMS > 0, "raft.snapshot_check_ms", "must be positive")
 	v.want(slices.Contains([]string{"debug", "info", "warn", "error"}, t.LogLevel), "telemetry.log_level", "%q is not debug, info, warn or error", t.LogLevel)
-	v.want(t.TraceRatio >= 0 && t.TraceRatio <= 1, "telemetry.trace_ratio", "is %v; it is a share between 0 and 1", t.TraceRatio)
+	v.want(t.TraceRatio >= 0 && t.TraceRatio <= 1, "telemetry.trace_ratio", "is %v; it must be between 0 and 1", t.TraceRatio)
 	if t.OTLPEndpoint != "" {
 		u, err := url.Parse(t.OTLPEndpoint)
 		v.want(err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != "",
@@ -236,7 +236,7 @@ func (c Config) validateNumbers(v *checks) {
 	}
 }
 
-// checkFiles looks whether every file that must be there is.
+// checkFiles checks that every required file exists.
 func (c Config) checkFiles() error {
 	v := &checks{}
 	paths := c.paths()
@@ -246,7 +246,7 @@ func (c Config) checkFiles() error {
 		switch {
 		case key == "data", path == "" && (strings.HasPrefix(key, "browser.") || key == "keys.authority"), path == "" && voterOnly && !c.HasRole(RoleVoter):
 		case path == "":
-			v.want(false, key, "is missing; name the file")
+			v.want(false, key, "is missing; set it to the path of the file")
 		default:
 			info, err := os.Stat(path)
 			v.want(err == nil, key, "%v", err)
@@ -254,7 +254,7 @@ func (c Config) checkFiles() error {
 		}
 	}
 	if info, err := os.Stat(c.Data); err == nil {
-		v.want(info.IsDir(), "data", "%s is not a folder", c.Data)
+		v.want(info.IsDir(), "data", "%s is not a directory", c.Data)
 	}
 	return errors.Join(v.problems...)
 }
