@@ -16,7 +16,7 @@ type clock struct {
 	since time.Time // when it began to drift
 }
 
-// now is what the node takes for the time.
+// now returns the current time with the injected jump and drift applied.
 func (c *clock) now() time.Time {
 	t := time.Now()
 	c.mu.Lock()
@@ -43,16 +43,18 @@ func (c *clock) drift(ppm int64) {
 	c.ppm, c.since = ppm, time.Now()
 }
 
-// shift moves what a time says of the wall clock and leaves its monotonic
-// reading alone, as a step of the system's clock does. The library has no way to
-// do that: Add moves both, and a node would see its own pauses grow by an hour,
-// which no clock can do to it. A time with a monotonic reading keeps 33 bits of
-// seconds above 30 bits of nanoseconds in its first word; the test holds it.
+// shift changes the wall-clock reading of t but not its monotonic reading, like a step
+// of the system clock. Package time cannot do this: Add changes both, so the node
+// would measure elapsed times that no real clock step can cause.
+//
+// The function depends on the layout of time.Time, which a test verifies. If a time
+// has a monotonic reading, its first word holds 33 bits of seconds above 30 bits of
+// nanoseconds.
 func shift(t time.Time, by time.Duration) time.Time {
 	const nanosBits, monotonic = 30, 1 << 63
 	word := (*uint64)(unsafe.Pointer(&t)) //nolint:gosec // see above
 	if *word&monotonic == 0 {
-		return t.Add(by) // a simulation's
+		return t.Add(by) // simulated time has no monotonic reading
 	}
 	nanos := int64(*word&(1<<nanosBits-1)) + int64(by%time.Second)
 	seconds := int64(by / time.Second)

@@ -11,10 +11,10 @@ import (
 	"github.com/edgereel/edgereel/consensus"
 )
 
-// crash ends the process as a loss of power does: of what was written and not
-// synced nothing stays. A killed process alone would leave it to the kernel,
-// which loses nothing. The log writes and syncs in one commit, so that none may
-// begin any more; the journals are cut to what they had synced.
+// crash simulates a power failure: it discards unsynced writes and kills the process.
+// Killing alone would lose nothing, because the kernel would still flush the data. The
+// log writes and syncs in one commit, so blocking new commits is enough for it. The
+// journals are truncated to their synced length.
 func (s *Set) crash() {
 	s.disk.hang(true)
 	s.mu.Lock()
@@ -28,7 +28,7 @@ func (s *Set) crash() {
 
 var errNotOpen = errors.New("the node is not open yet")
 
-// moveTime bounds looking for another leader.
+// moveTime is the timeout of a leadership transfer.
 const moveTime = 5 * time.Second
 
 func giveAway(g *consensus.Group) error {
@@ -37,8 +37,8 @@ func giveAway(g *consensus.Group) error {
 	return g.GiveAway(ctx)
 }
 
-// eachGroup has every shard of this node do something. It is called with mu
-// held and returns at once: what does not work is told in the log.
+// eachGroup runs do in the background for every shard on this node and logs any
+// failures. The caller must hold mu.
 func (s *Set) eachGroup(what string, do func(*consensus.Group) error) error {
 	if s.node == nil {
 		return errNotOpen
@@ -50,7 +50,7 @@ func (s *Set) eachGroup(what string, do func(*consensus.Group) error) error {
 		}
 		go func() {
 			if err := do(group); err != nil {
-				s.cfg.Logger.Warn("an injected fault was none", "shard", id, "wanted", what, "error", err)
+				s.cfg.Logger.Warn("fault injection failed", "shard", id, "wanted", what, "error", err)
 			}
 		}()
 	}

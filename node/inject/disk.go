@@ -12,20 +12,20 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// errSync is what a failing fsync says.
+// errSync is the error of an injected fsync failure.
 var errSync = errors.New("injected: fsync failed")
 
-// disk is how the node's disk behaves. The mutex guards the fields after it and
-// is never held while anything is written.
+// disk holds the injected disk faults. The mutex guards the fields after it and is
+// never held during a write.
 type disk struct {
-	// left is the free room that the node finds at most, in bytes; 0 is what there is.
+	// left caps the free space reported to the node, in bytes. Zero means no cap.
 	left atomic.Uint64
 
 	mu    sync.Mutex
-	takes time.Duration // what each commit takes more
-	fails error         // what each commit fails with
-	syncs bool          // the failing commits reach the disk all the same
-	hangs chan struct{} // closed when it goes on; nil while it does
+	takes time.Duration // latency added to each commit
+	fails error         // if not nil, the error of each commit
+	syncs bool          // failing commits still reach the disk
+	hangs chan struct{} // non-nil while commits hang; closed to resume them
 }
 
 // commit is the node's storage.CommitFunc.
@@ -84,15 +84,15 @@ func (d *disk) hang(yes bool) {
 	}
 }
 
-// fail makes commits fail, nil heals. After a failed fsync the bytes may be on
-// the disk: then the node must not count on either.
+// fail makes commits fail with err; nil clears the fault. With errSync the data is
+// still written, because a node must not assume that a failed fsync wrote nothing.
 func (d *disk) fail(err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.fails, d.syncs = err, errors.Is(err, errSync)
 }
 
-// errFull is a disk without room.
+// errFull is the error of a full disk.
 var errFull error = syscall.ENOSPC
 
 var _ storage.CommitFunc = (*disk)(nil).commit

@@ -1,12 +1,11 @@
-// Package inject lets a running node be given faults that nobody can make from
-// outside its process: a clock that jumps or drifts, a disk that is slow, hangs,
-// is full, fails or loses what was not synced, a snapshot at a bad moment.
+// Package inject injects faults that cannot be caused from outside a node's process:
+// clock jumps and drift; a slow, hanging, full or failing disk; loss of unsynced
+// writes; and a snapshot at an awkward moment.
 //
-// All of it but this page is built only with the tag faults, and even then it
-// does nothing unless the configuration says faults.enabled. It promises that a
-// fault heals by itself when nobody has renewed it for a while, and that only a
-// token with the role chaos makes one (package api/faults has the calls). It
-// uses the seams a simulation uses, node.Options; the node has no others.
+// The code is compiled only with the faults build tag, and is active only if
+// faults.enabled is set. Injecting a fault requires a token with the chaos role (see
+// package api/faults for the calls). A fault expires unless it is renewed. The package
+// uses the same hooks in node.Options as the simulations do; the node has no others.
 //
 // # Concurrency
 //

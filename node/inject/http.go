@@ -12,14 +12,14 @@ import (
 	"github.com/edgereel/edgereel/api/token"
 )
 
-// maxBody bounds what a caller may send.
+// maxBody is the maximum size of a request body.
 const maxBody = 4 << 10
 
-// Register adds the calls to the admin address.
+// Register adds the fault endpoints to the admin server's mux.
 func (s *Set) Register(mux *http.ServeMux) {
 	mux.HandleFunc("GET "+faults.Path, s.allowed(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(s.list()) // a caller that left
+		_ = json.NewEncoder(w).Encode(s.list()) // fails only if the caller disconnected
 	}))
 	mux.HandleFunc("PUT "+faults.Path+"{name}", s.allowed(s.servePut))
 	mux.HandleFunc("DELETE "+faults.Path+"{name}", s.allowed(func(_ http.ResponseWriter, r *http.Request) { s.end(r.PathValue("name")) }))
@@ -28,7 +28,7 @@ func (s *Set) Register(mux *http.ServeMux) {
 func (s *Set) servePut(w http.ResponseWriter, r *http.Request) {
 	var f faults.Fault
 	if err := json.NewDecoder(io.LimitReader(r.Body, maxBody)).Decode(&f); err != nil && !errors.Is(err, io.EOF) {
-		http.Error(w, "the body is no fault: "+err.Error(), http.StatusBadRequest)
+		http.Error(w, "the request body is not a valid fault: "+err.Error(), http.StatusBadRequest)
 		return
 	}
 	name := r.PathValue("name")
@@ -37,14 +37,14 @@ func (s *Set) servePut(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if name == faults.LoseUnsynced {
-		// The caller is told first: nobody is left to do it afterwards.
+		// Respond first, because the crash kills this process.
 		w.WriteHeader(http.StatusOK)
-		_ = http.NewResponseController(w).Flush() // a caller that left
+		_ = http.NewResponseController(w).Flush() // fails only if the caller disconnected
 		s.crash()
 	}
 }
 
-// allowed lets only callers with the role through.
+// allowed wraps next so that it requires a token with the chaos role.
 func (s *Set) allowed(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		text, err := token.Bearer(r.Header.Get("Authorization"))

@@ -22,16 +22,16 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// Config is what a Set is made of.
+// Config configures a Set.
 type Config struct {
-	// Tokens verifies callers, by the true clock.
+	// Tokens verifies callers' tokens. It must use the real clock.
 	Tokens token.Verifier
 	Logger *slog.Logger
-	// Die ends the process at once, as a crash does; nil kills it.
+	// Die terminates the process immediately. If it is nil, the process kills itself.
 	Die func()
 }
 
-// Set is the faults of one node. The mutex guards the fields after it.
+// Set manages the injected faults of one node. The mutex guards the fields after it.
 type Set struct {
 	cfg   Config
 	clock clock
@@ -45,7 +45,7 @@ type Set struct {
 	journals map[uint32]*storage.Journal
 }
 
-// lease is a fault that lasts until its timer.
+// lease is an active fault, which is healed when its timer fires.
 type lease struct {
 	with  map[string]string
 	ends  time.Time
@@ -60,23 +60,23 @@ func New(cfg Config) *Set {
 			if p, err := os.FindProcess(os.Getpid()); err == nil {
 				_ = p.Kill()
 			}
-			select {} // the signal is on its way
+			select {} // wait for the signal to arrive
 		}
 	}
 	return &Set{cfg: cfg, active: map[string]*lease{}}
 }
 
-// Arm puts the Set between a node and its clock and disk, and gives it the games
-// that fail.
+// Arm installs the Set's clock and disk hooks in o, and adds the deliberately faulty
+// test games.
 func (s *Set) Arm(o *node.Options) {
 	o.Now = s.clock.now
 	o.Games = trials.Program()
 	o.Storage = func(cfg *storage.Config) {
 		cfg.Commit = s.disk.commit
 		dir := filepath.Join(cfg.Dir, storage.LogDir)
-		// The store makes the folder only where it opens it itself.
+		// The store does not create the directory if LogFS is set.
 		if err := os.MkdirAll(dir, 0o700); err != nil {
-			s.cfg.Logger.Error("no folder for the log", "error", err)
+			s.cfg.Logger.Error("cannot create the log directory", "error", err)
 		}
 		s.log = &tornFS{FS: storage.Dir(dir), die: s.cfg.Die}
 		cfg.LogFS = s.log
@@ -92,7 +92,7 @@ func (s *Set) Arm(o *node.Options) {
 	}
 }
 
-// Attach tells which node it is, for snapshots.
+// Attach sets the node on which snapshots and leadership transfers are triggered.
 func (s *Set) Attach(n *node.Node) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -101,12 +101,13 @@ func (s *Set) Attach(n *node.Node) {
 
 var errNoFault = errors.New("there is no such fault")
 
-// make makes a fault, and says how it heals; nil for one that is over at once.
+// make injects a fault and returns the function that heals it. For a one-off fault,
+// heal is nil.
 func (s *Set) make(name string, with map[string]string) (heal func(), err error) {
 	span := func() time.Duration {
 		d, e := time.ParseDuration(with["by"])
 		if e != nil || d == 0 {
-			err = fmt.Errorf("by: %q is no time like 200ms or 1h", with["by"])
+			err = fmt.Errorf("by: %q is not a duration such as 200ms or 1h", with["by"])
 		}
 		return d
 	}
@@ -133,7 +134,7 @@ func (s *Set) make(name string, with map[string]string) (heal func(), err error)
 	case faults.DiskShort:
 		mb, e := strconv.ParseUint(with["left_mb"], 10, 31)
 		if e != nil || mb == 0 {
-			return nil, fmt.Errorf("left_mb: %q is no whole number from 1", with["left_mb"])
+			return nil, fmt.Errorf("left_mb: %q is not a positive integer", with["left_mb"])
 		}
 		s.disk.left.Store(mb << 20)
 		return func() { s.disk.left.Store(0) }, nil
@@ -143,7 +144,7 @@ func (s *Set) make(name string, with map[string]string) (heal func(), err error)
 	case faults.Snapshot:
 		return nil, s.eachGroup("take a snapshot", (*consensus.Group).Snapshot)
 	case faults.MoveLeader:
-		return nil, s.eachGroup("give leadership away", giveAway)
+		return nil, s.eachGroup("transfer leadership", giveAway)
 	case faults.LoseUnsynced:
 		return nil, nil // see servePut
 	case faults.TornWrite:
@@ -153,7 +154,8 @@ func (s *Set) make(name string, with map[string]string) (heal func(), err error)
 	return nil, fmt.Errorf("%w as %q", errNoFault, name)
 }
 
-// put makes a fault, or renews it when it is the same.
+// put injects a fault, or renews its lease if it is already active with the same
+// parameters.
 func (s *Set) put(name string, with map[string]string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -182,7 +184,8 @@ func (s *Set) put(name string, with map[string]string) error {
 	return nil
 }
 
-// expire ends a lease that nobody renewed. A renewal may have come meanwhile.
+// expire heals a fault when its timer fires, unless the lease was renewed in the
+// meantime.
 func (s *Set) expire(name string, l *lease) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -207,7 +210,7 @@ func (s *Set) endLocked(name string, l *lease) {
 	s.cfg.Logger.Warn("a fault is healed", "fault", name)
 }
 
-// list tells what is made now.
+// list returns the active faults.
 func (s *Set) list() []faults.Fault {
 	s.mu.Lock()
 	defer s.mu.Unlock()

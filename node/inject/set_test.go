@@ -186,7 +186,7 @@ func TestRegister(t *testing.T) {
 	}{
 		{http.MethodPut, faults.ClockJump, "", "", 401, ""},
 		{http.MethodPut, faults.ClockJump, bearer("admin"), "", 403, "role chaos"},
-		{http.MethodPut, faults.ClockJump, bearer(faults.Role), `{"with":{"by":"soon"}}`, 400, "no time"},
+		{http.MethodPut, faults.ClockJump, bearer(faults.Role), `{"with":{"by":"soon"}}`, 400, "not a duration"},
 		{http.MethodPut, "flood", bearer(faults.Role), "", 400, "no such fault"},
 		{http.MethodPut, faults.ClockJump, bearer(faults.Role), `{"with":{"by":"1h"}}`, 200, ""},
 		{http.MethodGet, "", bearer(faults.Role), "", 200, `"name":"clock_jump"`},

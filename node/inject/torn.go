@@ -8,10 +8,11 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// tornFS is the folder of the node's log, whose next write can be torn.
+// tornFS wraps the node's log directory so that a write can be torn.
 type tornFS struct {
 	storage.FS
-	// torn is armed by a fault; die ends the process at once.
+	// If torn is set, the next write stops halfway and calls die, which terminates the
+	// process.
 	torn atomic.Bool
 	die  func()
 }
@@ -29,8 +30,8 @@ type tornFile struct {
 	fs *tornFS
 }
 
-// WriteAt writes half of what it got and ends the process, where that is asked
-// for.
+// WriteAt writes b. If a torn write is armed, it writes only half of b and terminates
+// the process.
 func (f tornFile) WriteAt(b []byte, at int64) (int, error) {
 	if len(b) > 1 && f.fs.torn.CompareAndSwap(true, false) {
 		n, err := f.File.WriteAt(b[:len(b)/2], at)
