@@ -1,5 +1,5 @@
-// Package forward carries a call to the node that has to answer it, and the answer back.
-// Its callers choose the node, and what a lost answer means.
+// Package forward sends a call to another node and returns the response. The caller
+// chooses the node and decides how to handle a lost response.
 package forward
 
 import (
@@ -15,10 +15,10 @@ import (
 	"github.com/edgereel/edgereel/node/internal/meshcall"
 )
 
-// version numbers the messages.
+// version is the format version of forwarded messages.
 const version = 1
 
-// Refusal is the error that a node answered with.
+// Refusal is an error that the remote node returned, as opposed to a lost response.
 type Refusal struct {
 	Err error
 	// Leader is the node to ask instead, "" for none.
@@ -28,8 +28,9 @@ type Refusal struct {
 func (r *Refusal) Error() string { return r.Err.Error() }
 func (r *Refusal) Unwrap() error { return r.Err }
 
-// Call sends req under head, which it completes, and reads the answer into res. Any error
-// but a *Refusal means that no answer came.
+// Call fills in the remaining fields of head, sends req to node and decodes the
+// response into res. Any error other than a *Refusal means that no usable response
+// arrived.
 func Call(ctx context.Context, mesh meshcall.Mesh, node, method string, head *edgereelv1.Forwarded, req, res proto.Message) error {
 	message, err := encode(ctx, head, req)
 	if err != nil {
@@ -41,10 +42,10 @@ func Call(ctx context.Context, mesh meshcall.Mesh, node, method string, head *ed
 	}
 	var reply edgereelv1.ForwardedReply
 	if err := proto.Unmarshal(raw, &reply); err != nil {
-		return fmt.Errorf("read the answer: %w", err)
+		return fmt.Errorf("decode the forwarded reply: %w", err)
 	}
 	if reply.GetVersion() != version {
-		return fmt.Errorf("the answer has version %d, this build knows %d", reply.GetVersion(), version)
+		return fmt.Errorf("the reply has version %d, but this build supports %d", reply.GetVersion(), version)
 	}
 	if e := reply.GetError(); e != nil {
 		return &Refusal{Err: api.FromForwarded(e), Leader: e.GetLeader()}
@@ -66,15 +67,17 @@ func encode(ctx context.Context, head *edgereelv1.Forwarded, req proto.Message) 
 	return proto.Marshal(head)
 }
 
-// Server answers what [Call] sent.
+// Server handles requests sent by [Call].
 type Server struct {
-	// NewRequest gives an empty request of a procedure, nil for an unknown one.
+	// NewRequest returns an empty request message for a procedure, or nil if the
+	// procedure is unknown.
 	NewRequest func(procedure string) proto.Message
-	// Answer has as much time as the caller had left. It names another leader by a *Refusal.
+	// Answer handles the request within the caller's remaining time. To redirect the
+	// caller to another leader, it returns a *Refusal.
 	Answer func(ctx context.Context, head *edgereelv1.Forwarded, req proto.Message) (proto.Message, error)
 }
 
-// Serve answers one mesh call.
+// Serve handles one mesh call.
 func (s Server) Serve(ctx context.Context, body []byte) ([]byte, error) {
 	var head edgereelv1.Forwarded
 	if err := proto.Unmarshal(body, &head); err != nil {
@@ -90,7 +93,7 @@ func (s Server) Serve(ctx context.Context, body []byte) ([]byte, error) {
 	}
 	out, err := proto.Marshal(reply)
 	if err != nil {
-		return nil, fmt.Errorf("encode the answer to %s: %w", head.GetProcedure(), err)
+		return nil, fmt.Errorf("encode the response to %s: %w", head.GetProcedure(), err)
 	}
 	return out, nil
 }
@@ -112,7 +115,7 @@ func (s Server) answer(ctx context.Context, head *edgereelv1.Forwarded) (proto.M
 	return s.Answer(ctx, head, req)
 }
 
-// Leader gives the leader that an error points to, "" for none.
+// Leader returns the leader that err redirects to, or "" if there is none.
 func Leader(err error) string {
 	if r, ok := errors.AsType[*Refusal](err); ok {
 		return r.Leader
@@ -120,7 +123,7 @@ func Leader(err error) string {
 	return ""
 }
 
-// Answered says whether [Call] got an answer, be it a refusal.
+// Answered reports whether [Call] received a response. A *Refusal counts as one.
 func Answered(err error) bool {
 	_, refused := errors.AsType[*Refusal](err)
 	return err == nil || refused

@@ -1,4 +1,4 @@
-// Package meshcall asks another node a question in protobuf.
+// Package meshcall makes protobuf calls to other nodes.
 package meshcall
 
 import (
@@ -11,12 +11,12 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// Mesh reaches other nodes; [transport.RPC] does.
+// Mesh sends calls to other nodes. [transport.RPC] implements it.
 type Mesh interface {
 	Call(ctx context.Context, node, method string, body []byte) ([]byte, error)
 }
 
-// Ask sends req to a method of a node and reads the answer into reply.
+// Ask calls method on node with req and decodes the response into reply.
 func Ask(ctx context.Context, mesh Mesh, node, method string, req, reply proto.Message) error {
 	body, err := proto.Marshal(req)
 	if err != nil {
@@ -27,12 +27,13 @@ func Ask(ctx context.Context, mesh Mesh, node, method string, req, reply proto.M
 		return err
 	}
 	if err := proto.Unmarshal(raw, reply); err != nil {
-		return fmt.Errorf("read the answer to %s: %w", method, err)
+		return fmt.Errorf("read the response to %s: %w", method, err)
 	}
 	return nil
 }
 
-// OlderBuild says whether a call failed because the node does not know its method.
+// OlderBuild reports whether a call failed because the remote node does not implement
+// the method.
 func OlderBuild(err error) bool {
 	failed, ok := errors.AsType[*transport.CallError](err)
 	return ok && failed.Code == transport.CodeNoHandler

@@ -1,11 +1,11 @@
-// Package oneshard is one replica of a wallet shard without a log or peers, for
-// tests of what stands on a group: the real ledger, modules, seeds and
-// directory, with entries applied at once and records kept in memory.
+// Package oneshard provides a wallet shard without a Raft log or peers, for testing
+// code that depends on a consensus group. It uses the real ledger, modules, seeds and
+// wallet directory, but applies entries immediately and keeps records in memory.
 //
 // # Concurrency
 //
-// A Shard's mutex guards its ledger and records. Prepare runs on the caller's
-// goroutine, without the mutex, as it does on a proposer's.
+// A Shard's mutex guards its ledger and records. A task's Prepare runs on the caller's
+// goroutine without the mutex, just as the real proposer runs it without a lock.
 package oneshard
 
 import (
@@ -26,10 +26,11 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Number of the shard.
+// Number is the ID of the shard.
 const Number = 1
 
-// Operator is the brand every shard begins with; MinCycleMS is its cycle time.
+// Every shard starts with these three brands. Only Careful has a minimum time between
+// rounds, MinCycleMS.
 const (
 	Operator   = "acme"
 	Rival      = "rival"
@@ -37,7 +38,7 @@ const (
 	MinCycleMS = 3000
 )
 
-// Shard is a group, and a journal, of one.
+// Shard acts as both a single-replica consensus group and its journal.
 type Shard struct {
 	Host      *gamelogic.Host
 	Ring      *seeds.Ring
@@ -48,20 +49,20 @@ type Shard struct {
 	ledger  *wallet.Shard
 	records []storage.Record
 	last    [32]byte
-	// Entries counts what was applied.
+	// entries is the number of applied entries.
 	entries int
-	// broken is what reading the journal fails with.
+	// broken, if not nil, is returned by every journal read.
 	broken error
 	now    int64
 }
 
-// New founds a shard with both reference games.
+// New creates a shard with the reference games.
 func New(t *testing.T) *Shard {
 	t.Helper()
 	return NewAt(t, wallet.Version)
 }
 
-// NewAt founds one that follows an older version of the ledger.
+// NewAt is like New but activates the given ledger version.
 func NewAt(t *testing.T, version uint8) *Shard {
 	t.Helper()
 	s := &Shard{ledger: wallet.New(), now: 1_700_000_000_000}
@@ -109,7 +110,7 @@ func NewAt(t *testing.T, version uint8) *Shard {
 	return s
 }
 
-// Wallet opens a funded wallet and gives its id.
+// Wallet opens a funded wallet and returns its ID.
 func (s *Shard) Wallet(t *testing.T, number byte, operator string, balanceMinor int64) wallet.ID {
 	t.Helper()
 	id := wallet.ID{number}
@@ -126,7 +127,7 @@ func (s *Shard) Wallet(t *testing.T, number byte, operator string, balanceMinor 
 	return id
 }
 
-// Advance moves the shard's time on.
+// Advance moves the shard's clock forward.
 func (s *Shard) Advance(t *testing.T, by time.Duration) {
 	t.Helper()
 	s.now += by.Milliseconds()
@@ -163,12 +164,12 @@ func asStored(r wallet.Record) storage.Record {
 	return storage.Record{Epoch: r.Epoch, Seq: r.Seq, Prev: r.Prev, Leaf: r.Leaf, Salt: r.Salt, Input: r.Input, Result: r.Result}
 }
 
-// Submit prepares a task and applies what it gives.
+// Submit prepares a task and applies the resulting operation.
 func (s *Shard) Submit(ctx context.Context, task consensus.Task) (consensus.Answer, error) {
 	op, repeat, err := task.Prepare(ctx, s.View)
 	switch {
 	case err != nil:
-		return consensus.Answer{}, err //nolint:wrapcheck // the task's own, as a group gives it
+		return consensus.Answer{}, err //nolint:wrapcheck // a real group also returns the task's error unwrapped
 	case repeat != nil:
 		return consensus.Answer{Result: *repeat}, nil
 	}
@@ -198,14 +199,14 @@ func (s *Shard) Entries() int {
 	return s.entries
 }
 
-// Break makes every read of the journal fail with err; nil mends it.
+// Break makes every journal read fail with err. Pass nil to restore reads.
 func (s *Shard) Break(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.broken = err
 }
 
-// Tamper changes a record's input in place, as nobody should.
+// Tamper modifies the input of a stored record without updating its hashes.
 func (s *Shard) Tamper(seq uint64, change func(wallet.Op)) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -219,7 +220,7 @@ func (s *Shard) Tamper(seq uint64, change func(wallet.Op)) error {
 	return nil
 }
 
-// Get gives one record.
+// Get returns the record with the given sequence number.
 func (s *Shard) Get(seq uint64) (storage.Record, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -246,7 +247,7 @@ func (s *Shard) Scan(from, to uint64, fn func(storage.Record) error) error {
 	return nil
 }
 
-// Last gives the last sequence and the chain hash after it.
+// Last returns the last sequence number and the chain hash after that record.
 func (s *Shard) Last() (uint64, [32]byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
