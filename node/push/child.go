@@ -22,54 +22,55 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/gate"
 )
 
-// Limits are those of one phase of a child process.
+// Limits are the resource limits of the child process that runs one phase.
 type Limits struct {
-	// CPU is processor time of all its threads, in whole seconds.
+	// CPU is the total CPU time of all threads, in whole seconds.
 	CPU time.Duration
-	// MemoryBytes is what it may have mapped for writing.
+	// MemoryBytes limits the writable memory that the child may map.
 	MemoryBytes int64
-	// Wall ends a child that neither works nor ends.
+	// Wall is a wall-clock timeout, for a child that hangs without using CPU.
 	Wall time.Duration
 }
 
-// AdmitLimits are those of an admission where no others are configured.
+// AdmitLimits returns the default limits of the admission phase.
 func AdmitLimits() Limits {
 	return Limits{CPU: 10 * time.Second, MemoryBytes: 1 << 30, Wall: 5 * time.Minute}
 }
 
-// ProveLimits are those of a proof where no others are configured.
+// ProveLimits returns the default limits of the proof phase.
 func ProveLimits() Limits {
 	return Limits{CPU: 30 * time.Minute, MemoryBytes: 3 << 30, Wall: 2 * time.Hour}
 }
 
 const (
-	// maxLine bounds a line of a child; a report is the longest.
+	// maxLine limits a line of the child's output. The report is the longest line.
 	maxLine = 64 << 20
-	// keepStderr is how much of a crash is looked at.
+	// keepStderr is how many bytes of the child's stderr are kept to diagnose a crash.
 	keepStderr = 64 << 10
-	// cpuGrain is how much earlier than its limit the kernel may end a process.
+	// cpuGrain allows for the kernel killing a process slightly before its reported
+	// CPU time reaches the limit.
 	cpuGrain = time.Second
 )
 
-// Child is a [Gate] that runs every phase in a process of its own: the kernel
-// holds it to its limits, it has an empty environment, an empty folder to be
-// in, no files but its three pipes, and dies with this process. Its fields are
-// read only.
+// Child is a [Gate] that runs each phase in a child process under limits that the
+// kernel enforces. The child has an empty environment, an empty working directory and
+// no open files except its three standard pipes. It is killed if this process exits.
+// Do not modify the fields after first use.
 type Child struct {
-	// Command is the program and what comes before the phase's flags; nil is
-	// this program with the verb gate-child.
+	// Command is the binary to run and the arguments that precede the limit flags. If
+	// it is nil, the current binary is run with the gate-child command.
 	Command []string
-	// Admission and Proof are the limits of the phases; a zero field is that of
-	// AdmitLimits or ProveLimits.
+	// Admission and Proof are the limits of the two phases. Zero fields take their
+	// values from AdmitLimits and ProveLimits.
 	Admission, Proof Limits
-	// Workers play at the same time; 0 is half of the processors, because
-	// players need the others.
+	// Workers is the number of concurrent simulation workers. Zero means half of the
+	// CPUs, which leaves the rest for serving players.
 	Workers int
 }
 
 var _ Gate = (*Child)(nil)
 
-// Admit runs the phase of that name.
+// Admit runs the admission phase in a child process.
 func (c *Child) Admit(ctx context.Context, job Job) (*Admission, error) {
 	last, err := c.run(ctx, PhaseAdmit, c.Admission.or(AdmitLimits()), job, func(string, uint64, uint64) {})
 	if err != nil {
@@ -81,7 +82,7 @@ func (c *Child) Admit(ctx context.Context, job Job) (*Admission, error) {
 	return last.Admission, nil
 }
 
-// Prove runs the phase of that name.
+// Prove runs the proof phase in a child process.
 func (c *Child) Prove(ctx context.Context, job Job, tell func(string, uint64, uint64)) (*gate.Report, error) {
 	last, err := c.run(ctx, PhaseProve, c.Proof.or(ProveLimits()), job, tell)
 	if err != nil {
@@ -98,15 +99,15 @@ func (l Limits) or(d Limits) Limits {
 	return Limits{CPU: cmp.Or(l.CPU, d.CPU), MemoryBytes: cmp.Or(l.MemoryBytes, d.MemoryBytes), Wall: cmp.Or(l.Wall, d.Wall)}
 }
 
-// run runs one phase and gives the line it ended with.
+// run runs one phase and returns the child's final output line.
 func (c *Child) run(ctx context.Context, phase string, l Limits, job Job, tell func(string, uint64, uint64)) (*ChildLine, error) {
 	timed, cancel := context.WithTimeout(ctx, l.Wall)
 	defer cancel()
 	dir, err := os.MkdirTemp("", "edgereel-gate-*")
 	if err != nil {
-		return nil, fmt.Errorf("check a module: make an empty folder: %w", err)
+		return nil, fmt.Errorf("check a module: create a temporary directory: %w", err)
 	}
-	defer func() { _ = os.Remove(dir) }() // it is empty, or somebody wants to know what is in it
+	defer func() { _ = os.Remove(dir) }() // a non-empty directory is left for inspection
 	input, err := json.Marshal(ChildJob{
 		Version: ChildVersion, Phase: phase, Module: job.Module, Digest: hex.EncodeToString(job.Digest[:]), PAR: job.PAR,
 		Rounds: job.Rounds, MaxRounds: job.MaxRounds, MarginRTP: job.MarginRTP, Seed: job.Seed, FloorRTP: job.FloorRTP, Workers: c.workers(), MemoryBytes: l.MemoryBytes / 4 * 3,
@@ -141,7 +142,7 @@ func (c *Child) command(ctx context.Context, l Limits) (*exec.Cmd, error) {
 	if line == nil {
 		program, err := os.Executable()
 		if err != nil {
-			return nil, fmt.Errorf("find this program: %w", err)
+			return nil, fmt.Errorf("find the current binary: %w", err)
 		}
 		line = []string{program, "gate-child"}
 	}
@@ -151,20 +152,21 @@ func (c *Child) command(ctx context.Context, l Limits) (*exec.Cmd, error) {
 	return cmd, nil
 }
 
-// phaseRun is one child from its start to its end. Its goroutine is the only
-// one that touches it until start returns.
+// phaseRun tracks one child process. Until start returns, only the goroutine that
+// start launches may access it.
 type phaseRun struct {
 	phase  string
 	limits Limits
 	tell   func(string, uint64, uint64)
 
-	stage   string // the last it was heard in
+	stage   string // the last stage that the child reported
 	last    *ChildLine
 	garbled error
 	waited  error
 }
 
-// start runs the command to its end; the error says that it never began.
+// start runs cmd and waits for it to exit. It returns an error only if cmd could not
+// be started.
 func (p *phaseRun) start(cmd *exec.Cmd) error {
 	out, err := cmd.StdoutPipe()
 	if err != nil {
@@ -172,8 +174,8 @@ func (p *phaseRun) start(cmd *exec.Cmd) error {
 	}
 	done := make(chan error)
 	go func() {
-		// The kernel ties a child's life to the thread that started it, so this
-		// goroutine keeps its thread until the child has ended.
+		// The kernel sends Pdeathsig when the thread that started the child exits, so
+		// keep this thread until the child is done.
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 		if err := cmd.Start(); err != nil {
@@ -182,7 +184,7 @@ func (p *phaseRun) start(cmd *exec.Cmd) error {
 		}
 		p.garbled = p.listen(out)
 		if p.garbled != nil {
-			_ = cmd.Process.Kill() // nobody reads what it has to say
+			_ = cmd.Process.Kill() // its output is no longer being read
 		}
 		p.waited = cmd.Wait()
 		done <- nil
@@ -197,10 +199,10 @@ func (p *phaseRun) listen(out io.Reader) error {
 	for lines.Scan() {
 		var line ChildLine
 		if err := json.Unmarshal(lines.Bytes(), &line); err != nil {
-			return fmt.Errorf("read a line of the child: %w", err)
+			return fmt.Errorf("decode the child's output: %w", err)
 		}
 		if line.Version != ChildVersion {
-			return fmt.Errorf("the child speaks version %d, this node %d: the program was replaced while the node runs; start the node again", line.Version, ChildVersion)
+			return fmt.Errorf("the child uses protocol version %d, but this node uses %d: the binary was replaced while the node was running; restart the node", line.Version, ChildVersion)
 		}
 		if line.Stage != "" {
 			p.stage = line.Stage
@@ -212,8 +214,8 @@ func (p *phaseRun) listen(out io.Reader) error {
 	return lines.Err()
 }
 
-// ended says what became of the child: its last line, a refusal of the module,
-// or a fault of this machine.
+// ended interprets the child's exit. It returns the final output line on success, a
+// *Refusal if the module is at fault, and any other error if this machine is.
 func (p *phaseRun) ended(asked, timed context.Context, s *os.ProcessState, stderr string) (*ChildLine, error) {
 	const what = "check a module: %w"
 	cpu := s.UserTime() + s.SystemTime()
@@ -235,9 +237,9 @@ func (p *phaseRun) ended(asked, timed context.Context, s *os.ProcessState, stder
 	case p.garbled != nil:
 		return nil, fmt.Errorf(what, p.garbled)
 	case killedFromOutside(s):
-		// Below all of its limits: somebody else needed the memory, or an
-		// operator ended it. That says nothing about the module.
-		return nil, fmt.Errorf(what, fmt.Errorf("the child process was ended from outside (%s)", s))
+		// The child was within its limits, so the OOM killer or an administrator
+		// killed it. That is not the module's fault.
+		return nil, fmt.Errorf(what, fmt.Errorf("the child process was killed externally (%s)", s))
 	}
 	return nil, p.refuse("crashed the check %s (%s): %s", p.doing(), s, firstLine(stderr))
 }
@@ -258,7 +260,8 @@ func killedFromOutside(s *os.ProcessState) bool {
 	return ok && status.Signaled() && (status.Signal() == syscall.SIGKILL || status.Signal() == syscall.SIGTERM)
 }
 
-// outOfMemory recognises how a Go program ends that is refused memory.
+// outOfMemory reports whether stderr shows that the Go runtime failed to allocate
+// memory.
 func outOfMemory(stderr string) bool {
 	for _, sign := range []string{"out of memory", "cannot allocate memory", "failed to create new OS thread"} {
 		if strings.Contains(stderr, sign) {
@@ -276,7 +279,7 @@ func firstLine(text string) string {
 	return line[:min(len(line), 200)]
 }
 
-// head keeps the first part of what a child says when it crashes.
+// head is a writer that keeps only the first keepStderr bytes.
 type head struct{ b []byte }
 
 func (t *head) Write(b []byte) (int, error) {

@@ -1,28 +1,27 @@
-// Package push takes a studio's module in: it receives the blobs, verifies who
-// signed them, has the module checked in a process of its own, and records the
-// release with its verdict in the registry.
+// Package push accepts game modules from studios. It receives the blobs, verifies the
+// signature, checks the module in a child process, and records the release and the
+// verdict in the registry.
 //
-// What it promises: a release is recorded only for a module that an active key
-// of the game's own studio signed and that a host would run; "checked" only for
-// one whose whole check passed. A push that is refused leaves nothing stored;
-// one whose check failed leaves the record and the report. A signed module that
-// was recorded once is answered with its record, however often it is pushed. It
-// does not decide who may push; the gateway does.
+// A release is recorded only if its module loads and was signed by an active key of
+// the studio that owns the game. It becomes "checked" only if the whole check passes.
+// A refused push leaves nothing stored; a failed check leaves the record and the
+// report. Pushing an accepted module again returns the existing record. The gateway,
+// not this package, decides who may push.
 //
 // # Concurrency
 //
-// A [Service] is safe for concurrent use. One check runs at a time; another
-// push is asked to come back, because a queue of half-hour checks would hold
-// connections for nobody's good.
+// A [Service] is safe for concurrent use. It runs one check at a time and tells other
+// pushes to retry later. Checks can take half an hour, so queueing them would only tie
+// up connections.
 //
 // # Durability
 //
-// All blobs are stored before the registry's operation that names them is
-// submitted.
+// All blobs are stored before the registry operation that refers to them is submitted.
 //
 // # Errors
 //
-// Every error carries its effect. What the studio can correct is not_applied
-// with a code of its own; a busy or broken node is not_applied_retryable; an
-// undecided record is unknown, and pushing again finds out.
+// Every error states its effect. A problem that the studio can correct is not_applied,
+// with a specific code. A busy or failing node returns not_applied_retryable. If the
+// registry did not confirm the record, the effect is unknown, and pushing again
+// reveals the outcome.
 package push

@@ -9,24 +9,25 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// invalid blames the request.
+// invalid returns an error for a malformed request.
 func invalid(format string, args ...any) error {
 	return api.Refuse("invalid", format, args...)
 }
 
-// fault is this node's own. Its cause stays on this side of the wire.
+// fault returns an error for a failure of this node. The cause is not sent to the
+// caller.
 func fault(code string, cause error) error {
-	return api.Refuse(code, "this node could not go on: %w", opaque{cause})
+	return api.Refuse(code, "this node could not complete the request: %w", opaque{cause})
 }
 
-// opaque keeps the text of a cause, which may name files and addresses, from
-// the caller.
+// opaque hides an error's text, which may contain paths and addresses, from the
+// caller.
 type opaque struct{ error }
 
 func (o opaque) Error() string { return "see its log" }
 func (o opaque) Unwrap() error { return o.error }
 
-// envelopeError gives each refusal of an envelope its code.
+// envelopeError maps an envelope verification error to its API error code.
 func envelopeError(err error) error {
 	for _, c := range []struct {
 		sentinel error
@@ -49,7 +50,7 @@ func envelopeError(err error) error {
 	return err
 }
 
-// registryError passes on what the registry said of an operation.
+// registryError converts an error from Registry.Submit to an API error.
 func registryError(err error) error {
 	if refusal, ok := errors.AsType[*registry.Refusal](err); ok {
 		return api.RefuseByRegistry(string(refusal.Code), refusal.Hint, refusal.Text)
@@ -57,6 +58,6 @@ func registryError(err error) error {
 	if undecided, ok := errors.AsType[*registry.Error](err); ok && undecided.Effect == wallet.NotAppliedRetryable {
 		return fault("registry_unavailable", err)
 	}
-	return api.RefuseWithHint("registry_undecided", "Push the same module again: it answers once the registry has a leader.",
-		"the registry did not say what became of the release: %w", opaque{err})
+	return api.RefuseWithHint("registry_undecided", "Push the same module again. The push will complete once the registry has a leader.",
+		"the registry did not confirm whether the release was recorded: %w", opaque{err})
 }

@@ -7,15 +7,15 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/gate"
 )
 
-// Gate checks a module that nobody has vouched for yet. What it finds out about
-// the module is an answer or a [Refusal]; any other error is this machine's
-// fault and says nothing about the module.
+// Gate checks an untrusted module. It reports findings about the module as a result or
+// as a [Refusal]. Any other error is a failure of this machine and implies nothing
+// about the module.
 type Gate interface {
-	// Admit decodes, compiles and starts the module, within bounds that no
-	// honest module comes near, and gives what it says of itself.
+	// Admit decodes, compiles and starts the module and returns its manifest. Its
+	// resource limits are far above the needs of a legitimate module.
 	Admit(ctx context.Context, job Job) (*Admission, error)
-	// Prove runs the whole check. tell is called in between by one goroutine;
-	// total is 0 where a stage has no measure.
+	// Prove runs the full release check. It reports progress by calling tell from a
+	// single goroutine; total is 0 if the size of a stage is unknown.
 	Prove(ctx context.Context, job Job, tell func(stage string, done, total uint64)) (*gate.Report, error)
 }
 
@@ -25,37 +25,38 @@ const (
 	KindTable  = "table"
 )
 
-// Admission is what a module says of itself, and the class it runs in.
+// Admission holds a module's manifest and its execution profile.
 type Admission struct {
 	Kind     string              `json:"kind"`
 	Manifest *gamelogic.Manifest `json:"manifest"`
 	Profile  string              `json:"profile"` // empty for a table
-	// MeterVersion and FuelPerStep are what a step of it is held to; 0 for a
+	// MeterVersion and FuelPerStep define the fuel budget of a step. Both are 0 for a
 	// table, which has no code.
 	MeterVersion uint16 `json:"meter_version"`
 	FuelPerStep  int64  `json:"fuel_per_step"`
 }
 
-// Job is what a gate is asked.
+// Job describes the module to check and the parameters of the check.
 type Job struct {
-	// Module is the file's path. It is read only after its size is known to be
-	// within bounds; Digest is what it has to hash to.
+	// Module is the path of the file, which is read up to a size limit. Digest is its
+	// expected SHA-256.
 	Module string
 	Digest [32]byte
 	PAR    []byte
-	// Rounds are simulated in each mode at least; 0 is the gate's own number. Up
-	// to MaxRounds are where MarginRTP needs them; see [gate.Config].
+	// Rounds is the minimum number of rounds to simulate per mode; 0 selects the
+	// gate's default. The gate runs up to MaxRounds if MarginRTP requires it. See
+	// [gate.Config].
 	Rounds, MaxRounds uint64
 	MarginRTP         string
 	Seed              uint64
-	// FloorRTP is the least return of any mode, a decimal; empty is none.
+	// FloorRTP is the minimum RTP of every mode, as a decimal. Empty means no minimum.
 	FloorRTP string
 }
 
-// Refusal says that the module itself is why a check ended: it is no module, or
-// it took more than a module may take.
+// Refusal is the error for a check that stopped because the module is invalid or
+// exceeded a resource limit.
 type Refusal struct {
-	// Stage is where the check was.
+	// Stage is the stage at which the check stopped.
 	Stage string
 	// Reason is a sentence without a full stop, for the studio.
 	Reason string

@@ -15,19 +15,19 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/table"
 )
 
-// InProcess is a [Gate] without any limits, in the process that calls it. A
-// child is one inside its limits; a simulation may use it for modules it
-// trusts. A node never does.
+// InProcess is a [Gate] that runs in the calling process without resource limits. The
+// child process uses it after applying its limits, and simulations may use it for
+// trusted modules. A node never uses it directly.
 type InProcess struct {
-	// Workers play at the same time; 0 is GOMAXPROCS.
+	// Workers is the number of concurrent simulation workers. Zero means GOMAXPROCS.
 	Workers int
-	// Loaded is called once a module's bytes are read; nil does nothing.
+	// Loaded, if not nil, is called after the module's bytes have been read.
 	Loaded func() error
 }
 
 var _ Gate = (*InProcess)(nil)
 
-// Admit takes the module in as a node would.
+// Admit loads the module in the same way as a node.
 func (g *InProcess) Admit(ctx context.Context, job Job) (_ *Admission, err error) {
 	wasm, err := g.load(job)
 	if err != nil {
@@ -59,7 +59,7 @@ func (g *InProcess) Admit(ctx context.Context, job Job) (_ *Admission, err error
 	return a, nil
 }
 
-// admitTable opens a table. It has no code, and so nothing to pay for.
+// admitTable opens a table game. A table has no code, so it needs no fuel budget.
 func admitTable(file []byte) (*Admission, error) {
 	g, err := table.OpenBytes(file)
 	if err != nil {
@@ -81,7 +81,7 @@ func (g *InProcess) Prove(ctx context.Context, job Job, tell func(stage string, 
 	})
 }
 
-// load reads the bytes that were asked about, and no others.
+// load reads the job's module and verifies its size and digest.
 func (g *InProcess) load(job Job) ([]byte, error) {
 	f, err := os.Open(job.Module)
 	if err != nil {

@@ -5,7 +5,7 @@ import (
 	"github.com/edgereel/edgereel/node/registry"
 )
 
-// Message is a release as callers see it.
+// Message converts a release to its API representation.
 func Message(r *registry.Release, seq uint64) *edgereelv1.Release {
 	m := &edgereelv1.Release{
 		Game: r.Game, Version: r.Version, Family: r.Family, Variant: r.Variant, Studio: r.Studio, KeyId: r.KeyID, State: string(r.Phase),
@@ -23,7 +23,7 @@ func Message(r *registry.Release, seq uint64) *edgereelv1.Release {
 	return m
 }
 
-// text is empty for a document there is none of.
+// text formats a digest, or returns "" for the zero digest.
 func text(d registry.Digest) string {
 	if d.IsZero() {
 		return ""

@@ -25,12 +25,12 @@ func (p *pushed) seed() (uint64, error) {
 	return binary.BigEndian.Uint64(b[:]), nil
 }
 
-// admit starts the module once and compares what it says of itself with what
-// its studio signed.
+// admit starts the module and checks that its manifest matches the signed statement
+// and the PAR sheet.
 func (p *pushed) admit(ctx context.Context, job Job) error {
 	var a *Admission
 	var err error
-	p.telling(ctx, "admission", func(ctx context.Context, _ func(string, uint64, uint64)) {
+	p.withProgress(ctx, "admission", func(ctx context.Context, _ func(string, uint64, uint64)) {
 		if a, err = p.s.cfg.Gate.Admit(ctx, job); err != nil && ctx.Err() != nil {
 			err = gateError(ctx, err)
 		}
@@ -47,7 +47,7 @@ func (p *pushed) admit(ctx context.Context, job Job) error {
 		{"game", m.ID, st.Game}, {"version", m.Release, st.Version}, {"family", m.Family, st.Family}, {"variant", m.Variant, st.Variant},
 	} {
 		if x[1] != x[2] {
-			return api.Refuse("manifest_mismatch", "the module's manifest says %s %q, the signed statement %q", x[0], x[1], x[2])
+			return api.Refuse("manifest_mismatch", "the module's manifest has %s %q, but the signed statement has %q", x[0], x[1], x[2])
 		}
 	}
 	sheet, err := gate.ParsePAR(p.par)
@@ -55,24 +55,24 @@ func (p *pushed) admit(ctx context.Context, job Job) error {
 		return api.Refuse("sheet_malformed", "the PAR sheet: %s", err)
 	}
 	if sheet.ID != m.ID || sheet.Release != m.Release {
-		return api.RefuseWithHint("sheet_mismatch", "Push the sheet of this version.", "the PAR sheet is of %s %s, the module is %s %s", sheet.ID, sheet.Release, m.ID, m.Release)
+		return api.RefuseWithHint("sheet_mismatch", "Push the sheet of this version.", "the PAR sheet is for %s %s, but the module is %s %s", sheet.ID, sheet.Release, m.ID, m.Release)
 	}
 	return nil
 }
 
-// gateError is the error of a check that found out nothing. One that says so
-// already stays as it is.
+// gateError returns the API error for a check that ended without a verdict. An error
+// that already has an API code is returned unchanged.
 func gateError(ctx context.Context, err error) error {
 	if api.DetailOf(err).GetCode() != "" {
 		return err
 	}
 	if ctx.Err() != nil {
-		return api.Refuse("check_stopped", "the check was stopped before its end: %w", opaque{err})
+		return api.Refuse("check_stopped", "the check was stopped before it finished: %w", opaque{err})
 	}
 	return fault("check_failed", err)
 }
 
-// draft records that the check runs, and gives the attempt's name.
+// draft records the release as a draft and returns the ID of this attempt.
 func (p *pushed) draft(ctx context.Context) (string, error) {
 	id, err := p.s.cfg.Registry.NewID()
 	if err != nil {
@@ -89,16 +89,16 @@ func (p *pushed) draft(ctx context.Context) (string, error) {
 	return id, nil
 }
 
-// progress is what a check told last.
+// progress is one progress update from a check.
 type progress struct {
 	stage       string
 	done, total uint64
 }
 
-// telling runs work in a goroutine of its own and sends what it tells, and
-// something every two seconds, so that a stream is never silent for long. The
-// work's context ends when nobody listens any more.
-func (p *pushed) telling(ctx context.Context, stage string, work func(context.Context, func(string, uint64, uint64))) {
+// withProgress runs work in a new goroutine and streams its progress to the caller. It
+// repeats the last update every two seconds as a keepalive. If a send fails, it
+// cancels work's context.
+func (p *pushed) withProgress(ctx context.Context, stage string, work func(context.Context, func(string, uint64, uint64))) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	told, ended := make(chan progress, 1), make(chan struct{})
@@ -107,7 +107,7 @@ func (p *pushed) telling(ctx context.Context, stage string, work func(context.Co
 		work(ctx, func(stage string, done, total uint64) {
 			select {
 			case told <- progress{stage, done, total}:
-			default: // the one before is not sent yet; the next will be
+			default: // drop this update; the previous one has not been sent yet
 			}
 		})
 	}()
@@ -117,7 +117,7 @@ func (p *pushed) telling(ctx context.Context, stage string, work func(context.Co
 	for listening := true; ; {
 		if listening && p.send.Send(&edgereelv1.PushResponse{Stage: last.stage, Done: last.done, Total: last.total}) != nil {
 			listening = false
-			cancel() // the work ends, and is begun anew by the next push
+			cancel() // the caller is gone; the next push restarts the work
 		}
 		select {
 		case last = <-told:
@@ -128,11 +128,11 @@ func (p *pushed) telling(ctx context.Context, stage string, work func(context.Co
 	}
 }
 
-// prove runs the check and tells of it.
+// prove runs the full check and streams its progress.
 func (p *pushed) prove(ctx context.Context, job Job) (*gate.Report, error) {
 	var report *gate.Report
 	var err error
-	p.telling(ctx, "check", func(ctx context.Context, tell func(string, uint64, uint64)) {
+	p.withProgress(ctx, "check", func(ctx context.Context, tell func(string, uint64, uint64)) {
 		if report, err = p.s.cfg.Gate.Prove(ctx, job, tell); err != nil && ctx.Err() != nil {
 			err = gateError(ctx, err)
 		}
@@ -147,7 +147,7 @@ func (p *pushed) prove(ctx context.Context, job Job) (*gate.Report, error) {
 	return nil, gateError(ctx, err)
 }
 
-// ended is the report of a check that the module itself ended.
+// ended builds the failure report for a check that the module caused to abort.
 func (p *pushed) ended(job Job, r *Refusal) *gate.Report {
 	sheet := sha256.Sum256(p.par)
 	stage := gate.Stage(r.Stage)

@@ -17,23 +17,24 @@ import (
 )
 
 const (
-	// maxSheetBytes bounds a PAR sheet.
+	// maxSheetBytes is the maximum size of a PAR sheet.
 	maxSheetBytes = 4 << 20
-	// tableHead is enough of a file to tell a table from a module.
+	// tableHead is the number of leading bytes read to distinguish a table from a
+	// module.
 	tableHead = 64
-	// catchUp is how long a record may take from the registry's leader to here.
+	// catchUp is how long to wait for a registry record to replicate to this node.
 	catchUp = 3 * time.Second
-	// keyTries and keyPause are how long a key is waited for.
+	// keyTries and keyPause limit the wait for a new signing key to replicate.
 	keyTries = 10
 	keyPause = 100 * time.Millisecond
 )
 
-// Sender takes the messages of a push, one call at a time.
+// Sender sends the responses of a push. Send is never called concurrently.
 type Sender interface {
 	Send(*edgereelv1.PushResponse) error
 }
 
-// pushed is one push on its way.
+// pushed holds the state of one push in progress.
 type pushed struct {
 	s    *Service
 	req  *edgereelv1.PushRequest
@@ -48,9 +49,9 @@ type pushed struct {
 	rejected                bool
 }
 
-// Push checks uploaded blobs and records the release. It sends progress and
-// ends with the release as it stands; after an error nothing of the push is
-// stored, unless the error says that a repeat may succeed.
+// Push checks the uploaded blobs and records the release. It streams progress,
+// followed by the recorded release. If the push fails, its blobs are deleted unless
+// the error indicates that a retry may succeed.
 func (s *Service) Push(ctx context.Context, req *edgereelv1.PushRequest, send Sender) error {
 	p := &pushed{s: s, req: req, send: send}
 	if err := p.parse(); err != nil {
@@ -68,14 +69,14 @@ func (s *Service) Push(ctx context.Context, req *edgereelv1.PushRequest, send Se
 	case d.GetEffect() == edgereelv1.Effect_EFFECT_NOT_APPLIED:
 		s.cfg.Logger.Info("a push was refused", "code", d.GetCode(), "module", req.GetModule(), "person", req.GetPerson())
 	default:
-		s.cfg.Logger.Warn("a push did not end", "code", d.GetCode(), "module", req.GetModule(), "error", err, "cause", errors.Unwrap(err))
+		s.cfg.Logger.Warn("a push did not complete", "code", d.GetCode(), "module", req.GetModule(), "error", err, "cause", errors.Unwrap(err))
 		return err
 	}
-	// Refused or rejected: what nobody may play is not kept. Deleting does not
-	// depend on whether the caller still listens.
+	// The push was refused or failed its check. Delete its blobs, even if the caller
+	// has disconnected.
 	done()
 	if err := s.keep.discard(documents...); err != nil {
-		s.cfg.Logger.Warn("a refused blob is still stored", "error", err)
+		s.cfg.Logger.Warn("cannot delete the blobs of a refused push", "error", err)
 	}
 	return err
 }
@@ -94,7 +95,7 @@ func (p *pushed) run(ctx context.Context) error {
 	case p.s.running <- struct{}{}:
 		defer func() { <-p.s.running }()
 	default:
-		return api.RefuseFor(retryAfter, "gate_busy", "this node checks another module")
+		return api.RefuseFor(retryAfter, "gate_busy", "this node is checking another module")
 	}
 	seed, err := p.seed()
 	if err != nil {
@@ -111,8 +112,8 @@ func (p *pushed) run(ctx context.Context) error {
 	}
 	attempt, err := p.draft(ctx)
 	if api.DetailOf(err).GetCode() == string(registry.CodeVersionExists) {
-		// Another node may have taken the same module in, which is not seen here
-		// yet.
+		// Another node may have accepted the same module, and its record may not have
+		// replicated here yet.
 		if known := p.awaitKnown(ctx); known != nil {
 			return p.finish(known, nil)
 		}
@@ -127,7 +128,7 @@ func (p *pushed) run(ctx context.Context) error {
 	return p.record(ctx, attempt, report)
 }
 
-// parse holds the request to its form.
+// parse validates the request and parses its digests.
 func (p *pushed) parse() error {
 	for _, d := range []struct {
 		into *blobs.Digest
@@ -140,18 +141,18 @@ func (p *pushed) parse() error {
 		}
 	}
 	if strings.TrimSpace(p.req.GetPerson()) == "" {
-		return invalid("person is missing: a release says who pushed it")
+		return invalid("person is missing: a release must record who pushed it")
 	}
 	if registry.OfMachine(p.req.GetPerson()) {
-		return invalid("%q is a name that only the cluster itself acts under", p.req.GetPerson())
+		return invalid("%q is a name reserved for the cluster itself", p.req.GetPerson())
 	}
 	if p.req.GetRounds() > p.s.cfg.MaxRounds {
-		return invalid("%d rounds are asked for, this cluster checks at most %d", p.req.GetRounds(), p.s.cfg.MaxRounds)
+		return invalid("%d rounds were requested, but this cluster checks at most %d", p.req.GetRounds(), p.s.cfg.MaxRounds)
 	}
 	return nil
 }
 
-// verify reads the documents and who signed them.
+// verify reads the uploaded files and checks their sizes and the signature.
 func (p *pushed) verify(ctx context.Context) error {
 	f, err := p.s.cfg.Blobs.Open(p.module)
 	if err != nil {
@@ -172,7 +173,7 @@ func (p *pushed) verify(ctx context.Context) error {
 		most = MaxTableBytes
 	}
 	if p.size = info.Size(); p.size > most {
-		return api.Refuse("module_too_large", "the module has %d bytes, at most %d", p.size, most)
+		return api.Refuse("module_too_large", "the module has %d bytes; the limit is %d", p.size, most)
 	}
 	envelope, err := p.read("envelope", p.envelope, dsse.MaxBytes)
 	if err != nil {
@@ -181,7 +182,7 @@ func (p *pushed) verify(ctx context.Context) error {
 	if p.par, err = p.read("PAR sheet", p.sheet, maxSheetBytes); err != nil {
 		return err
 	}
-	// A key that was added at another node a moment ago may be on its way here.
+	// A key that was just added through another node may not have replicated here yet.
 	for try := 0; ; try++ {
 		p.verified, err = p.signed(envelope)
 		if !errors.Is(err, dsse.ErrUnknownKey) || try == keyTries || !wait.For(ctx, keyPause) {
@@ -211,7 +212,7 @@ func (p *pushed) read(what string, d blobs.Digest, most int64) ([]byte, error) {
 		return nil, blobError(what, err)
 	}
 	if size > most {
-		return nil, api.RefuseWithHint("blob_too_large", "Push another file.", "the %s has %d bytes, at most %d", what, size, most)
+		return nil, api.RefuseWithHint("blob_too_large", "Push another file.", "the %s has %d bytes; the limit is %d", what, size, most)
 	}
 	b, err := p.s.cfg.Blobs.Read(d)
 	if err != nil {
@@ -227,8 +228,8 @@ func blobError(what string, err error) error {
 	return fault("storage_failed", err)
 }
 
-// awaitKnown waits a little for a record of the same module that the registry's
-// leader has and this node has not; nil when none comes.
+// awaitKnown waits briefly for the record of this module to replicate from the
+// registry leader. It returns nil if none arrives.
 func (p *pushed) awaitKnown(ctx context.Context) *registry.Release {
 	for began := time.Now(); time.Since(began) < catchUp; {
 		if known, err := p.known(); known != nil || err != nil {
@@ -241,8 +242,9 @@ func (p *pushed) awaitKnown(ctx context.Context) *registry.Release {
 	return nil
 }
 
-// known answers a push of what is recorded already, and refuses early what the
-// registry would refuse after a long check.
+// known returns the existing release if the same module and PAR sheet have already
+// been accepted, or nil for a new push. It also rejects conflicts early, which the
+// registry would otherwise report only after an expensive check.
 func (p *pushed) known() (*registry.Release, error) {
 	st := p.verified.Statement.Predicate
 	state := p.s.cfg.Registry.State()
@@ -260,5 +262,5 @@ func (p *pushed) known() (*registry.Release, error) {
 	case blobs.Digest(r.Module) == p.module && blobs.Digest(r.ParSheet) == p.sheet:
 		return r, nil
 	}
-	return nil, api.Refuse("version_exists", "version %s of game %s exists, is %s and has other bytes", st.Version, st.Game, r.Phase)
+	return nil, api.Refuse("version_exists", "version %s of game %s already exists (%s) with different contents", st.Version, st.Game, r.Phase)
 }

@@ -40,12 +40,12 @@ func (p *pushed) record(ctx context.Context, attempt string, report *gate.Report
 	p.rejected = !passed
 	r := p.s.cfg.Registry.State().Release(m.ID, m.Release)
 	if r == nil {
-		return registryError(errors.New("the recorded release is not seen here yet"))
+		return registryError(errors.New("the recorded release has not replicated to this node yet"))
 	}
 	return p.finish(r, report)
 }
 
-// summary is the reason that stands in the release's history.
+// summary returns the reason to record in the release's history.
 func summary(r *gate.Report) string {
 	failures := failures(r)
 	if len(failures) == 0 {
@@ -61,7 +61,7 @@ func summary(r *gate.Report) string {
 	return text
 }
 
-// failures gives a sentence for each failed check, and for what is not proved.
+// failures returns one sentence for each failed or inconclusive check.
 func failures(r *gate.Report) []string {
 	var list []string
 	for _, c := range r.Failures() {

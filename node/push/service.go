@@ -14,38 +14,39 @@ import (
 	"github.com/edgereel/edgereel/storage/blobs"
 )
 
-// Registry keeps studios and releases; [registry.Service] does. Submit's errors
-// are *registry.Refusal or *registry.Error, and after a nil error State holds
-// the operation.
+// Registry stores studios and releases. [registry.Service] implements it. Submit fails
+// with *registry.Refusal or *registry.Error. After it succeeds, State includes the
+// operation.
 type Registry interface {
 	State() *registry.State
 	Submit(ctx context.Context, op registry.Op) (registry.Result, error)
 	NewID() (string, error)
 }
 
-// Config is what a service is made of.
+// Config configures a Service.
 type Config struct {
 	Blobs    *blobs.Store
 	Registry Registry
 	Gate     Gate
-	// Rounds of each mode are simulated at least, fewer where MarginRTP is wider than
-	// half a point. A mode that cannot be counted is played on until its return is
-	// told from one that is lower by MarginRTP, and not beyond MaxRounds. The
+	// Rounds is the minimum number of simulated rounds per mode. It is scaled down if
+	// MarginRTP exceeds 0.005. If a mode's RTP cannot be computed exactly, simulation
+	// continues until a shortfall of MarginRTP would be detected, up to MaxRounds. The
 	// defaults are 1,000,000 and 400,000,000.
 	Rounds, MaxRounds uint64
-	// MarginRTP is a decimal; empty is half a point.
+	// MarginRTP is the RTP shortfall that a check must detect, as a decimal. Empty
+	// means 0.005.
 	MarginRTP string
-	// FloorRTP is the least return of any mode that this cluster takes, a
-	// decimal; empty is none.
+	// FloorRTP is the minimum RTP that this cluster accepts for a mode, as a decimal.
+	// Empty means no minimum.
 	FloorRTP string
-	// MaxWrites bounds the pieces being written at a time; the default is 8.
+	// MaxWrites limits the number of concurrent chunk writes. The default is 8.
 	MaxWrites int
-	// AwaitMeter says why modules that a version of the meter charges have to wait; nil
-	// takes them all.
+	// AwaitMeter returns an error if the cluster cannot yet accept modules that use
+	// the given meter version. If it is nil, all versions are accepted.
 	AwaitMeter func(ctx context.Context, version uint16) error
-	// Rand draws the seeds of checks: a module must not know its own.
+	// Rand generates the seeds of checks, which a module must not be able to predict.
 	Rand io.Reader
-	// Now is the clock that uploads are forgotten by; nil is the system's.
+	// Now is the clock used to expire uploads. If it is nil, time.Now is used.
 	Now    func() time.Time
 	Logger *slog.Logger
 }
@@ -58,14 +59,14 @@ const (
 )
 
 const (
-	// tellEvery is how long a stream is silent at most.
+	// tellEvery is the maximum interval between messages on a push stream.
 	tellEvery = 2 * time.Second
-	// retryAfter is what a refused caller is asked to wait: a fraction of a
-	// check, since nobody knows how long the running one takes.
+	// retryAfter is the retry delay suggested to a caller when the node is busy. It is
+	// much shorter than a check, because the running check may finish at any time.
 	retryAfter = 5 * time.Second
 )
 
-// Service is a node's way in for modules. running and writing are semaphores.
+// Service handles uploads and pushes on one node. running and writing are semaphores.
 type Service struct {
 	cfg     Config
 	running chan struct{}
@@ -73,8 +74,8 @@ type Service struct {
 	keep    *keeper
 }
 
-// New makes a service. It has nothing to be closed: every call ends with its
-// context.
+// New returns a Service. It needs no Close, because all work is tied to the context of
+// a call.
 func New(cfg Config) (*Service, error) {
 	if cfg.Blobs == nil || cfg.Registry == nil || cfg.Gate == nil || cfg.Rand == nil || cfg.Logger == nil {
 		return nil, errors.New("open push: Blobs, Registry, Gate, Rand and Logger must be set")

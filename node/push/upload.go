@@ -11,30 +11,30 @@ import (
 	"github.com/edgereel/edgereel/storage/blobs"
 )
 
-// UploadChunk takes one piece of a blob. A piece at the wrong offset is
-// answered with the right one, so that a broken upload goes on where it was.
+// UploadChunk stores one chunk of a blob. If the offset is wrong, the response
+// contains the expected offset, so that an interrupted upload can resume.
 func (s *Service) UploadChunk(_ context.Context, req *edgereelv1.UploadChunkRequest) (*edgereelv1.UploadChunkResponse, error) {
 	digest, err := blobs.ParseDigest(req.GetDigest())
 	if err != nil {
 		return nil, invalid("%s", err)
 	}
 	if req.GetSize() == 0 || req.GetSize() > 1<<62 || req.GetOffset() > req.GetSize() {
-		return nil, invalid("a piece at offset %d of a blob of %d bytes is none", req.GetOffset(), req.GetSize())
+		return nil, invalid("invalid chunk: offset %d in a blob of %d bytes", req.GetOffset(), req.GetSize())
 	}
 	select {
 	case s.writing <- struct{}{}:
 		defer func() { <-s.writing }()
 	default:
-		return nil, api.RefuseFor(200*time.Millisecond, "upload_busy", "this node writes %d pieces already", cap(s.writing))
+		return nil, api.RefuseFor(200*time.Millisecond, "upload_busy", "this node is already writing %d chunks", cap(s.writing))
 	}
 	next, stored, err := s.cfg.Blobs.Append(digest, int64(req.GetSize()), int64(req.GetOffset()), req.GetData())
 	if err != nil {
 		return uploadError(err)
 	}
 	if stored {
-		s.keep.came(digest)
+		s.keep.uploaded(digest)
 		if err := s.keep.sweep(); err != nil {
-			s.cfg.Logger.Warn("old uploads are still stored", "error", err)
+			s.cfg.Logger.Warn("cannot delete expired uploads", "error", err)
 		}
 	}
 	return &edgereelv1.UploadChunkResponse{NextOffset: uint64(next), Stored: stored}, nil
@@ -54,9 +54,9 @@ func uploadError(err error) (*edgereelv1.UploadChunkResponse, error) {
 	case errors.Is(err, blobs.ErrTooLarge):
 		return nil, api.Refuse("blob_too_large", "%s", err)
 	case errors.Is(err, blobs.ErrBusy):
-		return nil, api.RefuseFor(200*time.Millisecond, "upload_busy", "somebody else uploads the same blob")
+		return nil, api.RefuseFor(200*time.Millisecond, "upload_busy", "another caller is uploading the same blob")
 	case errors.Is(err, blobs.ErrTooMany):
 		return nil, api.RefuseFor(retryAfter, "too_many_uploads", "%s", blobs.ErrTooMany)
 	}
-	return nil, fault("upload_failed", fmt.Errorf("store a piece: %w", err))
+	return nil, fault("upload_failed", fmt.Errorf("store a chunk: %w", err))
 }

@@ -2,8 +2,8 @@ package push
 
 import "encoding/json"
 
-// ChildVersion numbers what parent and child say to each other. Both are the
-// same program, unless it was replaced on disk in between.
+// ChildVersion is the version of the protocol between a node and its child. The two
+// can differ only if the binary was replaced on disk after the node started.
 const ChildVersion = 2
 
 // Phases of a child.
@@ -12,11 +12,12 @@ const (
 	PhaseProve = "prove"
 )
 
-// MaxModuleBytes bounds the file a child reads. Admission has tighter bounds of
-// its own, by profile; this one is for the reading.
+// MaxModuleBytes is the largest module file that a child reads. Admission applies
+// tighter limits that depend on the profile.
 const MaxModuleBytes = 16 << 20
 
-// MaxTableBytes bounds a table, which a child holds in memory as a whole.
+// MaxTableBytes is the maximum size of a table. A child loads the whole table into
+// memory.
 const MaxTableBytes = 256 << 20
 
 // ChildJob is what a child reads from its standard input.
@@ -32,23 +33,24 @@ type ChildJob struct {
 	Seed      uint64 `json:"seed,omitempty"`
 	FloorRTP  string `json:"floor_rtp,omitempty"`
 	Workers   int    `json:"workers,omitempty"`
-	// MemoryBytes is where the child's collector begins to try harder.
+	// MemoryBytes is the soft memory limit for the child's garbage collector.
 	MemoryBytes int64 `json:"memory_bytes,omitempty"`
 }
 
-// ChildLine is one line a child writes to its standard output: progress, or
-// how it ended, which is one of the last four and then the last line.
+// ChildLine is one line of a child's standard output. It is either a progress update
+// or the final result, which sets one of Admission, Report, Refused and Failed.
 type ChildLine struct {
 	Version int    `json:"version"`
 	Stage   string `json:"stage,omitempty"`
 	Done    uint64 `json:"done,omitempty"`
 	Total   uint64 `json:"total,omitempty"`
 
-	// Admission ends the phase of that name.
+	// Admission is the result of the admission phase.
 	Admission *Admission `json:"admission,omitempty"`
-	// Report ends a proof.
+	// Report is the result of the proof phase.
 	Report json.RawMessage `json:"report,omitempty"`
-	// Refused blames the module, Failed the machine.
+	// Refused describes an error caused by the module, and Failed an error caused by
+	// the machine.
 	Refused string `json:"refused,omitempty"`
 	Failed  string `json:"failed,omitempty"`
 }

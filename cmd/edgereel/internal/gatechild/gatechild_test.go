@@ -248,7 +248,7 @@ func TestChild_Limits(t *testing.T) {
 
 // TestChild_MachineFaults are no verdict on the module.
 func TestChild_MachineFaults(t *testing.T) {
-	for verb, want := range map[string]string{"babble": "read a line of the child", "future": "version 99", "die": "ended from outside"} {
+	for verb, want := range map[string]string{"babble": "decode the child's output", "future": "version 99", "die": "killed externally"} {
 		_, err := newChild(t, verb, push.Limits{}).Admit(t.Context(), job(t, comet(t), nil))
 		var r *push.Refusal
 		if err == nil || errors.As(err, &r) || !strings.Contains(err.Error(), want) {

@@ -8,18 +8,18 @@ import (
 	"github.com/edgereel/edgereel/storage/blobs"
 )
 
-// forgetAfter is how long an uploaded blob waits for a push that is recorded.
+// forgetAfter is how long an uploaded blob is kept if no release refers to it.
 const forgetAfter = 24 * time.Hour
 
-// keeper knows which blobs may be deleted: those that no recorded release needs
-// and no running push uses. mu guards both maps and is never held during I/O.
+// keeper garbage-collects blobs that no recorded release needs and no running push
+// uses. mu guards both maps and is never held during I/O.
 type keeper struct {
 	store    *blobs.Store
 	registry Registry
 	now      func() time.Time
 
-	// deleting is held while blobs are deleted: a push that begins meanwhile waits, and
-	// then sees what is left. It is taken before mu.
+	// deleting is held while blobs are deleted, so that a new push waits and cannot
+	// lose a blob after it has found it. Acquire it before mu.
 	deleting sync.Mutex
 
 	mu      sync.Mutex
@@ -27,8 +27,8 @@ type keeper struct {
 	arrived map[blobs.Digest]time.Time
 }
 
-// newKeeper takes what is stored already for uploads of just now: nobody wrote
-// down when they came.
+// newKeeper treats existing blobs as just uploaded, because upload times are not
+// persisted.
 func newKeeper(cfg *Config) (*keeper, error) {
 	k := &keeper{store: cfg.Blobs, registry: cfg.Registry, now: cfg.Now, using: map[blobs.Digest]int{}, arrived: map[blobs.Digest]time.Time{}}
 	all, err := cfg.Blobs.List()
@@ -41,8 +41,8 @@ func newKeeper(cfg *Config) (*keeper, error) {
 	return k, nil
 }
 
-// came notes that a blob was uploaded.
-func (k *keeper) came(d blobs.Digest) {
+// uploaded records the upload time of a blob.
+func (k *keeper) uploaded(d blobs.Digest) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.arrived[d] = k.now()
@@ -66,18 +66,19 @@ func (k *keeper) count(digests []blobs.Digest, by int) {
 	}
 }
 
-// discard deletes those of the blobs that nobody needs or uses.
+// discard deletes the given blobs, except those that a release or a running push
+// needs.
 func (k *keeper) discard(digests ...blobs.Digest) error {
 	var free []blobs.Digest
 	k.deleting.Lock()
 	defer k.deleting.Unlock()
 	k.mu.Lock()
-	// Read under the mutex: a push that has just ended is in the state, one that has
-	// not is in using.
+	// Read the state under the mutex, so that every push is visible: a finished one in
+	// the state, a running one in k.using.
 	state := k.registry.State()
 	if state.Seq() == 0 {
 		k.mu.Unlock()
-		return nil // this node has heard of nothing yet, and so of no need
+		return nil // the registry is not loaded yet, so any blob may be needed
 	}
 	needed := referenced(state)
 	for _, d := range digests {
@@ -96,7 +97,7 @@ func (k *keeper) discard(digests ...blobs.Digest) error {
 	return failed
 }
 
-// sweep discards what was uploaded long ago and came to nothing.
+// sweep discards unused blobs that are older than forgetAfter.
 func (k *keeper) sweep() error {
 	limit := k.now().Add(-forgetAfter)
 	var old []blobs.Digest
@@ -113,8 +114,9 @@ func (k *keeper) sweep() error {
 	return k.discard(old...)
 }
 
-// referenced are the blobs that recorded releases need. Of a rejected one only
-// the report is kept, of a draft nothing: the next push brings it all again.
+// referenced returns the blobs that recorded releases need. A rejected release needs
+// only its report, and a draft needs nothing, because the next push uploads everything
+// again.
 func referenced(s *registry.State) map[blobs.Digest]bool {
 	kept := map[blobs.Digest]bool{}
 	for _, r := range s.Releases("") {
