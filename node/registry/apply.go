@@ -7,19 +7,19 @@ import (
 	"slices"
 )
 
-// editing is a state under construction: a copy whose touched parts are copied
-// before they change.
+// editing is the next state while an operation is being applied. It shares data with
+// the previous state and copies each part before modifying it.
 type editing struct {
 	*State
 	op *Op
 }
 
-// Apply gives the state after an operation, and what it did. A refusal gives
-// the same state back.
+// Apply returns the state after op, and op's result. If op is refused, the returned
+// state is s.
 func (s *State) Apply(op *Op) (*State, Result) {
 	if before, ok := s.known[op.ID]; ok {
 		if before.Sum != op.sum() {
-			return s, Result{Seq: s.seq, Refusal: refuse(CodeIDReused, "Use an id of its own for every operation.", "operation %s was another one before", op.ID)}
+			return s, Result{Seq: s.seq, Refusal: refuse(CodeIDReused, "Use a unique id for every operation.", "id %s was already used for a different operation", op.ID)}
 		}
 		return s, Result{Seq: before.Seq, Repeated: true}
 	}
@@ -34,7 +34,8 @@ func (s *State) Apply(op *Op) (*State, Result) {
 	return e.State, Result{Seq: e.seq}
 }
 
-// copy shares studios and games, which are copied before a change.
+// copy returns a shallow copy. Use editStudio or editGame before modifying a studio or
+// game in it.
 func (s *State) copy() *State {
 	c := *s
 	c.studios, c.games, c.known = maps.Clone(s.studios), maps.Clone(s.games), maps.Clone(s.known)
@@ -76,7 +77,7 @@ func (e *editing) apply() *Refusal {
 	}
 }
 
-// editStudio gives a copy of a studio that may be changed.
+// editStudio returns a modifiable copy of a studio, creating the studio if needed.
 func (e *editing) editStudio(name string) *Studio {
 	c := Studio{Name: name}
 	if st := e.studios[name]; st != nil {
@@ -86,7 +87,7 @@ func (e *editing) editStudio(name string) *Studio {
 	return &c
 }
 
-// editGame gives a copy of a game that may be changed, releases included.
+// editGame returns a modifiable copy of a game and its releases.
 func (e *editing) editGame(id string) *Game {
 	g := *e.games[id]
 	g.Releases = slices.Clone(g.Releases)
@@ -109,14 +110,14 @@ func (e *editing) found(op *Found) *Refusal {
 		if e.studios[r.Studio] == nil {
 			e.editStudio(r.Studio)
 		}
-		// What a shard was founded with is older than anything the registry
-		// says: the sequence only has to be there.
+		// Any non-zero ChangedSeq works here, because a shard's initial catalogue
+		// counts as older than every registry sequence number.
 		e.games[r.Game] = &Game{ID: r.Game, Studio: r.Studio, ChangedSeq: e.seq, Releases: []*Release{r}}
 	}
 	return nil
 }
 
-// KeyID names a public key.
+// KeyID returns the ID of a public key.
 func KeyID(publicKey []byte) string {
 	sum := sha256.Sum256(publicKey)
 	return hex.EncodeToString(sum[:8])
@@ -126,12 +127,12 @@ func (e *editing) addKey(op *AddKey) *Refusal {
 	id := KeyID(op.PublicKey)
 	if studio, k, ok := e.KeyOf(id); ok {
 		if k.Revoked {
-			return refuse(CodeKeyRevoked, "Make a new key pair.", "key %s of studio %s was revoked and never comes back", id, studio)
+			return refuse(CodeKeyRevoked, "Generate a new key pair.", "key %s of studio %s was revoked and cannot be added again", id, studio)
 		}
-		return refuse(CodeKeyExists, "It may sign already.", "key %s belongs to studio %s already", id, studio)
+		return refuse(CodeKeyExists, "The key can already be used for signing.", "key %s belongs to studio %s already", id, studio)
 	}
 	if st := e.studios[op.Studio]; st != nil && len(st.Keys) >= maxKeys {
-		return refuse(CodeTooMany, "Found another studio, or go on with the keys there are.", "studio %s has %d keys, revoked ones included", op.Studio, maxKeys)
+		return refuse(CodeTooMany, "Create another studio, or use the existing keys.", "studio %s has %d keys, revoked ones included", op.Studio, maxKeys)
 	}
 	st := e.editStudio(op.Studio)
 	st.Keys = append(st.Keys, Key{ID: id, PublicKey: op.PublicKey, AddedMS: e.atMS, AddedBy: e.op.Person, Reason: e.op.Reason})
@@ -148,7 +149,7 @@ func (e *editing) revokeKey(op *RevokeKey) *Refusal {
 	case !ok:
 		return refuse(CodeUnknownKey, "List the studio's keys.", "studio %s has no key %s", op.Studio, op.KeyID)
 	case k.Revoked:
-		return refuse(CodeKeyRevoked, "Nothing is left to do.", "key %s was revoked before", op.KeyID)
+		return refuse(CodeKeyRevoked, "No action is needed.", "key %s is already revoked", op.KeyID)
 	}
 	st = e.editStudio(op.Studio)
 	for i := range st.Keys {
@@ -163,7 +164,7 @@ func unknownStudio(name string) *Refusal {
 	return refuse(CodeUnknownStudio, "Add the studio's first key.", "there is no studio %s", name)
 }
 
-// signer refuses a key that does not sign for the studio now.
+// signer returns a refusal unless keyID is an active key of the studio.
 func (e *editing) signer(studio, keyID string) *Refusal {
 	st := e.studios[studio]
 	if st == nil {
@@ -174,13 +175,14 @@ func (e *editing) signer(studio, keyID string) *Refusal {
 	case !ok:
 		return refuse(CodeUnknownKey, "Sign with a key of the studio, or have this one added.", "studio %s has no key %s", studio, keyID)
 	case k.Revoked:
-		return refuse(CodeKeyRevoked, "Push again, signed with an active key.", "key %s of studio %s was revoked: what it signed is not taken", keyID, studio)
+		return refuse(CodeKeyRevoked, "Push again, signed with an active key.", "key %s of studio %s was revoked, so its signatures are not accepted", keyID, studio)
 	}
 	return nil
 }
 
 func (e *editing) step(r *Release, phase Phase) {
-	// What was replaced may still come back while a person brings it forward again.
+	// A replaced release remains a rollback target while it is approved again or runs
+	// as a canary.
 	r.Replaced = r.Replaced && e.rules >= 2 && (phase == Approved || phase == Canary)
 	r.Phase = phase
 	r.History = append(r.History, Step{Phase: phase, Person: e.op.Person, Reason: e.op.Reason, AtMS: e.atMS, ShareX10000: r.ShareX10000})
@@ -194,7 +196,7 @@ func (e *editing) draft(op *DraftOp) *Refusal {
 	g := e.games[in.Game]
 	switch {
 	case g == nil && len(e.games) >= maxGames:
-		return refuse(CodeTooMany, "Ask for a cluster of its own.", "the registry holds %d games", maxGames)
+		return refuse(CodeTooMany, "Use a separate cluster for further games.", "the registry holds %d games", maxGames)
 	case g == nil:
 		e.games[in.Game] = &Game{ID: in.Game, Studio: in.Studio}
 	case g.Studio != in.Studio:
@@ -203,7 +205,7 @@ func (e *editing) draft(op *DraftOp) *Refusal {
 	if r := e.sameReturn(in); r != nil {
 		return r
 	}
-	if r := e.room(); r != nil {
+	if r := e.checkSize(); r != nil {
 		return r
 	}
 	g = e.editGame(in.Game)
@@ -212,11 +214,12 @@ func (e *editing) draft(op *DraftOp) *Refusal {
 	old := g.Release(in.Version)
 	switch {
 	case old == nil && len(g.Releases) >= maxReleases:
-		return refuse(CodeTooMany, "Go on under a new game id.", "game %s has %d releases", in.Game, maxReleases)
+		return refuse(CodeTooMany, "Continue under a new game id.", "game %s has %d releases", in.Game, maxReleases)
 	case old == nil:
 		g.Releases = append(g.Releases, r)
 	case old.Phase == Draft || old.Phase == Rejected:
-		// Nobody saw it: a corrected or interrupted push takes its place.
+		// Players never saw this version, so a corrected or retried push may replace
+		// it.
 		r.History = old.History
 		g.Releases[slices.Index(g.Releases, old)] = r
 	default:
@@ -230,18 +233,18 @@ func (e *editing) draft(op *DraftOp) *Refusal {
 	return nil
 }
 
-// room refuses another draft where the registry has grown too large to be sent
-// to a node in one message; what is in it can still be moved.
-func (e *editing) room() *Refusal {
+// checkSize refuses a new draft if the registry has grown too large to send to a node
+// in one message. Existing releases can still change phase.
+func (e *editing) checkSize() *Refusal {
 	b, err := e.Snapshot()
 	if err != nil || len(b) > maxBytes {
-		return refuse(CodeTooMany, "Ask for a cluster of its own.", "the registry holds %d bytes, at most %d", len(b), maxBytes)
+		return refuse(CodeTooMany, "Use a separate cluster for further games.", "the registry holds %d bytes; the limit is %d", len(b), maxBytes)
 	}
 	return nil
 }
 
-// sameReturn refuses a change of the theoretical return under a name that
-// players and reports know already.
+// sameReturn refuses a release that changes the theoretical return under a game ID, or
+// a family and variant, that has already been played.
 func (e *editing) sameReturn(r *Release) *Refusal {
 	var now *Release
 	if g := e.games[r.Game]; g != nil {
@@ -254,8 +257,9 @@ func (e *editing) sameReturn(r *Release) *Refusal {
 		}
 		newer := e.rules >= 2
 		if newer && now != nil {
-			// What the players' version differs from was let through by the first rules.
-			// Held to both, no later version could ever come.
+			// Rules 1 may have allowed the live version to differ from x. No new
+			// version could match both, so skip the stricter comparison with x in that
+			// case.
 			_, _, _, differed := changedReturn(x, now, true)
 			newer = !differed
 		}
@@ -263,7 +267,7 @@ func (e *editing) sameReturn(r *Release) *Refusal {
 			continue
 		}
 		if mode, was, is, changed := changedReturn(x, r, newer); changed {
-			return refuse(CodeRTPChanged, "Give it a game id of its own, and in a family a variant of its own.",
+			return refuse(CodeRTPChanged, "Release it under a new game id and, if it belongs to a family, as a new variant.",
 				"mode %s of %s %s returns %s, and %s in this release: a change of theoretical return is a new game",
 				mode, x.Game, x.Version, was, is)
 		}
@@ -278,9 +282,9 @@ func (e *editing) verdict(op *Verdict) *Refusal {
 	}
 	switch {
 	case r.Attempt != op.Attempt:
-		return refuse(CodeStale, "Look at the release: a later push took its place.", "the check was of another push of %s %s", op.Game, op.Version)
+		return refuse(CodeStale, "Check the release's status: a later push replaced this one.", "the check belongs to another push of %s %s", op.Game, op.Version)
 	case r.Phase != Draft:
-		return refuse(CodeWrongState, "Nothing is left to do.", "%s %s is %s, not a draft", op.Game, op.Version, r.Phase)
+		return refuse(CodeWrongState, "No action is needed.", "%s %s is %s, not a draft", op.Game, op.Version, r.Phase)
 	}
 	phase := Rejected
 	if op.Passed {
@@ -291,7 +295,7 @@ func (e *editing) verdict(op *Verdict) *Refusal {
 	return nil
 }
 
-// edit gives a copy of a release that may be changed.
+// edit returns a modifiable copy of a release.
 func (e *editing) edit(game, version string) (*Release, *Refusal) {
 	if e.games[game] == nil {
 		return nil, refuse(CodeUnknownGame, "List the releases.", "there is no game %s", game)
@@ -300,16 +304,17 @@ func (e *editing) edit(game, version string) (*Release, *Refusal) {
 		return nil, refuse(CodeUnknownVersion, "List the releases of the game.", "game %s has no version %s", game, version)
 	}
 	r := e.editGame(game).Release(version)
-	if len(r.History) >= maxSteps && !e.takesBack() {
+	if len(r.History) >= maxSteps && !e.withdraws() {
 		return nil, tooManySteps(r)
 	}
 	return r, nil
 }
 
-// takesBack says whether the operation takes a release away from players: a long
-// history is no reason to keep it there. Such steps are few, since it needs another
-// one to come back.
-func (e *editing) takesBack() bool {
+// withdraws reports whether the operation rolls back or retires a release. From rules
+// 2 these steps are exempt from the history limit, so that a release can always be
+// withdrawn. The history stays bounded, because bringing the release back is not
+// exempt.
+func (e *editing) withdraws() bool {
 	return e.rules >= 2 && e.op.Move != nil && (e.op.Move.To == RolledBack || e.op.Move.To == Retired)
 }
 

@@ -9,15 +9,15 @@ import (
 	"unicode/utf8"
 )
 
-// Bounds of the registry. They keep it small enough to be sent whole.
+// These limits keep the registry small enough to send in one message.
 const (
 	maxGames    = 5_000
-	maxReleases = 1_000 // of a game
-	maxSteps    = 500   // of a release
-	maxKeys     = 64    // of a studio
+	maxReleases = 1_000 // per game
+	maxSteps    = 500   // per release
+	maxKeys     = 64    // per studio
 	maxModes    = 32
 	maxFounded  = 256
-	maxBytes    = 2 << 20 // encoded, before a draft
+	maxBytes    = 2 << 20 // encoded size, checked before each draft
 )
 
 var (
@@ -29,10 +29,10 @@ func invalid(format string, args ...any) *Refusal {
 	return refuse(CodeInvalid, "Correct the request.", format, args...)
 }
 
-// check refuses an operation that is wrong whatever the state.
+// check performs the validation that does not depend on the state.
 func (op *Op) check() *Refusal {
 	if op.ID == "" || len(op.ID) > 64 {
-		return invalid("an operation has an id of 1 to 64 characters")
+		return invalid("an operation needs an id of 1 to 64 characters")
 	}
 	if r := checkText("person", op.Person, 128, true); r != nil {
 		return r
@@ -47,7 +47,7 @@ func (op *Op) check() *Refusal {
 		}
 	}
 	if set != 1 {
-		return invalid("an operation does exactly one thing, this one does %d", set)
+		return invalid("an operation must have exactly one action, but this one has %d", set)
 	}
 	switch {
 	case op.Found != nil:
@@ -69,16 +69,16 @@ func checkText(what, text string, most int, needed bool) *Refusal {
 	case needed && strings.TrimSpace(text) == "":
 		return invalid("%s is missing", what)
 	case len(text) > most:
-		return invalid("%s has %d bytes, at most %d", what, len(text), most)
+		return invalid("%s has %d bytes; the limit is %d", what, len(text), most)
 	case !utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl):
-		return invalid("%s has characters that cannot be shown", what)
+		return invalid("%s contains control characters or invalid UTF-8", what)
 	}
 	return nil
 }
 
 func (op *Found) check() *Refusal {
 	if len(op.Releases) > maxFounded {
-		return invalid("%d games are founded at once, at most %d", len(op.Releases), maxFounded)
+		return invalid("the operation has %d built-in games; the limit is %d", len(op.Releases), maxFounded)
 	}
 	for i := range op.Releases {
 		if r := op.Releases[i].check(false); r != nil {
@@ -93,18 +93,18 @@ func (op *AddKey) check() *Refusal {
 		return badName("studio", op.Studio)
 	}
 	if len(op.PublicKey) != ed25519.PublicKeySize {
-		return invalid("an Ed25519 public key has %d bytes, this one %d", ed25519.PublicKeySize, len(op.PublicKey))
+		return invalid("an Ed25519 public key has %d bytes, but this one has %d", ed25519.PublicKeySize, len(op.PublicKey))
 	}
 	return nil
 }
 
 func badName(what, name string) *Refusal {
-	return invalid("%s %q is no name of lower-case letters, digits and dashes, at most 63", what, name)
+	return invalid("%s %q is not a valid name; use at most 63 lower-case letters, digits and dashes", what, name)
 }
 
 func (op *Verdict) check() *Refusal {
 	if op.Report.IsZero() {
-		return invalid("a verdict names its report")
+		return invalid("a verdict must name its report")
 	}
 	return nil
 }
@@ -112,17 +112,17 @@ func (op *Verdict) check() *Refusal {
 func (op *Move) check() *Refusal {
 	switch {
 	case len(movesFrom(op.To)) == 0:
-		return invalid("%q is no step: use approved, canary, live, rolled_back or retired", op.To)
+		return invalid("%q is not a valid target state: use approved, canary, live, rolled_back or retired", op.To)
 	case op.To == Canary && (op.ShareX10000 == 0 || op.ShareX10000 > 10_000):
 		return invalid("the share of a canary is %d ten-thousandths; it must be 1 to 10000", op.ShareX10000)
 	case op.To != Canary && op.ShareX10000 != 0:
-		return invalid("a share belongs to a canary, not to %s", op.To)
+		return invalid("a share applies only to a canary, not to %s", op.To)
 	}
 	return nil
 }
 
-// check refuses a release that is not complete. One that came with the program
-// has no signature and no documents.
+// check validates the fields of a release. signed is false for built-in games, which
+// need no signature or documents.
 func (r *Release) check(signed bool) *Refusal {
 	switch {
 	case !namePattern.MatchString(r.Game):
@@ -138,11 +138,11 @@ func (r *Release) check(signed bool) *Refusal {
 	case r.Kind != "wasm" && r.Kind != "table":
 		return invalid("kind %q is neither wasm nor table", r.Kind)
 	case r.Module.IsZero() || r.ModuleBytes <= 0:
-		return invalid("a release names its module and its size")
+		return invalid("a release must name its module and its size")
 	case r.StakeMultipleMinor <= 0:
-		return invalid("a stake has to be a multiple of something positive, not of %d", r.StakeMultipleMinor)
+		return invalid("the stake multiple must be positive, not %d", r.StakeMultipleMinor)
 	case signed && (r.Envelope.IsZero() || r.ParSheet.IsZero() || r.KeyID == ""):
-		return invalid("a release names its envelope, its PAR sheet and the key that signed it")
+		return invalid("a release must name its envelope, its PAR sheet and the key that signed it")
 	}
 	if refusal := checkText("profile", r.Profile, 32, false); refusal != nil {
 		return refusal
@@ -152,7 +152,7 @@ func (r *Release) check(signed bool) *Refusal {
 
 func checkModes(modes []Mode) *Refusal {
 	if len(modes) == 0 || len(modes) > maxModes {
-		return invalid("a release has 1 to %d bet modes, this one %d", maxModes, len(modes))
+		return invalid("a release needs 1 to %d bet modes, but this one has %d", maxModes, len(modes))
 	}
 	names, ids := map[string]bool{}, map[uint32]bool{}
 	for _, m := range modes {
@@ -164,13 +164,13 @@ func checkModes(modes []Mode) *Refusal {
 		}
 		names[m.Name], ids[m.ID] = true, true
 		if m.CostX100 <= 0 || m.CostX100 > math.MaxUint32 || m.MaxWinX < 0 {
-			return invalid("mode %s has no cost, too great a one, or a negative greatest win", m.Name)
+			return invalid("mode %s has a cost that is out of range or a negative maximum win", m.Name)
 		}
 		if _, ok := parseRTP(m.RTP); !ok {
-			return invalid("mode %s returns %q, which is no decimal or fraction like 0.96", m.Name, m.RTP)
+			return invalid("mode %s has the RTP %q, which is not a decimal or fraction like 0.96", m.Name, m.RTP)
 		}
 		if _, ok := parseRTP(m.HitFrequency); !ok && m.HitFrequency != "" {
-			return invalid("mode %s hits %q, which is no decimal or fraction like 0.25", m.Name, m.HitFrequency)
+			return invalid("mode %s has the hit frequency %q, which is not a decimal or fraction like 0.25", m.Name, m.HitFrequency)
 		}
 	}
 	return nil

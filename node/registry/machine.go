@@ -7,9 +7,9 @@ import (
 	"github.com/edgereel/edgereel/consensus/plain"
 )
 
-// Machine holds the present state and tells who listens of every change. On a
-// voter the group's goroutine changes it, on another node the learner does; mu
-// guards all fields and is never held while a listener waits.
+// Machine holds the current state and notifies listeners of changes. The Raft group
+// updates it on a voter, and the polling goroutine on other nodes. mu guards all
+// fields and is never held while a listener waits.
 type Machine struct {
 	mu    sync.Mutex
 	state *State
@@ -19,18 +19,18 @@ type Machine struct {
 
 var _ plain.Machine = (*Machine)(nil)
 
-// NewMachine holds the empty registry.
+// NewMachine returns a Machine with an empty registry.
 func NewMachine() *Machine { return &Machine{state: NewState(), changed: make(chan struct{})} }
 
-// State is the present state.
+// State returns the current state.
 func (m *Machine) State() *State {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.state
 }
 
-// Changed gives the present state and a channel that is closed once there is
-// another one.
+// Changed returns the current state and a channel that is closed when the state
+// changes.
 func (m *Machine) Changed() (*State, <-chan struct{}) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -48,7 +48,7 @@ func (m *Machine) set(next *State) {
 	m.changed = make(chan struct{})
 }
 
-// Apply applies a committed operation and gives its encoded [Result].
+// Apply applies a committed operation and returns its encoded [Result].
 func (m *Machine) Apply(command []byte) ([]byte, error) {
 	op, err := DecodeOp(command)
 	if err != nil {
@@ -72,7 +72,7 @@ func (m *Machine) Restore(snapshot []byte) error {
 	return nil
 }
 
-// learn takes a state that another node sent, if it is newer.
+// learn installs a snapshot from another node if it is newer than the current state.
 func (m *Machine) learn(snapshot []byte) error {
 	next, err := Restore(snapshot)
 	if err != nil {

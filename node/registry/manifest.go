@@ -2,7 +2,7 @@ package registry
 
 import "github.com/edgereel/edgereel/gamelogic"
 
-// Declared is the part of a release that its manifest says.
+// Declared returns a Release with the fields that come from the manifest.
 func Declared(m *gamelogic.Manifest) Release {
 	r := Release{Game: m.ID, Version: m.Release, Family: m.Family, Variant: m.Variant, StakeMultipleMinor: m.StakeMultipleMinor}
 	for _, x := range m.Modes {

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// movesFrom says from which phases a person may take a release to another.
+// movesFrom returns the phases from which a Move to the given phase is allowed.
 func movesFrom(to Phase) []Phase {
 	switch to {
 	case Approved:
@@ -30,7 +30,7 @@ func (e *editing) move(op *Move) *Refusal {
 		return refusal
 	}
 	if !op.IfModule.IsZero() && op.IfModule != r.Module {
-		return refuse(CodeStale, "Look at the release again.", "%s %s is module %s, not %s", op.Game, op.Version, r.Module, op.IfModule)
+		return refuse(CodeStale, "Check the release's current status.", "%s %s is module %s, not %s", op.Game, op.Version, r.Module, op.IfModule)
 	}
 	if !slices.Contains(movesFrom(op.To), r.Phase) {
 		return refuse(CodeWrongState, wrongStateHint(op.To), "%s %s is %s and cannot become %s", op.Game, op.Version, r.Phase, op.To)
@@ -58,7 +58,7 @@ func (e *editing) move(op *Move) *Refusal {
 func wrongStateHint(to Phase) string {
 	switch to {
 	case Approved:
-		return "A release is approved after its check passed."
+		return "A release can be approved only after its check has passed."
 	case Canary, Live:
 		return "A second person has to approve it first."
 	case RolledBack:
@@ -68,7 +68,8 @@ func wrongStateHint(to Phase) string {
 	}
 }
 
-// forward refuses what no longer may come closer to players.
+// forward checks that a release may advance towards live: its signing key must still
+// be active and its theoretical return unchanged.
 func (e *editing) forward(r *Release) *Refusal {
 	if r.KeyID != "" {
 		if refusal := e.signer(r.Studio, r.KeyID); refusal != nil {
@@ -87,25 +88,26 @@ func (e *editing) approve(r *Release) *Refusal {
 	return nil
 }
 
-// pushed says whether a person ever pushed the release: who pushes the same files once
-// more does not make the first one a second pair of eyes. Names were recorded as they
-// were typed before the rules that ask for this.
+// pushed reports whether person has ever pushed the release. Someone else pushing the
+// same files again must not allow the original pusher to approve them. Spaces are
+// normalised because names were recorded as typed before rules 2.
 func pushed(r *Release, person string) bool {
 	return slices.ContainsFunc(r.History, func(s Step) bool {
 		return s.Phase == Draft && samePerson(singleSpaced(s.Person), singleSpaced(person))
 	})
 }
 
-// singleSpaced does what tidy does, by a list of spaces that is the same in every build.
+// singleSpaced collapses spaces like tidy, but uses a fixed list of characters so that
+// every build computes the same result.
 func singleSpaced(name string) string {
 	return strings.Join(strings.FieldsFunc(name, func(r rune) bool {
 		return strings.ContainsRune(" \u00a0\u1680\u2028\u2029\u202f\u205f\u3000", r) || '\u2000' <= r && r <= '\u200a'
 	}), " ")
 }
 
-// samePerson compares names without regard to case and outer spaces. Only ASCII
-// letters are folded: every build has to decide alike, and tables of other
-// letters change.
+// samePerson compares names, ignoring case and surrounding spaces. It folds only ASCII
+// letters, because every build must reach the same result and Unicode tables change
+// between Go versions.
 func samePerson(a, b string) bool {
 	fold := func(r rune) rune {
 		if 'A' <= r && r <= 'Z' {
@@ -129,8 +131,8 @@ func otherCanary(g *Game, other *Release) *Refusal {
 	return refuse(CodeWrongState, "Promote it or roll it back first.", "version %s of %s is in canary", other.Version, g.ID)
 }
 
-// promote puts a release before everybody; the one before it is kept for its
-// open rounds and for a way back.
+// promote makes a release live. The previous live version is retired, but kept for its
+// open rounds and as the rollback target.
 func (e *editing) promote(g *Game, r *Release) *Refusal {
 	if other := g.in(Canary); other != nil && other != r {
 		return otherCanary(g, other)
@@ -144,7 +146,8 @@ func (e *editing) promote(g *Game, r *Release) *Refusal {
 	return nil
 }
 
-// rollBack takes a release back; the version before a live one returns.
+// rollBack rolls back a release. If it was live, the previous version becomes live
+// again.
 func (e *editing) rollBack(g *Game, r *Release) *Refusal {
 	wasLive, before := r.Phase == Live, g.before()
 	if wasLive && before == nil && e.rules >= 2 {
@@ -160,7 +163,7 @@ func (e *editing) rollBack(g *Game, r *Release) *Refusal {
 	return nil
 }
 
-// retire ends a release; a live one leaves the game without a version.
+// retire withdraws a release. Retiring the live release disables the game.
 func (e *editing) retire(g *Game, r *Release) *Refusal {
 	if r.Phase == Live {
 		if c := g.in(Canary); c != nil {

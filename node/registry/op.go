@@ -9,19 +9,20 @@ import (
 	"io"
 )
 
-// docVersion numbers the layout of results and snapshots.
+// docVersion is the format version of results, and of snapshots under rules 1.
 const docVersion = 1
 
 // Op is one operation. Exactly one of the pointers is set.
 type Op struct {
-	// Version is that of the rules it is decided by; the leader puts it in.
+	// Version selects the rules that apply to the operation. The leader sets it.
 	Version int `json:"version"`
-	// ID names this attempt of the caller: a second operation with the id of an
-	// applied one is answered as that one was and changes nothing.
+	// ID is the idempotency key. A retry of an applied operation returns the original
+	// result and changes nothing.
 	ID string `json:"id"`
-	// AtMS is put in by the leader; the state never goes back in time.
+	// AtMS is the leader's timestamp. The state's time never decreases, even if
+	// timestamps do.
 	AtMS int64 `json:"at_ms"`
-	// Person is who asks for it, Reason why.
+	// Person is who requested the operation, and Reason is their explanation.
 	Person string `json:"person"`
 	Reason string `json:"reason,omitempty"`
 
@@ -31,58 +32,58 @@ type Op struct {
 	Draft     *DraftOp   `json:"draft,omitempty"`
 	Verdict   *Verdict   `json:"verdict,omitempty"`
 	Move      *Move      `json:"move,omitempty"`
-	// Overtake and Trust are of rules 2: older builds cannot read them.
+	// Overtake and Trust require rules 2. Older builds cannot decode them.
 	Overtake *Overtake `json:"overtake,omitempty"`
 	Trust    *Trust    `json:"trust,omitempty"`
 }
 
-// Found records the games that came with the program, as live releases of
-// their studio. Games the registry knows already stay as they are.
+// Found records the built-in games as live releases. Games that are already in the
+// registry are left unchanged.
 type Found struct {
 	Releases []Release `json:"releases"`
 }
 
-// AddKey lets a studio sign with a key; the first one founds the studio.
+// AddKey adds a signing key to a studio. The first key creates the studio.
 type AddKey struct {
 	Studio    string `json:"studio"`
 	PublicKey []byte `json:"public_key"`
 }
 
-// RevokeKey ends a key.
+// RevokeKey permanently revokes a signing key.
 type RevokeKey struct {
 	Studio string `json:"studio"`
 	KeyID  string `json:"key_id"`
 }
 
-// DraftOp records a pushed release whose envelope was verified. Phase, Pusher,
-// Attempt, Report, History and what Apply keeps are not the caller's to say.
+// DraftOp records a pushed release whose envelope was verified. Apply overwrites
+// Phase, Pusher, Attempt, Report, History and the other bookkeeping fields.
 type DraftOp struct {
 	Release Release `json:"release"`
 }
 
-// Verdict is how the check of a draft ended.
+// Verdict records the result of a draft's release check.
 type Verdict struct {
 	Game    string `json:"game"`
 	Version string `json:"version"`
-	// Attempt is the draft's.
+	// Attempt must match the draft's Attempt.
 	Attempt string `json:"attempt"`
 	Passed  bool   `json:"passed"`
 	Report  Digest `json:"report"`
 }
 
-// Move takes a release one step on, or back.
+// Move changes the phase of a release.
 type Move struct {
 	Game    string `json:"game"`
 	Version string `json:"version"`
 	// To is approved, canary, live, rolled_back or retired.
 	To          Phase  `json:"to"`
 	ShareX10000 uint32 `json:"share_x10000,omitempty"`
-	// IfModule, where it is set, must be the release's module: a watcher that
-	// rolls back names what it watched.
+	// IfModule, if set, must match the release's module. The canary watcher uses it to
+	// roll back only the module that it observed.
 	IfModule Digest `json:"if_module"`
 }
 
-// Encode gives the operation's bytes.
+// Encode returns the operation as JSON.
 func (op *Op) Encode() ([]byte, error) {
 	op.Version = max(op.Version, firstRules)
 	b, err := json.Marshal(op)
@@ -92,16 +93,17 @@ func (op *Op) Encode() ([]byte, error) {
 	return b, nil
 }
 
-// sum is a digest of everything but what the leader puts in.
+// sum returns a digest of the operation without the time and version that the leader
+// sets.
 func (op *Op) sum() Digest {
 	c := *op
 	c.AtMS, c.Version = 0, firstRules
-	// An operation that was decoded can be encoded.
+	// Encoding cannot fail for an operation that was decoded.
 	b, _ := c.Encode()
 	return sha256.Sum256(b)
 }
 
-// DecodeOp reads an operation; anything unknown in it is refused.
+// DecodeOp decodes an operation. It rejects unknown fields and versions.
 func DecodeOp(b []byte) (*Op, error) {
 	var op Op
 	if err := strict(b, &op, newestRules); err != nil {
@@ -110,17 +112,17 @@ func DecodeOp(b []byte) (*Op, error) {
 	return &op, nil
 }
 
-// Result is what an operation did.
+// Result is the outcome of an operation.
 type Result struct {
 	Version int `json:"version"`
-	// Seq is the registry's sequence after it.
+	// Seq is the registry's sequence number after the operation.
 	Seq uint64 `json:"seq"`
-	// Repeated is set where the operation was applied before.
+	// Repeated is true if the operation had already been applied.
 	Repeated bool     `json:"repeated,omitempty"`
 	Refusal  *Refusal `json:"refusal,omitempty"`
 }
 
-// Encode gives the result's bytes.
+// Encode returns the result as JSON.
 func (r Result) Encode() ([]byte, error) {
 	r.Version = docVersion
 	b, err := json.Marshal(r)
@@ -139,9 +141,11 @@ func DecodeResult(b []byte) (Result, error) {
 	return r, nil
 }
 
-// strict reads one document of a version up to the newest one without unknown keys.
+// strict decodes one JSON document. It rejects unknown keys, trailing data and
+// versions above newest.
 func strict(b []byte, into any, newest int) error {
-	// The version first: a newer document must not be blamed for its keys.
+	// Check the version first, so that a newer document fails with a VersionError
+	// instead of an unknown key.
 	var head struct {
 		Version int `json:"version"`
 	}
@@ -157,23 +161,23 @@ func strict(b []byte, into any, newest int) error {
 		return err
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return errors.New("there is more behind the document")
+		return errors.New("unexpected data after the document")
 	}
 	return nil
 }
 
-// VersionError says that a document is of a version that this build does not know.
+// VersionError reports a document version that this build does not support.
 type VersionError struct {
 	Version int
-	// Newest is the newest one it knows.
+	// Newest is the highest version that this build supports.
 	Newest int
 }
 
 func (e *VersionError) Error() string {
-	return fmt.Sprintf("version %d is newer than the %d this build reads; upgrade the program", e.Version, e.Newest)
+	return fmt.Sprintf("version %d is newer than the %d this build reads; upgrade the binary", e.Version, e.Newest)
 }
 
-// Code is the stable word of a refusal.
+// Code is the stable, machine-readable identifier of a refusal.
 type Code string
 
 // Codes of refusals.
@@ -195,10 +199,11 @@ const (
 	CodeIDReused       Code = "id_reused"
 )
 
-// Refusal is a decision against an operation: nothing changed.
+// Refusal reports that an operation was rejected and changed nothing.
 type Refusal struct {
 	Code Code `json:"code"`
-	// Text says what is wrong, Hint what to do next, each in one sentence.
+	// Text describes the problem and Hint suggests what to do next, each in one
+	// sentence.
 	Text string `json:"text"`
 	Hint string `json:"hint,omitempty"`
 }

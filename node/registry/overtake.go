@@ -1,29 +1,30 @@
 package registry
 
-// Overtake raises the sequence of what players should get of a game above the one that a
-// shard follows. After the recovery of a lost majority a shard can know an order that the
-// recovered registry never gave; it refuses older ones, and would run something else than
-// the registry says for ever.
+// Overtake raises a game's ChangedSeq above the registry sequence number that a shard
+// has recorded. After recovery from a lost quorum, a shard may have applied a release
+// that the recovered registry has lost. Shards reject lower sequence numbers, so
+// without Overtake that shard would never match the registry again.
 type Overtake struct {
 	Game string `json:"game"`
-	// Seq is the one that the shard follows.
+	// Seq is the registry sequence number that the shard has recorded.
 	Seq uint64 `json:"seq"`
 }
 
-// furthestAhead bounds how far a shard can be ahead: far more than anybody can have lost.
+// furthestAhead limits how far a shard may be ahead of the registry. It is far more
+// operations than a recovery could lose.
 const furthestAhead = 1 << 20
 
 func (e *editing) overtake(op *Overtake) *Refusal {
 	g := e.games[op.Game]
 	switch {
 	case e.rules < 2:
-		return refuse(CodeWrongState, "Repeat it once every voter runs this version.", "the registry follows older rules")
+		return refuse(CodeWrongState, "Retry once every voter runs this version.", "the registry follows older rules")
 	case g == nil:
 		return refuse(CodeUnknownGame, "List the releases.", "there is no game %s", op.Game)
 	case g.ChangedSeq > op.Seq:
-		return refuse(CodeStale, "Nothing is left to do.", "the registry said something newer of %s at %d", op.Game, g.ChangedSeq)
+		return refuse(CodeStale, "No action is needed.", "the registry has a newer change to %s at sequence %d", op.Game, g.ChangedSeq)
 	case op.Seq > e.seq+furthestAhead:
-		return invalid("sequence %d is not one that this registry can have had", op.Seq)
+		return invalid("sequence %d is too far ahead of this registry", op.Seq)
 	}
 	e.seq = max(e.seq, op.Seq+1)
 	e.editGame(op.Game).ChangedSeq = e.seq

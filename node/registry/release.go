@@ -8,16 +8,16 @@ import (
 	"strings"
 )
 
-// Digest is a SHA-256 digest; text is lower-case hexadecimal.
+// Digest is a SHA-256 digest. Its text form is lower-case hexadecimal.
 type Digest [32]byte
 
-// String gives 64 hexadecimal digits.
+// String returns 64 hexadecimal digits.
 func (d Digest) String() string { return hex.EncodeToString(d[:]) }
 
-// IsZero reports whether no digest is named.
+// IsZero reports whether the digest is unset.
 func (d Digest) IsZero() bool { return d == Digest{} }
 
-// MarshalText writes 64 hexadecimal digits, nothing for the zero digest.
+// MarshalText returns 64 hexadecimal digits, or empty text for the zero digest.
 func (d Digest) MarshalText() ([]byte, error) {
 	if d.IsZero() {
 		return nil, nil
@@ -25,7 +25,7 @@ func (d Digest) MarshalText() ([]byte, error) {
 	return []byte(d.String()), nil
 }
 
-// UnmarshalText reads what MarshalText wrote.
+// UnmarshalText parses the output of MarshalText.
 func (d *Digest) UnmarshalText(text []byte) error {
 	if len(text) == 0 {
 		*d = Digest{}
@@ -33,28 +33,28 @@ func (d *Digest) UnmarshalText(text []byte) error {
 	}
 	var read Digest
 	if n, err := hex.Decode(read[:], text[:min(len(text), 2*len(read))]); err != nil || n != len(read) || len(text) != 2*len(read) || read.String() != string(text) {
-		return fmt.Errorf("%q is no digest of 64 lower-case hexadecimal digits", text)
+		return fmt.Errorf("%q is not a digest of 64 lower-case hexadecimal digits", text)
 	}
 	*d = read
 	return nil
 }
 
-// Phase is how far a release has come.
+// Phase is a stage in the life cycle of a release.
 type Phase string
 
 // The phases of a release.
 const (
-	Draft      Phase = "draft"       // pushed, the check runs
+	Draft      Phase = "draft"       // pushed; the check is running
 	Checked    Phase = "checked"     // the check passed
 	Rejected   Phase = "rejected"    // the check failed
-	Approved   Phase = "approved"    // a second person agreed
+	Approved   Phase = "approved"    // approved by someone other than the pusher
 	Canary     Phase = "canary"      // a share of the wallets plays it
-	Live       Phase = "live"        // everybody plays it
-	RolledBack Phase = "rolled_back" // taken back from canary or live
-	Retired    Phase = "retired"     // replaced, or ended
+	Live       Phase = "live"        // the default version for all wallets
+	RolledBack Phase = "rolled_back" // rolled back from canary or live
+	Retired    Phase = "retired"     // replaced or withdrawn
 )
 
-// Mode is what a module declares of one of its bet modes.
+// Mode describes a bet mode as declared in the module's manifest.
 type Mode struct {
 	ID       uint32 `json:"id"`
 	Name     string `json:"name"`
@@ -66,7 +66,7 @@ type Mode struct {
 	MaxWinX      int64  `json:"max_win_x"` // whole stakes
 }
 
-// Step is one thing that happened to a release.
+// Step is one entry in a release's history.
 type Step struct {
 	Phase       Phase  `json:"phase"`
 	Person      string `json:"person"`
@@ -79,20 +79,20 @@ type Step struct {
 type Release struct {
 	Game    string `json:"game"`
 	Version string `json:"version"`
-	// Family and Variant tell games of one mathematical family apart in
-	// reports; an empty family is the game itself.
+	// Family and Variant identify the game in reports, among games that share a
+	// mathematical model. An empty Family defaults to the game ID.
 	Family  string `json:"family,omitempty"`
 	Variant string `json:"variant,omitempty"`
 	Studio  string `json:"studio"`
-	// KeyID is the key that signed it; empty for what came with the program.
+	// KeyID identifies the signing key. It is empty for built-in games.
 	KeyID string `json:"key_id,omitempty"`
-	// Pusher is who pushed it; another person has to approve.
+	// Pusher is the person who pushed the release. The approver must be someone else.
 	Pusher string `json:"pusher"`
-	// Attempt is the id of the operation that drafted it: the check's verdict
-	// names it, so that an earlier push cannot answer for a later one.
+	// Attempt is the ID of the operation that created the draft. A verdict must carry
+	// this ID, so that the result of an earlier push cannot be applied to a later one.
 	Attempt string `json:"attempt"`
 	Phase   Phase  `json:"phase"`
-	// ShareX10000 of the wallets play a canary.
+	// ShareX10000 is the share of wallets that play the canary, in ten-thousandths.
 	ShareX10000 uint32 `json:"share_x10000,omitempty"`
 
 	// Kind is what the module blob holds: "wasm" or "table".
@@ -103,33 +103,35 @@ type Release struct {
 	ParSheet    Digest `json:"par_sheet"`
 	Report      Digest `json:"report"`
 
-	// MeterVersion and FuelPerStep decide which steps end for want of fuel, on
-	// every node alike; 0 for a table. Profile is the class of a module.
+	// Profile is the module's execution profile. MeterVersion and FuelPerStep ensure
+	// that the same steps run out of fuel on every node; both are 0 for a table.
 	Profile      string `json:"profile,omitempty"`
 	MeterVersion uint16 `json:"meter_version,omitempty"`
 	FuelPerStep  uint64 `json:"fuel_per_step,omitempty"`
-	// StakeMultipleMinor is the smallest stake; every other is a multiple.
+	// StakeMultipleMinor is the minimum stake. All stakes must be multiples of it.
 	StakeMultipleMinor int64  `json:"stake_multiple_minor"`
 	Modes              []Mode `json:"modes"`
 
-	// Played is set for good once wallets could play it.
+	// Played is set permanently once the release has been a canary or live.
 	Played bool `json:"played,omitempty"`
 	// LiveSeq is the registry's sequence when it last became live.
 	LiveSeq uint64 `json:"live_seq,omitempty"`
-	// Replaced is set from when another version became live in its place until a
-	// person ends it or takes it back: taking the other one back brings this one back.
+	// Replaced marks a rollback target. It is set when another version goes live in
+	// place of this one, and cleared when this one goes live again or is explicitly
+	// retired or rolled back.
 	Replaced bool   `json:"replaced,omitempty"`
 	History  []Step `json:"history"`
 }
 
-// clone copies what Apply may change: Modes never are.
+// clone returns a copy that Apply may modify. Modes is shared because it never
+// changes.
 func (r *Release) clone() *Release {
 	c := *r
 	c.History = slices.Clone(r.History)
 	return &c
 }
 
-// reportGame names what reports count as one game.
+// reportGame returns the family and variant that identify the game in reports.
 func (r *Release) reportGame() [2]string {
 	if r.Family == "" {
 		return [2]string{r.Game, r.Variant}
@@ -137,13 +139,13 @@ func (r *Release) reportGame() [2]string {
 	return [2]string{r.Family, r.Variant}
 }
 
-// parseRTP reads a decimal or fraction of 0 to 1000 with at most 64 characters.
+// parseRTP parses a decimal or fraction between 0 and 1000, of at most 64 characters.
 func parseRTP(text string) (*big.Rat, bool) {
 	if text == "" || len(text) > 64 {
 		return nil, false
 	}
 	for _, c := range text {
-		// No exponents: they make short texts with endless values.
+		// Reject exponents, which let a short string expand to a huge number.
 		if (c < '0' || c > '9') && c != '.' && c != '/' {
 			return nil, false
 		}
@@ -155,16 +157,16 @@ func parseRTP(text string) (*big.Rat, bool) {
 	return r, true
 }
 
-// changedReturn names the first mode whose theoretical return differs. Where renamed is
-// set, a mode is also held to the one that took its place, and a return that is written
-// with more digits is the same one.
+// changedReturn returns the first mode whose theoretical return differs between a and
+// b. Modes are matched by name. If renamed is true, a mode is also compared with its
+// replacement, and differences caused by rounding are ignored.
 func changedReturn(a, b *Release, renamed bool) (mode, was, is string, changed bool) {
 	for _, x := range a.Modes {
 		for _, y := range b.Modes {
 			if x.Name != y.Name && (!renamed || a.has(y) || !b.replaces(x, y)) {
 				continue
 			}
-			if !oneReturn(x.RTP, y.RTP, renamed) {
+			if !equalRTP(x.RTP, y.RTP, renamed) {
 				return x.Name, x.RTP, y.RTP, true
 			}
 		}
@@ -172,9 +174,9 @@ func changedReturn(a, b *Release, renamed bool) (mode, was, is string, changed b
 	return "", "", "", false
 }
 
-// oneReturn says whether two returns are the same, or one is the other rounded where that
-// counts.
-func oneReturn(a, b string, rounded bool) bool {
+// equalRTP reports whether two returns are equal. If rounded is true, one may also be
+// a rounded form of the other.
+func equalRTP(a, b string, rounded bool) bool {
 	x, okX := parseRTP(a)
 	y, okY := parseRTP(b)
 	if !okX || !okY || x.Cmp(y) == 0 {
@@ -185,8 +187,9 @@ func oneReturn(a, b string, rounded bool) bool {
 	return rounded && (d.Cmp(lastDigit(a)) <= 0 || d.Cmp(lastDigit(b)) <= 0)
 }
 
-// lastDigit is half a unit of the last digit of a written return, as the check of a
-// release takes it: at most half of 0.01 %, at least 10^-9.
+// lastDigit returns the rounding tolerance of a written return, as the release check
+// defines it: half a unit of the last digit, clamped between 10^-9 and 0.00005. A
+// fraction is exact.
 func lastDigit(text string) *big.Rat {
 	_, digits, _ := strings.Cut(text, ".")
 	switch n := len(digits); {
@@ -201,14 +204,15 @@ func lastDigit(text string) *big.Rat {
 	}
 }
 
-// replaces says whether y, a mode of this release that is new by name or cost, takes the place
-// of x: it has its id and its cost, or one of both while x is gone or costs something else.
+// replaces reports whether y, a mode of r with a new name or cost, replaces the older
+// mode x. It does if they share both ID and cost. Sharing just one is enough if r no
+// longer has x at its old cost.
 func (r *Release) replaces(x, y Mode) bool {
 	sameID, sameCost := x.ID == y.ID, x.CostX100 == y.CostX100
 	return sameID && sameCost || !r.has(x) && (sameID || sameCost)
 }
 
-// has says whether the release has a mode of that name at that cost.
+// has reports whether the release has a mode with the same name and cost.
 func (r *Release) has(mode Mode) bool {
 	return slices.ContainsFunc(r.Modes, func(m Mode) bool { return m.Name == mode.Name && m.CostX100 == mode.CostX100 })
 }
@@ -223,11 +227,11 @@ type Key struct {
 	RevokedMS int64  `json:"revoked_ms,omitempty"`
 	AddedBy   string `json:"added_by"`
 	RevokedBy string `json:"revoked_by,omitempty"`
-	// Reason is that of the last change.
+	// Reason is the reason given when the key was added or, later, revoked.
 	Reason string `json:"reason,omitempty"`
 }
 
-// Studio is who builds games.
+// Studio is a game developer and its signing keys.
 type Studio struct {
 	Name string `json:"name"`
 	Keys []Key  `json:"keys"`
@@ -242,18 +246,18 @@ func (s *Studio) Key(id string) (Key, bool) {
 	return s.Keys[i], true
 }
 
-// Game is all releases of one game id. Studio owns the id for ever.
+// Game holds all releases of one game ID. The ID belongs to Studio permanently.
 type Game struct {
 	ID     string `json:"id"`
 	Studio string `json:"studio"`
-	// ChangedSeq is the registry's sequence when what players should get last
-	// changed.
+	// ChangedSeq is the registry sequence number of the last change to the game's
+	// [Desired] state.
 	ChangedSeq uint64 `json:"changed_seq"`
 	// Releases are in the order in which their versions were first pushed.
 	Releases []*Release `json:"releases"`
 }
 
-// Release finds a version.
+// Release returns the given version, or nil if it does not exist.
 func (g *Game) Release(version string) *Release {
 	i := slices.IndexFunc(g.Releases, func(r *Release) bool { return r.Version == version })
 	if i < 0 {
@@ -262,7 +266,8 @@ func (g *Game) Release(version string) *Release {
 	return g.Releases[i]
 }
 
-// in gives the release that is in a phase which only one release has at a time.
+// in returns the release in phase p, or nil. p must be Live or Canary, which at most
+// one release has at a time.
 func (g *Game) in(p Phase) *Release {
 	i := slices.IndexFunc(g.Releases, func(r *Release) bool { return r.Phase == p })
 	if i < 0 {
@@ -271,8 +276,8 @@ func (g *Game) in(p Phase) *Release {
 	return g.Releases[i]
 }
 
-// before gives the release that was live last among those that were replaced,
-// not taken back or ended by a person.
+// before returns the rollback target: the most recently live release that is marked
+// Replaced. It returns nil if there is none.
 func (g *Game) before() *Release {
 	var last *Release
 	for _, x := range g.Releases {

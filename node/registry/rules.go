@@ -11,37 +11,40 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// What Apply decides by changes only with the rules, and those only once every voter
-// knows them: replicas of two builds would hold different registries. The leader
-// writes the rules into each operation, and the state never goes back behind them.
+// The behaviour of Apply is versioned as "rules". New rules take effect only when
+// every voter supports them, because replicas on different builds would otherwise
+// diverge. The leader writes the rules version into each operation, and the state's
+// version never decreases.
 //
-// Since rules 2 a version that is approved again can still come back when the live
-// one is taken back, a rollback leaves a version to play, a return is compared over
-// all names of a mode, whoever pushed a release before is no second person for it,
-// and a long history is no reason to keep a release before players.
+// Rules 2 made these changes:
+//   - A replaced version remains the rollback target if it is approved again.
+//   - A rollback is refused if it would leave no live version.
+//   - The theoretical return is also compared across renamed modes.
+//   - Nobody who has ever pushed a release may approve it.
+//   - The history limit does not block a rollback or a retirement.
 const (
 	firstRules  = 1
 	newestRules = 2
-	// rulesLedger is the version of the ledger that came with the newest rules: a
-	// voter whose build knows the one knows the other.
+	// rulesLedger is the ledger version that was released together with newestRules. A
+	// build that supports one also supports the other.
 	rulesLedger = 5
 )
 
-// rulesEvery is how often a leader asks for the voters' builds while the state
-// follows older rules than its own build knows.
+// rulesEvery is how often the leader polls the voters' versions while the newest rules
+// are not active.
 const rulesEvery = 10 * time.Second
 
-// Activated says whether the state follows the newest rules that this build knows.
+// Activated reports whether the state uses the newest rules that this build supports.
 func (s *State) Activated() bool { return s.rules >= newestRules }
 
-// raise has the newest rules written down once all voters know them, so that they
-// hold before they are needed, not from the next push on.
+// raise commits an empty operation to activate the newest rules as soon as all voters
+// support them, instead of waiting for the next push.
 func (s *Service) raise(ctx context.Context) {
 	for {
 		if s.Leads() && s.State().rules < newestRules && s.rulesVersion(ctx) == newestRules {
 			op := Op{Person: "node " + s.cfg.Node, Reason: "all voters know the newest rules", Found: &Found{}}
 			if _, err := s.Submit(ctx, op); err != nil {
-				s.cfg.Logger.Warn("the registry's rules are not raised yet", "error", err)
+				s.cfg.Logger.Warn("cannot activate the newest registry rules; retrying", "error", err)
 			}
 		}
 		if !wait.For(ctx, rulesEvery) {
@@ -50,8 +53,8 @@ func (s *Service) raise(ctx context.Context) {
 	}
 }
 
-// rulesVersion is what the leader writes into an operation: the newest where the state has
-// them already, or where all voters have just said that they know them.
+// rulesVersion returns the rules version for a new operation. That is newestRules if
+// they are already active or all voters confirm support, and firstRules otherwise.
 func (s *Service) rulesVersion(ctx context.Context) int {
 	if s.State().rules >= newestRules {
 		return newestRules
@@ -72,9 +75,9 @@ func (s *Service) rulesVersion(ctx context.Context) int {
 	return newestRules
 }
 
-// checkPerson refuses names that look like another one: those with characters that
-// cannot be seen, and words that mix alphabets. It is asked before an operation
-// enters the log, so that replicas need not agree on tables of characters.
+// checkPerson rejects names that could be mistaken for other names, because they
+// contain invisible characters or mix alphabets within a word. It runs before an
+// operation enters the log, so replicas need not have the same Unicode tables.
 func checkPerson(name string) *Refusal {
 	for word := range strings.FieldsSeq(name) {
 		alphabets := 0
@@ -93,17 +96,18 @@ func checkPerson(name string) *Refusal {
 	return nil
 }
 
-// invisible says that a character leaves no mark. Some of those count as printable:
-// selectors, fillers and the blank of Braille.
+// invisible reports whether r renders as nothing. This includes some characters that
+// Unicode considers printable: variation selectors, fillers and the Braille blank.
 func invisible(r rune) bool {
 	return !unicode.IsPrint(r) || unicode.In(r, unicode.Variation_Selector, unicode.Other_Default_Ignorable_Code_Point) || r == '\u2800'
 }
 
-// tidy gives a name with single spaces and composed accents, however it was typed.
+// tidy normalises a name to single spaces and Unicode NFC.
 func tidy(name string) string { return norm.NFC.String(strings.Join(strings.Fields(name), " ")) }
 
-// asRecorded spells an operation's person as the release has that name among its pushers.
-// Earlier builds recorded accents as they were typed, and Apply compares bytes.
+// asRecorded returns op.Person, except that an approver who also pushed the release
+// gets the spelling in its history. Older builds did not normalise accents and Apply
+// compares bytes, so it would otherwise miss the self-approval.
 func (s *State) asRecorded(op *Op) string {
 	if op.Move == nil || op.Move.To != Approved {
 		return op.Person
@@ -118,22 +122,22 @@ func (s *State) asRecorded(op *Op) string {
 	return op.Person
 }
 
-// Machines act under names of their own, which no person may take.
+// Names reserved for the cluster's automatic actions.
 const (
-	// Watcher is who takes canaries back.
+	// Watcher is the name recorded for automatic canary rollbacks.
 	Watcher = "canary-watcher"
 	// nodePrefix begins the name of a node.
 	nodePrefix = "node "
 )
 
-// OfMachine says whether a name is one that only the cluster itself acts under.
+// OfMachine reports whether a name is reserved for the cluster itself.
 func OfMachine(person string) bool {
 	name := strings.ToLower(tidy(person))
 	return name == Watcher || strings.HasPrefix(name+" ", nodePrefix)
 }
 
-// checkNew refuses an operation that is wrong whatever the state, before it enters
-// the log.
+// checkNew validates an operation, independently of the state, before it enters the
+// log.
 func checkNew(op *Op) *Refusal {
 	if r := op.check(); r != nil {
 		return r

@@ -28,23 +28,24 @@ const (
 	MethodState   = "registry-state"
 )
 
-// messageVersion numbers the messages between nodes.
+// messageVersion is the format version of messages between nodes.
 const messageVersion = 1
 
-// Times of the service.
+// Timeouts and intervals of the service.
 const (
-	submitTimeout = 15 * time.Second // where the caller's context has no end
+	submitTimeout = 15 * time.Second // used if the caller's context has no deadline
 	tryTimeout    = 3 * time.Second  // one attempt at one node
 	retryPause    = 100 * time.Millisecond
 	learnEvery    = time.Second
 	learnTimeout  = 5 * time.Second
-	// catchUp is how long an answered operation waits to be seen here too.
+	// catchUp is how long Submit waits for a committed operation to appear in the
+	// local state.
 	catchUp = 3 * time.Second
-	// readTimeout is how long a read waits for what others acknowledged.
+	// readTimeout is the timeout of CatchUp.
 	readTimeout = time.Second
 )
 
-// Group commits operations; [plain.Group] does. Its errors are
+// Group commits operations. [plain.Group] implements it. Its errors are
 // *consensus.Error.
 type Group interface {
 	Submit(ctx context.Context, command []byte) ([]byte, error)
@@ -52,49 +53,51 @@ type Group interface {
 	Leader() string
 }
 
-// Caller calls other nodes; [transport.RPC] does.
+// Caller calls other nodes. [transport.RPC] implements it.
 type Caller interface {
 	Call(ctx context.Context, node, method string, body []byte) ([]byte, error)
 }
 
-// Config is what a node's part of the registry is made of.
+// Config configures a Service.
 type Config struct {
 	Node string
-	// Voters founded the registry; a node that came later has a group too.
+	// Voters are the nodes that bootstrapped the registry. Voters added later are not
+	// listed, although they have a Group.
 	Voters []string
-	// Presumed lists who is likely to vote now. Where it is nil or lists nobody, the founders are asked.
+	// Presumed returns the likely current voters. If it is nil or returns none, Voters
+	// is used.
 	Presumed func() []string
-	// Group is nil on a node without a vote; it then learns from the voters.
+	// Group is nil on a non-voter, which polls the voters for the state instead.
 	Group   Group
 	Machine *Machine
 	Mesh    Caller
 	// Now is the wall clock that the leader stamps operations with.
 	Now func() time.Time
-	// Members lists who votes now, and LedgerVersion gives the newest version of the
-	// ledger that a voter's build knows: new rules wait for all of them. Without the
-	// two the registry keeps to its first rules.
+	// Members returns the current voters, and LedgerVersion returns the highest ledger
+	// version that a voter supports. They are used to activate new rules once all
+	// voters support them. If either is nil, this node never activates new rules.
 	Members       func() []string
 	LedgerVersion func(ctx context.Context, voter string) (uint8, error)
-	// Rand draws the ids of operations.
+	// Rand generates operation IDs.
 	Rand   io.Reader
 	Logger *slog.Logger
 }
 
-// Service is a node's part of the registry. mu guards hint; a learner goroutine
-// runs on a node without a vote.
+// Service provides access to the registry on one node. On a non-voter it runs a
+// goroutine that polls the voters. mu guards hint.
 type Service struct {
 	cfg    Config
 	cancel context.CancelFunc
 	wg     sync.WaitGroup
 
 	mu sync.Mutex
-	// hint is the node that was leader last.
+	// hint is the last known leader.
 	hint string
 }
 
-// Error is why an operation was not decided.
+// Error reports that Submit could not obtain a result.
 type Error struct {
-	// Effect says whether it may still take effect.
+	// Effect states whether the operation may still take effect.
 	Effect wallet.Effect
 	Err    error
 }
@@ -103,7 +106,7 @@ func (e *Error) Error() string { return fmt.Sprintf("registry: %s: %v", e.Effect
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// New starts a node's part of the registry. The group is the caller's.
+// New starts a Service. The caller remains responsible for closing cfg.Group.
 func New(cfg Config) (*Service, error) {
 	switch {
 	case cfg.Node == "" || len(cfg.Voters) == 0 || cfg.Machine == nil || cfg.Mesh == nil:
@@ -123,24 +126,24 @@ func New(cfg Config) (*Service, error) {
 	return s, nil
 }
 
-// Close ends the learner and waits for it.
+// Close stops the background goroutine and waits for it.
 func (s *Service) Close() error {
 	s.cancel()
 	s.wg.Wait()
 	return nil
 }
 
-// State is the registry as this node knows it.
+// State returns this node's copy of the registry, which may lag behind the leader.
 func (s *Service) State() *State { return s.cfg.Machine.State() }
 
-// Changed gives the present state and a channel that is closed once there is
-// another one.
+// Changed returns the current state and a channel that is closed when the state
+// changes.
 func (s *Service) Changed() (*State, <-chan struct{}) { return s.cfg.Machine.Changed() }
 
 // Leads reports whether this node believes that it leads the registry.
 func (s *Service) Leads() bool { return s.cfg.Group != nil && s.cfg.Group.Leads() }
 
-// Leader gives the node that leads, as far as this one knows, "" for none.
+// Leader returns the last known leader, or "" if there is none.
 func (s *Service) Leader() string {
 	if s.cfg.Group != nil {
 		return s.cfg.Group.Leader()
@@ -150,7 +153,7 @@ func (s *Service) Leader() string {
 	return s.hint
 }
 
-// Presumed lists the nodes to ask where no leader is known, at least one.
+// Presumed returns the nodes to try if no leader is known. The list is never empty.
 func (s *Service) Presumed() []string {
 	if s.cfg.Presumed != nil {
 		if voters := s.cfg.Presumed(); len(voters) > 0 {
@@ -160,20 +163,21 @@ func (s *Service) Presumed() []string {
 	return s.cfg.Voters
 }
 
-// NewID draws an id for an operation.
+// NewID returns a random operation ID.
 func (s *Service) NewID() (string, error) {
 	var id [16]byte
 	if _, err := io.ReadFull(s.cfg.Rand, id[:]); err != nil {
-		return "", fmt.Errorf("draw an operation's id: %w", err)
+		return "", fmt.Errorf("generate an operation id: %w", err)
 	}
 	return hex.EncodeToString(id[:]), nil
 }
 
-// Submit has an operation decided: by this node where it leads, else by the
-// leader. An operation without an id gets one, so that repeats of this call are
-// applied once; a caller who wants to repeat after an error sets its own. The
-// error is a *Refusal or an *Error. After an answer this node's State holds the
-// operation too, unless ctx ended first.
+// Submit commits an operation, forwarding it to the leader if necessary. If op.ID is
+// empty, Submit generates one so that its internal retries are applied once. A caller
+// that wants to retry after an error must set the ID itself.
+//
+// The error is a *Refusal or an *Error. On success, Submit also waits up to three
+// seconds, or until ctx is done, for this node's State to include the operation.
 func (s *Service) Submit(ctx context.Context, op Op) (Result, error) {
 	if op.ID == "" {
 		id, err := s.NewID()
@@ -202,8 +206,8 @@ func (s *Service) Submit(ctx context.Context, op Op) (Result, error) {
 	return res, nil
 }
 
-// CatchUp returns when this node knows all that was acknowledged before, by whichever
-// node. It gives up after a moment without an answer of the leader.
+// CatchUp waits until the local state includes every operation that any node
+// acknowledged before the call. It gives up after one second.
 func (s *Service) CatchUp(ctx context.Context) {
 	if s.Leads() {
 		return
@@ -218,10 +222,11 @@ func (s *Service) CatchUp(ctx context.Context) {
 	var calls sync.WaitGroup
 	for i, node := range ask {
 		calls.Go(func() {
-			// Its sequence is enough: no state is newer than the last one there can be.
+			// Only the sequence number is needed. Sending MaxUint64 as ours keeps the
+			// state out of the reply.
 			var reply edgereelv1.RegistryStateReply
 			if err := meshcall.Ask(ctx, s.cfg.Mesh, node, MethodState, &edgereelv1.RegistryStateRequest{Version: messageVersion, RegistrySeq: math.MaxUint64}, &reply); err != nil {
-				s.cfg.Logger.Debug("a read may lack the registry's latest", "asked", node, "error", err)
+				s.cfg.Logger.Debug("a registry read may be stale", "asked", node, "error", err)
 			}
 			known[i] = reply.GetRegistrySeq()
 		})
@@ -230,8 +235,8 @@ func (s *Service) CatchUp(ctx context.Context) {
 	s.await(ctx, slices.Max(known))
 }
 
-// decide asks until some leader answers. A repeat is safe whatever became of
-// the attempt before: the state knows the operation by its id.
+// decide retries op until a leader responds or ctx is done. Retrying is always safe,
+// because the state deduplicates operations by ID.
 func (s *Service) decide(ctx context.Context, op *Op) (Result, error) {
 	effect := wallet.NotAppliedRetryable
 	for try := 0; ; try++ {
@@ -245,14 +250,14 @@ func (s *Service) decide(ctx context.Context, op *Op) (Result, error) {
 			effect = wallet.Unknown
 		}
 		s.setHint(leader)
-		s.cfg.Logger.Debug("registry operation not decided yet", "asked", node, "leader", leader, "error", err)
+		s.cfg.Logger.Debug("registry operation failed; retrying", "asked", node, "leader", leader, "error", err)
 		if !wait.For(ctx, retryPause) {
 			return Result{}, &Error{Effect: effect, Err: errors.Join(ctx.Err(), err)}
 		}
 	}
 }
 
-// unknown tells whether a failed attempt may still take effect.
+// unknown reports whether a failed attempt may still take effect.
 func unknown(err error) bool {
 	var own *consensus.Error
 	var call *transport.CallError
@@ -265,8 +270,8 @@ func unknown(err error) bool {
 	return true
 }
 
-// target is whom to ask: who leads, as far as this node knows, then each voter
-// in turn.
+// target returns the node for the given attempt. Attempts alternate between the last
+// known leader and each voter in turn.
 func (s *Service) target(try int) string {
 	if s.Leads() {
 		return s.cfg.Node
@@ -320,9 +325,9 @@ func (s *Service) lead(ctx context.Context, op *Op) (Result, string, error) {
 	if (op.Overtake != nil || op.Trust != nil) && stamped.Version < 2 {
 		return Result{}, "", &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeUnavailable, Err: errors.New("a voter runs a build that does not know this operation")}
 	}
-	// An older node forwards names as they were typed.
+	// Check the name again, because an older node forwards it unchecked.
 	if r := checkPerson(stamped.Person); r != nil {
-		return Result{Seq: s.State().Seq(), Refusal: r}, "", nil //nolint:nilerr // a refusal is an answer
+		return Result{Seq: s.State().Seq(), Refusal: r}, "", nil //nolint:nilerr // the refusal is part of the result
 	}
 	stamped.Person = s.State().asRecorded(&stamped)
 	command, err := stamped.Encode()
@@ -342,8 +347,8 @@ func (s *Service) lead(ctx context.Context, op *Op) (Result, string, error) {
 	return res, "", err
 }
 
-// await returns when this node knows the sequence, or stopped waiting for it:
-// the operation is committed either way.
+// await waits for the local state to reach seq. A timeout is not an error, because the
+// operation is already committed.
 func (s *Service) await(ctx context.Context, seq uint64) {
 	limit := time.NewTimer(catchUp)
 	defer limit.Stop()
@@ -369,7 +374,7 @@ func (s *Service) await(ctx context.Context, seq uint64) {
 	}
 }
 
-// ServeCommand answers [MethodCommand] of another node.
+// ServeCommand handles a [MethodCommand] call from another node.
 func (s *Service) ServeCommand(ctx context.Context, body []byte) ([]byte, error) {
 	var req edgereelv1.RegistryCommand
 	if err := proto.Unmarshal(body, &req); err != nil {
@@ -400,7 +405,7 @@ func (s *Service) ServeCommand(ctx context.Context, body []byte) ([]byte, error)
 	return proto.Marshal(reply) //nolint:wrapcheck // a message of this program
 }
 
-// ServeState answers [MethodState] of another node.
+// ServeState handles a [MethodState] call from another node.
 func (s *Service) ServeState(body []byte) ([]byte, error) {
 	var req edgereelv1.RegistryStateRequest
 	if err := proto.Unmarshal(body, &req); err != nil {
@@ -417,7 +422,7 @@ func (s *Service) ServeState(body []byte) ([]byte, error) {
 	return proto.Marshal(reply) //nolint:wrapcheck // a message of this program
 }
 
-// learn keeps a node without a vote up to date.
+// learn polls the voters to keep a non-voter's state up to date.
 func (s *Service) learn(ctx context.Context) {
 	for {
 		s.learnOnce(ctx)
@@ -427,7 +432,7 @@ func (s *Service) learn(ctx context.Context) {
 	}
 }
 
-// learnOnce asks voters until one answers, another one first each time.
+// learnOnce tries the voters until one responds. The starting voter rotates over time.
 func (s *Service) learnOnce(ctx context.Context) {
 	voters := s.Presumed()
 	first := int(s.cfg.Now().Unix()) % len(voters)
@@ -437,7 +442,7 @@ func (s *Service) learnOnce(ctx context.Context) {
 		if err == nil || ctx.Err() != nil {
 			return
 		}
-		s.cfg.Logger.Debug("registry not learned", "peer", voter, "error", err)
+		s.cfg.Logger.Debug("cannot fetch the registry state", "peer", voter, "error", err)
 	}
 }
 

@@ -9,14 +9,13 @@ import (
 	"slices"
 )
 
-// rememberedOps is how many applied operations are remembered by id, for
-// callers that repeat one.
+// rememberedOps is the number of recent operation IDs kept to deduplicate retries.
 const rememberedOps = 1024
 
-// State is the registry at one sequence. It is never changed: whoever has one
-// may keep it.
+// State is the registry at one sequence number. It is immutable, so callers may retain
+// it.
 type State struct {
-	// rules are the newest that an operation was decided by.
+	// rules is the highest rules version of any applied operation.
 	rules   int
 	seq     uint64
 	atMS    int64
@@ -31,22 +30,22 @@ type State struct {
 type applied struct {
 	ID  string `json:"id"`
 	Seq uint64 `json:"seq"`
-	// Sum tells a repeat from another operation of the same id.
+	// Sum distinguishes a retry from a different operation with the same ID.
 	Sum Digest `json:"sum"`
 }
 
-// NewState is the empty registry.
+// NewState returns an empty registry.
 func NewState() *State {
 	return &State{rules: firstRules, studios: map[string]*Studio{}, games: map[string]*Game{}, known: map[string]applied{}}
 }
 
-// Seq counts the applied operations.
+// Seq returns the sequence number, which increases with each applied operation.
 func (s *State) Seq() uint64 { return s.seq }
 
 // AtMS is the time of the last applied operation.
 func (s *State) AtMS() int64 { return s.atMS }
 
-// Studio gives a studio, nil for none. It must not be changed.
+// Studio returns a studio, or nil if it does not exist. Callers must not modify it.
 func (s *State) Studio(name string) *Studio { return s.studios[name] }
 
 // Studios lists the studios by name.
@@ -54,7 +53,7 @@ func (s *State) Studios() []*Studio {
 	return slices.SortedFunc(maps.Values(s.studios), func(a, b *Studio) int { return cmp.Compare(a.Name, b.Name) })
 }
 
-// Game gives a game, nil for none. It must not be changed.
+// Game returns a game, or nil if it does not exist. Callers must not modify it.
 func (s *State) Game(id string) *Game { return s.games[id] }
 
 // Games lists the games by id.
@@ -62,7 +61,7 @@ func (s *State) Games() []*Game {
 	return slices.SortedFunc(maps.Values(s.games), func(a, b *Game) int { return cmp.Compare(a.ID, b.ID) })
 }
 
-// Release gives a release, nil for none. It must not be changed.
+// Release returns a release, or nil if it does not exist. Callers must not modify it.
 func (s *State) Release(game, version string) *Release {
 	if g := s.games[game]; g != nil {
 		return g.Release(version)
@@ -70,8 +69,8 @@ func (s *State) Release(game, version string) *Release {
 	return nil
 }
 
-// Releases lists the releases of a game, of all games for "", by game and in
-// the order of their pushes.
+// Releases returns the releases of a game, or of all games if game is "". They are
+// sorted by game and then in push order.
 func (s *State) Releases(game string) []*Release {
 	var all []*Release
 	for _, g := range s.Games() {
@@ -82,8 +81,7 @@ func (s *State) Releases(game string) []*Release {
 	return all
 }
 
-// KeyOf finds an active or revoked key by its id among all studios, for whoever
-// verifies a signature.
+// KeyOf looks up an active or revoked key by ID among all studios.
 func (s *State) KeyOf(id string) (studio string, key Key, ok bool) {
 	for _, st := range s.Studios() {
 		if k, ok := st.Key(id); ok {
@@ -93,7 +91,7 @@ func (s *State) KeyOf(id string) (studio string, key Key, ok bool) {
 	return "", Key{}, false
 }
 
-// Build is a release as a shard's catalogue needs it.
+// Build holds the fields of a release that a shard's catalogue needs.
 type Build struct {
 	Version      string
 	Digest       Digest
@@ -101,27 +99,27 @@ type Build struct {
 	Profile      string
 	MeterVersion uint16
 	FuelPerStep  uint64
-	// StakeMultipleMinor is the smallest stake; every other is a multiple.
+	// StakeMultipleMinor is the minimum stake. All stakes must be multiples of it.
 	StakeMultipleMinor int64
 	Modes              []Mode
 }
 
-// Desired is what every shard should run of a game.
+// Desired describes the versions of a game that every shard should run.
 type Desired struct {
 	Game string
-	// Seq is the registry's sequence when this last changed; a shard keeps it
-	// and refuses an older one.
+	// Seq is the registry sequence number of the last change. A shard stores it and
+	// rejects updates with a lower one.
 	Seq     uint64
 	Enabled bool
-	// Live is nil where only a canary runs, or the game never was live.
+	// Live is nil if only a canary is running or the game has never been live.
 	Live *Build
-	// Canary is nil where there is none.
+	// Canary is nil if the game has no canary.
 	Canary            *Build
 	CanaryShareX10000 uint32
 }
 
-// Desired tells what every shard should run of a game; false for a game that
-// never was in front of players.
+// Desired returns the desired state of a game. It returns false if the game has never
+// had a canary or a live version.
 func (s *State) Desired(game string) (Desired, bool) {
 	g := s.games[game]
 	if g == nil || g.ChangedSeq == 0 {
@@ -136,13 +134,13 @@ func (s *State) Desired(game string) (Desired, bool) {
 	case live != nil:
 		d.Live, d.Enabled = build(live), true
 	case canary == nil && last != nil:
-		// Off, and still named: people want to know what was there.
+		// The game is disabled. Keep its last live version for display.
 		d.Live = build(last)
 	}
 	return d, true
 }
 
-// lastLive is the release that was live last, whatever became of it.
+// lastLive returns the most recently live release, regardless of its current phase.
 func (g *Game) lastLive() *Release {
 	var last *Release
 	for _, r := range g.Releases {
@@ -153,7 +151,7 @@ func (g *Game) lastLive() *Release {
 	return last
 }
 
-// AllDesired is Desired of every game that has one, by game.
+// AllDesired returns the desired state of every game that has one, sorted by game.
 func (s *State) AllDesired() []Desired {
 	var all []Desired
 	for _, g := range s.Games() {
@@ -171,17 +169,17 @@ func build(r *Release) *Build {
 	}
 }
 
-// Hold is what nodes have to keep of the releases.
+// Hold lists the release files that every node must keep.
 type Hold struct {
-	// Modules are loaded: players can meet them now or after one step, or an
-	// open round may still need them.
+	// Modules must be loaded. They are approved, in play, or possibly needed by an
+	// open round.
 	Modules []Digest
 	// Blobs are kept on disk: the modules and documents of every release that
 	// passed its check.
 	Blobs []Digest
 }
 
-// Hold lists what every node has to keep, each in order.
+// Hold returns the files that every node must keep. Both lists are sorted.
 func (s *State) Hold() Hold {
 	var h Hold
 	for _, r := range s.Releases("") {
@@ -206,14 +204,14 @@ func ordered(list []Digest) []Digest {
 	return slices.Compact(list)
 }
 
-// newestDoc is the version of snapshots that name their rules.
+// newestDoc is the snapshot format version that includes the rules version.
 const newestDoc = 2
 
-// document is the snapshot's form: lists in a fixed order.
+// document is the snapshot format. It uses ordered lists so that encoding is
+// deterministic.
 type document struct {
 	Version int `json:"version"`
-	// Rules is left out where the state follows the first ones: builds that know
-	// no others read it then.
+	// Rules is omitted under rules 1, so that older builds can read the snapshot.
 	Rules   int       `json:"rules,omitempty"`
 	Seq     uint64    `json:"seq"`
 	AtMS    int64     `json:"at_ms"`
@@ -223,7 +221,7 @@ type document struct {
 	Trust   *Trust    `json:"trust,omitempty"`
 }
 
-// Snapshot encodes the state; equal states give equal bytes.
+// Snapshot encodes the state. Equal states produce identical bytes.
 func (s *State) Snapshot() ([]byte, error) {
 	doc := document{Version: docVersion, Seq: s.seq, AtMS: s.atMS, Studios: s.Studios(), Games: s.Games(), Recent: s.recent, Trust: s.trust}
 	if s.rules > firstRules {
@@ -236,8 +234,9 @@ func (s *State) Snapshot() ([]byte, error) {
 	return b, nil
 }
 
-// forLearner encodes the state for a node without a vote: it decides nothing, so
-// that builds which know only the first rules can read it too.
+// forLearner encodes the state for a non-voter. A non-voter applies no operations, so
+// the rules version and the trust record are omitted, which lets older builds read the
+// result.
 func (s *State) forLearner() ([]byte, error) {
 	c := *s
 	c.rules, c.trust = firstRules, nil
