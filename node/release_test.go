@@ -303,7 +303,7 @@ func (c *cluster) damage(t *testing.T, i int, digest blobs.Digest) {
 	if kept, err := os.ReadFile(path + ".damaged"); err != nil || !bytes.Equal(kept, data) {
 		t.Errorf("the damaged bytes are not kept: %v", err)
 	}
-	if !strings.Contains(c.logs[i].String(), "a stored blob is damaged") {
+	if !strings.Contains(c.logs[i].String(), "a stored blob is corrupt") {
 		t.Error("the log does not tell")
 	}
 	eventually(t, "the module is back", func(context.Context) (bool, error) {

@@ -1,25 +1,26 @@
-// Package releases moves a node towards what the registry says: it holds the
-// modules and documents of releases, and has the shards it leads run them.
+// Package releases reconciles a node with the registry. It stores and loads the
+// modules and documents of releases, and updates the catalogues of the shards that the
+// node leads.
 //
-// It promises that only bytes of the right digest are loaded, whenever that
-// happens, and that they are compared again at every start and once a day: a
-// module whose file changed is stopped on this node, fetched anew from another
-// one, and both are told. It promises that a shard this node leads follows the
-// registry within a second of knowing it. What players get is decided by the
-// shard alone (PROTOCOL 16); nothing here deletes a digest.
+// A module is loaded only if its bytes match its digest. Digests are verified again at
+// every start and once a day. If a file is corrupt, the node unloads the module,
+// fetches it from another node and logs both events. A shard that this node leads is
+// updated within a second of the node seeing a registry change. Only the shard decides
+// which version a player gets (PROTOCOL 16). This package never removes a release's
+// blobs.
 //
 // # Concurrency
 //
-// A [Service] is safe for concurrent use. One goroutine installs, with a few
-// workers of its own, one verifies, and one for each shard compares and orders.
+// A [Service] is safe for concurrent use. It runs an installer goroutine with a few
+// workers, a verifier, and one reconciler per shard.
 //
 // # Durability
 //
-// Blobs are those of package blobs. Compiled code is kept beside them by the
-// host and never leaves the node.
+// Package blobs stores the files. The module host caches compiled code separately, and
+// that code never leaves the node.
 //
 // # Errors
 //
-// What goes wrong with a module is in [Service.Status], in the log and in the
-// metrics, and tried again; nobody waits for it.
+// A failure to install a module is reported in [Service.Status], the log and the
+// metrics, and is retried in the background.
 package releases

@@ -15,8 +15,8 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// installer brings what is missing. Its goroutine owns all fields; workers tell
-// it of their end through done.
+// installer fetches and loads missing blobs. Its goroutine owns all fields, and
+// workers report their results on done.
 type installer struct {
 	*Service
 	busy  map[blobs.Digest]bool
@@ -24,7 +24,7 @@ type installer struct {
 	done  chan installed
 }
 
-// attempt is when a failed install is tried again, and how long it waited.
+// attempt holds the next retry time and the current backoff of a failed install.
 type attempt struct {
 	at   time.Time
 	wait time.Duration
@@ -57,8 +57,8 @@ func (in *installer) run(ctx context.Context) {
 	}
 }
 
-// begin starts what is missing, modules before documents, as far as there are
-// workers.
+// begin starts installing missing blobs, modules before documents, up to the worker
+// limit.
 func (in *installer) begin(ctx context.Context, state *registry.State) {
 	load, keep := in.missing(state)
 	in.mu.Lock()
@@ -101,8 +101,8 @@ func (in *installer) missing(state *registry.State) (load, keep []blobs.Digest) 
 	return load, keep
 }
 
-// needed lists the games this node should have loaded: those rounds wait for,
-// those its shards pin, those of releases.
+// needed returns the games that this node should have loaded: those requested with
+// Want, those pinned by its shards, and those that the registry requires.
 func (s *Service) needed(state *registry.State) []blobs.Digest {
 	s.mu.Lock()
 	all := slices.Collect(maps.Keys(s.wanted))
@@ -132,11 +132,11 @@ func (in *installer) end(d installed) {
 	in.retry[d.digest] = attempt{at: time.Now().Add(wait), wait: wait}
 	if in.ctx.Err() == nil {
 		in.troubled(d.digest, d.err.Error())
-		in.cfg.Logger.Warn("a blob is not here yet", "digest", d.digest.String(), "error", d.err, "again_in", wait)
+		in.cfg.Logger.Warn("cannot install a blob; retrying", "digest", d.digest.String(), "error", d.err, "again_in", wait)
 	}
 }
 
-// install stores a blob, unless it is here, and loads a game.
+// install makes sure that a blob is stored and, if load is true, loads it as a game.
 func (s *Service) install(ctx context.Context, d blobs.Digest, load bool) error {
 	if err := s.Ensure(ctx, d); err != nil {
 		return err
@@ -157,14 +157,14 @@ func (s *Service) install(ctx context.Context, d blobs.Digest, load bool) error 
 	return nil
 }
 
-// Ensure has a blob stored on this node: it is here, or came with the program,
-// or is fetched from the first node that has it.
+// Ensure makes sure that a blob is stored on this node. A missing blob is copied from
+// the built-in games or fetched from the first peer that has it.
 func (s *Service) Ensure(ctx context.Context, d blobs.Digest) error {
 	if s.cfg.Blobs.Has(d) {
 		return nil
 	}
 	if data, ok := s.builtin[d]; ok {
-		return s.cfg.Blobs.Put(d, int64(len(data)), bytes.NewReader(data)) //nolint:wrapcheck // it says what it did
+		return s.cfg.Blobs.Put(d, int64(len(data)), bytes.NewReader(data)) //nolint:wrapcheck // the error already has context
 	}
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
@@ -184,7 +184,8 @@ func (s *Service) Ensure(ctx context.Context, d blobs.Digest) error {
 	return errors.Join(fmt.Errorf("none of %d nodes delivered blob %s", len(peers), d), errs)
 }
 
-// fetchFrom goes on where an earlier fetch broke, from whichever node.
+// fetchFrom downloads a blob from node. It resumes a partial download, even one from
+// another node.
 func (s *Service) fetchFrom(ctx context.Context, node string, d blobs.Digest) error {
 	offset, stored := s.cfg.Blobs.Next(d)
 	if stored {
@@ -196,16 +197,17 @@ func (s *Service) fetchFrom(ctx context.Context, node string, d blobs.Digest) er
 	})
 	var size *blobs.SizeError
 	if errors.Is(err, blobs.ErrTooMany) || errors.Is(err, blobs.ErrBusy) || errors.As(err, &size) {
-		// Studios' uploads must not keep a node from its games.
+		// Uploads from studios must not block a node from fetching its games.
 		return s.fetchWhole(ctx, node, d)
 	}
 	if err == nil && !s.cfg.Blobs.Has(d) {
-		return fmt.Errorf("%s delivered blob %s in part", node, d)
+		return fmt.Errorf("%s delivered only part of blob %s", node, d)
 	}
 	return err
 }
 
-// fetchWhole fetches without an unfinished upload.
+// fetchWhole downloads a blob in one pass, without using one of the store's resumable
+// upload slots.
 func (s *Service) fetchWhole(ctx context.Context, node string, d blobs.Digest) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -229,7 +231,7 @@ func (s *Service) fetchWhole(ctx context.Context, node string, d blobs.Digest) e
 	select {
 	case size := <-sizes:
 		err = s.cfg.Blobs.Put(d, size, r)
-		// The writer waits for a reader that has seen enough.
+		// Unblock the writer in case Put stopped reading early.
 		_ = r.Close()
 		cancel()
 		if ferr := <-fetched; err != nil {

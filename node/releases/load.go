@@ -17,8 +17,8 @@ import (
 	"github.com/edgereel/edgereel/storage/blobs"
 )
 
-// loadBuiltin takes in a game that came with the program. Its bytes are stored
-// like any other's, so that nodes of another build can fetch them.
+// loadBuiltin loads a built-in game. It also stores the game as ordinary blobs, so
+// that nodes running another build can fetch it.
 func (s *Service) loadBuiltin(ctx context.Context, b Builtin) error {
 	d := blobs.Digest(sha256.Sum256(b.Wasm))
 	s.builtin[d] = b.Wasm
@@ -34,7 +34,7 @@ func (s *Service) loadBuiltin(ctx context.Context, b Builtin) error {
 		}
 	}
 	if err := s.load(ctx, d); err != nil {
-		// A file that changed since the last run; the program has the bytes.
+		// The stored file may be corrupt. Replace it with the embedded copy.
 		if err := s.restore(ctx, d); err != nil {
 			return err
 		}
@@ -45,7 +45,7 @@ func (s *Service) loadBuiltin(ctx context.Context, b Builtin) error {
 	return nil
 }
 
-// restore stores and loads a builtin game anew.
+// restore stores and loads a built-in game again from its embedded copy.
 func (s *Service) restore(ctx context.Context, d blobs.Digest) error {
 	if err := s.cfg.Blobs.Put(d, int64(len(s.builtin[d])), bytes.NewReader(s.builtin[d])); err != nil {
 		return err
@@ -53,8 +53,8 @@ func (s *Service) restore(ctx context.Context, d blobs.Digest) error {
 	return s.load(ctx, d)
 }
 
-// ReleaseOf fills in what a game says of itself; studio, key, documents and
-// history are the caller's to add.
+// ReleaseOf returns a Release with the fields that can be derived from the game. The
+// caller adds the studio, key, documents and history.
 func ReleaseOf(game gamelogic.Game, size int64) registry.Release {
 	r, build := registry.Declared(game.Manifest()), rounds.Build(game)
 	r.Kind, r.Module, r.ModuleBytes = "wasm", game.Digest(), size
@@ -80,7 +80,7 @@ func (s *Service) load(ctx context.Context, d blobs.Digest) error {
 	if old == nil {
 		s.loaded[d] = l
 	}
-	delete(s.trouble, d) // at once, or a status would tell of both
+	delete(s.trouble, d) // under the same lock, so Status never shows a loaded game with a stale error
 	s.have[d] = true
 	s.mu.Unlock()
 	if old != nil && l.file != nil {
@@ -89,7 +89,7 @@ func (s *Service) load(ctx context.Context, d blobs.Digest) error {
 	return nil
 }
 
-// tableHead is enough of a file to tell a table.
+// tableHead is the number of leading bytes read to recognise a table.
 const tableHead = 64
 
 func (s *Service) open(ctx context.Context, d blobs.Digest) (*loaded, error) {
@@ -132,7 +132,8 @@ func (s *Service) openModule(ctx context.Context, d blobs.Digest) (*loaded, erro
 	if err != nil {
 		return nil, err
 	}
-	// Now, since no step may wait for a compiler.
+	// Compile for each meter version now, so that no step has to wait for the
+	// compiler.
 	for _, version := range s.metersOf(d) {
 		if m.Meters(version) {
 			if _, err := m.Under(ctx, version); err != nil {
@@ -143,8 +144,9 @@ func (s *Service) openModule(ctx context.Context, d blobs.Digest) (*loaded, erro
 	return &loaded{game: m}, nil
 }
 
-// metersOf lists the versions of the meter that releases of a module are charged by: the
-// oldest where they name none, and where the registry does not know the module yet.
+// metersOf returns the meter versions used by the releases of a module. It falls back
+// to meter.Oldest if a release names no version or the module is not in the registry
+// yet.
 func (s *Service) metersOf(d blobs.Digest) []uint16 {
 	var versions []uint16
 	state, _ := s.cfg.Registry.Changed()
@@ -159,8 +161,8 @@ func (s *Service) metersOf(d blobs.Digest) []uint16 {
 	return versions
 }
 
-// stop takes a game off this node: steps that come later find none. A table's
-// file stays open for the steps under way; the runtime closes it after them.
+// stop unloads a game so that new steps cannot use it. A table's file stays open for
+// steps in progress and is closed when it is garbage-collected.
 func (s *Service) stop(ctx context.Context, d blobs.Digest) error {
 	s.mu.Lock()
 	l := s.loaded[d]

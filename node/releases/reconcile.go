@@ -14,15 +14,15 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// reconciler keeps one shard at the registry's word while this node leads it.
-// Its goroutine owns all fields.
+// reconciler keeps one shard's catalogue in sync with the registry while this node
+// leads the shard. Its goroutine owns all fields.
 type reconciler struct {
 	*Service
 	shard Shard
-	// waits says since when a game's release waits for a module.
+	// waits records, per game, when a release started waiting for a missing module.
 	waits map[string]waiting
-	// ahead says since when, of the time that this node has led, the shard runs something
-	// else than the registry says, at a sequence that is not older.
+	// ahead records, per game, when this leader first saw the shard running different
+	// builds at a sequence number at least as high as the registry's.
 	ahead map[string]time.Time
 }
 
@@ -43,7 +43,7 @@ func (r *reconciler) run(ctx context.Context) {
 		if r.shard.Leads() {
 			r.compare(ctx, state)
 		} else {
-			clear(r.ahead) // what was seen before says nothing of the registry this node knows then
+			clear(r.ahead) // these observations would be stale when this node next leads
 		}
 		select {
 		case <-ctx.Done():
@@ -54,7 +54,8 @@ func (r *reconciler) run(ctx context.Context) {
 	}
 }
 
-// compare orders every release the shard does not follow yet.
+// compare proposes an update for every game whose catalogue entry differs from the
+// registry.
 func (r *reconciler) compare(ctx context.Context, state *registry.State) {
 	held := map[string]wallet.GameBuilds{}
 	version := uint8(0)
@@ -95,12 +96,13 @@ func (r *reconciler) compare(ctx context.Context, state *registry.State) {
 	}
 }
 
-// overtakeAfter is how long a shard may seem to be ahead: this node can be behind with
-// the registry, and then learns within a second or two.
+// overtakeAfter is how long a shard must appear ahead of the registry before the
+// reconciler acts. Usually this node's copy of the registry is just lagging, and
+// catches up in a second or two.
 const overtakeAfter = 15 * time.Second
 
-// overtake has the registry go beyond a shard that follows a sequence which the registry
-// does not have any more.
+// overtake submits a [registry.Overtake] once a shard has been ahead of the registry
+// for overtakeAfter.
 func (r *reconciler) overtake(ctx context.Context, have *wallet.GameBuilds) {
 	since, seen := r.ahead[have.Game]
 	if !seen {
@@ -117,16 +119,17 @@ func (r *reconciler) overtake(ctx context.Context, have *wallet.GameBuilds) {
 		Overtake: &registry.Overtake{Game: have.Game, Seq: have.RegistrySeq},
 	}
 	_, err := r.cfg.Registry.Submit(ctx, op)
-	r.cfg.Logger.Warn("a shard runs something else than the registry says", "shard", r.shard.Shard(), "game", have.Game, "shard_seq", have.RegistrySeq, "error", err)
+	r.cfg.Logger.Warn("a shard's catalogue does not match the registry", "shard", r.shard.Shard(), "game", have.Game, "shard_seq", have.RegistrySeq, "error", err)
 }
 
-// Versions of the ledger: the first that knows releases, and stake limits of a currency.
+// The ledger versions that introduced releases and per-currency stake limits.
 const (
 	releaseVersion = 2
 	stakesVersion  = 5
 )
 
-// stakeLimits gives the configured ones with a game's least stake.
+// stakeLimits returns the configured stake limits, combined with a game's minimum
+// stake.
 func (r *reconciler) stakeLimits(leastMinor int64) []wallet.StakeLimit {
 	limits := slices.Clone(r.cfg.Stakes)
 	for i := range limits {
@@ -135,8 +138,9 @@ func (r *reconciler) stakeLimits(leastMinor int64) []wallet.StakeLimit {
 	return limits
 }
 
-// leastStake is that of both builds: a canary takes nothing away from the wallets that do
-// not play it, and a module refuses by itself what it does not take.
+// leastStake returns the lower of the live and canary builds' minimum stakes. A canary
+// must not restrict wallets that do not play it, and each module rejects stakes that
+// it does not support.
 func leastStake(want *registry.Desired) int64 {
 	switch {
 	case want.Live == nil && want.Canary == nil:
@@ -149,9 +153,9 @@ func leastStake(want *registry.Desired) int64 {
 	return min(want.Live.StakeMultipleMinor, want.Canary.StakeMultipleMinor)
 }
 
-// raiseMeters orders the meter of this node's build for modules that were released under
-// one that it does not know any more. A shard that follows this build's version has no
-// voter of an older build, which could not play them then.
+// raiseMeters switches modules to this build's meter if they were released with a
+// meter version that it no longer supports. It is called only if the shard is at this
+// build's ledger version, which rules out older voters that lack the new meter.
 func (r *reconciler) raiseMeters(order *wallet.Release) {
 	for _, b := range []*wallet.Build{&order.Live, order.Canary} {
 		if b == nil || b.MeterVersion >= meter.Oldest {
@@ -165,15 +169,15 @@ func (r *reconciler) raiseMeters(order *wallet.Release) {
 	}
 }
 
-// metersUp says whether a shard holds modules to meters as late as ordered. A game that was
-// founded without a release names none.
+// metersUp reports whether the shard's meter versions are at least those in order. A
+// game from the initial catalogue has no meter version and always passes.
 func metersUp(have *wallet.GameBuilds, order *wallet.Release) bool {
 	return have.RegistrySeq == 0 || have.Live.MeterVersion >= order.Live.MeterVersion &&
 		(have.Canary == nil || order.Canary == nil || have.Canary.MeterVersion >= order.Canary.MeterVersion)
 }
 
-// follows says whether a shard runs what is ordered. One that was founded with the right
-// build needs no order.
+// follows reports whether the shard's entry already matches order. An entry from the
+// initial catalogue can match even though it has no registry sequence number.
 func follows(have *wallet.GameBuilds, order *wallet.Release) bool {
 	founded := have.RegistrySeq == 0 && order.Canary == nil && order.Enabled
 	return runs(have, order) && have.MinStakeMinor == order.MinStakeMinor && have.MaxStakeMinor == order.MaxStakeMinor &&
@@ -181,13 +185,14 @@ func follows(have *wallet.GameBuilds, order *wallet.Release) bool {
 		(founded || have.RegistrySeq >= order.RegistrySeq)
 }
 
-// beyond says whether a shard runs other builds than the ones ordered and would refuse
-// the order as an old one.
+// beyond reports whether the shard runs different builds but would reject order as
+// stale.
 func beyond(have *wallet.GameBuilds, order *wallet.Release) bool {
 	return have.RegistrySeq >= order.RegistrySeq && !runs(have, order)
 }
 
-// runs says whether a shard gives the ordered builds to the ordered wallets.
+// runs reports whether the shard has the same builds, canary share and enabled flag as
+// order.
 func runs(have *wallet.GameBuilds, order *wallet.Release) bool {
 	if have.Enabled != order.Enabled || have.Live.Digest != order.Live.Digest || have.CanaryShareX10000 != order.CanaryShareX10000 {
 		return false
@@ -198,9 +203,9 @@ func runs(have *wallet.GameBuilds, order *wallet.Release) bool {
 	return have.Canary.Digest == order.Canary.Digest
 }
 
-// waitsForModule asks for the modules of a release that are not here, and says
-// whether to keep the shard's present release meanwhile. After a while it does
-// not: players are then told to come again, and the leader gives way.
+// waitsForModule requests any missing modules of a release and reports whether the
+// update should wait for them. After ModuleWait the update proceeds anyway. Players
+// are then told to retry, and this node transfers leadership.
 func (r *reconciler) waitsForModule(want *registry.Desired) bool {
 	missing := false
 	for _, b := range []*registry.Build{want.Live, want.Canary} {
@@ -220,7 +225,7 @@ func (r *reconciler) waitsForModule(want *registry.Desired) bool {
 	return time.Since(w.since) < r.cfg.ModuleWait
 }
 
-// order has the shard run what is desired.
+// order proposes a catalogue update to the shard and logs the result.
 func (r *reconciler) order(ctx context.Context, op *wallet.Release) {
 	ctx, cancel := context.WithTimeout(ctx, submitTimeout)
 	defer cancel()
@@ -231,14 +236,14 @@ func (r *reconciler) order(ctx context.Context, op *wallet.Release) {
 		r.cfg.Logger.Info("shard follows the registry", "shard", r.shard.Shard(), "game", op.Game, "registry_seq", op.RegistrySeq, "live_version", op.Live.Version,
 			"least_stake_minor", op.MinStakeMinor, "greatest_stake_minor", op.MaxStakeMinor)
 	case errors.As(err, &refusal) && refusal.Code == wallet.CodeStaleRelease:
-		// Another node's order was newer than this node's registry.
+		// Another node has already applied a newer registry state than ours.
 		r.cfg.Logger.Debug("shard knows a newer release", "shard", r.shard.Shard(), "game", op.Game, "registry_seq", op.RegistrySeq)
 	default:
-		r.cfg.Logger.Warn("release not ordered yet", "shard", r.shard.Shard(), "game", op.Game, "registry_seq", op.RegistrySeq, "error", err)
+		r.cfg.Logger.Warn("cannot apply a release to the shard; retrying", "shard", r.shard.Shard(), "game", op.Game, "registry_seq", op.RegistrySeq, "error", err)
 	}
 }
 
-// release is the order that makes a shard follow.
+// release builds the ledger operation that puts a shard into the desired state.
 func (r *reconciler) release(want *registry.Desired) *wallet.Release {
 	op := &wallet.Release{
 		Meta: wallet.Meta{Actor: r.cfg.Node, Reason: fmt.Sprintf("registry sequence %d", want.Seq)},
@@ -250,8 +255,8 @@ func (r *reconciler) release(want *registry.Desired) *wallet.Release {
 	if want.Canary != nil {
 		op.Canary = buildOf(want.Canary)
 	}
-	// Where the least stake is above the limit, the limit alone is left, which is no
-	// multiple that the module takes: nobody plays the game there.
+	// If the game's minimum stake exceeds the cluster's maximum, the range shrinks to
+	// that maximum. The module rejects that stake, so the game cannot be played.
 	op.MinStakeMinor, op.MaxStakeMinor = min(leastStake(want), r.cfg.MaxStakeMinor), r.cfg.MaxStakeMinor
 	return op
 }
@@ -264,8 +269,7 @@ func buildOf(b *registry.Build) *wallet.Build {
 	return out
 }
 
-// found records the games that came with the program while this node leads the
-// registry.
+// found adds missing built-in games to the registry while this node is its leader.
 func (s *Service) found(ctx context.Context) {
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()
@@ -297,6 +301,6 @@ func (s *Service) foundMissing(ctx context.Context, state *registry.State) {
 	defer cancel()
 	op := registry.Op{Person: "node " + s.cfg.Node, Reason: "came with the program", Found: &registry.Found{Releases: missing}}
 	if _, err := s.cfg.Registry.Submit(ctx, op); err != nil {
-		s.cfg.Logger.Warn("games of the program not recorded yet", "error", err)
+		s.cfg.Logger.Warn("cannot record the built-in games; retrying", "error", err)
 	}
 }

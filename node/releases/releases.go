@@ -20,21 +20,21 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Registry is what is to be done; [registry.Service] is one.
+// Registry provides the desired state. [registry.Service] implements it.
 type Registry interface {
-	// Changed gives the present state and a channel that is closed with the
-	// next one.
+	// Changed returns the current state and a channel that is closed when the state
+	// changes.
 	Changed() (*registry.State, <-chan struct{})
 	Leads() bool
 	Submit(ctx context.Context, op registry.Op) (registry.Result, error)
 }
 
-// Fetcher brings blobs from other nodes; [transport.Bulk] does.
+// Fetcher downloads blobs from other nodes. [transport.Bulk] implements it.
 type Fetcher interface {
 	Fetch(ctx context.Context, node string, digest [32]byte, offset int64, take func(size, offset int64, data []byte) error) error
 }
 
-// Shard is this node's replica of a shard; [consensus.Group] is one.
+// Shard is this node's replica of a shard. [consensus.Group] implements it.
 type Shard interface {
 	Shard() uint32
 	Leads() bool
@@ -42,40 +42,41 @@ type Shard interface {
 	Submit(ctx context.Context, task consensus.Task) (consensus.Answer, error)
 }
 
-// Metrics counts modules. Its methods return at once.
+// Metrics records the state of modules. Its methods must not block.
 type Metrics interface {
-	// Modules is told how many modules are loaded and how many are missing.
+	// Modules sets the numbers of loaded and missing modules.
 	Modules(loaded, missing int)
-	// ModuleDamaged is told of every module or document whose file changed.
+	// ModuleDamaged counts a corrupt module or document.
 	ModuleDamaged()
 }
 
-// Builtin is a game that came with the program.
+// Builtin is a game embedded in the binary.
 type Builtin struct {
 	Wasm []byte
-	// Par is its PAR sheet; empty where there is none.
+	// Par is the game's PAR sheet. It may be empty.
 	Par []byte
 }
 
-// BuiltinStudio owns the games that came with the program.
+// BuiltinStudio is the studio that owns the built-in games.
 const BuiltinStudio = "edgereel"
 
-// Config is what a service is made of. All fields but the last two are
-// required.
+// Config configures a Service. Builtin, Stakes, VerifyEvery and ModuleWait are
+// optional.
 type Config struct {
 	Node     string
 	Host     *gamelogic.Host
 	Blobs    *blobs.Store
 	Registry Registry
 	Fetch    Fetcher
-	// Peers lists the other nodes that are alive, those to be asked first first.
+	// Peers returns the other live nodes, in order of preference.
 	Peers func() []string
-	// Builtin are the games this program brings; they are loaded by New.
+	// Builtin lists the embedded games, which New loads.
 	Builtin []Builtin
-	// MaxStakeMinor bounds the stakes of releases ordered by this node.
+	// MaxStakeMinor is the maximum stake in the catalogue updates that this node
+	// proposes.
 	MaxStakeMinor int64
-	// Stakes bounds those of single currencies and brands in its place; the least
-	// stake is the game's.
+	// Stakes overrides MaxStakeMinor for individual currencies and brands. The minimum
+	// stake always comes from the game.
 	Stakes  []wallet.StakeLimit
 	Now     func() time.Time
 	Metrics Metrics
@@ -83,12 +84,12 @@ type Config struct {
 	// VerifyEvery is how often each file is compared with its digest; the
 	// default is 24 h.
 	VerifyEvery time.Duration
-	// ModuleWait is how long a shard keeps its present release while a module
-	// of the next one is not here; the default is 15 s.
+	// ModuleWait is how long a shard keeps its current release while this node lacks a
+	// module of the next one. The default is 15 s.
 	ModuleWait time.Duration
 }
 
-// Times of the service.
+// Intervals, timeouts and the number of install workers.
 const (
 	lookEvery     = time.Second
 	installers    = 3
@@ -98,8 +99,8 @@ const (
 	submitTimeout = 5 * time.Second
 )
 
-// Service holds a node's games and keeps its shards at the registry's word. mu
-// guards the maps; it is never held during I/O.
+// Service holds a node's loaded games and keeps its shards in sync with the registry.
+// mu guards the maps and is never held during I/O.
 type Service struct {
 	cfg     Config
 	builtin map[blobs.Digest][]byte
@@ -121,12 +122,13 @@ type Service struct {
 // loaded is a game that steps can be played on.
 type loaded struct {
 	game gamelogic.Game
-	// file is that of a table, kept open; nil for a module.
+	// file is the open file of a table game. It is nil for a module.
 	file       *os.File
 	verifiedAt time.Time
 }
 
-// New loads the games that came with the program. Start does the rest.
+// New returns a Service with the built-in games loaded. Call Start to begin the
+// background work.
 func New(ctx context.Context, cfg Config) (*Service, error) {
 	switch {
 	case cfg.Node == "" || cfg.Host == nil || cfg.Blobs == nil || cfg.Registry == nil || cfg.Fetch == nil || cfg.Peers == nil:
@@ -154,8 +156,8 @@ func New(ctx context.Context, cfg Config) (*Service, error) {
 	return s, nil
 }
 
-// Start begins to install, to verify and to keep the shards at the registry's
-// word.
+// Start launches the goroutines that install blobs, verify them and reconcile the
+// shards.
 func (s *Service) Start(shards []Shard) {
 	s.mu.Lock()
 	s.shards = shards
@@ -168,8 +170,8 @@ func (s *Service) Start(shards []Shard) {
 	}
 }
 
-// Close ends everything and waits for it. The host and the blobs are the
-// caller's.
+// Close stops all goroutines and waits for them. It does not close the host or the
+// blob store.
 func (s *Service) Close() error {
 	s.cancel()
 	s.wg.Wait()
@@ -186,7 +188,7 @@ func (s *Service) Close() error {
 	return err
 }
 
-// Game gives a game that is loaded here, nil for any other.
+// Game returns the game with the given digest, or nil if it is not loaded.
 func (s *Service) Game(digest [32]byte) gamelogic.Game {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -196,19 +198,19 @@ func (s *Service) Game(digest [32]byte) gamelogic.Game {
 	return nil
 }
 
-// Want asks for a game that a round needs. It returns at once.
+// Want asks the installer to load a game. It does not block.
 func (s *Service) Want(digest wallet.Hash) {
 	s.mu.Lock()
 	fresh := !s.wanted[blobs.Digest(digest)]
 	s.wanted[blobs.Digest(digest)] = true
 	s.mu.Unlock()
 	if fresh {
-		s.look()
+		s.wakeInstaller()
 	}
 }
 
-// look has the installer look at once.
-func (s *Service) look() {
+// wakeInstaller makes the installer check for missing blobs now.
+func (s *Service) wakeInstaller() {
 	select {
 	case s.wake <- struct{}{}:
 	default:
@@ -223,7 +225,7 @@ func (s *Service) OpenBulk(digest [32]byte) (transport.BulkBlob, int64, error) {
 // BulkSource serves a store's blobs to other nodes.
 type BulkSource struct{ Blobs *blobs.Store }
 
-// OpenBulk opens a blob. Whoever fetches it verifies it.
+// OpenBulk opens a blob without verifying it. The receiving node checks the digest.
 func (b BulkSource) OpenBulk(digest [32]byte) (transport.BulkBlob, int64, error) {
 	f, err := b.Blobs.Open(digest)
 	if err != nil {
@@ -236,18 +238,18 @@ func (b BulkSource) OpenBulk(digest [32]byte) (transport.BulkBlob, int64, error)
 	return f, info.Size(), nil
 }
 
-// Module is how a game stands on this node.
+// Module is the status of a game on this node.
 type Module struct {
 	Digest blobs.Digest
 	Loaded bool
-	// Trouble says why it is not loaded, or was not when last tried.
+	// Trouble is the error of the last attempt to install the game, if any.
 	Trouble string
-	// Verified is when its file was last compared with its digest; zero for
-	// what is not loaded.
+	// Verified is when the file was last checked against its digest. It is zero if the
+	// game is not loaded.
 	Verified time.Time
 }
 
-// Status lists what is loaded and what is missing, by digest.
+// Status returns the loaded games and the failed installs, sorted by digest.
 func (s *Service) Status() []Module {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -265,7 +267,7 @@ func (s *Service) Status() []Module {
 	})
 }
 
-// troubled notes what is wrong with a blob; an empty text says that nothing is.
+// troubled records the error text of a blob. An empty text clears it.
 func (s *Service) troubled(d blobs.Digest, text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -276,14 +278,14 @@ func (s *Service) troubled(d blobs.Digest, text string) {
 	}
 }
 
-// replicas are those Start was given.
+// replicas returns the shards that were passed to Start.
 func (s *Service) replicas() []Shard {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.shards
 }
 
-// Builtins lists the games that came with the program, in their order.
+// Builtins returns the loaded built-in games in the order of Config.Builtin.
 func (s *Service) Builtins() []gamelogic.Game {
 	var list []gamelogic.Game
 	for _, r := range s.founded {

@@ -9,12 +9,12 @@ import (
 	"github.com/edgereel/edgereel/storage/blobs"
 )
 
-// verify compares each stored blob with its digest once a day, by the injected
-// clock, one after the other.
+// verify calls VerifyAll every VerifyEvery, as measured by the injected clock.
 func (s *Service) verify(ctx context.Context) {
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()
-	// Documents were verified when they came; modules at every start.
+	// No initial pass is needed: documents are verified on arrival, and modules
+	// whenever they are loaded.
 	last := s.cfg.Now()
 	for {
 		select {
@@ -29,12 +29,12 @@ func (s *Service) verify(ctx context.Context) {
 	}
 }
 
-// VerifyAll compares every stored blob with its digest now. A game whose file
-// changed is stopped and fetched anew.
+// VerifyAll checks every stored blob against its digest. A corrupt game is unloaded
+// and fetched again.
 func (s *Service) VerifyAll(ctx context.Context) {
 	list, err := s.cfg.Blobs.List()
 	if err != nil {
-		s.cfg.Logger.Error("stored blobs not verified", "error", err)
+		s.cfg.Logger.Error("cannot list the stored blobs for verification", "error", err)
 		return
 	}
 	good := 0
@@ -53,7 +53,7 @@ func (s *Service) VerifyAll(ctx context.Context) {
 			s.mu.Unlock()
 		case s.damaged(d, err):
 			if err := s.stop(ctx, d); err != nil {
-				s.cfg.Logger.Error("a damaged game runs on", "digest", d.String(), "error", err)
+				s.cfg.Logger.Error("cannot unload a corrupt game", "digest", d.String(), "error", err)
 			}
 		default:
 			s.cfg.Logger.Warn("a stored blob cannot be read", "digest", d.String(), "error", err)
@@ -61,11 +61,11 @@ func (s *Service) VerifyAll(ctx context.Context) {
 	}
 	s.lost(list)
 	s.cfg.Logger.Info("stored blobs verified", "good", good, "of", len(list))
-	s.look()
+	s.wakeInstaller()
 }
 
-// lost has blobs fetched anew whose files are gone; what is loaded of them goes
-// on, since its bytes were right.
+// lost marks blobs that are not in list as missing, so that they are fetched again.
+// Loaded games keep running, because they were verified when loaded.
 func (s *Service) lost(list []blobs.Digest) {
 	here := map[blobs.Digest]bool{}
 	for _, d := range list {
@@ -76,8 +76,8 @@ func (s *Service) lost(list []blobs.Digest) {
 	maps.DeleteFunc(s.have, func(d blobs.Digest, _ bool) bool { return !here[d] })
 }
 
-// damaged tells everybody of a file that changed; false where an error is about
-// something else.
+// damaged reports whether err indicates a corrupt blob. If so, it marks the blob as
+// missing and updates the log, the metrics and the status.
 func (s *Service) damaged(d blobs.Digest, err error) bool {
 	var damage *blobs.DamageError
 	if !errors.As(err, &damage) {
@@ -88,6 +88,6 @@ func (s *Service) damaged(d blobs.Digest, err error) bool {
 	s.mu.Lock()
 	delete(s.have, d)
 	s.mu.Unlock()
-	s.cfg.Logger.Error("a stored blob is damaged: it is not used on this node until another node delivers it", "digest", d.String(), "error", err)
+	s.cfg.Logger.Error("a stored blob is corrupt; this node will not use it until it has fetched a copy from a peer", "digest", d.String(), "error", err)
 	return true
 }
