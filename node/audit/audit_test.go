@@ -278,7 +278,7 @@ func readAll(t *testing.T, client edgereelv1connect.AuditServiceClient, from, to
 // or fuel than the shard says so, instead of finding fault with the rounds.
 func TestReplay_OtherBudget(t *testing.T) {
 	p := newPlayed(t)
-	for fuel, want := range map[uint64]string{0: "", 1: "another budget"} {
+	for fuel, want := range map[uint64]string{0: "", 1: "different fuel budget"} {
 		r := audit.NewReplayer(rounds.Hosted{Host: p.Host}, p.Ring)
 		release := &wallet.Release{}
 		checks, told := 0, ""

@@ -1,10 +1,10 @@
-// Package rounds turns what the ledger knows of a step into what a module is
-// asked, and a module's answer into the operation the ledger applies.
+// Package rounds connects the ledger to game modules. It builds a module's input from
+// the ledger state, and converts the module's output to a ledger operation.
 //
-// It promises that the same ledger state and request give the same operation on
-// every node, whoever leads: the outcome is a function of the sealed seed, the
-// player's seed, the module and the wallet's own counters (PROTOCOL 13). It
-// keeps nothing and decides nothing about money.
+// The same ledger state and request produce the same operation on every node, because
+// the outcome depends only on the sealed seed, the player's seed, the module and the
+// wallet's counters (PROTOCOL 13). The package is stateless and makes no decisions
+// about money.
 package rounds
 
 import (
@@ -19,15 +19,16 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Modules finds a loaded game by digest; nil when this node lacks it.
+// Modules looks up loaded games by digest. Game returns nil if the game is not loaded
+// on this node.
 type Modules interface {
 	Game(digest [32]byte) gamelogic.Game
 }
 
-// Hosted finds the modules that a host has loaded.
+// Hosted adapts a gamelogic.Host to the Modules interface.
 type Hosted struct{ Host *gamelogic.Host }
 
-// Game gives a loaded module, nil for any other digest.
+// Game returns the module with the given digest, or nil if it is not loaded.
 func (h Hosted) Game(digest [32]byte) gamelogic.Game {
 	if m := h.Host.Module(digest); m != nil {
 		return m
@@ -35,19 +36,20 @@ func (h Hosted) Game(digest [32]byte) gamelogic.Game {
 	return nil
 }
 
-// Why this node cannot evaluate a step now; another may.
+// These errors mean that this node cannot evaluate a step, although another node may
+// be able to.
 var (
 	ErrNoModule = errors.New("module is not loaded on this node")
-	// ErrBudget: the shard holds the module to another meter or fuel than this
-	// node would.
-	ErrBudget = errors.New("this node would hold the module to another budget")
+	// ErrBudget means that the shard requires a meter version or fuel limit that this
+	// node does not use.
+	ErrBudget = errors.New("this node uses a different fuel budget for the module")
 )
 
 // Player evaluates a step: gamelogic.Game.Play for a player, Replay for a
 // verifier.
 type Player func(g gamelogic.Game, ctx context.Context, s gamelogic.Step) (gamelogic.Outcome, error)
 
-// budgeted is a game whose steps pay for their work.
+// budgeted is implemented by games whose steps consume fuel.
 type budgeted interface {
 	Budget() (meterVersion uint16, fuelPerStep uint64)
 	// Meters and Under are for releases that were checked under an earlier meter.
@@ -55,8 +57,9 @@ type budgeted interface {
 	Under(ctx context.Context, meterVersion uint16) (*gamelogic.Module, error)
 }
 
-// checkBudget compares what the shard holds the round's steps to with what this
-// node would. Builds from before version 2 of the ledger name nothing.
+// checkBudget returns ErrBudget unless this node can apply the meter version and fuel
+// limit that the shard requires. Builds recorded before ledger version 2 specify
+// neither, and always pass.
 func checkBudget(game gamelogic.Game, ev *wallet.Evaluation) error {
 	if ev.MeterVersion == 0 && ev.FuelPerStep == 0 {
 		return nil
@@ -68,14 +71,14 @@ func checkBudget(game gamelogic.Game, ev *wallet.Evaluation) error {
 		version, fuel = b.Budget()
 	}
 	if fuel != ev.FuelPerStep || version != ev.MeterVersion && (!ok || !b.Meters(ev.MeterVersion)) {
-		return fmt.Errorf("meter %d with %d of fuel, the shard says meter %d with %d: %w", version, fuel, ev.MeterVersion, ev.FuelPerStep, ErrBudget)
+		return fmt.Errorf("meter %d with %d fuel, but the shard requires meter %d with %d: %w", version, fuel, ev.MeterVersion, ev.FuelPerStep, ErrBudget)
 	}
 	return nil
 }
 
-// Evaluate plays one step and returns the *wallet.Play or *wallet.Incident to
-// propose. A *wallet.Refusal means that the player asked for what the game does
-// not have now; any other error that this node cannot evaluate.
+// Evaluate plays one step and returns the *wallet.Play or *wallet.Incident to propose.
+// A *wallet.Refusal means that the game does not allow the request in its current
+// state. Any other error means that this node cannot evaluate the step.
 func Evaluate(ctx context.Context, modules Modules, play Player, meta wallet.Meta, req wallet.PlayRequest, ev wallet.Evaluation, seed [32]byte) (wallet.Op, error) {
 	module, err := find(ctx, modules, &ev)
 	if err != nil {
@@ -95,8 +98,9 @@ func Evaluate(ctx context.Context, modules Modules, play Player, meta wallet.Met
 	return evaluate(ctx, module, play, meta, req, ev, seed)
 }
 
-// Again evaluates a step that the ledger has, for a verifier: whatever it asked
-// for was settled. Older nodes opened rounds with any action of the game.
+// Again replays a recorded step for verification. It skips Evaluate's checks of the
+// action and stake, because the step has already settled and older nodes allowed any
+// action to open a round.
 func Again(ctx context.Context, modules Modules, meta wallet.Meta, req wallet.PlayRequest, ev wallet.Evaluation, seed [32]byte) (wallet.Op, error) {
 	module, err := find(ctx, modules, &ev)
 	if err != nil {
@@ -110,11 +114,12 @@ func Again(ctx context.Context, modules Modules, meta wallet.Meta, req wallet.Pl
 	return evaluate(ctx, module, gamelogic.Game.Replay, meta, req, ev, seed)
 }
 
-// CodeNoStrategy is for a game that cannot say how it would be played on.
+// CodeNoStrategy means that the game has no strategy for continuing a round on the
+// player's behalf.
 const CodeNoStrategy wallet.Code = "no_strategy"
 
-// decide completes a request with what the game's declared strategy does. Where the module
-// has no answer nothing was drawn, and the round stays as it is.
+// decide sets the request's action and choice from the game's declared strategy. If
+// the module cannot provide them, no draws have been made and the round is unchanged.
 func decide(ctx context.Context, module gamelogic.Game, req *wallet.PlayRequest, ev *wallet.Evaluation) error {
 	action, choice, err := gamelogic.Strategy(ctx, module, position(module, ev), ev.Offered)
 	if gamelogic.IncidentKind(err) != "" {
@@ -127,7 +132,7 @@ func decide(ctx context.Context, module gamelogic.Game, req *wallet.PlayRequest,
 	return nil
 }
 
-// position is where a round stands, for a game.
+// position returns the round's current state as input for the game.
 func position(module gamelogic.Game, ev *wallet.Evaluation) gamelogic.Step {
 	step := gamelogic.Step{StakeMinor: ev.StakeMinor, WonMinor: ev.WonMinor, State: ev.State}
 	for _, m := range module.Manifest().Modes {
@@ -138,21 +143,21 @@ func position(module gamelogic.Game, ev *wallet.Evaluation) gamelogic.Step {
 	return step
 }
 
-// Check says whether this node can evaluate steps of a module that a shard holds
-// to a meter and fuel: nil, ErrNoModule or ErrBudget.
+// Check returns nil if this node can run the module with the given meter version and
+// fuel limit. Otherwise the error wraps ErrNoModule or ErrBudget.
 func Check(modules Modules, digest wallet.Hash, meterVersion uint16, fuelPerStep uint64) error {
 	_, err := loaded(modules, &wallet.Evaluation{Basis: wallet.Basis{Digest: digest}, MeterVersion: meterVersion, FuelPerStep: fuelPerStep})
 	return err
 }
 
-// find gives the module that a step runs on, held to the shard's budget.
+// find returns the module for a step, metered as the shard requires.
 func find(ctx context.Context, modules Modules, ev *wallet.Evaluation) (gamelogic.Game, error) {
 	game, err := loaded(modules, ev)
 	b, ok := game.(budgeted)
 	if err != nil || !ok {
 		return game, err
 	}
-	module, err := b.Under(ctx, cmp.Or(ev.MeterVersion, meter.Oldest)) // what names none is older than names
+	module, err := b.Under(ctx, cmp.Or(ev.MeterVersion, meter.Oldest)) // 0 predates recorded meter versions
 	if err != nil {
 		return nil, fmt.Errorf("evaluate with module %s: %w", ev.Digest, err)
 	}
@@ -170,9 +175,10 @@ func loaded(modules Modules, ev *wallet.Evaluation) (gamelogic.Game, error) {
 	return module, nil
 }
 
-// checkAction holds a request to what the game has. A round opens with the first
-// action and choice 0 alone: its figures are proved for no other opening, and
-// modules count on it. Which actions go on with a round the ledger checks.
+// checkAction validates the request's action and choice against the manifest. A round
+// must open with the first action and choice 0, because the release check covers no
+// other opening and modules rely on it. For later steps, the ledger checks that the
+// action was offered.
 func checkAction(m *gamelogic.Manifest, req *wallet.PlayRequest, ev *wallet.Evaluation) error {
 	if opens(ev) {
 		if first := m.Actions[0]; req.Action != first.ID && req.Action != 0 || req.Choice != 0 {
@@ -188,7 +194,8 @@ func checkAction(m *gamelogic.Manifest, req *wallet.PlayRequest, ev *wallet.Eval
 	return fmt.Errorf("the game has no action %d", req.Action)
 }
 
-// opens says whether a step is the first of its round: an open round has a state.
+// opens reports whether the step starts a new round. A round in progress always has
+// state.
 func opens(ev *wallet.Evaluation) bool { return len(ev.State) == 0 }
 
 func evaluate(ctx context.Context, module gamelogic.Game, play Player, meta wallet.Meta, req wallet.PlayRequest, ev wallet.Evaluation, seed [32]byte) (wallet.Op, error) {
@@ -203,10 +210,12 @@ func evaluate(ctx context.Context, module gamelogic.Game, play Player, meta wall
 	case errors.As(err, &trap):
 		return incident(meta, req, ev, trap.Kind, out), nil
 	case errors.Is(err, gamelogic.ErrBadState):
-		// The state is the module's own: refusing it would lock the player in.
+		// The module rejected a state that it produced itself. Record an incident,
+		// because a refusal would leave the player stuck in the round.
 		return incident(meta, req, ev, gamelogic.KindBadState, out), nil
-	case !opens(&ev) && (takesBack(action, err) || req.Person != "" && errors.Is(err, gamelogic.ErrBadInput)):
-		// So would refusing what the module itself offered or advised.
+	case !opens(&ev) && (rejectsOffer(action, err) || req.Person != "" && errors.Is(err, gamelogic.ErrBadInput)):
+		// The module rejected an action that it offered or recommended. A refusal
+		// would leave the player stuck here too.
 		return incident(meta, req, ev, gamelogic.KindRefusedOffer, out), nil
 	case errors.Is(err, gamelogic.ErrBadInput), errors.Is(err, gamelogic.ErrUnknownAction):
 		return nil, refusal(wallet.CodeActionNotAllowed, err)
@@ -224,10 +233,10 @@ func evaluate(ctx context.Context, module gamelogic.Game, play Player, meta wall
 	}, nil
 }
 
-// takesBack tells a module that refuses an action it offered from one that
-// refuses a choice: an action that picks something may have fewer things left
-// than the manifest says, and the player picks another.
-func takesBack(a gamelogic.Action, err error) bool {
+// rejectsOffer reports whether err means that the module rejected the action itself,
+// not just the choice. Rejecting a choice is legitimate: fewer options may remain than
+// the manifest declares, and the player can pick another.
+func rejectsOffer(a gamelogic.Action, err error) bool {
 	return errors.Is(err, gamelogic.ErrUnknownAction) || errors.Is(err, gamelogic.ErrBadInput) && a.Choices <= 1
 }
 
@@ -242,7 +251,7 @@ func stepOf(module gamelogic.Game, req wallet.PlayRequest, ev wallet.Evaluation,
 	step := position(module, &ev)
 	step.Choice, step.Draws = req.Choice, draws
 	for i, a := range module.Manifest().Actions {
-		// Action 0 opens a round with the action every round begins with.
+		// When a round opens, action 0 is shorthand for the game's first action.
 		if a.ID == req.Action || i == 0 && req.Action == 0 && opens(&ev) {
 			step.Action = a.Name
 			return step, a, nil
@@ -269,13 +278,14 @@ func maskOf(module gamelogic.Game, names []string) uint32 {
 	return mask
 }
 
-// refusal is for a player, who knows no packages.
+// refusal converts err to a refusal for the player, removing the Go package prefix
+// from its text.
 func refusal(code wallet.Code, err error) *wallet.Refusal {
 	return &wallet.Refusal{Effect: wallet.NotApplied, Code: code, Detail: strings.ReplaceAll(err.Error(), "gamelogic: ", "")}
 }
 
-// Catalogue gives the catalogue entry of a loaded game, with the limits this
-// cluster sets.
+// Catalogue returns the catalogue entry of a loaded game, with the cluster's stake
+// limit.
 func Catalogue(module gamelogic.Game, maxStakeMinor int64) *wallet.Catalogue {
 	m := module.Manifest()
 	c := &wallet.Catalogue{Game: m.ID, Version: m.Release, Digest: module.Digest(), Enabled: true, Modes: Modes(m)}
@@ -283,7 +293,7 @@ func Catalogue(module gamelogic.Game, maxStakeMinor int64) *wallet.Catalogue {
 	return c
 }
 
-// Build gives the build of a loaded game, as a release names it.
+// Build describes a loaded game in the form that a wallet.Release uses.
 func Build(module gamelogic.Game) wallet.Build {
 	m := module.Manifest()
 	b := wallet.Build{Version: m.Release, Digest: module.Digest(), Modes: Modes(m)}
@@ -293,7 +303,7 @@ func Build(module gamelogic.Game) wallet.Build {
 	return b
 }
 
-// Modes gives a manifest's modes in the ledger's form.
+// Modes converts a manifest's modes to the ledger's type.
 func Modes(m *gamelogic.Manifest) []wallet.Mode {
 	var modes []wallet.Mode
 	for _, mode := range m.Modes {
@@ -304,9 +314,9 @@ func Modes(m *gamelogic.Manifest) []wallet.Mode {
 	return modes
 }
 
-// StakeLimits gives a game's least and greatest stake in minor units, where the
-// cluster allows up to maxStakeMinor. Where the game asks for more, the limit alone is
-// left, which its module does not take.
+// StakeLimits returns a game's minimum and maximum stake in minor units, given the
+// cluster's maximum. If the game's minimum exceeds maxStakeMinor, both results are
+// maxStakeMinor, a stake that the module rejects.
 func StakeLimits(m *gamelogic.Manifest, maxStakeMinor int64) (minMinor, maxMinor int64) {
 	return min(m.StakeMultipleMinor, maxStakeMinor), maxStakeMinor
 }
