@@ -8,13 +8,13 @@ import (
 	"io"
 )
 
-// Directory turns players into what the journal may know of them: a keyed
-// digest to find their wallet by, and their id sealed under a key of its own.
+// Directory pseudonymises players for the journal. It derives a keyed digest for
+// finding a player's wallet, and encrypts each player ID with a separate key.
 type Directory struct {
 	random   io.Reader
 	lookup   []byte
 	wrapping []byte
-	// others are wrapping keys that only open.
+	// others are wrapping keys that are used only for decryption.
 	others [][]byte
 }
 
@@ -24,7 +24,7 @@ type directoryFile struct {
 	Wrapping []byte `json:"wrapping_key"`
 }
 
-// NewDirectory makes fresh keys. random nil is the system's.
+// NewDirectory generates new keys. If random is nil, crypto/rand is used.
 func NewDirectory(random io.Reader) (*Directory, error) {
 	d := &Directory{random: orSystem(random), lookup: make([]byte, keyBytes), wrapping: make([]byte, keyBytes)}
 	if err := errors.Join(fill(d.random, d.lookup), fill(d.random, d.wrapping)); err != nil {
@@ -33,7 +33,7 @@ func NewDirectory(random io.Reader) (*Directory, error) {
 	return d, nil
 }
 
-// LoadDirectory reads what Save wrote.
+// LoadDirectory reads a file written by Save.
 func LoadDirectory(path string, random io.Reader) (*Directory, error) {
 	var form directoryFile
 	if err := readSecret(path, &form); err != nil {
@@ -45,21 +45,22 @@ func LoadDirectory(path string, random io.Reader) (*Directory, error) {
 	return &Directory{random: orSystem(random), lookup: form.Lookup, wrapping: form.Wrapping}, nil
 }
 
-// Save replaces the file at path, readable by its owner alone.
+// Save atomically writes the keys to a file that only its owner can read.
 func (d *Directory) Save(path string) error {
 	return writeSecret(path, directoryFile{Version: fileVersion, Lookup: d.lookup, Wrapping: d.wrapping})
 }
 
-// Lookup is what a wallet is found by. Without the key nobody can tell which
-// player it stands for, not even by trying all ids.
+// Lookup returns the HMAC that identifies a player's wallet. Without the key, it
+// cannot be linked to the player, even by trying every player ID.
 func (d *Directory) Lookup(operator, player, currency string) [32]byte {
 	mac := hmac.New(sha256.New, d.lookup)
 	mac.Write(fields("edgereel player lookup", []byte(operator), []byte(player), []byte(currency)))
 	return [32]byte(mac.Sum(nil))
 }
 
-// SealIdentity seals a player's id under a fresh key, and that key under the
-// directory's. Destroying wrapped erases the person; identity may stay.
+// SealIdentity encrypts a player ID with a new key, and wraps that key with the
+// directory's key. Destroying wrapped is enough to erase the ID; the ciphertext in
+// identity can remain.
 func (d *Directory) SealIdentity(wallet [16]byte, player string) (identity, wrapped []byte, err error) {
 	key := make([]byte, keyBytes)
 	if err := fill(d.random, key); err != nil {
@@ -76,7 +77,7 @@ func (d *Directory) SealIdentity(wallet [16]byte, player string) (identity, wrap
 	return identity, wrapped, nil
 }
 
-// OpenIdentity gives the player's id back, or ErrSealBroken.
+// OpenIdentity decrypts a player ID. It returns ErrSealBroken if decryption fails.
 func (d *Directory) OpenIdentity(wallet [16]byte, identity, wrapped []byte) (player string, err error) {
 	key, err := open(d.wrapping, wrapped, fields("edgereel identity key", wallet[:]))
 	for i := 0; err != nil && i < len(d.others); i++ {
@@ -92,5 +93,5 @@ func (d *Directory) OpenIdentity(wallet [16]byte, identity, wrapped []byte) (pla
 	return string(plain), nil
 }
 
-// Format prints no key, whatever the verb.
+// Format implements fmt.Formatter so that no verb prints the keys.
 func (d Directory) Format(f fmt.State, _ rune) { fmt.Fprint(f, "seeds.Directory") }

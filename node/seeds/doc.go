@@ -1,26 +1,25 @@
-// Package seeds keeps the secrets every voter of a cluster shares: the ring of
-// keys that seal session seeds, the keys of the player directory, and the keys
-// that sign tokens.
+// Package seeds manages the secrets that all voters share: the key ring that encrypts
+// session seeds, the keys of the player directory, and the token signing keys. As in
+// crypto/cipher, "seal" means to encrypt and authenticate, and "open" is the reverse.
 //
-// It promises that a sealed seed opens only for the wallet, session, epoch and
-// key it was sealed for, that a player's identity opens only with a key of its
-// own, which can be destroyed, and that neither a plain seed nor a key ever
-// appears in an error or in the printed form of a value of this package. It
-// does not protect against whoever holds the key files: they can foresee the
-// outcomes of open sessions.
+// A sealed seed can be opened only with the same wallet, session, epoch and key. Each
+// player identity has its own key, which can be destroyed. Seeds and keys never appear
+// in errors or when a Ring, Directory or Tokens is printed. Anyone who holds the key
+// files can, however, predict the outcomes of open sessions.
 //
 // # Files
 //
-// Each of the three is a JSON file with a version, readable by its owner alone;
-// a file that others can read is refused. All nodes of a cluster hold the same
-// files, because any voter may lead.
+// Each set of keys is stored in a versioned JSON file. A file that other users can
+// read is rejected. All voters hold the same files, because any of them may become
+// leader.
 //
 // # Concurrency
 //
-// [Ring], [Directory] and [Tokens] are immutable and safe for concurrent use,
-// provided their source of randomness is. Rotation makes a new value.
+// [Ring], [Directory] and [Tokens] are immutable and safe for concurrent use, provided
+// their source of randomness is. Rotation returns a new value.
 //
 // # Errors
 //
-// Opening fails with [ErrUnknownKey] or [ErrSealBroken], and says no more.
+// Decryption fails with [ErrUnknownKey] or [ErrSealBroken], which reveal nothing about
+// the contents.
 package seeds

@@ -13,18 +13,19 @@ import (
 	"github.com/edgereel/edgereel/internal/secretfile"
 )
 
-// fileVersion is the newest form of the three files this build reads.
+// fileVersion is the format version of the three key files.
 const fileVersion = 1
 
-// What is wrong with sealed bytes. Neither says anything of their content.
+// Decryption errors. Neither reveals anything about the plaintext.
 var (
-	// ErrUnknownKey means the ring does not hold the key they were sealed with.
+	// ErrUnknownKey means that the data was sealed with a key that is not in the ring.
 	ErrUnknownKey = errors.New("sealed with a key that is not in the ring")
-	// ErrSealBroken means they were altered, or sealed for something else.
-	ErrSealBroken = errors.New("the seal is broken")
+	// ErrSealBroken means that the data was modified or was sealed for a different
+	// context.
+	ErrSealBroken = errors.New("decryption failed")
 )
 
-// Key states. A decrypt_only key opens what it sealed and seals nothing new.
+// Key states. Only active keys encrypt or sign new data.
 const (
 	stateActive      = "active"
 	stateDecryptOnly = "decrypt_only"
@@ -55,8 +56,9 @@ func readSecret(path string, form any) error {
 	return nil
 }
 
-// writeSecret replaces the file at path whole or not at all, and returns when that is
-// durable: what is sealed with a new key is lost with the key. A wrapped file stays wrapped.
+// writeSecret replaces the file at path atomically and durably, because losing a new
+// key would lose everything sealed with it. If the old file was wrapped by a key
+// provider, so is the new one.
 func writeSecret(path string, form any) error {
 	text, err := json.MarshalIndent(form, "", "  ")
 	if err != nil {
@@ -82,7 +84,7 @@ func fill(random io.Reader, into []byte) error {
 	return nil
 }
 
-// newKeyID names a key at random, so that two rotations never collide.
+// newKeyID returns a random key ID, so that independent rotations do not collide.
 func newKeyID(random io.Reader) (string, error) {
 	var id [6]byte
 	if err := fill(random, id[:]); err != nil {
@@ -91,8 +93,9 @@ func newKeyID(random io.Reader) (string, error) {
 	return hex.EncodeToString(id[:]), nil
 }
 
-// Related says whether two key files of one kind are of the same cluster: directories with the
-// same lookup key, or seed or token keys with an id in common.
+// Related reports whether two key files of the same kind belong to the same cluster.
+// Directory files must have the same lookup key; seed and token files must share a key
+// ID.
 func Related(a, b []byte) bool {
 	type key struct {
 		ID string `json:"id"`

@@ -11,8 +11,8 @@ import (
 // Files names the secrets that all nodes of a cluster share.
 type Files struct{ Seeds, Tokens, Directory string }
 
-// MakeMissing makes those that are not there yet, with fresh keys; what is there
-// stays. Their folders must exist.
+// MakeMissing generates the key files that do not exist yet and leaves the others
+// unchanged. The parent directories must exist.
 func MakeMissing(f Files, now time.Time) error {
 	for _, secret := range []struct {
 		name, path string

@@ -12,8 +12,8 @@ import (
 // SeedBytes is the length of a session seed.
 const SeedBytes = 32
 
-// Ring seals session seeds under its newest active key and opens what any of
-// its keys sealed.
+// Ring encrypts session seeds with its newest active key, and decrypts them with any
+// of its keys.
 type Ring struct {
 	random io.Reader
 	now    func() time.Time // nil is time.Now
@@ -23,7 +23,7 @@ type Ring struct {
 type ringKey struct {
 	ID  string `json:"id"`
 	Key []byte `json:"key"`
-	// Created is also when the key begins to seal.
+	// Created is also the time from which the key is used for encryption.
 	Created time.Time `json:"created"`
 	State   string    `json:"state"`
 }
@@ -33,12 +33,13 @@ type ringFile struct {
 	Keys    []ringKey `json:"keys"`
 }
 
-// NewRing makes a ring with one fresh key. random nil is the system's.
+// NewRing returns a ring with one new key. If random is nil, crypto/rand is used.
 func NewRing(random io.Reader, now time.Time) (*Ring, error) {
 	return (&Ring{random: orSystem(random)}).Rotate(now)
 }
 
-// LoadRing reads what Save wrote. random, nil for the system's, gives nonces.
+// LoadRing reads a file written by Save. Nonces come from random, or from crypto/rand
+// if it is nil.
 func LoadRing(path string, random io.Reader) (*Ring, error) {
 	var form ringFile
 	if err := readSecret(path, &form); err != nil {
@@ -56,7 +57,7 @@ func (r *Ring) check() error {
 	for i, k := range r.keys {
 		switch {
 		case k.ID == "" || seen[k.ID]:
-			return fmt.Errorf("key %d has no id of its own", i)
+			return fmt.Errorf("key %d has a missing or duplicate id", i)
 		case len(k.Key) != keyBytes:
 			return fmt.Errorf("key %q has %d bytes, want %d", k.ID, len(k.Key), keyBytes)
 		case k.State != stateActive && k.State != stateDecryptOnly:
@@ -68,13 +69,13 @@ func (r *Ring) check() error {
 	return err
 }
 
-// Save replaces the file at path, readable by its owner alone.
+// Save atomically writes the ring to a file that only its owner can read.
 func (r *Ring) Save(path string) error {
 	return writeSecret(path, ringFile{Version: fileVersion, Keys: r.keys})
 }
 
-// Rotate gives a ring with a fresh active key; the present ones open only.
-// Hand the new ring to every node before any node seals with it.
+// Rotate returns a ring with a new active key, in which the existing keys only
+// decrypt. Distribute the new ring to every node before any node seals with it.
 func (r *Ring) Rotate(now time.Time) (*Ring, error) {
 	next := &Ring{random: r.random}
 	for _, k := range r.keys {
@@ -93,8 +94,8 @@ func (r *Ring) Rotate(now time.Time) (*Ring, error) {
 	return next, nil
 }
 
-// Succeed gives a ring with a fresh key that seals from then on; until then the present
-// ones do, so that every node can have it before any node seals with it.
+// Succeed returns a ring with a new key that takes over at the time from. The current
+// keys stay in use until then, which leaves time to distribute the ring to every node.
 func (r *Ring) Succeed(from time.Time) (*Ring, error) {
 	next, err := r.Rotate(from)
 	if err == nil {
@@ -103,12 +104,12 @@ func (r *Ring) Succeed(from time.Time) (*Ring, error) {
 	return next, err
 }
 
-// SetClock has the ring go by another clock than the system's. It is called before the
-// first use.
+// SetClock replaces the clock that selects the active key. Call it before the ring is
+// used.
 func (r *Ring) SetClock(now func() time.Time) { r.now = now }
 
-// active is the newest active key whose time has come. A clock that is behind all of them
-// gets the oldest.
+// active returns the newest active key whose start time has passed. If all start times
+// are in the future, it returns the earliest.
 func (r *Ring) active() (ringKey, error) {
 	now := time.Now
 	if r.now != nil {
@@ -128,7 +129,7 @@ func (r *Ring) active() (ringKey, error) {
 		}
 	}
 	if due == nil && early == nil {
-		return ringKey{}, errors.New("no key is active; nothing could be sealed")
+		return ringKey{}, errors.New("no key is active, so seeds cannot be encrypted")
 	}
 	return *cmp.Or(due, early), nil
 }
@@ -142,7 +143,7 @@ func (r *Ring) KeyIDs() []string {
 	return ids
 }
 
-// Seal encrypts a seed for one session. The key's id is stored beside it.
+// Seal encrypts a seed for one session. The caller must store keyID with the result.
 func (r *Ring) Seal(seed [SeedBytes]byte, wallet [16]byte, session uint64, epoch uint32) (sealed []byte, keyID string, err error) {
 	k, err := r.active()
 	if err != nil {
@@ -155,7 +156,7 @@ func (r *Ring) Seal(seed [SeedBytes]byte, wallet [16]byte, session uint64, epoch
 	return sealed, k.ID, nil
 }
 
-// Open decrypts a seed: ErrUnknownKey or ErrSealBroken where it cannot.
+// Open decrypts a seed. It fails with ErrUnknownKey or ErrSealBroken.
 func (r *Ring) Open(sealed []byte, keyID string, wallet [16]byte, session uint64, epoch uint32) ([SeedBytes]byte, error) {
 	for _, k := range r.keys {
 		if k.ID != keyID {
@@ -179,5 +180,5 @@ func seedContext(keyID string, wallet [16]byte, session uint64, epoch uint32) []
 		binary.BigEndian.AppendUint32(nil, epoch), []byte(keyID))
 }
 
-// Format prints the names of the keys, never the keys, whatever the verb.
+// Format implements fmt.Formatter so that every verb prints only the key IDs.
 func (r Ring) Format(f fmt.State, _ rune) { fmt.Fprintf(f, "seeds.Ring%q", r.KeyIDs()) }

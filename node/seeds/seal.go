@@ -10,14 +10,14 @@ import (
 
 const (
 	keyBytes = chacha20poly1305.KeySize
-	// sealVersion is the first byte of everything sealed: XChaCha20-Poly1305
-	// with a random 24-byte nonce, which may be drawn for ever without a
-	// collision, unlike the 12 bytes of AES-GCM.
+	// sealVersion is the first byte of all sealed data. Version 1 is
+	// XChaCha20-Poly1305 with a random 24-byte nonce. Unlike the 12-byte nonce of
+	// AES-GCM, it has no practical risk of collision however long a key is used.
 	sealVersion = 1
 	headerBytes = 1 + chacha20poly1305.NonceSizeX
 )
 
-// seal gives version, nonce and ciphertext.
+// seal encrypts plain and returns the version, nonce and ciphertext concatenated.
 func seal(random io.Reader, key, plain, associated []byte) ([]byte, error) {
 	aead, err := chacha20poly1305.NewX(key)
 	if err != nil {
@@ -36,7 +36,7 @@ func open(key, sealed, associated []byte) ([]byte, error) {
 		return nil, ErrSealBroken
 	}
 	if sealed[0] != sealVersion {
-		return nil, fmt.Errorf("sealed in form %d, this build opens form %d", sealed[0], sealVersion)
+		return nil, fmt.Errorf("sealed in format %d, but this build supports format %d", sealed[0], sealVersion)
 	}
 	aead, err := chacha20poly1305.NewX(key)
 	if err != nil {
@@ -49,7 +49,8 @@ func open(key, sealed, associated []byte) ([]byte, error) {
 	return plain, nil
 }
 
-// fields joins parts so that no two different lists give the same bytes.
+// fields joins parts with length prefixes, so that different lists never produce the
+// same bytes.
 func fields(domain string, parts ...[]byte) []byte {
 	b := append([]byte(domain), 0, sealVersion)
 	for _, p := range parts {

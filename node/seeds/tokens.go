@@ -10,9 +10,8 @@ import (
 	"github.com/edgereel/edgereel/api/token"
 )
 
-// Tokens are the keys that sign and verify the tokens of players and
-// operators. A node whose file holds only public halves verifies and cannot
-// issue.
+// Tokens holds the keys that sign and verify player and operator tokens. A node with
+// only the public keys can verify tokens but not issue them.
 type Tokens struct {
 	keys []tokenKey
 }
@@ -20,7 +19,7 @@ type Tokens struct {
 type tokenKey struct {
 	ID     string            `json:"id"`
 	Public ed25519.PublicKey `json:"public"`
-	// Seed is the private half in its 32-byte form; absent where the node only
+	// Seed is the 32-byte Ed25519 private key seed. It is absent on a node that only
 	// verifies.
 	Seed    []byte    `json:"private,omitempty"`
 	Created time.Time `json:"created"`
@@ -32,7 +31,7 @@ type tokensFile struct {
 	Keys    []tokenKey `json:"keys"`
 }
 
-// NewTokens makes one fresh signing key. random nil is the system's.
+// NewTokens generates one signing key. If random is nil, crypto/rand is used.
 func NewTokens(random io.Reader, now time.Time) (*Tokens, error) {
 	random = orSystem(random)
 	id, err := newKeyID(random)
@@ -47,7 +46,7 @@ func NewTokens(random io.Reader, now time.Time) (*Tokens, error) {
 	return &Tokens{keys: []tokenKey{{ID: id, Public: public, Seed: seed, Created: now.UTC(), State: stateActive}}}, nil
 }
 
-// LoadTokens reads what Save wrote.
+// LoadTokens reads a file written by Save.
 func LoadTokens(path string) (*Tokens, error) {
 	var form tokensFile
 	if err := readSecret(path, &form); err != nil {
@@ -62,34 +61,35 @@ func LoadTokens(path string) (*Tokens, error) {
 
 func (t *Tokens) check() error {
 	if len(t.keys) == 0 {
-		return errors.New("no key; no token could be verified")
+		return errors.New("no keys, so tokens cannot be verified")
 	}
 	seen := map[string]bool{}
 	for i, k := range t.keys {
 		switch {
 		case k.ID == "" || seen[k.ID]:
-			return fmt.Errorf("key %d has no id of its own", i)
+			return fmt.Errorf("key %d has a missing or duplicate id", i)
 		case len(k.Public) != ed25519.PublicKeySize:
-			return fmt.Errorf("key %q has a public half of %d bytes, want %d", k.ID, len(k.Public), ed25519.PublicKeySize)
+			return fmt.Errorf("key %q has a public key of %d bytes, want %d", k.ID, len(k.Public), ed25519.PublicKeySize)
 		case k.State != stateActive && k.State != stateVerifyOnly:
 			return fmt.Errorf("key %q is %q, want %s or %s", k.ID, k.State, stateActive, stateVerifyOnly)
 		case len(k.Seed) != 0 && len(k.Seed) != ed25519.SeedSize:
-			return fmt.Errorf("key %q has a private half of %d bytes, want %d", k.ID, len(k.Seed), ed25519.SeedSize)
+			return fmt.Errorf("key %q has a private key of %d bytes, want %d", k.ID, len(k.Seed), ed25519.SeedSize)
 		case len(k.Seed) != 0 && !k.Public.Equal(ed25519.NewKeyFromSeed(k.Seed).Public()):
-			return fmt.Errorf("the halves of key %q do not belong together", k.ID)
+			return fmt.Errorf("the public and private parts of key %q do not match", k.ID)
 		}
 		seen[k.ID] = true
 	}
 	return nil
 }
 
-// Save replaces the file at path, readable by its owner alone.
+// Save atomically writes the keys to a file that only its owner can read.
 func (t *Tokens) Save(path string) error {
 	return writeSecret(path, tokensFile{Version: fileVersion, Keys: t.keys})
 }
 
-// Issuer signs with the newest active key, for the cluster's audience. It errs
-// when this node holds no private half of an active key. now nil is time.Now.
+// Issuer returns an issuer that signs with the newest active key and uses cluster as
+// the audience. It fails if this node has no active private key. If now is nil,
+// time.Now is used.
 func (t *Tokens) Issuer(cluster string, now func() time.Time) (token.Issuer, error) {
 	var newest *tokenKey
 	for i := range t.keys {
@@ -104,8 +104,8 @@ func (t *Tokens) Issuer(cluster string, now func() time.Time) (token.Issuer, err
 	return token.Issuer{Key: ed25519.NewKeyFromSeed(newest.Seed), KeyID: newest.ID, Audience: cluster, Now: now}, nil
 }
 
-// Verifier accepts tokens of every key in the file, for the cluster's
-// audience. now nil is time.Now.
+// Verifier returns a verifier that accepts tokens for cluster signed with any of the
+// keys. If now is nil, time.Now is used.
 func (t *Tokens) Verifier(cluster string, now func() time.Time) token.Verifier {
 	keys := make(map[string]ed25519.PublicKey, len(t.keys))
 	for _, k := range t.keys {
@@ -114,5 +114,5 @@ func (t *Tokens) Verifier(cluster string, now func() time.Time) token.Verifier {
 	return token.Verifier{Keys: keys, Audience: cluster, Now: now}
 }
 
-// Format prints no key, whatever the verb.
+// Format implements fmt.Formatter so that no verb prints the keys.
 func (t Tokens) Format(f fmt.State, _ rune) { fmt.Fprint(f, "seeds.Tokens") }
