@@ -1,11 +1,10 @@
-// Package telemetry is what a node tells about itself: JSON logs that carry
-// trace ids, Prometheus metrics, traces and health.
+// Package telemetry provides a node's JSON logs, Prometheus metrics, traces and health
+// probes.
 //
-// It promises that a trace id exists for every request whether or not traces
-// are sent anywhere, that nothing here is global (two nodes in one process do
-// not mix), and that telling never delays a request: a trace that cannot be
-// sent is dropped. It does not know what is secret; callers never hand it a
-// seed, a token or a player's id.
+// Every request gets a trace ID for the logs, even if traces are not exported. The
+// package has no global state, so several nodes can share a process. Tracing never
+// delays a request: a trace that cannot be sent is dropped. Nothing is redacted, so
+// callers must never pass in a seed, a token or a player ID.
 //
 // # Concurrency
 //

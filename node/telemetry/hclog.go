@@ -13,13 +13,15 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// HCLog lends logger to a hashicorp library under a component's name. Levels
-// are mapped, trace below debug; the level is that of logger and cannot be set.
+// HCLog adapts logger for a HashiCorp library and labels its output with component.
+// The trace level maps to a level below debug. The level of logger applies; SetLevel
+// has no effect.
 func HCLog(logger *slog.Logger, component string) hclog.Logger {
 	return hcLogger{base: logger, log: logger.With("component", component), name: component}
 }
 
-// hcLogger is immutable. base lacks the attributes a rename replaces.
+// hcLogger is immutable. base is log without the component and args, which ResetNamed
+// adds again.
 type hcLogger struct {
 	base, log *slog.Logger
 	name      string
@@ -41,9 +43,9 @@ func slogLevel(level hclog.Level) slog.Level {
 	}
 }
 
-// ordinary are messages of Raft that any peer which stops, or is away, brings
-// about: several a second, for as long as it lasts. Who is away, who leads and which
-// shard has no leader is said elsewhere, once.
+// ordinary reports whether msg is one that Raft logs several times a second while a
+// peer is down. These messages are demoted to debug, because the node itself logs each
+// change of membership or leadership once.
 func ordinary(msg string) bool {
 	for _, start := range []string{
 		"failed to heartbeat to", "failed to appendEntries to", "failed to make requestVote RPC", "failed to make prevote RPC",
@@ -68,13 +70,13 @@ func (l hcLogger) Log(level hclog.Level, msg string, args ...any) {
 	l.log.Log(context.Background(), slogLevel(level), msg, l.readable(args)...) //nolint:sloglint // the library chose the text
 }
 
-// ownKeys are what each line of a node says already. A key that stands twice in a line
-// means one thing in one log store and the other in the next.
+// ownKeys are the keys that the node adds to its log lines. Libraries must not repeat
+// them, because log stores resolve duplicate keys inconsistently.
 var ownKeys = []string{"time", "level", "msg", "cluster", "node", "region", "component", "trace_id", "span_id"}
 
-// readable gives values as hclog prints them: deferred formats are carried
-// out, and what has a text form keeps it instead of being taken apart as JSON. A key
-// that the node's lines have gets the component's name in front.
+// readable converts values to the text that hclog would print: it expands hclog.Format
+// values, and formats Stringers and structs instead of encoding them as JSON. It
+// prefixes keys in ownKeys with the component name.
 func (l hcLogger) readable(args []any) []any {
 	values := make([]any, len(args))
 	for i, arg := range args {
@@ -82,7 +84,7 @@ func (l hcLogger) readable(args []any) []any {
 			values[i] = strings.ReplaceAll(l.name, ".", "_") + "_" + key
 			continue
 		}
-		if i%2 == 1 && (args[i-1] == "from" || args[i-1] == "to") { // Raft has both nodes and indexes there
+		if i%2 == 1 && (args[i-1] == "from" || args[i-1] == "to") { // Raft logs both node names and indexes under these keys; always use a string
 			values[i] = fmt.Sprint(arg)
 			continue
 		}

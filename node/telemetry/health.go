@@ -9,17 +9,17 @@ import (
 	"sync"
 )
 
-// Health answers the three questions an orchestrator asks. Startup: has this
-// node replayed its log? Ready: should players be sent here? Live: is the
-// process beyond help and to be restarted? Live must never depend on a quorum:
-// restarting nodes because a region is cut off makes the loss worse.
+// Health holds the three probes of an orchestrator. Startup passes once the node has
+// replayed its log. Ready passes if players should be routed to the node. Live fails
+// if the process needs a restart. Live must never depend on a quorum, because
+// restarting nodes during a partition makes the outage worse.
 //
 // A node that has not started is not ready.
 type Health struct {
 	Startup, Ready, Live *Probe
 }
 
-// NewHealth gives a node that is alive and has not started.
+// NewHealth returns probes for a node that is live but has not started.
 func NewHealth() *Health {
 	h := &Health{Startup: newProbe(), Ready: newProbe(), Live: newProbe()}
 	h.Startup.Set("started", errors.New("the node is starting"))
@@ -32,14 +32,14 @@ func NewHealth() *Health {
 	return h
 }
 
-// Started says that the log is replayed.
+// Started records that the log has been replayed.
 func (h *Health) Started() { h.Startup.Set("started", nil) }
 
-// Draining says that the node is about to stop and takes no new players.
+// Draining marks the node as not ready because it is shutting down.
 func (h *Health) Draining() { h.Ready.Set("draining", errors.New("the node is draining")) }
 
-// Probe is one question: it passes while none of its conditions fails. The
-// mutex guards checks; the functions in it are called without it.
+// Probe is a set of named conditions, and passes if all of them pass. The mutex guards
+// checks but is not held while a check runs.
 type Probe struct {
 	mu     sync.Mutex
 	checks map[string]func() error
@@ -47,13 +47,13 @@ type Probe struct {
 
 func newProbe() *Probe { return &Probe{checks: map[string]func() error{}} }
 
-// Set replaces a condition by its present state; nil passes.
+// Set sets the named condition to a fixed result. A nil error passes.
 func (p *Probe) Set(name string, err error) {
 	p.Check(name, func() error { return err })
 }
 
-// Check replaces a condition by a function that is asked every time. It must
-// answer at once and from memory.
+// Check sets the named condition to a function that runs on every probe. The function
+// must not block or perform I/O.
 func (p *Probe) Check(name string, check func() error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -66,7 +66,7 @@ type Reason struct {
 	Reason string `json:"reason"`
 }
 
-// Failing lists what does not pass, by name.
+// Failing returns the failing conditions, sorted by name.
 func (p *Probe) Failing() []Reason {
 	p.mu.Lock()
 	checks := maps.Clone(p.checks)
@@ -80,7 +80,7 @@ func (p *Probe) Failing() []Reason {
 	return reasons
 }
 
-// ServeHTTP answers 200 or 503, with the reasons as JSON.
+// ServeHTTP responds with 200 or 503 and lists the failing conditions as JSON.
 func (p *Probe) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	reasons := p.Failing()
 	status, word := http.StatusOK, "ok"
@@ -90,7 +90,7 @@ func (p *Probe) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
 	w.WriteHeader(status)
-	// The asker is gone if this cannot be written.
+	// A write error only means that the client has disconnected.
 	_ = json.NewEncoder(w).Encode(struct {
 		Schema  int      `json:"schema"`
 		Status  string   `json:"status"`

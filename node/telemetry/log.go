@@ -30,7 +30,7 @@ func (h tracedHandler) Handle(ctx context.Context, record slog.Record) error {
 	if span := trace.SpanContextFromContext(ctx); span.IsValid() {
 		record.AddAttrs(slog.String("trace_id", span.TraceID().String()), slog.String("span_id", span.SpanID().String()))
 	}
-	return h.Handler.Handle(ctx, record) //nolint:wrapcheck // a handler's error is its caller's own
+	return h.Handler.Handle(ctx, record) //nolint:wrapcheck // pass the wrapped handler's error through
 }
 
 func (h tracedHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
@@ -44,14 +44,15 @@ func (h tracedHandler) WithGroup(name string) slog.Handler {
 // levelTrace is below slog's debug, as hashicorp's trace is.
 const levelTrace = slog.LevelDebug - 4
 
-// levelWords are how libraries that write to a standard logger mark a line.
+// levelWords maps the level prefixes that libraries write to a log.Logger to slog
+// levels.
 var levelWords = map[string]slog.Level{
 	"[TRACE]": levelTrace, "[DEBUG]": slog.LevelDebug, "[INFO]": slog.LevelInfo,
 	"[WARN]": slog.LevelWarn, "[WARNING]": slog.LevelWarn, "[ERR]": slog.LevelError, "[ERROR]": slog.LevelError,
 }
 
-// StdLog lends logger to a library that wants a standard one. A line that
-// begins with a level in brackets keeps that level, others are info.
+// StdLog adapts logger for a library that needs a *log.Logger. A line that starts with
+// a level in brackets is logged at that level, and any other line at info.
 func StdLog(logger *slog.Logger, component string) *log.Logger {
 	return log.New(lineWriter{logger.With("component", component)}, "", 0)
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Metrics counts what a node does. Amounts are in minor units by currency; a
-// win in euros is never added to one in yen.
+// Metrics holds a node's Prometheus metrics. Amounts are in minor units and labelled
+// by currency, so different currencies are never summed.
 type Metrics struct {
 	now atomic.Pointer[func() time.Time]
 
@@ -49,42 +49,42 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 		refusals:      counter("refusals_total", "Refused calls by code and effect.", "code", "effect"),
 		leaderChanges: counter("leader_changes_total", "Changes of a shard's leader seen by this node.", "shard"),
 		evaluate:      seconds("evaluate_seconds", "Time to evaluate a step in its module.", "game"),
-		commit:        seconds("commit_seconds", "Time from proposing an entry to its apply.", "shard"),
+		commit:        seconds("commit_seconds", "Time from proposing an entry to applying it.", "shard"),
 		batch:         histogram("batch_operations", "Operations in a proposed entry.", prometheus.ExponentialBuckets(1, 2, 11), "shard"),
-		leads:         gauge("shard_leads", "1 where this node leads the shard.", "shard"),
+		leads:         gauge("shard_leads", "1 if this node leads the shard.", "shard"),
 		sequence:      gauge("shard_sequence", "Shard sequence applied by this node.", "shard"),
 		voters:        gauge("shard_voters", "Voters of the shard, as this node knows them.", "shard"),
-		lag:           gauge("shard_lag_entries", "Entries this node is behind what is committed.", "shard"),
+		lag:           gauge("shard_lag_entries", "Committed entries that this node has not applied yet.", "shard"),
 		queue:         gauge("queue_operations", "Operations waiting to be proposed.", "shard"),
 		members:       gauge("members", "Nodes by state, as this node sees them.", "state"),
-		differs:       gauge("replica_differs", "1 where this node's replica was found to differ from the others and has stopped.", "shard"),
-		still:         gauge("replica_still_operations", "Operations this node's replica is behind while it stands still although its leader commits.", "shard"),
+		differs:       gauge("replica_differs", "1 if this node's replica has diverged from the others and has stopped.", "shard"),
+		still:         gauge("replica_still_operations", "Lag in operations of a replica that has stalled while its leader keeps committing; 0 if it is not stalled.", "shard"),
 		modules:       gauge("modules", "Games by whether this node has them loaded.", "state"),
 
-		keyProviders: gauge("key_provider_up", "1 where the provider unwrapped this node's keys when it was last asked, which is each minute; absent for plain keys.", "provider"),
+		keyProviders: gauge("key_provider_up", "1 if the provider unwrapped this node's keys at the last check, which runs every minute; absent if the keys are not wrapped.", "provider"),
 
-		authorityEnd: gauge("authority_expiry_seconds", "When the authority expires that signed this node's certificate, seconds since 1970."),
-		browserEnd:   gauge("browser_certificate_expiry_seconds", "When the certificate for browsers expires, seconds since 1970; absent without one."),
-		browserLife:  gauge("browser_certificate_life_seconds", "How long that certificate is good for, from its start to its end."),
-		tokenEnds: gauge("token_expiry_seconds", "When the first holder's last token of the role expires, seconds since 1970. "+
-			"It counts the token of `cluster init` and logged ones of 30 days or more, until they are revoked or a week over.", "role"),
+		authorityEnd: gauge("authority_expiry_seconds", "Expiry of the CA that signed this node's certificate, in Unix seconds."),
+		browserEnd:   gauge("browser_certificate_expiry_seconds", "Expiry of the browser certificate, in Unix seconds; absent if there is none."),
+		browserLife:  gauge("browser_certificate_life_seconds", "Total validity period of the browser certificate."),
+		tokenEnds: gauge("token_expiry_seconds", "Earliest time at which a holder's last token for the role expires, in Unix seconds. "+
+			"Covers the token from `cluster init` and logged tokens valid for at least 30 days, until they are revoked or a week past expiry.", "role"),
 
 		journal: gauge("journal_bytes", "Size of a shard's journal on this node; it only grows.", "shard"),
 
-		canaryRounds:    gauge("canary_rounds", "Rounds of a game's canary when this node last judged it.", "game", "mode"),
-		canaryReturn:    gauge("canary_return_ratio", "What the rounds of a game's canary returned per unit of cost.", "game", "mode"),
-		canaryRollbacks: counter("canary_rollbacks_total", "Canaries that this node took back.", "game"),
-		liveAlarms:      counter("live_alarms_total", "Live versions found not to play as their report says.", "game"),
+		canaryRounds:    gauge("canary_rounds", "Rounds of a game's canary when this node last tested it.", "game", "mode"),
+		canaryReturn:    gauge("canary_return_ratio", "Observed return of a game's canary per unit of cost.", "game", "mode"),
+		canaryRollbacks: counter("canary_rollbacks_total", "Canaries that this node rolled back.", "game"),
+		liveAlarms:      counter("live_alarms_total", "Live versions whose results did not match their report.", "game"),
 	}
-	damaged := counter("damaged_blobs_total", "Stored blobs whose bytes no longer had their digest.")
-	segments := counter("damaged_segments_total", "Journal segments found damaged or unreadable; a peer's copy replaces each.")
-	free := gauge("disk_free_bytes", "Free room on the disk of this node's data folder.")
+	damaged := counter("damaged_blobs_total", "Stored blobs whose bytes no longer matched their digest.")
+	segments := counter("damaged_segments_total", "Journal segments found corrupt or unreadable; each is replaced from a peer.")
+	free := gauge("disk_free_bytes", "Free space on the disk of this node's data directory.")
 	fsync := seconds("fsync_seconds", "Time of one sync of the node's log.")
-	trust := gauge("certificate_expiry_seconds", "When this node's certificate expires, seconds since 1970.")
+	trust := gauge("certificate_expiry_seconds", "Expiry of this node's certificate, in Unix seconds.")
 	clock := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Namespace: namespace, Name: "clock_seconds", Help: "This node's clock when it was asked, seconds since 1970.",
+		Namespace: namespace, Name: "clock_seconds", Help: "This node's clock at scrape time, in Unix seconds.",
 	}, m.clockSeconds)
-	build := gauge("build_info", "Constant 1, labelled with who this is.", "build", "cluster", "node", "region")
+	build := gauge("build_info", "Constant 1, labelled with the node's build and identity.", "build", "cluster", "node", "region")
 	all := append(runtimeCollectors(), m.rounds, m.steps, m.incidents, m.stakes, m.wins, m.refusals, m.leaderChanges,
 		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, damaged, segments, free, m.journal, trust, clock, build,
 		m.canaryRounds, m.canaryReturn, m.canaryRollbacks, m.liveAlarms, m.keyProviders, m.authorityEnd, m.browserEnd, m.browserLife, m.tokenEnds)
@@ -98,7 +98,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 	m.segments = segments.WithLabelValues()
 	m.free = free.WithLabelValues()
 	build.WithLabelValues(cfg.Build, cfg.Cluster, cfg.Node, cfg.Region).Set(1)
-	// A histogram without labels is an observer of its own.
+	// The vector has no labels, so keep its only histogram.
 	m.fsync, _ = fsync.WithLabelValues().(prometheus.Histogram)
 	return m, nil
 }
@@ -113,7 +113,8 @@ func gauge(name, help string, labels ...string) *prometheus.GaugeVec {
 	return prometheus.NewGaugeVec(prometheus.GaugeOpts{Namespace: namespace, Name: name, Help: help}, labels)
 }
 
-// histogram is native, with classic buckets for scrapers that know only those.
+// histogram returns a native histogram that also has classic buckets for older
+// scrapers.
 func histogram(name, help string, buckets []float64, labels ...string) *prometheus.HistogramVec {
 	return prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Namespace: namespace, Name: name, Help: help, Buckets: buckets,
@@ -127,8 +128,8 @@ func seconds(name, help string, labels ...string) *prometheus.HistogramVec {
 	return histogram(name, help, prometheus.ExponentialBuckets(0.0001, 2, 17), labels...) // 0.1 ms to 6.5 s
 }
 
-// Step counts one settled step. opened says that it began a round; the stake
-// is what it debited and the win what it won, 0 or more.
+// Step counts one settled step with its stake and win. opened is true if the step
+// started a round. Negative amounts count as 0.
 func (m *Metrics) Step(game, mode, currency string, opened bool, stakeMinor, winMinor int64) {
 	m.steps.WithLabelValues(game, mode).Inc()
 	if opened {
@@ -155,20 +156,21 @@ func (m *Metrics) Evaluated(game string, took time.Duration) {
 	m.evaluate.WithLabelValues(game).Observe(took.Seconds())
 }
 
-// CanaryLooked shows a test of a game's canary: how often the mode was played
-// and what it returned, per unit of cost.
+// CanaryLooked records the number of rounds and the return per unit of cost at the
+// latest test of a canary.
 func (m *Metrics) CanaryLooked(game, _, mode string, rounds uint64, returned float64) {
 	m.canaryRounds.WithLabelValues(game, mode).Set(float64(rounds))
 	m.canaryReturn.WithLabelValues(game, mode).Set(returned)
 }
 
-// CanaryRolledBack counts a canary that this node took back.
+// CanaryRolledBack counts a canary that this node rolled back.
 func (m *Metrics) CanaryRolledBack(game string) { m.canaryRollbacks.WithLabelValues(game).Inc() }
 
-// LiveAlarm counts a live version that does not play as its report says.
+// LiveAlarm counts a live version whose results do not match its report.
 func (m *Metrics) LiveAlarm(game string) { m.liveAlarms.WithLabelValues(game).Inc() }
 
-// Committed observes one entry: its operations and the time to its apply.
+// Committed records an entry's number of operations and the time from proposing to
+// applying it.
 func (m *Metrics) Committed(shard uint32, operations int, took time.Duration) {
 	m.batch.WithLabelValues(label(shard)).Observe(float64(operations))
 	m.commit.WithLabelValues(label(shard)).Observe(took.Seconds())
@@ -182,19 +184,19 @@ func (m *Metrics) Voters(shard uint32, voters int) {
 	m.voters.WithLabelValues(label(shard)).Set(float64(voters))
 }
 
-// Shard sets where this node stands in a shard.
+// Shard sets this node's applied sequence number and lag for a shard.
 func (m *Metrics) Shard(shard uint32, sequence, lagEntries uint64) {
 	m.sequence.WithLabelValues(label(shard)).Set(float64(sequence))
 	m.lag.WithLabelValues(label(shard)).Set(float64(lagEntries))
 }
 
-// Differs sets whether this node's replica of a shard holds something else than the
-// others.
+// Differs sets whether this node's replica of a shard has diverged.
 func (m *Metrics) Differs(shard uint32, differs bool) {
 	m.differs.WithLabelValues(label(shard)).Set(oneIf(differs))
 }
 
-// StandsStill sets how far a replica is behind that has stopped to move, 0 where it moves.
+// StandsStill sets the lag of a stalled replica. Pass 0 if the replica is making
+// progress.
 func (m *Metrics) StandsStill(shard uint32, behind uint64) {
 	m.still.WithLabelValues(label(shard)).Set(float64(behind))
 }
@@ -211,21 +213,22 @@ func (m *Metrics) Members(states map[string]int) {
 	}
 }
 
-// CertificateExpires sets when this node's certificate ends.
+// CertificateExpires sets the expiry time of this node's certificate.
 func (m *Metrics) CertificateExpires(at time.Time) { m.trust.Set(float64(at.Unix())) }
 
-// AuthorityExpires sets when the authority of this node's certificate ends.
+// AuthorityExpires sets the expiry time of the CA that signed this node's certificate.
 func (m *Metrics) AuthorityExpires(at time.Time) {
 	m.authorityEnd.WithLabelValues().Set(float64(at.Unix()))
 }
 
-// BrowserCertificate sets from when to when the certificate for browsers is good.
+// BrowserCertificate sets the validity period of the browser certificate.
 func (m *Metrics) BrowserCertificate(from, to time.Time) {
 	m.browserEnd.WithLabelValues().Set(float64(to.Unix()))
 	m.browserLife.WithLabelValues().Set(float64(to.Unix() - from.Unix()))
 }
 
-// TokenExpires sets when the first holder loses a role. The zero time says that nobody will.
+// TokenExpires sets the earliest time at which a holder's last token for role expires.
+// The zero time removes the series.
 func (m *Metrics) TokenExpires(role string, at time.Time) {
 	if at.IsZero() {
 		m.tokenEnds.DeleteLabelValues(role)
@@ -239,7 +242,7 @@ func (m *Metrics) KeyProvider(name string, up bool) {
 	m.keyProviders.WithLabelValues(name).Set(oneIf(up))
 }
 
-// KeyProviderGone forgets a provider that wraps no key any more.
+// KeyProviderGone removes the series of a provider that is no longer used.
 func (m *Metrics) KeyProviderGone(name string) { m.keyProviders.DeleteLabelValues(name) }
 
 func oneIf(yes bool) float64 {
@@ -263,7 +266,7 @@ func (m *Metrics) ModuleDamaged() { m.damaged.Inc() }
 // SegmentDamaged counts a segment of a journal that changed on disk.
 func (m *Metrics) SegmentDamaged() { m.segments.Inc() }
 
-// Disk sets how many bytes are free where the data folder lies.
+// Disk sets the free space, in bytes, on the disk of the data directory.
 func (m *Metrics) Disk(free uint64) { m.free.Set(float64(free)) }
 
 // Journal sets the size of a shard's journal.
@@ -271,7 +274,8 @@ func (m *Metrics) Journal(shard uint32, bytes int64) {
 	m.journal.WithLabelValues(label(shard)).Set(float64(bytes))
 }
 
-// UseClock has the metrics show the clock that the node goes by, not the machine's.
+// UseClock makes the clock_seconds metric report the node's injected clock instead of
+// the system clock.
 func (m *Metrics) UseClock(now func() time.Time) { m.now.Store(&now) }
 
 func (m *Metrics) clockSeconds() float64 {

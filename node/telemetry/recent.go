@@ -19,16 +19,19 @@ import (
 const (
 	// keptRecent is how many events, and how many spans, a node keeps for the console.
 	keptRecent = 64
-	// watchedFor is how long after a console's question requests are traced for it.
+	// watchedFor is how long extra traces are sampled after the console last polled.
 	watchedFor = 10 * time.Second
 )
 
-// aboutKeys are the log's fields that an event shows. None of them names a player.
+// aboutKeys are the log attributes included in an event. None of them identifies a
+// player.
 var aboutKeys = []string{"shard", "leader", "member", "change", "peer", "game"}
 
-// recent is what the console shows of a node's log and traces. mu guards events and spans.
+// recent buffers the latest log events and spans for the console. mu guards events and
+// spans.
 type recent struct {
-	// watchedUntil and sampledAt are seconds since 1970; watchedUntil is 0 while nobody asks.
+	// watchedUntil and sampledAt are in Unix seconds. watchedUntil is 0 while no
+	// console is polling.
 	watchedUntil, sampledAt atomic.Int64
 
 	mu     sync.Mutex
@@ -40,7 +43,8 @@ func keep[T any](list []T, newest T) []T {
 	return append(list[max(0, len(list)+1-keptRecent):], newest)
 }
 
-// GetTelemetry answers TelemetryService.
+// GetTelemetry implements TelemetryService. It returns the node's metrics and its
+// recent events and spans.
 func (t *Telemetry) GetTelemetry(context.Context, *edgereelv1.GetTelemetryRequest) (*edgereelv1.GetTelemetryResponse, error) {
 	now := time.Now()
 	t.recent.watchedUntil.Store(now.Add(watchedFor).Unix())
@@ -54,7 +58,7 @@ func (t *Telemetry) GetTelemetry(context.Context, *edgereelv1.GetTelemetryReques
 			continue
 		}
 		for _, m := range family.GetMetric() {
-			value := m.GetCounter().GetValue() + m.GetGauge().GetValue() + float64(m.GetHistogram().GetSampleCount()) // it has one of them
+			value := m.GetCounter().GetValue() + m.GetGauge().GetValue() + float64(m.GetHistogram().GetSampleCount()) // at most one of these is non-zero
 			metric := &edgereelv1.Metric{Name: family.GetName(), Labels: map[string]string{}, Value: int64(value)}
 			for _, label := range m.GetLabel() {
 				metric.Labels[label.GetName()] = label.GetValue()
@@ -72,7 +76,8 @@ func (t *Telemetry) GetTelemetry(context.Context, *edgereelv1.GetTelemetryReques
 	return res, nil
 }
 
-// eventHandler keeps the node's own lines of the log as events.
+// eventHandler is a slog.Handler that also stores the node's own log lines as console
+// events.
 type eventHandler struct {
 	slog.Handler
 
@@ -82,7 +87,7 @@ type eventHandler struct {
 
 func (h eventHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	if slices.ContainsFunc(attrs, func(a slog.Attr) bool { return a.Key == "component" }) {
-		return h.Handler.WithAttrs(attrs) // a library's lines would push ours out
+		return h.Handler.WithAttrs(attrs) // skip library logs, which would flood the buffer
 	}
 	return eventHandler{h.Handler.WithAttrs(attrs), h.recent, slices.Concat(h.attrs, attrs)}
 }
@@ -102,7 +107,7 @@ func (h eventHandler) Handle(ctx context.Context, record slog.Record) error {
 		h.recent.events = keep(h.recent.events, event)
 		h.recent.mu.Unlock()
 	}
-	return h.Handler.Handle(ctx, record) //nolint:wrapcheck // a handler's error is its caller's own
+	return h.Handler.Handle(ctx, record) //nolint:wrapcheck // pass the wrapped handler's error through
 }
 
 func hasKey(record slog.Record, key string) bool {
@@ -145,5 +150,5 @@ func (r *recent) ExportSpans(_ context.Context, spans []sdktrace.ReadOnlySpan) e
 	return nil
 }
 
-// Shutdown has nothing to end.
+// Shutdown implements sdktrace.SpanExporter and does nothing.
 func (*recent) Shutdown(context.Context) error { return nil }

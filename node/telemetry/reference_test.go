@@ -21,10 +21,10 @@ const referencePage = "../../docs/metrics.md"
 
 const referenceHead = `# Metrics
 
-What a node tells Prometheus at ` + "`http://ADMIN/metrics`" + `, where ADMIN is ` + "`addresses.admin`" + ` of its node.yaml. This page is written from the code (` +
-	"`go test ./node/telemetry -update`" + `). Counters begin anew with the process.
+A node serves these Prometheus metrics at ` + "`http://ADMIN/metrics`" + `, where ADMIN is ` + "`addresses.admin`" + ` in its node.yaml. This page is generated from the code (` +
+	"`go test ./node/telemetry -update`" + `). Counters reset when the process restarts.
 
-| metric | type | labels | |
+| metric | type | labels | description |
 |---|---|---|---|
 `
 

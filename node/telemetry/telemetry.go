@@ -25,14 +25,14 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// Config says who is telling, and where to.
+// Config identifies the node and sets the destinations of its logs and traces.
 type Config struct {
 	Cluster, Node, Region string
-	// Build is the version of this program.
+	// Build is the version of this binary.
 	Build string
 	// LogLevel is debug, info, warn or error; empty is info.
 	LogLevel string
-	// LogOutput takes the JSON lines; nil is standard output.
+	// LogOutput receives the JSON log lines. If it is nil, standard output is used.
 	LogOutput io.Writer
 	// OTLPEndpoint is the URL of a collector, e.g. http://collector:4318; empty
 	// sends no traces.
@@ -44,7 +44,8 @@ type Config struct {
 	Exporter sdktrace.SpanExporter
 }
 
-// Telemetry is one node's. Its fields are set once by New.
+// Telemetry holds one node's logger, metrics, tracer and probes. Its fields do not
+// change after New.
 type Telemetry struct {
 	Log      *slog.Logger
 	level    *slog.LevelVar
@@ -71,7 +72,7 @@ func New(cfg Config) (*Telemetry, error) {
 	}
 	exporter := cfg.Exporter
 	if exporter == nil && cfg.OTLPEndpoint != "" {
-		// New does not dial: an absent collector costs traces, not a start.
+		// This does not connect, so an unreachable collector cannot prevent startup.
 		exporter, err = otlptracehttp.New(context.Background(), otlptracehttp.WithEndpointURL(tracesURL(cfg.OTLPEndpoint)))
 		if err != nil {
 			return nil, fmt.Errorf("make trace exporter: %w", err)
@@ -98,8 +99,8 @@ func New(cfg Config) (*Telemetry, error) {
 	}, nil
 }
 
-// tracesURL gives the address that a collector takes traces at. Collectors' own pages name
-// host and port alone, and answer 404 there.
+// tracesURL appends /v1/traces to an endpoint without a path. Collector documentation
+// usually shows only the host and port, but that URL returns 404.
 func tracesURL(endpoint string) string {
 	u, err := url.Parse(endpoint)
 	if err != nil || strings.Trim(u.Path, "/") != "" {
@@ -108,8 +109,8 @@ func tracesURL(endpoint string) string {
 	return u.JoinPath("v1", "traces").String()
 }
 
-// newProvider gives a provider whose spans have ids even where no exporter
-// will ever see them, so that logs can be followed across nodes.
+// newProvider returns a tracer provider. Its spans have IDs even without an exporter,
+// so that logs can be correlated across nodes.
 func newProvider(cfg Config, exporter sdktrace.SpanExporter, kept *recent) *sdktrace.TracerProvider {
 	ratio := cfg.TraceRatio
 	if exporter == nil {
@@ -132,13 +133,12 @@ func newProvider(cfg Config, exporter sdktrace.SpanExporter, kept *recent) *sdkt
 	return sdktrace.NewTracerProvider(options...)
 }
 
-// AdminMux serves /metrics and /healthz/{startup,ready,live}, the last two also
-// under the names that orchestrators ask for by habit: /readyz and /livez, and
-// /healthz for whether the process lives. The caller may add paths of its own. It
-// asks for no authentication.
+// AdminMux returns a mux that serves /metrics and /healthz/{startup,ready,live}
+// without authentication. It also serves the conventional aliases /readyz for
+// readiness, and /livez and /healthz for liveness. The caller may add more paths.
 func (t *Telemetry) AdminMux() *http.ServeMux {
 	mux := http.NewServeMux()
-	mux.Handle("GET /metrics", promhttp.HandlerFor(helped(t.Registry), promhttp.HandlerOpts{
+	mux.Handle("GET /metrics", promhttp.HandlerFor(withLibraryHelp(t.Registry), promhttp.HandlerOpts{
 		Registry:          t.Registry,
 		EnableOpenMetrics: true,
 		ErrorLog:          StdLog(t.Log, "metrics"),
@@ -152,9 +152,9 @@ func (t *Telemetry) AdminMux() *http.ServeMux {
 	return mux
 }
 
-// GoMetricsSink takes the metrics of hashicorp's libraries into the registry.
-// Those libraries report only to the sink their process installed with
-// go-metrics' NewGlobal; that is for a main function to do, once.
+// GoMetricsSink returns a sink that adds the metrics of HashiCorp libraries to the
+// registry. Those libraries use only the process-wide sink, so the main function must
+// install it once with go-metrics' NewGlobal.
 func (t *Telemetry) GoMetricsSink() (gometrics.MetricSink, error) {
 	sink, err := gometricsprom.NewPrometheusSinkFrom(gometricsprom.PrometheusOpts{
 		Registerer: t.Registry,
@@ -166,7 +166,7 @@ func (t *Telemetry) GoMetricsSink() (gometrics.MetricSink, error) {
 	return sink, nil
 }
 
-// Close sends what traces are left until ctx ends.
+// Close flushes the remaining traces, giving up when ctx is done.
 func (t *Telemetry) Close(ctx context.Context) error {
 	if err := t.provider.Shutdown(ctx); err != nil {
 		return fmt.Errorf("send remaining traces: %w", err)

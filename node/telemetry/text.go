@@ -9,7 +9,7 @@ import (
 
 // MetricsText returns what /metrics serves, in the Prometheus text format.
 func (t *Telemetry) MetricsText() (string, error) {
-	families, err := helped(t.Registry).Gather()
+	families, err := withLibraryHelp(t.Registry).Gather()
 	if err != nil {
 		return "", fmt.Errorf("gather metrics: %w", err)
 	}
