@@ -11,13 +11,13 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/meter"
 )
 
-// bare runs opening steps of a module on the engine alone, with draws from a
-// counter, so that only the module's own code differs between two of them.
+// bare runs a module's opening steps directly on wazero, with a trivial random
+// generator. Comparing two of them therefore measures only the module code.
 type bare struct {
 	runtime wazero.Runtime
 	play    api.Function
 	io      api.Function
-	fuel    api.MutableGlobal // nil without meters
+	fuel    api.MutableGlobal // nil if the module is not metered
 	depth   api.MutableGlobal
 	ctx     context.Context
 	next    uint64
@@ -102,7 +102,7 @@ func (b *bare) empty() error {
 	return nil
 }
 
-// metered is a pure module with its meters.
+// metered returns a pure module with fuel and stack metering added.
 func metered(wasm []byte) ([]byte, error) {
 	limits := meter.DefaultLimits()
 	limits.Imports = map[string]string{"edgereel.draw": "i>i", "edgereel.draw_many": "iii>"}

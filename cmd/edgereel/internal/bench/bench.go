@@ -14,20 +14,21 @@ import (
 	"github.com/edgereel/edgereel/sdk"
 )
 
-// Config says what to measure.
+// Config configures the Wasm benchmark.
 type Config struct {
-	// Duration is how long to measure, after the modules are loaded; at least
-	// three turns are taken, however long they last.
+	// Duration is how long to measure after the modules are loaded. At least three
+	// turns are run, even if they take longer.
 	Duration time.Duration
-	// GoModule is the built example of the Go kit; nil leaves its figures out.
+	// GoModule is the compiled example of the Go SDK. If it is nil, Go is not
+	// measured.
 	GoModule []byte
 }
 
-// Report is what was measured.
+// Report is the result of the Wasm benchmark.
 type Report struct {
 	Schema  int      `json:"schema"`
 	CPUs    int      `json:"cpus"`
-	Turns   int      `json:"turns"` // repetitions that the medians are of
+	Turns   int      `json:"turns"` // the number of repetitions behind each median
 	Figures []Figure `json:"figures"`
 }
 
@@ -37,24 +38,25 @@ type Figure struct {
 	Subject string  `json:"subject"` // what was measured
 	Value   float64 `json:"value"`
 	Unit    string  `json:"unit"`
-	// Goal is the most Value may be, or the least where AtLeast is set; null
-	// where there is none.
+	// Goal is a reference value, or null if there is none. It is an upper bound on
+	// Value, or a lower bound if AtLeast is true.
 	Goal    *float64 `json:"goal"`
 	AtLeast bool     `json:"at_least"`
 	Met     *bool    `json:"met"`
 }
 
-// twoCores and manyRounds are the terms of the goal for long simulations.
+// The duration of a long simulation is extrapolated to manyRounds on twoCores.
+// largeBytes is the module size for the load-time measurement.
 const (
 	twoCores   = 2
 	manyRounds = 1e8
 	largeBytes = 64 << 10
 )
 
-// Wasm measures what the sandbox costs.
+// Wasm measures the overhead of running games in the sandbox.
 func Wasm(ctx context.Context, cfg Config) (_ *Report, err error) {
-	b := &board{shelf: &shelf{ctx: ctx}}
-	defer func() { err = errors.Join(err, b.shelf.close()) }()
+	b := &suite{resources: &resources{ctx: ctx}}
+	defer func() { err = errors.Join(err, b.resources.close()) }()
 	if err := b.set(cfg.GoModule); err != nil {
 		return nil, err
 	}
@@ -69,29 +71,30 @@ func Wasm(ctx context.Context, cfg Config) (_ *Report, err error) {
 	return r, nil
 }
 
-// board is everything that takes turns, and how its times are read.
-type board struct {
-	shelf   *shelf
-	sides   []*side
-	figures []func() Figure
+// suite holds the workloads, and the functions that compute figures from their
+// timings.
+type suite struct {
+	resources *resources
+	sides     []*side
+	figures   []func() Figure
 }
 
-func (b *board) add(s *side) *side {
+func (b *suite) add(s *side) *side {
 	b.sides = append(b.sides, s)
 	return s
 }
 
-// goal is the most a value may be.
+// goal returns a pointer for Figure.Goal.
 func goal(most float64) *float64 { return &most }
 
-// per reads a side's median in a unit of so many nanoseconds.
-func (b *board) per(name, subject string, s *side, unit string, nanoseconds float64, most *float64) {
+// per adds a figure for the median time of s. nanoseconds is the length of one unit.
+func (b *suite) per(name, subject string, s *side, unit string, nanoseconds float64, most *float64) {
 	b.figures = append(b.figures, func() Figure {
 		return judge(Figure{Name: name, Subject: subject, Value: median(s.times) / nanoseconds, Unit: unit, Goal: most})
 	})
 }
 
-func (b *board) ratio(name, subject string, s, base *side, most *float64) {
+func (b *suite) ratio(name, subject string, s, base *side, most *float64) {
 	b.figures = append(b.figures, func() Figure {
 		return judge(Figure{Name: name, Subject: subject, Value: s.over(base), Unit: "x", Goal: most})
 	})
@@ -108,8 +111,8 @@ func judge(f Figure) Figure {
 	return f
 }
 
-// set puts everything on the board.
-func (b *board) set(goModule []byte) error {
+// set adds all workloads and figures to the suite.
+func (b *suite) set(goModule []byte) error {
 	native := b.add(&side{name: "native Go", run: steps(&twin{}, gamelogic.NewStream([32]byte{1}, [32]byte{}, 0))})
 	b.per("step", "native Go", native, "ns", 1, nil)
 	for _, kit := range []struct {
@@ -125,7 +128,7 @@ func (b *board) set(goModule []byte) error {
 		if kit.wasm == nil {
 			continue
 		}
-		m, err := b.shelf.load(kit.wasm)
+		m, err := b.resources.load(kit.wasm)
 		if err != nil {
 			return err
 		}
@@ -146,31 +149,31 @@ func (b *board) set(goModule []byte) error {
 	return nil
 }
 
-// kit measures the example of one kit.
-func (b *board) kit(language string, m *gamelogic.Module, native *side, ratio, moneyUS, buildsMS float64) error {
-	sim, err := b.shelf.simulator(m)
+// kit adds the measurements of one SDK's example game.
+func (b *suite) kit(language string, m *gamelogic.Module, native *side, ratio, moneyUS, buildsMS float64) error {
+	sim, err := b.resources.simulator(m)
 	if err != nil {
 		return err
 	}
 	step := b.add(&side{name: language, run: steps(sim, gamelogic.NewStream([32]byte{1}, m.Digest(), 0))})
 	b.per("step", language, step, "ns", 1, nil)
 	b.ratio("step over native Go", language, step, native, goal(ratio))
-	b.per("money step", language, b.add(&side{name: "money step, " + language, run: money(b.shelf.ctx, m)}), "us", 1e3, goal(moneyUS))
-	b.per("new instance", language, b.add(&side{name: "new instance, " + language, run: instances(b.shelf.ctx, m)}), "ms", 1e6, goal(buildsMS))
+	b.per("money step", language, b.add(&side{name: "money step, " + language, run: money(b.resources.ctx, m)}), "us", 1e3, goal(moneyUS))
+	b.per("new instance", language, b.add(&side{name: "new instance, " + language, run: instances(b.resources.ctx, m)}), "ms", 1e6, goal(buildsMS))
 	return nil
 }
 
-// meters compares a module with and without them.
-func (b *board) meters(language string, wasm []byte) error {
+// meters compares a module's speed with and without metering.
+func (b *suite) meters(language string, wasm []byte) error {
 	code, err := metered(wasm)
 	if err != nil {
 		return err
 	}
-	with, err := b.shelf.bare(code)
+	with, err := b.resources.bare(code)
 	if err != nil {
 		return err
 	}
-	without, err := b.shelf.bare(wasm)
+	without, err := b.resources.bare(wasm)
 	if err != nil {
 		return err
 	}
@@ -194,17 +197,17 @@ func (b *board) meters(language string, wasm []byte) error {
 }
 
 // simulations measures the published games.
-func (b *board) simulations() error {
+func (b *suite) simulations() error {
 	for _, game := range []struct {
 		name  string
 		wasm  []byte
 		least *float64
 	}{{"sizzling", published.Sizzling, goal(4e6)}, {"columbus", published.Columbus, nil}, {"atkins", published.Atkins, nil}} {
-		m, err := b.shelf.load(game.wasm)
+		m, err := b.resources.load(game.wasm)
 		if err != nil {
 			return err
 		}
-		s := b.add(&side{name: "simulation of " + game.name, run: simulated(b.shelf.ctx, m), fixed: 1 << 18})
+		s := b.add(&side{name: "simulation of " + game.name, run: simulated(b.resources.ctx, m), fixed: 1 << 18})
 		b.figures = append(b.figures, func() Figure {
 			return judge(Figure{Name: "rounds per CPU second", Subject: game.name, Value: 1e9 / median(s.times), Unit: "1/s", Goal: game.least, AtLeast: true})
 		})
@@ -218,38 +221,39 @@ func (b *board) simulations() error {
 }
 
 // compiling measures how long a module takes to be loaded.
-func (b *board) compiling() (err error) {
+func (b *suite) compiling() (err error) {
 	large, err := enlarge(sdk.Example("rust"), largeBytes)
 	if err != nil {
 		return err
 	}
-	if b.shelf.dir, err = os.MkdirTemp("", "edgereel-bench-"); err != nil {
-		return fmt.Errorf("make a place for compiled code: %w", err)
+	if b.resources.dir, err = os.MkdirTemp("", "edgereel-bench-"); err != nil {
+		return fmt.Errorf("create a directory for compiled code: %w", err)
 	}
 	subject := fmt.Sprintf("%d KB", len(large)>>10)
-	b.per("load, compiled", subject, b.add(loading(b.shelf.ctx, "compiling", large, "")), "ms", 1e6, goal(20))
-	b.per("load, from the cache", subject, b.add(loading(b.shelf.ctx, "loading from the cache", large, b.shelf.dir)), "ms", 1e6, goal(1))
+	b.per("load, compiled", subject, b.add(loading(b.resources.ctx, "compiling", large, "")), "ms", 1e6, goal(20))
+	b.per("load, from the cache", subject, b.add(loading(b.resources.ctx, "loading from the cache", large, b.resources.dir)), "ms", 1e6, goal(1))
 	return nil
 }
 
-// runaways measures how long a step lasts that never ends by itself.
-func (b *board) runaways() error {
+// runaways measures how long the sandbox takes to stop an infinite loop.
+func (b *suite) runaways() error {
 	for _, x := range []struct {
 		subject string
 		wasi    bool
 		most    float64
 	}{{"pure", false, 1}, {"wasi", true, 5}} {
-		m, err := b.shelf.load(endless(x.wasi))
+		m, err := b.resources.load(endless(x.wasi))
 		if err != nil {
 			return err
 		}
-		s := b.add(&side{name: "runaway, " + x.subject, run: kills(b.shelf.ctx, m)})
+		s := b.add(&side{name: "runaway, " + x.subject, run: kills(b.resources.ctx, m)})
 		b.per("runaway killed", x.subject, s, "ms", 1e6, goal(x.most))
 	}
 	return nil
 }
 
-// cpuTime falls back on the clock on the wall where the system does not tell.
+// cpuTime returns the CPU time of this process, or wall-clock time if that is
+// unavailable.
 func cpuTime() time.Duration {
 	if used := cputime.Used(); used > 0 {
 		return used

@@ -10,20 +10,20 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/dev"
 )
 
-// openLinks puts a proxy before every node, because nothing within a node can
-// cut it off. The proxies make the round trips then, too.
+// openLinks puts a UDP proxy in front of every node, because a node cannot partition
+// itself. The proxies then also emulate the round-trip time.
 func openLinks(o *dev.Options) *links.Links {
 	listen := func() (net.PacketConn, error) { return net.ListenPacket("udp", "127.0.0.1:0") } //nolint:noctx // binding a local address does not wait
 	ways := links.New(links.Config{
 		Listen: listen, ListenFront: func(string) (net.PacketConn, error) { return listen() },
-		Rand: rand.New(rand.NewPCG(1, 1)), //nolint:gosec // nothing here is left to chance
+		Rand: rand.New(rand.NewPCG(1, 1)), //nolint:gosec // no rule here uses randomness
 	})
 	o.Front = ways.Add
 	return ways
 }
 
-// distance is the round trip between any two nodes as proxies make it.
-func (p *processes) distance(rtt time.Duration) {
+// setRTT makes the proxies emulate rtt between every pair of nodes.
+func (p *processes) setRTT(rtt time.Duration) {
 	for _, a := range p.file.Nodes {
 		for _, b := range p.file.Nodes {
 			if a != b {
@@ -33,8 +33,8 @@ func (p *processes) distance(rtt time.Duration) {
 	}
 }
 
-// cutOff makes a node a black hole, or heals it: nothing of it reaches anybody,
-// nothing of the others reaches it.
+// cutOff returns a function that drops all traffic to and from a node or, if cut is
+// false, restores it.
 func (p *processes) cutOff(cut bool) func(context.Context, string) error {
 	return func(_ context.Context, node string) error {
 		for _, n := range p.file.Nodes {

@@ -21,37 +21,38 @@ import (
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
 
-// ErrLedger means that the ledger is not what players were told.
-var ErrLedger = errors.New("the ledger is not right")
+// ErrLedger means that the ledger does not match the responses that players received.
+var ErrLedger = errors.New("ledger verification failed")
 
 // ClusterConfig describes the three processes a benchmark runs on.
 type ClusterConfig struct {
-	// Parent is the folder in which a temporary one is made and removed; empty
-	// is the system's.
+	// Parent is where the temporary directory is created. Empty means the system
+	// default.
 	Parent string
-	// Store is the kind of the nodes' logs; empty is what a new node gets.
+	// Store is the Raft log backend. Empty selects the default.
 	Store string
-	// RTT is the round trip between any two nodes; 0 is this machine's own.
+	// RTT is the emulated round-trip time between nodes. Zero adds no delay.
 	RTT time.Duration
-	// Progress is told what happens; nil tells nobody. Log takes what dev shows;
-	// nil drops it.
+	// Progress receives progress messages, and Log receives the output of the dev
+	// cluster. Either may be nil.
 	Progress func(string)
 	Log      io.Writer
 }
 
-// processes is a running `edgereel dev` of our own. It belongs to one goroutine.
+// processes is the dev cluster that a benchmark runs on. It is not safe for concurrent
+// use.
 type processes struct {
 	cfg    ClusterConfig
 	dir    string
 	file   *clusterfile.File
-	client *client.Client // for what the benchmark itself asks
-	links  *links.Links   // nil where nothing is to be cut
+	client *client.Client // for setup and verification, not for the load
+	links  *links.Links   // nil unless the benchmark partitions nodes
 	stop   context.CancelFunc
 	ended  chan error
 }
 
-// startProcesses starts three nodes and waits until players can play. With cuts
-// there are proxies between them.
+// startProcesses starts three nodes and waits until players can play. If cuts is true,
+// traffic goes through proxies that can partition the nodes.
 func startProcesses(ctx context.Context, cfg ClusterConfig, o dev.Options, cuts bool) (_ *processes, err error) {
 	if cfg.Progress == nil {
 		cfg.Progress = func(string) {}
@@ -61,7 +62,7 @@ func startProcesses(ctx context.Context, cfg ClusterConfig, o dev.Options, cuts 
 	}
 	p := &processes{cfg: cfg, ended: make(chan error, 1)}
 	if p.dir, err = os.MkdirTemp(cfg.Parent, "edgereel-bench-*"); err != nil {
-		return nil, fmt.Errorf("make a place for the nodes: %w", err)
+		return nil, fmt.Errorf("create a directory for the nodes: %w", err)
 	}
 	o.Data, o.Out, o.Quiet, o.Store = p.dir, cfg.Log, true, cfg.Store
 	if cuts {
@@ -69,7 +70,7 @@ func startProcesses(ctx context.Context, cfg ClusterConfig, o dev.Options, cuts 
 	} else {
 		o.RTT = everyPair(cfg.RTT)
 	}
-	// The nodes outlive ctx, so that what is under way can be judged.
+	// The nodes outlive ctx, so that operations in flight can finish and be verified.
 	own, stop := context.WithCancel(context.WithoutCancel(ctx))
 	p.stop = stop
 	cfg.Progress("starting three nodes")
@@ -83,7 +84,7 @@ func startProcesses(ctx context.Context, cfg ClusterConfig, o dev.Options, cuts 
 		return nil, err
 	}
 	if cuts {
-		p.distance(cfg.RTT)
+		p.setRTT(cfg.RTT)
 	}
 	clientConfig, err := p.file.ClientConfig()
 	if err != nil {
@@ -102,7 +103,7 @@ func everyPair(rtt time.Duration) string {
 	return fmt.Sprintf("eu-west/us-east=%[1]s,eu-west/ap-south=%[1]s,us-east/ap-south=%[1]s", rtt)
 }
 
-// awaitFile waits for what dev writes when players can play.
+// awaitFile waits for cluster.json, which dev writes when the cluster is ready.
 func (p *processes) awaitFile(ctx context.Context) error {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
@@ -115,7 +116,7 @@ func (p *processes) awaitFile(ctx context.Context) error {
 		}
 		select {
 		case err := <-p.ended:
-			p.ended <- nil // for close
+			p.ended <- nil // close receives from this channel too
 			return errors.Join(errors.New("the cluster ended before it was ready"), err)
 		case <-ctx.Done():
 			return ctx.Err()
@@ -124,8 +125,8 @@ func (p *processes) awaitFile(ctx context.Context) error {
 	}
 }
 
-// again reads the file anew: a restarted node has another process.
-func (p *processes) again() error {
+// reloadFile reads cluster.json again, to get the process IDs of restarted nodes.
+func (p *processes) reloadFile() error {
 	file, err := clusterfile.Read(p.file.Path)
 	if err != nil {
 		return err
@@ -134,7 +135,7 @@ func (p *processes) again() error {
 	return nil
 }
 
-// cpu is the processor time of the nodes so far.
+// cpu returns the total CPU time that the nodes have used.
 func (p *processes) cpu() time.Duration {
 	var sum time.Duration
 	for _, n := range p.file.Nodes {
@@ -143,7 +144,7 @@ func (p *processes) cpu() time.Duration {
 	return sum
 }
 
-// What players play.
+// Parameters of the players' workload.
 const (
 	benchGame     = "comet-spins"
 	benchStake    = 100
@@ -162,7 +163,7 @@ func (p *processes) seats(ctx context.Context, players int) ([]load.Seat, error)
 	return load.OpenSeats(ctx, p.client, p.file.OperatorToken, players, open)
 }
 
-// playing is a load under way and its history.
+// playing is a running workload and the path of its history.
 type playing struct {
 	path   string
 	cancel context.CancelFunc
@@ -170,8 +171,8 @@ type playing struct {
 	result load.Result
 }
 
-// play seats players, who play until end is called. It returns after as many rounds as
-// there are players.
+// play creates players that play until end is called. It returns once they have
+// completed one round each on average.
 func (p *processes) play(ctx context.Context, players int) (*playing, error) {
 	seats, err := p.seats(ctx, players)
 	if err != nil {
@@ -220,7 +221,7 @@ func (g *playing) awaitRounds(ctx context.Context, rounds *atomic.Int64, want in
 	return nil
 }
 
-// end stops the load and gives what its players did and saw.
+// end stops the workload and returns the history of its requests and responses.
 func (g *playing) end() ([]history.Record, error) {
 	g.cancel()
 	if err := <-g.done; err != nil {
@@ -234,10 +235,11 @@ func (g *playing) end() ([]history.Record, error) {
 	return history.Read(file)
 }
 
-// verify asks all nodes whether the ledger is what the players were told.
+// verify checks the ledger on all nodes against the players' history.
 func (p *processes) verify(ctx context.Context, records []history.Record, replay bool) error {
 	p.cfg.Progress(fmt.Sprintf("verifying the ledger against %d operations", len(records)))
-	// Seats were funded before the history began, so others used the wallets too.
+	// The wallets were funded before recording began, so the history does not contain
+	// all of their operations.
 	cfg := verify.Config{Client: p.client, Nodes: p.file.NodeNames(), Token: p.file.OperatorToken, History: records, SkipReplay: !replay, CatchUp: 30 * time.Second}
 	report, err := verify.Ledger(ctx, cfg)
 	if err != nil {

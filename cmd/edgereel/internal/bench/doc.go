@@ -1,19 +1,17 @@
-// Package bench measures what Edgereel costs on this machine: running a game in
-// the sandbox (Wasm), whole rounds over the network (Spins) and what players see
-// of a lost leader (Failover).
+// Package bench implements three benchmarks: sandbox overhead (Wasm), complete rounds
+// over the network (Spins), and the delay that players see when a leader fails
+// (Failover).
 //
-// Wasm promises ratios more than times: whatever is compared runs in turns, a few
-// milliseconds each, for as long as asked, and the median counts, so that a busy
-// machine disturbs both sides alike. Times are processor time of the whole
-// process where the system tells it, else time on the wall; each batch begins
-// with a collected heap.
+// Wasm's ratios are more reliable than its absolute times. It alternates between
+// workloads every few milliseconds and reports medians, so that a busy machine affects
+// all of them equally. It measures the CPU time of the whole process, or wall-clock
+// time if that is unavailable, and collects garbage before each batch.
 //
-// Spins and Failover run three nodes as processes of their own and players over
-// the client, and promise that everything a player was told is compared with the
-// ledger at the end: a wrong ledger is an error, not a figure.
+// Spins and Failover run three node processes and play through the Go client. At the
+// end they verify every response against the ledger, and fail if there is a mismatch.
 //
 // # Concurrency
 //
-// One run at a time in a process, in one goroutine; simulations use one more,
-// players one each.
+// Run only one benchmark at a time in a process. It uses the calling goroutine, plus
+// one for a simulation and one for each player.
 package bench

@@ -13,7 +13,7 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// Ways to lose a shard's leader.
+// The faults that Failover can inject into a shard's leader.
 const (
 	FaultKill   = "kill"
 	FaultFreeze = "freeze"
@@ -21,47 +21,48 @@ const (
 	FaultDrain  = "drain"
 )
 
-// FailoverConfig says what to measure.
+// FailoverConfig configures the Failover benchmark.
 type FailoverConfig struct {
 	ClusterConfig
 	Players int
-	// Faults is how often a leader is lost, How in which way.
+	// Faults is the number of faults to inject, and How is one of the Fault constants.
 	Faults int
 	How    string
 }
 
-// FailoverReport is what players saw of lost leaders.
+// FailoverReport describes the delays that players saw during leader failures.
 type FailoverReport struct {
 	Schema int     `json:"schema"`
 	How    string  `json:"how"` // kill, freeze, drain or cut
 	RTTMS  float64 `json:"rtt_ms"`
 	Kills  int     `json:"kills"`
 
-	// MedianMS, P99MS and MaxMS are of the time from a fault to the next acknowledged
-	// step in a shard that the lost node led.
+	// MedianMS, P99MS and MaxMS summarise the time from a fault to the next
+	// acknowledged step in a shard that the failed node led.
 	MedianMS float64 `json:"median_ms"`
 	P99MS    float64 `json:"p99_ms"`
 	MaxMS    float64 `json:"max_ms"`
-	// Refused counts operations whose last answer was a refusal. It leaves out
-	// session_expired, which asks for a new session.
+	// Refused counts operations whose final response was a refusal. It excludes
+	// session_expired, which only tells the client to open a new session.
 	Refused uint64 `json:"refused"`
-	// GapMedianMS and GapMaxMS are of each player's longest time between two acknowledgements.
+	// GapMedianMS and GapMaxMS summarise each player's longest interval between two
+	// acknowledgements.
 	GapMedianMS float64 `json:"gap_median_ms"`
 	GapMaxMS    float64 `json:"gap_max_ms"`
 
-	Each     []float64 `json:"each_ms"` // the single times behind median_ms
+	Each     []float64 `json:"each_ms"` // the failover time of each fault
 	Players  int       `json:"players"`
 	Verified int       `json:"verified"` // operations compared with the ledger
 }
 
-// fault is one lost leader.
+// fault records one injected leader failure.
 type fault struct {
 	atNS  int64
 	node  string
 	shard uint32
 }
 
-// Failover loses leaders under load and measures how long players wait.
+// Failover injects leader failures under load and measures how long players wait.
 func Failover(ctx context.Context, cfg FailoverConfig) (_ *FailoverReport, err error) {
 	if cfg.Players < 1 || cfg.Faults < 1 {
 		return nil, errors.New("a measurement needs at least one player and one fault")
@@ -82,7 +83,7 @@ func Failover(ctx context.Context, cfg FailoverConfig) (_ *FailoverReport, err e
 	defer g.cancel()
 	var faults []fault
 	for i := range cfg.Faults {
-		f, err := p.lose(ctx, uint32(i%len(p.file.Nodes)+1), inject)
+		f, err := p.failLeader(ctx, uint32(i%len(p.file.Nodes)+1), inject)
 		if err != nil {
 			return nil, fmt.Errorf("fault %d: %w", i+1, err)
 		}
@@ -98,28 +99,29 @@ func Failover(ctx context.Context, cfg FailoverConfig) (_ *FailoverReport, err e
 		return nil, err
 	}
 	if g.result.Unknown > 0 {
-		return nil, fmt.Errorf("%d operations stayed unknown", g.result.Unknown)
+		return nil, fmt.Errorf("%d operations ended with an unknown outcome", g.result.Unknown)
 	}
 	return report, p.verify(ctx, records, true)
 }
 
-// Times of one fault: how long everything may take to be well again, how long
-// it stays so before the next fault, and how long a fault lasts at least. calmLag
-// is how many entries a node may be behind then.
+// Each fault lasts at least faultTime. The cluster then has healWait to recover, and
+// must stay healthy for stableTime before the next fault. A healthy replica lags by at
+// most stableLag entries.
 const (
-	calmLag   = 100
-	healWait  = 90 * time.Second
-	calmTime  = 1500 * time.Millisecond
-	faultTime = 4 * time.Second
+	stableLag  = 100
+	healWait   = 90 * time.Second
+	stableTime = 1500 * time.Millisecond
+	faultTime  = 4 * time.Second
 )
 
-// lose makes one fault in the leader of a shard and waits until all is well.
-func (p *processes) lose(ctx context.Context, shard uint32, inject injection) (fault, error) {
-	leader, err := p.awaitCalm(ctx, shard)
+// failLeader waits for a stable cluster, injects a fault into the shard's leader and
+// ends the fault after faultTime.
+func (p *processes) failLeader(ctx context.Context, shard uint32, inject injection) (fault, error) {
+	leader, err := p.awaitStable(ctx, shard)
 	if err != nil {
 		return fault{}, err
 	}
-	if err := p.again(); err != nil {
+	if err := p.reloadFile(); err != nil {
 		return fault{}, err
 	}
 	at := time.Now()
@@ -133,28 +135,29 @@ func (p *processes) lose(ctx context.Context, shard uint32, inject injection) (f
 	return fault{atNS: at.UnixNano(), node: leader, shard: shard}, ctx.Err()
 }
 
-// awaitCalm waits until every node answers, all name the same leader of every
-// shard and none is behind, for a while without a break. It gives the leader.
-func (p *processes) awaitCalm(ctx context.Context, shard uint32) (leader string, err error) {
+// awaitStable waits until, for stableTime without interruption, all nodes respond,
+// agree on every leader and are caught up. It returns the leader of shard.
+func (p *processes) awaitStable(ctx context.Context, shard uint32) (leader string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, healWait)
 	defer cancel()
 	var since time.Time
 	for {
 		now, err := p.leaders(ctx)
 		if err == nil && now[shard] == leader && leader != "" {
-			if time.Since(since) >= calmTime {
+			if time.Since(since) >= stableTime {
 				return leader, nil
 			}
 		} else {
 			leader, since = now[shard], time.Now()
 		}
 		if !wait.For(ctx, 100*time.Millisecond) {
-			return "", fmt.Errorf("the cluster is not well again after %s: %w", healWait, errors.Join(err, ctx.Err()))
+			return "", fmt.Errorf("the cluster has not recovered after %s: %w", healWait, errors.Join(err, ctx.Err()))
 		}
 	}
 }
 
-// leaders asks every node who leads; they have to agree, and none may be behind.
+// leaders returns the leader of each shard. It fails if the nodes disagree or one is
+// lagging.
 func (p *processes) leaders(ctx context.Context) (map[uint32]string, error) {
 	agreed := map[uint32]string{}
 	for i, n := range p.file.Nodes {
@@ -170,9 +173,9 @@ func (p *processes) leaders(ctx context.Context) (map[uint32]string, error) {
 		}
 		for _, s := range status.GetShards() {
 			if s.GetLeader() == "" || i > 0 && agreed[s.GetShard()] != s.GetLeader() {
-				return nil, fmt.Errorf("%s takes %q for the leader of shard %d", n.Node, s.GetLeader(), s.GetShard())
+				return nil, fmt.Errorf("%s reports %q as the leader of shard %d", n.Node, s.GetLeader(), s.GetShard())
 			}
-			if s.GetLag() > calmLag {
+			if s.GetLag() > stableLag {
 				return nil, fmt.Errorf("%s is %d entries behind in shard %d", n.Node, s.GetLag(), s.GetShard())
 			}
 			agreed[s.GetShard()] = s.GetLeader()
@@ -214,8 +217,8 @@ func (r *FailoverReport) count(records []history.Record, faults []fault) error {
 	return nil
 }
 
-// longestGaps is each wallet's longest time between two acknowledged steps, in
-// order.
+// longestGaps returns each wallet's longest interval between two acknowledged steps,
+// sorted.
 func longestGaps(records []history.Record) []time.Duration {
 	acknowledged := map[string][]int64{}
 	for i := range records {

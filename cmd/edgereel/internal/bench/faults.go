@@ -8,13 +8,13 @@ import (
 	"syscall"
 )
 
-// injection makes a fault in a node and ends it. What ended is started again by
-// dev.
+// injection starts and ends a fault on a node. If the fault terminates the process,
+// the dev cluster restarts it.
 type injection struct {
 	begin, end func(ctx context.Context, node string) error
 }
 
-// injector gives the faults of a kind.
+// injector returns the injection for the named fault.
 func (p *processes) injector(how string) (injection, error) {
 	none := func(context.Context, string) error { return nil }
 	signal := func(s os.Signal) func(context.Context, string) error {
@@ -30,7 +30,7 @@ func (p *processes) injector(how string) (injection, error) {
 	case FaultCut:
 		return injection{p.cutOff(true), p.cutOff(false)}, nil
 	}
-	return injection{}, fmt.Errorf("%q is no fault; use %s, %s, %s or %s", how, FaultKill, FaultFreeze, FaultCut, FaultDrain)
+	return injection{}, fmt.Errorf("%q is not a known fault; use %s, %s, %s or %s", how, FaultKill, FaultFreeze, FaultCut, FaultDrain)
 }
 
 func (p *processes) signal(node string, s os.Signal) error {

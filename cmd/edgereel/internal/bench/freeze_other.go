@@ -9,5 +9,5 @@ import (
 )
 
 func freezing(func(os.Signal) func(context.Context, string) error) (injection, error) {
-	return injection{}, errors.New("this system cannot stop a process without ending it; use kill, cut or drain")
+	return injection{}, errors.New("this system cannot suspend a process; use kill, cut or drain")
 }

@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-// freezing stops a process without ending it.
+// freezing returns an injection that suspends and resumes a process.
 func freezing(signal func(os.Signal) func(context.Context, string) error) (injection, error) {
 	return injection{signal(syscall.SIGSTOP), signal(syscall.SIGCONT)}, nil
 }

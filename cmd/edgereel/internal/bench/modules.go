@@ -7,14 +7,13 @@ import (
 	"slices"
 )
 
-// Modules that are made here, because no studio would: one that never ends and
-// one that is large.
+// This file builds two synthetic modules: an infinite loop and a large module.
 
 const loopManifest = `{"manifest":1,"id":"endless","version":"1.0.0","name":"Endless","max_draws":0,"max_state":0,"stake_multiple_minor":1,` +
 	`"modes":[{"id":0,"name":"base","cost_x100":100,"rtp":"0.5","hit_frequency":"0.5","max_win_x":1}],"actions":[{"id":1,"name":"spin"}]}`
 
-// endless is a module whose step loops for ever; wasi imports a function of the
-// constant system, which makes it one of that profile.
+// endless returns a module whose step loops forever. If wasi is true, it imports a
+// WASI function, which selects the WASI profile.
 func endless(wasi bool) []byte {
 	imports, first := []byte{}, byte(0)
 	if wasi {
@@ -55,11 +54,11 @@ func appendSigned(b []byte, v int64) []byte {
 	return append(b, byte(v)&0x7f)
 }
 
-var errSections = errors.New("bench: a module that cannot be taken apart")
+var errSections = errors.New("bench: cannot parse the module")
 
-// enlarge repeats the functions of a module until it has so many bytes. The
-// copies are valid where the originals are: they mean the same types, globals
-// and functions; nothing calls them.
+// enlarge duplicates a module's functions until it is at least size bytes long. The
+// copies are never called. They are valid because they refer to the same types,
+// globals and functions as the originals.
 func enlarge(wasm []byte, size int) ([]byte, error) {
 	sections, err := split(wasm)
 	if err != nil {
@@ -108,7 +107,8 @@ func split(wasm []byte) (sections []part, err error) {
 	return sections, nil
 }
 
-// functions gives the encoded type indexes and the bodies with their lengths.
+// functions returns the encoded type indexes and the length-prefixed bodies of a
+// module's functions.
 func functions(sections []part) (types []byte, bodies [][]byte, err error) {
 	for _, s := range sections {
 		count, n := binary.Uvarint(s.body)

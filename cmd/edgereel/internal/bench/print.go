@@ -28,11 +28,12 @@ func (r *Report) Print(out io.Writer) error {
 	if err := table.Flush(); err != nil {
 		return fmt.Errorf("print the figures: %w", err)
 	}
-	_, err := fmt.Fprintf(out, "\nMedians of %d turns on %d processors; processor time.\n", r.Turns, r.CPUs)
+	_, err := fmt.Fprintf(out, "\nMedians of %d turns on %d CPUs. Times are CPU time.\n", r.Turns, r.CPUs)
 	return err
 }
 
-// number writes three digits, and large numbers whole.
+// number formats v with three significant digits, or as an integer if it is 100 or
+// more.
 func number(v float64) string {
 	if v >= 100 {
 		return strconv.FormatFloat(v, 'f', 0, 64)

@@ -11,17 +11,17 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/proof"
 )
 
-// stakeMinor is what every step here is played at.
+// stakeMinor is the stake of the benchmarked steps.
 const stakeMinor = 20
 
-// runner plays steps: a module's simulator, or the twin.
+// runner plays steps. It is a module's simulator or the native Go twin.
 type runner interface {
 	PlayInto(s *gamelogic.Step, out *gamelogic.Outcome) error
 	Advise(s gamelogic.Step, offered []string) (action string, choice uint32, err error)
 }
 
-// steps plays so many steps of whole rounds, with the draws of a simulation and
-// the declared strategy.
+// steps returns a workload that plays n consecutive steps, using simulation draws and
+// the game's declared strategy.
 func steps(r runner, draws *gamelogic.Stream) func(n int) error {
 	opening := gamelogic.Step{Mode: modeBase, Action: actionSpin, StakeMinor: stakeMinor}
 	step, out := opening, gamelogic.Outcome{}
@@ -44,8 +44,9 @@ func steps(r runner, draws *gamelogic.Stream) func(n int) error {
 	}
 }
 
-// money plays opening steps the way the money path does: draws keyed for the
-// step, a pooled instance, its restore, the digest of the draws.
+// money returns a workload that plays opening steps as in real-money play. That
+// includes deriving keyed draws, taking and restoring a pooled instance, and hashing
+// the draws.
 func money(ctx context.Context, m *gamelogic.Module) func(n int) error {
 	round := uint64(0)
 	return func(n int) error {
@@ -79,14 +80,14 @@ func instances(ctx context.Context, m *gamelogic.Module) func(n int) error {
 	}
 }
 
-// kills plays a step that never ends by itself.
+// kills returns a workload that runs an infinite loop until its fuel is exhausted.
 func kills(ctx context.Context, m *gamelogic.Module) func(n int) error {
 	return func(n int) error {
 		for range n {
 			_, err := m.Play(ctx, gamelogic.Step{Mode: modeBase, Action: actionSpin, StakeMinor: 1, Draws: gamelogic.NewScriptedDraws(nil)})
 			var trap *gamelogic.TrapError
 			if !errors.As(err, &trap) || trap.Kind != gamelogic.KindExhausted {
-				return fmt.Errorf("a loop without end: %w", err)
+				return fmt.Errorf("the infinite loop did not run out of fuel: %w", err)
 			}
 		}
 		return nil
@@ -103,8 +104,8 @@ func simulated(ctx context.Context, m *gamelogic.Module) func(n int) error {
 	}
 }
 
-// loading loads a module on a host of its own; dir is a cache of compiled code,
-// empty for none.
+// loading returns a workload that loads a module into a new host. dir is the
+// compilation cache, or empty for none.
 func loading(ctx context.Context, label string, wasm []byte, dir string) *side {
 	var host *gamelogic.Host
 	return &side{
@@ -121,16 +122,16 @@ func loading(ctx context.Context, label string, wasm []byte, dir string) *side {
 	}
 }
 
-// shelf keeps what a run has opened.
-type shelf struct {
+// resources tracks everything that a run must close.
+type resources struct {
 	ctx   context.Context
 	hosts []*gamelogic.Host
 	sims  []*gamelogic.Simulator
 	bares []*bare
-	dir   string // of compiled code
+	dir   string // compilation cache
 }
 
-func (s *shelf) load(wasm []byte) (*gamelogic.Module, error) {
+func (s *resources) load(wasm []byte) (*gamelogic.Module, error) {
 	host, err := gamelogic.NewHost(s.ctx, gamelogic.HostConfig{Allow: [][32]byte{sha256.Sum256(wasm)}})
 	if err != nil {
 		return nil, err
@@ -139,7 +140,7 @@ func (s *shelf) load(wasm []byte) (*gamelogic.Module, error) {
 	return host.Load(s.ctx, wasm)
 }
 
-func (s *shelf) simulator(m *gamelogic.Module) (*gamelogic.Simulator, error) {
+func (s *resources) simulator(m *gamelogic.Module) (*gamelogic.Simulator, error) {
 	sim, err := m.NewSimulator(s.ctx)
 	if err == nil {
 		s.sims = append(s.sims, sim)
@@ -147,7 +148,7 @@ func (s *shelf) simulator(m *gamelogic.Module) (*gamelogic.Simulator, error) {
 	return sim, err
 }
 
-func (s *shelf) bare(wasm []byte) (*bare, error) {
+func (s *resources) bare(wasm []byte) (*bare, error) {
 	b, err := newBare(s.ctx, wasm, stakeMinor)
 	if err == nil {
 		s.bares = append(s.bares, b)
@@ -155,7 +156,7 @@ func (s *shelf) bare(wasm []byte) (*bare, error) {
 	return b, err
 }
 
-func (s *shelf) close() error {
+func (s *resources) close() error {
 	var err error
 	for _, sim := range s.sims {
 		sim.Close()

@@ -14,41 +14,42 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// SpinsConfig says what to measure.
+// SpinsConfig configures the Spins benchmark.
 type SpinsConfig struct {
 	ClusterConfig
 	Players  int
 	Duration time.Duration
-	// Replay has every outcome evaluated again at the end.
+	// Replay makes the final verification re-evaluate every outcome.
 	Replay bool
 }
 
-// SpinsReport is what whole rounds cost over the network.
+// SpinsReport holds the throughput, latency and CPU cost of complete rounds over the
+// network.
 type SpinsReport struct {
 	Schema  int     `json:"schema"`
 	Players int     `json:"players"`
 	RTTMS   float64 `json:"rtt_ms"`
 	Seconds float64 `json:"seconds"`
 
-	Rounds     uint64  `json:"rounds"` // whose last step was acknowledged in that time
+	Rounds     uint64  `json:"rounds"` // rounds whose last step was acknowledged during the measurement
 	RoundsPerS float64 `json:"rounds_per_s"`
-	P50MS      float64 `json:"p50_ms"` // of that step, all attempts included
+	P50MS      float64 `json:"p50_ms"` // median latency of a round's last step, including retries
 	P99MS      float64 `json:"p99_ms"`
-	// NodesUSPerRound is the processor time of the three nodes, PlayersUSPerRound
-	// that of this process.
+	// NodesUSPerRound is the CPU time of the three nodes, and PlayersUSPerRound is the
+	// CPU time of the load generator.
 	NodesUSPerRound   float64 `json:"nodes_us_per_round"`
 	PlayersUSPerRound float64 `json:"players_us_per_round"`
 	// Verified counts the operations compared with the ledger.
 	Verified int `json:"verified"`
 }
 
-// spinsWarmUp is played before anything counts.
+// spinsWarmUp is how long the load runs before measurement starts.
 const spinsWarmUp = time.Second
 
 // Spins measures whole rounds: client, QUIC, evaluation, quorum, reply.
 func Spins(ctx context.Context, cfg SpinsConfig) (_ *SpinsReport, err error) {
 	if cfg.Players < 1 || cfg.Duration <= 0 {
-		return nil, errors.New("a measurement needs at least one player and some time")
+		return nil, errors.New("a measurement needs at least one player and a positive duration")
 	}
 	p, err := startProcesses(ctx, cfg.ClusterConfig, dev.Options{}, false)
 	if err != nil {
@@ -82,13 +83,13 @@ func Spins(ctx context.Context, cfg SpinsConfig) (_ *SpinsReport, err error) {
 	report.RoundsPerS = n / report.Seconds
 	report.NodesUSPerRound, report.PlayersUSPerRound = float64(nodes.Nanoseconds())/1e3/n, float64(own.Nanoseconds())/1e3/n
 	if g.result.Unknown > 0 {
-		return nil, fmt.Errorf("%d operations stayed unknown", g.result.Unknown)
+		return nil, fmt.Errorf("%d operations ended with an unknown outcome", g.result.Unknown)
 	}
 	return report, p.verify(ctx, records, cfg.Replay)
 }
 
-// count takes the rounds that were acknowledged in the measured time. A round's
-// latency is that of its last step, which settles it.
+// count summarises the rounds acknowledged between fromNS and toNS. A round's latency
+// is that of its last step, which settles it.
 func (r *SpinsReport) count(records []history.Record, fromNS, toNS int64) {
 	var times []time.Duration
 	for i := range records {
@@ -101,7 +102,7 @@ func (r *SpinsReport) count(records []history.Record, fromNS, toNS int64) {
 	r.Rounds, r.P50MS, r.P99MS = uint64(len(times)), rankMS(times, 50), rankMS(times, 99)
 }
 
-// rankMS is the smallest of sorted times that percent of all are not above.
+// rankMS returns the nearest-rank percentile of sorted, in milliseconds.
 func rankMS(sorted []time.Duration, percent int) float64 {
 	return trio.Milliseconds(trio.Quantile(sorted, percent))
 }

@@ -12,30 +12,31 @@ import (
 // batchTime is about how long one side of a comparison runs at a time.
 const batchTime = 4 * time.Millisecond
 
-// side is one thing to measure: run does it n times.
+// side is one workload. run performs its operation n times.
 type side struct {
 	name string
 	run  func(n int) error
-	// before and after surround a batch and are not measured; nil is nothing.
+	// before and after, if not nil, run around each batch and are not timed.
 	before, after func() error
-	// fixed batches need no calibration; 0 means as many as fill batchTime.
+	// fixed is a fixed batch size. If it is 0, the size is calibrated to fill
+	// batchTime.
 	fixed int
 
 	batch int
-	times []float64 // nanoseconds for one, of each turn
+	times []float64 // nanoseconds per operation in each turn
 }
 
-// clock tells how much time was spent.
+// clock returns the cumulative time used.
 type clock func() time.Duration
 
-// spend runs n of a side and returns the time for one.
+// spend runs a batch of n operations and returns the time per operation.
 func (s *side) spend(now clock, n int) (nanoseconds float64, err error) {
 	if s.before != nil {
 		if err := s.before(); err != nil {
 			return 0, fmt.Errorf("prepare %s: %w", s.name, err)
 		}
 	}
-	runtime.GC() // nobody pays for what another side left
+	runtime.GC() // do not charge this workload for another's garbage
 	began := now()
 	err = s.run(n)
 	spent := now() - began
@@ -48,7 +49,7 @@ func (s *side) spend(now clock, n int) (nanoseconds float64, err error) {
 	return float64(spent) / float64(n), nil
 }
 
-// calibrate finds how many fill a batch.
+// calibrate doubles the batch size until a batch takes at least batchTime.
 func (s *side) calibrate(now clock) error {
 	for s.batch = max(1, s.fixed); ; s.batch *= 2 {
 		one, err := s.spend(now, s.batch)
@@ -61,8 +62,8 @@ func (s *side) calibrate(now clock) error {
 	}
 }
 
-// takeTurns runs every side once a turn until the time is over; at least three
-// turns, so that there is a median.
+// takeTurns runs one batch of every workload per turn until the deadline. It runs at
+// least three turns, so that a median is meaningful.
 func takeTurns(ctx context.Context, sides []*side, now clock, until time.Time) (turns int, err error) {
 	for _, s := range sides {
 		if err := s.calibrate(now); err != nil {
@@ -71,7 +72,7 @@ func takeTurns(ctx context.Context, sides []*side, now clock, until time.Time) (
 	}
 	for turns = 0; turns < 3 || time.Now().Before(until); turns++ {
 		for i := range sides {
-			s := sides[(i+turns)%len(sides)] // nobody is always behind the same one
+			s := sides[(i+turns)%len(sides)] // start each turn with a different workload
 			if err := ctx.Err(); err != nil {
 				return turns, err
 			}
@@ -93,7 +94,7 @@ func median(values []float64) float64 {
 	return (v[(len(v)-1)/2] + v[len(v)/2]) / 2
 }
 
-// over is the median of a side's times as multiples of another's in the same turns.
+// over returns the median ratio of s's time to base's time in the same turn.
 func (s *side) over(base *side) float64 {
 	ratios := make([]float64, min(len(s.times), len(base.times)))
 	for i := range ratios {

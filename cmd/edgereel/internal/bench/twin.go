@@ -8,9 +8,9 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// twin is Lantern Pick, the example of the kits, in native Go: the same rules,
-// refusals, draws, states and presentations, without a sandbox around them. It
-// is written to be fast and allocates nothing. One goroutine.
+// twin is a native Go version of Lantern Pick, the SDKs' example game. It has the same
+// rules, errors, draws, states and presentations but no sandbox, and serves as the
+// baseline. It does not allocate and is not safe for concurrent use.
 type twin struct {
 	bounds [3]uint32
 	shown  [3][3]byte
@@ -21,14 +21,14 @@ type twin struct {
 // Symbols.
 const (
 	lantern = iota
-	moon    // stands for every symbol but the lantern
+	moon    // wild: substitutes for every symbol except the lantern
 	fox
 	crane
 	fern
 	pebble
 )
 
-// Actions and the mode that buys the feature.
+// The game's actions and modes.
 const (
 	actionSpin = "spin"
 	actionPick = "pick"
@@ -36,7 +36,7 @@ const (
 	modeBuy    = "buy"
 )
 
-// Phases in a state: version, phase, spins left, multiplier.
+// A state is four bytes: version, phase, spins left and multiplier.
 const (
 	stateVersion = 1
 	phasePick    = 0
@@ -101,7 +101,7 @@ func (t *twin) PlayInto(s *gamelogic.Step, out *gamelogic.Outcome) error {
 	return err
 }
 
-// wellFormed accepts only what the game can have written.
+// wellFormed reports whether s is a state that the game could have produced.
 func wellFormed(s []byte) bool {
 	if len(s) != 4 || s[0] != stateVersion {
 		return false
@@ -174,7 +174,7 @@ func (t *twin) spin(s *gamelogic.Step, opening bool, left, times byte, out *game
 	return nil
 }
 
-// paid is the symbol that a line pays for, if it does.
+// paid returns the winning symbol of a line, or false if the line does not win.
 func (t *twin) paid(line *[3]byte) (symbol byte, ok bool) {
 	symbol = moon
 	for reel, row := range line {
@@ -189,7 +189,7 @@ func (t *twin) paid(line *[3]byte) (symbol byte, ok bool) {
 	return symbol, true
 }
 
-// show writes the presentation and returns what it shows as won.
+// show builds the presentation and returns the total win.
 func (t *twin) show(lineBet int64, lanterns int, left, times byte) (win int64) {
 	b := append(t.out[:0], `{"v":1,"grid":[`...)
 	for reel := range t.shown {
