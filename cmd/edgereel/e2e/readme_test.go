@@ -253,7 +253,7 @@ func (r *reader) startDev(b block) {
 		if r.dev.ended() {
 			r.t.Fatalf("line %d: dev ended: %v\n%s", b.line, r.dev.err, r.dev.stderr.String())
 		}
-		return strings.Contains(r.dev.stdout.String(), "Ctrl-C ends all of it.")
+		return strings.Contains(r.dev.stdout.String(), "Press Ctrl-C to stop the cluster.")
 	})
 	_, rest, _ := strings.Cut(r.dev.stdout.String(), "cluster file  ")
 	path, _, _ := strings.Cut(rest, "\n")

@@ -13,10 +13,11 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// browserCertificateLife is below the 14 days up to which browsers take a certificate by its hash.
+// browserCertificateLife must stay below 14 days, the longest validity for which
+// browsers accept a WebTransport certificate by its hash.
 const browserCertificateLife = 13 * 24 * time.Hour
 
-// openToBrowsers gives a node of a plan an address for browsers.
+// openToBrowsers adds a browser listener to a planned node.
 func openToBrowsers(n *provision.Node, port int) {
 	n.Browser = "https://" + address(port)
 	n.Config.Browser = config.Browser{
@@ -24,7 +25,8 @@ func openToBrowsers(n *provision.Node, port int) {
 	}
 }
 
-// certifyForBrowsers writes the certificates of those addresses, and gives the map with their hashes.
+// certifyForBrowsers issues a browser certificate for each node and returns a region
+// map with the certificate hashes.
 func certifyForBrowsers(f provision.Folder, plan provision.Plan, now time.Time) (pages.RegionMap, error) {
 	m := pages.RegionMap{Cluster: plan.Cluster}
 	authority, err := transport.LoadAuthority(f.Authority())
@@ -50,7 +52,8 @@ func certifyForBrowsers(f provision.Folder, plan provision.Plan, now time.Time) 
 	return m, nil
 }
 
-// browserPorts finds a port for each node, in a row, that is none of their other ports.
+// browserPorts finds consecutive free ports, one per node, that do not overlap with
+// taken.
 func browserPorts(taken []ports) (first int, err error) {
 	for {
 		first, err = provision.FreePorts(len(taken))

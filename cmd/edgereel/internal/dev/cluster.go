@@ -16,14 +16,14 @@ import (
 )
 
 const (
-	// stopTime is what the nodes have for their planned stop.
+	// stopTime is how long the nodes get for a graceful shutdown.
 	stopTime = 10 * time.Second
-	// restartDelay lets a death be seen before its repair.
+	// restartDelay leaves time to observe an outage before the node restarts.
 	restartDelay = 2 * time.Second
 )
 
-// cluster is the three processes and what was last seen of them. It belongs to
-// the goroutine of Run; others report by the channels.
+// cluster holds the three node processes and their last observed state. The goroutine
+// of Run owns it; other goroutines communicate through the channels.
 type cluster struct {
 	o      Options
 	l      layout
@@ -36,13 +36,14 @@ type cluster struct {
 	games  []string
 }
 
-// nodeState is one node as it was last shown.
+// nodeState is the last displayed state of one node.
 type nodeState struct {
 	process *os.Process
 	pid     int
-	// running: the process exists. adopted: it was started by hand.
+	// running is true while the process exists. adopted is true if the user started it
+	// manually.
 	running, adopted bool
-	// up is what was shown: joined or back, as opposed to lost.
+	// up is true if the last displayed event was "joined" or "back", not "lost".
 	up, everUp bool
 	silent     int
 	restartAt  time.Time
@@ -52,9 +53,10 @@ type nodeState struct {
 func newCluster(o Options, l layout) *cluster {
 	return &cluster{
 		o: o, l: l, orders: make(chan func()),
-		// Each process ends once, and a restart waits for the end before it.
+		// Sends never block, because a node is restarted only after its previous exit
+		// has been received.
 		ended: make(chan exit, 2*len(sites)),
-		admin: &http.Client{Timeout: lookTimeout},
+		admin: &http.Client{Timeout: pollTimeout},
 	}
 }
 
@@ -70,7 +72,7 @@ func (c *cluster) start(i int) error {
 
 // getReady starts the nodes and returns when players can play.
 func (c *cluster) getReady(ctx context.Context) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, c.o.ReadyTimeout, fmt.Errorf("not within %s", c.o.ReadyTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, c.o.ReadyTimeout, fmt.Errorf("timed out after %s", c.o.ReadyTimeout))
 	defer cancel()
 	for i := range sites {
 		if err := c.start(i); err != nil {
@@ -80,7 +82,7 @@ func (c *cluster) getReady(ctx context.Context) error {
 	if err := c.awaitNodes(ctx); err != nil {
 		return err
 	}
-	// The processes may end while the wallets are opened.
+	// Keep watching for exits while the wallets are funded.
 	funded := make(chan error, 1)
 	go func() { funded <- c.fund(ctx) }()
 	select {
@@ -90,19 +92,20 @@ func (c *cluster) getReady(ctx context.Context) error {
 		}
 	case e := <-c.ended:
 		cancel()
-		<-funded //nolint:errcheck // the node's end is the cause; this only waits
+		<-funded //nolint:errcheck // only wait; the node's exit is the real error
 		return c.endedEarly(e)
 	}
 	if err := c.writeFile(); err != nil || c.o.Quiet {
 		return err
 	}
-	// Once: a node that is started again must not make an older dev the one that
-	// other verbs fall back to. Without a home folder they need --cluster.
+	// Make this the default cluster of other commands. Do it only once, so that
+	// restarting a node does not take the default away from a newer dev cluster. This
+	// fails if there is no home directory; the commands then need --cluster.
 	_ = clusterfile.Remember(c.l.clusterFile())
 	return nil
 }
 
-// awaitNodes waits until every node says that it is ready.
+// awaitNodes waits until every node reports that it is ready.
 func (c *cluster) awaitNodes(ctx context.Context) error {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
@@ -146,14 +149,14 @@ func (c *cluster) writeFile() error {
 	return clusterfile.Write(c.l.clusterFile(), &c.file)
 }
 
-// watch shows what happens until ctx ends.
+// watch prints cluster events until ctx is done.
 func (c *cluster) watch(ctx context.Context) {
 	looking, stopLooking := context.WithCancel(ctx)
-	looks := make(chan look)
+	looks := make(chan pollResult)
 	looked := make(chan struct{})
 	go func() {
 		defer close(looked)
-		c.lookAround(looking, looks)
+		c.pollLoop(looking, looks)
 	}()
 	defer func() {
 		stopLooking()
@@ -177,7 +180,7 @@ func (c *cluster) watch(ctx context.Context) {
 func (c *cluster) nodeEnded(e exit) {
 	n := &c.nodes[e.site]
 	if n.pid != e.pid {
-		return // another process has taken its place already
+		return // the node already has a new process
 	}
 	n.running, n.up, n.leads = false, false, nil
 	c.show(sites[e.site].node, "lost: process %d %s", e.pid, e.reason)
@@ -188,8 +191,8 @@ func (c *cluster) nodeEnded(e exit) {
 	c.showMore("start it again: %s", c.nodeCommand(e.site))
 }
 
-// compare shows what changed since the last look.
-func (c *cluster) compare(seen look, now time.Time) {
+// compare prints the changes since the previous poll and restarts nodes that are due.
+func (c *cluster) compare(seen pollResult, now time.Time) {
 	for i := range sites {
 		n, s := &c.nodes[i], seen.nodes[i]
 		c.adopt(i, s)
@@ -212,7 +215,7 @@ func (c *cluster) compare(seen look, now time.Time) {
 			c.show(sites[i].node, "%s", word)
 		case n.up && n.silent >= 3:
 			n.up, n.leads = false, nil
-			c.show(sites[i].node, "lost: process %d does not answer", n.pid)
+			c.show(sites[i].node, "lost: process %d does not respond", n.pid)
 			c.showMore("if it is frozen: kill -CONT %d", n.pid)
 		}
 	}
@@ -231,13 +234,13 @@ func (c *cluster) restart(i int, now time.Time) {
 	}
 }
 
-// adopt takes over a node that was started by hand in place of a lost one, so
-// that it is listed and stopped with the others.
-func (c *cluster) adopt(i int, s nodeLook) {
+// adopt starts tracking a process that the user started manually to replace a lost
+// node, so that it is listed and stopped with the others.
+func (c *cluster) adopt(i int, s nodePoll) {
 	n := &c.nodes[i]
 	if n.adopted && !alive(n.pid) {
 		n.running, n.adopted, n.up, n.leads = false, false, false, nil
-		c.show(sites[i].node, "lost: process %d has ended", n.pid)
+		c.show(sites[i].node, "lost: process %d has exited", n.pid)
 		c.showMore("start it again: %s", c.nodeCommand(i))
 		return
 	}
@@ -254,7 +257,7 @@ func (c *cluster) adopt(i int, s nodeLook) {
 	}
 }
 
-// close stops all processes and waits for their end.
+// close stops all processes and waits for them to exit.
 func (c *cluster) close() {
 	if c.client != nil {
 		_ = c.client.Close()
@@ -278,7 +281,8 @@ func (c *cluster) close() {
 	}
 }
 
-// awaitEnd waits until no process is left, and says whether that was so in time.
+// awaitEnd waits for all processes to exit and reports whether they did so within
+// limit.
 func (c *cluster) awaitEnd(limit time.Duration) bool {
 	deadline := time.NewTimer(limit)
 	defer deadline.Stop()
@@ -308,7 +312,7 @@ func (c *cluster) awaitEnd(limit time.Duration) bool {
 	}
 }
 
-// readPID gives the process that a node's folder says it has, 0 for none.
+// readPID returns the process ID in a PID file, or 0 if it cannot be read.
 func readPID(path string) int {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -321,7 +325,7 @@ func readPID(path string) int {
 	return pid
 }
 
-// self is how a newcomer calls this program.
+// self returns the command that runs this binary, for use in printed hints.
 func (c *cluster) self() string {
 	if strings.Contains(c.o.Executable, "go-build") {
 		return "go run ./cmd/edgereel"

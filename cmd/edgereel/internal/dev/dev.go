@@ -15,31 +15,32 @@ import (
 	"github.com/edgereel/edgereel/internal/provision"
 )
 
-// Options are the flags of the verb and what a test replaces.
+// Options holds the flags of the dev command, and settings for tests and benchmarks.
 type Options struct {
-	Data     string `help:"Keep everything in DIR and go on from there next time; without it a temporary folder is used and removed at the end." placeholder:"DIR" type:"path"`
-	Fresh    bool   `help:"Begin anew in the folder given with --data. Its balances are lost."`
-	BasePort int    `help:"First of six ports; without it free ones are chosen, and kept with --data." placeholder:"N"`
-	WebPort  int    `help:"Port of the play page and the console; without it a free one is chosen." placeholder:"N"`
-	Restart  bool   `help:"Start a node again after it ended, instead of showing how."`
-	RTT      string `help:"Round trips between regions, made by each node's own packet layer: eu-west/us-east=80ms,eu-west/ap-south=120ms. Only what nodes send each other is late; pairs that are not named are as near as this machine allows." placeholder:"PAIR=TIME,..."`
-	// Front gives a node another address than the one it listens on, that of a
-	// proxy, for everybody else. Nil gives none.
+	Data     string `help:"Store the cluster in DIR and reuse it on later runs. By default, a temporary directory is used and removed on exit." placeholder:"DIR" type:"path"`
+	Fresh    bool   `help:"Delete the cluster in the --data directory and create a new one. All balances are lost."`
+	BasePort int    `help:"First of six consecutive ports. By default, free ports are chosen and saved in the --data directory." placeholder:"N"`
+	WebPort  int    `help:"Port of the play page and the console. By default, a free port is chosen." placeholder:"N"`
+	Restart  bool   `help:"Restart a node automatically if it exits, instead of printing the command to restart it."`
+	RTT      string `help:"Emulated round-trip times between regions, such as eu-west/us-east=80ms,eu-west/ap-south=120ms. Only traffic between nodes is delayed. Pairs that are not listed get no delay." placeholder:"PAIR=TIME,..."`
+	// Front, if not nil, puts a proxy in front of each node. Peers and clients then
+	// use the proxy's address.
 	Front Front `kong:"-"`
-	// Store is the kind of log of new data folders; empty is the default's.
+	// Store is the Raft log backend for new data directories. Empty selects the
+	// default.
 	Store string `kong:"-"`
-	// Quiet leaves the last dev that other verbs fall back to as it is.
+	// Quiet prevents this cluster from becoming the default cluster of other commands.
 	Quiet bool `kong:"-"`
-	// ReadyTimeout bounds the start; 0 is 60 s.
+	// ReadyTimeout limits the startup time. Zero means 60 s.
 	ReadyTimeout time.Duration `kong:"-"`
-	// Out takes what is shown; nil is standard output.
+	// Out receives the output. If it is nil, standard output is used.
 	Out io.Writer `kong:"-"`
-	// Executable is this program; empty is the running one.
+	// Executable is the binary that runs the nodes. Empty means the current binary.
 	Executable string `kong:"-"`
 }
 
-// Run starts the cluster, shows how it goes and stops it when ctx ends. Then it
-// returns nil, unless the cluster never became ready.
+// Run starts the cluster, prints its events and stops it when ctx is done. It returns
+// an error if the cluster fails to become ready.
 func Run(ctx context.Context, o Options) error {
 	o.ReadyTimeout = cmp.Or(o.ReadyTimeout, time.Minute)
 	if o.Out == nil {
@@ -48,7 +49,7 @@ func Run(ctx context.Context, o Options) error {
 	if o.Executable == "" {
 		executable, err := os.Executable()
 		if err != nil {
-			return fmt.Errorf("find this program: %w", err)
+			return fmt.Errorf("find the current binary: %w", err)
 		}
 		o.Executable = executable
 	}
@@ -64,8 +65,8 @@ func Run(ctx context.Context, o Options) error {
 	return errors.Join(err, folder.close(keep))
 }
 
-// runIn runs the cluster in a folder. keep says that its logs are needed to
-// understand the error.
+// runIn runs the cluster in dir. keep is true if the directory should be preserved
+// because its logs explain the error.
 func runIn(ctx context.Context, dir string, o Options, rtt []roundTrip) (keep bool, err error) {
 	began := time.Now()
 	l, err := prepare(dir, o.BasePort, began, network{rtt: rtt, front: o.Front}, o.Store)
@@ -73,7 +74,7 @@ func runIn(ctx context.Context, dir string, o Options, rtt []roundTrip) (keep bo
 		return false, err
 	}
 	if err := checkPorts(l.state.Ports); err != nil {
-		return false, fmt.Errorf("%w\nstop what uses it, or choose others with --base-port", err)
+		return false, fmt.Errorf("%w\nstop the process that uses the port, or choose other ports with --base-port", err)
 	}
 	w, err := listenWeb(ctx, o.WebPort)
 	if err != nil {
@@ -84,9 +85,9 @@ func runIn(ctx context.Context, dir string, o Options, rtt []roundTrip) (keep bo
 	defer w.close()
 	if err := c.getReady(ctx); err != nil {
 		if ctx.Err() != nil {
-			return false, nil // stopped by hand while starting
+			return false, nil // interrupted by the user during startup
 		}
-		return true, fmt.Errorf("the cluster did not get ready: %w\nlogs: %s", err, filepath.Join(dir, "nodes", "*", "node.log"))
+		return true, fmt.Errorf("the cluster did not become ready: %w\nlogs: %s", err, filepath.Join(dir, "nodes", "*", "node.log"))
 	}
 	w.serve(l.regions, l.Roots(), demo{Players: c.file.Players, Token: c.file.OperatorToken}, c)
 	c.showGuide(time.Since(began), w.link())
@@ -94,7 +95,7 @@ func runIn(ctx context.Context, dir string, o Options, rtt []roundTrip) (keep bo
 	return false, nil
 }
 
-// folder is the data folder, locked for this process.
+// folder is the data directory, locked by this process.
 type folder struct {
 	dir       string
 	temporary bool
@@ -115,7 +116,7 @@ func openFolder(o Options, now time.Time) (*folder, error) {
 		err = os.MkdirAll(dir, 0o700)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("make data folder: %w", err)
+		return nil, fmt.Errorf("create data directory: %w", err)
 	}
 	f.dir = dir
 	if f.lock, err = takeLock(dir); err != nil {
@@ -132,25 +133,25 @@ func openFolder(o Options, now time.Time) (*folder, error) {
 func takeLock(dir string) (*os.File, error) {
 	file, err := os.OpenFile(filepath.Join(dir, lockFile), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("lock data folder: %w", err)
+		return nil, fmt.Errorf("lock data directory: %w", err)
 	}
 	if !lock(file) {
-		return nil, errors.Join(fmt.Errorf("%s is in use by another dev; stop that one or choose another --data", dir), file.Close())
+		return nil, errors.Join(fmt.Errorf("%s is in use by another dev cluster; stop it or choose another --data", dir), file.Close())
 	}
 	return file, nil
 }
 
-// empty removes what a dev made, and nothing else.
+// empty removes only the files that the dev command created in dir.
 func empty(dir string) error {
 	err := errors.Join(os.RemoveAll(filepath.Join(dir, stateFile)), os.RemoveAll(filepath.Join(dir, "cluster.json")), provision.Folder(dir).Remove())
 	if err != nil {
-		return fmt.Errorf("empty data folder: %w", err)
+		return fmt.Errorf("empty data directory: %w", err)
 	}
 	return nil
 }
 
-// makeTemporary makes a folder that is removed at the end, and removes those
-// of runs that were killed.
+// makeTemporary creates a directory that is removed on exit. It also removes
+// directories left by killed runs.
 func (f *folder) makeTemporary(now time.Time) error {
 	base, err := os.UserCacheDir()
 	if err != nil {
@@ -158,18 +159,18 @@ func (f *folder) makeTemporary(now time.Time) error {
 	}
 	base = filepath.Join(base, "edgereel", "dev")
 	if err := os.MkdirAll(base, 0o700); err != nil {
-		return fmt.Errorf("make data folder: %w", err)
+		return fmt.Errorf("create data directory: %w", err)
 	}
 	sweep(base, now)
 	f.temporary = true
 	if f.dir, err = os.MkdirTemp(base, "run-*"); err != nil {
-		return fmt.Errorf("make data folder: %w", err)
+		return fmt.Errorf("create data directory: %w", err)
 	}
 	return nil
 }
 
-// sweep removes temporary folders that no process holds. A young one may be
-// about to be locked.
+// sweep removes temporary directories that no process has locked. It skips recent
+// ones, whose owner may not have taken the lock yet.
 func sweep(base string, now time.Time) {
 	entries, err := os.ReadDir(base)
 	if err != nil {
@@ -188,7 +189,7 @@ func sweep(base string, now time.Time) {
 	}
 }
 
-// close removes a temporary folder unless it is needed.
+// close releases the lock. It also removes a temporary directory unless keep is true.
 func (f *folder) close(keep bool) error {
 	var err error
 	if f.temporary && !keep {
@@ -198,7 +199,7 @@ func (f *folder) close(keep bool) error {
 		err = closed
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("close data folder: %w", err)
+		return fmt.Errorf("close data directory: %w", err)
 	}
 	return nil
 }

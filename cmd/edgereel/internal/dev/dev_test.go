@@ -291,7 +291,7 @@ func TestRun_SaysWhyItCannot(t *testing.T) {
 func TestRun_TimesOut(t *testing.T) {
 	t.Setenv(helperVariable, "silent")
 	err := Run(t.Context(), Options{Data: t.TempDir(), Out: io.Discard, Executable: os.Args[0], ReadyTimeout: 200 * time.Millisecond})
-	if err == nil || !strings.Contains(err.Error(), "not within 200ms") || !strings.Contains(err.Error(), "eu-west-1: does not answer yet") {
+	if err == nil || !strings.Contains(err.Error(), "timed out after 200ms") || !strings.Contains(err.Error(), "eu-west-1: does not respond yet") {
 		t.Errorf("nodes that never answer: %v", err)
 	}
 }

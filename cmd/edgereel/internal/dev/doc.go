@@ -1,24 +1,23 @@
-// Package dev runs a whole cluster on one machine: three regional nodes as
-// three processes on loopback, with a private authority, keys, and funded
-// wallets of three demo players.
+// Package dev runs a complete cluster on one machine. It starts three regional nodes
+// as processes on loopback, creates a private CA and keys, and funds the wallets of
+// three demo players.
 //
-// It promises that each process is an ordinary node, started by the same
-// command a real cluster uses; that cluster.json exists exactly while the
-// cluster is ready; that a folder given with Data goes on with every balance;
-// and that no process is left behind, whichever way it ends. It decides nothing
-// for the nodes and is not asked once they run.
+// Each process is an ordinary node, started with the same command as in production,
+// and the nodes never call back into this package. cluster.json exists only while the
+// cluster is ready. A directory set in Options.Data keeps all balances between runs.
+// The nodes are stopped when Run returns and, on Linux, also if this process is
+// killed.
 //
-// # Folder
+// # Directory layout
 //
-//	dev.json          cluster id and ports
-//	cluster.json      what a client needs, while the cluster is ready
-//	ca/               the authority and its key
-//	keys/             seeds, tokens, directory
+//	dev.json          cluster ID and ports
+//	cluster.json      client configuration, while the cluster is ready
+//	ca/               the CA certificate and key
+//	keys/             seed, token and directory keys
 //	nodes/NAME/       node.yaml, certificate, data/, node.log
 //
 // # Concurrency
 //
-// One goroutine, that of Run, owns the state of the cluster. Each process has
-// a goroutine that waits for its end, and one more goroutine looks at the
-// nodes; both report to the owner by channel.
+// The goroutine of Run owns the cluster's state. One goroutine per process waits for
+// it to exit, and another polls the nodes. They report to the owner over channels.
 package dev

@@ -18,19 +18,18 @@ import (
 const (
 	// fundingMinor is what each demo player starts with: 1,000.00 EUR.
 	fundingMinor = 100_000
-	// tokenLife outlasts any run; every start issues new ones.
+	// tokenLife is longer than a typical run. Every start issues new tokens.
 	tokenLife = 7 * 24 * time.Hour
-	// codeKeyExpired refuses a transaction id that is months old. The player
-	// was funded with it then.
+	// codeKeyExpired is returned for a transaction ID that is months old. Here it
+	// means that an earlier run funded the player.
 	codeKeyExpired = "key_expired"
-	// codeKeyExists and codeKeyRevoked answer a studio's key that an earlier
-	// run added.
+	// codeKeyExists and codeKeyRevoked mean that an earlier run added the studio key.
 	codeKeyExists  = "key_exists"
 	codeKeyRevoked = "key_revoked"
 )
 
-// fund opens the players' wallets and pays in. The transaction ids are fixed,
-// so that a restart finds the wallets as they were left.
+// fund opens and funds the demo wallets. It uses fixed transaction IDs, so a restart
+// does not deposit again.
 func (c *cluster) fund(ctx context.Context) error {
 	issuer, err := c.l.Tokens()
 	if err != nil {
@@ -71,8 +70,8 @@ func (c *cluster) fund(ctx context.Context) error {
 	return nil
 }
 
-// openStudio lets the studio of the program's games sign with the key of this
-// folder. A restart finds the key added.
+// openStudio registers this directory's signing key for the studio of the built-in
+// games. It is idempotent.
 func (c *cluster) openStudio(ctx context.Context) error {
 	private, err := dsse.ReadPrivate(c.l.studioKey())
 	if err != nil {
@@ -82,7 +81,7 @@ func (c *cluster) openStudio(ctx context.Context) error {
 	_, err = c.client.Studio(c.file.OperatorToken).AddKey(ctx, &edgereelv1.AddStudioKeyRequest{
 		Studio: studioID, PublicKey: public, Person: "dev", Reason: "key of this folder",
 	})
-	// A revoked key is somebody's experiment, not a reason not to start.
+	// The user may have revoked the key as an experiment. Start anyway.
 	if code := client.CodeOf(err); err != nil && code != codeKeyExists && code != codeKeyRevoked {
 		return fmt.Errorf("add the studio's key: %w", err)
 	}
@@ -90,8 +89,8 @@ func (c *cluster) openStudio(ctx context.Context) error {
 	return c.awaitReleases(ctx)
 }
 
-// awaitReleases waits until the registry has recorded the games of the program,
-// which its first leader does, and every node has heard of it.
+// awaitReleases waits until the registry's first leader has recorded the built-in
+// games and every node has received them.
 func (c *cluster) awaitReleases(ctx context.Context) error {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
@@ -126,7 +125,7 @@ func (c *cluster) lookForReleases(ctx context.Context) error {
 			return err
 		}
 		if at := status.GetRegistry().GetRegistrySeq(); at < found.GetRegistrySeq() {
-			return fmt.Errorf("%s has heard of %d of %d steps of the registry", s.node, at, found.GetRegistrySeq())
+			return fmt.Errorf("%s is at registry sequence %d of %d", s.node, at, found.GetRegistrySeq())
 		}
 	}
 	return nil
@@ -162,7 +161,8 @@ func fundOne(ctx context.Context, operator *client.Operator, s site) (wallet str
 	return wallet, nil
 }
 
-// findGames learns what to suggest; without an answer the guide leaves it open.
+// findGames fetches the game IDs for the startup guide. On error the guide shows a
+// placeholder.
 func (c *cluster) findGames(ctx context.Context) {
 	first := c.file.Players[0]
 	list, err := c.client.Player(first.Token, first.Wallet).ListGames(ctx)

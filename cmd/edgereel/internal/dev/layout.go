@@ -23,7 +23,7 @@ import (
 	"github.com/edgereel/edgereel/node/releases"
 )
 
-// site is where one node is: the three regions of the demo.
+// site is one of the three demo regions, with its node and demo player.
 type site struct {
 	node, region, player string
 }
@@ -36,28 +36,28 @@ var sites = [...]site{
 
 const (
 	operatorID = "demo"
-	// studioID is who the games of the program belong to, so that a new version
-	// of one can be pushed.
+	// studioID is the owner of the built-in games, so that the user can push new
+	// versions of them.
 	studioID  = releases.BuiltinStudio
 	studioKey = "studio.key"
 	currency  = "EUR"
 	stateFile = "dev.json"
 )
 
-// state is what a folder keeps between two runs.
+// state is the content of dev.json, which persists between runs.
 type state struct {
 	Version int     `json:"version"`
 	Cluster string  `json:"cluster"`
 	Ports   []ports `json:"ports"`
 }
 
-// ports are one node's: public on UDP and TCP, admin on TCP.
+// ports holds one node's public port (UDP and TCP) and admin port (TCP).
 type ports struct {
 	Public int `json:"public"`
 	Admin  int `json:"admin"`
 }
 
-// layout is the folder of a cluster and what is in it.
+// layout describes the files and addresses of a dev cluster.
 type layout struct {
 	*provision.Cluster
 	dir     string
@@ -68,18 +68,19 @@ type layout struct {
 	regions pages.RegionMap
 }
 
-// Front opens the way to a node that listens on an address.
+// Front starts a proxy for the node that listens on the given address, and returns the
+// proxy's address.
 type Front func(node string, listens netip.AddrPort) (netip.AddrPort, error)
 
-// network is what is between the nodes in this run.
+// network holds the emulated latency and the proxies between the nodes.
 type network struct {
 	rtt   []roundTrip
 	front Front
-	// reach is where others find each node.
+	// reach holds each node's advertised address.
 	reach [len(sites)]string
 }
 
-// openFronts finds out where others find the nodes.
+// openFronts starts the proxies, if any, and sets the advertised addresses.
 func (l *layout) openFronts() error {
 	for i, s := range sites {
 		l.network.reach[i] = l.public(i)
@@ -91,7 +92,7 @@ func (l *layout) openFronts() error {
 			listens, err = l.network.front(s.node, listens)
 		}
 		if err != nil {
-			return fmt.Errorf("open the way to %s: %w", s.node, err)
+			return fmt.Errorf("start the proxy for %s: %w", s.node, err)
 		}
 		l.network.reach[i] = listens.String()
 	}
@@ -110,14 +111,14 @@ func (l layout) admin(i int) string  { return address(l.state.Ports[i].Admin) }
 
 func address(port int) string { return provision.Loopback + ":" + strconv.Itoa(port) }
 
-// prepare makes the folder complete: what is there stays, what is missing is
-// made. basePort 0 keeps the ports, or chooses free ones the first time.
+// prepare creates any missing files in dir and keeps the existing ones. If basePort is
+// 0, it reuses the saved ports, or chooses free ones on the first run.
 func prepare(dir string, basePort int, now time.Time, network network, store string) (layout, error) {
 	l := layout{dir: dir, network: network, store: store}
 	if err := l.loadState(basePort); err != nil {
 		return l, err
 	}
-	// A file of an earlier run would tell a script that the cluster is ready.
+	// A leftover cluster.json would make scripts think that the cluster is ready.
 	if err := os.Remove(l.clusterFile()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return l, fmt.Errorf("remove the last run's cluster.json: %w", err)
 	}
@@ -151,7 +152,7 @@ func (l *layout) loadState(basePort int) error {
 		return fmt.Errorf("read %s: %w", path, err)
 	}
 	if l.state.Version != 1 || len(l.state.Ports) != len(sites) {
-		return fmt.Errorf("%s is not of this build; start with --fresh to begin anew, which loses its balances", path)
+		return fmt.Errorf("%s is not compatible with this build; use --fresh to create a new cluster, which deletes all balances", path)
 	}
 	if basePort != 0 {
 		l.state.Ports = portsFrom(basePort)
@@ -163,7 +164,7 @@ func (l *layout) loadState(basePort int) error {
 func (l *layout) newState(path string, basePort int) error {
 	entries, err := os.ReadDir(filepath.Join(l.dir, "nodes"))
 	if err == nil && len(entries) > 0 {
-		return fmt.Errorf("%s has nodes but no %s; name the folder of an earlier dev, or an empty one", l.dir, stateFile)
+		return fmt.Errorf("%s has nodes but no %s; use an empty directory or that of an earlier dev cluster", l.dir, stateFile)
 	}
 	var id [4]byte
 	_, _ = rand.Read(id[:]) // it never fails
@@ -193,8 +194,7 @@ func missing(path string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// makeStudioKey makes the key that pushes are signed with where no flag names
-// another one.
+// makeStudioKey generates the default signing key for pushes if it does not exist.
 func (l *layout) makeStudioKey() error {
 	path := l.studioKey()
 	if !missing(path) {
@@ -210,7 +210,7 @@ func (l *layout) makeStudioKey() error {
 	return nil
 }
 
-// plan is three ordinary nodes that all vote.
+// plan returns the provisioning plan for three voters.
 func (l *layout) plan(browserPort int) provision.Plan {
 	p := provision.Plan{Cluster: l.state.Cluster, Shards: len(sites)}
 	for i, s := range sites {
@@ -222,14 +222,14 @@ func (l *layout) plan(browserPort int) provision.Plan {
 	return p
 }
 
-// plan is the node of a site.
+// plan returns the provisioning plan for the site's node.
 func (s site) plan(reach, public, admin string) provision.Node {
 	return provision.Node{Peer: config.Peer{Node: s.node, Region: s.region, Mesh: reach, Public: reach}, Config: config.Config{
 		Addresses: config.Addresses{Public: public, Admin: admin},
 		Operators: []config.Operator{{ID: operatorID, Jurisdiction: "demo"}},
 		CORS:      config.CORS{AllowedOrigins: []string{"http://localhost:*", "http://127.0.0.1:*", "http://localhost", "https://localhost:*"}},
 		Limits:    config.Limits{RTPMargin: "0.1"}, // a push is checked in seconds
-		// A build for trials, on a cluster for trials.
+		// A dev cluster enables fault injection whenever the build supports it.
 		Faults: config.Faults{Enabled: config.TakesFaults},
 	}}
 }

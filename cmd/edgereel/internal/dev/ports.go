@@ -7,7 +7,7 @@ import (
 	"github.com/edgereel/edgereel/internal/provision"
 )
 
-// portsFrom gives each node two ports in a row.
+// portsFrom assigns two consecutive ports to each node, starting at base.
 func portsFrom(base int) []ports {
 	all := make([]ports, len(sites))
 	for i := range all {
@@ -16,7 +16,8 @@ func portsFrom(base int) []ports {
 	return all
 }
 
-// checkPorts says which port is in use, and by which node it is needed.
+// checkPorts returns an error that lists each unavailable port and the node that needs
+// it.
 func checkPorts(all []ports) error {
 	var inUse []error
 	for i, p := range all {

@@ -57,7 +57,7 @@ func Preview(ctx context.Context, game games.Game, webPort int, out, logs io.Wri
 		return err
 	}
 	w.serve(regions, made.Roots(), d, nil)
-	fmt.Fprintf(out, "Play %s with play money:\n\n  %s\n\nCtrl-C ends it.\n", game.ID, w.link())
+	fmt.Fprintf(out, "Play %s with play money:\n\n  %s\n\nPress Ctrl-C to stop.\n", game.ID, w.link())
 	select {
 	case <-ctx.Done():
 		return nil
@@ -71,7 +71,7 @@ func openPreview(ctx context.Context, path string, game games.Game, logs io.Writ
 	if err != nil {
 		return nil, err
 	}
-	// Without an exporter it starts nothing that would have to be closed.
+	// Telemetry without an exporter does not need to be closed.
 	tel, err := telemetry.New(telemetry.Config{Cluster: cfg.Cluster, Node: cfg.Node, Region: cfg.Region, Build: node.Build(), LogLevel: "error", LogOutput: logs})
 	if err != nil {
 		return nil, err

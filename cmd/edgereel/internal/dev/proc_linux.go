@@ -8,29 +8,30 @@ import (
 	"syscall"
 )
 
-// detach keeps the terminal's Ctrl-C from the child, which this process stops
-// itself, and lets the kernel kill it when this process dies in any way.
+// detach shields the child from the terminal's Ctrl-C, because this process stops its
+// children itself. It also makes the kernel kill the child if this process dies.
 func detach(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }
 
-// thaw lets a process that was frozen (SIGSTOP) hear its signals.
+// thaw resumes a stopped (SIGSTOP) process so that it handles pending signals.
 func thaw(p *os.Process) { _ = p.Signal(syscall.SIGCONT) }
 
-// alive says whether a process runs. One that has ended keeps its id until its parent
-// asks for its end, which a script may never do.
+// alive reports whether a process is running. A zombie counts as dead, because a
+// script that started it may never reap it.
 func alive(pid int) bool {
 	if syscall.Kill(pid, 0) != nil {
 		return false
 	}
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	// The state follows the name, which is in brackets and may hold anything.
+	// The state follows the command name, which is in parentheses and may contain any
+	// character.
 	name := bytes.LastIndexByte(stat, ')')
 	return err != nil || !bytes.HasPrefix(stat[name+1:], []byte(" Z"))
 }
 
-// lock takes a folder for this process; false when another one has it. The
-// kernel gives it back when the file is closed.
+// lock takes an exclusive lock on file and reports whether it succeeded. Closing the
+// file releases the lock.
 func lock(file *os.File) bool {
 	return syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil
 }

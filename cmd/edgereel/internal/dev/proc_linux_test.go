@@ -64,7 +64,7 @@ func TestAdopt_TheLivingOne(t *testing.T) {
 	c := newCluster(Options{Out: io.Discard, Executable: "edgereel"}, l)
 	c.nodes[1] = nodeState{pid: dead.Process.Pid, running: true, adopted: true}
 	for range 2 { // the end is seen first
-		c.adopt(1, nodeLook{answers: true, pid: living.Process.Pid})
+		c.adopt(1, nodePoll{answers: true, pid: living.Process.Pid})
 	}
 	file, err := clusterfile.Read(l.clusterFile())
 	if err != nil || file.Nodes[1].PID != living.Process.Pid {

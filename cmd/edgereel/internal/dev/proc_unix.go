@@ -8,19 +8,19 @@ import (
 	"syscall"
 )
 
-// detach keeps the terminal's Ctrl-C from the child, which this process stops
-// itself. Only Linux kills the child when this process is killed.
+// detach shields the child from the terminal's Ctrl-C, because this process stops its
+// children itself. Unlike on Linux, the child survives if this process is killed.
 func detach(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 }
 
-// thaw lets a process that was frozen (SIGSTOP) hear its signals.
+// thaw resumes a stopped (SIGSTOP) process so that it handles pending signals.
 func thaw(p *os.Process) { _ = p.Signal(syscall.SIGCONT) }
 
 func alive(pid int) bool { return syscall.Kill(pid, 0) == nil }
 
-// lock takes a folder for this process; false when another one has it. The
-// kernel gives it back when the file is closed.
+// lock takes an exclusive lock on file and reports whether it succeeded. Closing the
+// file releases the lock.
 func lock(file *os.File) bool {
 	return syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil
 }

@@ -10,14 +10,14 @@ import (
 	"syscall"
 )
 
-// exit says that a node's process ended.
+// exit describes the termination of a node's process.
 type exit struct {
 	site   int
 	pid    int
 	reason string
 }
 
-// start runs a node's process and reports its end on ended.
+// start launches a node's process and reports its exit on ended.
 func start(executable string, l layout, i int, ended chan<- exit) (*os.Process, error) {
 	out, err := os.OpenFile(l.logFile(i), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -29,8 +29,8 @@ func start(executable string, l layout, i int, ended chan<- exit) (*os.Process, 
 	detach(cmd)
 	started := make(chan error)
 	go func() {
-		// The kernel ties a child's life to the thread that started it, so this
-		// goroutine keeps its thread until the child has ended.
+		// The kernel sends Pdeathsig when the thread that started the child exits, so
+		// keep this thread until the child is done.
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 		err := cmd.Start()
@@ -38,7 +38,7 @@ func start(executable string, l layout, i int, ended chan<- exit) (*os.Process, 
 		if err != nil {
 			return
 		}
-		reason := "ended with exit code 0"
+		reason := "exited with code 0"
 		if err := cmd.Wait(); err != nil {
 			reason = describe(cmd.ProcessState, err)
 		}
@@ -59,8 +59,9 @@ func describe(s *os.ProcessState, err error) string {
 	return "ended: " + err.Error()
 }
 
-// nodeEnvironment drops variables that would give all three nodes one name or
-// port. Those about telemetry, limits and timers may hold for all of them.
+// nodeEnvironment removes EDGEREEL_ variables that would give all three nodes the same
+// name or port. It keeps the telemetry, limits and raft sections, which the nodes can
+// share.
 func nodeEnvironment(environ []string) []string {
 	var kept []string
 	for _, variable := range environ {
@@ -73,7 +74,7 @@ func nodeEnvironment(environ []string) []string {
 	return kept
 }
 
-// lastLines gives the end of a node's log, for an error that explains itself.
+// lastLines returns the last n lines of a log file, indented for an error message.
 func lastLines(path string, n int) string {
 	file, err := os.Open(path)
 	if err != nil {

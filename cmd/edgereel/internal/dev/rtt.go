@@ -9,17 +9,16 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 )
 
-// maxRTT is far above what any path on earth takes.
+// maxRTT is far above the round-trip time of any terrestrial route.
 const maxRTT = 2 * time.Second
 
-// roundTrip is the emulated way between two regions.
+// roundTrip is the emulated round-trip time between two regions.
 type roundTrip struct {
 	a, b string
 	time time.Duration
 }
 
-// parseRTT reads "eu-west/us-east=80ms,eu-west/ap-south=120ms". Every error says
-// what to write instead.
+// parseRTT parses a list such as "eu-west/us-east=80ms,eu-west/ap-south=120ms".
 func parseRTT(text string) ([]roundTrip, error) {
 	if text == "" {
 		return nil, nil
@@ -64,8 +63,8 @@ func regionNames() []string {
 
 func (r roundTrip) joins(a, b string) bool { return r.a == a && r.b == b || r.a == b && r.b == a }
 
-// delays are what one node does to its packets: half of each round trip, since
-// the other node does the other half.
+// delays returns the one-way delays of a site's node. Each end of a route adds half of
+// the round-trip time.
 func delays(all []roundTrip, own site) []config.Delay {
 	var list []config.Delay
 	for _, s := range sites {
@@ -78,7 +77,7 @@ func delays(all []roundTrip, own site) []config.Delay {
 	return list
 }
 
-// describeRTT is the banner's line.
+// describeRTT formats the round-trip times for the startup guide.
 func describeRTT(all []roundTrip) string {
 	var words []string
 	for _, r := range all {
@@ -87,7 +86,7 @@ func describeRTT(all []roundTrip) string {
 	return strings.Join(words, ", ")
 }
 
-// Validate refuses options that cannot be meant.
+// Validate returns an error if the options are invalid.
 func (o Options) Validate() error {
 	_, err := parseRTT(o.RTT)
 	return err

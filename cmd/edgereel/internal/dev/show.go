@@ -12,12 +12,12 @@ func (c *cluster) show(node, format string, args ...any) {
 	fmt.Fprintf(c.o.Out, "%s  %-11s %s\n", time.Now().Format("15:04:05"), node, fmt.Sprintf(format, args...))
 }
 
-// showMore prints a line that belongs to the one before.
+// showMore prints a continuation line for the previous event.
 func (c *cluster) showMore(format string, args ...any) {
 	fmt.Fprintf(c.o.Out, "%22s%s\n", "", fmt.Sprintf(format, args...))
 }
 
-// showGuide says where everything is and what to try.
+// showGuide prints the cluster's addresses and files, and suggests commands to try.
 func (c *cluster) showGuide(took time.Duration, link string) {
 	game := "GAME"
 	if len(c.games) > 0 {
@@ -42,16 +42,16 @@ func (c *cluster) showGuide(took time.Duration, link string) {
 		fmt.Fprintf(w, "  games         %s\n", strings.Join(c.games, ", "))
 	}
 	fmt.Fprintf(w, "\nTry next, in a second terminal:\n\n  %s play --game %s --rounds 200\n", c.self(), game)
-	fmt.Fprintf(w, "  kill -9 %d    # lose %s meanwhile\n", c.nodes[0].pid, sites[0].region)
+	fmt.Fprintf(w, "  kill -9 %d    # take down %s during play\n", c.nodes[0].pid, sites[0].region)
 	fmt.Fprintf(w, "  %s ledger verify\n", c.self())
 	fmt.Fprintf(w, "  curl --cacert %s -H 'Content-Type: application/json' -H 'Authorization: Bearer %s' -d '{}' https://%s/edgereel.v1.PlayerService/ListGames\n",
 		c.l.CA(), c.file.Players[1].Token, c.l.public(1))
 	fmt.Fprintf(w, "  curl http://%s/metrics\n", c.l.admin(1))
-	fmt.Fprintf(w, "\nOr play in a browser, and kill a region there:\n\n  %s\n\nCtrl-C ends all of it.\n\n", link)
+	fmt.Fprintf(w, "\nOr play in a browser, and kill a region there:\n\n  %s\n\nPress Ctrl-C to stop the cluster.\n\n", link)
 }
 
 // compareLeads shows shards that have a new leader.
-func (c *cluster) compareLeads(seen look) {
+func (c *cluster) compareLeads(seen pollResult) {
 	for i, s := range sites {
 		n := &c.nodes[i]
 		leads := seen.leads[s.node]

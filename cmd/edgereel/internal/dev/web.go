@@ -22,20 +22,22 @@ import (
 	"github.com/edgereel/edgereel/internal/pages"
 )
 
-// demo is what the pages get in place of a login.
+// demo holds the credentials that the pages use instead of a login.
 type demo struct {
 	Players []clusterfile.Player `json:"players"`
 	Token   string               `json:"token"`
-	// Kills says that nodes can be killed and started.
+	// Kills is true if the pages may kill and restart nodes.
 	Kills bool `json:"kills"`
 }
 
-// web serves the pages on loopback, so that they outlive every node. A browser does not
-// trust the cluster's authority: it reaches WebTransport by the hash of a certificate, and
-// HTTPS through this server.
+// web serves the pages on loopback from this process, so that they stay available when
+// a node is killed. Browsers do not trust the cluster's CA. They therefore pin
+// certificate hashes for WebTransport, and send HTTPS calls through this server's
+// proxy.
 type web struct {
 	listener net.Listener
-	// key is part of the printed address. Other pages and other users of this machine lack it.
+	// key is a secret in the printed URL. It keeps other web pages and other local
+	// users away from the /dev/ endpoints.
 	key    string
 	server *http.Server
 	toNode *http.Transport
@@ -52,10 +54,10 @@ func listenWeb(ctx context.Context, port int) (*web, error) {
 
 func (w *web) origin() string { return "http://" + w.listener.Addr().String() }
 
-// link is what a person opens.
+// link returns the URL to open in a browser.
 func (w *web) link() string { return w.origin() + "/#key=" + w.key }
 
-// serve starts serving. c is nil where there are no processes to kill.
+// serve starts the server. c is nil if there are no node processes to control.
 func (w *web) serve(m pages.RegionMap, roots *x509.CertPool, d demo, c *cluster) {
 	w.toNode.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: roots}
 	mux := http.NewServeMux()
@@ -76,11 +78,11 @@ func (w *web) serve(m pages.RegionMap, roots *x509.CertPool, d demo, c *cluster)
 		}
 	}
 	w.server.Handler = mux
-	w.work.Go(func() { _ = w.server.Serve(w.listener) }) // it ends with close
+	w.work.Go(func() { _ = w.server.Serve(w.listener) }) // Serve returns when close is called
 }
 
 func (w *web) proxy(origin string) http.Handler {
-	target, _ := url.Parse(origin) // made by this package
+	target, _ := url.Parse(origin) // this package built the URL, so it is valid
 	return &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(target) }, Transport: w.toNode, ErrorLog: log.New(io.Discard, "", 0),
 	}
@@ -89,7 +91,7 @@ func (w *web) proxy(origin string) http.Handler {
 func (w *web) keyed(answer func(*http.Request) (any, error)) http.HandlerFunc {
 	return func(out http.ResponseWriter, r *http.Request) {
 		if subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+w.key)) != 1 {
-			http.Error(out, "Open the address that the program printed, with its key.", http.StatusForbidden)
+			http.Error(out, "Open the full URL that was printed in the terminal, including its key.", http.StatusForbidden)
 			return
 		}
 		value, err := answer(r)
@@ -98,7 +100,7 @@ func (w *web) keyed(answer func(*http.Request) (any, error)) http.HandlerFunc {
 			return
 		}
 		out.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(out).Encode(value) // it fails only when the browser has gone
+		_ = json.NewEncoder(out).Encode(value) // fails only if the browser disconnected
 	}
 }
 

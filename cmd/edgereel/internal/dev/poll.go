@@ -13,36 +13,37 @@ import (
 )
 
 const (
-	lookEvery   = 400 * time.Millisecond
-	lookTimeout = 700 * time.Millisecond
+	pollEvery   = 400 * time.Millisecond
+	pollTimeout = 700 * time.Millisecond
 )
 
-// look is one glance at all nodes.
-type look struct {
-	nodes [len(sites)]nodeLook
-	// leads lists the shards a node leads, as the newest term says.
+// pollResult is the result of polling all nodes once.
+type pollResult struct {
+	nodes [len(sites)]nodePoll
+	// leads maps each node to the shards that it leads in the highest known term.
 	leads map[string][]uint32
 }
 
-type nodeLook struct {
+type nodePoll struct {
 	answers, ready bool
-	// reason is why it is not ready.
+	// reason explains why the node is not ready.
 	reason string
 	pid    int
 }
 
-// lookAround sends a look now and then until ctx ends.
-func (c *cluster) lookAround(ctx context.Context, looks chan<- look) {
+// pollLoop polls the nodes and sends each result until ctx is done.
+func (c *cluster) pollLoop(ctx context.Context, looks chan<- pollResult) {
 	callers := make([]*client.NodeCaller, len(sites))
 	for i, s := range sites {
-		// A node that cannot be asked leaves its view to the others.
+		// On error the caller is nil, and only the other nodes are asked about
+		// leaders.
 		callers[i], _ = c.client.Node(s.node, c.file.OperatorToken)
 	}
-	tick := time.NewTicker(lookEvery)
+	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
 	for {
 		select {
-		case looks <- c.lookOnce(ctx, callers):
+		case looks <- c.pollOnce(ctx, callers):
 		case <-ctx.Done():
 			return
 		}
@@ -54,9 +55,10 @@ func (c *cluster) lookAround(ctx context.Context, looks chan<- look) {
 	}
 }
 
-// lookOnce asks all nodes at once, because a dead one takes its time.
-func (c *cluster) lookOnce(ctx context.Context, callers []*client.NodeCaller) look {
-	var seen look
+// pollOnce polls all nodes concurrently, so that a dead node's timeout does not delay
+// the others.
+func (c *cluster) pollOnce(ctx context.Context, callers []*client.NodeCaller) pollResult {
+	var seen pollResult
 	views := make([]view, len(sites))
 	var asks sync.WaitGroup
 	for i := range sites {
@@ -72,7 +74,7 @@ func (c *cluster) lookOnce(ctx context.Context, callers []*client.NodeCaller) lo
 	return seen
 }
 
-// view is who leads what in the eyes of one node.
+// view maps each shard to its leader, as reported by one node.
 type view map[uint32]leader
 
 type leader struct {
@@ -81,7 +83,7 @@ type leader struct {
 }
 
 func askLeads(ctx context.Context, caller *client.NodeCaller) view {
-	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
 	status, err := caller.Status(ctx)
 	if err != nil {
@@ -94,8 +96,8 @@ func askLeads(ctx context.Context, caller *client.NodeCaller) view {
 	return v
 }
 
-// newest believes the view of the highest term: a node that was cut off still
-// names the leader of its day.
+// newest merges the views, preferring the highest term, because a partitioned node may
+// still report an old leader.
 func newest(views []view) map[string][]uint32 {
 	best := view{}
 	for _, v := range views {
@@ -115,23 +117,23 @@ func newest(views []view) map[string][]uint32 {
 	return leads
 }
 
-// askReady asks a node's admin address.
-func (c *cluster) askReady(ctx context.Context, i int) nodeLook {
+// askReady queries a node's readiness probe.
+func (c *cluster) askReady(ctx context.Context, i int) nodePoll {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+c.l.admin(i)+"/healthz/ready", nil)
 	if err != nil {
-		return nodeLook{reason: err.Error()}
+		return nodePoll{reason: err.Error()}
 	}
 	response, err := c.admin.Do(request)
 	if err != nil {
-		return nodeLook{reason: "does not answer yet"}
+		return nodePoll{reason: "does not respond yet"}
 	}
 	defer response.Body.Close()
-	answer := nodeLook{answers: true, ready: response.StatusCode == http.StatusOK, pid: readPID(c.l.pidFile(i))}
+	answer := nodePoll{answers: true, ready: response.StatusCode == http.StatusOK, pid: readPID(c.l.pidFile(i))}
 	var body struct {
 		Reasons []struct{ Reason string }
 	}
 	if err := json.NewDecoder(response.Body).Decode(&body); err != nil {
-		answer.ready, answer.reason = false, "does not answer as a node does"
+		answer.ready, answer.reason = false, "sent an invalid readiness response"
 		return answer
 	}
 	var reasons []string
