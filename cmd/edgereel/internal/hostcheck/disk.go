@@ -12,14 +12,15 @@ import (
 )
 
 const (
-	// syncTime bounds the trial, syncs is how many are enough. A commit waits for one, and a
-	// disk that is slower than slowSync is felt by every player.
+	// The disk test stops after syncTime or after syncs fsync calls. Every commit
+	// waits for an fsync, so players notice a disk slower than slowSync.
 	syncTime = 2 * time.Second
 	syncs    = 200
 	slowSync = 10 * time.Millisecond
 )
 
-// dataFolder is the data folder, or what is there already of the way to it.
+// dataFolder returns path if that directory exists, and otherwise its nearest existing
+// ancestor.
 func dataFolder(path string) string {
 	for {
 		if info, err := os.Stat(path); err == nil && info.IsDir() {
@@ -33,22 +34,22 @@ func dataFolder(path string) string {
 	}
 }
 
-// syncSpeed judges what syncTimes gives.
+// syncSpeed converts the result of syncTimes to a finding.
 func syncSpeed(took []time.Duration, err error) finding.Finding {
 	const check = "disk speed"
 	if err != nil {
-		return finding.Fail(check, err.Error(), "give this user a folder that it may write, as `data` in node.yaml")
+		return finding.Fail(check, err.Error(), "set `data` in node.yaml to a directory that this user can write to")
 	}
 	slices.Sort(took)
 	median, longest := took[len(took)/2], took[len(took)-1]
-	says := fmt.Sprintf("a write is durable after %s, at most %s", round(median), round(longest))
+	says := fmt.Sprintf("fsync latency: median %s, maximum %s", round(median), round(longest))
 	if median > slowSync {
-		return finding.Warn(check, says, "each spin waits for it: give the node a faster disk, or one of its own")
+		return finding.Warn(check, says, "use a faster disk or a dedicated one: every spin waits for an fsync")
 	}
 	return finding.Good(check, says)
 }
 
-// syncTimes writes as a log does, and leaves nothing behind.
+// syncTimes measures the latency of appending to a temporary file and syncing it.
 func syncTimes(folder string) (took []time.Duration, err error) {
 	file, err := os.CreateTemp(folder, ".edgereel-check-*")
 	if err != nil {
@@ -69,7 +70,8 @@ func syncTimes(folder string) (took []time.Duration, err error) {
 	return took, nil
 }
 
-// round leaves two or three digits, or whole seconds.
+// round rounds d to three significant digits, but to no less than microseconds and no
+// more than seconds.
 func round(d time.Duration) time.Duration {
 	unit := time.Microsecond
 	for unit < time.Second && d >= 1000*unit {

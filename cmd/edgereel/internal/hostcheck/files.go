@@ -11,12 +11,12 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// soon is when the alert for the end of a certificate comes.
+// soon matches the threshold of the certificate expiry alert.
 const soon = 21 * 24 * time.Hour
 
 func credentials(cfg config.Config) (*transport.Credentials, error) {
 	keys, err := trust.Open(&cfg, time.Now, nil)
-	if err != nil { // the check of the keys says so
+	if err != nil { // the keys check reports this error
 		return transport.LoadCredentials(transport.LoadConfig{
 			CAFile: cfg.Identity.CA, CertFile: cfg.Identity.Cert, KeyFile: cfg.Identity.Key, Cluster: cfg.Cluster, Role: transport.RoleNode,
 		})
@@ -26,17 +26,17 @@ func credentials(cfg config.Config) (*transport.Credentials, error) {
 }
 
 func certificate(cfg config.Config, now time.Time) finding.Finding {
-	const check, renew = "certificate", "`edgereel cluster certificate` issues the next one"
+	const check, renew = "certificate", "issue a new certificate with `edgereel cluster certificate`"
 	creds, err := credentials(cfg)
 	if err != nil {
 		return finding.Fail(check, err.Error(), unlessWrapped(err, renew))
 	}
 	if is := creds.Identity(); is.Node != cfg.Node || is.Region != cfg.Region {
-		return finding.Fail(check, fmt.Sprintf("it is that of node %s in region %s, and this is node %s in region %s", is.Node, is.Region, cfg.Node, cfg.Region),
-			"bring the folder that was made for this node, or issue it a certificate: `edgereel cluster certificate`")
+		return finding.Fail(check, fmt.Sprintf("issued to node %s in region %s, but this is node %s in region %s", is.Node, is.Region, cfg.Node, cfg.Region),
+			"copy the directory that was generated for this node, or issue a certificate with `edgereel cluster certificate`")
 	}
 	left := creds.NotAfter().Sub(now)
-	says := fmt.Sprintf("good for %.0f more days", math.Floor(left.Hours()/24))
+	says := fmt.Sprintf("valid for %.0f more days", math.Floor(left.Hours()/24))
 	if left < soon {
 		return finding.Warn(check, says, renew)
 	}
@@ -46,7 +46,7 @@ func certificate(cfg config.Config, now time.Time) finding.Finding {
 func keys(cfg config.Config) finding.Finding {
 	const check = "keys"
 	if _, err := trust.Open(&cfg, time.Now, nil); err != nil {
-		return finding.Fail(check, err.Error(), unlessWrapped(err, "bring the files that were made for this node: all nodes of a cluster share the keys in them"))
+		return finding.Fail(check, err.Error(), unlessWrapped(err, "copy the key files that were generated for this node: all nodes of a cluster must have the same keys"))
 	}
-	return finding.Good(check, "readable for this user alone")
+	return finding.Good(check, "readable only by this user")
 }

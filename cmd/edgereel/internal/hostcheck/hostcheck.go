@@ -1,9 +1,9 @@
-// Package hostcheck looks at a host before a node is started on it: the node's files, what
-// the system lets it have, its disk and clock, and the ways to the other nodes.
+// Package hostcheck runs preflight checks on a node's host: its files, system limits,
+// disk, clock and connectivity to the other nodes.
 //
-// It promises that it changes nothing that lasts, and that each finding which is not fine
-// says what to do. It does not judge a node that runs: that is what the cluster's status is
-// for.
+// The checks make no lasting changes, and every warning or failure suggests a fix.
+// They do not assess the health of a running node; `edgereel cluster status` does
+// that.
 package hostcheck
 
 import (
@@ -15,13 +15,12 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 )
 
-// Run checks the host of a node. Other nodes that do not answer are looked for until wait
-// is over.
+// Run runs all checks. It retries unreachable peers until wait has elapsed.
 func Run(ctx context.Context, cfg config.Config, wait time.Duration) []finding.Finding {
 	return append(Beside(cfg), network(ctx, cfg, wait)...)
 }
 
-// Beside is what can be checked while the node runs.
+// Beside runs only the checks that work while the node is running.
 func Beside(cfg config.Config) []finding.Finding {
 	folder := dataFolder(cfg.Data)
 	return slices.Concat(keyProviders(cfg), []finding.Finding{certificate(cfg, time.Now()), keys(cfg), syncSpeed(syncTimes(folder))}, archive(cfg.Storage.Archive.Folder), system(folder))

@@ -113,7 +113,7 @@ func TestRun_Trouble(t *testing.T) {
 			}
 			t.Cleanup(func() { _ = l.Close() })
 		}},
-		{"a host without a node", "node us-1", "does not answer on UDP", func(*testing.T, *config.Config, *config.Config) {}},
+		{"a host without a node", "node us-1", "does not respond on UDP", func(*testing.T, *config.Config, *config.Config) {}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			all := hosts(t)

@@ -34,10 +34,10 @@ func TestSyncSpeed(t *testing.T) {
 	const ms = time.Millisecond
 	of := func(took ...time.Duration) finding.Finding { return syncSpeed(took, nil) }
 	checkJudged(t, "disk speed", map[string]judged{
-		"at the limit":   {of(10 * ms), finding.Fine, "after 10ms", ""},
-		"above it":       {of(10100 * time.Microsecond), finding.Warning, "after 10.1ms", "faster disk"},
-		"one slow sync":  {of(ms, 80*ms, 2*ms), finding.Fine, "after 2ms, at most 80ms", ""},
-		"one quick sync": {of(30*ms, ms, 20*ms), finding.Warning, "after 20ms, at most 30ms", "faster disk"},
+		"at the limit":   {of(10 * ms), finding.Fine, "median 10ms", ""},
+		"above it":       {of(10100 * time.Microsecond), finding.Warning, "median 10.1ms", "faster disk"},
+		"one slow sync":  {of(ms, 80*ms, 2*ms), finding.Fine, "median 2ms, maximum 80ms", ""},
+		"one quick sync": {of(30*ms, ms, 20*ms), finding.Warning, "median 20ms, maximum 30ms", "faster disk"},
 		"no write":       {syncSpeed(nil, errUnread), finding.Failed, errUnread.Error(), "`data` in node.yaml"},
 	})
 }
@@ -46,7 +46,7 @@ func TestPeer_Clock(t *testing.T) {
 	of := func(ahead, roundTrip time.Duration, overTCP bool) finding.Finding {
 		return peer(reach.Peer{To: reach.Open, From: reach.Open, ClockAhead: ahead, RoundTrip: roundTrip}, config.Peer{Node: "us-1"}, overTCP)
 	}
-	const ms, repair = time.Millisecond, "repair the time service"
+	const ms, repair = time.Millisecond, "fix time synchronisation"
 	checkJudged(t, "node us-1", map[string]judged{
 		"at the limit":          {of(2000*ms, 0, true), finding.Fine, "both ways", ""},
 		"ahead":                 {of(2010*ms, 0, true), finding.Failed, "2.01s apart", repair},

@@ -17,21 +17,21 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// clockLimit is how far a clock may be off before its node leads no shard.
+// clockLimit is the clock skew above which a node may not lead shards.
 const clockLimit = 2 * time.Second
 
-// network opens the node's sockets and looks for the other nodes from there.
+// network binds the node's addresses and tests connectivity to the other nodes.
 func network(ctx context.Context, cfg config.Config, wait time.Duration) []finding.Finding {
 	const check = "addresses"
 	creds, err := credentials(cfg)
 	if err != nil {
-		return nil // said already
+		return nil // the certificate check reports this error
 	}
 	sockets, err := node.OpenSockets(cfg)
 	if err != nil {
-		do := "correct `addresses` in node.yaml: they are this host's own"
+		do := "correct `addresses` in node.yaml: they must belong to this host"
 		if errors.Is(err, syscall.EADDRINUSE) {
-			do = "if the node runs already, `edgereel cluster status` says how it is"
+			do = "if the node is already running, check it with `edgereel cluster status`"
 		}
 		return []finding.Finding{finding.Fail(check, err.Error(), do)}
 	}
@@ -46,12 +46,12 @@ func network(ctx context.Context, cfg config.Config, wait time.Duration) []findi
 	}
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	players := lookTCP(ctx, sockets.PublicTCP, others)
+	players := probeTCP(ctx, sockets.PublicTCP, others)
 	seen, err := reach.Look(ctx, reach.Config{Conn: sockets.Mesh, Credentials: creds, Peers: peers, Now: time.Now})
 	cancel()
 	open := players()
 	if err != nil {
-		return append(found, finding.Fail(check, err.Error(), "look at this host's network"))
+		return append(found, finding.Fail(check, err.Error(), "check this host's network configuration"))
 	}
 	for _, p := range others {
 		found = append(found, peer(seen[p.Node], p, open[p.Node]))
@@ -59,7 +59,7 @@ func network(ctx context.Context, cfg config.Config, wait time.Duration) []findi
 	return found
 }
 
-// cause leaves out which call it was that failed.
+// cause strips the transport.CallError wrapper from err.
 func cause(err error) error {
 	var call *transport.CallError
 	if errors.As(err, &call) && call.Err != nil {
@@ -72,33 +72,34 @@ func peer(seen reach.Peer, p config.Peer, overTCP bool) finding.Finding {
 	f := finding.Finding{Check: "node " + p.Node, State: finding.Failed}
 	switch {
 	case seen.To == reach.Closed && seen.From == reach.Closed:
-		f.Says = fmt.Sprintf("%s does not answer on UDP: %v", p.Mesh, cause(seen.Err))
-		f.Do = "start the node there, or run this check there at the same time; if one runs, let UDP through the firewalls"
+		f.Says = fmt.Sprintf("%s does not respond on UDP: %v", p.Mesh, cause(seen.Err))
+		f.Do = "start the node there, or run this check there at the same time; if the node is running, allow UDP through the firewalls"
 	case seen.To == reach.Closed:
-		f.Says = fmt.Sprintf("it reaches this host, and %s does not answer: %v", p.Mesh, cause(seen.Err))
-		f.Do = "let UDP through to that host, and compare its address in `peers` of node.yaml"
+		f.Says = fmt.Sprintf("it reaches this host, but %s does not respond: %v", p.Mesh, cause(seen.Err))
+		f.Do = "allow UDP through the firewall to that host, and check its address in `peers` of node.yaml"
 	case seen.From == reach.Closed:
-		f.Says = fmt.Sprintf("it answers, and does not reach this host: %v", seen.Err)
-		f.Do = "let UDP through to this host, and compare its address in `peers` of that node's node.yaml"
+		f.Says = fmt.Sprintf("it responds, but does not reach this host: %v", seen.Err)
+		f.Do = "allow UDP through the firewall to this host, and check its address in `peers` of that node's node.yaml"
 	case seen.ClockAhead.Abs()-seen.RoundTrip/2 > clockLimit:
 		f.Says = fmt.Sprintf("its clock and this one are %s apart", round(seen.ClockAhead.Abs()))
-		f.Do = "repair the time service of the one that is wrong: its node leads no shard"
+		f.Do = "fix time synchronisation on the host with the wrong clock: its node cannot lead shards"
 	default:
 		f.State, f.Says = finding.Fine, fmt.Sprintf("reached in %s, both ways", round(seen.RoundTrip))
 		if seen.From == reach.Unknown {
-			f.Says = fmt.Sprintf("reached in %s; its release does not tell whether it reaches this host", round(seen.RoundTrip))
+			f.Says = fmt.Sprintf("reached in %s; its release cannot report whether it reaches this host", round(seen.RoundTrip))
 		}
 		if !overTCP {
-			f.State, f.Says = finding.Warning, fmt.Sprintf("reached on UDP; %s does not answer on TCP", p.Public)
-			f.Do = "let TCP through as well: it is the way of players whose network blocks UDP"
+			f.State, f.Says = finding.Warning, fmt.Sprintf("reached on UDP; %s does not respond on TCP", p.Public)
+			f.Do = "allow TCP through the firewall too: it is the fallback for players whose network blocks UDP"
 		}
 	}
 	return f
 }
 
-// lookTCP answers on this host's port for players, and looks for those of other nodes until
-// ctx ends. The returned function waits for that and says which answered.
-func lookTCP(ctx context.Context, own net.Listener, others []config.Peer) func() map[string]bool {
+// probeTCP accepts connections on this host's public TCP port, and dials the public
+// ports of the other nodes until they respond or ctx is done. The returned function
+// waits for the dials and reports which nodes responded.
+func probeTCP(ctx context.Context, own net.Listener, others []config.Peer) func() map[string]bool {
 	open := make([]bool, len(others))
 	var work sync.WaitGroup
 	work.Go(func() {

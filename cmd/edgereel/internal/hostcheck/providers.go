@@ -11,38 +11,40 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 )
 
-// keyProviders has a finding for each provider that wraps a key, and none for plain keys.
+// keyProviders returns a finding for each provider that wraps a key. Unwrapped keys
+// produce none.
 func keyProviders(cfg config.Config) (found []finding.Finding) {
 	paths, err := cfg.SecretFiles()
 	files := secretfile.Probe(context.Background(), paths)
 	for _, f := range files {
-		// These have findings of their own.
+		// The certificate and keys checks already report errors in these four files.
 		if !slices.Contains([]string{cfg.Identity.Key, cfg.Keys.Seeds, cfg.Keys.Tokens, cfg.Keys.Directory}, f.Path) {
 			err = errors.Join(err, f.Err)
 		}
 	}
 	if err != nil {
-		found = append(found, finding.Fail("key files", err.Error(), "mend that, and check again as the node's user"))
+		found = append(found, finding.Fail("key files", err.Error(), "fix the error, then run the check again as the node's user"))
 	}
 	locked := slices.ContainsFunc(files, secretfile.File.Locked)
 	for _, a := range secretfile.ByProvider(files) {
 		check, says := "key provider "+a.Provider.Name(), fmt.Sprintf("%s: %v", a.Provider, a.Err)
 		switch {
 		case a.Err == nil:
-			found = append(found, finding.Good(check, a.Provider.String()+" unwraps"))
+			found = append(found, finding.Good(check, a.Provider.String()+" unwraps the keys"))
 		case locked:
-			found = append(found, finding.Fail(check, says, "mend that: the node does not start before a provider unwraps each key"))
+			found = append(found, finding.Fail(check, says, "fix the provider: the node cannot start until a provider unwraps each key"))
 		default:
-			found = append(found, finding.Warn(check, says, "the node starts by the other provider; mend this one, or replace it: `edgereel node wrap --help`"))
+			found = append(found, finding.Warn(check, says, "the node can start with the other provider; fix this one, or replace it: `edgereel node wrap --help`"))
 		}
 	}
 	return found
 }
 
-// unlessWrapped keeps people from replacing a good key whose provider is down.
+// unlessWrapped returns the advice do, unless err was caused by an unavailable key
+// provider. In that case the key may be fine and should not be replaced.
 func unlessWrapped(err error, do string) string {
 	if errors.Is(err, secretfile.ErrLocked) {
-		return "mend a key provider first"
+		return "fix a key provider first"
 	}
 	return do
 }

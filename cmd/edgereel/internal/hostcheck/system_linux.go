@@ -11,15 +11,16 @@ import (
 )
 
 const (
-	// enoughFiles are some thousand players over TCP beside the node's own files.
+	// enoughFiles allows for several thousand TCP connections plus the node's own
+	// files.
 	enoughFiles = 10_000
-	// enoughBuffer is what quic-go asks for, for each direction of a socket.
+	// enoughBuffer is the send and receive buffer size that quic-go requests.
 	enoughBuffer = 7 << 20
-	// leastFree is below what a node leads no shard.
+	// leastFree is the free disk space that a node needs to lead shards.
 	leastFree = 1 << 30
 )
 
-// system is what the kernel gives a node.
+// system checks the disk, the kernel's resource limits and time synchronisation.
 func system(data string) []finding.Finding {
 	return append(disk(data), openFiles(fileLimit()), udpBuffers(grantedBuffers()), timeService(clockState()))
 }
@@ -32,11 +33,11 @@ func fileLimit() (limit unix.Rlimit, err error) {
 func openFiles(limit unix.Rlimit, err error) finding.Finding {
 	const check = "open files"
 	if err != nil {
-		return finding.Warn(check, err.Error(), "see yourself: ulimit -Hn")
+		return finding.Warn(check, err.Error(), "check manually: ulimit -Hn")
 	}
-	says := fmt.Sprintf("%d at a time", limit.Max) // Go raises the limit to this one by itself
+	says := fmt.Sprintf("%d at a time", limit.Max) // Go raises the soft limit to the hard limit
 	if limit.Max < enoughFiles {
-		return finding.Warn(check, says, fmt.Sprintf("each player over TCP takes one: allow %d or more (LimitNOFILE= in the systemd unit, or ulimit -n)", enoughFiles))
+		return finding.Warn(check, says, fmt.Sprintf("each TCP connection needs a file descriptor: allow %d or more (LimitNOFILE= in the systemd unit, or ulimit -n)", enoughFiles))
 	}
 	return finding.Good(check, says)
 }
@@ -44,16 +45,17 @@ func openFiles(limit unix.Rlimit, err error) finding.Finding {
 func udpBuffers(receive, send int, err error) finding.Finding {
 	const check = "UDP buffers"
 	if err != nil {
-		return finding.Warn(check, err.Error(), "see yourself: sysctl net.core.rmem_max net.core.wmem_max")
+		return finding.Warn(check, err.Error(), "check manually: sysctl net.core.rmem_max net.core.wmem_max")
 	}
 	says := fmt.Sprintf("%d KiB to receive, %d KiB to send", receive>>10, send>>10)
 	if min(receive, send) < enoughBuffer {
-		return finding.Warn(check, says, "packets get lost when many players come at once: sysctl -w net.core.rmem_max=7500000 net.core.wmem_max=7500000, and the same in /etc/sysctl.d")
+		return finding.Warn(check, says, "bursts of traffic will cause packet loss: run sysctl -w net.core.rmem_max=7500000 net.core.wmem_max=7500000, and persist the settings in /etc/sysctl.d")
 	}
 	return finding.Good(check, says)
 }
 
-// grantedBuffers asks for what quic-go will ask for.
+// grantedBuffers requests the same UDP buffer sizes as quic-go and returns the sizes
+// granted.
 func grantedBuffers() (receive, send int, err error) {
 	conn, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
@@ -80,8 +82,8 @@ func grantedBuffers() (receive, send int, err error) {
 	return receive, send, nil
 }
 
-// granted asks for a buffer, past the system's limit where the process may, and gives what
-// it got.
+// granted requests a socket buffer and returns its actual size. It exceeds the system
+// limit if the process has the privilege to.
 func granted(fd, force, option int) (int, error) {
 	if unix.SetsockoptInt(fd, unix.SOL_SOCKET, force, enoughBuffer) != nil {
 		if err := unix.SetsockoptInt(fd, unix.SOL_SOCKET, option, enoughBuffer); err != nil {
@@ -92,7 +94,7 @@ func granted(fd, force, option int) (int, error) {
 	if err != nil {
 		return 0, os.NewSyscallError("getsockopt", err)
 	}
-	return got / 2, nil // the kernel tells twice of what it gives, for its own accounts
+	return got / 2, nil // Linux reports double the size, to cover its bookkeeping
 }
 
 func disk(folder string) []finding.Finding {
@@ -107,21 +109,21 @@ func room(free, size uint64) finding.Finding {
 	const check = "disk room"
 	says := fmt.Sprintf("%.1f of %.1f GB are free", float64(free)/1e9, float64(size)/1e9)
 	if free < leastFree {
-		return finding.Fail(check, says, "free some: below 1 GiB a node leads no shard")
+		return finding.Fail(check, says, "free up disk space: a node with less than 1 GiB cannot lead shards")
 	}
 	return finding.Good(check, says)
 }
 
-// fileSystem warns of those that do not keep what was synced, or keep it elsewhere.
+// fileSystem warns about file systems that are not durable or not local.
 func fileSystem(folder string, kind uint32) finding.Finding {
-	const check, own = "file system", "give the node a disk of its host: `data` in node.yaml"
+	const check, own = "file system", "set `data` in node.yaml to a directory on a local disk"
 	switch kind {
 	case unix.TMPFS_MAGIC, unix.RAMFS_MAGIC:
-		return finding.Warn(check, folder+" is memory: a restart of the host takes this node's ledger", own)
+		return finding.Warn(check, folder+" is in memory: a reboot erases this node's ledger", own)
 	case unix.OVERLAYFS_SUPER_MAGIC:
-		return finding.Warn(check, folder+" lies in a container's own layer and goes with it", "mount a volume there")
+		return finding.Warn(check, folder+" is in a container's writable layer and is deleted with the container", "mount a volume there")
 	case unix.NFS_SUPER_MAGIC, unix.SMB_SUPER_MAGIC, unix.SMB2_SUPER_MAGIC, unix.CIFS_SUPER_MAGIC, unix.CEPH_SUPER_MAGIC:
-		return finding.Warn(check, folder+" lies on another host: the node stands still when the network does", own)
+		return finding.Warn(check, folder+" is on a network file system: a network outage stalls the node", own)
 	}
 	return finding.Good(check, folder+" is on a disk of this host")
 }
@@ -136,9 +138,9 @@ func timeService(state int, status int32, err error) finding.Finding {
 	const check = "clock"
 	switch {
 	case err != nil:
-		return finding.Warn(check, err.Error(), "see yourself: timedatectl")
+		return finding.Warn(check, err.Error(), "check manually: timedatectl")
 	case state == unix.TIME_ERROR || status&unix.STA_UNSYNC != 0:
-		return finding.Warn(check, "no time service keeps it right", "start chrony or systemd-timesyncd: a node whose clock is off by 2 s leads no shard")
+		return finding.Warn(check, "not synchronised by a time service", "start chrony or systemd-timesyncd: a node whose clock is off by 2 s cannot lead shards")
 	}
-	return finding.Good(check, "kept right by a time service")
+	return finding.Good(check, "kept in sync by a time service")
 }

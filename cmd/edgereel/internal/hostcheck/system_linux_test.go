@@ -25,16 +25,16 @@ func TestUDPBuffers(t *testing.T) {
 		"as advised":       {udpBuffers(advised, advised, nil), finding.Fine, "7324 KiB", ""},
 		"small to receive": {udpBuffers(debian, 7<<20, nil), finding.Warning, "208 KiB to receive", advice},
 		"small to send":    {udpBuffers(7<<20, debian, nil), finding.Warning, "208 KiB to send", advice},
-		"not known":        {udpBuffers(0, 0, errUnread), finding.Warning, errUnread.Error(), "see yourself"},
+		"not known":        {udpBuffers(0, 0, errUnread), finding.Warning, errUnread.Error(), "check manually"},
 	})
 }
 
 func TestTimeService(t *testing.T) {
 	checkJudged(t, "clock", map[string]judged{
-		"kept":                 {timeService(unix.TIME_OK, unix.STA_PLL, nil), finding.Fine, "kept right", ""},
-		"before a leap second": {timeService(unix.TIME_INS, unix.STA_INS, nil), finding.Fine, "kept right", ""},
-		"not synchronized":     {timeService(unix.TIME_OK, unix.STA_PLL|unix.STA_UNSYNC, nil), finding.Warning, "no time service", "chrony"},
-		"a faulty clock":       {timeService(unix.TIME_ERROR, unix.STA_CLOCKERR, nil), finding.Warning, "no time service", "chrony"},
+		"kept":                 {timeService(unix.TIME_OK, unix.STA_PLL, nil), finding.Fine, "kept in sync", ""},
+		"before a leap second": {timeService(unix.TIME_INS, unix.STA_INS, nil), finding.Fine, "kept in sync", ""},
+		"not synchronized":     {timeService(unix.TIME_OK, unix.STA_PLL|unix.STA_UNSYNC, nil), finding.Warning, "not synchronised", "chrony"},
+		"a faulty clock":       {timeService(unix.TIME_ERROR, unix.STA_CLOCKERR, nil), finding.Warning, "not synchronised", "chrony"},
 		"not known":            {timeService(-1, 0, errUnread), finding.Warning, errUnread.Error(), "timedatectl"},
 	})
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
 )
 
-// system says that nothing is known: clusters are run on Linux.
+// system returns a warning, because the system checks are implemented only for Linux.
 func system(string) []finding.Finding {
-	return []finding.Finding{finding.Warn("system", "limits, buffers and clock are not looked at on "+runtime.GOOS, "run the nodes of a cluster on Linux")}
+	return []finding.Finding{finding.Warn("system", "limits, buffers and clock are not checked on "+runtime.GOOS, "run the nodes of a cluster on Linux")}
 }
