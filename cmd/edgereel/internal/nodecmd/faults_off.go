@@ -9,7 +9,7 @@ import (
 	"github.com/edgereel/edgereel/node/telemetry"
 )
 
-// withFaults changes nothing: this build has no faults.
+// withFaults returns open unchanged, because this build has no fault injection.
 func withFaults(_ config.Config, _ *telemetry.Telemetry, _ *http.ServeMux, open Open) (Open, error) {
 	return open, nil
 }

@@ -14,16 +14,16 @@ import (
 	"github.com/edgereel/edgereel/node/telemetry"
 )
 
-// withFaults lets the admin address give the node faults, where the
-// configuration says so.
+// withFaults adds the fault injection endpoints to the admin server if faults.enabled
+// is set.
 func withFaults(cfg config.Config, tel *telemetry.Telemetry, admin *http.ServeMux, open Open) (Open, error) {
-	tel.Log.Warn("this build takes injected faults and is no build for production", "build", node.Build(), "enabled", cfg.Faults.Enabled)
+	tel.Log.Warn("this build supports fault injection and must not be used in production", "build", node.Build(), "enabled", cfg.Faults.Enabled)
 	if !cfg.Faults.Enabled {
 		return open, nil
 	}
 	tokens, err := seeds.LoadTokens(cfg.Keys.Tokens)
 	if err != nil {
-		return nil, fmt.Errorf("let faults in: %w", err)
+		return nil, fmt.Errorf("enable fault injection: %w", err)
 	}
 	set := inject.New(inject.Config{Tokens: tokens.Verifier(cfg.Cluster, nil), Logger: tel.Log})
 	set.Register(admin)

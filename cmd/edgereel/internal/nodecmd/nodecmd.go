@@ -1,12 +1,11 @@
-// Package nodecmd is the verb that runs one regional node:
-// edgereel node --config FILE.
+// Package nodecmd implements `edgereel node --config FILE`. It manages the process
+// around a node; the node itself is in package node.
 //
-// It promises that the admin address answers from before the log is replayed
-// until after the planned stop, that SIGTERM and SIGINT stop the node as
-// planned (players drained, leadership handed over), that a second one ends it at
-// once, that SIGHUP has it read its certificates and configuration again, that systemd hears
-// when it is ready, and that the exit code tells why it ended. What a node is, it does not
-// know; that is package node.
+// The admin server runs from before log replay until after shutdown. SIGTERM or SIGINT
+// starts a graceful shutdown, which drains players and transfers leadership, and a
+// second signal terminates the process immediately. SIGHUP reloads the certificates
+// and the configuration. The process notifies systemd when it is ready, and its exit
+// code shows why it stopped.
 package nodecmd
 
 import (
@@ -34,19 +33,19 @@ import (
 	"github.com/edgereel/edgereel/node/telemetry"
 )
 
-// Exit codes of the verb.
+// Exit codes of the command.
 const (
 	ExitOK = 0
-	// ExitFailed: the node could not start, or had to stop.
+	// ExitFailed means that the node could not start or hit a fatal error.
 	ExitFailed = 1
-	// ExitUsage: the configuration cannot be used. Starting again is useless.
+	// ExitUsage means that the configuration is invalid, so a restart will not help.
 	ExitUsage = 2
 )
 
-// ExitCode is the exit code for what Run returned.
+// ExitCode returns the exit code for an error from Run.
 func ExitCode(err error) int {
 	var bad *config.Error
-	var unfit *config.Problem // of a configuration that is valid, but not for this data folder
+	var unfit *config.Problem // a valid configuration that conflicts with the data directory
 	switch {
 	case err == nil:
 		return ExitOK
@@ -59,17 +58,17 @@ func ExitCode(err error) int {
 
 // Node is an opened node.
 type Node interface {
-	// Run serves until ctx ends, then stops as planned and returns nil. An
-	// error means that it had to stop.
+	// Run serves until ctx is done, then shuts down gracefully and returns nil. It
+	// returns an error after a fatal failure.
 	Run(ctx context.Context) error
-	// Failed is closed when it has to stop by itself.
+	// Failed returns a channel that is closed when the node hits a fatal error.
 	Failed() <-chan struct{}
 	// Close frees everything; it is called after Run.
 	Close() error
 }
 
-// Open makes a node and takes over its sockets. There is no admin socket among
-// them: it is served already.
+// Open creates a node, which takes ownership of the sockets in options. The admin
+// socket is not included, because this package already serves it.
 type Open func(ctx context.Context, options node.Options) (Node, error)
 
 func openNode(ctx context.Context, options node.Options) (Node, error) {
@@ -80,25 +79,25 @@ func openNode(ctx context.Context, options node.Options) (Node, error) {
 	return n, nil
 }
 
-// Options are the flags of the verb.
+// Options holds the flags of the command.
 type Options struct {
-	Config string `help:"Configuration of the node." required:"" placeholder:"FILE" type:"path"`
-	// EndTime is what a node that has to stop by itself gets for closing; 0 is
-	// 5 s.
+	Config string `help:"Path of the node's configuration file." required:"" placeholder:"FILE" type:"path"`
+	// EndTime is how long a node may take to close after a fatal error. Zero means 5
+	// s.
 	EndTime time.Duration `kong:"-"`
 }
 
-// endTime is enough for a node that closes its files. One that had to stop
-// because its disk does not answer would wait for it for ever.
+// endTime is the default EndTime. Without a limit, a node that failed because its disk
+// hangs would block forever while closing its files.
 const endTime = 5 * time.Second
 
-// flushTime bounds what the end of a process waits for its last traces.
+// flushTime limits how long shutdown waits to export the remaining traces.
 const flushTime = 2 * time.Second
 
-// Run runs a node until ctx ends or a signal asks for its planned stop.
+// Run runs a node until ctx is done or a signal requests a graceful shutdown.
 func Run(ctx context.Context, o Options) error { return RunWith(ctx, o, openNode) }
 
-// RunWith is Run with another kind of node.
+// RunWith is like Run but creates the node with open.
 func RunWith(ctx context.Context, o Options, open Open) error {
 	cfg, err := config.Load(o.Config)
 	if err != nil {
@@ -108,39 +107,41 @@ func RunWith(ctx context.Context, o Options, open Open) error {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	hangups := make(chan os.Signal, 1)
-	signal.Notify(hangups, syscall.SIGHUP) // from the start on: it never ends a node
+	signal.Notify(hangups, syscall.SIGHUP) // register early, so that SIGHUP never kills a starting node
 	defer signal.Stop(hangups)
-	// From the first signal on, a second one has its usual effect.
+	// Restore the default handlers after the first signal, so that a second one kills
+	// the process.
 	defer context.AfterFunc(ctx, stop)()
 
 	p := &process{path: o.Config, cfg: cfg, open: open, hangups: hangups, endTime: cmp.Or(o.EndTime, endTime)}
-	stopping, unheard := notify.Start(ctx, os.Getenv, notify.Service{Ready: p.notReady, Live: p.notLive})
+	stopping, notifyErr := notify.Start(ctx, os.Getenv, notify.Service{Ready: p.notReady, Live: p.notLive})
 	defer stopping()
-	p.unheard = unheard
+	p.notifyErr = notifyErr
 	if err := p.run(ctx, renewAfter); !errors.Is(err, node.ErrRenews) {
 		return err
 	}
 	if ctx.Err() != nil {
-		return nil // a planned stop; the next start takes the fresh copy
+		return nil // shutdown was requested; the next start replaces the replica
 	}
-	// Only once: a fresh copy that differs again needs a person.
+	// Replace a diverged replica only once. If it diverges again, a human must
+	// investigate.
 	return p.run(ctx, 0)
 }
 
-// renewAfter is how long a replica that differs shows in metrics and status before the node
-// replaces it: Prometheus has raised its alert by then.
+// renewAfter is how long the node waits before it replaces a diverged replica. The
+// delay lets Prometheus fire its alert.
 const renewAfter = 3 * time.Minute
 
-// process is what outlasts a node that starts again by itself.
+// process holds the state that survives an in-process restart of the node.
 type process struct {
 	path    string
 	cfg     config.Config
 	open    Open
 	hangups <-chan os.Signal
 	endTime time.Duration
-	// unheard is why the supervisor is told nothing, or nil.
-	unheard error
-	// health is that of the newest node, nil before the first.
+	// notifyErr is the error from connecting to systemd, if any.
+	notifyErr error
+	// health holds the probes of the current node. It is nil before the first start.
 	health atomic.Pointer[telemetry.Health]
 }
 
@@ -158,7 +159,7 @@ func (p *process) notLive() string {
 	return ""
 }
 
-// run runs one node with telemetry of its own.
+// run runs one node with a new telemetry instance.
 func (p *process) run(ctx context.Context, renewAfter time.Duration) error {
 	cfg := p.cfg
 	tel, err := telemetry.New(telemetry.Config{
@@ -171,16 +172,16 @@ func (p *process) run(ctx context.Context, renewAfter time.Duration) error {
 	p.health.Store(tel.Health)
 	switch err = p.runWith(ctx, tel, renewAfter); {
 	case errors.Is(err, node.ErrRenews):
-		tel.Log.Warn("the node starts again to bring a stopped replica back")
+		tel.Log.Warn("restarting the node to recover a stopped replica")
 	case err != nil:
-		tel.Log.Error("the node ends", "error", err)
+		tel.Log.Error("the node is exiting", "error", err)
 	default:
 		tel.Log.Info("the node has stopped as planned")
 	}
 	flush, cancel := context.WithTimeout(context.WithoutCancel(ctx), flushTime)
 	defer cancel()
 	if lost := tel.Close(flush); lost != nil {
-		tel.Log.Warn("traces are lost", "error", lost)
+		tel.Log.Warn("cannot export the remaining traces", "error", lost)
 	}
 	return err
 }
@@ -198,8 +199,8 @@ func (p *process) runWith(ctx context.Context, tel *telemetry.Telemetry, renewAf
 	admin := serveAdmin(sockets.Admin, tel, mux)
 	sockets.Admin = nil
 	defer func() { err = errors.Join(err, admin.close()) }()
-	if p.unheard != nil {
-		tel.Log.Warn("the supervisor does not hear how this node is", "error", p.unheard)
+	if p.notifyErr != nil {
+		tel.Log.Warn("cannot send status notifications to the supervisor", "error", p.notifyErr)
 	}
 	if err := installGoMetrics(tel); err != nil {
 		return err
@@ -210,7 +211,8 @@ func (p *process) runWith(ctx context.Context, tel *telemetry.Telemetry, renewAf
 	if err != nil {
 		return fmt.Errorf("open node: %w", err)
 	}
-	// Only now: a second process on the same folder fails before this.
+	// Write the PID file only after open succeeds, so that a second process on the
+	// same directory cannot overwrite it.
 	removePID, err := writePID(cfg.Data)
 	if err != nil {
 		return errors.Join(err, n.Close())
@@ -223,7 +225,7 @@ func (p *process) runWith(ctx context.Context, tel *telemetry.Telemetry, renewAf
 	return nil
 }
 
-// reasons gives what fails in a probe as one text.
+// reasons joins the failing conditions of a probe into one string.
 func reasons(probe *telemetry.Probe) string {
 	var texts []string
 	for _, r := range probe.Failing() {
@@ -232,10 +234,10 @@ func reasons(probe *telemetry.Probe) string {
 	return strings.Join(texts, "; ")
 }
 
-var errStuck = errors.New("it had to stop, but does not close: the process ends without that")
+var errStuck = errors.New("the node failed and did not close in time; exiting anyway")
 
-// serve runs a node to its end and closes it. Of one that had to stop by itself
-// and does not close in time it leaves everything to the end of the process.
+// serve runs a node until it stops, and closes it. If the node fails and does not
+// close within endTime, serve returns errStuck and leaves cleanup to the process exit.
 func serve(ctx context.Context, n Node, endTime time.Duration) error {
 	ended := make(chan error, 1)
 	go func() {
@@ -257,8 +259,8 @@ func serve(ctx context.Context, n Node, endTime time.Duration) error {
 	}
 }
 
-// installGoMetrics is here and not in a package of the node because hashicorp's
-// libraries know one sink per process.
+// installGoMetrics installs the metrics sink for the HashiCorp libraries. The sink is
+// global to the process, so this cannot be done in package node.
 func installGoMetrics(tel *telemetry.Telemetry) error {
 	sink, err := tel.GoMetricsSink()
 	if err != nil {
@@ -302,9 +304,8 @@ func (a *admin) close() error {
 	return nil
 }
 
-// PIDFile is the name, in the data folder, of the file that tells a supervisor
-// which process runs the node. It is there while the node runs, and after a
-// kill until the next start.
+// PIDFile is the file in the data directory that holds the node's process ID. It is
+// removed on exit. If the process is killed, it remains until the next start.
 const PIDFile = "node.pid"
 
 func writePID(data string) (remove func(), err error) {

@@ -266,7 +266,7 @@ func TestRun_EndsWithoutClosing(t *testing.T) {
 		}}, nil
 	}
 	err := nodecmd.RunWith(t.Context(), nodecmd.Options{Config: path, EndTime: time.Millisecond}, open)
-	if err == nil || !strings.Contains(err.Error(), "does not close") || nodecmd.ExitCode(err) != nodecmd.ExitFailed {
+	if err == nil || !strings.Contains(err.Error(), "did not close") || nodecmd.ExitCode(err) != nodecmd.ExitFailed {
 		t.Errorf("%v, exit %d", err, nodecmd.ExitCode(err))
 	}
 }

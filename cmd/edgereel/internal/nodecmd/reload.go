@@ -21,19 +21,21 @@ import (
 
 const (
 	reloadPath = "/reload"
-	// fileHeader has the digest of node.yaml. The admin address asks for no token, so
-	// it shows values only to a caller who knows the file.
+	// fileHeader carries the SHA-256 of node.yaml. The admin server has no
+	// authentication, so a caller must prove that it can read the file before it sees
+	// configuration values.
 	fileHeader = "Edgereel-Config"
 	reloadTime = 30 * time.Second
 )
 
-// ErrAnswerLost says that a node may have got the order to reload.
-var ErrAnswerLost = errors.New("the node's answer is lost, repeat this with --dry-run to see what is left")
+// ErrAnswerLost means that no response arrived, so the reload may or may not have
+// happened.
+var ErrAnswerLost = errors.New("the node's response was lost; run again with --dry-run to see which changes are still pending")
 
-// Reloaded is what a reload came to.
+// Reloaded is the result of a reload.
 type Reloaded struct {
 	Changes []config.Change `json:"changes"`
-	// Refusal says why no key has changed; empty where all have.
+	// Refusal explains why no change was applied. It is empty on success.
 	Refusal string `json:"refusal"`
 }
 
@@ -42,8 +44,8 @@ type reloadOrder struct {
 	answer chan Reloaded
 }
 
-// reloadOn reloads at each SIGHUP and each order, until the returned function is called.
-// Its goroutine owns p.cfg meanwhile.
+// reloadOn reloads on every SIGHUP and every POST /reload until end is called. Until
+// then, its goroutine owns p.cfg.
 func (p *process) reloadOn(ctx context.Context, n Node, mux *http.ServeMux, log *slog.Logger) (end func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	orders := make(chan reloadOrder)
@@ -55,9 +57,9 @@ func (p *process) reloadOn(ctx context.Context, n Node, mux *http.ServeMux, log 
 		order := reloadOrder{r.FormValue("dry_run") == "true", make(chan Reloaded, 1)}
 		select {
 		case orders <- order:
-			_ = json.NewEncoder(w).Encode(<-order.answer) //nolint:errchkjson // the caller has gone
+			_ = json.NewEncoder(w).Encode(<-order.answer) //nolint:errchkjson // fails only if the caller disconnected
 		case <-ctx.Done():
-			http.Error(w, "the node stops", http.StatusServiceUnavailable)
+			http.Error(w, "the node is shutting down", http.StatusServiceUnavailable)
 		}
 	})
 	var work sync.WaitGroup
@@ -76,7 +78,8 @@ func (p *process) reloadOn(ctx context.Context, n Node, mux *http.ServeMux, log 
 	return func() { cancel(); work.Wait() }
 }
 
-// reload takes certificates whatever node.yaml says: they may be about to end.
+// reload reloads the certificates and then the configuration. Certificates are
+// reloaded even if node.yaml is invalid, because they may be about to expire.
 func (p *process) reload(n Node, dryRun bool, log *slog.Logger) (r Reloaded) {
 	var err error
 	if reloads, ok := n.(interface{ Reload() error }); ok && !dryRun {
@@ -91,7 +94,7 @@ func (p *process) reload(n Node, dryRun bool, log *slog.Logger) (r Reloaded) {
 	switch {
 	case dryRun:
 	case err != nil:
-		log.Error("the node goes on with what it had", "error", err)
+		log.Error("reload failed; keeping the current configuration", "error", err)
 	default:
 		for _, c := range r.Changes {
 			log.Warn("the configuration changed", "setting", c.Key+": "+c.From+" -> "+c.To)
@@ -113,7 +116,7 @@ func (p *process) reconfigure(n Node, dryRun bool) ([]config.Change, error) {
 		}
 	}
 	if len(fixed) > 0 {
-		return changes, fmt.Errorf("%s cannot change while the node runs: restart it, or take that back", strings.Join(fixed, ", "))
+		return changes, fmt.Errorf("%s cannot change while the node runs: restart it, or revert the change", strings.Join(fixed, ", "))
 	}
 	if len(changes) > 0 && !dryRun {
 		if err = live.Reconfigure(next); err == nil {
@@ -128,7 +131,7 @@ func digestOf(path string) (string, error) {
 	return fmt.Sprintf("%x", sha256.Sum256(text)), err
 }
 
-// Reload asks the node of a configuration on this host to read it again.
+// Reload asks the local node that uses the configuration at path to reload it.
 func Reload(ctx context.Context, path string, dryRun bool) (r Reloaded, _ error) {
 	cfg, err := config.Read(path)
 	if err != nil {
@@ -144,21 +147,21 @@ func Reload(ctx context.Context, path string, dryRun bool) (r Reloaded, _ error)
 	request.Header.Set(fileHeader, digest)
 	response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
-		return r, fmt.Errorf("no node answers at addresses.admin (run this on its host; a new address needs a restart): %w", err)
+		return r, fmt.Errorf("no node responds at addresses.admin (run this on its host; a new address needs a restart): %w", err)
 	}
 	if err != nil {
 		return r, fmt.Errorf("%w: %w", ErrAnswerLost, err)
 	}
 	defer response.Body.Close()
 	if response.StatusCode == http.StatusNotFound {
-		return r, fmt.Errorf("the node at %s is still starting: repeat this when it is ready (the first release has no reload: restart it)", cfg.Addresses.Admin)
+		return r, fmt.Errorf("the node at %s is still starting: retry when it is ready (v0.1.0 cannot reload: restart it instead)", cfg.Addresses.Admin)
 	}
 	text, err := io.ReadAll(io.LimitReader(response.Body, 1<<20))
 	if err != nil {
 		return r, fmt.Errorf("%w: %w", ErrAnswerLost, err)
 	}
 	if json.Unmarshal(text, &r) != nil {
-		return r, fmt.Errorf("%s answers %.200q", cfg.Addresses.Admin, strings.TrimSpace(string(text)))
+		return r, fmt.Errorf("%s responded with %.200q", cfg.Addresses.Admin, strings.TrimSpace(string(text)))
 	}
 	return r, nil
 }

@@ -16,7 +16,7 @@ func TestReload_OfANodeThatStarts(t *testing.T) {
 	enough := errors.New("the test has seen enough")
 	err := nodecmd.RunWith(t.Context(), nodecmd.Options{Config: path}, func(ctx context.Context, o node.Options) (nodecmd.Node, error) {
 		defer closeSockets(t, o)
-		if _, err := nodecmd.Reload(ctx, path, false); err == nil || !strings.Contains(err.Error(), "repeat this when it is ready") {
+		if _, err := nodecmd.Reload(ctx, path, false); err == nil || !strings.Contains(err.Error(), "retry when it is ready") {
 			t.Errorf("the reload ends with %v", err)
 		}
 		return nil, enough
