@@ -14,17 +14,18 @@ import (
 
 const (
 	askTime = 3 * time.Second
-	// registry stands among the numbers of shards for the registry of releases.
+	// registry is the key of the registry in maps indexed by shard ID.
 	registry = 0
 )
 
-// node is what one node has said of itself. The first release gives no metrics.
+// node holds one node's status and metrics. v0.1.0 nodes return no metrics.
 type node struct {
 	*edgereelv1.StatusResponse
 
 	metrics []*edgereelv1.Metric
 	caller  Caller
-	// down is why it has said nothing. Only its name is known then.
+	// down is the error if the node did not respond. In that case the status holds
+	// only its name.
 	down error
 }
 
@@ -32,9 +33,10 @@ func (n node) isDown() bool { return n.down != nil }
 
 type nodes []node
 
-// calm waits until the cluster can spare a node: serve finds nobody missing, and every
-// replica has applied what any had when all first answered.
-func (r *Roll) calm(ctx context.Context, w patience, serve func(nodes) error) (all nodes, err error) {
+// awaitHealthy waits until the cluster can tolerate a node restart. The serve check
+// must pass, and every replica must catch up to the highest sequence number seen when
+// it first passed.
+func (r *Roll) awaitHealthy(ctx context.Context, w retryPolicy, serve func(nodes) error) (all nodes, err error) {
 	var heads map[uint32]uint64
 	err = w.until(ctx, func() (err error) {
 		if all, err = r.ask(ctx); err == nil {
@@ -61,7 +63,7 @@ func (r *Roll) ask(ctx context.Context) (all nodes, _ error) {
 		status, err := caller.Status(limited)
 		cancel()
 		if err != nil {
-			err = fmt.Errorf("%s does not serve (its log says why; `edgereel cluster login` drops an edge that is gone): %w", caller.Name(), err)
+			err = fmt.Errorf("%s is not serving (see its log; if it is an edge that was removed, run `edgereel cluster login`): %w", caller.Name(), err)
 			if refused(err) || slices.ContainsFunc(all, node.isDown) {
 				return nil, cmp.Or(all.serve(), err)
 			}
@@ -70,14 +72,14 @@ func (r *Roll) ask(ctx context.Context) (all nodes, _ error) {
 		}
 		told, err := caller.Telemetry(ctx)
 		if err != nil && !firstRelease(err) {
-			return nil, fmt.Errorf("%s gives no metrics: %w", caller.Name(), err)
+			return nil, fmt.Errorf("%s returned no metrics: %w", caller.Name(), err)
 		}
 		all = append(all, node{StatusResponse: status, metrics: told.GetMetrics(), caller: caller})
 	}
 	return all, nil
 }
 
-// serve names a node that is down.
+// serve returns the error of the first node that is down, or nil if all are up.
 func (all nodes) serve() error {
 	if i := slices.IndexFunc(all, node.isDown); i >= 0 {
 		return all[i].down
@@ -85,7 +87,7 @@ func (all nodes) serve() error {
 	return nil
 }
 
-// serveWith is serve where one node has to run a release.
+// serveWith is like serve but also requires the named node to run release.
 func (all nodes) serveWith(name, release string) error {
 	for _, n := range all {
 		if n.GetNode() == name && !n.isDown() && n.GetVersion() != release {
@@ -97,9 +99,10 @@ func (all nodes) serveWith(name, release string) error {
 
 func (all nodes) check() error {
 	for _, n := range all {
-		// Waiting would hide it: the node replaces such a replica by itself.
+		// Fail immediately. The node replaces a diverged replica automatically, so
+		// waiting would hide the problem.
 		if n.total("edgereel_replica_differs") > 0 {
-			return finalError{fmt.Errorf("a replica of %s differs from the others: `edgereel doctor` says where", n.GetNode())}
+			return finalError{fmt.Errorf("a replica of %s has diverged: run `edgereel doctor` for details", n.GetNode())}
 		}
 	}
 	for _, n := range all {
@@ -115,10 +118,10 @@ func (all nodes) check() error {
 	return nil
 }
 
-// keepsRegistry is false for a node that knows the registry only by hearsay.
+// keepsRegistry reports whether the node is a registry voter.
 func (n node) keepsRegistry() bool { return slices.Contains(n.GetRegistry().GetVoters(), n.GetNode()) }
 
-// knows lists the voters and the live nodes.
+// knows returns the voters and live members that the node reports.
 func (n node) knows() []string {
 	names := n.alive()
 	if n.keepsRegistry() {
@@ -141,12 +144,12 @@ func (n node) alive() (names []string) {
 
 func (n node) check() error {
 	if up := n.sums("edgereel_key_provider_up", "provider"); len(up) > 0 && slices.Max(slices.Collect(maps.Values(up))) == 0 {
-		return finalError{fmt.Errorf("no key provider of %s answers, so it could not start again: see `edgereel node wrap`", n.GetNode())}
+		return finalError{fmt.Errorf("no key provider of %s responds, so the node could not restart: see `edgereel node wrap`", n.GetNode())}
 	}
 	for _, s := range n.GetShards() {
 		switch {
 		case len(s.GetVoters()) > 0 && len(s.GetVoters()) < 3:
-			return finalError{fmt.Errorf("shard %d has %d voters and would stop without one: invite another", s.GetShard(), len(s.GetVoters()))}
+			return finalError{fmt.Errorf("shard %d has %d voters and would lose its quorum during a restart: invite another voter", s.GetShard(), len(s.GetVoters()))}
 		case s.GetTrouble() != "":
 			return fmt.Errorf("shard %d: %s", s.GetShard(), s.GetTrouble())
 		case s.GetLeader() == "":
@@ -186,22 +189,23 @@ func (all nodes) heads() map[uint32]uint64 {
 	return heads
 }
 
-// agree compares the replicas' chains at heads.
+// agree checks that all replicas have reached the sequence numbers in heads and have
+// the same chain hash there.
 func (all nodes) agree(ctx context.Context, heads map[uint32]uint64) error {
 	type said struct{ node, hash string }
 	last := map[uint32]said{}
 	for _, n := range all {
 		if n.keepsRegistry() && n.GetRegistry().GetRegistrySeq() < heads[registry] {
-			return fmt.Errorf("%s catches up in the registry", n.GetNode())
+			return fmt.Errorf("%s is catching up in the registry", n.GetNode())
 		}
 		for _, s := range n.GetShards() {
 			shard, seq := s.GetShard(), max(heads[s.GetShard()], 1)
 			if s.GetShardSeq() < seq {
-				return fmt.Errorf("%s catches up in shard %d", n.GetNode(), shard)
+				return fmt.Errorf("%s is catching up in shard %d", n.GetNode(), shard)
 			}
 			hash, err := n.caller.HashAt(ctx, shard, seq)
 			if err != nil {
-				return fmt.Errorf("%s gives no hash of shard %d: %s", n.GetNode(), shard, err.Error()) // its journal may be a moment behind
+				return fmt.Errorf("%s returned no hash for shard %d: %s", n.GetNode(), shard, err.Error()) // not wrapped, so that it is retried: the journal may lag briefly
 			}
 			if other, seen := last[shard]; seen && other.hash != hash {
 				return finalError{fmt.Errorf("%s and %s differ in shard %d at sequence %d", other.node, n.GetNode(), shard, seq)}
@@ -212,7 +216,7 @@ func (all nodes) agree(ctx context.Context, heads map[uint32]uint64) error {
 	return nil
 }
 
-// sums adds a metric up by one of its labels.
+// sums returns the totals of a metric, grouped by one label.
 func (n node) sums(name, label string) map[string]int64 {
 	sums := map[string]int64{}
 	for _, m := range n.metrics {

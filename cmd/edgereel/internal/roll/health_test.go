@@ -62,14 +62,14 @@ func TestReasonsToStop(t *testing.T) {
 		{"b has refused 1 calls with internal", metric("refusals_total", "code", "internal", 1)},
 		{"2 game steps have failed", metric("incidents_total", "game", "x", 2)},
 		{"a and b differ", func(n *node) { n.caller = hashes{hash: "other"} }},
-		{"b catches up", func(n *node) { n.Shards[0].ShardSeq = 8 }},
+		{"b is catching up", func(n *node) { n.Shards[0].ShardSeq = 8 }},
 		{"has no leader", func(n *node) { n.Shards[0].Leader = "" }},
 		{"has 2 voters", func(n *node) { n.Shards[0].Voters = []string{"a", "b"} }},
 		{"d is not in the cluster file", func(n *node) { n.Shards[0].Voters = []string{"a", "b", "d"} }},
 	} {
 		all := healthy()
 		c.change(&all[1])
-		err := errors.Join(all.check(), all.agree(t.Context(), all.heads()), all.failedSince(healthy(), calmFaults))
+		err := errors.Join(all.check(), all.agree(t.Context(), all.heads()), all.failedSince(healthy(), steadyFaults))
 		if (err == nil) != (c.says == "") || err != nil && !strings.Contains(err.Error(), c.says) {
 			t.Errorf("got %v, want %q", err, c.says)
 		}
@@ -77,7 +77,7 @@ func TestReasonsToStop(t *testing.T) {
 }
 
 func TestOwnFaults_AreCodes(t *testing.T) {
-	for _, code := range calmFaults {
+	for _, code := range steadyFaults {
 		if !slices.ContainsFunc(api.Codes(), func(c api.Code) bool { return c.Name == code }) {
 			t.Errorf("there is no code %s", code)
 		}

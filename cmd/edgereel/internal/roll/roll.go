@@ -1,8 +1,8 @@
-// Package roll takes a running cluster to another release, one node after the other.
+// Package roll performs rolling upgrades and rollbacks, one node at a time.
 //
-// It promises that a node is restarted only while all others serve and agree, and that
-// the cluster takes up no newer version before Activate. How a node gets its program is the
-// caller's matter.
+// A node is restarted only while all other nodes are serving and their replicas agree.
+// The cluster does not switch to a newer ledger version until Activate is called. The
+// caller is responsible for installing the binary on each node.
 package roll
 
 import (
@@ -20,7 +20,7 @@ import (
 
 const askEvery = 500 * time.Millisecond
 
-// Caller asks one node, as a *client.NodeCaller does.
+// Caller makes calls to one node. *client.NodeCaller implements it.
 type Caller interface {
 	Name() string
 	Status(ctx context.Context) (*edgereelv1.StatusResponse, error)
@@ -29,20 +29,23 @@ type Caller interface {
 	Hold(ctx context.Context, held bool) (pending []uint32, err error)
 }
 
-// Roll is one upgrade or rollback. It belongs to one goroutine.
+// Roll is one upgrade or rollback. It is not safe for concurrent use.
 type Roll struct {
 	Nodes []Caller
-	// To is the release that a node reports when it is done.
+	// To is the target release, as nodes report it in their status.
 	To      string
 	Restart func(ctx context.Context, node string) error
-	// Drain has a node give its leaderships away, and take none until it starts again.
+	// Drain makes a node transfer its leaderships and refuse new ones until it
+	// restarts.
 	Drain func(ctx context.Context, node string) error
-	// Pause is how long the cluster is watched after each node, Within how long a node may take.
+	// Pause is how long to monitor the cluster after each restart. Within is the
+	// timeout for a node to restart, and for it to become healthy.
 	Pause, Within time.Duration
 	Tell          func(format string, args ...any)
 }
 
-// Order checks the cluster, and lists the nodes that are not done.
+// Order checks the cluster and returns the nodes that still need a restart, in restart
+// order.
 func (r *Roll) Order(ctx context.Context) (names []string, err error) {
 	all, err := r.begin(ctx)
 	for _, n := range all.todo(r.To) {
@@ -51,12 +54,14 @@ func (r *Roll) Order(ctx context.Context) (names []string, err error) {
 	return names, err
 }
 
-// Run gives the nodes that it has restarted, also beside an error.
+// Run restarts every node that is not on the target release. It returns the nodes
+// restarted so far, even on error.
 func (r *Roll) Run(ctx context.Context) (restarted []string, err error) {
 	all, err := r.begin(ctx)
 	for err == nil && len(all.todo(r.To)) > 0 {
 		next := all.todo(r.To)[0]
-		// The first release cannot hold. While it runs on a voter nothing needs to.
+		// v0.1.0 does not support the upgrade hold. That is safe, because no new
+		// version activates while a voter runs v0.1.0.
 		if _, err := all.hold(ctx, true); err != nil {
 			return restarted, err
 		}
@@ -65,9 +70,9 @@ func (r *Roll) Run(ctx context.Context) (restarted []string, err error) {
 			all, err = r.drain(ctx, next.GetNode())
 		}
 		if err == nil {
-			r.Tell("%s: restarting, from %s to %s", next.GetNode(), cmp.Or(next.GetVersion(), "standstill"), r.To)
+			r.Tell("%s: restarting, from %s to %s", next.GetNode(), cmp.Or(next.GetVersion(), "stopped"), r.To)
 			restarted = append(restarted, next.GetNode())
-			all, err = r.one(ctx, next.GetNode(), all)
+			all, err = r.restartNode(ctx, next.GetNode(), all)
 		}
 		if err != nil && drained {
 			err = fmt.Errorf("%w; %s was drained, and takes no players until it is restarted", err, next.GetNode())
@@ -79,8 +84,9 @@ func (r *Roll) Run(ctx context.Context) (restarted []string, err error) {
 	return restarted, err
 }
 
-// ofFirstRelease tells a running node of the first release. One that is stopped while it leads
-// can answer with wrong sequence numbers. Later releases stop safely by themselves.
+// ofFirstRelease reports whether the node is up and runs v0.1.0. Such a node must be
+// drained first, because it can return wrong sequence numbers if it is stopped while
+// leading. Later releases shut down safely.
 func (n node) ofFirstRelease(ctx context.Context) (bool, error) {
 	if n.isDown() {
 		return false, nil
@@ -92,18 +98,19 @@ func (n node) ofFirstRelease(ctx context.Context) (bool, error) {
 	return err != nil, nil
 }
 
-// drain gives the cluster once a node leads nothing. That can take long, so it is checked again.
+// drain waits until the node leads no shard. That can take a while, so it then checks
+// the cluster's health again and returns the new state.
 func (r *Roll) drain(ctx context.Context, name string) (nodes, error) {
 	r.Tell("%s: draining", name)
-	if err := r.patient().until(ctx, func() error { return r.Drain(ctx, name) }); err != nil {
+	if err := r.retry().until(ctx, func() error { return r.Drain(ctx, name) }); err != nil {
 		return nil, fmt.Errorf("drain %s: %w", name, err)
 	}
-	return r.calm(ctx, r.patient(), nodes.serve)
+	return r.awaitHealthy(ctx, r.retry(), nodes.serve)
 }
 
-// begin gives the cluster as a roll may start from it.
+// begin waits until the roll can start safely and returns the state of the cluster.
 func (r *Roll) begin(ctx context.Context) (nodes, error) {
-	all, err := r.calm(ctx, r.patient(), func(all nodes) error { return all.serveButOne(r.To) })
+	all, err := r.awaitHealthy(ctx, r.retry(), func(all nodes) error { return all.serveButOne(r.To) })
 	if err == nil {
 		err = all.mayGoTo(r.To)
 	}
@@ -113,55 +120,58 @@ func (r *Roll) begin(ctx context.Context) (nodes, error) {
 	return all, nil
 }
 
-// one restarts a node of the cluster as it was before, and gives the cluster afterwards.
-func (r *Roll) one(ctx context.Context, name string, before nodes) (nodes, error) {
+// restartNode restarts one node, compares the cluster's health with before, and
+// returns the new state.
+func (r *Roll) restartNode(ctx context.Context, name string, before nodes) (nodes, error) {
 	limited, cancel := context.WithTimeout(ctx, r.Within)
 	defer cancel()
 	if err := r.Restart(limited, name); err != nil {
 		if errors.Is(limited.Err(), context.DeadlineExceeded) {
-			err = fmt.Errorf("the command has not ended after %s (%w): see that nothing of it still runs, and give it more with --within", r.Within, err)
+			err = fmt.Errorf("the command did not finish within %s (%w): make sure that it is no longer running, and allow more time with --within", r.Within, err)
 		}
 		return nil, fmt.Errorf("restart %s: %w", name, err)
 	}
-	after, err := r.calm(ctx, r.patient(), func(all nodes) error { return all.serveWith(name, r.To) })
+	after, err := r.awaitHealthy(ctx, r.retry(), func(all nodes) error { return all.serveWith(name, r.To) })
 	if err == nil {
 		err = after.failedSince(before.forget(name), ownFaults)
 	}
 	if err != nil {
 		return nil, err
 	}
-	r.Tell("%s: serves again; watching for %s", name, r.Pause)
+	r.Tell("%s: serving again; watching for %s", name, r.Pause)
 	return r.watch(ctx, name, after)
 }
 
-// Activate ends the hold on every node, and waits until all groups have the new version.
+// Activate releases the upgrade hold on every node and waits until all groups use the
+// new version.
 func (r *Roll) Activate(ctx context.Context) (release string, err error) {
-	all, err := r.calm(ctx, r.patient(), nodes.serve)
+	all, err := r.awaitHealthy(ctx, r.retry(), nodes.serve)
 	if err != nil {
 		return "", err
 	}
 	release = all[0].GetVersion()
 	if others := all.todo(release); len(others) > 0 {
-		return "", fmt.Errorf("%s runs %s and %s runs %s: end `edgereel cluster upgrade` first", all[0].GetNode(), release, others[0].GetNode(), others[0].GetVersion())
+		return "", fmt.Errorf("%s runs %s and %s runs %s: finish `edgereel cluster upgrade` first", all[0].GetNode(), release, others[0].GetNode(), others[0].GetVersion())
 	}
-	err = r.patient().until(ctx, func() error {
+	err = r.retry().until(ctx, func() error {
 		pending, err := all.hold(ctx, false)
 		if err == nil && len(pending) > 0 {
-			err = fmt.Errorf("groups of %q follow the earlier version", pending)
+			err = fmt.Errorf("groups of %q still use the earlier version", pending)
 		}
 		return err
 	})
 	if err != nil {
-		return "", &client.Error{Effect: client.Unknown, Code: "partly_activated", Err: err, Hint: "Repeat the command. Do not go back: some shards may have the new version."}
+		return "", &client.Error{Effect: client.Unknown, Code: "partly_activated", Err: err, Hint: "Run the command again. Do not roll back: some shards may already use the new version."}
 	}
 	return release, nil
 }
 
-// hold gives the nodes with groups that follow an older version.
+// hold sets or clears the upgrade hold on every node that is up. It returns the nodes
+// whose groups still use an older version.
 func (all nodes) hold(ctx context.Context, held bool) (pending []string, err error) {
 	for _, n := range all {
 		if n.down != nil {
-			continue // the others hold for it
+			continue // the holds of the other nodes are enough
 		}
 		groups, err := n.caller.Hold(ctx, held)
 		if err != nil && !firstRelease(err) {
@@ -174,28 +184,30 @@ func (all nodes) hold(ctx context.Context, held bool) (pending []string, err err
 	return pending, nil
 }
 
-// firstRelease tells a node that does not know a call.
+// firstRelease reports whether err shows that the node lacks the procedure, as v0.1.0
+// does.
 func firstRelease(err error) bool { return client.CodeOf(err) == "unknown_procedure" }
 
-// refused tells a call that repeating does not help, such as one with a wrong token.
+// refused reports whether err is a permanent rejection, such as an invalid token.
 func refused(err error) bool {
 	call, ok := errors.AsType[*client.Error](err)
 	return ok && call.Effect == client.NotApplied
 }
 
-// finalError is a reason to stop that waiting does not end.
+// finalError marks an error that must not be retried.
 type finalError struct{ error }
 
-// patience is how long a state is waited for, and who hears of that.
-type patience struct {
+// retryPolicy holds the timeout and the progress callback of a wait.
+type retryPolicy struct {
 	within time.Duration
 	tell   func(format string, args ...any)
 }
 
-func (r *Roll) patient() patience { return patience{r.Within, r.Tell} }
+func (r *Roll) retry() retryPolicy { return retryPolicy{r.Within, r.Tell} }
 
-// until repeats a look until it finds nothing, and says what it waits for.
-func (w patience) until(ctx context.Context, look func() error) error {
+// until calls look until it succeeds, fails permanently or the timeout expires. It
+// reports each temporary failure through tell.
+func (w retryPolicy) until(ctx context.Context, look func() error) error {
 	for end := time.Now().Add(w.within); ; {
 		err := look()
 		if final, ok := errors.AsType[finalError](err); ok {
@@ -214,8 +226,9 @@ func (w patience) until(ctx context.Context, look func() error) error {
 	}
 }
 
-// todo lists the nodes of another release: edges first, those that lead most last.
-// One that is down goes before all, since no other can be spared until it is back.
+// todo returns the nodes that are not on release: edges first, and the nodes that lead
+// the most shards last. A node that is down comes before all others, because no other
+// node can be restarted until it is back.
 func (all nodes) todo(release string) nodes {
 	rest := slices.DeleteFunc(slices.Clone(all), func(n node) bool { return n.GetVersion() == release })
 	slices.SortStableFunc(rest, func(a, b node) int {

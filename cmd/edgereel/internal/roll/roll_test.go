@@ -84,11 +84,11 @@ func TestRun_Watches(t *testing.T) {
 			c.after(5*time.Second, func() { a.change = noLeader })
 			c.after(25*time.Second, func() { a.change = nil })
 		}},
-		{"the new program crashes", "b has started again", func(c *fakeCluster, _, b *fakeNode) {
+		{"the new program crashes", "b restarted unexpectedly", func(c *fakeCluster, _, b *fakeNode) {
 			b.count("fsync_seconds", "", 40)
 			c.after(5*time.Second, func() { b.metrics = nil })
 		}},
-		{"a replica differs, and is replaced", "b differs", func(c *fakeCluster, _, b *fakeNode) {
+		{"a replica differs, and is replaced", "b has diverged", func(c *fakeCluster, _, b *fakeNode) {
 			c.Within = 5 * time.Minute
 			b.count("replica_differs", "", 1)
 			b.change = func(s *edgereelv1.StatusResponse) { s.Shards[0].Trouble = "stopped" }
@@ -138,7 +138,7 @@ func TestRun_GoesBackFromANodeThatDoesNotStart(t *testing.T) {
 		bubble(t, w.dies, func(t *testing.T) {
 			c := newFake(later)
 			c.onRestart = func(n *fakeNode) { n.down = n.name == w.dies && n.version == later }
-			c.runs(t, w.forth, w.dies+" does not serve")
+			c.runs(t, w.forth, w.dies+" is not serving")
 			c.To = earlier
 			c.runs(t, w.back, "")
 		})
@@ -155,7 +155,7 @@ func TestRun_SparesNoSecondNode(t *testing.T) {
 			c := newFake(earlier)
 			c.nodes["edge"].version = later
 			harm(c)
-			c.runs(t, "", "b does not serve")
+			c.runs(t, "", "b is not serving")
 		})
 	}
 }

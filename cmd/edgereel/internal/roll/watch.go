@@ -12,29 +12,34 @@ import (
 
 const (
 	watchEvery = time.Second
-	// troubleTime is more than any planned move of a leader takes, and less than a client's budget.
+	// troubleTime is how long the cluster may be unhealthy during a watch. It is
+	// longer than a planned leadership transfer and shorter than a client's retry
+	// budget.
 	troubleTime = 10 * time.Second
 )
 
 var (
-	// ownFaults are the refusals that no caller, no planned move and no restart causes.
+	// ownFaults are the error codes that callers, leadership transfers and restarts
+	// cannot cause.
 	ownFaults = []string{"internal", "bad_seed", "disk_full"}
-	// calmFaults are those while no node stops or starts.
-	calmFaults = slices.Concat(ownFaults, []string{"no_leader", "unavailable"})
+	// steadyFaults are the error codes that must not occur while no node is stopping
+	// or starting.
+	steadyFaults = slices.Concat(ownFaults, []string{"no_leader", "unavailable"})
 )
 
-// watch looks at the cluster again and again for the pause after a restart, and gives its
-// last look. Refusals cannot show a shard that stands still: a leader that goes home causes
-// the same ones, and clients repeat them. So no trouble may last long.
+// watch polls the cluster for r.Pause after a restart and returns the last state.
+// Error counters cannot reveal a stalled shard, because a leader moving back to its
+// home region causes the same retryable errors. watch therefore also fails if the
+// cluster stays unhealthy for troubleTime.
 func (r *Roll) watch(ctx context.Context, restarted string, last nodes) (nodes, error) {
-	short := patience{troubleTime, func(string, ...any) {}}
+	short := retryPolicy{troubleTime, func(string, ...any) {}}
 	for end := time.Now().Add(r.Pause); ; {
 		if !wait.For(ctx, min(watchEvery, time.Until(end))) {
 			return nil, ctx.Err()
 		}
-		now, err := r.calm(ctx, short, func(all nodes) error { return all.serveWith(restarted, r.To) })
+		now, err := r.awaitHealthy(ctx, short, func(all nodes) error { return all.serveWith(restarted, r.To) })
 		if err == nil {
-			err = now.failedSince(last, calmFaults)
+			err = now.failedSince(last, steadyFaults)
 		}
 		if err != nil || !time.Now().Before(end) {
 			return now, err
@@ -43,7 +48,7 @@ func (r *Roll) watch(ctx context.Context, restarted string, last nodes) (nodes, 
 	}
 }
 
-// forget drops the counters of a node that is restarted: its next ones begin at 0.
+// forget drops the metrics of a restarted node, whose counters start again at 0.
 func (all nodes) forget(name string) nodes {
 	rest := slices.Clone(all)
 	for i, n := range rest {
@@ -54,11 +59,12 @@ func (all nodes) forget(name string) nodes {
 	return rest
 }
 
-// failedSince finds rounds that failed by the cluster's fault, and nodes that crashed.
+// failedSince returns an error if, since before, any node has restarted, had a game
+// incident or refused a call with one of the codes in faults.
 func (all nodes) failedSince(before nodes, faults []string) error {
 	for i, n := range all {
-		if n.countsAnew(before[i]) {
-			return fmt.Errorf("%s has started again by itself: its log says why", n.GetNode())
+		if n.countersReset(before[i]) {
+			return fmt.Errorf("%s restarted unexpectedly: see its log", n.GetNode())
 		}
 		now, then := n.sums("edgereel_refusals_total", "code"), before[i].sums("edgereel_refusals_total", "code")
 		for _, code := range faults {
@@ -73,8 +79,9 @@ func (all nodes) failedSince(before nodes, faults []string) error {
 	return nil
 }
 
-// countsAnew tells a node whose counters have fallen, which only a start does to them.
-func (n node) countsAnew(before node) bool {
+// countersReset reports whether any of the node's counters decreased, which means that
+// it restarted.
+func (n node) countersReset(before node) bool {
 	for _, m := range before.metrics {
 		name := m.GetName()
 		if (strings.HasSuffix(name, "_total") || name == "edgereel_fsync_seconds") && n.total(name) < before.total(name) {

@@ -5,9 +5,10 @@ import (
 	"slices"
 )
 
-// serveButOne is serve for the beginning of a roll. The way back has to be open above all
-// when the new program does not start, and restarting a node that is down costs no vote. So
-// one may be down, if the others miss it too and none of them is still to be upgraded.
+// serveButOne is like serve, but tolerates one down node at the start of a rollback. A
+// rollback is needed most when the new binary fails to start, and restarting a node
+// that is already down does not endanger the quorum. The other nodes must also see it
+// as down, and none of them may run a release older than the target.
 func (all nodes) serveButOne(release string) error {
 	i := slices.IndexFunc(all, node.isDown)
 	if i < 0 {
@@ -25,18 +26,20 @@ func (all nodes) serveButOne(release string) error {
 	return nil
 }
 
-// mayGoTo refuses the way back where it is closed: all voters run a later release and none
-// holds, so that their groups have taken up its rules, or will in a moment (PROTOCOL 3).
+// mayGoTo returns an error if it is too late to roll back to release. That is the case
+// if all voters run a later release and none has an upgrade hold, because their groups
+// have then activated the new version or are about to (PROTOCOL 3).
 func (all nodes) mayGoTo(release string) error {
 	voters := slices.DeleteFunc(slices.Clone(all), func(n node) bool { return len(n.GetShards()) == 0 })
 	open := func(n node) bool { return n.GetHeld() || !precedes(release, n.GetVersion()) }
 	if len(voters) == 0 || slices.ContainsFunc(voters, open) {
 		return nil
 	}
-	return fmt.Errorf("%s is activated, and a node with %s may stop at what it has written: go on to a later release", voters[0].GetVersion(), release)
+	return fmt.Errorf("%s is activated, and a node running %s may be unable to read its data: upgrade to a later release instead", voters[0].GetVersion(), release)
 }
 
-// precedes compares the three numbers of two releases. It is false for other names.
+// precedes reports whether version a is older than b. It returns false unless both
+// have the form major.minor.patch.
 func precedes(a, b string) bool {
 	numbers := func(release string) []int {
 		n := make([]int, 3)
