@@ -18,8 +18,8 @@ import (
 
 const childDirect = "child-etcd-direct"
 
-// direct is three members of etcd and the clients in one child process; the
-// clients call the leader's server without gRPC, as Edgereel's do here.
+// direct runs three etcd members and the clients in one child process. The clients
+// call the leader directly, without gRPC, to match how Edgereel is measured.
 type direct struct{}
 
 func (direct) turn(ctx context.Context, o *options, dir string) (Sample, error) {

@@ -24,17 +24,17 @@ import (
 
 const childMember = "child-etcd"
 
-// valueSize is what a put carries, as in etcd's own benchmark and about as much
-// as a wallet operation.
+// valueSize is the size of a put's value. It matches etcd's own benchmark and is close
+// to the size of a wallet operation.
 const valueSize = 256
 
-// memberFlags is one member of a cluster.
+// memberFlags configures one etcd member.
 type memberFlags struct {
 	Name, Dir, Cluster, Peer, Client string
 }
 
-// config is etcd's default for three members, with room for a benchmark and
-// without its messages.
+// config returns etcd's default configuration with a larger storage quota and logging
+// silenced.
 func (m *memberFlags) config() (*embed.Config, error) {
 	cfg := embed.NewConfig()
 	cfg.Name, cfg.Dir, cfg.InitialCluster = m.Name, m.Dir, m.Cluster
@@ -53,7 +53,7 @@ func (m *memberFlags) config() (*embed.Config, error) {
 	return cfg, nil
 }
 
-// members lays three members out on free ports.
+// members returns the configuration of three members on free ports.
 func members(dir string) ([]memberFlags, error) {
 	var all []memberFlags
 	var cluster []string
@@ -75,8 +75,8 @@ func members(dir string) ([]memberFlags, error) {
 	return all, nil
 }
 
-// freePorts asks the system. Another program might take one before it is used;
-// then the turn fails.
+// freePorts returns n unused TCP ports. If another process takes one before it is
+// used, the turn fails.
 func freePorts(n int) ([]int, error) {
 	var ports []int
 	for range n {
@@ -90,7 +90,7 @@ func freePorts(n int) ([]int, error) {
 	return ports, nil
 }
 
-// memberChild runs one member until it is told to stop or its starter is gone.
+// memberChild runs one etcd member until it receives a signal or its parent exits.
 func memberChild(args []string) error {
 	var m memberFlags
 	if err := json.Unmarshal([]byte(args[0]), &m); err != nil {
@@ -109,7 +109,7 @@ func memberChild(args []string) error {
 	defer stop()
 	gone := make(chan struct{})
 	go func() {
-		_, _ = io.Copy(io.Discard, os.Stdin) // ends with the starter
+		_, _ = io.Copy(io.Discard, os.Stdin) // returns when the parent exits
 		close(gone)
 	}()
 	select {
@@ -129,8 +129,8 @@ func memberChild(args []string) error {
 	return nil
 }
 
-// etcd is three members in processes of their own, and clients here over gRPC
-// to the leader, as its documentation measures it.
+// etcd runs three members as separate processes. The clients run in this process and
+// call the leader over gRPC, as in etcd's documented benchmarks.
 type etcd struct{ cas bool }
 
 func (s etcd) turn(ctx context.Context, o *options, dir string) (_ Sample, err error) {
@@ -246,7 +246,7 @@ func startMembers(all []memberFlags) ([]*exec.Cmd, error) {
 	return processes, nil
 }
 
-// stopAll ends processes and waits for them.
+// stopAll terminates the processes and waits for them to exit.
 func stopAll(processes []*exec.Cmd) error {
 	for _, p := range processes {
 		_ = p.Process.Signal(syscall.SIGTERM)

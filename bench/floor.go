@@ -13,22 +13,22 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// Floor is what this machine takes for the parts that no durable and replicated
-// operation can do without.
+// Floor holds this machine's raw disk and network latencies, which are a lower bound
+// for any durable, replicated operation.
 type Floor struct {
-	// SyncP50MS and SyncP99MS are of writing 4 KiB into a preallocated file and
-	// syncing its data.
+	// SyncP50MS and SyncP99MS measure a 4 KiB write to a preallocated file, followed
+	// by fdatasync.
 	SyncP50MS float64 `json:"sync_p50_ms"`
 	SyncP99MS float64 `json:"sync_p99_ms"`
-	// UDPP50US is a datagram of 256 bytes to another socket of this process and
-	// back; CallP50US the same as a call over the nodes' mesh, QUIC with mutual
-	// TLS, and CallCPUUS its processor time on both sides.
+	// UDPP50US is the round-trip time of a 256-byte datagram on loopback. CallP50US is
+	// the same for a mesh call (QUIC with mutual TLS), and CallCPUUS is the CPU time
+	// of that call at both ends.
 	UDPP50US  float64 `json:"udp_p50_us"`
 	CallP50US float64 `json:"call_p50_us"`
 	CallCPUUS float64 `json:"call_cpu_us"`
 }
 
-// measureFloor measures each for a while.
+// measureFloor runs each of the Floor measurements for d.
 func measureFloor(ctx context.Context, d time.Duration, dir string) (*Floor, error) {
 	f := &Floor{}
 	syncs, err := syncTimes(ctx, d, dir)
@@ -50,7 +50,7 @@ func measureFloor(ctx context.Context, d time.Duration, dir string) (*Floor, err
 	return f, nil
 }
 
-// repeated takes the times of fn until d is over.
+// repeated calls fn in a loop for d and returns the sorted latencies.
 func repeated(ctx context.Context, d time.Duration, fn func() error) ([]time.Duration, error) {
 	var times []time.Duration
 	for end := time.Now().Add(d); time.Now().Before(end) && ctx.Err() == nil; {
@@ -61,13 +61,14 @@ func repeated(ctx context.Context, d time.Duration, fn func() error) ([]time.Dur
 		times = append(times, time.Since(began))
 	}
 	if len(times) == 0 {
-		return nil, errors.Join(errors.New("nothing was done in time"), ctx.Err())
+		return nil, errors.Join(errors.New("no operation completed in time"), ctx.Err())
 	}
 	slices.Sort(times)
 	return times, ctx.Err()
 }
 
-// floorFile is as large as one segment of a log, and written round and round.
+// floorFile is the size of the test file, equal to one log segment. Writes wrap around
+// at its end.
 const floorFile = 64 << 20
 
 func syncTimes(ctx context.Context, d time.Duration, dir string) ([]time.Duration, error) {
@@ -127,7 +128,7 @@ func udpTimes(ctx context.Context, d time.Duration) ([]time.Duration, error) {
 	})
 }
 
-// callTimes calls one node's mesh from another's.
+// callTimes measures echo calls between two mesh endpoints.
 func callTimes(ctx context.Context, d time.Duration) (_ []time.Duration, err error) {
 	now := time.Now()
 	ca, err := transport.NewAuthority(transport.AuthorityConfig{Cluster: "floor", NotBefore: now.Add(-time.Hour), NotAfter: now.Add(time.Hour)})

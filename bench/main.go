@@ -1,14 +1,13 @@
-// Command bench measures Edgereel beside what people would use instead: etcd
-// and PostgreSQL, in turns, in one run, on one machine, with the same number of
-// clients. It is a module of its own, so that the product does not depend on its
-// peers.
+// Command bench compares Edgereel with etcd, PostgreSQL and slotopol/server. The
+// systems take turns on one machine with the same number of clients. It is a separate
+// module so that the product does not depend on them.
 //
 //	cd bench && go run . --rounds 5 --seconds 3
 //	cd bench && go run . --clients 1
 //	cd bench && go run . --sides bolt,segments,etcd-put --json
 //	cd bench && go run . rounds --edgereel FILE --slotopol FILE
 //
-// README.md says what each side does and what is counted.
+// README.md describes each system's workload and what is measured.
 package main
 
 import (
@@ -37,12 +36,12 @@ type options struct {
 	pgConns     int
 	pgBin       string
 	reportEvery io.Writer
-	// cpuAt is called where the measured time begins and ends.
+	// cpuAt is called at the start and the end of the measured interval.
 	cpuAt func(begins bool)
 }
 
 func main() {
-	// What was started for a turn is this program again.
+	// A turn may run this binary again as a child process.
 	if len(os.Args) > 1 {
 		if run, ok := children[os.Args[1]]; ok {
 			if err := run(os.Args[2:]); err != nil {
@@ -64,7 +63,7 @@ func main() {
 	}
 }
 
-// children are the programs this one starts of itself, by their first argument.
+// children maps the first argument of a child process to its entry point.
 var children = map[string]func([]string) error{
 	childOurs: oursChild, childMember: memberChild, childDirect: directChild,
 }
@@ -73,25 +72,25 @@ func parse(args []string, errs io.Writer) (options, error) {
 	var o options
 	flags := flag.NewFlagSet("bench", flag.ContinueOnError)
 	flags.SetOutput(errs)
-	flags.IntVar(&o.clients, "clients", 1024, "clients at once, each one operation at a time")
-	flags.IntVar(&o.rounds, "rounds", 3, "rounds; every side has one turn in each")
+	flags.IntVar(&o.clients, "clients", 1024, "number of concurrent clients, each with one operation in flight")
+	flags.IntVar(&o.rounds, "rounds", 3, "number of rounds; each system gets one turn per round")
 	flags.Float64Var(&o.seconds, "seconds", 3, "how long a turn is measured")
-	flags.StringVar(&o.sides, "sides", "", "sides to measure, by name and separated by commas; all where empty: "+strings.Join(sideNames(), ", "))
-	flags.StringVar(&o.data, "data", "", "folder for temporary files; the system's where empty. It must be on a disk")
+	flags.StringVar(&o.sides, "sides", "", "comma-separated systems to measure (default all): "+strings.Join(sideNames(), ", "))
+	flags.StringVar(&o.data, "data", "", "directory for temporary files, which must be on a real disk (default: the system's temporary directory)")
 	flags.BoolVar(&o.asJSON, "json", false, "print JSON")
 	flags.IntVar(&o.etcdConns, "etcd-conns", 16, "connections the etcd clients share")
 	flags.IntVar(&o.pgConns, "pg-conns", 64, "connections the PostgreSQL clients share, as behind a pooler")
-	flags.StringVar(&o.pgBin, "pg-bin", "", "folder of PostgreSQL 15's programs; looked for where empty")
+	flags.StringVar(&o.pgBin, "pg-bin", "", "directory of the PostgreSQL 15 binaries (default: detect it)")
 	if err := flags.Parse(args); err != nil {
 		return o, err
 	}
 	switch {
 	case flags.NArg() > 0:
-		return o, fmt.Errorf("%q is no flag; see --help", flags.Arg(0))
+		return o, fmt.Errorf("%q is not a flag; see --help", flags.Arg(0))
 	case o.clients < 1 || o.clients > 100_000 || o.rounds < 1 || o.rounds > 1000 || o.seconds <= 0 || o.seconds > 3600:
 		return o, errors.New("--clients, --rounds and --seconds must be positive; at most 100000, 1000 and 3600")
 	case o.etcdConns < 1 || o.pgConns < 1:
-		return o, errors.New("--etcd-conns and --pg-conns start at 1")
+		return o, errors.New("--etcd-conns and --pg-conns must be at least 1")
 	}
 	o.reportEvery = errs
 	return o, nil
@@ -106,12 +105,12 @@ func run(ctx context.Context, args []string, out, errs io.Writer) error {
 	}
 	dir, err := os.MkdirTemp(o.data, "edgereel-peers-*")
 	if err != nil {
-		return fmt.Errorf("make a place for the files: %w", err)
+		return fmt.Errorf("create a temporary directory: %w", err)
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	// PostgreSQL runs as another user when this is root.
 	if err := os.Chmod(dir, 0o755); err != nil { //nolint:gosec // nothing secret is in it
-		return fmt.Errorf("open the place for the files: %w", err)
+		return fmt.Errorf("make the temporary directory accessible: %w", err)
 	}
 	report, err := compare(ctx, &o, dir)
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 
 const childOurs = "child-ours"
 
-// ours is Edgereel: three whole nodes and the clients in one child process.
+// ours runs three complete Edgereel nodes and the clients in one child process.
 type ours struct{ store string }
 
 func (s ours) turn(ctx context.Context, o *options, dir string) (Sample, error) {
@@ -35,7 +35,7 @@ func (s ours) turn(ctx context.Context, o *options, dir string) (Sample, error) 
 	}
 	var r trio.ConsensusReport
 	if err := json.Unmarshal(out, &r); err != nil {
-		return Sample{}, fmt.Errorf("read Edgereel's figures: %w", err)
+		return Sample{}, fmt.Errorf("read Edgereel's results: %w", err)
 	}
 	return Sample{OpsPerS: r.OpsPerS, P50MS: r.P50MS, P99MS: r.P99MS, CPUUSPerOp: r.CPUUSPerOp}, nil
 }

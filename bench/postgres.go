@@ -18,27 +18,28 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
-// postgres is a primary and one synchronous replica, made once and started for
-// every turn. Clients share connections, as behind a pooler: a process for each
-// of a thousand clients would measure the scheduler.
+// postgres runs a primary and one synchronous replica, which are initialised once and
+// started for each turn. Clients share a connection pool, because a thousand server
+// processes would mostly measure the OS scheduler.
 type postgres struct {
 	bin           string
-	dir           string // of both, and of the sockets
+	dir           string // holds both data directories and the Unix sockets
 	credential    *syscall.Credential
 	ready         bool
-	primary       int // port: the socket's name
+	primary       int // port number, which names the socket
 	primaryFolder string
 	replicaFolder string
 }
 
-// Ports only name the sockets in our own folder.
+// These ports cannot conflict with other servers. They are used only in the names of
+// Unix sockets in a private directory.
 const (
 	primaryPort = 54321
 	replicaPort = 54322
 )
 
-// settings are those of both: durable in every way, with the memory and the
-// checkpoints that PostgreSQL's manual advises for writing.
+// settings configures both servers for full durability, with the memory and checkpoint
+// settings that the PostgreSQL manual recommends for write-heavy loads.
 const settings = `
 listen_addresses = ''
 unix_socket_permissions = 0777
@@ -55,8 +56,8 @@ wal_buffers = 64MB
 log_min_messages = fatal
 `
 
-// round is a bet and its settlement in one commit: the balance may not fall
-// below the stake, and a key is settled once.
+// round places and settles a bet in one commit. The balance must cover the stake, and
+// each idempotency key can be used only once.
 const round = `WITH bet AS (
   UPDATE wallets SET balance = balance - $2 + $3, seq = seq + 1 WHERE id = $1 AND balance >= $2 RETURNING balance, seq
 ) INSERT INTO rounds (key, wallet, seq, stake, win, balance, at)
@@ -93,12 +94,12 @@ func (p *postgres) turn(ctx context.Context, o *options, dir string) (_ Sample, 
 	})
 }
 
-// make finds the programs, makes both folders and the tables.
+// make locates the binaries and creates both data directories and the tables.
 func (p *postgres) make(ctx context.Context, o *options, dir string) error {
 	if err := p.find(ctx, o.pgBin); err != nil {
 		return err
 	}
-	// The name of a socket has hardly more than a hundred characters.
+	// Keep the path short: a Unix socket path is limited to about 100 bytes.
 	p.dir = filepath.Join(dir, "pg")
 	if err := os.Mkdir(p.dir, 0o700); err != nil {
 		return err
@@ -154,7 +155,7 @@ func (p *postgres) find(ctx context.Context, bin string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%w: no PostgreSQL 15 here; install it or name its programs with --pg-bin", errAbsent)
+	return fmt.Errorf("%w: no PostgreSQL 15 here; install it or pass the directory of its binaries with --pg-bin", errAbsent)
 }
 
 // becomeUser prepares to run as the user postgres, since PostgreSQL refuses root.
@@ -185,7 +186,8 @@ func (p *postgres) command(ctx context.Context, name string, args ...string) err
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: p.credential}
 		cmd.Env = append(os.Environ(), "HOME="+p.dir)
 	}
-	// A server that pg_ctl starts keeps what it is given, so it gets a file.
+	// Use a file, not a pipe: the server inherits pg_ctl's output and would keep a
+	// pipe open.
 	log, err := os.OpenFile(filepath.Join(p.dir, name+".out"), os.O_CREATE|os.O_RDWR|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
@@ -205,7 +207,8 @@ func (p *postgres) configure(folder, text string) error {
 	if err != nil {
 		return err
 	}
-	// What pg_basebackup wrote of the primary stays; later lines win.
+	// Append, to keep the replication settings from pg_basebackup. Later lines
+	// override earlier ones.
 	if err := os.WriteFile(path, append(before, "\n"+text...), 0o600); err != nil {
 		return err
 	}
@@ -229,7 +232,7 @@ func (p *postgres) start(ctx context.Context) error {
 	return p.pgctl(ctx, "start", p.replicaFolder)
 }
 
-// stop ends whichever runs.
+// stop stops any running servers.
 func (p *postgres) stop() error {
 	var errs []error
 	for _, folder := range []string{p.primaryFolder, p.replicaFolder} {
@@ -280,7 +283,7 @@ func (p *postgres) fill(ctx context.Context, pool *pgxpool.Pool, wallets int) er
 	return err
 }
 
-// postmasters are the processes whose children serve.
+// postmasters returns the IDs of the two servers' parent processes.
 func (p *postgres) postmasters() ([]int, error) {
 	var pids []int
 	for _, folder := range []string{p.primaryFolder, p.replicaFolder} {
@@ -299,7 +302,7 @@ func (p *postgres) postmasters() ([]int, error) {
 	return pids, nil
 }
 
-// Close makes sure that nothing runs on.
+// Close stops any server that is still running.
 func (p *postgres) Close() error {
 	if !p.ready {
 		return nil

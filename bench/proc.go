@@ -14,7 +14,8 @@ import (
 // ticksPerSecond is the unit of /proc/PID/stat on every Linux that Go runs on.
 const ticksPerSecond = 100
 
-// stat is what /proc tells of a process. dead is what its ended children used.
+// stat holds fields of /proc/PID/stat. own is the CPU time of the process, and dead is
+// that of its exited children.
 type stat struct {
 	parent    int
 	own, dead time.Duration
@@ -25,14 +26,15 @@ func readStat(pid int) (stat, error) {
 	if err != nil {
 		return stat{}, err
 	}
-	// The name may hold anything, so count from its end.
+	// The command name may contain spaces and parentheses, so count fields from its
+	// end.
 	_, rest, found := strings.Cut(string(text), ") ")
 	if i := strings.LastIndex(string(text), ") "); found {
 		rest = string(text)[i+2:]
 	}
 	fields := strings.Fields(rest)
 	if len(fields) < 15 {
-		return stat{}, errors.New("a process is not described as expected")
+		return stat{}, errors.New("unexpected format of /proc/PID/stat")
 	}
 	number := func(i int) int64 {
 		n, _ := strconv.ParseInt(fields[i], 10, 64)
@@ -42,7 +44,7 @@ func readStat(pid int) (stat, error) {
 	return stat{parent: int(number(1)), own: ticks(11, 12), dead: ticks(13, 14)}, nil
 }
 
-// cpuOf is the processor time of running processes.
+// cpuOf returns the total CPU time of running processes.
 func cpuOf(processes []*exec.Cmd) (time.Duration, error) {
 	var sum time.Duration
 	for _, p := range processes {
@@ -55,8 +57,8 @@ func cpuOf(processes []*exec.Cmd) (time.Duration, error) {
 	return sum, nil
 }
 
-// cpuOfFamilies is the processor time of processes and their children, living
-// or ended.
+// cpuOfFamilies returns the total CPU time of the given processes and their children,
+// including children that have exited.
 func cpuOfFamilies(pids []int) (time.Duration, error) {
 	entries, err := filepath.Glob("/proc/[0-9]*")
 	if err != nil {
@@ -71,7 +73,7 @@ func cpuOfFamilies(pids []int) (time.Duration, error) {
 		pid, _ := strconv.Atoi(filepath.Base(entry))
 		s, err := readStat(pid)
 		if err != nil {
-			continue // it ended meanwhile; its parent has counted it
+			continue // the process exited, and its time is now in its parent's total
 		}
 		if heads[pid] {
 			sum += s.own + s.dead

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// Report is what a run came to.
+// Report is the result of a comparison.
 type Report struct {
 	Schema  int     `json:"schema"`
 	Clients int     `json:"clients"`
@@ -25,27 +25,28 @@ type Report struct {
 	Ratios []Ratio  `json:"ratios"`
 }
 
-// Side is one system with its turns; Median is per figure.
+// Side holds one system's samples. Each field of Median is computed separately.
 type Side struct {
 	Name    string   `json:"name"`
 	What    string   `json:"what"`
 	Samples []Sample `json:"samples"`
 	Median  Sample   `json:"median"`
-	// Absent is why the side was not measured.
+	// Absent explains why the system was not measured.
 	Absent string `json:"absent,omitempty"`
 }
 
-// Ratio compares ours with a peer, round by round: Median is of the rounds.
+// Ratio holds Edgereel's results divided by a peer's. OpsPerS has one ratio per round,
+// and Median is their median.
 type Ratio struct {
 	Ours     string    `json:"ours"`
 	Peer     string    `json:"peer"`
 	OpsPerS  []float64 `json:"ops_per_s"`
 	Median   float64   `json:"median"`
-	P50      float64   `json:"p50"` // median of ours' p50 over the peer's
+	P50      float64   `json:"p50"` // median ratio of the p50 latencies
 	CPUPerOp float64   `json:"cpu_per_op"`
 }
 
-// compare lets all sides have their turns.
+// compare measures each selected system once per round.
 func compare(ctx context.Context, o *options, dir string) (*Report, error) {
 	r := &Report{Schema: 1, Clients: o.clients, Rounds: o.rounds, Seconds: o.seconds, CPUs: runtime.NumCPU()}
 	wanted := strings.Split(o.sides, ",")
@@ -55,7 +56,7 @@ func compare(ctx context.Context, o *options, dir string) (*Report, error) {
 		}
 	}
 	if o.sides != "" && len(r.Sides) != len(wanted) {
-		return nil, fmt.Errorf("--sides: use names of %s", strings.Join(sideNames(), ", "))
+		return nil, fmt.Errorf("--sides: choose from %s", strings.Join(sideNames(), ", "))
 	}
 	defer endSides(r)
 	floor := func() error {
@@ -101,11 +102,11 @@ func sideNamed(name string) side {
 	return nil
 }
 
-// endSides lets sides go that keep something between turns.
+// endSides closes the systems that keep state between turns.
 func endSides(r *Report) {
 	for _, s := range r.Sides {
 		if c, ok := sideNamed(s.Name).(io.Closer); ok {
-			_ = c.Close() // its files are removed with the others
+			_ = c.Close() // its files are removed with the temporary directory
 		}
 	}
 }
@@ -143,7 +144,7 @@ func ratio(a, b *Side) Ratio {
 	return x
 }
 
-// medianOf is the median of one figure of all samples.
+// medianOf returns the median of one field of the samples.
 func medianOf[T any](samples []T, of func(T) float64) float64 {
 	var all []float64
 	for _, x := range samples {
@@ -165,7 +166,7 @@ func median(values []float64) float64 {
 
 func (r *Report) print(out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "SIDE\tOPS_PER_S\tP50_MS\tP99_MS\tCPU_US_PER_OP\tOF_IT_SERVERS\t")
+	fmt.Fprintln(table, "SIDE\tOPS_PER_S\tP50_MS\tP99_MS\tCPU_US_PER_OP\tSERVER_US_PER_OP\t")
 	for _, s := range r.Sides {
 		if s.Absent != "" {
 			fmt.Fprintf(table, "%s\t%s\n", s.Name, s.Absent)
@@ -191,9 +192,9 @@ func (r *Report) print(out io.Writer) error {
 		return err
 	}
 	for i, f := range r.Floor {
-		fmt.Fprintf(out, "%s this machine %s: sync p50 %.2f ms, p99 %.2f ms; datagram there and back %.0f us; call over QUIC %.0f us, %.0f us of processor time\n",
+		fmt.Fprintf(out, "%s this machine %s: sync p50 %.2f ms, p99 %.2f ms; UDP round trip %.0f us; call over QUIC %.0f us, %.0f us of CPU time\n",
 			[]string{"\nFloor of", "Floor of"}[min(i, 1)], []string{"before", "after"}[min(i, 1)], f.SyncP50MS, f.SyncP99MS, f.UDPP50US, f.CallP50US, f.CallCPUUS)
 	}
-	_, err := fmt.Fprintf(out, "\nMedians of %d rounds of %g s with %d clients on %d processors.\n", r.Rounds, r.Seconds, r.Clients, r.CPUs)
+	_, err := fmt.Fprintf(out, "\nMedians of %d rounds of %g s with %d clients on %d CPUs.\n", r.Rounds, r.Seconds, r.Clients, r.CPUs)
 	return err
 }

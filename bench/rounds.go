@@ -19,7 +19,8 @@ import (
 // commandRounds compares whole rounds over the network.
 const commandRounds = "rounds"
 
-// roundsOptions are the flags of that command; clients are the players.
+// roundsOptions holds the flags of the rounds command. options.clients is the number
+// of players.
 type roundsOptions struct {
 	options
 	edgereel, slotopol string
@@ -29,19 +30,19 @@ func parseRounds(args []string, errs io.Writer) (*roundsOptions, error) {
 	o := &roundsOptions{options: options{reportEvery: errs}}
 	flags := flag.NewFlagSet("bench "+commandRounds, flag.ContinueOnError)
 	flags.SetOutput(errs)
-	flags.StringVar(&o.edgereel, "edgereel", "", "the program edgereel")
-	flags.StringVar(&o.slotopol, "slotopol", "", "the program of github.com/slotopol/server, in its own clone; README.md says how to build it")
-	flags.IntVar(&o.clients, "players", 256, "players at once, each one round at a time")
+	flags.StringVar(&o.edgereel, "edgereel", "", "path of the edgereel binary")
+	flags.StringVar(&o.slotopol, "slotopol", "", "path of the github.com/slotopol/server binary, next to its appdata directory; see README.md")
+	flags.IntVar(&o.clients, "players", 256, "number of concurrent players, each playing one round at a time")
 	flags.IntVar(&o.rounds, "rounds", 3, "rounds of the comparison; each side has one turn in each")
 	flags.Float64Var(&o.seconds, "seconds", 5, "how long a turn is measured")
-	flags.StringVar(&o.data, "data", "", "folder for temporary files; the system's where empty. It must be on a disk")
+	flags.StringVar(&o.data, "data", "", "directory for temporary files, which must be on a real disk (default: the system's temporary directory)")
 	flags.BoolVar(&o.asJSON, "json", false, "print JSON")
 	if err := flags.Parse(args); err != nil {
 		return nil, err
 	}
 	switch {
 	case flags.NArg() > 0:
-		return nil, fmt.Errorf("%q is no flag; see --help", flags.Arg(0))
+		return nil, fmt.Errorf("%q is not a flag; see --help", flags.Arg(0))
 	case o.clients < 1 || o.clients > 10_000 || o.rounds < 1 || o.rounds > 1000 || o.seconds <= 0 || o.seconds > 60:
 		return nil, errors.New("--players, --rounds and --seconds must be positive; at most 10000, 1000 and 60")
 	}
@@ -53,7 +54,8 @@ func parseRounds(args []string, errs io.Writer) (*roundsOptions, error) {
 	return o, err
 }
 
-// programAt is a program's whole path, since it may be started in another folder.
+// programAt returns the absolute path of a binary, because it may be started from
+// another directory.
 func programAt(name, path string) (string, error) {
 	found, err := exec.LookPath(path)
 	if err != nil {
@@ -62,7 +64,7 @@ func programAt(name, path string) (string, error) {
 	return filepath.Abs(found)
 }
 
-// rounds lets both sides have their turns and prints what they came to.
+// rounds measures Edgereel and slotopol alternately and prints the results.
 func rounds(ctx context.Context, args []string, out, errs io.Writer) error {
 	o, err := parseRounds(args, errs)
 	if err != nil {
@@ -70,7 +72,7 @@ func rounds(ctx context.Context, args []string, out, errs io.Writer) error {
 	}
 	dir, err := os.MkdirTemp(o.data, "edgereel-rounds-*")
 	if err != nil {
-		return fmt.Errorf("make a place for the files: %w", err)
+		return fmt.Errorf("create a temporary directory: %w", err)
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	report := newRoundsReport(o)
@@ -94,8 +96,8 @@ func rounds(ctx context.Context, args []string, out, errs io.Writer) error {
 	return report.print(out)
 }
 
-// spins is Edgereel: three nodes in processes of their own and its own players,
-// as `edgereel bench spins` measures them.
+// spins measures Edgereel by running `edgereel bench spins`, which starts three node
+// processes and the players.
 type spins struct{ program string }
 
 func (s spins) turn(ctx context.Context, o *options, dir string) (Sample, error) {
@@ -115,7 +117,7 @@ func (s spins) turn(ctx context.Context, o *options, dir string) (Sample, error)
 		PlayersUSPerRound float64 `json:"players_us_per_round"`
 	}
 	if err := json.Unmarshal(out, &r); err != nil {
-		return Sample{}, fmt.Errorf("read Edgereel's figures: %w", err)
+		return Sample{}, fmt.Errorf("read Edgereel's results: %w", err)
 	}
 	return Sample{
 		OpsPerS: r.RoundsPerS, P50MS: r.P50MS, P99MS: r.P99MS,
@@ -123,9 +125,9 @@ func (s spins) turn(ctx context.Context, o *options, dir string) (Sample, error)
 	}, nil
 }
 
-// peer is a program that ends when ctx does. It gets one signal to do so, from
-// here: a Ctrl-C that reached it as well would be a second one, which means at
-// once and without cleaning up.
+// peer returns a command that receives SIGTERM when ctx is done. It runs in its own
+// process group so that Ctrl-C does not also reach it, because a second signal would
+// make it exit without cleaning up.
 func peer(ctx context.Context, program string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

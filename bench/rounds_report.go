@@ -8,7 +8,7 @@ import (
 	"text/tabwriter"
 )
 
-// RoundsReport is what a comparison of whole rounds came to.
+// RoundsReport is the result of the rounds command.
 type RoundsReport struct {
 	Schema  int     `json:"schema"`
 	Players int     `json:"players"`
@@ -17,20 +17,20 @@ type RoundsReport struct {
 	CPUs    int     `json:"cpus"`
 	// Sides are Edgereel and slotopol.
 	Sides [2]RoundsSide `json:"sides"`
-	// Ratio is Edgereel's median of rounds a second over slotopol's, RatioByRound
-	// the same of the turns that followed each other.
+	// Ratio is Edgereel's median throughput divided by slotopol's. RatioByRound is the
+	// same ratio for each pair of consecutive turns.
 	Ratio        float64   `json:"ratio"`
 	RatioByRound []float64 `json:"ratio_by_round"`
 }
 
-// RoundsSide is one of them with its turns; Median is per figure.
+// RoundsSide holds one system's samples. Each field of Median is computed separately.
 type RoundsSide struct {
 	Name    string         `json:"name"`
 	Samples []RoundsSample `json:"samples"`
 	Median  RoundsSample   `json:"median"`
 }
 
-// RoundsSample is one turn. Processor time is per round.
+// RoundsSample is the result of one turn. CPU times are per game round.
 type RoundsSample struct {
 	RoundsPerS        float64 `json:"rounds_per_s"`
 	P50MS             float64 `json:"p50_ms"`
@@ -83,7 +83,7 @@ func (r *RoundsReport) print(out io.Writer) error {
 	for _, v := range r.RatioByRound {
 		each = append(each, fmt.Sprintf("%.2f", v))
 	}
-	_, err := fmt.Fprintf(out, "\nEdgereel plays %.2f x the rounds of slotopol (by round: %s).\nMedians of %d rounds of %g s with %d players on %d processors.\n",
+	_, err := fmt.Fprintf(out, "\nEdgereel plays %.2f x the rounds of slotopol (by round: %s).\nMedians of %d rounds of %g s with %d players on %d CPUs.\n",
 		r.Ratio, strings.Join(each, " "), r.Rounds, r.Seconds, r.Players, r.CPUs)
 	return err
 }

@@ -11,29 +11,30 @@ import (
 	"time"
 )
 
-// side is one system under test. A turn starts it, measures, and stops it, so
-// that no side's idle work is on another's account.
+// side is one system under test. Each turn starts, measures and stops it, so that its
+// background work does not affect the other systems.
 type side interface {
-	// turn measures for the options' time. An error that is errAbsent leaves the
-	// side out of the whole run.
+	// turn measures the system for o.seconds. If it returns errAbsent, the system is
+	// skipped for the rest of the run.
 	turn(ctx context.Context, o *options, dir string) (Sample, error)
 }
 
-// errAbsent means that this machine has no such system.
+// errAbsent means that the system is not available on this machine.
 var errAbsent = errors.New("not measured")
 
-// Sample is one turn of a side.
+// Sample is the result of one turn.
 type Sample struct {
 	OpsPerS float64 `json:"ops_per_s"`
 	P50MS   float64 `json:"p50_ms"`
 	P99MS   float64 `json:"p99_ms"`
-	// CPUUSPerOp is the processor time of servers and clients together.
+	// CPUUSPerOp is the combined CPU time of servers and clients.
 	CPUUSPerOp float64 `json:"cpu_us_per_op"`
-	// ServerUSPerOp is that of the servers alone, 0 where both are one process.
+	// ServerUSPerOp is the CPU time of the servers only. It is 0 if they share a
+	// process with the clients.
 	ServerUSPerOp float64 `json:"server_us_per_op"`
 }
 
-// named are all sides, in the order of their turns.
+// named lists all systems in the order in which they are measured.
 var named = []struct {
 	name, what string
 	side       side
@@ -54,8 +55,8 @@ func sideNames() []string {
 	return names
 }
 
-// clients lets so many goroutines work for a time and samples what they do. work
-// is called with the client's number until it must stop.
+// clients runs o.clients goroutines that call work in a loop. It returns the sorted
+// latencies and the length of the measured interval.
 func clients(ctx context.Context, o *options, work func(ctx context.Context, client int, n uint64) error) (times []time.Duration, took time.Duration, err error) {
 	var over, counts atomic.Bool
 	all := make([][]time.Duration, o.clients)
@@ -102,15 +103,15 @@ func clients(ctx context.Context, o *options, work func(ctx context.Context, cli
 	times = slices.Concat(all...)
 	slices.Sort(times)
 	if len(times) == 0 {
-		return nil, 0, errors.New("nothing was done in the measured time: measure for longer")
+		return nil, 0, errors.New("no operation completed in the measured time: measure for longer")
 	}
 	return times, took, nil
 }
 
-// warmUp is worked before anything counts.
+// warmUp is how long the load runs before measurement starts.
 const warmUp = 250 * time.Millisecond
 
-// usage is the processor time of a system around the measured time.
+// usage tracks server and client CPU time over the measured interval.
 type usage struct {
 	servers                    func() (time.Duration, error)
 	server, client             time.Duration
@@ -136,7 +137,8 @@ func ownCPU() time.Duration {
 	return time.Duration(r.Utime.Nano() + r.Stime.Nano())
 }
 
-// sampled measures work with the processor time of its servers.
+// sampled runs work and returns its throughput, latency and CPU time. servers reports
+// the servers' cumulative CPU time.
 func sampled(ctx context.Context, o *options, servers func() (time.Duration, error), work func(context.Context, int, uint64) error) (Sample, error) {
 	u := &usage{servers: servers}
 	probed := *o

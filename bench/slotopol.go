@@ -15,8 +15,8 @@ import (
 	"time"
 )
 
-// slotopol is github.com/slotopol/server in a process of its own, with the
-// settings and the SQLite files it comes with.
+// slotopol runs github.com/slotopol/server as a separate process, with its stock
+// settings and SQLite storage.
 type slotopol struct{ program string }
 
 func (s slotopol) turn(ctx context.Context, o *options, dir string) (_ Sample, err error) {
@@ -30,26 +30,27 @@ func (s slotopol) turn(ctx context.Context, o *options, dir string) (_ Sample, e
 		return Sample{}, err
 	}
 	defer func() { err = errors.Join(err, server.stop()) }()
-	players, err := server.seat(ctx, o.clients)
+	players, err := server.createPlayers(ctx, o.clients)
 	defer closeAll(players)
 	if err != nil {
-		return Sample{}, fmt.Errorf("seat the players: %w", err)
+		return Sample{}, fmt.Errorf("create the players: %w", err)
 	}
 	for _, p := range players {
 		if err := p.connect(ctx, server.address, o.duration()+time.Minute); err != nil {
 			return Sample{}, err
 		}
 	}
-	// A player who waits for an answer notices nothing else.
+	// On cancellation, close the connections to unblock players that are waiting for a
+	// response.
 	defer context.AfterFunc(ctx, func() { closeAll(players) })()
 	var refused refusals
 	sample, err := sampled(ctx, o, func() (time.Duration, error) { return cpuOf([]*exec.Cmd{server.process}) }, func(_ context.Context, client int, _ uint64) error {
 		return refused.note(players[client].spin())
 	})
-	return sample, errors.Join(err, refused.err(), server.complaint())
+	return sample, errors.Join(err, refused.err(), server.storageError())
 }
 
-// slotopolServer is a running one.
+// slotopolServer is a running slotopol process.
 type slotopolServer struct {
 	process *exec.Cmd
 	address string
@@ -59,8 +60,7 @@ type slotopolServer struct {
 	ended   chan error
 }
 
-// startSlotopol starts the program with its files in dir and waits until it
-// answers.
+// startSlotopol starts the server with its data in dir and waits until it responds.
 func startSlotopol(ctx context.Context, program, dir string) (*slotopolServer, error) {
 	ports, err := freePorts(1)
 	if err != nil {
@@ -72,10 +72,11 @@ func startSlotopol(ctx context.Context, program, dir string) (*slotopolServer, e
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = log.Close() }() // the process has its own
+	defer func() { _ = log.Close() }() // the child has its own descriptor
 	ctx, s.cancel = context.WithCancel(ctx)
 	s.process = peer(ctx, program, "--sqlite", dir, "web")
-	// It looks for its settings here. A setting's name in capitals overrides it.
+	// slotopol looks for its settings in the working directory. An environment
+	// variable with a setting's upper-case name overrides that setting.
 	s.process.Dir = filepath.Dir(program)
 	s.process.Env = append(os.Environ(), "WEB-SERVER.PORT-HTTP="+s.address)
 	s.process.Stdout, s.process.Stderr = log, log
@@ -87,9 +88,10 @@ func startSlotopol(ctx context.Context, program, dir string) (*slotopolServer, e
 	if err := s.ready(ctx); err != nil {
 		return nil, errors.Join(err, s.stop())
 	}
-	// Without its settings it keeps everything in memory and says so only in its log.
+	// If slotopol finds no settings, it falls back to in-memory storage and only logs
+	// that.
 	if _, err := os.Stat(filepath.Join(dir, "slot-club.sqlite")); err != nil {
-		return nil, errors.Join(errors.New("slotopol runs without its settings: leave the program in the folder it was built in, beside appdata"), s.stop())
+		return nil, errors.Join(errors.New("slotopol runs without its settings: keep the binary next to its appdata directory"), s.stop())
 	}
 	return s, nil
 }
@@ -102,9 +104,9 @@ func (s *slotopolServer) ready(ctx context.Context) error {
 		select {
 		case err := <-s.ended:
 			s.ended <- err
-			return fmt.Errorf("slotopol ended at once: %s", s.lastWords())
+			return fmt.Errorf("slotopol exited during startup: %s", s.logTail())
 		case <-limit:
-			return fmt.Errorf("slotopol does not answer at %s after a minute: %s", s.address, s.lastWords())
+			return fmt.Errorf("slotopol does not respond at %s after a minute: %s", s.address, s.logTail())
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-tick.C:
@@ -113,8 +115,8 @@ func (s *slotopolServer) ready(ctx context.Context) error {
 	return nil
 }
 
-// lastWords is the end of its log.
-func (s *slotopolServer) lastWords() string {
+// logTail returns the end of the server's log.
+func (s *slotopolServer) logTail() string {
 	text, err := os.ReadFile(s.log)
 	if err != nil {
 		return err.Error()
@@ -122,8 +124,9 @@ func (s *slotopolServer) lastWords() string {
 	return string(text[max(0, len(text)-1000):])
 }
 
-// complaint is what it could not store; it answers spins all the same.
-func (s *slotopolServer) complaint() error {
+// storageError returns the first storage failure in the server's log. slotopol keeps
+// acknowledging spins after such a failure.
+func (s *slotopolServer) storageError() error {
 	text, err := os.ReadFile(s.log)
 	if err != nil {
 		return err
@@ -139,12 +142,12 @@ func (s *slotopolServer) stop() error {
 	s.client.CloseIdleConnections()
 	s.cancel()
 	if err := <-s.ended; err != nil && !errors.Is(err, context.Canceled) {
-		return fmt.Errorf("stop slotopol: %w: %s", err, s.lastWords())
+		return fmt.Errorf("stop slotopol: %w: %s", err, s.logTail())
 	}
 	return nil
 }
 
-// call asks for something that is not measured.
+// call makes a setup request, which is not measured.
 func (s *slotopolServer) call(ctx context.Context, token, path string, question, answer any) error {
 	r, err := slotopolRequest(ctx, s.address, token, path, question)
 	if err != nil {

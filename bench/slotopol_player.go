@@ -13,27 +13,28 @@ import (
 	"time"
 )
 
-// A new slotopol has this administrator and this club, see its README.
+// The default administrator and club of a new slotopol installation, from its README.
 const (
 	slotopolAdmin  = "admin@example.org"
 	slotopolSecret = "0YBoaT"
 	slotopolClub   = 1
 )
 
-// slotopolGame has 5 x 3 symbols, five lines and no free games: every call is a
-// whole round that was paid.
+// slotopolGame has 5 x 3 symbols, five lines and no free games, so every call is one
+// complete, paid round.
 const slotopolGame = "novomatic/sizzlinghot"
 
 const (
-	// slotopolPurse is the most that it lets a wallet have at once.
+	// slotopolPurse is the largest amount that slotopol lets a wallet receive at once.
 	slotopolPurse = 100_000
-	// slotopolBank is so much that no win has to be drawn again for want of money.
+	// slotopolBank is large enough that slotopol never redraws a win because the club
+	// cannot pay it.
 	slotopolBank = 1_000_000_000
 )
 
-// slotopolPlayer is one player with an account, a game and a connection. It
-// writes the same bytes for every spin and reads no more than it checks, since
-// players and server share the processors.
+// slotopolPlayer is one player with an account, a game and a connection. It shares the
+// CPUs with the server, so it minimises its own work: it reuses one encoded request
+// and decodes only the fields that it checks.
 type slotopolPlayer struct {
 	request []byte
 	conn    net.Conn
@@ -45,8 +46,8 @@ type slotopolPlayer struct {
 
 type fields map[string]any
 
-// seat gives so many players an account, money and a game of their own.
-func (s *slotopolServer) seat(ctx context.Context, n int) ([]*slotopolPlayer, error) {
+// createPlayers creates n players, each with a funded account and a game.
+func (s *slotopolServer) createPlayers(ctx context.Context, n int) ([]*slotopolPlayer, error) {
 	admin, err := s.signIn(ctx, slotopolAdmin, slotopolSecret)
 	if err != nil {
 		return nil, err
@@ -56,7 +57,7 @@ func (s *slotopolServer) seat(ctx context.Context, n int) ([]*slotopolPlayer, er
 	}
 	var players []*slotopolPlayer
 	for i := range n {
-		p, err := s.seatOne(ctx, admin, fmt.Sprintf("player-%d@example.org", i))
+		p, err := s.createPlayer(ctx, admin, fmt.Sprintf("player-%d@example.org", i))
 		if err != nil {
 			return players, err
 		}
@@ -71,7 +72,7 @@ func (s *slotopolServer) signIn(ctx context.Context, email, secret string) (stri
 	return signed.Access, err
 }
 
-func (s *slotopolServer) seatOne(ctx context.Context, admin, email string) (*slotopolPlayer, error) {
+func (s *slotopolServer) createPlayer(ctx context.Context, admin, email string) (*slotopolPlayer, error) {
 	var account struct{ UID uint64 }
 	if err := s.call(ctx, "", "/signup", fields{"email": email, "secret": email}, &account); err != nil {
 		return nil, err
@@ -103,7 +104,7 @@ func newSlotopolPlayer(spin *http.Request, wallet float64) (*slotopolPlayer, err
 	return &slotopolPlayer{request: text.Bytes(), wallet: wallet}, err
 }
 
-// connect opens the player's connection, which lives no longer than limit.
+// connect opens the player's connection, with a deadline of limit from now.
 func (p *slotopolPlayer) connect(ctx context.Context, address string, limit time.Duration) error {
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {
@@ -121,12 +122,12 @@ func closeAll(players []*slotopolPlayer) {
 	}
 }
 
-// refusal is an answer that is no round as it should be.
+// refusal is an error response, or a response that is not a valid round.
 type refusal struct{ what string }
 
 func (r *refusal) Error() string { return r.what }
 
-// spin plays one round and checks what it did to the wallet.
+// spin plays one round and verifies the new balance.
 func (p *slotopolPlayer) spin() error {
 	if _, err := p.conn.Write(p.request); err != nil {
 		return err
@@ -160,15 +161,16 @@ func (p *slotopolPlayer) spin() error {
 	return nil
 }
 
-// refusals counts spins that failed, so that a few of them are told from none
-// that works.
+// refusals counts failed spins, so that the error shows whether a few or all of them
+// failed.
 type refusals struct {
 	lock  sync.Mutex
 	count int
 	first error
 }
 
-// note keeps a refusal and lets the player go on; other errors are returned.
+// note records a refusal and returns nil so that the player continues. It returns
+// other errors unchanged.
 func (r *refusals) note(err error) error {
 	refused, ok := errors.AsType[*refusal](err)
 	if !ok {
