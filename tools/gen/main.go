@@ -1,16 +1,16 @@
-// Command gen writes the Go code of the wire schema, and refuses a schema
-// that would break what is already deployed.
+// Command gen generates Go code from the protobuf schema and rejects changes that
+// would break deployed peers.
 //
 //	go -C tools run ./gen -root ..         # write
 //	go -C tools run ./gen -root .. -check  # compare, change nothing
 //
-// It compiles the .proto files with a Go library instead of protoc or buf,
-// because that needs nothing but Go, builds in seconds, and buf would pull the
-// protobuf runtime past the version the module pins.
+// It compiles the .proto files with a Go library instead of protoc or buf. The library
+// needs only Go and builds in seconds, and buf would require a newer protobuf runtime
+// than the module pins.
 //
-// api/schema.lock lists every field, enum value and procedure ever accepted.
-// A line that is no longer true is a breaking change: the only way past it is
-// to retire the line by hand, where a reviewer sees it.
+// api/schema.lock lists every field, enum value and procedure ever accepted. If a line
+// no longer matches the schema, gen reports a breaking change. To allow it, mark the
+// line as retired by hand, which makes the change visible in review.
 package main
 
 import (
@@ -61,7 +61,7 @@ func run(root string, check bool) error {
 		return err
 	}
 	for _, line := range broken {
-		problems = append(problems, "breaking change: no longer true: "+line)
+		problems = append(problems, "breaking change: no longer in the schema: "+line)
 	}
 	if len(problems) > 0 {
 		return errors.New("schema refused:\n  " + strings.Join(problems, "\n  "))
@@ -105,7 +105,7 @@ func compile(dir string) (linker.Files, error) {
 // runPlugin adds the plugin's output to out, keyed by path below the root.
 func runPlugin(root, plugin string, files linker.Files, out map[string][]byte) error {
 	request := &pluginpb.CodeGeneratorRequest{Parameter: proto.String("module=" + module)}
-	// A plugin wants every file after the files it imports.
+	// Plugins require each file to follow its imports.
 	added := map[string]bool{}
 	var add func(file linker.File)
 	add = func(file linker.File) {
@@ -181,7 +181,7 @@ func compare(root string, want map[string][]byte, stale []string) error {
 		return nil
 	}
 	slices.Sort(differing)
-	return fmt.Errorf("not what the schema generates, run tools/generate.sh:\n  %s", strings.Join(differing, "\n  "))
+	return fmt.Errorf("generated files are out of date; run tools/generate.sh:\n  %s", strings.Join(differing, "\n  "))
 }
 
 func write(root string, want map[string][]byte, stale []string) error {

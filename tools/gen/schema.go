@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
 
-// facts lists what a peer may rely on, one line each, sorted.
+// facts returns one line for each procedure, field and enum value, sorted.
 func facts(files linker.Files) []string {
 	var lines []string
 	for _, file := range files {
@@ -63,8 +63,8 @@ func fieldFact(field protoreflect.FieldDescriptor) string {
 		field.Cardinality(), kind)
 }
 
-// mergeLock returns the new content of the lock, and the locked lines that
-// are no longer true. A retired line keeps its number from being used again.
+// mergeLock returns the new contents of the lock file, and the locked lines that no
+// longer match the schema. A retired line prevents reuse of its number.
 func mergeLock(path string, now []string) (content []byte, broken []string, err error) {
 	have, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -97,7 +97,7 @@ func mergeLock(path string, now []string) (content []byte, broken []string, err 
 	return out.Bytes(), broken, nil
 }
 
-// lint holds the house rules no compiler knows.
+// lint checks the project's naming and type conventions.
 func lint(files linker.Files) []string {
 	var problems []string
 	for _, file := range files {

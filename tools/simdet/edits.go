@@ -1,20 +1,20 @@
 package main
 
-// goVersion is the only toolchain whose files these edits were tried on.
+// goVersion is the only toolchain version that these edits support.
 const goVersion = "go1.26.8"
 
-// edit replaces text that stands exactly once in a file of the standard
-// library.
+// edit replaces text that occurs exactly once in a file of the standard library.
 type edit struct {
 	file, find, replace string
 }
 
-// edits give each synctest bubble a stream of random numbers of its own, which
-// begins at the same place in every run, and take the real clock out of the
-// scheduler's decisions about one processor. Outside of bubbles little changes.
+// edits returns the patches that make a synctest bubble deterministic with
+// GOMAXPROCS=1. They give each bubble its own fixed random stream and remove real time
+// from scheduling decisions. Code outside bubbles is barely affected.
 func edits() []edit {
 	return []edit{
-		// The stream lives in the bubble, so nothing outside of it can draw from it.
+		// Store the stream in the bubble, so that outside goroutines cannot advance
+		// it.
 		{
 			"runtime/synctest.go",
 			"	active  int // other sources of activity\n}\n",
@@ -52,19 +52,20 @@ func sysrand_bubbled(b []byte) bool {
 }
 `,
 		},
-		// Hash keys of maps and everything before the first bubble.
+		// Fix the global seed, which covers map hash keys and everything before the
+		// first bubble.
 		{
 			"runtime/rand.go",
 			"	globalRand.state.Init(*seed)\n",
 			"	clear(seed[:])\n	globalRand.state.Init(*seed)\n",
 		},
-		// Seeds and iteration of maps, math/rand.
+		// Use the bubble's stream for map seeds, map iteration and math/rand.
 		{
 			"runtime/rand.go",
 			"	mp := getg().m\n	c := &mp.chacha8\n",
 			"	if bubble := getg().bubble; bubble != nil {\n		return bubble.draw()\n	}\n	mp := getg().m\n	c := &mp.chacha8\n",
 		},
-		// Keys, nonces and identifiers of crypto/rand and TLS.
+		// Use the bubble's stream for crypto/rand and TLS.
 		{
 			"crypto/internal/sysrand/rand.go",
 			"func Read(b []byte) {\n",
@@ -75,39 +76,39 @@ func sysrand_bubbled(b []byte) bool {
 			"var testingOnlyFailRead bool\n",
 			"// bubbled is pushed from the runtime.\n//\n//go:linkname bubbled\nfunc bubbled(b []byte) bool\n\nvar testingOnlyFailRead bool\n",
 		},
-		// Which of several ready cases a select takes.
+		// Make select choose deterministically among ready cases.
 		{
 			"runtime/select.go",
 			"		j := cheaprandn(uint32(norder + 1))\n",
 			"		j := cheaprandn(uint32(norder + 1))\n		if gp.bubble != nil {\n			j = uint32(gp.bubble.draw() % uint64(norder+1))\n		}\n",
 		},
-		// Which of several timers of one instant fires first.
+		// Fire simultaneous timers in a deterministic order.
 		{
 			"runtime/time.go",
 			"			t.rand = cheaprand()\n",
 			"			t.rand = uint32(getg().bubble.draw())\n",
 		},
-		// sync.Mutex changes its manners when somebody waited for a millisecond of
+		// Keep sync.Mutex out of starvation mode, which starts after a wait of 1 ms of
 		// real time.
 		{
 			"runtime/sema.go",
 			"func internal_sync_nanotime() int64 {\n",
 			"func internal_sync_nanotime() int64 {\n	if getg().bubble != nil {\n		return 0\n	}\n",
 		},
-		// No end of a time slice.
+		// Disable time-slice preemption.
 		{
 			"runtime/proc.go",
 			"			preemptone(pp)\n			// If pp is in a syscall, preemptone doesn't work.\n",
 			"			if gomaxprocs > 1 {\n				preemptone(pp)\n			}\n			// If pp is in a syscall, preemptone doesn't work.\n",
 		},
-		// While one of a bubble waits for the disk, no other goroutine runs.
+		// Run no other goroutine while one in a bubble is in a system call.
 		{
 			"runtime/proc.go",
 			"			// Not in a syscall, or something changed out from under us.\n			goto done\n		}\n",
 			"			// Not in a syscall, or something changed out from under us.\n			goto done\n		}\n		if thread.gp.bubble != nil {\n			thread.resume()\n			goto done\n		}\n",
 		},
-		// Who is outside of bubbles waits at the end of the queue and does not move
-		// those inside.
+		// Put goroutines outside bubbles at the back of the run queue, so that they do
+		// not reorder those inside.
 		{
 			"runtime/proc.go",
 			"	runqput(mp.p.ptr(), gp, next)\n	wakep()\n	releasem(mp)\n}\n",
@@ -118,15 +119,15 @@ func sysrand_bubbled(b []byte) bool {
 			"		runqput(pp, newg, true)\n",
 			"		runqput(pp, newg, newg.bubble != nil)\n",
 		},
-		// The queue that all processors share is asked every 61st time, whoever ran
-		// before. Nobody of a bubble waits there.
+		// Keep a bubble's goroutines off the global run queue. The scheduler polls it
+		// every 61 ticks, and goroutines outside the bubble affect that count.
 		{
 			"runtime/proc.go",
 			"		runqput(pp, gp, true)\n	} else {\n		lock(&sched.lock)\n		globrunqput(gp)\n",
 			"		runqput(pp, gp, true)\n	} else if gp.bubble != nil {\n		runqput(pp, gp, false)\n	} else {\n		lock(&sched.lock)\n		globrunqput(gp)\n",
 		},
-		// Memory is collected when all of the bubble wait for time to pass. Else the
-		// collector's work would lie between theirs.
+		// Collect garbage only while the whole bubble is waiting for time to advance,
+		// so that the collector does not interleave with its goroutines.
 		{
 			"runtime/mgc.go",
 			"	if !memstats.enablegc || panicking.Load() != 0 || gcphase != _GCoff {\n",
@@ -153,9 +154,9 @@ func sysrand_bubbled(b []byte) bool {
 			"	bubble.now = synctestBaseTime\n",
 			"	bubble.now = synctestBaseTime\n	bubbleBusy = true\n",
 		},
-		// Maps that have pointers as keys are walked in the order of addresses. So
-		// what is allocated before and beside a bubble must not depend on real time:
-		// neither when the runtime happens to need another thread,
+		// The iteration order of a map with pointer keys depends on addresses, so
+		// allocations must not depend on real time. Start threads up front instead of
+		// on demand.
 		{
 			"runtime/proc.go",
 			"			newm(sysmon, nil, -1)\n",
@@ -175,7 +176,7 @@ func sysrand_bubbled(b []byte) bool {
 			newm(sysmon, nil, -1)
 `,
 		},
-		// nor at which random moments it keeps the answer to a type assertion.
+		// Also disable the type assertion caches, which allocate at random moments.
 		{
 			"runtime/iface.go",
 			"	if cheaprand()&1023 != 0 {\n		// Only bother updating the cache ~1 in 1000 times.\n		return tab\n",
@@ -186,7 +187,7 @@ func sysrand_bubbled(b []byte) bool {
 			"	if cheaprand()&1023 != 0 {\n		// Only bother updating the cache ~1 in 1000 times.\n		// This ensures",
 			"	if true {\n		// This ensures",
 		},
-		// The children of a context end in the order in which they came.
+		// Cancel the children of a context in creation order.
 		{
 			"context/context.go",
 			"	children map[canceler]struct{} // set to nil by the first cancel call\n",

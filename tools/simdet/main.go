@@ -1,15 +1,15 @@
-// Command simdet replays simulations to the byte.
+// Command simdet runs simulations with byte-for-byte reproducible results.
 //
 //	tools/simdet.sh sim --stack shards --seed 7 --virtual 10m
 //	tools/simdet.sh same -stack shards -seeds 3 -virtual 10m
 //	go test -overlay "$(tools/simdet.sh overlay)" ./chaos/shardsim
 //
-// It builds edgereel-chaos with a few changed files of the standard library
-// (edits.go), under which a testing/synctest bubble on one processor always
-// takes the same course. The files come from the toolchain that is there; only
-// the edits are kept here. They fit one version of Go: with another one the
-// command exits with 3 and nothing else depends on it. A program built so draws
-// what anybody can foresee: it is for simulations alone.
+// It builds edgereel-chaos with a patched standard library (see edits.go), in which a
+// testing/synctest bubble on one CPU is deterministic. The patches are applied to
+// copies of the installed toolchain's files. They support one Go version; with any
+// other the command exits with code 3, and nothing else in the project depends on it.
+//
+// All randomness in such a binary is predictable. Use it only for simulations.
 package main
 
 import (
@@ -32,11 +32,11 @@ const (
 
 const usage = `usage: tools/simdet.sh COMMAND
 
-  sim FLAGS       edgereel-chaos sim FLAGS, the same way each time
+  sim FLAGS       run edgereel-chaos sim FLAGS deterministically
   same [FLAGS]    run seeds several times and compare their traces (same -h)
   overlay         print the file for go build -overlay
 
-Exit codes: 1 failed or not the same, 2 usage, 3 skipped: made for ` + goVersion + `;
+Exit codes: 1 failed or traces differ, 2 usage, 3 skipped: requires ` + goVersion + `;
 those of edgereel-chaos otherwise.
 `
 
@@ -54,7 +54,7 @@ func main() {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(exitSkipped)
 	case errors.As(err, &ended) && ended.ExitCode() > 0:
-		os.Exit(ended.ExitCode()) // it has said why
+		os.Exit(ended.ExitCode()) // the child has already printed its error
 	default:
 		fmt.Fprintln(os.Stderr, "simdet:", err)
 		os.Exit(exitFailed)
@@ -63,7 +63,7 @@ func main() {
 
 var errUsage = errors.New("usage")
 
-// run is the command line without the program's name.
+// run executes a command. args excludes the name of the binary.
 func run(ctx context.Context, args []string) error {
 	if len(args) == 0 {
 		return errUsage
@@ -82,7 +82,7 @@ func run(ctx context.Context, args []string) error {
 	}
 	folder, err := os.MkdirTemp("", "edgereel-simdet-")
 	if err != nil {
-		return fmt.Errorf("make a folder for the program: %w", err)
+		return fmt.Errorf("create a directory for the binary: %w", err)
 	}
 	defer func() { _ = os.RemoveAll(folder) }()
 	program, err := build(ctx, overlay, folder)
@@ -92,12 +92,12 @@ func run(ctx context.Context, args []string) error {
 	if command == "same" {
 		return same(ctx, program, args)
 	}
-	cmd := exec.CommandContext(ctx, program, append([]string{"sim"}, args...)...) //nolint:gosec // to pass them on is its purpose
+	cmd := exec.CommandContext(ctx, program, append([]string{"sim"}, args...)...) //nolint:gosec // forwarding the user's arguments is intended
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	return cmd.Run()
 }
 
-// prepare writes the overlay of the toolchain that is there.
+// prepare writes the overlay for the installed toolchain and returns its path.
 func prepare(ctx context.Context) (string, error) {
 	out, err := exec.CommandContext(ctx, "go", "env", "GOVERSION", "GOROOT").Output()
 	if err != nil {
@@ -119,10 +119,10 @@ func prepare(ctx context.Context) (string, error) {
 	return write(filepath.Join(cache, "edgereel-simdet"), source, texts)
 }
 
-// build makes edgereel-chaos with the overlay. C code would bring threads of
-// its own.
+// build compiles edgereel-chaos with the overlay. It disables cgo, because C code
+// would start its own threads.
 func build(ctx context.Context, overlay, folder string) (string, error) {
-	fmt.Fprintln(os.Stderr, "building edgereel-chaos; the first time takes two minutes of processor time")
+	fmt.Fprintln(os.Stderr, "building edgereel-chaos; the first time takes two minutes of CPU time")
 	program := filepath.Join(folder, "edgereel-chaos")
 	cmd := exec.CommandContext(ctx, "go", "build", "-overlay", overlay, "-o", program, "./cmd/edgereel-chaos")
 	cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0")

@@ -14,8 +14,8 @@ import (
 // errSkipped means that the toolchain is not the one the edits are for.
 var errSkipped = errors.New("skipped")
 
-// apply changes one text. The place must be there exactly once: a toolchain
-// that moved it needs a person.
+// apply applies one edit. It fails unless the text to replace occurs exactly once; the
+// edit must then be updated for the toolchain.
 func apply(text string, e edit) (string, error) {
 	if n := strings.Count(text, e.find); n != 1 {
 		return "", fmt.Errorf("%s: want the following exactly once, found it %d times:\n%s", e.file, n, e.find)
@@ -43,12 +43,11 @@ func patch(src string, all []edit) (map[string]string, error) {
 	return texts, nil
 }
 
-// write lays changed files out below cache and returns the path of the file for
-// go build -overlay. Equal contents get equal paths, so that the build cache
-// stays good.
+// write stores the patched files under cache and returns the path of the file for go
+// build -overlay. Paths are derived from the contents, so the build cache stays valid.
 func write(cache, src string, texts map[string]string) (string, error) {
 	sum := sha256.New()
-	listed, err := json.Marshal(texts) // in the order of the names
+	listed, err := json.Marshal(texts) // Marshal sorts map keys
 	if err != nil {
 		return "", fmt.Errorf("name the overlay: %w", err)
 	}
@@ -73,7 +72,7 @@ func write(cache, src string, texts map[string]string) (string, error) {
 	return path, replace(path, list)
 }
 
-// replace puts a file in place whole, since others may build with it.
+// replace writes a file atomically, because concurrent builds may be reading it.
 func replace(path string, content []byte) error {
 	if old, err := os.ReadFile(path); err == nil && string(old) == string(content) {
 		return nil

@@ -13,16 +13,16 @@ import (
 	"strconv"
 )
 
-var errDiffers = errors.New("a seed did not take the same course again")
+var errDiffers = errors.New("runs with the same seed produced different traces")
 
-// same runs every seed several times and says whether its traces are equal.
+// same runs every seed several times and checks that its traces are equal.
 func same(ctx context.Context, program string, args []string) error {
 	flags := flag.NewFlagSet("same", flag.ContinueOnError)
 	stack := flags.String("stack", "shards", "whole or shards")
 	virtual := flags.Duration("virtual", 0, "virtual time of a run; required")
 	first := flags.Uint64("seed", 1, "the first seed")
 	seeds := flags.Int("seeds", 1, "how many seeds")
-	runs := flags.Int("runs", 2, "how often each")
+	runs := flags.Int("runs", 2, "runs per seed")
 	if err := flags.Parse(args); err != nil || flags.NArg() > 0 || *virtual <= 0 || *seeds < 1 || *runs < 2 {
 		fmt.Fprintln(os.Stderr, "same needs -virtual above 0, and 2 runs at least")
 		return errUsage
@@ -39,19 +39,20 @@ func same(ctx context.Context, program string, args []string) error {
 			traces = append(traces, trace)
 		}
 		n := most(traces)
-		fmt.Printf("%s, seed %s, %s: %d of %d runs took the same course, %.16s\n", *stack, seed, virtual, n, *runs, traces[0])
+		fmt.Printf("%s, seed %s, %s: %d of %d runs had the same trace, %.16s\n", *stack, seed, virtual, n, *runs, traces[0])
 		if n == *runs {
 			equal++
 		}
 	}
-	fmt.Printf("%s: %d of %d seeds the same each time\n", *stack, equal, *seeds)
+	fmt.Printf("%s: %d of %d seeds were reproducible\n", *stack, equal, *seeds)
 	if equal < *seeds {
 		return errDiffers
 	}
 	return nil
 }
 
-// traceOf simulates once. What the run found is not the question here.
+// traceOf runs one simulation and returns its trace hash. It ignores whether the
+// simulation found a violation.
 func traceOf(ctx context.Context, program string, args ...string) (last string, err error) {
 	cmd := exec.CommandContext(ctx, program, append([]string{"sim", "--json"}, args...)...)
 	var said bytes.Buffer
@@ -60,7 +61,7 @@ func traceOf(ctx context.Context, program string, args ...string) (last string, 
 	var line struct {
 		Trace string `json:"trace"`
 	}
-	// A line for each piece, and the last one for all.
+	// The output has one line per part of the run, and the last line covers all of it.
 	for decoder := json.NewDecoder(bytes.NewReader(out)); ; {
 		line.Trace = ""
 		bad := decoder.Decode(&line)
@@ -74,7 +75,7 @@ func traceOf(ctx context.Context, program string, args ...string) (last string, 
 	}
 }
 
-// most is how often the most frequent trace came.
+// most returns the number of occurrences of the most frequent trace.
 func most(traces []string) int {
 	counts, n := map[string]int{}, 0
 	for _, t := range traces {
