@@ -1,7 +1,9 @@
-// Package pages serves the play page and the console from the program itself.
+// Package pages serves the play page and the console from files embedded in the
+// binary.
 //
-// It promises that a page runs no script but its own and reaches no host but the nodes.
-// The files in dist are built from the folder web, and committed.
+// A content security policy lets the pages run only their own scripts and connect only
+// to the cluster's nodes. The files in dist are built from the web directory and
+// committed.
 package pages
 
 import (
@@ -24,11 +26,11 @@ var files embed.FS
 type RegionMap struct {
 	Cluster string `json:"cluster"`
 	Nodes   []Node `json:"nodes"`
-	// Dev says that the pages may ask for demo players at /dev/.
+	// Dev is true if the pages may request demo players from /dev/.
 	Dev bool `json:"dev,omitempty"`
 }
 
-// Node is the type of that name in the TypeScript client.
+// Node mirrors the Node type of the TypeScript client.
 type Node struct {
 	Name            string `json:"name"`
 	Region          string `json:"region"`
@@ -37,8 +39,8 @@ type Node struct {
 	CertificateHash string `json:"certificateHash,omitempty"`
 }
 
-// workerPolicy is that of the worker which computes a round again. Only it may compile
-// WebAssembly, and it reaches nothing.
+// workerPolicy is the content security policy of the web worker that replays rounds.
+// Only this worker may compile WebAssembly, and it has no network access.
 const workerPolicy = "default-src 'none'; script-src 'wasm-unsafe-eval'"
 
 // Handler serves the pages of a cluster.
@@ -55,7 +57,7 @@ func Handler(m RegionMap) http.Handler {
 		w.Header().Set("Content-Type", "application/json")
 		w.Header().Set("Cache-Control", "no-cache")
 		w.Header().Set("Access-Control-Allow-Origin", "*")
-		_ = json.NewEncoder(w).Encode(m) // it fails only when the browser has gone
+		_ = json.NewEncoder(w).Encode(m) // fails only if the browser disconnected
 	})
 	return gzhttp.GzipHandler(mux)
 }
@@ -78,7 +80,7 @@ func (m RegionMap) policy() string {
 func file(name, policy string) http.Handler {
 	content, err := files.ReadFile("dist/" + name)
 	if err != nil {
-		panic("pages: " + err.Error()) // the compiler put it there
+		panic("pages: " + err.Error()) // the file is embedded at compile time
 	}
 	tag := fmt.Sprintf(`W/"%.12x"`, sha256.Sum256(content))
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

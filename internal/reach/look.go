@@ -13,31 +13,32 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// Way says what is known of one direction between two nodes.
+// Way is the reachability in one direction between two nodes.
 type Way int
 
-// The directions of a Peer are one of these.
+// The possible values of Peer.To and Peer.From.
 const (
 	Unknown Way = iota
 	Open
 	Closed
 )
 
-// Peer is what Look found out about another node.
+// Peer is the result of probing another node.
 type Peer struct {
 	Node string
-	// To says whether this host reaches the node, From whether the node reaches this host.
-	// Only a node of a release without Method leaves From unknown.
+	// To is the reachability from this host to the node, and From is the reverse. From
+	// is Unknown only if the node runs a release that lacks Method.
 	To, From Way
-	// ClockAhead is how much later it is on the node's clock, right to half of RoundTrip.
+	// ClockAhead is how far the node's clock is ahead of ours, accurate to half of
+	// RoundTrip.
 	ClockAhead, RoundTrip time.Duration
-	// Err is why a direction is closed.
+	// Err explains why a direction is closed.
 	Err error
 }
 
 func (p *Peer) settled() bool { return p.To == Open && p.From != Closed }
 
-// with adds what was found later. A way that was open once is open.
+// with merges a later result into p. A direction that worked once stays Open.
 func (p Peer) with(later Peer) Peer {
 	if p.To == Open {
 		later.To = Open
@@ -54,7 +55,7 @@ func (p Peer) with(later Peer) Peer {
 	return later
 }
 
-// Config says who looks, and for whom.
+// Config identifies this host and the peers to probe.
 type Config struct {
 	// Conn is the socket of the node's own mesh address; Look closes it.
 	Conn        net.PacketConn
@@ -62,19 +63,20 @@ type Config struct {
 	// Peers are the mesh addresses of the other nodes by name.
 	Peers map[string]string
 	Now   func() time.Time
-	// Logger; nil is silent.
+	// Logger may be nil, which disables logging.
 	Logger *slog.Logger
 }
 
-// again is how long a node that did not answer is left alone. linger is how long Look stays
-// after its last finding: those that look at the same time find it then.
+// again is the delay between probes of a peer. linger is how long Look keeps
+// responding after it has finished, so that peers running the same check can finish
+// too.
 const (
 	again  = 500 * time.Millisecond
 	linger = 2 * time.Second
 )
 
-// Look calls every peer until all ways are known to be open, or ctx ends. The ways that are
-// closed then are no error.
+// Look probes every peer until both directions are open or ctx is done. Unreachable
+// peers are reported in the result, not as an error.
 func Look(ctx context.Context, cfg Config) (map[string]Peer, error) {
 	endpoint, err := transport.NewEndpoint(transport.EndpointConfig{
 		PacketConn: cfg.Conn, Credentials: cfg.Credentials, Accept: transport.MeshALPNs(), Now: cfg.Now, Logger: cfg.Logger,
@@ -87,7 +89,7 @@ func Look(ctx context.Context, cfg Config) (map[string]Peer, error) {
 		if at, ok := cfg.Peers[node]; ok {
 			return at, nil
 		}
-		return "", fmt.Errorf("node %s is not among the peers of this one's configuration", node)
+		return "", fmt.Errorf("node %s is not among the peers in this node's configuration", node)
 	}})
 	if err != nil {
 		return nil, errors.Join(err, endpoint.Close())
@@ -118,11 +120,11 @@ type look struct {
 	over  <-chan struct{}
 }
 
-// gather collects what is found of each peer.
+// gather collects the probe results of all peers.
 func (l *look) gather(ctx context.Context, nodes map[string]string) map[string]Peer {
 	peers := map[string]Peer{}
 	for node := range nodes {
-		peers[node] = Peer{Node: node, To: Closed, From: Closed, Err: errors.New("nothing answered")}
+		peers[node] = Peer{Node: node, To: Closed, From: Closed, Err: errors.New("no response")}
 	}
 	var stayed <-chan time.Time
 	for len(peers) > 0 {
@@ -192,7 +194,8 @@ func (l *look) call(ctx context.Context, node string) Peer {
 	}
 }
 
-// serve answers others that look. Who was called back is found in both ways.
+// serve handles probes from other hosts. A successful callback proves both directions
+// for this host too.
 func (l *look) serve(ctx context.Context, peer transport.Identity, method string, _ []byte) ([]byte, error) {
 	switch method {
 	case MethodClock:

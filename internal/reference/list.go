@@ -8,27 +8,29 @@ import (
 	"strings"
 )
 
-// List writes the keys of a type as a list. The keys of a struct inside it are indented.
+// List renders the keys of a struct type as a Markdown list, with nested structs
+// indented.
 type List struct {
-	// Root is the folder of the module, Module its path.
+	// Root is the module's directory, and Module is its import path.
 	Root, Module string
-	// Tag has the keys, json or yaml.
+	// Tag is the struct tag that holds the keys: json or yaml.
 	Tag string
-	// Leave are keys that no item is for, Elsewhere types whose fields another page has, as
-	// folder.Name.
+	// Leave is the set of keys to omit. Elsewhere is the set of types, written as
+	// directory.Name, that another page documents.
 	Leave, Elsewhere map[string]bool
 
 	packages map[string]*Package
-	// heading is that of the section being written.
+	// heading is the heading of the current section.
 	heading string
-	// listed says where the page has the fields of a struct already, by folder.Name.
+	// listed records where each struct was first listed, by directory.Name.
 	listed map[string]place
 }
 
 // place is a key's path in a section of the page.
 type place struct{ heading, path string }
 
-// Fields gives the list of a type in a folder of the module. It will stand under heading.
+// Fields returns the list for the named type in a directory of the module. heading is
+// the section that will contain the list, and is used for cross-references.
 func (l *List) Fields(heading, folder, name string) (string, error) {
 	if l.packages == nil {
 		l.packages, l.listed = map[string]*Package{}, map[string]place{}
@@ -48,8 +50,8 @@ func (l *List) read(folder string) (*Package, error) {
 	return l.packages[folder], nil
 }
 
-// inner is the struct behind a field's type. many is "[]" for a list of them; name is
-// empty where there is none.
+// inner identifies the struct type of a field. many is "[]" for a slice. name is empty
+// if there is no struct to expand.
 type inner struct{ folder, name, many, note string }
 
 func (l *List) inner(folder string, imports map[string]string, kind ast.Expr) (inner, error) {
@@ -87,7 +89,7 @@ func (l *List) inner(folder string, imports map[string]string, kind ast.Expr) (i
 	return in, nil
 }
 
-// fields lists a struct. before is the path that leads to it, with a dot after each key.
+// fields renders a struct. before is its key path, with a dot after each key.
 func (l *List) fields(folder, name, before string) (string, error) {
 	p, err := l.read(folder)
 	if err != nil {
@@ -96,7 +98,7 @@ func (l *List) fields(folder, name, before string) (string, error) {
 	described, _ := p.Type(name)
 	fields, ok := described.Fields(l.Tag)
 	if !ok {
-		return "", fmt.Errorf("%s.%s is no struct", folder, name)
+		return "", fmt.Errorf("%s.%s is not a struct", folder, name)
 	}
 	keys := Keys(fields)
 	out := items{indent: strings.Repeat("  ", strings.Count(before, "."))}
@@ -132,13 +134,13 @@ func (l *List) fields(folder, name, before string) (string, error) {
 	return out.text, nil
 }
 
-// object gives the note of a key that holds a struct, and the list below it. Where the page
-// has that list already, the note points there instead.
+// object returns the description and the nested list for a key that holds a struct. If
+// the struct was already listed, the description refers to that list instead.
 func (l *List) object(in inner, path, note string) (text, below string, err error) {
 	first, again := l.listed[in.folder+"."+in.name]
 	if !again {
 		below, err = l.fields(in.folder, in.name, path+".")
-		// A list of one line is no longer than a pointer to it.
+		// Repeat a one-line list instead of referring to it.
 		if strings.Count(below, "\n") > 1 {
 			l.listed[in.folder+"."+in.name] = place{l.heading, path}
 		}
@@ -154,12 +156,12 @@ func (l *List) object(in inner, path, note string) (text, below string, err erro
 	return text, "", nil
 }
 
-// items are those of one struct.
+// items accumulates the list items of one struct.
 type items struct {
 	indent, text string
-	// plain are keys without a note. Neighbours share an item.
+	// plain holds consecutive undocumented keys, which share one item.
 	plain []string
-	// note is the last one written. It may speak for the keys after its own, too.
+	// note is the last description written. Later keys that it mentions need no item.
 	note string
 }
 
@@ -186,8 +188,8 @@ func (i *items) flush() {
 	i.plain = nil
 }
 
-// beside is a comment in the item of a key: without the key or the name of its type that it
-// begins with, and as no sentence where it is only one.
+// beside shortens a comment for display next to its key. It removes a leading key or
+// type name, and the full stop of a single sentence.
 func beside(note, key, name string) string {
 	for _, verb := range []string{": ", " is ", " are "} {
 		note = strings.TrimPrefix(note, "`"+key+"`"+verb)

@@ -1,5 +1,6 @@
-// Package reference reads types and their comments from source files, for tests that
-// write reference pages: what a page says of a field stands beside the field.
+// Package reference reads types and their comments from Go source files. Tests use it
+// to generate reference pages, so that each field is documented only once, in its
+// comment.
 package reference
 
 import (
@@ -14,7 +15,7 @@ import (
 	"strings"
 )
 
-// Package is what the files of one folder declare.
+// Package holds the types declared in one directory.
 type Package struct {
 	types map[string]Type
 }
@@ -23,20 +24,21 @@ type Package struct {
 type Type struct {
 	Note string
 	Expr ast.Expr
-	// Imports are the import paths of the type's file, by the names that it uses.
+	// Imports maps the package names used in the type's file to their import paths.
 	Imports map[string]string
 }
 
 // Field is a field of a struct. An embedded one has no name.
 type Field struct {
 	Name string
-	// Key is its name in the given tag, empty where it has none, "-" where it is left out.
+	// Key is the field's name in the struct tag. It is empty if there is none, and "-"
+	// if the field is excluded.
 	Key  string
 	Type ast.Expr
 	Note string
 }
 
-// Read parses the files of a folder without its tests.
+// Read parses the non-test Go files in dir.
 func Read(dir string) (*Package, error) {
 	files, err := filepath.Glob(filepath.Join(dir, "*.go"))
 	if err != nil || len(files) == 0 {
@@ -91,8 +93,8 @@ func (p *Package) Type(name string) (Type, bool) {
 	return t, ok
 }
 
-// Fields lists the fields of a struct with their keys in a tag such as json; false for
-// any other type.
+// Fields returns the fields of a struct with their keys from a tag such as json. It
+// returns false if t is not a struct.
 func (t Type) Fields(tag string) ([]Field, bool) {
 	s, ok := t.Expr.(*ast.StructType)
 	if !ok {
@@ -118,7 +120,7 @@ func (t Type) Fields(tag string) ([]Field, bool) {
 	return fields, true
 }
 
-// Keys gives the key of each field by the field's name, as Sentence takes them.
+// Keys maps field names to keys, for use with Sentence.
 func Keys(fields []Field) map[string]string {
 	keys := map[string]string{}
 	for _, f := range fields {
@@ -127,8 +129,8 @@ func Keys(fields []Field) map[string]string {
 	return keys
 }
 
-// fieldName is a word that can be one: the first of the comment, or one with a capital
-// letter inside a sentence.
+// fieldName matches words that may be field names: the first word of a comment, a
+// capitalised word within a sentence, or a CamelCase word.
 var fieldName = regexp.MustCompile(`^[A-Z]\w*|[^.:] [A-Z]\w*|\b[A-Z][a-z]+[A-Z]\w*`)
 
 // Sentence puts a comment on one line, with keys in place of the fields' names.

@@ -1,5 +1,7 @@
-// Package stamp holds what deploy/release.sh has the linker write into the program.
+// Package stamp holds the version information that deploy/release.sh sets at link
+// time.
 package stamp
 
-// Release is the number of the release, Revision its commit. Both are empty in other builds.
+// Release is the version number and Revision is the commit. Both are empty except in
+// release builds.
 var Release, Revision string

@@ -1,4 +1,4 @@
-// Package wait lets time pass under a context.
+// Package wait provides a sleep that a context can cancel.
 package wait
 
 import (
@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// For returns after d, or as soon as ctx ends. It tells whether ctx still lasts.
+// For sleeps for d or until ctx is done. It reports whether ctx is still active.
 func For(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):

@@ -10,14 +10,14 @@ import (
 // ticksPerSecond is the unit of /proc/PID/stat on every Linux that Go runs on.
 const ticksPerSecond = 100
 
-// Of is the processor time that a process of this machine has used so far; 0
-// where it is not known.
+// Of returns the CPU time that a local process has used, or 0 if it is unknown.
 func Of(pid int) time.Duration {
 	text, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 	if err != nil {
 		return 0
 	}
-	// The name of the program may hold anything, so count from its end.
+	// The command name may contain spaces and parentheses, so count fields from its
+	// end.
 	end := strings.LastIndex(string(text), ") ")
 	if end < 0 {
 		return 0

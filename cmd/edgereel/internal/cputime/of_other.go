@@ -4,5 +4,5 @@ package cputime
 
 import "time"
 
-// Of is not known here.
+// Of always returns 0 on this platform.
 func Of(int) time.Duration { return 0 }

@@ -1,10 +1,10 @@
 //go:build !unix
 
-// Package cputime tells what processor time this process has used, where the
-// system says so.
+// Package cputime reports the CPU time used by a process, on platforms that support
+// it.
 package cputime
 
 import "time"
 
-// Used is not known here.
+// Used always returns 0 on this platform.
 func Used() time.Duration { return 0 }

@@ -1,7 +1,7 @@
 //go:build unix
 
-// Package cputime tells what processor time this process has used, where the
-// system says so.
+// Package cputime reports the CPU time used by a process, on platforms that support
+// it.
 package cputime
 
 import (
@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Used is the processor time of this process so far; 0 where it is not known.
+// Used returns the CPU time that this process has used, or 0 if it is unknown.
 func Used() time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {

@@ -1,4 +1,4 @@
-// Package finding is what a look at a host or a cluster says about one thing.
+// Package finding represents and prints the results of host and cluster checks.
 package finding
 
 import (
@@ -8,10 +8,11 @@ import (
 	"text/tabwriter"
 )
 
-// State is how bad a finding is.
+// State is the severity of a finding.
 type State string
 
-// Something that Failed keeps nodes from working, or from keeping their promises.
+// The severities. Failed means that nodes cannot run or cannot uphold their
+// guarantees.
 const (
 	Fine    State = "fine"
 	Warning State = "warning"
@@ -23,28 +24,28 @@ type Finding struct {
 	Check string `json:"check"`
 	State State  `json:"state"` // fine, warning or failed
 	Says  string `json:"says"`
-	Do    string `json:"do"` // what to do, empty where it is fine
+	Do    string `json:"do"` // the suggested fix; empty if the check passed
 }
 
-// Good is a finding that is fine.
+// Good returns the finding of a check that passed.
 func Good(check, says string) Finding { return Finding{Check: check, State: Fine, Says: says} }
 
-// Warn is a finding that somebody should look after.
+// Warn returns a finding that needs attention.
 func Warn(check, says, do string) Finding {
 	return Finding{Check: check, State: Warning, Says: says, Do: do}
 }
 
-// Fail is a finding that somebody has to mend.
+// Fail returns a finding that must be fixed.
 func Fail(check, says, do string) Finding {
 	return Finding{Check: check, State: Failed, Says: says, Do: do}
 }
 
-// OK says whether nothing failed.
+// OK reports whether no check failed.
 func OK(all []Finding) bool {
 	return !slices.ContainsFunc(all, func(f Finding) bool { return f.State == Failed })
 }
 
-// Print writes a line for each finding, and below it what to do.
+// Print writes one line per finding, followed by the suggested fix if there is one.
 func Print(out io.Writer, all []Finding) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	for _, f := range all {

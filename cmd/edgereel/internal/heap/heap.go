@@ -1,18 +1,17 @@
-// Package heap gives the garbage collector of a node room to breathe.
+// Package heap provides a memory ballast that makes garbage collection less frequent.
 package heap
 
 import "runtime"
 
-// RoomBytes is how much longer the collector waits, beyond its usual rule, while
-// a node's live state is small. Go collects whenever the heap has doubled; a node
-// with few wallets holds some ten megabytes, so under load it would collect many
-// times a second, at a fifth of the processor time of an operation.
+// RoomBytes is the size of the ballast. Go collects whenever the heap has doubled. A
+// node with few wallets has a live heap of only about 10 MB, so under load it would
+// collect many times a second and spend a fifth of its CPU time doing so.
 const RoomBytes = 96 << 20
 
-// Room counts RoomBytes as live until the returned function is called. Nobody
-// writes to them, so they take addresses and no memory; what they cost is up to
-// twice as much garbage before it is collected. A node with ten million wallets
-// does not notice them, which a greater GOGC would make pay in gigabytes.
+// Room allocates the ballast and keeps it live until release is called. The ballast is
+// never written, so it uses address space but no physical memory. It lets up to twice
+// its size in garbage accumulate. That cost is fixed, whereas a higher GOGC would cost
+// gigabytes on a node with ten million wallets.
 func Room() (release func()) {
 	room := make([]byte, RoomBytes)
 	return func() { runtime.KeepAlive(room) }

@@ -1,9 +1,8 @@
-// Package notify tells systemd how a service is: when it is ready, that it is alive, and
-// that it stops.
+// Package notify sends readiness, watchdog and shutdown notifications to systemd,
+// using the protocol of sd_notify(3).
 //
-// It promises that a process which nobody asked to tell does nothing, and that no trouble
-// with the supervisor ends the service. The protocol is that of sd_notify(3): a datagram of
-// lines to the socket in NOTIFY_SOCKET.
+// It does nothing unless NOTIFY_SOCKET is set. A failure to reach the supervisor never
+// stops the service.
 package notify
 
 import (
@@ -16,20 +15,20 @@ import (
 )
 
 const (
-	// interval is how often the service is asked how it is.
+	// interval is how often the service's state is polled.
 	interval = time.Second
-	// sendTimeout bounds the wait for a supervisor that reads nothing.
+	// sendTimeout limits a write if the supervisor is not reading.
 	sendTimeout = time.Second
 )
 
-// Service is what is told about. Both functions answer at once, and give the reason why
-// not, or "".
+// Service reports the state of a service. Each function returns "" if the service is
+// ready or live, and otherwise the reason. Neither may block.
 type Service struct {
 	Ready, Live func() string
 }
 
-// Start tells until ctx ends, or until the function that it returns is called: then the
-// service stops. An error says that nothing is told.
+// Start sends notifications until ctx is done or end is called, and then announces
+// that the service is stopping. If it returns an error, no notifications are sent.
 func Start(ctx context.Context, getenv func(string) string, s Service) (end func(), err error) {
 	path := getenv("NOTIFY_SOCKET")
 	if path == "" {
@@ -39,7 +38,7 @@ func Start(ctx context.Context, getenv func(string) string, s Service) (end func
 	if err != nil {
 		return func() {}, fmt.Errorf("reach the supervisor: %w", err)
 	}
-	t := &teller{Service: s, conn: conn, beat: beat(getenv)}
+	t := &notifier{Service: s, conn: conn, beat: beat(getenv)}
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
 	go func() {
@@ -49,7 +48,7 @@ func Start(ctx context.Context, getenv func(string) string, s Service) (end func
 	return func() { cancel(); <-done }, nil
 }
 
-// beat is how often the supervisor wants to hear that the service lives, 0 for never.
+// beat returns the interval between watchdog pings, or 0 if the watchdog is disabled.
 func beat(getenv func(string) string) time.Duration {
 	limit, err := strconv.ParseInt(getenv("WATCHDOG_USEC"), 10, 64)
 	if err != nil || limit <= 0 {
@@ -58,8 +57,8 @@ func beat(getenv func(string) string) time.Duration {
 	return time.Duration(limit) * time.Microsecond / 3
 }
 
-// teller belongs to the goroutine of run.
-type teller struct {
+// notifier tracks the notifications sent so far. The goroutine of run owns it.
+type notifier struct {
 	Service
 	conn   net.Conn
 	beat   time.Duration
@@ -68,8 +67,8 @@ type teller struct {
 	said   string
 }
 
-func (t *teller) run(ctx context.Context) {
-	defer t.conn.Close() //nolint:errcheck // nobody is told any more
+func (t *notifier) run(ctx context.Context) {
+	defer t.conn.Close() //nolint:errcheck // there is nothing left to send
 	every := interval
 	if t.beat > 0 {
 		every = min(every, t.beat)
@@ -77,7 +76,7 @@ func (t *teller) run(ctx context.Context) {
 	tick := time.NewTicker(every)
 	defer tick.Stop()
 	for {
-		t.tell(time.Now())
+		t.update(time.Now())
 		select {
 		case <-ctx.Done():
 			t.send("STOPPING=1", "STATUS=stopping")
@@ -87,8 +86,8 @@ func (t *teller) run(ctx context.Context) {
 	}
 }
 
-// tell says what is new.
-func (t *teller) tell(now time.Time) {
+// update sends any change of state, and a watchdog ping if one is due.
+func (t *notifier) update(now time.Time) {
 	var lines []string
 	reason := t.Ready()
 	if reason == "" && !t.ready {
@@ -101,13 +100,13 @@ func (t *teller) tell(now time.Time) {
 	if status != t.said {
 		lines = append(lines, "STATUS="+status)
 	}
-	// One tick early rather than late.
+	// Prefer pinging one tick early to one tick late.
 	beats := t.beat > 0 && now.Sub(t.beaten) > t.beat-interval/2 && t.Live() == ""
 	if beats {
 		lines = append(lines, "WATCHDOG=1")
 	}
 	if len(lines) == 0 || !t.send(lines...) {
-		return // what was not heard is said again
+		return // a failed send is retried on the next tick
 	}
 	t.ready, t.said = t.ready || reason == "", status
 	if beats {
@@ -115,7 +114,7 @@ func (t *teller) tell(now time.Time) {
 	}
 }
 
-func (t *teller) send(lines ...string) bool {
+func (t *notifier) send(lines ...string) bool {
 	_ = t.conn.SetWriteDeadline(time.Now().Add(sendTimeout))
 	_, err := t.conn.Write([]byte(strings.Join(lines, "\n")))
 	return err == nil
