@@ -7,23 +7,12 @@ import (
 	"text/tabwriter"
 )
 
-// Print writes the report as a table.
+// Print writes the report as a table. Goal and Met appear only in the JSON output.
 func (r *Report) Print(out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "MEASURED\tOF\tVALUE\tGOAL\t")
+	fmt.Fprintln(table, "MEASUREMENT\tSUBJECT\tVALUE")
 	for _, f := range r.Figures {
-		want, verdict := "", ""
-		if f.Goal != nil {
-			sign := "≤ "
-			if f.AtLeast {
-				sign = "≥ "
-			}
-			want, verdict = sign+number(*f.Goal), "missed"
-			if *f.Met {
-				verdict = "met"
-			}
-		}
-		fmt.Fprintf(table, "%s\t%s\t%s %s\t%s\t%s\n", f.Name, f.Subject, number(f.Value), f.Unit, want, verdict)
+		fmt.Fprintf(table, "%s\t%s\t%s %s\n", f.Name, f.Subject, number(f.Value), f.Unit)
 	}
 	if err := table.Flush(); err != nil {
 		return fmt.Errorf("print the figures: %w", err)
