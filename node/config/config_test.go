@@ -133,7 +133,7 @@ func TestLoad_Refuses(t *testing.T) {
 		"voter without role": {"[edge, voter]", "[edge]", "roles: lacks voter"},
 		"role without vote":  {"voters: [eu-west-1, us-east-1, ap-south-1]", "voters: [us-east-1]", "roles: has voter"},
 		"no data":            {"data: data", `data: ""`, "data: is missing"},
-		"unknown log":        {"data: data", "data: data\nstorage: {log: paper}", `storage.log: "paper" is no kind of log`},
+		"unknown log":        {"data: data", "data: data\nstorage: {log: paper}", `storage.log: "paper" is not a log backend`},
 		"no port":            {`public: "127.0.0.1:7001", admin`, `public: "127.0.0.1", admin`, "addresses.public:"},
 		"port zero":          {`public: "127.0.0.1:7001", admin`, `public: "127.0.0.1:0", admin`, `port "0"`},
 		"port too big":       {"127.0.0.1:7101", "127.0.0.1:70000", `port "70000"`},

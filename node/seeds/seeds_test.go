@@ -63,7 +63,7 @@ func TestRing_OpensOnlyForItsSession(t *testing.T) {
 	if _, err := ring.Open(sealed, "other", owner, 7, 1); !errors.Is(err, seeds.ErrUnknownKey) {
 		t.Errorf("unknown key: %v", err)
 	}
-	if _, err := ring.Open(later, key, owner, 7, 1); err == nil || !strings.Contains(err.Error(), "form 9") {
+	if _, err := ring.Open(later, key, owner, 7, 1); err == nil || !strings.Contains(err.Error(), "format 9") {
 		t.Errorf("form of a newer build: %v", err)
 	}
 }
