@@ -1,9 +1,10 @@
-// Package reach tells whether the nodes of a cluster reach each other on UDP, both ways,
-// and how far their clocks are apart. It needs no running node: two hosts that look at the
-// same time find each other.
+// Package reach tests UDP connectivity between nodes in both directions and measures
+// their clock skew. It does not need running nodes: two hosts that run the check at
+// the same time respond to each other.
 //
-// A call of Method makes the other side call back before it answers, so that one answer
-// proves both ways. Nodes serve it with Serve, and voters watch their own address with Monitor.
+// The receiver of a Method call connects back to the caller before it responds, so one
+// response proves both directions. Nodes handle the call with Serve, and voters check
+// their own address with Monitor.
 package reach
 
 import (
@@ -18,23 +19,25 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// Method asks a node to call back; MethodClock is that call, which every release answers.
+// Method asks a node to call back. MethodClock reads a node's clock, and every release
+// supports it.
 const (
 	Method      = "reach"
 	MethodClock = "clock"
 )
 
-// codeNoWayBack is the answer of a node that could not call back.
+// codeNoWayBack is the error code of a node that could not call back.
 const codeNoWayBack = "no_way_back"
 
 const (
 	protocolVersion = 1
-	// backTimeout bounds the call back, callTimeout the one that asks for it.
+	// backTimeout limits the callback, and callTimeout limits the call that requests
+	// it.
 	backTimeout = 3 * time.Second
 	callTimeout = 5 * time.Second
 )
 
-// Calls are the calls between nodes, a *transport.RPC.
+// Calls sends calls to other nodes. *transport.RPC implements it.
 type Calls interface {
 	Call(ctx context.Context, node, method string, body []byte) ([]byte, error)
 }
@@ -65,7 +68,8 @@ func callBack(ctx context.Context, calls Calls, node string, now func() time.Tim
 	return c, nil
 }
 
-// readClock asks twice: the first call may have to wait for a connection.
+// readClock measures a node's clock offset. It calls twice, because the first call may
+// include connection setup.
 func readClock(ctx context.Context, calls Calls, node string, now func() time.Time) (clock, error) {
 	if _, err := ask(ctx, calls, node, MethodClock, now); err != nil {
 		return clock{}, err
@@ -77,8 +81,8 @@ func answerClock(now func() time.Time) ([]byte, error) {
 	return proto.Marshal(&edgereelv1.ClockReply{Version: protocolVersion, UnixMs: now().UnixMilli()})
 }
 
-// clock is how far another node's clock is ahead of this one's. The answer took as long as
-// took, so that ahead is right to half of that.
+// clock is a measurement of how far another node's clock is ahead of ours. took is the
+// round-trip time, so ahead is accurate to half of it.
 type clock struct{ ahead, took time.Duration }
 
 func ask(ctx context.Context, calls Calls, node, method string, now func() time.Time) (clock, error) {
@@ -94,12 +98,13 @@ func ask(ctx context.Context, calls Calls, node, method string, now func() time.
 	took := now().Sub(began)
 	var reply edgereelv1.ClockReply
 	if err := proto.Unmarshal(raw, &reply); err != nil {
-		return clock{}, fmt.Errorf("read the answer to %s: %w", method, err)
+		return clock{}, fmt.Errorf("read the response to %s: %w", method, err)
 	}
 	return clock{time.UnixMilli(reply.GetUnixMs()).Sub(began.Add(took / 2)), took}, nil
 }
 
-// refusal gives the code of a node's answer, empty where it did not answer.
+// refusal returns the error code that a node responded with, or "" if it did not
+// respond.
 func refusal(err error) string {
 	var call *transport.CallError
 	if errors.As(err, &call) && call.Answered {
