@@ -117,9 +117,9 @@ func TestRun_Watches(t *testing.T) {
 
 func TestRun_WaitsForTheRegistry(t *testing.T) {
 	for says, change := range map[string]func(*edgereelv1.RegistryStatus){
-		"the registry has no leader":   func(r *edgereelv1.RegistryStatus) { r.Leader = "" },
+		"the registry has no leader":       func(r *edgereelv1.RegistryStatus) { r.Leader = "" },
 		"b is catching up in the registry": func(r *edgereelv1.RegistryStatus) { r.RegistrySeq-- },
-		"d is not in the cluster file": func(r *edgereelv1.RegistryStatus) { r.Voters = []string{"a", "b", "d"} },
+		"d is not in the cluster file":     func(r *edgereelv1.RegistryStatus) { r.Voters = []string{"a", "b", "d"} },
 	} {
 		bubble(t, says, func(t *testing.T) {
 			c := newFake(later)
