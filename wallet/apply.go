@@ -59,8 +59,8 @@ func (s *Shard) ApplyIn(m *Memory, data []byte) (Outcome, error) {
 		}
 		if !res.Repeat && op.Kind() != KindRead {
 			input := inputs[i]
-			if k := op.Kind(); k == KindClaim || k == KindErase || k == KindBlock {
-				input = journalInput(op)
+			if p, ok := op.(personalOp); ok {
+				input = EncodeOp(p.redacted())
 			}
 			m.records = append(m.records, s.seal(&seal, op, res, i, input))
 			s.save()
@@ -142,49 +142,10 @@ func (s *Shard) seal(e *sealer, op Op, res *Result, position int, input []byte) 
 			s.checkpoints = slices.Delete(s.checkpoints, 0, len(s.checkpoints)-keptCheckpoints)
 		}
 	}
-	s.remember(op, res)
+	if r, ok := op.(rememberedOp); ok {
+		r.remember(s, res)
+	}
 	return rec
-}
-
-// remember keeps the sealed result where a repeat of its key will look.
-func (s *Shard) remember(op Op, res *Result) {
-	switch o := op.(type) {
-	case *Deposit:
-		s.answerCash(o.Operator, o.TransactionID, res)
-	case *Withdraw:
-		s.answerCash(o.Operator, o.TransactionID, res)
-	case *Reverse:
-		s.answerCash(o.Operator, o.TransactionID, res)
-	case *OpenSession:
-		ses, _ := s.account(o.Wallet).find(res.Session)
-		ses.opened = s.answerOf(res)
-	case *Play:
-		ses, _ := s.account(o.Wallet).find(o.Session)
-		ses.keep(decidedStep{step: o.Step, request: s.stepDigest(&o.PlayRequest), answer: s.answerOf(res)})
-	case *Incident:
-		ses, _ := s.account(o.Wallet).find(o.Session)
-		ses.keep(decidedStep{step: o.Step, request: s.stepDigest(&o.PlayRequest), answer: s.answerOf(res)})
-	case *Resolve:
-		ses, _ := s.account(o.Wallet).find(res.Session)
-		if res.Resolved && s.version >= versionFair {
-			break // it stands beside the person's word
-		}
-		if res.Resolved {
-			ses.resolved.answer = s.answerOf(res)
-		} else {
-			ses.round.approval = s.answerOf(res)
-		}
-	case *CloseSession:
-		ses, _ := s.account(o.Wallet).find(o.Session)
-		ses.closing = s.answerOf(res)
-	}
-}
-
-func (s *session) keep(d decidedStep) {
-	s.recent = append(s.recent, d)
-	if len(s.recent) > retainedResults {
-		s.recent = slices.Delete(s.recent, 0, len(s.recent)-retainedResults)
-	}
 }
 
 // applyOp decides one operation. A *Refusal means that nothing changed.
@@ -192,149 +153,15 @@ func (s *Shard) applyOp(op Op) (*Result, error) {
 	if s.epoch == 0 && op.Kind() != KindGenesis {
 		return nil, refuseRetryable(CodeNotInitialised, "the shard has no genesis yet")
 	}
-	if !keyed(op.Kind()) {
+	kind := &kinds[op.Kind()]
+	if !kind.keyed {
 		if err := op.checkOrigin(); err != nil {
 			return nil, err
 		}
 	}
-	switch o := op.(type) {
-	case *Genesis:
-		return s.genesis(o)
-	case *Clock:
-		return s.clock(o)
-	case *Activate:
-		return s.activate(o)
-	case *Operator:
-		return s.operator(o)
-	case *Catalogue:
-		return s.catalogue(o)
-	case *Claim:
-		return s.claim(o)
-	case *Erase:
-		return s.erase(o)
-	case *OpenWallet:
-		return s.openWallet(o)
-	case *Deposit:
-		return s.deposit(o)
-	case *Withdraw:
-		return s.withdraw(o)
-	case *Reverse:
-		return s.reverse(o)
-	case *OpenSession:
-		return s.openSession(o)
-	case *Play:
-		return s.play(o)
-	case *Incident:
-		return s.incident(o)
-	case *CloseSession:
-		return s.closeSession(o)
-	case *Resolve:
-		return s.resolve(o)
-	case *Read:
-		return s.read(o)
-	case *Release:
-		return s.release(o)
-	case *NewEpoch:
-		return s.newEpoch(o)
-	case *CommitSeed:
-		return s.commitSeed(o)
-	case *Block:
-		return s.blockPlayer(o)
+	// NewEpoch raises the version itself.
+	if s.version < kind.since && op.Kind() != KindNewEpoch {
+		return nil, refuseRetryable(CodeUnsupportedVersion, "operation %s needs ledger version %d, but version %d is active", kind.name, kind.since, s.version)
 	}
-	return nil, fmt.Errorf("operation %s: %w", op.Kind(), ErrUnsupported)
-}
-
-func (s *Shard) genesis(o *Genesis) (*Result, error) {
-	if s.epoch != 0 {
-		return nil, refuse(CodeAlreadyInitialised, "the shard belongs to cluster %s", s.cluster)
-	}
-	if !validName(o.Cluster) || o.Epoch == 0 {
-		return nil, refuse(CodeInvalid, "a genesis names a cluster in 1 to %d bytes and an epoch from 1", maxNameBytes)
-	}
-	s.cluster, s.number, s.epoch = o.Cluster, o.Shard, o.Epoch
-	s.chain = Origin(o.Cluster, o.Shard, o.Epoch)
-	return &Result{}, nil
-}
-
-// clock takes the lower median, so that half the voters running ahead cannot
-// move the shard's time on their own.
-func (s *Shard) clock(o *Clock) (*Result, error) {
-	if len(o.ReadingsMS) == 0 || len(o.ReadingsMS) > maxReadings {
-		return nil, refuse(CodeInvalid, "a clock anchor needs 1 to %d readings, not %d", maxReadings, len(o.ReadingsMS))
-	}
-	readings := slices.Sorted(slices.Values(o.ReadingsMS))
-	if readings[0] <= 0 || readings[len(readings)-1] > maxTimeMS || len(s.proposer) > maxNameBytes {
-		return nil, refuse(CodeInvalid, "a clock reading is from 1 to %d ms, by a proposer of at most %d bytes", maxTimeMS, maxNameBytes)
-	}
-	if s.version >= versionFair {
-		return s.agree(readings, o.Reason), nil
-	}
-	s.anchorMS, s.anchorBy = readings[(len(readings)-1)/2], s.proposer
-	s.nowMS = max(s.nowMS, s.anchorMS)
-	return &Result{}, nil
-}
-
-func (s *Shard) activate(o *Activate) (*Result, error) {
-	if o.Version > Version {
-		return nil, fmt.Errorf("activate version %d: %w", o.Version, ErrUnsupported)
-	}
-	if o.Version <= s.version {
-		return nil, refuse(CodeInvalid, "version %d is active already", s.version)
-	}
-	if s.version < versionPacked && o.Version >= versionPacked {
-		s.packAll()
-	}
-	if s.version < versionBrief && o.Version >= versionBrief {
-		s.cashKeys.settle()
-	}
-	s.version = o.Version
-	return &Result{}, nil
-}
-
-func (s *Shard) operator(o *Operator) (*Result, error) {
-	if !validName(o.Operator) || len(o.Jurisdiction) > maxNameBytes || o.MinCycleMS < 0 || o.MinCycleMS > maxCycleMS {
-		return nil, refuse(CodeInvalid, "an operator needs a name of 1 to %d bytes and a cycle time of 0 to %d ms", maxNameBytes, maxCycleMS)
-	}
-	profile := *o
-	s.operators[o.Operator] = &profile
-	return &Result{Jurisdiction: o.Jurisdiction}, nil
-}
-
-func (s *Shard) claim(o *Claim) (*Result, error) {
-	held, err := s.claimed(o.Lookup)
-	if err != nil {
-		return nil, err
-	}
-	if held != nil {
-		return &Result{
-			Kind: KindClaim, Effect: Applied, Epoch: s.epoch, Seq: s.seq, TimeMS: s.nowMS, Hash: s.chain,
-			Wallet: held.Wallet, Currency: held.Currency, Repeat: true,
-		}, nil
-	}
-	if err := o.checkOrigin(); err != nil {
-		return nil, err
-	}
-	if s.operators[o.Operator] == nil {
-		return nil, refuse(CodeUnknownOperator, "operator %q is not set up", o.Operator)
-	}
-	if o.Lookup.IsZero() || o.Wallet.IsZero() || len(o.Identity) > maxPersonBytes || len(o.WrappedKey) > maxPersonBytes {
-		return nil, refuse(CodeInvalid, "a claim needs a lookup and a wallet")
-	}
-	if _, ok := s.currency(o.Currency); !ok {
-		return nil, refuse(CodeUnknownCurrency, "currency %.16q is not in the table", o.Currency)
-	}
-	if err := s.mayClaim(o); err != nil {
-		return nil, err
-	}
-	s.keepClaim(o)
-	return &Result{Wallet: o.Wallet, Currency: o.Currency}, nil
-}
-
-func (s *Shard) erase(o *Erase) (*Result, error) {
-	held, err := s.claimed(o.Lookup)
-	if err != nil || held == nil || held.Wallet != o.Wallet {
-		return nil, refuse(CodeUnknownWallet, "no person is recorded for this wallet")
-	}
-	s.dropClaim(o.Lookup)
-	return &Result{Wallet: o.Wallet}, nil
+	return op.apply(s)
 }

@@ -40,7 +40,7 @@ func TestVersion_NamesWhatDecides(t *testing.T) {
 			now = stillThere(string(text), now+limits(t))
 		}
 		if string(text) != now {
-			t.Errorf("version %d of the ledger decides by other numbers now:\n%s\nBegin a new version in entry.go, and write its file with -update.",
+			t.Errorf("version %d of the ledger decides by other numbers now:\n%s\nBegin a new version in kinds.go, and write its file with -update.",
 				version, firstDifference(string(text), now))
 		}
 	}

@@ -78,14 +78,3 @@ func (d *Draft) Encode(h Header) []byte {
 
 // Reset empties the draft and keeps its memory.
 func (d *Draft) Reset() { d.n, d.body.b = 0, d.body.b[:0] }
-
-// ownOp says whether an operation is one of op.go as it is: a type that embeds
-// one could name a kind and write the fields of another.
-func ownOp(op Op) bool {
-	switch op.(type) {
-	case *Genesis, *Clock, *Activate, *Operator, *Catalogue, *Claim, *Erase, *OpenWallet, *Deposit, *Withdraw, *Reverse,
-		*OpenSession, *Play, *Incident, *CloseSession, *Resolve, *Read, *Release, *NewEpoch, *CommitSeed, *Block:
-		return true
-	}
-	return false
-}

@@ -6,58 +6,6 @@ import (
 	"slices"
 )
 
-// Version is the newest behaviour this build knows. Entries carry the version
-// they were written for; a shard follows the version last activated.
-//
-// Version 2 adds the operation Release, canary builds, and tallies of what the
-// rounds of a build came to. Version 3 packs the state and keeps of a decided key
-// the sequence of its result instead of the result; it adds the operation NewEpoch.
-// Version 4 writes results without their empty fields, and snapshots with cash keys
-// in order of time. Version 5 keeps beside a wallet what only few of them have.
-const Version uint8 = 5
-
-// versionReleases is the first one with releases and tallies.
-const versionReleases = 2
-
-// versionPacked is the first one with a packed state and recalls.
-const versionPacked = 3
-
-// versionBrief is the first one with brief results.
-const versionBrief = 4
-
-// versionFair is the first one in which a seed is committed before the player's is known,
-// and persons can end a round that its player left. It also adds blocked players, debts,
-// and stake limits by currency.
-const versionFair = 5
-
-// VersionOf is the version that must be active before an operation may be put
-// into an entry: a build that does not know its kind, or a part of it, stops there.
-func VersionOf(op Op) uint8 {
-	since, later := uint8(1), false
-	switch o := op.(type) {
-	case *CommitSeed, *Block:
-		since = versionFair
-	case *NewEpoch:
-		since = versionPacked
-	case *Release:
-		since, later = versionReleases, len(o.StakeLimits) != 0
-	case *Catalogue:
-		later = len(o.StakeLimits) != 0
-	case *Resolve:
-		later = o.Resolution == Freeze
-	case *Claim:
-		later = !o.Person.IsZero()
-	case *Play:
-		later = o.Meter != 0 || o.Fuel != 0 || o.Person != ""
-	case *Incident:
-		later = o.Meter != 0 || o.Fuel != 0 || o.Person != ""
-	}
-	if later {
-		return versionFair
-	}
-	return since
-}
-
 // MaxEntryOps bounds the operations of one entry.
 const MaxEntryOps = 4096
 
@@ -145,7 +93,7 @@ func (s *spareOps) op(k Kind) Op {
 	case k == KindPlay:
 		return s.plays.next()
 	}
-	return newOp(k)
+	return kinds[k].goType.new()
 }
 
 // entry reads an entry, and gives the bytes of each operation beside it.
@@ -214,33 +162,13 @@ func decodeOp(r *reader) (Op, error) {
 	if r.err != nil {
 		return nil, r.err
 	}
-	op := r.spare.op(kind)
-	if op == nil {
+	if !kind.known() {
 		return nil, fmt.Errorf("unknown operation %s: %w", kind, ErrUnsupported)
 	}
+	op := r.spare.op(kind)
 	op.decode(r)
 	if err := r.done(); err != nil {
 		return nil, fmt.Errorf("decode %s: %w", kind, err)
 	}
 	return op, nil
-}
-
-// journalInput gives the bytes of an operation that the chain and the journal
-// keep: all of it but what must be destroyable to erase a person.
-func journalInput(op Op) []byte {
-	switch o := op.(type) {
-	case *Claim:
-		c := *o
-		c.Lookup, c.Person, c.WrappedKey = Hash{}, Hash{}, nil
-		return EncodeOp(&c)
-	case *Block:
-		c := *o
-		c.Lookup = Hash{}
-		return EncodeOp(&c)
-	case *Erase:
-		c := *o
-		c.Lookup = Hash{}
-		return EncodeOp(&c)
-	}
-	return EncodeOp(op)
 }

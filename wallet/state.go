@@ -75,15 +75,6 @@ type Checkpoint struct {
 	Hash Hash
 }
 
-func (b *Build) mode(name string) (Mode, bool) {
-	for _, m := range b.Modes {
-		if m.Name == name {
-			return m, true
-		}
-	}
-	return Mode{}, false
-}
-
 // account is one wallet.
 type account struct {
 	id       ID

@@ -195,15 +195,3 @@ func (o *round) view() *RoundView {
 		NextActions: o.nextActions, Frozen: o.frozen,
 	}
 }
-
-func (s *Shard) read(o *Read) (*Result, error) {
-	v, ok := s.View(o.Wallet)
-	if !ok {
-		return nil, refuse(CodeUnknownWallet, "no wallet %s", o.Wallet)
-	}
-	res := s.blank()
-	res.Kind, res.Effect, res.Epoch, res.Seq, res.TimeMS, res.Hash = KindRead, Applied, s.epoch, s.seq, s.nowMS, s.chain
-	res.Wallet, res.WalletSeq, res.Currency = v.Wallet, v.Seq, v.Currency.Code
-	res.BalanceBeforeMinor, res.BalanceMinor, res.HeldMinor, res.DebtMinor, res.View = v.BalanceMinor, v.BalanceMinor, v.HeldMinor, v.DebtMinor, &v
-	return res, nil
-}

@@ -5,45 +5,55 @@ import (
 	"slices"
 )
 
-// incident records a module's failure: the step is decided, the nonce used up,
-// nothing debited, and the module takes no new rounds in this shard. The number
-// of a round that failed to open is used up too, so that it names one thing.
-func (s *Shard) incident(o *Incident) (*Result, error) {
-	ev, repeat, err := s.PreparePlay(o.PlayRequest)
-	if repeat != nil || err != nil {
-		return repeat, err
-	}
-	if o.Basis != ev.Basis {
-		return nil, refuseRetryable(CodeStaleEvaluation, "the step was evaluated on another state")
-	}
-	if err := o.checkOrigin(); err != nil {
-		return nil, err
-	}
-	if !validName(o.Trap) {
-		return nil, refuse(CodeInvalid, "an incident names what happened")
-	}
-	a := s.account(o.Wallet)
-	ses, _ := a.find(o.Session)
-	ses.decided, ses.nonce = o.Step, ev.Nonce
-	s.quarantined[o.Digest] = struct{}{}
-	s.countIncident(o.Digest, ev.mode.Name)
-	a.seq++
-	res := s.about(a)
-	if r := ses.round; r != nil {
-		r.frozen = true
-		res.RoundWinMinor = r.winMinor
-	} else {
-		a.lastRound = ev.Round
-	}
-	res.Game, res.Session, res.Round, res.Step, res.Nonce = ses.game, ses.number, ev.Round, o.Step, ev.Nonce
-	res.Digest, res.DrawsDigest, res.Incident, res.RoundOpen = ev.Digest, o.DrawsDigest, o.Trap, ses.round != nil
-	return res, nil
+// Resolution says how a frozen round ends.
+type Resolution uint8
+
+// Resolutions. Values are written into the log.
+const (
+	// Refund gives the stake back and voids the wins.
+	Refund Resolution = 1
+	// PayWinSoFar pays what the round has won.
+	PayWinSoFar Resolution = 2
+	// PlayOn is that of a round which the game's declared strategy ended, step by step. No
+	// Resolve has it.
+	PlayOn Resolution = 3
+	// Freeze ends nothing: one person's word holds a round that stands still until two end it.
+	// It needs version 5.
+	Freeze Resolution = 4
+)
+
+// Resolve is one person's word about an open round. To end a frozen one it is an approval;
+// the second person's approval of the same resolution executes it.
+type Resolve struct {
+	Meta
+	Wallet     ID
+	Round      uint64
+	Approver   string
+	Resolution Resolution
 }
 
-// resolve ends a frozen round, an abandoned one, or one of a blocked player, once two persons
+// Kind implements Op.
+func (*Resolve) Kind() Kind { return KindResolve }
+
+func (o *Resolve) encode(w *writer) {
+	o.Meta.encode(w)
+	w.id(o.Wallet)
+	w.uint(o.Round)
+	w.string(o.Approver)
+	w.byte(byte(o.Resolution))
+}
+
+func (o *Resolve) decode(r *reader) {
+	o.Meta.decode(r)
+	o.Wallet, o.Round, o.Approver, o.Resolution = r.id(), r.uint(), r.string(), Resolution(r.byte())
+}
+
+func (o *Resolve) fieldsVersion() uint8 { return versionIf(o.Resolution == Freeze, versionFair) }
+
+// apply ends a frozen round, an abandoned one, or one of a blocked player, once two persons
 // asked for the same.
 // The first one's word freezes it: the second has to find what the first one saw.
-func (s *Shard) resolve(o *Resolve) (*Result, error) {
+func (o *Resolve) apply(s *Shard) (*Result, error) {
 	a := s.account(o.Wallet)
 	if a == nil {
 		return nil, refuse(CodeUnknownWallet, "no wallet %s", o.Wallet)
@@ -112,6 +122,16 @@ func (s *Shard) resolve(o *Resolve) (*Result, error) {
 	res.WalletSeq, res.BalanceMinor, res.HeldMinor, res.DebtMinor = a.seq, a.balance, a.held, a.debt
 	res.WinMinor, res.Resolved = pay, true
 	return res, nil
+}
+
+func (o *Resolve) remember(s *Shard, res *Result) {
+	ses, _ := s.account(o.Wallet).find(res.Session)
+	switch {
+	case !res.Resolved:
+		ses.round.approval = s.answerOf(res)
+	case s.version < versionFair: // later versions store the result with the approval
+		ses.resolved.answer = s.answerOf(res)
+	}
 }
 
 // freeze holds a round which its player cannot go on with for a reason that no rule foresaw.

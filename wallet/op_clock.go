@@ -1,5 +1,51 @@
 package wallet
 
+import "slices"
+
+// Clock anchors shard time: the wall clocks a majority of voters just reported,
+// in milliseconds since 1970. The median counts, so that one clock that runs
+// hours ahead cannot carry the shard along.
+type Clock struct {
+	Meta
+	ReadingsMS []int64
+}
+
+// Kind implements Op.
+func (*Clock) Kind() Kind { return KindClock }
+
+func (o *Clock) encode(w *writer) {
+	o.Meta.encode(w)
+	w.uint(uint64(len(o.ReadingsMS)))
+	for _, ms := range o.ReadingsMS {
+		w.int(ms)
+	}
+}
+
+func (o *Clock) decode(r *reader) {
+	o.Meta.decode(r)
+	for range r.items() {
+		o.ReadingsMS = append(o.ReadingsMS, r.int())
+	}
+}
+
+// apply takes the lower median, so that half the voters running ahead cannot
+// move the shard's time on their own.
+func (o *Clock) apply(s *Shard) (*Result, error) {
+	if len(o.ReadingsMS) == 0 || len(o.ReadingsMS) > maxReadings {
+		return nil, refuse(CodeInvalid, "a clock anchor needs 1 to %d readings, not %d", maxReadings, len(o.ReadingsMS))
+	}
+	readings := slices.Sorted(slices.Values(o.ReadingsMS))
+	if readings[0] <= 0 || readings[len(readings)-1] > maxTimeMS || len(s.proposer) > maxNameBytes {
+		return nil, refuse(CodeInvalid, "a clock reading is from 1 to %d ms, by a proposer of at most %d bytes", maxTimeMS, maxNameBytes)
+	}
+	if s.version >= versionFair {
+		return s.agree(readings, o.Reason), nil
+	}
+	s.anchorMS, s.anchorBy = readings[(len(readings)-1)/2], s.proposer
+	s.nowMS = max(s.nowMS, s.anchorMS)
+	return &Result{}, nil
+}
+
 // ClockJump is what the result of a Clock names as its incident where the voters' clocks
 // were not believed.
 const ClockJump = "clock_jump"

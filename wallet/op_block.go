@@ -39,10 +39,6 @@ type Block struct {
 	Number uint64
 }
 
-// OrderNumber is the number of an order that a shard recorded. A recovered shard counts on
-// from an earlier sequence, in a later epoch.
-func OrderNumber(epoch uint32, seq uint64) uint64 { return uint64(epoch)<<40 | seq }
-
 // Kind implements Op.
 func (*Block) Kind() Kind { return KindBlock }
 
@@ -61,6 +57,43 @@ func (o *Block) decode(r *reader) {
 	o.Wallet, o.Lookup, o.Key, o.Person, o.Blocked = r.id(), r.hash(), r.string(), r.string(), Blocked(r.byte())
 	o.Number = r.uint()
 }
+
+func (o *Block) redacted() Op {
+	c := *o
+	c.Lookup = Hash{}
+	return &c
+}
+
+// apply carries an order out.
+func (o *Block) apply(s *Shard) (*Result, error) {
+	if o.Wallet.IsZero() {
+		return s.blockPerson(o)
+	}
+	a := s.account(o.Wallet)
+	if a == nil {
+		return nil, refuse(CodeUnknownWallet, "no wallet %s", o.Wallet)
+	}
+	if res, err := s.decidedOrder(o); res != nil || err != nil {
+		return res, err
+	}
+	if err := o.check(); err != nil {
+		return nil, err
+	}
+	if a.block.late(o) {
+		return s.again(answer{seq: a.block.seq}), nil
+	}
+	if a.block == nil {
+		a.block = &block{}
+	}
+	a.block.carryOut(o, s.seq+1)
+	s.keepOrder(o)
+	a.seq++
+	return s.about(a), nil
+}
+
+// OrderNumber is the number of an order that a shard recorded. A recovered shard counts on
+// from an earlier sequence, in a later epoch.
+func OrderNumber(epoch uint32, seq uint64) uint64 { return uint64(epoch)<<40 | seq }
 
 // block is what was ordered about the player of a wallet, nil where nothing ever was.
 type block struct {
@@ -118,36 +151,6 @@ func (a *account) blocked(what Blocked) error {
 		return nil
 	}
 	return refuse(CodePlayerBlocked, "the operator has blocked the player of this wallet")
-}
-
-// blockPlayer carries an order out.
-func (s *Shard) blockPlayer(o *Block) (*Result, error) {
-	switch {
-	case s.version < versionFair:
-		return nil, refuseRetryable(CodeUnsupportedVersion, "players are blocked from version %d on, active is %d", versionFair, s.version)
-	case o.Wallet.IsZero():
-		return s.blockPerson(o)
-	}
-	a := s.account(o.Wallet)
-	if a == nil {
-		return nil, refuse(CodeUnknownWallet, "no wallet %s", o.Wallet)
-	}
-	if res, err := s.decidedOrder(o); res != nil || err != nil {
-		return res, err
-	}
-	if err := o.check(); err != nil {
-		return nil, err
-	}
-	if a.block.late(o) {
-		return s.again(answer{seq: a.block.seq}), nil
-	}
-	if a.block == nil {
-		a.block = &block{}
-	}
-	a.block.carryOut(o, s.seq+1)
-	s.keepOrder(o)
-	a.seq++
-	return s.about(a), nil
 }
 
 func (b *block) carryOut(o *Block, seq uint64) {

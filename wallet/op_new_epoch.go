@@ -30,11 +30,11 @@ func (o *NewEpoch) decode(r *reader) {
 	o.Cluster, o.Epoch = r.string(), r.uint32()
 }
 
-// newEpoch kills every seed and freezes every open round. It visits all wallets.
+// apply kills every seed and freezes every open round. It visits all wallets.
 // A shard of an older version follows version 3 from here on, by this very
 // operation: whoever recovers a cluster is its only voter, and anything before the
 // seam would take the place of what the old cluster acknowledged last.
-func (s *Shard) newEpoch(o *NewEpoch) (*Result, error) {
+func (o *NewEpoch) apply(s *Shard) (*Result, error) {
 	switch {
 	case o.Epoch == s.epoch && o.Cluster == s.cluster:
 		return &Result{

@@ -35,6 +35,33 @@ func (o *CommitSeed) decode(r *reader) {
 	o.Commitment, o.Sealed, o.KeyID = r.hash(), r.bytes(), r.string()
 }
 
+func (o *CommitSeed) apply(s *Shard) (*Result, error) {
+	basis, present, err := s.PrepareCommit(o.Wallet)
+	switch {
+	case err != nil:
+		return nil, err
+	case present:
+		res, err := (&Read{Wallet: o.Wallet}).apply(s)
+		if err == nil {
+			res.Repeat = true
+		}
+		return res, err
+	case o.Session != basis.Session || o.Epoch != basis.Epoch:
+		return nil, refuseRetryable(CodeStaleEvaluation, "the seed was sealed for session %d of epoch %d", o.Session, o.Epoch)
+	case !validSeal(o.Commitment, o.Sealed, o.KeyID):
+		return nil, refuse(CodeInvalid, "a seed is committed by its seal and its commitment")
+	}
+	a := s.account(o.Wallet)
+	a.next = &Committed{Commitment: o.Commitment, Sealed: o.Sealed, KeyID: o.KeyID, epoch: s.epoch, atMS: s.nowMS}
+	// The wallet's sequence counts what its owner did: this only prepares for it.
+	res := s.about(a)
+	res.Session, res.Commitment = o.Session, o.Commitment
+	if v, ok := s.View(o.Wallet); ok {
+		res.View = &v
+	}
+	return res, nil
+}
+
 // Committed is the sealed seed that the next session of a wallet takes.
 type Committed struct {
 	Commitment Hash
@@ -67,33 +94,6 @@ func (s *Shard) PrepareCommit(wallet ID) (SessionBasis, bool, error) {
 		return SessionBasis{}, false, refuseRetryable(CodeUnsupportedVersion, "seeds are committed ahead from version %d on, active is %d", versionFair, s.version)
 	}
 	return SessionBasis{Session: a.lastSession + 1, Epoch: s.epoch}, s.committedNext(a) != nil, nil
-}
-
-func (s *Shard) commitSeed(o *CommitSeed) (*Result, error) {
-	basis, present, err := s.PrepareCommit(o.Wallet)
-	switch {
-	case err != nil:
-		return nil, err
-	case present:
-		res, err := s.read(&Read{Wallet: o.Wallet})
-		if err == nil {
-			res.Repeat = true
-		}
-		return res, err
-	case o.Session != basis.Session || o.Epoch != basis.Epoch:
-		return nil, refuseRetryable(CodeStaleEvaluation, "the seed was sealed for session %d of epoch %d", o.Session, o.Epoch)
-	case !validSeal(o.Commitment, o.Sealed, o.KeyID):
-		return nil, refuse(CodeInvalid, "a seed is committed by its seal and its commitment")
-	}
-	a := s.account(o.Wallet)
-	a.next = &Committed{Commitment: o.Commitment, Sealed: o.Sealed, KeyID: o.KeyID, epoch: s.epoch, atMS: s.nowMS}
-	// The wallet's sequence counts what its owner did: this only prepares for it.
-	res := s.about(a)
-	res.Session, res.Commitment = o.Session, o.Commitment
-	if v, ok := s.View(o.Wallet); ok {
-		res.View = &v
-	}
-	return res, nil
 }
 
 func validSeal(commitment Hash, sealed []byte, keyID string) bool {

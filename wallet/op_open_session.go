@@ -2,6 +2,46 @@ package wallet
 
 import "slices"
 
+// OpenSession starts a sitting at a game and commits to its seed.
+type OpenSession struct {
+	Meta
+	Wallet     ID
+	Key        string
+	Game       string
+	ClientSeed string
+	// Session is the number the proposer foresaw and sealed the seed for.
+	Session    uint64
+	Epoch      uint32
+	Commitment Hash
+	Sealed     []byte
+	KeyID      string
+	Algorithm  uint32
+}
+
+// Kind implements Op.
+func (*OpenSession) Kind() Kind { return KindOpenSession }
+
+func (o *OpenSession) encode(w *writer) {
+	o.Meta.encode(w)
+	w.id(o.Wallet)
+	w.string(o.Key)
+	w.string(o.Game)
+	w.string(o.ClientSeed)
+	w.uint(o.Session)
+	w.uint(uint64(o.Epoch))
+	w.hash(o.Commitment)
+	w.bytes(o.Sealed)
+	w.string(o.KeyID)
+	w.uint(uint64(o.Algorithm))
+}
+
+func (o *OpenSession) decode(r *reader) {
+	o.Meta.decode(r)
+	o.Wallet, o.Key, o.Game, o.ClientSeed = r.id(), r.string(), r.string(), r.string()
+	o.Session, o.Epoch, o.Commitment = r.uint(), r.uint32(), r.hash()
+	o.Sealed, o.KeyID, o.Algorithm = r.bytes(), r.string(), r.uint32()
+}
+
 // SessionBasis is what a proposer needs to know before it seals a seed.
 type SessionBasis struct {
 	Session uint64
@@ -60,7 +100,7 @@ func (s *Shard) PrepareSession(wallet ID, key, game string) (SessionBasis, *Resu
 	return basis, nil, nil
 }
 
-func (s *Shard) openSession(o *OpenSession) (*Result, error) {
+func (o *OpenSession) apply(s *Shard) (*Result, error) {
 	basis, repeat, err := s.PrepareSession(o.Wallet, o.Key, o.Game)
 	if repeat != nil || err != nil {
 		return repeat, err
@@ -92,76 +132,7 @@ func (s *Shard) openSession(o *OpenSession) (*Result, error) {
 	return res, nil
 }
 
-// ClosingSession is what a proposer needs to reveal a seed.
-type ClosingSession struct {
-	Sealed     []byte
-	KeyID      string
-	Commitment Hash
-}
-
-// PrepareClose says what a CloseSession must reveal, or that the session is
-// closed already (a result), or why it would be refused.
-func (s *Shard) PrepareClose(wallet ID, number uint64) (ClosingSession, *Result, error) {
-	a := s.account(wallet)
-	if a == nil {
-		return ClosingSession{}, nil, refuse(CodeUnknownWallet, "no wallet %s", wallet)
-	}
-	ses, open := a.find(number)
-	switch {
-	case ses != nil && !open:
-		if ses.dead || ses.closing == (answer{}) {
-			return ClosingSession{}, nil, refuse(CodeSessionExpired, "session %s ended with its epoch", Ref{wallet, number})
-		}
-		return ClosingSession{}, s.again(ses.closing), nil
-	case ses == nil && number != 0 && number <= a.lastSession:
-		return ClosingSession{}, nil, alreadyDecided(wallet, number)
-	case ses == nil:
-		return ClosingSession{}, nil, refuse(CodeUnknownSession, "no session %s", Ref{wallet, number})
-	case ses.round != nil:
-		return ClosingSession{}, nil, refuse(CodeRoundOpen, "round %s is open: finish it first", Ref{wallet, ses.round.number})
-	}
-	f := ses.fix()
-	return ClosingSession{Sealed: slices.Clone(f.sealed), KeyID: f.keyID, Commitment: f.commitment}, nil, nil
-}
-
-func (s *Shard) closeSession(o *CloseSession) (*Result, error) {
-	_, repeat, err := s.PrepareClose(o.Wallet, o.Session)
-	if repeat != nil || err != nil {
-		return repeat, err
-	}
-	if err := o.checkOrigin(); err != nil {
-		return nil, err
-	}
-	a := s.account(o.Wallet)
-	ses, _ := a.find(o.Session)
-	commitment := ses.fix().commitment
-	if SeedCommitment(o.Seed) != commitment {
-		return nil, refuse(CodeBadSeed, "the revealed seed does not match its commitment")
-	}
-	s.endSession(a, ses)
-	a.seq++
-	res := s.about(a)
-	res.Game, res.Session, res.Commitment, res.Seed = ses.game, ses.number, commitment, o.Seed
-	return res, nil
-}
-
-// endSession moves a session to the few closed ones that are kept.
-func (s *Shard) endSession(a *account, ses *session) {
-	a.sessions = slices.DeleteFunc(a.sessions, func(x *session) bool { return x == ses })
-	if ses.fixed.sealed = nil; s.version >= versionPacked {
-		ses.retire()
-	}
-	a.closed = append(a.ended(), ses)
-	if len(a.closed) > retainedSessions {
-		a.closed = slices.Delete(a.closed, 0, len(a.closed)-retainedSessions)
-	}
-}
-
-// alreadyDecided is the answer for keys that left the retained window: they
-// are looked up in the journal, never executed again.
-func alreadyDecided(wallet ID, session uint64) error {
-	return &Refusal{
-		Effect: Unknown, Code: CodeAlreadyDecided,
-		Detail: "session " + Ref{wallet, session}.String() + " decided this step before: look it up",
-	}
+func (o *OpenSession) remember(s *Shard, res *Result) {
+	ses, _ := s.account(o.Wallet).find(res.Session)
+	ses.opened = s.answerOf(res)
 }

@@ -1,0 +1,123 @@
+package wallet
+
+import (
+	"fmt"
+	"math"
+)
+
+// Version is the newest behaviour this build knows. Entries carry the version
+// they were written for; a shard follows the version last activated.
+//
+// Version 2 adds the operation Release, canary builds, and tallies of what the
+// rounds of a build came to. Version 3 packs the state and keeps of a decided key
+// the sequence of its result instead of the result; it adds the operation NewEpoch.
+// Version 4 writes results without their empty fields, and snapshots with cash keys
+// in order of time. Version 5 keeps beside a wallet what only few of them have.
+const Version uint8 = 5
+
+// versionReleases is the first one with releases and tallies.
+const versionReleases = 2
+
+// versionPacked is the first one with a packed state and recalls.
+const versionPacked = 3
+
+// versionBrief is the first one with brief results.
+const versionBrief = 4
+
+// versionFair is the first one in which a seed is committed before the player's is known,
+// and persons can end a round that its player left. It also adds blocked players, debts,
+// and stake limits by currency.
+const versionFair = 5
+
+// Kind numbers the operations. Values are written into the log and never
+// change or come back with another meaning.
+type Kind uint8
+
+// Kinds of operations.
+const (
+	KindGenesis      Kind = 1
+	KindClock        Kind = 2
+	KindActivate     Kind = 3
+	KindOperator     Kind = 4
+	KindCatalogue    Kind = 5
+	KindClaim        Kind = 6
+	KindErase        Kind = 7
+	KindOpenWallet   Kind = 8
+	KindDeposit      Kind = 9
+	KindWithdraw     Kind = 10
+	KindReverse      Kind = 11
+	KindOpenSession  Kind = 12
+	KindPlay         Kind = 13
+	KindIncident     Kind = 14
+	KindCloseSession Kind = 15
+	KindResolve      Kind = 16
+	KindRead         Kind = 17
+	KindRelease      Kind = 18
+	KindNewEpoch     Kind = 19
+	KindCommitSeed   Kind = 20
+	KindBlock        Kind = 21
+)
+
+// kinds is the table of ledger operations. Everything else about an operation is in its
+// op_*.go file. An unknown kind has the zero row.
+var kinds = [math.MaxUint8 + 1]kindInfo{
+	KindGenesis:      {"genesis", typeOf[Genesis](), 1, unkeyed},
+	KindClock:        {"clock", typeOf[Clock](), 1, unkeyed},
+	KindActivate:     {"activate", typeOf[Activate](), 1, unkeyed},
+	KindOperator:     {"operator", typeOf[Operator](), 1, unkeyed},
+	KindCatalogue:    {"catalogue", typeOf[Catalogue](), 1, unkeyed},
+	KindClaim:        {"claim", typeOf[Claim](), 1, keyed},
+	KindErase:        {"erase", typeOf[Erase](), 1, unkeyed},
+	KindOpenWallet:   {"open_wallet", typeOf[OpenWallet](), 1, unkeyed},
+	KindDeposit:      {"deposit", typeOf[Deposit](), 1, keyed},
+	KindWithdraw:     {"withdraw", typeOf[Withdraw](), 1, keyed},
+	KindReverse:      {"reverse", typeOf[Reverse](), 1, keyed},
+	KindOpenSession:  {"open_session", typeOf[OpenSession](), 1, keyed},
+	KindPlay:         {"play", typeOf[Play](), 1, keyed},
+	KindIncident:     {"incident", typeOf[Incident](), 1, keyed},
+	KindCloseSession: {"close_session", typeOf[CloseSession](), 1, keyed},
+	KindResolve:      {"resolve", typeOf[Resolve](), 1, keyed},
+	KindRead:         {"read", typeOf[Read](), 1, unkeyed},
+	KindRelease:      {"release", typeOf[Release](), versionReleases, unkeyed},
+	KindNewEpoch:     {"new_epoch", typeOf[NewEpoch](), versionPacked, unkeyed},
+	KindCommitSeed:   {"commit_seed", typeOf[CommitSeed](), versionFair, unkeyed},
+	KindBlock:        {"block", typeOf[Block](), versionFair, keyed},
+}
+
+type kindInfo struct {
+	name   string
+	goType opType
+	// since is the first ledger version that has the operation.
+	since uint8
+	// keyed is true if the operation has an idempotency key. Its apply method must look the
+	// key up before any other check, and then call checkOrigin itself (PROTOCOL 9).
+	keyed bool
+}
+
+const keyed, unkeyed = true, false
+
+// opType constructs and recognises the Go type of an operation.
+type opType struct {
+	new func() Op
+	is  func(Op) bool
+}
+
+func typeOf[T any, P interface {
+	*T
+	Op
+}]() opType {
+	return opType{
+		new: func() Op { return P(new(T)) },
+		is:  func(op Op) bool { _, ok := op.(P); return ok },
+	}
+}
+
+func (k Kind) known() bool { return kinds[k].name != "" }
+
+// String returns the name that reports and metrics use for the kind.
+func (k Kind) String() string {
+	if !k.known() {
+		return fmt.Sprintf("kind(%d)", uint8(k))
+	}
+	return kinds[k].name
+}

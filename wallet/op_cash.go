@@ -1,0 +1,127 @@
+package wallet
+
+import (
+	"crypto/sha256"
+	"math"
+)
+
+// Cash is the body of a deposit or a withdrawal.
+type Cash struct {
+	Meta
+	Operator      string
+	Wallet        ID
+	TransactionID string
+	AmountMinor   int64
+	Currency      string
+	// Approver is the second person, where the profile demands one.
+	Approver string
+}
+
+func (o *Cash) encode(w *writer) {
+	o.Meta.encode(w)
+	w.string(o.Operator)
+	w.id(o.Wallet)
+	w.string(o.TransactionID)
+	w.int(o.AmountMinor)
+	w.string(o.Currency)
+	w.string(o.Approver)
+}
+
+func (o *Cash) decode(r *reader) {
+	o.Meta.decode(r)
+	o.Operator, o.Wallet, o.TransactionID = r.string(), r.id(), r.once()
+	o.AmountMinor, o.Currency, o.Approver = r.int(), r.string(), r.string()
+}
+
+// digest names the body of a cash request; who asked and why is not part of it.
+func (o *Cash) digest(k Kind) Hash {
+	b := append(make([]byte, 0, 64), domainRequest, byte(k))
+	b = appendInt(append(b, o.Wallet[:]...), o.AmountMinor)
+	return sha256.Sum256(appendString(b, o.Currency))
+}
+
+func (o *Cash) remember(s *Shard, res *Result) {
+	s.answerCash(o.Operator, o.TransactionID, res)
+}
+
+func (s *Shard) checkCash(o *Cash) (*account, error) {
+	a, err := s.cashAccount(o.Operator, o.Wallet, o.TransactionID)
+	if err != nil {
+		return nil, err
+	}
+	if err := o.checkOrigin(); err != nil {
+		return nil, err
+	}
+	if len(o.Approver) > maxOriginBytes {
+		return nil, refuse(CodeInvalid, "an approver has at most %d bytes", maxOriginBytes)
+	}
+	if o.AmountMinor <= 0 {
+		return nil, refuse(CodeInvalid, "the amount is %d; it must be at least 1", o.AmountMinor)
+	}
+	if s.version >= versionFair && o.AmountMinor > maxCashMinor {
+		return nil, refuse(CodeInvalid, "the amount is %d; one operation moves at most %d", o.AmountMinor, int64(maxCashMinor))
+	}
+	if a.currency.Code != o.Currency {
+		return nil, refuse(CodeWrongCurrency, "the wallet holds %s, not %q", a.currency.Code, o.Currency)
+	}
+	return a, nil
+}
+
+// Deposit credits a wallet from the operator's cash account.
+type Deposit struct{ Cash }
+
+// Kind implements Op.
+func (*Deposit) Kind() Kind { return KindDeposit }
+
+func (o *Deposit) apply(s *Shard) (*Result, error) {
+	key := s.cashKey(o.Operator, o.Wallet, o.TransactionID)
+	if res, err := s.decidedCash(key, func() Hash { return o.digest(KindDeposit) }); res != nil || err != nil {
+		return res, err
+	}
+	a, err := s.checkCash(&o.Cash)
+	if err != nil {
+		return nil, err
+	}
+	if err := a.blocked(BlockedDeposit); err != nil {
+		return nil, err
+	}
+	if o.AmountMinor > math.MaxInt64-a.balance-a.exposure() {
+		return nil, refuse(CodeOverflow, "balance and open rounds would leave the 64-bit range")
+	}
+	return s.moveCash(a, o.AmountMinor, key, &cashRecord{request: s.cashDigest(o.digest(KindDeposit)), kind: KindDeposit, amount: o.AmountMinor})
+}
+
+func (o *Deposit) decided(s *Shard) (*Result, error) {
+	return s.decidedCash(s.cashKey(o.Operator, o.Wallet, o.TransactionID), func() Hash { return o.digest(KindDeposit) })
+}
+
+// Withdraw debits a wallet to the operator's cash account.
+type Withdraw struct{ Cash }
+
+// Kind implements Op.
+func (*Withdraw) Kind() Kind { return KindWithdraw }
+
+func (o *Withdraw) apply(s *Shard) (*Result, error) {
+	key := s.cashKey(o.Operator, o.Wallet, o.TransactionID)
+	if res, err := s.decidedCash(key, func() Hash { return o.digest(KindWithdraw) }); res != nil || err != nil {
+		return res, err
+	}
+	a, err := s.checkCash(&o.Cash)
+	if err != nil {
+		return nil, err
+	}
+	if err := a.blocked(BlockedWithdraw); err != nil {
+		return nil, err
+	}
+	if err := s.needsSecond(o.Operator, o.Actor, o.Approver); err != nil {
+		return nil, err
+	}
+	if a.balance < o.AmountMinor {
+		return nil, refuse(CodeInsufficientFunds, "the balance is %d", a.balance)
+	}
+	return s.moveCash(a, -o.AmountMinor, key, &cashRecord{request: s.cashDigest(o.digest(KindWithdraw)), kind: KindWithdraw, amount: o.AmountMinor})
+}
+
+func (o *Withdraw) decided(s *Shard) (*Result, error) {
+	return s.decidedCash(s.cashKey(o.Operator, o.Wallet, o.TransactionID), func() Hash { return o.digest(KindWithdraw) })
+}

@@ -1,0 +1,82 @@
+package wallet
+
+// Claim binds (operator, player, currency) to a wallet surrogate, once. Lookup
+// is a keyed digest of the three; Identity is the player's id sealed under a
+// key of its own, which is WrappedKey. Neither Lookup nor WrappedKey reaches
+// the journal, so that destroying them erases the person.
+type Claim struct {
+	Meta
+	Operator   string
+	Currency   string
+	Wallet     ID
+	Lookup     Hash
+	Identity   []byte
+	WrappedKey []byte
+	// Person is the digest by which a block of the player is found, from version 5 on. It
+	// does not reach the journal either.
+	Person Hash
+}
+
+// Kind implements Op.
+func (*Claim) Kind() Kind { return KindClaim }
+
+func (o *Claim) encode(w *writer) {
+	o.Meta.encode(w)
+	w.string(o.Operator)
+	w.string(o.Currency)
+	w.id(o.Wallet)
+	w.hash(o.Lookup)
+	w.bytes(o.Identity)
+	w.bytes(o.WrappedKey)
+	if !o.Person.IsZero() {
+		w.hash(o.Person)
+	}
+}
+
+func (o *Claim) decode(r *reader) {
+	o.Meta.decode(r)
+	o.Operator, o.Currency, o.Wallet = r.string(), r.string(), r.id()
+	o.Lookup, o.Identity, o.WrappedKey = r.hash(), r.bytes(), r.bytes()
+	if r.more() {
+		o.Person = r.hash()
+		r.set(!o.Person.IsZero())
+	}
+}
+
+func (o *Claim) fieldsVersion() uint8 { return versionIf(!o.Person.IsZero(), versionFair) }
+
+func (o *Claim) redacted() Op {
+	c := *o
+	c.Lookup, c.Person, c.WrappedKey = Hash{}, Hash{}, nil
+	return &c
+}
+
+func (o *Claim) apply(s *Shard) (*Result, error) {
+	held, err := s.claimed(o.Lookup)
+	if err != nil {
+		return nil, err
+	}
+	if held != nil {
+		return &Result{
+			Kind: KindClaim, Effect: Applied, Epoch: s.epoch, Seq: s.seq, TimeMS: s.nowMS, Hash: s.chain,
+			Wallet: held.Wallet, Currency: held.Currency, Repeat: true,
+		}, nil
+	}
+	if err := o.checkOrigin(); err != nil {
+		return nil, err
+	}
+	if s.operators[o.Operator] == nil {
+		return nil, refuse(CodeUnknownOperator, "operator %q is not set up", o.Operator)
+	}
+	if o.Lookup.IsZero() || o.Wallet.IsZero() || len(o.Identity) > maxPersonBytes || len(o.WrappedKey) > maxPersonBytes {
+		return nil, refuse(CodeInvalid, "a claim needs a lookup and a wallet")
+	}
+	if _, ok := s.currency(o.Currency); !ok {
+		return nil, refuse(CodeUnknownCurrency, "currency %.16q is not in the table", o.Currency)
+	}
+	if err := s.mayClaim(o); err != nil {
+		return nil, err
+	}
+	s.keepClaim(o)
+	return &Result{Wallet: o.Wallet, Currency: o.Currency}, nil
+}

@@ -1,0 +1,30 @@
+package wallet
+
+// Erase destroys the directory entry of a person.
+type Erase struct {
+	Meta
+	Wallet ID
+	Lookup Hash
+}
+
+// Kind implements Op.
+func (*Erase) Kind() Kind { return KindErase }
+
+func (o *Erase) encode(w *writer) { o.Meta.encode(w); w.id(o.Wallet); w.hash(o.Lookup) }
+
+func (o *Erase) decode(r *reader) { o.Meta.decode(r); o.Wallet, o.Lookup = r.id(), r.hash() }
+
+func (o *Erase) redacted() Op {
+	c := *o
+	c.Lookup = Hash{}
+	return &c
+}
+
+func (o *Erase) apply(s *Shard) (*Result, error) {
+	held, err := s.claimed(o.Lookup)
+	if err != nil || held == nil || held.Wallet != o.Wallet {
+		return nil, refuse(CodeUnknownWallet, "no person is recorded for this wallet")
+	}
+	s.dropClaim(o.Lookup)
+	return &Result{Wallet: o.Wallet}, nil
+}

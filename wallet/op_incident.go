@@ -1,0 +1,73 @@
+package wallet
+
+// Incident records that the module failed at a step. Nothing is debited for a
+// round not yet open; an open round freezes until it is resolved.
+type Incident struct {
+	Meta
+	PlayRequest
+	Basis
+	// Trap names what the module did, e.g. "trap" or "bad_output".
+	Trap        string
+	DrawsDigest Hash
+	Draws       uint32
+}
+
+// Kind implements Op.
+func (*Incident) Kind() Kind { return KindIncident }
+
+func (o *Incident) encode(w *writer) {
+	o.Meta.encode(w)
+	o.PlayRequest.encode(w)
+	o.Basis.encode(w)
+	w.string(o.Trap)
+	w.hash(o.DrawsDigest)
+	w.uint(uint64(o.Draws))
+	encodeLater(w, &o.Basis, o.Person)
+}
+
+func (o *Incident) decode(r *reader) {
+	o.Meta.decode(r)
+	o.PlayRequest.decode(r)
+	o.Basis.decode(r)
+	o.Trap, o.DrawsDigest, o.Draws = r.string(), r.hash(), r.uint32()
+	decodeLater(r, &o.Basis, &o.Person)
+}
+
+func (o *Incident) fieldsVersion() uint8 {
+	return versionIf(o.Meter != 0 || o.Fuel != 0 || o.Person != "", versionFair)
+}
+
+// apply records a module's failure: the step is decided, the nonce used up,
+// nothing debited, and the module takes no new rounds in this shard. The number
+// of a round that failed to open is used up too, so that it names one thing.
+func (o *Incident) apply(s *Shard) (*Result, error) {
+	ev, repeat, err := s.PreparePlay(o.PlayRequest)
+	if repeat != nil || err != nil {
+		return repeat, err
+	}
+	if o.Basis != ev.Basis {
+		return nil, refuseRetryable(CodeStaleEvaluation, "the step was evaluated on another state")
+	}
+	if err := o.checkOrigin(); err != nil {
+		return nil, err
+	}
+	if !validName(o.Trap) {
+		return nil, refuse(CodeInvalid, "an incident names what happened")
+	}
+	a := s.account(o.Wallet)
+	ses, _ := a.find(o.Session)
+	ses.decided, ses.nonce = o.Step, ev.Nonce
+	s.quarantined[o.Digest] = struct{}{}
+	s.countIncident(o.Digest, ev.mode.Name)
+	a.seq++
+	res := s.about(a)
+	if r := ses.round; r != nil {
+		r.frozen = true
+		res.RoundWinMinor = r.winMinor
+	} else {
+		a.lastRound = ev.Round
+	}
+	res.Game, res.Session, res.Round, res.Step, res.Nonce = ses.game, ses.number, ev.Round, o.Step, ev.Nonce
+	res.Digest, res.DrawsDigest, res.Incident, res.RoundOpen = ev.Digest, o.DrawsDigest, o.Trap, ses.round != nil
+	return res, nil
+}
