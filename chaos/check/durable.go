@@ -70,7 +70,7 @@ func differs(r *history.Record, f *Fact) string {
 	if r.Kind == history.KindOpenWallet {
 		return "" // a repeat is answered with the wallet as it is by then
 	}
-	if got, ok := kinds[f.Kind]; !ok || got != r.Kind {
+	if got := rules[f.Kind].history; got == "" || got != r.Kind {
 		return fmt.Sprintf("the journal holds a %s under this key", f.Kind)
 	}
 	if why := numbersDiffer(r, f); why != "" {
@@ -158,13 +158,6 @@ func says(text string, digest wallet.Hash, none bool) bool {
 	var digits [2 * len(digest)]byte
 	hex.Encode(digits[:], digest[:])
 	return text == string(digits[:])
-}
-
-// kinds are the history's words for what the journal holds.
-var kinds = map[wallet.Kind]string{
-	wallet.KindDeposit: history.KindDeposit, wallet.KindWithdraw: history.KindWithdraw, wallet.KindReverse: history.KindReverse,
-	wallet.KindOpenSession: history.KindOpenSession, wallet.KindPlay: history.KindPlay, wallet.KindIncident: history.KindPlay,
-	wallet.KindCloseSession: history.KindCloseSession, wallet.KindOpenWallet: history.KindOpenWallet,
 }
 
 // SameResults reports keys that were acknowledged with different results.

@@ -94,6 +94,9 @@ func (c *ChainReader) Read(r *wallet.Record) (*Fact, error) {
 	if err != nil {
 		return nil, fmt.Errorf("record %d: %w", r.Seq, err)
 	}
+	if _, known := rules[op.Kind()]; !known {
+		return nil, fmt.Errorf("record %d: %w", r.Seq, noRule(op.Kind()))
+	}
 	if err := c.checkEpoch(r, op); err != nil {
 		return nil, err
 	}
@@ -156,7 +159,8 @@ func (c *ChainReader) checkOrigin(r *wallet.Record, op wallet.Op) error {
 }
 
 func newFact(shard uint32, r *wallet.Record, op wallet.Op, res *wallet.Result, hash wallet.Hash) *Fact {
-	if res.Wallet.IsZero() {
+	rule := rules[op.Kind()]
+	if res.Wallet.IsZero() || !rule.inWallet() {
 		return nil
 	}
 	f := &Fact{
@@ -175,37 +179,10 @@ func newFact(shard uint32, r *wallet.Record, op wallet.Op, res *wallet.Result, h
 	if !res.Digest.IsZero() {
 		f.ModuleDigest, f.DrawsDigest = res.Digest, res.DrawsDigest
 	}
-	if !f.fromOp(op) {
-		return nil
+	if rule.describe != nil {
+		rule.describe(f, op)
 	}
 	return f
-}
-
-// fromOp takes over what only the operation says; false for one that a wallet does not
-// count among its own.
-func (f *Fact) fromOp(op wallet.Op) bool {
-	switch o := op.(type) {
-	case *wallet.OpenWallet:
-		f.Class, f.Key = classWallet, f.Wallet
-	case *wallet.Deposit:
-		f.Class, f.Key, f.Operator, f.AmountMinor = classCash, o.TransactionID, o.Operator, o.AmountMinor
-	case *wallet.Withdraw:
-		f.Class, f.Key, f.Operator, f.AmountMinor = classCash, o.TransactionID, o.Operator, o.AmountMinor
-	case *wallet.Reverse:
-		f.Class, f.Key, f.Operator = classCash, o.TransactionID, o.Operator
-	case *wallet.OpenSession:
-		f.Class, f.Key = classOpen, o.Key
-	case *wallet.Play:
-		f.Class, f.Key, f.StakeMinor = classStep, stepKey(f.Session, o.Step), o.StakeMinor
-	case *wallet.Incident:
-		f.Class, f.Key, f.StakeMinor = classStep, stepKey(f.Session, o.Step), o.StakeMinor
-	case *wallet.CloseSession:
-		f.Class, f.Key = classClose, f.Session
-	case *wallet.Resolve, *wallet.Block:
-	default:
-		return false
-	}
-	return true
 }
 
 func stepKey(session string, step uint64) string { return fmt.Sprintf("%s/%d", session, step) }

@@ -59,6 +59,11 @@ func (l *Ledger) follow(f *Fact) {
 			Check: Arithmetic, Wallet: f.Wallet, Key: f.Key, Shard: f.Shard, Seq: f.Seq, Detail: fmt.Sprintf(format, args...),
 		})
 	}
+	rule := rules[f.Kind]
+	if !rule.inWallet() {
+		report("%v", noRule(f.Kind))
+		return
+	}
 	before, known := l.last[f.Wallet]
 	if !known {
 		before = &walletState{}
@@ -77,7 +82,7 @@ func (l *Ledger) follow(f *Fact) {
 			report("balance before is %d, the operation before left %d", f.BalanceBeforeMinor, before.balance)
 		}
 		// What comes in pays a debt first.
-		if want := before.balance - before.debt + f.delta(); f.BalanceMinor-f.DebtMinor != want {
+		if want := before.balance - before.debt + rule.delta(f); f.BalanceMinor-f.DebtMinor != want {
 			report("%s leaves a balance of %d and a debt of %d, want %d together", f.Kind, f.BalanceMinor, f.DebtMinor, want)
 		}
 	}
@@ -93,29 +98,6 @@ func (l *Ledger) follow(f *Fact) {
 		}
 	}
 	before.seq, before.balance, before.debt, before.shard = f.WalletSeq, f.BalanceMinor, f.DebtMinor, f.Shard
-}
-
-// delta is what the operation adds to the balance, or takes off the debt.
-func (f *Fact) delta() int64 {
-	switch f.Kind { //nolint:exhaustive // all other kinds move no money
-	case wallet.KindDeposit:
-		return f.AmountMinor
-	case wallet.KindWithdraw:
-		return -f.AmountMinor
-	case wallet.KindReverse:
-		if f.DebtMinor > 0 { // up to version 4 a shortfall was nobody's debt
-			return f.WinMinor - f.CostMinor - f.ShortfallMinor
-		}
-		return f.WinMinor - f.CostMinor
-	case wallet.KindPlay:
-		if f.RoundOpen {
-			return -f.CostMinor
-		}
-		return f.RoundWinMinor - f.CostMinor
-	case wallet.KindResolve:
-		return f.WinMinor
-	}
-	return 0
 }
 
 // Problems are the faults of the journal itself, duplicated keys included.

@@ -1,0 +1,122 @@
+package check
+
+import (
+	"fmt"
+
+	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// A rule is what the checker knows about one kind of ledger operation. The zero rule is for
+// operations that move no money and are not part of a wallet's sequence.
+type rule struct {
+	// delta returns what the operation adds to the balance or takes off the debt.
+	delta func(f *Fact) int64
+	// describe copies the idempotency key and the requested amounts into the fact. It is nil
+	// if there are none to check.
+	describe func(f *Fact, op wallet.Op)
+	// history is the kind of the matching history record, if clients record one.
+	history string
+}
+
+// rules has a row for each kind that a journal may hold; any other kind fails the check. It is
+// deliberately not derived from package wallet, whose work it checks.
+var rules = map[wallet.Kind]rule{
+	wallet.KindGenesis:    {},
+	wallet.KindClock:      {},
+	wallet.KindActivate:   {},
+	wallet.KindOperator:   {},
+	wallet.KindCatalogue:  {},
+	wallet.KindClaim:      {},
+	wallet.KindErase:      {},
+	wallet.KindRelease:    {},
+	wallet.KindNewEpoch:   {},
+	wallet.KindCommitSeed: {},
+
+	wallet.KindOpenWallet: {
+		history: history.KindOpenWallet,
+		delta:   noMoney,
+		describe: from(func(f *Fact, _ *wallet.OpenWallet) {
+			f.Class, f.Key = classWallet, f.Wallet
+		}),
+	},
+	wallet.KindDeposit: {
+		history: history.KindDeposit,
+		delta:   func(f *Fact) int64 { return f.AmountMinor },
+		describe: from(func(f *Fact, o *wallet.Deposit) {
+			f.Class, f.Key, f.Operator, f.AmountMinor = classCash, o.TransactionID, o.Operator, o.AmountMinor
+		}),
+	},
+	wallet.KindWithdraw: {
+		history: history.KindWithdraw,
+		delta:   func(f *Fact) int64 { return -f.AmountMinor },
+		describe: from(func(f *Fact, o *wallet.Withdraw) {
+			f.Class, f.Key, f.Operator, f.AmountMinor = classCash, o.TransactionID, o.Operator, o.AmountMinor
+		}),
+	},
+	wallet.KindReverse: {
+		history: history.KindReverse,
+		delta:   reversalDelta,
+		describe: from(func(f *Fact, o *wallet.Reverse) {
+			f.Class, f.Key, f.Operator = classCash, o.TransactionID, o.Operator
+		}),
+	},
+	wallet.KindOpenSession: {
+		history: history.KindOpenSession,
+		delta:   noMoney,
+		describe: from(func(f *Fact, o *wallet.OpenSession) {
+			f.Class, f.Key = classOpen, o.Key
+		}),
+	},
+	wallet.KindPlay: {
+		history: history.KindPlay,
+		delta:   playDelta,
+		describe: from(func(f *Fact, o *wallet.Play) {
+			f.Class, f.Key, f.StakeMinor = classStep, stepKey(f.Session, o.Step), o.StakeMinor
+		}),
+	},
+	wallet.KindIncident: {
+		history: history.KindPlay,
+		delta:   noMoney,
+		describe: from(func(f *Fact, o *wallet.Incident) {
+			f.Class, f.Key, f.StakeMinor = classStep, stepKey(f.Session, o.Step), o.StakeMinor
+		}),
+	},
+	wallet.KindCloseSession: {
+		history: history.KindCloseSession,
+		delta:   noMoney,
+		describe: from(func(f *Fact, _ *wallet.CloseSession) {
+			f.Class, f.Key = classClose, f.Session
+		}),
+	},
+	wallet.KindResolve: {delta: func(f *Fact) int64 { return f.WinMinor }},
+	wallet.KindBlock:   {delta: noMoney},
+}
+
+// inWallet reports whether the operation is part of a wallet's sequence.
+func (r rule) inWallet() bool { return r.delta != nil }
+
+// from adapts a function on one type of operation to rule.describe.
+func from[O wallet.Op](describe func(*Fact, O)) func(*Fact, wallet.Op) {
+	return func(f *Fact, op wallet.Op) { describe(f, op.(O)) }
+}
+
+func noMoney(*Fact) int64 { return 0 }
+
+func reversalDelta(f *Fact) int64 {
+	if f.DebtMinor > 0 { // up to ledger version 4 a shortfall did not become a debt
+		return f.WinMinor - f.CostMinor - f.ShortfallMinor
+	}
+	return f.WinMinor - f.CostMinor
+}
+
+func playDelta(f *Fact) int64 {
+	if f.RoundOpen {
+		return -f.CostMinor
+	}
+	return f.RoundWinMinor - f.CostMinor
+}
+
+func noRule(k wallet.Kind) error {
+	return fmt.Errorf("the checker has no rule for operation %s and cannot verify it", k)
+}
