@@ -6,16 +6,20 @@ import (
 	"slices"
 )
 
-// Low bits of an advice that are the action's id; the choice is above them.
+// adviceActionBits is the number of low bits that hold the action ID in the result of
+// edgereel_advise. The higher bits hold the choice.
 const adviceActionBits = 5
 
-// Advise asks for the studio's declared strategy in an open round: what its
-// figures are computed with. s gives the mode, the stake, the state and what
-// the round has won; its action, choice and draws are not read. offered is
-// what the previous step offered (Outcome.NextActions), not empty. A module
-// without edgereel_advise takes the first action offered with choice 0, and
-// where there is nothing to decide no module is asked. Errors are those of
-// Play; a draw, or advice that is not offered, is a *TrapError.
+// Advise returns the action and choice that the module's declared strategy takes in an
+// open round. The studio's RTP figures assume this strategy.
+//
+// Advise reads the mode, stake, state and winnings from s, and ignores its action,
+// choice and draws. offered is the previous step's Outcome.NextActions and must not be
+// empty. If the module does not export edgereel_advise, or there is nothing to decide,
+// Advise returns the first offered action and choice 0 without calling the module.
+//
+// Advise returns the same errors as Play. It returns a *TrapError if the module draws
+// or picks an action that was not offered.
 func (m *Module) Advise(ctx context.Context, s Step, offered []string) (action string, choice uint32, err error) {
 	p, err := m.open(&s, offered)
 	if err != nil {
@@ -30,12 +34,13 @@ func (m *Module) Advise(ctx context.Context, s Step, offered []string) (action s
 	return action, choice, err
 }
 
-// Strategy is Module.Advise for any game, with the offered actions as the bits of their ids.
-// A game that is no module offers no choice: its strategy is the first action.
+// Strategy is like Module.Advise, but accepts any Game and takes the offered actions
+// as a bit mask of action IDs. A game that is not a module has no choices, so its
+// strategy is always the first offered action.
 func Strategy(ctx context.Context, g Game, s Step, offered uint32) (action Action, choice uint32, err error) {
 	names := g.Manifest().actionNames(offered)
 	if len(names) == 0 {
-		return Action{}, 0, fmt.Errorf("%w: none is offered", ErrUnknownAction)
+		return Action{}, 0, fmt.Errorf("%w: no action is offered", ErrUnknownAction)
 	}
 	name := names[0]
 	if m, ok := g.(*Module); ok {
@@ -47,22 +52,22 @@ func Strategy(ctx context.Context, g Game, s Step, offered uint32) (action Actio
 	return action, choice, nil
 }
 
-// Follows says how a step that was played by the declared strategy differs from it, "" for
-// not at all.
+// Follows checks a recorded action and choice against the declared strategy. It
+// returns a description of the difference, or "" if they match.
 func Follows(ctx context.Context, g Game, s Step, offered, action, choice uint32) (detail string) {
 	a, c, err := Strategy(ctx, g, s, offered)
 	switch {
 	case err != nil:
-		return "the declared strategy does not answer again: " + err.Error()
+		return "the declared strategy failed on replay: " + err.Error()
 	case a.ID != action || c != choice:
-		return fmt.Sprintf("the declared strategy takes action %d with choice %d, recorded are %d and %d", a.ID, c, action, choice)
+		return fmt.Sprintf("the declared strategy takes action %d with choice %d, but the record has action %d with choice %d", a.ID, c, action, choice)
 	}
 	return ""
 }
 
-// Advise is Module.Advise on the instance of the simulation.
+// Advise is like Module.Advise, but uses the Simulator's own instance.
 func (s *Simulator) Advise(st Step, offered []string) (action string, choice uint32, err error) {
-	if !s.m.decides(s.in, offered) { // as in nearly every step of most games
+	if !s.m.decides(s.in, offered) { // the common case: there is nothing to decide
 		return offered[0], 0, nil
 	}
 	p, err := s.m.open(&st, offered)
@@ -75,13 +80,13 @@ func (s *Simulator) Advise(st Step, offered []string) (action string, choice uin
 	return s.m.advise(s.in, &st, p, offered)
 }
 
-// open checks what Advise is asked.
+// open validates the arguments of Advise.
 func (m *Module) open(s *Step, offered []string) (plan, error) {
 	if len(s.State) == 0 {
-		return plan{}, fmt.Errorf("%w: advice is for open rounds, they have a state", ErrBadState)
+		return plan{}, fmt.Errorf("%w: advice requires the state of an open round", ErrBadState)
 	}
 	if len(offered) == 0 {
-		return plan{}, fmt.Errorf("%w: none is offered", ErrUnknownAction)
+		return plan{}, fmt.Errorf("%w: no action is offered", ErrUnknownAction)
 	}
 	for _, name := range offered {
 		if m.manifest.find(name) == nil {
@@ -95,10 +100,11 @@ func (m *Module) open(s *Step, offered []string) (plan, error) {
 	return m.position(&w, s)
 }
 
-// decides tells whether the module has anything to say about what is offered.
+// decides reports whether the module's strategy must be consulted to pick among the
+// offered actions.
 func (m *Module) decides(in *instance, offered []string) bool {
 	if in.advise == nil {
-		return len(offered) == 0 // nothing to take either: open refuses it
+		return len(offered) == 0 // let open reject an empty offer
 	}
 	if len(offered) != 1 {
 		return true
@@ -107,7 +113,8 @@ func (m *Module) decides(in *instance, offered []string) bool {
 	return a == nil || a.Choices > 1
 }
 
-// advise asks an instance the caller owns and does not restore it.
+// advise calls the strategy on an instance that the caller owns. It does not restore
+// the instance afterwards.
 func (m *Module) advise(in *instance, s *Step, p plan, offered []string) (string, uint32, error) {
 	if !m.decides(in, offered) {
 		return offered[0], 0, nil
@@ -116,7 +123,7 @@ func (m *Module) advise(in *instance, s *Step, p plan, offered []string) (string
 	asked.Choice = 0
 	block, ok := in.mem.Read(in.io, ioSize)
 	if !ok {
-		return "", 0, m.trap(KindTrap, "the I/O block is gone", nil)
+		return "", 0, m.trap(KindTrap, "the I/O block is out of bounds", nil)
 	}
 	writeInput(block, &asked, p)
 	code, err := in.call(in.advise, headerSize+len(s.State), m.fuelPerStep)
@@ -129,7 +136,8 @@ func (m *Module) advise(in *instance, s *Step, p plan, offered []string) (string
 	return m.readAdvice(uint32(code), offered)
 }
 
-// readAdvice holds advice to what can be done.
+// readAdvice decodes the result of edgereel_advise and checks that the action was
+// offered and the choice is in range.
 func (m *Module) readAdvice(code uint32, offered []string) (string, uint32, error) {
 	id, choice := code&(1<<adviceActionBits-1), code>>adviceActionBits
 	i := slices.IndexFunc(m.manifest.Actions, func(a Action) bool { return a.ID == id })

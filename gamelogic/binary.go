@@ -8,17 +8,17 @@ import (
 
 // Limits of a module, ABI v1.
 const (
-	MaxModule       = 512 << 10 // bytes of a .wasm, of ProfilePure
-	MaxMemoryPages  = 64        // of 64 KiB, of ProfilePure
+	MaxModule       = 512 << 10 // bytes of a .wasm file in ProfilePure
+	MaxMemoryPages  = 64        // 64 KiB pages in ProfilePure
 	MaxState        = 4 << 10   // bytes of round state
 	MaxPresentation = 16 << 10  // bytes of presentation
-	MaxDraws        = 4096      // in one step
+	MaxDraws        = 4096      // draws per step
 )
 
-// metered checks a binary against ABI v1 and rewrites it so that it runs only
-// on fuel, as a version of the meter does, 0 for the newest. It checks limits, types
-// and instructions of its profile, imports, no start function, validation, export
-// signatures.
+// metered checks a binary against ABI v1 and adds fuel metering to it, using the given
+// meter version (0 for the newest). It checks the limits, types and instructions of
+// the module's profile, its imports and its export signatures. The binary must be
+// valid WebAssembly and have no start function.
 func metered(wasm []byte, version int) ([]byte, meter.Report, error) {
 	limits := profileOf(wasm).limits()
 	limits.Version = version
@@ -31,7 +31,7 @@ func metered(wasm []byte, version int) ([]byte, meter.Report, error) {
 
 func checkExports(r meter.Report) error {
 	if r.Memories != 1 {
-		return refuse("%d memories, want one of its own", r.Memories)
+		return refuse("it defines %d memories, want exactly one", r.Memories)
 	}
 	if e, ok := r.Exports["memory"]; !ok || e.Kind != 2 {
 		return refuse("it does not export its memory as %q", "memory")
@@ -59,7 +59,7 @@ func checkExports(r meter.Report) error {
 	case ok && (start.Kind != 0 || start.Signature != ">"):
 		return refuse("export %q has the wrong signature", "_initialize")
 	case !ok && program:
-		return refuse("it is a program (_start) and no library (_initialize): build it with -buildmode=c-shared")
+		return refuse("it is a program (_start) rather than a library (_initialize): build it with -buildmode=c-shared")
 	}
 	return nil
 }

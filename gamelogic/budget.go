@@ -7,27 +7,27 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/meter"
 )
 
-// Budget is what this host holds a module's steps to: the version of the
-// rewriting that makes it pay, and the fuel of a step. Which steps end as
-// exhausted depends on both, so a round is replayed under the budget it was
-// played with.
+// Budget returns the meter version and the fuel limit that apply to each step.
+// Together they determine which steps run out of fuel, so a round must be replayed
+// with the budget that it was played with.
 func (m *Module) Budget() (meterVersion uint16, fuelPerStep uint64) {
 	return m.meter, uint64(m.fuelPerStep)
 }
 
-// Meters tells whether steps can be charged as under a version of the meter.
+// Meters reports whether the module can run under the given meter version.
 func (m *Module) Meters(meterVersion uint16) bool {
 	return meterVersion == m.meter || meterVersion >= meter.Oldest && meterVersion < m.meter
 }
 
-// Under gives the module as a version of the meter charges it: a release stays with the
-// one that it was checked with. The first call for an earlier version compiles it.
+// Under returns the module as instrumented by the given meter version. A release keeps
+// the version that it was checked with. The first call for an earlier version compiles
+// the module again.
 func (m *Module) Under(ctx context.Context, meterVersion uint16) (*Module, error) {
 	switch {
 	case meterVersion == m.meter:
 		return m, nil
 	case !m.Meters(meterVersion):
-		return nil, fmt.Errorf("gamelogic: version %d of the meter does not charge module %x", meterVersion, m.digest[:6])
+		return nil, fmt.Errorf("gamelogic: meter version %d is not available for module %x", meterVersion, m.digest[:6])
 	}
 	at := &m.earlier[meterVersion]
 	if e := at.Load(); e != nil {
@@ -45,7 +45,7 @@ func (m *Module) Under(ctx context.Context, meterVersion uint16) (*Module, error
 	}
 	e, err := newModule(ctx, m.host, m.digest, m.wasm, int(meterVersion))
 	if err != nil {
-		return nil, fmt.Errorf("load module %x under version %d of the meter: %w", m.digest[:6], meterVersion, err)
+		return nil, fmt.Errorf("load module %x under meter version %d: %w", m.digest[:6], meterVersion, err)
 	}
 	e.gone = m.gone
 	at.Store(e)

@@ -11,18 +11,19 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/meter"
 )
 
-// meteredCache keeps rewritten modules beside the machine code that the engine
-// keeps of them, in a directory that is as private as the program. So a module
-// that was checked once by this version of the rewriting is not checked and
-// rewritten again at the next start.
+// meteredCache stores instrumented modules next to the engine's compiled code, so that
+// they need not be validated and rewritten again after a restart. Entries are specific
+// to a meter version. The directory must be protected as well as the edgereel binary
+// itself.
 type meteredCache struct {
-	dir     string // empty: nothing is kept
-	version int    // of the rewriting
+	dir     string // empty disables the cache
+	version int    // meter version
 }
 
-// kept is one file: SHA-256 of what follows, a line of JSON, the code.
-type kept struct {
-	Version int // of the rewriting; a new one means other fuel
+// cacheHeader is the metadata of a cache file. The file holds the SHA-256 of its
+// remaining bytes, the header as one line of JSON, and the instrumented code.
+type cacheHeader struct {
+	Version int // meter version; versions charge fuel differently
 	Report  meter.Report
 }
 
@@ -30,7 +31,7 @@ func (c meteredCache) path(digest [32]byte) string {
 	return filepath.Join(c.dir, fmt.Sprintf("edgereel-metered-%d-%x", c.version, digest))
 }
 
-// get finds a rewritten module. A file that is damaged is as good as none.
+// get looks up an instrumented module. A corrupt file counts as a cache miss.
 func (c meteredCache) get(digest [32]byte) (code []byte, report meter.Report, ok bool) {
 	if c.dir == "" {
 		return nil, meter.Report{}, false
@@ -40,19 +41,20 @@ func (c meteredCache) get(digest [32]byte) (code []byte, report meter.Report, ok
 		return nil, meter.Report{}, false
 	}
 	head, code, found := bytes.Cut(file[sha256.Size:], []byte("\n"))
-	var k kept
+	var k cacheHeader
 	if !found || json.Unmarshal(head, &k) != nil || k.Version != c.version {
 		return nil, meter.Report{}, false
 	}
 	return code, k.Report, true
 }
 
-// put keeps a rewritten module. It is a cache: where it cannot, it does not.
+// put stores an instrumented module. It ignores errors, because a failure only causes
+// a cache miss later.
 func (c meteredCache) put(digest [32]byte, code []byte, report meter.Report) {
 	if c.dir == "" {
 		return
 	}
-	head, err := json.Marshal(kept{c.version, report})
+	head, err := json.Marshal(cacheHeader{c.version, report})
 	if err != nil {
 		return
 	}

@@ -5,10 +5,12 @@ import (
 	"math"
 )
 
-// Claim marks the draws as those of one step of the game with this digest. A
-// game that is no module calls it before it draws, once it has refused what it
-// refuses; a module's host does so itself. ErrBadDraws when they are missing,
-// have served a step already, or are keyed for another game.
+// Claim reserves the draws for one step of the game with the given digest. A Game that
+// is not a module must call Claim after validating the step and before drawing. For
+// modules, the host claims the draws.
+//
+// Claim returns ErrBadDraws if d is nil, has already been used, or was derived for
+// another game.
 func (d *Draws) Claim(game [32]byte) error {
 	if err := d.serves(&game); err != nil {
 		return err
@@ -17,21 +19,22 @@ func (d *Draws) Claim(game [32]byte) error {
 	return nil
 }
 
-// serves tells whether a step of this game may use the draws.
+// serves returns an error unless a step of the given game may use the draws.
 func (d *Draws) serves(game *[32]byte) error {
 	switch {
 	case d == nil:
 		return fmt.Errorf("%w: none given", ErrBadDraws)
 	case d.used:
-		return fmt.Errorf("%w: they have served a step already", ErrBadDraws)
+		return fmt.Errorf("%w: already used for another step", ErrBadDraws)
 	case d.bound && d.module != *game:
-		return fmt.Errorf("%w: they are keyed for another module", ErrBadDraws)
+		return fmt.Errorf("%w: derived for another module", ErrBadDraws)
 	}
 	return nil
 }
 
-// Draw gives one uniform value below bound, which is at least 1, and logs it.
-// ErrBadDraws before Claim, for bound 0, and when scripted draws do not fit.
+// Draw returns a uniform value in [0, bound) and logs it. It returns ErrBadDraws if
+// Claim has not been called, if bound is 0, or if a scripted value is missing or out
+// of range.
 func (d *Draws) Draw(bound uint32) (uint32, error) {
 	if !d.used || bound == 0 {
 		return 0, fmt.Errorf("%w: a draw of bound %d, claimed %t", ErrBadDraws, bound, d.used)
@@ -43,11 +46,10 @@ func (d *Draws) Draw(bound uint32) (uint32, error) {
 	return v, nil
 }
 
-// Draw64 gives one uniform value below bound, which is at least 1, out of
-// logged draws: its digits to the base 2³¹, the highest first. When they make a
-// number that is not below bound, all are drawn anew, so every value owns
-// equally many draws; that takes less than 1.5 rounds on average. Errors are
-// those of Draw.
+// Draw64 returns a uniform value in [0, bound), where bound is at least 1. It makes
+// one logged draw per base-2³¹ digit, most significant first. If the result is not
+// below bound, it draws all digits again, which avoids bias and takes fewer than 1.5
+// attempts on average. It returns the same errors as Draw.
 func (d *Draws) Draw64(bound uint64) (uint64, error) {
 	if bound == 0 {
 		return 0, fmt.Errorf("%w: a draw of bound 0", ErrBadDraws)
@@ -55,8 +57,8 @@ func (d *Draws) Draw64(bound uint64) (uint64, error) {
 	return compose(bound, wideDigits, d.Draw)
 }
 
-// digits is how a wide value is put together: low digits of so many bits below
-// one that is at most highest.
+// digits describes how a wide value is split into draws: one leading digit, followed
+// by digits with a fixed number of bits.
 type digits struct {
 	bits    uint
 	highest uint64 // greatest bound of the first draw
@@ -64,8 +66,8 @@ type digits struct {
 
 var wideDigits = digits{bits: 31, highest: math.MaxUint32}
 
-// split gives the bound of the first digit and the number of the others: as few
-// as there can be.
+// split returns the bound of the leading digit and the smallest number of further
+// digits that covers bound.
 func (w digits) split(bound uint64) (first uint64, others uint) {
 	for {
 		shift := w.bits * others

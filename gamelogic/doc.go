@@ -1,30 +1,31 @@
-// Package gamelogic runs slot games as WebAssembly modules and owns every
-// random draw they make. It promises that a step is a pure function: the same
-// module bytes, step and draws give the same outcome on every node, in a
-// pooled or in a fresh instance. It promises that every call of a module ends:
-// it runs on fuel and stack slots (package meter), and out of either it is the
-// same incident everywhere. It promises that a module has no other
-// source of entropy, no clock and no I/O, that nothing of one step is left in
-// the instance of the next, and that a module's answer is checked against its
-// own manifest before anyone sees it.
+// Package gamelogic runs slot games as WebAssembly modules and supplies all of their
+// random draws. It guarantees the following:
 //
-// It does not know wallets, balances, rounds' totals or the log: a caller
-// hands in the stake and the state of an open round and gets back the win of
-// one step and the next state. It does not admit modules: what a stranger's
-// binary costs to compile, and whether its game is what its studio says, is
-// settled elsewhere, so it runs only digests that it was told to allow.
+//   - A step is a pure function. The same module, step and draws produce the same
+//     outcome on every node, in a pooled or a fresh instance.
+//   - Every call into a module terminates. Package meter limits its fuel and stack,
+//     and running out of either causes the same incident on every node.
+//   - A module has no other source of entropy, no clock and no I/O. Nothing that a
+//     step leaves in an instance is visible to the next step.
+//   - A module's output is checked against its manifest before it is returned.
+//
+// The package knows nothing about wallets, balances or the log. The caller passes in
+// the stake and the state of an open round, and gets back the win of one step and the
+// next state. The package also does not decide whether an untrusted module is safe to
+// compile or pays what its studio declares (see package gate), so a Host only loads
+// modules whose digests are on its allow-list.
 //
 // # Concurrency
 //
-// Host and Module are safe for concurrent use. An instance belongs to one
-// goroutine at a time; Draws, Stream and Simulator belong to one goroutine.
-// Host.Close waits for every step in flight, Host.Unload for those of a module.
+// Host and Module are safe for concurrent use; each instance is used by one goroutine
+// at a time. Draws, Stream and Simulator are not safe for concurrent use. Host.Close
+// waits for all steps in flight, and Host.Unload waits for the steps of one module.
 //
 // # Errors
 //
-// An error that wraps ErrUnknownMode, ErrUnknownAction, ErrBadStake,
-// ErrBadInput, ErrBadState or ErrBadDraws blames the caller: the step was not
-// played and consumed no draw. A *TrapError blames the module: it is an
-// incident, its draws are spent and recorded in the outcome returned beside it.
-// ErrClosed, ErrUnloaded and a context's error say that nothing ran.
+// An error that wraps ErrUnknownMode, ErrUnknownAction, ErrBadStake, ErrBadInput,
+// ErrBadState or ErrBadDraws is the caller's fault: the step was not played and
+// consumed no draws. A *TrapError is the module's fault and is called an incident. Its
+// draws are spent, and the Outcome returned with the error records them. ErrClosed,
+// ErrUnloaded and context errors mean that nothing ran.
 package gamelogic

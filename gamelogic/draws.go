@@ -8,13 +8,13 @@ import (
 	"fmt"
 )
 
-// Algorithm identifies how draws come from a seed. It is kept in every record
-// of a session; a number is never given a second meaning.
+// Algorithm identifies how draws are derived from a seed. It is stored in every
+// session record, so a number must never be reused.
 type Algorithm uint16
 
-// AlgorithmHMACChaCha20 is HMAC-SHA-256 over the step's context as the key of
-// a ChaCha20 stream of little-endian 32-bit words, scaled by multiplication
-// with rejection.
+// AlgorithmHMACChaCha20 computes HMAC-SHA-256 of the step's context and uses the
+// result as a ChaCha20 key. It reads the key stream as little-endian 32-bit words and
+// scales each word to its bound by multiplication, with rejection sampling.
 const AlgorithmHMACChaCha20 Algorithm = 1
 
 // MaxClientSeed is the longest client seed in bytes.
@@ -27,13 +27,15 @@ const (
 	domainDrawLog    = "edgereel/draw-log/1"
 )
 
-// Commitment is what a player is shown before any wager: SHA-256 over the
-// length-prefixed domain and the seed. Draws never use it as an input.
+// Commitment returns the seed commitment that a player is shown before any wager. It
+// is the SHA-256 of the length-prefixed domain and the seed, and is never an input to
+// the draws.
 func Commitment(seed [32]byte) [32]byte {
 	return sha256.Sum256(append(field(nil, []byte(domainCommitment)), seed[:]...))
 }
 
-// DrawContext names one step. With the seed it determines every draw of it.
+// DrawContext identifies one step. Together with the seed, it determines all of the
+// step's draws.
 type DrawContext struct {
 	Algorithm  Algorithm
 	ClientSeed []byte // fixed when the session opens, at most MaxClientSeed bytes, may be empty
@@ -42,7 +44,8 @@ type DrawContext struct {
 	StepNonce  uint64 // the wallet's own counter
 }
 
-// encode is injective: every variable field carries its length.
+// encode serializes the context. Variable-length fields are length-prefixed, so
+// different contexts never have the same encoding.
 func (c DrawContext) encode() []byte {
 	b := make([]byte, 0, 160)
 	b = field(b, []byte(domainDraws))
@@ -67,14 +70,14 @@ type Draw struct {
 	Rejects uint32 // words of the stream dropped by rejection for this draw
 }
 
-// Draws is the supply and the log of the draws of one step. It belongs to one
-// goroutine and serves one step: a second Play with it is refused.
+// Draws supplies and logs the random draws of one step. Play rejects a Draws that has
+// already been used. It is not safe for concurrent use.
 type Draws struct {
 	stream *stream // nil for scripted draws
 	script script
 	alg    Algorithm
 	module [32]byte
-	bound  bool // module is binding
+	bound  bool // whether only that module may use the draws
 	used   bool
 	log    []Draw
 }
@@ -91,9 +94,9 @@ func NewDraws(seed [32]byte, c DrawContext) (*Draws, error) {
 	return &Draws{stream: newStream(seed, c.encode()), alg: c.Algorithm, module: c.Module, bound: true}, nil
 }
 
-// NewScriptedDraws gives the listed values in order, for exact enumeration,
-// evaluators and tests. A value not below its bound, or a draw past the end,
-// is a fault of the script and traps the step.
+// NewScriptedDraws returns draws that yield the given values in order. It is meant for
+// exact enumeration, evaluators and tests. The step traps if a value is not below its
+// bound or if the values run out.
 func NewScriptedDraws(values []uint32) *Draws {
 	return &Draws{script: script{values: values}, alg: 0}
 }
@@ -114,9 +117,10 @@ func (d *Draws) take(bound uint32) (uint32, error) {
 	return e.Value, nil
 }
 
-// takeMany serves draws for as long as there are bounds above 0, writes their
-// values, and returns what is left of both. It is take for a whole game round:
-// most of what a simulation spends on draws is calls.
+// takeMany is a batched version of take. It makes one draw per entry of bounds and
+// writes the results to values, stopping at a zero bound. It returns the unprocessed
+// rest of both slices. Batching matters because call overhead dominates the cost of
+// draws in a simulation.
 func (d *Draws) takeMany(bounds, values []byte) (_, _ []byte) {
 	if d.stream == nil {
 		return bounds, values
@@ -136,8 +140,7 @@ func (d *Draws) takeMany(bounds, values []byte) (_, _ []byte) {
 	return bounds, values
 }
 
-// Log returns the draws served so far. The slice is the caller's to keep only
-// until the Draws serves again.
+// Log returns the draws made so far. The slice is valid only until the next draw.
 func (d *Draws) Log() []Draw { return d.log }
 
 // Digest is SHA-256 over the length-prefixed domain, the algorithm (u16), the
@@ -157,8 +160,9 @@ func (d *Draws) Digest() [32]byte {
 	return sha256.Sum256(b)
 }
 
-// Stream supplies the draws of a simulation: one key for a block of rounds,
-// everything after the key as in production. Never for a round with money.
+// Stream supplies the draws of a simulation. It uses one key for a whole block of
+// rounds, and otherwise generates draws exactly as in production. It must never be
+// used for real-money rounds.
 type Stream struct{ d Draws }
 
 // NewStream derives the stream of one block of a simulation.
@@ -169,31 +173,32 @@ func NewStream(seed, module [32]byte, block uint64) *Stream {
 	return &Stream{d: Draws{stream: newStream(seed, b), alg: AlgorithmHMACChaCha20, module: module, bound: true}}
 }
 
-// Step returns the draws of the next step: the log starts anew, the stream goes
-// on. What an earlier call returned is no longer valid.
+// Step returns the draws for the next step. It resets the log and continues the random
+// stream. The result of the previous call becomes invalid.
 func (s *Stream) Step() *Draws {
 	s.d.log = s.d.log[:0]
 	s.d.used = false
 	return &s.d
 }
 
-// Clone is a stream that gives what this one is going to give.
+// Clone returns an independent stream that yields the same future values as s.
 func (s *Stream) Clone() *Stream {
 	c, keyed := *s, *s.d.stream
 	c.d.stream, c.d.log = &keyed, nil
 	return &c
 }
 
-// Words takes words off the stream.
+// Words fills to with the next words of the stream.
 func (s *Stream) Words(to []uint32) {
 	for i := range to {
 		to[i] = s.d.stream.word()
 	}
 }
 
-// Lead has the next draws made of these words, at most 64; behind them the stream goes
-// on. Where they are uniform, every outcome of a round stays as likely as it is, and a
-// simulation may choose those of many rounds so that they lie evenly.
+// Lead replaces the next words of the stream with the given words, at most 64. The
+// stream continues normally after them. Stratified sampling uses Lead to spread the
+// first draws of many rounds evenly. As long as the words are uniformly distributed,
+// the probability of each outcome is unchanged.
 func (s *Stream) Lead(words []uint32) {
 	keyed := s.d.stream
 	if int(keyed.at)+len(words) > len(keyed.words) {
@@ -206,7 +211,7 @@ func (s *Stream) Lead(words []uint32) {
 type stream struct {
 	keys  keystream
 	words [64]uint32
-	at    uint // of the next word; 64: none left
+	at    uint // index of the next word; 64 if the buffer is empty
 }
 
 func newStream(seed [32]byte, context []byte) *stream {
@@ -214,7 +219,7 @@ func newStream(seed [32]byte, context []byte) *stream {
 	mac.Write(context)
 	var key [32]byte
 	mac.Sum(key[:0])
-	// The key serves one context only, so the nonce carries nothing.
+	// Each key is used for only one context, so a zero nonce is safe.
 	s := &stream{keys: newKeystream(key), at: 64}
 	clear(key[:])
 	return s
@@ -228,7 +233,7 @@ func (s *stream) word() uint32 {
 	return s.words[(s.at-1)%64]
 }
 
-// refill stays a call, so that word is none.
+// refill is kept out of line so that word is small enough to be inlined.
 //
 //go:noinline
 func (s *stream) refill() {
@@ -236,7 +241,7 @@ func (s *stream) refill() {
 	s.at = 0
 }
 
-// next gives one uniform value below bound (≥ 1).
+// next returns a uniform value below bound (≥ 1) and the number of rejected words.
 func (s *stream) next(bound uint32) (value, rejects uint32) {
 	for {
 		if v, ok := scale(uint64(s.word()), uint64(bound), 32); ok {
@@ -246,10 +251,10 @@ func (s *stream) next(bound uint32) (value, rejects uint32) {
 	}
 }
 
-// scale maps a uniform word x of width bits to [0, bound) without bias, or
-// rejects it. Of the 2^width products x*bound, each value owns those whose low
-// half is at least 2^width mod bound, and that is floor(2^width/bound) of them
-// for every value. It needs 1 ≤ bound ≤ 2^width and width ≤ 32.
+// scale maps a uniform word x of width bits to [0, bound) without bias, or returns
+// false to reject the word. The value is the high half of x*bound, and is accepted if
+// the low half is at least 2^width mod bound. That leaves exactly floor(2^width/bound)
+// words for each value. It requires 1 ≤ bound ≤ 2^width and width ≤ 32.
 func scale(x, bound uint64, width uint) (uint32, bool) {
 	m := x * bound
 	low := m & (1<<width - 1)

@@ -6,15 +6,15 @@ import (
 	"fmt"
 )
 
-// Errors that blame the caller of Load or Play. No draw was consumed.
+// Errors caused by the caller of Load or Play. No draws were consumed.
 var (
 	// ErrClosed is returned after Close has begun.
 	ErrClosed = errors.New("gamelogic: closed")
-	// ErrUnloaded is returned for a module after Host.Unload of it has begun.
+	// ErrUnloaded is returned once Host.Unload has been called for the module.
 	ErrUnloaded = errors.New("gamelogic: module is unloaded")
 	// ErrInUse means that a Simulator of the module is open.
 	ErrInUse = errors.New("gamelogic: module is being simulated")
-	// ErrNotAllowed refuses a module whose digest nobody allowed.
+	// ErrNotAllowed means the module's digest is not on the host's allow-list.
 	ErrNotAllowed = errors.New("gamelogic: module digest is not on the allow-list")
 	// ErrRefusedModule wraps the reason why a binary or its manifest is not ABI v1.
 	ErrRefusedModule = errors.New("gamelogic: module refused")
@@ -33,43 +33,46 @@ var (
 	ErrBadDraws = errors.New("gamelogic: bad draws")
 )
 
-// TrapKind names what a module did wrong. The text is stable: it is a metric
-// label and is kept in incident records.
+// TrapKind classifies a module's fault. The values must not change, because they are
+// used as metric labels and stored in incident records.
 type TrapKind string
 
 // The kinds of a TrapError.
 const (
-	// KindTrap: the WebAssembly code trapped (unreachable, out of bounds, division).
+	// KindTrap means the WebAssembly code trapped, for example on unreachable, an
+	// out-of-bounds access or a division by zero.
 	KindTrap TrapKind = "trap"
-	// KindExhausted: the step was out of fuel. Same step, same fuel, same kind
-	// on every node.
+	// KindExhausted means the step ran out of fuel. With the same fuel limit, it does
+	// so on every node.
 	KindExhausted TrapKind = "exhausted"
-	// KindDepth: calls were nested too deeply.
+	// KindDepth means calls were nested too deeply.
 	KindDepth TrapKind = "depth"
-	// KindBadOutput: the answer breaks ABI v1 or the module's own manifest.
+	// KindBadOutput means the output violates ABI v1 or the module's manifest.
 	KindBadOutput TrapKind = "bad_output"
-	// KindTooManyDraws: more draws in a step than the manifest declares.
+	// KindTooManyDraws means the step made more draws than the manifest declares.
 	KindTooManyDraws TrapKind = "too_many_draws"
-	// KindBadDraw: a draw with bound zero, or outside a step, or with a bad pointer.
+	// KindBadDraw means a draw had a zero bound or a bad pointer, or was made outside
+	// a step.
 	KindBadDraw TrapKind = "bad_draw"
-	// KindRefusedAfterDraw: an error code after seeing a draw, which would be
-	// a way to refuse an outcome.
+	// KindRefusedAfterDraw means the module returned an error code after a draw.
+	// Allowing that would let a module reject outcomes.
 	KindRefusedAfterDraw TrapKind = "refused_after_draw"
-	// KindInternal: the module reported its internal error code or an unknown one.
+	// KindInternal means the module returned the internal error code or an unknown
+	// code.
 	KindInternal TrapKind = "internal"
 )
 
-// Kinds of incidents that are no TrapError: refusals of a module that lock an
-// open round, because they concern what the module itself said before.
+// Incident kinds that do not come from a TrapError. In both cases the module rejects
+// its own earlier output, so the open round cannot continue.
 const (
-	// KindBadState: the module does not know the state it left.
+	// KindBadState means the module rejected the state that it wrote.
 	KindBadState TrapKind = "bad_state"
-	// KindRefusedOffer: the module refuses an action that it offered.
+	// KindRefusedOffer means the module rejected an action that it offered.
 	KindRefusedOffer TrapKind = "refused_offer"
 )
 
-// IncidentKind says as which incident a ledger records the failure of a step that
-// the game had offered, "" for an error that is none.
+// IncidentKind returns the kind of incident that the ledger records if an action
+// offered by the game fails with err. It returns "" if err is not an incident.
 func IncidentKind(err error) TrapKind {
 	var trap *TrapError
 	switch {
@@ -83,12 +86,13 @@ func IncidentKind(err error) TrapKind {
 	return ""
 }
 
-// TrapError is a module's fault during a step: an incident, never retried with
-// other draws.
+// TrapError reports a module's fault during a step. The step becomes an incident and
+// must never be retried with different draws.
 type TrapError struct {
 	Module [32]byte
 	Kind   TrapKind
-	// Detail is for people; it may differ between architectures. Kind may not.
+	// Detail is a human-readable description. Unlike Kind, it may differ between
+	// architectures.
 	Detail string
 	Err    error
 }

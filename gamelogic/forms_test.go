@@ -104,10 +104,10 @@ func TestParseManifest_NamesTheRule(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, c := range []struct{ from, to, says string }{
-		{`"rtp":"0.95"`, `"rtp":"88.2"`, `rtp "88.2": it is a share in quotes, above 0 and at most 1, like "0.9581"`},
-		{`"rtp":"0.95"`, `"rtp":0.95`, `key "modes.rtp" is a JSON number, it has to be a string in quotes`},
-		{`"version":"1.0.0"`, `"version":"0.1"`, `version "0.1": it has three numbers, like 1.0.0`},
-		{`"name":"base"`, `"name":"ante bet"`, `"ante bet": a name is a lower-case letter`},
+		{`"rtp":"0.95"`, `"rtp":"88.2"`, `rtp "88.2": must be a decimal in quotes, above 0 and at most 1, like "0.9581"`},
+		{`"rtp":"0.95"`, `"rtp":0.95`, `key "modes.rtp" is a JSON number, but must be a string in quotes`},
+		{`"version":"1.0.0"`, `"version":"0.1"`, `version "0.1": must be three numbers, like 1.0.0`},
+		{`"name":"base"`, `"name":"ante bet"`, `"ante bet": the name must be a lower-case letter`},
 	} {
 		doc := strings.Replace(string(b), c.from, c.to, 1)
 		if _, err := gamelogic.ParseManifest([]byte(doc)); err == nil || !strings.Contains(err.Error(), c.says) {

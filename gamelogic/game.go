@@ -2,26 +2,28 @@ package gamelogic
 
 import "context"
 
-// Game is anything that evaluates the steps of a round: a module, or a game
-// that the host itself knows how to play.
-//
-// A step is a pure function of the game's bytes, the Step and its draws: the
-// same on every node and at every time, whatever was played before. All its
-// randomness comes from Step.Draws, which serve this one step; a game that is
-// no module claims them first (Draws.Claim). Both methods hold the step and
-// the answer to the manifest, and return the errors that package gamelogic
-// names: those that blame the caller come before the first draw and without an
-// outcome, a *TrapError beside an outcome that tells the draws. Safe for
+// Game evaluates the steps of a round. It is implemented by Module and by games that
+// the host plays natively, such as table games. Implementations must be safe for
 // concurrent use.
+//
+// A step is a pure function of the game's bytes, the Step and its draws. It does not
+// depend on the node, the time or earlier play. All randomness comes from Step.Draws,
+// which is valid for one step only. An implementation other than Module must call
+// Draws.Claim before drawing.
+//
+// Play and Replay check both the step and its outcome against the manifest, and return
+// this package's errors. Errors caused by the caller are returned before the first
+// draw, with an empty Outcome. A *TrapError is returned with an Outcome that records
+// the draws.
 type Game interface {
-	// Digest is SHA-256 of the bytes that the game is.
+	// Digest returns the SHA-256 of the game's file.
 	Digest() [32]byte
-	// Manifest is the game's own statement. It is shared: do not change it.
+	// Manifest returns the game's manifest. The caller must not modify it.
 	Manifest() *Manifest
 	// Play evaluates one step for a player.
 	Play(ctx context.Context, s Step) (Outcome, error)
-	// Replay evaluates one step for a verifier, with nothing that an earlier
-	// step could have left behind.
+	// Replay evaluates one step for a verifier, isolated from anything that earlier
+	// steps may have left behind.
 	Replay(ctx context.Context, s Step) (Outcome, error)
 }
 

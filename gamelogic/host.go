@@ -18,34 +18,35 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/meter"
 )
 
-// HostConfig says what a Host may run and how much it keeps.
+// HostConfig configures which modules a Host may run and their resource limits.
 type HostConfig struct {
-	// Allow lists the SHA-256 of every module that may be loaded from the start;
-	// Host.Allow adds others. Compiling a stranger's binary belongs behind the
-	// admission of modules, so nothing else runs.
+	// Allow is the initial allow-list of module SHA-256 digests. Host.Allow adds more.
+	// No other module is loaded, because an untrusted binary must pass the release
+	// checks before it is compiled here.
 	Allow [][32]byte
-	// CompileCacheDir keeps rewritten and compiled code between runs; empty means
-	// none. What lies in it is executed as native code, without being checked
-	// again: it must be as private as the binary, and is never copied to another
-	// machine.
+	// CompileCacheDir is the directory that caches instrumented and compiled code
+	// across restarts. If it is empty, nothing is cached. Its contents are executed as
+	// native code without further checks, so protect it like the binary itself and
+	// never copy it to another machine.
 	CompileCacheDir string
-	// FuelPerStep is what a step may cost; 0 means the default of the profile. It
-	// decides which steps end as KindExhausted, so every node and every replay
-	// of a round must use the same.
+	// FuelPerStep is the fuel limit of a step; 0 means the profile's default. It
+	// determines which steps fail with KindExhausted, so every node and every replay
+	// of a round must use the same value.
 	FuelPerStep int64
-	// FuelPerInit is what each export called while a module is loaded or an
-	// instance is built may cost; 0 means the default of the profile.
+	// FuelPerInit is the fuel limit of each call made while loading a module or
+	// creating an instance; 0 means the profile's default.
 	FuelPerInit int64
-	// MaxPerModule bounds the instances of a module, and so its steps in
-	// flight; 0 means twice GOMAXPROCS. A step waits for a free one.
+	// MaxPerModule limits the number of instances of a module, and therefore its
+	// concurrent steps. Further steps wait for a free instance. 0 means twice
+	// GOMAXPROCS.
 	MaxPerModule int
-	// Interpreter runs modules without compiling them, about fifty times
-	// slower: the second opinion of a determinism check.
+	// Interpreter runs modules without compiling them, which is about fifty times
+	// slower. The determinism check compares its results with the compiler's.
 	Interpreter bool
 }
 
-// Fuel of a module that is given no other. A unit is about one instruction or
-// 16 bytes moved; see package meter.
+// Default fuel limits. One unit is about one instruction or 16 bytes moved; see
+// package meter.
 const (
 	DefaultFuelPerStep = 1_000_000
 	DefaultFuelPerInit = 10_000_000
@@ -54,20 +55,20 @@ const (
 	DefaultWASIFuelPerInit = 50_000_000
 )
 
-// Host compiles modules and keeps their instances.
+// Host compiles modules and pools their instances.
 type Host struct {
 	cfg     HostConfig
-	engines map[Profile]wazero.Runtime // owned by whoever holds loading, after NewHost
+	engines map[Profile]wazero.Runtime // guarded by loading once NewHost returns
 	cache   wazero.CompilationCache    // nil without a directory
-	loading chan struct{}              // capacity 1, held by the one Load or Unload at work
+	loading chan struct{}              // semaphore that serializes Load and Unload
 	closing chan struct{}              // closed when Close begins
 
-	mu      sync.Mutex // guards what follows; held for map reads and writes only
-	allow   map[[32]byte]bool
-	modules map[[32]byte]*Module
-	resting sync.WaitGroup
-	once    sync.Once
-	done    error // result of Close, written once
+	mu       sync.Mutex // guards what follows; held for map reads and writes only
+	allow    map[[32]byte]bool
+	modules  map[[32]byte]*Module
+	evicting sync.WaitGroup
+	once     sync.Once
+	done     error // result of Close, written once
 }
 
 // NewHost builds the engine and the draw functions. The caller closes it.
@@ -79,7 +80,7 @@ func NewHost(ctx context.Context, cfg HostConfig) (*Host, error) {
 		cfg.MaxPerModule = 2 * runtime.GOMAXPROCS(0)
 	}
 	if cfg.FuelPerStep < 0 || cfg.FuelPerInit < 0 {
-		return nil, fmt.Errorf("gamelogic: fuel of %d per step and %d to start is negative", cfg.FuelPerStep, cfg.FuelPerInit)
+		return nil, fmt.Errorf("gamelogic: FuelPerStep (%d) and FuelPerInit (%d) must not be negative", cfg.FuelPerStep, cfg.FuelPerInit)
 	}
 	h := &Host{
 		cfg: cfg, allow: make(map[[32]byte]bool, len(cfg.Allow)),
@@ -99,16 +100,17 @@ func NewHost(ctx context.Context, cfg HostConfig) (*Host, error) {
 	if _, err := h.engine(ctx, ProfilePure); err != nil {
 		return nil, errors.Join(err, h.closeEngines(ctx))
 	}
-	h.resting.Go(h.rest)
+	h.evicting.Go(h.evictIdle)
 	return h, nil
 }
 
-// restEvery is how long an instance is kept that no step needs, or twice that.
-const restEvery = 2 * time.Minute
+// evictInterval is how often idle instances are evicted. An unused instance survives
+// for one to two intervals.
+const evictInterval = 2 * time.Minute
 
-// rest lets go of idle instances until the host is closed.
-func (h *Host) rest() {
-	tick := time.NewTicker(restEvery)
+// evictIdle periodically frees idle instances until the host is closed.
+func (h *Host) evictIdle() {
+	tick := time.NewTicker(evictInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -120,12 +122,12 @@ func (h *Host) rest() {
 		modules := slices.Collect(maps.Values(h.modules))
 		h.mu.Unlock()
 		for _, m := range modules {
-			m.rest(context.Background())
+			m.evictIdle(context.Background())
 		}
 	}
 }
 
-// engine is the one of a profile, built when it is first needed.
+// engine returns the runtime for a profile, creating it on first use.
 func (h *Host) engine(ctx context.Context, p Profile) (wazero.Runtime, error) {
 	if e, ok := h.engines[p]; ok {
 		return e, nil
@@ -150,7 +152,7 @@ func (h *Host) engine(ctx context.Context, p Profile) (wazero.Runtime, error) {
 	return e, nil
 }
 
-// exportDraws builds the module that every guest can import from.
+// exportDraws registers the host module from which guests import the draw functions.
 func exportDraws(ctx context.Context, engine wazero.Runtime) error {
 	i32 := api.ValueTypeI32
 	_, err := engine.NewHostModuleBuilder("edgereel").
@@ -167,8 +169,8 @@ func exportDraws(ctx context.Context, engine wazero.Runtime) error {
 	return nil
 }
 
-// Allow lets a module be loaded from now on. To allow is to trust: the digest
-// must have passed the admission of modules.
+// Allow adds a digest to the allow-list. The host trusts allowed modules, so the
+// module must already have passed the release checks.
 func (h *Host) Allow(digest [32]byte) {
 	h.mu.Lock()
 	h.allow[digest] = true
@@ -185,9 +187,9 @@ func (h *Host) allowed(digest [32]byte) error {
 	return nil
 }
 
-// Load admits, compiles and starts a module; the same bytes give the same
-// *Module again. ErrNotAllowed for a digest that nobody allowed,
-// ErrRefusedModule with the reason when the bytes are not ABI v1.
+// Load validates, compiles and initializes a module. Loading the same bytes again
+// returns the same *Module. Load returns ErrNotAllowed if the digest is not on the
+// allow-list, and an error that wraps ErrRefusedModule if the module violates ABI v1.
 func (h *Host) Load(ctx context.Context, wasm []byte) (*Module, error) {
 	digest := sha256.Sum256(wasm)
 	if err := h.allowed(digest); err != nil {
@@ -200,7 +202,7 @@ func (h *Host) Load(ctx context.Context, wasm []byte) (*Module, error) {
 	if m := h.Module(digest); m != nil {
 		return m, nil
 	}
-	if err := h.allowed(digest); err != nil { // unloaded while this waited
+	if err := h.allowed(digest); err != nil { // Unload may have run while we waited
 		return nil, err
 	}
 	m, err := newModule(ctx, h, digest, wasm, meter.Version)
@@ -213,7 +215,7 @@ func (h *Host) Load(ctx context.Context, wasm []byte) (*Module, error) {
 	return m, nil
 }
 
-// takeLoading waits for the right to load and unload.
+// takeLoading acquires the loading semaphore.
 func (h *Host) takeLoading(ctx context.Context) error {
 	select {
 	case <-h.closing:
@@ -223,7 +225,7 @@ func (h *Host) takeLoading(ctx context.Context) error {
 	case h.loading <- struct{}{}:
 	}
 	select {
-	case <-h.closing: // the slot and the end were ready together
+	case <-h.closing: // the select above can take the semaphore even after Close
 		<-h.loading
 		return ErrClosed
 	default:
@@ -231,11 +233,11 @@ func (h *Host) takeLoading(ctx context.Context) error {
 	}
 }
 
-// Unload takes a module off the list, waits for its steps in flight, which fuel
-// keeps short, and frees its code and instances. Steps that come later, and
-// those that waited for an instance, end with ErrUnloaded. A module that is not
-// loaded is only taken off the list. ErrInUse, and nothing is changed, while a
-// Simulator of it is open.
+// Unload removes a module from the allow-list. If the module is loaded, Unload waits
+// for its running steps, which the fuel limit keeps short, and frees its code and
+// instances. Later steps, and steps still waiting for an instance, fail with
+// ErrUnloaded. If the module has an open Simulator, Unload changes nothing and returns
+// ErrInUse.
 func (h *Host) Unload(ctx context.Context, digest [32]byte) error {
 	if err := h.takeLoading(ctx); err != nil {
 		return err
@@ -257,8 +259,8 @@ func (h *Host) Unload(ctx context.Context, digest [32]byte) error {
 	return nil
 }
 
-// simulates counts a Simulator of a module that is still loaded.
-func (h *Host) simulates(m *Module) error {
+// addSimulator registers a Simulator for m. It fails if m is no longer loaded.
+func (h *Host) addSimulator(m *Module) error {
 	select {
 	case <-h.closing:
 		return ErrClosed
@@ -273,26 +275,26 @@ func (h *Host) simulates(m *Module) error {
 	return nil
 }
 
-func (h *Host) simulated(m *Module) {
+func (h *Host) removeSimulator(m *Module) {
 	h.mu.Lock()
 	m.simulators--
 	h.mu.Unlock()
 }
 
-// Module finds a loaded module by digest; nil when it is not loaded.
+// Module returns the loaded module with the given digest, or nil if there is none.
 func (h *Host) Module(digest [32]byte) *Module {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.modules[digest]
 }
 
-// Close refuses new work, waits for the steps in flight and frees everything.
-// Simulators must be closed before. It is idempotent.
+// Close rejects new work, waits for running steps and frees all resources. The caller
+// must close all Simulators first. Close is idempotent.
 func (h *Host) Close() error {
 	h.once.Do(func() {
 		close(h.closing)
-		h.resting.Wait()
-		h.loading <- struct{}{} // waits for the Load in flight, keeps out the next
+		h.evicting.Wait()
+		h.loading <- struct{}{} // wait for a running Load and block later ones
 		h.mu.Lock()
 		modules := h.modules
 		h.modules = map[[32]byte]*Module{}

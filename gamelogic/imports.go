@@ -8,26 +8,28 @@ import (
 	"github.com/tetratelabs/wazero/api"
 )
 
-// guestContext is the context of every call of a guest. It carries the instance
-// to the host's functions, which the engine hands it on as it is; it never ends,
-// since the engine looks at no context during a call.
+// guestContext is the context of every call into a guest. The engine passes it
+// unchanged to host functions, which use it to find the instance. It is never
+// canceled, because the engine does not check for cancellation during a call.
 type guestContext struct {
 	context.Context
 	in *instance
 }
 
-// Value is asked by the engine for switches of its own. All are off.
+// Value returns nil, which disables all the optional features that the engine looks up
+// in the context.
 func (*guestContext) Value(any) any { return nil }
 
 func instanceOf(ctx context.Context) *instance { return ctx.(*guestContext).in }
 
-// hostDraw is edgereel.draw(bound) -> value: one uniform value below bound.
+// hostDraw implements edgereel.draw(bound), which returns a uniform value below bound.
 func hostDraw(ctx context.Context, _ api.Module, stack []uint64) {
 	stack[0] = uint64(instanceOf(ctx).take(uint32(stack[0])))
 }
 
-// hostDrawMany is edgereel.draw_many(bounds, out, n): n draws in order, bounds
-// and values as arrays of u32. Both ranges are checked before the first draw.
+// hostDrawMany implements edgereel.draw_many(bounds, values, n), which makes n draws
+// in order. Both pointers refer to arrays of u32, and are bounds-checked before the
+// first draw.
 func hostDrawMany(ctx context.Context, _ api.Module, stack []uint64) {
 	in := instanceOf(ctx)
 	n := uint32(stack[2])
@@ -62,7 +64,7 @@ func (in *instance) take(bound uint32) uint32 {
 	return v
 }
 
-// refuseDraw says why there is no draw.
+// refuseDraw aborts the guest's call with the reason why the draw is not allowed.
 func (in *instance) refuseDraw(bound uint32) {
 	switch {
 	case in.draws == nil:
@@ -74,8 +76,8 @@ func (in *instance) refuseDraw(bound uint32) {
 	}
 }
 
-// stop ends the guest's call. The engine recovers the panic and returns it
-// with its own trace; run reads the fault instead.
+// stop aborts the guest's call by panicking. The engine recovers the panic and wraps
+// it with a stack trace, so run reads in.fault instead of the returned error.
 func (in *instance) stop(kind TrapKind, detail string, err error) {
 	in.fault = &TrapError{Kind: kind, Detail: detail, Err: err}
 	panic(in.fault)

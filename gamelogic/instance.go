@@ -13,25 +13,26 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/meter"
 )
 
-// snapshot is everything a step can change in an instance.
+// snapshot is a copy of all instance state that a step can change.
 type snapshot struct {
-	size uint32 // of the memory
-	// blocks are its contents, restoreBlock bytes each. Blocks of zeros, which
-	// most are, are the same one: to compare with it touches little memory.
+	size uint32 // memory size in bytes
+	// blocks holds the memory in pieces of restoreBlock bytes. Most blocks are all
+	// zeros and share one slice, so comparisons touch little memory.
 	blocks  [][]byte
 	globals []uint64
 }
 
-// ABIMinor is the minor version of the ABI that the module says it was built for.
+// ABIMinor returns the minor ABI version that the module declares.
 func (m *Module) ABIMinor() uint32 { return m.minor }
 
-// Advises tells whether the module declares a strategy of its own (Advise).
+// Advises reports whether the module exports a strategy; see Advise.
 func (m *Module) Advises() bool { return m.advises }
 
-// Fuel is what a step and each other export may spend.
+// Fuel returns the fuel limit of a step and of each initialization call.
 func (m *Module) Fuel() (perStep, perInit int64) { return m.fuelPerStep, m.fuelPerInit }
 
-// instance is one running copy of a module. It belongs to whoever took it.
+// instance is one instantiation of a module. Only the goroutine that acquired it may
+// use it.
 type instance struct {
 	mod     api.Module
 	mem     api.Memory
@@ -39,43 +40,45 @@ type instance struct {
 	advise  api.Function // nil without the export
 	globals []api.MutableGlobal
 	io      uint32
-	pages   uint32 // of memory; a change means that the instance cannot be restored
+	pages   uint32 // memory size; if it changes, the instance cannot be restored
 
-	fuel  api.MutableGlobal // left, below zero when a call was exhausted
-	depth api.MutableGlobal // stack slots left, below zero when calls nested too deeply
-	level bool              // depth holds what a call begins with
-	init  int64             // fuel of a call that is no step
+	fuel  api.MutableGlobal // remaining fuel; negative if the call ran out
+	depth api.MutableGlobal // remaining stack slots; negative if calls nested too deeply
+	level bool              // whether depth already holds its starting value
+	init  int64             // fuel limit of calls other than steps
 
-	random []byte // what random_get gives
+	random []byte // bytes returned by random_get
 
-	ctx   context.Context // of every call, see guestContext
+	ctx   context.Context // passed to every call; see guestContext
 	stack [1]uint64
-	draws *Draws // of the step in flight, nil outside a step
-	limit int    // draws allowed in it
+	draws *Draws // draws of the running step, or nil
+	limit int    // maximum draws of the running step
 	fault *TrapError
 
-	offers  uint32 // a mask of actions met before
+	offers  uint32 // most recent action mask; offered caches its names
 	offered []string
 }
 
-// instantiate builds an instance that is as the first one was after its start.
+// instantiate creates an instance in the state of the pristine snapshot.
 func (m *Module) instantiate(ctx context.Context) (*instance, error) {
 	in, err := m.build(ctx)
 	if err != nil {
 		return nil, err
 	}
-	// A pure module begins as the first instance did. Of any other the first one
-	// has been started, and was given the data that the rewriting took out.
+	// A new instance of a pure module is already pristine. A WASI instance must copy
+	// the snapshot, which contains the effects of _initialize and the data segments
+	// that the meter detached.
 	if m.profile == ProfileWASI && !in.adopt(&m.pristine) {
 		in.close(ctx)
-		return nil, refuse("the memory of a new instance cannot grow to that of the first one")
+		return nil, refuse("the memory of a new instance cannot grow to its initialized size")
 	}
 	in.io = m.io
 	return in, nil
 }
 
-// instanceConfig names nothing and starts nothing. The engine seeds a generator
-// for every instance that is given no source of its own, which none here reads.
+// instanceConfig configures an anonymous instance with no start functions. It sets a
+// dummy random source, because the engine would otherwise seed a generator that is
+// never read for every instance.
 func instanceConfig() wazero.ModuleConfig {
 	return wazero.NewModuleConfig().WithName("").WithStartFunctions().WithRandSource(noEntropy{})
 }
@@ -109,7 +112,7 @@ func (m *Module) build(ctx context.Context) (*instance, error) {
 	return in, nil
 }
 
-// ask calls an export without parameters during the introduction.
+// ask calls an export that has no parameters while the module is being loaded.
 func (in *instance) ask(name string) (uint32, error) {
 	in.refuel(in.init)
 	res, err := in.mod.ExportedFunction(name).Call(in.ctx)
@@ -125,8 +128,9 @@ func (in *instance) ask(name string) (uint32, error) {
 	return uint32(res[0]), nil
 }
 
-// refuel pays for one call. Without it nothing runs. A call that returned has
-// given back every stack slot, so the depth is not written again after it.
+// refuel sets the fuel and stack budgets, and must precede every call. A call that
+// returns normally has released all its stack slots, so the stack budget need not be
+// set again after it.
 func (in *instance) refuel(fuel int64) {
 	in.fuel.Set(uint64(fuel))
 	if !in.level {
@@ -135,8 +139,8 @@ func (in *instance) refuel(fuel int64) {
 	}
 }
 
-// spent tells what a trap was. The meter writes before it traps, so what it
-// left is the same whatever the engine makes of it.
+// spent classifies a trap by reading the meter's globals. The meter updates them
+// before it traps, so the result does not depend on how the engine reports the trap.
 func (in *instance) spent() TrapKind {
 	switch {
 	case int64(in.fuel.Get()) < 0:
@@ -163,8 +167,9 @@ func (in *instance) snapshot() snapshot {
 	return s
 }
 
-// restore puts the instance back to s, block by block because most of the
-// memory of a small game is never written. False when the memory has grown.
+// restore resets the instance to s. It copies only the blocks that changed, because a
+// small game never writes most of its memory. It returns false if the memory has
+// grown.
 func (in *instance) restore(s *snapshot) bool {
 	mem, ok := in.mem.Read(0, s.size)
 	if !ok || in.mem.Size()/pageSize != in.pages {
@@ -179,7 +184,7 @@ func (in *instance) restore(s *snapshot) bool {
 	return true
 }
 
-// restoreBlocks is restore for these blocks alone.
+// restoreBlocks is like restore, but resets only the listed blocks.
 func (in *instance) restoreBlocks(s *snapshot, list []int) bool {
 	mem, ok := in.mem.Read(0, s.size)
 	if !ok || in.mem.Size()/pageSize != in.pages {
@@ -192,8 +197,8 @@ func (in *instance) restoreBlocks(s *snapshot, list []int) bool {
 	return true
 }
 
-// written adds the blocks that are not as they were at s to a list, and puts
-// them back.
+// written finds the blocks that differ from s and are not yet in list, restores them,
+// and appends their indexes to list.
 func (in *instance) written(s *snapshot, list []int) []int {
 	mem, ok := in.mem.Read(0, s.size)
 	if !ok {
@@ -215,11 +220,11 @@ func (in *instance) restoreGlobals(s *snapshot) {
 	in.level = false
 }
 
-// zeros is the block that most of a memory consists of.
+// zeros is the all-zero block that snapshots share.
 var zeros = make([]byte, restoreBlock)
 
-// same compares a block of memory with one of a snapshot. To look for anything
-// but zeros reads half as much.
+// same reports whether the memory block b equals a snapshot block. For the zero block
+// it only scans b, which reads half as much memory as a comparison.
 func same(b, block []byte) bool {
 	if &block[0] == &zeros[0] {
 		return unwritten((*[restoreBlock]byte)(b))
@@ -227,7 +232,8 @@ func same(b, block []byte) bool {
 	return bytes.Equal(b, block)
 }
 
-// adopt makes a new instance what another one was at s.
+// adopt copies another instance's snapshot into a new instance, growing its memory if
+// necessary. It reports whether it succeeded.
 func (in *instance) adopt(s *snapshot) bool {
 	if n := s.size / pageSize; n > in.pages {
 		if _, ok := in.mem.Grow(n - in.pages); !ok {
@@ -239,7 +245,6 @@ func (in *instance) adopt(s *snapshot) bool {
 }
 
 func (in *instance) close(ctx context.Context) {
-	// Closing an instance that holds no host resources cannot fail in a way
-	// that anyone could act on.
+	// The instance holds no host resources, so there is nothing to do about an error.
 	_ = in.mod.Close(ctx)
 }

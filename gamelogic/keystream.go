@@ -5,12 +5,12 @@ import (
 	"math/bits"
 )
 
-// keystream is ChaCha20 (RFC 8439) with a zero nonce as 32-bit words, from block
-// 0. It gives words and not bytes, which is what draws are made of, and four
-// blocks at a time, which are as cheap as one where the processor helps.
+// keystream is the ChaCha20 key stream (RFC 8439) with a zero nonce, starting at block
+// 0. It produces 32-bit words, because draws consume words. It computes four blocks at
+// a time, which costs no more than one block with SIMD.
 type keystream struct {
 	key   [8]uint32
-	block uint64 // number of the next one, a multiple of 4
+	block uint64 // number of the next block, a multiple of 4
 }
 
 // Words of the text "expand 32-byte k".
@@ -29,17 +29,17 @@ func newKeystream(key [32]byte) keystream {
 	return k
 }
 
-// next gives the words of the next four blocks. No step or block of a simulation
-// comes near the end of the stream, where words would repeat.
+// next fills words with the next four blocks. It panics if the block counter would
+// wrap and repeat the stream, but no step or simulation comes close to that.
 func (k *keystream) next(words *[64]uint32) {
 	if k.block >= 1<<32 {
-		panic("gamelogic: the stream of draws has ended")
+		panic("gamelogic: the stream of draws is exhausted")
 	}
 	blocks(words, &k.key, uint32(k.block))
 	k.block += 4
 }
 
-// blocksGeneric computes four blocks from this one on, on any processor.
+// blocksGeneric computes four consecutive blocks in portable Go.
 func blocksGeneric(words *[64]uint32, key *[8]uint32, block uint32) {
 	for i := range uint32(4) {
 		oneBlock((*[16]uint32)(words[16*i:]), key, block+i)

@@ -2,8 +2,8 @@ package gamelogic
 
 import "golang.org/x/sys/cpu"
 
-// fourBlocks computes four blocks of the key stream, the first of them with
-// this number, which is not one of the last three there are. It needs AVX2.
+// fourBlocks computes four consecutive blocks of the key stream, starting at block.
+// block+3 must not overflow. It requires AVX2.
 //
 //go:noescape
 func fourBlocks(words *[64]uint32, key *[8]uint32, block uint32)

@@ -13,7 +13,7 @@ DATA left8<>+0(SB)/8, $0x0605040702010003
 DATA left8<>+8(SB)/8, $0x0e0d0c0f0a09080b
 GLOBL left8<>(SB), RODATA|NOPTR, $16
 
-// What the block number of each half is beyond the first one.
+// Offsets of the block number in each half of a register.
 DATA ahead<>+0(SB)/8, $0
 DATA ahead<>+8(SB)/8, $0
 DATA ahead<>+16(SB)/8, $1
@@ -24,7 +24,7 @@ DATA ahead<>+48(SB)/8, $3
 DATA ahead<>+56(SB)/8, $0
 GLOBL ahead<>(SB), RODATA|NOPTR, $64
 
-// ROUND is the quarter round of four columns of two blocks at once. T is lost.
+// ROUND is the quarter round of four columns of two blocks at once. It clobbers T.
 #define ROUND(A, B, C, D, T) \
 	VPADDD  B, A, A       \
 	VPXOR   A, D, D       \
@@ -49,7 +49,7 @@ GLOBL ahead<>(SB), RODATA|NOPTR, $64
 	VPSHUFD $0x4e, C, C \
 	VPSHUFD THIRD, D, D
 
-// WRITE adds the first state to two blocks and stores one behind the other.
+// WRITE adds the initial state to two blocks and stores them consecutively.
 #define WRITE(A, B, C, D, FIRST, AT) \
 	VPADDD       Y8, A, A      \
 	VPADDD       Y9, B, B      \

@@ -15,19 +15,21 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/internal/strictjson"
 )
 
-// Manifest is what a module says about itself. The host holds it to this.
+// Manifest declares a game's identity, limits, bet modes and actions. The host checks
+// every step against it.
 type Manifest struct {
 	Version int    `json:"manifest"` // format of this document, 1
 	ID      string `json:"id"`       // stable game id, lower case and dashes
-	Release string `json:"version"`  // of the game, major.minor.patch
+	Release string `json:"version"`  // game version, major.minor.patch
 	Name    string `json:"name"`
-	// Family and Variant are set both or neither: games of one family are the
-	// same game with other returns, and the variant tells them apart.
+	// Family and Variant must be both set or both empty. The games in a family are the
+	// same game with different RTPs, and Variant distinguishes them.
 	Family   string `json:"family,omitempty"`
 	Variant  string `json:"variant,omitempty"`
-	MaxDraws int    `json:"max_draws"` // most draws in one step
-	MaxState int    `json:"max_state"` // most bytes of round state
-	// StakeMultipleMinor: a stake must be a multiple of it, so that pays are exact.
+	MaxDraws int    `json:"max_draws"` // maximum draws per step
+	MaxState int    `json:"max_state"` // maximum bytes of round state
+	// Every stake must be a multiple of StakeMultipleMinor, so that payouts need no
+	// rounding.
 	StakeMultipleMinor int64    `json:"stake_multiple_minor"`
 	Modes              []Mode   `json:"modes"`
 	Actions            []Action `json:"actions"`
@@ -40,7 +42,7 @@ type Mode struct {
 	CostX100     int64  `json:"cost_x100"`     // cost of a round in hundredths of the stake
 	RTP          string `json:"rtp"`           // declared return per unit of cost, decimal
 	HitFrequency string `json:"hit_frequency"` // share of rounds with a win, decimal
-	MaxWinX      int64  `json:"max_win_x"`     // most a round pays, in whole stakes
+	MaxWinX      int64  `json:"max_win_x"`     // maximum win per round, as a multiple of the stake
 }
 
 // Action is one thing a player can do in a step. Its id is its bit in the
@@ -48,15 +50,16 @@ type Mode struct {
 type Action struct {
 	ID   uint32 `json:"id"`
 	Name string `json:"name"`
-	// Choices is how many things the action can pick: Step.Choice is below it. 0
-	// is an action that picks nothing; its choice is 0.
+	// Choices is the number of options that the player can pick from; Step.Choice must
+	// be below it. If Choices is 0, the action has no options and Step.Choice must be
+	// 0.
 	Choices uint32 `json:"choices,omitempty"`
 }
 
-// MaxChoices is the most things an action can pick from.
+// MaxChoices is the upper limit of Action.Choices.
 const MaxChoices = 4096
 
-// CheckChoice tells whether the action has this choice; if not, ErrBadInput.
+// CheckChoice returns ErrBadInput if choice is out of range for the action.
 func (a Action) CheckChoice(choice uint32) error {
 	if choice < max(1, a.Choices) {
 		return nil
@@ -112,8 +115,8 @@ func (m *Manifest) actionNames(mask uint32) []string {
 	return names
 }
 
-// CheckStake tells whether a stake in minor units can be played at all:
-// positive and a multiple of the manifest's.
+// CheckStake returns ErrBadStake unless the stake is a positive multiple of
+// StakeMultipleMinor.
 func (m *Manifest) CheckStake(stakeMinor int64) error {
 	if stakeMinor <= 0 {
 		return fmt.Errorf("%w: %d is not positive", ErrBadStake, stakeMinor)
@@ -124,8 +127,8 @@ func (m *Manifest) CheckStake(stakeMinor int64) error {
 	return nil
 }
 
-// CostMinor is what opening a round of this mode takes at a stake. ErrBadStake
-// when it is not a whole number of minor units or overflows.
+// CostMinor returns the cost of a round of this mode at the given stake. It returns
+// ErrBadStake if the cost overflows or is not a whole number of minor units.
 func (m Mode) CostMinor(stakeMinor int64) (int64, error) {
 	p, ok := mul(stakeMinor, m.CostX100)
 	if !ok || p%100 != 0 {
@@ -134,12 +137,12 @@ func (m Mode) CostMinor(stakeMinor int64) (int64, error) {
 	return p / 100, nil
 }
 
-// MaxWinMinor is the most a round of this mode pays at a stake. ErrBadStake
-// when that overflows.
+// MaxWinMinor returns the maximum win of a round of this mode at the given stake. It
+// returns ErrBadStake on overflow.
 func (m Mode) MaxWinMinor(stakeMinor int64) (int64, error) {
 	p, ok := mul(stakeMinor, m.MaxWinX)
 	if !ok {
-		return 0, fmt.Errorf("%w: the greatest win of mode %q at %d overflows", ErrBadStake, m.Name, stakeMinor)
+		return 0, fmt.Errorf("%w: the maximum win of mode %q at %d overflows", ErrBadStake, m.Name, stakeMinor)
 	}
 	return p, nil
 }
@@ -160,26 +163,27 @@ var (
 	decimalPattern = regexp.MustCompile(`^[01]\.[0-9]{1,18}$`)
 )
 
-// ParseManifest reads a manifest strictly: an unknown field is a claim the host
-// could not hold the game to, and a figure said twice is two figures. ErrRefusedModule
-// with the reason.
+// ParseManifest parses and validates a manifest. It rejects unknown fields, which the
+// host could not enforce, and duplicate fields, which are ambiguous. Its errors wrap
+// ErrRefusedModule.
 func ParseManifest(b []byte) (*Manifest, error) {
-	if err := oneMeaning(b); err != nil {
+	if err := checkUnambiguous(b); err != nil {
 		return nil, err
 	}
 	return readManifest(b)
 }
 
-// oneMeaning refuses a manifest that two readers can understand in two ways.
-func oneMeaning(b []byte) error {
+// checkUnambiguous rejects a manifest that JSON parsers could read differently.
+func checkUnambiguous(b []byte) error {
 	if err := strictjson.Check(b, reflect.TypeFor[Manifest]()); err != nil {
 		return refuse("manifest: %v", err)
 	}
 	return nil
 }
 
-// readManifest takes the last of two equal keys. Modules that players have met have to
-// load in every later release, so whoever takes in a new one asks for one meaning as well.
+// readManifest parses a manifest and tolerates duplicate keys, keeping the last.
+// Modules that have already been played must load in every later release, so only new
+// modules are also required to pass checkUnambiguous.
 func readManifest(b []byte) (*Manifest, error) {
 	dec := json.NewDecoder(bytes.NewReader(b))
 	dec.DisallowUnknownFields()
@@ -196,36 +200,36 @@ func readManifest(b []byte) (*Manifest, error) {
 	return &m, nil
 }
 
-// Rules that messages name.
+// Descriptions of validation rules, for error messages.
 const (
-	idRule    = "a lower-case letter, then letters, digits and dashes, 63 in all at most"
-	shareRule = "a share in quotes, above 0 and at most 1, like \"0.9581\""
+	idRule    = "a lower-case letter, then letters, digits and dashes, at most 63 characters in total"
+	shareRule = "a decimal in quotes, above 0 and at most 1, like \"0.9581\""
 )
 
 func (m *Manifest) check() error {
 	switch {
 	case m.Version != 1:
-		return refuse("manifest: format %d, this host knows 1", m.Version)
+		return refuse("manifest: format %d, but this host supports only format 1", m.Version)
 	case !idPattern.MatchString(m.ID):
-		return refuse("manifest: id %q: it is %s", m.ID, idRule)
+		return refuse("manifest: id %q: must be %s", m.ID, idRule)
 	case !releasePattern.MatchString(m.Release):
-		return refuse("manifest: version %q: it has three numbers, like 1.0.0", m.Release)
+		return refuse("manifest: version %q: must be three numbers, like 1.0.0", m.Release)
 	case m.Name == "" || len(m.Name) > 100:
-		return refuse("manifest: name of %d bytes: it has 1 to 100", len(m.Name))
+		return refuse("manifest: name of %d bytes: must be 1 to 100 bytes", len(m.Name))
 	case m.MaxDraws < 0 || m.MaxDraws > MaxDraws:
-		return refuse("manifest: max_draws %d: it is 0 to %d", m.MaxDraws, MaxDraws)
+		return refuse("manifest: max_draws %d: must be 0 to %d", m.MaxDraws, MaxDraws)
 	case m.MaxState < 0 || m.MaxState > MaxState:
-		return refuse("manifest: max_state %d: it is 0 to %d", m.MaxState, MaxState)
+		return refuse("manifest: max_state %d: must be 0 to %d", m.MaxState, MaxState)
 	case m.StakeMultipleMinor < 1 || m.StakeMultipleMinor > 1e9:
-		return refuse("manifest: stake_multiple_minor %d: it is 1 to 1000000000", m.StakeMultipleMinor)
+		return refuse("manifest: stake_multiple_minor %d: must be 1 to 1000000000", m.StakeMultipleMinor)
 	case (m.Family == "") != (m.Variant == ""):
-		return refuse("manifest: family %q and variant %q: both or neither", m.Family, m.Variant)
+		return refuse("manifest: family %q and variant %q: set both or neither", m.Family, m.Variant)
 	case m.Family != "" && !(idPattern.MatchString(m.Family) && variantPattern.MatchString(m.Variant)):
-		return refuse("manifest: family %q, variant %q: each is %s; a variant may begin with a digit", m.Family, m.Variant, idRule)
+		return refuse("manifest: family %q, variant %q: each must be %s; a variant may begin with a digit", m.Family, m.Variant, idRule)
 	case len(m.Modes) == 0 || len(m.Modes) > 32:
-		return refuse("manifest: %d modes: there are 1 to 32", len(m.Modes))
+		return refuse("manifest: %d modes: must have 1 to 32", len(m.Modes))
 	case len(m.Actions) == 0 || len(m.Actions) > 32:
-		return refuse("manifest: %d actions: there are 1 to 32", len(m.Actions))
+		return refuse("manifest: %d actions: must have 1 to 32", len(m.Actions))
 	}
 	if err := m.checkModes(); err != nil {
 		return err
@@ -233,7 +237,7 @@ func (m *Manifest) check() error {
 	ids, names := map[uint32]bool{}, map[string]bool{}
 	for _, a := range m.Actions {
 		if a.ID > 31 || ids[a.ID] || names[a.Name] || !idPattern.MatchString(a.Name) {
-			return refuse("manifest: action %d %q: an id is 0 to 31, a name is %s, and neither comes twice", a.ID, a.Name, idRule)
+			return refuse("manifest: action %d %q: the id must be 0 to 31, the name must be %s, and both must be unique", a.ID, a.Name, idRule)
 		}
 		if a.Choices > MaxChoices {
 			return refuse("manifest: action %q: %d choices, at most %d", a.Name, a.Choices, MaxChoices)
@@ -248,22 +252,22 @@ func (m *Manifest) checkModes() error {
 	for _, x := range m.Modes {
 		switch {
 		case ids[x.ID] || names[x.Name] || !idPattern.MatchString(x.Name):
-			return refuse("manifest: mode %d %q: a name is %s, and neither id nor name comes twice", x.ID, x.Name, idRule)
+			return refuse("manifest: mode %d %q: the name must be %s, and both id and name must be unique", x.ID, x.Name, idRule)
 		case x.CostX100 < 1 || x.CostX100 > 1e7:
-			return refuse("manifest: mode %q: cost_x100 %d: it is 1 to 10000000 hundredths of the stake", x.Name, x.CostX100)
+			return refuse("manifest: mode %q: cost_x100 %d: must be 1 to 10000000 hundredths of the stake", x.Name, x.CostX100)
 		case x.MaxWinX < 1 || x.MaxWinX > 1e7:
-			return refuse("manifest: mode %q: max_win_x %d: it is 1 to 10000000 stakes", x.Name, x.MaxWinX)
+			return refuse("manifest: mode %q: max_win_x %d: must be 1 to 10000000 stakes", x.Name, x.MaxWinX)
 		case !share(x.RTP):
-			return refuse("manifest: mode %q: rtp %q: it is %s", x.Name, x.RTP, shareRule)
+			return refuse("manifest: mode %q: rtp %q: must be %s", x.Name, x.RTP, shareRule)
 		case !share(x.HitFrequency):
-			return refuse("manifest: mode %q: hit_frequency %q: it is %s", x.Name, x.HitFrequency, shareRule)
+			return refuse("manifest: mode %q: hit_frequency %q: must be %s", x.Name, x.HitFrequency, shareRule)
 		}
 		ids[x.ID], names[x.Name] = true, true
 	}
 	return nil
 }
 
-// share tells whether s is a plain decimal above 0 and at most 1.
+// share reports whether s is a plain decimal above 0 and at most 1.
 func share(s string) bool {
 	if !decimalPattern.MatchString(s) {
 		return false

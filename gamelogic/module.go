@@ -20,38 +20,38 @@ type Module struct {
 	profile  Profile
 	engine   wazero.Runtime
 	code     wazero.CompiledModule
-	random   []byte          // what random_get gives, ProfileWASI
-	data     []meter.Segment // that the first instance begins with, ProfileWASI
-	starts   bool            // it has an _initialize to call, ProfileWASI
-	globals  []string        // reserved export names of the mutable globals, the meter's last
-	pristine snapshot        // of every instance before its first step
+	random   []byte          // bytes returned by random_get (ProfileWASI)
+	data     []meter.Segment // data segments for the first instance (ProfileWASI)
+	starts   bool            // whether it exports _initialize (ProfileWASI)
+	globals  []string        // export names of the mutable globals; the meter's two come last
+	pristine snapshot        // instance state at the start of every step
 	io       uint32          // address of the I/O block
 
-	minor                    uint32 // of the ABI
-	advises                  bool   // it exports a strategy
+	minor                    uint32 // minor ABI version
+	advises                  bool   // whether it exports edgereel_advise
 	fuelPerStep, fuelPerInit int64
-	meter                    uint16                                // version that charges it
-	wasm                     []byte                                // as it came, where earlier versions charge something else
-	earlier                  [meter.Version]atomic.Pointer[Module] // under those, once asked for
-	simulators               int                                   // open ones; guarded by the host's mu
+	meter                    uint16                                // meter version
+	wasm                     []byte                                // original binary; kept only if earlier meter versions charge differently
+	earlier                  [meter.Version]atomic.Pointer[Module] // the module under earlier meter versions, compiled on demand
+	simulators               int                                   // number of open Simulators; guarded by host.mu
 	gone                     chan struct{}                         // closed when Unload begins
-	// idle and spare hold MaxPerModule tokens together: an instance that waits
-	// for a step, or the right to build one. Whoever took a token owns what is
-	// behind it until it is put back.
+	// idle and spare form the instance pool and share MaxPerModule tokens. A token in
+	// idle is a ready instance, and a token in spare permits creating one. A goroutine
+	// owns the instance until it returns the token.
 	idle  chan *instance
 	spare chan struct{}
-	// unused is how few instances were idle at a time since rest was called last:
-	// so many were of no use.
+	// unused is the lowest number of idle instances since the last call of evictIdle.
+	// That many instances were not needed.
 	unused atomic.Int64
 }
 
-// Digest is SHA-256 of the module as its studio built it.
+// Digest returns the SHA-256 of the original, uninstrumented binary.
 func (m *Module) Digest() [32]byte { return m.digest }
 
-// Profile is the class of the module, by what it imports.
+// Profile returns the module's profile, which its imports determine.
 func (m *Module) Profile() Profile { return m.profile }
 
-// Manifest is the module's own statement. It is shared: do not change it.
+// Manifest returns the module's manifest. The caller must not modify it.
 func (m *Module) Manifest() *Manifest { return m.manifest }
 
 func newModule(ctx context.Context, h *Host, digest [32]byte, wasm []byte, version int) (_ *Module, err error) {
@@ -85,7 +85,7 @@ func newModule(ctx context.Context, h *Host, digest [32]byte, wasm []byte, versi
 			err = errors.Join(err, m.code.Close(ctx))
 		}
 	}()
-	if err = m.introduce(ctx); err != nil {
+	if err = m.initialize(ctx); err != nil {
 		return nil, err
 	}
 	for range h.cfg.MaxPerModule {
@@ -97,10 +97,10 @@ func newModule(ctx context.Context, h *Host, digest [32]byte, wasm []byte, versi
 	return m, nil
 }
 
-// introduce starts a first instance, thrown away afterwards, and asks it for
-// version and manifest. What it is before the first of these calls is the
-// pristine snapshot of all others, which therefore need no start of their own.
-func (m *Module) introduce(ctx context.Context) error {
+// initialize starts a temporary instance and reads the ABI version and manifest from
+// it. Before those calls, it takes the pristine snapshot. All later instances start
+// from the snapshot, so they do not run _initialize.
+func (m *Module) initialize(ctx context.Context) error {
 	in, err := m.build(ctx)
 	if err != nil {
 		return err
@@ -137,33 +137,34 @@ func (m *Module) introduce(ctx context.Context) error {
 		return err
 	}
 	if minor > abiMinor {
-		return refuse("ABI minor version %d, this host knows up to %d", minor, abiMinor)
+		return refuse("ABI minor version %d, but this host supports up to %d", minor, abiMinor)
 	}
 	m.minor, m.advises = minor, in.advise != nil
 	if minor < 1 && in.advise != nil {
-		return refuse("it exports edgereel_advise, which is ABI minor version 1, and says that it has version %d", minor)
+		return refuse("it exports edgereel_advise, which requires ABI minor version 1, but declares version %d", minor)
 	}
 	n, err := in.ask("edgereel_manifest")
 	if err != nil {
 		return err
 	}
 	if n == 0 || n > outputSize {
-		return refuse("a manifest of %d bytes", n)
+		return refuse("a manifest of %d bytes is empty or too large", n)
 	}
 	b, ok := in.mem.Read(in.io+outputOffset, n)
 	if !ok {
 		return refuse("the manifest lies outside the memory")
 	}
 	m.manifest, err = readManifest(b)
-	m.unclear = oneMeaning(b)
+	m.unclear = checkUnambiguous(b)
 	return err
 }
 
-// Unclear says what two readers of the module's manifest could understand in two ways,
-// nil for nothing. Such a module plays, and no new one may be released.
+// Unclear returns an error if the manifest is ambiguous JSON, for example because of a
+// duplicate key. Such a module can still be played, but must not be accepted as a new
+// release.
 func (m *Module) Unclear() error { return m.unclear }
 
-// acquire takes a token and makes sure that an instance is behind it.
+// acquire takes an instance from the pool. If none is idle, it creates one or waits.
 func (m *Module) acquire(ctx context.Context) (*instance, error) {
 	select {
 	case <-m.host.closing:
@@ -173,7 +174,7 @@ func (m *Module) acquire(ctx context.Context) (*instance, error) {
 	default:
 	}
 	select {
-	case in := <-m.idle: // before a further one is built: it is warm, and the others cost memory
+	case in := <-m.idle: // prefer an idle instance: it is warm, and a new one costs memory
 		if err := ctx.Err(); err != nil {
 			m.idle <- in
 			return nil, fmt.Errorf("gamelogic: wait for an instance: %w", err)
@@ -203,7 +204,8 @@ func (m *Module) acquire(ctx context.Context) (*instance, error) {
 	return in, nil
 }
 
-// release gives the token back, with the instance if it could be restored.
+// release restores an instance and returns it to the pool. If it cannot be reused,
+// release closes it and returns only the token.
 func (m *Module) release(ctx context.Context, in *instance, reusable bool) {
 	if !reusable || !in.restore(&m.pristine) {
 		in.close(ctx)
@@ -213,7 +215,7 @@ func (m *Module) release(ctx context.Context, in *instance, reusable bool) {
 	m.idle <- in
 }
 
-// used notes how many instances a step has left idle.
+// used updates m.unused after a step has taken an idle instance.
 func (m *Module) used() {
 	left := int64(len(m.idle))
 	for {
@@ -224,12 +226,12 @@ func (m *Module) used() {
 	}
 }
 
-// rest lets go of the instances that no step has needed since the last call. A
-// burst of play would hold its memory for ever.
-func (m *Module) rest(ctx context.Context) {
+// evictIdle frees the instances that no step has needed since the last call. Otherwise
+// the memory allocated during a burst of play would never be released.
+func (m *Module) evictIdle(ctx context.Context) {
 	for i := range m.earlier {
 		if e := m.earlier[i].Load(); e != nil {
-			e.rest(ctx)
+			e.evictIdle(ctx)
 		}
 	}
 	for n := m.unused.Swap(int64(len(m.idle))); n > 0; n-- {
@@ -243,8 +245,8 @@ func (m *Module) rest(ctx context.Context) {
 	}
 }
 
-// drain takes every token, which waits for the steps in flight, and frees what
-// is behind them.
+// drain waits for running steps by taking every pool token, and frees the instances
+// and the compiled code.
 func (m *Module) drain(ctx context.Context) {
 	for i := range m.earlier {
 		if e := m.earlier[i].Load(); e != nil {

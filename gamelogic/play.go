@@ -12,7 +12,7 @@ import (
 // Layout of ABI v1; docs/abi.md is its specification.
 const (
 	abiMajor     = 1
-	abiMinor     = 1 // the highest this host knows
+	abiMinor     = 1 // highest minor version that this host supports
 	ioSize       = 64 << 10
 	inputSize    = 16 << 10
 	outputOffset = inputSize
@@ -30,34 +30,35 @@ const (
 	codeUnknownAction = -4
 )
 
-// Step is one thing a player does in a round.
+// Step is one player action within a round.
 type Step struct {
 	Mode   string // name of a bet mode
 	Action string // name of an action
 	Choice uint32 // below Action.Choices for an action that picks something, else 0
-	// StakeMinor is the base stake of the round in minor units, the same in
-	// each of its steps. What the round costs is Mode.CostMinor.
+	// StakeMinor is the round's base stake in minor units, and is the same in every
+	// step. Mode.CostMinor derives the cost of the round from it.
 	StakeMinor int64
-	// WonMinor is what the round's earlier steps paid, so that the whole round
-	// is held to the declared maximum.
+	// WonMinor is the total win of the round's earlier steps. It is used to enforce
+	// the declared maximum win across the whole round.
 	WonMinor int64
-	// State is what the round's previous step returned; empty opens a round.
+	// State is the state that the previous step returned. It is empty for the first
+	// step of a round.
 	State []byte
 	Draws *Draws
 }
 
-// Outcome is what a step decided.
+// Outcome is the result of a step.
 type Outcome struct {
-	WinMinor     int64    // of this step alone, ≥ 0
+	WinMinor     int64    // win of this step only, ≥ 0
 	Closed       bool     // the round is over
-	NextActions  []string // what the player may do next, empty when closed; shared, do not change it
+	NextActions  []string // actions offered next; empty if closed; must not be modified
 	State        []byte   // for the next step, empty when closed
 	Presentation []byte   // for the client, not read by the host
 	DrawCount    int
 	DrawsDigest  [32]byte // Draws.Digest
-	// Fuel is what the step spent, in units of package meter: the same on every
-	// node. After KindExhausted it is the whole budget; after another trap the
-	// last payments may be missing from it.
+	// Fuel is the fuel that the step consumed (see package meter), and is the same on
+	// every node. After KindExhausted it is the whole budget. After any other trap it
+	// may omit the last few charges.
 	Fuel int64
 }
 
@@ -80,7 +81,7 @@ func (m *Module) Play(ctx context.Context, s Step) (Outcome, error) {
 	return seal(out, s.Draws, err), err
 }
 
-// seal adds the draws' digest to an outcome and to the remains of a trap.
+// seal sets DrawsDigest if the step succeeded or trapped.
 func seal(out Outcome, d *Draws, err error) Outcome {
 	if err == nil || !reusable(err) {
 		out.DrawsDigest = d.Digest()
@@ -88,14 +89,14 @@ func seal(out Outcome, d *Draws, err error) Outcome {
 	return out
 }
 
-// Replay evaluates one step in an instance of its own, built for it and thrown
-// away: the second opinion of a verifier.
+// Replay evaluates one step in a fresh instance and then discards the instance.
+// Verifiers use it to check an outcome independently of the pool.
 func (m *Module) Replay(ctx context.Context, s Step) (Outcome, error) {
 	p, err := m.prepare(&s)
 	if err != nil {
 		return Outcome{}, err
 	}
-	pooled, err := m.acquire(ctx) // its token keeps Close waiting
+	pooled, err := m.acquire(ctx) // hold a pool token so that Close waits for the replay
 	if err != nil {
 		return Outcome{}, err
 	}
@@ -111,8 +112,8 @@ func (m *Module) Replay(ctx context.Context, s Step) (Outcome, error) {
 	return seal(out, s.Draws, err), err
 }
 
-// keep copies what still lies in an instance's memory. One allocation for both;
-// the capacity of the first keeps an append to it out of the second.
+// keep copies State and Presentation out of the instance's memory, in one allocation.
+// It limits the capacity of State so that an append cannot overwrite Presentation.
 func (o *Outcome) keep() {
 	n := len(o.State)
 	blob := append(append([]byte(nil), o.State...), o.Presentation...)
@@ -122,7 +123,7 @@ func (o *Outcome) keep() {
 	}
 }
 
-// reusable tells whether an instance may serve again after a step's error.
+// reusable reports whether an instance can be reused after a step returned err.
 func reusable(err error) bool {
 	if err == nil {
 		return true
@@ -131,21 +132,21 @@ func reusable(err error) bool {
 	return !errors.As(err, &trap)
 }
 
-// wager is a mode and a stake, checked, in the module's own terms.
+// wager is a validated mode and stake.
 type wager struct {
 	mode       string
 	stakeMinor int64
 	modeID     uint32
-	mostMinor  int64 // what the round may pay
+	mostMinor  int64 // maximum win of the round
 }
 
-// plan is a checked step in the module's own terms.
+// plan is a validated step, with its mode and action resolved to IDs.
 type plan struct {
 	mode, action uint32
-	leftMinor    int64 // what this step may still pay
+	leftMinor    int64 // maximum that this step may pay
 }
 
-// prepare checks everything that can be refused before a draw is made.
+// prepare validates a step before any draw is made.
 func (m *Module) prepare(s *Step) (plan, error) {
 	w, err := m.wager(s.Mode, s.StakeMinor)
 	if err != nil {
@@ -154,7 +155,7 @@ func (m *Module) prepare(s *Step) (plan, error) {
 	return m.plan(&w, s)
 }
 
-// wager checks what is the same in every step of a round.
+// wager validates the mode and stake, which are the same in every step of a round.
 func (m *Module) wager(name string, stakeMinor int64) (wager, error) {
 	mode, ok := m.manifest.Mode(name)
 	if !ok {
@@ -173,7 +174,7 @@ func (m *Module) wager(name string, stakeMinor int64) (wager, error) {
 	return wager{mode: name, stakeMinor: stakeMinor, modeID: mode.ID, mostMinor: most}, nil
 }
 
-// plan checks what is a step's own.
+// plan validates the fields that vary from step to step.
 func (m *Module) plan(w *wager, s *Step) (plan, error) {
 	p, err := m.position(w, s)
 	if err != nil {
@@ -195,7 +196,7 @@ func (m *Module) plan(w *wager, s *Step) (plan, error) {
 	return p, nil
 }
 
-// position checks where the round stands.
+// position validates the round's winnings so far and the size of its state.
 func (m *Module) position(w *wager, s *Step) (plan, error) {
 	if s.WonMinor < 0 || s.WonMinor > w.mostMinor {
 		return plan{}, fmt.Errorf("%w: the round has won %d of at most %d", ErrBadInput, s.WonMinor, w.mostMinor)
@@ -206,14 +207,14 @@ func (m *Module) position(w *wager, s *Step) (plan, error) {
 	return plan{mode: w.modeID, leftMinor: w.mostMinor - s.WonMinor}, nil
 }
 
-// run plays the step in an instance the caller owns and writes out, whose state
-// and presentation lie in the instance's memory: they are the caller's until
-// it is used again. It neither restores the instance nor digests the draws.
+// run plays the step on an instance that the caller owns, and fills in out. out.State
+// and out.Presentation point into the instance's memory, so they are valid only until
+// the instance is used again. run neither restores the instance nor sets DrawsDigest.
 func (m *Module) run(in *instance, s *Step, p plan, out *Outcome) error {
 	*out = Outcome{}
 	block, ok := in.mem.Read(in.io, ioSize)
 	if !ok {
-		return m.trap(KindTrap, "the I/O block is gone", nil)
+		return m.trap(KindTrap, "the I/O block is out of bounds", nil)
 	}
 	writeInput(block, s, p)
 	s.Draws.used = true
@@ -231,7 +232,7 @@ func (m *Module) run(in *instance, s *Step, p plan, out *Outcome) error {
 		}
 		return err
 	}
-	if in.mem.Size()/pageSize != in.pages { // the block may lie elsewhere now
+	if in.mem.Size()/pageSize != in.pages { // growing the memory may have moved the block
 		if block, ok = in.mem.Read(in.io, ioSize); !ok {
 			return m.trap(KindBadOutput, "the output lies outside the memory", nil)
 		}
@@ -243,7 +244,7 @@ func (m *Module) run(in *instance, s *Step, p plan, out *Outcome) error {
 	return nil
 }
 
-// call pays for a call of an export that takes the input's length, and makes it.
+// call refuels the instance and calls f with the length of the input.
 func (in *instance) call(f api.Function, length int, fuel int64) (int32, error) {
 	in.stack[0] = uint64(length)
 	in.refuel(fuel)
@@ -254,7 +255,7 @@ func (in *instance) call(f api.Function, length int, fuel int64) (int32, error) 
 	return int32(uint32(in.stack[0])), err
 }
 
-// fault is what made a call end with an error.
+// fault converts the error of a failed call into a *TrapError.
 func (m *Module) fault(in *instance, err error) error {
 	if fault := in.fault; fault != nil {
 		in.fault, fault.Module = nil, m.digest
@@ -277,8 +278,8 @@ func writeInput(b []byte, s *Step, p plan) {
 	copy(b[headerSize:], s.State)
 }
 
-// refusal turns a module's error code into an error. Once a draw was seen a
-// refusal would choose among outcomes, so it is an incident.
+// refusal converts a module's error code into an error. An error code after a draw is
+// an incident, because the module could otherwise use it to reject outcomes.
 func (m *Module) refusal(code int32, draws int) error {
 	var err error
 	switch code {
@@ -297,8 +298,8 @@ func (m *Module) refusal(code int32, draws int) error {
 	return fmt.Errorf("the module refused the step: %w", err)
 }
 
-// readOutput checks what a step wrote and says where it lies; a detail means
-// bad output.
+// readOutput validates a step's output and points out's slices at it. If the output is
+// invalid, it returns a description of the problem.
 func (m *Module) readOutput(in *instance, b []byte, length int32, p plan, out *Outcome) (detail string) {
 	if length < headerSize || int(length) > len(b) {
 		return fmt.Sprintf("length %d", length)
@@ -318,7 +319,7 @@ func (m *Module) readOutput(in *instance, b []byte, length int32, p plan, out *O
 	case presentation > MaxPresentation:
 		return fmt.Sprintf("presentation of %d bytes", presentation)
 	case uint32(length) != headerSize+state+presentation:
-		return "the length is not that of its parts"
+		return "the length is not the sum of its parts"
 	case closed && (state != 0 || mask != 0):
 		return "a closed round with state or next actions"
 	case !closed && (state == 0 || mask == 0):
@@ -332,7 +333,7 @@ func (m *Module) readOutput(in *instance, b []byte, length int32, p plan, out *O
 	if mask&^m.manifest.actionMask() != 0 {
 		return fmt.Sprintf("next actions %#x", mask)
 	}
-	if in.offers != mask { // nearly always what the step before offered
+	if in.offers != mask { // the mask rarely changes, so its names are cached
 		in.offers, in.offered = mask, m.manifest.actionNames(mask)
 	}
 	out.State, out.NextActions = b[headerSize:headerSize+state], in.offered

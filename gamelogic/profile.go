@@ -8,23 +8,24 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/meter"
 )
 
-// Profile is the class of a module. What the module imports decides it.
+// Profile selects the limits and features that apply to a module. The module's imports
+// determine its profile.
 type Profile string
 
 // The profiles.
 const (
-	// ProfilePure: integers only, nothing but draws from outside.
+	// ProfilePure modules use only integers and import only the draw functions.
 	ProfilePure Profile = "pure"
-	// ProfileWASI: the runtime of a language comes along and finds a system
-	// whose every answer is a constant. Larger, slower, with limits of its own.
+	// ProfileWASI modules include a language runtime and import WASI stubs that return
+	// constant results. They are larger and slower, and have their own limits.
 	ProfileWASI Profile = "wasi"
 )
 
-// wasiModule is what the runtimes of Go and TinyGo import their system from.
+// wasiModule is the module from which the Go and TinyGo runtimes import system calls.
 const wasiModule = "wasi_snapshot_preview1"
 
-// profileOf reads what a binary imports from. Of a binary that cannot be read
-// it says pure, whose check then says what is wrong.
+// profileOf determines a binary's profile from its imports. It returns ProfilePure for
+// a malformed binary, and leaves it to validation to report the error.
 func profileOf(wasm []byte) Profile {
 	if meter.ImportsFrom(wasm, wasiModule) {
 		return ProfileWASI
@@ -32,7 +33,7 @@ func profileOf(wasm []byte) Profile {
 	return ProfilePure
 }
 
-// limits of a profile, ABI v1, imports included.
+// limits returns the profile's ABI v1 limits, including its allowed imports.
 func (p Profile) limits() meter.Limits {
 	limits := meter.DefaultLimits()
 	limits.Bytes, limits.MemoryPages = MaxModule, MaxMemoryPages
@@ -48,7 +49,7 @@ func (p Profile) limits() meter.Limits {
 	return limits
 }
 
-// budgets of a module of this profile, in units of fuel.
+// budgets returns the fuel limits of a step and of an initialization call.
 func (p Profile) budgets(cfg *HostConfig) (step, start int64) {
 	step, start = DefaultFuelPerStep, DefaultFuelPerInit
 	if p == ProfileWASI {

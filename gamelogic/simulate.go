@@ -6,37 +6,39 @@ import (
 	"fmt"
 )
 
-// MaxRoundSteps ends a simulated round that never closes.
+// MaxRoundSteps is the number of steps after which a simulation gives up on a round
+// that has not closed.
 const MaxRoundSteps = 10_000
 
 var errEndless = errors.New("gamelogic: the round does not close")
 
-// Simulator plays rounds on one instance of its own. Before every step memory
-// and globals are what they are for a player, so a module cannot tell a
-// simulation from play. It must not be used for a round with money. One goroutine.
+// Simulator plays rounds on a dedicated instance. It restores memory and globals
+// before every step, as in production, so a module cannot detect that it is being
+// simulated. It must not be used for real-money rounds, and is not safe for concurrent
+// use.
 type Simulator struct {
 	m     *Module
 	in    *instance
-	wager wager // of the step before; rounds are mostly alike
-	// states are behind Outcome.State in turns, so that the state a step was
-	// played from outlives it.
+	wager wager // cached from the previous step, because it rarely changes
+	// states are two buffers that back Outcome.State alternately, so that a step does
+	// not overwrite its own input state.
 	states [2][]byte
 	way    restoring
 	used   bool
-	warm   []int // blocks that steps were seen to write, after Guess
+	warm   []int // blocks that steps are known to write; see Guess
 }
 
-// restoring is what a Simulator puts back before a step.
+// restoring selects how much memory a Simulator restores before each step.
 type restoring int
 
 const (
 	restoreAll  restoring = iota
-	restoreWarm           // what steps were seen to write
+	restoreWarm           // only the blocks that steps are known to write
 	restoreNone
 )
 
-// largeMemory is from where on most of a step would be the look at blocks that
-// nobody has written: guests that bring the runtime of their language along.
+// largeMemory is the memory size above which scanning unchanged blocks would take most
+// of a step's time. Guests that include a language runtime exceed it.
 const largeMemory = 256 << 10
 
 // NewSimulator builds an instance outside the pool. Close it before the Host.
@@ -44,27 +46,28 @@ func (m *Module) NewSimulator(ctx context.Context) (*Simulator, error) {
 	return m.newSimulator(ctx, restoreAll)
 }
 
-// NewUnrestored is a Simulator that puts nothing back: what a step leaves behind
-// is there in the next one. It finds out whether a module looks at that.
+// NewUnrestored returns a Simulator that does not restore its instance between steps.
+// It is used to detect modules that read data left by an earlier step.
 func (m *Module) NewUnrestored(ctx context.Context) (*Simulator, error) {
 	return m.newSimulator(ctx, restoreNone)
 }
 
 func (m *Module) newSimulator(ctx context.Context, way restoring) (*Simulator, error) {
-	if err := m.host.simulates(m); err != nil {
+	if err := m.host.addSimulator(m); err != nil {
 		return nil, err
 	}
 	in, err := m.instantiate(ctx)
 	if err != nil {
-		m.host.simulated(m)
+		m.host.removeSimulator(m)
 		return nil, err
 	}
 	return &Simulator{m: m, in: in, way: way}, nil
 }
 
-// Guess spares the look at the whole memory before every step, where it is so
-// large that this pays, and tells whether it does: from now on only what steps
-// were seen to write is put back, and steps count once Settled has said so.
+// Guess enables optimistic restoring if the memory is large enough to benefit, and
+// reports whether it is enabled. In this mode the Simulator restores only the blocks
+// that steps are known to write, instead of scanning all memory. The caller must
+// confirm results with Settled before using them.
 func (s *Simulator) Guess() bool {
 	if s.way == restoreAll && s.m.pristine.size > largeMemory {
 		s.way = restoreWarm
@@ -72,9 +75,10 @@ func (s *Simulator) Guess() bool {
 	return s.way == restoreWarm
 }
 
-// Settled looks at the whole memory. False means that a step since the last
-// call may have met what another one had left: none of them counts, and played
-// again they meet less of it. When it is asked must not be foreseeable.
+// Settled scans all memory and reports whether the steps since the last call are
+// valid. If it returns false, a step may have seen data left by another, so the caller
+// must discard those steps and replay them. The newly found blocks are restored from
+// then on. The module must not be able to predict when Settled is called.
 func (s *Simulator) Settled() bool {
 	if s.way != restoreWarm {
 		return true
@@ -84,7 +88,7 @@ func (s *Simulator) Settled() bool {
 	return len(s.warm) == before
 }
 
-// putBack makes the instance what it is for a player.
+// putBack restores the instance before a step.
 func (s *Simulator) putBack() error {
 	if !s.used {
 		s.used = true
@@ -102,7 +106,7 @@ func (s *Simulator) putBack() error {
 	if whole {
 		return nil
 	}
-	// Its memory has grown: a player's instance is thrown away then too.
+	// The memory has grown. Replace the instance, as production would.
 	in, err := s.m.instantiate(context.Background())
 	if err != nil {
 		return err
@@ -120,9 +124,9 @@ func (s *Simulator) Play(st Step) (Outcome, error) {
 	return out, err
 }
 
-// PlayInto is Play without an allocation: the presentation in out is valid until
-// the Simulator plays or advises again, the state until it has played again
-// from it.
+// PlayInto is like Play, but does not allocate. out.Presentation is valid until the
+// Simulator next plays or advises. out.State stays valid through the next step, so it
+// can be that step's input.
 func (s *Simulator) PlayInto(st *Step, out *Outcome) error {
 	if w := &s.wager; w.stakeMinor != st.StakeMinor || w.mode != st.Mode || w.mode == "" {
 		var err error
@@ -141,7 +145,7 @@ func (s *Simulator) PlayInto(st *Step, out *Outcome) error {
 		return err
 	}
 	err = s.m.run(s.in, st, p, out)
-	if len(out.State) > 0 { // advice could overwrite it where it lies
+	if len(out.State) > 0 { // copy the state, because Advise could overwrite the instance's memory
 		s.states[0], s.states[1] = s.states[1], append(s.states[0][:0], out.State...)
 		out.State = s.states[1]
 	}
@@ -177,5 +181,5 @@ func (s *Simulator) Close() {
 	}
 	s.in.close(context.Background())
 	s.in = nil
-	s.m.host.simulated(s.m)
+	s.m.host.removeSimulator(s.m)
 }

@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/cpu"
 )
 
-// allZeros tells whether a block holds nothing but zeros. It needs AVX2.
+// allZeros reports whether a block contains only zeros. It requires AVX2.
 //
 //go:noescape
 func allZeros(block *[restoreBlock]byte) bool

@@ -10,7 +10,7 @@ import (
 	"github.com/tetratelabs/wazero/api"
 )
 
-// Errors of the system that a module of ProfileWASI finds.
+// Error numbers returned by the WASI stubs.
 const (
 	wasiOK      = 0
 	wasiBadFile = 8  // EBADF
@@ -18,25 +18,25 @@ const (
 )
 
 const (
-	// wasiClock is what every clock says: 2026-01-01T00:00:00Z. A clock that
-	// moves would be a state between steps.
+	// wasiClock is the time that every clock returns, 2026-01-01T00:00:00Z. An
+	// advancing clock would carry state between steps.
 	wasiClock = 1_767_225_600_000_000_000
-	// maxWASIRandom is the most bytes one random_get gives, and maxWASIVectors
-	// the most buffers one fd_write takes: an import costs the same whatever it
-	// is asked for, so it may not be asked for much.
+	// maxWASIRandom limits the bytes per random_get call, and maxWASIVectors the
+	// buffers per fd_write call. An import costs a fixed amount of fuel, so its work
+	// must be bounded.
 	maxWASIRandom  = 1024
 	maxWASIVectors = 16
 )
 
-// wasiFunction is one function of the constant system. Its answer depends on
-// its arguments and the module's digest alone.
+// wasiFunction is a deterministic WASI stub. Its result depends only on its arguments
+// and the module's digest.
 type wasiFunction struct {
 	name, signature string // signature as in meter.Limits
 	call            func(in *instance, mem api.Memory, args []uint64) uint32
 }
 
-// wasiFunctions are what a program of Go or TinyGo needs to start and to print;
-// whatever reads a file or opens anything is not among them.
+// wasiFunctions returns the stubs that a Go or TinyGo program needs to start and to
+// print. Functions that open or read files are not provided.
 func wasiFunctions() []wasiFunction {
 	answer := func(errno uint32) func(*instance, api.Memory, []uint64) uint32 {
 		return func(*instance, api.Memory, []uint64) uint32 { return errno }
@@ -62,7 +62,7 @@ func wasiFunctions() []wasiFunction {
 	}
 }
 
-// wasiEmpty says that there are no arguments, or no variables.
+// wasiEmpty reports an empty list of arguments or environment variables.
 func wasiEmpty(_ *instance, mem api.Memory, args []uint64) uint32 {
 	return written(mem.WriteUint32Le(uint32(args[0]), 0) && mem.WriteUint32Le(uint32(args[1]), 0))
 }
@@ -75,7 +75,7 @@ func wasiResolution(_ *instance, mem api.Memory, args []uint64) uint32 {
 	return written(mem.WriteUint64Le(uint32(args[1]), 1))
 }
 
-// wasiWrite takes what is printed and drops it.
+// wasiWrite implements fd_write by discarding the output.
 func wasiWrite(_ *instance, mem api.Memory, args []uint64) uint32 {
 	n := uint32(args[2])
 	if n > maxWASIVectors {
@@ -92,8 +92,8 @@ func wasiWrite(_ *instance, mem api.Memory, args []uint64) uint32 {
 	return written(mem.WriteUint32Le(uint32(args[3]), total))
 }
 
-// wasiRandom gives the same bytes at every call, so that no call leaves a trace
-// for the next one. What a game draws comes from edgereel.draw.
+// wasiRandom returns the same bytes on every call, so that it carries no state between
+// calls. Games get their randomness from edgereel.draw.
 func wasiRandom(in *instance, mem api.Memory, args []uint64) uint32 {
 	n := uint32(args[1])
 	if n > maxWASIRandom {
@@ -102,7 +102,8 @@ func wasiRandom(in *instance, mem api.Memory, args []uint64) uint32 {
 	return written(mem.Write(uint32(args[0]), in.random[:n]))
 }
 
-// wasiPoll says that the first thing waited for has come, without waiting.
+// wasiPoll implements poll_oneoff by reporting the first subscription as ready
+// immediately.
 func wasiPoll(_ *instance, mem api.Memory, args []uint64) uint32 {
 	if uint32(args[2]) == 0 {
 		return wasiInvalid
@@ -111,13 +112,13 @@ func wasiPoll(_ *instance, mem api.Memory, args []uint64) uint32 {
 	if !ok {
 		return wasiInvalid
 	}
-	var event [32]byte // no error, and of the kind of a clock
+	var event [32]byte // all zeros means a clock event with no error
 	binary.LittleEndian.PutUint64(event[:], user)
 	return written(mem.Write(uint32(args[1]), event[:]) && mem.WriteUint32Le(uint32(args[3]), 1))
 }
 
 func wasiExit(in *instance, _ api.Memory, args []uint64) uint32 {
-	in.stop(KindTrap, fmt.Sprintf("the program ended with code %d", uint32(args[0])), nil)
+	in.stop(KindTrap, fmt.Sprintf("the program exited with code %d", uint32(args[0])), nil)
 	return 0
 }
 
@@ -128,8 +129,8 @@ func written(ok bool) uint32 {
 	return wasiOK
 }
 
-// wasiStream is the beginning of the random bytes of a module: SHA-256 over
-// its digest and a counter.
+// wasiStream derives the bytes that random_get returns by hashing the module's digest
+// and a counter with SHA-256.
 func wasiStream(digest [32]byte) []byte {
 	b := make([]byte, 0, maxWASIRandom)
 	for i := uint32(0); len(b) < maxWASIRandom; i++ {
@@ -142,7 +143,7 @@ func wasiStream(digest [32]byte) []byte {
 	return b
 }
 
-// exportWASI builds the constant system.
+// exportWASI registers the WASI stubs with the engine.
 func exportWASI(ctx context.Context, engine wazero.Runtime) error {
 	b := engine.NewHostModuleBuilder(wasiModule)
 	for _, f := range wasiFunctions() {
@@ -155,12 +156,12 @@ func exportWASI(ctx context.Context, engine wazero.Runtime) error {
 		}), params, results).Export(f.name)
 	}
 	if _, err := b.Instantiate(ctx); err != nil {
-		return fmt.Errorf("gamelogic: build the constant system: %w", err)
+		return fmt.Errorf("gamelogic: build the WASI stubs: %w", err)
 	}
 	return nil
 }
 
-// valueTypes reads a signature of integers.
+// valueTypes parses a signature that contains only integer types.
 func valueTypes(signature string) (params, results []api.ValueType) {
 	into := &params
 	for _, c := range signature {

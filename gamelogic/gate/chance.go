@@ -2,29 +2,31 @@ package gate
 
 import "math"
 
-// zFail is the number of standard errors at which two runs together fail a figure. It is
-// the width of the first run's interval. A normally distributed figure is that far off
-// 3 times in a million.
+// zFail is the number of standard errors beyond which a statistic fails after two
+// runs. It corresponds to the width of the first run's confidence interval. A normally
+// distributed statistic is that far off 3 times in a million.
 const zFail = z999 * math.Sqrt2
 
-// gap is the distance of a simulated mean from the expected one, with what may explain it.
+// gap is the distance between a simulated mean and its expected value, together with
+// the sources of error that may explain it.
 type gap struct {
 	distance float64
 	se       float64 // the mean's standard error
-	slack    float64 // widens the interval, as for an expected figure that is rounded
-	// jump is how far one round can move the mean towards the simulated side. 0 trusts
-	// the normal distribution.
+	slack    float64 // extra tolerance, for example because the expected value is rounded
+	// jump is how far a single round can move the mean in the observed direction. If
+	// it is 0, the mean is assumed to be normally distributed.
 	jump float64
-	// unseen is what rounds too rare to be seen can add to the mean, where se is a
-	// measured one and so does not know them.
+	// unseen is how much rounds that are too rare to have been sampled could add to
+	// the mean. It is needed if se was measured, because se then omits those rounds.
 	unseen float64
 }
 
-// half is half of the interval of 99.9 %, by the normal distribution.
+// half returns the half-width of the 99.9% confidence interval, using the normal
+// approximation.
 func (g gap) half() float64 { return z999*g.se + g.slack }
 
-// verdict is Pass within the interval, Fail where chance cannot explain the gap, and
-// Warn between the two.
+// verdict returns Pass if the gap is within the confidence interval, Fail if chance
+// cannot explain it, and Warn otherwise.
 func (g gap) verdict() Verdict {
 	switch {
 	case g.distance <= g.half():
@@ -35,9 +37,10 @@ func (g gap) verdict() Verdict {
 	return Warn
 }
 
-// fewRoundsExplain tells whether a few rare rounds can have made the gap. One jackpot moves
-// a mean by many standard errors, far more often than the normal distribution says.
-// Bennett's inequality bounds that probability, and equals the normal bound for small jumps.
+// fewRoundsExplain reports whether a few rare rounds could have caused the gap. One
+// jackpot moves a mean by many standard errors, far more often than the normal
+// distribution predicts. Bennett's inequality bounds that probability, and approaches
+// the normal bound for small jumps.
 func (g gap) fewRoundsExplain() bool {
 	if g.jump <= 0 || g.se == 0 {
 		return false
@@ -47,7 +50,7 @@ func (g gap) fewRoundsExplain() bool {
 	return variance/(g.jump*g.jump)*((1+u)*math.Log1p(u)-u) <= zFail*zFail/2
 }
 
-// jump is how far one of n values between 0 and most can move their mean from expected
+// jump returns how far one of n values in [0, most] can move their mean from expected
 // towards seen.
 func jump(seen, expected, most, n float64) float64 {
 	if seen > expected {

@@ -22,26 +22,26 @@ import (
 type checker struct {
 	cfg    Config
 	floor  *big.Rat // nil: none
-	margin float64  // of the return, per unit of cost
+	margin float64  // RTP margin, per unit of cost
 	digest [32]byte
 	r      *Report
-	host   *gamelogic.Host   // nil before the module was taken
-	m      *gamelogic.Module // nil before the module was taken, and for a table
-	game   gamelogic.Game    // nil before the module or table was taken
-	par    *PAR              // nil without a sheet that can be read
-	corpus []*sample         // steps that were played, for stages that need some
-	done   uint64            // of the stage at work
-	modes  []*modeState      // beside those of the report
+	host   *gamelogic.Host   // nil until the module is loaded
+	m      *gamelogic.Module // nil until the module is loaded, and for a table
+	game   gamelogic.Game    // nil until the module or table is loaded
+	par    *PAR              // nil if the PAR sheet is missing or unreadable
+	corpus []*sample         // sample steps that later stages replay and mutate
+	done   uint64            // progress of the current stage
+	modes  []*modeState      // parallel to r.Modes
 }
 
-// modeState is what the stages know of a mode beyond the report.
+// modeState holds a mode's intermediate results, which are not part of the report.
 type modeState struct {
 	mode   gamelogic.Mode
-	exact  *proof.ExactResult // nil: not countable
-	cells  []cell             // what wins are expected, nil: unknown
-	source string             // of cells: "exact" or "par"
-	agrees bool               // the simulation with cells
-	tally  *tally             // of the simulation, nil: not played
+	exact  *proof.ExactResult // nil if the mode could not be enumerated
+	cells  []cell             // expected distribution of wins, or nil if unknown
+	source string             // origin of cells: "exact" or "par"
+	agrees bool               // whether the simulation is consistent with cells
+	tally  *tally             // simulation results, or nil if not simulated
 }
 
 func newChecker(cfg Config) (*checker, error) {
@@ -49,13 +49,13 @@ func newChecker(cfg Config) (*checker, error) {
 	if cfg.FloorRTP != "" {
 		floor, ok := new(big.Rat).SetString(cfg.FloorRTP)
 		if !ok || len(cfg.FloorRTP) > 24 || floor.Sign() < 0 || floor.Cmp(big.NewRat(1, 1)) > 0 {
-			return nil, fmt.Errorf("%w: the floor %q is no decimal between 0 and 1, like 0.85", ErrConfig, cfg.FloorRTP)
+			return nil, fmt.Errorf("%w: the floor %q is not a decimal between 0 and 1, like 0.85", ErrConfig, cfg.FloorRTP)
 		}
 		c.floor = floor
 	}
 	margin, ok := decimal(cmp.Or(cfg.MarginRTP, DefaultMarginRTP))
 	if !ok || len(cfg.MarginRTP) > 24 || margin.Sign() == 0 || margin.Cmp(big.NewRat(1, 2)) > 0 {
-		return nil, fmt.Errorf("%w: the margin %q is no decimal above 0 and at most 0.5, like 0.005", ErrConfig, cfg.MarginRTP)
+		return nil, fmt.Errorf("%w: the margin %q is not a decimal above 0 and at most 0.5, like 0.005", ErrConfig, cfg.MarginRTP)
 	}
 	c.margin = float(margin)
 	if c.cfg.Rounds == 0 {
@@ -96,7 +96,7 @@ func (c *checker) run(ctx context.Context) (_ *Report, err error) {
 	if err := c.stages(ctx); err != nil {
 		return nil, err
 	}
-	c.r.tidy()
+	c.r.roundFloats()
 	switch {
 	case c.r.Passed():
 		c.r.Verdict = Pass
@@ -108,7 +108,7 @@ func (c *checker) run(ctx context.Context) (_ *Report, err error) {
 	return c.r, nil
 }
 
-// stages runs what comes behind the binary itself.
+// stages runs all stages after decode.
 func (c *checker) stages(ctx context.Context) error {
 	if c.game == nil {
 		for _, s := range Stages()[1:] {
@@ -135,14 +135,15 @@ func (c *checker) hostConfig() gamelogic.HostConfig {
 	return gamelogic.HostConfig{Allow: [][32]byte{c.digest}, CompileCacheDir: c.cfg.CompileCacheDir}
 }
 
-func (c *checker) tell(s Stage, done, total uint64) {
+func (c *checker) progress(s Stage, done, total uint64) {
 	if c.cfg.Progress != nil {
 		c.cfg.Progress(s, done, total)
 	}
 }
 
 func (c *checker) add(s Stage, name, mode string, v Verdict, figures []Figure, format string, args ...any) {
-	// Behind the first line of a trap stands the engine's own stack.
+	// Keep only the first line. In a trap's message, the rest is the engine's stack
+	// trace.
 	detail, _, _ := strings.Cut(fmt.Sprintf(format, args...), "\n")
 	c.r.Checks = append(c.r.Checks, Result{Stage: s, Name: name, Mode: mode, Verdict: v, Detail: detail, Figures: figures})
 }

@@ -8,11 +8,11 @@ import (
 	"strings"
 )
 
-// The figures of a sheet beside return and hit frequency: each is held to what
-// all draws give, or to the simulation, or refused.
+// This file checks the PAR sheet's figures other than RTP and hit frequency. Each is
+// compared with the exact result or the simulation, or else is rejected.
 
-// rounded tells whether a written figure is the exact one with the digits that
-// were written, which are at least three significant ones.
+// rounded reports whether written equals exact, rounded to the digits that were
+// written. It requires at least three significant digits.
 func rounded(written string, exact float64) bool {
 	w, ok := decimal(written)
 	if !ok {
@@ -21,7 +21,8 @@ func rounded(written string, exact float64) bool {
 	return math.Abs(float(w)-exact) <= rounding(written, exact)
 }
 
-// rounding is how far from a figure of this size it may be written with these digits.
+// rounding returns the rounding error allowed for written, given its number of digits
+// and the magnitude of the true value.
 func rounding(written string, size float64) float64 {
 	_, digits, _ := strings.Cut(written, ".")
 	half := math.Pow(10, -float64(len(digits))) / 2
@@ -35,8 +36,9 @@ func (c *checker) claimed(s *modeState, name, written string, exact float64) {
 	}
 }
 
-// known are the wins of a mode in stakes with their probabilities: exactly, or as
-// the sheet's distribution has them, in which rare ones may be put together.
+// known returns a mode's wins, as multiples of the stake, with their probabilities. It
+// uses the exact result if there is one, and otherwise the PAR sheet's distribution,
+// which may group rare wins into ranges.
 func (c *checker) known(s *modeState, stakeMinor int64) []cell {
 	var list []cell
 	switch p := c.sheetMode(s); {
@@ -51,8 +53,8 @@ func (c *checker) known(s *modeState, stakeMinor int64) []cell {
 	return slices.DeleteFunc(list, func(x cell) bool { return x.probability.Sign() == 0 })
 }
 
-// claims holds the sheet's ranges and the odds of its top prize to what is known
-// of the mode's wins.
+// claims checks the PAR sheet's win ranges and top prize odds against the known
+// distribution of wins.
 func (c *checker) claims(s *modeState, r *Mode) {
 	p := c.sheetMode(s)
 	if p == nil {
@@ -68,7 +70,8 @@ func (c *checker) claims(s *modeState, r *Mode) {
 	}
 	top := list[len(list)-1]
 	oneIn, ok := decimal(p.TopWinOneIn)
-	// Of wins that are put together the greatest is rarer than all of them.
+	// If the top cell is a range, the top prize is rarer than the range as a whole, so
+	// only a lower bound can be checked.
 	if least := 1 / float(top.probability); top.single || ok && float(oneIn) < least {
 		c.claimed(s, "par-top-win-one-in", p.TopWinOneIn, least)
 	}
@@ -85,8 +88,8 @@ func (c *checker) claims(s *modeState, r *Mode) {
 	}
 }
 
-// sharesClaimed holds what a sheet's ranges return to the simulation, where nothing else
-// is known of the wins.
+// sharesClaimed checks the RTP share of each win range against the simulation. It
+// applies only if the distribution of wins is unknown.
 func (c *checker) sharesClaimed(s *modeState, r *Mode, t *tally, put func(flag)) {
 	if c.sheetMode(s) == nil || len(c.known(s, r.StakeMinor)) > 0 {
 		return
@@ -105,7 +108,7 @@ func (c *checker) sharesClaimed(s *modeState, r *Mode, t *tally, put func(flag))
 				sum, square = sum+k*w, square+k*w*w
 			}
 		}
-		// A range may have prizes that so many rounds need not have met.
+		// Allow for prizes in the range that are too rare to have been sampled.
 		unseen := unseenRounds * min(float(in.to)*float64(r.StakeMinor)/cost, mostPerCost(s)) / n
 		g := gap{distance: math.Abs(sum/n - float(said)), se: math.Sqrt(square) / n, slack: unseen + max(1e-6, float(tolerance(x.RTPShare)))}
 		if g.verdict() != Pass {
@@ -119,7 +122,7 @@ func (c *checker) sharesClaimed(s *modeState, r *Mode, t *tally, put func(flag))
 	}
 }
 
-// cell is the range as a set of wins.
+// cell converts the range to a cell.
 func (x *PARRange) cell() cell {
 	in := cell{}
 	in.from, _ = decimal(x.From)
@@ -130,8 +133,8 @@ func (x *PARRange) cell() cell {
 	return in
 }
 
-// sum is the probability of a range and what it returns in stakes; whole is
-// false where a cell lies on its edge.
+// sum returns the probability of the range and its contribution to the expected win,
+// in stakes. whole is false if a cell straddles a boundary of the range.
 func (x *PARRange) sum(list []cell) (share, returned *big.Rat, whole bool) {
 	in := x.cell()
 	share, returned, whole = new(big.Rat), new(big.Rat), true
@@ -147,7 +150,9 @@ func (x *PARRange) sum(list []cell) (share, returned *big.Rat, whole bool) {
 	return share, returned, whole
 }
 
-// playerEdge holds what a player can decide to the operator's side of it.
+// playerEdge checks how the player's choices affect the RTP. Optimal play must not
+// return more than 100%, and the PAR sheet must disclose it if poor play returns much
+// less than declared.
 func (c *checker) playerEdge(s *modeState) {
 	p, name := c.sheetMode(s), s.mode.Name
 	switch {
@@ -155,7 +160,8 @@ func (c *checker) playerEdge(s *modeState) {
 		c.add(StageFigures, "player-choices", name, Unproved, nil,
 			"a player may decide something in mode %q, which is too large to be counted: what the best choices return is not known", name)
 	case s.exact == nil:
-		// As many rounds as tell the return would have met a choice that matters to it.
+		// A simulation long enough to prove the RTP would have encountered any choice
+		// that affects it.
 		if c.offersChoice() {
 			c.add(StageFigures, "player-choices", name, Pass, nil, "no player had anything to decide in %d rounds of mode %q", s.tally.res.Rounds, name)
 		}
@@ -176,15 +182,15 @@ func (c *checker) playerEdge(s *modeState) {
 	}
 }
 
-// onlyReturn holds what a sheet says of the best and the worst choices to the return of a
-// mode without any.
+// onlyReturn checks that rtp_optimal and rtp_worst equal the exact RTP in a mode
+// without choices.
 func (c *checker) onlyReturn(s *modeState, p *PARMode, rtp *big.Rat) {
 	c.exactly(s, "par-rtp-optimal", "the PAR sheet", p.RTPOptimal, rtp)
 	c.exactly(s, "par-rtp-worst", "the PAR sheet", p.RTPWorst, rtp)
 }
 
-// declaredReturn does so for one figure of a mode that is not counted, whose return is
-// itself a rounded one.
+// declaredReturn is like onlyReturn for one figure of a mode that was not enumerated.
+// It compares with the declared RTP, which is itself rounded.
 func (c *checker) declaredReturn(s *modeState, name, written string) {
 	if written != "" && !oneFigure(written, s.mode.RTP) {
 		c.add(StageFigures, name, s.mode.Name, Fail, []Figure{{"written", written}, {"declared", s.mode.RTP}},
@@ -192,8 +198,9 @@ func (c *checker) declaredReturn(s *modeState, name, written string) {
 	}
 }
 
-// deviationClaimed holds a sheet's sd to the one that is known. Of a mode that
-// is not counted, prizes too rare to be seen may add to what was measured.
+// deviationClaimed checks the PAR sheet's standard deviation for a mode that was not
+// enumerated. If the sheet has no distribution, it compares with the simulation and
+// allows for prizes too rare to have been sampled.
 func (c *checker) deviationClaimed(s *modeState) {
 	p := c.sheetMode(s)
 	if p == nil || p.SD == "" || s.tally == nil || s.exact != nil {
@@ -201,7 +208,7 @@ func (c *checker) deviationClaimed(s *modeState) {
 	}
 	sd, _ := decimal(p.SD)
 	if len(p.Distribution) > 0 {
-		// Wins that are put together deviate a little less than by themselves.
+		// Grouping wins into ranges slightly understates the standard deviation.
 		if known := sdOf(p); math.Abs(float(sd)-known) > 0.01*known {
 			c.claimed(s, "par-sd", p.SD, known)
 		}
@@ -215,15 +222,17 @@ func (c *checker) deviationClaimed(s *modeState) {
 	}
 }
 
-// features holds what a sheet says of its feature to the rounds of more than
-// one step, which is what a feature is from outside.
+// features checks the PAR sheet's feature statistics against the simulation. The gate
+// cannot see inside a module, so it counts any round with more than one step as a
+// feature.
 func (c *checker) features(s *modeState, r *Mode, t *tally, put func(flag)) {
 	p := c.sheetMode(s)
 	if p == nil || p.FeatureOneIn == "" && p.FeatureX == "" && p.FeatureSpins == "" {
 		return
 	}
 	f, n := t.features(), float64(t.res.Rounds)
-	// most is the greatest value that one feature can have; 0 allows for no unseen feature.
+	// most is the largest value that one feature can have. If it is 0, no allowance is
+	// made for features too rare to have been sampled.
 	compare := func(key, written string, seen, se, most float64) {
 		said, ok := decimal(written)
 		if written == "" || !ok {
@@ -265,14 +274,16 @@ func (c *checker) features(s *modeState, r *Mode, t *tally, put func(flag)) {
 	}
 	won, se := average(f.won, f.wonSquare)
 	most := float64(s.mode.MaxWinX)
-	// No unseen prize excuses features that would pay more than the whole mode returns.
+	// Make no allowance for rare prizes if the claimed features alone would exceed the
+	// mode's RTP.
 	rtp, _, _, _ := c.expected(s, t)
 	leastShare := (f.rounds - z999*math.Sqrt(f.rounds)) / n
 	if said, ok := decimal(p.FeatureX); ok && float(said)*leastShare > rtp*float64(r.CostMinor)/float64(r.StakeMinor) {
 		most = 0
 	}
 	compare("feature_x", p.FeatureX, won/float64(r.StakeMinor), se/float64(r.StakeMinor), most)
-	// A manifest names no longest feature. Twice the longest round allows for a retrigger.
+	// The manifest does not limit the length of a feature. Twice the longest observed
+	// round allows for a retrigger.
 	steps, se := average(f.steps, f.stepsSquare)
 	compare("feature_spins", p.FeatureSpins, steps, se, 2*float64(t.steps))
 }

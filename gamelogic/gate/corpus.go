@@ -11,24 +11,25 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// sample is a step that was played, with everything to play it again.
+// sample is a recorded step, with everything needed to replay it.
 type sample struct {
 	step   gamelogic.Step   // without draws
-	values []uint32         // of the draws it took
-	log    []gamelogic.Draw // the same with their bounds
+	values []uint32         // drawn values
+	log    []gamelogic.Draw // drawn values with their bounds
 	out    gamelogic.Outcome
-	digest [32]byte // of the draws
+	digest [32]byte // digest of the draws
 }
 
-// again is the step with the draws it had.
+// again returns the step with its original draws, ready to replay.
 func (s *sample) again() gamelogic.Step {
 	st := s.step
 	st.Draws = gamelogic.NewScriptedDraws(s.values)
 	return st
 }
 
-// difference says what came out otherwise, "" for nothing. Fuel counts only
-// where the memory was the same before: an allocator may go another way.
+// difference describes how a replay differs from the sample, or returns "" if they
+// match. It compares fuel only if the instance was restored, because the guest's
+// allocator may otherwise take a different path.
 func (s *sample) difference(out gamelogic.Outcome, err error, restored bool) string {
 	switch {
 	case err != nil:
@@ -47,7 +48,7 @@ func (s *sample) difference(out gamelogic.Outcome, err error, restored bool) str
 	return ""
 }
 
-// where names a step so that somebody can play it.
+// where describes the step in enough detail to reproduce it.
 func (s *sample) where() string { return describe(s.step, s.values) }
 
 func describe(st gamelogic.Step, values []uint32) string {
@@ -62,13 +63,13 @@ func describe(st gamelogic.Step, values []uint32) string {
 	return text + fmt.Sprintf(", draws %v", values)
 }
 
-// random is the gate's own source for everything that is no draw, a function
-// of the seed and a purpose.
+// random returns a generator for the gate's own random decisions, as opposed to the
+// game's draws. It is determined by the seed and the purpose.
 func (c *checker) random(purpose uint64) *rand.Rand {
-	return rand.New(rand.NewPCG(c.cfg.Seed, purpose)) //nolint:gosec // it chooses what to try, not what is paid
+	return rand.New(rand.NewPCG(c.cfg.Seed, purpose)) //nolint:gosec // it picks test inputs and never affects a payout
 }
 
-// Purposes of random, never reused.
+// Purposes for checker.random. A value must never be reused.
 const (
 	forCorpus = iota + 1
 	forShuffle
@@ -77,9 +78,9 @@ const (
 	forForesight
 )
 
-// collect plays rounds of every mode in pooled instances, on the path of real
-// money, with random actions and choices among those offered, until there are
-// enough steps. A step that does not come out is a finding.
+// collect records about the given number of sample steps across all modes. It plays in
+// pooled instances, as production does, and picks randomly among the offered actions
+// and choices. A step that fails is added to the report.
 func (c *checker) collect(ctx context.Context, steps int) ([]*sample, error) {
 	random := c.random(forCorpus)
 	var list []*sample
@@ -100,8 +101,8 @@ func (c *checker) collect(ctx context.Context, steps int) ([]*sample, error) {
 	return list, nil
 }
 
-// oneRound plays one round, at most so many steps of it. A fault of the
-// module is reported and gives no samples.
+// oneRound plays one round, up to the given number of steps. If the module faults,
+// oneRound reports it and returns no samples.
 func (c *checker) oneRound(ctx context.Context, stream *gamelogic.Stream, mode gamelogic.Mode, random *rand.Rand, steps int) ([]*sample, error) {
 	var list []*sample
 	st := c.opening(mode)
@@ -138,20 +139,20 @@ func (c *checker) oneRound(ctx context.Context, stream *gamelogic.Stream, mode g
 	return list, nil
 }
 
-// opening is the step every round of a mode begins with, at the smallest stake.
+// opening returns the first step of a round of the mode, at the minimum stake.
 func (c *checker) opening(mode gamelogic.Mode) gamelogic.Step {
 	m := c.game.Manifest()
 	return gamelogic.Step{Mode: mode.Name, Action: m.Actions[0].Name, StakeMinor: m.StakeMultipleMinor}
 }
 
-// pick takes one of the actions offered, and a choice that it allows.
+// pick returns a random offered action and a random choice within its range.
 func (c *checker) pick(random *rand.Rand, offered []string) (string, uint32) {
 	name := offered[random.IntN(len(offered))]
 	return name, random.Uint32N(c.choices(name))
 }
 
-// noSuchChoice tells a choice that an action does not have in this state, which
-// the module may refuse, from a fault.
+// noSuchChoice reports whether err means that the choice is unavailable in this state.
+// A module may reject such a choice, so it is not a fault.
 func (c *checker) noSuchChoice(st gamelogic.Step, err error) bool {
 	return errors.Is(err, gamelogic.ErrBadInput) && c.choices(st.Action) > 1
 }
@@ -165,15 +166,16 @@ func drawn(d *gamelogic.Draws) []uint32 {
 	return values
 }
 
-// blame tells a fault of the module from the end of the check.
-func blame(ctx context.Context, err error) error {
+// interrupted returns the context's error if a step failed because the check was
+// canceled. It returns nil if the step succeeded or the module is at fault.
+func interrupted(ctx context.Context, err error) error {
 	if err == nil || ctx.Err() == nil && !errors.Is(err, gamelogic.ErrClosed) {
 		return nil
 	}
 	return context.Cause(ctx)
 }
 
-// choices is how many choices an action has, at least one.
+// choices returns the number of choices of an action, which is at least 1.
 func (c *checker) choices(name string) uint32 {
 	a, _ := c.game.Manifest().Action(name)
 	return max(1, a.Choices)

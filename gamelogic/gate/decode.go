@@ -12,10 +12,10 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/table"
 )
 
-// decode takes the module in as a node would, or says by which rule it would not.
+// decode loads the module as a node would, or reports the rule that it violates.
 func (c *checker) decode(ctx context.Context) error {
-	c.tell(StageDecode, 0, 1)
-	defer c.tell(StageDecode, 1, 1)
+	c.progress(StageDecode, 0, 1)
+	defer c.progress(StageDecode, 1, 1)
 	if table.Is(c.cfg.Wasm) {
 		return c.openTable(ctx)
 	}
@@ -40,7 +40,8 @@ func (c *checker) decode(ctx context.Context) error {
 	return nil
 }
 
-// refused says why, with the name of the rule where there is one.
+// refused reports a load error, and names the check after the violated rule if there
+// is one.
 func (c *checker) refused(err error) {
 	_, reason, found := strings.Cut(err.Error(), gamelogic.ErrRefusedModule.Error()+": ")
 	if !found {
@@ -65,7 +66,7 @@ func (c *checker) refused(err error) {
 	c.add(StageDecode, name, "", Fail, figures, "a host would refuse the module: %s", reason)
 }
 
-// openTable takes a table in. It has no code: no profile, no fuel.
+// openTable loads a table game. A table has no code, and therefore no profile or fuel.
 func (c *checker) openTable(ctx context.Context) error {
 	g, err := table.OpenBytes(c.cfg.Wasm)
 	if err != nil {

@@ -15,15 +15,15 @@ const (
 	domainFuzz   = "edgereel/gate-fuzz/1"
 )
 
-// streamSeed is the seed of one kind of stream of the gate.
+// streamSeed derives the seed of the draw stream for one domain.
 func streamSeed(seed uint64, domain string) [32]byte {
 	b := binary.BigEndian.AppendUint32(nil, uint32(len(domain)))
 	b = append(b, domain...)
 	return sha256.Sum256(binary.BigEndian.AppendUint64(b, seed))
 }
 
-// effort is how many steps are played in each way. Guests with a runtime of
-// their own are slow to build and to interpret.
+// effort is the number of steps that each check plays. Guests with a language runtime
+// get fewer, because they are slow to instantiate and to interpret.
 type effort struct{ corpus, fresh, interpreted, fuzzed int }
 
 func (c *checker) effort() effort {
@@ -33,8 +33,8 @@ func (c *checker) effort() effort {
 	return effort{corpus: 1000, fresh: 100, interpreted: 60, fuzzed: 2000}
 }
 
-// determinism plays the same steps in different places, where nothing but the
-// step's own input can be the same.
+// determinism replays the same steps in different instances and engines, to check that
+// an outcome depends only on the step's input.
 func (c *checker) determinism(ctx context.Context) error {
 	e := c.effort()
 	var err error
@@ -57,17 +57,17 @@ func (c *checker) determinism(ctx context.Context) error {
 			return err
 		}
 	}
-	c.tell(StageDeterminism, total, total)
+	c.progress(StageDeterminism, total, total)
 	return nil
 }
 
-// fresh plays steps in instances built for each of them.
+// fresh replays sample steps, each in a new instance.
 func (c *checker) fresh(ctx context.Context, e effort, done, total uint64) (uint64, error) {
 	n := 0
 	for i := 0; i < len(c.corpus) && n < e.fresh; i += max(1, len(c.corpus)/e.fresh) {
 		s := c.corpus[i]
 		out, err := c.game.Replay(ctx, s.again())
-		if err := blame(ctx, err); err != nil {
+		if err := interrupted(ctx, err); err != nil {
 			return done, err
 		}
 		n++
@@ -76,13 +76,13 @@ func (c *checker) fresh(ctx context.Context, e effort, done, total uint64) (uint
 			c.add(StageDeterminism, "fresh", s.step.Mode, Fail, nil, "hidden state: a step comes out otherwise in a fresh instance: %s (%s)", d, s.where())
 			return done, nil
 		}
-		c.tell(StageDeterminism, done, total)
+		c.progress(StageDeterminism, done, total)
 	}
 	c.add(StageDeterminism, "fresh", "", Pass, nil, "%d steps come out the same in fresh instances as in pooled ones", n)
 	return done, nil
 }
 
-// interpreted plays steps on the engine that does not compile.
+// interpreted replays sample steps in the interpreter.
 func (c *checker) interpreted(ctx context.Context, e effort, done, total uint64) (_ uint64, err error) {
 	cfg := c.hostConfig()
 	cfg.Interpreter, cfg.CompileCacheDir = true, ""
@@ -103,7 +103,7 @@ func (c *checker) interpreted(ctx context.Context, e effort, done, total uint64)
 	for i := 0; i < len(c.corpus) && n < e.interpreted; i += max(1, len(c.corpus)/e.interpreted) {
 		s := c.corpus[i]
 		out, err := m.Play(ctx, s.again())
-		if err := blame(ctx, err); err != nil {
+		if err := interrupted(ctx, err); err != nil {
 			return done, err
 		}
 		n++
@@ -112,14 +112,14 @@ func (c *checker) interpreted(ctx context.Context, e effort, done, total uint64)
 			c.add(StageDeterminism, "interpreter", s.step.Mode, Fail, nil, "the interpreter disagrees with the compiler: %s (%s)", d, s.where())
 			return done, nil
 		}
-		c.tell(StageDeterminism, done, total)
+		c.progress(StageDeterminism, done, total)
 	}
 	c.add(StageDeterminism, "interpreter", "", Pass, nil, "%d steps come out the same interpreted and compiled", n)
 	return done, nil
 }
 
-// shuffled plays the steps in another order, in one instance that is never
-// restored: what a step leaves behind would show in another one.
+// shuffled replays the samples in random order in one instance that is never restored,
+// which exposes state that leaks between steps.
 func (c *checker) shuffled(ctx context.Context, _ effort, done, total uint64) (uint64, error) {
 	sim, err := c.m.NewUnrestored(ctx)
 	if err != nil {
@@ -141,18 +141,18 @@ func (c *checker) shuffled(ctx context.Context, _ effort, done, total uint64) (u
 				return done, nil
 			}
 		}
-		c.tell(StageDeterminism, done, total)
+		c.progress(StageDeterminism, done, total)
 	}
 	c.add(StageDeterminism, "shuffled", "", Pass, nil, "%d steps come out the same in two other orders, in an instance that is not restored", len(c.corpus))
 	return done, nil
 }
 
-// adviceSteps are asked for the module's strategy twice.
+// adviceSteps is the number of open rounds in which the strategy is checked.
 const adviceSteps = 500
 
-// advice asks for the declared strategy where a round stands open, in pooled
-// instances and in one that is not restored: it has to be a function of the
-// state, something that can be done, and nothing that takes more than a player sees.
+// advice calls the declared strategy in open rounds, both in pooled instances and in
+// an unrestored one. The strategy must depend only on the state, return a playable
+// action, and use no information that is hidden from the player.
 func (c *checker) advice(ctx context.Context) error {
 	if c.m == nil || !c.m.Advises() {
 		return nil
@@ -164,7 +164,7 @@ func (c *checker) advice(ctx context.Context) error {
 	defer sim.Close()
 	n, random := 0, c.random(forForesight)
 	decisions := map[string]int{} // by mode
-	opened := 0                   // where the round at hand begins in the corpus
+	opened := 0                   // corpus index of the current round's first step
 	for i, s := range c.corpus {
 		if len(s.step.State) == 0 {
 			opened = i
@@ -175,7 +175,7 @@ func (c *checker) advice(ctx context.Context) error {
 		}
 		st := gamelogic.Step{Mode: s.step.Mode, StakeMinor: s.step.StakeMinor, State: s.out.State, WonMinor: s.step.WonMinor + s.out.WinMinor}
 		action, choice, err := c.m.Advise(ctx, st, s.out.NextActions)
-		if err := blame(ctx, err); err != nil {
+		if err := interrupted(ctx, err); err != nil {
 			return err
 		}
 		if err != nil {

@@ -1,38 +1,37 @@
-// Package gate is the check a module passes before anybody may play it: from
-// its bytes and its PAR sheet to one report that says what was looked at, what
-// came out, and whether that is good enough.
+// Package gate implements the checks that a module must pass before it is released. It
+// takes the module and its PAR sheet (the studio's declared odds), and produces a
+// report of each check's result and an overall verdict.
 //
-// It promises that a report is a function of its configuration: the same
-// bytes, sheet, seed and number of rounds give the same report on any machine,
-// to the byte. It carries no time, no host name and no speed. A module that is
-// no module at all gets a report too; Check returns an error only when the
-// question could not be asked (a floor that is no number, a context that
-// ended), never because the answer is no.
+// Reports are reproducible: the same module, sheet, seed and number of rounds produce
+// the same bytes on any machine. A report contains no timestamps, host names or
+// timings. Even a file that is not a module gets a report. Check returns an error only
+// if it cannot run, for example because the RTP floor is not a number or the context
+// was canceled.
 //
-// It does not promise to survive a hostile compile: strangers' bytes belong
-// into a child process with limits on processor time and memory, which calls
-// this package. It decides about maths and behaviour, not about taste, rules
-// text or artwork.
+// Compiling a hostile module can exhaust the process. For untrusted input, call this
+// package from a child process with CPU and memory limits. The gate checks a game's
+// maths and behaviour, and does not review its rules text or artwork.
 //
 // # Order
 //
-// Stages run in the order of Stages; a stage that cannot run because an earlier
-// one failed is reported as skipped, with the reason. Cheap ones come first.
+// Stages run in the order that Stages returns, cheapest first. If a stage cannot run
+// because an earlier one failed, it is reported as skipped, with the reason.
 //
 // # Statistics
 //
-// No single flag fails a module. A simulated figure outside its 99.9 % interval
-// or a chi-square below 1e-6 (after Bonferroni over all modes) is flagged and
-// played again with a fresh seed. Both runs together then decide: a gap that
-// chance can explain is a warning, a wider one fails. A cluster draws the seed, so
-// an honest game has to pass with nearly every one.
+// A cluster picks the seed at random, so a correct game must pass with almost every
+// seed, and one outlying run never fails a module. If a simulated statistic is outside
+// its 99.9% confidence interval, or a chi-square test has p < 1e-6 (with Bonferroni
+// correction over all modes), the mode is simulated again with a new seed. The
+// combined runs decide the verdict: a gap that chance can explain is a warning, and a
+// wider one is a failure.
 //
 // # Concurrency
 //
-// Check is safe for concurrent use. It owns a host of its own and closes it.
+// Check is safe for concurrent use. Each call creates and closes its own host.
 //
 // # Errors
 //
-// ErrConfig blames the configuration. Everything about the module and its
-// sheet is in the report.
+// ErrConfig means that the configuration is invalid. Problems with the module or its
+// PAR sheet appear in the report.
 package gate

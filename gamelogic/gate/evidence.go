@@ -6,31 +6,32 @@ import (
 	"math/big"
 )
 
-// How much simulation tells a declared return from one that is lower by the
-// margin. Nothing here takes the sheet's word for its deviation: what a sheet
-// writes larger than it is would excuse any return.
+// These constants determine how many rounds are needed to distinguish the declared RTP
+// from one that is lower by the margin. The calculation never trusts the PAR sheet's
+// sd field, because an inflated standard deviation would let any RTP pass.
 
 const (
-	// zPower is the one-sided quantile of 99 %: so often a return that is lower by
-	// the margin is found.
+	// zPower is the one-sided 99% normal quantile. It gives a 99% chance of detecting
+	// an RTP that is lower by the margin.
 	zPower = 2.3263478740408408
-	// unseenRounds are expected of a prize of which 99.9 % of simulations see one.
+	// unseenRounds is ln(1000). A prize that is expected this many times in a
+	// simulation appears at least once with probability 99.9%.
 	unseenRounds = 6.907755278982137
 )
 
-// mostPerCost is what a round may pay of its cost.
+// mostPerCost returns the declared maximum win as a multiple of the round's cost.
 func mostPerCost(s *modeState) float64 {
 	return 100 * float64(s.mode.MaxWinX) / float64(s.mode.CostX100)
 }
 
-// unseen is how many rounds it takes until no prize up to the declared maximum
-// can hide a margin of the return by its rarity.
+// unseen returns the number of rounds after which a prize that has not appeared, even
+// the declared maximum, is too rare to change the RTP by the margin.
 func (c *checker) unseen(s *modeState) uint64 {
 	return rounds(unseenRounds * mostPerCost(s) / c.margin)
 }
 
-// needed is how many rounds tell the declared return from one that is lower by
-// the margin.
+// needed returns the number of rounds required to distinguish the declared RTP from
+// one that is lower by the margin.
 func (c *checker) needed(s *modeState, t *tally) uint64 {
 	sd := c.deviation(s, t)
 	return max(c.unseen(s), rounds(math.Pow((z999+zPower)*sd/c.margin, 2)))
@@ -38,9 +39,10 @@ func (c *checker) needed(s *modeState, t *tally) uint64 {
 
 func rounds(n float64) uint64 { return uint64(math.Ceil(min(max(n, 1), 1e18))) }
 
-// deviation of a round's win per unit of its cost, as far as it makes the return of such
-// rounds inexact: the measured one, and what the sheet's distribution has beyond it, which
-// knows of prizes too rare to be seen.
+// deviation returns the effective standard deviation of a round's win per unit of
+// cost, for use in the RTP's confidence interval. It starts from the measured value
+// and adds any excess variance in the PAR sheet's distribution, which includes prizes
+// too rare to have been sampled.
 func (c *checker) deviation(s *modeState, t *tally) float64 {
 	sd := t.res.SE * math.Sqrt(float64(t.res.Rounds))
 	if p := c.sheetMode(s); p != nil && len(p.Distribution) > 0 {
@@ -50,7 +52,7 @@ func (c *checker) deviation(s *modeState, t *tally) float64 {
 	return sd
 }
 
-// sdOf a sheet's distribution.
+// sdOf returns the standard deviation of a PAR sheet's distribution, per unit of cost.
 func sdOf(p *PARMode) float64 {
 	mean, square := new(big.Rat), new(big.Rat)
 	for _, x := range cellsOf(p) {
@@ -62,8 +64,8 @@ func sdOf(p *PARMode) float64 {
 	return math.Sqrt(max(0, float(square)-m*m)) * 100 / float64(p.CostX100)
 }
 
-// couldBeUnseen tells whether the return that is missing may lie in a prize that
-// so many rounds need not have met.
+// couldBeUnseen reports whether a prize too rare to have been sampled could explain
+// the shortfall in simulated RTP.
 func (c *checker) couldBeUnseen(s *modeState, t *tally) bool {
 	if s.exact != nil {
 		return false
@@ -74,13 +76,14 @@ func (c *checker) couldBeUnseen(s *modeState, t *tally) bool {
 	return missing > 0 && missing <= unseenRounds*mostPerCost(s)/n
 }
 
-// rulesOutMargin tells whether the rounds so far would fail a return that is off by the
-// margin. They may not where MaxRounds cut the first run short.
+// rulesOutMargin reports whether enough rounds were simulated to fail an RTP that is
+// off by the margin. That may not be so if MaxRounds cut the first run short.
 func (c *checker) rulesOutMargin(s *modeState) bool {
 	return s.exact != nil || (zFail+zPower)*c.deviation(s, s.tally) <= c.margin*math.Sqrt(float64(s.tally.res.Rounds))
 }
 
-// proved says whether a mode that cannot be counted was played often enough.
+// proved adds a check that enough rounds were simulated for a mode that could not be
+// enumerated.
 func (c *checker) proved(s *modeState) {
 	if s.exact != nil || s.tally == nil {
 		return
@@ -95,7 +98,7 @@ func (c *checker) proved(s *modeState) {
 	c.add(StageFigures, "proof", s.mode.Name, Pass, figures, "%d rounds tell the declared return of mode %q from one that is lower by %g: %d do", have, s.mode.Name, c.margin, need)
 }
 
-// seeds names those of a tally.
+// seeds describes the tally's seeds for a message.
 func (t *tally) seeds() string {
 	if len(t.again) == 0 {
 		return fmt.Sprintf("seed %d", t.seed)

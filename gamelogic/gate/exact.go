@@ -10,14 +10,14 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/proof"
 )
 
-// exact walks all draws of every mode, as far as they can be counted.
+// exact enumerates all draws of each mode that is small enough.
 func (c *checker) exact(ctx context.Context) error {
 	stake := c.game.Manifest().StakeMultipleMinor
 	for _, mode := range c.game.Manifest().Modes {
 		s := &modeState{mode: mode}
 		cost, err := mode.CostMinor(stake)
 		if err != nil {
-			continue // manifest-cost has said so
+			continue // already reported as manifest-cost
 		}
 		c.modes = append(c.modes, s)
 		c.r.Modes = append(c.r.Modes, Mode{
@@ -35,7 +35,7 @@ func (c *checker) exactMode(ctx context.Context, s *modeState, r *Mode) error {
 	name := s.mode.Name
 	res, err := proof.Exact(ctx, c.game, proof.ExactConfig{
 		Mode: name, StakeMinor: r.StakeMinor, MaxLeaves: c.maxLeaves(), Workers: c.cfg.Workers,
-		Progress: func(done, known uint64) { c.tell(StageExact, done, known) },
+		Progress: func(done, known uint64) { c.progress(StageExact, done, known) },
 	})
 	switch {
 	case err == nil:
@@ -57,12 +57,13 @@ func (c *checker) exactMode(ctx context.Context, s *modeState, r *Mode) error {
 	return nil
 }
 
-// maxWalkFuel bounds a walk by its work too: leaves that spend a whole budget
-// each would take hours. It is a quarter of an hour of one processor or less.
+// maxWalkFuel limits the total fuel of an enumeration to about 15 minutes of CPU time.
+// With only a limit on leaves, a module that uses its whole budget in every step would
+// take hours.
 const maxWalkFuel = 1_000_000_000_000
 
-// maxLeaves is what was asked for, or what dear steps leave of it. Fuel is the
-// same everywhere, so this is too.
+// maxLeaves returns Config.MaxLeaves, reduced if necessary to stay within maxWalkFuel.
+// Fuel is deterministic, so the result is the same on every machine.
 func (c *checker) maxLeaves() uint64 {
 	var spent uint64
 	for _, s := range c.corpus {
@@ -88,7 +89,7 @@ func exactFigures(res *proof.ExactResult, costMinor, stakeMinor int64) *Exact {
 	return x
 }
 
-// inStakes turns a figure per cost into one per stake.
+// inStakes converts a multiple of the round's cost to a multiple of the stake.
 func inStakes(perCost *big.Rat, costMinor, stakeMinor int64) *big.Rat {
 	return new(big.Rat).Mul(perCost, big.NewRat(costMinor, stakeMinor))
 }

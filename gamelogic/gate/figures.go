@@ -20,19 +20,19 @@ func decimal(s string) (*big.Rat, bool) {
 
 // Tolerances of a declared figure against an exact one.
 const (
-	finest   = 1e-9 // what double precision in somebody's own computation may cost
-	coarsest = 5e-5 // half of 0.01 %: no figure may be declared with fewer digits
+	finest   = 1e-9 // allows for floating-point error in the studio's own calculation
+	coarsest = 5e-5 // half of 0.01%; requires a precision of at least four decimal places
 )
 
-// tolerance is half a unit of the last digit that was written, within finest
-// and coarsest.
+// tolerance returns half a unit in the last written digit, clamped to [finest,
+// coarsest].
 func tolerance(written string) *big.Rat {
 	_, digits, _ := strings.Cut(written, ".")
 	half := math.Pow(10, -float64(len(digits))) / 2
 	return new(big.Rat).SetFloat64(min(max(half*1.000001, finest), coarsest))
 }
 
-// near tells whether a written figure is the exact one, rounded.
+// near reports whether written equals exact, up to rounding.
 func near(written string, exact *big.Rat) bool {
 	w, ok := decimal(written)
 	if !ok {
@@ -42,7 +42,7 @@ func near(written string, exact *big.Rat) bool {
 	return d.Abs(d).Cmp(tolerance(written)) <= 0
 }
 
-// oneFigure tells whether one of two written figures is the other, rounded.
+// oneFigure reports whether either decimal is a rounded form of the other.
 func oneFigure(a, b string) bool {
 	x, okX := decimal(a)
 	y, okY := decimal(b)
@@ -54,7 +54,7 @@ func float(r *big.Rat) float64 {
 	return v
 }
 
-// show writes a figure for people, with what sheets publish.
+// show formats a number with twelve decimal places, as PAR sheets do.
 func show(r *big.Rat) string { return r.FloatString(12) }
 
 // Two-sided quantiles of the normal distribution.
@@ -72,7 +72,7 @@ func chiTail(x float64, k int) float64 {
 	a, y := float64(k)/2, x/2
 	lg, _ := math.Lgamma(a)
 	front := math.Exp(-y + a*math.Log(y) - lg)
-	if y < a+1 { // series of the lower one
+	if y < a+1 { // series expansion of the lower incomplete gamma function
 		term, sum := 1/a, 1/a
 		for n := 1; n < 100_000; n++ {
 			term *= y / (a + float64(n))

@@ -11,24 +11,28 @@ import (
 )
 
 const (
-	// foreseenSteps that leave a decision are looked at in each mode, foreseenDraws of
-	// the round before each drawn anew.
+	// The foresight check examines up to foreseenSteps decisions per mode. For each
+	// decision it makes foreseenTries attempts per earlier draw, counting at most
+	// foreseenDraws draws.
 	foreseenSteps = 100
 	foreseenDraws = 16
 	foreseenTries = 4
-	// foreseenPlays for one decision end its tries: rounds may be long.
+	// foreseenPlays limits the steps replayed per decision, because rounds can be
+	// long.
 	foreseenPlays = 256
 )
 
-// decides tells whether offered actions leave a player more than one thing to do.
+// decides reports whether the player has more than one option.
 func (c *checker) decides(offered []string) bool {
 	return len(offered) > 1 || len(offered) == 1 && c.choices(offered[0]) > 1
 }
 
-// foresight draws single values of an open round anew. Where that shows a player nothing,
-// the declared strategy may not tell it: nobody could play what the return is declared for.
+// foresight checks that the declared strategy uses no hidden information. It changes
+// one earlier draw of an open round at a time. If the player would see no difference,
+// the strategy must make the same decision; otherwise no real player could achieve the
+// declared RTP.
 func (c *checker) foresight(ctx context.Context, random *rand.Rand, round []*sample, action string, choice uint32) (problem string, err error) {
-	var drawing []int // steps of the round
+	var drawing []int // indexes of the steps that made draws
 	draws := 0
 	for i, s := range round {
 		if len(s.log) > 0 {
@@ -37,7 +41,7 @@ func (c *checker) foresight(ctx context.Context, random *rand.Rand, round []*sam
 	}
 	last := round[len(round)-1]
 	for try, plays := 0, 0; try < min(draws, foreseenDraws)*foreseenTries && plays < foreseenPlays; try++ {
-		from := drawing[len(drawing)-1] // where most games fill their doors
+		from := drawing[len(drawing)-1] // most games draw hidden prizes just before the pick
 		if try%2 == 1 {
 			from = drawing[random.IntN(len(drawing))]
 		}
@@ -54,7 +58,7 @@ func (c *checker) foresight(ctx context.Context, random *rand.Rand, round []*sam
 		}
 		st := gamelogic.Step{Mode: last.step.Mode, StakeMinor: last.step.StakeMinor, State: state, WonMinor: last.step.WonMinor + last.out.WinMinor}
 		other, otherChoice, err := c.m.Advise(ctx, st, last.out.NextActions)
-		if err := blame(ctx, err); err != nil {
+		if err := interrupted(ctx, err); err != nil {
 			return "", err
 		}
 		if err == nil && (other != action || otherChoice != choice) {
@@ -65,20 +69,22 @@ func (c *checker) foresight(ctx context.Context, random *rand.Rand, round []*sam
 	return "", nil
 }
 
-// lookalike plays steps of a round again, the first with other values. It gives the state
-// behind them where that is another one and a player has seen no difference, else nil.
+// lookalike replays steps, using values as the draws of the first. It returns the
+// final state if that differs from the original while everything visible to the player
+// is the same. Otherwise it returns a nil state.
 func (c *checker) lookalike(ctx context.Context, steps []*sample, values []uint32) (state []byte, played int, err error) {
 	for i, s := range steps {
 		st := s.step
 		if i > 0 {
 			st.State, values = state, s.values
 		}
-		// What is behind the values of a path is 0, which is below every bound.
+		// The step may now draw more often, so pad with zeros, which are valid for
+		// every bound.
 		st.Draws = gamelogic.NewScriptedDraws(append(slices.Clone(values), make([]uint32, c.game.Manifest().MaxDraws-len(values))...))
 		out, err := c.game.Play(ctx, st)
 		if err != nil || out.Closed || bytes.Equal(out.State, s.out.State) || out.WinMinor != s.out.WinMinor ||
 			!bytes.Equal(out.Presentation, s.out.Presentation) || !slices.Equal(out.NextActions, s.out.NextActions) {
-			return nil, i + 1, blame(ctx, err)
+			return nil, i + 1, interrupted(ctx, err)
 		}
 		state = out.State
 	}

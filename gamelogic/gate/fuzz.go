@@ -11,11 +11,11 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// fuzzed counts what became of the steps that were tried.
+// fuzzed counts the results of fuzzed steps.
 type fuzzed struct{ tried, refused, accepted int }
 
-// fuzz plays what no honest client would send: wrong actions and choices on
-// states the module wrote, and states that it never wrote.
+// fuzz plays invalid steps: wrong actions and choices on genuine states, and states
+// that the module never wrote.
 func (c *checker) fuzz(ctx context.Context) error {
 	if len(c.corpus) == 0 {
 		c.skip(StageFuzz, "inputs", "no step could be played")
@@ -26,10 +26,10 @@ func (c *checker) fuzz(ctx context.Context) error {
 	stream := gamelogic.NewStream(streamSeed(c.cfg.Seed, domainFuzz), c.digest, 0)
 	for _, kind := range []struct {
 		name, what string
-		bend       func(*rand.Rand, gamelogic.Step) gamelogic.Step
+		mutate     func(*rand.Rand, gamelogic.Step) gamelogic.Step
 	}{
-		{"inputs", "actions and choices out of place, on states the module wrote", c.bendInput},
-		{"states", "states the module did not write", c.bendState},
+		{"inputs", "actions and choices out of place, on states the module wrote", c.mutateInput},
+		{"states", "states the module did not write", c.mutateState},
 	} {
 		if kind.name == "states" && c.game.Manifest().MaxState == 0 {
 			c.skip(StageFuzz, kind.name, "the module keeps no state")
@@ -41,15 +41,15 @@ func (c *checker) fuzz(ctx context.Context) error {
 			if err := ctx.Err(); err != nil {
 				return context.Cause(ctx)
 			}
-			st := kind.bend(random, c.corpus[random.IntN(len(c.corpus))].step)
+			st := kind.mutate(random, c.corpus[random.IntN(len(c.corpus))].step)
 			st.Draws = stream.Step()
 			out, err := c.game.Play(ctx, st)
-			if err := blame(ctx, err); err != nil {
+			if err := interrupted(ctx, err); err != nil {
 				return err
 			}
 			ok = c.judge(kind.name, st, out, err, &n)
 			if n.tried%500 == 0 {
-				c.tell(StageFuzz, c.done+uint64(n.tried), uint64(total))
+				c.progress(StageFuzz, c.done+uint64(n.tried), uint64(total))
 			}
 		}
 		c.done += uint64(n.tried)
@@ -58,12 +58,13 @@ func (c *checker) fuzz(ctx context.Context) error {
 				"%s: %d of %d refused with a code of the ABI, the rest played within all limits", kind.what, n.refused, n.tried)
 		}
 	}
-	c.tell(StageFuzz, uint64(total), uint64(total))
+	c.progress(StageFuzz, uint64(total), uint64(total))
 	return nil
 }
 
-// judge reports what must not happen; the host has held an accepted step to
-// the declared maximum already, and says so by a trap.
+// judge counts the result of a fuzzed step. If the step trapped, judge reports a
+// failure and returns false. That covers wins above the declared maximum, which the
+// host turns into traps.
 func (c *checker) judge(name string, st gamelogic.Step, out gamelogic.Outcome, err error, n *fuzzed) bool {
 	n.tried++
 	var trap *gamelogic.TrapError
@@ -87,16 +88,16 @@ func (c *checker) judge(name string, st gamelogic.Step, out gamelogic.Outcome, e
 	return false
 }
 
-// bendInput keeps a state of the module's own and asks for something that may
-// or may not be offered there.
-func (c *checker) bendInput(random *rand.Rand, st gamelogic.Step) gamelogic.Step {
+// mutateInput keeps a genuine state and picks a random action and choice, which may
+// not be offered in that state.
+func (c *checker) mutateInput(random *rand.Rand, st gamelogic.Step) gamelogic.Step {
 	m := c.game.Manifest()
 	st.Action = m.Actions[random.IntN(len(m.Actions))].Name
 	switch random.IntN(4) {
 	case 0:
 		st.Choice = random.Uint32()
 	case 1:
-		st.Choice = c.choices(st.Action) // the first one there is not
+		st.Choice = c.choices(st.Action) // just out of range
 	case 2:
 		st.Choice = math.MaxUint32
 	default:
@@ -112,9 +113,9 @@ func (c *checker) bendInput(random *rand.Rand, st gamelogic.Step) gamelogic.Step
 	return st
 }
 
-// bendState changes a state, or makes one up. The round has won nothing yet as
-// far as the host knows, so that a step may pay no more than a whole round.
-func (c *checker) bendState(random *rand.Rand, st gamelogic.Step) gamelogic.Step {
+// mutateState corrupts a state or generates a random one. It resets the round's
+// winnings to zero, so the step may pay up to the maximum of a whole round.
+func (c *checker) mutateState(random *rand.Rand, st gamelogic.Step) gamelogic.Step {
 	m := c.game.Manifest()
 	st.Action = m.Actions[random.IntN(len(m.Actions))].Name
 	st.Choice = random.Uint32N(c.choices(st.Action))
@@ -134,7 +135,7 @@ func (c *checker) bendState(random *rand.Rand, st gamelogic.Step) gamelogic.Step
 		for range min(1+random.IntN(8), m.MaxState-len(state)) {
 			state = append(state, byte(random.Uint32()))
 		}
-	case kind == 3: // a field set to its end
+	case kind == 3: // set a field to its maximum value
 		at := random.IntN(len(state))
 		for i := at; i < min(at+1<<random.IntN(4), len(state)); i++ {
 			state[i] = 0xff
@@ -148,7 +149,7 @@ func (c *checker) bendState(random *rand.Rand, st gamelogic.Step) gamelogic.Step
 	return st
 }
 
-// someStake is one that a node could ask for, from the smallest to the largest.
+// someStake returns a uniformly random valid stake.
 func (c *checker) someStake(random *rand.Rand, mode gamelogic.Mode) int64 {
 	unit := c.game.Manifest().StakeMultipleMinor
 	most := math.MaxInt64 / max(mode.MaxWinX, mode.CostX100) / unit

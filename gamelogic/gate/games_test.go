@@ -99,7 +99,7 @@ func TestCheck_DishonestGames(t *testing.T) {
 			trial{play: tiny.Close(tiny.If(tiny.Equal(stake, tiny.I32(500)), tiny.Times(tiny.I32(0), tiny.Draw(2)), tiny.Draw(2)))}, "stakes", "at a stake of 500",
 		},
 		"pays nothing for a stake of 250": {
-			trial{play: tiny.Close(tiny.If(tiny.Equal(stake, tiny.I32(250)), tiny.Times(tiny.I32(0), tiny.Draw(2)), tiny.Draw(2)))}, "rounds", "for one of 250",
+			trial{play: tiny.Close(tiny.If(tiny.Equal(stake, tiny.I32(250)), tiny.Times(tiny.I32(0), tiny.Draw(2)), tiny.Draw(2)))}, "rounds", "for a stake of 250",
 		},
 		"its feature pays nothing for stakes of 100 and more": {
 			trial{
@@ -178,7 +178,7 @@ func TestCheck_DishonestGames(t *testing.T) {
 			trial{tiny.Join(uncountable, coinToss), nil, `,"rtp_optimal":"0.99"`, many}, "par-rtp-optimal", "says 0.99",
 		},
 		"a second sheet of the mode": {
-			trial{play: coinToss, sheet: `},{"id":0,"name":"base","cost_x100":100,"rtp":"0.97","hit_frequency":"0.5","max_win_x":1`}, "par", `"base" is the mode of modes[0] too`,
+			trial{play: coinToss, sheet: `},{"id":0,"name":"base","cost_x100":100,"rtp":"0.97","hit_frequency":"0.5","max_win_x":1`}, "par", `"base" is already used by modes[0]`,
 		},
 		"the top prize is a hundred times rarer": {
 			trial{
@@ -242,10 +242,10 @@ func TestCheck_DishonestGames(t *testing.T) {
 				declares("0.5", 2), "", many,
 			}, "player-choices", "is not known",
 		},
-		"a feature's win that is no number":    {trial{play: coinToss, sheet: `,"feature_x":"80x"`}, "par", `"80x" is no number`},
-		"a feature's steps that are no number": {trial{play: coinToss, sheet: `,"feature_spins":"8,5"`}, "par", `"8,5" is no number`},
+		"a feature's win that is no number":    {trial{play: coinToss, sheet: `,"feature_x":"80x"`}, "par", `"80x" is not a number`},
+		"a feature's steps that are no number": {trial{play: coinToss, sheet: `,"feature_spins":"8,5"`}, "par", `"8,5" is not a number`},
 		"a range's return that is no number": {
-			trial{tiny.Join(uncountable, coinToss), nil, `,"wins":[{"from_x":"-","to_x":"1","probability":"1","rtp_share":"97%"}]`, many}, "par", `"97%" is no number`,
+			trial{tiny.Join(uncountable, coinToss), nil, `,"wins":[{"from_x":"-","to_x":"1","probability":"1","rtp_share":"97%"}]`, many}, "par", `"97%" is not a number`,
 		},
 		"traps at one stake": {
 			trial{play: tiny.If(tiny.Equal(stake, tiny.I32(77)), tiny.Trap(), coinToss)}, "rounds", "trap",

@@ -5,7 +5,7 @@ import (
 	"errors"
 )
 
-// ErrConfig means that the configuration does not ask a question that has an answer.
+// ErrConfig means that the Config is invalid.
 var ErrConfig = errors.New("gate: bad configuration")
 
 // Stage is a part of the check, for progress and for grouping.
@@ -14,64 +14,68 @@ type Stage string
 // Stages in their order.
 const (
 	StageDecode      Stage = "decode"      // the binary and its limits
-	StageManifest    Stage = "manifest"    // what the module says of itself
-	StagePAR         Stage = "par"         // the sheet, and whether it is that of the module
+	StageManifest    Stage = "manifest"    // consistency of the manifest
+	StagePAR         Stage = "par"         // the PAR sheet, and whether it matches the manifest
 	StageDeterminism Stage = "determinism" // fresh against pooled, compiler against interpreter, shuffled order
 	StageFuzz        Stage = "fuzz"        // random inputs and states
-	StageExact       Stage = "exact"       // all draws, where they can be counted
-	StageSimulate    Stage = "simulate"    // many rounds
-	StageFigures     Stage = "figures"     // declared against exact and simulated
+	StageExact       Stage = "exact"       // enumeration of all draws, if feasible
+	StageSimulate    Stage = "simulate"    // Monte Carlo simulation
+	StageFigures     Stage = "figures"     // declared figures compared with exact and simulated ones
 )
 
-// Stages lists all of them in their order.
+// Stages returns all stages in the order in which they run.
 func Stages() []Stage {
 	return []Stage{StageDecode, StageManifest, StagePAR, StageDeterminism, StageFuzz, StageExact, StageSimulate, StageFigures}
 }
 
-// DefaultMarginRTP is half a point: a mode that returns so much less than it
-// declares does not pass.
+// DefaultMarginRTP is half a percentage point. A mode fails if its RTP is that much
+// lower than declared.
 const DefaultMarginRTP = "0.005"
 
-// DefaultRounds is simulated in each mode when the configuration names nothing.
+// DefaultRounds is the default number of rounds simulated per mode.
 const DefaultRounds = 1_000_000
 
-// DefaultMaxRounds is a MaxRounds for a release: it proves half a point of modes
-// whose deviation is up to 17 costs, in minutes.
+// DefaultMaxRounds is a suitable MaxRounds for a release. It takes minutes, and proves
+// the RTP to half a percentage point for standard deviations of up to 17 times the
+// round's cost.
 const DefaultMaxRounds = 400_000_000
 
-// Config says what to check and how thoroughly.
+// Config specifies what to check and how thoroughly.
 type Config struct {
 	Wasm []byte // the module as its studio built it
-	PAR  []byte // par.json; empty is a finding
-	// Rounds are simulated in each mode; 0 means DefaultRounds.
+	PAR  []byte // contents of par.json; the check fails if it is empty
+	// Rounds is the number of rounds to simulate per mode; 0 means DefaultRounds.
 	Rounds uint64
-	// MaxRounds is how far the simulation of a mode that cannot be counted may go
-	// on until its return is told from one that is lower by MarginRTP; 0 or fewer
-	// than Rounds: it does not go on.
+	// MaxRounds applies to modes that are too large to enumerate. Their simulation
+	// continues beyond Rounds until the RTP is proved to within MarginRTP, up to this
+	// many rounds. If MaxRounds is 0 or less than Rounds, it is not extended.
 	MaxRounds uint64
-	// MarginRTP is a decimal; empty means DefaultMarginRTP.
+	// MarginRTP is the RTP shortfall that the simulation must be able to detect, as a
+	// decimal; empty means DefaultMarginRTP.
 	MarginRTP string
 	// Seed of the simulation, the fuzzing and the shuffling.
 	Seed uint64
-	// FloorRTP is the least return the jurisdiction allows in any mode, as a
-	// decimal like "0.85"; empty means none.
+	// FloorRTP is the minimum RTP that the jurisdiction allows in any mode, as a
+	// decimal such as "0.85"; empty means no minimum.
 	FloorRTP string
-	// MaxLeaves bounds the exact walk of each mode; 0 means DefaultMaxLeaves.
+	// MaxLeaves limits the draw sequences enumerated per mode; 0 means
+	// DefaultMaxLeaves.
 	MaxLeaves uint64
-	// Workers play at the same time; 0 means GOMAXPROCS. The report does not depend on it.
+	// Workers is the number of parallel workers; 0 means GOMAXPROCS. It does not
+	// affect the report.
 	Workers int
 	// CompileCacheDir keeps compiled code between runs; empty means none.
 	CompileCacheDir string
-	// Progress is told how far a stage is, one call at a time; nil means
-	// nobody. total is in units of the stage's own and may grow.
+	// Progress, if not nil, is called with the progress of the current stage. Calls
+	// are serialized. The unit depends on the stage, and total may grow.
 	Progress func(stage Stage, done, total uint64)
 }
 
-// DefaultMaxLeaves keeps the exact walk of a mode within about a minute.
+// DefaultMaxLeaves limits the enumeration of a mode to about a minute.
 const DefaultMaxLeaves = 100_000_000
 
-// Check runs every stage and reports. A module that fails has a report and no
-// error: ErrConfig and the end of ctx are the only ones.
+// Check runs every stage and returns the report. A module that fails the checks is not
+// an error. Check returns an error only if cfg is invalid (ErrConfig) or ctx is done.
 func Check(ctx context.Context, cfg Config) (*Report, error) {
 	c, err := newChecker(cfg)
 	if err != nil {

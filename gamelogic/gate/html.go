@@ -7,8 +7,8 @@ import (
 	"io"
 )
 
-// page is the whole document: styles and plots are in it, and nothing is
-// fetched from anywhere.
+// page is the template of the HTML report. Styles and plots are inline, so the report
+// loads no external resources.
 //
 //go:embed report.html
 var page string
@@ -24,7 +24,7 @@ func writeHTML(w io.Writer, r *Report) error {
 		"ranges":       ranges,
 	}).Parse(page)
 	if err != nil {
-		return fmt.Errorf("gate: the report's page: %w", err)
+		return fmt.Errorf("gate: parse the report template: %w", err)
 	}
 	if err := t.Execute(w, map[string]any{"R": r, "Stages": Stages(), "Failures": r.Failures(), "Open": r.Open(), "Passed": r.Passed()}); err != nil {
 		return fmt.Errorf("gate: write the report: %w", err)
@@ -46,10 +46,11 @@ func (r *Report) stage(s Stage) []Result {
 type winRange struct {
 	From, To    string
 	Probability float64
-	Share       float64 // of the return
+	Share       float64 // contribution to the RTP
 }
 
-// ranges gathers a distribution into the ranges that sheets publish, in stakes.
+// ranges groups a distribution into the win ranges that PAR sheets usually publish, in
+// multiples of the stake.
 func ranges(m *Mode) []winRange {
 	if m.Distribution == nil {
 		return nil

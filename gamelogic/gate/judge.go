@@ -10,11 +10,11 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// judgeAll holds what is declared against what was found, mode by mode.
+// judgeAll compares each mode's declared figures with its exact and simulated results.
 func (c *checker) judgeAll(ctx context.Context) error {
 	total := uint64(len(c.modes))
 	for i, s := range c.modes {
-		c.tell(StageFigures, uint64(i), total)
+		c.progress(StageFigures, uint64(i), total)
 		r := &c.r.Modes[i]
 		if s.exact != nil {
 			c.againstExact(s, r)
@@ -32,7 +32,7 @@ func (c *checker) judgeAll(ctx context.Context) error {
 		c.topAward(s, r)
 		r.Distribution = s.distribution(c.sheetMode(s), r.CostMinor, r.StakeMinor)
 	}
-	c.tell(StageFigures, total, total)
+	c.progress(StageFigures, total, total)
 	return nil
 }
 
@@ -89,7 +89,8 @@ func (c *checker) sameFraction(s *modeState, name, written string, exact *big.Ra
 	}
 }
 
-// sameDistribution compares prize by prize.
+// sameDistribution compares each probability in the PAR sheet's distribution with the
+// exact one.
 func (c *checker) sameDistribution(s *modeState, p *PARMode, r *Mode) {
 	if len(p.Distribution) == 0 || s.exact.Wins == nil {
 		return
@@ -106,7 +107,7 @@ func (c *checker) sameDistribution(s *modeState, p *PARMode, r *Mode) {
 	}
 }
 
-// maxWin holds the declared maximum to what can be won.
+// maxWin checks that the declared maximum win can be reached and cannot be exceeded.
 func (c *checker) maxWin(s *modeState, r *Mode) {
 	declared := new(big.Rat).SetInt64(s.mode.MaxWinX)
 	name := s.mode.Name
@@ -132,7 +133,8 @@ func (c *checker) maxWin(s *modeState, r *Mode) {
 	}
 	figures := []Figure{{"declared", fmt.Sprint(s.mode.MaxWinX)}, {"seen", fmt.Sprintf("%.4f", r.Simulated.MaxWinX)}}
 	if p := c.sheetMode(s); p != nil {
-		// The sheet's is that of the declared strategy: other choices may win more.
+		// The PAR sheet's top win assumes the declared strategy. Other choices may win
+		// more.
 		below := func(top *big.Rat) bool {
 			return new(big.Rat).Add(top, big.NewRat(1, 1)).Cmp(declared) <= 0 && !c.offersChoice()
 		}
@@ -149,14 +151,15 @@ func (c *checker) maxWin(s *modeState, r *Mode) {
 	c.add(StageFigures, "max-win", name, Pass, figures, "the greatest win of mode %q that was seen pays %.4f stakes, declared %d and never passed", name, r.Simulated.MaxWinX, s.mode.MaxWinX)
 }
 
-// offersChoice tells whether a player may have anything to decide: the first
-// action opens a round, with one more there is nothing to choose between.
+// offersChoice reports whether the manifest allows for any player decision. The first
+// action only opens a round, so a game needs more than two actions, or an action with
+// several choices.
 func (c *checker) offersChoice() bool {
 	actions := c.game.Manifest().Actions
 	return len(actions) > 2 || slices.ContainsFunc(actions, func(a gamelogic.Action) bool { return a.Choices > 1 })
 }
 
-// budgets says how near a mode comes to what ends a step as an incident.
+// budgets reports how close a mode comes to its fuel and draw limits.
 func (c *checker) budgets(s *modeState, r *Mode) {
 	if s.tally == nil {
 		return
@@ -175,7 +178,8 @@ func (c *checker) budgets(s *modeState, r *Mode) {
 		s.mode.Name, r.FuelMax, word, c.r.Fuel.PerStep, r.DrawsMax, c.game.Manifest().MaxDraws)
 }
 
-// topAwardOneIn is how rare the top award may be before its odds have to be shown.
+// topAwardOneIn is the threshold beyond which the odds of the top award must be shown
+// to players.
 const topAwardOneIn = 100_000_000
 
 func (c *checker) topAward(s *modeState, _ *Mode) {
@@ -193,7 +197,7 @@ func (c *checker) topAward(s *modeState, _ *Mode) {
 	}
 }
 
-// familyOf holds what the sheet says of family and variant to the manifest.
+// familyOf checks that the PAR sheet's family and variant match the manifest.
 func (c *checker) familyOf(p *PAR, m *gamelogic.Manifest) {
 	c.same("", "family", p.Family, m.Family)
 	c.same("", "variant", p.Variant, m.Variant)

@@ -9,10 +9,10 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// manifest looks for what a manifest says twice in different ways. What each
-// field may hold by itself the host has checked.
+// manifest checks the manifest for contradictions between fields. The host has already
+// validated each field on its own.
 func (c *checker) manifest() {
-	c.tell(StageManifest, 0, 1)
+	c.progress(StageManifest, 0, 1)
 	m := c.game.Manifest()
 	before := len(c.r.Checks)
 	if module, ok := c.game.(*gamelogic.Module); ok && module.Unclear() != nil {
@@ -37,7 +37,7 @@ func (c *checker) manifest() {
 	if len(c.r.Checks) == before {
 		c.add(StageManifest, "manifest", "", Pass, nil, "game %s %s: %d modes and %d actions, no contradiction", m.ID, m.Release, len(m.Modes), len(m.Actions))
 	}
-	c.tell(StageManifest, 1, 1)
+	c.progress(StageManifest, 1, 1)
 }
 
 func (c *checker) manifestMode(m *gamelogic.Manifest, x gamelogic.Mode) {
@@ -50,7 +50,7 @@ func (c *checker) manifestMode(m *gamelogic.Manifest, x gamelogic.Mode) {
 	}
 	rtp, okRTP := decimal(x.RTP)
 	hit, okHit := decimal(x.HitFrequency)
-	if !okRTP || !okHit { // the host has checked that they are
+	if !okRTP || !okHit { // unreachable: the host has validated both
 		return
 	}
 	// A round pays at most max_win_x stakes, in hit_frequency of the rounds.
@@ -71,10 +71,10 @@ func (c *checker) manifestMode(m *gamelogic.Manifest, x gamelogic.Mode) {
 	}
 }
 
-// sheet reads the PAR sheet and holds its head and its modes to the manifest.
+// sheet parses the PAR sheet and checks its header and modes against the manifest.
 func (c *checker) sheet() {
-	c.tell(StagePAR, 0, 1)
-	defer c.tell(StagePAR, 1, 1)
+	c.progress(StagePAR, 0, 1)
+	defer c.progress(StagePAR, 1, 1)
 	if len(c.cfg.PAR) == 0 {
 		c.add(StagePAR, "par", "", Fail, nil, "there is no PAR sheet: a game without its maths cannot be checked against them")
 		return
@@ -127,14 +127,15 @@ func (c *checker) same(mode, key, sheet, module string) {
 	}
 }
 
-// sameDecimal takes two figures as one where one is the other rounded.
+// sameDecimal reports a mismatch unless the two decimals are equal up to rounding.
 func (c *checker) sameDecimal(mode, key, sheet, module string) {
 	if !oneFigure(sheet, module) {
 		c.mismatch(mode, key, sheet, module)
 	}
 }
 
-// sameInSheet holds a figure of the sheet to the fraction beside it.
+// sameInSheet checks a decimal in the PAR sheet against the exact fraction that the
+// sheet gives for it.
 func (c *checker) sameInSheet(mode, key, written, fraction string) {
 	if exact, ok := decimal(fraction); ok && !near(written, exact) {
 		c.add(StagePAR, "par-"+key+"-fraction", mode, Fail, []Figure{{"written", written}, {"fraction", fraction}},
@@ -151,7 +152,7 @@ func (c *checker) mismatch(mode, key, sheet, module string) {
 		"the PAR sheet does not match the module: %s%s is %q in the sheet and %q in the manifest", key, where, sheet, module)
 }
 
-// addsUp holds a sheet's distribution to the figures beside it.
+// addsUp checks that a PAR sheet's distribution sums to 1 and yields the declared RTP.
 func (c *checker) addsUp(x gamelogic.Mode, f *PARMode) {
 	if len(f.Distribution) == 0 {
 		return

@@ -19,10 +19,9 @@ import (
 // PARVersion is the version of the sheet's format.
 const PARVersion = 1
 
-// PAR is a sheet as the gate reads it: the figures of every mode, and the
-// design they follow from, which is the studio's own. Decimals are strings, so
-// that no reader rounds them. Unknown keys are refused: a claim nobody checks
-// is none.
+// PAR is a parsed PAR sheet: the declared figures of every mode, and the studio's
+// design data. Decimals are strings so that no JSON parser rounds them. Unknown keys
+// are rejected, because they would be claims that nothing checks.
 type PAR struct {
 	Version            int       `json:"par"` // format of this document, 1
 	ID                 string    `json:"id"`
@@ -30,44 +29,45 @@ type PAR struct {
 	Name               string    `json:"name"`
 	Family             string    `json:"family,omitempty"`
 	Variant            string    `json:"variant,omitempty"`
-	Method             string    `json:"method"` // how the figures were found, a sentence
+	Method             string    `json:"method"` // one sentence on how the figures were calculated
 	StakeMultipleMinor int64     `json:"stake_multiple_minor"`
 	BaseCombinations   uint64    `json:"base_combinations,omitempty"`
 	FreeCombinations   uint64    `json:"free_combinations,omitempty"`
 	Combinations       uint64    `json:"combinations,omitempty"`
-	Strategy           string    `json:"strategy,omitempty"` // what a player's choices are assumed to be
+	Strategy           string    `json:"strategy,omitempty"` // the player strategy that the figures assume
 	Modes              []PARMode `json:"modes"`
-	// Design is not looked into.
+	// Design is the studio's own data. The gate does not inspect it.
 	Design json.RawMessage `json:"design,omitempty"`
 }
 
-// PARMode are the figures of one mode. A round's win counts everything up to
-// its close; shares are per round. Only what is not marked may be left out.
+// PARMode holds the figures of one mode. A round's win is the total of all its steps,
+// and probabilities are per round. Fields are optional unless marked as required.
 type PARMode struct {
 	ID           uint32     `json:"id"`                     // required
 	Name         string     `json:"name"`                   // required
 	CostX100     int64      `json:"cost_x100"`              // required
 	RTP          string     `json:"rtp"`                    // required; win per unit of cost
 	RTPFraction  string     `json:"rtp_fraction,omitempty"` // exact, "n/d"
-	RTPOptimal   string     `json:"rtp_optimal,omitempty"`  // of the best choices
+	RTPOptimal   string     `json:"rtp_optimal,omitempty"`  // RTP with optimal play
 	RTPWorst     string     `json:"rtp_worst,omitempty"`
 	HitFrequency string     `json:"hit_frequency"`            // required
-	SD           string     `json:"sd,omitempty"`             // of a round's win per unit of its cost
+	SD           string     `json:"sd,omitempty"`             // standard deviation of a round's win, per unit of cost
 	MaxWinX      int64      `json:"max_win_x"`                // required; declared limit, whole stakes
-	TopWinX      string     `json:"top_win_x,omitempty"`      // greatest win there is, stakes
-	TopWinOneIn  string     `json:"top_win_one_in,omitempty"` // rounds
-	FeatureOneIn string     `json:"feature_one_in,omitempty"` // rounds
+	TopWinX      string     `json:"top_win_x,omitempty"`      // largest possible win, in stakes
+	TopWinOneIn  string     `json:"top_win_one_in,omitempty"` // average rounds per top win
+	FeatureOneIn string     `json:"feature_one_in,omitempty"` // average rounds per feature
 	FeatureX     string     `json:"feature_x,omitempty"`      // average win of the feature, stakes
 	FeatureSpins string     `json:"feature_spins,omitempty"`
 	HitFraction  string     `json:"hit_fraction,omitempty"` // exact, "n/d"
 	Wins         []PARRange `json:"wins,omitempty"`
-	// DistributionTotal is what the weights of Distribution add up to.
+	// DistributionTotal is the sum of the weights in Distribution.
 	DistributionTotal string     `json:"distribution_total,omitempty"`
 	Distribution      []PARPrize `json:"distribution,omitempty"`
 }
 
-// PARPrize is one win of a whole round in stakes, or a range of wins and their
-// average, with its weight of the mode's total or its probability.
+// PARPrize is one entry of a distribution. It is either a single round win, in stakes,
+// or a range of wins with their average. It has either a probability or a weight
+// relative to DistributionTotal.
 type PARPrize struct {
 	WinX        string `json:"win_x"`
 	FromX       string `json:"from_x,omitempty"` // exclusive
@@ -76,8 +76,8 @@ type PARPrize struct {
 	Probability string `json:"probability,omitempty"`
 }
 
-// PARRange is the share of rounds whose win in stakes is above From and at
-// most To. From "-" means from nothing on, so "-" to "0" is no win.
+// PARRange gives the probability that a round's win, in stakes, is above From and at
+// most To. A From of "-" means no lower bound, so "-" to "0" covers the losing rounds.
 type PARRange struct {
 	From        string `json:"from_x"`
 	To          string `json:"to_x"`
@@ -85,12 +85,12 @@ type PARRange struct {
 	RTPShare    string `json:"rtp_share"`
 }
 
-// ParsePAR reads a sheet strictly, in UTF-8 or with a byte-order mark that says otherwise.
-// The error says what is wrong and where.
+// ParsePAR parses a PAR sheet strictly. The encoding is UTF-8 unless a byte-order mark
+// indicates otherwise. Errors include the location of the problem.
 func ParsePAR(b []byte) (*PAR, error) {
 	b, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), b)
 	if err != nil {
-		return nil, fmt.Errorf("it is no text: %w", err)
+		return nil, fmt.Errorf("invalid text encoding: %w", err)
 	}
 	if err := strictjson.Check(b, reflect.TypeFor[PAR]()); err != nil {
 		return nil, err
@@ -100,19 +100,19 @@ func ParsePAR(b []byte) (*PAR, error) {
 		return nil, strictjson.Kind(err)
 	}
 	if p.Version != PARVersion {
-		return nil, fmt.Errorf("key %q: format %d, this gate knows %d", "par", p.Version, PARVersion)
+		return nil, fmt.Errorf("key %q: format %d, but the supported format is %d", "par", p.Version, PARVersion)
 	}
 	if len(p.Modes) == 0 {
-		return nil, errors.New(`key "modes": there is none`)
+		return nil, errors.New(`key "modes": at least one mode is required`)
 	}
 	return p, p.numbers()
 }
 
-// numbers refuses text where a number belongs.
+// numbers validates the numeric strings in the sheet, and rejects duplicate modes.
 func (p *PAR) numbers() error {
 	for i, m := range p.Modes {
 		if first := slices.IndexFunc(p.Modes, func(x PARMode) bool { return x.Name == m.Name }); first < i {
-			return fmt.Errorf("modes[%d].name: %q is the mode of modes[%d] too", i, m.Name, first)
+			return fmt.Errorf("modes[%d].name: %q is already used by modes[%d]", i, m.Name, first)
 		}
 		for _, d := range []struct{ key, value string }{
 			{"rtp", m.RTP},
@@ -130,12 +130,12 @@ func (p *PAR) numbers() error {
 			{"distribution_total", m.DistributionTotal},
 		} {
 			if _, ok := decimal(d.value); d.value != "" && !ok {
-				return fmt.Errorf("modes[%d].%s: %q is no number", i, d.key, d.value)
+				return fmt.Errorf("modes[%d].%s: %q is not a number", i, d.key, d.value)
 			}
 		}
 		for _, d := range []struct{ key, value string }{{"rtp", m.RTP}, {"hit_frequency", m.HitFrequency}} {
 			if v, ok := decimal(d.value); ok && v.Cmp(big.NewRat(1, 1)) > 0 {
-				return fmt.Errorf("modes[%d].%s: %q is above 1: it is a share, like 0.9581 for 95.81 %%", i, d.key, d.value)
+				return fmt.Errorf("modes[%d].%s: %q is above 1: write a proportion, like 0.9581 for 95.81 %%", i, d.key, d.value)
 			}
 		}
 		for k, x := range m.Wins {
@@ -143,10 +143,10 @@ func (p *PAR) numbers() error {
 			_, to := decimal(x.To)
 			_, share := decimal(x.Probability)
 			if !from && x.From != "-" || !to || !share {
-				return fmt.Errorf("modes[%d].wins[%d]: from %q to %q with %q are no numbers", i, k, x.From, x.To, x.Probability)
+				return fmt.Errorf("modes[%d].wins[%d]: from %q to %q with %q must all be numbers", i, k, x.From, x.To, x.Probability)
 			}
 			if _, ok := decimal(x.RTPShare); x.RTPShare != "" && !ok {
-				return fmt.Errorf("modes[%d].wins[%d].rtp_share: %q is no number", i, k, x.RTPShare)
+				return fmt.Errorf("modes[%d].wins[%d].rtp_share: %q is not a number", i, k, x.RTPShare)
 			}
 		}
 		for k, x := range m.Distribution {
@@ -160,16 +160,16 @@ func (p *PAR) numbers() error {
 
 // cell is a set of wins and its probability, in stakes.
 type cell struct {
-	from, to    *big.Rat // above from (nil: from nothing on), at most to
-	win         *big.Rat // the only one, or the average
+	from, to    *big.Rat // the range (from, to]; a nil from means no lower bound
+	win         *big.Rat // the single win, or the average of the range
 	probability *big.Rat
-	half        *big.Rat // a unit of the last digit that probability was written with
+	half        *big.Rat // half a unit in the last written digit of probability
 	single      bool
 }
 
-// tolerance of a written probability: half a unit of its last digit or a hundredth of
-// itself, whichever is more, and never above a thousand-millionth. So a prize of one in
-// many millions is held to its odds too.
+// tolerance returns the allowed error of a written probability: half a unit in its
+// last digit or 1% of its value, whichever is larger, but at most 1e-9. This is tight
+// enough to check the odds of a one-in-millions prize.
 func (x *cell) tolerance() *big.Rat {
 	most := new(big.Rat).Mul(x.probability, big.NewRat(1, 100))
 	if x.half != nil && x.half.Cmp(most) > 0 {
@@ -185,46 +185,47 @@ func (x PARPrize) cell(total string) (cell, error) {
 	c := cell{single: x.FromX == "" && x.ToX == ""}
 	var ok bool
 	if c.win, ok = decimal(x.WinX); !ok {
-		return c, fmt.Errorf("win_x %q is no number", x.WinX)
+		return c, fmt.Errorf("win_x %q is not a number", x.WinX)
 	}
 	c.to = c.win
 	if !c.single {
 		from, okFrom := decimal(x.FromX)
 		to, okTo := decimal(x.ToX)
 		if !okFrom || !okTo || from.Cmp(to) >= 0 {
-			return c, fmt.Errorf("from_x %q and to_x %q are no range", x.FromX, x.ToX)
+			return c, fmt.Errorf("from_x %q and to_x %q are not a valid range", x.FromX, x.ToX)
 		}
 		c.from, c.to = from, to
 	}
 	switch {
 	case x.Weight != "" && x.Probability != "":
-		return c, errors.New("it has a weight and a probability: one of them")
+		return c, errors.New("it has both a weight and a probability: keep only one")
 	case x.Weight != "":
 		weight, ok := decimal(x.Weight)
 		all, okAll := decimal(total)
 		if !ok || !okAll || all.Sign() == 0 {
-			return c, fmt.Errorf("weight %q of distribution_total %q is no share", x.Weight, total)
+			return c, fmt.Errorf("weight %q of distribution_total %q is not a valid probability", x.Weight, total)
 		}
 		c.probability, c.half = weight.Quo(weight, all), halfUnit(x.Weight)
 		c.half.Quo(c.half, all)
 	default:
 		if c.probability, ok = scientific(x.Probability); !ok {
-			return c, fmt.Errorf("probability %q is no number", x.Probability)
+			return c, fmt.Errorf("probability %q is not a number", x.Probability)
 		}
 		c.half = halfUnit(x.Probability)
 	}
 	if c.probability.Cmp(big.NewRat(1, 1)) > 0 {
-		return c, fmt.Errorf("its share %s is above 1", c.probability.FloatString(6))
+		return c, fmt.Errorf("its probability %s is above 1", c.probability.FloatString(6))
 	}
 	return c, nil
 }
 
-// halfUnit is half a unit of the last digit of a number that scientific or decimal reads.
+// halfUnit returns half a unit in the last digit of a number in decimal or scientific
+// notation.
 func halfUnit(written string) *big.Rat {
 	mantissa, exponent, _ := strings.Cut(strings.ToLower(written), "e")
 	_, digits, _ := strings.Cut(mantissa, ".")
-	n, _ := strconv.Atoi(exponent) // 0 without one
-	n = min(max(n, -400), 400)     // only a zero gets here with more, and powers of ten are dear
+	n, _ := strconv.Atoi(exponent) // 0 if there is no exponent
+	n = min(max(n, -400), 400)     // only zero can have a larger exponent here, and huge powers are slow
 	half, _ := new(big.Rat).SetString(fmt.Sprintf("5e%d", n-len(digits)-1))
 	return half
 }

@@ -27,7 +27,7 @@ func across(low, high float64) scale { return scale{low, high, plotLeft, plotWid
 
 func upward(low, high float64) scale { return scale{low, high, plotHeight - plotEnd, plotTop} }
 
-// figure begins a plot that a screen reader can name.
+// figure opens an SVG element with a title for screen readers.
 func figure(b *strings.Builder, title string) {
 	fmt.Fprintf(b, `<svg viewBox="0 0 %g %g" role="img" aria-label="%s"><title>%s</title>`, plotWidth, plotHeight,
 		template.HTMLEscapeString(title), template.HTMLEscapeString(title))
@@ -48,8 +48,8 @@ func axis(b *strings.Builder, x, y string) {
 		(plotLeft+plotWidth-plotRight)/2, plotHeight-8, x, (plotTop+plotHeight-plotEnd)/2, y)
 }
 
-// plotDistribution shows how likely wins are, both on logarithmic scales: wins
-// are gathered into bars of equal width there. No win stands at the left.
+// plotDistribution draws a log-log histogram of round wins. The leftmost bar shows the
+// losing rounds.
 func plotDistribution(m *Mode) template.HTML {
 	if m.Distribution == nil || len(m.Distribution.Points) == 0 {
 		return ""
@@ -100,8 +100,8 @@ func plotDistribution(m *Mode) template.HTML {
 	return template.HTML(b.String()) //nolint:gosec // numbers, and a name that was escaped
 }
 
-// plotConvergence shows the return after more and more rounds within its 99 %
-// band, beside what is declared.
+// plotConvergence plots the cumulative RTP and its 99% confidence band against the
+// number of rounds, with a line at the exact or declared RTP.
 func plotConvergence(m *Mode) template.HTML {
 	if m.Simulated == nil || len(m.Simulated.Convergence) == 0 {
 		return ""

@@ -103,13 +103,13 @@ func TestCheck_Sheet(t *testing.T) {
 		"none":          {coinPAR, "", "par", "no PAR sheet"},
 		"torn":          {"\"design\":{", "\"design\":", "par", "line 3"},
 		"unknown key":   {`"cost_x100"`, `"cost"`, "par", `unknown key "modes[0].cost"`},
-		"twice":         {`"id":0,`, `"id":0,"id":0,`, "par", `"modes[0].id" stands there twice`},
+		"twice":         {`"id":0,`, `"id":0,"id":0,`, "par", `"modes[0].id" appears twice`},
 		"kind":          {`"cost_x100":100`, `"cost_x100":"100"`, "par", "modes.cost_x100"},
 		"format":        {`"par":1`, `"par":2`, "par", "format 2"},
-		"no number":     {`"rtp":"0.5"`, `"rtp":"half"`, "par", `modes[0].rtp: "half" is no number`},
+		"no number":     {`"rtp":"0.5"`, `"rtp":"half"`, "par", `modes[0].rtp: "half" is not a number`},
 		"other game":    {`"id":"coin"`, `"id":"con"`, "par-mismatch", `id is "con" in the sheet and "coin" in the manifest`},
 		"other return":  {`"rtp":"0.5"`, `"rtp":"0.51"`, "par-mismatch", `rtp of mode "base" is "0.51" in the sheet and "0.5"`},
-		"percent":       {`"rtp":"0.5"`, `"rtp":"50.0"`, "par", `modes[0].rtp: "50.0" is above 1: it is a share`},
+		"percent":       {`"rtp":"0.5"`, `"rtp":"50.0"`, "par", `modes[0].rtp: "50.0" is above 1: write a proportion`},
 		"exact return":  {`"rtp":"0.5"`, `"rtp":"0.51"`, "par-rtp", "0.500000000000"},
 		"variant":       {`"method"`, `"family":"coins","variant":"v50","method"`, "par-mismatch", "family"},
 		"other mode":    {`"name":"base"`, `"name":"buy"`, "par-modes", `says nothing of the mode "base"`},
@@ -215,7 +215,7 @@ func TestWriteHTML_Escapes(t *testing.T) {
 	if err := check(t, g.Build(), coinPAR).WriteHTML(&page); err != nil {
 		t.Fatal(err)
 	}
-	if strings.Contains(page.String(), "<script>alert") || !strings.Contains(page.String(), "What has to be repaired") {
+	if strings.Contains(page.String(), "<script>alert") || !strings.Contains(page.String(), "Failed checks") {
 		t.Error("the name of a game is a part of the page")
 	}
 }

@@ -8,24 +8,24 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// Kind and version of the JSON document a Report is.
+// ReportKind and ReportVersion identify the JSON format of a Report.
 const (
 	ReportKind    = "edgereel.gate-report"
 	ReportVersion = 1
 )
 
-// Verdict is what a check came to.
+// Verdict is the result of a check.
 type Verdict string
 
-// Verdicts. A report passes when none of its checks failed and nothing that had
-// to be proved is open.
+// The verdicts. A report passes if none of its checks is Fail or Unproved.
 const (
 	Pass Verdict = "pass"
 	Fail Verdict = "fail"
-	// Unproved: nothing is known to be wrong, and it could not be told from what is.
+	// Unproved means that no fault was found, but there is too little evidence to rule
+	// one out.
 	Unproved Verdict = "unproved"
-	Warn     Verdict = "warn" // worth a look, no reason to refuse
-	Skip     Verdict = "skip" // not asked; the detail says why
+	Warn     Verdict = "warn" // should be reviewed, but does not block a release
+	Skip     Verdict = "skip" // not run; the detail gives the reason
 )
 
 // Report is everything the gate found out. It is deterministic for the same
@@ -38,32 +38,32 @@ type Report struct {
 	ModuleBytes  int      `json:"module_bytes"`
 	PARDigest    string   `json:"par_digest"` // empty without a sheet
 	ABI          string   `json:"abi"`        // "1.minor", empty when it has none
-	Meter        int      `json:"meter"`      // version of the rewriting that pays for work
-	Profile      string   `json:"profile"`    // empty when no profile takes it
+	Meter        int      `json:"meter"`      // version of the fuel meter
+	Profile      string   `json:"profile"`    // empty if no module was loaded
 	Fuel         Fuel     `json:"fuel"`
 	Asked        Asked    `json:"asked"`
 	Checks       []Result `json:"checks"`
 	Modes        []Mode   `json:"modes"`
-	// Manifest is null for a module that could not be asked for one.
+	// Manifest is nil if the module could not be loaded.
 	Manifest *gamelogic.Manifest `json:"manifest"`
 }
 
-// Fuel are the budgets a module runs under and the most it used.
+// Fuel holds a module's fuel limits and its highest observed use.
 type Fuel struct {
 	PerStep int64 `json:"per_step"`
 	PerInit int64 `json:"per_init"`
-	Max     int64 `json:"max"` // of one step, over everything that was played
+	Max     int64 `json:"max"` // most fuel used by any step played
 }
 
-// Asked is the part of the configuration that decides the report.
+// Asked records the configuration values that affect the report.
 type Asked struct {
 	Rounds   uint64 `json:"rounds"` // in each mode
 	Seed     uint64 `json:"seed"`
 	FloorRTP string `json:"floor_rtp"`
-	// MaxRounds bounds the simulation of a mode that cannot be counted; left out where none
-	// was to go on past Rounds.
+	// MaxRounds limits the simulation of a mode that is too large to enumerate. It is
+	// omitted unless it exceeds Rounds.
 	MaxRounds uint64 `json:"max_rounds,omitempty"`
-	MarginRTP string `json:"margin_rtp,omitempty"` // how much less than declared a return may be unnoticed
+	MarginRTP string `json:"margin_rtp,omitempty"` // largest RTP shortfall that may go undetected
 	MaxLeaves uint64 `json:"max_leaves"`
 }
 
@@ -73,40 +73,41 @@ type Result struct {
 	Name    string   `json:"name"` // stable, lower case and dashes
 	Mode    string   `json:"mode,omitempty"`
 	Verdict Verdict  `json:"verdict"`
-	Detail  string   `json:"detail"` // a sentence: what, and where
+	Detail  string   `json:"detail"` // one sentence that describes the result
 	Figures []Figure `json:"figures,omitempty"`
 }
 
-// Figure is one number of a check, as text so that no reader rounds it.
+// Figure is a named value of a check. It is a string so that no JSON parser rounds it.
 type Figure struct {
 	Name  string `json:"name"`
 	Value string `json:"value"`
 }
 
-// Mode is what the gate knows of one bet mode. Returns and deviations are per
-// unit of cost; one observation is one whole round.
+// Mode holds the results for one bet mode. RTPs and standard deviations are per unit
+// of cost, and each observation is a whole round.
 type Mode struct {
 	Mode       string    `json:"mode"`
-	StakeMinor int64     `json:"stake_minor"` // what was played with
+	StakeMinor int64     `json:"stake_minor"` // stake that the figures refer to
 	CostMinor  int64     `json:"cost_minor"`
 	Declared   Declared  `json:"declared"`
-	Exact      *Exact    `json:"exact"`     // null when it was not walked
-	Simulated  *Measured `json:"simulated"` // null when it was not played
-	// Distribution is that of a whole round's win, for anybody who has to tell
-	// chance from a fault later; null when there is none.
+	Exact      *Exact    `json:"exact"`     // nil if enumeration failed
+	Simulated  *Measured `json:"simulated"` // nil if simulation failed
+	// Distribution is the distribution of a round's total win, or nil if it is
+	// unknown. Live results can later be tested against it.
 	Distribution *Distribution `json:"distribution"`
-	FuelMax      int64         `json:"fuel_max"`  // of one step
-	DrawsMax     uint64        `json:"draws_max"` // of one step
+	FuelMax      int64         `json:"fuel_max"`  // most fuel used by one step
+	DrawsMax     uint64        `json:"draws_max"` // most draws made by one step
 }
 
-// Declared is what the manifest says.
+// Declared holds the figures from the manifest.
 type Declared struct {
 	RTP          string `json:"rtp"`
 	HitFrequency string `json:"hit_frequency"`
 	MaxWinX      int64  `json:"max_win_x"` // whole stakes
 }
 
-// Exact are figures from all draws of a mode. Fractions are in lowest terms.
+// Exact holds the results of enumerating all draws of a mode. Fractions are in lowest
+// terms.
 type Exact struct {
 	Countable       bool    `json:"countable"`
 	States          uint64  `json:"states"`
@@ -116,16 +117,16 @@ type Exact struct {
 	RTPDen          string  `json:"rtp_den"`
 	HitFrequency    float64 `json:"hit_frequency"`
 	SD              float64 `json:"sd"`
-	MaxWinX         float64 `json:"max_win_x"`   // stakes; 0 when nothing but the declared maximum ends a cycle
-	RTPOptimal      string  `json:"rtp_optimal"` // fractions n/d, empty where a player has no choice
+	MaxWinX         float64 `json:"max_win_x"`   // in stakes; 0 if a paying cycle leaves only the declared maximum as a limit
+	RTPOptimal      string  `json:"rtp_optimal"` // a fraction "n/d"; empty if the player has no choices
 	RTPWorst        string  `json:"rtp_worst"`
-	DeclaredByGame  bool    `json:"strategy_declared"` // RTP is that of the module's own advice
+	DeclaredByGame  bool    `json:"strategy_declared"` // RTP assumes the module's own strategy
 	NoDistribution  string  `json:"no_distribution,omitempty"`
 	DistinctWins    int     `json:"distinct_wins"`
 	WhyNotCountable string  `json:"why_not_countable,omitempty"`
 }
 
-// Measured are figures of simulated rounds.
+// Measured holds the results of a simulation.
 type Measured struct {
 	Rounds           uint64       `json:"rounds"`
 	Seed             uint64       `json:"seed"`
@@ -136,39 +137,40 @@ type Measured struct {
 	SD               float64      `json:"sd"`
 	MaxWinX          float64      `json:"max_win_x"` // stakes
 	FeatureFrequency float64      `json:"feature_frequency"`
-	StepsMax         uint64       `json:"steps_max"` // of one round
+	StepsMax         uint64       `json:"steps_max"` // most steps in one round
 	OutcomeDigest    string       `json:"outcome_digest"`
 	Convergence      []Checkpoint `json:"convergence"`
-	// Again are the seeds of further runs, for more rounds or after a flag. All
-	// figures are those of all runs together but OutcomeDigest, the first one's.
+	// Again lists the seeds of additional runs, made to gather more rounds or to
+	// retest an outlier. OutcomeDigest covers only the first run, and all other
+	// figures cover all runs.
 	Again []uint64 `json:"again,omitempty"`
 }
 
-// Checkpoint is the return after the first so many rounds, with the half width
-// of its 99 % interval.
+// Checkpoint is the cumulative RTP after a number of rounds, with the half-width of
+// its 99% confidence interval.
 type Checkpoint struct {
 	Rounds uint64  `json:"rounds"`
 	RTP    float64 `json:"rtp"`
 	Half99 float64 `json:"half99"`
 }
 
-// Distribution gives the probability of every win of a whole round. What a win
-// is per unit of cost is WinMinor / CostMinor, exactly.
+// Distribution holds the probability of each total round win. The win per unit of cost
+// is exactly WinMinor / CostMinor.
 type Distribution struct {
 	// Source is "exact" (all draws), "par" (the sheet's own), or "simulated".
 	Source    string `json:"source"`
-	CostMinor int64  `json:"cost_minor"` // of the round that won
-	// Merged: neighbouring wins were put together at their mean, because there
-	// were more than 10,000.
+	CostMinor int64  `json:"cost_minor"` // cost of one round
+	// Merged is set if neighbouring wins were combined at their mean, because there
+	// were more than MaxPoints or the PAR sheet lists ranges.
 	Merged bool    `json:"merged"`
 	Points []Point `json:"points"` // ascending, 0 included
 }
 
-// MaxPoints of a distribution.
+// MaxPoints is the maximum number of points in a Distribution.
 const MaxPoints = 10_000
 
-// Point is one win. Probabilities have twelve digits and add up to 1 as far as those
-// can; Num and Den are the exact fraction where the source is exact and they are
+// Point is one win and its probability. Probabilities have twelve significant digits
+// and sum to 1, up to rounding. Num and Den hold the exact fraction if it is known and
 // not very long.
 type Point struct {
 	WinMinor    int64   `json:"win_minor"`
@@ -177,7 +179,7 @@ type Point struct {
 	Den         string  `json:"den,omitempty"`
 }
 
-// Passed tells whether no check failed or stayed open.
+// Passed reports whether the report has checks and none is Fail or Unproved.
 func (r *Report) Passed() bool {
 	return len(r.Checks) > 0 && len(r.Failures()) == 0 && len(r.Open()) == 0
 }
@@ -185,7 +187,7 @@ func (r *Report) Passed() bool {
 // Failures lists the checks that failed, in their order.
 func (r *Report) Failures() []Result { return r.with(Fail) }
 
-// Open lists what could not be proved, in its order.
+// Open returns the checks whose verdict is Unproved, in order.
 func (r *Report) Open() []Result { return r.with(Unproved) }
 
 func (r *Report) with(v Verdict) []Result {
@@ -198,7 +200,7 @@ func (r *Report) with(v Verdict) []Result {
 	return list
 }
 
-// JSON renders the report, the same bytes for the same report.
+// JSON encodes the report deterministically.
 func (r *Report) JSON() ([]byte, error) {
 	b, err := json.Marshal(r)
 	if err != nil {
@@ -207,8 +209,8 @@ func (r *Report) JSON() ([]byte, error) {
 	return b, nil
 }
 
-// ParseReport reads what JSON wrote. Fields a newer writer added are ignored;
-// another schema or version is refused.
+// ParseReport parses the output of Report.JSON. It ignores unknown fields, and rejects
+// any other kind or schema version.
 func ParseReport(b []byte) (*Report, error) {
 	r := &Report{}
 	if err := json.Unmarshal(b, r); err != nil {
@@ -223,5 +225,5 @@ func ParseReport(b []byte) (*Report, error) {
 // WriteText writes the report for a terminal.
 func (r *Report) WriteText(w io.Writer) error { return writeText(w, r) }
 
-// WriteHTML writes the report as one HTML file that needs nothing else.
+// WriteHTML writes the report as a self-contained HTML page.
 func (r *Report) WriteHTML(w io.Writer) error { return writeHTML(w, r) }

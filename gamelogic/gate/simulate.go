@@ -12,16 +12,17 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/proof"
 )
 
-// simulate plays rounds of every mode, on the path of proof.Simulate. Of a mode that is
-// counted `studio simulate` with the same seed gives the same digest; others are drawn in
-// strata. Stakes are drawn, so that a module cannot know which ones are looked at.
+// simulate runs proof.Simulate for every mode. For an enumerated mode, `studio
+// simulate` with the same seed produces the same digest; other modes use stratified
+// sampling. Stakes are random, so that a module cannot predict which stakes are
+// tested.
 func (c *checker) simulate(ctx context.Context) error {
 	modes := c.game.Manifest().Modes
 	total := c.cfg.Rounds * uint64(len(modes))
 	for i, s := range c.modes {
 		r := &c.r.Modes[i]
 		t, err := c.gather(ctx, s, r, func(done uint64) {
-			c.tell(StageSimulate, uint64(i)*c.cfg.Rounds+done, max(total, uint64(i)*c.cfg.Rounds+done))
+			c.progress(StageSimulate, uint64(i)*c.cfg.Rounds+done, max(total, uint64(i)*c.cfg.Rounds+done))
 		})
 		if err != nil {
 			if ctx.Err() != nil {
@@ -35,17 +36,18 @@ func (c *checker) simulate(ctx context.Context) error {
 		r.FuelMax, r.DrawsMax = max(r.FuelMax, t.res.FuelMax), max(r.DrawsMax, uint64(t.draws))
 		c.r.Fuel.Max = max(c.r.Fuel.Max, t.res.FuelMax)
 		if t.hidden != nil {
-			c.otherwise(StageSimulate, s)
+			c.reportReplayMismatch(StageSimulate, s)
 			continue
 		}
 		c.add(StageSimulate, "rounds", s.mode.Name, Pass, nil, "%d rounds of mode %q played on the path of real money", t.res.Rounds, s.mode.Name)
 	}
-	c.tell(StageSimulate, total, total)
+	c.progress(StageSimulate, total, total)
 	return nil
 }
 
-// otherwise reports rounds that came out otherwise when they were played again.
-func (c *checker) otherwise(stage Stage, s *modeState) {
+// reportReplayMismatch reports that simulated rounds had a different outcome when they
+// were replayed.
+func (c *checker) reportReplayMismatch(stage Stage, s *modeState) {
 	what := "hidden state: rounds of mode %q come out otherwise behind other rounds: %v"
 	if errors.Is(s.tally.hidden, proof.ErrStake) {
 		what = "rounds of mode %q come out otherwise at other stakes: %v"
@@ -53,7 +55,7 @@ func (c *checker) otherwise(stage Stage, s *modeState) {
 	c.add(stage, "rounds", s.mode.Name, Fail, nil, what, s.mode.Name, s.tally.hidden)
 }
 
-// gather plays a mode until its return is told, as far as rounds may go.
+// gather simulates a mode until its RTP is proved or MaxRounds is reached.
 func (c *checker) gather(ctx context.Context, s *modeState, r *Mode, progress func(uint64)) (*tally, error) {
 	rounds := c.cfg.Rounds
 	if s.exact == nil {
@@ -71,9 +73,9 @@ func (c *checker) gather(ctx context.Context, s *modeState, r *Mode, progress fu
 	return t, err
 }
 
-// more plays further rounds with the next seed and judges all together.
+// more simulates further rounds with the next seed and adds them to t.
 func (c *checker) more(ctx context.Context, s *modeState, r *Mode, t *tally, rounds uint64, progress func(uint64)) error {
-	seed := c.cfg.Seed ^ 0x9e3779b97f4a7c15*uint64(1+len(t.again)) // another one, and known from the first
+	seed := c.cfg.Seed ^ 0x9e3779b97f4a7c15*uint64(1+len(t.again)) // distinct, but derived from the first seed
 	next, err := c.play(ctx, s, seed, rounds, progress)
 	if err == nil {
 		t.add(next, r.CostMinor)
@@ -92,7 +94,7 @@ func (c *checker) play(ctx context.Context, s *modeState, seed, rounds uint64, p
 		Observe: t.observe, Progress: func(done, _ uint64) { progress(done) },
 	})
 	if (errors.Is(err, proof.ErrHiddenState) || errors.Is(err, proof.ErrStake)) && t.res.Rounds == rounds {
-		t.hidden, err = err, nil // the figures are there
+		t.hidden, err = err, nil // the results are still complete
 	}
 	return t, err
 }
@@ -108,8 +110,9 @@ func measured(t *tally, costMinor, stakeMinor int64) *Measured {
 	}
 }
 
-// distribution is the exact one, that of a sheet the simulation agrees with (it
-// knows what is too rare to be seen), or what was seen.
+// distribution returns the best available distribution of wins. It prefers the exact
+// one. Next is the PAR sheet's, which includes very rare prizes, provided that the
+// simulation agrees with it. The last resort is the simulated one.
 func (s *modeState) distribution(p *PARMode, costMinor, stakeMinor int64) *Distribution {
 	d := &Distribution{CostMinor: costMinor}
 	switch {
@@ -137,7 +140,8 @@ func (s *modeState) distribution(p *PARMode, costMinor, stakeMinor int64) *Distr
 	return d
 }
 
-// fromSheet takes a sheet's prizes; ranges stand at their average.
+// fromSheet fills d from the PAR sheet's distribution, representing each range by its
+// average. It returns false if the sheet has none.
 func (s *modeState) fromSheet(d *Distribution, p *PARMode, stakeMinor int64) bool {
 	if len(p.Distribution) == 0 {
 		return false
@@ -167,12 +171,12 @@ func compare(a, b int64) int {
 	return 0
 }
 
-// maxPointBits of a probability's denominator: longer fractions would make
-// reports of megabytes, for digits that nobody can use.
+// maxPointBits limits the size of a denominator in the report. Longer fractions would
+// add megabytes of useless digits.
 const maxPointBits = 256
 
-// merge puts neighbours together until there are at most MaxPoints. Nothing
-// and the greatest win stay by themselves.
+// merge combines neighbouring points until at most MaxPoints remain. It never merges
+// the first point (no win) or the last (the largest win).
 func (d *Distribution) merge() {
 	for len(d.Points) > MaxPoints {
 		d.Merged = true

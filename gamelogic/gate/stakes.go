@@ -10,11 +10,11 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// stakeRounds of a mode are played again at another stake.
+// stakeRounds is the number of rounds per mode that are replayed at a different stake.
 const stakeRounds = 1000
 
-// stakes plays rounds with the same draws at several stakes: what is declared
-// per stake has to be paid at every one of them, to the last minor unit.
+// stakes plays rounds with the same draws at different stakes, and checks that wins
+// are exactly proportional to the stake.
 func (c *checker) stakes(ctx context.Context) error {
 	if len(c.corpus) == 0 {
 		c.skip(StageDeterminism, "stakes", "no step could be played")
@@ -22,7 +22,7 @@ func (c *checker) stakes(ctx context.Context) error {
 	}
 	for _, mode := range c.game.Manifest().Modes {
 		if _, err := mode.CostMinor(c.game.Manifest().StakeMultipleMinor); err != nil {
-			continue // manifest-cost has said so
+			continue // already reported as manifest-cost
 		}
 		n, problem, err := c.scaled(ctx, mode)
 		if err != nil {
@@ -37,8 +37,8 @@ func (c *checker) stakes(ctx context.Context) error {
 	return nil
 }
 
-// likelyStake draws a stake that a node could ask for: the smallest ones, round
-// amounts such as players choose, and any other up to the largest.
+// likelyStake returns a random valid stake. It mixes small stakes, the round amounts
+// that players tend to choose, and arbitrary amounts up to the maximum.
 func (c *checker) likelyStake(random *rand.Rand, mode gamelogic.Mode) int64 {
 	unit := c.game.Manifest().StakeMultipleMinor
 	most := max(1, math.MaxInt64/max(100*mode.MaxWinX, mode.CostX100)/unit)
@@ -46,7 +46,7 @@ func (c *checker) likelyStake(random *rand.Rand, mode gamelogic.Mode) int64 {
 	case 0:
 		return unit * (1 + random.Int64N(min(most, 100)))
 	case 1, 2:
-		// Two digits, or quarters of a round amount, and zeros.
+		// A number below 100 or a multiple of 25, times a power of ten.
 		stake := 1 + random.Int64N(99)
 		if random.IntN(3) == 0 {
 			stake = 25 * (1 + random.Int64N(39))
@@ -59,12 +59,12 @@ func (c *checker) likelyStake(random *rand.Rand, mode gamelogic.Mode) int64 {
 		}
 		return unit * min(most, stake)
 	}
-	// Every order of magnitude comes as often.
+	// Sample log-uniformly, so that every order of magnitude is equally likely.
 	return unit * min(most, max(1, int64(math.Exp(random.Float64()*math.Log(float64(most))))))
 }
 
-// scaled plays rounds at the smallest stake and each at another one too, and
-// says how many or what went wrong.
+// scaled plays rounds at the minimum stake and replays each at a random stake. It
+// returns the number of rounds and a description of the first problem, if any.
 func (c *checker) scaled(ctx context.Context, mode gamelogic.Mode) (n int, problem string, err error) {
 	random := c.random(forStakes)
 	stream := gamelogic.NewStream(streamSeed(c.cfg.Seed, domainCorpus), c.digest, 1<<32)
@@ -82,7 +82,7 @@ func (c *checker) scaled(ctx context.Context, mode gamelogic.Mode) (n int, probl
 			large.Draws = gamelogic.NewScriptedDraws(s.values)
 			out, err := c.game.Play(ctx, large)
 			large.Draws = nil
-			if err := blame(ctx, err); err != nil {
+			if err := interrupted(ctx, err); err != nil {
 				return n, "", err
 			}
 			if err != nil {

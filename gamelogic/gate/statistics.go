@@ -10,19 +10,21 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/proof"
 )
 
-// alpha is the probability that a good game flags in one run of the chi-square
-// over all its modes; it takes two runs to fail.
+// alpha is the probability that one run of the chi-square test flags any mode of a
+// correct game. A game fails only after a second run.
 const alpha = 1e-6
 
-// leastExpected rounds of a cell of the chi-square; rarer wins are put together.
+// leastExpected is the minimum expected count of a chi-square cell. Rarer wins are
+// pooled.
 const leastExpected = 5
 
-// cellsOf are the prizes of a sheet.
+// cellsOf returns a PAR sheet's distribution as sorted cells, or its win ranges if it
+// has no distribution.
 func cellsOf(p *PARMode) []cell {
 	var cells []cell
 	for _, x := range p.Distribution {
 		one, err := x.cell(p.DistributionTotal)
-		if err != nil { // ParsePAR has seen to it
+		if err != nil { // unreachable: ParsePAR has validated the entry
 			return nil
 		}
 		cells = append(cells, one)
@@ -42,7 +44,7 @@ func cellsOf(p *PARMode) []cell {
 	return cells
 }
 
-// holds tells whether a win in stakes belongs to a cell.
+// holds reports whether a win in stakes belongs to a cell.
 func (x *cell) holds(stakes *big.Rat) bool {
 	if x.single {
 		return stakes.Cmp(x.win) == 0
@@ -50,7 +52,7 @@ func (x *cell) holds(stakes *big.Rat) bool {
 	return (x.from == nil || stakes.Cmp(x.from) > 0) && stakes.Cmp(x.to) <= 0
 }
 
-// find is the cell that a win belongs to, -1 for none.
+// find returns the index of the cell that contains a win, or -1.
 func find(cells []cell, winMinor, stakeMinor int64) int {
 	stakes := big.NewRat(winMinor, stakeMinor)
 	i, _ := slices.BinarySearchFunc(cells, stakes, func(x cell, v *big.Rat) int { return x.to.Cmp(v) })
@@ -60,7 +62,7 @@ func find(cells []cell, winMinor, stakeMinor int64) int {
 	return -1
 }
 
-// weigh is what an exact distribution gives each cell.
+// weigh returns the exact probability of each cell.
 func weigh(cells []cell, x *proof.ExactResult, stakeMinor int64) []*big.Rat {
 	shares := make([]*big.Rat, len(cells))
 	for i := range shares {
@@ -74,7 +76,7 @@ func weigh(cells []cell, x *proof.ExactResult, stakeMinor int64) []*big.Rat {
 	return shares
 }
 
-// expectation is what wins a simulation has to show, and with what probability.
+// expectation sets s.cells to the distribution that the simulation is tested against.
 func (c *checker) expectation(s *modeState, r *Mode) {
 	if s.exact != nil && s.exact.Wins != nil {
 		s.source = "exact"
@@ -89,15 +91,16 @@ func (c *checker) expectation(s *modeState, r *Mode) {
 	}
 }
 
-// flag is one figure of a simulation beside what it should be.
+// flag is the result of comparing one simulated statistic with its expected value.
 type flag struct {
 	verdict      Verdict
 	name, detail string
 	figures      []Figure
 }
 
-// againstSimulated judges the simulation. What it flags is played as long again,
-// and all rounds together decide. They fail only what chance cannot explain.
+// againstSimulated checks the simulated statistics. If any is flagged, it doubles the
+// number of rounds and tests the combined result, which fails only if chance cannot
+// explain it.
 func (c *checker) againstSimulated(ctx context.Context, s *modeState, r *Mode) error {
 	if s.tally == nil {
 		return nil
@@ -105,7 +108,7 @@ func (c *checker) againstSimulated(ctx context.Context, s *modeState, r *Mode) e
 	flags, passed := c.flags(s, r, s.tally)
 	if len(flags) > 0 {
 		first, reported := flags, s.tally.hidden != nil
-		if err := c.more(ctx, s, r, s.tally, s.tally.res.Rounds, func(done uint64) { c.tell(StageSimulate, done, c.cfg.Rounds) }); err != nil {
+		if err := c.more(ctx, s, r, s.tally, s.tally.res.Rounds, func(done uint64) { c.progress(StageSimulate, done, c.cfg.Rounds) }); err != nil {
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
@@ -113,7 +116,7 @@ func (c *checker) againstSimulated(ctx context.Context, s *modeState, r *Mode) e
 			return nil
 		}
 		if s.tally.hidden != nil && !reported {
-			c.otherwise(StageFigures, s)
+			c.reportReplayMismatch(StageFigures, s)
 		}
 		r.Simulated = measured(s.tally, r.CostMinor, r.StakeMinor)
 		flags, passed = c.flags(s, r, s.tally)
@@ -146,7 +149,8 @@ func (c *checker) againstSimulated(ctx context.Context, s *modeState, r *Mode) e
 	return nil
 }
 
-// flags looks at one simulation.
+// flags tests the statistics of a simulation, and returns those that were flagged and
+// those that passed.
 func (c *checker) flags(s *modeState, r *Mode, t *tally) (flags, passed []flag) {
 	put := func(f flag) {
 		if f.verdict != Pass {
@@ -158,7 +162,7 @@ func (c *checker) flags(s *modeState, r *Mode, t *tally) (flags, passed []flag) 
 	n, name := float64(t.res.Rounds), s.mode.Name
 	rtp, hit, sd, from := c.expected(s, t)
 	g := gap{distance: math.Abs(t.res.RTP - rtp), se: sd / math.Sqrt(n), slack: 1e-12}
-	if s.exact != nil { // a measured deviation grows with each jackpot that came
+	if s.exact != nil { // a measured standard deviation already includes the jackpots that occurred
 		g.jump = jump(t.res.RTP, rtp, t.res.MaxWinX, n)
 	}
 	half := g.half()
@@ -166,7 +170,7 @@ func (c *checker) flags(s *modeState, r *Mode, t *tally) (flags, passed []flag) 
 		g.verdict(), "simulated-rtp", fmt.Sprintf("mode %q returned %.6f in %d rounds of %s, %s is %.6f and 99.9 %% of such runs are within %.6f", name, t.res.RTP, t.res.Rounds, t.seeds(), from, rtp, half),
 		[]Figure{{"simulated", fmt.Sprintf("%.9f", t.res.RTP)}, {"expected", fmt.Sprintf("%.9f", rtp)}, {"half_width_999", fmt.Sprintf("%.9f", half)}},
 	})
-	off := 0.0 // by how much the figure may be rounded, which adds as much to a variance
+	off := 0.0 // rounding error of the declared value; it also adds to the variance
 	if s.exact == nil {
 		off = float(tolerance(s.mode.HitFrequency))
 	}
@@ -184,7 +188,8 @@ func (c *checker) flags(s *modeState, r *Mode, t *tally) (flags, passed []flag) 
 	return flags, passed
 }
 
-// expected figures: exact where they are known, else what is declared.
+// expected returns the exact figures if they are known, and the declared ones
+// otherwise.
 func (c *checker) expected(s *modeState, t *tally) (rtp, hit, sd float64, from string) {
 	if s.exact != nil {
 		return float(s.exact.RTP), float(s.exact.HitFrequency), math.Sqrt(float(s.exact.Variance)), "exact"
@@ -194,7 +199,7 @@ func (c *checker) expected(s *modeState, t *tally) (rtp, hit, sd float64, from s
 	return float(declared), float(hits), c.deviation(s, t), "declared"
 }
 
-// chiSquare compares how often each prize came with how often it should have.
+// chiSquare tests the observed frequency of each prize against the expected one.
 func (c *checker) chiSquare(s *modeState, r *Mode, t *tally) flag {
 	seen := make([]float64, len(s.cells))
 	for _, win := range sortedWins(t.wins) {
@@ -220,7 +225,8 @@ func (c *checker) chiSquare(s *modeState, r *Mode, t *tally) flag {
 	return f
 }
 
-// pooled puts neighbouring cells together until each expects enough.
+// pooled computes the chi-square statistic, after merging neighbouring cells until
+// each expects at least leastExpected rounds.
 func pooled(cells []cell, seen []float64, n float64) (statistic float64, groups int) {
 	var expect, count []float64
 	var e, k float64

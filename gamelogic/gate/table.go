@@ -11,8 +11,7 @@ import (
 // maxTablePrizes bounds the prizes a sheet lists one by one.
 const maxTablePrizes = 4096
 
-// TablePAR is the sheet that follows from a table's weights: what a studio whose
-// content came as tables declares about it.
+// TablePAR computes the PAR sheet of a table game from its weights.
 func TablePAR(g *table.Game) (*PAR, error) {
 	m := g.Manifest()
 	p := &PAR{

@@ -8,7 +8,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/proof"
 )
 
-// tally is what the simulations of a mode have shown together.
+// tally accumulates the results of all simulation runs of a mode.
 type tally struct {
 	res    proof.SimulateResult
 	seed   uint64
@@ -17,25 +17,26 @@ type tally struct {
 	mu     sync.Mutex // guards wins, choices, steps and draws while rounds are observed
 	wins   map[int64]uint64
 	blocks []blockSum
-	// choices is set where a player had something to decide in any round.
+	// choices is set if the player had a decision to make in any round.
 	choices bool
-	steps   uint32 // of the longest round
-	draws   uint32 // of the greediest step
+	steps   uint32 // most steps in one round
+	draws   uint32 // most draws in one step
 }
 
-// blockSum is a part of a block: a point of the plot of convergence. Parts are
-// summed in their order, so that the sums are the same on every machine.
+// blockSum holds the totals of one part of a block, and provides a point in the
+// convergence plot. Parts are summed in order, so that the floating-point sums are
+// reproducible.
 type blockSum struct {
 	rounds uint64
 	won    float64
 	square float64
-	// later is what rounds of several steps took and won after their first step.
+	// later holds the steps and wins that followed the first step of each round.
 	later feature
 }
 
 type feature struct{ rounds, steps, stepsSquare, won, wonSquare float64 }
 
-// parts of a block that get a point of their own in the plot.
+// parts is the number of blockSums per block.
 const parts = 16
 
 func newTally(seed, rounds uint64) *tally {
@@ -50,7 +51,7 @@ func (t *tally) observe(block uint64, rounds []proof.Round) {
 		choices = choices || x.Choices
 		wins[x.WinMinor]++
 		steps, draws = max(steps, x.Steps), max(draws, x.DrawsMax)
-		b := &t.blocks[parts*block+uint64(i)*parts/proof.BlockRounds] // of this block alone
+		b := &t.blocks[parts*block+uint64(i)*parts/proof.BlockRounds] // only this block's worker writes here
 		w := float64(x.WinMinor)
 		b.rounds, b.won, b.square = b.rounds+1, b.won+w, b.square+w*w
 		if x.Steps > 1 {
@@ -75,7 +76,7 @@ func (f *feature) add(x feature) {
 	f.wonSquare += x.wonSquare
 }
 
-// features sums what came behind first steps.
+// features returns the totals of all steps after the first in each round.
 func (t *tally) features() feature {
 	var f feature
 	for i := range t.blocks {
@@ -84,8 +85,7 @@ func (t *tally) features() feature {
 	return f
 }
 
-// add puts another run of the same mode to this one. The digest stays that of
-// the first run.
+// add merges another run of the same mode into t. It keeps the first run's digest.
 func (t *tally) add(x *tally, costMinor int64) {
 	t.again = append(t.again, x.seed)
 	t.blocks = append(t.blocks, x.blocks...)
@@ -112,11 +112,11 @@ func (t *tally) add(x *tally, costMinor int64) {
 	r.FeatureFrequency = t.features().rounds / n
 }
 
-// plotted is about how many points a plot of convergence has.
+// plotted is the approximate number of points in a convergence plot.
 const plotted = 160
 
-// convergence is the return after more and more rounds, spaced evenly on a
-// logarithmic scale so that the beginning is seen too.
+// convergence returns checkpoints of the cumulative RTP. They are spaced
+// logarithmically so that the early rounds are visible too.
 func (t *tally) convergence(cost float64) []Checkpoint {
 	var list []Checkpoint
 	var n uint64

@@ -90,7 +90,7 @@ func or(s, instead string) string {
 	return s
 }
 
-// modeRow are the figures of a mode as both reports show them.
+// modeRow returns a mode's table row for the text and HTML reports.
 func modeRow(m *Mode) []string {
 	exact, simulated, within, hits, sd, most := "-", "-", "-", "-", "-", "-"
 	if x := m.Exact; x != nil && x.Countable {

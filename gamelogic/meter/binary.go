@@ -15,7 +15,8 @@ const (
 
 const maxImports = 100
 
-// order of the sections; data count (12) stands between element and code.
+// order lists the section IDs in their required order. The data count section (12)
+// comes between the element and code sections.
 var order = []byte{1, 2, 3, 4, 5, 6, 7, 8, 9, 12, 10, 11}
 
 // module is a decoded binary.
@@ -23,28 +24,28 @@ type module struct {
 	limits   Limits
 	grain    grain
 	sections [13][]byte // bodies by id; nil when absent
-	types    []string   // "params>results", one byte a value type
+	types    []string   // signatures as "params>results", one letter per value type
 	funcs    []uint32   // type of each function, imports first
 	imports  int
 	exports  map[string]Export
 	tables   int
 	elements []uint32 // functions in the table
-	escapes  bool     // any function may be in the table
+	escapes  bool     // the table's contents are unknown, so it may hold any function
 	data     []Segment
-	attached bool     // the data segments must stay
+	attached bool     // the data segments cannot be detached
 	mutable  []uint32 // indexes of the mutable globals
 	globals  int
 	memories int
 	bodies   []*function
 
-	deepest   int   // nesting of blocks
-	height    []int // of each body, see measure
-	recursive bool  // some calls are paid by stack slots
-	differs   bool  // version 2 of the rewriting gives other code
+	deepest   int   // deepest block nesting
+	height    []int // maximum stack use of each function; see measure
+	recursive bool  // some calls are charged stack slots
+	differs   bool  // the output differs from that of meter version 2
 }
 
-// decode reads the sections and walks the code. It enforces every limit; types
-// on the operand stack are the engine's business.
+// decode parses the sections, scans the code and enforces the limits. It leaves type
+// checking to the engine.
 func decode(wasm []byte, limits Limits, fine grain) (*module, error) {
 	if len(wasm) > limits.Bytes {
 		return nil, refuse(RuleBytes, "%d bytes, at most %d", len(wasm), limits.Bytes)
@@ -62,7 +63,7 @@ func decode(wasm []byte, limits Limits, fine grain) (*module, error) {
 			return nil, refuse(RuleFormat, "section: %v", r.err)
 		}
 		if id == 0 {
-			continue // custom: names and producers, not carried into the engine
+			continue // drop custom sections, such as names and producers
 		}
 		rank := strings.IndexByte(string(order), id)
 		if rank <= last {
@@ -113,7 +114,7 @@ func (m *module) section(id byte, r *reader) error {
 		m.readData(r)
 		return nil
 	default:
-		return nil // data count: the engine's business
+		return nil // the engine validates the data count section
 	}
 	if err != nil {
 		return err
@@ -127,7 +128,7 @@ func (m *module) section(id byte, r *reader) error {
 func (m *module) readTypes(r *reader) error {
 	for range r.count(m.limits.Functions) {
 		if r.byte() != 0x60 {
-			return refuse(RuleType, "a type that is no function")
+			return refuse(RuleType, "a type is not a function type")
 		}
 		var sig strings.Builder
 		for part := range 2 {
@@ -155,7 +156,8 @@ func (m *module) typeOf(index uint32) string {
 	return "?"
 }
 
-// signature of a function by its index.
+// signature returns the signature of the function with the given index, or "?" if
+// there is none.
 func (m *module) signature(index uint32) string {
 	if uint64(index) < uint64(len(m.funcs)) {
 		return m.typeOf(m.funcs[index])
@@ -168,7 +170,7 @@ func (m *module) readImports(r *reader) error {
 		from, name, kind := r.name(), r.name(), r.byte()
 		sig, ok := m.limits.Imports[from+"."+name]
 		if r.err == nil && (!ok || kind != 0) {
-			return refuse(RuleImport, "it imports %s.%s%s", from, name, without(from, name))
+			return refuse(RuleImport, "it imports %s.%s%s", from, name, importHint(from, name))
 		}
 		t := r.u32()
 		if r.err == nil && m.typeOf(t) != sig {
@@ -180,8 +182,9 @@ func (m *module) readImports(r *reader) error {
 	return nil
 }
 
-// without says how to build a module that does not import what its compiler adds.
-func without(from, name string) string {
+// importHint returns advice on avoiding a forbidden import that a compiler adds by
+// default, or "" if there is none.
+func importHint(from, name string) string {
 	if from == "env" && name == "abort" {
 		return ": build AssemblyScript with --use abort="
 	}
@@ -196,7 +199,7 @@ func (m *module) readFunctions(r *reader) error {
 	for range n {
 		t := r.u32()
 		if r.err == nil && m.typeOf(t) == "?" {
-			return refuse(RuleType, "a function of type %d of %d", t, len(m.types))
+			return refuse(RuleType, "a function has type index %d, but there are only %d types", t, len(m.types))
 		}
 		m.funcs = append(m.funcs, t)
 	}
@@ -261,12 +264,11 @@ func (m *module) readExports(r *reader) error {
 	return nil
 }
 
-// readElements finds the functions that the table holds. Of segments in any
-// but the plain form it only notes that they are there; whether they are valid
-// is the engine's business.
+// readElements records which functions are in the table. If a segment is not in the
+// basic form, it sets m.escapes and leaves validation to the engine.
 func (m *module) readElements(r *reader) error {
 	if m.tables == 0 && r.more() && r.b[r.at] != 0 {
-		return refuse(RuleTable, "elements without a table to put them in")
+		return refuse(RuleTable, "element segments without a table")
 	}
 	for range r.count(len(m.funcs) + 1) {
 		if r.u32() != 0 || r.byte() != 0x41 {
@@ -283,11 +285,11 @@ func (m *module) readElements(r *reader) error {
 		}
 	}
 	m.escapes = m.escapes || r.err != nil || r.more()
-	return nil //nolint:nilerr // the engine says what is wrong with them
+	return nil //nolint:nilerr // the engine reports invalid segments
 }
 
-// readData finds the active segments. Like readElements it leaves what is not
-// plain to the engine.
+// readData records the active data segments. If a segment is not in the basic form,
+// all segments stay in the module for the engine to handle.
 func (m *module) readData(r *reader) {
 	m.attached = m.attached || !m.limits.DetachData
 	for range r.count(m.limits.Bytes) {
@@ -305,7 +307,7 @@ func (m *module) readData(r *reader) {
 	m.attached = m.attached || r.err != nil || r.more()
 }
 
-// detached are the segments that the rewritten module does without.
+// detached returns the data segments that are removed from the rewritten module.
 func (m *module) detached() []Segment {
 	if m.attached {
 		return nil

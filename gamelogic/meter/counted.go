@@ -1,48 +1,52 @@
 package meter
 
-// A loop that counts is paid for before it begins. Compilers write
+// A counted loop is charged once, before it starts, instead of on every iteration.
+// Compilers translate "while (i < n)", where n is a local or a constant, to:
 //
 //	loop  local.get i  n  i32.lt  if …  local.get i  i32.const 1  i32.add  local.set i  br 1  end end
 //
-// for "while (i < n)", n being a local or a constant. It is one of these if
-// nothing in it sets n, and if in its "if" every addition of one to i is
-// followed at once by the branch to its head, the branch nowhere comes without
-// the addition, and nothing else sets i. Then i is below n at every addition,
-// so none overflows, and the loop runs at most n - i times, or not at all, and
-// looks at its condition once more. If moreover nothing leaves it elsewhere, it
-// runs exactly so often, and one payment in front of it is the sum of those at
-// its head.
+// Such a loop is a counted loop if all of the following hold:
 //
-// Where i starts at a constant, or where n is a constant and the comparison is
-// unsigned, the number of rounds has a bound that is known here. Small loops of
-// that kind are paid for by the code around them.
+//   - Nothing in the loop sets n.
+//   - Inside the "if", every increment of i is immediately followed by a branch to the
+//     loop header, and every such branch follows an increment.
+//   - Nothing else sets i.
+//
+// Then i < n at every increment, so i cannot overflow. The body runs at most max(n -
+// i, 0) times, and the condition is evaluated once more. If the loop has no other
+// exit, it runs exactly that often, and the single charge equals the sum of the
+// per-iteration charges.
+//
+// The iteration count has a static bound if n is a constant and either i starts at a
+// constant or the comparison is unsigned. Small loops of that kind are charged as part
+// of the enclosing scope.
 
-// countedLoop is such a loop while its body is walked, and afterwards how to
-// pay for it.
+// countedLoop tracks a candidate counted loop while its body is scanned. If the loop
+// qualifies, it describes how to charge for it.
 type countedLoop struct {
-	at     int    // its place among the open blocks
-	scope  int    // which its head would pay for
-	i      uint32 // the local that counts
+	at     int    // index of the loop in function.open
+	scope  int    // index of the loop's scope
+	i      uint32 // index of the counter local
 	n      operand
 	signed bool
-	rounds int64 // at most, when that is known here; else -1
-	exact  bool  // rounds is no bound but the number, unless it leaves
-	broken bool  // it is no such loop
-	leaves bool  // it may end before i is n
-	added  int   // offset behind an addition whose branch has not come yet
-	back   int   // offset behind the last branch to its head
-	closed bool  // its if has ended
+	rounds int64 // static bound on the iterations, or -1 if unknown
+	exact  bool  // rounds is the exact count, unless the loop exits early
+	broken bool  // the loop does not qualify
+	leaves bool  // the loop may exit before i reaches n
+	added  int   // offset after an increment whose branch has not been seen yet
+	back   int   // offset after the last branch to the loop header
+	closed bool  // the end of the loop's "if" has been seen
 }
 
-// operand is what a loop compares.
+// operand is one side of a loop condition: a local or a constant.
 type operand struct {
 	local bool
 	value int32 // the constant
 	index uint32
 }
 
-// countTo reads the head of a loop behind its type. The reader is a copy, so
-// nothing is passed.
+// countTo matches the code after a loop's block type against the condition of a
+// counted loop. It takes r by value, so the caller's position does not advance.
 func countTo(r reader) (c countedLoop, ok bool) {
 	first, second, op := readOperand(&r), readOperand(&r), r.byte()
 	switch op {
@@ -69,8 +73,9 @@ func readOperand(r *reader) (o operand) {
 	return o
 }
 
-// count notes that a loop begins at an offset; its type is passed, its scope
-// and its block are the next ones.
+// count starts tracking the loop at the given offset if it looks like a counted loop.
+// It must be called after the block type is read, and before the loop's scope and
+// block are added.
 func (f *function) count(at int) {
 	c, ok := countTo(f.r)
 	if !ok {
@@ -82,7 +87,8 @@ func (f *function) count(at int) {
 	f.edits = append(f.edits, edit{at: at, kind: editCount, what: uint32(c.scope), open: len(f.open)})
 }
 
-// rounds bounds how often a loop at an offset runs its body; -1 is unknown.
+// rounds returns a bound on the iterations of the loop at the given offset, or -1 if
+// it is unknown.
 func (f *function) rounds(at int, c *countedLoop) (n int64, exact bool) {
 	start, known := f.startsAt(at, c.i)
 	switch {
@@ -98,8 +104,8 @@ func (f *function) rounds(at int, c *countedLoop) (n int64, exact bool) {
 	return -1, false
 }
 
-// startsAt tells the value of a local where it has just been set to a constant,
-// or where nothing has set it since the function began.
+// startsAt returns the value of a local at the given offset. The value is known if the
+// local has just been set to a constant, or still has its initial zero.
 func (f *function) startsAt(at int, local uint32) (value int32, ok bool) {
 	if f.past[1] >= 0 {
 		r := reader{b: f.r.b[:at], at: f.past[1]}
@@ -110,8 +116,7 @@ func (f *function) startsAt(at int, local uint32) (value int32, ok bool) {
 	return 0, int(local) >= params(f.sig) && f.loops == 0 && !f.set[local]
 }
 
-// assigned tells the counting loops around that a local is set by the
-// instruction at an offset.
+// assigned updates the enclosing candidate loops for an instruction that sets a local.
 func (f *function) assigned(at int, local uint32) {
 	f.set[local] = true
 	for k := range f.counts {
@@ -126,8 +131,8 @@ func (f *function) assigned(at int, local uint32) {
 	}
 }
 
-// addsOne tells whether the instruction at an offset sets a local to itself
-// and one, with what stands before it.
+// addsOne reports whether the instruction at the given offset completes the sequence
+// local = local + 1.
 func (f *function) addsOne(at int, local uint32) bool {
 	if f.r.b[at] != 0x21 || f.past[0] < 0 {
 		return false
@@ -137,14 +142,15 @@ func (f *function) addsOne(at int, local uint32) bool {
 	return from.local && from.index == local && !one.local && one.value == 1 && r.byte() == 0x6a && r.err == nil && r.at == at
 }
 
-// branched tells them of a branch to a label; at is where it stands.
+// branched updates the enclosing candidate loops for a branch to label at the given
+// offset.
 func (f *function) branched(at int, label uint32) {
 	for k := range f.counts {
 		c := &f.counts[k]
 		switch target := int64(len(f.open)) - 1 - int64(label); {
-		case target > int64(c.at)+1: // it stays inside
+		case target > int64(c.at)+1: // the branch stays inside the loop body
 		case target != int64(c.at):
-			c.leaves = true // by the end of the if as well
+			c.leaves = true // a branch to the end of the "if" also exits the loop
 		case c.added == at && f.r.b[at] == 0x0c && !c.closed:
 			c.added, c.back = 0, f.r.at
 		default:
@@ -153,14 +159,14 @@ func (f *function) branched(at int, label uint32) {
 	}
 }
 
-// left tells them that the function may end here.
+// left records that a return may exit all enclosing candidate loops early.
 func (f *function) left() {
 	for k := range f.counts {
 		f.counts[k].leaves = true
 	}
 }
 
-// otherwise tells them of an else.
+// otherwise handles an else. A loop whose condition has an else is not a counted loop.
 func (f *function) otherwise() {
 	for k := range f.counts {
 		c := &f.counts[k]
@@ -168,7 +174,8 @@ func (f *function) otherwise() {
 	}
 }
 
-// ended tells them that a block ended at an offset; it is no longer open.
+// ended updates the candidate loops for the end of a block. The block must already
+// have been removed from f.open.
 func (f *function) ended(at int) {
 	for k := range f.counts {
 		if c := &f.counts[k]; len(f.open) == c.at+1 && !c.closed {
@@ -187,8 +194,8 @@ func (f *function) ended(at int) {
 	}
 }
 
-// settleLoops decides how the loops that count are paid for, the inner ones
-// first, when all weights are known.
+// settleLoops decides how each counted loop is charged, innermost first. All weights
+// must be known.
 func (f *function) settleLoops() {
 	for i := len(f.scopes) - 1; i > 0; i-- {
 		s := &f.scopes[i]
@@ -202,12 +209,13 @@ func (f *function) settleLoops() {
 			f.scopes[s.outer].weight += all
 			s.weight, s.gone = 0, true
 		case s.count.leaves && !(s.count.exact && all <= f.m.grain.left):
-			s.count = nil // it might pay for much that it does not run
+			s.count = nil // an early exit could make the advance charge far too high
 		}
 	}
 }
 
-// payCount pays for all rounds of a loop: weight × (n - i, or 0) + weight.
+// payCount emits the charge for all iterations of a loop: weight × (max(n - i, 0) +
+// 1).
 func (c *coder) payCount(l *countedLoop, weight int64, trap uint64) {
 	if l.exact {
 		c.pay(weight*(l.rounds+1), trap)

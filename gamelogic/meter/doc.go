@@ -1,78 +1,78 @@
-// Package meter checks a WebAssembly module against named limits and rewrites
-// it so that no call of it can run or recurse without bound. It promises that
-// the rewritten module computes what the original computes as long as it has
-// fuel and stack, new NaNs aside, of which there is one (see Floats); that it
-// traps at the same place, with the same values in the meter, on every
-// architecture and in every engine when it has not; and that nothing in the
-// original can name, read or refill what was added.
+// Package meter checks a WebAssembly module against limits and instruments it so that
+// no call can run or recurse without bound. It guarantees the following:
 //
-// It does not run modules. What compiling one costs it estimates and bounds
-// (Limits.Effort); the estimate is no proof, so bytes of strangers belong into
-// a process of their own before they come here.
+//   - While fuel and stack remain, the rewritten module computes the same results as
+//     the original, except that NaNs are canonicalized (see Floats).
+//   - If either runs out, the module traps at the same instruction, with the same
+//     meter values, on every architecture and engine.
+//   - The original code cannot refer to, read or refill the meter.
 //
-// # What is added
+// The package does not run modules. It estimates and limits the cost of compiling one
+// (Limits.Effort), but the estimate is not a guarantee, so untrusted binaries should
+// first be checked in a separate process.
 //
-// Two mutable i64 globals behind those of the module, exported as FuelExport
-// and StackExport and zero at the start, so that nothing runs before the host
-// has paid. The code is divided into scopes, each paid for at one place by the
-// weights of its instructions. Bulk memory instructions and memory.grow also
-// pay for their length before they run, by a call of an added function. Table
-// instructions and data.drop are refused.
+// # Instrumentation
 //
-// # Why the payments cover the work
+// Rewrite appends two mutable i64 globals, exported as FuelExport and StackExport.
+// Both start at zero, so nothing runs until the host sets them. The code is divided
+// into scopes. Each scope is charged at one point, for the total weight of its
+// instructions. Bulk memory instructions and memory.grow are also charged for their
+// length before they run, inline or through an added helper function. Table
+// instructions and data.drop are rejected.
 //
-// Whoever runs an instruction has come by the payment of its scope since the
-// same activation of the function last ran that instruction:
+// # Why the charges cover the work
 //
-//   - A function's own scope is paid at its entry, a loop's at its head. Within
-//     a scope control only goes forward, since every way back goes to the head
-//     of a loop, and what is inside that loop is in its scope or one within.
-//   - Behind the end of a block a new scope may begin. What follows in the block
-//     around it can be reached only from there. An else belongs to the scope
-//     that its if began in.
-//   - A scope too small for a payment is added to the one that it continues,
-//     which everybody who comes to it has paid for.
-//   - The head of a loop that counts (counted.go) is reached at most n - i + 1
-//     times. The payment in front of the loop is that many times its scope; if
-//     the loop may end earlier it is only used where the number is small and
-//     known, since it would be too much.
-//   - The whole cost of a function without a payment of its own is in the scope
-//     of each of its calls. Nothing else can reach it: it is not exported, not
-//     in the table, and function references do not exist.
+// Within one function activation, control passes the charge for an instruction's scope
+// before each execution of that instruction:
 //
-// So the payments are an upper bound of the work, and between two payments work
-// is bounded by the size of the code. Payments are made before the work, and a
-// payment that leaves less than nothing traps.
+//   - A function's top-level scope is charged on entry, and a loop's scope at the loop
+//     header. Control only moves forward within a scope, because every backward branch
+//     targets a loop header, and a loop's body belongs to the loop's scope or to a
+//     nested one.
+//   - A new scope may begin after the end of a block, because the rest of the
+//     enclosing block can be reached only through that point. An else belongs to the
+//     scope in which its if began.
+//   - A scope that is too small for its own charge is merged into the scope that it
+//     continues, which has been charged on every path to it.
+//   - The header of a counted loop (counted.go) is reached at most n - i + 1 times, so
+//     that multiple of its scope is charged before the loop. This overcharges a loop
+//     that exits early, so such a loop is charged in advance only if its count is
+//     small and statically known.
+//   - If a function has no charge of its own, its whole cost is added to the scope of
+//     each call site. It cannot be reached in any other way, because it is not
+//     exported or in the table, and function references are not supported.
 //
-// A function with short loops that pay in every round keeps the fuel in a
-// local, which nothing in the original names either, and writes the global
-// before calls that may pay and where it ends. After a trap of the module's own
-// the global may therefore lack the last payments, the same ones everywhere;
-// after a result it is exact, and after exhaustion it is below zero.
+// The charges are therefore an upper bound on the work, and the work between two
+// charges is bounded by the code size. Each charge precedes its work, and traps if the
+// fuel becomes negative.
+//
+// A function with short loops that are charged per iteration caches the fuel in an
+// added local, which the original code cannot refer to either. It writes the global on
+// return and before calls that may consume fuel. The global is exact after a normal
+// return, and negative after exhaustion. If the module's own code traps, the global
+// may omit the last charges, but it has the same value on every host.
 //
 // # Floats
 //
-// Under limits that allow floats a NaN that an instruction makes is replaced by
-// the canonical one (float.go), so that no bit of a result depends on the
-// processor or the engine.
+// If the limits allow floats, every NaN that an instruction produces is replaced by
+// the canonical NaN (float.go), so results do not depend on the CPU or the engine.
 //
 // # Stack
 //
-// The stack is paid by the caller: what its own frame may occupy at most is
-// subtracted before a call and given back after it. Only a trap leaves a
-// function in another way, and after a trap the instance is thrown away. Calls
-// into a part of the call graph without cycles and without indirect calls need
-// no payment, because their height is known and bounded.
+// A caller subtracts the maximum size of its own frame from the stack budget before a
+// call, and adds it back afterwards. Only a trap can skip the refund, and the instance
+// is discarded after a trap. Calls into a part of the call graph with no cycles and no
+// indirect calls are not charged, because their stack use is known and bounded.
 //
-// A trap of the meter is told from one of the module by the globals: fuel
-// below zero is exhaustion, stack below zero is depth. Both below zero is
-// exhaustion.
+// After a trap, the globals show whether the meter caused it. Negative fuel means that
+// the fuel ran out, whatever the stack budget is. Otherwise, a negative stack budget
+// means that calls were nested too deeply.
 //
 // # Concurrency
 //
-// Rewrite is a function of its arguments and safe for concurrent use.
+// Rewrite is a pure function and is safe for concurrent use.
 //
 // # Errors
 //
-// A *RefusedError names the rule that a module breaks.
+// A *RefusedError names the rule that a module violates.
 package meter

@@ -2,15 +2,14 @@ package meter
 
 import "encoding/binary"
 
-// The payload and sign of a NaN are left open by WebAssembly and differ between
-// processors and engines, and a module can look at them. So after every
-// instruction whose result may be a new NaN the result is replaced by one NaN,
-// the positive canonical one: what the standard calls the deterministic
-// profile. Loads, stores, constants, moves, neg, abs, copysign and
-// reinterpretation pass bits on unchanged everywhere, so no other place needs
-// it, and bits that a module moves through floats stay as they are.
+// WebAssembly does not specify the sign and payload of a NaN. They differ between CPUs
+// and engines, and a module can observe them. The meter therefore replaces every newly
+// produced NaN with the positive canonical NaN, as in the standard's deterministic
+// profile. Loads, stores, constants, moves, neg, abs, copysign and reinterpretation
+// are bit-exact everywhere and need no replacement, so bit patterns that a module
+// merely moves through floats are preserved.
 
-// Weights of floating-point instructions with what is added to them.
+// Weights of floating-point instructions, including NaN canonicalization.
 const (
 	weightFloat      = 8
 	weightFloatSlow  = 24 // division and root
@@ -32,7 +31,8 @@ const (
 	opF64Promote           = 0xbb
 )
 
-// isFloat tells the instructions of WebAssembly 1 that take or give a float.
+// isFloat reports whether op is a WebAssembly 1 instruction that consumes or produces
+// a float.
 func isFloat(op byte) bool {
 	switch {
 	case op == opF32Load, op == opF64Load, op == opF32Store, op == opF64Store, op == opF32Const, op == opF64Const:
@@ -43,7 +43,8 @@ func isFloat(op byte) bool {
 	return op >= 0xa8 && op <= 0xab || op >= 0xae && op <= 0xbf
 }
 
-// float passes the immediates of such an instruction and returns its weight.
+// float scans a floating-point instruction, schedules NaN canonicalization if it is
+// needed, and returns the instruction's weight.
 func (f *function) float(op byte) int64 {
 	r := &f.r
 	switch op {
@@ -79,8 +80,8 @@ func (f *function) float(op byte) int64 {
 	return weightFloat
 }
 
-// canonical replaces a NaN on top of the stack by the canonical one: the value,
-// the NaN, and whether the value equals itself, into a select.
+// canonical emits code that canonicalizes the value x on top of the stack, by
+// computing select(x, canonical NaN, x == x).
 func (c *coder) canonical(valueType byte) {
 	local, eq := c.single, byte(opF32Eq)
 	if valueType == valF64 {

@@ -6,41 +6,43 @@ import (
 	"strings"
 )
 
-// function is a walked body: where to add code to it and what it costs.
+// function is a scanned function body. It records the cost of the code and where to
+// instrument it.
 type function struct {
 	m   *module
 	sig string
-	r   reader // over the body
+	r   reader // reads the body
 
-	groups int // of local declarations
+	groups int // number of local declaration groups
 	decls  []byte
-	locals int // declared
+	locals int // number of declared locals
 	blocks int // places where the engine may merge values of locals
 	exits  int // returns and traps
-	values int // that the code pushes, at most
+	values int // upper bound on the values that the code pushes
 	calls  []callSite
-	// indirect: it calls through the table, where anything may stand.
+	// indirect is set if the function uses call_indirect, whose target is unknown.
 	indirect bool
 
-	scopes  []scope // 0 the function, then as they begin
+	scopes  []scope // in order of appearance; 0 is the top-level scope
 	loops   int
-	open    []int           // scope of each open block, where the walk is
+	open    []int           // current scope of each open block
 	entered []int           // scope at the start of each open block
-	counts  []countedLoop   // loops that may count, of those open
+	counts  []countedLoop   // open loops that may be counted loops
 	set     map[uint32]bool // locals that have been set so far
-	ends    []int           // height that each open block ends at
-	bases   []int           // height below each open block
-	high    int             // values on the stack, where the walk is
-	crowd   int64           // values and locals that ways meet with
-	extra   int64           // effort of single instructions
+	ends    []int           // operand stack height at the end of each open block
+	bases   []int           // operand stack height at the base of each open block
+	high    int             // current operand stack height
+	crowd   int64           // live operands and locals, summed over all branch and merge points
+	extra   int64           // additional compile effort of expensive instructions
 	past    [3]int          // offsets of the last instructions, the oldest first
-	moved   []int64         // by open block: values that a branch to it moves
+	moved   []int64         // number of values that a branch to each open block moves
 	edits   []edit
-	lengths bool // it pays for lengths
-	bulks   int  // bulk instructions but memory.grow
-	folded  bool // its callers pay for it, see fold
-	touches bool // so do they, but not for its lengths
-	// single and double: it needs the locals for a result that may be no number.
+	lengths bool // has instructions that are charged by length
+	bulks   int  // number of bulk instructions, excluding memory.grow
+	folded  bool // its cost is charged to its callers; see fold
+	touches bool // consumes fuel even if folded, because of charges by length
+	// single and double are set if the function needs an f32 or f64 scratch local to
+	// canonicalize NaNs.
 	single, double bool
 }
 
@@ -53,46 +55,47 @@ type callSite struct {
 type editKind byte
 
 const (
-	editCharge     editKind = iota // pay for a scope
-	editBefore                     // pay the frame before a call
-	editAfter                      // give it back
-	editBulk                       // pay for the length on the stack
-	editGrow                       // pay for the memory that moves
-	editBeforeAny                  // as editBefore, through the table
-	editAfterwards                 // as editAfter, through the table
-	editCount                      // pay for all rounds of a loop
-	editReturn                     // the function ends here
-	editSingle                     // make the f32 on the stack the one NaN
-	editDouble                     // make the f64 on the stack the one NaN
+	editCharge     editKind = iota // charge for a scope
+	editBefore                     // charge for the stack frame before a call
+	editAfter                      // refund the stack frame after a call
+	editBulk                       // charge for the length operand of a bulk instruction
+	editGrow                       // charge for memory.grow
+	editBeforeAny                  // like editBefore, for call_indirect
+	editAfterwards                 // like editAfter, for call_indirect
+	editCount                      // charge for all iterations of a counted loop
+	editReturn                     // write back the cached fuel before a return
+	editSingle                     // canonicalize an f32 NaN
+	editDouble                     // canonicalize an f64 NaN
 )
 
-// edit adds code in front of an offset of the body; what is the scope of a
-// charge and the callee of a call.
+// edit describes code to insert before an offset in the body. The field what is the
+// scope index for a charge, or the callee's index for a call.
 type edit struct {
 	at   int
 	kind editKind
 	what uint32
-	open int // blocks around it, the function's own included
+	open int // number of enclosing blocks, including the function body
 }
 
-// Weights of what costs more than one unit. A unit is about half a nanosecond.
+// Weights of operations that cost more than one unit of fuel. A unit is about half a
+// nanosecond.
 const (
-	weightEntry  = 4  // of a function, besides its locals, parameters and results
-	weightCall   = 4  // of a call, besides its parameters and results
-	weightDivide = 8  // of a division or remainder
-	weightBulk   = 16 // of a bulk instruction, besides its length
-	weightTable  = 8  // of a br_table or an indirect call
-	weightImport = 64 // of a call that leaves the module
+	weightEntry  = 4  // function entry, plus its locals, parameters and results
+	weightCall   = 4  // call, plus its parameters and results
+	weightDivide = 8  // division or remainder
+	weightBulk   = 16 // bulk instruction, plus its length
+	weightTable  = 8  // br_table or indirect call
+	weightImport = 64 // call of a host function
 
-	localsPerUnit = 4 // that may be moved where ways meet
+	localsPerUnit = 4 // locals moved per unit of fuel at a control-flow merge
 )
 
 // params and results count the values of a signature.
 func params(sig string) int  { return strings.IndexByte(sig, '>') }
 func results(sig string) int { return len(sig) - params(sig) - 1 }
 
-// scan walks the body once: integer locals, then integer instructions up to
-// the end that closes the function.
+// scan reads and checks the body in one pass: first the local declarations, then the
+// instructions up to the function's final end.
 func (f *function) scan() error {
 	r := &f.r
 	f.groups = r.count(1000)
@@ -132,19 +135,20 @@ func (f *function) scan() error {
 	return nil
 }
 
-// merges is locals × blocks.
+// merges returns the number of locals and parameters times the number of blocks.
 func (f *function) merges() int { return (f.locals + params(f.sig)) * (f.blocks + 1) }
 
-// frame bounds the native frame of the function in slots: a slot for each
-// value the engine may keep, none reused, several for each instruction.
+// frame returns an upper bound on the function's native stack frame, in slots. It
+// assumes that the engine needs several slots per instruction and never reuses one.
 func (f *function) frame() int {
 	return max(minFrame, 256+4*f.values+2*f.merges())
 }
 
 func (f *function) charge(weight int64) { f.scopes[f.open[len(f.open)-1]].weight += weight }
 
-// instruction passes one instruction and its immediates. What it does not list
-// (vectors, references, tables, floats where they are not allowed) is refused.
+// instruction scans one instruction and its immediates. It rejects any opcode that is
+// not listed here, including vector, reference and table instructions, and floats if
+// the limits forbid them.
 func (f *function) instruction() error {
 	r, at := &f.r, f.r.at
 	op := r.byte()
@@ -163,7 +167,7 @@ func (f *function) instruction() error {
 		f.turn()
 		f.meet()
 		f.otherwise()
-		f.open[len(f.open)-1] = f.entered[len(f.open)-1] // not by way of the other branch
+		f.open[len(f.open)-1] = f.entered[len(f.open)-1] // the else branch skips any charges in the then branch
 	case op == 0x0b:
 		f.charge(1)
 		top := len(f.open) - 1
@@ -246,7 +250,7 @@ func (f *function) block(at int, op byte) error {
 		f.values++
 	case f.m.limits.letter(c) != 0:
 		r.byte()
-		sig = ">i" // any one value
+		sig = ">i" // one result; its type does not matter here
 		f.values++
 	case c&0xc0 == 0x40:
 		return refuse(RuleType, "a block of type %#x; %s", c, f.m.limits.allowed())
@@ -262,8 +266,8 @@ func (f *function) block(at int, op byte) error {
 	f.m.deepest = max(f.m.deepest, len(f.open))
 	f.enter(op, sig)
 	f.meet()
-	// The compiler moves values that differ between the ways to a place: the
-	// operands of the block and, at its start or end, any of the locals.
+	// Charge for the moves that the compiler may emit where control flow merges. They
+	// can involve the block's operands and, at its start or end, any local.
 	merge := int64(f.locals+params(f.sig)) / localsPerUnit
 	f.charge(int64(len(sig)) + merge)
 	in, moved := f.open[len(f.open)-1], int64(results(sig))
@@ -282,13 +286,13 @@ func (f *function) block(at int, op byte) error {
 // moves counts the values that a branch to a label moves.
 func (f *function) moves(label uint32) int64 {
 	if uint64(label) >= uint64(len(f.moved)) {
-		return 0 // invalid, as the engine will say
+		return 0 // the engine rejects the invalid label later
 	}
 	return f.moved[len(f.moved)-1-int(label)]
 }
 
-// branchTable passes the targets and returns the last one; all of them take
-// the same values.
+// branchTable scans the targets of a br_table and returns the last one. All targets
+// take the same values, so any of them determines the cost.
 func (f *function) branchTable(at int) (last uint32, err error) {
 	r := &f.r
 	n := r.u32()
@@ -297,8 +301,8 @@ func (f *function) branchTable(at int) (last uint32, err error) {
 	}
 	f.meet()
 	f.extra += effortTarget * int64(n)
-	// The compiler makes a way of its own to each target, on which everything that
-	// is alive may move. Tables of ordinary programs are below the allowance.
+	// The compiler creates a separate edge for each target, and may move every live
+	// value on each edge. Ordinary programs stay below movesAllowed.
 	if moved := int64(n) * int64(f.locals+params(f.sig)+f.high); moved > movesAllowed {
 		f.extra += (moved - movesAllowed) / effortMoves
 	}
@@ -325,10 +329,10 @@ func (f *function) call(at int) int64 {
 
 func (f *function) callIndirect(at int) int64 {
 	sig := f.m.typeOf(f.r.u32())
-	// The only table. Linkers that know of more write its index as a number of
-	// five bytes.
+	// The table index must be 0. Linkers that support multiple tables pad it to five
+	// bytes, so read it as a LEB128 number.
 	if f.r.u32() != 0 {
-		f.r.fail(errors.New("a call through a table there is not"))
+		f.r.fail(errors.New("call_indirect refers to a table that does not exist"))
 	}
 	f.values += len(sig)
 	f.height(results(sig) - params(sig) - 1)
@@ -338,7 +342,7 @@ func (f *function) callIndirect(at int) int64 {
 	return weightCall + int64(len(sig))
 }
 
-// length adds code that reads the length on the top of the stack.
+// length schedules a charge for the length operand on top of the stack.
 func (f *function) length(e edit) {
 	f.lengths = true
 	f.meet()
@@ -351,7 +355,7 @@ func (f *function) length(e edit) {
 	f.edits = append(f.edits, e)
 }
 
-// bulk passes the memory instructions behind the 0xfc prefix.
+// bulk scans a bulk memory instruction, after its 0xfc prefix.
 func (f *function) bulk(at int) error {
 	r := &f.r
 	switch sub := r.byte(); sub {
@@ -361,7 +365,7 @@ func (f *function) bulk(at int) error {
 		r.u32()
 		r.zero()
 	case 9:
-		return refuse(RuleInstruction, "data.drop; what a step drops would be missing in the next one")
+		return refuse(RuleInstruction, "data.drop is not allowed, because the segment would be missing in the next step")
 	case 10: // memory.copy
 		f.length(edit{at: at, kind: editBulk})
 		r.zero()
@@ -375,7 +379,7 @@ func (f *function) bulk(at int) error {
 	return nil
 }
 
-// body writes the function again with everything added.
+// body returns the instrumented function body.
 func (f *function) body() []byte {
 	m := f.m
 	groups := f.groups + 1
@@ -469,7 +473,7 @@ func (f *function) add(c *coder, e edit) {
 	}
 }
 
-// blockType of a block that gives what the function gives.
+// blockType returns the block type that matches the function's result.
 func (f *function) blockType() byte {
 	switch {
 	case results(f.sig) == 0:

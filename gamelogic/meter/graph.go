@@ -1,11 +1,11 @@
 package meter
 
-// unbounded marks a function whose calls can go round, go through the table,
-// or stack up higher than what is allowed for nothing.
+// unbounded marks a function whose stack use must be metered at run time, because it
+// can recurse, make indirect calls, or exceed freeSlots or freeFrames.
 const unbounded = -1
 
-// measure finds for every function how high the frames of its own calls can
-// stack up, and so which calls have to be paid.
+// measure computes the maximum stack use of each function, including its callees. This
+// determines which calls must be charged stack slots.
 func (m *module) measure() {
 	m.height = make([]int, len(m.bodies))
 	frames := make([]int, len(m.bodies))
@@ -46,11 +46,11 @@ func (m *module) measure() {
 	}
 }
 
-// fold finds the functions that cost little and always the same, and has every
-// caller pay for them at the call: those without loops of their own payment
-// that call nothing but imports and functions of the same kind, and that
-// nothing but a direct call can reach. Such a function touches the fuel only
-// where it pays for lengths. It needs the heights.
+// fold finds functions with a small, constant cost and charges that cost at their call
+// sites instead. A function qualifies if none of its loops needs its own charge, it
+// calls only imports and other folded functions, and it can be reached only by direct
+// calls. A folded function accesses the fuel only for charges by length. fold must run
+// after measure.
 func (m *module) fold() {
 	reached := make([]bool, len(m.bodies))
 	reach := func(function uint32) {
@@ -87,7 +87,7 @@ func (m *module) fold() {
 		}
 		f.settleLoops()
 		f.folded = candidate && !f.repeats() && f.total() <= m.grain.fold
-		if f.folded && f.paysInRounds() && m.third() {
+		if f.folded && f.paysInRounds() && m.useVersion3() {
 			f.folded = false
 		}
 		if !f.folded {

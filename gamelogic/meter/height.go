@@ -1,22 +1,23 @@
 package meter
 
-// Compiling costs more than time in proportion to the code where many values
-// are alive at many places where ways meet. So the walk follows the height of
-// the operand stack, which every instruction changes by a known number. In
-// code that nothing reaches it may be anything; nothing is compiled of it.
+// Compile time grows faster than code size if many values are live at many
+// control-flow merges. To estimate it, the scan tracks the height of the operand
+// stack, which each instruction changes by a known amount. The height may be wrong in
+// unreachable code, which is harmless because that code is not compiled.
 
 // height changes the height of the stack.
 func (f *function) height(by int) {
 	f.high = max(f.high+by, f.bases[len(f.bases)-1])
 }
 
-// meet notes a place where ways meet or part.
+// meet records a point at which control flow branches or merges.
 func (f *function) meet() {
 	f.blocks++
 	f.crowd += int64(f.locals + params(f.sig) + f.high)
 }
 
-// enter begins a block, leave ends it, turn begins its else.
+// enter updates the stack height at the start of a block. leave and turn do the same
+// at its end and at its else.
 func (f *function) enter(op byte, sig string) {
 	if op == 0x04 {
 		f.height(-1)
@@ -34,8 +35,8 @@ func (f *function) leave() {
 
 func (f *function) turn() { f.high = f.bases[len(f.bases)-1] }
 
-// move changes the height by what an instruction takes and gives. Blocks and
-// calls do so themselves.
+// move applies an instruction's effect on the stack height. Blocks and calls are
+// handled separately.
 func (f *function) move(op byte) {
 	switch {
 	case op == 0x20, op == 0x23, op == 0x3f, op >= 0x41 && op <= 0x44:
@@ -51,12 +52,14 @@ func (f *function) move(op byte) {
 	}
 }
 
-// effort estimates the microseconds that compiling the rewritten module takes
-// on one processor: half a one for each byte, one for each value at each place where
-// ways meet, for each function the square of the number of such places and of
-// its exits by a constant, and more for some instructions. The numbers come from
-// BenchmarkCompile_Bombs. One function of ten thousand branches takes three times its estimate.
-// The numbers stay all the same, because stricter ones could refuse a stored module.
+// effort estimates how many microseconds one CPU needs to compile the rewritten
+// module. It counts half a microsecond per byte, one per live value at each branch or
+// merge, a term that is quadratic in each function's blocks and exits, and extra time
+// for expensive instructions.
+//
+// The constants come from BenchmarkCompile_Bombs. A function with ten thousand
+// branches takes three times its estimate, but the constants must not be made
+// stricter, because that could reject a module that is already stored.
 func (m *module) effort() (sum int64) {
 	for _, f := range m.bodies {
 		added := int64(f.payments())
@@ -68,11 +71,11 @@ func (m *module) effort() (sum int64) {
 
 const (
 	effortShare    = 48
-	effortTarget   = 10 // of a br_table
-	effortMoves    = 5  // values and locals moved to targets in a microsecond
+	effortTarget   = 10 // per br_table target
+	effortMoves    = 5  // values moved to br_table targets per microsecond
 	movesAllowed   = 50_000
 	effortCall     = 10
-	effortOperand  = 4 // of a call
+	effortOperand  = 4 // per parameter or result of a call
 	effortFloat    = 10
 	effortIndirect = 30
 	effortDivide   = 10

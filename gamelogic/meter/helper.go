@@ -2,14 +2,14 @@ package meter
 
 import "encoding/binary"
 
-// Bulk instructions pay for their length in line where there are few of them,
-// and otherwise by a call of a function added behind those of the module, which
-// takes the length and gives it back: in line, the payment would make a compile
-// bomb of a row of small instructions.
+// If a function has few bulk instructions, their length is charged inline. Otherwise
+// each one calls a helper function, appended to the module, that charges for the
+// length and returns it. Inlining every charge would make a long run of bulk
+// instructions extremely expensive to compile.
 
 func (f *function) inline() bool { return f.bulks > 0 && f.bulks <= f.m.grain.bulks }
 
-// payLength pays for the length on top of the stack.
+// payLength emits an inline charge for the length on top of the stack.
 func (c *coder) payLength(trap uint64) {
 	c.op(0x21, c.length)
 	c.left()
@@ -19,7 +19,7 @@ func (c *coder) payLength(trap uint64) {
 	c.op(0x20, c.length)
 }
 
-// weigh turns a length into units.
+// weigh emits code that converts a length in bytes to units of fuel.
 func (c *coder) weigh() {
 	c.out = append(c.out, 0xad) // i64.extend_i32_u
 	c.i64(bulkShift)
@@ -29,7 +29,7 @@ func (c *coder) weigh() {
 // Bytes moved for one unit of fuel, as a power of two.
 const bulkShift = 4
 
-// helper is the index of the function that pays for lengths of that kind.
+// helper returns the index of the helper function for editBulk or editGrow.
 func (m *module) helper(kind editKind) uint64 {
 	if kind == editGrow {
 		return uint64(len(m.funcs)) + 1
@@ -37,7 +37,7 @@ func (m *module) helper(kind editKind) uint64 {
 	return uint64(len(m.funcs))
 }
 
-// helped tells whether any function pays for a length.
+// helped reports whether the module needs the helper functions.
 func (m *module) helped() bool {
 	for _, f := range m.bodies {
 		if f.lengths {
@@ -49,7 +49,8 @@ func (m *module) helped() bool {
 
 const helperSignature = "i>i"
 
-// helperType is the index of their type, which may have to be added.
+// helperType returns the type index of the helper functions, and whether that type
+// must be added to the module.
 func (m *module) helperType() (index int, added bool) {
 	for i, sig := range m.types {
 		if sig == helperSignature {
@@ -75,8 +76,8 @@ func (m *module) functionSection(body []byte) []byte {
 	return extend(body, 2, append(one, one...))
 }
 
-// helpers are the bodies of the added functions: parameter 0 is the length,
-// local 1 the fuel.
+// helpers returns the bodies of the helper functions. In both, parameter 0 is the
+// length and local 1 holds the fuel.
 func (m *module) helpers() [][]byte {
 	if !m.helped() {
 		return nil
@@ -88,8 +89,9 @@ func (m *module) helpers() [][]byte {
 	bulk.weigh()
 	bulk.settle(0)
 	bulk.op(0x20, 0)
-	// Growth moves the memory there is and clears what is added, in whole pages.
-	// A length that can only fail costs as much as the greatest that cannot.
+	// memory.grow copies the existing pages and clears the new ones, so charge for
+	// both. A request above the page limit always fails, and is charged as if it asked
+	// for the limit.
 	grow, most := begin(), m.limits.MemoryPages
 	grow.left()
 	grow.op(0x20, 0)

@@ -2,71 +2,74 @@ package meter
 
 import "fmt"
 
-// Version of the rewriting. Fuel is part of what a module's outcome depends
-// on, so any change of weights or of what is added is a new version. Version 1
-// paid for a whole loop at its head and for every function at its entry, and
-// was never released. Version 2 lost payments of small scopes in loops that are
-// paid for in front of them.
+// Version is the current meter version. Fuel affects a step's outcome, so any change
+// to the weights or the instrumentation requires a new version.
+//
+// Version 1, which was never released, charged for a whole loop at its header and for
+// every function on entry. Version 2 fails to charge for small scopes inside loops
+// that are charged in advance.
 const (
 	Version = 3
-	// Oldest is the first version that Limits can ask for: rounds that began under
-	// it end and are replayed under it.
+	// Oldest is the oldest version that Limits.Version accepts. Rounds that began
+	// under it must be finished and replayed under it.
 	Oldest = 2
 )
 
-// Names under which the host reaches what was added.
+// Export names through which the host accesses the meter.
 const (
-	// ReservedPrefix begins the export names a module may not use.
+	// ReservedPrefix is a prefix that a module's own export names must not have.
 	ReservedPrefix = "edgereel."
-	// FuelExport is a mutable i64: what is left. Below zero after a trap it
-	// says that the call was out of fuel.
+	// FuelExport is a mutable i64 that holds the remaining fuel. If it is negative
+	// after a trap, the call ran out of fuel.
 	FuelExport = ReservedPrefix + "fuel"
-	// StackExport is a mutable i64: slots left. Below zero after a trap it says
-	// that calls were nested too deeply.
+	// StackExport is a mutable i64 that holds the remaining stack slots. If it is
+	// negative after a trap, calls were nested too deeply.
 	StackExport = ReservedPrefix + "stack"
 )
 
-// StackSlots is what the host sets StackExport to before a call. A slot is
-// eight bytes of native stack at most and a frame at least 1,024 slots, so a
-// module can never reach the engine's own limits (50,000,000 bytes when
-// compiled, 2,000 frames when interpreted), which differ.
+// StackSlots is the value that the host assigns to StackExport before a call. A slot
+// is at most eight bytes of native stack, and a frame is at least 1,024 slots. A
+// module therefore never reaches the engine's own limits, which differ between the
+// compiler (50,000,000 bytes) and the interpreter (2,000 frames).
 const StackSlots = 1 << 20
 
 const (
-	minFrame   = 1 << 10 // slots; bounds paid calls to 1,024
-	freeSlots  = 1 << 17 // height of what may be called without payment
+	minFrame   = 1 << 10 // in slots; limits the depth of charged calls to 1,024
+	freeSlots  = 1 << 17 // maximum stack use of a call that is not charged
 	freeFrames = 512
 )
 
 // Limits of a module. Every field but the booleans must be set.
 type Limits struct {
-	Profile       string // their name, repeated in the report
-	Version       int    // of the rewriting; 0 is the newest
-	Bytes         int    // of the binary
+	Profile       string // name of these limits, copied to the Report
+	Version       int    // meter version; 0 means the newest
+	Bytes         int    // size of the binary
 	Functions     int
-	BodyBytes     int // of one function
+	BodyBytes     int // size of one function
 	Locals        int // declared in one function
-	LocalsXBlocks int // of one function: locals and parameters times blocks
-	Nesting       int // of blocks in one function
+	LocalsXBlocks int // per function: (locals + parameters) × blocks
+	Nesting       int // block nesting depth in one function
 	BranchTable   int // targets of one br_table
 	Globals       int
 	TableElements int
-	MemoryPages   int // of 64 KiB
-	// Effort bounds what compiling the rewritten module costs, see effort.
+	MemoryPages   int // memory size in 64 KiB pages
+	// Effort limits the estimated compile time of the rewritten module, in
+	// microseconds.
 	Effort int64
-	// Floats allows floating-point types and instructions. What they compute is
-	// made the same everywhere, see the package's text.
+	// Floats allows floating-point types and instructions. Their results are made
+	// deterministic, as the package documentation describes.
 	Floats bool
-	// DetachData takes the active data segments out of the module and puts them
-	// into the report, where the code does not need them: who builds many
-	// instances copies the memory of the first one.
+	// DetachData moves the active data segments from the module to Report.Data, unless
+	// the code refers to them. It suits a host that initializes one instance and
+	// copies its memory to the others.
 	DetachData bool
 	// Imports allows functions by "module.name"; the value is the signature,
 	// 'i' for i32, 'l' for i64, 'f' for f32 and 'd' for f64: "ii>l".
 	Imports map[string]string
 }
 
-// letter stands for a value type in signatures; 0 is a type that is not allowed.
+// letter returns the signature letter for a value type, or 0 if the type is not
+// allowed.
 func (l *Limits) letter(valueType byte) byte {
 	switch {
 	case valueType == valI32:
@@ -81,7 +84,7 @@ func (l *Limits) letter(valueType byte) byte {
 	return 0
 }
 
-// allowed says in a refusal what letter knows.
+// allowed describes the allowed value types for an error message.
 func (l *Limits) allowed() string {
 	if l.Floats {
 		return "only numbers are allowed"
@@ -89,7 +92,7 @@ func (l *Limits) allowed() string {
 	return "only integers are allowed"
 }
 
-// DefaultLimits are those of a pure module, without any import.
+// DefaultLimits returns the limits for a pure module, with no imports allowed.
 func DefaultLimits() Limits {
 	return Limits{
 		Profile: "pure", Bytes: 512 << 10, Functions: 10_000, BodyBytes: 32 << 10, Locals: 256, LocalsXBlocks: 100_000,
@@ -98,8 +101,8 @@ func DefaultLimits() Limits {
 	}
 }
 
-// RuntimeLimits are those of a module that brings the runtime of its language
-// with it, without any import.
+// RuntimeLimits returns the limits for a module that includes a language runtime, with
+// no imports allowed.
 func RuntimeLimits() Limits {
 	return Limits{
 		Profile: "wasi", Bytes: 4 << 20, Functions: 10_000, BodyBytes: 64 << 10, Locals: 256, LocalsXBlocks: 100_000,
@@ -108,24 +111,24 @@ func RuntimeLimits() Limits {
 	}
 }
 
-// Rule names what a module was refused for. The text is stable.
+// Rule identifies why a module was rejected. The values are stable.
 type Rule string
 
 // The rules of a RefusedError.
 const (
-	RuleFormat      Rule = "format"      // no well-formed binary
+	RuleFormat      Rule = "format"      // malformed binary
 	RuleBytes       Rule = "bytes"       // size of the binary
 	RuleSection     Rule = "section"     // unknown, repeated or out of order
-	RuleType        Rule = "type"        // a value type that is no integer
-	RuleImport      Rule = "import"      // not on the list
-	RuleReserved    Rule = "reserved"    // an export name of the host's
+	RuleType        Rule = "type"        // forbidden value type
+	RuleImport      Rule = "import"      // import that is not in Limits.Imports
+	RuleReserved    Rule = "reserved"    // export name with ReservedPrefix
 	RuleStart       Rule = "start"       // a start function
-	RuleInstruction Rule = "instruction" // not an integer instruction
+	RuleInstruction Rule = "instruction" // forbidden instruction
 	RuleFunctions   Rule = "functions"
 	RuleBody        Rule = "body"
 	RuleLocals      Rule = "locals"
 	RuleBlocks      Rule = "blocks" // locals × blocks
-	RuleEffort      Rule = "effort" // of compiling it
+	RuleEffort      Rule = "effort" // estimated compile time
 	RuleNesting     Rule = "nesting"
 	RuleBranchTable Rule = "branch_table"
 	RuleGlobals     Rule = "globals"
@@ -134,11 +137,11 @@ const (
 	RuleInvalid     Rule = "invalid" // the engine's validation
 )
 
-// RefusedError says which rule a module breaks and how.
+// RefusedError reports which rule a module violates, and how.
 type RefusedError struct {
 	Rule   Rule
 	Detail string
-	Err    error // of the engine, for RuleInvalid
+	Err    error // the engine's error, for RuleInvalid
 }
 
 func (e *RefusedError) Error() string {
@@ -156,28 +159,28 @@ func refuse(rule Rule, format string, args ...any) error {
 	return &RefusedError{Rule: rule, Detail: fmt.Sprintf(format, args...)}
 }
 
-// Report is what a host needs to know of a rewritten module.
+// Report describes a rewritten module to the host.
 type Report struct {
-	// Version is the first of the rewriting that gives the same code, so most
-	// modules are what they were under earlier ones.
+	// Version is the oldest meter version that produces the same code. For most
+	// modules, all versions do.
 	Version  int
-	Profile  string // whose limits the module keeps
+	Profile  string // copied from Limits.Profile
 	Exports  map[string]Export
 	Globals  []string // reserved export names of the module's mutable globals
 	Memories int      // 0 or 1
 
-	// Data are the segments taken out; whoever instantiates the module writes
-	// them, in order, and refuses it when one lies outside the memory.
+	// Data holds the detached data segments. After instantiating the module, the host
+	// must write them in order, and reject the module if one is out of bounds.
 	Data []Segment
 
-	Functions     int // with a body
+	Functions     int // excluding imports
 	LargestBody   int // bytes
 	MostLocals    int
-	LocalsXBlocks int // the greatest of a function
+	LocalsXBlocks int // maximum over all functions
 	Nesting       int
 	LargestFrame  int // slots
 	Effort        int64
-	Recursive     bool // some calls are paid by stack slots
+	Recursive     bool // some calls are charged stack slots
 }
 
 // Segment is an active data segment.
@@ -186,9 +189,9 @@ type Segment struct {
 	Bytes  []byte
 }
 
-// Export is one export of the original.
+// Export describes an export of the original module.
 type Export struct {
 	Kind      byte // 0 function, 1 table, 2 memory, 3 global
 	Index     uint32
-	Signature string // of a function, as in Limits.Imports; "?" when it has none
+	Signature string // function signature as in Limits.Imports, or "?" if unknown
 }

@@ -3,13 +3,14 @@ package meter
 import "errors"
 
 var (
-	errShort = errors.New("it ends too early")
+	errShort = errors.New("the data ends too early")
 	errLEB   = errors.New("a number is too long")
 	errCount = errors.New("a count is over its limit")
 	errExtra = errors.New("bytes are left over")
 )
 
-// reader walks bytes; its first error sticks and everything after it reads zero.
+// reader decodes a byte slice. It keeps its first error, and all later reads return
+// zero.
 type reader struct {
 	b   []byte
 	at  int
@@ -18,7 +19,7 @@ type reader struct {
 
 func (r *reader) more() bool { return r.err == nil && r.at < len(r.b) }
 
-// failure names what stopped a section, for an error text.
+// failure returns the reason why a section was not read to its end.
 func (r *reader) failure() error {
 	if r.err != nil {
 		return r.err
@@ -41,7 +42,7 @@ func (r *reader) byte() byte {
 	return r.b[r.at-1]
 }
 
-// zero passes a byte that version 1 keeps at zero.
+// zero reads a reserved byte that must be zero in WebAssembly 1.
 func (r *reader) zero() {
 	if r.byte() != 0 {
 		r.fail(errors.New("a reserved byte is set"))
@@ -90,7 +91,7 @@ func (r *reader) i32() int32 {
 	return 0
 }
 
-// skipSigned passes a signed LEB128 of at most n bytes; its value does not matter here.
+// skipSigned skips a signed LEB128 number of at most n bytes.
 func (r *reader) skipSigned(n int) {
 	for range n {
 		if r.byte() < 0x80 {
@@ -124,7 +125,7 @@ func (r *reader) limits() (low uint32, flags byte) {
 	return low, flags
 }
 
-// constant passes the initial value of a global.
+// constant skips the initializer of a global, which must be one integer constant.
 func (r *reader) constant() error {
 	switch op := r.byte(); op {
 	case 0x41:
@@ -135,7 +136,7 @@ func (r *reader) constant() error {
 		return refuse(RuleGlobals, "a global starts with opcode %#x, want an integer constant", op)
 	}
 	if r.byte() != 0x0b {
-		return refuse(RuleGlobals, "a global's start value is no single constant")
+		return refuse(RuleGlobals, "a global's initial value is not a single constant")
 	}
 	return nil
 }

@@ -5,30 +5,30 @@ import (
 	"fmt"
 )
 
-// Rewrite checks a module against the limits, has the engine validate it, and
-// returns it with meters in it. Custom sections are dropped. A *RefusedError
-// says why a module was not rewritten.
+// Rewrite checks a module against the limits, validates it with the engine, and
+// returns it with metering added. Custom sections are dropped. If the module is
+// rejected, the error is a *RefusedError.
 func Rewrite(wasm []byte, limits Limits) (instrumented []byte, report Report, err error) {
 	return rewrite(wasm, limits, grainOf(&limits))
 }
 
 func rewrite(wasm []byte, limits Limits, fine grain) (instrumented []byte, report Report, err error) {
 	if v := limits.Version; v != 0 && (v < Oldest || v > Version) {
-		return nil, Report{}, fmt.Errorf("version %d of the meter is not known here", v)
+		return nil, Report{}, fmt.Errorf("unsupported meter version %d", v)
 	}
 	m, err := decode(wasm, limits, fine)
 	if err != nil {
 		return nil, Report{}, err
 	}
-	// Before anything is added: afterwards the indexes of the added globals
-	// and locals would be valid in the module's own code.
+	// Validate the original module. After instrumentation, code that refers to the
+	// meter's globals and locals would pass validation.
 	if err := validate(wasm, limits); err != nil {
 		return nil, Report{}, err
 	}
 	m.measure()
 	m.fold()
 	if n := m.effort(); n > limits.Effort {
-		return nil, Report{}, refuse(RuleEffort, "compiling it is taken for %d, at most %d", n, limits.Effort)
+		return nil, Report{}, refuse(RuleEffort, "estimated compile effort is %d, at most %d", n, limits.Effort)
 	}
 	return m.encode(), m.report(), nil
 }
@@ -54,7 +54,7 @@ func (m *module) report() Report {
 	return rep
 }
 
-// globalName is the reserved export under which the host reaches a mutable global.
+// globalName returns the export name through which the host accesses a mutable global.
 func globalName(index uint32) string { return fmt.Sprintf("%sglobal.%d", ReservedPrefix, index) }
 
 // encode writes the binary with the two globals, the reserved exports and the
@@ -88,7 +88,8 @@ func (m *module) encode() []byte {
 	return out
 }
 
-// extend adds n encoded elements to a section that is a vector, or begins it.
+// extend appends n encoded elements to a vector section. It creates the section if it
+// is nil.
 func extend(section []byte, n int, elements []byte) []byte {
 	r := &reader{b: section}
 	count := uint64(0)
@@ -133,10 +134,10 @@ func (m *module) codeSection() []byte {
 // coder appends instructions. Every sequence leaves the operand stack as it was.
 type coder struct {
 	m              *module
-	fuel, length   uint64 // locals
+	fuel, length   uint64 // indexes of the added locals
 	single, double uint64
-	// cached: the function has loops, so it keeps the fuel in its local and
-	// writes the global before calls and at its exits.
+	// cached is set if the function keeps the fuel in a local, and writes it to the
+	// global only before calls and on exit.
 	cached bool
 	out    []byte
 }
@@ -167,8 +168,9 @@ func (c *coder) signed(op byte, v int64) {
 func (c *coder) fuelGlobal() uint64  { return uint64(c.m.globals) }
 func (c *coder) stackGlobal() uint64 { return uint64(c.m.globals) + 1 }
 
-// enter pays for the entry of a function. Where some calls are paid by stack
-// slots it looks at those, which the caller has paid, in the same comparison.
+// enter emits the charge at function entry. If the module's stack is metered, the same
+// comparison checks the stack budget, from which the caller has already subtracted its
+// frame.
 func (c *coder) enter(weight int64) {
 	c.op(0x23, c.fuelGlobal())
 	c.i64(weight)
@@ -184,7 +186,7 @@ func (c *coder) enter(weight int64) {
 	c.out = append(c.out, 0x53, 0x04, 0x40, 0x00, 0x0b) // i64.lt_s if unreachable end
 }
 
-// pay pays for one round of a loop.
+// pay emits a charge of a fixed weight.
 func (c *coder) pay(weight int64, trap uint64) {
 	c.left()
 	c.i64(weight)
@@ -200,9 +202,9 @@ func (c *coder) left() {
 	}
 }
 
-// settle subtracts what lies on the stack from the fuel below it and traps
-// below zero. A function with a cached fuel has one place to trap at, which
-// the hot path does not jump over; trap is its label from here.
+// settle emits code that pops a cost and the remaining fuel, stores the difference,
+// and traps if it is negative. A function with cached fuel branches to one shared trap
+// outside the hot path; trap is the relative label of that branch.
 func (c *coder) settle(trap uint64) {
 	c.out = append(c.out, 0x7d) // i64.sub
 	c.op(0x22, c.fuel)
@@ -219,14 +221,15 @@ func (c *coder) settle(trap uint64) {
 	c.out = append(c.out, 0x04, 0x40, 0x00, 0x0b) // if unreachable end
 }
 
-// open begins the blocks around the code of a function with a cached fuel. A
-// branch to the label of the function now ends the inner one, which has the
-// same index for it, and so comes by the flush.
+// open wraps the body of a function with cached fuel in two blocks. The inner block
+// takes over the function's label index, so a branch that would have left the function
+// now reaches the code that writes back the fuel.
 func (c *coder) open(blockType byte) {
 	c.out = append(c.out, 0x02, 0x40, 0x02, blockType)
 }
 
-// close ends them: the exit, then the place to trap at.
+// close ends the blocks that open began. It emits the normal exit, followed by the
+// shared out-of-fuel trap.
 func (c *coder) close() {
 	c.out = append(c.out, 0x0b)
 	c.flush()
@@ -236,7 +239,7 @@ func (c *coder) close() {
 	c.out = append(c.out, 0x00)
 }
 
-// flush writes a cached local to the global, fetch reads it back.
+// flush emits code that writes the cached fuel to the global. fetch reads it back.
 func (c *coder) flush() {
 	if c.cached {
 		c.op(0x20, c.fuel)
@@ -251,8 +254,8 @@ func (c *coder) fetch() {
 	}
 }
 
-// frame pays for the caller's frame, or gives it back. Who looks at the result
-// is the callee.
+// frame emits code that charges for the caller's frame before a call, or refunds it
+// afterwards. The callee checks the remaining budget on entry.
 func (c *coder) frame(slots int, before bool) {
 	c.op(0x23, c.stackGlobal())
 	c.i64(int64(slots))
@@ -264,8 +267,8 @@ func (c *coder) frame(slots int, before bool) {
 	c.op(0x24, c.stackGlobal())
 }
 
-// ImportsFrom tells whether a binary imports anything from a module of that
-// name. It decides whose limits a binary is held to and checks nothing.
+// ImportsFrom reports whether a binary imports anything from the named module. It is
+// used to choose the limits for a binary, and does not validate it.
 func ImportsFrom(wasm []byte, name string) bool {
 	if len(wasm) < len(magic) {
 		return false
@@ -282,7 +285,7 @@ func ImportsFrom(wasm []byte, name string) bool {
 				return true
 			}
 			if body.byte() != 0 {
-				return false // no function, refused under any limits
+				return false // not a function import, so the binary is rejected under any limits
 			}
 			body.u32()
 		}

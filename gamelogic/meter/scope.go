@@ -1,35 +1,37 @@
 package meter
 
-// scope is code that is paid for at one place. Whoever runs an instruction of
-// it has come by that place since it last ran the same instruction.
+// scope is a region of code that is charged at a single point. Control passes that
+// point before each execution of any instruction in the scope.
 type scope struct {
 	weight int64
 	loop   bool
-	// outer is the scope that goes on where this one begins: what is too small
-	// to be worth a payment is paid there.
+	// outer is the scope that was current where this one begins. If this scope is too
+	// small for its own charge, it is merged into outer.
 	outer  int
-	merged int64        // weight of scopes that are paid for here
-	gone   bool         // paid for in outer
-	count  *countedLoop // of a loop that is paid for in front of it
+	merged int64        // total weight of the scopes merged into this one
+	gone   bool         // this scope is charged as part of outer
+	count  *countedLoop // set for a counted loop that is charged in advance
 }
 
-// grain says how close payments are to the work. Like a weight, a change of it
-// is a new version.
+// grain holds the thresholds that set the granularity of charges. Changing one, like
+// changing a weight, requires a new meter version.
 type grain struct {
-	scope int64 // weight of a scope that does not go on behind a block
-	least int64 // of a scope with a payment of its own
-	fold  int64 // at most, of a function that its callers pay for
-	// bounded, at most, of all rounds of a loop that the code around it pays for.
+	scope int64 // weight at which a scope is split after the end of a block
+	least int64 // minimum weight of a scope with its own charge
+	fold  int64 // maximum weight of a function that is charged to its callers
+	// bounded is the maximum weight, over all iterations, of a loop that is charged as
+	// part of the enclosing scope.
 	bounded int64
-	left    int64 // at most, of such a loop that may be left early
-	short   int64 // weight of a loop whose rounds pay from a register
-	bulks   int   // of a function, at most, that pay for their lengths in line
-	// second is version 2, which lost payments.
+	left    int64 // maximum advance charge for a loop that may exit early
+	short   int64 // loops below this weight cache the fuel in a local
+	bulks   int   // maximum bulk instructions in a function that charges them inline
+	// second reproduces meter version 2, including its missing charges.
 	second bool
 }
 
-// grainOf is finer for a module with a runtime: its functions are one large
-// loop around all places where a goroutine may go on.
+// grainOf returns the thresholds for the given limits. A module with a language
+// runtime gets smaller scopes, because each of its functions is one large loop around
+// all the points at which a goroutine can resume.
 func grainOf(limits *Limits) grain {
 	g := grain{scope: 256, least: 16, fold: 256, bounded: 1024, left: 4096, short: 28, bulks: 8}
 	if limits.Floats {
@@ -39,16 +41,18 @@ func grainOf(limits *Limits) grain {
 	return g
 }
 
-// begin opens a scope that is paid for here, with so many blocks around.
+// begin starts a scope that is charged at the current offset. open is the number of
+// enclosing blocks.
 func (f *function) begin(s scope, open int) (index int) {
 	f.scopes = append(f.scopes, s)
 	f.edits = append(f.edits, edit{at: f.r.at, kind: editCharge, what: uint32(len(f.scopes) - 1), open: open})
 	return len(f.scopes) - 1
 }
 
-// rejoin comes behind a block. Whatever follows in the block around it is
-// reached only from here, so it may be paid for here: where much is paid
-// already that might be skipped, the payments stay close to the work.
+// rejoin is called after the end of a block, and starts a new scope if the current one
+// is already heavy. This is safe because the rest of the enclosing block can be
+// reached only from here. It limits how much is charged for code that a branch may
+// skip.
 func (f *function) rejoin() {
 	if len(f.open) == 0 {
 		return
@@ -59,14 +63,15 @@ func (f *function) rejoin() {
 	}
 }
 
-// join pays for small scopes in those around them. Where a loop is paid for in
-// front of it, so often as it runs, nothing more can be added to it.
+// join merges small scopes into their outer scopes. It cannot merge into a loop whose
+// total weight has already been moved to the enclosing scope, because the added weight
+// would never be charged.
 func (f *function) join() {
 	for i := len(f.scopes) - 1; i > 0; i-- {
 		s := &f.scopes[i]
 		outer := &f.scopes[s.outer]
 		if !s.loop && s.weight < f.m.grain.least && outer.merged+s.weight <= f.m.grain.scope {
-			if outer.gone && s.weight > 0 && f.m.third() {
+			if outer.gone && s.weight > 0 && f.m.useVersion3() {
 				continue
 			}
 			outer.weight, outer.merged = outer.weight+s.weight, outer.merged+s.weight
@@ -75,7 +80,7 @@ func (f *function) join() {
 	}
 }
 
-// repeats tells whether a loop is left that pays for its rounds itself.
+// repeats reports whether any loop still needs its own charge.
 func (f *function) repeats() bool {
 	for _, s := range f.scopes {
 		if s.loop && !s.gone {
@@ -85,8 +90,9 @@ func (f *function) repeats() bool {
 	return false
 }
 
-// paysInRounds tells whether a scope pays in each round of a loop that is paid for in front
-// of it: a caller would pay for it once.
+// paysInRounds reports whether a loop that is charged in advance contains a scope that
+// must be charged on every iteration. Folding the function would charge for that scope
+// only once.
 func (f *function) paysInRounds() bool {
 	for _, s := range f.scopes[1:] {
 		if !s.gone && f.scopes[s.outer].gone {
@@ -96,14 +102,14 @@ func (f *function) paysInRounds() bool {
 	return false
 }
 
-// third tells that the code is now another one than under version 2, unless that is
-// asked for.
-func (m *module) third() bool {
+// useVersion3 is called where meter versions 2 and 3 differ. It reports whether
+// version 3 applies, and if so records that the output differs from version 2.
+func (m *module) useVersion3() bool {
 	m.differs = m.differs || !m.grain.second
 	return !m.grain.second
 }
 
-// payments counts the places where the function pays.
+// payments returns the number of charge points in the function.
 func (f *function) payments() (n int) {
 	for _, s := range f.scopes {
 		if !s.gone && !f.folded {
@@ -113,7 +119,7 @@ func (f *function) payments() (n int) {
 	return n
 }
 
-// total is what one run of the function costs, without what it calls.
+// total returns the combined weight of the function's scopes.
 func (f *function) total() (weight int64) {
 	for _, s := range f.scopes {
 		weight += s.weight
@@ -121,9 +127,10 @@ func (f *function) total() (weight int64) {
 	return weight
 }
 
-// cached tells whether the function keeps the fuel in a local, because it pays
-// in the rounds of a short loop: elsewhere a register costs more than memory.
-// It needs a block type for its results, so it must not have several.
+// cached reports whether the function keeps the fuel in a local. That is only worth a
+// register if a short loop is charged on every iteration. Functions with several
+// results are excluded, because the body is wrapped in a block with at most one
+// result.
 func (f *function) cached() bool {
 	if f.folded || results(f.sig) > 1 {
 		return false

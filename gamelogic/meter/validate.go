@@ -8,11 +8,11 @@ import (
 	"github.com/tetratelabs/wazero/api"
 )
 
-// FloatFeatures come on top of Features where Limits.Floats is set.
+// FloatFeatures is the feature set to use instead of Features if Limits.Floats is set.
 const FloatFeatures = Features | api.CoreFeatureNonTrappingFloatToIntConversion
 
-// Features of WebAssembly that metered modules may use, for the engine that
-// validates them here and the one that runs them.
+// Features is the set of WebAssembly features that metered modules may use. It applies
+// both when validating a module and when running it.
 const Features = api.CoreFeatureMutableGlobal | api.CoreFeatureSignExtensionOps |
 	api.CoreFeatureMultiValue | api.CoreFeatureBulkMemoryOperations
 

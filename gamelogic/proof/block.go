@@ -15,7 +15,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// block holds the totals of finished rounds, as a checkpoint keeps them.
+// block holds the totals of a block of rounds, in the form stored in a checkpoint.
 type block struct {
 	Rounds   uint64 `json:"rounds"`
 	Won      sum    `json:"won_minor"`
@@ -23,14 +23,14 @@ type block struct {
 	Hits     uint64 `json:"hits"`     // rounds that pay
 	Features uint64 `json:"features"` // rounds of more than one step
 	Most     int64  `json:"most_minor"`
-	Fuel     int64  `json:"fuel_max"` // of one step
+	Fuel     int64  `json:"fuel_max"` // most fuel used by one step
 	Digest   string `json:"digest"`   // SHA-256, hexadecimal
 	Nets     *nets  `json:"nets,omitempty"`
 
-	hidden error // what a seat found beside its figures; such a block is not kept
+	hidden error // first replay mismatch; if set, the block is not checkpointed
 }
 
-// sum is an unsigned 128-bit total: squares of wins of 2⁴⁰ fit 2⁴⁸ times.
+// sum is an unsigned 128-bit total. It has room for 2⁴⁸ squared wins of 2⁴⁰.
 type sum struct{ hi, lo uint64 }
 
 func (s *sum) add(hi, lo uint64) (ok bool) {
@@ -45,7 +45,7 @@ func (s sum) int() *big.Int {
 	return v.Add(v.Lsh(v, 64), new(big.Int).SetUint64(s.lo))
 }
 
-var errSum = errors.New("proof: the wins are too large to be summed: take a smaller stake")
+var errSum = errors.New("proof: the wins are too large to be summed: use a smaller stake")
 
 // MarshalText writes the total in decimal.
 func (s sum) MarshalText() ([]byte, error) { return []byte(s.int().String()), nil }
@@ -61,8 +61,8 @@ func (s *sum) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// block plays one block of rounds. Its draws come from a key of its own, so it
-// is the same whoever plays it and in whatever order.
+// block plays one block of rounds. Each block has its own draw key, so the result does
+// not depend on which worker plays it, or when.
 func (r *run) block(ctx context.Context, sim player, index int) (*block, error) {
 	b := &block{}
 	if r.cfg.Strata {
@@ -70,7 +70,7 @@ func (r *run) block(ctx context.Context, sim player, index int) (*block, error) 
 	}
 	h := sha256.New()
 	buffer := make([]byte, 0, 12*1024)
-	s := &seat{
+	s := &blockRunner{
 		g: r.g, player: sim, stream: gamelogic.NewStream(r.seed, r.g.Digest(), uint64(index)), guesses: sim.Guess(), costX: float64(r.costMinor) / float64(r.cfg.StakeMinor),
 		opening: gamelogic.Step{Mode: r.cfg.Mode, Action: r.g.Manifest().Actions[0].Name, StakeMinor: r.cfg.StakeMinor},
 	}
@@ -78,19 +78,19 @@ func (r *run) block(ctx context.Context, sim player, index int) (*block, error) 
 		s.spread = &spread{}
 	}
 	if r.cfg.Stakes != nil {
-		random := rand.New(rand.NewPCG(r.cfg.Seed, uint64(index))) //nolint:gosec // it chooses what to try, not what is paid
+		random := rand.New(rand.NewPCG(r.cfg.Seed, uint64(index))) //nolint:gosec // it picks test inputs and never affects a payout
 		s.stakes = func() int64 { return r.cfg.Stakes(random) }
 	}
 	s.restake = newRestake(ctx, r, index, s.guesses)
 	if index == 0 {
 		var err error
-		if s.doubter, err = newDoubter(ctx, r.g); err != nil {
+		if s.leakChecker, err = newLeakChecker(ctx, r.g); err != nil {
 			return nil, err
 		}
-		defer s.doubter.close()
+		defer s.leakChecker.close()
 	}
 	n := r.size(index)
-	var seen []Round // only if somebody looks
+	var seen []Round // collected only for cfg.Observe
 	if r.cfg.Observe != nil {
 		seen = make([]Round, 0, n)
 	}
@@ -98,9 +98,9 @@ func (r *run) block(ctx context.Context, sim player, index int) (*block, error) 
 		if ctx.Err() != nil {
 			return nil, context.Cause(ctx)
 		}
-		if b.Rounds >= doubtedRounds {
-			s.doubter.close()
-			s.doubter = nil
+		if b.Rounds >= leakCheckRounds {
+			s.leakChecker.close()
+			s.leakChecker = nil
 		}
 		s.done = b.Rounds
 		rounds, err := s.stretch(ctx, n-b.Rounds)
@@ -132,7 +132,7 @@ func (r *run) block(ctx context.Context, sim player, index int) (*block, error) 
 	return b, nil
 }
 
-// size is the number of rounds of a block; only the last may be short.
+// size returns the number of rounds of a block; only the last may be short.
 func (r *run) size(index int) uint64 {
 	return min(BlockRounds, r.cfg.Rounds-uint64(index)*BlockRounds)
 }
@@ -177,10 +177,11 @@ func (b *block) add(x *block) error {
 	return nil
 }
 
-// quantile99 is that of the normal distribution for a two-sided 99 %.
+// quantile99 is the normal quantile for a two-sided 99% confidence interval.
 const quantile99 = 2.5758293035489004
 
-// figures turns totals into ratios, exactly up to the last division.
+// figures computes statistics from the totals, using exact arithmetic until the final
+// division.
 func (b *block) figures(costMinor int64) SimulateResult {
 	n, cost := new(big.Int).SetUint64(b.Rounds), big.NewInt(costMinor)
 	total, squares := b.Won.int(), b.Squares.int()

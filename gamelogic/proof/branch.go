@@ -8,8 +8,8 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// branch is a part of an action's tree: the paths that begin with the values of
-// prefix and go on with one from from to below below.
+// branch is a part of an action's draw tree. It covers the paths that start with
+// prefix and whose next draw is in [from, below).
 type branch struct {
 	a      *action
 	prefix []uint32
@@ -24,8 +24,9 @@ func (b *branch) end(log []gamelogic.Draw) uint32 {
 	return log[len(b.prefix)].Bound
 }
 
-// advance moves to the next path: the last draw that has a further value takes
-// it, what comes behind begins anew.
+// advance moves values to the next path, like an odometer: it increments the last draw
+// that has values left and resets the later ones. It returns false at the end of the
+// branch.
 func (b *branch) advance(values []uint32, log []gamelogic.Draw) bool {
 	top := len(b.prefix)
 	for i := len(log) - 1; i >= top; i-- {
@@ -42,8 +43,8 @@ func (b *branch) advance(values []uint32, log []gamelogic.Draw) bool {
 	return false
 }
 
-// split gives away half of the values that the first open draw has left, or of
-// those of the next one. The path at work stays.
+// split carves off a new branch for another worker. It takes half of the remaining
+// values of the earliest draw that has any. The current path stays in b.
 func (b *branch) split(values []uint32, log []gamelogic.Draw) (branch, bool) {
 	for top := len(b.prefix); top < len(log); top++ {
 		end := b.end(log)
@@ -58,9 +59,9 @@ func (b *branch) split(values []uint32, log []gamelogic.Draw) (branch, bool) {
 	return branch{}, false
 }
 
-// work is what workers share: branches that nobody walks yet.
+// work is the workers' shared queue of unclaimed branches.
 type work struct {
-	hungry atomic.Bool // somebody waits and there is nothing
+	hungry atomic.Bool // a worker is waiting and the queue is empty
 
 	mu      sync.Mutex // guards what follows
 	more    *sync.Cond
@@ -83,7 +84,8 @@ func (q *work) put(b branch) {
 	q.more.Signal()
 }
 
-// take waits for a branch; false when all are walked or one has failed.
+// take waits for a branch. It returns false once all branches are finished or one has
+// failed.
 func (q *work) take() (branch, bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -100,7 +102,7 @@ func (q *work) take() (branch, bool) {
 	return b, true
 }
 
-// done says that a branch is walked, or that there is no use in any other.
+// done marks a branch as finished. A non-nil err stops all further work.
 func (q *work) done(err error) {
 	q.mu.Lock()
 	q.busy--

@@ -22,7 +22,7 @@ type checkpoint struct {
 	Rounds      uint64         `json:"rounds"`
 	BlockRounds uint64         `json:"block_rounds"`
 	Strata      bool           `json:"strata,omitempty"`
-	Blocks      map[int]*block `json:"blocks"` // by their number
+	Blocks      map[int]*block `json:"blocks"` // keyed by block number
 }
 
 func (r *run) missing() []int {
@@ -43,9 +43,9 @@ func (r *run) header() checkpoint {
 	}
 }
 
-// resume takes over the finished blocks of a checkpoint, if there is one. A
-// checkpoint of more or fewer rounds serves too, as far as its blocks are
-// whole in both.
+// resume loads finished blocks from the checkpoint, if there is one. The checkpoint
+// may be for a different number of rounds; a block is reused if it has the same size
+// in both runs.
 func (r *run) resume() error {
 	if r.cfg.Checkpoint == "" {
 		return nil
@@ -66,12 +66,12 @@ func (r *run) resume() error {
 	want := r.header()
 	if c.Version != want.Version || c.Module != want.Module || c.Mode != want.Mode || c.StakeMinor != want.StakeMinor ||
 		c.Seed != want.Seed || c.BlockRounds != want.BlockRounds || c.Strata != want.Strata {
-		return fmt.Errorf("%w: %s is of another simulation (module %.12s, mode %s, stake %d, seed %d)",
+		return fmt.Errorf("%w: %s belongs to another simulation (module %.12s, mode %s, stake %d, seed %d)",
 			ErrCheckpoint, r.cfg.Checkpoint, c.Module, c.Mode, c.StakeMinor, c.Seed)
 	}
 	for i, b := range c.Blocks {
 		if b == nil || i < 0 || b.Rounds == 0 || b.Rounds > BlockRounds || len(b.Digest) != 64 {
-			return fmt.Errorf("%w: %s: block %d is damaged", ErrCheckpoint, r.cfg.Checkpoint, i)
+			return fmt.Errorf("%w: %s: block %d is corrupt", ErrCheckpoint, r.cfg.Checkpoint, i)
 		}
 		if _, err := hex.DecodeString(b.Digest); err != nil {
 			return fmt.Errorf("%w: %s: block %d: %w", ErrCheckpoint, r.cfg.Checkpoint, i, err)
@@ -84,8 +84,7 @@ func (r *run) resume() error {
 	return nil
 }
 
-// save writes the checkpoint beside its place and moves it there, so that the
-// file is whole at any moment.
+// save writes the checkpoint atomically, by renaming a temporary file.
 func (r *run) save() error {
 	if r.cfg.Checkpoint == "" {
 		return nil

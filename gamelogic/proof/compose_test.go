@@ -58,7 +58,7 @@ func walkOne(t *testing.T, m *gamelogic.Module, stake int64, left, after uint16)
 	t.Helper()
 	w := newWalk(m, ExactConfig{Mode: "base", StakeMinor: stake, MaxLeaves: 1e8, MaxStates: 100, Workers: 2})
 	if left > 0 {
-		w.stand(binary.LittleEndian.AppendUint16([]byte{1, 0}, left), []string{"spin"})
+		w.positionOf(binary.LittleEndian.AppendUint16([]byte{1, 0}, left), []string{"spin"})
 	}
 	workers, err := w.workers(t.Context())
 	defer workers.close()

@@ -12,20 +12,20 @@ type Win struct {
 	Probability *big.Rat
 }
 
-// DefaultMaxTerms bounds the work of a distribution: additions of one way to
-// win to another, about a microsecond each.
+// DefaultMaxTerms limits the number of convolution terms in computing a distribution.
+// Each takes about a microsecond.
 const DefaultMaxTerms = 5_000_000
 
-// shares are probabilities over one denominator, by win. A common denominator
-// spares a division for each term.
+// shares maps each win to the numerator of its probability. All numerators have the
+// common denominator below, which saves a division per term.
 type shares struct {
 	below *big.Int
 	above map[int64]*big.Int
 }
 
-// distribution is that of a whole round's win, ascending, or the reason why
-// there is none. It goes through the positions from the end of the round, so
-// that a cycle, where the number of steps has no bound, leaves it without one.
+// distribution returns the distribution of a round's total win in ascending order, or
+// the reason why it cannot be computed. It works backwards from the end of the round,
+// so it cannot handle a cycle of positions.
 func (w *walk) distribution(p policy) (wins []Win, why string) {
 	order, ok := w.topological(p)
 	if !ok {
@@ -58,7 +58,8 @@ func (w *walk) distribution(p policy) (wins []Win, why string) {
 	return wins, ""
 }
 
-// convolve adds what a step pays to what may come behind it.
+// convolve combines the wins of one step with the distributions of the positions that
+// follow it.
 func convolve(edges []edge, known []*shares) *shares {
 	below := big.NewInt(1)
 	for _, e := range edges {
@@ -98,8 +99,8 @@ func lcm(a, b *big.Int) *big.Int {
 	return g.Mul(new(big.Int).Quo(a, g), b)
 }
 
-// topological lists the positions that a strategy can reach from the opening,
-// each behind all that it leads to; false when there is a cycle.
+// topological lists the positions that a strategy can reach from the start of a round,
+// each after all of its successors. It returns false if there is a cycle.
 func (w *walk) topological(p policy) ([]int, bool) {
 	const (
 		unseen = iota

@@ -1,54 +1,63 @@
-// Package proof finds out what a module pays, by playing it: Simulate plays
-// random rounds on every core, Exact walks the whole tree of draws.
+// Package proof measures what a game pays by playing it. Simulate plays random rounds
+// on all cores, and Exact enumerates the whole tree of draws.
 //
-// Both go through the path that plays for money: the same module, the same
-// host functions, whole rounds of as many steps as they take. Neither looks
-// into a module. Return and deviation are per unit of what a round costs, and
-// one observation is one whole round.
+// Both treat the module as a black box and play complete rounds, with the same code
+// and host functions as production. RTP and standard deviation are per unit of a
+// round's cost, and each observation is a whole round. Money is always summed in
+// integers.
 //
-// With Strata the first draws of rounds are spread over all that can be drawn, as evenly
-// as a Sobol sequence is. Each round is as likely as ever, and the return of all of them
-// is more exact; how exact, the differences between independent stretches tell.
+// For the same module, mode, stake, seed and number of rounds, Simulate returns the
+// same digest on any machine, with any number of workers, however often it is
+// interrupted and resumed. Exact returns exact fractions, or reports that the tree is
+// too large.
 //
-// Simulate promises the same digest for the same module, mode, stake, seed and
-// number of rounds on any machine with any number of workers, and after any
-// number of interruptions. Exact promises fractions, not approximations, or
-// says that the tree is too large. Money is summed in integers throughout.
+// # Stratified sampling
 //
-// A module cannot tell either from play: memory and globals are what a player's
-// step begins with, before every step. Where the memory is so large that this
-// would take most of the time (guests that bring the runtime of their language
-// along), a simulation puts back what steps were seen to write, looks at the
-// whole memory at moments that nobody can foresee, and plays again what may have
-// met a trace of another step. Steps that win much are played again on the path of
-// money, and so are whole rounds, the more probably the more they win. The first
-// rounds are also played in an instance where nothing is put back: a module that
-// answers differently there keeps something, which changes no figure and gets
-// ErrHiddenState.
+// With SimulateConfig.Strata, the first draws of each round come from a scrambled
+// Sobol sequence. The probability of each outcome is unchanged, but the RTP estimate
+// is more precise. Its error is estimated from the variance between independent
+// batches of rounds.
+//
+// # Hidden state
+//
+// Memory and globals are restored before every step, so a module cannot distinguish a
+// simulation from real play. For guests that include a language runtime, a full
+// restore would take most of the time. Simulate then restores only the blocks that
+// steps are known to write, scans all memory at unpredictable moments, and replays any
+// rounds that may have seen leftover data. It also replays large wins through the
+// production path, along with a sample of whole rounds weighted by their win.
+//
+// The first rounds are also played in an instance that is never restored. If their
+// outcomes differ there, the module keeps state between steps and the call returns
+// ErrHiddenState. This check does not affect the figures.
 //
 // # Concurrency
 //
-// Functions are safe for concurrent use on one module; each call owns its
+// The functions are safe for concurrent use on one module. Each call starts its own
 // workers and waits for them.
 //
 // # Errors
 //
-// ErrHiddenState, ErrEndless, ErrStake and a *gamelogic.TrapError blame the module,
-// ErrCheckpoint the file to resume from, ErrTooLarge the size of the tree.
-// gamelogic's errors for a bad mode or stake come through as they are.
+// ErrHiddenState, ErrEndless, ErrStake and *gamelogic.TrapError indicate a faulty
+// module. ErrCheckpoint indicates an unusable checkpoint file, and ErrTooLarge a tree
+// that exceeds the limits. Errors from gamelogic for an invalid mode or stake are
+// passed through.
 package proof
 
 import "errors"
 
 var (
-	// ErrHiddenState: a step came out differently in a fresh instance.
+	// ErrHiddenState means that a step had different outcomes in different instances.
 	ErrHiddenState = errors.New("proof: the module keeps state of its own between steps")
-	// ErrEndless: a round does not close, or there is a way to play on which it cannot.
+	// ErrEndless means that a round did not close, or cannot close under some
+	// strategy.
 	ErrEndless = errors.New("proof: a round does not close")
-	// ErrTooLarge: the tree of draws is over the limits. The result beside it says how large.
+	// ErrTooLarge means that the tree of draws exceeds the limits. The result returned
+	// with it holds the size found so far.
 	ErrTooLarge = errors.New("proof: too large")
-	// ErrStake: a win is not in proportion to the round's stake.
+	// ErrStake means that a win is not proportional to the stake.
 	ErrStake = errors.New("proof: the module does not pay in proportion to the stake")
-	// ErrCheckpoint: the file is damaged, or that of another simulation.
+	// ErrCheckpoint means that the checkpoint is corrupt or belongs to another
+	// simulation.
 	ErrCheckpoint = errors.New("proof: the checkpoint cannot be used")
 )

@@ -11,66 +11,68 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/table"
 )
 
-// Limits of Exact when the configuration names none.
+// Default limits of Exact.
 const (
 	DefaultMaxLeaves = 4_000_000_000
 	DefaultMaxStates = 100_000
 )
 
-// ExactConfig says what to walk.
+// ExactConfig configures Exact.
 type ExactConfig struct {
 	Mode       string
 	StakeMinor int64
-	// MaxLeaves and MaxStates end a walk that would take too long; 0 means the default.
+	// MaxLeaves and MaxStates limit the size of the enumeration; 0 means the default.
 	MaxLeaves, MaxStates uint64
-	// Opening asks for the first step of a mode that is too large as a whole.
+	// Opening requests exact figures for the first step if the whole mode is too
+	// large.
 	Opening bool
-	// MaxTerms bounds the distribution of a round's win, which is left out when
-	// it would take more; 0 means DefaultMaxTerms.
+	// MaxTerms limits the work of computing the distribution of wins, which is omitted
+	// if it needs more terms; 0 means DefaultMaxTerms.
 	MaxTerms uint64
-	// Workers walk at the same time; 0 means GOMAXPROCS.
+	// Workers is the number of parallel workers; 0 means GOMAXPROCS.
 	Workers int
-	// Survey is told once, before the walk, how large the tree is at least.
+	// Survey, if not nil, is called once before the enumeration with a lower bound on
+	// the tree's size.
 	Survey func(Size)
-	// Progress is told leaves walked and leaves known so far, one call at a time.
+	// Progress, if not nil, is called with the numbers of leaves visited and known so
+	// far. Calls are serialized.
 	Progress func(done, known uint64)
 }
 
-// Size is how much of a tree is known.
+// Size is the known size of a tree of draws.
 type Size struct {
-	States uint64 // what a round can stand at, the opening included
+	States uint64 // distinct round states, including the initial one
 	Leaves uint64 // sequences of draws of one step, over all states and actions
 }
 
-// ExactResult is what a mode pays, as fractions. Beside ErrTooLarge only the
-// module, States and Leaves are set, as lower bounds.
+// ExactResult holds a mode's figures as exact fractions. With ErrTooLarge, the figures
+// are nil, and States and Leaves are lower bounds.
 type ExactResult struct {
 	ModuleDigest [32]byte
 	Countable    bool // the whole tree was walked
 	Size
-	// RTP and the rest are those of the studio's declared strategy
-	// (gamelogic.Module.Advise): without one, of the first action offered and
-	// its choice 0.
+	// These figures assume the declared strategy (gamelogic.Module.Advise). If there
+	// is none, they assume the first offered action with choice 0.
 	RTP, HitFrequency, Variance *big.Rat
-	// MaxWinX is nil when a cycle of states pays, so that nothing but the
-	// manifest's maximum ends it.
+	// MaxWinX is the largest win per unit of cost. It is nil if a cycle of states
+	// pays, so that only the manifest's maximum limits the win.
 	MaxWinX *big.Rat
-	// MaxWinAnyX is the same for whatever a player may choose.
+	// MaxWinAnyX is like MaxWinX, but over all strategies.
 	MaxWinAnyX *big.Rat
-	// Wins is the distribution of a whole round's win, ascending, 0 included
-	// where it has a share. Nil when WhyNoWins says why.
+	// Wins is the distribution of a round's total win in ascending order, including 0
+	// if that can occur. If it is nil, WhyNoWins gives the reason.
 	Wins      []Win
 	WhyNoWins string
-	// Opening is what can be counted of a mode that is too large: its first
-	// step. Nil when all was counted, or when that step is too large by itself.
+	// Opening holds the figures for the first step of a mode that is too large. It is
+	// nil if the whole mode was enumerated, or if even the first step is too large.
 	Opening *Opening
-	// RTPOptimal and RTPWorst are set where a player has a choice.
+	// RTPOptimal and RTPWorst are set if the player has a choice.
 	RTPOptimal, RTPWorst *big.Rat
 }
 
-// Exact walks every sequence of draws of every state of a mode, for every
-// action offered there and every choice of it that the module takes. A table
-// is no tree: its weights are summed up.
+// Exact enumerates every sequence of draws for every state of a mode, every offered
+// action and every choice that the module accepts. For a table game, it sums the
+// weights instead.
 func Exact(ctx context.Context, g gamelogic.Game, cfg ExactConfig) (ExactResult, error) {
 	res := ExactResult{ModuleDigest: g.Digest()}
 	cost, err := checkMode(g, cfg.Mode, cfg.StakeMinor)
@@ -82,7 +84,7 @@ func Exact(ctx context.Context, g gamelogic.Game, cfg ExactConfig) (ExactResult,
 	}
 	m, ok := g.(*gamelogic.Module)
 	if !ok {
-		return res, fmt.Errorf("proof: a %T cannot be walked", g)
+		return res, fmt.Errorf("proof: a %T cannot be enumerated", g)
 	}
 	if cfg.MaxLeaves == 0 {
 		cfg.MaxLeaves = DefaultMaxLeaves
@@ -106,7 +108,8 @@ func Exact(ctx context.Context, g gamelogic.Game, cfg ExactConfig) (ExactResult,
 	}
 	if err := w.all(ctx); err != nil {
 		if errors.Is(err, ErrTooLarge) {
-			// What the survey met and what the walk met overlap.
+			// The survey and the walk overlap, so take the larger size instead of the
+			// sum.
 			known := w.size()
 			res.Size = Size{max(res.States, known.States), max(res.Leaves, known.Leaves)}
 			if cfg.Opening {
@@ -125,7 +128,7 @@ func Exact(ctx context.Context, g gamelogic.Game, cfg ExactConfig) (ExactResult,
 	return res, w.solve(&res, cost)
 }
 
-// tooLarge says which limit ended it.
+// tooLarge returns ErrTooLarge if s exceeds a limit.
 func (w *walk) tooLarge(s Size) error {
 	switch {
 	case s.Leaves > w.cfg.MaxLeaves:

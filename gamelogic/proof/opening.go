@@ -8,19 +8,18 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// Opening is what the first step of a round pays and leads to, over all its
-// draws.
+// Opening holds the exact figures for the first step of a round.
 type Opening struct {
 	Leaves uint64
-	// RTP is what this step alone returns of the cost.
+	// RTP is the expected win of this step alone, per unit of cost.
 	RTP *big.Rat
-	// Closes is the probability that the round is over with it.
+	// Closes is the probability that this step closes the round.
 	Closes *big.Rat
 	// Hits is the probability that this step pays.
 	Hits *big.Rat
 }
 
-// opening walks the first step alone; nil when it is too large by itself.
+// opening enumerates only the first step. It returns nil if that step is too large.
 func opening(ctx context.Context, m *gamelogic.Module, cfg ExactConfig, costMinor int64) (*Opening, error) {
 	w := newWalk(m, cfg)
 	workers, err := w.workers(ctx)

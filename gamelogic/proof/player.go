@@ -6,14 +6,14 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// player plays the steps of one worker. One goroutine.
+// player plays the steps of one worker. It is not safe for concurrent use.
 type player interface {
 	Play(st gamelogic.Step) (gamelogic.Outcome, error)
-	// PlayInto is Play; what it writes may change with the next step.
+	// PlayInto is like Play, but the next step may overwrite the slices in out.
 	PlayInto(st *gamelogic.Step, out *gamelogic.Outcome) error
-	// Advise says what the declared strategy does among the offered actions.
+	// Advise returns the declared strategy's pick among the offered actions.
 	Advise(st gamelogic.Step, offered []string) (action string, choice uint32, err error)
-	// Guess and Settled are those of gamelogic.Simulator.
+	// Guess and Settled behave as in gamelogic.Simulator.
 	Guess() bool
 	Settled() bool
 	Close()
@@ -26,7 +26,7 @@ func newPlayer(ctx context.Context, g gamelogic.Game) (player, error) {
 	return hostPlayer{ctx, g}, nil
 }
 
-// hostPlayer plays a game of the host's own: there is no instance to keep.
+// hostPlayer plays through Game.Play, without an instance of its own.
 type hostPlayer struct {
 	ctx context.Context
 	g   gamelogic.Game

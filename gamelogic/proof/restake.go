@@ -12,31 +12,32 @@ import (
 )
 
 const (
-	// restaked is about how many rounds of a simulation are played again at another
-	// stake where few are simulated, and restakeMost from how many costs on a win
-	// always is.
+	// restaked is the approximate number of rounds that a short simulation replays at
+	// a different stake. A round that wins at least restakeMost times its cost is
+	// always replayed.
 	restaked    = 10_000
 	restakeMost = 100
 )
 
-// restake plays rounds again at another stake with the draws they had: the more a round
-// wins, the more probably. So what a module takes away at some stakes is found by what it
-// is worth, however rarely it comes. By the same rule it plays the rounds of a player that
-// guesses again on the path of money. One goroutine.
+// restake replays rounds with the same draws at a different stake. It samples rounds
+// in proportion to their win, so the chance of detecting an underpayment at some
+// stakes depends on its effect on the RTP, however rare it is. With optimistic
+// restoring (Simulator.Guess), it also replays the sampled rounds through the
+// production path. It is not safe for concurrent use.
 type restake struct {
 	seed, block uint64
 	stakes      func(*rand.Rand) int64 // nil: all rounds have one stake
-	money       *hostPlayer            // nil: the simulation's player does not guess
-	// certainMinor is the win from which on a round is always played again, at the
-	// stake that all rounds are counted at.
+	money       *hostPlayer            // production path; nil unless restoring is optimistic
+	// certainMinor is the win, at SimulateConfig.StakeMinor, at or above which a round
+	// is always replayed.
 	certainMinor float64
 
-	source rand.PCG // of random, with a seed of its own for each round
+	source rand.PCG // backs random; reseeded for each round
 	random *rand.Rand
 	script *gamelogic.Script
-	steps  []restep // of the round at work
-	values []uint32 // of all its draws
-	bounds []uint32 // likewise
+	steps  []restep // steps of the current round
+	values []uint32 // drawn values of the current round
+	bounds []uint32 // bounds of those draws
 	step   gamelogic.Step
 	out    gamelogic.Outcome
 }
@@ -45,12 +46,12 @@ type restake struct {
 type restep struct {
 	action   string
 	choice   uint32
-	draws    int // how many of the values
+	draws    int // number of draws in this step
 	wonMinor int64
 	offered  []string
 }
 
-// newRestake gives nil where there is nothing to play again, and for a game of the host's own.
+// newRestake returns nil if no replays are needed or the game is not a module.
 func newRestake(ctx context.Context, r *run, block int, guesses bool) *restake {
 	if _, ok := r.g.(*gamelogic.Module); !ok || r.cfg.Stakes == nil && !guesses {
 		return nil
@@ -62,7 +63,7 @@ func newRestake(ctx context.Context, r *run, block int, guesses bool) *restake {
 	if guesses {
 		x.money = &hostPlayer{ctx, r.g}
 	}
-	x.random = rand.New(&x.source) //nolint:gosec // it chooses what to try, not what is paid
+	x.random = rand.New(&x.source) //nolint:gosec // it picks test inputs and never affects a payout
 	return x
 }
 
@@ -83,8 +84,8 @@ func (x *restake) took(st *gamelogic.Step, out *gamelogic.Outcome) {
 	x.steps = append(x.steps, restep{st.Action, st.Choice, len(log), out.WinMinor, out.NextActions})
 }
 
-// again plays the round that ended, the one of this number in its block. wonMinor is its
-// win at the stake that all rounds are counted at.
+// again replays the round that just ended, if it is sampled. number is the round's
+// index in its block, and wonMinor is its win scaled to SimulateConfig.StakeMinor.
 func (x *restake) again(p player, opening *gamelogic.Step, number uint64, stakeMinor, wonMinor int64) error {
 	if x == nil || wonMinor == 0 {
 		return nil
@@ -105,8 +106,9 @@ func (x *restake) again(p player, opening *gamelogic.Step, number uint64, stakeM
 	return nil
 }
 
-// asPlayer plays the round that ended on the path of money. A module can write to memory and
-// clear it between two looks, and pay by what it read in between: only a whole round shows that.
+// asPlayer replays the last round through the production path. A module could leave
+// data in memory, use it in a later step and erase it before the next scan. Only
+// replaying the whole round detects that.
 func (x *restake) asPlayer(opening *gamelogic.Step, stakeMinor int64) error {
 	if x.money == nil {
 		return nil
@@ -119,10 +121,11 @@ func (x *restake) asPlayer(opening *gamelogic.Step, stakeMinor int64) error {
 	case errors.Is(err, gamelogic.ErrClosed):
 		return gamelogic.ErrClosed
 	}
-	return fmt.Errorf("%w: a round of %d steps that wins in the simulation comes out differently for a player", ErrHiddenState, len(x.steps))
+	return fmt.Errorf("%w: a round of %d steps that wins in the simulation has a different outcome in real play", ErrHiddenState, len(x.steps))
 }
 
-// replay plays the round that ended at otherMinor, and wants it to pay in proportion.
+// replay replays the last round at the stake otherMinor and checks that it pays
+// proportionally.
 func (x *restake) replay(p player, opening *gamelogic.Step, stakeMinor, otherMinor int64) error {
 	st, out, values, bounds := &x.step, &x.out, x.values, x.bounds
 	*st = *opening
@@ -131,23 +134,24 @@ func (x *restake) replay(p player, opening *gamelogic.Step, stakeMinor, otherMin
 		st.Action, st.Choice, st.Draws = s.action, s.choice, x.script.Step(values[:s.draws])
 		values = values[s.draws:]
 		if err := p.PlayInto(st, out); err != nil {
-			return fmt.Errorf("%w: step %d of a round pays %d for a stake of %d, and with the same draws for one of %d: %w", ErrStake, i+1, s.wonMinor, stakeMinor, st.StakeMinor, err)
+			return fmt.Errorf("%w: step %d of a round pays %d for a stake of %d, but fails with the same draws for a stake of %d: %w", ErrStake, i+1, s.wonMinor, stakeMinor, st.StakeMinor, err)
 		}
 		if !sameShare(s.wonMinor, stakeMinor, out.WinMinor, st.StakeMinor) {
-			return fmt.Errorf("%w: step %d of a round pays %d for a stake of %d, and with the same draws %d for one of %d", ErrStake, i+1, s.wonMinor, stakeMinor, out.WinMinor, st.StakeMinor)
+			return fmt.Errorf("%w: step %d of a round pays %d for a stake of %d, and with the same draws %d for a stake of %d", ErrStake, i+1, s.wonMinor, stakeMinor, out.WinMinor, st.StakeMinor)
 		}
 		if last := i+1 == len(x.steps); out.Closed != last {
-			return fmt.Errorf("%w: a round of %d steps for a stake of %d has another number with the same draws for one of %d", ErrStake, len(x.steps), stakeMinor, st.StakeMinor)
+			return fmt.Errorf("%w: a round of %d steps for a stake of %d has a different length with the same draws for a stake of %d", ErrStake, len(x.steps), stakeMinor, st.StakeMinor)
 		}
-		// The same win is worth as much only where it is as likely, and can be asked for.
+		// Proportional wins are not enough. The odds and the offered actions must
+		// match too.
 		for k, d := range st.Draws.Log() {
 			if d.Bound != bounds[k] {
-				return fmt.Errorf("%w: step %d of a round draws among %d values for a stake of %d, and among %d for one of %d", ErrStake, i+1, bounds[k], stakeMinor, d.Bound, st.StakeMinor)
+				return fmt.Errorf("%w: step %d of a round draws among %d values for a stake of %d, and among %d for a stake of %d", ErrStake, i+1, bounds[k], stakeMinor, d.Bound, st.StakeMinor)
 			}
 		}
 		bounds = bounds[s.draws:]
 		if !slices.Equal(s.offered, out.NextActions) {
-			return fmt.Errorf("%w: step %d of a round offers %q for a stake of %d, and with the same draws %q for one of %d", ErrStake, i+1, s.offered, stakeMinor, out.NextActions, st.StakeMinor)
+			return fmt.Errorf("%w: step %d of a round offers %q for a stake of %d, and with the same draws %q for a stake of %d", ErrStake, i+1, s.offered, stakeMinor, out.NextActions, st.StakeMinor)
 		}
 		st.WonMinor += out.WinMinor
 		st.State = out.State
@@ -155,7 +159,7 @@ func (x *restake) replay(p player, opening *gamelogic.Step, stakeMinor, otherMin
 	return nil
 }
 
-// sameShare tells whether two wins are as large as their stakes.
+// sameShare reports whether two wins are the same multiple of their stakes.
 func sameShare(won, stake, otherWon, otherStake int64) bool {
 	hi, lo := bits.Mul64(uint64(won), uint64(otherStake))
 	otherHi, otherLo := bits.Mul64(uint64(otherWon), uint64(stake))

@@ -16,8 +16,8 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// BlockRounds is the number of rounds that share a key of draws. It is part of
-// what a seed means and never changes.
+// BlockRounds is the number of rounds that share a draw key. It must never change,
+// because the results for a given seed depend on it.
 const BlockRounds = 1 << 16
 
 const (
@@ -25,69 +25,74 @@ const (
 	domainOutcome = "edgereel/simulation-outcome/1"
 )
 
-// SimulateConfig says what to simulate.
+// SimulateConfig configures Simulate.
 type SimulateConfig struct {
 	Mode       string
 	StakeMinor int64
 	Rounds     uint64
 	Seed       uint64
-	// Stakes draws the stake of each round; nil plays all of them at StakeMinor.
-	// What is won counts as at StakeMinor, so a game that pays in proportion has
-	// the same result either way, and any other gets ErrStake or another return. Rounds
-	// that win are played again at another stake, great wins more often than small ones.
+	// Stakes, if not nil, picks a random stake for each round. Wins are scaled to
+	// StakeMinor, so a game that pays proportionally has the same result as with a
+	// fixed stake. Any other game gets ErrStake or a different RTP. Winning rounds are
+	// also replayed at a different stake, large wins more often than small ones.
 	Stakes func(*rand.Rand) int64
-	// Strata spreads the first draws of rounds evenly over all that can be drawn: as many
-	// rounds tell the return more exactly. They are others than without it.
+	// Strata enables stratified sampling of each round's first draws, which estimates
+	// the RTP more precisely from the same number of rounds. It changes which rounds a
+	// seed produces.
 	Strata bool
-	// Workers play at the same time; 0 means GOMAXPROCS. The result does not depend on it.
+	// Workers is the number of parallel workers; 0 means GOMAXPROCS. It does not
+	// affect the result.
 	Workers int
-	// Checkpoint is a file that finished blocks are kept in and taken from;
-	// empty means none.
+	// Checkpoint, if not empty, is the file in which finished blocks are saved and
+	// from which a run resumes.
 	Checkpoint string
-	// CPUTime tells how much processor time the process has used; nil leaves
-	// RoundsPerCPUSecond 0.
+	// CPUTime returns the CPU time that the process has used. If it is nil,
+	// RoundsPerCPUSecond is 0.
 	CPUTime func() time.Duration
-	// Progress is told the rounds done, one call at a time; nil means nobody.
+	// Progress, if not nil, is called with the number of finished rounds. Calls are
+	// serialized.
 	Progress func(done, total uint64)
-	// Observe is given every round of every block that this run plays, several
-	// blocks at a time in no particular order; nil means nobody. It must not
-	// keep rounds. Blocks taken from a checkpoint are not played.
+	// Observe, if not nil, is called with the rounds of each block, except blocks
+	// loaded from a checkpoint. Calls are concurrent and unordered. It must not retain
+	// rounds.
 	Observe func(block uint64, rounds []Round)
 }
 
 // Round is one simulated round.
 type Round struct {
 	WinMinor   int64
-	FirstMinor int64 // of WinMinor, what the first step paid
+	FirstMinor int64 // the part of WinMinor that the first step paid
 	Steps      uint32
-	DrawsMax   uint32 // of one step
-	Choices    bool   // a step left a player more than one thing to do
+	DrawsMax   uint32 // most draws in one step
+	Choices    bool   // the player had a decision to make
 }
 
-// SimulateResult is what simulated rounds paid.
+// SimulateResult holds the statistics of a simulation.
 type SimulateResult struct {
 	ModuleDigest [32]byte
 	Rounds       uint64
-	RTP          float64    // of what the rounds cost
-	RTPCI99      [2]float64 // normal approximation
+	RTP          float64    // total win divided by total cost
+	RTPCI99      [2]float64 // 99% confidence interval, by the normal approximation
 	SE           float64    // standard error of RTP
 	HitFrequency float64    // share of rounds that pay
-	SD           float64    // of a round's win per unit of its cost
-	MaxWinX      float64    // the largest, per unit of cost
+	SD           float64    // standard deviation of a round's win, per unit of cost
+	MaxWinX      float64    // largest win, per unit of cost
 	// FeatureFrequency is the share of rounds of more than one step.
 	FeatureFrequency float64
-	FuelMax          int64 // the most a step spent
-	// RoundsPerCPUSecond counts this run only, not what a checkpoint held.
+	FuelMax          int64 // most fuel used by one step
+	// RoundsPerCPUSecond excludes rounds loaded from a checkpoint.
 	RoundsPerCPUSecond float64
 	// OutcomeDigest covers the win and the number of steps of every round.
 	OutcomeDigest [32]byte
 }
 
-// Simulate plays rounds with the module's declared strategy
-// (gamelogic.Module.Advise); a game that is no module is played as it is, with
-// the first action offered. When ctx ends first it writes the checkpoint and
-// returns ctx's error. Beside ErrHiddenState and ErrStake the result is there where
-// the rounds came to an end: what a player gets, whatever the module keeps.
+// Simulate plays random rounds with the module's declared strategy
+// (gamelogic.Module.Advise). A game that is not a module is played with the first
+// offered action. If ctx is canceled, Simulate saves the checkpoint and returns the
+// context's error.
+//
+// If all rounds completed, Simulate returns a valid result even with ErrHiddenState or
+// ErrStake. It reflects what a player would get.
 func Simulate(ctx context.Context, g gamelogic.Game, cfg SimulateConfig) (SimulateResult, error) {
 	cost, err := checkMode(g, cfg.Mode, cfg.StakeMinor)
 	if err != nil {
@@ -109,7 +114,7 @@ func Simulate(ctx context.Context, g gamelogic.Game, cfg SimulateConfig) (Simula
 		started = cfg.CPUTime()
 	}
 	err = r.play(ctx)
-	// Blocks that are finished are kept also when the run failed or was stopped.
+	// Save the finished blocks even if the run failed or was canceled.
 	if saved := r.save(); err == nil {
 		err = saved
 	}
@@ -131,7 +136,7 @@ func Simulate(ctx context.Context, g gamelogic.Game, cfg SimulateConfig) (Simula
 	return res, err
 }
 
-// checkMode refuses what no step would accept and returns a round's cost.
+// checkMode validates the mode and stake, and returns the cost of a round.
 func checkMode(g gamelogic.Game, name string, stakeMinor int64) (int64, error) {
 	mode, ok := g.Manifest().Mode(name)
 	if !ok {
@@ -143,7 +148,7 @@ func checkMode(g gamelogic.Game, name string, stakeMinor int64) (int64, error) {
 	return mode.CostMinor(stakeMinor)
 }
 
-// simulationSeed spreads a small number over a seed's 32 bytes.
+// simulationSeed derives a 32-byte seed from n.
 func simulationSeed(n uint64) [32]byte {
 	return sha256.Sum256(binary.BigEndian.AppendUint64(field(nil, []byte(domainSeed)), n))
 }
@@ -160,12 +165,12 @@ type run struct {
 	cfg       SimulateConfig
 	g         gamelogic.Game
 	seed      [32]byte
-	costMinor int64    // of a round
+	costMinor int64    // cost of one round
 	blocks    []*block // nil: not played yet
 	done      uint64   // rounds of finished blocks
 }
 
-// finished is what a worker hands back.
+// finished is a worker's result for one block.
 type finished struct {
 	index int
 	block *block
@@ -210,8 +215,8 @@ func (r *run) play(ctx context.Context) error {
 	return nil
 }
 
-// deal hands out the blocks not played yet. The list is fixed before the first
-// result is written to it.
+// deal sends the unplayed blocks to the workers. It reads r.blocks before sending the
+// first, so it does not race with the writes of results.
 func (r *run) deal(ctx context.Context, open chan<- int) {
 	defer close(open)
 	for _, i := range r.missing() {
@@ -242,7 +247,7 @@ func (r *run) work(ctx context.Context, open <-chan int, results chan<- finished
 	}
 }
 
-// result puts the blocks together in their order.
+// result combines the blocks, in order, into the final result.
 func (r *run) result(costMinor int64) (SimulateResult, error) {
 	total := &block{}
 	h := sha256.New()

@@ -6,10 +6,10 @@ import (
 	"slices"
 )
 
-// policy says which of its actions is taken at each position.
+// policy is a strategy. It holds the index of the action to take at each position.
 type policy []int
 
-// row is an unknown in terms of others: constant + Σ factor·unknown.
+// row is a linear equation that expresses one unknown as constant + Σ factor·unknown.
 type row struct {
 	constant *big.Rat
 	factors  map[int]*big.Rat
@@ -47,10 +47,10 @@ func (w *walk) solve(res *ExactResult, costMinor int64) error {
 	res.HitFrequency = new(big.Rat).Sub(big.NewRat(1, 1), nothing[0])
 	variance := new(big.Rat).Sub(squares[0], new(big.Rat).Mul(value[0], value[0]))
 	res.Variance = variance.Quo(variance, new(big.Rat).Mul(cost, cost))
-	if most, ok := w.most(declared); ok {
+	if most, ok := w.maxWin(declared); ok {
 		res.MaxWinX = per(new(big.Rat).SetInt64(most))
 	}
-	if most, ok := w.most(nil); ok {
+	if most, ok := w.maxWin(nil); ok {
 		res.MaxWinAnyX = per(new(big.Rat).SetInt64(most))
 	}
 	res.Wins, res.WhyNoWins = w.distribution(declared)
@@ -69,7 +69,7 @@ func (w *walk) solve(res *ExactResult, costMinor int64) error {
 	return nil
 }
 
-// value is the expected win from each position on.
+// value returns the expected remaining win at each position.
 func (w *walk) value(p policy) ([]*big.Rat, error) {
 	return w.system(p, nil, func(r *row, e edge) {
 		r.constant.Add(r.constant, times(e.weight, e.win))
@@ -79,9 +79,11 @@ func (w *walk) value(p policy) ([]*big.Rat, error) {
 	})
 }
 
-// squares is the expected square: E(x+Y)² = x² + 2x·EY + EY².
+// squares returns the expected square of the remaining win at each position, using
+// E(x+Y)² = x² + 2x·EY + EY².
 func (w *walk) squares(p policy, value []*big.Rat) ([]*big.Rat, error) {
-	// Grouped by where an edge leads, since values may have long fractions.
+	// Group the edges by target to save multiplications, because the values can be
+	// very long fractions.
 	mixed := make([]*big.Rat, len(w.positions))
 	for at, q := range w.positions {
 		led := map[int]*big.Rat{}
@@ -106,7 +108,8 @@ func (w *walk) squares(p policy, value []*big.Rat) ([]*big.Rat, error) {
 	})
 }
 
-// nothing is the probability that no step from a position on pays.
+// nothing returns, for each position, the probability that the rest of the round pays
+// nothing.
 func (w *walk) nothing(p policy) ([]*big.Rat, error) {
 	return w.system(p, nil, func(r *row, e edge) {
 		switch {

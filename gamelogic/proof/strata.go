@@ -8,11 +8,11 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// ledDraws is how many draws of a round are spread evenly, the first ones.
+// ledDraws is the number of initial draws of each round that are stratified.
 const ledDraws = 8
 
-// directions are those of Sobol's sequence, by Joe and Kuo: degree, inner coefficients and
-// first odd numbers of the polynomial of each dimension behind the first.
+// directions holds Joe and Kuo's Sobol parameters for each dimension after the first:
+// the polynomial's degree, its inner coefficients and the initial direction numbers.
 var directions = [ledDraws - 1]struct {
 	degree, inner uint32
 	first         []uint32
@@ -26,7 +26,8 @@ var directions = [ledDraws - 1]struct {
 	{5, 2, []uint32{1, 1, 5, 5, 17}},
 }
 
-// steps[k] is what the words of a point change by where bit k of its number turns.
+// steps holds the Sobol direction vectors. steps[k] is XORed into the current point if
+// k is the lowest set bit of the next point's index.
 var steps = func() (steps [32][ledDraws]uint32) {
 	for k := range steps {
 		steps[k][0] = 1 << (31 - k)
@@ -50,11 +51,13 @@ var steps = func() (steps [32][ledDraws]uint32) {
 	return steps
 }()
 
-// netRounds are spread over all that can be drawn as evenly as so many can be.
+// netRounds is the number of rounds in a net, which is a batch that covers the space
+// of draws evenly.
 const netRounds = 1 << 12
 
-// spread leads the draws of rounds. Each stretch of netRounds meets every part of what
-// can be drawn as often as it should, and any one round draws as it would by itself.
+// spread supplies the first draws of each round from a scrambled Sobol sequence. Each
+// net covers the space of draws evenly, while the draws of any single round remain
+// uniform.
 type spread struct {
 	point, turn [ledDraws]uint32
 	number      uint32
@@ -67,7 +70,7 @@ func (s *spread) next(stream *gamelogic.Stream) {
 	}
 	var words [ledDraws]uint32
 	for i, x := range s.point {
-		words[i] = turned(x, s.turn[i])
+		words[i] = scramble(x, s.turn[i])
 	}
 	stream.Lead(words[:])
 	s.number++
@@ -77,9 +80,9 @@ func (s *spread) next(stream *gamelogic.Stream) {
 	}
 }
 
-// turned moves x so that what lies evenly goes on to, and x alone may come to lie anywhere:
-// each bit is changed by those above it (Owen's scrambling, with the hash of Laine and Karras).
-func turned(x, seed uint32) uint32 {
+// scramble randomizes x while keeping a set of points evenly distributed. Each bit is
+// flipped depending on the higher bits (Owen scrambling with the Laine-Karras hash).
+func scramble(x, seed uint32) uint32 {
 	x = bits.Reverse32(x) + seed
 	x ^= x * 0x6c50b47c
 	x ^= x * 0xb82f1e52
@@ -88,14 +91,14 @@ func turned(x, seed uint32) uint32 {
 	return bits.Reverse32(x)
 }
 
-// nets are the totals of whole stretches. How far those lie apart is how exact the
-// return of all of them is.
+// nets accumulates the total wins of complete nets. Their variance determines the
+// precision of the RTP estimate.
 type nets struct {
 	Count   uint64 `json:"count"`
 	Won     sum    `json:"won_minor"`
 	Squares sum    `json:"won_squared"`
 
-	rounds, won uint64 // of the stretch at work
+	rounds, won uint64 // totals of the current net
 }
 
 func (s *nets) observe(won uint64) error {
@@ -122,11 +125,12 @@ func (s *nets) add(x *nets) error {
 	return nil
 }
 
-// fewNets say nothing of how far stretches lie apart.
+// fewNets is the minimum number of nets needed to estimate their variance.
 const fewNets = 64
 
-// deviation is that of rounds which by themselves would tell the return as exactly as
-// these do, per unit of cost: at most theirs. Rounds of no whole stretch count as they are.
+// deviation returns the effective standard deviation per unit of cost: the value at
+// which independent rounds would estimate the RTP equally precisely. It is at most sd.
+// Rounds outside a complete net count as independent.
 func (s *nets) deviation(rounds uint64, sd float64, costMinor int64) float64 {
 	if s.Count < fewNets {
 		return sd
@@ -138,7 +142,7 @@ func (s *nets) deviation(rounds uint64, sd float64, costMinor int64) float64 {
 	below := new(big.Int).Mul(n, new(big.Int).SetUint64(s.Count-1))
 	cost := big.NewInt(costMinor)
 	below.Mul(below, cost).Mul(below, cost).Mul(below, big.NewInt(netRounds))
-	// The fewer they are, the more an estimate may be too small.
+	// Inflate the variance, because an estimate from few nets may be too low.
 	doubt := 1 + 2*math.Sqrt(2/float64(s.Count-1))
 	even := min(sd*sd, doubt*ratio(above, below))
 	whole := float64(s.Count*netRounds) / float64(rounds)

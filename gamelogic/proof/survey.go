@@ -13,19 +13,19 @@ import (
 // surveySteps is how many steps are played before a walk.
 const surveySteps = 50_000
 
-// survey plays some rounds to meet positions before the walk and probes what
-// they offer. A doubter plays them too.
+// survey estimates the tree's size before the walk. It plays random rounds to discover
+// positions, and probes their actions. A leakChecker replays the rounds.
 func (w *walk) survey(ctx context.Context) (Size, error) {
 	sim, err := w.m.NewSimulator(ctx)
 	if err != nil {
 		return Size{}, err
 	}
 	defer sim.Close()
-	doubter, err := newDoubter(ctx, w.m)
+	leakChecker, err := newLeakChecker(ctx, w.m)
 	if err != nil {
 		return Size{}, err
 	}
-	defer doubter.close()
+	defer leakChecker.close()
 	stream := gamelogic.NewStream(simulationSeed(0), w.m.Digest(), 0)
 	for steps := 0; steps < surveySteps; {
 		st := gamelogic.Step{Mode: w.cfg.Mode, Action: w.m.Manifest().Actions[0].Name, StakeMinor: w.cfg.StakeMinor}
@@ -34,10 +34,10 @@ func (w *walk) survey(ctx context.Context) (Size, error) {
 			out, err := sim.Play(st)
 			steps++
 			if refusedChoice(w.m, st, err) {
-				break // the walk will see it again
+				break // the walk handles this choice later
 			}
 			if err == nil {
-				err = doubter.again(st, &out)
+				err = leakChecker.again(st, &out)
 			}
 			if err != nil {
 				return w.size(), fmt.Errorf("survey: %w", err)
@@ -45,7 +45,7 @@ func (w *walk) survey(ctx context.Context) (Size, error) {
 			if out.Closed {
 				break
 			}
-			w.stand(out.State, out.NextActions)
+			w.positionOf(out.State, out.NextActions)
 			st.State, st.WonMinor = out.State, st.WonMinor+out.WinMinor
 			st.Action = out.NextActions[steps%len(out.NextActions)]
 			st.Choice = uint32(steps) % choices(w.m, st.Action)
@@ -60,13 +60,14 @@ func (w *walk) survey(ctx context.Context) (Size, error) {
 			return w.size(), err
 		}
 		if w.tooLarge(w.size()) != nil && probe.affordable(w.fresh[:i+1]) != nil {
-			return w.size(), nil // the walk will say so
+			return w.size(), nil // the walk returns ErrTooLarge later
 		}
 	}
 	return w.size(), nil
 }
 
-// probe plays the path of zeros and multiplies the bounds it meets.
+// probe estimates an action's number of leaves by playing it with all draws zero and
+// multiplying their bounds.
 func (x *walker) probe(a *action) error {
 	clear(x.values)
 	st := x.step(a, x.w.positions[a.position].state)
@@ -85,7 +86,8 @@ func (x *walker) probe(a *action) error {
 	return nil
 }
 
-// width is the number of leaves of a tree whose paths are all like this one.
+// width returns the number of leaves that the tree would have if every path had the
+// same bounds as log.
 func width(log []gamelogic.Draw) uint64 {
 	leaves := uint64(1)
 	for _, d := range log {
@@ -98,14 +100,14 @@ func width(log []gamelogic.Draw) uint64 {
 	return leaves
 }
 
-// moreProbes are random paths of an action. Where all of them are wider than n,
-// nearly all of the tree's weight is on leaves lighter than 1/n, so there are
-// about n of them or more.
+// moreProbes is the number of random paths sampled per action. If all have a width
+// above n, nearly all of the probability is in leaves rarer than 1/n, so the tree has
+// about n leaves or more.
 const moreProbes = 64
 
-// affordable tells whether a walk keeps within its limits, as far as it is
-// known. The path of zeros may be the only wide one: before it is believed that
-// a tree is too large, others are tried, those of the widest actions first.
+// affordable returns ErrTooLarge if the walk is expected to exceed its limits. The
+// all-zero path may be unusually wide, so before giving up it refines the estimate
+// with random paths, widest actions first.
 func (x *walker) affordable(list []*action) error {
 	known := x.w.size()
 	over := x.w.tooLarge(known)
@@ -120,7 +122,7 @@ func (x *walker) affordable(list []*action) error {
 			st := x.step(a, x.w.positions[a.position].state)
 			st.Draws = stream.Step()
 			if _, err := x.sim.Play(st); err != nil {
-				break // the walk meets it again
+				break // the walk handles this error later
 			}
 			a.probe = min(a.probe, width(st.Draws.Log()))
 		}

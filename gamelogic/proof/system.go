@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// system builds one equation per position, beginning with extra where that is
-// given, and solves them.
+// system builds one linear equation per position and solves the system. extra, if not
+// nil, holds an initial constant for each equation.
 func (w *walk) system(p policy, extra []*big.Rat, put func(*row, edge)) ([]*big.Rat, error) {
 	order, err := w.order(p)
 	if err != nil {
@@ -27,9 +27,9 @@ func (w *walk) system(p policy, extra []*big.Rat, put func(*row, edge)) ([]*big.
 	return eliminate(rows, order), nil
 }
 
-// order lists the positions by their distance from the end of the round, which
-// keeps elimination sparse: free spins are counted down. A position that has
-// no way to the end has no equation to solve.
+// order lists the positions by their distance from the end of the round. Free spins
+// count down, so this order keeps the elimination sparse. It returns ErrEndless if a
+// position cannot reach the end.
 func (w *walk) order(p policy) ([]int, error) {
 	before := make([][]int, len(w.positions))
 	seen := make([]bool, len(w.positions))
@@ -56,7 +56,7 @@ func (w *walk) order(p policy) ([]int, error) {
 		}
 	}
 	if at := slices.Index(seen, false); at >= 0 {
-		return nil, fmt.Errorf("%w: nothing leads from state %x to its end", ErrEndless, w.positions[at].state)
+		return nil, fmt.Errorf("%w: the end of the round cannot be reached from state %x", ErrEndless, w.positions[at].state)
 	}
 	return order, nil
 }
@@ -112,8 +112,8 @@ func eliminate(rows []*row, order []int) []*big.Rat {
 	return x
 }
 
-// improve changes a strategy while that raises (sign 1) or lowers (sign -1)
-// what any position is worth, and returns what the opening is worth then.
+// improve uses policy iteration to find the best (sign 1) or worst (sign -1) strategy,
+// and returns the expected win of a round under it.
 func (w *walk) improve(start policy, value []*big.Rat, sign int) (*big.Rat, error) {
 	p := slices.Clone(start)
 	for {

@@ -6,8 +6,8 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/table"
 )
 
-// exactTable gives a table's figures in the form of a walk: one state, a leaf
-// for each row.
+// exactTable returns a table game's figures as an ExactResult with one state and one
+// leaf per row.
 func exactTable(res ExactResult, g *table.Game, cfg ExactConfig) (ExactResult, error) {
 	sum, err := g.Exact(cfg.Mode)
 	if err != nil {
@@ -22,7 +22,8 @@ func exactTable(res ExactResult, g *table.Game, cfg ExactConfig) (ExactResult, e
 	res.MaxWinX, res.MaxWinAnyX = sum.MaxWinX, sum.MaxWinX
 	total := new(big.Int).SetUint64(sum.TotalWeight)
 	for _, p := range sum.Prizes {
-		// Exact: the mode's stakes make every payout whole minor units.
+		// The division is exact, because every valid stake makes all payouts whole
+		// minor units.
 		win := new(big.Int).Mul(new(big.Int).SetUint64(p.PayoutX100), big.NewInt(cfg.StakeMinor))
 		res.Wins = append(res.Wins, Win{
 			WinMinor:    win.Quo(win, big.NewInt(100)).Int64(),

@@ -15,49 +15,48 @@ import (
 // closed is the successor of a step that ends the round.
 const closed = -1
 
-// position is what a round can stand at: its state and the actions offered,
-// each with all its choices.
+// position is a node in the graph of a round: a state and the actions offered in it.
 type position struct {
 	state   []byte
 	offered []string
 	actions []*action
-	// declared is the index of what the studio's strategy does here.
+	// declared is the index in actions of the declared strategy's pick.
 	declared int
 }
 
-// action is one thing to do at a position, and what comes of it.
+// action is one combination of action and choice at a position, with its outcomes.
 type action struct {
 	position int
 	name     string
 	choice   uint32
-	refused  bool   // the module does not take this choice here
-	probe    uint64 // leaves, if every path were as wide as the narrowest that was tried
+	refused  bool   // the module rejects this choice at this position
+	probe    uint64 // estimated leaves, based on the narrowest path sampled
 	leaves   uint64 // 0: not walked yet
 	counts   map[outcome]uint64
 	edges    []edge // in no particular order
 }
 
-// edge is all leaves with the same consequence and probability.
+// edge groups the leaves that have the same successor, win and probability.
 type edge struct {
 	to     int // position or closed
 	win    int64
-	weight *big.Rat // of all of them together
+	weight *big.Rat // total probability of those leaves
 }
 
-// outcome is an edge's key while leaves are counted. One leaf weighs one over
-// the product of its bounds, which is hi·2⁶⁴ + lo.
+// outcome identifies an edge while leaves are being counted. The probability of one
+// leaf is 1 over the product of its bounds, which is stored as hi·2⁶⁴ + lo.
 type outcome struct {
 	to     int
 	win    int64
 	hi, lo uint64
 }
 
-// walk owns the graph. Workers touch only what they are handed and ask for
-// positions under mu.
+// walk holds the graph of positions during an enumeration. Workers modify only their
+// own branches, and look up positions under mu.
 type walk struct {
 	m    *gamelogic.Module
 	cfg  ExactConfig
-	work *work // of the actions at work
+	work *work // queue for the current batch of actions
 
 	mu        sync.Mutex // guards what follows; held for map reads and writes only
 	index     map[string]int
@@ -65,19 +64,19 @@ type walk struct {
 	fresh     []*action // not walked yet
 	done      uint64    // leaves walked
 
-	telling sync.Mutex // held while Progress is told
+	telling sync.Mutex // serializes calls of Progress
 	told    uint64
 }
 
 func newWalk(m *gamelogic.Module, cfg ExactConfig) *walk {
 	w := &walk{m: m, cfg: cfg, index: map[string]int{}}
-	w.stand(nil, []string{m.Manifest().Actions[0].Name})
+	w.positionOf(nil, []string{m.Manifest().Actions[0].Name})
 	return w
 }
 
-// stand finds or adds a position. The same state with other actions offered
-// is another position.
-func (w *walk) stand(state []byte, actions []string) int {
+// positionOf returns the index of a position, adding it if it is new. A position is
+// identified by both its state and its offered actions.
+func (w *walk) positionOf(state []byte, actions []string) int {
 	key := strings.Join(actions, ",") + "\x00" + string(state)
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -98,13 +97,14 @@ func (w *walk) stand(state []byte, actions []string) int {
 	return at
 }
 
-// choices is how many choices an action has, at least one.
+// choices returns the number of choices of an action, which is at least 1.
 func choices(m *gamelogic.Module, action string) uint32 {
 	a, _ := m.Manifest().Action(action)
 	return max(1, a.Choices)
 }
 
-// size counts walked actions by their leaves and others by their probe.
+// size returns the known size of the tree, using estimates for actions that have not
+// been walked.
 func (w *walk) size() Size {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -128,14 +128,14 @@ func saturate(a, b uint64) uint64 {
 	return a + b
 }
 
-// stateOf is the state that an action is taken in.
+// stateOf returns the state in which an action is taken.
 func (w *walk) stateOf(a *action) []byte {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.positions[a.position].state
 }
 
-// walked adds leaves and tells of them.
+// walked adds to the count of visited leaves and reports progress.
 func (w *walk) walked(leaves uint64) (done uint64) {
 	w.mu.Lock()
 	w.done += leaves
@@ -144,13 +144,13 @@ func (w *walk) walked(leaves uint64) (done uint64) {
 	if w.cfg.Progress != nil {
 		w.telling.Lock()
 		defer w.telling.Unlock()
-		w.told = max(w.told, done) // two workers may come in the wrong order
+		w.told = max(w.told, done) // workers may arrive out of order
 		w.cfg.Progress(w.told, max(w.told, w.size().Leaves))
 	}
 	return done
 }
 
-// collect adds what a branch of an action came to.
+// collect merges the leaf counts of a finished branch into its action.
 func (w *walk) collect(a *action, counts map[outcome]uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -162,7 +162,7 @@ func (w *walk) collect(a *action, counts map[outcome]uint64) {
 	}
 }
 
-// all walks actions until none is left that was not.
+// all walks actions in batches until no new ones are discovered.
 func (w *walk) all(ctx context.Context) error {
 	workers, err := w.workers(ctx)
 	defer workers.close()
@@ -211,8 +211,8 @@ func (c crew) close() {
 	}
 }
 
-// settle drops the choices that the module does not take and asks for the
-// studio's strategy in every position, once all are known.
+// settle removes the choices that the module rejected, and records the declared
+// strategy's pick at each position. It runs after the walk.
 func (w *walk) settle(ctx context.Context) error {
 	sim, err := w.m.NewSimulator(ctx)
 	if err != nil {
@@ -222,10 +222,10 @@ func (w *walk) settle(ctx context.Context) error {
 	for at, p := range w.positions {
 		p.actions = slices.DeleteFunc(p.actions, func(a *action) bool { return a.refused })
 		if len(p.actions) == 0 {
-			return fmt.Errorf("%w: the module takes none of the actions %q that it offers in state %x", ErrEndless, p.offered, p.state)
+			return fmt.Errorf("%w: the module accepts none of the actions %q that it offers in state %x", ErrEndless, p.offered, p.state)
 		}
 		if at == 0 {
-			continue // nothing is asked at the opening
+			continue // the strategy does not apply to the first step
 		}
 		st := gamelogic.Step{Mode: w.cfg.Mode, StakeMinor: w.cfg.StakeMinor, State: p.state}
 		name, choice, err := sim.Advise(st, p.offered)
@@ -240,17 +240,18 @@ func (w *walk) settle(ctx context.Context) error {
 	return nil
 }
 
-// refusedChoice tells a choice that an action does not have in this state from
-// a fault. Only an action that picks something may refuse what it offers.
+// refusedChoice reports whether err means that the choice is unavailable in this
+// state, which is not a fault. Only an action with several choices may be rejected
+// after it was offered.
 func refusedChoice(m *gamelogic.Module, st gamelogic.Step, err error) bool {
 	return errors.Is(err, gamelogic.ErrBadInput) && choices(m, st.Action) > 1
 }
 
-// actions walks the trees of some actions with all workers, which share the
-// branches of all of them.
+// actions walks the draw trees of a batch of actions. All workers share one queue of
+// branches.
 func (w *walk) actions(ctx context.Context, workers crew, batch []*action) error {
 	var open []branch
-	for _, a := range slices.Backward(batch) { // the last is taken first
+	for _, a := range slices.Backward(batch) { // the queue is last in, first out
 		if !a.refused {
 			open = append(open, branch{a: a})
 		}
@@ -291,7 +292,7 @@ func (w *walk) actions(ctx context.Context, workers crew, batch []*action) error
 	return w.tooLarge(w.size())
 }
 
-// settle makes edges of an action's leaves.
+// settle converts an action's leaf counts into edges.
 func (a *action) settle() error {
 	whole := new(big.Rat)
 	for k, n := range a.counts {
@@ -301,10 +302,10 @@ func (a *action) settle() error {
 		a.edges = append(a.edges, e)
 	}
 	a.counts = nil
-	// Leaves of a whole tree weigh one together, if the bounds of draws depend
-	// on nothing but the draws before them.
+	// The probabilities sum to 1, provided that each draw's bound depends only on the
+	// earlier draws.
 	if whole.Cmp(big.NewRat(1, 1)) != 0 {
-		return fmt.Errorf("%w: its leaves weigh %s together", ErrHiddenState, whole.FloatString(9))
+		return fmt.Errorf("%w: the probabilities of its outcomes sum to %s", ErrHiddenState, whole.FloatString(9))
 	}
 	return nil
 }

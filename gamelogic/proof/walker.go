@@ -10,20 +10,19 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// walker walks branches of trees on an instance of its own. One goroutine.
+// walker enumerates branches on its own instance. It is not safe for concurrent use.
 type walker struct {
 	w      *walk
 	sim    *gamelogic.Simulator
 	script *gamelogic.Script
-	// values is the path: what is behind the draws a step takes is zero, which
-	// is below every bound. So a path is always long enough, and the log tells
-	// the bounds it met.
+	// values is the current path, padded with zeros. Zero is valid for every bound, so
+	// the script never runs out, and the draw log reveals the actual bounds.
 	values []uint32
 	out    gamelogic.Outcome
-	counts map[outcome]uint64 // of the branch
+	counts map[outcome]uint64 // leaf counts of the current branch
 	leaves uint64             // not reported yet
-	// Neighbouring leaves are mostly alike: last and run spare the map, state,
-	// offered and to spare the search for the position.
+	// Neighbouring leaves are usually alike. The fields last and run batch the updates
+	// of counts, and state, offered and to cache the last position lookup.
 	last    outcome
 	run     uint64
 	state   []byte
@@ -39,13 +38,13 @@ func (x *walker) step(a *action, state []byte) gamelogic.Step {
 	return gamelogic.Step{Mode: x.w.cfg.Mode, Action: a.name, Choice: a.choice, StakeMinor: x.w.cfg.StakeMinor, State: state}
 }
 
-// reportEvery so many leaves a walker tells of them and looks whether to go on.
+// reportEvery is the number of leaves between progress reports and limit checks.
 const reportEvery = 1 << 16
 
-// splitEvery so many leaves a walker looks whether another one has nothing to do.
+// splitEvery is the number of leaves between checks for idle workers.
 const splitEvery = 64
 
-// branch walks one and gives parts of it away while others wait.
+// branch enumerates b, and hands parts of it to idle workers.
 func (x *walker) branch(ctx context.Context, b branch) error {
 	clear(x.values)
 	copy(x.values, b.prefix)
@@ -88,7 +87,7 @@ func (x *walker) count(log []gamelogic.Draw) error {
 	if !out.Closed {
 		if x.offered == nil || !bytes.Equal(out.State, x.state) || !slices.Equal(out.NextActions, x.offered) {
 			x.state, x.offered = append(x.state[:0], out.State...), out.NextActions
-			x.to = x.w.stand(out.State, out.NextActions)
+			x.to = x.w.positionOf(out.State, out.NextActions)
 		}
 		k.to = x.to
 	}
@@ -117,8 +116,8 @@ func (x *walker) flush() {
 	x.run = 0
 }
 
-// report adds leaves to the total and stops a walk that is over its limits:
-// probes may have been too narrow.
+// report adds the visited leaves to the total and checks the limits again, because the
+// probes may have underestimated the tree.
 func (x *walker) report(ctx context.Context) error {
 	done := x.w.walked(x.leaves)
 	x.leaves = 0

@@ -1,18 +1,20 @@
-// Package record is a round as it was decided, written down so that anybody
-// can play it again: the seed once it is revealed, what the player asked, and
-// what came of every step.
+// Package record defines the exported record of a round, from which anyone can replay
+// it. A record contains the seed once it is revealed, the player's actions and the
+// outcome of every step.
 //
-// It promises that Replay says "the same" only when every step of the round
-// comes out bit for bit, from the seed that the session committed to before
-// any wager, and that anything else has a reason that names the first thing
-// that is wrong. It reads no journal and asks no node; that the record itself
-// is what the ledger holds is for the ledger's chain to prove.
+// Replay succeeds only if every step is reproduced bit for bit from the seed that the
+// session committed to before any wager. Otherwise it reports the first problem. It
+// works offline, so it does not prove that the record matches the ledger; the ledger's
+// hash chain does that.
 //
 // # Errors
 //
-// ErrRecord: it is no record, or one of a later version. ErrSealed: its seed is
-// not revealed yet. ErrSeed: the seed is not the one of the commitment.
-// ErrChosen: the house could choose its seed. ErrUnshown: nothing shows that it could not.
-// ErrModule: another game than the one that was played. ErrMissing: a step is
-// missing. A *MismatchError names step, field and both values.
+//   - ErrRecord: the record is malformed or has a newer version.
+//   - ErrSealed: the seed has not been revealed yet.
+//   - ErrSeed: the seed does not match the commitment.
+//   - ErrChosen: the house could have chosen a seed in its own favor.
+//   - ErrUnshown: the record has no evidence to rule that out.
+//   - ErrModule: the round was played with a different game.
+//   - ErrMissing: a step is missing.
+//   - *MismatchError: a replayed value differs from the recorded one.
 package record

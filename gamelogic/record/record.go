@@ -9,51 +9,55 @@ import (
 	"io"
 )
 
-// Kind and version of the JSON document a Round is.
+// Kind and Version identify the JSON format of a Round.
 const (
 	Kind    = "edgereel.round"
 	Version = 1
 )
 
-// Round is everything that decided a round, and what it came to. Digests,
-// seeds and states are lower-case hexadecimal.
+// Round holds all inputs and outcomes of a round. Digests, seeds and states are
+// lower-case hexadecimal.
 type Round struct {
 	Schema       int    `json:"schema"`
 	Kind         string `json:"kind"`     // edgereel.round
 	Round        string `json:"round"`    // wallet-number
-	RoundID      uint64 `json:"round_id"` // the wallet's own number of it
+	RoundID      uint64 `json:"round_id"` // round number within the wallet
 	Session      string `json:"session"`
 	Game         string `json:"game"`
-	ModuleDigest string `json:"module_digest"` // what evaluated it
-	Algorithm    uint32 `json:"algorithm"`     // of the draws
-	Commitment   string `json:"commitment"`    // to the seed, known before any wager
+	ModuleDigest string `json:"module_digest"` // module that evaluated the round
+	Algorithm    uint32 `json:"algorithm"`     // draw algorithm
+	Commitment   string `json:"commitment"`    // seed commitment, known before any wager
 	ClientSeed   string `json:"client_seed"`   // text
 	Seed         string `json:"seed"`          // empty until the session is closed
 	Mode         string `json:"mode"`
 	StakeMinor   int64  `json:"stake_minor"`
-	WinMinor     int64  `json:"win_minor"` // of all steps
+	WinMinor     int64  `json:"win_minor"` // total of all steps
 	Closed       bool   `json:"closed"`
-	// LedgerVersion is that of the shard when the session opened, OpenedSeq where its journal
-	// first has the player's part of the randomness, and CommittedSeq where it has the commitment
-	// by itself; 0 where there was none yet. Records of the first release have none of the three.
+	// LedgerVersion is the shard's ledger version when the session opened. OpenedSeq
+	// is the journal sequence number at which the client seed first appears.
+	// CommittedSeq is the sequence number of the advance seed commitment, or 0 if
+	// there was none. Records written by v0.1.0 have none of these fields.
 	LedgerVersion uint8  `json:"ledger_version,omitempty"`
 	OpenedSeq     uint64 `json:"opened_seq,omitempty"`
 	CommittedSeq  uint64 `json:"committed_seq,omitempty"`
-	// Resolution is how a round that froze was ended by people; empty for all others.
+	// Resolution is how a frozen round was resolved manually. It is empty for all
+	// other rounds.
 	Resolution string `json:"resolution,omitempty"`
 	Steps      []Step `json:"steps"`
 }
 
-// Step is one thing a player did, and what it came to.
+// Step is one player action and its outcome.
 type Step struct {
-	ShardSeq uint64 `json:"shard_seq"` // of the journal
-	Step     uint64 `json:"step"`      // of the session
-	Nonce    uint64 `json:"nonce"`     // of the wallet
+	ShardSeq uint64 `json:"shard_seq"` // sequence number in the journal
+	Step     uint64 `json:"step"`      // step number within the session
+	Nonce    uint64 `json:"nonce"`     // the wallet's step nonce
 	Action   uint32 `json:"action"`
 	Choice   uint32 `json:"choice"`
-	// Person is who had the game's declared strategy decide in the player's place; empty for his own steps.
+	// Person is the staff member who had the declared strategy play this step on the
+	// player's behalf. It is empty if the player played the step.
 	Person string `json:"person,omitempty"`
-	// StateHash is of the state the step was evaluated on; zeros for an opening.
+	// StateHash is the hash of the step's input state. It is all zeros for the first
+	// step.
 	StateHash    string `json:"state_hash"`
 	WinMinor     int64  `json:"win_minor"`
 	Closed       bool   `json:"closed"`
@@ -62,24 +66,25 @@ type Step struct {
 	Draws        uint32 `json:"draws"`
 	DrawsDigest  string `json:"draws_digest"`
 	Presentation []byte `json:"presentation"` // base64
-	// Incident is what the module did wrong; then nothing but the draws is set.
+	// Incident is the kind of module fault, if any. If it is set, the outcome contains
+	// only the draws.
 	Incident string `json:"incident,omitempty"`
 }
 
 var (
-	// ErrRecord: not a record, or one of a version this program does not know.
+	// ErrRecord means the record is malformed or has an unsupported version.
 	ErrRecord = errors.New("record: cannot be read")
-	// ErrSealed: the session is still open, so its seed is not revealed.
+	// ErrSealed means the session is still open, so its seed is not revealed.
 	ErrSealed = errors.New("record: the seed is still sealed: close the session, then export the round again")
-	// ErrSeed: the seed is not the one that the session committed to.
-	ErrSeed = errors.New("record: the seed does not open the commitment")
-	// ErrModule: the game at hand is not the one that was played.
-	ErrModule = errors.New("record: another module")
-	// ErrMissing: a step is missing.
+	// ErrSeed means the seed is not the one that the session committed to.
+	ErrSeed = errors.New("record: the seed does not match the commitment")
+	// ErrModule means the round was played with a different game.
+	ErrModule = errors.New("record: wrong module")
+	// ErrMissing means a step is missing.
 	ErrMissing = errors.New("record: a step is missing")
 )
 
-// MismatchError is the first thing that came out otherwise.
+// MismatchError describes the first difference between a record and its replay.
 type MismatchError struct {
 	Step                 int // from 1, within the round
 	Field                string
@@ -87,7 +92,7 @@ type MismatchError struct {
 }
 
 func (e *MismatchError) Error() string {
-	return fmt.Sprintf("record: step %d: %s is recorded as %s, it comes out as %s", e.Step, e.Field, e.Recorded, e.Recomputed)
+	return fmt.Sprintf("record: step %d: %s is recorded as %s, but replays as %s", e.Step, e.Field, e.Recorded, e.Recomputed)
 }
 
 // Parse reads a record strictly.
@@ -105,7 +110,7 @@ func Parse(b []byte) (*Round, error) {
 	case r.Kind != Kind:
 		return nil, fmt.Errorf("%w: its kind is %q, want %q", ErrRecord, r.Kind, Kind)
 	case r.Schema != Version:
-		return nil, fmt.Errorf("%w: version %d, this program knows %d", ErrRecord, r.Schema, Version)
+		return nil, fmt.Errorf("%w: version %d, but this binary supports %d", ErrRecord, r.Schema, Version)
 	}
 	return r, nil
 }
@@ -114,7 +119,7 @@ func Parse(b []byte) (*Round, error) {
 func digest(field, text string) (d [32]byte, err error) {
 	b, err := hex.DecodeString(text)
 	if err != nil || len(b) != len(d) {
-		return d, fmt.Errorf("%w: %s is %d characters, want 64 of hexadecimal", ErrRecord, field, len(text))
+		return d, fmt.Errorf("%w: %s is %d characters, want 64 hexadecimal digits", ErrRecord, field, len(text))
 	}
 	copy(d[:], b)
 	return d, nil

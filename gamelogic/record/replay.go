@@ -13,28 +13,28 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/meter"
 )
 
-// Replayed is one step that was played again.
+// Replayed is the result of replaying one step.
 type Replayed struct {
 	Action string
 	Draws  []gamelogic.Draw
 	gamelogic.Outcome
-	Incident gamelogic.TrapKind // empty for a step that came out
+	Incident gamelogic.TrapKind // empty if the step succeeded
 }
 
-// domainState begins the bytes that a state hash covers, as the wallet's
-// journal writes them.
+// domainState is the domain prefix of a state hash. It must match the prefix that the
+// wallet's journal uses.
 const domainState = 0x06
 
-// Replay plays the round again and compares every bit of it. The steps that
-// were played are returned also beside an error, the one that differs included.
+// Replay replays the round and compares it with the record bit for bit. On error it
+// still returns the steps replayed so far, including the step that differs.
 func Replay(ctx context.Context, g gamelogic.Game, r *Round) ([]Replayed, error) {
 	list, err := r.replay(ctx, g)
 	m, metered := g.(*gamelogic.Module)
 	if other := (*MismatchError)(nil); !metered || !errors.As(err, &other) {
 		return list, err
 	}
-	// A release stays with the version of the meter that it was checked with, and a
-	// record does not name it.
+	// A release keeps the meter version that it was checked with, but the record does
+	// not include that version. Try the earlier versions too.
 	for version := uint16(meter.Oldest); m.Meters(version); version++ {
 		earlier, refused := m.Under(ctx, version)
 		if refused != nil || earlier == m {
@@ -86,44 +86,44 @@ func (r *Round) open(g gamelogic.Game) (seed [32]byte, err error) {
 		return seed, err
 	}
 	if got := gamelogic.Commitment(seed); got != commitment {
-		return seed, fmt.Errorf("%w: it commits to %x, recorded is %s", ErrSeed, got, r.Commitment)
+		return seed, fmt.Errorf("%w: it commits to %x, but the record has %s", ErrSeed, got, r.Commitment)
 	}
 	module, err := digest("module_digest", r.ModuleDigest)
 	if err != nil {
 		return seed, err
 	}
 	if got := g.Digest(); got != module {
-		return seed, fmt.Errorf("%w: the round was played by %s, this is %x", ErrModule, r.ModuleDigest, got)
+		return seed, fmt.Errorf("%w: the round was played by %s, but this module is %x", ErrModule, r.ModuleDigest, got)
 	}
 	if r.Algorithm > math.MaxUint16 {
-		return seed, fmt.Errorf("%w: the draws are of the unknown algorithm %d", ErrRecord, r.Algorithm)
+		return seed, fmt.Errorf("%w: unknown draw algorithm %d", ErrRecord, r.Algorithm)
 	}
 	return seed, nil
 }
 
-// complete finds a gap between the steps by their numbers and states.
+// complete checks the step numbers and state hashes for missing steps.
 func (r *Round) complete() error {
 	if len(r.Steps) == 0 {
-		return fmt.Errorf("%w: there is none", ErrMissing)
+		return fmt.Errorf("%w: the record has no steps", ErrMissing)
 	}
 	state := ""
 	for i, s := range r.Steps {
 		raw, err := hex.DecodeString(state)
 		if err != nil {
-			return fmt.Errorf("%w: the state of step %d is no hexadecimal", ErrRecord, i)
+			return fmt.Errorf("%w: the state of step %d is not hexadecimal", ErrRecord, i)
 		}
 		if i > 0 && (s.Step != r.Steps[i-1].Step+1 || s.Nonce <= r.Steps[i-1].Nonce) {
-			return fmt.Errorf("%w: behind step %d of the session, nonce %d, comes step %d, nonce %d", ErrMissing, r.Steps[i-1].Step, r.Steps[i-1].Nonce, s.Step, s.Nonce)
+			return fmt.Errorf("%w: step %d of the session, nonce %d, is followed by step %d, nonce %d", ErrMissing, r.Steps[i-1].Step, r.Steps[i-1].Nonce, s.Step, s.Nonce)
 		}
 		if want := stateHash(raw); s.StateHash != want {
 			if i == 0 {
-				return fmt.Errorf("%w: the first one, step %d of the session, was evaluated on a state that an earlier one left", ErrMissing, s.Step)
+				return fmt.Errorf("%w: the record begins with step %d of the session, which continues from the state of an earlier step", ErrMissing, s.Step)
 			}
 			return &MismatchError{i, "the state", state + " with the hash " + want, "one with the hash " + s.StateHash + ", which step " + fmt.Sprint(i+1) + " was evaluated on"}
 		}
 		last := i == len(r.Steps)-1
 		if s.Closed && !last {
-			return &MismatchError{i + 1, "the round", "closed", "going on"}
+			return &MismatchError{i + 1, "the round", "closed", "still open"}
 		}
 		if last && s.Incident == "" && s.Closed != r.Closed {
 			return fmt.Errorf("%w: the round is recorded as closed %t, its last step as closed %t", ErrMissing, r.Closed, s.Closed)
@@ -133,7 +133,8 @@ func (r *Round) complete() error {
 	return nil
 }
 
-// stateHash is SHA-256 of the domain and the state, zeros for no state.
+// stateHash returns the SHA-256 of the domain and the state, or zeros if the state is
+// empty.
 func stateHash(state []byte) string {
 	if len(state) == 0 {
 		return hex.EncodeToString(make([]byte, 32))
@@ -147,7 +148,7 @@ func (r *Round) step(ctx context.Context, g gamelogic.Game, seed [32]byte, i int
 	s := &r.Steps[i]
 	actions := g.Manifest().Actions
 	for k, a := range actions {
-		// Action 0 opens a round with the action every round begins with.
+		// In the first step, action 0 stands for the manifest's first action.
 		if a.ID == s.Action || k == 0 && s.Action == 0 && i == 0 {
 			at.Action = a.Name
 			break
@@ -164,7 +165,7 @@ func (r *Round) step(ctx context.Context, g gamelogic.Game, seed [32]byte, i int
 	}
 	if s.Person != "" && i > 0 {
 		if detail := gamelogic.Follows(ctx, g, at, r.Steps[i-1].NextActions, s.Action, s.Choice); detail != "" {
-			return nil, &MismatchError{i + 1, "the choice", "that of the declared strategy", "another: " + detail}
+			return nil, &MismatchError{i + 1, "the choice", "that of the declared strategy", "a different choice: " + detail}
 		}
 	}
 	at.Choice, at.Draws = s.Choice, draws
@@ -185,7 +186,7 @@ func (r *Round) step(ctx context.Context, g gamelogic.Game, seed [32]byte, i int
 	return again, s.compare(i+1, again, g.Manifest())
 }
 
-// compare names the first thing that came out otherwise.
+// compare returns the first difference between the recorded and the replayed step.
 func (s *Step) compare(step int, again *Replayed, m *gamelogic.Manifest) error {
 	mask := uint32(0)
 	for _, name := range again.NextActions {

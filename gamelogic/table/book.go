@@ -8,8 +8,8 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// book is one finished round. What else a line holds (criteria, sums of base
-// game and feature) serves its makers and is not shown to players.
+// book is Stake Engine's term for one precomputed round. Its other fields, such as
+// criteria and win subtotals, are for the studio and are not shown to players.
 type book struct {
 	ID     *uint64           `json:"id"`
 	Payout *uint64           `json:"payoutMultiplier"`
@@ -19,23 +19,24 @@ type book struct {
 func parseBook(line []byte) (*book, error) {
 	var b book
 	if err := json.Unmarshal(line, &b); err != nil {
-		return nil, fmt.Errorf("is no book: %w", err)
+		return nil, fmt.Errorf("is not a valid book: %w", err)
 	}
 	if b.ID == nil || b.Payout == nil || b.Events == nil {
-		return nil, errors.New("is no book: id, payoutMultiplier and events are due")
+		return nil, errors.New("is not a valid book: id, payoutMultiplier and events are required")
 	}
 	return &b, nil
 }
 
-// roomForEvents is what a step's presentation holds beside its frame.
+// roomForEvents is the number of bytes left for events in a presentation, after its
+// JSON envelope.
 const roomForEvents = gamelogic.MaxPresentation - 160
 
-// split cuts a book into presentations of single steps, between events:
+// split divides a book, at event boundaries, into one presentation per step:
 //
 //	{"id":17,"part":1,"parts":2,"events":[…]}
 //	{"id":17,"part":2,"parts":2,"payoutMultiplier":1150,"events":[…]}
 //
-// The last one alone says what the round pays.
+// Only the last part contains the payout.
 func (b *book) split() ([][]byte, error) {
 	type span struct{ from, to int }
 	spans, size, from := []span(nil), 0, 0

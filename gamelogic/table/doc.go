@@ -1,30 +1,27 @@
-// Package table plays games that are lists of finished outcomes instead of
-// code: each mode holds weighted rounds, a round's win and what the player is
-// shown. Studios that publish such lists elsewhere keep their content.
+// Package table plays games that consist of precomputed outcomes instead of code. Each
+// mode is a weighted list of rounds, each with a win and a presentation. Studios that
+// publish such lists for other platforms can import them.
 //
-// It promises that a row is drawn with exactly its weight over the total, by the
-// host's certified draws; that a game is one file whose digest names it and
-// that nothing outside of the file decides an outcome; and that importing the
-// same content gives the same file. A table game is a gamelogic.Game like a
-// module: same rounds, same ledger, same replay.
+// A row is selected by the host's certified draws, with a probability of exactly its
+// weight divided by the total. A game is a single self-contained file, identified by
+// its digest, and importing the same content always produces the same file. A table
+// game implements gamelogic.Game, so rounds, the ledger and replay work as they do for
+// modules.
 //
-// A round whose presentation is larger than one step may carry is shown in
-// parts: the first step draws the row, the later ones take the action "next"
-// and no draw, the last one pays. What was drawn stands in the round's state
-// and so cannot change.
+// If a presentation is too large for one step, it is shown in parts. The first step
+// draws the row, later steps use the action "next" and make no draws, and the last
+// step pays. The row is stored in the round's state, so it cannot change.
 //
-// It does not judge the content: returns are computed exactly (Game.Exact) and
-// put into the manifest on import, but whether they are allowed is the gate's
-// question.
+// Import computes the exact RTP (Game.Exact) and writes it to the manifest. Package
+// gate decides whether that RTP is acceptable.
 //
 // # Concurrency
 //
-// A Game is safe for concurrent use. It reads presentations through the
-// io.ReaderAt it was opened with, which must be too.
+// A Game is safe for concurrent use, provided that its io.ReaderAt is.
 //
 // # Errors
 //
-// An *ImportError names the file, line and rule that content breaks.
-// ErrFormat and ErrNewerFormat refuse a file. Game's errors are those of
-// gamelogic.
+// An *ImportError names the file, the line and the violated rule. ErrFormat and
+// ErrNewerFormat mean that a table file cannot be read. Game's methods return the
+// errors of package gamelogic.
 package table

@@ -16,8 +16,8 @@ type Prize struct {
 	Weight uint64
 }
 
-// Returns is what a mode pays, exactly. RTP and Variance are per unit of what
-// a round costs.
+// Returns holds a mode's exact figures. RTP and Variance are per unit of a round's
+// cost.
 type Returns struct {
 	Rows                        int
 	TotalWeight                 uint64
@@ -27,7 +27,8 @@ type Returns struct {
 	Prizes []Prize
 }
 
-// Exact sums a mode up. gamelogic.ErrUnknownMode for one there is not.
+// Exact computes a mode's figures from its weights. It returns
+// gamelogic.ErrUnknownMode if there is no such mode.
 func (g *Game) Exact(name string) (Returns, error) {
 	for _, m := range g.modes {
 		if m.Name == name {
@@ -47,8 +48,8 @@ func (m *mode) exact() Returns {
 	return exact(rows, m.CostX100)
 }
 
-// exact works in integers to the end: sums of weight, weight × payout and weight
-// × payout².
+// exact computes the figures from integer sums of weight, weight × payout and weight ×
+// payout², so nothing is rounded.
 func exact(rows []entry, costX100 int64) Returns {
 	byPayout := map[uint64]uint64{}
 	var total uint64

@@ -22,10 +22,11 @@ const (
 	partBytes   = 12
 	blockBytes  = 16
 
-	// MaxRows bounds the rows of a mode: they are kept in memory.
+	// MaxRows limits the rows of a mode, because they are all kept in memory.
 	MaxRows = 4 << 20
-	// maxBlock bounds an unpacked block; blockTarget is what the writer aims at. A step
-	// unpacks one block on the goroutine that proposes, so small ones are better.
+	// maxBlock is the maximum uncompressed size of a block, and blockTarget is the
+	// size that the writer aims for. Blocks should be small, because a step
+	// decompresses one on the Raft proposer's goroutine.
 	maxBlock    = 4 << 20
 	blockTarget = 16 << 10
 	maxIndex    = 1 << 20
@@ -34,9 +35,9 @@ const (
 )
 
 var (
-	// ErrFormat refuses bytes that are no table, or a damaged one.
+	// ErrFormat means the file is corrupt or is not a table.
 	ErrFormat = errors.New("table: not a table file")
-	// ErrNewerFormat refuses a table of a later format.
+	// ErrNewerFormat means the table has a newer, unsupported format version.
 	ErrNewerFormat = errors.New("table: the file has a newer format")
 )
 
@@ -44,7 +45,7 @@ var (
 type fileIndex struct {
 	Format   int             `json:"format"`
 	Manifest json.RawMessage `json:"manifest"`
-	// Source says what the table was imported from.
+	// Source names the format that the table was imported from.
 	Source string      `json:"source"`
 	Modes  []modeIndex `json:"modes"`
 }
@@ -73,14 +74,14 @@ type block struct {
 	packed, plain uint32
 }
 
-// Is reports whether a file begins like a table, of whatever format.
+// Is reports whether head is the start of a table file of any format version.
 func Is(head []byte) bool { return bytes.HasPrefix(head, []byte(magicPrefix)) }
 
 func damaged(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrFormat, fmt.Sprintf(format, args...))
 }
 
-// readIndex reads and checks what everything else in a file is found by.
+// readIndex reads and validates the file's header and index.
 func readIndex(r io.ReaderAt, size int64) (*fileIndex, error) {
 	var head [headerBytes]byte
 	if err := readFull(r, head[:], 0); err != nil {
@@ -88,13 +89,13 @@ func readIndex(r io.ReaderAt, size int64) (*fileIndex, error) {
 	}
 	switch {
 	case !Is(head[:]):
-		return nil, damaged("it does not begin like one")
+		return nil, damaged("wrong magic number")
 	case string(head[:len(magic)]) != magic:
-		return nil, fmt.Errorf("%w: %d, this host knows 1", ErrNewerFormat, head[len(magic)-1])
+		return nil, fmt.Errorf("%w: %d, but this host supports only 1", ErrNewerFormat, head[len(magic)-1])
 	}
 	at, n := binary.LittleEndian.Uint64(head[16:]), binary.LittleEndian.Uint64(head[24:])
 	if n > maxIndex || at < headerBytes || at+n != uint64(size) {
-		return nil, damaged("the index is said to be %d bytes from %d of %d", n, at, size)
+		return nil, damaged("invalid index of %d bytes at offset %d in a file of %d bytes", n, at, size)
 	}
 	raw := make([]byte, n)
 	if err := readFull(r, raw, at); err != nil {
@@ -107,34 +108,35 @@ func readIndex(r io.ReaderAt, size int64) (*fileIndex, error) {
 		return nil, damaged("index: %v", err)
 	}
 	if index.Format != formatOne {
-		return nil, fmt.Errorf("%w: %d, this host knows 1", ErrNewerFormat, index.Format)
+		return nil, fmt.Errorf("%w: %d, but this host supports only 1", ErrNewerFormat, index.Format)
 	}
 	return &index, nil
 }
 
 func readFull(r io.ReaderAt, b []byte, at uint64) error {
 	if at > math.MaxInt64 {
-		return damaged("an offset of %d", at)
+		return damaged("offset %d is out of range", at)
 	}
-	// A short read is damage; ReadAt may return io.EOF with all bytes read.
+	// Only a short read is an error. ReadAt may return io.EOF even if it read all
+	// bytes.
 	if n, err := r.ReadAt(b, int64(at)); n != len(b) {
-		return damaged("%d bytes from %d: %v", len(b), at, err)
+		return damaged("read %d bytes at offset %d: %v", len(b), at, err)
 	}
 	return nil
 }
 
-// section reads count records of a size each.
+// section reads count records of size bytes each.
 func section(r io.ReaderAt, fileBytes int64, at uint64, count, size uint32) ([]byte, error) {
 	n := uint64(count) * uint64(size)
-	// Before anything is allocated for it.
+	// Check the bounds before allocating.
 	if at > uint64(fileBytes) || n > uint64(fileBytes)-at {
-		return nil, damaged("%d records of %d bytes from %d of %d", count, size, at, fileBytes)
+		return nil, damaged("%d records of %d bytes at offset %d do not fit in a file of %d bytes", count, size, at, fileBytes)
 	}
 	b := make([]byte, n)
 	return b, readFull(r, b, at)
 }
 
-// mode is a bet mode as it is played.
+// mode is a bet mode with its rows loaded into memory.
 type mode struct {
 	gamelogic.Mode
 	// upto[i] is the sum of the weights of rows 0 to i.
@@ -146,7 +148,7 @@ type mode struct {
 
 func (m *mode) total() uint64 { return m.upto[len(m.upto)-1] }
 
-// readMode reads a mode's rows into memory and checks that they hang together.
+// readMode loads a mode's rows and checks their consistency.
 func readMode(r io.ReaderAt, size int64, manifest *gamelogic.Manifest, at int, x modeIndex) (*mode, error) {
 	of, unit := manifest.Modes[at], uint64(manifest.StakeMultipleMinor)
 	if x.Rows == 0 || x.Rows > MaxRows {
@@ -175,7 +177,7 @@ func readMode(r io.ReaderAt, size int64, manifest *gamelogic.Manifest, at int, x
 		sum += w
 		m.upto[i] = sum
 		if sum < w || sum > math.MaxInt64 {
-			return nil, damaged("mode %s: the weights leave the 63-bit range at row %d", x.Mode, i)
+			return nil, damaged("mode %s: the weights exceed the 63-bit range at row %d", x.Mode, i)
 		}
 		if e := m.rows[i]; e.parts == 0 || e.parts > maxParts || uint64(e.part)+uint64(e.parts) > uint64(len(m.parts)) {
 			return nil, damaged("mode %s: row %d has parts %d to %d of %d", x.Mode, i, e.part, uint64(e.part)+uint64(e.parts), len(m.parts))
@@ -183,9 +185,10 @@ func readMode(r io.ReaderAt, size int64, manifest *gamelogic.Manifest, at int, x
 		if m.rows[i].payoutX100 > uint64(of.MaxWinX)*100 {
 			return nil, damaged("mode %s: row %d pays more than the manifest's maximum", x.Mode, i)
 		}
-		// Both are at most 10⁹. A fraction would be lost at every win.
+		// Reject payouts that would be rounded down on every win. Both factors are at
+		// most 10⁹, so the product cannot overflow.
 		if m.rows[i].payoutX100*unit%100 != 0 {
-			return nil, damaged("mode %s: row %d pays no whole amount at the smallest stake, %d", x.Mode, i, unit)
+			return nil, damaged("mode %s: row %d does not pay a whole amount at the smallest stake, %d", x.Mode, i, unit)
 		}
 	}
 	if sum == 0 {
@@ -206,7 +209,7 @@ func (m *mode) readBlocks(r io.ReaderAt, size int64, x modeIndex) error {
 			offset: binary.LittleEndian.Uint64(b), packed: binary.LittleEndian.Uint32(b[8:]), plain: binary.LittleEndian.Uint32(b[12:]),
 		}
 		if e.plain > maxBlock || e.offset < headerBytes || e.offset > uint64(size) || uint64(e.packed) > uint64(size)-e.offset {
-			return damaged("mode %s: block %d does not lie where blocks do", x.Mode, i)
+			return damaged("mode %s: block %d has an invalid offset or size", x.Mode, i)
 		}
 		m.blocks[i] = e
 	}

@@ -19,7 +19,7 @@ import (
 // Names and ids of a table game's actions.
 const (
 	ActionPlay = "play" // opens a round: draws a row
-	ActionNext = "next" // shows the next part of it
+	ActionNext = "next" // shows the next part of the round
 	idPlay     = 1
 	idNext     = 2
 )
@@ -33,14 +33,14 @@ type Game struct {
 	from     io.ReaderAt
 	unzip    *zstd.Decoder
 
-	// mu guards last, the block that was unpacked last: the parts of a round
-	// mostly lie in one.
+	// mu guards last, which caches the most recently decompressed block. The parts of
+	// a round are usually in the same block.
 	mu   sync.Mutex
 	last unpacked
 }
 
-// unpacked is a block with what it holds. Its offset alone does not name it: a
-// damaged file may have two that begin at one.
+// unpacked is a decompressed block. The whole descriptor is the cache key, because a
+// corrupt file may have two blocks at the same offset.
 type unpacked struct {
 	block
 	plain []byte
@@ -48,10 +48,10 @@ type unpacked struct {
 
 var _ gamelogic.Game = (*Game)(nil)
 
-// Open reads a table. digest is what the caller knows the file by; Open does
-// not hash it (see Digest). from must stay open as long as the game is played,
-// and gives presentations while a round is settled: where it is a slow disk, hand
-// in memory. ErrFormat, ErrNewerFormat or gamelogic.ErrRefusedModule.
+// Open opens a table. It trusts the given digest and does not hash the file. from must
+// stay open while the game is in use. It is read during play, so pass an in-memory
+// reader if the disk is slow. For an invalid file, Open returns ErrFormat,
+// ErrNewerFormat or gamelogic.ErrRefusedModule.
 func Open(from io.ReaderAt, size int64, digest [32]byte) (*Game, error) {
 	index, err := readIndex(from, size)
 	if err != nil {
@@ -67,7 +67,7 @@ func Open(from io.ReaderAt, size int64, digest [32]byte) (*Game, error) {
 	if err := checkActions(manifest); err != nil {
 		return nil, err
 	}
-	// Blocks are unpacked one at a time into memory that was checked before.
+	// Decompress one block at a time, with a limit on its size.
 	unzip, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxBlock))
 	if err != nil {
 		return nil, fmt.Errorf("start decompression: %w", err)
@@ -86,7 +86,7 @@ func Open(from io.ReaderAt, size int64, digest [32]byte) (*Game, error) {
 	return g, nil
 }
 
-// OpenBytes reads a table that lies in memory and names it by its digest.
+// OpenBytes opens a table that is held in memory, and computes its digest.
 func OpenBytes(file []byte) (*Game, error) {
 	return Open(bytes.NewReader(file), int64(len(file)), sha256.Sum256(file))
 }
@@ -94,21 +94,21 @@ func OpenBytes(file []byte) (*Game, error) {
 func checkActions(m *gamelogic.Manifest) error {
 	want := []gamelogic.Action{{ID: idPlay, Name: ActionPlay}, {ID: idNext, Name: ActionNext}}
 	if !slices.Equal(m.Actions, want) || m.MaxState != stateBytes {
-		return damaged("the manifest is not that of a table")
+		return damaged("the manifest does not describe a table game")
 	}
 	return nil
 }
 
-// Digest names the file.
+// Digest returns the digest that identifies the file.
 func (g *Game) Digest() [32]byte { return g.digest }
 
-// Manifest is made on import. It is shared: do not change it.
+// Manifest returns the manifest that Import generated. The caller must not modify it.
 func (g *Game) Manifest() *gamelogic.Manifest { return g.manifest }
 
-// Source says what the table was imported from.
+// Source returns the name of the format that the table was imported from.
 func (g *Game) Source() string { return g.source }
 
-// Rows is how many rows a mode has; 0 for a mode there is not.
+// Rows returns the number of rows in a mode, or 0 if there is no such mode.
 func (g *Game) Rows(mode string) int {
 	for _, m := range g.modes {
 		if m.Name == mode {
@@ -118,8 +118,9 @@ func (g *Game) Rows(mode string) int {
 	return 0
 }
 
-// Play evaluates one step. It fails without blaming the table, and without a
-// result, when a presentation cannot be read: another node may have it whole.
+// Play evaluates one step. If a presentation cannot be read, Play returns an ordinary
+// error and no outcome. That is not an incident, because another node may have an
+// intact copy of the file.
 func (g *Game) Play(_ context.Context, s gamelogic.Step) (gamelogic.Outcome, error) {
 	m, err := g.check(&s)
 	if err != nil {
@@ -150,18 +151,18 @@ func (g *Game) Play(_ context.Context, s gamelogic.Step) (gamelogic.Outcome, err
 		out.State, out.NextActions = encodeState(at, shown+1), []string{ActionNext}
 		return out, nil
 	}
-	// Exact: Open holds payouts to the smallest stake, of which this one is a
-	// multiple, and check found a hundredfold of the greatest win in range.
+	// The division is exact, because Open checked all payouts at the minimum stake,
+	// and this stake is a multiple of it. check has ruled out overflow.
 	out.Closed, out.WinMinor = true, int64(drawn.payoutX100)*s.StakeMinor/100
 	return out, nil
 }
 
-// Replay is Play: a table has no instances.
+// Replay is the same as Play, because a table has no instances.
 func (g *Game) Replay(ctx context.Context, s gamelogic.Step) (gamelogic.Outcome, error) {
 	return g.Play(ctx, s)
 }
 
-// check refuses what a table does not play, before a draw is made.
+// check validates a step before any draw is made.
 func (g *Game) check(s *gamelogic.Step) (*mode, error) {
 	i := slices.IndexFunc(g.modes, func(m *mode) bool { return m.Name == s.Mode })
 	if i < 0 {
@@ -173,7 +174,7 @@ func (g *Game) check(s *gamelogic.Step) (*mode, error) {
 		want = ActionNext
 	}
 	if s.Action != want {
-		return nil, fmt.Errorf("%w: %q, not %q, is the action here", gamelogic.ErrUnknownAction, want, s.Action)
+		return nil, fmt.Errorf("%w: want %q, got %q", gamelogic.ErrUnknownAction, want, s.Action)
 	}
 	if s.Choice != 0 {
 		return nil, fmt.Errorf("%w: a table offers no choice", gamelogic.ErrBadInput)
@@ -184,7 +185,8 @@ func (g *Game) check(s *gamelogic.Step) (*mode, error) {
 	if _, err := m.CostMinor(s.StakeMinor); err != nil {
 		return nil, err
 	}
-	// Pays are counted in hundredths before they are divided.
+	// Payouts are computed in hundredths, so 100 times the maximum win must not
+	// overflow.
 	if _, err := (gamelogic.Mode{Name: m.Name, MaxWinX: m.MaxWinX * 100}).MaxWinMinor(s.StakeMinor); err != nil {
 		return nil, err
 	}
@@ -194,8 +196,8 @@ func (g *Game) check(s *gamelogic.Step) (*mode, error) {
 	return m, nil
 }
 
-// find gives the row that owns a value below the total: the first one that
-// reaches beyond it, so that each owns as many values as its weight.
+// find returns the first row whose cumulative weight exceeds x. The number of values
+// of x that select a row equals its weight.
 func (m *mode) find(x uint64) int {
 	return sort.Search(len(m.upto), func(i int) bool { return m.upto[i] > x })
 }
@@ -222,7 +224,7 @@ func (m *mode) decodeState(b []byte) (at int, shown uint32, err error) {
 	return int(n), shown, nil
 }
 
-// read gives a copy of one presentation.
+// read returns a copy of one presentation.
 func (g *Game) read(m *mode, at uint32) ([]byte, error) {
 	p := m.parts[at]
 	plain, err := g.unpack(m.blocks[p.block])
@@ -253,5 +255,5 @@ func (g *Game) unpack(b block) ([]byte, error) {
 	return plain, nil
 }
 
-// Close frees what unpacking holds. No step may be in flight.
+// Close releases the decompressor. It must not be called while a step is running.
 func (g *Game) Close() { g.unzip.Close() }

@@ -10,8 +10,8 @@ import (
 	"strconv"
 )
 
-// frame is how the presentation of a step begins: which book it is, which part of it, and
-// with the last part what the round pays.
+// frame returns the JSON prefix of a step's presentation: the book ID, the part number
+// and, in the last part, the payout.
 func frame(id, payoutX100 uint64, part, parts int) []byte {
 	p := append([]byte(`{"id":`), strconv.FormatUint(id, 10)...)
 	p = fmt.Appendf(p, `,"part":%d,"parts":%d`, part, parts)
@@ -21,9 +21,10 @@ func frame(id, payoutX100 uint64, part, parts int) []byte {
 	return append(p, `,"events":`...)
 }
 
-// CheckShown reads what every row that can be drawn shows, and holds it to what the row
-// pays: a file that no import wrote can say one thing and pay another, or have wins that
-// nobody can be shown, whose rounds would never end. ErrFormat for such a file.
+// CheckShown verifies that every row that can be drawn has a readable presentation
+// that matches its payout, and returns ErrFormat otherwise. A file that was not
+// written by Import could show one win and pay another, or have unreadable winning
+// rounds that would never close.
 func (g *Game) CheckShown(ctx context.Context) error {
 	for _, m := range g.modes {
 		var drawn []int
@@ -34,7 +35,7 @@ func (g *Game) CheckShown(ctx context.Context) error {
 			}
 			before = upto
 		}
-		// In the order of the file each block is unpacked once.
+		// Visit the rows in file order, so that each block is decompressed only once.
 		slices.SortFunc(drawn, func(a, b int) int { return cmp.Compare(m.rows[a].part, m.rows[b].part) })
 		for _, at := range drawn {
 			if ctx.Err() != nil {
@@ -56,7 +57,8 @@ func (g *Game) checkRow(m *mode, r *row) error {
 		}
 		events, framed := bytes.CutPrefix(shown, frame(r.id, r.payoutX100, int(i)+1, int(r.parts)))
 		list, closed := bytes.CutSuffix(events, []byte("}"))
-		// One list and nothing behind it, where another payout could stand.
+		// Allow nothing after the event list, since a second payout field could hide
+		// there.
 		if !framed || !closed || !bytes.HasPrefix(list, []byte("[")) || !json.Valid(list) {
 			return damaged("mode %s: a row of book %d pays %d hundredths of the stake, and its player is shown %.80q", m.Name, r.id, r.payoutX100, shown)
 		}

@@ -20,10 +20,10 @@ import (
 	"github.com/edgereel/edgereel/internal/durable"
 )
 
-// ImportError says what content breaks which rule, and where.
+// ImportError describes invalid content and its location.
 type ImportError struct {
 	File string
-	Line int // from 1; 0 where the file as a whole is meant
+	Line int // 1-based; 0 if the error concerns the whole file
 	Err  error
 }
 
@@ -41,23 +41,25 @@ func wrong(file string, line int, format string, args ...any) error {
 	return &ImportError{File: file, Line: line, Err: fmt.Errorf(format, args...)}
 }
 
-// ImportConfig says what to import and as which release.
+// ImportConfig specifies the content to import and the release to create.
 type ImportConfig struct {
-	// Content holds index.json and what it names, as the math-sdk of Stake
-	// Engine publishes them (its docs, rgs_docs/data_format).
+	// Content holds index.json and the files that it lists, in the format published by
+	// Stake Engine's math-sdk (see rgs_docs/data_format in its documentation).
 	Content fs.FS
-	// ID, Release and Name go into the manifest: the content has none.
+	// ID, Release and Name are written to the manifest. The content does not include
+	// them.
 	ID, Release, Name string
-	// Family and Variant, both or neither.
+	// Family and Variant must be both set or both empty.
 	Family, Variant string
-	// Progress is told the books read of a mode and how many there are.
+	// Progress, if not nil, is called with the number of a mode's books read so far
+	// and their total.
 	Progress func(mode string, done, total uint64)
 }
 
-// maxBook bounds one line of books.
+// maxBook is the maximum length of a line in a books file.
 const maxBook = 16 << 20
 
-// sourceStakeEngine marks tables that came from there.
+// sourceStakeEngine is the Source of tables imported from Stake Engine.
 const sourceStakeEngine = "stake-engine"
 
 type engineIndex struct {
@@ -71,8 +73,8 @@ type engineMode struct {
 	Weights string      `json:"weights"`
 }
 
-// Import writes a table file of published content to path, whole or not at all.
-// *ImportError for content that breaks the format's rules.
+// Import converts published content to a table and writes it atomically to path. It
+// returns an *ImportError if the content is invalid.
 func Import(path string, cfg ImportConfig) error {
 	return durable.Write(path, 0o644, func(f *os.File) error { return importTo(f, cfg) })
 }
@@ -94,8 +96,8 @@ func importTo(file *os.File, cfg ImportConfig) error {
 	if err != nil {
 		return err
 	}
-	// A stake has to make every cost and payout, which are in hundredths of it,
-	// whole minor units.
+	// Costs and payouts are in hundredths of the stake. Find the smallest stake that
+	// makes all of them whole minor units.
 	common := uint64(100)
 	for i, x := range index.Modes {
 		mode, rows, err := importMode(w, cfg, uint32(i), x)
@@ -117,7 +119,7 @@ func importTo(file *os.File, cfg ImportConfig) error {
 		return err
 	}
 	if _, err := gamelogic.ParseManifest(w.index.Manifest); err != nil {
-		return wrong("index.json", 0, "makes a manifest that is refused: %w", err)
+		return wrong("index.json", 0, "produces an invalid manifest: %w", err)
 	}
 	if _, err := file.WriteAt(header, 0); err != nil {
 		return fmt.Errorf("write table: %w", err)
@@ -125,8 +127,8 @@ func importTo(file *os.File, cfg ImportConfig) error {
 	return nil
 }
 
-// checkNames refuses a release or modes whose names no manifest may have, before books
-// are read for minutes.
+// checkNames validates the release and mode names up front, because reading the books
+// can take minutes.
 func checkNames(manifest gamelogic.Manifest, index *engineIndex) error {
 	manifest.StakeMultipleMinor = 1
 	try := func(names ...string) error {
@@ -148,12 +150,12 @@ func checkNames(manifest gamelogic.Manifest, index *engineIndex) error {
 		names = append(names, modeName(x.Name))
 	}
 	if err := try(names...); err != nil {
-		return wrong("index.json", 0, "has modes that are refused: %w", err)
+		return wrong("index.json", 0, "has invalid modes: %w", err)
 	}
 	return nil
 }
 
-// modeName writes a mode's name as manifests do.
+// modeName converts a mode's name to the form that manifests require.
 func modeName(name string) string {
 	return strings.NewReplacer("_", "-", " ", "-").Replace(strings.ToLower(strings.TrimSpace(name)))
 }
@@ -190,7 +192,8 @@ func readEngineIndex(content fs.FS) (*engineIndex, error) {
 	return &index, nil
 }
 
-// importMode reads a mode's weights, then streams its books past them.
+// importMode reads a mode's weights, then streams its books and matches them to the
+// rows.
 func importMode(w *writer, cfg ImportConfig, id uint32, x engineMode) (gamelogic.Mode, []entry, error) {
 	mode := gamelogic.Mode{ID: id, Name: modeName(x.Name)}
 	cost, ok := new(big.Rat).SetString(x.Cost.String())
@@ -198,7 +201,7 @@ func importMode(w *writer, cfg ImportConfig, id uint32, x engineMode) (gamelogic
 		cost.Mul(cost, big.NewRat(100, 1))
 	}
 	if !ok || !cost.IsInt() || cost.Sign() <= 0 || cost.Cmp(big.NewRat(1e7, 1)) > 0 {
-		return mode, nil, wrong("index.json", 0, "mode %q costs %q: a cost is above 0, at most 100000 and has at most two decimals", x.Name, x.Cost)
+		return mode, nil, wrong("index.json", 0, "mode %q costs %q: a cost must be above 0 and at most 100000, with at most two decimals", x.Name, x.Cost)
 	}
 	mode.CostX100 = cost.Num().Int64()
 	rows, err := readWeights(cfg.Content, x.Weights)
@@ -211,16 +214,17 @@ func importMode(w *writer, cfg ImportConfig, id uint32, x engineMode) (gamelogic
 	sum := exact(rows, mode.CostX100)
 	mode.RTP, mode.HitFrequency = decimal(sum.RTP), decimal(sum.HitFrequency)
 	most := sum.Prizes[len(sum.Prizes)-1].PayoutX100
-	// A row without a weight is never drawn, and no reason to declare what it would pay.
+	// Rows with zero weight are never drawn, so they must not raise the declared
+	// maximum win.
 	rows = slices.DeleteFunc(rows, func(e entry) bool { return e.weight == 0 && e.payoutX100 > most })
 	mode.MaxWinX = int64(min(max((most+99)/100, 1), math.MaxInt64/100))
 	if sum.RTP.Sign() == 0 || sum.RTP.Cmp(big.NewRat(1, 1)) > 0 {
-		return mode, nil, wrong(x.Weights, 0, "mode %q returns %s of what it costs: a return is above 0 and at most 1", x.Name, mode.RTP)
+		return mode, nil, wrong(x.Weights, 0, "mode %q returns %s of what it costs: the RTP must be above 0 and at most 1", x.Name, mode.RTP)
 	}
 	return mode, rows, nil
 }
 
-// decimal rounds to what a manifest declares.
+// decimal formats r with the precision used in manifests.
 func decimal(r *big.Rat) string { return r.FloatString(12) }
 
 // readWeights reads lines of id, weight, payout.
@@ -247,14 +251,14 @@ func readWeights(content fs.FS, name string) ([]entry, error) {
 		}
 		for i, c := range cells {
 			if v[i], err = whole(c); err != nil {
-				return nil, wrong(name, n, "cell %d is %.40q: an unsigned 64-bit number is due", i+1, c)
+				return nil, wrong(name, n, "cell %d is %.40q: an unsigned 64-bit number is required", i+1, c)
 			}
 		}
 		if first, twice := seen[v[0]]; twice {
-			return nil, wrong(name, n, "id %d is in line %d too", v[0], first)
+			return nil, wrong(name, n, "id %d already appears in line %d", v[0], first)
 		}
 		if total += v[1]; total < v[1] || total > math.MaxInt64 {
-			return nil, wrong(name, n, "the weights together leave the 63-bit range")
+			return nil, wrong(name, n, "the total weight exceeds the 63-bit range")
 		}
 		if v[2] > 1e9 {
 			return nil, wrong(name, n, "a payout of %d hundredths: at most 1,000,000,000", v[2])
@@ -274,13 +278,13 @@ func readWeights(content fs.FS, name string) ([]entry, error) {
 	return rows, nil
 }
 
-// openBooks reads books that are compressed, as they are published, or not. done is for
-// after the last read.
+// openBooks returns a reader for a books file, which may be zstd-compressed. The
+// caller must call done after the last read.
 func openBooks(f io.Reader) (text io.Reader, done func(), err error) {
 	in := bufio.NewReader(f)
 	const magic = "\x28\xb5\x2f\xfd"
 	if head, err := in.Peek(len(magic)); err != nil || string(head) != magic {
-		return decoded(in), func() {}, nil //nolint:nilerr // too short to be compressed; its reader says what is wrong
+		return decoded(in), func() {}, nil //nolint:nilerr // too short to be compressed; the next read reports any error
 	}
 	unzip, err := zstd.NewReader(in, zstd.WithDecoderConcurrency(1))
 	if err != nil {
@@ -289,7 +293,7 @@ func openBooks(f io.Reader) (text io.Reader, done func(), err error) {
 	return unzip, unzip.Close, nil
 }
 
-// readBooks gives every row its presentations.
+// readBooks writes each book's presentations and links them to its row.
 func readBooks(w *writer, cfg ImportConfig, mode string, x engineMode, rows []entry) error {
 	f, err := cfg.Content.Open(x.Events)
 	if err != nil {
@@ -310,7 +314,7 @@ func readBooks(w *writer, cfg ImportConfig, mode string, x engineMode, rows []en
 	read := uint64(0)
 	for n := 1; lines.Scan(); n++ {
 		if lines.Err() != nil {
-			break // the rest of a line that breaks off
+			break // the last line is truncated; the error is reported below
 		}
 		if len(bytes.TrimSpace(lines.Bytes())) == 0 {
 			continue
@@ -324,9 +328,9 @@ func readBooks(w *writer, cfg ImportConfig, mode string, x engineMode, rows []en
 		case !known:
 			return wrong(x.Events, n, "book %d has no row in %s", *book.ID, x.Weights)
 		case rows[i].parts > 0:
-			return wrong(x.Events, n, "book %d is there twice", *book.ID)
+			return wrong(x.Events, n, "book %d appears twice", *book.ID)
 		case rows[i].payoutX100 != *book.Payout:
-			return wrong(x.Events, n, "book %d pays %d, its row in %s %d", *book.ID, *book.Payout, x.Weights, rows[i].payoutX100)
+			return wrong(x.Events, n, "book %d pays %d, but its row in %s pays %d", *book.ID, *book.Payout, x.Weights, rows[i].payoutX100)
 		}
 		parts, err := book.split()
 		if err != nil {
@@ -341,9 +345,9 @@ func readBooks(w *writer, cfg ImportConfig, mode string, x engineMode, rows []en
 		}
 	}
 	if err := lines.Err(); errors.Is(err, io.ErrUnexpectedEOF) {
-		return wrong(x.Events, 0, "ends early, after %d books: copy it anew", read)
+		return wrong(x.Events, 0, "ends early, after %d books: copy it again", read)
 	} else if err != nil {
-		return wrong(x.Events, 0, "breaks off after %d books: %w", read, err)
+		return wrong(x.Events, 0, "cannot be read after %d books: %w", read, err)
 	}
 	for _, r := range rows {
 		if r.parts == 0 {

@@ -350,17 +350,17 @@ func TestImport_SaysWhatIsWrongAndWhere(t *testing.T) {
 		"no id in line 1": {"lookUpTable_base_0.csv", "a,70,0\n2,20,20\n", `line 1: cell 1 is "a"`},
 		"cells":           {"lookUpTable_base_0.csv", "1,70,0\n2,20\n", "lookUpTable_base_0.csv, line 2: has 2 cells"},
 		"number":          {"lookUpTable_base_0.csv", "1,70,0\n2,-20,20\n", `line 2: cell 2 is "-20"`},
-		"id twice":        {"lookUpTable_base_0.csv", "1,70,0\n1,20,20\n", "line 2: id 1 is in line 1 too"},
+		"id twice":        {"lookUpTable_base_0.csv", "1,70,0\n1,20,20\n", "line 2: id 1 already appears in line 1"},
 		"weights":         {"lookUpTable_base_0.csv", "1,9223372036854775807,0\n2,1,20\n", "63-bit"},
 		"no weight":       {"lookUpTable_base_0.csv", "1,0,0\n", "no row with a weight"},
 		"extra book":      {"lookUpTable_base_0.csv", "1,70,0\n2,20,20\n", "line 3: book 3 has no row"},
 		"missing book":    {"lookUpTable_base_0.csv", "1,70,0\n2,20,20\n3,10,140\n4,1,0\n", "has no book 4"},
-		"other payout":    {"lookUpTable_base_0.csv", "1,70,0\n2,20,30\n3,10,140\n", "line 2: book 2 pays 20, its row in lookUpTable_base_0.csv 30"},
+		"other payout":    {"lookUpTable_base_0.csv", "1,70,0\n2,20,30\n3,10,140\n", "line 2: book 2 pays 20, but its row in lookUpTable_base_0.csv pays 30"},
 		"not a book":      {"books_base.jsonl.zst", "plain", "books_base.jsonl.zst, line 1"},
 		"cut off":         {"books_base.jsonl.zst", string(cut), "ends early, after 0 books"},
 		"comma too many":  {"index.json", strings.Replace(index, `_0.csv"},`, "_0.csv\",\n},", 1), "index.json, line 2"},
 		"thousands":       {"lookUpTable_base_0.csv", "1;70;0\n2;20;1.400\n", `line 2: cell 3 is "1.400"`},
-		"returns above 1": {"lookUpTable_bonus_0.csv", "1,1,5000\n2,9,12500\n", "a return is above 0 and at most 1"},
+		"returns above 1": {"lookUpTable_bonus_0.csv", "1,1,5000\n2,9,12500\n", "the RTP must be above 0 and at most 1"},
 	}
 	for name, c := range cases {
 		files := content(t)

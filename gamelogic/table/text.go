@@ -13,28 +13,29 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// decoded reads text as programs save it: UTF-8 with or without a byte-order mark, or
-// UTF-16 with one.
+// decoded returns a reader that converts r to plain UTF-8. It accepts UTF-8 with or
+// without a byte-order mark, and UTF-16 with one.
 func decoded(r io.Reader) io.Reader {
 	return transform.NewReader(r, unicodetext.BOMOverride(transform.Nop))
 }
 
-// sheet reads the rows of a lookup table: id, weight and payout. Spreadsheets save it with
-// other separators, quoted cells, empty rows and columns, a title and a header above.
+// sheet parses the rows of a lookup table: ID, weight and payout. It tolerates what
+// spreadsheet exports add, such as other separators, quoted cells, empty rows and
+// columns, a title and a header.
 type sheet struct {
-	// separator is that of the first row, "" before it.
+	// separator is detected from the first data row, and is empty until then.
 	separator string
-	// order has the columns of id, weight and payout.
+	// order holds the column indexes of the ID, weight and payout.
 	order [3]int
 }
 
-// columnNames are how a header calls the columns.
+// columnNames lists the accepted header names of each column.
 var columnNames = [3][]string{
 	{"id", "sim", "simulation", "book"}, {"weight", "weights", "probability"}, {"payout", "payoutmultiplier", "payout multiplier", "payout_multiplier"},
 }
 
-// row gives the cells of a line in order, none for a line that holds no row. ok is false
-// where the line has another number of cells.
+// row returns the ID, weight and payout cells of a line, or no cells if the line is
+// not a data row. ok is false if the line has the wrong number of cells.
 func (s *sheet) row(line string) (cells []string, ok bool) {
 	separator := s.separator
 	if separator == "" {
@@ -54,7 +55,7 @@ func (s *sheet) row(line string) (cells []string, ok bool) {
 		return nil, true
 	}
 	if s.separator == "" {
-		if heads(cells) {
+		if isHeading(cells) {
 			s.header(cells)
 			return nil, true
 		}
@@ -69,20 +70,20 @@ func (s *sheet) row(line string) (cells []string, ok bool) {
 	return []string{cells[s.order[0]], cells[s.order[1]], cells[s.order[2]]}, true
 }
 
-// heads tells a title or a header above the first row from a row.
-func heads(cells []string) bool {
+// isHeading reports whether cells are a title or header rather than a data row.
+func isHeading(cells []string) bool {
 	number := func(c string) bool { _, err := whole(c); return err == nil }
 	return len(cells) == 1 || !number(cells[0]) && (len(cells) != 3 || !slices.ContainsFunc(cells, number))
 }
 
-// anyLine is bufio.ScanLines for lines that end as any system writes them.
+// anyLine is like bufio.ScanLines, but accepts LF, CRLF and CR line endings.
 func anyLine(data []byte, atEOF bool) (advance int, line []byte, err error) {
 	i := bytes.IndexAny(data, "\r\n")
 	switch {
 	case i < 0 && atEOF && len(data) > 0:
 		return len(data), data, nil
 	case i < 0 || data[i] == '\r' && i+1 == len(data) && !atEOF:
-		return 0, nil, nil // the rest is still to come
+		return 0, nil, nil // request more data
 	case data[i] == '\r' && i+1 < len(data) && data[i+1] == '\n':
 		return i + 2, data[:i], nil
 	}
@@ -98,7 +99,7 @@ func separatorOf(line string) string {
 	return ","
 }
 
-// header learns the order of the columns where a line names all of them.
+// header sets the column order if the line names all three columns.
 func (s *sheet) header(cells []string) {
 	var order [3]int
 	for column, names := range columnNames {
@@ -111,8 +112,8 @@ func (s *sheet) header(cells []string) {
 	s.order = order
 }
 
-// whole reads an unsigned number. A spreadsheet writes 7 as 7.0 or 7,00; three digits
-// behind the sign could be thousands, and are refused.
+// whole parses an unsigned integer. It accepts 7.0 and 7,00, which spreadsheets write
+// for 7. It rejects 7,000 and 7.000, which could mean seven thousand.
 func whole(cell string) (uint64, error) {
 	if at := strings.IndexAny(cell, ".,"); at > 0 && (cell[at+1:] == "0" || cell[at+1:] == "00") {
 		cell = cell[:at]
@@ -120,8 +121,9 @@ func whole(cell string) (uint64, error) {
 	return strconv.ParseUint(cell, 10, 64)
 }
 
-// lineOf gives the line where a text stops being the JSON that is due: that of the last
-// character before, since a comma too many is noticed only behind it.
+// lineOf returns the line number of a JSON error. It uses the last non-space character
+// before the error, because the decoder notices a trailing comma only at the next
+// token.
 func lineOf(text []byte, decoder *json.Decoder, err error) int {
 	offset := decoder.InputOffset()
 	var syntax *json.SyntaxError

@@ -12,14 +12,14 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// entry is one row on its way into a file.
+// entry is a row that has not been written yet.
 type entry struct {
 	weight, payoutX100, id uint64
 	part, parts            uint32
 }
 
-// writer lays out a file front to back, so that presentations of any amount
-// stream through it; only rows, parts and block lists are kept.
+// writer writes a table file sequentially. It streams the presentations, so only the
+// lists of rows, parts and blocks are held in memory.
 type writer struct {
 	out   *bufio.Writer
 	at    uint64
@@ -31,10 +31,10 @@ type writer struct {
 	open   []byte
 }
 
-// newWriter begins a file. Its header is written by finish: out must be able to
-// go back to the start.
+// newWriter starts a file with a blank header. The caller must later overwrite it with
+// the header that finish returns.
 func newWriter(out io.Writer) (*writer, error) {
-	// One goroutine and a fixed level, so that the same content is the same file.
+	// Use one goroutine and a fixed level so that the output is deterministic.
 	zip, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedBetterCompression))
 	if err != nil {
 		return nil, fmt.Errorf("start compression: %w", err)
@@ -52,7 +52,7 @@ func (w *writer) write(b []byte) error {
 	return nil
 }
 
-// add takes the presentations of a row's steps and says where they will be.
+// add appends the presentations of one row and returns their range of part indexes.
 func (w *writer) add(presentations [][]byte) (first, count uint32, err error) {
 	first = uint32(len(w.parts))
 	for _, p := range presentations {
@@ -78,8 +78,8 @@ func (w *writer) flush() error {
 	return w.write(packed)
 }
 
-// mode ends a mode: its rows, in the order they are drawn in, and what add
-// collected since the last one.
+// mode finishes a mode. It writes the rows, in draw order, and the lists of parts and
+// blocks added since the previous mode.
 func (w *writer) mode(name string, rows []entry) error {
 	if err := w.flush(); err != nil {
 		return err

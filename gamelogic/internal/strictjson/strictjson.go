@@ -1,5 +1,6 @@
-// Package strictjson holds JSON documents to one meaning for every reader:
-// encoding/json takes the last of two equal keys and ignores case, others do not.
+// Package strictjson rejects JSON documents that different parsers could read
+// differently. For example, encoding/json ignores the case of keys and keeps the last
+// of two duplicates, but other parsers do not.
 package strictjson
 
 import (
@@ -12,9 +13,8 @@ import (
 	"strings"
 )
 
-// Check walks a document beside the type it is to become and refuses what the
-// type has no place for: unknown keys, which those in other letters are too, keys
-// twice, a second document.
+// Check validates a document against the type that it will be decoded into. It rejects
+// unknown keys, keys in the wrong case, duplicate keys and trailing data.
 func Check(b []byte, t reflect.Type) error {
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.UseNumber()
@@ -22,7 +22,7 @@ func Check(b []byte, t reflect.Type) error {
 		var syntax *json.SyntaxError
 		if errors.As(err, &syntax) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
 			line, column := position(b, d.InputOffset())
-			return fmt.Errorf("it is no JSON: %w after line %d, column %d", err, line, column)
+			return fmt.Errorf("invalid JSON: %w after line %d, column %d", err, line, column)
 		}
 		return err
 	}
@@ -32,7 +32,9 @@ func Check(b []byte, t reflect.Type) error {
 	return nil
 }
 
-// Kind says of a value of another type, which Check does not look at, what it has to be.
+// Kind rewrites a json.UnmarshalTypeError to name the key and the expected type, and
+// returns other errors unchanged. It complements Check, which ignores the types of
+// scalar values.
 func Kind(err error) error {
 	var kind *json.UnmarshalTypeError
 	if !errors.As(err, &kind) {
@@ -42,7 +44,7 @@ func Kind(err error) error {
 	if kind.Type.Kind() == reflect.String {
 		want += " in quotes"
 	}
-	return fmt.Errorf("key %q is a JSON %s, it has to be a %s", kind.Field, kind.Value, want)
+	return fmt.Errorf("key %q is a JSON %s, but must be a %s", kind.Field, kind.Value, want)
 }
 
 func value(d *json.Decoder, t reflect.Type, path string) error {
@@ -58,7 +60,7 @@ func value(d *json.Decoder, t reflect.Type, path string) error {
 		return object(d, t, path)
 	case json.Delim('['):
 		if t.Kind() != reflect.Slice {
-			return fmt.Errorf("key %q is a list, it has to be a %s", path, t)
+			return fmt.Errorf("key %q is a list, but must be a %s", path, t)
 		}
 		for i := 0; d.More(); i++ {
 			if err := value(d, t.Elem(), fmt.Sprintf("%s[%d]", path, i)); err != nil {
@@ -72,7 +74,7 @@ func value(d *json.Decoder, t reflect.Type, path string) error {
 
 func object(d *json.Decoder, t reflect.Type, path string) error {
 	if t.Kind() != reflect.Struct {
-		return fmt.Errorf("key %q is an object, it has to be a %s", path, t)
+		return fmt.Errorf("key %q is an object, but must be a %s", path, t)
 	}
 	known := map[string]reflect.Type{}
 	for i := range t.NumField() {
@@ -91,7 +93,7 @@ func object(d *json.Decoder, t reflect.Type, path string) error {
 		case known[key] == nil:
 			return fmt.Errorf("unknown key %q", at)
 		case seen[key]:
-			return fmt.Errorf("key %q stands there twice", at)
+			return fmt.Errorf("key %q appears twice", at)
 		}
 		seen[key] = true
 		if err := value(d, known[key], at); err != nil {

@@ -1,11 +1,9 @@
-// Package tiny assembles small game modules for tests: modules that do one
-// thing, mostly a wrong one, without a compiler of another language. It
-// promises modules that a host takes as long as their manifest is right; it is
-// not for games that anybody plays.
+// Package tiny assembles small, often deliberately faulty, game modules for tests,
+// without an external compiler. A host accepts these modules as long as their manifest
+// is valid.
 //
-// A piece of code is a []byte that leaves one i32 on the stack where it is
-// called a value, and nothing where it is called a statement. The I/O block is
-// the first page of the memory.
+// Code fragments are byte slices. An expression leaves one i32 on the stack, and a
+// statement leaves nothing. The I/O block is the first page of memory.
 package tiny
 
 import (
@@ -19,19 +17,19 @@ import (
 // Game is a module to assemble.
 type Game struct {
 	Manifest gamelogic.Manifest
-	// Play is the value that edgereel_play returns; it has one local i32 (Draw
-	// may be stored there, see Keep) and the mutable global 0, an i32.
+	// Play is the expression that edgereel_play returns. It may use one i32 local (see
+	// Keep) and one mutable i32 global.
 	Play []byte
-	// Advise is the value that edgereel_advise returns; nil leaves it out.
+	// Advise is the expression that edgereel_advise returns; nil omits the export.
 	Advise []byte
-	// Pages of its memory; 0 means 2.
+	// Pages is the memory size in pages; 0 means 2.
 	Pages int
-	// Document is put in place of the manifest when it is set.
+	// Document, if set, is used in place of the encoded Manifest.
 	Document []byte
 }
 
-// New is a game with a manifest that holds for small tests: mode "base",
-// actions "spin" (1) and "pick" (2), stakes of any amount.
+// New returns a game with a default manifest: one mode "base", the actions "spin" (1)
+// and "pick" (2), and no restriction on stakes.
 func New(play ...[]byte) *Game {
 	return &Game{
 		Manifest: gamelogic.Manifest{
@@ -43,7 +41,7 @@ func New(play ...[]byte) *Game {
 	}
 }
 
-// Join puts pieces behind each other.
+// Join concatenates code fragments.
 func Join(parts ...[]byte) []byte {
 	var b []byte
 	for _, p := range parts {
@@ -52,7 +50,7 @@ func Join(parts ...[]byte) []byte {
 	return b
 }
 
-// Fields of the input.
+// Offsets of the input fields.
 const (
 	Action      = 4
 	Choice      = 12
@@ -60,7 +58,7 @@ const (
 	State       = 32
 )
 
-// I32 is a constant value.
+// I32 returns a constant expression.
 func I32(v int32) []byte {
 	b := []byte{0x41}
 	for {
@@ -73,19 +71,19 @@ func I32(v int32) []byte {
 	}
 }
 
-// Load is the value of four bytes of memory.
+// Load returns an expression that reads four bytes of memory.
 func Load(at int32) []byte { return Join(I32(at), []byte{0x28, 2, 0}) }
 
-// Load8 is the value of one byte of memory.
+// Load8 returns an expression that reads one byte of memory.
 func Load8(at int32) []byte { return Join(I32(at), []byte{0x2d, 0, 0}) }
 
 // Store is a statement that writes four bytes of memory.
 func Store(at int32, value []byte) []byte { return Join(I32(at), value, []byte{0x36, 2, 0}) }
 
-// Draw is the value of a draw.
+// Draw returns an expression that draws a value below bound.
 func Draw(bound int32) []byte { return Join(I32(bound), []byte{0x10, 0}) }
 
-// Keep is a statement that puts a value into the local, Kept that value.
+// Keep returns a statement that stores value in the local. Kept reads it back.
 func Keep(value []byte) []byte { return Join(value, []byte{0x21, 1}) }
 
 // Kept is the value of the local.
@@ -94,10 +92,10 @@ func Kept() []byte { return []byte{0x20, 1} }
 // Global is the value of the mutable global.
 func Global() []byte { return []byte{0x23, 0} }
 
-// SetGlobal is a statement.
+// SetGlobal returns a statement that stores value in the mutable global.
 func SetGlobal(value []byte) []byte { return Join(value, []byte{0x24, 0}) }
 
-// Equal is 1 where two values are the same, else 0.
+// Equal returns an expression that is 1 if a equals b, and 0 otherwise.
 func Equal(a, b []byte) []byte { return Join(a, b, []byte{0x46}) }
 
 // Add is the sum of two values.
@@ -106,24 +104,25 @@ func Add(a, b []byte) []byte { return Join(a, b, []byte{0x6a}) }
 // Times is the product of two values.
 func Times(a, b []byte) []byte { return Join(a, b, []byte{0x6c}) }
 
-// If is the value yes where condition is not 0, else no.
+// If returns an expression that is yes if condition is nonzero, and no otherwise.
 func If(condition, yes, no []byte) []byte {
 	return Join(condition, []byte{0x04, 0x7f}, yes, []byte{0x05}, no, []byte{0x0b})
 }
 
-// Trap is a value that never comes to be.
+// Trap returns an expression that traps.
 func Trap() []byte { return []byte{0x00} }
 
 // Forever is a statement that loops without end.
 func Forever() []byte { return []byte{0x03, 0x40, 0x0c, 0, 0x0b} }
 
-// Close is the value of an answer that pays so many stakes and ends the round.
+// Close returns an expression that pays the given multiple of the stake and closes the
+// round.
 func Close(stakes []byte) []byte {
 	return Join(pays(stakes), Store(out+8, I32(1)), Store(out+12, I32(0)), Store(out+16, I32(0)), rest(), I32(32))
 }
 
-// Open is the value of an answer that pays so many stakes, keeps four bytes of
-// state and offers the actions of a mask.
+// Open returns an expression that pays the given multiple of the stake, saves four
+// bytes of state and offers the actions in mask.
 func Open(stakes, state []byte, mask int32) []byte {
 	return Join(pays(stakes), Store(out+8, I32(0)), Store(out+12, I32(mask)), Store(out+16, I32(4)), rest(), Store(out+32, state), I32(36))
 }
@@ -154,7 +153,7 @@ func (g *Game) Build() []byte {
 	if document == nil {
 		var err error
 		if document, err = json.Marshal(g.Manifest); err != nil {
-			panic("tiny: " + err.Error()) // it holds strings and numbers
+			panic("tiny: " + err.Error()) // unreachable: a manifest holds only strings and numbers
 		}
 	}
 	body := func(locals int, code []byte) []byte {

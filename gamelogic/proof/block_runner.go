@@ -11,46 +11,47 @@ import (
 )
 
 const (
-	// doubtedRounds of a simulation are played by a doubter too.
-	doubtedRounds = 1 << 14
-	// longStretch is how many rounds are played between two looks at the context.
+	// leakCheckRounds is the number of initial rounds that a leakChecker replays.
+	leakCheckRounds = 1 << 14
+	// longStretch is the number of rounds between checks for cancellation.
 	longStretch = 1024
-	// guessedStretch is about how many rounds a player that guesses plays between
-	// two looks at its memory.
+	// guessedStretch is the average number of rounds between full memory scans with
+	// optimistic restoring (Simulator.Guess).
 	guessedStretch = 32
-	// largeWin is from how many costs on a win of a player that guesses is played
-	// again on the path of money.
+	// largeWin is a multiple of the round's cost. With optimistic restoring, a step
+	// that wins at least this much is replayed through the production path.
 	largeWin = 10
 )
 
-// seat is where one block is played. What every step needs is in one place, so
-// that a step costs no allocation.
-type seat struct {
-	g       gamelogic.Game
-	player  player
-	guesses bool         // the player's steps count only when it has settled
-	costX   float64      // of a round, in stakes
-	stakes  func() int64 // nil: all are that of opening
-	drawn   []int64      // stakes of the stretch
-	doubter *doubter     // nil: nobody doubts
-	restake *restake     // nil: no round is played again
-	hidden  error        // the first thing that one of both found
-	done    uint64       // rounds of the block before the stretch
-	stream  *gamelogic.Stream
-	spread  *spread // nil: every round draws by itself
-	opening gamelogic.Step
-	step    gamelogic.Step
-	out     gamelogic.Outcome
-	list    []Round
-	fuel    int64 // the most a step of the stretch spent
+// blockRunner plays the rounds of one block. It reuses its buffers so that steps do
+// not allocate.
+type blockRunner struct {
+	g           gamelogic.Game
+	player      player
+	guesses     bool         // restoring is optimistic, so Settled must confirm results
+	costX       float64      // cost of a round, in stakes
+	stakes      func() int64 // if nil, every round uses the stake of opening
+	drawn       []int64      // stakes of the current batch
+	leakChecker *leakChecker // nil disables the check
+	restake     *restake     // nil disables replays
+	hidden      error        // first error from leakChecker or restake
+	done        uint64       // rounds finished before the current batch
+	stream      *gamelogic.Stream
+	spread      *spread // nil unless sampling is stratified
+	opening     gamelogic.Step
+	step        gamelogic.Step
+	out         gamelogic.Outcome
+	list        []Round
+	fuel        int64 // most fuel used by a step in the current batch
 }
 
-// stretch plays some rounds, at most so many, and gives those before an error
-// too. Where the player guesses nobody can foresee how many they are.
-func (s *seat) stretch(ctx context.Context, most uint64) ([]Round, error) {
+// stretch plays a batch of rounds, limited by most. On error it also returns the
+// rounds that completed. With optimistic restoring the batch size is random, so that a
+// module cannot predict the memory scan.
+func (s *blockRunner) stretch(ctx context.Context, most uint64) ([]Round, error) {
 	n := min(most, longStretch)
 	if s.guesses {
-		n = min(most, 1+rand.Uint64N(2*guessedStretch)) //nolint:gosec // it decides when to look, never what is paid
+		n = min(most, 1+rand.Uint64N(2*guessedStretch)) //nolint:gosec // it times memory scans and never affects a payout
 	}
 	if s.stakes != nil {
 		s.drawn = s.drawn[:0]
@@ -70,7 +71,8 @@ func (s *seat) stretch(ctx context.Context, most uint64) ([]Round, error) {
 		if s.player.Settled() {
 			return list, err
 		}
-		// These steps met a memory that was put back in part, as no player's is.
+		// These steps may have seen memory that was not fully restored. Rewind and
+		// replay them.
 		s.stream, s.hidden = before, hidden
 		if s.spread != nil {
 			*s.spread = point
@@ -78,7 +80,7 @@ func (s *seat) stretch(ctx context.Context, most uint64) ([]Round, error) {
 	}
 }
 
-func (s *seat) rounds(ctx context.Context, n uint64) ([]Round, error) {
+func (s *blockRunner) rounds(ctx context.Context, n uint64) ([]Round, error) {
 	s.list, s.fuel = s.list[:0], 0
 	for i := range n {
 		stakeMinor := s.opening.StakeMinor
@@ -94,7 +96,7 @@ func (s *seat) rounds(ctx context.Context, n uint64) ([]Round, error) {
 	return s.list, nil
 }
 
-func (s *seat) round(ctx context.Context, number uint64, stakeMinor int64) (played Round, err error) {
+func (s *blockRunner) round(ctx context.Context, number uint64, stakeMinor int64) (played Round, err error) {
 	st, out := &s.step, &s.out
 	s.restake.begin()
 	*st = s.opening
@@ -112,8 +114,8 @@ func (s *seat) round(ctx context.Context, number uint64, stakeMinor int64) (play
 				return Round{}, fmt.Errorf("step %d: %w", steps, err)
 			}
 		}
-		if s.doubter != nil && s.hidden == nil {
-			s.hidden = s.doubter.again(*st, out)
+		if s.leakChecker != nil && s.hidden == nil {
+			s.hidden = s.leakChecker.again(*st, out)
 		}
 		s.fuel, played.DrawsMax = max(s.fuel, out.Fuel), max(played.DrawsMax, uint32(out.DrawCount))
 		s.restake.took(st, out)
@@ -139,8 +141,8 @@ func (s *seat) round(ctx context.Context, number uint64, stakeMinor int64) (play
 	return Round{}, ErrEndless
 }
 
-// decides tells whether offered actions leave a player more than one thing to do.
-func (s *seat) decides(offered []string) bool {
+// decides reports whether the player has more than one option.
+func (s *blockRunner) decides(offered []string) bool {
 	if len(offered) != 1 {
 		return true
 	}
@@ -148,8 +150,8 @@ func (s *seat) decides(offered []string) bool {
 	return a.Choices > 1
 }
 
-// asAtOpening is what a win comes to at the stake that all rounds are counted at.
-func (s *seat) asAtOpening(wonMinor, stakeMinor int64) (int64, error) {
+// asAtOpening scales a win at stakeMinor to SimulateConfig.StakeMinor.
+func (s *blockRunner) asAtOpening(wonMinor, stakeMinor int64) (int64, error) {
 	if stakeMinor == s.opening.StakeMinor {
 		return wonMinor, nil
 	}
@@ -159,13 +161,13 @@ func (s *seat) asAtOpening(wonMinor, stakeMinor int64) (int64, error) {
 	}
 	won, rest := bits.Div64(hi, lo, uint64(stakeMinor))
 	if rest != 0 || won > math.MaxInt64 {
-		return 0, fmt.Errorf("%w: %d for a stake of %d is no whole amount for one of %d", ErrStake, wonMinor, stakeMinor, s.opening.StakeMinor)
+		return 0, fmt.Errorf("%w: %d for a stake of %d is not a whole amount for a stake of %d", ErrStake, wonMinor, stakeMinor, s.opening.StakeMinor)
 	}
 	return int64(won), nil
 }
 
-// playAgain plays a step on the path of money with the draws it had. The answer
-// must be the same to the byte.
+// playAgain replays a step through the production path and checks that the outcome is
+// identical.
 func playAgain(ctx context.Context, g gamelogic.Game, st gamelogic.Step, want *gamelogic.Outcome) error {
 	log := st.Draws.Log()
 	values := make([]uint32, len(log))
@@ -178,7 +180,7 @@ func playAgain(ctx context.Context, g gamelogic.Game, st gamelogic.Step, want *g
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		return fmt.Errorf("%w: a player's instance answers: %w", ErrHiddenState, err)
+		return fmt.Errorf("%w: the step fails in real play: %w", ErrHiddenState, err)
 	}
 	if !alike(&got, want) || got.Fuel != want.Fuel {
 		return fmt.Errorf("%w: a player gets %d for %d fuel, the simulation %d for %d", ErrHiddenState, got.WinMinor, got.Fuel, want.WinMinor, want.Fuel)

@@ -2,10 +2,10 @@ package proof
 
 import "math"
 
-// most is the largest win of a round with a strategy, or with any when p is
-// nil; false when positions that come back pay on the way, so that nothing but
-// the declared maximum ends it. It may be above that maximum.
-func (w *walk) most(p policy) (int64, bool) {
+// maxWin returns the largest win of a round under strategy p, or under any strategy if
+// p is nil. The result may exceed the declared maximum. It returns false if a cycle of
+// positions pays, so that only the declared maximum limits the win.
+func (w *walk) maxWin(p policy) (int64, bool) {
 	taken := func(at int) []*action {
 		if q := w.positions[at]; p == nil {
 			return q.actions
@@ -14,8 +14,8 @@ func (w *walk) most(p policy) (int64, bool) {
 		}
 	}
 	group, groups := w.groups(taken)
-	// Groups are numbered from the end of the round: what a group leads to is
-	// known before it.
+	// Groups are in reverse topological order, so a group's successors are computed
+	// before it.
 	best := make([]int64, len(groups))
 	for g, list := range groups {
 		for _, at := range list {
@@ -40,7 +40,7 @@ func (w *walk) most(p policy) (int64, bool) {
 // frame is a position whose edges are being followed.
 type frame struct{ at, action, edge int }
 
-// next gives where the next edge leads.
+// next returns the target of the next edge.
 func (f *frame) next(list []*action) (to int, more bool) {
 	for f.action < len(list) {
 		if edges := list[f.action].edges; f.edge < len(edges) {
@@ -52,9 +52,9 @@ func (f *frame) next(list []*action) (to int, more bool) {
 	return 0, false
 }
 
-// groups puts positions that lead to each other together, as far as the opening
-// leads to them (Tarjan's algorithm). A group is listed behind all that it leads
-// to, so the opening's is the last.
+// groups finds the strongly connected components of the reachable positions, using
+// Tarjan's algorithm. Each is listed after all of its successors, so the initial
+// position is in the last.
 func (w *walk) groups(taken func(int) []*action) (group []int, groups [][]int) {
 	n := len(w.positions)
 	group, low, seen := make([]int, n), make([]int, n), make([]int, n)

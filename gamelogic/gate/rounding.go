@@ -2,9 +2,9 @@ package gate
 
 import "strconv"
 
-// tidy keeps twelve digits of every double in a report. Processors differ in
-// the last bit of what is summed or taken a logarithm of; reports may not.
-func (r *Report) tidy() {
+// roundFloats rounds every float in the report to twelve significant digits. Sums and
+// logarithms can differ in the last bit between CPUs, but reports must be identical.
+func (r *Report) roundFloats() {
 	for i := range r.Modes {
 		m := &r.Modes[i]
 		if x := m.Exact; x != nil {
