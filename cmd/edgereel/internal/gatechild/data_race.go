@@ -2,6 +2,6 @@
 
 package gatechild
 
-// dataLimit is none in builds with the race detector, which maps many times
-// what the program uses.
+// dataLimit disables the limit under the race detector, which maps many times more
+// memory than the program uses.
 func dataLimit(uint64) uint64 { return ^uint64(0) }

@@ -1,13 +1,12 @@
-// Package gatechild is the process a strange module is checked in: the verb
-// gate-child, which nobody types.
+// Package gatechild implements the internal gate-child command, the sandboxed process
+// in which a node checks an untrusted module.
 //
-// It promises to have set its limits before a byte of the module is read, and
-// to tell on standard output, line by line, how far it is and how it ended. It
-// starts twice: the first start takes the limits upon itself and then becomes
-// the second, so that the whole Go runtime of the second lives within them.
+// The process sets its resource limits before it reads the module, and then
+// re-executes itself so that the limits apply to the whole Go runtime. It reports its
+// progress and result as lines of JSON on standard output.
 //
-// Of the node it knows nothing: it has no environment, no files but the three
-// it was given and the one it reads, and it may not get rights it has not got.
+// The process has an empty environment, has no open files other than the standard
+// streams and the module, and cannot gain privileges.
 package gatechild
 
 import (
@@ -24,23 +23,24 @@ import (
 	"github.com/edgereel/edgereel/node/push"
 )
 
-// Options are the flags of the verb.
+// Options holds the command's flags.
 type Options struct {
-	CPUSeconds  uint64 `name:"cpu-seconds" help:"Processor time." required:""`
-	MemoryBytes uint64 `name:"memory-bytes" help:"Memory mapped for writing." required:""`
-	// Limited marks the second start.
-	Limited bool `help:"The limits are set."`
+	CPUSeconds  uint64 `name:"cpu-seconds" help:"CPU time limit in seconds." required:""`
+	MemoryBytes uint64 `name:"memory-bytes" help:"Limit on writable memory in bytes." required:""`
+	// Limited is set in the re-executed process.
+	Limited bool `help:"The limits are already set."`
 }
 
-// tellEvery is the least time between two lines of progress.
+// tellEvery is the minimum interval between progress lines.
 const tellEvery = 100 * time.Millisecond
 
-// Run is the verb. args is the command line of the second start, without the
-// program and without --limited.
+// Run runs the command. args are the arguments for the re-executed process, without
+// the program name and --limited.
 func Run(ctx context.Context, o Options, args []string, in io.Reader, out io.Writer) error {
 	w := &writer{out: json.NewEncoder(out)}
 	if !o.Limited {
-		// It does not come back, or for a reason that no module has given.
+		// limitAndStartAgain returns only on failure, which is never the module's
+		// fault.
 		return w.line(push.ChildLine{Failed: limitAndStartAgain(o, append(args, "--limited")).Error()})
 	}
 	job, err := readJob(in)
@@ -62,12 +62,12 @@ func readJob(in io.Reader) (*push.ChildJob, error) {
 		return nil, fmt.Errorf("read the job: %w", err)
 	}
 	if job.Version != push.ChildVersion {
-		return nil, fmt.Errorf("the job has version %d, this program knows %d", job.Version, push.ChildVersion)
+		return nil, fmt.Errorf("the job has version %d, but this binary supports %d", job.Version, push.ChildVersion)
 	}
 	return job, nil
 }
 
-// writer writes lines. One goroutine.
+// writer writes output lines. It is not safe for concurrent use.
 type writer struct {
 	out  *json.Encoder
 	told time.Time
@@ -83,7 +83,7 @@ func (w *writer) line(l push.ChildLine) error {
 	return nil
 }
 
-// tell writes progress, not too often.
+// tell writes a progress line, at a limited rate.
 func (w *writer) tell(stage string, done, total uint64) {
 	now := time.Now()
 	if stage == w.in && now.Sub(w.told) < tellEvery && done < total {
@@ -96,7 +96,7 @@ func (w *writer) tell(stage string, done, total uint64) {
 func (w *writer) do(ctx context.Context, c *push.ChildJob) error {
 	digest, err := hex.DecodeString(c.Digest)
 	if err != nil || len(digest) != 32 {
-		return fmt.Errorf("the job names the digest %q", c.Digest)
+		return fmt.Errorf("the job has the invalid digest %q", c.Digest)
 	}
 	job := push.Job{Module: c.Module, Digest: [32]byte(digest), PAR: c.PAR, Rounds: c.Rounds, MaxRounds: c.MaxRounds, MarginRTP: c.MarginRTP, Seed: c.Seed, FloorRTP: c.FloorRTP}
 	w.tell(string(gate.StageDecode), 0, 1)
@@ -110,9 +110,9 @@ func (w *writer) do(ctx context.Context, c *push.ChildJob) error {
 	return w.line(last)
 }
 
-// phase runs one phase and gives the line it ends with.
+// phase runs one phase and returns its final output line.
 func phase(ctx context.Context, c *push.ChildJob, job push.Job, tell func(string, uint64, uint64)) (push.ChildLine, error) {
-	in := &push.InProcess{Workers: c.Workers, Loaded: closeDoor}
+	in := &push.InProcess{Workers: c.Workers, Loaded: forbidNewFiles}
 	switch c.Phase {
 	case push.PhaseAdmit:
 		a, err := in.Admit(ctx, job)

@@ -10,13 +10,13 @@ import (
 
 const (
 	prSetNoNewPrivs = 38
-	// niceness leaves the processors to whoever serves players.
+	// niceness gives the processes that serve players priority for the CPU.
 	niceness = 10
 )
 
-// limitAndStartAgain sets what the kernel keeps over an exec. All of it is
-// inherited by the one thread that an exec leaves, which is why it is done
-// before one, on a thread of its own.
+// limitAndStartAgain sets the limits and re-executes the program. Some settings apply
+// per thread, and only the calling thread survives an exec. Setting them on a locked
+// thread just before the exec makes every thread of the new program inherit them.
 func limitAndStartAgain(o Options, args []string) error {
 	runtime.LockOSThread() // and never unlocked
 	for _, l := range []struct {
@@ -24,11 +24,11 @@ func limitAndStartAgain(o Options, args []string) error {
 		resource int
 		most     uint64
 	}{
-		{"processor time", syscall.RLIMIT_CPU, o.CPUSeconds},
+		{"CPU time", syscall.RLIMIT_CPU, o.CPUSeconds},
 		{"core files", syscall.RLIMIT_CORE, 0},
 		{"written files", syscall.RLIMIT_FSIZE, 0},
-		// Not the address space, of which the runtime reserves more than it
-		// ever uses: what is mapped for writing.
+		// Limit writable mappings rather than address space, because the Go runtime
+		// reserves far more address space than it uses.
 		{"memory", syscall.RLIMIT_DATA, dataLimit(o.MemoryBytes)},
 	} {
 		if err := syscall.Setrlimit(l.resource, &syscall.Rlimit{Cur: l.most, Max: l.most}); err != nil {
@@ -36,7 +36,7 @@ func limitAndStartAgain(o Options, args []string) error {
 		}
 	}
 	if _, _, errno := syscall.RawSyscall6(syscall.SYS_PRCTL, prSetNoNewPrivs, 1, 0, 0, 0, 0); errno != 0 {
-		return fmt.Errorf("give up new rights: %w", errno)
+		return fmt.Errorf("set no_new_privs: %w", errno)
 	}
 	if err := syscall.Setpriority(syscall.PRIO_PROCESS, 0, niceness); err != nil {
 		return fmt.Errorf("lower the priority: %w", err)
@@ -44,26 +44,27 @@ func limitAndStartAgain(o Options, args []string) error {
 	keepNoFiles()
 	program, err := os.Executable()
 	if err != nil {
-		return fmt.Errorf("find this program: %w", err)
+		return fmt.Errorf("find the executable: %w", err)
 	}
-	return fmt.Errorf("start again: %w", syscall.Exec(program, append([]string{program}, args...), []string{}))
+	return fmt.Errorf("re-execute: %w", syscall.Exec(program, append([]string{program}, args...), []string{}))
 }
 
-// keepNoFiles marks all files but the three to be closed by the exec: the node
-// may have been started with some that nobody marked.
+// keepNoFiles marks every descriptor except the standard streams as close-on-exec. The
+// node may have inherited descriptors without that flag.
 func keepNoFiles() {
 	const closeRange, markOnly = 436, 4
 	if _, _, errno := syscall.RawSyscall(closeRange, 3, uintptr(^uint32(0)), markOnly); errno == 0 {
 		return
 	}
-	for fd := 3; fd < 1<<16; fd++ { // a kernel before 5.11
+	for fd := 3; fd < 1<<16; fd++ { // fallback for Linux before 5.11
 		syscall.CloseOnExec(fd)
 	}
 }
 
-// closeDoor ends opening files, once the module is read. The runtime's own
-// (for its timers) are opened first.
-func closeDoor() error {
+// forbidNewFiles stops the process from opening files, and is called once the module
+// has been read. It first waits on a timer, so that the runtime opens the descriptors
+// that timers need.
+func forbidNewFiles() error {
 	timer := time.NewTimer(0)
 	<-timer.C
 	if err := syscall.Setrlimit(syscall.RLIMIT_NOFILE, &syscall.Rlimit{}); err != nil {

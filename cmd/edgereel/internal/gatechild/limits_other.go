@@ -4,10 +4,9 @@ package gatechild
 
 import "errors"
 
-// limitAndStartAgain refuses: what keeps a strange module from hurting its
-// machine is Linux's.
+// limitAndStartAgain always fails, because the sandbox requires Linux.
 func limitAndStartAgain(Options, []string) error {
-	return errors.New("modules can be taken in on Linux only: this system cannot hold a process to its memory")
+	return errors.New("modules can be checked on Linux only: this system cannot limit the memory of a process")
 }
 
-func closeDoor() error { return nil }
+func forbidNewFiles() error { return nil }

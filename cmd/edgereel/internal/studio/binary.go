@@ -7,7 +7,7 @@ import (
 
 var errBinary = errors.New("it ends too early or a number is too long")
 
-// decoder walks bytes; after its first error everything reads zero.
+// decoder reads a byte slice. After the first error, all reads return zero.
 type decoder struct {
 	b   []byte
 	err error
@@ -35,7 +35,8 @@ func (d *decoder) bytes(n uint32) []byte {
 	return part
 }
 
-// u32 also passes signed numbers of up to ten bytes, whose value does not matter.
+// u32 reads a LEB128 number. It accepts up to ten bytes, so it can also skip signed
+// and 64-bit numbers.
 func (d *decoder) u32() uint32 {
 	var v uint64
 	for i := range 10 {
@@ -68,7 +69,7 @@ func (d *decoder) limits() uint32 {
 	return low
 }
 
-// binary is what a file holds, whether it would be admitted or not.
+// binary summarizes a WebAssembly file, whether or not a host would accept it.
 type binary struct {
 	Sections      []Section
 	Imports       []Import
@@ -92,7 +93,7 @@ func kindName(kind byte) string {
 	return fmt.Sprintf("kind %d", kind)
 }
 
-// decode takes a binary apart as far as it can be.
+// decode parses as much of a binary as possible.
 func decode(wasm []byte) *binary {
 	b := &binary{Sections: []Section{}, Imports: []Import{}, Exports: []Export{}}
 	if len(wasm) < 8 || string(wasm[:8]) != "\x00asm\x01\x00\x00\x00" {
@@ -178,15 +179,15 @@ func (b *binary) readImport(s *decoder) {
 	}
 }
 
-// value counts a float or vector among types.
+// value increments b.Floats if t is a float or vector type.
 func (b *binary) value(t byte) {
 	if t >= 0x7b && t <= 0x7d {
 		b.Floats++
 	}
 }
 
-// code counts float instructions until the end of a body, or of one constant
-// expression, or an instruction that is not of WebAssembly 1 with bulk memory.
+// code counts the float instructions in a function body or a constant expression. It
+// stops at any instruction outside WebAssembly 1 with bulk memory.
 func (b *binary) code(d *decoder, constant bool) {
 	for len(d.b) > 0 && d.err == nil {
 		op := d.byte()
@@ -219,7 +220,7 @@ func (b *binary) code(d *decoder, constant bool) {
 		case op == 0xfc:
 			b.prefixed(d)
 		case op > 0xc4 || op >= 0x06 && op <= 0x0a || op >= 0x12 && op <= 0x19 || op >= 0x1c && op <= 0x1f || op >= 0x25 && op <= 0x27:
-			d.b = nil // of a later version; what admission says names it
+			d.b = nil // unsupported opcode; the host's error names it
 		}
 	}
 }

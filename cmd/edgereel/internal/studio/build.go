@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// Build are the flags of `edgereel studio build`.
+// Build holds the flags of `edgereel studio build`.
 type Build struct {
 	Dir  string `arg:"" optional:"" help:"The project." default:"." placeholder:"DIR" type:"existingdir"`
 	Out  string `help:"The module to write; default is game.wasm in the project." short:"o" placeholder:"F" type:"path"`
@@ -22,33 +22,34 @@ type Build struct {
 type BuildReport struct {
 	Schema       int    `json:"schema"`
 	Language     string `json:"language"`
-	Compiler     string `json:"compiler"` // its version as it says it
+	Compiler     string `json:"compiler"` // the compiler's version string
 	Out          string `json:"out"`      // the module
 	Bytes        int    `json:"bytes"`
 	ModuleDigest string `json:"module_digest"`
-	Admitted     bool   `json:"admitted"` // whether a host would take it
-	Refusal      string `json:"refusal"`  // the first reason why not
+	Admitted     bool   `json:"admitted"` // whether a host would accept the module
+	Refusal      string `json:"refusal"`  // the first reason for rejection
 	ID           string `json:"id"`       // from the manifest; empty when it is refused
 	Version      string `json:"version"`
-	mode         string // the first one, for the hint
+	mode         string // the first mode, for the suggested next command
 }
 
 // Help is shown by --help.
 func (*Build) Help() string {
-	return `Calls the compiler of the project's language with the flags a module needs, and
-asks of the result what admission would say. What it recognises a project by:
-Cargo.toml (Rust), package.json and assembly/index.ts (AssemblyScript), go.mod (Go),
-*.c (C). A build that fails leaves the module of the last one in place.
+	return `Compiles the project with the flags that a module needs, and checks whether a
+host would accept the result. The language is detected from Cargo.toml (Rust),
+assembly/index.ts (AssemblyScript), go.mod (Go) or *.c (C). If the build fails,
+the previous module is left in place.
 
-Exit codes: 0 built and would be taken, 10 built but would be refused, 2 no project,
-1 anything else, such as a missing compiler; the message says what to install.
+Exit codes: 0 built and accepted, 10 built but would be refused, 2 not a
+project, 1 any other error. If a compiler is missing, the message says what to
+install.
 
 Examples:
   edgereel studio build
   edgereel studio build owl-run --out owl.wasm --json`
 }
 
-// Do builds and reports; what the compiler says goes to log.
+// Do builds the project and prints the report. Compiler output goes to log.
 func (b *Build) Do(ctx context.Context, out, log io.Writer) error {
 	file := cmp.Or(b.Out, filepath.Join(b.Dir, "game.wasm"))
 	c, err := Compile(ctx, b.Dir, file, log)
@@ -82,7 +83,7 @@ func (b *Build) Do(ctx context.Context, out, log io.Writer) error {
 }
 
 func (r *BuildReport) print(out io.Writer) {
-	verdict := "would be taken"
+	verdict := "would be accepted"
 	if !r.Admitted {
 		verdict = "would be REFUSED: " + r.Refusal
 	}
@@ -96,26 +97,26 @@ func (r *BuildReport) print(out io.Writer) {
 // machine. The error says what to install.
 var ErrNoCompiler = errors.New("no compiler")
 
-// Compiled says what built a module.
+// Compiled identifies the compiler that built a module.
 type Compiled struct {
 	Language string
-	Version  string // of the compiler, as it says it
+	Version  string // the compiler's version string
 }
 
-// Compile builds the project in dir into the file out, which is replaced only
-// by a module that was built. ErrUsage when dir is no project.
+// Compile builds the project in dir and writes the module to out. If the build fails,
+// out is unchanged. Compile returns ErrUsage if dir is not a project.
 func Compile(ctx context.Context, dir, out string, log io.Writer) (Compiled, error) {
 	p, err := detect(dir)
 	if err != nil {
 		return Compiled{}, err
 	}
-	// In the folder of the module, so that it can be put in place at once.
+	// Build in the output directory, so that the final rename is atomic.
 	if err := os.MkdirAll(filepath.Dir(out), 0o755); err != nil { //nolint:gosec // as a compiler would
-		return Compiled{}, fmt.Errorf("make the folder of the module: %w", err)
+		return Compiled{}, fmt.Errorf("create the output directory: %w", err)
 	}
 	work, err := os.MkdirTemp(filepath.Dir(out), ".build-")
 	if err != nil {
-		return Compiled{}, fmt.Errorf("make room for the build: %w", err)
+		return Compiled{}, fmt.Errorf("create the build directory: %w", err)
 	}
 	fresh, err := filepath.Abs(filepath.Join(work, "game.wasm"))
 	version := ""
@@ -134,7 +135,7 @@ func Compile(ctx context.Context, dir, out string, log io.Writer) (Compiled, err
 // project is a language and how it is built.
 type project struct {
 	language string
-	marks    []string // patterns in the folder, any of them
+	marks    []string // glob patterns; any match identifies the language
 	compile  func(*compilation, context.Context) (version string, err error)
 }
 
@@ -145,7 +146,7 @@ var projects = []project{
 	{"c", []string{"*.c", filepath.Join("src", "*.c")}, (*compilation).c},
 }
 
-// detect tells the language of a project by its files.
+// detect determines a project's language from its files.
 func detect(dir string) (project, error) {
 	var found []project
 	var why, names []string
@@ -162,12 +163,12 @@ func detect(dir string) (project, error) {
 	case len(found) == 1:
 		return found[0], nil
 	case len(found) == 0:
-		return project{}, fmt.Errorf("%w: %s is no project: none of %s is there; begin one with `edgereel studio init`", ErrUsage, dir, strings.Join(names, ", "))
+		return project{}, fmt.Errorf("%w: %s is not a project: it contains none of %s; create one with `edgereel studio init`", ErrUsage, dir, strings.Join(names, ", "))
 	}
-	return project{}, fmt.Errorf("%w: %s speaks for several languages: %s", ErrUsage, dir, strings.Join(why, ", "))
+	return project{}, fmt.Errorf("%w: %s has project files for several languages: %s", ErrUsage, dir, strings.Join(why, ", "))
 }
 
-// quoted keeps the characters of a folder's name from being a pattern.
+// quoted escapes the glob metacharacters in a directory name.
 func quoted(dir string) string {
 	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(dir)
 }

@@ -12,25 +12,25 @@ import (
 	"strings"
 )
 
-// compilation is one build: from a project's folder to a file.
+// compilation is one build of a project directory into a module file.
 type compilation struct {
 	dir, out string
 	log      io.Writer
-	rustc    []string // where one may be besides the path
+	rustc    []string // rustc locations to try after PATH
 }
 
-// run calls a tool in the project's folder; what it says goes to the log.
+// run runs a tool in the project directory and sends its output to the log.
 func (c *compilation) run(ctx context.Context, env []string, name string, args ...string) error {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir, cmd.Env = c.dir, append(os.Environ(), env...)
 	cmd.Stdout, cmd.Stderr = c.log, c.log
 	if err := cmd.Run(); err != nil {
-		return fmt.Errorf("%s: %w; what it said stands above", filepath.Base(name), err)
+		return fmt.Errorf("%s: %w; see its output above", filepath.Base(name), err)
 	}
 	return nil
 }
 
-// ask gives the first line of what a tool answers, or nothing.
+// ask runs a tool and returns the first line of its output, or "" if it fails.
 func (c *compilation) ask(ctx context.Context, name string, args ...string) string {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = c.dir
@@ -75,13 +75,13 @@ func (c *compilation) c(ctx context.Context) (string, error) {
 	return c.ask(ctx, clang, "--version"), c.run(ctx, nil, clang, args...)
 }
 
-// clang finds one that makes wasm32 and has its linker.
+// clang finds a clang that supports wasm32 and has the wasm-ld linker.
 func (c *compilation) clang(ctx context.Context) (string, error) {
 	names := []string{"clang"}
 	for version := 30; version >= 14; version-- {
 		names = append(names, "clang-"+strconv.Itoa(version))
 	}
-	why := "clang is not there"
+	why := "clang was not found"
 	for _, name := range names {
 		path, err := exec.LookPath(name)
 		if err != nil {
@@ -89,7 +89,7 @@ func (c *compilation) clang(ctx context.Context) (string, error) {
 		}
 		out, err := exec.CommandContext(ctx, path, "--print-targets").Output()
 		if err == nil && !strings.Contains(string(out), "wasm32") {
-			why = path + " does not know wasm32"
+			why = path + " does not support wasm32"
 			continue
 		}
 		linker := c.ask(ctx, path, "-print-prog-name=wasm-ld")
@@ -110,12 +110,12 @@ func (c *compilation) golang(ctx context.Context) (string, error) {
 	install := "install Go 1.24 or newer from https://go.dev/dl/"
 	path, err := exec.LookPath("go")
 	if err != nil {
-		return "", noCompiler("go is not there; %s", install)
+		return "", noCompiler("go was not found; %s", install)
 	}
 	version := c.ask(ctx, path, "version")
 	if n := goVersion.FindStringSubmatch(version); n != nil {
 		if minor, err := strconv.Atoi(n[1]); err == nil && minor < 24 {
-			return "", noCompiler("%s is too old, it cannot export functions of a module; %s", version, install)
+			return "", noCompiler("%s is too old to export WebAssembly functions; %s", version, install)
 		}
 	}
 	env := []string{"GOOS=wasip1", "GOARCH=wasm", "GOFLAGS=", "GOWORK=off", "CGO_ENABLED=0"}
@@ -128,13 +128,13 @@ func (c *compilation) assemblyScript(ctx context.Context) (string, error) {
 	install := "install node 18 or newer with npm: on Debian and Ubuntu `apt install nodejs npm`, elsewhere from https://nodejs.org"
 	node, err := exec.LookPath("node")
 	if err != nil {
-		return "", noCompiler("node is not there; %s", install)
+		return "", noCompiler("node was not found; %s", install)
 	}
 	asc := c.asc()
 	if asc == "" {
 		npm, err := exec.LookPath("npm")
 		if err != nil {
-			return "", noCompiler("npm is not there, which installs the compiler; %s", install)
+			return "", noCompiler("npm was not found, and is needed to install the compiler; %s", install)
 		}
 		fmt.Fprintln(c.log, "installing the compiler named in package.json")
 		how := "install" // without a lock file
@@ -142,7 +142,7 @@ func (c *compilation) assemblyScript(ctx context.Context) (string, error) {
 			how = "ci"
 		}
 		if err := c.run(ctx, nil, npm, how, "--ignore-scripts", "--no-fund", "--no-audit"); err != nil {
-			return "", fmt.Errorf("%w: npm could not install it, which needs its registry once: %w", ErrNoCompiler, err)
+			return "", fmt.Errorf("%w: npm could not install it, and the first build needs access to the npm registry: %w", ErrNoCompiler, err)
 		}
 		if asc = c.asc(); asc == "" {
 			return "", noCompiler("package.json does not name assemblyscript; add it with `npm install --save-dev assemblyscript`")
@@ -152,8 +152,8 @@ func (c *compilation) assemblyScript(ctx context.Context) (string, error) {
 	return version, c.run(ctx, nil, node, asc, filepath.Join("assembly", "index.ts"), "-O3", "--runtime", "stub", "--noAssert", "--use", "abort=", "-o", c.out)
 }
 
-// asc finds an installed compiler as node finds a package: in the project, or
-// in a folder above it, where workspaces have theirs.
+// asc finds the AssemblyScript compiler the way Node.js resolves a package. It
+// searches the project and then its parent directories, which covers workspaces.
 func (c *compilation) asc() string {
 	dir, err := filepath.Abs(c.dir)
 	for err == nil {

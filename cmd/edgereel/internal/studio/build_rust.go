@@ -11,11 +11,11 @@ import (
 	"time"
 )
 
-// rustTargets are the targets a module can be built for, the best first: the
-// other has features that grow with the compiler.
+// rustTargets lists the supported targets in order of preference. The second enables
+// more WebAssembly features as the compiler evolves.
 var rustTargets = []string{"wasm32v1-none", "wasm32-unknown-unknown"}
 
-// systemRustc are where a distribution has its own, which rustup hides.
+// systemRustc lists where distributions install rustc, which rustup shadows in PATH.
 var systemRustc = []string{"/usr/bin/rustc", "/usr/local/bin/rustc"}
 
 // rustChain is a compiler with a library for one of the targets.
@@ -41,16 +41,16 @@ func (c *compilation) rust(ctx context.Context) (string, error) {
 	return c.ask(ctx, chain.rustc, "--version") + ", " + chain.target, c.keep(built)
 }
 
-// rustChain finds a compiler that has a library for wasm32. The first rustc on
-// the path often has none, while that of the system has.
+// rustChain finds a compiler with a standard library for wasm32. The first rustc in
+// PATH often lacks it even though the system's rustc has it.
 func (c *compilation) rustChain(ctx context.Context) (rustChain, error) {
-	why := "rustc is not there"
+	why := "rustc was not found"
 	for _, name := range append([]string{"rustc"}, c.rustc...) {
 		rustc, err := exec.LookPath(name)
 		if err != nil {
 			continue
 		}
-		cargo := filepath.Join(filepath.Dir(rustc), "cargo") // one that knows this rustc
+		cargo := filepath.Join(filepath.Dir(rustc), "cargo") // use the cargo that matches this rustc
 		if _, err := exec.LookPath(cargo); err != nil {
 			why = rustc + " has no cargo beside it"
 			continue
@@ -70,8 +70,8 @@ func (c *compilation) rustChain(ctx context.Context) (rustChain, error) {
 	return rustChain{}, noCompiler("%s; with rustup `rustup target add wasm32-unknown-unknown`, on Debian and Ubuntu `apt install rustc cargo libstd-rust-dev-wasm32 lld`", why)
 }
 
-// hasLinker tells whether rustc finds rust-lld: rustup's brings it along, a
-// distribution's links to that of another package.
+// hasLinker reports whether rustc can find rust-lld. A rustup toolchain includes it,
+// while distributions provide it in a separate package.
 func hasLinker(sysroot string) bool {
 	if _, err := exec.LookPath("rust-lld"); err == nil {
 		return true
@@ -80,8 +80,8 @@ func hasLinker(sysroot string) bool {
 	return err == nil && len(own) > 0
 }
 
-// newest is the module that was built last: a library that was renamed leaves
-// its old one behind.
+// newest returns the most recently built module in dir. There may be several, because
+// renaming a library leaves its old module behind.
 func newest(dir string) (string, error) {
 	found, err := filepath.Glob(filepath.Join(quoted(dir), "*.wasm"))
 	if err != nil {
@@ -100,11 +100,12 @@ func newest(dir string) (string, error) {
 	return best, nil
 }
 
-// keep copies what was built: cargo wants to find its own file again.
+// keep copies the built module to c.out. The original stays in place for cargo's next
+// build.
 func (c *compilation) keep(built string) error {
 	from, err := os.Open(built)
 	if err != nil {
-		return fmt.Errorf("open what was built: %w", err)
+		return fmt.Errorf("open the built module: %w", err)
 	}
 	defer from.Close() //nolint:errcheck // it was only read
 	to, err := os.Create(c.out)

@@ -117,8 +117,8 @@ func TestInit_Refusals(t *testing.T) {
 		usage bool
 		says  string
 	}{
-		"name":     {Init{Name: "Owl", Lang: "c", Dir: t.TempDir()}, true, `"Owl" is no game id`},
-		"no name":  {Init{Name: "", Lang: "c", Dir: t.TempDir()}, true, "is no game id"},
+		"name":     {Init{Name: "Owl", Lang: "c", Dir: t.TempDir()}, true, `"Owl" is not a valid game id`},
+		"no name":  {Init{Name: "", Lang: "c", Dir: t.TempDir()}, true, "is not a valid game id"},
 		"long":     {Init{Name: strings.Repeat("a", 64), Lang: "c", Dir: t.TempDir()}, true, "at most 63"},
 		"language": {Init{Name: "owl", Lang: "cobol", Dir: t.TempDir()}, false, "no kit"},
 		"full":     {Init{Name: "owl", Lang: "c", Dir: full}, false, "is not empty, it has mine.txt: nothing was written"},
@@ -161,17 +161,17 @@ func TestCompile_NoCompiler(t *testing.T) {
 		tools    map[string]string
 		says     []string
 	}{
-		"no rustc":      {"rust", nil, []string{"rustc is not there", "rustup target add wasm32-unknown-unknown", "apt install rustc"}},
+		"no rustc":      {"rust", nil, []string{"rustc was not found", "rustup target add wasm32-unknown-unknown", "apt install rustc"}},
 		"no cargo":      {"rust", map[string]string{"rustc": "echo rustc 1.80.0"}, []string{"no cargo beside it"}},
 		"no library":    {"rust", map[string]string{"rustc": `[ "$1" = --version ] && echo rustc 1.80.0 || echo /nowhere`, "cargo": "exit 1", "rust-lld": ""}, []string{"rustc 1.80.0", "no library for wasm32"}},
 		"no rust-lld":   {"rust", map[string]string{"rustc": "echo /nowhere", "cargo": "exit 1"}, []string{"no linker rust-lld", "lld"}},
-		"no clang":      {"c", nil, []string{"clang is not there", "apt install clang lld"}},
-		"other targets": {"c", map[string]string{"clang": "echo arm64 x86-64"}, []string{"does not know wasm32"}},
+		"no clang":      {"c", nil, []string{"clang was not found", "apt install clang lld"}},
+		"other targets": {"c", map[string]string{"clang": "echo arm64 x86-64"}, []string{"does not support wasm32"}},
 		"no linker":     {"c", map[string]string{"clang": `[ "$1" = --print-targets ] && echo wasm32 || echo wasm-ld`}, []string{"no linker wasm-ld", "lld"}},
-		"no go":         {"go", nil, []string{"go is not there", "go.dev/dl"}},
+		"no go":         {"go", nil, []string{"go was not found", "go.dev/dl"}},
 		"old go":        {"go", map[string]string{"go": "echo go version go1.21.5 linux/amd64"}, []string{"go1.21.5", "too old"}},
-		"no node":       {"assemblyscript", nil, []string{"node is not there", "apt install nodejs npm"}},
-		"no npm":        {"assemblyscript", map[string]string{"node": "exit 0"}, []string{"npm is not there"}},
+		"no node":       {"assemblyscript", nil, []string{"node was not found", "apt install nodejs npm"}},
+		"no npm":        {"assemblyscript", map[string]string{"node": "exit 0"}, []string{"npm was not found"}},
 		"no registry":   {"assemblyscript", map[string]string{"node": "exit 0", "npm": "exit 1"}, []string{"npm could not install it"}},
 		"other package": {"assemblyscript", map[string]string{"node": "exit 0", "npm": "exit 0"}, []string{"does not name assemblyscript"}},
 	} {

@@ -11,31 +11,33 @@ import (
 	"github.com/edgereel/edgereel/internal/durable"
 )
 
-// Check are the flags of `edgereel studio check`.
+// Check holds the flags of `edgereel studio check`.
 type Check struct {
 	Module    string `arg:"" help:"The module." placeholder:"M.wasm" type:"existingfile"`
 	Par       string `help:"The PAR sheet, as games/README.md describes it." placeholder:"par.json" type:"existingfile"`
-	Rounds    Count  `help:"Rounds to simulate in each mode, such as 1e8; without it as many as it takes to prove the return." placeholder:"N"`
-	Margin    string `help:"How much less than declared a mode may return without being found out." default:"0.005" placeholder:"RTP"`
+	Rounds    Count  `help:"Rounds to simulate in each mode, such as 1e8; default is as many as are needed to prove the RTP." placeholder:"N"`
+	Margin    string `help:"Largest shortfall from the declared RTP that may go undetected." default:"0.005" placeholder:"RTP"`
 	Seed      uint64 `help:"The same seed gives the same report on any machine." default:"1"`
-	Floor     string `help:"Least return the jurisdiction allows, like 0.85." placeholder:"RTP"`
-	MaxLeaves Count  `help:"Simulate only, where the tree of draws has more leaves." default:"1e8"`
+	Floor     string `help:"Minimum RTP that the jurisdiction allows, such as 0.85." placeholder:"RTP"`
+	MaxLeaves Count  `help:"Skip exact enumeration of modes with more draw sequences than this." default:"1e8"`
 	Report    string `help:"Write the report as one HTML file too." placeholder:"FILE.html" type:"path"`
 	JSON      bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
 // Help is shown by --help.
 func (*Check) Help() string {
-	return `Runs the publish gate on this machine: everything that a push checks in the
-cluster. Decode and limits, the manifest and the PAR sheet, determinism (fresh
-instances, compiler against interpreter, shuffled order), odd inputs and states,
-declared against exact and simulated figures, every prize by chi-square, fuel and
-draws. Whatever is flagged is played as long again, and all rounds decide.
+	return `Runs the same checks locally that a cluster runs on a push. It validates the
+binary, the manifest and the PAR sheet; tests determinism in fresh instances, in
+the interpreter and in shuffled order; and fuzzes inputs and states. It then
+compares the declared figures with exact and simulated ones, runs a chi-square
+test on the prizes, and checks the use of fuel and draws. If a statistic is
+flagged, the number of rounds is doubled and the combined result decides.
 
-The report carries no time and no host: two people can compare it byte by byte.
+The report contains no timestamps or host names, so reports can be compared byte
+for byte.
 
-Exit codes: 0 the module passes, 10 it fails, 11 nothing is wrong and too little
-is proved, 2 the question has no sense, 1 anything else.
+Exit codes: 0 passed, 10 failed, 11 no fault found but not enough evidence to
+pass, 2 invalid arguments, 1 any other error.
 
 Examples:
   edgereel studio check game.wasm --par par.json
@@ -61,7 +63,7 @@ func (k *Check) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	var stage gate.Stage
 	var last uint64
 	cfg.Progress = func(s gate.Stage, done, total uint64) {
-		if s != stage || done < last { // each mode has a way of its own
+		if s != stage || done < last { // progress restarts for each mode
 			stage = s
 			p.begin(string(s))
 		}
@@ -93,8 +95,7 @@ func (k *Check) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	return err
 }
 
-// writeReport writes the page beside its place first, so that a reader finds a
-// whole one or none.
+// writeReport writes the HTML report atomically, by renaming a temporary file.
 func writeReport(path string, r *gate.Report) error {
 	var page bytes.Buffer
 	if err := r.WriteHTML(&page); err != nil {

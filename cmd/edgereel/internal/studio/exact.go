@@ -10,13 +10,13 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/proof"
 )
 
-// Exact are the flags of `edgereel studio exact`.
+// Exact holds the flags of `edgereel studio exact`.
 type Exact struct {
 	Module    string `arg:"" help:"The module." placeholder:"M.wasm" type:"existingfile"`
 	Mode      string `help:"The bet mode." required:""`
 	Stake     int64  `help:"Stake in minor units; default is the smallest." placeholder:"MINOR"`
-	MaxLeaves Count  `help:"Give up when the tree has more leaves." default:"4e9"`
-	Wins      bool   `help:"Give the probability of every win of a whole round too."`
+	MaxLeaves Count  `help:"Give up if there are more draw sequences than this." default:"4e9"`
+	Wins      bool   `help:"Also print the probability of each total round win."`
 	JSON      bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
@@ -26,30 +26,31 @@ type ExactReport struct {
 	ModuleDigest string `json:"module_digest"`
 	Mode         string `json:"mode"`
 	StakeMinor   int64  `json:"stake_minor"`
-	// RTP: per unit of cost with the declared strategy, nearest double and exact fraction.
+	// RTP: win per unit of cost under the declared strategy, as a float and as an
+	// exact fraction.
 	RTP             *float64 `json:"rtp"`
 	RTPNum          string   `json:"rtp_num"`
 	RTPDen          string   `json:"rtp_den"`
 	HitFrequency    *float64 `json:"hit_frequency"` // share of rounds that pay
 	HitFrequencyNum string   `json:"hit_frequency_num"`
 	HitFrequencyDen string   `json:"hit_frequency_den"`
-	SD              *float64 `json:"sd"` // of a round's win per unit of cost
+	SD              *float64 `json:"sd"` // standard deviation of a round's win, per unit of cost
 	VarianceNum     string   `json:"variance_num"`
 	VarianceDen     string   `json:"variance_den"`
-	MaxWinX         *float64 `json:"max_win_x"`    // per unit of cost; null when only the declared maximum ends a cycle
+	MaxWinX         *float64 `json:"max_win_x"`    // largest win per unit of cost; null if only the declared maximum limits it
 	RTPDeclared     *float64 `json:"rtp_declared"` // the same as rtp
 	RTPDeclaredNum  string   `json:"rtp_declared_num"`
 	RTPDeclaredDen  string   `json:"rtp_declared_den"`
-	RTPOptimal      *float64 `json:"rtp_optimal"` // of the best strategy
+	RTPOptimal      *float64 `json:"rtp_optimal"` // RTP of the best strategy
 	RTPOptimalNum   string   `json:"rtp_optimal_num"`
 	RTPOptimalDen   string   `json:"rtp_optimal_den"`
-	RTPWorst        *float64 `json:"rtp_worst"` // of the worst strategy
+	RTPWorst        *float64 `json:"rtp_worst"` // RTP of the worst strategy
 	RTPWorstNum     string   `json:"rtp_worst_num"`
 	RTPWorstDen     string   `json:"rtp_worst_den"`
-	States          uint64   `json:"states"`    // what a round can stand at
+	States          uint64   `json:"states"`    // number of distinct round states
 	Leaves          uint64   `json:"leaves"`    // sequences of draws of one step, over all states, actions and choices
-	Countable       bool     `json:"countable"` // whether the whole tree was walked; else figures are null and these counts at least what is known
-	// Opening is the first step alone, where the whole is too large.
+	Countable       bool     `json:"countable"` // whether the whole tree was enumerated; if not, the figures are null and the counts are lower bounds
+	// Opening is the result for the first step alone, if the whole mode is too large.
 	Opening *ExactOpening `json:"opening"`
 	// Wins is the distribution of a whole round's win, only with --wins.
 	Wins []ExactWin `json:"wins,omitempty"`
@@ -57,13 +58,13 @@ type ExactReport struct {
 	NoWins string `json:"no_wins,omitempty"`
 }
 
-// ExactOpening is what the first step pays and how often the round ends there.
+// ExactOpening holds the exact figures for the first step of a round.
 type ExactOpening struct {
 	Leaves    uint64  `json:"leaves"`
 	RTP       float64 `json:"rtp"`
 	RTPNum    string  `json:"rtp_num"`
 	RTPDen    string  `json:"rtp_den"`
-	Closes    float64 `json:"closes"` // probability that the round ends with it
+	Closes    float64 `json:"closes"` // probability that the first step closes the round
 	ClosesNum string  `json:"closes_num"`
 	ClosesDen string  `json:"closes_den"`
 }
@@ -77,13 +78,15 @@ type ExactWin struct {
 
 // Help is shown by --help.
 func (*Exact) Help() string {
-	return `Walks every sequence of draws of every state of the mode, on the path that plays
-for money, and gives exact fractions. Figures are those of the strategy the module
-declares (without one: the first action each time); where a player chooses, also
-those of the best and the worst. The size is said before the walk begins.
-The module runs on this machine, whatever its digest.
+	return `Enumerates every sequence of draws in every state of the mode, with the same
+code as real play, and prints exact fractions. The figures assume the module's
+declared strategy, or the first offered action if it has none. If the player has
+choices, the RTP of the best and worst strategies is printed too. The estimated
+size is shown before the enumeration starts.
 
-Exit codes: 0 computed, 10 too large to be counted, 1 anything else.
+The module runs locally and does not need to be approved.
+
+Exit codes: 0 computed, 10 too large to enumerate, 1 any other error.
 
 Examples:
   edgereel studio exact game.wasm --mode base
@@ -91,7 +94,7 @@ Examples:
   edgereel studio exact game.wasm --mode base --json | jq -r '.rtp_num + "/" + .rtp_den'`
 }
 
-// Do walks and reports.
+// Do enumerates the mode and prints the report.
 func (e *Exact) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	m, host, err := load(ctx, e.Module)
 	if err != nil {
@@ -200,7 +203,7 @@ func (r *ExactReport) print(out io.Writer, res *proof.ExactResult) error {
 	return err
 }
 
-// percent keeps what sheets publish: ten digits behind the point.
+// percent formats r as a percentage with ten decimal places, as PAR sheets do.
 func percent(r *big.Rat) string {
 	return new(big.Rat).Mul(r, big.NewRat(100, 1)).FloatString(10)
 }

@@ -10,9 +10,8 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/meter"
 )
 
-// findings names every rule that a refused binary is seen to break. A host
-// stops at the first one, which is what err says; the others are read off what
-// could be decoded.
+// findings lists the rules that a rejected binary violates. A host reports only the
+// first violation, in err. The others come from the decoded binary.
 func (b *binary) findings(err error, r *InspectReport) []Finding {
 	list := []Finding{{"abi", r.Refusal}}
 	var rule *meter.RefusedError
@@ -28,7 +27,7 @@ func (b *binary) findings(err error, r *InspectReport) []Finding {
 		list[0].Rule = "export"
 	}
 	if b.err != nil {
-		return list // what follows would speak of half a binary
+		return list // findings from a partly decoded binary would be unreliable
 	}
 	add := func(rule meter.Rule, format string, args ...any) {
 		if list[0].Rule != string(rule) {
@@ -37,10 +36,10 @@ func (b *binary) findings(err error, r *InspectReport) []Finding {
 	}
 	wasi, start := b.imports(add), slices.ContainsFunc(b.Sections, func(s Section) bool { return s.Name == "start" })
 	if start {
-		add(meter.RuleStart, "a start function runs before anybody has paid for it")
+		add(meter.RuleStart, "a start function is not allowed, because it would run before any fuel is set")
 	}
 	if b.Floats > 0 && !wasi {
-		add(meter.RuleInstruction, "%d types and instructions of floating point or vectors", b.Floats)
+		add(meter.RuleInstruction, "%d floating-point or vector types and instructions", b.Floats)
 	}
 	if most := limitOf(wasi, gamelogic.MaxModule, 4<<20); r.Bytes > most {
 		add(meter.RuleBytes, "%d bytes, at most %d", r.Bytes, most)
@@ -56,14 +55,15 @@ func limitOf(wasi bool, pure, runtime int) int {
 	return pure
 }
 
-// imports finds what nobody offers, and whether the runtime of a language is asked for.
+// imports adds a finding for each unsupported import, and reports whether the binary
+// imports WASI.
 func (b *binary) imports(add func(meter.Rule, string, ...any)) (wasi bool) {
 	for _, x := range b.Imports {
 		switch {
 		case x.Module == "wasi_snapshot_preview1" && x.Kind == "function":
 			wasi = true
 		case x.Module != "edgereel" || x.Kind != "function" || x.Name != "draw" && x.Name != "draw_many":
-			add(meter.RuleImport, "%s %q from %q is not offered", x.Kind, x.Name, x.Module)
+			add(meter.RuleImport, "%s %q from %q is not provided by the host", x.Kind, x.Name, x.Module)
 		}
 	}
 	return wasi
@@ -74,7 +74,7 @@ func (b *binary) exports(add func(meter.Rule, string, ...any), list *[]Finding) 
 	for _, x := range b.Exports {
 		has[x.Name] = true
 		if strings.HasPrefix(x.Name, meter.ReservedPrefix) {
-			add(meter.RuleReserved, "the name %q is the host's", x.Name)
+			add(meter.RuleReserved, "the name %q is reserved for the host", x.Name)
 		}
 	}
 	if (*list)[0].Rule == "export" {

@@ -17,9 +17,9 @@ import (
 	"github.com/edgereel/edgereel/node/push"
 )
 
-// ImportTable are the flags of `edgereel studio import stake-engine`.
+// ImportTable holds the flags of `edgereel studio import stake-engine`.
 type ImportTable struct {
-	Dir     string `arg:"" help:"Folder with index.json and the files it names." placeholder:"DIR" type:"existingdir"`
+	Dir     string `arg:"" help:"Directory with index.json and the files it names." placeholder:"DIR" type:"existingdir"`
 	ID      string `help:"Id of the game, like copper-well." required:""`
 	Version string `help:"Version of the release." default:"1.0.0"`
 	Name    string `help:"Title of the game; default is the id." placeholder:"TITLE"`
@@ -60,16 +60,17 @@ type ImportedMode struct {
 
 // Help is shown by --help.
 func (*ImportTable) Help() string {
-	return `Makes one table file of what Stake Engine's math-sdk publishes: index.json, lookup
-tables of 64-bit weights, compressed books. Every book is held against its row. The
-file is played, proved, pushed and released like a module; its digest is its identity,
-and the same content makes the same file.
+	return `Converts the output of Stake Engine's math-sdk (index.json, lookup tables with
+64-bit weights, and compressed books) into one table file. Every book is checked
+against its row. The table can be played, checked, pushed and released like a
+module. It is identified by its digest, and the same content always produces the
+same file.
 
-A book larger than one step may show becomes a round of several steps. Beside the
-table the PAR sheet is written that its weights come to.
+A book that is too large for one step becomes a round of several steps. A PAR
+sheet, computed from the weights, is written next to the table.
 
-Exit codes: 0 written, 1 the content breaks a rule (file and line are said) and
-nothing was written.
+Exit codes: 0 written, 1 invalid content. In that case nothing is written, and
+the message names the file and line.
 
 Examples:
   edgereel studio import stake-engine library/publish_files --id copper-well
@@ -106,7 +107,7 @@ func (i *ImportTable) Do(ctx context.Context, out io.Writer, p *Progress) error 
 	return r.print(out)
 }
 
-// writeSheet writes what the weights come to as a PAR sheet.
+// writeSheet computes a table's PAR sheet and writes it to path.
 func writeSheet(path string, g *table.Game) error {
 	p, err := gate.TablePAR(g)
 	if err != nil {
@@ -116,13 +117,13 @@ func writeSheet(path string, g *table.Game) error {
 	if err != nil {
 		return fmt.Errorf("write the PAR sheet: %w", err)
 	}
-	if err := os.WriteFile(path, append(text, '\n'), 0o644); err != nil { //nolint:gosec // a sheet is for everybody who may read the folder
+	if err := os.WriteFile(path, append(text, '\n'), 0o644); err != nil { //nolint:gosec // the directory's permissions control access
 		return fmt.Errorf("write the PAR sheet: %w", err)
 	}
 	return nil
 }
 
-// openTable opens a table and hashes it; done closes both.
+// openTable opens and hashes a table. done closes the game and the file.
 func openTable(path string) (g *table.Game, size int64, done func(), err error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -142,7 +143,7 @@ func openTable(path string) (g *table.Game, size int64, done func(), err error) 
 	}
 	return g, size, func() {
 		g.Close()
-		// It was only read.
+		// Closing a read-only file cannot lose data.
 		_ = f.Close()
 	}, nil
 }
@@ -172,7 +173,7 @@ func (r *ImportReport) print(out io.Writer) error {
 	_, err := fmt.Fprintf(out, "table      %s, %d bytes\nPAR sheet  %s\nmodule     %s\ngame       %s %s from %s, stakes in multiples of %d\n",
 		r.File, r.Bytes, r.ParSheet, r.ModuleDigest, r.ID, r.Version, r.Source, r.StakeStep)
 	if r.Bytes > push.MaxTableBytes {
-		fmt.Fprintf(out, "too large  a cluster takes tables of at most %d MiB: publish fewer or shorter books\n", push.MaxTableBytes>>20)
+		fmt.Fprintf(out, "too large  a cluster accepts tables of at most %d MiB: publish fewer or shorter books\n", push.MaxTableBytes>>20)
 	}
 	for _, x := range r.Modes {
 		rtp, _ := new(big.Rat).SetString(x.RTPNum + "/" + x.RTPDen)

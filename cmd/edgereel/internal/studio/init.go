@@ -14,15 +14,14 @@ import (
 	"github.com/edgereel/edgereel/sdk"
 )
 
-// ErrUsage means that what was asked for makes no sense, whatever the state of
-// the machine.
-var ErrUsage = errors.New("not possible")
+// ErrUsage means that the command's arguments are invalid.
+var ErrUsage = errors.New("invalid argument")
 
-// Init are the flags of `edgereel studio init`.
+// Init holds the flags of `edgereel studio init`.
 type Init struct {
 	Name string `arg:"" help:"Id of the game, like owl-run."`
 	Lang string `help:"Language: ${enum}." enum:"rust,assemblyscript,c,go" required:""`
-	Dir  string `help:"Folder for the project, new or empty; default is NAME." placeholder:"D" type:"path"`
+	Dir  string `help:"Directory for the project, new or empty; default is NAME." placeholder:"D" type:"path"`
 	JSON bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
@@ -37,9 +36,9 @@ type InitReport struct {
 
 // Help is shown by --help.
 func (*Init) Help() string {
-	return `Writes a project that builds: the kit of the language, a small game, its PAR sheet,
-and a README with the next commands. Nothing is downloaded. A folder that holds
-anything is left alone.
+	return `Creates a project that is ready to build. It contains the kit for the language,
+a small game, its PAR sheet, and a README with the next commands. Nothing is
+downloaded. The directory must be new or empty.
 
 Examples:
   edgereel studio init --lang rust owl-run
@@ -51,24 +50,24 @@ var gameID = regexp.MustCompile(`^[a-z][a-z0-9-]{0,62}$`)
 // Do writes the project and reports.
 func (i *Init) Do(out io.Writer) error {
 	if !gameID.MatchString(i.Name) {
-		return fmt.Errorf("%w: %q is no game id: lower-case letters, digits and dashes, a letter first, at most 63", ErrUsage, i.Name)
+		return fmt.Errorf("%w: %q is not a valid game id: use at most 63 lower-case letters, digits and dashes, starting with a letter", ErrUsage, i.Name)
 	}
 	files, err := sdk.Project(i.Lang, i.Name, title(i.Name))
 	if err != nil {
 		return err
 	}
 	dir := cmp.Or(i.Dir, i.Name)
-	if err := emptyFolder(dir); err != nil {
+	if err := checkEmptyDir(dir); err != nil {
 		return err
 	}
 	r := InitReport{Schema: 1, ID: i.Name, Language: i.Lang, Dir: dir, Files: sdk.Names(files)}
 	for _, name := range r.Files {
 		path := filepath.Join(dir, filepath.FromSlash(name))
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil { //nolint:gosec // source code, for everybody to read
-			return fmt.Errorf("make the project: %w", err)
+			return fmt.Errorf("create the project: %w", err)
 		}
 		if err := os.WriteFile(path, files[name], 0o644); err != nil { //nolint:gosec // source code, for everybody to read
-			return fmt.Errorf("make the project: %w", err)
+			return fmt.Errorf("create the project: %w", err)
 		}
 	}
 	if i.JSON {
@@ -79,7 +78,7 @@ func (i *Init) Do(out io.Writer) error {
 	return err
 }
 
-// title makes "Owl Run" of owl-run.
+// title converts an ID such as "owl-run" to "Owl Run".
 func title(id string) string {
 	words := strings.FieldsFunc(id, func(r rune) bool { return r == '-' })
 	for i, w := range words {
@@ -88,16 +87,16 @@ func title(id string) string {
 	return strings.Join(words, " ")
 }
 
-// emptyFolder refuses a folder whose content a project would mix with.
-func emptyFolder(dir string) error {
+// checkEmptyDir returns an error if dir exists and is not empty.
+func checkEmptyDir(dir string) error {
 	entries, err := os.ReadDir(dir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
 	case err != nil:
-		return fmt.Errorf("look into the folder for the project: %w", err)
+		return fmt.Errorf("read the project directory: %w", err)
 	case len(entries) > 0:
-		return fmt.Errorf("the folder %s is not empty, it has %s: nothing was written; name another one with --dir", dir, entries[0].Name())
+		return fmt.Errorf("the directory %s is not empty (it contains %s): nothing was written; choose another one with --dir", dir, entries[0].Name())
 	}
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/table"
 )
 
-// Inspect are the flags of `edgereel studio inspect`.
+// Inspect holds the flags of `edgereel studio inspect`.
 type Inspect struct {
 	Module string `arg:"" help:"The module." placeholder:"M.wasm" type:"existingfile"`
 	JSON   bool   `help:"Print JSON, see docs/cli-json.md."`
@@ -23,23 +23,23 @@ type InspectReport struct {
 	Schema        int                 `json:"schema"`
 	ModuleDigest  string              `json:"module_digest"`
 	Bytes         int                 `json:"bytes"`
-	Admitted      bool                `json:"admitted"` // whether a host would take it
-	Refusal       string              `json:"refusal"`  // the first reason why not
-	Findings      []Finding           `json:"findings"` // why it would be refused, as far as that is known
-	ABI           string              `json:"abi"`      // major version that the module marks; empty for none
+	Admitted      bool                `json:"admitted"` // whether a host would accept the module
+	Refusal       string              `json:"refusal"`  // the first reason for rejection
+	Findings      []Finding           `json:"findings"` // all known reasons for rejection
+	ABI           string              `json:"abi"`      // major ABI version that the module declares; empty if none
 	ABIMinor      uint32              `json:"abi_minor"`
 	Profile       string              `json:"profile"`       // pure or wasi; empty when it is refused
 	Advises       bool                `json:"advises"`       // whether it declares a strategy for its players' choices
-	FuelPerStep   int64               `json:"fuel_per_step"` // what it may spend
+	FuelPerStep   int64               `json:"fuel_per_step"` // fuel limit of a step
 	FuelPerInit   int64               `json:"fuel_per_init"`
 	Sections      []Section           `json:"sections"`
 	Imports       []Import            `json:"imports"`
 	Exports       []Export            `json:"exports"`
-	Functions     int                 `json:"functions"` // without imported ones, as the globals
+	Functions     int                 `json:"functions"` // excludes imports, as does globals
 	Globals       int                 `json:"globals"`
 	MemoryPages   uint32              `json:"memory_pages"`
 	TableElements uint32              `json:"table_elements"`
-	Floats        int                 `json:"floats"`   // types and instructions of floating point or vectors
+	Floats        int                 `json:"floats"`   // number of floating-point or vector types and instructions
 	Manifest      *gamelogic.Manifest `json:"manifest"` // as in docs/abi.md; null when it is refused
 }
 
@@ -55,14 +55,14 @@ type Section struct {
 	Bytes int    `json:"bytes"`
 }
 
-// Import is what a module wants from its host.
+// Import is one import of a module.
 type Import struct {
 	Module string `json:"module"`
 	Name   string `json:"name"`
 	Kind   string `json:"kind"` // function, table, memory or global
 }
 
-// Export is what a module offers.
+// Export is one export of a module.
 type Export struct {
 	Name string `json:"name"`
 	Kind string `json:"kind"`
@@ -70,10 +70,10 @@ type Export struct {
 
 // Help is shown by --help.
 func (*Inspect) Help() string {
-	return `Says what is in a module, and whether a host would take it. To learn its manifest
-the module is started on this machine, whatever its digest.
+	return `Shows the contents of a module and whether a host would accept it. The module
+runs locally so that its manifest can be read, and does not need to be approved.
 
-Exit codes: 0 it would be taken, 10 it would be refused, 1 anything else.
+Exit codes: 0 accepted, 10 refused, 1 any other error.
 
 Examples:
   edgereel studio inspect game.wasm
@@ -140,7 +140,7 @@ func inspect(ctx context.Context, path string, wasm []byte) (*InspectReport, err
 }
 
 func (r *InspectReport) print(out io.Writer) {
-	verdict := "would be taken"
+	verdict := "would be accepted"
 	if !r.Admitted {
 		verdict = "would be REFUSED: " + r.Refusal
 	}

@@ -12,10 +12,10 @@ import (
 	"github.com/edgereel/edgereel/api/dsse"
 )
 
-// KeysNew are the flags of `edgereel studio keys new`.
+// KeysNew holds the flags of `edgereel studio keys new`.
 type KeysNew struct {
-	Out    string `help:"File of the private key; the public one goes beside it, with .pub behind its name." required:"" placeholder:"FILE" type:"path"`
-	Studio string `help:"The studio, for the command that is shown for the administrator." default:"NAME" placeholder:"NAME"`
+	Out    string `help:"File for the private key; the public key is written to FILE.pub." required:"" placeholder:"FILE" type:"path"`
+	Studio string `help:"Studio name to use in the command printed for the administrator." default:"NAME" placeholder:"NAME"`
 	JSON   bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
@@ -30,19 +30,20 @@ type KeysNewReport struct {
 
 // Help is shown by --help.
 func (*KeysNew) Help() string {
-	return `Makes an Ed25519 key pair in two new PEM files. The private key (PKCS #8) is
-readable by you alone and never leaves this machine; an administrator of the
-cluster adds the public one. Files that are there already are not touched.
+	return `Generates an Ed25519 key pair and writes it to two new PEM files. The private
+key (PKCS #8) is readable only by you and never leaves this machine. Give the
+public key to an administrator of the cluster. Existing files are never
+overwritten.
 
 Example:
   edgereel studio keys new --out acme.key`
 }
 
-// Do makes the pair.
+// Do generates the key pair and writes both files.
 func (k *KeysNew) Do(out io.Writer) error {
 	public, private, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
-		return fmt.Errorf("make a key: %w", err)
+		return fmt.Errorf("generate a key: %w", err)
 	}
 	open := k.Out + ".pub"
 	if err := dsse.WritePrivate(k.Out, private); err != nil {
@@ -56,7 +57,7 @@ func (k *KeysNew) Do(out io.Writer) error {
 		return printJSON(out, r)
 	}
 	_, err = fmt.Fprintf(out, `key id   %s
-private  %s   keep it; nobody can make it again
+private  %s   keep it safe; it cannot be recovered
 public   %s   for the administrator of the cluster:
          edgereel studio keys add --studio %s --public %s --person NAME
 `, r.KeyID, r.PrivateFile, r.PublicFile, k.Studio, r.PublicFile)

@@ -15,28 +15,29 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/proof"
 )
 
-// Par are the flags of `edgereel studio par`.
+// Par holds the flags of `edgereel studio par`.
 type Par struct {
 	Module    string `arg:"" help:"The module." placeholder:"M.wasm" type:"existingfile"`
 	Out       string `help:"File to write; without it the sheet goes to standard output." short:"o" placeholder:"FILE" type:"path"`
-	MaxLeaves Count  `help:"Leave a mode uncounted when its tree has more leaves." default:"1e8"`
+	MaxLeaves Count  `help:"Skip exact enumeration of modes with more draw sequences than this." default:"1e8"`
 }
 
 // Help is shown by --help.
 func (*Par) Help() string {
-	return `Writes the PAR sheet of a module: it walks every sequence of draws of every mode and
-puts the exact figures down, with the distribution of wins. Look it over, and add what the
-figures follow from under "design". A mode that is too large to be counted gets the figures
-that the manifest declares; the check simulates those.
+	return `Writes the PAR sheet of a module. It enumerates every sequence of draws in every
+mode and records the exact figures and the distribution of wins. Review the
+sheet, and add the game's design data under "design". If a mode is too large to
+enumerate, the sheet uses the manifest's figures, which studio check verifies by
+simulation.
 
-Exit codes: 0 every mode is counted, 10 one is not, 1 anything else.
+Exit codes: 0 all modes enumerated, 10 a mode is too large, 1 any other error.
 
 Examples:
   edgereel studio par game.wasm --out par.json
   edgereel studio check game.wasm --par par.json`
 }
 
-// most wins a sheet lists one by one.
+// maxSheetWins is the maximum number of distinct wins that a sheet lists.
 const maxSheetWins = 2000
 
 // Do walks all modes and writes the sheet.
@@ -57,7 +58,7 @@ func (c *Par) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	if c.Out == "" {
 		_, err = out.Write(text)
 	} else {
-		err = os.WriteFile(c.Out, text, 0o644) //nolint:gosec // a sheet is for everybody who may read the folder
+		err = os.WriteFile(c.Out, text, 0o644) //nolint:gosec // the directory's permissions control access
 		p.say("%s written", c.Out)
 	}
 	if err != nil {
@@ -69,7 +70,8 @@ func (c *Par) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	return nil
 }
 
-// sheet counts the modes; whole is false where one is too large for that.
+// sheet enumerates every mode and builds the PAR sheet. whole is false if any mode is
+// too large.
 func (c *Par) sheet(ctx context.Context, game gamelogic.Game, p *Progress) (sheet *gate.PAR, whole bool, err error) {
 	m := game.Manifest()
 	sheet = &gate.PAR{
@@ -88,7 +90,7 @@ func (c *Par) sheet(ctx context.Context, game gamelogic.Game, p *Progress) (shee
 		switch {
 		case errors.Is(err, proof.ErrTooLarge):
 			whole = false
-			p.say("mode %s is too large to be counted: the sheet has what the manifest declares", x.Name)
+			p.say("mode %s is too large to be counted: the sheet uses the manifest's figures", x.Name)
 		case err != nil:
 			return nil, false, fmt.Errorf("count mode %s: %w", x.Name, err)
 		default:
@@ -102,7 +104,8 @@ func (c *Par) sheet(ctx context.Context, game gamelogic.Game, p *Progress) (shee
 	return sheet, whole, nil
 }
 
-// fill puts exact figures down. A declared figure that is a rounded one stays as it is.
+// fill copies the exact figures into f. It keeps declared figures that are correctly
+// rounded.
 func fill(f *gate.PARMode, res *proof.ExactResult, stakeMinor int64) {
 	f.RTP, f.RTPFraction = declaredOr(f.RTP, res.RTP), res.RTP.RatString()
 	f.HitFrequency, f.HitFraction = declaredOr(f.HitFrequency, res.HitFrequency), res.HitFrequency.RatString()
@@ -130,7 +133,7 @@ func fill(f *gate.PARMode, res *proof.ExactResult, stakeMinor int64) {
 	}
 }
 
-// declaredOr keeps a declared figure that the exact one rounds to.
+// declaredOr returns declared if exact rounds to it, and the exact value otherwise.
 func declaredOr(declared string, exact *big.Rat) string {
 	_, behind, _ := strings.Cut(declared, ".")
 	if behind != "" && exact.FloatString(len(behind)) == declared {
@@ -139,7 +142,8 @@ func declaredOr(declared string, exact *big.Rat) string {
 	return digits(exact)
 }
 
-// exactly writes a number as a decimal, or as a fraction where twelve digits are not all.
+// exactly formats r as a decimal, or as a fraction if it needs more than twelve
+// decimal places.
 func exactly(r *big.Rat) string {
 	text := digits(r)
 	if again, ok := new(big.Rat).SetString(text); !ok || again.Cmp(r) != 0 {
@@ -148,7 +152,7 @@ func exactly(r *big.Rat) string {
 	return text
 }
 
-// digits writes a number as a decimal: all its digits, or the first twelve.
+// digits formats r with up to twelve decimal places and no trailing zeros.
 func digits(r *big.Rat) string {
 	return strings.TrimSuffix(strings.TrimRight(r.FloatString(12), "0"), ".")
 }

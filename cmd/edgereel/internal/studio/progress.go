@@ -6,32 +6,32 @@ import (
 	"time"
 )
 
-// Progress tells a person how far a long verb is. One goroutine.
+// Progress prints the progress of a long command. It is not safe for concurrent use.
 type Progress struct {
 	Out io.Writer
-	// Live rewrites one line several times a second; otherwise there is a line
-	// after a few seconds, for every tenth of the way and for every minute.
+	// Live redraws one line several times a second. Otherwise Progress prints a line
+	// after a few seconds, and then after every 10% or every minute.
 	Live bool
 	Now  func() time.Time
 
 	begun, told time.Time
-	before      uint64 // what was done when it began
+	before      uint64 // work already done at the first call
 	tenth       uint64
-	open        bool // a line to be rewritten is there
+	open        bool // a live line is on the screen
 	stage       string
 }
 
-// begin starts a stage with a way of its own, which is told about however
-// short it is.
+// begin starts a named stage and resets the progress. Named stages are reported even
+// if they are short.
 func (p *Progress) begin(stage string) {
 	p.end()
 	p.stage, p.begun, p.told, p.before, p.tenth = stage+" ", time.Time{}, time.Time{}, 0, 0
 }
 
-// short is a way too short to be told about.
+// short is the total below which unnamed work is not reported.
 const short = 1 << 20
 
-// tell is called with what is done of how much.
+// tell updates the progress, and prints it if an update is due.
 func (p *Progress) tell(done, total uint64) {
 	if total < short && p.stage == "" || total == 0 {
 		return
@@ -56,7 +56,7 @@ func (p *Progress) tell(done, total uint64) {
 	fmt.Fprintf(p.Out, "%s%s%5.1f %%  %d of %d, %s left%s", begin, p.stage, 100*float64(done)/float64(total), done, total, left, end)
 }
 
-// due tells whether it is time for a word.
+// due reports whether it is time to print an update.
 func (p *Progress) due(now time.Time, tenth uint64) bool {
 	switch {
 	case p.Live:
@@ -67,13 +67,13 @@ func (p *Progress) due(now time.Time, tenth uint64) bool {
 	return tenth > p.tenth || now.Sub(p.told) >= time.Minute
 }
 
-// say prints a line of its own.
+// say prints a message on its own line.
 func (p *Progress) say(format string, args ...any) {
 	p.end()
 	fmt.Fprintf(p.Out, format+"\n", args...)
 }
 
-// end leaves the line that was being rewritten.
+// end terminates the live line, if there is one.
 func (p *Progress) end() {
 	if p.open {
 		fmt.Fprintln(p.Out)

@@ -18,16 +18,15 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/table"
 )
 
-// Parcel is a module on its way to a cluster: its documents, signed, and what
-// the studio says of it.
+// Parcel is a signed module and PAR sheet with their release metadata, ready to push.
 type Parcel struct {
 	Pushed  client.Pushed
 	Release dsse.Release
 	KeyID   string
 }
 
-// Pack reads a module and its sheet, asks the module what it is, and signs that.
-// What a cluster would refuse for sure is refused here.
+// Pack reads a module and its PAR sheet, takes the release metadata from the manifest,
+// and signs them. It fails early on input that a cluster is certain to reject.
 func Pack(ctx context.Context, modulePath, sheetPath, studio string, key ed25519.PrivateKey) (*Parcel, error) {
 	wasm, err := read(modulePath)
 	if err != nil {
@@ -47,7 +46,7 @@ func Pack(ctx context.Context, modulePath, sheetPath, studio string, key ed25519
 	}
 	par, err := gate.ParsePAR(sheet)
 	if err != nil {
-		return nil, fmt.Errorf("%s is no PAR sheet: %w", sheetPath, err)
+		return nil, fmt.Errorf("%s is not a valid PAR sheet: %w", sheetPath, err)
 	}
 	if par.ID != man.ID || par.Release != man.Release {
 		return nil, fmt.Errorf("%s is the sheet of %s %s, %s is %s %s", sheetPath, par.ID, par.Release, modulePath, man.ID, man.Release)
@@ -66,10 +65,10 @@ func Pack(ctx context.Context, modulePath, sheetPath, studio string, key ed25519
 	}, nil
 }
 
-// PushProgress tells a person how far a push is. One goroutine.
+// PushProgress prints the progress of a push. It is not safe for concurrent use.
 type PushProgress struct {
 	Out io.Writer
-	// Live rewrites one line; otherwise there is one for each stage.
+	// Live redraws a single line. Otherwise PushProgress prints one line per stage.
 	Live bool
 	Now  func() time.Time
 
@@ -78,7 +77,7 @@ type PushProgress struct {
 	open  bool
 }
 
-// Tell is called with every message.
+// Tell handles one progress message from the cluster.
 func (p *PushProgress) Tell(m *edgereelv1.PushResponse) {
 	now := p.Now()
 	fresh := m.GetStage() != p.stage
@@ -87,7 +86,7 @@ func (p *PushProgress) Tell(m *edgereelv1.PushResponse) {
 	}
 	p.stage, p.told = m.GetStage(), now
 	words := map[string]string{
-		"upload": "upload", "waiting": "every node checks another module; waiting", "admission": "decode, compile, start", "check": "check",
+		"upload": "upload", "waiting": "all nodes are busy checking other modules; waiting", "admission": "decode, compile, start", "check": "check",
 	}
 	text, ok := words[p.stage]
 	if !ok {
@@ -105,7 +104,7 @@ func (p *PushProgress) Tell(m *edgereelv1.PushResponse) {
 	p.open = true
 }
 
-// End leaves the line that was being rewritten.
+// End clears the live line, if there is one.
 func (p *PushProgress) End() {
 	if p.open {
 		fmt.Fprint(p.Out, "\r\x1b[K")

@@ -12,14 +12,14 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/record"
 )
 
-// Replay are the flags of `edgereel studio replay`.
+// Replay holds the flags of `edgereel studio replay`.
 type Replay struct {
 	Module string `help:"The module the round was played with." placeholder:"M.wasm" type:"existingfile" required:""`
 	Record string `help:"The round's record, as ledger round --json prints it; - is standard input." placeholder:"FILE" xor:"record"`
-	Seed   string `help:"The revealed seed, for a record that was exported before; hexadecimal." placeholder:"HEX"`
+	Seed   string `help:"The seed in hexadecimal, if the record was exported before it was revealed." placeholder:"HEX"`
 	JSON   bool   `help:"Print JSON, see docs/cli-json.md."`
-	// Fair asks also that the house could not choose its seed, and Shown is the commitment
-	// that the player was shown before the opening, if it is known.
+	// Fair also requires proof that the house committed to its seed first. Shown, if
+	// known, is the commitment that the player saw before the session opened.
 	Fair  bool   `kong:"-"`
 	Shown string `kong:"-"`
 }
@@ -32,14 +32,14 @@ type ReplayReport struct {
 	Mode         string       `json:"mode"`
 	StakeMinor   int64        `json:"stake_minor"`
 	WinMinor     int64        `json:"win_minor"`
-	Same         bool         `json:"same"`         // whether every bit is
-	Problem      string       `json:"problem"`      // else the first thing that is not: step, field and both values
+	Same         bool         `json:"same"`         // whether the replay matches the record bit for bit
+	Problem      string       `json:"problem"`      // the first difference, with step, field and both values
 	SeedFirst    bool         `json:"seed_first"`   // whether the house committed to its seed before the player's was known
-	SeedProblem  string       `json:"seed_problem"` // else why it did not, or why nothing shows it
+	SeedProblem  string       `json:"seed_problem"` // why seed_first is false
 	Steps        []ReplayStep `json:"steps"`
 }
 
-// ReplayStep is one step as it came out here.
+// ReplayStep is the result of replaying one step.
 type ReplayStep struct {
 	Action       string       `json:"action"`
 	WinMinor     int64        `json:"win_minor"`
@@ -61,14 +61,14 @@ type ReplayDraw struct {
 
 // Help is shown by --help.
 func (*Replay) Help() string {
-	return `Plays a recorded round again from its revealed seed, offline, and compares every
-step bit for bit: draws, win, state, presentation. If it is not the same it names
+	return `Replays a recorded round offline from its revealed seed, and compares the draws,
+win, state and presentation of every step bit for bit. On a mismatch, it prints
 the first step and field that differ, with both values.
 
-The record comes from ledger round --json, or from the cluster with --round. A
-seed is revealed when its session is closed.
+Export the record with ledger round --json, or fetch it from the cluster with
+--round. A seed is revealed when its session is closed.
 
-Exit codes: 0 the same, 10 not the same, 1 anything else.
+Exit codes: 0 identical, 10 different, 1 any other error.
 
 Examples:
   edgereel ledger round 0cb30b8a8b7d663d33639ba1b41011ae-41 --json > round.json
@@ -76,7 +76,7 @@ Examples:
   edgereel studio replay --module game.wasm --round 0cb30b8a8b7d663d33639ba1b41011ae-41`
 }
 
-// Read gives the record that was named.
+// Read parses the record named by --record, or reads it from in if the name is "-".
 func (p *Replay) Read(in io.Reader) (*record.Round, error) {
 	if p.Record != "-" {
 		f, err := os.Open(p.Record)
@@ -137,10 +137,11 @@ func (p *Replay) Do(ctx context.Context, out io.Writer, r *record.Round) error {
 	return nil
 }
 
-// order says whether the house could choose its seed.
+// order returns an error unless the house committed to its seed before it knew the
+// client seed.
 func (p *Replay) order(r *record.Round) error {
 	if p.Shown != "" && !strings.EqualFold(p.Shown, r.Commitment) {
-		return fmt.Errorf("%w: the player was shown the commitment %.64s, the session took %s", record.ErrChosen, p.Shown, r.Commitment)
+		return fmt.Errorf("%w: the player was shown the commitment %.64s, but the session used %s", record.ErrChosen, p.Shown, r.Commitment)
 	}
 	return r.SeedFirst()
 }

@@ -10,14 +10,14 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/proof"
 )
 
-// Simulate are the flags of `edgereel studio simulate`.
+// Simulate holds the flags of `edgereel studio simulate`.
 type Simulate struct {
 	Module string `arg:"" help:"The module." placeholder:"M.wasm" type:"existingfile"`
 	Mode   string `help:"The bet mode." required:""`
-	Rounds Count  `help:"How many rounds; 1e8 is a number too." default:"1e6"`
+	Rounds Count  `help:"Number of rounds, such as 50000 or 1e8." default:"1e6"`
 	Seed   uint64 `help:"The same seed gives the same rounds on any machine." default:"1"`
 	Stake  int64  `help:"Stake in minor units; default is the smallest." placeholder:"MINOR"`
-	Resume string `help:"Keep finished blocks in this file, and go on from it if it is there." placeholder:"FILE" type:"path"`
+	Resume string `help:"Save progress to this file, and resume from it if it exists." placeholder:"FILE" type:"path"`
 	JSON   bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
@@ -30,21 +30,23 @@ type SimulateReport struct {
 	Seed         uint64  `json:"seed"`
 	Rounds       uint64  `json:"rounds"`
 	RTP          float64 `json:"rtp"` // won / cost of all rounds
-	// RTPCI99: where the true return lies with 99 % confidence, if large wins were met.
+	// RTPCI99: 99% confidence interval of the RTP; reliable only if the run included
+	// the large wins.
 	RTPCI99            [2]float64 `json:"rtp_ci99"`
 	HitFrequency       float64    `json:"hit_frequency"`         // share of rounds that pay
 	SD                 float64    `json:"sd"`                    // standard deviation of a round's win per unit of cost
-	MaxWinX            float64    `json:"max_win_x"`             // the largest win met per unit of cost
+	MaxWinX            float64    `json:"max_win_x"`             // largest observed win, per unit of cost
 	FeatureFrequency   float64    `json:"feature_frequency"`     // share of rounds of more than one step
-	FuelMax            int64      `json:"fuel_max"`              // the most one step spent
-	RoundsPerCPUSecond float64    `json:"rounds_per_cpu_second"` // of this run; all else is the same on any machine
-	OutcomeDigest      string     `json:"outcome_digest"`        // SHA-256 over what was simulated and every round in order
+	FuelMax            int64      `json:"fuel_max"`              // most fuel used by one step
+	RoundsPerCPUSecond float64    `json:"rounds_per_cpu_second"` // speed of this run; all other fields are the same on any machine
+	OutcomeDigest      string     `json:"outcome_digest"`        // SHA-256 of the simulation's parameters and every round in order
 }
 
 // Help is shown by --help.
 func (*Simulate) Help() string {
-	return `Plays whole rounds on all cores, on the path that plays for money, with the
-strategy that the studio declared. The module runs on this machine, whatever its digest.
+	return `Plays random rounds on all cores, with the same code as real play and the
+module's declared strategy. The module runs locally and does not need to be
+approved.
 
 Examples:
   edgereel studio simulate game.wasm --mode base

@@ -1,11 +1,10 @@
-// Package studio is what a studio does with a module before anyone plays it:
-// look into it, simulate it, compute it exactly.
+// Package studio implements the local `edgereel studio` commands, which build,
+// inspect, play, simulate and check a module before it is released.
 //
-// It promises to print one line of JSON with --json, and nothing else on
-// standard output; progress goes to standard error. A module runs on the
-// machine where the verb runs, with the rights of a sandbox without files,
-// network or clock, but with nobody's permission: the verbs admit the file they
-// are given, whatever its digest.
+// With --json, a command prints only JSON on standard output. Progress goes to
+// standard error. Modules run locally, in a sandbox without files, network or clock.
+// Unlike a node, these commands run any module that they are given, without an
+// allow-list.
 package studio
 
 import (
@@ -25,16 +24,16 @@ import (
 	"github.com/edgereel/edgereel/games"
 )
 
-// ErrNo ends a verb whose question was answered, and the answer is no. The
-// report was printed.
+// ErrNo means that the command printed its report and the result is negative, for
+// example a failed check.
 var ErrNo = errors.New("the answer is no")
 
-// ErrUnproved ends a check that found nothing wrong and could not prove what a
-// release needs. The report was printed.
-var ErrUnproved = errors.New("too little is proved")
+// ErrUnproved means that a check printed its report and found no fault, but lacks the
+// evidence to pass.
+var ErrUnproved = errors.New("not enough evidence to pass")
 
-// load starts the game of a file: a module on a host of its own, or a table.
-// The caller closes it.
+// load loads a table file, or a module file on a new host. The caller must close the
+// returned Closer.
 func load(ctx context.Context, path string) (gamelogic.Game, io.Closer, error) {
 	file, err := read(path)
 	if err != nil {
@@ -58,7 +57,7 @@ func load(ctx context.Context, path string) (gamelogic.Game, io.Closer, error) {
 	return m, host, nil
 }
 
-// Admit reads a file that a host takes as a game.
+// Admit reads a game file and checks that a host accepts it.
 func Admit(ctx context.Context, path string) (games.Game, error) {
 	game, host, err := load(ctx, path)
 	if err != nil {
@@ -68,7 +67,7 @@ func Admit(ctx context.Context, path string) (games.Game, error) {
 	return games.Game{ID: game.Manifest().ID, Wasm: file}, errors.Join(err, host.Close())
 }
 
-// closing is a Close that cannot fail.
+// closing adapts a function that cannot fail to io.Closer.
 type closing func()
 
 func (c closing) Close() error {
@@ -76,8 +75,8 @@ func (c closing) Close() error {
 	return nil
 }
 
-// Most of a file that is taken in: what tells that a module is too long, and a
-// whole table.
+// Limits on how much of a file is read. They are enough to detect an oversized module,
+// and to hold a whole table.
 const (
 	mostModule = 16 << 20
 	mostTable  = 1 << 30
@@ -100,7 +99,7 @@ func read(path string) ([]byte, error) {
 	return file, nil
 }
 
-// stake is the asked one, or the smallest that the module takes in the mode.
+// stake returns the requested stake, or the mode's minimum stake if asked is 0.
 func stake(m gamelogic.Game, mode string, asked int64) (int64, error) {
 	x, ok := m.Manifest().Mode(mode)
 	if !ok {
@@ -119,17 +118,17 @@ func stake(m gamelogic.Game, mode string, asked int64) (int64, error) {
 			return k * unit, nil
 		}
 	}
-	return 0, fmt.Errorf("%w: name one with --stake", gamelogic.ErrBadStake)
+	return 0, fmt.Errorf("%w: specify one with --stake", gamelogic.ErrBadStake)
 }
 
-// Count is a number of things that may be written like 1e8.
+// Count is a positive integer flag that accepts scientific notation, such as 1e8.
 type Count uint64
 
 // UnmarshalText reads 100000000, 1e8 or 2.5e6.
 func (c *Count) UnmarshalText(text []byte) error {
 	v, ok := new(big.Rat).SetString(string(text))
 	if !ok || len(text) > 20 || !v.IsInt() || v.Sign() <= 0 || !v.Num().IsUint64() {
-		return fmt.Errorf("%q is no whole number above 0, like 1000000 or 1e6", text)
+		return fmt.Errorf("%q is not a whole number above 0, like 1000000 or 1e6", text)
 	}
 	*c = Count(v.Num().Uint64())
 	return nil
@@ -146,7 +145,7 @@ func printJSON(out io.Writer, value any) error {
 
 func digestText(d [32]byte) string { return hex.EncodeToString(d[:]) }
 
-// float is the nearest double, for people and plots; null stands for nothing.
+// float returns the float64 nearest to r, or nil if r is nil.
 func float(r *big.Rat) *float64 {
 	if r == nil {
 		return nil

@@ -13,18 +13,18 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// Try are the flags of `edgereel studio try`.
+// Try holds the flags of `edgereel studio try`.
 type Try struct {
 	Module string   `arg:"" help:"The module, or a project that is built first." placeholder:"M.wasm" type:"path"`
 	Mode   string   `help:"The bet mode; default is the module's first." placeholder:"M"`
 	Stake  int64    `help:"Stake in minor units; default is the smallest." placeholder:"MINOR"`
-	Seed   uint64   `help:"Rounds of the same module, seed and number are the same." default:"1"`
+	Seed   uint64   `help:"The same module, seed and round number give the same round." default:"1"`
 	Round  uint64   `help:"Number of the first round to play (default ${default})." default:"1" placeholder:"N"`
-	Rounds Count    `help:"How many rounds; with --until at most so many (default 1, with --until 1e6)." placeholder:"N"`
-	Until  string   `help:"Play silently until a round is like this, and show that one: win, x=N (pays N stakes), step=K (has K steps), or the name of a feature." placeholder:"WHAT"`
-	Choice []string `help:"What to take where it is offered: ACTION, or ACTION=N for one of its choices." placeholder:"ACTION=N"`
-	Watch  string   `help:"Go on: when a file in DIR (or DIR itself) changes, build and play the same draws again." placeholder:"DIR" type:"path"`
-	Build  string   `help:"How to build, a shell command; default is what studio build does, if DIR is a project." placeholder:"CMD"`
+	Rounds Count    `help:"Number of rounds to play, or with --until the most to search (default 1, with --until 1e6)." placeholder:"N"`
+	Until  string   `help:"Play silently until a round matches, and show it: win, x=N (pays N stakes), step=K (has K steps), or the name of a feature." placeholder:"WHAT"`
+	Choice []string `help:"Action to take whenever it is offered: ACTION, or ACTION=N for one of its choices." placeholder:"ACTION=N"`
+	Watch  string   `help:"Rebuild and replay the same draws whenever DIR or a file in it changes." placeholder:"DIR" type:"path"`
+	Build  string   `help:"Shell command that builds the module; default is studio build, if DIR is a project." placeholder:"CMD"`
 	JSON   bool     `help:"Print JSON, one line for a step, see docs/cli-json.md."`
 }
 
@@ -35,18 +35,18 @@ type TryReport struct {
 	Mode         string         `json:"mode"`
 	StakeMinor   int64          `json:"stake_minor"`
 	Seed         uint64         `json:"seed"`
-	Round        uint64         `json:"round"` // of the seed, from 1
-	Step         int            `json:"step"`  // of the round, from 1
+	Round        uint64         `json:"round"` // round number for this seed, from 1
+	Step         int            `json:"step"`  // step number in the round, from 1
 	Action       string         `json:"action"`
 	Choice       uint32         `json:"choice"`
 	Draws        []TryDraw      `json:"draws"`
 	WinMinor     int64          `json:"win_minor"`
-	WonMinor     int64          `json:"won_minor"` // of the round so far
+	WonMinor     int64          `json:"won_minor"` // total win of the round so far
 	Closed       bool           `json:"closed"`
-	Next         []TryAction    `json:"next"`         // what is offered now
-	State        string         `json:"state"`        // what the next step is given, hexadecimal
-	Presentation tryPresentable `json:"presentation"` // as it is when it is JSON, else hexadecimal; null when there is nothing
-	Fuel         int64          `json:"fuel"`         // what the step spent
+	Next         []TryAction    `json:"next"`         // actions offered next
+	State        string         `json:"state"`        // state passed to the next step, hexadecimal
+	Presentation tryPresentable `json:"presentation"` // verbatim if it is JSON, otherwise hexadecimal; null if empty
+	Fuel         int64          `json:"fuel"`         // fuel used by the step
 	Incident     string         `json:"incident"`     // why the step failed; empty when it did not
 }
 
@@ -65,22 +65,24 @@ type TryAction struct {
 
 // Help is shown by --help.
 func (*Try) Help() string {
-	return `Plays rounds on this machine, on the path that plays for money, and prints every
-step: draws, grid, wins, what may follow, state and fuel. Where the player has to
-decide, --choice does; without it you are asked on a terminal, and elsewhere the
-module's declared strategy answers.
+	return `Plays rounds locally, with the same code as real play, and prints each step's
+draws, grid, wins, next actions, state and fuel. Use --choice to make the
+player's decisions. Without it, you are prompted on a terminal, and otherwise
+the module's declared strategy decides.
 
-A presentation that is JSON with "grid" (reels of symbols from the top), "wins" or
-"lines" (a list), "falls" (a list of objects with a grid) and "feature" (a name) is
-laid out; anything else is printed as it is. --until NAME finds a round whose "feature" is NAME, or that has a field
-beginning with NAME that is not 0, false or empty; - and _ are the same there.
-"--until feature" finds a round of more than one step.
+These fields of a JSON presentation are formatted: "grid" (reels of symbols,
+from the top), "wins" or "lines" (a list), "falls" (a list of objects with a
+grid) and "feature" (a name). Anything else is printed unchanged.
 
-With --watch the module is built again when a file changes, and the round that is
-on the screen is played again with the same draws. A folder that is no project, and
-for which there is no --build, is watched for a module that something else builds.
+--until NAME finds a round whose "feature" is NAME, or that has a field starting
+with NAME whose value is not 0, false or empty. It treats - and _ as equal.
+"--until feature" finds a round with more than one step.
 
-Exit codes: 0 played, 10 no such round was found, 1 anything else.
+With --watch, the module is rebuilt whenever a file changes, and the displayed
+round is replayed with the same draws. If the directory is not a project and
+--build is not set, the command waits for another tool to rebuild the module.
+
+Exit codes: 0 played, 10 no matching round found, 1 any other error.
 
 Examples:
   edgereel studio try game.wasm
@@ -90,27 +92,27 @@ Examples:
   edgereel studio try build/game.wasm --watch src --build "make"`
 }
 
-// Console is how a person sits before a verb.
+// Console holds the input and output of an interactive command.
 type Console struct {
 	In       io.Reader
 	Out      io.Writer
-	Terminal bool // In and Out are a person's
+	Terminal bool // whether In and Out are a terminal
 }
 
-// tried is the state of one `studio try`. One goroutine.
-type tried struct {
+// tryRun is the state of one run of `studio try`. It is not safe for concurrent use.
+type tryRun struct {
 	*Try
 	c       Console
 	lines   *bufio.Scanner
 	until   condition
 	choices map[string]uint32
 	p       *Progress
-	project string // folder that studio build knows how to build, or none
+	project string // project directory to build, or ""
 }
 
-// Do plays and prints, and with --watch until ctx ends.
+// Do plays rounds and prints them. With --watch, it runs until ctx is done.
 func (t *Try) Do(ctx context.Context, c Console, p *Progress) error {
-	x := &tried{Try: t, c: c, lines: bufio.NewScanner(c.In), choices: map[string]uint32{}, p: p}
+	x := &tryRun{Try: t, c: c, lines: bufio.NewScanner(c.In), choices: map[string]uint32{}, p: p}
 	var err error
 	if x.until, err = parseUntil(t.Until); err != nil {
 		return err
@@ -119,12 +121,12 @@ func (t *Try) Do(ctx context.Context, c Console, p *Progress) error {
 		name, number, some := strings.Cut(choice, "=")
 		n, err := strconv.ParseUint(number, 10, 32)
 		if name == "" || some && err != nil {
-			return fmt.Errorf("%w: --choice %q is no ACTION and no ACTION=N", ErrFlag, choice)
+			return fmt.Errorf("%w: --choice %q must be ACTION or ACTION=N", ErrFlag, choice)
 		}
 		x.choices[name] = uint32(n)
 	}
 	if t.Round == 0 {
-		return fmt.Errorf("%w: --round begins with 1", ErrFlag)
+		return fmt.Errorf("%w: --round must be at least 1", ErrFlag)
 	}
 	x.findProject()
 	if t.Watch != "" {
@@ -136,9 +138,9 @@ func (t *Try) Do(ctx context.Context, c Console, p *Progress) error {
 	return x.once(ctx, nil)
 }
 
-// once loads the module, plays what was asked for, and unloads it. The log
-// keeps the draws of the rounds shown, and gives them again if it has some.
-func (x *tried) once(ctx context.Context, log *drawLog) error {
+// once loads the module, plays the requested rounds and unloads it. If log is not nil,
+// once replays the draws stored in it and records new ones.
+func (x *tryRun) once(ctx context.Context, log *drawLog) error {
 	m, host, err := load(ctx, x.Module)
 	if err != nil {
 		return err
@@ -147,7 +149,7 @@ func (x *tried) once(ctx context.Context, log *drawLog) error {
 	return errors.Join(err, host.Close())
 }
 
-func (x *tried) rounds(ctx context.Context, m gamelogic.Game, log *drawLog) error {
+func (x *tryRun) rounds(ctx context.Context, m gamelogic.Game, log *drawLog) error {
 	mode := cmp.Or(x.Mode, m.Manifest().Modes[0].Name)
 	stakeMinor, err := stake(m, mode, x.Stake)
 	if err != nil {
@@ -162,7 +164,7 @@ func (x *tried) rounds(ctx context.Context, m gamelogic.Game, log *drawLog) erro
 			return fmt.Errorf("%w: --choice: %w", ErrFlag, err)
 		}
 	}
-	g := &trying{x: x, m: m, mode: mode, stakeMinor: stakeMinor, log: log}
+	g := &tryGame{x: x, m: m, mode: mode, stakeMinor: stakeMinor, log: log}
 	first, many := x.Round, max(uint64(x.Rounds), 1)
 	if x.until.search() {
 		if x.Rounds == 0 {

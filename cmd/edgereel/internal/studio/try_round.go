@@ -13,23 +13,23 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// ErrFlag is a flag of try that asks nothing that has an answer.
+// ErrFlag means that a flag of `studio try` has an invalid value.
 var ErrFlag = errors.New("bad flag")
 
-// domainTry keeps the draws of a trial apart from any others.
+// domainTry separates the draws of `studio try` from all other draws.
 const domainTry = "edgereel/try/1"
 
-// trying is a module being tried. One goroutine.
-type trying struct {
-	x          *tried
+// tryGame plays rounds of one loaded game. It is not safe for concurrent use.
+type tryGame struct {
+	x          *tryRun
 	m          gamelogic.Game
 	mode       string
 	stakeMinor int64
 	log        *drawLog
 }
 
-// drawLog keeps the draws of one round, step by step, over changes of the
-// module: another module has another stream of draws.
+// drawLog stores the draws of each step of one round, so that they survive a rebuild.
+// The seed is not enough, because the draw stream depends on the module's digest.
 type drawLog struct {
 	round uint64
 	steps [][]uint32
@@ -43,15 +43,15 @@ type played struct {
 	err  error
 }
 
-// stream gives a round's draws: a function of module, seed and number alone.
-func (g *trying) stream(round uint64) *gamelogic.Stream {
+// stream returns a round's draws, which depend only on the module, the seed and the
+// round number.
+func (g *tryGame) stream(round uint64) *gamelogic.Stream {
 	seed := sha256.Sum256(fmt.Appendf(nil, "%s %d", domainTry, g.x.Seed))
 	return gamelogic.NewStream(seed, g.m.Digest(), round)
 }
 
-// round plays a round and tells each of its steps. A step that fails is told
-// too, with what is known of it.
-func (g *trying) round(ctx context.Context, round uint64, decide decider, tell func(played) error) error {
+// round plays a round and calls tell for each step, including a step that fails.
+func (g *tryGame) round(ctx context.Context, round uint64, decide decider, tell func(played) error) error {
 	stream := g.stream(round)
 	st := gamelogic.Step{Mode: g.mode, Action: g.m.Manifest().Actions[0].Name, StakeMinor: g.stakeMinor}
 	for step := 1; ; step++ {
@@ -73,9 +73,9 @@ func (g *trying) round(ctx context.Context, round uint64, decide decider, tell f
 	}
 }
 
-// step plays with the draws the log has for it, as long as they fit, else with
-// those of the stream.
-func (g *trying) step(ctx context.Context, st *gamelogic.Step, stream *gamelogic.Stream, round uint64, step int) (gamelogic.Outcome, error) {
+// step plays one step with its logged draws if they are still valid, and with draws
+// from the stream otherwise.
+func (g *tryGame) step(ctx context.Context, st *gamelogic.Step, stream *gamelogic.Stream, round uint64, step int) (gamelogic.Outcome, error) {
 	if g.log != nil && g.log.round == round && step <= len(g.log.steps) {
 		values := g.log.steps[step-1]
 		st.Draws = gamelogic.NewScriptedDraws(values)
@@ -84,7 +84,7 @@ func (g *trying) step(ctx context.Context, st *gamelogic.Step, stream *gamelogic
 			stream.Step() // so that a later step has the draws it would have had
 			return out, nil
 		}
-		g.log.steps = g.log.steps[:step-1] // it draws otherwise now
+		g.log.steps = g.log.steps[:step-1] // the rebuilt module draws differently from here on
 	}
 	st.Draws = stream.Step()
 	out, err := g.m.Play(ctx, *st)
@@ -99,11 +99,11 @@ func (g *trying) step(ctx context.Context, st *gamelogic.Step, stream *gamelogic
 	return out, err
 }
 
-// decider says what to do in an open round.
+// decider picks the next action and choice in an open round.
 type decider func(ctx context.Context, st gamelogic.Step, offered []string) (action string, choice uint32, err error)
 
-// declared takes what --choice says, else what the module's strategy does.
-func (g *trying) declared(ctx context.Context, st gamelogic.Step, offered []string) (string, uint32, error) {
+// declared follows --choice if it applies, and the module's strategy otherwise.
+func (g *tryGame) declared(ctx context.Context, st gamelogic.Step, offered []string) (string, uint32, error) {
 	for _, name := range offered {
 		if choice, ok := g.x.choices[name]; ok {
 			return name, choice, nil
@@ -112,11 +112,11 @@ func (g *trying) declared(ctx context.Context, st gamelogic.Step, offered []stri
 	if m, ok := g.m.(*gamelogic.Module); ok {
 		return m.Advise(ctx, st, offered)
 	}
-	return offered[0], 0, nil // such games offer no choice
+	return offered[0], 0, nil // table games offer no choices
 }
 
-// find plays silently until a round is as asked for.
-func (g *trying) find(ctx context.Context, first, many uint64) (uint64, error) {
+// find plays silently and returns the number of the first round that matches --until.
+func (g *tryGame) find(ctx context.Context, first, many uint64) (uint64, error) {
 	for round := first; round < first+many; round++ {
 		won, steps, shown := int64(0), 0, false
 		err := g.quiet().round(ctx, round, g.declared, func(p played) error {
@@ -134,18 +134,18 @@ func (g *trying) find(ctx context.Context, first, many uint64) (uint64, error) {
 		g.x.p.tell(round-first+1, many)
 	}
 	g.x.p.end()
-	g.x.p.say("none of %d rounds is like %q: ask for more with --rounds, or for others with --seed", many, g.x.Until)
+	g.x.p.say("none of %d rounds matches %q: raise --rounds or try another --seed", many, g.x.Until)
 	return 0, ErrNo
 }
 
-// quiet is the same without a log.
-func (g *trying) quiet() *trying {
+// quiet returns a copy of g that does not log draws.
+func (g *tryGame) quiet() *tryGame {
 	q := *g
 	q.log = nil
 	return &q
 }
 
-// condition is what --until asks for; the zero value is no search.
+// condition is the parsed value of --until. The zero value disables the search.
 type condition struct {
 	win     bool
 	atLeast *big.Rat // stakes
@@ -171,7 +171,7 @@ func parseUntil(s string) (c condition, err error) {
 			return c, fmt.Errorf("%w: --until step=K needs a whole number above 0, not %q", ErrFlag, value)
 		}
 	case some:
-		return c, fmt.Errorf("%w: --until knows win, x=N, step=K and names of features, not %q", ErrFlag, s)
+		return c, fmt.Errorf("%w: --until accepts win, x=N, step=K and names of features, not %q", ErrFlag, s)
 	default:
 		c.feature = featureName(s)
 	}
@@ -192,7 +192,7 @@ func (c condition) round(wonMinor, stakeMinor int64, steps int) bool {
 	return false
 }
 
-// shown tells whether a presentation shows the feature.
+// shown reports whether a presentation shows the feature.
 func (c condition) shown(presentation []byte) bool {
 	if c.feature == "" {
 		return false

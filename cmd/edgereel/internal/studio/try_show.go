@@ -22,7 +22,8 @@ type field struct {
 	value json.RawMessage
 }
 
-// fieldsOf takes a presentation apart in its order; false when it is no object.
+// fieldsOf returns a presentation's fields in order, or false if it is not a JSON
+// object.
 func fieldsOf(presentation []byte) ([]field, bool) {
 	d := json.NewDecoder(bytes.NewReader(presentation))
 	if token, err := d.Token(); err != nil || token != json.Delim('{') {
@@ -41,7 +42,8 @@ func fieldsOf(presentation []byte) ([]field, bool) {
 	return fields, true
 }
 
-// text is a string or a list of strings without quotes, else the JSON.
+// text returns a string or list of strings without quotes, and any other value as
+// JSON.
 func (f field) text() string {
 	var s string
 	var list []string
@@ -59,7 +61,7 @@ func (f field) nothing() bool {
 }
 
 // show plays a round and prints its steps.
-func (g *trying) show(ctx context.Context, round uint64) error {
+func (g *tryGame) show(ctx context.Context, round uint64) error {
 	if g.x.JSON {
 		return g.round(ctx, round, g.decide, func(p played) error { return printJSON(g.x.c.Out, g.report(round, p)) })
 	}
@@ -84,8 +86,9 @@ func (g *trying) show(ctx context.Context, round uint64) error {
 
 func times(won, of int64) string { return strconv.FormatFloat(float64(won)/float64(of), 'f', 2, 64) }
 
-// decide asks a person who can answer, and else the declared strategy.
-func (g *trying) decide(ctx context.Context, st gamelogic.Step, offered []string) (string, uint32, error) {
+// decide prompts the user in an interactive session, and otherwise follows --choice or
+// the declared strategy.
+func (g *tryGame) decide(ctx context.Context, st gamelogic.Step, offered []string) (string, uint32, error) {
 	action, choice, err := g.declared(ctx, st, offered)
 	if err != nil || !g.x.c.Terminal || g.x.JSON || g.x.Watch != "" {
 		return action, choice, err
@@ -103,7 +106,7 @@ func (g *trying) decide(ctx context.Context, st gamelogic.Step, offered []string
 		if text == "" {
 			break
 		}
-		if name, n, ok := g.understand(text, offered); ok {
+		if name, n, ok := g.parseChoice(text, offered); ok {
 			return name, n, nil
 		}
 		fmt.Fprintf(g.x.c.Out, "%q is none of them\n", text)
@@ -111,8 +114,9 @@ func (g *trying) decide(ctx context.Context, st gamelogic.Step, offered []string
 	return action, choice, nil
 }
 
-// understand reads ACTION, ACTION=N, or N where only one action is offered.
-func (g *trying) understand(text string, offered []string) (string, uint32, bool) {
+// parseChoice parses ACTION or ACTION=N. It also accepts a bare N if only one action
+// is offered.
+func (g *tryGame) parseChoice(text string, offered []string) (string, uint32, bool) {
 	name, number, some := strings.Cut(text, "=")
 	if _, err := strconv.ParseUint(text, 10, 32); err == nil && len(offered) == 1 {
 		name, number, some = offered[0], text, true
@@ -126,7 +130,7 @@ func (g *trying) understand(text string, offered []string) (string, uint32, bool
 }
 
 // offers lists actions with their choices.
-func (g *trying) offers(actions []string) string {
+func (g *tryGame) offers(actions []string) string {
 	var out []string
 	for _, name := range actions {
 		if a, _ := g.m.Manifest().Action(name); a.Choices > 1 {
@@ -144,7 +148,7 @@ func answer(action string, choice uint32) string {
 	return fmt.Sprintf("%s=%d", action, choice)
 }
 
-func (g *trying) print(p played) error {
+func (g *tryGame) print(p played) error {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "step %d: %s\n", p.step, answer(p.st.Action, p.st.Choice))
 	var draws []string
@@ -154,7 +158,7 @@ func (g *trying) print(p played) error {
 	if len(draws) > 0 {
 		fmt.Fprintf(&b, "  draws  %s\n", strings.Join(draws, ", "))
 	}
-	if p.err != nil { // it is reported as the end of the verb
+	if p.err != nil { // the command prints the error when it exits
 		_, err := g.x.c.Out.Write(b.Bytes())
 		return err
 	}
@@ -171,7 +175,7 @@ func (g *trying) print(p played) error {
 	return err
 }
 
-// present lays out what it knows of a presentation.
+// present prints a presentation, and formats the fields that it recognizes.
 func present(w io.Writer, presentation []byte) {
 	if len(presentation) == 0 {
 		return
@@ -253,11 +257,11 @@ func flat(value json.RawMessage) string {
 	return string(value)
 }
 
-// tryPresentable is a presentation as JSON: as it is when it is JSON, else as a
-// string of hexadecimal digits; null when there is none.
+// tryPresentable encodes a presentation verbatim if it is valid JSON, as null if it is
+// empty, and otherwise as a hexadecimal string.
 type tryPresentable []byte
 
-// MarshalJSON writes it.
+// MarshalJSON implements json.Marshaler.
 func (p tryPresentable) MarshalJSON() ([]byte, error) {
 	switch {
 	case len(p) == 0:
@@ -268,7 +272,7 @@ func (p tryPresentable) MarshalJSON() ([]byte, error) {
 	return json.Marshal(hex.EncodeToString(p))
 }
 
-func (g *trying) report(round uint64, p played) *TryReport {
+func (g *tryGame) report(round uint64, p played) *TryReport {
 	r := &TryReport{
 		Schema: 1, ModuleDigest: digestText(g.m.Digest()), Mode: g.mode, StakeMinor: g.stakeMinor, Seed: g.x.Seed, Round: round,
 		Step: p.step, Action: p.st.Action, Choice: p.st.Choice, Draws: []TryDraw{}, WinMinor: p.out.WinMinor,

@@ -12,13 +12,12 @@ import (
 	"time"
 )
 
-// watchEvery is how often files are looked at.
+// watchEvery is the interval at which files are polled.
 const watchEvery = 300 * time.Millisecond
 
-// watch plays, and plays again after every change that can be built, until ctx
-// ends. What does not build or does not play is said, and the next change is
-// waited for.
-func (x *tried) watch(ctx context.Context) error {
+// watch rebuilds and replays after every file change until ctx is done. It prints
+// build and play errors, and keeps watching.
+func (x *tryRun) watch(ctx context.Context) error {
 	log, last, again := &drawLog{}, [32]byte{}, false
 	for {
 		before, err := x.stamp()
@@ -32,8 +31,8 @@ func (x *tried) watch(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		// What changed meanwhile may be an edit, which a build has to see, or what
-		// every build writes, which it must not see for ever.
+		// A change during the build may be an edit, so build again. Do that only once,
+		// because the build itself may be writing the files.
 		if again = after != before && !again; again {
 			continue
 		}
@@ -44,9 +43,9 @@ func (x *tried) watch(ctx context.Context) error {
 	}
 }
 
-// renew builds and plays what came of it, if it is another module than the last
-// one. Its error is one that no change of a file helps; nil when ctx ended.
-func (x *tried) renew(ctx context.Context, log *drawLog, last *[32]byte) error {
+// renew rebuilds the module and plays it if its digest changed. It returns only errors
+// that editing a file cannot fix, and nil if ctx is done.
+func (x *tryRun) renew(ctx context.Context, log *drawLog, last *[32]byte) error {
 	err := x.build(ctx)
 	if err == nil {
 		var file []byte
@@ -59,7 +58,7 @@ func (x *tried) renew(ctx context.Context, log *drawLog, last *[32]byte) error {
 	}
 	switch {
 	case ctx.Err() != nil:
-		return nil //nolint:nilerr // the way to end it
+		return nil //nolint:nilerr // cancellation is the normal exit
 	case errors.Is(err, ErrFlag), errors.Is(err, ErrUsage), errors.Is(err, ErrNoCompiler):
 		return err
 	case err != nil && !errors.Is(err, ErrNo):
@@ -68,28 +67,28 @@ func (x *tried) renew(ctx context.Context, log *drawLog, last *[32]byte) error {
 	return nil
 }
 
-// findProject tells what is to be built, and by what. A module that is named as
-// a folder is that folder's game.wasm.
-func (x *tried) findProject() {
+// findProject determines which directory to build, if any. If the module argument is a
+// directory, the module is the game.wasm in it.
+func (x *tryRun) findProject() {
 	dir := x.Watch
 	if info, err := os.Stat(x.Module); err == nil && info.IsDir() {
 		dir, x.Module = x.Module, filepath.Join(x.Module, "game.wasm")
-		x.project = dir // if it is none, building says so
+		x.project = dir // the build fails later if dir is not a project
 	}
 	if _, err := detect(dir); dir != "" && err == nil {
 		x.project = dir
 	}
 }
 
-// build calls what builds, if anything does. What a compiler says is a
-// person's to read.
-func (x *tried) build(ctx context.Context) error {
+// build runs the --build command or compiles the project, if there is one. The output
+// goes to the progress writer.
+func (x *tryRun) build(ctx context.Context) error {
 	switch {
 	case x.Build != "":
 		command := exec.CommandContext(ctx, "sh", "-c", x.Build)
 		command.Stdout, command.Stderr = x.p.Out, x.p.Out
 		if err := command.Run(); err != nil {
-			return fmt.Errorf("build by %q: %w", x.Build, err)
+			return fmt.Errorf("run build command %q: %w", x.Build, err)
 		}
 	case x.project != "":
 		_, err := Compile(ctx, x.project, x.Module, x.p.Out)
@@ -98,8 +97,8 @@ func (x *tried) build(ctx context.Context) error {
 	return nil
 }
 
-// change waits until the files are others than before.
-func (x *tried) change(ctx context.Context, before stamp) error {
+// change waits until the watched files differ from before.
+func (x *tryRun) change(ctx context.Context, before stamp) error {
 	ticker := time.NewTicker(watchEvery)
 	defer ticker.Stop()
 	for {
@@ -118,18 +117,18 @@ func (x *tried) change(ctx context.Context, before stamp) error {
 	}
 }
 
-// stamp is the newest change among files, their number and their length: an
-// editor that keeps old times still changes one of them.
+// stamp summarizes the watched files by their latest modification time, count and
+// total size. The last two detect edits that preserve timestamps.
 type stamp struct {
 	newest time.Time
 	files  int
 	bytes  int64
 }
 
-// stamp looks at what is watched. Names that begin with a dot and the folders
-// of package managers and build products are not looked into; the module only
-// where nothing builds it, else every build would be a change.
-func (x *tried) stamp() (s stamp, err error) {
+// stamp scans the watched files. It skips hidden files and directories, dependencies
+// and build output. If this command builds the module, it also skips the module, or
+// every build would trigger another.
+func (x *tryRun) stamp() (s stamp, err error) {
 	module, err := filepath.Abs(x.Module)
 	if err != nil {
 		return s, fmt.Errorf("watch: %w", err)
@@ -141,7 +140,7 @@ func (x *tried) stamp() (s stamp, err error) {
 	err = filepath.WalkDir(root, func(path string, e fs.DirEntry, err error) error {
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
-			return nil // removed while looked at
+			return nil // removed during the scan
 		case err != nil:
 			return err
 		case e.IsDir() && path != root && skipped(e.Name()):
@@ -151,7 +150,7 @@ func (x *tried) stamp() (s stamp, err error) {
 		}
 		info, err := e.Info()
 		if err != nil {
-			return nil //nolint:nilerr // likewise
+			return nil //nolint:nilerr // removed during the scan
 		}
 		s.files++
 		s.bytes += info.Size()
