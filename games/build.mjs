@@ -1,10 +1,10 @@
-// Builds modules in one process, which spares most of the compiler's start.
+// Builds all modules in one process, to save most of the compiler's startup time.
 // Arguments: the compiler's module, then for each module its source, its
 // variant and where to write it. Paths are relative to the repository.
 import { pathToFileURL } from "node:url";
 import { setFlagsFromString } from "node:v8";
 
-// The compiler's optimiser is WebAssembly. To optimise that in turn takes longer than the builds.
+// The compiler's optimiser is itself WebAssembly. Letting V8 optimise it takes longer than the builds.
 setFlagsFromString("--liftoff-only");
 
 const [compiler, ...rest] = process.argv.slice(2);

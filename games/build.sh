@@ -21,7 +21,7 @@ fi
 out=$(mktemp -d)
 trap 'rm -rf "$out"' EXIT
 status=0
-# source folder, variant (a constant of the source), module
+# Columns: source directory, value of the VARIANT constant, output module.
 modules='harbor-lines 0 harbor-lines/harbor-lines.wasm
 comet-spins 0 comet-spins/comet-spins.wasm
 lantern-ways 96 lantern-ways/lantern-ways.wasm

@@ -1,6 +1,6 @@
-// Package games carries the reference slots as built modules with their PAR
-// sheets. It promises that the bytes are what the source beside them builds; it
-// runs nothing.
+// Package games embeds the reference slots as compiled modules with their PAR sheets.
+// A test checks that each module matches its source. The package does not run the
+// games.
 package games
 
 import (
@@ -17,9 +17,9 @@ import (
 //go:embed quarry-falls/quarry-falls.wasm quarry-falls/par.json
 var files embed.FS
 
-// Game is one reference slot. The slices are the caller's own.
+// Game is one reference slot. The caller may modify the slices.
 type Game struct {
-	ID   string // of a variant: the family's and the variant's
+	ID   string // for a variant, the family ID followed by the variant
 	Wasm []byte // module, ABI v1
 	Par  []byte // PAR sheet, JSON of par.Sheet
 }
@@ -38,7 +38,7 @@ func All() []Game {
 func read(name string) []byte {
 	b, err := files.ReadFile(name)
 	if err != nil {
-		panic("games: " + err.Error()) // the compiler put it there
+		panic("games: " + err.Error()) // unreachable: the file is embedded
 	}
 	return b
 }

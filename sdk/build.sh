@@ -4,9 +4,9 @@
 #
 #   sdk/build.sh [--check] [rust|assemblyscript|c|go]...
 #
-# A module is the same byte for byte only from the same compiler, so each is
-# pinned here. Another version, or none, is a skip with its reason; with
-# EDGEREEL_TOOLCHAINS=required it is a failure.
+# Builds are reproducible only with the same compiler version, so each is pinned
+# here. A language is skipped if its compiler is missing or differs, but with
+# EDGEREEL_TOOLCHAINS=required the script fails instead.
 set -eu
 
 here=$(cd "$(dirname "$0")" && pwd)
@@ -20,7 +20,7 @@ out=$(mktemp -d)
 trap 'rm -rf "$out"' EXIT
 status=0
 
-# pinned LANGUAGE WANTED FOUND: whether the compiler is the one of the committed module.
+# pinned LANGUAGE WANTED FOUND succeeds if FOUND is the pinned compiler version.
 pinned() {
   case $3 in
   "$2"*) return 0 ;;
@@ -34,12 +34,12 @@ pinned() {
   return 1
 }
 
-# Debian's compiler, which has the library for wasm32, before any other.
+# Prefer Debian's compiler, which has the standard library for wasm32.
 rust_compiler() {
   if [ -x /usr/bin/rustc ]; then echo /usr/bin/rustc; else command -v rustc || true; fi
 }
 
-# rust_version says which it is, or what it lacks.
+# rust_version prints the compiler's version, or the component that it lacks.
 rust_version() {
   if [ -z "$1" ]; then
     return
@@ -91,7 +91,7 @@ build_go() {
   keep go
 }
 
-# keep LANGUAGE: puts the module where it is committed, or compares it.
+# keep LANGUAGE replaces the committed module, or with --check compares the two.
 keep() {
   target=$here/$1/example/example.wasm
   if [ -z "$check" ]; then

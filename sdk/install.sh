@@ -1,6 +1,6 @@
 #!/bin/sh
-# Installs the compilers of the kits, and says what it did. Debian and its
-# kin: apt for Rust and C; npm brings AssemblyScript into the kit; Go comes from
+# Installs the compilers for the kits on Debian and its derivatives. Rust and C
+# come from apt, and npm installs AssemblyScript into the kit. Go must come from
 # its own site.
 #
 #   sdk/install.sh LANG...      rust, assemblyscript, c, go, or all
@@ -17,7 +17,7 @@ usage() {
 [ $# -gt 0 ] || usage
 [ "$*" != all ] || set -- rust assemblyscript c go
 
-# packages COMMAND-THAT-SHOWS-THEY-ARE-THERE PACKAGE...: installs what is missing.
+# packages CHECK-COMMAND PACKAGE... installs the packages unless CHECK-COMMAND succeeds.
 packages() {
   if sh -c "$1" >/dev/null 2>&1; then
     shift
@@ -32,7 +32,7 @@ packages() {
   sudo=
   [ "$(id -u)" = 0 ] || sudo=sudo
   apt="$sudo env DEBIAN_FRONTEND=noninteractive apt-get -qq -o Dpkg::Use-Pty=0"
-  # The lists of a fresh machine are empty; those of others mostly do.
+  # Update the package lists only if the install fails, as it does on a fresh machine.
   if ! $apt install -y --no-install-recommends "$@" >/dev/null 2>&1; then
     $apt update
     $apt install -y --no-install-recommends "$@" >/dev/null
@@ -40,7 +40,7 @@ packages() {
   echo "installed: $*"
 }
 
-# newest_rust installs Rust where the tests look for it. Delete the folder to get a newer one.
+# newest_rust installs Rust where the tests look for it. Delete the directory to upgrade.
 newest_rust() {
   folder=${XDG_CACHE_HOME:-$HOME/.cache}/edgereel/rust
   if [ -x "$folder/bin/rustc" ] && [ -d "$folder/lib/rustlib/wasm32-unknown-unknown" ]; then
@@ -68,8 +68,8 @@ for language in "$@"; do
     clang --version | head -n 1
     ;;
   newest)
-    # What the kits build has to load whichever compiler a studio has. Those of Go and
-    # AssemblyScript are the newest anyway.
+    # Modules must load whichever compiler version a studio uses. The pinned Go and
+    # AssemblyScript compilers are already the newest.
     newest() { apt-cache pkgnames clang- | grep -xE 'clang-[0-9]+' | sort -V | tail -n 1; }
     clang=$(newest)
     if [ -z "$clang" ]; then # the lists of a fresh machine are empty

@@ -1,7 +1,7 @@
-// Package sdk carries the guest kits and what a new project starts from, so
-// that the program alone can begin one. It promises that a project has the kit
-// whose test vectors pass in this repository; it runs no compiler and touches
-// no disk.
+// Package sdk embeds the guest kits and project templates, so that the edgereel binary
+// can create a project without downloading anything. A project gets the same kit that
+// passes this repository's test vectors. The package does not run compilers or write
+// files.
 package sdk
 
 import (
@@ -14,16 +14,16 @@ import (
 	"strings"
 )
 
-// The kit for Go is a module of its own, whose files cannot be embedded from
-// here: project/go/edgereel is a copy of it, held equal by a test.
+// The Go kit is a separate Go module, so its files cannot be embedded here.
+// project/go/edgereel is a copy, and a test checks that the two are equal.
 //
 //go:embed all:project rust/src assemblyscript/assembly c/edgereel.h
 var files embed.FS
 
-// ErrUnknownLanguage means that there is no kit for it.
+// ErrUnknownLanguage means that there is no kit for the requested language.
 var ErrUnknownLanguage = errors.New("sdk: no kit for the language")
 
-// kits say where the sources of a kit lie and where a project has them.
+// kits maps each language to its kit's embedded path and its path in a project.
 var kits = map[string]struct{ from, to string }{
 	"rust":           {"rust/src", "edgereel/src"},
 	"assemblyscript": {"assemblyscript/assembly", "edgereel"},
@@ -34,13 +34,13 @@ var kits = map[string]struct{ from, to string }{
 // Languages lists the kits, in the order they are shown.
 func Languages() []string { return []string{"rust", "assemblyscript", "c", "go"} }
 
-// Project gives the files of a new project by their slash-separated paths: the
-// kit, a small game, its PAR sheet, and how to go on. The id is that of the
-// game, the title is what players read; neither is checked here.
+// Project returns the files of a new project, keyed by slash-separated path: the kit,
+// a small game, its PAR sheet and a README. id is the game's ID and title is its
+// display name. Project does not validate either.
 func Project(language, id, title string) (map[string][]byte, error) {
 	kit, ok := kits[language]
 	if !ok {
-		return nil, fmt.Errorf("%w: %q, there are %q", ErrUnknownLanguage, language, Languages())
+		return nil, fmt.Errorf("%w: %q, want one of %q", ErrUnknownLanguage, language, Languages())
 	}
 	out := map[string][]byte{}
 	renamed := strings.NewReplacer("my-game", id, "My Game", title)
@@ -59,7 +59,8 @@ func Project(language, id, title string) (map[string][]byte, error) {
 			if tree.rename {
 				content = []byte(renamed.Replace(string(content)))
 			}
-			// Names that mean something to the tools of this repository end in .tmpl.
+			// The .tmpl suffix hides files such as go.mod from this repository's
+			// tools.
 			to := strings.TrimSuffix(path.Join(tree.to, strings.TrimPrefix(name, tree.from)), ".tmpl")
 			out[strings.TrimPrefix(to, "/")] = content
 			return nil

@@ -1,5 +1,5 @@
-// A screen of five reels, shown as JSON, on the guest kit. Games say how many
-// rows there are; a cell is one byte, reel by reel from the top.
+// A five-reel screen with JSON output, built on the guest kit. Each game chooses its
+// number of rows. Cells are one byte each, stored reel by reel from the top.
 
 import { ascii, byte, decimal, drawMany, name } from "../../sdk/assemblyscript/assembly/edgereel";
 
@@ -11,7 +11,7 @@ export const SCREEN: usize = memory.data(64, 16);
 /** The stop of each reel, u32. */
 export const VALUES: usize = memory.data(20, 16);
 
-/** Draws a stop per reel and shows so many rows of the strips. */
+/** Draws a stop for each reel and fills SCREEN with the given number of rows. */
 export function spin(rows: i32, stops: usize, strips: usize): void {
   drawMany(stops, VALUES, REELS);
   for (let r = 0; r < REELS; r++) {
@@ -40,7 +40,7 @@ export function quoted(p: usize, names: usize, symbol: u32): usize {
   return byte(name(byte(p, 0x22), names + <usize>symbol * 24), 0x22);
 }
 
-/** Writes an amount as a string of minor units under a key given with its quotes and colon. */
+/** Writes key, which must include its quotes and colon, and an amount as a JSON string. */
 export function amount(p: usize, key: string, minor: i64): usize {
   return byte(decimal(byte(ascii(p, key), 0x22), <u64>minor), 0x22);
 }

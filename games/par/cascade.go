@@ -11,25 +11,25 @@ import (
 // tumbleRows is the height of the screen of a cascade game.
 const tumbleRows = 4
 
-// maxTumbles is more than any screen of a design may need.
+// maxTumbles limits the tumbles in a round. Walk rejects a design that needs more.
 const maxTumbles = 16
 
-// Cascade is a game in which a symbol pays by how often it is on the screen,
-// wherever. What paid is removed, the rest falls, and the strips move on to
-// fill the gaps, until nothing pays. Every tumble has a greater multiplier.
-// Since strips fill the gaps, the stops decide the whole round.
+// Cascade is the design of a game in which a symbol pays by how often it appears
+// anywhere on the screen. Winning symbols are removed, the others fall, and the reel
+// strips advance to fill the gaps. This repeats, with a growing multiplier, until
+// nothing pays. The initial stops therefore determine the whole round.
 type Cascade struct {
 	Version       int       `json:"design"` // format of this document, 1
 	Kind          string    `json:"kind"`   // "cascade"
 	ID            string    `json:"id"`
 	Release       string    `json:"version"`
 	Name          string    `json:"name"`
-	UnitsPerStake int64     `json:"units_per_stake"` // what pays are counted in
-	Counts        []int     `json:"counts"`          // least number of a symbol for each pay, ascending
-	Symbols       []Symbol  `json:"symbols"`         // pays by those numbers, in units
+	UnitsPerStake int64     `json:"units_per_stake"` // pay units in one stake
+	Counts        []int     `json:"counts"`          // minimum symbol count of each pay tier, ascending
+	Symbols       []Symbol  `json:"symbols"`         // pays per tier, in units
 	Strips        [][]int   `json:"strips"`
 	Modes         []Mode    `json:"modes"`
-	Ladders       [][]int64 `json:"ladders"` // of each mode: multipliers of the tumbles, the last one stays
+	Ladders       [][]int64 `json:"ladders"` // multiplier of each tumble, per mode; the last one repeats
 }
 
 // ParseCascade reads a design strictly and checks that it can be computed.
@@ -66,13 +66,13 @@ func ParseCascade(b []byte) (*Cascade, error) {
 	return d, nil
 }
 
-// Tumbling is a screen of a cascade game, and what each strip shows next.
+// Tumbling is a screen of a cascade game, with the position of each strip.
 type Tumbling struct {
 	Cells [Reels][tumbleRows]int // from the top
-	above [Reels]int             // stop of the strip over the top cell
+	above [Reels]int             // index of the next symbol to fall from each strip
 }
 
-// At is the screen that shows the strips at the stops.
+// At returns the screen for the given stops.
 func (d *Cascade) At(stops [Reels]int) (s Tumbling) {
 	for r, strip := range d.Strips {
 		for row := range tumbleRows {
@@ -83,8 +83,8 @@ func (d *Cascade) At(stops [Reels]int) (s Tumbling) {
 	return s
 }
 
-// Pay is what the symbols of the screen pay in units, without multiplier, and
-// which of them do.
+// Pay returns the screen's win in units, before the multiplier, and a bit mask of the
+// winning symbols.
 func (d *Cascade) Pay(s *Tumbling) (units int64, paying uint32) {
 	var count [32]int
 	for r := range s.Cells {
@@ -122,7 +122,7 @@ func (d *Cascade) Fall(s *Tumbling, paying uint32) {
 	}
 }
 
-// step is the multiplier of a tumble, from 0.
+// step returns the multiplier of a tumble. Tumbles are numbered from 0.
 func (d *Cascade) step(mode, tumble int) int64 {
 	return d.Ladders[mode][min(tumble, len(d.Ladders[mode])-1)]
 }
@@ -146,7 +146,7 @@ func (d *Cascade) Walk() (wins []map[int64]uint64, tumbles map[int]uint64, err e
 				break
 			}
 			if tumble == maxTumbles {
-				return nil, nil, fmt.Errorf("%w: the stops %v tumble on and on", errDesign, stops)
+				return nil, nil, fmt.Errorf("%w: the stops %v cause too many tumbles", errDesign, stops)
 			}
 			for m := range won {
 				won[m] += units * d.step(m, tumble)
@@ -163,7 +163,7 @@ func (d *Cascade) Walk() (wins []map[int64]uint64, tumbles map[int]uint64, err e
 	}
 }
 
-// next moves to further stops; false behind the last ones.
+// next advances to the next combination of stops. It returns false after the last.
 func (d *Cascade) next(stops *[Reels]int) bool {
 	for r := range stops {
 		if stops[r]++; stops[r] < len(d.Strips[r]) {
@@ -193,7 +193,7 @@ func (d *Cascade) Compute() (*Sheet, map[int]uint64, error) {
 	return s, tumbles, nil
 }
 
-// Files renders what follows from the design.
+// Files returns the files generated from the design, keyed by name.
 func (d *Cascade) Files() (map[string][]byte, error) {
 	s, tumbles, err := d.Compute()
 	if err != nil {

@@ -1,14 +1,14 @@
 package par
 
-// Cycle is the exact distribution of one spin: how many of all combinations of
-// stops pay how many units, split by whether they start the feature.
+// Cycle is the exact distribution of one spin. It counts the combinations of stops
+// that pay each amount, separately for those that trigger the feature.
 type Cycle struct {
 	Combinations uint64
 	Plain        map[int64]uint64 // units → combinations without the feature
 	Triggered    map[int64]uint64 // units, without the scatter pay → combinations with it
 }
 
-// alive is a line whose run from the left has not ended.
+// alive is a payline whose left-to-right run of matching symbols is still unbroken.
 type alive struct {
 	line   int
 	symbol int
@@ -17,12 +17,12 @@ type alive struct {
 type walker struct {
 	d      *Design
 	strips [][]int
-	below  [Reels + 1]uint64 // combinations of the reels from here on
+	below  [Reels + 1]uint64 // below[r] is the number of combinations of reel r and all later reels
 	out    Cycle
 }
 
-// Walk goes through every combination of stops. A subtree in which no line is
-// alive any more and no scatter can appear is counted at once.
+// Walk enumerates every combination of stops. Once no payline can be extended and no
+// scatter can appear, it counts the remaining combinations without visiting them.
 func (d *Design) Walk(strips [][]int) Cycle {
 	w := &walker{d: d, strips: strips, out: Cycle{Plain: map[int64]uint64{}, Triggered: map[int64]uint64{}}}
 	w.below[Reels] = 1
@@ -79,7 +79,7 @@ func (w *walker) count(units int64, scatters int, n uint64) {
 	w.out.Plain[units] += n
 }
 
-// triggers is the number of combinations that start the feature.
+// triggers returns the number of combinations that start the feature.
 func (c *Cycle) triggers() (n uint64) {
 	for _, k := range c.Triggered {
 		n += k

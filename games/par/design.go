@@ -1,8 +1,7 @@
-// Package par computes the mathematics of the reference games from their
-// designs: exact figures by walking the full cycle of the reels, and an
-// evaluator of a screen that shares no code with the modules. It promises
-// figures that follow from design.json alone; it runs no module and knows
-// nothing of the host.
+// Package par computes the maths of the reference games from their design.json files.
+// It derives exact figures by enumerating the full cycle of the reels, and provides
+// screen evaluators that share no code with the modules. It does not run modules or
+// depend on the host, so it is an independent check of both.
 package par
 
 import (
@@ -18,8 +17,8 @@ const (
 	Rows  = 3
 )
 
-// Design is what a designer decides; every figure follows from it. Pays are in
-// units of stake / number of lines.
+// Design defines a payline game, and determines all of its figures. Pays are in line
+// bets, that is, the stake divided by the number of lines.
 type Design struct {
 	Version int      `json:"design"` // format of this document, 1
 	ID      string   `json:"id"`
@@ -32,7 +31,8 @@ type Design struct {
 	Modes   []Mode   `json:"modes"`
 }
 
-// Symbol is one picture and its pays by length of a run from the left, 0 to 5.
+// Symbol is a reel symbol. Pays is indexed by the length of a left-to-right run, from
+// 0 to 5.
 type Symbol struct {
 	Name string  `json:"name"`
 	Pays []int64 `json:"pays"`
@@ -40,19 +40,20 @@ type Symbol struct {
 
 // Feature is a set of free spins on their own strips, started by scatters.
 type Feature struct {
-	Wild        int     `json:"wild"` // stands for any symbol except the scatter
+	Wild        int     `json:"wild"` // substitutes for any symbol except the scatter
 	Scatter     int     `json:"scatter"`
-	Scatters    int     `json:"scatters"`      // on screen to start or to add spins
+	Scatters    int     `json:"scatters"`      // number needed to trigger or retrigger
 	ScatterPayX int64   `json:"scatter_pay_x"` // paid at the start, in stakes
 	Spins       int     `json:"spins"`
-	Retrigger   int     `json:"retrigger"` // further spins
-	MaxSpins    int     `json:"max_spins"` // awarded in one round
+	Retrigger   int     `json:"retrigger"` // spins added by a retrigger
+	MaxSpins    int     `json:"max_spins"` // maximum spins awarded in one round
 	Multiplier  int64   `json:"multiplier"`
-	MaxWinX     int64   `json:"max_win_x"` // the round ends there, in stakes
+	MaxWinX     int64   `json:"max_win_x"` // win cap that ends the round, in stakes
 	Free        [][]int `json:"free"`
 }
 
-// Mode is one way to open a round. "buy" starts on a screen with the scatters.
+// Mode is a bet mode. The mode named "buy" starts on a screen that triggers the
+// feature.
 type Mode struct {
 	ID       uint32 `json:"id"`
 	Name     string `json:"name"`
@@ -96,8 +97,9 @@ func ParseDesign(b []byte) (*Design, error) {
 	return d, d.checkStrips(d.Feature.Free)
 }
 
-// checkStrips also holds two rules that the exact computation leans on: no wild
-// on the first reel, and at most one scatter in a reel's window.
+// checkStrips validates the reel strips. It also enforces two rules that the exact
+// computation relies on: no wild on the first reel, and at most one scatter in a
+// reel's window.
 func (d *Design) checkStrips(strips [][]int) error {
 	if len(strips) != Reels {
 		return fmt.Errorf("%w: %d strips", errDesign, len(strips))
@@ -127,10 +129,10 @@ func (d *Design) isWild(symbol int) bool { return d.Feature != nil && symbol == 
 
 func (d *Design) isScatter(symbol int) bool { return d.Feature != nil && symbol == d.Feature.Scatter }
 
-// Units turns a number of stakes into the units pays are counted in.
+// Units converts a multiple of the stake to line bets.
 func (d *Design) Units(stakes int64) int64 { return stakes * int64(len(d.Lines)) }
 
-// capUnits is the most a round pays; 0 when nothing limits it.
+// capUnits returns the win cap of a round in line bets, or 0 if there is none.
 func (d *Design) capUnits() int64 {
 	if d.Feature == nil {
 		return 0

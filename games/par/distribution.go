@@ -8,19 +8,20 @@ import (
 
 // Prize is one win of a whole round, or a range of wins.
 type Prize struct {
-	// WinX in stakes; of a range the average.
+	// WinX is the win in stakes, or the average win of a range.
 	WinX string `json:"win_x"`
-	// FromX and ToX are set for a range: wins above the one and at most the
-	// other. Ranges do not overlap.
+	// FromX (exclusive) and ToX (inclusive) are set for a range. Ranges do not
+	// overlap.
 	FromX string `json:"from_x,omitempty"`
 	ToX   string `json:"to_x,omitempty"`
-	// Weight of the mode's DistributionTotal, where it is exact.
+	// Weight is set if the probability is exactly Weight / DistributionTotal.
 	Weight string `json:"weight,omitempty"`
-	// Probability where it is not exact, in decimal, maybe with an exponent.
+	// Probability is set otherwise. It is a decimal with an optional exponent.
 	Probability string `json:"probability,omitempty"`
 }
 
-// weights is an exact distribution: how much of Total each win has, in units.
+// weights is an exact distribution. It maps each win, in units, to its weight out of
+// total.
 type weights struct {
 	total *big.Int
 	wins  map[int64]*big.Int
@@ -34,7 +35,7 @@ func (w *weights) add(units int64, weight *big.Int) {
 	w.wins[units] = new(big.Int).Set(weight)
 }
 
-// counted is the distribution of a full cycle.
+// counted builds a distribution from the counts of a full cycle.
 func counted(wins map[int64]uint64) *weights {
 	w := &weights{new(big.Int), map[int64]*big.Int{}}
 	for u, n := range wins {
@@ -54,7 +55,7 @@ func (w *weights) sorted() []int64 {
 	return units
 }
 
-// moment is the expected power of the win, in units.
+// moment returns the expected value of the win, in units, raised to the given power.
 func (w *weights) moment(power int) *big.Rat {
 	total := new(big.Int)
 	for u, n := range w.wins {
@@ -67,7 +68,7 @@ func (w *weights) moment(power int) *big.Rat {
 	return new(big.Rat).SetFrac(total, w.total)
 }
 
-// figures are those of a mode whose distribution is known exactly.
+// figures computes a mode's figures from its exact distribution.
 func (w *weights) figures(m Mode, perStake int64) ModeFigures {
 	visit := func(f func(units int64, p float64)) {
 		for _, u := range w.sorted() {
@@ -93,7 +94,8 @@ func (w *weights) figures(m Mode, perStake int64) ModeFigures {
 	return f
 }
 
-// inStakes is exact: units are a decimal part of the stake in every design.
+// inStakes formats units as a multiple of the stake. The result is exact, because
+// 1/perStake is a finite decimal in every design.
 func inStakes(units, perStake int64) string {
 	return new(big.Rat).SetFrac64(units, perStake).FloatString(places(perStake))
 }
@@ -113,9 +115,9 @@ func places(perStake int64) int {
 	return n
 }
 
-// binned is a distribution in double precision with ranges where there are
-// thousands of wins: below 20 stakes every win stands alone, then they are
-// gathered by the stake, from 200 on by ten. The greatest stands alone again.
+// binned condenses a floating-point distribution that has thousands of wins. It lists
+// wins of up to 20 stakes individually, uses bins of one stake up to 200, and bins of
+// ten stakes above that. The largest win is always listed individually.
 func binned(perStake int64, visit func(func(units int64, p float64))) []Prize {
 	p := map[int64]float64{}
 	visit(func(units int64, q float64) { p[units] += q })
@@ -153,5 +155,5 @@ func binned(perStake int64, visit func(func(units int64, p float64))) []Prize {
 	return out
 }
 
-// short keeps what double precision is sure of.
+// short formats p with twelve significant digits, which hides floating-point error.
 func short(p float64) string { return strconv.FormatFloat(p, 'g', 12, 64) }

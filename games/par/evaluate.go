@@ -11,7 +11,7 @@ type LineWin struct {
 	Units  int64 // without multiplier
 }
 
-// ScreenAt reads the windows of strips that start at the stops.
+// ScreenAt returns the screen that the strips show at the given stops.
 func ScreenAt(strips [][]int, stops [Reels]int) (s Screen) {
 	for r, strip := range strips {
 		for row := range Rows {
@@ -21,9 +21,9 @@ func ScreenAt(strips [][]int, stops [Reels]int) (s Screen) {
 	return s
 }
 
-// Evaluate pays a screen from the rules: on each line the best run of one
-// symbol, wilds included, from the left; and it counts the scatters. It tries
-// every symbol on every line and is written to be read, not to be fast.
+// Evaluate returns a screen's line wins, their total and the number of scatters. Each
+// line pays its best left-to-right run of one symbol, including wilds. For clarity
+// rather than speed, it tries every symbol on every line.
 func (d *Design) Evaluate(s Screen) (wins []LineWin, units int64, scatters int) {
 	for n, line := range d.Lines {
 		best := LineWin{Line: n + 1}

@@ -5,12 +5,12 @@ import (
 	"slices"
 )
 
-// featureWins is the exact distribution, in double precision, of what a whole
-// set of free spins pays. Index i stands for i * Multiplier units; the last
-// index gathers everything from the limit of the round up.
+// featureWins is the distribution, in double precision, of the total win of the free
+// spins. Index i represents i * Multiplier units, and the last index collects all wins
+// beyond the round's cap.
 type featureWins struct {
 	probability []float64
-	spins       float64 // expected number of spins, without the round's limit
+	spins       float64 // expected number of spins, ignoring the win cap
 }
 
 // kernel is the distribution of one free spin, as parallel slices.
@@ -27,8 +27,9 @@ func newKernel(wins map[int64]uint64, combinations uint64) kernel {
 	return k
 }
 
-// featureWins follows the spins one by one over (spins awarded, win so far):
-// the win is not only summed, since a retrigger goes with the win of its spin.
+// featureWins computes the distribution spin by spin over the states (spins awarded,
+// win so far). The two must be tracked together, because a retrigger is correlated
+// with the win of its spin.
 func (d *Design) featureWins(free Cycle) featureWins {
 	f := d.Feature
 	size := int(d.capUnits()/f.Multiplier) + 2
@@ -62,8 +63,8 @@ func (d *Design) featureWins(free Cycle) featureWins {
 	return out
 }
 
-// convolve adds the distribution of wins plus one spin; what passes the end
-// stays in the last index.
+// convolve convolves wins with one more spin and adds the result to into. Wins beyond
+// the end accumulate in the last index.
 func convolve(into, wins []float64, k kernel) {
 	last := len(into) - 1
 	for i, p := range wins {

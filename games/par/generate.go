@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Generate reads a design of any kind and renders everything that follows from
-// it, by file name relative to the game's folder.
+// Generate parses a design of any kind and returns the generated files, keyed by their
+// path relative to the game's directory.
 func Generate(design []byte) (map[string][]byte, error) {
 	kind, err := kindOf(design)
 	if err != nil {
@@ -43,7 +43,7 @@ func Generate(design []byte) (map[string][]byte, error) {
 	return nil, fmt.Errorf("%w: kind %q", errDesign, kind)
 }
 
-// files of a lines game.
+// files returns the generated files of a payline game.
 func (s *Sheet) files() (map[string][]byte, error) {
 	sheet, err := s.JSON()
 	if err != nil {
@@ -68,7 +68,7 @@ func (s *Sheet) JSON() ([]byte, error) {
 		list = []byte(strings.ReplaceAll(string(list), "[ ", "["))
 		return []byte(strings.ReplaceAll(string(list), " ]", "]"))
 	})
-	// A prize is a line too.
+	// Put each prize on one line too.
 	b = regexp.MustCompile(`\{\s+"win_x"[^}]*\}`).ReplaceAllFunc(b, func(prize []byte) []byte {
 		prize = space.ReplaceAll(prize, []byte(" "))
 		return []byte(strings.ReplaceAll(strings.ReplaceAll(string(prize), "{ ", "{"), " }", "}"))
@@ -76,17 +76,17 @@ func (s *Sheet) JSON() ([]byte, error) {
 	return append(b, '\n'), nil
 }
 
-// generated heads a source that follows from a design.
+// generated is the header of generated source files.
 const generated = "// Generated from design.json by games/parsheet. Do not edit.\n\n"
 
-// shape is what the manifest says beside the figures. Actions are names, with
-// "/" and a number of choices where they take one.
+// shape holds the manifest fields that do not come from the PAR sheet. An action is
+// written as "name", or as "name/n" if it has n choices.
 type shape struct {
 	draws, state int
 	actions      []string
 }
 
-// manifest is what the module says about itself.
+// manifest returns the module's manifest as JSON.
 func (s *Sheet) manifest(sh shape) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, `{"manifest":1,"id":%q,"version":%q,"name":%q,`, s.ID, s.Release, s.Name)
@@ -189,7 +189,7 @@ func stopCounts(reels [][]int) []int64 {
 	return stops
 }
 
-// stripCells are the strips with their first symbols again behind them.
+// stripCells flattens the strips, and repeats the first symbols of each at its end.
 func stripCells(reels [][]int) []int64 {
 	var cells []int64
 	for _, strip := range reels {
@@ -202,8 +202,8 @@ func stripCells(reels [][]int) []int64 {
 	return cells
 }
 
-// windows lists, per reel that carries scatters, the stops that show one, and
-// every stop of the others: a bought round draws among these.
+// windows writes the stops from which a feature buy draws. For a reel with scatters,
+// these are the stops that show one; for other reels, all stops.
 func (d *Design) windows(b *strings.Builder) {
 	var bounds, stops []int64
 	for _, strip := range d.Base {
@@ -226,13 +226,13 @@ func (d *Design) windows(b *strings.Builder) {
 	table(b, "BUY_WINDOWS", "u8", "those stops, 32 bytes per reel", stops)
 }
 
-// heading begins a PAR.md.
+// heading writes the heading of PAR.md.
 func (s *Sheet) heading(b *strings.Builder) {
 	fmt.Fprintf(b, "# %s %s: PAR sheet\n\n", s.Name, s.Release)
 	fmt.Fprintf(b, "Generated from `design.json` by `go run ./games/parsheet`; `par.json` holds every figure.\n\nMethod: %s.\n\n", s.Method)
 }
 
-// figureTable has a row for each mode.
+// figureTable writes a Markdown table with one row per mode.
 func (s *Sheet) figureTable(b *strings.Builder) {
 	b.WriteString("| mode | cost × stake | RTP | hit frequency | SD per unit of cost | top win × stake | once in |\n|---|---|---|---|---|---|---|\n")
 	for _, m := range s.Modes {

@@ -11,40 +11,40 @@ import (
 // Side of the square screen of a hold-and-respin game.
 const side = 3
 
-// Hold is a game of three reels whose locking symbol, once on every reel,
-// starts a feature: the player picks a plan, then what is locked stays, and
-// each respin may lock one further cell. A new one gives all respins back; a
-// full screen pays a bonus.
+// Hold is the design of a three-reel hold-and-respin game. A locking symbol on every
+// reel triggers the feature, and the player picks a plan. Locked cells stay in place,
+// and each respin may lock one more, which resets the number of respins. A full screen
+// pays a bonus.
 type Hold struct {
 	Version       int     `json:"design"` // format of this document, 1
 	Kind          string  `json:"kind"`   // "hold"
 	ID            string  `json:"id"`
 	Release       string  `json:"version"`
 	Name          string  `json:"name"`
-	UnitsPerStake int64   `json:"units_per_stake"` // what line pays are counted in
+	UnitsPerStake int64   `json:"units_per_stake"` // pay units in one stake
 	Lines         [][]int `json:"lines"`           // row on each reel
 	Symbols       []Paid  `json:"symbols"`         // symbol 0 locks, and pays nothing on lines
 	Strips        [][]int `json:"strips"`          // at most one locking symbol in a window
-	LockPaysX     int64   `json:"lock_pays_x"`     // for each cell that starts the feature, stakes
+	LockPaysX     int64   `json:"lock_pays_x"`     // pay per triggering cell, in stakes
 	Plans         []Plan  `json:"plans"`           // the player's choice
 	Declared      int     `json:"declared"`        // the plan the figures assume
 	Modes         []Mode  `json:"modes"`           // "buy" opens with the feature
 }
 
-// Paid is a symbol and what three of it on a line pay, in units.
+// Paid is a symbol and its pay, in units, for three on a line.
 type Paid struct {
 	Name string `json:"name"`
 	Pays int64  `json:"pays"`
 }
 
-// Plan is how a feature is played.
+// Plan is one of the feature variants that the player can pick.
 type Plan struct {
 	Name    string  `json:"name"`
 	Respins int     `json:"respins"`
-	Hits    int64   `json:"hits"` // of Of draws lock a cell
+	Hits    int64   `json:"hits"` // a respin locks a cell with probability Hits/Of
 	Of      int64   `json:"of"`
-	Values  []int64 `json:"values_x"` // of a locked cell, one drawn, stakes
-	FullX   int64   `json:"full_x"`   // for a full screen, stakes
+	Values  []int64 `json:"values_x"` // equally likely values of a locked cell, in stakes
+	FullX   int64   `json:"full_x"`   // bonus for a full screen, in stakes
 }
 
 // ParseHold reads a design strictly and checks that it can be computed.
@@ -81,13 +81,13 @@ func ParseHold(b []byte) (*Hold, error) {
 	return d, nil
 }
 
-// opening is the distribution of the first step: plain rounds, and those that
-// start the feature, out of all combinations.
+// opening counts the first step's combinations by win, separately for plain rounds and
+// for those that trigger the feature.
 func (d *Hold) opening(m Mode) (plain, started map[int64]uint64, total uint64) {
 	plain, started = map[int64]uint64{}, map[int64]uint64{}
 	lock := side * d.LockPaysX * d.UnitsPerStake
 	if m.Name == "buy" {
-		started[lock] = side * side * side // a row on each reel
+		started[lock] = side * side * side // the locking symbol can be in any row of each reel
 		return plain, started, side * side * side
 	}
 	for a := range d.Strips[0] {
@@ -111,8 +111,8 @@ func (d *Hold) opening(m Mode) (plain, started map[int64]uint64, total uint64) {
 	return plain, started, total
 }
 
-// Evaluate pays the lines of a screen, reel by reel from the top, and counts
-// the reels that show a locking symbol.
+// Evaluate returns the line wins of a screen, indexed by reel and row, and the number
+// of locking symbols on it.
 func (d *Hold) Evaluate(s [side][side]int) (units int64, locks int) {
 	for _, l := range d.Lines {
 		if x := s[0][l[0]]; x == s[1][l[1]] && x == s[2][l[2]] {
@@ -129,7 +129,7 @@ func (d *Hold) Evaluate(s [side][side]int) (units int64, locks int) {
 	return units, locks
 }
 
-// chances are probabilities by win in stakes.
+// chances maps each win to its probability.
 type chances map[int64]*big.Rat
 
 func (c chances) add(win int64, p *big.Rat) {
@@ -139,8 +139,9 @@ func (c chances) add(win int64, p *big.Rat) {
 	c[win].Add(c[win], p)
 }
 
-// feature is what a plan wins in all. It follows how many cells are locked and
-// how many respins are left: which cells does not matter.
+// feature returns the distribution of the plan's total win, in stakes. It tracks only
+// the numbers of locked cells and remaining respins, because the cells' positions do
+// not matter.
 func (p *Plan) feature() chances {
 	known := map[[2]int]chances{}
 	hit := big.NewRat(p.Hits, p.Of)
@@ -172,7 +173,7 @@ func (p *Plan) feature() chances {
 	return from(side, p.Respins)
 }
 
-// round is the distribution of a whole round with a plan.
+// round returns the distribution of a round's total win under the given plan.
 func (d *Hold) round(m Mode, p *Plan) *weights {
 	plain, started, total := d.opening(m)
 	share := func(n uint64) *big.Rat {
@@ -190,7 +191,7 @@ func (d *Hold) round(m Mode, p *Plan) *weights {
 	return all.weights()
 }
 
-// weights brings probabilities to one denominator.
+// weights converts the probabilities to a common denominator.
 func (c chances) weights() *weights {
 	w := &weights{big.NewInt(1), map[int64]*big.Int{}}
 	for _, p := range c {
@@ -242,7 +243,7 @@ func (d *Hold) Compute() *Sheet {
 	return s
 }
 
-// Files renders what follows from the design.
+// Files returns the files generated from the design, keyed by name.
 func (d *Hold) Files() (map[string][]byte, error) {
 	s := d.Compute()
 	sheet, err := s.JSON()

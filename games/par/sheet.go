@@ -9,8 +9,8 @@ import (
 	"strconv"
 )
 
-// Sheet is a PAR sheet: the figures of every mode beside the design they
-// follow from. Decimals are strings, so that no reader rounds them.
+// Sheet is a PAR sheet: the figures of every mode, and the design from which they were
+// computed. Decimals are strings so that no JSON parser rounds them.
 type Sheet struct {
 	Version            int           `json:"par"` // format of this document, 1
 	ID                 string        `json:"id"`
@@ -19,7 +19,7 @@ type Sheet struct {
 	Release            string        `json:"version"`
 	Name               string        `json:"name"`
 	Method             string        `json:"method"`
-	Strategy           string        `json:"strategy,omitempty"` // what the player's choices are assumed to be
+	Strategy           string        `json:"strategy,omitempty"` // the player strategy that the figures assume
 	StakeMultipleMinor int64         `json:"stake_multiple_minor"`
 	BaseCombinations   uint64        `json:"base_combinations"`
 	FreeCombinations   uint64        `json:"free_combinations,omitempty"`
@@ -27,7 +27,7 @@ type Sheet struct {
 	Design             Rules         `json:"design"`
 }
 
-// Rules are a design of one kind, the other fields are nil: lines, or another.
+// Rules holds a design of any kind. Exactly one field is set.
 type Rules struct {
 	*Design
 	Ways    *Ways
@@ -35,7 +35,7 @@ type Rules struct {
 	Cascade *Cascade
 }
 
-// MarshalJSON writes the design there is.
+// MarshalJSON encodes whichever design is set.
 func (r Rules) MarshalJSON() ([]byte, error) {
 	switch {
 	case r.Ways != nil:
@@ -78,25 +78,25 @@ func kindOf(design []byte) (string, error) {
 	return head.Kind, nil
 }
 
-// ModeFigures are the figures of one mode. A round's win counts everything up
-// to its close; shares are per round.
+// ModeFigures holds the figures of one mode. A round's win is the total of all its
+// steps, and probabilities are per round.
 type ModeFigures struct {
 	Mode
 	RTP          string  `json:"rtp"`                    // win per unit of cost
-	RTPFraction  string  `json:"rtp_fraction,omitempty"` // where a fraction is exact
-	RTPOptimal   string  `json:"rtp_optimal,omitempty"`  // of the best choices of a player
+	RTPFraction  string  `json:"rtp_fraction,omitempty"` // set if the RTP is known exactly
+	RTPOptimal   string  `json:"rtp_optimal,omitempty"`  // RTP with optimal play
 	RTPWorst     string  `json:"rtp_worst,omitempty"`
 	HitFrequency string  `json:"hit_frequency"`
-	HitFraction  string  `json:"hit_fraction,omitempty"` // where a fraction is exact
-	SD           string  `json:"sd"`                     // of a round's win per unit of cost
+	HitFraction  string  `json:"hit_fraction,omitempty"` // set if the hit frequency is known exactly
+	SD           string  `json:"sd"`                     // standard deviation of a round's win, per unit of cost
 	MaxWinX      int64   `json:"max_win_x"`              // declared limit, whole stakes
-	TopWinX      string  `json:"top_win_x"`              // greatest win there is
+	TopWinX      string  `json:"top_win_x"`              // largest possible win, in stakes
 	TopWinOneIn  string  `json:"top_win_one_in"`
 	FeatureOneIn string  `json:"feature_one_in,omitempty"`
 	FeatureX     string  `json:"feature_x,omitempty"`     // average win of the free spins, stakes
 	FeatureSpins string  `json:"feature_spins,omitempty"` // average number of free spins
 	Wins         []Range `json:"wins"`
-	// DistributionTotal is what the weights of the distribution sum to.
+	// DistributionTotal is the sum of the weights in Distribution.
 	DistributionTotal string  `json:"distribution_total,omitempty"`
 	Distribution      []Prize `json:"distribution"`
 }
@@ -114,7 +114,7 @@ const (
 	methodFeature = "full cycle of base and free reels; distribution of the free spins followed spin by spin with retriggers and the limit of the round, in double precision"
 )
 
-// Compute derives the sheet. It takes seconds: it walks every combination.
+// Compute derives the PAR sheet. It enumerates every combination, which takes seconds.
 func Compute(d *Design) *Sheet {
 	base := d.Walk(d.Base)
 	s := &Sheet{
@@ -154,7 +154,7 @@ func (d *Design) rounds(m Mode, base *Cycle, feature *featureWins, visit func(un
 	}
 }
 
-// edges of the published ranges, in stakes.
+// edges returns the boundaries of the published win ranges, in stakes.
 func edges() []int64 { return []int64{0, 1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000} }
 
 func (d *Design) figures(m Mode, base *Cycle, feature *featureWins) ModeFigures {
@@ -177,8 +177,8 @@ func (d *Design) figures(m Mode, base *Cycle, feature *featureWins) ModeFigures 
 	return f
 }
 
-// figuresOf are the figures of a mode that follow from its wins in units, of
-// which visit gives each with its probability, maybe in parts.
+// figuresOf computes a mode's figures. visit yields each win, in units, with its
+// probability, and may yield the same win more than once.
 func figuresOf(m Mode, perStake int64, visit func(func(units int64, p float64))) ModeFigures {
 	stake := float64(perStake)
 	cost := float64(m.CostX100) / 100

@@ -8,29 +8,30 @@ import (
 	"strings"
 )
 
-// Ways is a game in which a symbol pays on every way from the left: one place
-// on each reel, whatever the row. Wilds stand for any symbol but the scatter.
-// One source has variants that differ in their strips alone.
+// Ways is the design of a ways game, in which a symbol pays if it appears on
+// consecutive reels from the left, in any row. Wilds substitute for any symbol except
+// the scatter. The variants share one source and differ only in their strips.
 type Ways struct {
 	Version int    `json:"design"` // format of this document, 1
 	Kind    string `json:"kind"`   // "ways"
 	Family  string `json:"family"` // also the id of the first variant
 	Release string `json:"version"`
 	Name    string `json:"name"`
-	// UnitsPerStake is what pays are counted in; stakes are multiples of it.
+	// UnitsPerStake is the number of pay units in one stake. Every stake is a multiple
+	// of it.
 	UnitsPerStake int64    `json:"units_per_stake"`
 	Symbols       []Symbol `json:"symbols"` // pays in units
 	Wild          int      `json:"wild"`    // not on the first reel
 	Scatter       int      `json:"scatter"` // at most one in a window
 	ScatterPaysX  []int64  `json:"scatter_pays_x"`
-	// Expand is a reel, from 0, that turns wild altogether when it shows a wild,
-	// in the mode of that name.
+	// Expand is the index of the reel that turns fully wild if it shows a wild in the
+	// ante mode.
 	Expand   int       `json:"expand"`
 	Modes    []Mode    `json:"modes"`
 	Variants []Variant `json:"variants"`
 }
 
-// Variant is one set of strips. Its name is its return, roughly, in per cent.
+// Variant is one set of strips, named after its approximate RTP in per cent.
 type Variant struct {
 	Variant string  `json:"variant"`
 	Strips  [][]int `json:"strips"`
@@ -85,7 +86,7 @@ func (d *Ways) checkStrip(reel int, s []int) error {
 	return nil
 }
 
-// ID of a variant: that of the family for the first one.
+// ID returns a variant's game ID. The first variant uses the family's ID.
 func (d *Ways) ID(v int) string {
 	if v == 0 {
 		return d.Family
@@ -93,7 +94,7 @@ func (d *Ways) ID(v int) string {
 	return d.Family + "-" + d.Variants[v].Variant
 }
 
-// window is what a reel shows: how many of each symbol, and scatters.
+// window holds the counts of the symbols and scatters visible on one reel.
 type window struct {
 	count   []int64
 	scatter int
@@ -170,8 +171,8 @@ func (d *Ways) Walk(variant int, mode string) map[int64]uint64 {
 	return out
 }
 
-// Evaluate pays a screen from the rules, place by place; it shares nothing with
-// Walk.
+// Evaluate returns the win of a screen by applying the rules directly. It shares no
+// code with Walk.
 func (d *Ways) Evaluate(s Screen, mode string) (units int64) {
 	scatters := 0
 	for _, reel := range s {
@@ -183,7 +184,7 @@ func (d *Ways) Evaluate(s Screen, mode string) (units int64) {
 	}
 	units = d.ScatterPaysX[scatters] * d.UnitsPerStake
 	if mode == ante && slices.Contains(s[d.Expand][:], d.Wild) {
-		s[d.Expand] = [Rows]int{d.Wild, d.Wild, d.Wild} // its scatter is counted all the same
+		s[d.Expand] = [Rows]int{d.Wild, d.Wild, d.Wild} // any scatter on this reel was counted above
 	}
 	for symbol, info := range d.Symbols {
 		if symbol == d.Wild || symbol == d.Scatter {
@@ -231,8 +232,9 @@ func (d *Ways) Compute(variant int) *Sheet {
 	return s
 }
 
-// Files renders what follows from the design: the sheets of all variants, those
-// but the first in folders of their own, and one table of the module's source.
+// Files returns the files generated from the design: a PAR sheet for each variant, and
+// one source file of tables for the module. Each variant after the first has its own
+// subdirectory.
 func (d *Ways) Files() (map[string][]byte, error) {
 	files := map[string][]byte{}
 	var sheets []*Sheet

@@ -1,7 +1,6 @@
-// Command parsheet computes the PAR sheets of the reference games and writes
-// what follows from them: par.json, PAR.md and the tables of the module's
-// source. Run it from the repository's root after a change of a design.json,
-// then games/build.sh.
+// Command parsheet generates par.json, PAR.md and the source tables of each reference
+// game from its design.json. After changing a design, run it from the repository root
+// and then run games/build.sh.
 package main
 
 import (

@@ -1,6 +1,5 @@
-// Package trials carries games that fail on purpose: they play, and on a big win
-// their module traps or never ends. Only nodes of builds with the tag faults
-// have them.
+// Package trials embeds deliberately faulty games. They play normally until a big win,
+// and then trap or loop forever. Only nodes built with the faults tag include them.
 package trials
 
 import (
@@ -21,7 +20,8 @@ var traps []byte
 //go:embed loop-reel.wasm
 var runaway []byte
 
-// Program is what a node of a trial brings: the reference games, and these.
+// Program returns the built-in games of a fault-injection build: the reference games
+// and the faulty ones.
 func Program() []games.Game {
 	all := games.All()
 	for _, wasm := range Modules() {
@@ -30,5 +30,5 @@ func Program() []games.Game {
 	return all
 }
 
-// Modules are the games' bytes. They are not to be changed.
+// Modules returns the faulty modules. The caller must not modify them.
 func Modules() [][]byte { return [][]byte{traps, runaway} }

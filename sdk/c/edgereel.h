@@ -1,18 +1,18 @@
 /* Edgereel guest kit for C, ABI v1: one header, no library.
  *
- * A game includes it in one file, defines these functions, and gets the exports
- * of a module from it:
+ * Include this header in exactly one source file and define the functions below.
+ * The header provides the module's exports.
  *
  *     const char *game_manifest(void);
  *     int32_t game_play(const edgereel_input *in, edgereel_output *out);
  *     int32_t game_advise(const edgereel_input *in);
  *
- * game_play returns edgereel_close, edgereel_keep_open or an error code. The
- * third is for games whose player decides something: with EDGEREEL_ADVISES
- * defined before the include, it declares the strategy the figures hold for,
- * and returns edgereel_advice or an error code. The kit allocates nothing and
- * has no state of its own between steps. Refuse before the first draw: after
- * one, a refusal is an incident.
+ * game_play returns the result of edgereel_close or edgereel_keep_open, or an error
+ * code. If the player makes decisions, define EDGEREEL_ADVISES before the include
+ * and implement game_advise, the strategy that the declared RTP assumes. It returns
+ * the result of edgereel_advice, or an error code. The kit does not allocate and
+ * keeps no state between steps. Validate the input before the first draw, because
+ * an error code after a draw is an incident.
  * The ABI itself is specified in docs/abi.md. */
 #ifndef EDGEREEL_H
 #define EDGEREEL_H
@@ -34,8 +34,8 @@ enum {
   EDGEREEL_MAX_PRESENTATION = 16384,
 };
 
-/* What the host asks for. state points into the I/O block and stays valid for
- * the whole step, also while the output is written. */
+/* The input of a step. state points into the I/O block and stays valid for
+ * the whole step, even while the output is being written. */
 typedef struct edgereel_input {
   uint32_t action;
   uint32_t mode;
@@ -45,16 +45,16 @@ typedef struct edgereel_input {
   const uint8_t *state;
 } edgereel_input;
 
-/* What the game answers, written from front to back: first the state, if the
- * round goes on, then the presentation. */
+/* The output of a step. Write the state first, if the round stays open, and
+ * then the presentation. */
 typedef struct edgereel_output {
   uint8_t *at;           /* next byte */
-  uint8_t *stop;         /* one past the room: at stays here once something did not fit */
+  uint8_t *stop;         /* one past the limit; at stays here after an overflow */
   uint32_t state_length;
 } edgereel_output;
 
-/* A text of at most 13 characters that is shown in quotes: EDGEREEL_NAME("moon").
- * It is kept as it is copied: with its quotes, a comma, and its length last. */
+/* A JSON string of at most 13 characters, such as EDGEREEL_NAME("moon"). For fast
+ * copying it is stored with its quotes and a comma, and its length in the last byte. */
 typedef struct edgereel_name {
   char text[15];
   uint8_t length; /* with the quotes */
@@ -63,17 +63,17 @@ typedef struct edgereel_name {
 
 #ifdef __wasm__
 #define EDGEREEL_EXPORT(name) __attribute__((export_name(#name)))
-/* The game becomes part of the export, so that the output's end needs no memory. */
+/* Inlining the game into the export lets the output position stay in a register. */
 #define EDGEREEL_INLINE __attribute__((always_inline))
-/* One uniform value in [0, bound), drawn by the host. */
+/* Returns a uniform value in [0, bound), drawn by the host. */
 __attribute__((import_module("edgereel"), import_name("draw"))) uint32_t edgereel_draw(uint32_t bound);
-/* n draws in order; bounds and values may be the same array. */
+/* Makes n draws in order. bounds and values may be the same array. */
 __attribute__((import_module("edgereel"), import_name("draw_many"))) void edgereel_draw_many(
     const uint32_t *bounds, uint32_t *values, uint32_t n);
-/* Hides where a pointer is from, so that what is read near it is read by offsets
- * from it, and the engine checks one address and not each. */
+/* Hides a pointer's origin from the optimizer, so that nearby reads use offsets from
+ * it and the engine needs only one bounds check. */
 #define EDGEREEL_BASE(p) __asm__("" : "+r"(p))
-/* Before a short loop: one after the other instead. */
+/* Put this before a short loop to unroll it. */
 #define EDGEREEL_UNROLL _Pragma("clang loop unroll(full)")
 #else /* a native test brings its own draws */
 #define EDGEREEL_EXPORT(name)
@@ -84,7 +84,7 @@ uint32_t edgereel_draw(uint32_t bound);
 void edgereel_draw_many(const uint32_t *bounds, uint32_t *values, uint32_t n);
 #endif
 
-/* Called from many places, so kept out of line: modules stay small. */
+/* For functions with many callers. Not inlining them keeps modules small. */
 #define EDGEREEL_SHARED static __attribute__((noinline, unused))
 
 const char *game_manifest(void);
@@ -92,8 +92,8 @@ EDGEREEL_INLINE int32_t game_play(const edgereel_input *in, edgereel_output *out
 
 static _Alignas(16) uint8_t edgereel_block[EDGEREEL_IO];
 
-/* Little-endian numbers byte by byte: right on every machine and at every
- * address; on wasm32 the compiler makes one load or store of each. */
+/* Little-endian accessors. Bytewise access works on any machine and at any
+ * alignment, and compiles to a single load or store on wasm32. */
 static inline uint32_t edgereel_get32(const uint8_t *p) {
   return (uint32_t)p[0] | (uint32_t)p[1] << 8 | (uint32_t)p[2] << 16 | (uint32_t)p[3] << 24;
 }
@@ -114,8 +114,8 @@ static inline void edgereel_put64(uint8_t *p, uint64_t v) {
   edgereel_put32(p + 4, (uint32_t)(v >> 32));
 }
 
-/* What is appended is written first and may reach past the room, but not past
- * the block; then the end is held to the room. So nothing branches. */
+/* Clamps end to the output limit. To avoid branches, appends write first and clamp
+ * afterwards. They may write past the limit, but never past the I/O block. */
 static inline uint8_t *edgereel_within(const edgereel_output *out, uint8_t *end) {
   return end < out->stop ? end : out->stop;
 }
@@ -131,10 +131,10 @@ static inline void edgereel_copy8(uint8_t *to, const char *from) { __builtin_mem
 static inline void edgereel_copy4(uint8_t *to, const char *from) { __builtin_memcpy(to, from, 4); }
 static inline void edgereel_copy2(uint8_t *to, const char *from) { __builtin_memcpy(to, from, 2); }
 
-enum { EDGEREEL_SHORT = 40 }; /* most characters of a literal that becomes stores */
+enum { EDGEREEL_SHORT = 40 }; /* longest literal that is copied with inline stores */
 
-/* Copies a literal, whose length is known when this is compiled, and returns its
- * end: a store or a few that overlap, the farthest first, instead of a call. */
+/* Copies a literal whose length is known at compile time, and returns its end. It
+ * uses a few overlapping stores, highest offset first, instead of a call. */
 __attribute__((always_inline)) static inline uint8_t *edgereel_literal(uint8_t *at, const char *s, uint32_t n) {
   if (n >= 8) {
     edgereel_copy8(at + n - 8, s + n - 8);
@@ -179,7 +179,7 @@ static inline void edgereel_show(edgereel_output *out, const edgereel_name *name
 
 enum { EDGEREEL_LIST = 1024 }; /* most names in a list */
 
-/* Appends a list of n names, given by their numbers: ["moon","fox"]. */
+/* Appends a JSON array of n names, selected by index, such as ["moon","fox"]. */
 __attribute__((always_inline)) static inline void edgereel_list(
     edgereel_output *out, const edgereel_name *names, const uint8_t *numbers, uint32_t n) {
   uint8_t *at = out->at;
@@ -189,7 +189,7 @@ __attribute__((always_inline)) static inline void edgereel_list(
   }
   *at++ = '[';
   for (uint32_t i = 0; i < n; i++) at = edgereel_put_name(at, &names[numbers[i]]) + 1; /* with the comma */
-  at -= n > 0; /* the last one's is not one */
+  at -= n > 0; /* drop the trailing comma */
   *at++ = ']';
   out->at = edgereel_within(out, at);
 }
@@ -218,7 +218,7 @@ static inline void edgereel_number(edgereel_output *out, uint64_t v) {
   out->at = edgereel_within(out, edgereel_put_number(out->at, v));
 }
 
-/* Appends text in quotes; it must need no escape. */
+/* Appends text in quotes, without escaping it. */
 #define edgereel_quoted(out, s) \
   (edgereel_byte(out, '"'), edgereel_text(out, s), edgereel_byte(out, '"'))
 
@@ -229,19 +229,19 @@ __attribute__((always_inline)) static inline uint8_t *edgereel_put_amount(uint8_
   return at + 1;
 }
 
-/* Appends an amount as JSON has it: a string of minor units. */
+/* Appends an amount in minor units as a JSON string. */
 static inline void edgereel_amount(edgereel_output *out, int64_t minor) {
   out->at = edgereel_within(out, edgereel_put_amount(out->at, minor));
 }
 
 /* Appends a literal of at most EDGEREEL_SHORT characters and a number or an
- * amount behind it: edgereel_field(out, ",\"left\":", left). */
+ * amount after it, as in edgereel_field(out, ",\"left\":", left). */
 #define edgereel_field(out, s, v) \
   ((out)->at = edgereel_within(out, edgereel_put_number(edgereel_literal((out)->at, s, sizeof(s) - 1), v)))
 #define edgereel_amount_field(out, s, minor) \
   ((out)->at = edgereel_within(out, edgereel_put_amount(edgereel_literal((out)->at, s, sizeof(s) - 1), minor)))
 
-/* Writes the state the next step gets. Once, before any presentation. */
+/* Writes the state for the next step. Call it at most once, before any presentation. */
 static inline void edgereel_state(edgereel_output *out, const uint8_t *state, uint32_t n) {
   uint8_t *begin = edgereel_block + EDGEREEL_OUTPUT + EDGEREEL_HEADER;
   if (out->at != begin || n > EDGEREEL_MAX_STATE) {
@@ -268,17 +268,17 @@ static inline int32_t edgereel_answer(edgereel_output *out, int64_t win_minor, u
   return (int32_t)length;
 }
 
-/* Ends the round with what this step wins. Return its result. */
+/* Closes the round with this step's win. Return the result from game_play. */
 static inline int32_t edgereel_close(edgereel_output *out, int64_t win_minor) {
   return edgereel_answer(out, win_minor, 1, 0);
 }
 
-/* Goes on: bit i of actions offers the action with id i. Return its result. */
+/* Keeps the round open. Bit i of actions offers action i. Return the result from game_play. */
 static inline int32_t edgereel_keep_open(edgereel_output *out, int64_t win_minor, uint32_t actions) {
   return edgereel_answer(out, win_minor, 0, actions);
 }
 
-/* Reads the header of the input; 0 when it is not of this ABI. */
+/* Parses the input header. Returns 0 if it is not valid for this ABI. */
 static inline int edgereel_read(int32_t length, edgereel_input *in) {
   const uint8_t *b = edgereel_block;
   if (length < EDGEREEL_HEADER || length > EDGEREEL_OUTPUT) return 0;
@@ -289,15 +289,15 @@ static inline int edgereel_read(int32_t length, edgereel_input *in) {
   in->mode = edgereel_get32(b + 8);
   in->action = edgereel_get32(b + 4);
   in->state = b + EDGEREEL_HEADER;
-  /* ABI 1, no flags, and a length that is that of its parts. */
+  /* Require ABI version 1, no flags, and a length equal to header plus state. */
   return edgereel_get32(b) == 1 && in->state_length == (uint32_t)length - EDGEREEL_HEADER;
 }
 
 #ifdef EDGEREEL_ADVISES
 int32_t game_advise(const edgereel_input *in);
 
-/* What the declared strategy does next: an action that is offered, and one of
- * its choices. Return its result. */
+/* Encodes the declared strategy's decision, which is an offered action and one of
+ * its choices. Return the result from game_advise. */
 static inline int32_t edgereel_advice(uint32_t action, uint32_t choice) { return (int32_t)(choice << 5 | action); }
 
 EDGEREEL_EXPORT(edgereel_abi_1) int32_t edgereel_abi_1(void) { return 1; }

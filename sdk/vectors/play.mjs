@@ -1,4 +1,4 @@
-// Plays the test vectors of the ABI on a module in the engine of node:
+// Runs the ABI test vectors against a module in Node.js:
 //   node play.mjs MODULE.wasm lantern-pick.json
 import { readFileSync } from "node:fs";
 
@@ -19,8 +19,8 @@ function draw_many(bounds, values, n) {
   for (let i = 0; i < n; i++) memory.setUint32(values + 4 * i, draw(memory.getUint32(bounds + 4 * i, true)), true);
 }
 
-// The runtime of Go wants a system: every function of it does nothing, except
-// for a clock, which must not say 0.
+// The Go runtime needs WASI. Every stub does nothing, except for the clock,
+// which must not return 0.
 const system = {};
 for (const i of WebAssembly.Module.imports(module)) {
   if (i.module !== "edgereel") (system[i.module] ??= {})[i.name] = () => 0;

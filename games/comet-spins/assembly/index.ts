@@ -57,7 +57,7 @@ function freeSpin(stake: i64): i32 {
   return finish(bet, bets, load<i64>(s, 16), bet * MULTIPLIER, scatters, left, awarded, 0);
 }
 
-// finish holds the round to its limit, writes state and presentation, and
+// finish applies the round's win limit, writes the state and presentation, and
 // closes the round when no spin is left or the limit is reached.
 function finish(bet: i64, bets: i64, before: i64, lineMinor: i64, scatters: i32, left: i32, awarded: i32, scatterMinor: i64): i32 {
   const limit = MAX_WIN_X * LINES;
@@ -67,7 +67,7 @@ function finish(bet: i64, bets: i64, before: i64, lineMinor: i64, scatters: i32,
     left = 0;
   }
   const stateBytes: u32 = left > 0 ? STATE : 0;
-  // Written before the output, which begins elsewhere: the input stays whole.
+  // The output does not overlap the input, so writing the state leaves the input intact.
   if (left > 0) writeState(left, awarded, before + bets);
   let p = present(stateOut() + stateBytes, NAMES, lineMinor);
   p = decimal(ascii(p, ',"scatters":'), scatters);
@@ -92,7 +92,7 @@ function writeState(left: i32, awarded: i32, won: i64): void {
   store<i64>(s, won, 16);
 }
 
-// stateOk accepts only what writeState can have written for this round.
+// stateOk reports whether writeState could have written the input state for this round.
 function stateOk(stake: i64): bool {
   const s = stateIn();
   if (stateLength() != STATE || load<u8>(s) != VERSION || load<u16>(s, 6) != 0) return false;

@@ -3,8 +3,8 @@
 // more ember until the respins run out or the vault is full. Mode 1 (the
 // purchase) begins with an open vault.
 //
-// What an ember is worth is paid when it locks, so a round's state is only what
-// decides its future, and the game can be computed exactly.
+// An ember pays as soon as it locks, so the state holds only what affects later
+// steps. That keeps the game small enough to enumerate exactly.
 
 import { BAD_INPUT, BAD_STATE, UNKNOWN_ACTION, action, advice, ascii, byte, choice, closeRound, decimal, draw, drawMany, headerOk, keepOpen, manifest, mode, stakeMinor, stateIn, stateLength, stateOut } from "../../../sdk/assemblyscript/assembly/edgereel";
 import { SCREEN, VALUES as STOPS, amount, grid, quoted } from "../../kit/screen";
@@ -77,7 +77,7 @@ function opening(stake: i64): i32 {
     }
   }
   const open = locks == SIDE;
-  // The grid stands behind the state, whether there is one or not.
+  // The presentation starts after the state, which is empty unless the vault opens.
   let p = byte(grid(ascii(stateOut() + <usize>(u32(open) * STATE), '{"v":1,'), SIDE, SIDE, NAMES), 0x2c);
   p = ascii(p, '"lines":[');
   let win: i64 = 0;
@@ -118,7 +118,7 @@ function respin(stake: i64): i32 {
   let locked: u32 = load<u16>(s, 4);
   let win: i64 = 0;
   if (draw(load<u32>(row, 8)) < load<u32>(row, 4)) {
-    let cell = draw(CELLS - popcnt<u32>(locked)); // of the empty ones
+    let cell = draw(CELLS - popcnt<u32>(locked)); // index among the empty cells
     let at: u32 = 0;
     while (true) {
       if ((locked >> at & 1) == 0) {
@@ -166,7 +166,7 @@ function save(plan: u32, left: u32, locked: u32): void {
   store<u16>(s, <u16>locked, 4);
 }
 
-// stateOk accepts only what save can have written in a round of this mode.
+// stateOk reports whether save could have written the input state in this mode.
 function stateOk(): bool {
   const s = stateIn();
   if (stateLength() != STATE || load<u8>(s) != VERSION || load<u8>(s, 1) != <u8>mode()) return false;

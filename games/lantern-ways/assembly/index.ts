@@ -1,6 +1,6 @@
-// Lantern Ways: five reels, three rows, 243 ways. A beacon stands for any
-// symbol but the moth; in mode ante a beacon turns the middle reel into beacons
-// altogether. One step is a round. VARIANT, a constant of the build, picks the
+// Lantern Ways: five reels, three rows, 243 ways. The beacon is wild for every
+// symbol except the moth. In ante mode, a beacon on the middle reel expands to
+// fill it. Each round is one step. The build constant VARIANT selects the reel
 // strips.
 
 import { BAD_INPUT, BAD_STATE, UNKNOWN_ACTION, action, ascii, byte, closeRound, decimal, headerOk, manifest, mode, stakeMinor, stateLength, stateOut } from "../../../sdk/assemblyscript/assembly/edgereel";
@@ -24,7 +24,7 @@ export function edgereel_play(length: i32): i32 {
   if (stateLength() != 0) return BAD_STATE;
   const unit = stake / UNITS;
   spin(ROWS, STOPS, STRIPS);
-  let p = byte(grid(ascii(stateOut(), '{"v":1,'), REELS, ROWS, NAMES), 0x2c); // as it fell, before a reel expands
+  let p = byte(grid(ascii(stateOut(), '{"v":1,'), REELS, ROWS, NAMES), 0x2c); // the grid before any expansion
   const expanded = mode() == ANTE && expand();
   p = ascii(p, expanded ? '"feature":"expanded","wins":[' : '"wins":[');
   let win: i64 = 0;
@@ -58,8 +58,8 @@ export function edgereel_play(length: i32): i32 {
   return closeRound(win, p);
 }
 
-// expand tells whether the middle reel turns wild. A scatter on it counts all
-// the same.
+// expand reports whether the middle reel turns wild. A scatter on that reel
+// still counts.
 function expand(): bool {
   const reel = SCREEN + <usize>(EXPAND * ROWS);
   let wild = false;

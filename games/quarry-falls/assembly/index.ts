@@ -1,6 +1,6 @@
-// Quarry Falls: five reels, four rows, symbols that pay anywhere. What paid is
-// removed, the rest falls, the strips fill the gaps, and every tumble pays more
-// than the one before. One step is a round: the stops decide all its tumbles.
+// Quarry Falls: five reels, four rows, symbols that pay anywhere. Winning symbols are
+// removed, the others fall, and the strips fill the gaps, with a growing multiplier.
+// Each round is one step, because the initial stops determine all of its tumbles.
 
 import { BAD_INPUT, BAD_STATE, INTERNAL, UNKNOWN_ACTION, action, ascii, byte, closeRound, decimal, headerOk, manifest, mode, stakeMinor, stateLength, stateOut } from "../../../sdk/assemblyscript/assembly/edgereel";
 import { REELS, SCREEN, VALUES, amount, grid, quoted, spin } from "../../kit/screen";
@@ -43,7 +43,7 @@ export function edgereel_play(length: i32): i32 {
     won += popcnt<u32>(paying);
     if (paying == 0) break;
     for (let i = before; i < won; i++) units += load<u32>(WINS + (<usize>i << 4), 12);
-    // The designs have no screen that tumbles on and on; the walk proves it.
+    // Unreachable: games/par enumerates every screen and checks that its tumbles end.
     if (++tumble == TUMBLES) return INTERNAL;
     fall(paying);
     if (tumble > 1) p = byte(p, 0x2c);
@@ -64,8 +64,8 @@ export function edgereel_play(length: i32): i32 {
   return closeRound(win, byte(amount(p, ',"win":', win), 0x7d));
 }
 
-// pay notes what pays on the screen as wins from the index on and returns which
-// symbols do.
+// pay records the screen's wins in WINS, starting at index, and returns a bit mask
+// of the winning symbols.
 function pay(tumble: u32, multiplier: u32, index: u32): u32 {
   for (let x: usize = 0; x < <usize>SYMBOLS; x++) store<u8>(COUNT + x, 0);
   for (let i: usize = 0; i < CELLS; i++) {

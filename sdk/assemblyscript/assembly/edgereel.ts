@@ -3,11 +3,11 @@
 // memory, so a module built with it has no mutable global.
 // The ABI itself is specified in docs/abi.md.
 
-/** One uniform value in [0, bound), drawn by the host. */
+/** Returns a uniform value in [0, bound), drawn by the host. */
 @external("edgereel", "draw")
 export declare function draw(bound: u32): u32;
 
-/** n draws in order: bounds and values are arrays of u32. */
+/** Makes n draws in order. bounds and values point to arrays of u32. */
 @external("edgereel", "draw_many")
 export declare function drawMany(bounds: usize, values: usize, n: u32): void;
 
@@ -16,7 +16,7 @@ const IO: usize = memory.data(65536, 16);
 const OUTPUT: usize = 16384;
 const HEADER: usize = 32;
 
-// Error codes. After a draw they are incidents: refuse before drawing.
+// Error codes. Validate before drawing, because an error after a draw is an incident.
 export const BAD_INPUT: i32 = -1;
 export const BAD_STATE: i32 = -3;
 export const UNKNOWN_ACTION: i32 = -4;
@@ -27,7 +27,7 @@ export function edgereel_abi_1(): i32 {
 }
 
 /**
- * For games with edgereel_advise, which came with minor version 1:
+ * A game that exports edgereel_advise must declare ABI minor version 1, like this:
  * export { edgereel_abi_1_1 as edgereel_abi_1 } from "./edgereel".
  */
 export function edgereel_abi_1_1(): i32 {
@@ -53,14 +53,14 @@ export function edgereel_io(): usize {
 @inline export function stakeMinor(): i64 { return load<i64>(IO, 16); }
 // @ts-ignore: decorator
 @inline export function stateLength(): u32 { return load<u32>(IO, 24); }
-/** Address of the state that came in. */
+/** Returns the address of the input state. */
 // @ts-ignore: decorator
 @inline export function stateIn(): usize { return IO + HEADER; }
-/** Address of the state that goes out; the presentation follows right behind it. */
+/** Returns the address of the output state. The presentation directly follows the state. */
 // @ts-ignore: decorator
 @inline export function stateOut(): usize { return IO + OUTPUT + HEADER; }
 
-/** Whether the header is of this ABI and fits the length of the input. */
+/** Reports whether the input header has this ABI version and matches the input's length. */
 export function headerOk(length: i32): bool {
   return length >= <i32>HEADER && abi() == 1 && flags() == 0 && <u32>length == <u32>HEADER + stateLength();
 }
@@ -86,7 +86,7 @@ function answer(winMinor: i64, flags: u32, actions: u32, stateLength: u32, end: 
   return <i32>(end - out);
 }
 
-/** What edgereel_advise returns: an action that is offered, and one of its choices. */
+/** Encodes an offered action and one of its choices as the result of edgereel_advise. */
 // @ts-ignore: decorator
 @inline export function advice(action: u32, choice: u32): i32 { return <i32>(choice << 5 | action); }
 
@@ -96,7 +96,7 @@ export function manifest(json: string): i32 {
   return <i32>(ascii(out, json) - out);
 }
 
-/** Writes ASCII text at p and returns the address behind it. */
+/** Writes ASCII text at p and returns the address after it. */
 export function ascii(p: usize, s: string): usize {
   const from = changetype<usize>(s);
   const n = s.length;
@@ -104,14 +104,14 @@ export function ascii(p: usize, s: string): usize {
   return p + n;
 }
 
-/** Writes one byte and returns the address behind it. */
+/** Writes one byte and returns the address after it. */
 // @ts-ignore: decorator
 @inline export function byte(p: usize, c: u8): usize {
   store<u8>(p, c);
   return p + 1;
 }
 
-/** Writes a name of a table row {length, up to 15 characters, zeros}, 24 bytes. */
+/** Writes the name in a 24-byte table row: a length byte, up to 15 characters, then zeros. */
 // @ts-ignore: decorator
 @inline export function name(p: usize, row: usize): usize {
   store<u64>(p, load<u64>(row, 1));
@@ -138,19 +138,19 @@ export function decimal(p: usize, v: u64): usize {
   return p;
 }
 
-/** Writes a number that is not negative, in decimal; like decimal, and faster below 10. */
+/** Like decimal, but faster for numbers below 10. */
 // @ts-ignore: decorator
 @inline export function number(p: usize, v: u64): usize {
   return v < 10 ? byte(p, <u8>(48 + v)) : decimal(p, v);
 }
 
 /**
- * Writes a text that is kept as it is copied, in a row of 16 bytes: at most 15
- * characters, zeros, and in the last byte how many they are.
+ * Writes the text in a 16-byte table row. The row holds up to 15 characters,
+ * padded with zeros, and their count in the last byte.
  */
 // @ts-ignore: decorator
 @inline export function fixed(p: usize, row: usize): usize {
-  const last = load<u64>(row, 8); // the farthest first: one check of the address serves all
+  const last = load<u64>(row, 8); // highest offset first, so one bounds check covers both loads
   store<u64>(p, last, 8);
   store<u64>(p, load<u64>(row));
   return p + <usize>(last >> 56);

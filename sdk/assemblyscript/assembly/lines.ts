@@ -17,7 +17,7 @@ export function spin(stops: usize, strips: usize): void {
   for (let r = 0; r < REELS; r++) show(r, strips, load<u32>(VALUES + (<usize>r << 2)));
 }
 
-/** Draws a stop per reel among listed ones. */
+/** Like spin, but draws each reel's stop from a list of allowed stops. */
 export function spinAmong(bounds: usize, windows: usize, strips: usize): void {
   drawMany(bounds, VALUES, REELS);
   for (let r = 0; r < REELS; r++) {
@@ -42,8 +42,8 @@ export function count(symbol: i32): i32 {
 }
 
 /**
- * Pays the lines in line bets and notes the winning ones. The first reel has no
- * wild, so its symbol is the line's; wild -1 means that there is none.
+ * Records the winning lines and returns their total in line bets. The first reel has
+ * no wilds, so it determines each line's symbol. Pass -1 as wild if the game has none.
  */
 export function pay(lines: i32, rows: usize, pays: usize, wild: i32): i64 {
   let total: i64 = 0;
@@ -71,7 +71,7 @@ export function pay(lines: i32, rows: usize, pays: usize, wild: i32): i64 {
   return total;
 }
 
-/** Writes "v", "grid" and "lines" of a presentation; betMinor is what a line bet of pay is worth. */
+/** Writes "v", "grid" and "lines" of a presentation. betMinor is the value of one line bet. */
 export function present(p: usize, names: usize, betMinor: i64): usize {
   p = ascii(p, '{"v":1,"grid":[');
   for (let r = 0; r < REELS; r++) {
@@ -102,7 +102,7 @@ export function present(p: usize, names: usize, betMinor: i64): usize {
   return byte(name(byte(p, 0x22), names + <usize>symbol * 24), 0x22);
 }
 
-/** Writes an amount as a string of minor units under a key given with its quotes and colon. */
+/** Writes key, which must include its quotes and colon, and an amount as a JSON string. */
 export function amount(p: usize, key: string, minor: i64): usize {
   return byte(decimal(byte(ascii(p, key), 0x22), <u64>minor), 0x22);
 }

@@ -18,17 +18,17 @@ const STOPS: u32 = 12;
 const LINES: i32 = 5;
 
 const LANTERN: u8 = 0; // symbols: lantern, moon, fox, crane, fern, pebble
-const MOON: u8 = 1; // stands for every symbol but the lantern
+const MOON: u8 = 1; // wild for every symbol except the lantern
 
 const STRIPS: usize = memory.data<u8>([
   2, 5, 4, 0, 3, 5, 4, 2, 5, 3, 1, 4, 2, 5,
   3, 4, 5, 2, 0, 4, 5, 1, 3, 4, 2, 5, 3, 4,
   4, 2, 5, 3, 4, 1, 5, 0, 4, 3, 5, 2, 4, 2]);
-const STRIDE: u32 = 14; // the first two again at the end of each strip
+const STRIDE: u32 = 14; // each strip repeats its first two symbols at the end
 const LANTERN_AT: usize = memory.data<u8>([3, 4, 7]); // stop of each reel
 const PAYS: usize = memory.data<u8>([0, 75, 24, 9, 5, 3]); // line bets for three of a kind
 
-// Texts as rows for fixed: characters, zeros, their number. The names come with
+// Text rows in the format of fixed(): characters, zero padding, length. Names include
 // their quotes and a comma.
 const NAMES: usize = memory.data<u8>([
   34, 108, 97, 110, 116, 101, 114, 110, 34, 44, 0, 0, 0, 0, 0, 10,
@@ -55,8 +55,8 @@ const LANTERNS = TEXTS + 80;
 const MULTIPLIER = TEXTS + 96;
 const SPINS_LEFT = TEXTS + 112;
 
-// The three ways to play the free spins: fewest spins, how many counts are
-// drawn among, multiplier.
+// The three free-spin options. Each has a minimum number of spins, the bound of
+// the draw that adds extra spins, and a multiplier.
 const WAYS: usize = memory.data<u8>([4, 3, 2, 8, 5, 1, 2, 4, 3]);
 const CHOICES: u32 = 3;
 const BEST: u32 = 2; // 3.5 spins × 3 against 5 × 2 and 10 × 1
@@ -92,14 +92,14 @@ export function edgereel_advise(length: i32): i32 {
   return load<u8>(stateIn(), 1) == PICKING ? advice(PICK, BEST) : advice(SPIN, 0);
 }
 
-// refusal is what can be refused whatever the player does; 0 when there is nothing.
+// refusal runs the checks common to all actions. It returns an error code, or 0.
 function refusal(length: i32): i32 {
   const stake = stakeMinor();
   if (!headerOk(length) || mode() > BUY || stake <= 0 || stake % LINES != 0) return BAD_INPUT;
   return stateLength() == 0 || stateOk() ? 0 : BAD_STATE;
 }
 
-// stateOk accepts only what this game can have written.
+// stateOk reports whether this game could have written the input state.
 function stateOk(): bool {
   const s = stateIn();
   if (stateLength() != STATE || load<u8>(s) != VERSION) return false;
@@ -177,7 +177,7 @@ function show(): u32 {
   return lanterns;
 }
 
-// paid is the symbol that a line of these rows pays for; the lantern stands for none.
+// paid returns the winning symbol of the line through these rows, or LANTERN if it loses.
 // @ts-ignore: decorator
 @inline function paid(row0: usize, row1: usize, row2: usize): u64 {
   const a: u32 = load<u8>(SCREEN + row0), b: u32 = load<u8>(SCREEN + ROWS + row1), c: u32 = load<u8>(SCREEN + 2 * ROWS + row2);
@@ -187,7 +187,7 @@ function show(): u32 {
   return select<u32>(symbol, LANTERN, all != 0);
 }
 
-// finish writes what is seen behind the state, pays, and ends the step.
+// finish writes the presentation after the state, and ends the step with its win.
 function finish(lanterns: u32, left: u32, multiplier: u32, stateBytes: u32, actions: u32): i32 {
   const lineBet = stakeMinor() / LINES;
   let win: i64 = 0;
@@ -214,14 +214,14 @@ function finish(lanterns: u32, left: u32, multiplier: u32, stateBytes: u32, acti
   return actions == 0 ? closeRound(win, p) : keepOpen(win, actions, stateBytes, p);
 }
 
-// reel writes what a reel shows, whose first symbol is at this place of the screen.
+// reel writes the symbols of the reel that starts at the given screen offset.
 // @ts-ignore: decorator
 @inline function reel(p: usize, at: usize): usize {
   p = byte(p, 0x5b);
   p = symbolAt(p, at);
   p = symbolAt(p, at + 1);
   p = symbolAt(p, at + 2);
-  store<u8>(p - 1, 0x5d); // for the last comma
+  store<u8>(p - 1, 0x5d); // replace the last comma with ]
   return p;
 }
 

@@ -21,7 +21,7 @@ static const edgereel_name names[] = {
     EDGEREEL_NAME("lantern"), EDGEREEL_NAME("moon"), EDGEREEL_NAME("fox"),
     EDGEREEL_NAME("crane"),   EDGEREEL_NAME("fern"), EDGEREEL_NAME("pebble"),
 };
-static const uint8_t strips[REELS][STOPS + ROWS - 1] = { /* the first two again at the end */
+static const uint8_t strips[REELS][STOPS + ROWS - 1] = { /* each repeats its first two symbols at the end */
     {FOX, PEBBLE, FERN, LANTERN, CRANE, PEBBLE, FERN, FOX, PEBBLE, CRANE, MOON, FERN, FOX, PEBBLE},
     {CRANE, FERN, PEBBLE, FOX, LANTERN, FERN, PEBBLE, MOON, CRANE, FERN, FOX, PEBBLE, CRANE, FERN},
     {FERN, FOX, PEBBLE, CRANE, FERN, MOON, PEBBLE, LANTERN, FERN, CRANE, PEBBLE, FOX, FERN, FOX},
@@ -30,7 +30,7 @@ static const uint8_t lantern_at[REELS] = {3, 4, 7};
 static const uint8_t lines[LINES][REELS] = {{1, 1, 1}, {0, 0, 0}, {2, 2, 2}, {0, 1, 2}, {2, 1, 0}};
 static const uint8_t pays[] = {0, 75, 24, 9, 5, 3}; /* line bets for three of a kind */
 
-/* The three ways: fewest spins, how many counts are drawn among, multiplier. */
+/* The free-spin options: minimum spins, bound of the draw for extra spins, multiplier. */
 static const struct {
   uint8_t fewest, counts, multiplier;
 } ways[CHOICES] = {{4, 3, 2}, {8, 5, 1}, {2, 4, 3}};
@@ -52,7 +52,7 @@ static int state_ok(const edgereel_input *in) {
   return 0;
 }
 
-/* The symbol that three in a line pay for; the lantern stands for none. */
+/* Returns the winning symbol of a line, or LANTERN if the line loses. */
 static inline uint8_t paid(uint8_t a, uint8_t b, uint8_t c) {
   uint8_t of = a == MOON ? b : a;
   of = of == MOON ? c : of;
@@ -127,7 +127,7 @@ static int32_t pick(const edgereel_input *in, edgereel_output *out) {
   return edgereel_keep_open(out, 0, 1 << SPIN);
 }
 
-/* What can be refused whatever the player does; 0 when there is nothing. */
+/* Runs the checks common to all actions. Returns an error code, or 0. */
 static int32_t refusal(const edgereel_input *in) {
   if (in->mode > BUY || in->stake_minor <= 0 || in->stake_minor % LINES != 0) return EDGEREEL_BAD_INPUT;
   return in->state_length == 0 || state_ok(in) ? 0 : EDGEREEL_BAD_STATE;

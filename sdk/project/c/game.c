@@ -14,14 +14,14 @@ const char *game_manifest(void) {
          "\"actions\":[{\"id\":1,\"name\":\"spin\"}]}";
 }
 
-/* What a throw pays, in stakes. */
+/* Returns the win of a throw, as a multiple of the stake. */
 static int64_t pays(const uint32_t s[SHELLS]) {
   if (s[0] == s[1] && s[1] == s[2]) return s[0] == PEARL ? 50 : 12;
   return s[0] == s[1] || s[1] == s[2] || s[0] == s[2];
 }
 
 int32_t game_play(const edgereel_input *in, edgereel_output *out) {
-  /* Refuse before the first draw, never after. */
+  /* Validate before drawing. An error after a draw is an incident. */
   if (in->mode != 0 || in->choice != 0 || in->stake_minor <= 0) return EDGEREEL_BAD_INPUT;
   if (in->action != SPIN) return EDGEREEL_UNKNOWN_ACTION;
   if (in->state_length != 0) return EDGEREEL_BAD_STATE;

@@ -26,23 +26,23 @@ static NAMES: [Name; 6] = [
 ];
 const PAYS: [u8; 6] = [0, 75, 24, 9, 5, 3]; // line bets for three of a kind
 const LANTERN: u8 = 0;
-const MOON: u8 = 1; // stands for every symbol but the lantern
+const MOON: u8 = 1; // wild for every symbol except the lantern
 #[rustfmt::skip]
-const STRIPS: [[u8; STOPS + ROWS - 1]; REELS] = [ // the first two again at the end
+const STRIPS: [[u8; STOPS + ROWS - 1]; REELS] = [ // each repeats its first two symbols at the end
     [2, 5, 4, 0, 3, 5, 4, 2, 5, 3, 1, 4, 2, 5],
     [3, 4, 5, 2, 0, 4, 5, 1, 3, 4, 2, 5, 3, 4],
     [4, 2, 5, 3, 4, 1, 5, 0, 4, 3, 5, 2, 4, 2],
 ];
 const LANTERN_AT: [u32; REELS] = [3, 4, 7];
 
-/// A way to play the free spins: fewest spins, how many counts are drawn
-/// among, multiplier.
+/// A free-spin option: the minimum number of spins, the bound of the draw that
+/// adds extra spins, and the multiplier.
 struct Way(u32, u32, u32);
 
 const WAYS: [Way; 3] = [Way(4, 3, 2), Way(8, 5, 1), Way(2, 4, 3)];
 const BEST: u32 = 2; // 3.5 spins × 3 against 5 × 2 and 10 × 1
 
-/// Where a round stands. Its bytes are version, phase, spins left, multiplier.
+/// The round state, encoded as four bytes: version, phase, spins left, multiplier.
 enum State {
     Opening,
     Picking,
@@ -54,7 +54,7 @@ const PICKING: u8 = 0;
 const FREE: u8 = 1;
 
 impl State {
-    /// Refuses what can be refused whatever the player does.
+    /// Runs the checks common to all actions, and decodes the state.
     fn of(input: &Input) -> Result<State, Refusal> {
         if input.mode > BUY || input.stake_minor <= 0 || input.stake_minor % LINES.len() as i64 != 0 {
             return Err(Refusal::BadInput);
@@ -62,7 +62,7 @@ impl State {
         State::read(input.state)
     }
 
-    /// Accepts only what this game can have written.
+    /// Decodes a state, and rejects any that this game could not have written.
     fn read(b: &[u8]) -> Result<State, Refusal> {
         match *b {
             [] => Ok(State::Opening),
@@ -159,7 +159,7 @@ impl Screen {
         self.0.iter().map(|reel| reel.iter().filter(|&&x| x == LANTERN).count() as u32).sum()
     }
 
-    /// The symbol that a line pays for; the lantern stands for none.
+    /// Returns the winning symbol of a line, or LANTERN if the line loses.
     fn paid(&self, rows: &[usize; REELS]) -> u8 {
         let [a, b, c] = [self.0[0][rows[0]], self.0[1][rows[1]], self.0[2][rows[2]]];
         let of = if a == MOON { b } else { a };
@@ -172,7 +172,7 @@ impl Screen {
         }
     }
 
-    /// Writes what is seen and returns what it wins.
+    /// Writes the presentation and returns the win.
     #[inline(always)]
     fn show(&self, input: &Input, left: u32, multiplier: u32, out: &mut Output) -> i64 {
         let line_bet = input.stake_minor / LINES.len() as i64;

@@ -1,4 +1,4 @@
-//! The I/O block and what reads it.
+//! The I/O block and the implementations of the module's exports.
 
 use crate::output::SIZE;
 use crate::{Advise, Draws, Game, Input, Output, Refusal};
@@ -19,7 +19,7 @@ impl Block {
         Block([0; IO])
     }
 
-    /// What the host sees.
+    /// Returns the bytes that the host reads and writes.
     pub fn bytes(&mut self) -> &mut [u8; IO] {
         &mut self.0
     }
@@ -39,7 +39,7 @@ impl Default for Block {
     }
 }
 
-/// Answers edgereel_manifest: writes the manifest, returns its length.
+/// Implements edgereel_manifest. Writes the manifest and returns its length.
 pub fn manifest<G: Game>(block: &mut Block) -> i32 {
     let (_, output) = block.halves();
     let n = G::MANIFEST.len().min(output.len());
@@ -47,7 +47,7 @@ pub fn manifest<G: Game>(block: &mut Block) -> i32 {
     n as i32
 }
 
-/// Answers edgereel_play: evaluates the step in the block, returns the length
+/// Implements edgereel_play. Evaluates the step in the block and returns the length
 /// of the output or an error code.
 pub fn play<G: Game, D: Draws>(block: &mut Block, length: i32, draws: &mut D) -> i32 {
     let (input, output) = block.halves();
@@ -61,7 +61,7 @@ pub fn play<G: Game, D: Draws>(block: &mut Block, length: i32, draws: &mut D) ->
     }
 }
 
-/// Answers edgereel_advise: what the declared strategy does, or an error code.
+/// Implements edgereel_advise. Returns the strategy's decision, or an error code.
 pub fn advise<G: Advise>(block: &mut Block, length: i32) -> i32 {
     let (input, _) = block.halves();
     match read(input, length).ok_or(Refusal::BadInput).and_then(|input| G::advise(&input)) {
@@ -70,14 +70,14 @@ pub fn advise<G: Advise>(block: &mut Block, length: i32) -> i32 {
     }
 }
 
-/// Reads the header; nothing when it is not of this ABI or lies about lengths.
+/// Parses the input header. Returns None if its version or lengths are invalid.
 fn read(block: &[u8], length: i32) -> Option<Input<'_>> {
-    let length = length as usize; // a negative one becomes too long
+    let length = length as usize; // a negative length wraps and is rejected below
     if length < HEADER || length > block.len() {
         return None;
     }
     let state_length = get32(block, 24) as usize;
-    // Version 1 and no flags in one look.
+    // One 32-bit read checks for both version 1 and zero flags.
     if get32(block, 0) != 1 || state_length != length - HEADER {
         return None;
     }

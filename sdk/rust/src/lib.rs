@@ -1,7 +1,7 @@
 //! Edgereel guest kit for Rust, ABI v1: `no_std`, no dependencies, no
 //! allocation, and no `unsafe` for the game.
 //!
-//! A game implements [`Game`] and names itself once:
+//! A game implements [`Game`] and calls `export_game!` once:
 //!
 //! ```ignore
 //! #![cfg_attr(target_arch = "wasm32", no_std)]
@@ -24,8 +24,8 @@
 //! export_game!(Coin);
 //! ```
 //!
-//! Refuse before the first draw: after one, a refusal is an incident. Money is
-//! in integers of minor units. The ABI itself is specified in docs/abi.md.
+//! Validate the input before drawing, because a refusal after a draw is an incident.
+//! Amounts are integers in minor units. The ABI is specified in docs/abi.md.
 
 #![no_std]
 #![deny(missing_docs)]
@@ -46,14 +46,14 @@ pub trait Game {
     /// The manifest, JSON; see docs/abi.md.
     const MANIFEST: &'static str;
 
-    /// Evaluates one step: a function of the input and the draws alone.
+    /// Evaluates one step. The result must depend only on the input and the draws.
     fn play<D: Draws>(input: &Input, draws: &mut D, out: Output) -> Result<Answer, Refusal>;
 }
 
-/// A game whose player decides something, and the strategy its figures hold
-/// for. Exported by `export_game!(Name, advise)`.
+/// The strategy that the declared RTP assumes, for a game in which the player
+/// makes decisions. Export it with `export_game!(Name, advise)`.
 pub trait Advise: Game {
-    /// What the strategy does in an open round; the input's action is 0.
+    /// Returns the strategy's decision in an open round. The input's action is 0.
     fn advise(input: &Input) -> Result<Advice, Refusal>;
 }
 
@@ -62,42 +62,42 @@ pub trait Advise: Game {
 pub struct Advice {
     /// Id of the action.
     pub action: u32,
-    /// What to pick, 0 for an action that picks nothing.
+    /// The option to pick, or 0 if the action has no choices.
     pub choice: u32,
 }
 
-/// What the host asks for.
+/// The input of a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Input<'a> {
     /// Id of the action.
     pub action: u32,
     /// Id of the bet mode.
     pub mode: u32,
-    /// What the player picked, for actions that pick something, else 0.
+    /// The option that the player picked, or 0 if the action has no choices.
     pub choice: u32,
     /// Base stake of the round in minor units, the same in each of its steps.
     pub stake_minor: i64,
-    /// What the round's previous step kept; empty opens a round.
+    /// The state that the previous step wrote. It is empty in a round's first step.
     pub state: &'a [u8],
 }
 
-/// A step that is not played. The numbers are the ABI's error codes.
+/// The reason for rejecting a step. The values are the ABI's error codes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(i32)]
 pub enum Refusal {
-    /// Stake, mode or choice make no sense to this game.
+    /// The stake, mode or choice is invalid for this game.
     BadInput = -1,
     /// The state is not one that this game wrote.
     BadState = -3,
     /// There is no such action, or it is not offered now.
     UnknownAction = -4,
-    /// The game cannot go on: always an incident.
+    /// The game cannot continue. This is always an incident.
     Internal = -5,
 }
 
-/// The supply of uniform values; the host's in a module, any other in a test.
+/// A source of uniform random values. A module uses the host's, and a test its own.
 pub trait Draws {
-    /// One uniform value in [0, bound); bound is at least 1.
+    /// Returns a uniform value in [0, bound). The bound must be at least 1.
     fn draw(&mut self, bound: u32) -> u32;
 
     /// Replaces each bound by a value below it, in order, in one call.
@@ -108,9 +108,9 @@ pub trait Draws {
     }
 }
 
-/// Makes a module of a [`Game`]: its exports, its block of memory, and a panic
-/// that traps. Use it once, at the top level of the crate. It does nothing
-/// where the target is not wasm32, so that tests can use the game directly.
+/// Defines the exports, the I/O block and a trapping panic handler for a [`Game`].
+/// Use it once, at the top level of the crate. It does nothing unless the target
+/// is wasm32, so that native tests can use the game directly.
 #[macro_export]
 macro_rules! export_game {
     ($game:ty) => {
@@ -129,9 +129,9 @@ macro_rules! export_game {
         const _: () = {
             fn block() -> &'static mut $crate::Block {
                 static mut BLOCK: $crate::Block = $crate::Block::new();
-                // Safety: a module has one thread, the host does not run
-                // meanwhile, and only the exports here, which do not call each
-                // other, borrow the block, for their own length.
+                // Safety: a module is single-threaded and the host does not run
+                // concurrently. Only these exports borrow the block, each for the
+                // duration of its call, and they never call each other.
                 unsafe { &mut *core::ptr::addr_of_mut!(BLOCK) }
             }
 
@@ -165,7 +165,7 @@ macro_rules! export_game {
     };
 }
 
-/// The host's draws. Only a module has them.
+/// The draws supplied by the host. Available only on wasm32.
 #[cfg(target_arch = "wasm32")]
 pub struct HostDraws;
 
@@ -181,14 +181,14 @@ mod host {
 #[cfg(target_arch = "wasm32")]
 impl Draws for HostDraws {
     fn draw(&mut self, bound: u32) -> u32 {
-        // Safety: the host takes and gives a number.
+        // Safety: the import only takes and returns integers.
         unsafe { host::draw(bound) }
     }
 
     fn draw_many(&mut self, bounds: &mut [u32]) {
         let p = bounds.as_mut_ptr();
-        // Safety: the host reads and writes the slice, and knows its length; the
-        // ABI lets both be the same.
+        // Safety: the host accesses only the given length of the slice, and the
+        // ABI allows the bounds and values to be the same array.
         unsafe { host::draw_many(p, p, bounds.len() as u32) }
     }
 }

@@ -1,32 +1,32 @@
-//! What a game answers.
+//! The output of a step.
 
 use crate::{Refusal, MAX_PRESENTATION, MAX_STATE};
 
 const HEADER: usize = 32;
 
-/// Bytes of the output's half of the block: more than an answer may have, so
-/// that a short write at the end of the room stays inside.
+/// Size of the block's output area. It exceeds the largest valid output, so a
+/// short write past the limit stays in bounds.
 pub(crate) const SIZE: usize = 49152;
-/// Most bytes of text that are written without a loop. What is appended is
-/// written first and may reach past the room, but not past the block; then the
-/// end is held to the room. So nothing branches.
+/// The longest text that is copied without a loop. To avoid branches, appends write
+/// first and clamp the position afterwards. They may write past the output limit,
+/// but never past the block.
 const SHORT: usize = 40;
 /// Most names in a list.
 const LIST: usize = 1024;
 const _: () = assert!(HEADER + MAX_STATE + MAX_PRESENTATION + 1 + (LIST + 2) * NAME + 2 * SHORT <= SIZE);
 
-/// The answer of a step, written from front to back: first the state, if the
-/// round goes on, then the presentation. What does not fit makes the step an
-/// incident when it ends.
+/// The output of a step. Write the state first, if the round stays open, and then
+/// the presentation. If either exceeds its size limit, the step ends as an
+/// incident.
 pub struct Output<'a> {
     bytes: &'a mut [u8; SIZE],
     at: usize,   // at most stop
-    stop: usize, // one past the room: at stays here once something did not fit
+    stop: usize, // one past the limit; `at` stays here after an overflow
     state: usize,
 }
 
-/// A name of at most 13 bytes that is shown in quotes. It is kept as it is
-/// copied: with its quotes, a comma, and its length last.
+/// A JSON string of at most 13 bytes. For fast copying it is stored with its
+/// quotes and a comma, and its length in the last byte.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(C, align(8))]
 pub struct Name([u8; NAME]);
@@ -34,7 +34,7 @@ pub struct Name([u8; NAME]);
 const NAME: usize = 16;
 
 impl Name {
-    /// A name; it must need no escape. Meant for constants: a longer one panics.
+    /// Creates a name, without escaping it. Meant for constants; panics above 13 bytes.
     pub const fn new(s: &str) -> Name {
         let (from, mut text, mut i) = (s.as_bytes(), [0; NAME], 0);
         text[0] = b'"';
@@ -50,16 +50,16 @@ impl Name {
     }
 }
 
-/// Hides where names are from: what is read of one is then read by offsets from
-/// it, and the engine checks one address and not each.
+/// Hides the slice's origin from the optimizer, so that reads use offsets from one
+/// pointer and the engine needs only one bounds check.
 #[inline(always)]
 fn apart(names: &[Name]) -> &[Name] {
     let p = names.as_ptr();
-    // Safety: the pointer is read where it was just put.
+    // Safety: the volatile read returns the slice's own pointer.
     unsafe { core::slice::from_raw_parts(core::ptr::read_volatile(&p), names.len()) }
 }
 
-/// A finished answer. Only [`Output`] makes one.
+/// A finished output. Only [`Output`] can create one.
 #[must_use]
 pub struct Answer(i32);
 
@@ -74,7 +74,7 @@ impl<'a> Output<'a> {
         Output { bytes, at: HEADER, stop: HEADER + MAX_PRESENTATION + 1, state: 0 }
     }
 
-    /// Writes the state that the next step gets. Once, before any presentation.
+    /// Writes the state for the next step. Call it at most once, before any presentation.
     pub fn state(&mut self, state: &[u8]) {
         if self.at != HEADER || state.len() > MAX_STATE {
             self.at = self.stop;
@@ -88,8 +88,8 @@ impl<'a> Output<'a> {
         self.state = state.len();
     }
 
-    /// Appends text to the presentation. A short literal becomes a store or a
-    /// few, without a call.
+    /// Appends text to the presentation. A short literal compiles to a few stores
+    /// instead of a call.
     #[inline(always)]
     pub fn text(&mut self, s: &str) {
         if s.len() > SHORT {
@@ -103,12 +103,12 @@ impl<'a> Output<'a> {
     #[inline(always)]
     fn put(&mut self, at: usize, s: &str) {
         let (n, from) = (s.len(), s.as_ptr());
-        // Safety: at is hardly more than stop, behind which there is room for a list;
-        // each copy lies in the n bytes of s.
+        // Safety: `at` is at most slightly past `stop`, and the block has room for a whole
+        // list after `stop`. Each copy reads within the n bytes of s.
         unsafe {
             let to = self.bytes.as_mut_ptr().add(at);
             if n >= 8 {
-                copy::<u64>(to, from, n - 8); // the farthest first: one check of the address serves all
+                copy::<u64>(to, from, n - 8); // highest offset first, so one bounds check covers all
                 if n > 32 {
                     copy::<u64>(to, from, 24);
                 }
@@ -146,7 +146,7 @@ impl<'a> Output<'a> {
         }
     }
 
-    /// Moves the end, but never past the room.
+    /// Advances the write position, clamped to the limit.
     #[inline(always)]
     fn advance(&mut self, n: usize) {
         let end = self.at + n;
@@ -169,7 +169,7 @@ impl<'a> Output<'a> {
         1
     }
 
-    /// Writes a name with a comma behind it and returns its length without.
+    /// Writes a name followed by a comma, and returns the length without the comma.
     #[inline(always)]
     fn put_name(&mut self, at: usize, name: &Name) -> usize {
         // Safety: as in put.
@@ -189,7 +189,7 @@ impl<'a> Output<'a> {
         self.advance(n);
     }
 
-    /// Appends text in quotes; it must need no escape.
+    /// Appends text in quotes, without escaping it.
     #[inline(always)]
     pub fn quoted(&mut self, s: &str) {
         self.text("\"");
@@ -204,7 +204,7 @@ impl<'a> Output<'a> {
         self.advance(n);
     }
 
-    /// Appends a list of names, given by their numbers: ["moon","fox"].
+    /// Appends a JSON array of names, selected by index, such as `["moon","fox"]`.
     #[inline(always)]
     pub fn list(&mut self, names: &[Name], numbers: &[u8]) {
         if numbers.len() > LIST {
@@ -217,18 +217,18 @@ impl<'a> Output<'a> {
         for &i in numbers {
             at += self.put_name(at, &names[i as usize]) + 1; // with the comma
         }
-        at -= !numbers.is_empty() as usize; // the last one's is not one
+        at -= !numbers.is_empty() as usize; // drop the trailing comma
         self.put_byte(at, b']');
         self.advance(at + 1 - self.at);
     }
 
-    /// Appends an amount as JSON has it: a string of minor units.
+    /// Appends an amount in minor units as a JSON string.
     #[inline(always)]
     pub fn amount(&mut self, minor: i64) {
         self.amount_field("", minor);
     }
 
-    /// Appends text and a number behind it: `field(",\"left\":", left)`.
+    /// Appends text followed by a number, as in `field(",\"left\":", left)`.
     #[inline(always)]
     pub fn field(&mut self, key: &str, v: u64) {
         if key.len() > SHORT {
@@ -240,7 +240,7 @@ impl<'a> Output<'a> {
         self.advance(key.len() + n);
     }
 
-    /// Appends text and an amount behind it.
+    /// Appends text followed by an amount.
     #[inline(always)]
     pub fn amount_field(&mut self, key: &str, minor: i64) {
         if key.len() > SHORT {
@@ -255,12 +255,12 @@ impl<'a> Output<'a> {
         self.advance(key.len() + n + 2);
     }
 
-    /// Ends the round with what this step wins.
+    /// Closes the round with this step's win.
     pub fn close(self, win_minor: i64) -> Answer {
         self.answer(win_minor, 1, 0)
     }
 
-    /// Goes on: bit i of actions offers the action with id i.
+    /// Keeps the round open. Bit i of `actions` offers the action with id i.
     pub fn keep_open(self, win_minor: i64, actions: u32) -> Answer {
         self.answer(win_minor, 0, actions)
     }
@@ -280,15 +280,15 @@ impl<'a> Output<'a> {
     }
 }
 
-/// Copies a T at the same offset of both, with one load and one store.
+/// Copies one T at the given offset from source to destination, with one load and store.
 ///
-/// Safety: both hold offset + size_of::<T>() bytes.
+/// Safety: both pointers must be valid for offset + size_of::<T>() bytes.
 #[inline(always)]
 unsafe fn copy<T>(to: *mut u8, from: *const u8, offset: usize) {
     (to.add(offset) as *mut T).write_unaligned((from.add(offset) as *const T).read_unaligned());
 }
 
-/// Writes the digits of a number at a place and returns how many they are.
+/// Writes a number in decimal at the given position and returns the digit count.
 #[inline(never)]
 fn digits(bytes: &mut [u8; SIZE], at: usize, mut v: u64) -> usize {
     let mut digits = [0u8; 20];

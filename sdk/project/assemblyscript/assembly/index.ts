@@ -11,7 +11,7 @@ const SPIN: u32 = 1; // the action
 const SHELLS: u32 = 3;
 const PEARL: u32 = 5; // the side that pays most
 
-// What changes lies in memory, not in variables: three u32.
+// The three drawn sides, as u32. Keep mutable data in memory rather than in globals.
 const THROWN: usize = memory.data(12, 16);
 const SIDES: usize = memory.data<u32>([6, 6, 6]);
 
@@ -20,7 +20,7 @@ export function edgereel_manifest(): i32 {
 }
 
 export function edgereel_play(length: i32): i32 {
-  // Refuse before the first draw, never after.
+  // Validate before drawing. An error after a draw is an incident.
   const stake = stakeMinor();
   if (!headerOk(length) || mode() != 0 || choice() != 0 || stake <= 0) return BAD_INPUT;
   if (action() != SPIN) return UNKNOWN_ACTION;
@@ -42,7 +42,7 @@ function side(shell: u32): u32 {
   return load<u32>(THROWN + (<usize>shell << 2));
 }
 
-// pays says what a throw pays, in stakes.
+// pays returns the win of a throw, as a multiple of the stake.
 function pays(a: u32, b: u32, c: u32): i64 {
   if (a == b && b == c) return a == PEARL ? 50 : 12;
   return a == b || b == c || a == c ? 1 : 0;

@@ -22,7 +22,7 @@ impl Game for Shells {
     );
 
     fn play<D: Draws>(input: &Input, draws: &mut D, mut out: Output) -> Result<Answer, Refusal> {
-        // Refuse before the first draw, never after.
+        // Validate before drawing. An error after a draw is an incident.
         if input.mode != 0 || input.choice != 0 || input.stake_minor <= 0 {
             return Err(Refusal::BadInput);
         }
@@ -51,7 +51,7 @@ impl Game for Shells {
     }
 }
 
-/// What a throw pays, in stakes.
+/// Returns the win of a throw, as a multiple of the stake.
 fn pays([a, b, c]: [u32; 3]) -> i64 {
     if a == b && b == c {
         return if a == PEARL { 50 } else { 12 };
