@@ -84,7 +84,7 @@ func TestStudio_ImportRefuses(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "broken.table")
 	for name, c := range map[string]struct{ weights, id, says string }{
 		"a row without its book": {"1,9,0\n2,3,150\n3,1,0\n", "copper-well", "books.jsonl.zst: has no book 3, which weights.csv lists"},
-		"another payout":         {"1,9,0\n2,3,160\n", "copper-well", "books.jsonl.zst, line 2: book 2 pays 150, its row in weights.csv 160"},
+		"another payout":         {"1,9,0\n2,3,160\n", "copper-well", "books.jsonl.zst, line 2: book 2 pays 150, but its row in weights.csv pays 160"},
 		"a broken line":          {"1,9,0\n2;3;150\n", "copper-well", "weights.csv, line 2: has 1 cells"},
 		"no id":                  {"1,9,0\n2,3,150\n", "Copper Well", `id "Copper Well"`},
 	} {

@@ -119,7 +119,7 @@ func TestStudio_ExitCodes(t *testing.T) {
 		says string
 	}{
 		{"inspect " + abort, ExitVerdict, "build AssemblyScript with --use abort="},
-		{"inspect " + choice, ExitOK, "would be taken"},
+		{"inspect " + choice, ExitOK, "would be accepted"},
 		{"inspect " + noModule, ExitVerdict, "not a WebAssembly 1 binary"},
 		{"inspect " + torn, ExitVerdict, "it ends too early"},
 		{"inspect " + choice, ExitOK, "profile    pure, ABI minor version 0, no strategy of its own, 1000000 fuel a step"},
@@ -128,7 +128,7 @@ func TestStudio_ExitCodes(t *testing.T) {
 		{"inspect none.wasm", ExitUsage, "none.wasm"},
 		{"simulate " + choice + " --mode base --rounds 1e4", ExitOK, "RTP"},
 		{"simulate " + choice + " --mode bonus", ExitUsage, `the module has ["base"]`},
-		{"simulate " + choice + " --mode base --rounds 1.5", ExitUsage, "no whole number"},
+		{"simulate " + choice + " --mode base --rounds 1.5", ExitUsage, "not a whole number"},
 		{"simulate " + choice + " --mode base --stake=-1", ExitUsage, "not positive"},
 		{"simulate " + noModule + " --mode base", ExitFailed, "not a WebAssembly 1 binary"},
 		{"exact " + choice + " --mode base", ExitOK, "50.0000000000 %, 1/2 of the cost"},
@@ -141,12 +141,12 @@ func TestStudio_ExitCodes(t *testing.T) {
 		{"check " + choice + " --rounds 1e4", ExitVerdict, "s left"},
 		{"check " + choice + " --floor much", ExitUsage, `the floor "much"`},
 		{"check " + choice + " --par none.json", ExitUsage, "none.json"},
-		{"init Owl --lang c", ExitUsage, "no game id"},
+		{"init Owl --lang c", ExitUsage, "not a valid game id"},
 		{"init owl --lang cobol", ExitUsage, "--lang must be one of"},
 		{"init owl", ExitUsage, "--lang"},
 		{"init owl --lang c --dir " + t.TempDir(), ExitOK, "edgereel studio build"},
 		{"init owl --lang c --dir " + published, ExitFailed, "is not empty"},
-		{"build " + t.TempDir(), ExitUsage, "is no project"},
+		{"build " + t.TempDir(), ExitUsage, "is not a project"},
 		{"build none", ExitUsage, "none"},
 	} {
 		code, out, errs := studioRun(t, strings.Fields(c.args)...)

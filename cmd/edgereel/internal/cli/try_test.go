@@ -43,13 +43,13 @@ func TestTry_ExitCodes(t *testing.T) {
 		{"try " + ember + " --until vault --choice choose=2", ExitOK, []string{"next   choose=0…2", "step 2: choose=2", "plan bold"}},
 		{"try " + ember + " --until feature", ExitOK, []string{"plan fair"}}, // the declared strategy
 		{"try " + ember + " --until x=20", ExitOK, []string{"closed: won"}},
-		{"try " + ember + " --until moon --rounds 50", ExitVerdict, []string{`none of 50 rounds is like "moon"`}},
+		{"try " + ember + " --until moon --rounds 50", ExitVerdict, []string{`none of 50 rounds matches "moon"`}},
 		{"try " + ember + " --until y=3", ExitUsage, []string{"names of features"}},
 		{"try " + ember + " --until step=none", ExitUsage, []string{"step=K"}},
 		{"try " + ember + " --choice choose=3", ExitUsage, []string{`choice 3 of action "choose", which has 3`}},
 		{"try " + ember + " --choice gamble", ExitUsage, []string{"gamble"}},
 		{"try " + ember + " --mode bonus", ExitUsage, []string{`the module has ["base" "buy"]`}},
-		{"try " + ember + " --round 0", ExitUsage, []string{"begins with 1"}},
+		{"try " + ember + " --round 0", ExitUsage, []string{"must be at least 1"}},
 		{"try none.wasm", ExitFailed, []string{"none.wasm"}},
 	} {
 		code, out, errs := studioRun(t, strings.Fields(c.args)...)
@@ -146,7 +146,7 @@ func TestTry_Watch(t *testing.T) {
 	if err := os.Remove(source); err != nil {
 		t.Fatal(err)
 	}
-	said.wait(t, "build by")
+	said.wait(t, "run build command")
 	put("94/lantern-ways-94.wasm")
 	next(&second)
 	if first.ModuleDigest == second.ModuleDigest || first.Round != second.Round || !slices.Equal(first.Draws, second.Draws) || len(first.Draws) != 5 {

@@ -121,7 +121,7 @@ func TestInit_Refusals(t *testing.T) {
 		"no name":  {Init{Name: "", Lang: "c", Dir: t.TempDir()}, true, "is not a valid game id"},
 		"long":     {Init{Name: strings.Repeat("a", 64), Lang: "c", Dir: t.TempDir()}, true, "at most 63"},
 		"language": {Init{Name: "owl", Lang: "cobol", Dir: t.TempDir()}, false, "no kit"},
-		"full":     {Init{Name: "owl", Lang: "c", Dir: full}, false, "is not empty, it has mine.txt: nothing was written"},
+		"full":     {Init{Name: "owl", Lang: "c", Dir: full}, false, "is not empty (it contains mine.txt): nothing was written"},
 		"a file":   {Init{Name: "owl", Lang: "c", Dir: filepath.Join(full, "mine.txt")}, false, "mine.txt"},
 	} {
 		err := c.init.Do(&bytes.Buffer{})
@@ -217,7 +217,7 @@ func TestCompile_NoProject(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for dir, says := range map[string]string{empty: "is no project: none of Cargo.toml", both: "several languages: Cargo.toml for rust, *.c for c"} {
+	for dir, says := range map[string]string{empty: "is not a project: it contains none of Cargo.toml", both: "several languages: Cargo.toml for rust, *.c for c"} {
 		_, err := Compile(t.Context(), dir, filepath.Join(t.TempDir(), "out.wasm"), &bytes.Buffer{})
 		if !errors.Is(err, ErrUsage) || !strings.Contains(err.Error(), says) {
 			t.Errorf("%v, want %q", err, says)
