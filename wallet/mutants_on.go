@@ -39,7 +39,7 @@ func Mutants(nowMS func() int64, roll func(n int64) int64) map[string]*bool {
 
 // ReadNow answers a read outside of an entry, nil where there is no wallet.
 func (s *Shard) ReadNow(o *Read) *Result {
-	res, err := s.read(o)
+	res, err := o.apply(s)
 	if err != nil {
 		return nil
 	}
