@@ -10,7 +10,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/trust"
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/forward"
 	"github.com/edgereel/edgereel/node/internal/meshcall"
@@ -32,7 +32,7 @@ type clusterService struct {
 	mesh     meshcall.Mesh
 	releases *releases.Service
 	hold     hold
-	keys     *trust.Store
+	keys     *keystore.Store
 	// metrics returns this node's metrics in the Prometheus text format.
 	metrics func() (string, error)
 	// drain has this node give its leaderships away.

@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/internal/secretfile"
-	"github.com/edgereel/edgereel/internal/trust"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/telemetry"
@@ -26,7 +26,7 @@ type identity struct {
 	cfg       *config.Config
 	endpoints *endpoints
 	metrics   *telemetry.Metrics
-	keys      *trust.Store
+	keys      *keystore.Store
 	log       *slog.Logger
 
 	forBrowsers atomic.Pointer[tls.Certificate]
@@ -36,7 +36,7 @@ type identity struct {
 // apply gives the endpoints the credentials of the present view. Of two callers at once,
 // the later one leaves the newest.
 func (i *identity) apply() {
-	for applied := (*trust.View)(nil); applied != i.keys.View(); {
+	for applied := (*keystore.View)(nil); applied != i.keys.View(); {
 		applied = i.keys.View()
 		if creds := applied.Credentials; creds != nil {
 			i.metrics.CertificateExpires(creds.NotAfter())

@@ -17,9 +17,10 @@ import (
 	"github.com/edgereel/edgereel/consensus/plain"
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/games"
-	"github.com/edgereel/edgereel/internal/trust"
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/node/internal/trust"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/membership"
 	"github.com/edgereel/edgereel/node/registry"
@@ -78,7 +79,7 @@ type Node struct {
 	// registryCopy is the state of the registry's replica at the start.
 	registryCopy copyState
 	releases     *releases.Service
-	keys         *trust.Store
+	keys         *keystore.Store
 	trust        *trust.Service
 	router       *router.Router
 	replicas     map[uint32]*replica

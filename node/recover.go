@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/internal/trust"
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/storage"
 )
@@ -257,7 +257,7 @@ func rebuild(cfg config.Config, old *storage.Store, dir, cluster string, segment
 	if err = errors.Join(err, next.Close()); err != nil {
 		return nil, err
 	}
-	for _, name := range []string{blobsDir, compiledDir, trust.Folder, placementFile} {
+	for _, name := range []string{blobsDir, compiledDir, keystore.Folder, placementFile} {
 		if err := copyTree(filepath.Join(cfg.Data, name), filepath.Join(dir, name)); err != nil {
 			return nil, err
 		}

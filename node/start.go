@@ -13,7 +13,7 @@ import (
 	"go.opentelemetry.io/otel/metric/noop"
 
 	"github.com/edgereel/edgereel/api"
-	"github.com/edgereel/edgereel/internal/trust"
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/node/audit"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
@@ -28,7 +28,7 @@ import (
 
 func (n *Node) startSecrets() (err error) {
 	n.onClose("log of unwrapped keys", logUnwraps(&n.cfg, n.log))
-	n.keys, err = trust.OpenForService(&n.cfg, n.now, n.opts.Rand)
+	n.keys, err = keystore.OpenForService(&n.cfg, n.now, n.opts.Rand)
 	return err
 }
 

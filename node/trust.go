@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
-	"github.com/edgereel/edgereel/internal/trust"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/internal/trust"
 	"github.com/edgereel/edgereel/node/membership"
 )
 

@@ -12,7 +12,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/trust"
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
@@ -23,7 +23,7 @@ const joinLimit = 30 * time.Second
 type successor struct {
 	in *spawned
 	// host is the node as it is configured, in the folder that it has.
-	host  trust.Host
+	host  keystore.Host
 	token string
 }
 
@@ -32,7 +32,7 @@ func (in *spawned) newSuccessor(ctx context.Context, nodes []string) (s *success
 	if err = errors.Join(err, in.killAll(ctx, nodes)); err != nil {
 		return nil, err
 	}
-	s = &successor{in: in, host: trust.Host{Folder: folder, Cluster: cfg.Cluster, Node: cfg.Node, Listen: cfg.Addresses.Public, Admin: cfg.Addresses.Admin}}
+	s = &successor{in: in, host: keystore.Host{Folder: folder, Cluster: cfg.Cluster, Node: cfg.Node, Listen: cfg.Addresses.Public, Admin: cfg.Addresses.Admin}}
 	invite := &edgereelv1.InviteRequest{TtlSeconds: 600, Invitation: &edgereelv1.Invitation{
 		Node: cfg.Node, Region: cfg.Region, Role: string(cfg.Roles[len(cfg.Roles)-1]), Address: cfg.Self().Public,
 	}}

@@ -15,38 +15,35 @@ import (
 
 const module = "github.com/edgereel/edgereel"
 
-// mayImport lists, for each top folder, which other top folders it may
-// import. A folder always may import itself; one that is not listed may
-// import nothing of ours.
+// mayImport lists the layers, and which other layers each may import. A package belongs
+// to the layer with the longest matching path. A directory that is not listed may import
+// nothing from this module.
 var mayImport = map[string][]string{
-	"cmd":       {"chaos", "client", "node", "gamelogic", "games", "sdk", "transport", "api", "internal"},
-	"chaos":     {"client", "node", "consensus", "gamelogic", "games", "storage", "transport", "wallet", "api", "internal"},
-	"client":    {"transport", "api", "internal"},
-	"node":      {"consensus", "gamelogic", "games", "storage", "transport", "wallet", "api", "internal"},
-	"consensus": {"wallet", "storage", "transport", "internal"},
-	"gamelogic": {"internal"},
-	"storage":   {"internal"},
-	"transport": {"internal"},
-	// Test kits stand on everything, provisioning on what nodes read.
-	"internal": {"client", "node", "consensus", "gamelogic", "games", "storage", "transport", "wallet", "api"},
-	"wallet":   {},
-	"api":      {},
-	"games":    {},
-	"sdk":      {},
+	"cmd": {"chaos", "chaos/sim", "chaos/trio", "client", "node", "node/config", "node/seeds", "gamelogic", "games", "sdk", "transport", "api", "internal"},
+	// Only these two run nodes in their own process. The rest of chaos uses the client.
+	"chaos/sim":  slices.Concat(belowNode, []string{"chaos", "client", "node"}),
+	"chaos/trio": slices.Concat(belowNode, []string{"chaos", "client", "node"}),
+	"chaos":      slices.Concat(belowNode, []string{"chaos/sim", "client"}),
+	"client":     {"transport", "api", "internal"},
+	"node":       belowNode,
+	// The formats of node.yaml and the key files, which commands share with nodes.
+	"node/config": belowNode,
+	"node/seeds":  belowNode,
+	"consensus":   {"wallet", "storage", "transport", "internal"},
+	"gamelogic":   {"internal"},
+	"storage":     {"internal"},
+	"transport":   {"internal"},
+	// A layer cannot use an internal package to reach a layer above itself; see wrongImports.
+	"internal": belowNode,
+	// No layer lists the test kit, so only tests can import it.
+	"internal/testkit": slices.Concat(belowNode, []string{"client", "node"}),
+	"wallet":           {},
+	"api":              {},
+	"games":            {},
+	"sdk":              {},
 }
 
-// testKit is only for tests: it may import everything, and shipped code that
-// imported it could reach around every other rule.
-const testKit = module + "/internal/testkit"
-
-// provision writes what nodes read at their first start, for every program that starts nodes.
-const provision = module + "/internal/provision"
-
-// reach is what nodes and the check of a host before its first start say to each other.
-const reach = module + "/internal/reach"
-
-// trust is what nodes and the command line know of keys and identities.
-const trust = module + "/internal/trust"
+var belowNode = []string{"node/config", "node/seeds", "consensus", "gamelogic", "games", "storage", "transport", "wallet", "api", "internal"}
 
 // pureImports is all of the standard library the wallet may use. A package
 // that could tell one replica from another (clock, disk, network, randomness,
@@ -94,22 +91,56 @@ func goList(ctx context.Context, dir string, args ...string) ([]goPackage, error
 	}
 }
 
-// folder is the top folder of one of our packages, or empty for any other.
-func folder(path string) string {
-	rest, ours := strings.CutPrefix(path, module+"/")
+// layerOf returns the layer of a package of this module, or "" for any other package.
+func layerOf(importPath string) string {
+	layer, ours := strings.CutPrefix(importPath, module+"/")
 	if !ours {
 		return ""
 	}
-	top, _, _ := strings.Cut(rest, "/")
-	return top
+	for mayImport[layer] == nil && strings.Contains(layer, "/") {
+		layer = layer[:strings.LastIndex(layer, "/")]
+	}
+	return layer
+}
+
+// layersBelow returns the layer and those that it may depend on, directly or through other
+// layers. It does not follow the imports of internal.
+func layersBelow(layer string) []string {
+	all := []string{layer}
+	for i := 0; i < len(all); i++ {
+		for _, next := range mayImport[all[i]] {
+			if next != "internal" && !slices.Contains(all, next) {
+				all = append(all, next)
+			}
+		}
+	}
+	return all
+}
+
+// layersBehind returns the layers that an import leads to, looking through internal packages.
+func layersBehind(importPath string, imports map[string][]string) (layers []string) {
+	switch layer := layerOf(importPath); layer {
+	case "":
+	case "internal":
+		for _, next := range imports[importPath] {
+			layers = append(layers, layersBehind(next, imports)...)
+		}
+	default:
+		layers = []string{layer}
+	}
+	return layers
 }
 
 // wrongImports returns one line per import that breaks a rule.
 func wrongImports(packages []goPackage) []string {
+	imports := map[string][]string{}
+	for _, p := range packages {
+		imports[p.ImportPath] = p.Imports
+	}
 	var wrong []string
 	for _, from := range packages {
 		for _, path := range from.Imports {
-			if why := refuses(from.ImportPath, path); why != "" {
+			if why := refuses(layerOf(from.ImportPath), path, imports); why != "" {
 				wrong = append(wrong, fmt.Sprintf("%s imports %s: %s", from.ImportPath, path, why))
 			}
 		}
@@ -117,35 +148,21 @@ func wrongImports(packages []goPackage) []string {
 	return wrong
 }
 
-func refuses(from, path string) string {
-	fromFolder, folder := folder(from), folder(path)
-	inTestKit := from == testKit || strings.HasPrefix(from, testKit+"/")
-	switch {
-	case fromFolder == "wallet" && folder == "" && !slices.Contains(pureImports, path):
+func refuses(from, path string, imports map[string][]string) string {
+	switch to := layerOf(path); {
+	case from == "wallet" && to == "" && !slices.Contains(pureImports, path):
 		return "the wallet is pure: no clock, disk, network, randomness or goroutines, and no dependencies"
-	case folder == "" || folder == fromFolder && !strings.HasPrefix(path, testKit):
+	case to == "" || to == from:
 		return ""
-	case strings.HasPrefix(path, testKit) && !inTestKit:
-		return "the test kit is for tests only"
-	case fromFolder == "internal" && !inTestKit && from != provision && from != reach && from != trust:
-		return "only internal/testkit, internal/provision, internal/reach and internal/trust may import other folders"
-	case !slices.Contains(mayImport[fromFolder], folder):
-		return fmt.Sprintf("%s may import %v", fromFolder, mayImport[fromFolder])
-	case fromFolder == "chaos" && folder == "node" && !runsNodes(from) && !laysOut(from, path):
-		return "only the simulation and the benchmark run nodes inside their own process; everything else goes through the client"
-	default:
-		return ""
+	case !slices.Contains(mayImport[from], to):
+		return fmt.Sprintf("%s may import %v", from, mayImport[from])
 	}
-}
-
-// runsNodes are the packages that run nodes inside their own process.
-func runsNodes(from string) bool {
-	return strings.Contains(from, "/sim") || strings.HasSuffix(from, "chaos/trio")
-}
-
-// laysOut: who spawns nodes configures them.
-func laysOut(from, path string) bool {
-	return strings.HasSuffix(from, "chaos/processes") && strings.HasSuffix(path, "node/config")
+	for _, layer := range layersBehind(path, imports) {
+		if !slices.Contains(layersBelow(from), layer) {
+			return fmt.Sprintf("that would make %s depend on %s", from, layer)
+		}
+	}
+	return ""
 }
 
 func root(t *testing.T) string {
@@ -190,12 +207,14 @@ func TestImports_FindsPlanted(t *testing.T) {
 		"chaos/check/a.go":      `import _ "github.com/edgereel/edgereel/node"`,
 		"unlisted/a.go":         `import _ "github.com/edgereel/edgereel/api"`,
 		"internal/base/a.go":    `import _ "github.com/edgereel/edgereel/storage"`,
+		"transport/b.go":        `import _ "github.com/edgereel/edgereel/internal/base"`,
+		"internal/upward/a.go":  `import _ "github.com/edgereel/edgereel/node"`,
 		"internal/testkit/a.go": ``,
 		"chaos/sim/a.go":        `import _ "github.com/edgereel/edgereel/node"`,
 		"node/b.go":             `import _ "github.com/edgereel/edgereel/consensus"`,
 		"wallet/c.go":           `import _ "math/bits"`,
 	}
-	allowed := []string{"internal/testkit/a.go", "chaos/sim/a.go", "node/b.go", "wallet/c.go"}
+	allowed := []string{"internal/base/a.go", "internal/testkit/a.go", "chaos/sim/a.go", "node/b.go", "wallet/c.go"}
 	dir := t.TempDir()
 	writeFile(t, dir, "go.mod", "module "+module+"\n\ngo 1.26\n")
 	for path, body := range planted {

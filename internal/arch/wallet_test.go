@@ -57,7 +57,7 @@ func TestWalletIsPure(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, listed := range packages {
-		if folder(listed.ImportPath) != "wallet" {
+		if layerOf(listed.ImportPath) != "wallet" {
 			continue
 		}
 		for _, name := range listed.GoFiles {

@@ -21,10 +21,10 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/faults"
 	"github.com/edgereel/edgereel/chaos/hooks"
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/internal/provision"
 	"github.com/edgereel/edgereel/internal/secretfile"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
-	"github.com/edgereel/edgereel/internal/trust"
 	"github.com/edgereel/edgereel/node/config"
 )
 
@@ -118,7 +118,7 @@ func (h *hosts) inject(node string, f faults.Fault) {
 	h.t.Helper()
 	cfg, err := config.Read(h.path(node, "node.yaml"))
 	h.must(err)
-	keys, err := trust.Open(&cfg, time.Now, nil)
+	keys, err := keystore.Open(&cfg, time.Now, nil)
 	h.must(err)
 	caller := hooks.Caller{HTTP: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}
 	caller.Token, err = keys.Issuer().Operator("test", []string{faults.Role}, time.Hour)

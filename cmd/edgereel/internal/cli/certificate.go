@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/internal/provision"
-	"github.com/edgereel/edgereel/internal/trust"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/transport"
 )
@@ -67,7 +67,7 @@ func (c *clusterCertificate) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	// Keys that cannot be read here say nothing against the authority.
-	if keys, err := trust.Open(&cfg, time.Now, nil); err == nil && !keys.View().Trusts(authority) {
+	if keys, err := keystore.Open(&cfg, time.Now, nil); err == nil && !keys.View().Trusts(authority) {
 		return fmt.Errorf("the cluster has replaced the authority in %s: `edgereel cluster invite` gives the node a certificate of the present one", c.Authority)
 	}
 	noteChange(ctx) // Renew writes several files

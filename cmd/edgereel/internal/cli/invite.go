@@ -8,7 +8,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/client"
-	"github.com/edgereel/edgereel/internal/trust"
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/node"
 	"github.com/edgereel/edgereel/node/config"
 )
@@ -49,7 +49,7 @@ Examples:
 
 // Run prints the token.
 func (c *clusterInvite) Run(ctx context.Context, std *streams) error {
-	if c.For < time.Second || c.For > trust.InvitationLife {
+	if c.For < time.Second || c.For > keystore.InvitationLife {
 		return usage("--for %s is not between 1s and 15m", c.For)
 	}
 	return c.with(ctx, std, func(ctx context.Context, h *changer) error {
@@ -116,7 +116,7 @@ func (j *nodeJoin) Run(ctx context.Context, std *streams) error {
 	if !claims.HasRole(token.RoleJoin) {
 		return usage("this is a login token: `edgereel cluster invite` makes a join token")
 	}
-	host := trust.Host{Folder: j.Out, Cluster: t.Cluster, Node: claims.Operator, Listen: j.Listen, Admin: j.Admin, LastIndex: node.LastIndex}
+	host := keystore.Host{Folder: j.Out, Cluster: t.Cluster, Node: claims.Operator, Listen: j.Listen, Admin: j.Admin, LastIndex: node.LastIndex}
 	return withTicket(ctx, std, t, j.Within, func(ctx context.Context, h *changer) error {
 		cfg, err := host.Join(func(req *edgereelv1.JoinRequest) (*edgereelv1.JoinResponse, error) {
 			return askAny(ctx, h, (*client.NodeCaller).Join, req)

@@ -11,7 +11,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
-	"github.com/edgereel/edgereel/internal/trust"
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
 )
@@ -113,7 +113,7 @@ func (c *clusterToken) sign(report *tokenReport, life time.Duration) error {
 	if slices.Contains(c.Role, gateway.RoleOperator) && !slices.ContainsFunc(cfg.Operators, func(o config.Operator) bool { return o.ID == c.Holder }) {
 		return fmt.Errorf("%s has no operator %q: correct the id, or add it to \"operators\" of every node", c.Config, c.Holder)
 	}
-	keys, err := trust.Open(&cfg, time.Now, nil)
+	keys, err := keystore.Open(&cfg, time.Now, nil)
 	if err != nil {
 		return err
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
-	"github.com/edgereel/edgereel/internal/trust"
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/transport"
 )
@@ -15,7 +15,7 @@ import (
 const soon = 21 * 24 * time.Hour
 
 func credentials(cfg config.Config) (*transport.Credentials, error) {
-	keys, err := trust.Open(&cfg, time.Now, nil)
+	keys, err := keystore.Open(&cfg, time.Now, nil)
 	if err != nil { // the keys check reports this error
 		return transport.LoadCredentials(transport.LoadConfig{
 			CAFile: cfg.Identity.CA, CertFile: cfg.Identity.Cert, KeyFile: cfg.Identity.Key, Cluster: cfg.Cluster, Role: transport.RoleNode,
@@ -45,7 +45,7 @@ func certificate(cfg config.Config, now time.Time) finding.Finding {
 
 func keys(cfg config.Config) finding.Finding {
 	const check = "keys"
-	if _, err := trust.Open(&cfg, time.Now, nil); err != nil {
+	if _, err := keystore.Open(&cfg, time.Now, nil); err != nil {
 		return finding.Fail(check, err.Error(), unlessWrapped(err, "copy the key files that were generated for this node: all nodes of a cluster must have the same keys"))
 	}
 	return finding.Good(check, "readable only by this user")

@@ -1,4 +1,4 @@
-package trust
+package keystore
 
 import (
 	"slices"

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
 )
@@ -21,9 +22,9 @@ func TestJoin_ForeignFilesInTheFolder(t *testing.T) {
 	redeem := func(req *edgereelv1.JoinRequest) (*edgereelv1.JoinResponse, error) {
 		request, err := x509.ParseCertificateRequest(req.GetCertificateRequest())
 		c.must(err)
-		res, err := c.nodes["a"].welcome(c.view("a"), "d", invitation{Region: "a", Role: string(config.RoleVoter), Address: "127.0.0.1:7410"}, request.PublicKey)
+		res, err := c.nodes["a"].welcome(c.view("a"), "d", keystore.Invitation{Region: "a", Role: string(config.RoleVoter), Address: "127.0.0.1:7410"}, request.PublicKey)
 		c.must(err)
-		res.Record, err = json.Marshal(c.view("a").from.record)
+		res.Record, err = json.Marshal(c.view("a").Record())
 		return res, err
 	}
 	directory, err := seeds.NewDirectory(nil)
@@ -36,14 +37,14 @@ func TestJoin_ForeignFilesInTheFolder(t *testing.T) {
 		"directory.json": directory.Save,
 		"seeds.json":     ring.Save,
 		"tokens.json":    tokens.Save,
-		configFile: func(path string) error {
+		keystore.ConfigFile: func(path string) error {
 			cfg, err := config.Read(path)
 			c.must(err)
 			cfg.Shards[0].ID += 100
 			return cfg.Write(path)
 		},
 	} {
-		host := Host{Folder: filepath.Join(t.TempDir(), "d"), Cluster: "test", Node: "d"}
+		host := keystore.Host{Folder: filepath.Join(t.TempDir(), "d"), Cluster: "test", Node: "d"}
 		for range 2 { // the second join finds the files of the first
 			_, err := host.Join(redeem)
 			c.must(err)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -14,12 +15,12 @@ const day = 24 * time.Hour
 
 func TestRotationsOutliveRestarts(t *testing.T) {
 	c := newTrio(t)
-	for _, kind := range []string{kindAuthority, kindAuthority, kindSeeds, kindTokens, kindDirectory} {
+	for _, kind := range []string{keystore.KindAuthority, keystore.KindAuthority, keystore.KindSeeds, keystore.KindTokens, keystore.KindDirectory} {
 		res := c.steps(kind, func() {
 			c.start(c.Voters()...)
 			c.work()
 		})
-		if !res.GetDone() || c.view("b").from.record.Rotations[kind] != res.GetRotation() {
+		if !res.GetDone() || c.view("b").Record().Rotations[kind] != res.GetRotation() {
 			t.Fatalf("%s: %v", kind, res)
 		}
 	}
@@ -30,9 +31,10 @@ func TestOpenSSLFollowsThreeAuthorities(t *testing.T) {
 		t.Skip(err)
 	}
 	c := newTrio(t)
-	chain := c.nodes["b"].Store.path(transport.CertFile)
+	chain := c.nodes["b"].Store.Path(transport.CertFile)
+	const crossSignedShown = 3
 	for i := range crossSignedShown + 1 {
-		c.rotate(kindAuthority)
+		c.rotate(keystore.KindAuthority)
 		out, err := exec.CommandContext(t.Context(), "openssl", "verify", "-x509_strict", "-purpose", "sslserver", "-CAfile", c.folder.CA(), "-untrusted", chain, chain).CombinedOutput()
 		if (err == nil) != (i < crossSignedShown) {
 			t.Fatalf("after %d rotations: %s", i+1, out)
@@ -44,7 +46,7 @@ func TestTheActiveSeedKeySealsWhateverTheClock(t *testing.T) {
 	for _, wrong := range []time.Duration{-time.Minute, time.Minute} {
 		c := newTrio(t)
 		c.wrong["a"] = wrong
-		want := c.rotate(kindSeeds)
+		want := c.rotate(keystore.KindSeeds)
 		if _, got, err := c.nodes["b"].Store.Seal([32]byte{}, [16]byte{}, 1, 1); got != want {
 			t.Errorf("clock off by %s: sealed with %s, want %s: %v", wrong, got, want, err)
 		}
@@ -54,9 +56,9 @@ func TestTheActiveSeedKeySealsWhateverTheClock(t *testing.T) {
 func TestAWrongClockMakesNoAuthority(t *testing.T) {
 	c := newTrio(t)
 	c.wrong["a"] = day
-	c.steps(kindAuthority, c.work)
+	c.steps(keystore.KindAuthority, c.work)
 	clear(c.wrong)
-	c.rotate(kindAuthority)
+	c.rotate(keystore.KindAuthority)
 }
 
 func TestAWrongClockSignsNoCertificate(t *testing.T) {
@@ -69,7 +71,7 @@ func TestAWrongClockSignsNoCertificate(t *testing.T) {
 			t.Errorf("clock off by %s: b has %s left", wrong, left)
 		}
 		// Connections are judged by these.
-		for node, text := range c.view("c").from.record.Renewed {
+		for node, text := range c.view("c").Record().Renewed {
 			certs, err := transport.ParseCertificates(text)
 			c.must(err)
 			if _, err := c.view("c").Credentials.Verify(certs[0], now); err != nil {
@@ -82,50 +84,50 @@ func TestAWrongClockSignsNoCertificate(t *testing.T) {
 func TestANodeRenewsAfterItsClockWasMended(t *testing.T) {
 	c := newTrio(t)
 	c.wrong["b"] = -day
-	c.steps(kindSeeds, c.work)
-	c.nodes["b"].Store.useSecret([]byte("any change"))
+	c.steps(keystore.KindSeeds, c.work)
+	c.nodes["b"].Store.Refresh()
 	clear(c.wrong)
-	c.rotate(kindAuthority)
+	c.rotate(keystore.KindAuthority)
 }
 
 func TestAKeyThatAllHaveLostCanBeReplaced(t *testing.T) {
-	for _, kind := range []string{kindTokens, kindSeeds} {
+	for _, kind := range []string{keystore.KindTokens, keystore.KindSeeds} {
 		c := newTrio(t)
 		id := c.rotate(kind)
 		for node, s := range c.nodes {
-			c.must(os.Remove(s.Store.path(id + ".key")))
+			c.must(os.Remove(s.Store.Path(id + ".key")))
 			c.start(node)
 		}
 		c.rotate(kind)
-		c.rotate(kindAuthority)
+		c.rotate(keystore.KindAuthority)
 	}
 }
 
 func TestAKeyWaitsForEveryDisk(t *testing.T) {
 	c := newTrio(t)
-	c.steps(kindSeeds, func() {
+	c.steps(keystore.KindSeeds, func() {
 		for _, s := range c.nodes {
 			c.must(s.takeFrom(c.registry.State()))
-			c.must(s.Store.saveRecord())
+			c.must(s.Store.SaveRecord())
 		}
 		c.must(c.nodes["b"].keep(t.Context()))
 	})
-	if r := c.view("a").from.record; r.find(kindSeeds, active) != nil || r.find(kindSeeds, staged) == nil {
+	if r := c.view("a").Record(); r.Find(keystore.KindSeeds, keystore.Active) != nil || r.Find(keystore.KindSeeds, keystore.Staged) == nil {
 		t.Fatalf("c has not fetched the key: %v", r.Keys)
 	}
 }
 
 func TestARotationFarAheadIsRefused(t *testing.T) {
 	c := newTrio(t)
-	if res, err := c.nodes["a"].rotate(t.Context(), event{}, &edgereelv1.RotateRequest{Kind: kindAuthority, Rotation: 2027}); err == nil {
+	if res, err := c.nodes["a"].rotate(t.Context(), keystore.Event{}, &edgereelv1.RotateRequest{Kind: keystore.KindAuthority, Rotation: 2027}); err == nil {
 		t.Fatalf("2027 rotations have begun: %v", res)
 	}
 }
 
 func TestANodeThatCannotStoreItsCertificatePauses(t *testing.T) {
 	c := newTrio(t)
-	c.must(os.MkdirAll(c.nodes["b"].Store.path(transport.CertFile), 0o700))
-	c.steps(kindAuthority, c.work)
+	c.must(os.MkdirAll(c.nodes["b"].Store.Path(transport.CertFile), 0o700))
+	c.steps(keystore.KindAuthority, c.work)
 	before, job := c.registry.State().Trust().Seq, c.nodes["b"].renewal()
 	for range 5 {
 		if job(t.Context()) == nil {

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/internal/provision"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/transport"
@@ -58,21 +59,21 @@ func (s *Service) Serve(ctx context.Context, peer string, body []byte) ([]byte, 
 }
 
 func (s *Service) answer(ctx context.Context, peer string, q question) (a answer, err error) {
-	a.Saved = s.Store.saved.Load() // before the view, which is then at least as new
+	a.Saved = s.Store.SavedSeq() // before the view, which is then at least as new
 	v := s.Store.View()
 	if v.Unfit != nil {
 		return a, v.Unfit
 	}
-	a.NowMS = s.Store.now().UnixMilli()
-	a.Votes, a.Lacks, a.Outdated, a.ExpiresAtMS = v.Ring != nil, v.lacks(), v.outdated(v.Credentials.Leaf()), v.Credentials.NotAfter().UnixMilli()
+	a.NowMS = s.Store.Now().UnixMilli()
+	a.Votes, a.Lacks, a.Outdated, a.ExpiresAtMS = v.Ring != nil, v.MissingSecrets(), v.Outdated(v.Credentials.Leaf()), v.Credentials.NotAfter().UnixMilli()
 	switch {
-	case q.After != nil && *q.After < v.from.record.Seq && v.from.record.origin != fromUncheckedFile:
-		a.Record, err = json.Marshal(v.from.record)
+	case q.After != nil && *q.After < v.Record().Seq && v.Record().Origin != keystore.FromUncheckedFile:
+		a.Record, err = json.Marshal(v.Record())
 	case q.Proof != nil && v.Ring != nil:
 		if want, err := v.Ring.Proof(peer); err != nil || !hmac.Equal(want, q.Proof) {
-			return a, fmt.Errorf("the first key in keys.seeds of %s is not that of %s", peer, s.Store.cfg.Node)
+			return a, fmt.Errorf("the first key in keys.seeds of %s is not that of %s", peer, s.Store.Config().Node)
 		}
-		a.Secrets = v.needed()
+		a.Secrets = v.NeededSecrets()
 	case q.Renew != nil:
 		a.Renewed, err = s.renewFor(ctx, peer, q.Renew)
 	}
@@ -82,7 +83,7 @@ func (s *Service) answer(ctx context.Context, peer string, q question) (a answer
 func (s *Service) ask(ctx context.Context, node string, q question, limit time.Duration) (a answer, err error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	if node == s.Store.cfg.Node {
+	if node == s.Store.Config().Node {
 		return s.answer(ctx, node, q)
 	}
 	body, err := json.Marshal(q)
@@ -147,7 +148,7 @@ func (st nodeAnswer) behind(seq uint64) string {
 // checkClock errs unless most voters that answered have about this node's time. The others
 // would refuse what it signs.
 func (s *Service) checkClock(all []nodeAnswer) error {
-	now, lead := s.Store.now(), 0
+	now, lead := s.Store.Now(), 0
 	for _, st := range all {
 		switch {
 		case st.err != nil || !st.Votes:
@@ -158,7 +159,7 @@ func (s *Service) checkClock(all []nodeAnswer) error {
 		}
 	}
 	if lead <= 0 {
-		return fmt.Errorf("the other voters do not confirm the time of %s, %s: set the clocks", s.Store.cfg.Node, now.UTC().Format(time.RFC3339))
+		return fmt.Errorf("the other voters do not confirm the time of %s, %s: set the clocks", s.Store.Config().Node, now.UTC().Format(time.RFC3339))
 	}
 	return nil
 }
@@ -172,16 +173,16 @@ func olderBuild(err error) bool {
 // A node calls it before it accepts requests. An edge always fetches the record, because
 // rotations do not wait for an edge that is down.
 func (s *Service) Prepare(ctx context.Context) error {
-	cached := s.Store.View().from.record
-	unchecked := cached.Seq > 0 && cached.origin == fromUncheckedFile
-	if s.Store.cfg.HasRole(config.RoleVoter) && s.Store.corrupt == nil && !unchecked {
+	cached := s.Store.View().Record()
+	unchecked := cached.Seq > 0 && cached.Origin == keystore.FromUncheckedFile
+	if s.Store.Config().HasRole(config.RoleVoter) && s.Store.Corruption() == nil && !unchecked {
 		return nil
 	}
 	if err := s.Learn(ctx); err != nil {
 		return err
 	}
-	if s.Store.View().from.record.Seq == 0 {
-		return s.Store.corrupt
+	if s.Store.View().Record().Seq == 0 {
+		return s.Store.Corruption()
 	}
 	return nil
 }
@@ -189,12 +190,12 @@ func (s *Service) Prepare(ctx context.Context) error {
 // Learn asks all voters for the record, since one of them may be cut off from the others.
 func (s *Service) Learn(ctx context.Context) (err error) {
 	var known uint64
-	if r := s.Store.View().from.record; r.origin != fromUncheckedFile {
+	if r := s.Store.View().Record(); r.Origin != keystore.FromUncheckedFile {
 		known = r.Seq
 	}
 	for _, st := range s.askAll(ctx, s.Members.Voters(), question{After: &known}) {
 		if st.Record != nil {
-			err = errors.Join(err, s.Store.takeRecord(st.Record, fromCache))
+			err = errors.Join(err, s.Store.UpdateRecord(st.Record, keystore.FromCache))
 		}
 	}
 	return err
@@ -209,33 +210,28 @@ func (s *Service) learn(ctx context.Context) error {
 
 // keep brings the record and its secrets to the disk.
 func (s *Service) keep(ctx context.Context) error {
-	err := s.Store.saveRecord()
-	for _, id := range s.Store.View().lacks() {
-		// A restart may have come between storing a secret and storing the record.
-		if secret := s.Store.readSecret(id); secret != nil {
-			s.Store.useSecret(secret)
-		}
-	}
-	if len(s.Store.View().lacks()) > 0 {
+	err := s.Store.SaveRecord()
+	s.Store.LoadMissingSecrets()
+	if len(s.Store.View().MissingSecrets()) > 0 {
 		err = errors.Join(err, s.fetch(ctx))
 	}
 	return err
 }
 
 func (s *Service) fetch(ctx context.Context) error {
-	proof, err := s.Store.View().Ring.Proof(s.Store.cfg.Node)
+	proof, err := s.Store.View().Ring.Proof(s.Store.Config().Node)
 	if err != nil {
 		return err
 	}
 	for _, st := range s.askAll(ctx, s.Members.Voters(), question{Proof: proof}) {
 		err = errors.Join(err, st.err)
-		for _, id := range s.Store.View().lacks() {
-			if secret := st.Secrets[id]; idOf(secret) == id {
-				err = errors.Join(err, s.Store.takeSecret(secret))
+		for _, id := range s.Store.View().MissingSecrets() {
+			if secret := st.Secrets[id]; keystore.KeyID(secret) == id {
+				err = errors.Join(err, s.Store.SaveSecret(secret))
 			}
 		}
 	}
-	if lacks := s.Store.View().lacks(); len(lacks) > 0 {
+	if lacks := s.Store.View().MissingSecrets(); len(lacks) > 0 {
 		return errors.Join(fmt.Errorf("keys %q are missing", lacks), err)
 	}
 	return nil

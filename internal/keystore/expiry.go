@@ -1,4 +1,4 @@
-package trust
+package keystore
 
 import (
 	"bytes"
@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/internal/provision"
-	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -27,7 +27,7 @@ func (v *View) AuthorityEnd() (end time.Time, known bool) {
 	if v.Credentials == nil {
 		return end, false
 	}
-	trusted, _ := transport.ParseCertificates(v.authorities) // the credentials were made of them
+	trusted, _ := transport.ParseCertificates(v.Authorities) // the credentials were made of them
 	for _, a := range trusted {
 		if bytes.Equal(a.SubjectKeyId, v.Credentials.Leaf().AuthorityKeyId) && a.NotAfter.After(end) {
 			end, known = a.NotAfter, true
@@ -82,14 +82,14 @@ type issuedToken struct {
 func (t issuedToken) forgotten(now time.Time) bool { return now.Sub(t.end) > missedFor }
 
 // about is the text of the token's event. lastingToken reads it, also from stored records.
-func (t issuedToken) about() string {
-	return t.holder + " as " + strings.Join(t.roles, ",") + " until " + t.end.UTC().Format(time.RFC3339)
+func DescribeToken(holder string, roles []string, expiry time.Time) string {
+	return holder + " as " + strings.Join(roles, ",") + " until " + expiry.UTC().Format(time.RFC3339)
 }
 
 // lastingToken reads from the end, since a holder's name may have any words.
-func (e event) lastingToken() (t issuedToken, is bool) {
+func (e Event) lastingToken() (t issuedToken, is bool) {
 	as, until := strings.LastIndex(e.About, " as "), strings.LastIndex(e.About, " until ")
-	if e.Action != actionIssued || as < 0 || until < as+len(" as ") {
+	if e.Action != ActionIssued || as < 0 || until < as+len(" as ") {
 		return t, false
 	}
 	end, err := time.Parse(time.RFC3339, e.About[until+len(" until "):])
@@ -100,14 +100,14 @@ func (e event) lastingToken() (t issuedToken, is bool) {
 }
 
 // nextSigner names the key that signs tokens from this event on.
-func (e event) nextSigner() (keyID string, is bool) {
-	keyID, is = strings.CutPrefix(e.About, kindTokens+" ")
-	return keyID, is && e.Action == "key "+active
+func (e Event) nextSigner() (keyID string, is bool) {
+	keyID, is = strings.CutPrefix(e.About, KindTokens+" ")
+	return keyID, is && e.Action == "key "+Active
 }
 
 // leastNeeded is the index of the oldest event that TokenEnds does not need, or else of the
 // oldest token. A revoked token is not needed, so it never outlasts its revocation.
-func (r *Record) leastNeeded(events []event, now time.Time) int {
+func (r *Record) leastNeeded(events []Event, now time.Time) int {
 	oldestToken := -1
 	for i, e := range events {
 		if _, signs := e.nextSigner(); signs {
@@ -152,7 +152,7 @@ func (v *View) firstToken(holder string) []issuedToken {
 		return nil
 	}
 	made := a.NotBefore.Add(provision.Slack)
-	t := issuedToken{holder: holder, roles: gateway.AllRoles(), end: made.Add(provision.CertificateLife)}
+	t := issuedToken{holder: holder, roles: []string{token.RoleOperator, token.RoleAuditor, token.RoleAdmin, token.RoleStudio}, end: made.Add(provision.CertificateLife)}
 	for _, e := range v.from.record.Log { // a recovered cluster inherits keys
 		if id, is := e.nextSigner(); is && time.UnixMilli(e.AtMS).Before(made) {
 			t.keyID = id
@@ -163,9 +163,9 @@ func (v *View) firstToken(holder string) []issuedToken {
 
 // firstAuthority looks into the record too: the file of a node that joined later lacks it.
 func (v *View) firstAuthority() *x509.Certificate {
-	text := slices.Clone(v.authorities)
+	text := slices.Clone(v.Authorities)
 	for _, k := range v.from.record.Keys {
-		if k.Kind == kindAuthority {
+		if k.Kind == KindAuthority {
 			text = append(text, k.Public...)
 		}
 	}

@@ -16,51 +16,34 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/internal/provision"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
 )
 
-// InvitationLife is the longest that a join token is good for.
-const InvitationLife = 15 * time.Minute
-
-func (i invitation) votes() bool { return i.Role == string(config.RoleVoter) }
-
-// used is the invitation by which a host has joined and waits to be admitted, or nil.
-func (i invitation) used() *invitation {
-	if i.UsedBy != nil {
-		return &i
-	}
-	return i.Earlier
-}
-
-// lapsed says whether nobody used the invitation in time. A used one stays until its node runs.
-func (i invitation) lapsed(now time.Time) bool {
-	return i.used() == nil && now.UnixMilli() >= i.ExpiresAtMS
-}
-
 // Invite makes a join token. Nothing else changes until a host redeems it.
 func (s *Service) Invite(ctx context.Context, req *edgereelv1.InviteRequest) (*edgereelv1.InviteResponse, error) {
 	asked, life := req.GetInvitation(), time.Duration(req.GetTtlSeconds())*time.Second
-	if life == 0 || life > InvitationLife {
+	if life == 0 || life > keystore.InvitationLife {
 		return nil, api.Refuse("invalid", "a join token lives 1 s to 15 minutes")
 	}
-	node, i := asked.GetNode(), invitation{
-		Region: asked.GetRegion(), Role: asked.GetRole(), Address: asked.GetAddress(), Replaces: asked.GetReplaces(), ExpiresAtMS: s.Store.now().Add(life).UnixMilli(),
+	node, i := asked.GetNode(), keystore.Invitation{
+		Region: asked.GetRegion(), Role: asked.GetRole(), Address: asked.GetAddress(), Replaces: asked.GetReplaces(), ExpiresAtMS: s.Store.Now().Add(life).UnixMilli(),
 	}
 	e, res := eventOf(ctx, req), &edgereelv1.InviteResponse{ExpiresAtMs: i.ExpiresAtMS}
 	e.Action, e.About = "node invited", fmt.Sprintf("%s as %s in %s at %s", node, i.Role, i.Region, i.Address)
-	err := s.changeAsked(ctx, e, func(v *View, next *Record) (err error) {
-		if _, err := v.authority(); err != nil {
+	err := s.changeAsked(ctx, e, func(v *keystore.View, next *keystore.Record) (err error) {
+		if _, err := v.Authority(); err != nil {
 			return err
 		}
 		if err := s.checkInvitation(node, i); err != nil {
 			return err
 		}
-		maps.DeleteFunc(next.Invitations, func(_ string, old invitation) bool { return old.lapsed(s.Store.now()) })
-		i.Number, i.Earlier = next.Seq, next.Invitations[node].used()
+		maps.DeleteFunc(next.Invitations, func(_ string, old keystore.Invitation) bool { return old.Expired(s.Store.Now()) })
+		i.Number, i.Earlier = next.Seq, next.Invitations[node].Used()
 		next.Invitations[node] = i
-		res.Token, err = v.issue(node, []string{token.RoleJoin}, i.Number, life)
+		res.Token, err = v.IssueToken(node, []string{token.RoleJoin}, i.Number, life)
 		return err
 	})
 	if err != nil {
@@ -69,13 +52,13 @@ func (s *Service) Invite(ctx context.Context, req *edgereelv1.InviteRequest) (*e
 	return res, nil
 }
 
-func (s *Service) checkInvitation(node string, i invitation) error {
+func (s *Service) checkInvitation(node string, i keystore.Invitation) error {
 	switch voters := s.Members.Voters(); {
-	case !i.votes() && i.Role != string(config.RoleEdge):
+	case !i.Votes() && i.Role != string(config.RoleEdge):
 		return api.Refuse("invalid", "role %.40q is not voter or edge", i.Role)
-	case i.Replaces != "" && (!i.votes() || i.Replaces == node || !slices.Contains(voters, i.Replaces)):
+	case i.Replaces != "" && (!i.Votes() || i.Replaces == node || !slices.Contains(voters, i.Replaces)):
 		return api.Refuse("invalid", "only a voter replaces, and only another one of %q", voters)
-	case !i.votes() && slices.Contains(voters, node):
+	case !i.Votes() && slices.Contains(voters, node):
 		return api.Refuse("invalid", "%s votes: give the edge another name", node)
 	case !printable.MatchString(i.Address):
 		return api.Refuse("invalid", "the address is no host:port")
@@ -89,8 +72,8 @@ func (s *Service) checkInvitation(node string, i invitation) error {
 // errRuns can pass: the others need some seconds to notice that a node has ended.
 func errRuns(node string) error { return api.Refuse("node_runs", "a node %s is running", node) }
 
-func (s *Service) configOf(node string, i invitation) (config.Config, error) {
-	cfg, err := provision.Joining(*s.Store.cfg, s.live(), config.Peer{Node: node, Region: i.Region, Mesh: i.Address, Public: i.Address}, i.votes())
+func (s *Service) configOf(node string, i keystore.Invitation) (config.Config, error) {
+	cfg, err := provision.Joining(*s.Store.Config(), s.live(), config.Peer{Node: node, Region: i.Region, Mesh: i.Address, Public: i.Address}, i.Votes())
 	if err != nil {
 		return cfg, api.Refuse("invalid", "%s", err)
 	}
@@ -112,7 +95,7 @@ func (s *Service) Join(ctx context.Context, req *edgereelv1.JoinRequest) (res *e
 	}
 	claims := gateway.ClaimsOf(ctx)
 	node := claims.Operator
-	err = s.changeAsked(ctx, event{By: "node " + s.Store.cfg.Node, Action: "node joined", About: node}, func(v *View, next *Record) error {
+	err = s.changeAsked(ctx, keystore.Event{By: "node " + s.Store.Config().Node, Action: "node joined", About: node}, func(v *keystore.View, next *keystore.Record) error {
 		i, found := next.Invitations[node]
 		switch {
 		case !found || i.Number != claims.Generation || i.UsedBy != nil && !bytes.Equal(i.UsedBy, request.RawSubjectPublicKeyInfo):
@@ -135,37 +118,33 @@ func (s *Service) Join(ctx context.Context, req *edgereelv1.JoinRequest) (res *e
 	if err != nil {
 		return nil, err
 	}
-	res.Record, err = json.Marshal(s.Store.View().from.record)
+	res.Record, err = json.Marshal(s.Store.View().Record())
 	return res, err
 }
 
 // welcome makes the files of a node's folder. An edge gets no key that seals or signs.
-func (s *Service) welcome(v *View, node string, i invitation, public any) (*edgereelv1.JoinResponse, error) {
+func (s *Service) welcome(v *keystore.View, node string, i keystore.Invitation, public any) (*edgereelv1.JoinResponse, error) {
 	cfg, err := s.configOf(node, i)
 	if err != nil {
 		return nil, err
 	}
-	issue, err := provision.CertificateOf(cfg, s.Store.now(), provision.CertificateLife)
+	issue, err := provision.CertificateOf(cfg, s.Store.Now(), provision.CertificateLife)
 	if err != nil {
 		return nil, err
 	}
 	issue.Generation = i.Number
 	res := &edgereelv1.JoinResponse{}
-	keys := provision.Keys{Ring: v.from.ring, Tokens: v.from.tokens, Directory: v.from.directory}
-	if v.from.record.find(kindAuthority, active) == nil {
-		keys.Authority = v.from.authorityKey
-	}
-	if res.Files, err = keys.FilesFor(&cfg); err != nil {
+	if res.Files, err = v.SharedKeys().FilesFor(&cfg); err != nil {
 		return nil, err
 	}
-	if i.votes() {
-		res.Secrets = v.needed()
+	if i.Votes() {
+		res.Secrets = v.NeededSecrets()
 	}
-	res.Files[cfg.Identity.CA] = v.authorities
-	if res.Files[cfg.Identity.Cert], err = v.sign(issue, public); err != nil {
+	res.Files[cfg.Identity.CA] = v.Authorities
+	if res.Files[cfg.Identity.Cert], err = v.Sign(issue, public); err != nil {
 		return nil, err
 	}
-	res.Files[configFile], err = yaml.Marshal(cfg)
+	res.Files[keystore.ConfigFile], err = yaml.Marshal(cfg)
 	return res, err
 }
 
@@ -174,21 +153,21 @@ func (s *Service) admit(ctx context.Context) (err error) {
 	if !s.Registry.Leads() {
 		return nil
 	}
-	invitations := s.Store.View().from.record.Invitations
+	invitations := s.Store.View().Record().Invitations
 	for _, node := range slices.Sorted(maps.Keys(invitations)) {
-		if i := invitations[node].used(); i != nil && s.alive(node) {
+		if i := invitations[node].Used(); i != nil && s.alive(node) {
 			err = errors.Join(err, s.admitOne(ctx, node, *i))
 		}
 	}
 	return err
 }
 
-func (s *Service) admitOne(ctx context.Context, node string, i invitation) error {
-	e := event{By: "node " + s.Store.cfg.Node, Action: "node admitted", About: node}
-	if i.votes() {
+func (s *Service) admitOne(ctx context.Context, node string, i keystore.Invitation) error {
+	e := keystore.Event{By: "node " + s.Store.Config().Node, Action: "node admitted", About: node}
+	if i.Votes() {
 		// It may lead as soon as it votes (PROTOCOL 12).
-		all := s.askAll(ctx, []string{node, s.Store.cfg.Node}, question{})
-		if waits := waitsFor(all, s.Store.View().from.record.RotatedSeq); waits != "" {
+		all := s.askAll(ctx, []string{node, s.Store.Config().Node}, question{})
+		if waits := waitsFor(all, s.Store.View().Record().RotatedSeq); waits != "" {
 			return errors.New(waits)
 		}
 		if done, err := s.Members.Admit(ctx, node, i.Replaces); !done {
@@ -198,13 +177,13 @@ func (s *Service) admitOne(ctx context.Context, node string, i invitation) error
 	if i.Replaces != "" {
 		e.About += " in place of " + i.Replaces
 	}
-	return s.change(ctx, e, func(_ *View, next *Record) error {
-		if now := next.Invitations[node].used(); now == nil || now.Number != i.Number {
+	return s.change(ctx, e, func(_ *keystore.View, next *keystore.Record) error {
+		if now := next.Invitations[node].Used(); now == nil || now.Number != i.Number {
 			return errOvertaken
 		}
 		delete(next.Invitations, node)
 		if i.Replaces != "" {
-			next.revokeNode(i.Replaces)
+			next.RevokeNode(i.Replaces)
 		}
 		return nil
 	})

@@ -11,6 +11,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
 )
@@ -24,8 +25,8 @@ type signed interface {
 	GetReason() string
 }
 
-func eventOf(ctx context.Context, req signed) event {
-	return event{By: gateway.ClaimsOf(ctx).Operator, Person: strings.Join(strings.Fields(req.GetPerson()), " "), Reason: req.GetReason()}
+func eventOf(ctx context.Context, req signed) keystore.Event {
+	return keystore.Event{By: gateway.ClaimsOf(ctx).Operator, Person: strings.Join(strings.Fields(req.GetPerson()), " "), Reason: req.GetReason()}
 }
 
 // GetTrust answers with what this node knows, also without a quorum.
@@ -33,7 +34,7 @@ func (s *Service) GetTrust(ctx context.Context, _ *edgereelv1.GetTrustRequest) (
 	if err := s.Learn(ctx); err != nil {
 		return nil, err
 	}
-	r := s.Store.View().from.record
+	r := s.Store.View().Record()
 	res := &edgereelv1.GetTrustResponse{TrustSeq: r.Seq}
 	for _, st := range s.askLive(ctx) {
 		res.Nodes = append(res.Nodes, &edgereelv1.TrustedNode{Node: st.node, CertificateExpiresAtMs: st.ExpiresAtMS, Behind: st.behind(r.RotatedSeq)})
@@ -42,9 +43,9 @@ func (s *Service) GetTrust(ctx context.Context, _ *edgereelv1.GetTrustRequest) (
 		res.Keys = append(res.Keys, &edgereelv1.TrustKey{KeyId: k.ID, Kind: k.Kind, State: k.State, SinceMs: k.SinceMS})
 	}
 	for _, node := range slices.Sorted(maps.Keys(r.Invitations)) {
-		if i := r.Invitations[node]; !i.lapsed(s.Store.now()) {
+		if i := r.Invitations[node]; !i.Expired(s.Store.Now()) {
 			res.Invitations = append(res.Invitations, &edgereelv1.Invitation{
-				Node: node, Region: i.Region, Role: i.Role, Address: i.Address, Replaces: i.Replaces, ExpiresAtMs: i.ExpiresAtMS, Used: i.used() != nil,
+				Node: node, Region: i.Region, Role: i.Role, Address: i.Address, Replaces: i.Replaces, ExpiresAtMs: i.ExpiresAtMS, Used: i.Used() != nil,
 			})
 		}
 	}
@@ -59,14 +60,14 @@ func (s *Service) Login(ctx context.Context, _ *edgereelv1.LoginRequest) (*edger
 	if err := s.Learn(ctx); err != nil {
 		return nil, err
 	}
-	res := &edgereelv1.LoginResponse{Cluster: s.Store.cfg.Cluster, Authorities: string(s.Store.View().authorities)}
+	res := &edgereelv1.LoginResponse{Cluster: s.Store.Config().Cluster, Authorities: string(s.Store.View().Authorities)}
 	nodes := s.live()
 	voters := s.Members.Voters()
 	slices.SortStableFunc(nodes, func(a, b config.Peer) int {
 		return min(slices.Index(voters, b.Node), 0) - min(slices.Index(voters, a.Node), 0)
 	})
 	for _, voter := range voters {
-		if p, listed := s.Store.cfg.Peer(voter); listed && !slices.ContainsFunc(nodes, func(n config.Peer) bool { return n.Node == voter }) {
+		if p, listed := s.Store.Config().Peer(voter); listed && !slices.ContainsFunc(nodes, func(n config.Peer) bool { return n.Node == voter }) {
 			nodes = append(nodes, p)
 		}
 	}
@@ -84,15 +85,15 @@ func (s *Service) IssueToken(ctx context.Context, req *edgereelv1.IssueTokenRequ
 		return nil, api.Refuse("invalid", "a token needs a holder of 1 to 128 printable characters, and a time to live")
 	case len(roles) == 0 || slices.ContainsFunc(roles, func(r string) bool { return !slices.Contains(gateway.AllRoles(), r) }):
 		return nil, api.Refuse("invalid", "roles are some of %s", strings.Join(gateway.AllRoles(), ", "))
-	case slices.Contains(roles, token.RoleOperator) && !slices.ContainsFunc(s.Store.cfg.Operators, func(o config.Operator) bool { return o.ID == holder }):
+	case slices.Contains(roles, token.RoleOperator) && !slices.ContainsFunc(s.Store.Config().Operators, func(o config.Operator) bool { return o.ID == holder }):
 		return nil, api.Refuse("invalid", "there is no operator %q: correct the id, or add it to \"operators\" of every node", holder)
 	}
-	end, e := s.Store.now().Add(life), eventOf(ctx, req)
-	e.Action, e.About = actionIssued, issuedToken{holder: holder, roles: roles, end: end}.about()
+	end, e := s.Store.Now().Add(life), eventOf(ctx, req)
+	e.Action, e.About = keystore.ActionIssued, keystore.DescribeToken(holder, roles, end)
 	res := &edgereelv1.IssueTokenResponse{ExpiresAtMs: end.UnixMilli()}
-	err := s.changeAsked(ctx, e, func(v *View, next *Record) (err error) {
+	err := s.changeAsked(ctx, e, func(v *keystore.View, next *keystore.Record) (err error) {
 		res.Number = next.Seq
-		res.Token, err = v.issue(holder, roles, next.Seq, life)
+		res.Token, err = v.IssueToken(holder, roles, next.Seq, life)
 		return err
 	})
 	if err != nil {
@@ -101,18 +102,11 @@ func (s *Service) IssueToken(ctx context.Context, req *edgereelv1.IssueTokenRequ
 	return res, nil
 }
 
-func (v *View) issue(holder string, roles []string, number uint64, life time.Duration) (string, error) {
-	if v.Issuer == nil {
-		return "", api.Refuse("not_here", "this node holds no key to issue tokens")
-	}
-	return v.Issuer.Numbered(holder, roles, number, life)
-}
-
 // changeAsked is change for an administrator. The gateway may have admitted the token by
 // an older record, and a token that is revoked must not make its own successor.
-func (s *Service) changeAsked(ctx context.Context, e event, edit func(*View, *Record) error) error {
+func (s *Service) changeAsked(ctx context.Context, e keystore.Event, edit func(*keystore.View, *keystore.Record) error) error {
 	claims := gateway.ClaimsOf(ctx)
-	return s.change(ctx, e, func(v *View, next *Record) error {
+	return s.change(ctx, e, func(v *keystore.View, next *keystore.Record) error {
 		if s.Store.Revoked(&claims) {
 			return api.Refuse("token_revoked", "an administrator has revoked the token")
 		}

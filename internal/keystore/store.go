@@ -1,4 +1,4 @@
-package trust
+package keystore
 
 import (
 	"errors"
@@ -49,7 +49,7 @@ func Open(cfg *config.Config, now func() time.Time, random io.Reader) (*Store, e
 }
 
 // OpenForService is like Open, but tolerates a corrupt trust record. The caller must
-// call [Service.Prepare], which fetches the record, before it accepts requests.
+// call the trust service's Prepare, which fetches the record, before it accepts requests.
 func OpenForService(cfg *config.Config, now func() time.Time, random io.Reader) (*Store, error) {
 	s := &Store{cfg: cfg, now: now, changed: make(chan struct{}, 1)}
 	from, err := s.readKeys(random)
@@ -95,23 +95,23 @@ func (s *Store) readFolder(from *sources) {
 			from.secrets[k.ID] = secret
 		}
 	}
-	if chain, err := os.ReadFile(s.path(transport.CertFile)); err == nil {
+	if chain, err := os.ReadFile(s.Path(transport.CertFile)); err == nil {
 		from.renewed = chain
 	}
 }
 
 func (s *Store) readSecret(id string) []byte {
-	secret, err := secretfile.Read(s.path(id + ".key"))
-	if err != nil || idOf(secret) != id {
+	secret, err := secretfile.Read(s.Path(id + ".key"))
+	if err != nil || KeyID(secret) != id {
 		return nil
 	}
 	return secret
 }
 
-func (s *Store) path(name string) string { return filepath.Join(s.cfg.Data, Folder, name) }
+func (s *Store) Path(name string) string { return filepath.Join(s.cfg.Data, Folder, name) }
 
 func (s *Store) makeFolder() error {
-	if err := os.MkdirAll(s.path(""), 0o700); err != nil {
+	if err := os.MkdirAll(s.Path(""), 0o700); err != nil {
 		return err
 	}
 	return storage.SyncDir(s.cfg.Data)
@@ -119,6 +119,24 @@ func (s *Store) makeFolder() error {
 
 // View is the present one.
 func (s *Store) View() *View { return s.view.Load() }
+
+// Config returns the node's configuration.
+func (s *Store) Config() *config.Config { return s.cfg }
+
+// Now returns the time on the node's clock.
+func (s *Store) Now() time.Time { return s.now() }
+
+// SavedSeq returns the sequence number of the record on disk.
+func (s *Store) SavedSeq() uint64 { return s.saved.Load() }
+
+// Changed returns a channel that signals a new view. It supports only one receiver.
+func (s *Store) Changed() <-chan struct{} { return s.changed }
+
+// Corruption returns the reason why no cached record was readable at startup, or nil.
+func (s *Store) Corruption() error { return s.corrupt }
+
+// Refresh rebuilds the view, which validates the certificate against the current time.
+func (s *Store) Refresh() { s.update(func(*sources) {}) }
 
 // with gives the view after a change, which replaces fields and changes none in place.
 func (s *Store) with(v *View, change func(*sources)) *View {
@@ -153,11 +171,11 @@ func (s *Store) ReadIdentity() error {
 }
 
 // takeRecord uses a newer record at once: a revocation does not wait for a disk.
-func (s *Store) takeRecord(text []byte, origin recordOrigin) error {
+func (s *Store) UpdateRecord(text []byte, origin Origin) error {
 	r, err := decodeRecord(text, s.cfg.Cluster, origin)
 	if err == nil {
 		s.update(func(from *sources) {
-			if r.outranks(from.record) {
+			if r.Outranks(from.record) {
 				from.record = r
 			}
 		})
@@ -166,9 +184,9 @@ func (s *Store) takeRecord(text []byte, origin recordOrigin) error {
 }
 
 // saveRecord is called by one goroutine. It removes the secrets that nobody needs any more.
-func (s *Store) saveRecord() error {
+func (s *Store) SaveRecord() error {
 	r := s.View().from.record
-	if r == s.written || r.origin == fromUncheckedFile {
+	if r == s.written || r.Origin == FromUncheckedFile {
 		return nil
 	}
 	err := s.writeRecord(r)
@@ -178,8 +196,8 @@ func (s *Store) saveRecord() error {
 	s.written = r
 	s.saved.Store(r.Seq)
 	for _, k := range r.Keys {
-		if !k.needed() {
-			err = errors.Join(err, os.RemoveAll(s.path(k.ID+".key")))
+		if !k.Needed() {
+			err = errors.Join(err, os.RemoveAll(s.Path(k.ID+".key")))
 		}
 	}
 	return err
@@ -189,14 +207,14 @@ func (s *Store) write(name string, text []byte) error {
 	if err := s.makeFolder(); err != nil {
 		return err
 	}
-	return storage.WriteFileAtomic(s.path(name), text, 0o600)
+	return storage.WriteFileAtomic(s.Path(name), text, 0o600)
 }
 
 // takeSecret stores a secret before anything can be sealed with it.
-func (s *Store) takeSecret(secret []byte) error {
-	id, err := idOf(secret), s.makeFolder()
+func (s *Store) SaveSecret(secret []byte) error {
+	id, err := KeyID(secret), s.makeFolder()
 	if err == nil {
-		err = secretfile.Write(s.path(id+".key"), secret, s.cfg.Keys.Seeds)
+		err = secretfile.Write(s.Path(id+".key"), secret, s.cfg.Keys.Seeds)
 	}
 	if err != nil {
 		return fmt.Errorf("store key %s: %w", id, err)
@@ -205,18 +223,28 @@ func (s *Store) takeSecret(secret []byte) error {
 	return nil
 }
 
+// LoadMissingSecrets loads the secrets that are on disk but not in the view. This happens
+// if the node restarted after storing a secret and before storing the record that lists it.
+func (s *Store) LoadMissingSecrets() {
+	for _, id := range s.View().MissingSecrets() {
+		if secret := s.readSecret(id); secret != nil {
+			s.useSecret(secret)
+		}
+	}
+}
+
 func (s *Store) useSecret(secret []byte) {
 	s.update(func(from *sources) {
 		from.secrets = copied(from.secrets)
-		from.secrets[idOf(secret)] = secret
+		from.secrets[KeyID(secret)] = secret
 	})
 }
 
 // takeCertificate stores a renewed certificate, if the node can use it.
-func (s *Store) takeCertificate(chain []byte) error {
+func (s *Store) SaveCertificate(chain []byte) error {
 	v, load := s.View(), loadConfig(s.cfg)
 	load.Now, load.CertFile = s.now, "the renewed certificate"
-	if _, err := load.Check(&transport.Issued{CAPEM: v.authorities, CertPEM: chain, KeyPEM: v.from.identity.KeyPEM}); err != nil {
+	if _, err := load.Check(&transport.Issued{CAPEM: v.Authorities, CertPEM: chain, KeyPEM: v.from.identity.KeyPEM}); err != nil {
 		return err
 	}
 	if err := s.write(transport.CertFile, chain); err != nil {

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -16,12 +17,23 @@ import (
 func revokedTrio(t *testing.T) *trio {
 	t.Helper()
 	c := newTrio(t)
-	c.must(c.nodes["a"].change(t.Context(), event{Action: "tokens revoked"}, func(_ *View, next *Record) error {
+	c.must(c.nodes["a"].change(t.Context(), keystore.Event{Action: "tokens revoked"}, func(_ *keystore.View, next *keystore.Record) error {
 		next.Holders["former"] = next.Seq
 		return nil
 	}))
 	c.work()
 	return c
+}
+
+var recordFiles = []string{"record.json", "record.copy.json"}
+
+// storedRecord returns the record that a restart of the node would read.
+func storedRecord(s *keystore.Store) (*keystore.Record, error) {
+	reopened, err := keystore.Open(s.Config(), time.Now, nil)
+	if err != nil {
+		return nil, err
+	}
+	return reopened.View().Record(), nil
 }
 
 func flipBit(text []byte, at int) []byte {
@@ -33,22 +45,22 @@ func flipBit(text []byte, at int) []byte {
 func TestRecordCache_SurvivesAnyFlippedBit(t *testing.T) {
 	c := revokedTrio(t)
 	s := c.nodes["a"].Store
-	want, err := s.readRecord()
+	want, err := storedRecord(s)
 	if err != nil || want.Holders["former"] == 0 {
 		t.Fatalf("the stored record is %+v: %v", want, err)
 	}
 	for _, name := range recordFiles {
-		intact, err := os.ReadFile(s.path(name))
+		intact, err := os.ReadFile(s.Path(name))
 		c.must(err)
 		for at := range intact {
-			c.must(os.WriteFile(s.path(name), flipBit(intact, at), 0o600))
-			if got, err := s.readRecord(); err != nil || !reflect.DeepEqual(got, want) {
+			c.must(os.WriteFile(s.Path(name), flipBit(intact, at), 0o600))
+			if got, err := storedRecord(s); err != nil || !reflect.DeepEqual(got, want) {
 				t.Fatalf("byte %d of %s: read %+v, %v", at, name, got, err)
 			}
 		}
 		c.start("a")
 		c.work()
-		if repaired, _ := os.ReadFile(s.path(name)); !bytes.Equal(repaired, intact) {
+		if repaired, _ := os.ReadFile(s.Path(name)); !bytes.Equal(repaired, intact) {
 			t.Errorf("%s was not repaired: %s", name, repaired)
 		}
 	}
@@ -60,10 +72,10 @@ func TestRecordCache_UncheckedFileNeverOutranksTheRegistry(t *testing.T) {
 	for _, before := range []string{`"holders":{"`, `"cluster":"`, `"seq":`, `{`} {
 		for _, asksPeers := range []bool{false, true} {
 			s := c.nodes["a"].Store
-			text, err := json.Marshal(s.View().from.record)
+			text, err := json.Marshal(s.View().Record())
 			c.must(err)
-			c.must(os.WriteFile(s.path(recordFiles[0]), flipBit(text, bytes.Index(text, []byte(before))+len(before)), 0o600))
-			c.must(os.Remove(s.path(recordFiles[1])))
+			c.must(os.WriteFile(s.Path(recordFiles[0]), flipBit(text, bytes.Index(text, []byte(before))+len(before)), 0o600))
+			c.must(os.Remove(s.Path(recordFiles[1])))
 			c.start("a")
 			if a, err := c.nodes["a"].answer(t.Context(), "b", question{After: new(uint64)}); err != nil || a.Record != nil {
 				t.Errorf("after %s: the node passes on its unchecked record: %s, %v", before, a.Record, err)
@@ -74,7 +86,7 @@ func TestRecordCache_UncheckedFileNeverOutranksTheRegistry(t *testing.T) {
 					t.Errorf("after %s: the node starts to serve without the revocation", before)
 				}
 			}
-			c.must(c.nodes["a"].change(t.Context(), event{Action: actionIssued}, func(*View, *Record) error { return nil }))
+			c.must(c.nodes["a"].change(t.Context(), keystore.Event{Action: keystore.ActionIssued}, func(*keystore.View, *keystore.Record) error { return nil }))
 			c.work()
 			for _, node := range c.Voters() {
 				if c.view(node).NumberOf("former") == 0 {
@@ -89,14 +101,14 @@ func TestRecordCache_NodeWithoutARecordDoesNotServe(t *testing.T) {
 	c := revokedTrio(t)
 	for _, s := range c.nodes {
 		for _, name := range recordFiles {
-			c.must(os.Truncate(s.Store.path(name), 100))
+			c.must(os.Truncate(s.Store.Path(name), 100))
 		}
 	}
 	c.start(c.Voters()...)
-	if err := c.nodes["a"].Prepare(t.Context()); !errors.Is(err, ErrRecordCorrupt) {
+	if err := c.nodes["a"].Prepare(t.Context()); !errors.Is(err, keystore.ErrRecordCorrupt) {
 		t.Errorf("Prepare returned %v", err)
 	}
-	if _, err := Open(c.nodes["a"].Store.cfg, time.Now, nil); !errors.Is(err, ErrRecordCorrupt) {
+	if _, err := keystore.Open(c.nodes["a"].Store.Config(), time.Now, nil); !errors.Is(err, keystore.ErrRecordCorrupt) {
 		t.Errorf("Open returned %v", err)
 	}
 }
@@ -104,9 +116,9 @@ func TestRecordCache_NodeWithoutARecordDoesNotServe(t *testing.T) {
 // After a CA rotation, the certificate in identity.cert is no longer a fallback.
 func TestRenewedCertificate_ComesFromTheRecordIfItsFileIsCorrupt(t *testing.T) {
 	c := newTrio(t)
-	c.rotate(kindAuthority)
+	c.rotate(keystore.KindAuthority)
 	want := c.view("a").Credentials.Leaf()
-	path := c.nodes["a"].Store.path(transport.CertFile)
+	path := c.nodes["a"].Store.Path(transport.CertFile)
 	intact, err := os.ReadFile(path)
 	c.must(err)
 	for at := 0; at < len(intact); at += 97 {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/transport"
@@ -37,7 +38,7 @@ type Members interface {
 
 // Service keeps a node's Store up to date and answers TrustService. All fields are required.
 type Service struct {
-	Store    *Store
+	Store    *keystore.Store
 	Registry *registry.Service
 	// Follows says whether this node votes in the registry and knows its leader.
 	Follows func() bool
@@ -59,7 +60,7 @@ func (s *Service) Run(ctx context.Context) {
 	jobs.Go(func() { s.repeat(ctx, "store keys", s.keep) })
 	jobs.Go(func() { s.repeat(ctx, "renew the certificate", s.renewal()) })
 	jobs.Go(func() { s.repeat(ctx, "admit invited nodes", s.admit) })
-	for logged := s.Store.saved.Load(); ; {
+	for logged := s.Store.SavedSeq(); ; {
 		state, changed := s.Registry.Changed()
 		if err := s.takeFrom(state); err != nil {
 			s.Fatal(err)
@@ -68,7 +69,7 @@ func (s *Service) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-changed:
-		case <-s.Store.changed:
+		case <-s.Store.Changed():
 			logged = s.apply(logged)
 		}
 	}
@@ -77,7 +78,7 @@ func (s *Service) Run(ctx context.Context) {
 // apply also writes the events after logged into this node's log.
 func (s *Service) apply(logged uint64) uint64 {
 	v := s.Store.View()
-	for _, e := range v.from.record.Log {
+	for _, e := range v.Record().Log {
 		if e.Seq > logged {
 			s.Logger.Info("trust changed", "trust_seq", e.Seq, "action", e.Action, "about", e.About, "holder", e.By, "person", e.Person, "why", e.Reason)
 		}
@@ -86,7 +87,7 @@ func (s *Service) apply(logged uint64) uint64 {
 		s.Fatal(v.Unfit)
 	}
 	s.Apply()
-	return v.from.record.Seq
+	return v.Record().Seq
 }
 
 // repeat runs a job each second, and warns once a minute while it fails.
@@ -109,16 +110,16 @@ func (s *Service) repeat(ctx context.Context, name string, job func(context.Cont
 }
 
 func (s *Service) takeFrom(state *registry.State) error {
-	if t := state.Trust(); t != nil && (&Record{Seq: t.Seq, origin: fromRegistry}).outranks(s.Store.View().from.record) {
-		return s.Store.takeRecord(t.Record, fromRegistry)
+	if t := state.Trust(); t != nil && (&keystore.Record{Seq: t.Seq, Origin: keystore.FromRegistry}).Outranks(s.Store.View().Record()) {
+		return s.Store.UpdateRecord(t.Record, keystore.FromRegistry)
 	}
 	return nil
 }
 
 // latest gives a view to decide a change by.
-func (s *Service) latest(ctx context.Context) (*View, error) {
+func (s *Service) latest(ctx context.Context) (*keystore.View, error) {
 	if !s.Follows() || s.Store.View().Ring == nil {
-		return nil, api.Refuse("not_here", "node %s does not vote, or knows no leader", s.Store.cfg.Node)
+		return nil, api.Refuse("not_here", "node %s does not vote, or knows no leader", s.Store.Config().Node)
 	}
 	s.Registry.CatchUp(ctx)
 	state := s.Registry.State()
@@ -129,15 +130,15 @@ func (s *Service) latest(ctx context.Context) (*View, error) {
 		return nil, err
 	}
 	v := s.Store.View()
-	if r := v.from.record; r.Seq > 0 && r.origin != fromRegistry {
-		return nil, api.Refuse("not_here", "the registry replica of node %s has not caught up yet", s.Store.cfg.Node)
+	if r := v.Record(); r.Seq > 0 && r.Origin != keystore.FromRegistry {
+		return nil, api.Refuse("not_here", "the registry replica of node %s has not caught up yet", s.Store.Config().Node)
 	}
 	return v, nil
 }
 
 // change commits what edit makes of the newest record. edit runs again where another change
 // came first, so what it decided by still holds at the commit.
-func (s *Service) change(ctx context.Context, e event, edit func(v *View, next *Record) error) error {
+func (s *Service) change(ctx context.Context, e keystore.Event, edit func(v *keystore.View, next *keystore.Record) error) error {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	for {
@@ -145,7 +146,7 @@ func (s *Service) change(ctx context.Context, e event, edit func(v *View, next *
 		if err != nil {
 			return err
 		}
-		next := v.from.record.next()
+		next := v.Record().Next()
 		if err := edit(v, next); err != nil {
 			return err
 		}
@@ -157,22 +158,22 @@ func (s *Service) change(ctx context.Context, e event, edit func(v *View, next *
 
 var errOvertaken = errors.New("another change came first")
 
-func (s *Service) commit(ctx context.Context, e event, next *Record) error {
-	e.Seq, e.AtMS = next.Seq, s.Store.now().UnixMilli()
-	text, err := next.note(e)
+func (s *Service) commit(ctx context.Context, e keystore.Event, next *keystore.Record) error {
+	e.Seq, e.AtMS = next.Seq, s.Store.Now().UnixMilli()
+	text, err := next.Note(e)
 	if err != nil {
 		return err
 	}
 	op := registry.Op{Person: e.Person, Reason: e.Reason, Trust: &registry.Trust{Seq: next.Seq, Record: text}}
 	if op.Person == "" {
-		op.Person = "node " + s.Store.cfg.Node
+		op.Person = "node " + s.Store.Config().Node
 	}
 	_, err = s.Registry.Submit(ctx, op)
 	var refusal *registry.Refusal
 	var failed *registry.Error
 	switch {
 	case err == nil:
-		return s.Store.takeRecord(text, fromRegistry)
+		return s.Store.UpdateRecord(text, keystore.FromRegistry)
 	case errors.As(err, &refusal) && refusal.Code == registry.CodeStale:
 		return errOvertaken
 	case refusal != nil:
@@ -189,6 +190,6 @@ func (s *Service) alive(node string) bool {
 
 // live leaves out revoked nodes, which gossip shows for some seconds more.
 func (s *Service) live() []config.Peer {
-	out := s.Store.View().from.record.Out
+	out := s.Store.View().Record().Out
 	return slices.DeleteFunc(s.Members.Alive(), func(p config.Peer) bool { return out[p.Node] })
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/node/gateway"
 )
 
@@ -33,59 +34,40 @@ func errOwnToken() error {
 }
 
 // revokeNode takes the node's votes first: a group refuses to lose its majority.
-func (s *Service) revokeNode(ctx context.Context, e event, node string) error {
-	if node == s.Store.cfg.Node {
+func (s *Service) revokeNode(ctx context.Context, e keystore.Event, node string) error {
+	if node == s.Store.Config().Node {
 		return api.Refuse("not_here", "a node does not revoke itself")
 	}
 	v, err := s.latest(ctx)
 	if err != nil {
 		return err
 	}
-	if !s.knows(v.from.record, node) {
+	if !s.knows(v.Record(), node) {
 		return api.Refuse("invalid", "the cluster has never had a node %q", node)
 	}
 	if err := s.Members.Expel(ctx, node); err != nil {
 		return err
 	}
 	e.Action = "node revoked"
-	return s.changeAsked(ctx, e, func(_ *View, next *Record) error {
-		next.revokeNode(node)
+	return s.changeAsked(ctx, e, func(_ *keystore.View, next *keystore.Record) error {
+		next.RevokeNode(node)
 		return nil
 	})
 }
 
-func (s *Service) knows(r *Record, node string) bool {
-	_, listed := s.Store.cfg.Peer(node)
+func (s *Service) knows(r *keystore.Record, node string) bool {
+	_, listed := s.Store.Config().Peer(node)
 	_, invited := r.Invitations[node]
 	return listed || invited || r.Nodes[node] > 0 || s.alive(node) || slices.Contains(s.Members.Voters(), node)
 }
 
-// Out says whether a node was revoked and has not joined again.
-func (v *View) Out(node string) bool { return v.from.record.Out[node] }
-
-// RevokedNodes returns the sorted names of the nodes that are Out.
-func (v *View) RevokedNodes() (names []string) {
-	for name, out := range v.from.record.Out {
-		if out {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	return names
-}
-
-func (r *Record) revokeNode(node string) {
-	r.Nodes[node], r.Out[node] = r.Seq, true
-	delete(r.Invitations, node)
-}
-
-func (s *Service) revokeHolder(ctx context.Context, e event, holder string, before uint64) error {
+func (s *Service) revokeHolder(ctx context.Context, e keystore.Event, holder string, before uint64) error {
 	e.Action = "tokens revoked"
 	if before > 0 {
 		e.About += fmt.Sprint(" before number ", before)
 	}
 	caller := gateway.ClaimsOf(ctx)
-	return s.changeAsked(ctx, e, func(_ *View, next *Record) error {
+	return s.changeAsked(ctx, e, func(_ *keystore.View, next *keystore.Record) error {
 		lowest := cmp.Or(before, next.Seq)
 		switch {
 		case lowest > next.Seq:
@@ -98,17 +80,17 @@ func (s *Service) revokeHolder(ctx context.Context, e event, holder string, befo
 	})
 }
 
-func (s *Service) revokeKey(ctx context.Context, e event, id string) error {
-	e.Action, e.About = "key "+ended, kindTokens+" "+id
-	return s.changeAsked(ctx, e, func(_ *View, next *Record) error {
-		i := slices.IndexFunc(next.Keys, func(k key) bool { return k.ID == id && k.Kind == kindTokens && !k.needed() })
+func (s *Service) revokeKey(ctx context.Context, e keystore.Event, id string) error {
+	e.Action, e.About = "key "+keystore.Retired, keystore.KindTokens+" "+id
+	return s.changeAsked(ctx, e, func(_ *keystore.View, next *keystore.Record) error {
+		i := slices.IndexFunc(next.Keys, func(k keystore.Key) bool { return k.ID == id && k.Kind == keystore.KindTokens && !k.Needed() })
 		switch {
 		case i < 0:
 			return api.Refuse("invalid", "%s is no former token key: `edgereel cluster rotate tokens` comes first, and `edgereel cluster trust` lists the keys", id)
 		case gateway.ClaimsOf(ctx).KeyID == id:
 			return errOwnToken()
 		}
-		next.Keys[i].State, next.Keys[i].SinceMS = ended, s.Store.now().UnixMilli()
+		next.Keys[i].State, next.Keys[i].SinceMS = keystore.Retired, s.Store.Now().UnixMilli()
 		return nil
 	})
 }

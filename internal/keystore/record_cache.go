@@ -1,4 +1,4 @@
-package trust
+package keystore
 
 import (
 	"bytes"
@@ -21,21 +21,21 @@ var recordFiles = []string{"record.json", "record.copy.json"}
 var ErrRecordCorrupt = errors.New("the cached trust record is corrupt; start the node while another voter runs, or copy trust/record.json from another node")
 
 // recordOrigin is where a node got a record from, ordered by reliability.
-type recordOrigin int
+type Origin int
 
 const (
 	// fromUncheckedFile is a file without a checksum, as v0.2.0 wrote it. The node
 	// uses such a record, but neither stores it again nor passes it on.
-	fromUncheckedFile recordOrigin = iota
+	FromUncheckedFile Origin = iota
 	// fromCache is a file with a valid checksum, or another node.
-	fromCache
+	FromCache
 	// fromRegistry is the replicated state. Only such a record is the base of a change.
-	fromRegistry
+	FromRegistry
 )
 
 // outranks reports whether r should replace other.
-func (r *Record) outranks(other *Record) bool {
-	return r.Seq > other.Seq || r.Seq == other.Seq && r.origin > other.origin
+func (r *Record) Outranks(other *Record) bool {
+	return r.Seq > other.Seq || r.Seq == other.Seq && r.Origin > other.Origin
 }
 
 const checksumPrefix = `{"checksum":"`
@@ -67,11 +67,11 @@ func (s *Store) readRecord() (*Record, error) {
 	best := &Record{Version: recordVersion, Cluster: s.cfg.Cluster}
 	var corrupt error
 	for _, name := range recordFiles {
-		switch r, err := readRecordFile(s.path(name), s.cfg.Cluster); {
+		switch r, err := readRecordFile(s.Path(name), s.cfg.Cluster); {
 		case errors.Is(err, fs.ErrNotExist):
 		case err != nil:
-			corrupt = fmt.Errorf("%w: %s: %w", ErrRecordCorrupt, s.path(name), err)
-		case r.outranks(best):
+			corrupt = fmt.Errorf("%w: %s: %w", ErrRecordCorrupt, s.Path(name), err)
+		case r.Outranks(best):
 			best = r
 		}
 	}
@@ -86,12 +86,12 @@ func readRecordFile(path, cluster string) (*Record, error) {
 	if err != nil {
 		return nil, err
 	}
-	origin := fromUncheckedFile
+	origin := FromUncheckedFile
 	if bytes.HasPrefix(text, []byte(checksumPrefix)) {
 		if _, fields, _ := bytes.Cut(text, []byte(",")); !bytes.Equal(text, withChecksum(fields)) {
 			return nil, errors.New("the checksum does not match")
 		}
-		origin = fromCache
+		origin = FromCache
 	}
 	r, err := decodeRecord(text, cluster, origin)
 	if err != nil {
@@ -99,7 +99,7 @@ func readRecordFile(path, cluster string) (*Record, error) {
 	}
 	// A sequence number that corruption has raised would outrank the registry. Every
 	// change logs an event with the same number, so this shows without a checksum.
-	if origin == fromUncheckedFile && (len(r.Log) == 0 || r.Log[len(r.Log)-1].Seq != r.Seq) {
+	if origin == FromUncheckedFile && (len(r.Log) == 0 || r.Log[len(r.Log)-1].Seq != r.Seq) {
 		return nil, errors.New("the sequence number does not match the audit log")
 	}
 	return r, nil

@@ -1,13 +1,16 @@
-package trust
+package keystore
 
 import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"encoding/pem"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/edgereel/edgereel/transport"
 )
 
 // Bounds of the record, which is sent whole.
@@ -19,18 +22,18 @@ const (
 
 // Kinds of keys.
 const (
-	kindAuthority = "authority"
-	kindSeeds     = "seeds"
-	kindTokens    = "tokens"
-	kindDirectory = "directory"
+	KindAuthority = "authority"
+	KindSeeds     = "seeds"
+	KindTokens    = "tokens"
+	KindDirectory = "directory"
 )
 
 // States of a key, in their order.
 const (
-	staged = "staged" // nodes fetch and accept it
-	active = "active" // nodes sign or seal with it
-	former = "former" // nodes still accept it
-	ended  = "ended"
+	Staged  = "staged" // nodes fetch and accept it
+	Active  = "active" // nodes sign or seal with it
+	Former  = "former" // nodes still accept it
+	Retired = "ended"
 )
 
 // Record is what all nodes agree on. A record that was handed out is never changed.
@@ -40,7 +43,7 @@ type Record struct {
 	Cluster string `json:"cluster"`
 	// Keys are in the order of their making. Those of the nodes' files are listed only
 	// once they can be ended.
-	Keys      []key             `json:"keys"`
+	Keys      []Key             `json:"keys"`
 	Rotations map[string]uint64 `json:"rotations"`
 	// RotatedSeq is the Seq of the last step of a rotation.
 	RotatedSeq uint64 `json:"rotated_seq"`
@@ -48,17 +51,18 @@ type Record struct {
 	// is still good. Such a number is the Seq of the record that issued it.
 	Nodes       map[string]uint64     `json:"nodes"`
 	Holders     map[string]uint64     `json:"holders"`
-	Invitations map[string]invitation `json:"invitations"`
-	Log         []event               `json:"log"`
+	Invitations map[string]Invitation `json:"invitations"`
+	Log         []Event               `json:"log"`
 	// Out are the nodes that were revoked and have not joined again.
 	Out map[string]bool `json:"out"`
 	// Renewed has the newest renewed certificate of each node, in PEM.
 	Renewed map[string][]byte `json:"renewed"`
 
-	origin recordOrigin
+	// Origin is where this node got the record from. It is not stored or sent.
+	Origin Origin `json:"-"`
 }
 
-type key struct {
+type Key struct {
 	ID      string `json:"id"`
 	Kind    string `json:"kind"`
 	State   string `json:"state"`
@@ -71,30 +75,17 @@ type key struct {
 
 // needed says whether voters must hold the secret. What was sealed stays in the journal
 // for ever; what was signed needs only the public half.
-func (k key) needed() bool {
-	return k.State == staged || k.State == active || k.State == former && (k.Kind == kindSeeds || k.Kind == kindDirectory)
+func (k Key) Needed() bool {
+	return k.State == Staged || k.State == Active || k.State == Former && (k.Kind == KindSeeds || k.Kind == KindDirectory)
 }
 
 // idOf names a secret, so that whoever fetches it can check it.
-func idOf(secret []byte) string {
+func KeyID(secret []byte) string {
 	sum := sha256.Sum256(slices.Concat([]byte("edgereel-key-id "), secret))
 	return hex.EncodeToString(sum[:6])
 }
 
-type invitation struct {
-	Number      uint64 `json:"number"`
-	Region      string `json:"region"`
-	Role        string `json:"role"`
-	Address     string `json:"address"`
-	Replaces    string `json:"replaces,omitempty"`
-	ExpiresAtMS int64  `json:"expires_at_ms"`
-	// UsedBy is the public key of the host that redeemed it.
-	UsedBy []byte `json:"used_by,omitempty"`
-	// Earlier is a used one of the same name whose node is not admitted yet.
-	Earlier *invitation `json:"earlier,omitempty"`
-}
-
-type event struct {
+type Event struct {
 	Seq    uint64 `json:"seq"`
 	AtMS   int64  `json:"at_ms"`
 	By     string `json:"by"`
@@ -105,14 +96,14 @@ type event struct {
 }
 
 const (
-	actionRenewed = "certificate renewed"
-	actionIssued  = "token issued"
+	ActionRenewed = "certificate renewed"
+	ActionIssued  = "token issued"
 )
 
 // decodeRecord reads a record for a cluster. A recovered cluster has another name, another
 // authority and other tokens: it inherits only the keys and the log.
-func decodeRecord(text []byte, cluster string, origin recordOrigin) (*Record, error) {
-	r := &Record{origin: origin}
+func decodeRecord(text []byte, cluster string, origin Origin) (*Record, error) {
+	r := &Record{Origin: origin}
 	if err := json.Unmarshal(text, r); err != nil {
 		return nil, fmt.Errorf("read the trust record: %w", err)
 	}
@@ -121,13 +112,13 @@ func decodeRecord(text []byte, cluster string, origin recordOrigin) (*Record, er
 	}
 	if r.Cluster != cluster {
 		r.Cluster, r.Nodes, r.Holders, r.Invitations, r.Renewed, r.Out = cluster, nil, nil, nil, nil, nil
-		r.Keys = slices.DeleteFunc(r.Keys, func(k key) bool { return k.Kind == kindAuthority })
+		r.Keys = slices.DeleteFunc(r.Keys, func(k Key) bool { return k.Kind == KindAuthority })
 	}
 	return r, nil
 }
 
 // next gives a copy to change.
-func (r *Record) next() *Record {
+func (r *Record) Next() *Record {
 	return &Record{
 		Version: recordVersion, Seq: r.Seq + 1, RotatedSeq: r.RotatedSeq, Cluster: r.Cluster, Keys: slices.Clone(r.Keys), Log: slices.Clone(r.Log),
 		Rotations: copied(r.Rotations), Nodes: copied(r.Nodes), Holders: copied(r.Holders), Invitations: copied(r.Invitations), Renewed: copied(r.Renewed), Out: copied(r.Out),
@@ -137,8 +128,8 @@ func (r *Record) next() *Record {
 func copied[V any](m map[string]V) map[string]V { return maps.Collect(maps.All(m)) }
 
 // find gives the first key of a kind in a state, or nil.
-func (r *Record) find(kind, state string) *key {
-	if i := slices.IndexFunc(r.Keys, func(k key) bool { return k.Kind == kind && k.State == state }); i >= 0 {
+func (r *Record) Find(kind, state string) *Key {
+	if i := slices.IndexFunc(r.Keys, func(k Key) bool { return k.Kind == kind && k.State == state }); i >= 0 {
 		return &r.Keys[i]
 	}
 	return nil
@@ -146,7 +137,7 @@ func (r *Record) find(kind, state string) *key {
 
 // note adds to the log and encodes the record. A full log forgets its oldest renewal, or
 // else its oldest event that no alert needs; the nodes' own logs keep all.
-func (r *Record) note(e event) ([]byte, error) {
+func (r *Record) Note(e Event) ([]byte, error) {
 	r.Log = append(r.Log, e)
 	for {
 		text, err := json.Marshal(r)
@@ -154,10 +145,25 @@ func (r *Record) note(e event) ([]byte, error) {
 			return text, err
 		}
 		older, now := r.Log[:len(r.Log)/2], time.UnixMilli(e.AtMS)
-		i := slices.IndexFunc(older, func(e event) bool { return e.Action == actionRenewed })
+		i := slices.IndexFunc(older, func(e Event) bool { return e.Action == ActionRenewed })
 		if i < 0 {
 			i = r.leastNeeded(older, now)
 		}
 		r.Log = slices.Delete(r.Log, i, i+1)
 	}
+}
+
+func (r *Record) RevokeNode(node string) {
+	r.Nodes[node], r.Out[node] = r.Seq, true
+	delete(r.Invitations, node)
+}
+
+// noteRenewed keeps the first certificate of a chain, and forgets those that have ended.
+func (r *Record) NoteRenewed(node string, chain []byte, now time.Time) {
+	_, rest := pem.Decode(chain)
+	r.Renewed[node] = chain[:len(chain)-len(rest)]
+	maps.DeleteFunc(r.Renewed, func(_ string, text []byte) bool {
+		certs, err := transport.ParseCertificates(text)
+		return err != nil || certs[0].NotAfter.Before(now)
+	})
 }

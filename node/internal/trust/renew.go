@@ -3,14 +3,13 @@ package trust
 import (
 	"context"
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
-	"maps"
 	"net"
 	"slices"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/internal/provision"
 	"github.com/edgereel/edgereel/transport"
 )
@@ -34,15 +33,15 @@ func (s *Service) renewal() func(context.Context) error {
 	return func(ctx context.Context) error {
 		if s.Store.View().Unfit != nil {
 			// The clock may have been wrong when the view was made.
-			s.Store.update(func(*sources) {})
+			s.Store.Refresh()
 		}
 		v := s.Store.View()
 		if v.Unfit != nil {
 			return v.Unfit
 		}
 		cert := v.Credentials.Leaf()
-		left := cert.NotAfter.Sub(s.Store.now())
-		switch outdated := v.outdated(cert); {
+		left := cert.NotAfter.Sub(s.Store.Now())
+		switch outdated := v.Outdated(cert); {
 		case !outdated && left > lifeOf(cert)/2:
 			return nil
 		case !outdated && time.Now().Before(again), time.Now().Before(rested):
@@ -50,7 +49,7 @@ func (s *Service) renewal() func(context.Context) error {
 		}
 		var chain []byte
 		if chain, failed = s.renew(ctx, cert); failed == nil {
-			if failed = s.Store.takeCertificate(chain); failed != nil {
+			if failed = s.Store.SaveCertificate(chain); failed != nil {
 				// Each such attempt has the whole record committed.
 				rested = time.Now().Add(min(left/100, restAfterUnused))
 			}
@@ -86,11 +85,11 @@ func (s *Service) renewFor(ctx context.Context, peer string, der []byte) (chain 
 	if err := s.checkClock(s.askAll(ctx, s.liveVoters(), question{})); err != nil {
 		return nil, err
 	}
-	err = s.change(ctx, event{By: "node " + s.Store.cfg.Node, Action: actionRenewed, About: peer}, func(v *View, next *Record) error {
+	err = s.change(ctx, keystore.Event{By: "node " + s.Store.Config().Node, Action: keystore.ActionRenewed, About: peer}, func(v *keystore.View, next *keystore.Record) error {
 		if v.Unfit != nil {
 			return v.Unfit
 		}
-		now := s.Store.now()
+		now := s.Store.Now()
 		id, err := v.Credentials.Verify(cert, now)
 		if err != nil {
 			return err
@@ -98,24 +97,14 @@ func (s *Service) renewFor(ctx context.Context, peer string, der []byte) (chain 
 		if id.Node != peer {
 			return fmt.Errorf("the certificate is that of %s", id.Node)
 		}
-		chain, err = v.sign(transport.IssueConfig{
+		chain, err = v.Sign(transport.IssueConfig{
 			Identity: id, Generation: transport.GenerationOf(cert), NotBefore: now.Add(-provision.Slack), NotAfter: now.Add(lifeOf(cert)),
 			// Signing adds these names again.
 			DNSNames: slices.DeleteFunc(slices.Clone(cert.DNSNames), func(name string) bool { return name == "localhost" }),
 			IPs:      slices.DeleteFunc(slices.Clone(cert.IPAddresses), func(ip net.IP) bool { return ip.Equal(net.IPv4(127, 0, 0, 1)) || ip.Equal(net.IPv6loopback) }),
 		}, cert.PublicKey)
-		next.noteRenewed(peer, chain, now)
+		next.NoteRenewed(peer, chain, now)
 		return err
 	})
 	return chain, err
-}
-
-// noteRenewed keeps the first certificate of a chain, and forgets those that have ended.
-func (r *Record) noteRenewed(node string, chain []byte, now time.Time) {
-	_, rest := pem.Decode(chain)
-	r.Renewed[node] = chain[:len(chain)-len(rest)]
-	maps.DeleteFunc(r.Renewed, func(_ string, text []byte) bool {
-		certs, err := transport.ParseCertificates(text)
-		return err != nil || certs[0].NotAfter.Before(now)
-	})
 }

@@ -1,4 +1,4 @@
-package trust
+package keystore
 
 import (
 	"bytes"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/provision"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/seeds"
 	"github.com/edgereel/edgereel/transport"
@@ -43,28 +44,29 @@ type View struct {
 	// Credentials are nil where Unfit says why the node has no good certificate.
 	Credentials *transport.Credentials
 	Unfit       error
+	// Authorities holds the trusted CA certificates, in PEM.
+	Authorities []byte
 
-	verifier    token.Verifier
-	endedKeys   []string
-	authorities []byte
+	verifier  token.Verifier
+	endedKeys []string
 }
 
 func newView(cfg *config.Config, from sources, now func() time.Time) *View {
 	v := &View{from: from, Ring: from.ring, Directory: from.directory}
 	tokens := from.tokens
 	for _, k := range from.record.Keys {
-		add := seeds.Key{ID: k.ID, Secret: from.secrets[k.ID], Public: k.Public, Since: time.UnixMilli(k.SinceMS), Active: k.State == active}
+		add := seeds.Key{ID: k.ID, Secret: from.secrets[k.ID], Public: k.Public, Since: time.UnixMilli(k.SinceMS), Active: k.State == Active}
 		switch {
-		case k.Kind == kindTokens:
+		case k.Kind == KindTokens:
 			// An ended key still verifies, so that its tokens are called revoked, not forged.
 			tokens = tokens.With(add)
-			if k.State == ended {
+			if k.State == Retired {
 				v.endedKeys = append(v.endedKeys, k.ID)
 			}
 		case add.Secret == nil:
-		case k.Kind == kindSeeds && v.Ring != nil:
+		case k.Kind == KindSeeds && v.Ring != nil:
 			v.Ring = v.Ring.With(add)
-		case k.Kind == kindDirectory && v.Directory != nil:
+		case k.Kind == KindDirectory && v.Directory != nil:
 			v.Directory = v.Directory.With(add)
 		}
 	}
@@ -73,10 +75,23 @@ func newView(cfg *config.Config, from sources, now func() time.Time) *View {
 		v.Issuer = &issuer
 	}
 	if from.identity != nil {
-		v.authorities = from.record.trusted(from.identity.CAPEM)
+		v.Authorities = from.record.trusted(from.identity.CAPEM)
 		v.Credentials, v.Unfit = v.credentials(cfg, now)
 	}
 	return v
+}
+
+// Record returns the trust record that the view was built from.
+func (v *View) Record() *Record { return v.from.record }
+
+// SharedKeys returns the keys from the files that node.yaml names, which a joining node
+// receives. It omits the founding CA's key once that CA has been rotated.
+func (v *View) SharedKeys() provision.Keys {
+	keys := provision.Keys{Ring: v.from.ring, Tokens: v.from.tokens, Directory: v.from.directory}
+	if v.from.record.Find(KindAuthority, Active) == nil {
+		keys.Authority = v.from.authorityKey
+	}
+	return keys
 }
 
 func loadConfig(cfg *config.Config) transport.LoadConfig {
@@ -89,7 +104,7 @@ func (v *View) credentials(cfg *config.Config, now func() time.Time) (*transport
 	load := loadConfig(cfg)
 	load.Now, load.Revoked, load.Renewed = now, v.from.record.Nodes, v.from.record.Renewed
 	check := func(cert []byte) (*transport.Credentials, error) {
-		return load.Check(&transport.Issued{CAPEM: v.authorities, CertPEM: cert, KeyPEM: v.from.identity.KeyPEM})
+		return load.Check(&transport.Issued{CAPEM: v.Authorities, CertPEM: cert, KeyPEM: v.from.identity.KeyPEM})
 	}
 	creds, err := check(v.from.renewed)
 	// The record's copy of the certificate replaces a file that is corrupt. A
@@ -120,12 +135,12 @@ func (r *Record) trusted(file []byte) (all []byte) {
 	}
 	for _, cert := range certs {
 		text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert.Raw})
-		if !slices.ContainsFunc(r.Keys, func(k key) bool { return bytes.Equal(k.Public, text) }) {
+		if !slices.ContainsFunc(r.Keys, func(k Key) bool { return bytes.Equal(k.Public, text) }) {
 			all = append(all, text...)
 		}
 	}
 	for _, k := range r.Keys {
-		if k.Kind == kindAuthority && k.State != ended {
+		if k.Kind == KindAuthority && k.State != Retired {
 			all = append(all, k.Public...)
 		}
 	}
@@ -141,14 +156,14 @@ func (v *View) Trusts(a *transport.Authority) bool {
 func (v *View) NumberOf(holder string) uint64 { return v.from.record.Holders[holder] }
 
 // authority is the one that signs now.
-func (v *View) authority() (*transport.Authority, error) {
+func (v *View) Authority() (*transport.Authority, error) {
 	secret := v.from.authorityKey
-	if k := v.from.record.find(kindAuthority, active); k != nil {
+	if k := v.from.record.Find(KindAuthority, Active); k != nil {
 		if secret = v.from.secrets[k.ID]; secret == nil {
 			return nil, api.Refuse("not_here", "this node has not fetched the authority's key yet")
 		}
 	}
-	a, err := transport.ParseAuthority(v.authorities, secret)
+	a, err := transport.ParseAuthority(v.Authorities, secret)
 	if err != nil {
 		return nil, api.Refuse("no_authority", "this node has no key of an authority that it trusts")
 	}
@@ -156,8 +171,8 @@ func (v *View) authority() (*transport.Authority, error) {
 }
 
 // sign gives a certificate with the cross-signed ones behind it, the newest first.
-func (v *View) sign(issue transport.IssueConfig, public any) ([]byte, error) {
-	a, err := v.authority()
+func (v *View) Sign(issue transport.IssueConfig, public any) ([]byte, error) {
+	a, err := v.Authority()
 	if err != nil {
 		return nil, err
 	}
@@ -170,7 +185,7 @@ func (v *View) sign(issue transport.IssueConfig, public any) ([]byte, error) {
 func (r *Record) crossSigned() (chain []byte) {
 	shown := 0
 	for _, k := range slices.Backward(r.Keys) {
-		if k.CrossSigned != nil && k.State != staged && shown < crossSignedShown {
+		if k.CrossSigned != nil && k.State != Staged && shown < crossSignedShown {
 			chain = append(chain, k.CrossSigned...)
 			shown++
 		}
@@ -179,8 +194,8 @@ func (r *Record) crossSigned() (chain []byte) {
 }
 
 // outdated says whether a certificate is of another authority than the active one.
-func (v *View) outdated(cert *x509.Certificate) bool {
-	k := v.from.record.find(kindAuthority, active)
+func (v *View) Outdated(cert *x509.Certificate) bool {
+	k := v.from.record.Find(KindAuthority, Active)
 	if k == nil {
 		return false
 	}
@@ -189,9 +204,9 @@ func (v *View) outdated(cert *x509.Certificate) bool {
 }
 
 // lacks lists the secrets that a voter has yet to fetch.
-func (v *View) lacks() (ids []string) {
+func (v *View) MissingSecrets() (ids []string) {
 	for _, k := range v.from.record.Keys {
-		if v.Ring != nil && k.needed() && v.from.secrets[k.ID] == nil {
+		if v.Ring != nil && k.Needed() && v.from.secrets[k.ID] == nil {
 			ids = append(ids, k.ID)
 		}
 	}
@@ -199,12 +214,33 @@ func (v *View) lacks() (ids []string) {
 }
 
 // needed gives the secrets that another voter must hold, as far as this one has them.
-func (v *View) needed() map[string][]byte {
+func (v *View) NeededSecrets() map[string][]byte {
 	secrets := map[string][]byte{}
 	for _, k := range v.from.record.Keys {
-		if secret := v.from.secrets[k.ID]; secret != nil && k.needed() {
+		if secret := v.from.secrets[k.ID]; secret != nil && k.Needed() {
 			secrets[k.ID] = secret
 		}
 	}
 	return secrets
+}
+
+// Out says whether a node was revoked and has not joined again.
+func (v *View) Out(node string) bool { return v.from.record.Out[node] }
+
+// RevokedNodes returns the sorted names of the nodes that are Out.
+func (v *View) RevokedNodes() (names []string) {
+	for name, out := range v.from.record.Out {
+		if out {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+func (v *View) IssueToken(holder string, roles []string, number uint64, life time.Duration) (string, error) {
+	if v.Issuer == nil {
+		return "", api.Refuse("not_here", "this node holds no key to issue tokens")
+	}
+	return v.Issuer.Numbered(holder, roles, number, life)
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/internal/provision"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/registry"
@@ -75,14 +76,14 @@ func (c *trio) start(nodes ...string) {
 	for _, node := range nodes {
 		cfg, err := config.LoadWith(c.folder.Config(node), nil)
 		c.must(err)
-		store, err := OpenForService(&cfg, func() time.Time { return time.Now().Add(c.passed + c.wrong[node]) }, nil)
+		store, err := keystore.OpenForService(&cfg, func() time.Time { return time.Now().Add(c.passed + c.wrong[node]) }, nil)
 		c.must(err)
 		c.must(store.ReadIdentity())
 		c.nodes[node] = &Service{Store: store, Registry: c.registry, Follows: func() bool { return true }, Members: c, Mesh: line{c, node}, Rand: rand.Reader}
 	}
 }
 
-func (c *trio) view(node string) *View { return c.nodes[node].Store.View() }
+func (c *trio) view(node string) *keystore.View { return c.nodes[node].Store.View() }
 
 // work runs each node's jobs once. As in a node, they may fail.
 func (c *trio) work() {
@@ -99,7 +100,7 @@ func (c *trio) steps(kind string, between func()) (res *edgereelv1.RotateRespons
 	c.t.Helper()
 	for i := 0; i < 10 && !res.GetDone(); i++ {
 		var err error
-		res, err = c.nodes["a"].rotate(c.t.Context(), event{}, &edgereelv1.RotateRequest{Kind: kind, Rotation: res.GetRotation()})
+		res, err = c.nodes["a"].rotate(c.t.Context(), keystore.Event{}, &edgereelv1.RotateRequest{Kind: kind, Rotation: res.GetRotation()})
 		c.must(err)
 		between()
 	}

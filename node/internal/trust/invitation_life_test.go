@@ -42,7 +42,7 @@ func TestAJoinTokenLivesAtMost15Minutes(t *testing.T) {
 
 	for _, seconds := range []uint32{0, 901, math.MaxUint32} {
 		answer := invite(seconds)
-		if answer.Code != http.StatusBadRequest || !strings.Contains(answer.Body.String(), "1 s to 15 minutes") || len(c.view("a").from.record.Invitations) != 0 {
+		if answer.Code != http.StatusBadRequest || !strings.Contains(answer.Body.String(), "1 s to 15 minutes") || len(c.view("a").Record().Invitations) != 0 {
 			t.Errorf("%d s: status %d, %s", seconds, answer.Code, answer.Body)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/internal/provision"
 )
 
@@ -21,9 +22,9 @@ func (s *Service) Rotate(ctx context.Context, req *edgereelv1.RotateRequest) (*e
 	return s.rotate(ctx, eventOf(ctx, req), req)
 }
 
-func (s *Service) rotate(ctx context.Context, e event, req *edgereelv1.RotateRequest) (*edgereelv1.RotateResponse, error) {
+func (s *Service) rotate(ctx context.Context, e keystore.Event, req *edgereelv1.RotateRequest) (*edgereelv1.RotateResponse, error) {
 	kind := req.GetKind()
-	if !slices.Contains([]string{kindAuthority, kindSeeds, kindTokens, kindDirectory}, kind) {
+	if !slices.Contains([]string{keystore.KindAuthority, keystore.KindSeeds, keystore.KindTokens, keystore.KindDirectory}, kind) {
 		return nil, api.Refuse("invalid", "kind %.40q is not authority, seeds, tokens or directory", kind)
 	}
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout+askTimeout)
@@ -32,7 +33,7 @@ func (s *Service) rotate(ctx context.Context, e event, req *edgereelv1.RotateReq
 	if err != nil {
 		return nil, err
 	}
-	switch next := v.from.record.Rotations[kind] + 1; {
+	switch next := v.Record().Rotations[kind] + 1; {
 	case req.GetRotation() == 0:
 		return &edgereelv1.RotateResponse{Rotation: next}, nil
 	case req.GetRotation() > next:
@@ -46,26 +47,26 @@ func (s *Service) rotate(ctx context.Context, e event, req *edgereelv1.RotateReq
 	return res, nil
 }
 
-func (s *Service) rotationStep(ctx context.Context, v *View, e event, req *edgereelv1.RotateRequest) (_ *edgereelv1.RotateResponse, err error) {
-	kind, r, all := req.GetKind(), v.from.record, s.askLive(ctx)
-	next := r.next()
-	var k *key
+func (s *Service) rotationStep(ctx context.Context, v *keystore.View, e keystore.Event, req *edgereelv1.RotateRequest) (_ *edgereelv1.RotateResponse, err error) {
+	kind, r, all := req.GetKind(), v.Record(), s.askLive(ctx)
+	next := r.Next()
+	var k *keystore.Key
 	switch lost, waits := lostKey(r, all), waitsFor(all, r.RotatedSeq); {
 	case lost >= 0:
 		k, e.Action = &r.Keys[lost], "key dropped"
 		next.Keys = slices.Delete(next.Keys, lost, lost+1)
 	case waits != "":
 		return &edgereelv1.RotateResponse{Progress: "waiting: " + waits}, nil
-	case r.Rotations[kind] >= req.GetRotation() && r.find(kind, active) != nil:
-		return &edgereelv1.RotateResponse{Done: true, KeyId: r.find(kind, active).ID}, nil
+	case r.Rotations[kind] >= req.GetRotation() && r.Find(kind, keystore.Active) != nil:
+		return &edgereelv1.RotateResponse{Done: true, KeyId: r.Find(kind, keystore.Active).ID}, nil
 	default:
-		if wrong := s.checkClock(all); wrong != nil && kind == kindAuthority {
+		if wrong := s.checkClock(all); wrong != nil && kind == keystore.KindAuthority {
 			return &edgereelv1.RotateResponse{Progress: fmt.Sprint("waiting: ", wrong)}, nil
 		}
 		if k, err = s.advance(v, next, kind); err != nil {
 			return nil, err
 		}
-		k.SinceMS, e.Action = s.Store.now().UnixMilli(), "key "+k.State
+		k.SinceMS, e.Action = s.Store.Now().UnixMilli(), "key "+k.State
 	}
 	e.About, next.RotatedSeq = k.Kind+" "+k.ID, next.Seq
 	if err = s.commit(ctx, e, next); errors.Is(err, errOvertaken) {
@@ -87,8 +88,8 @@ func waitsFor(all []nodeAnswer, seq uint64) string {
 }
 
 // lostKey is the index of a staged key that went with its maker, or -1. Nothing has used it.
-func lostKey(r *Record, all []nodeAnswer) int {
-	return slices.IndexFunc(r.Keys, func(k key) bool { return k.State == staged && nobodyHas(all, k.ID) })
+func lostKey(r *keystore.Record, all []nodeAnswer) int {
+	return slices.IndexFunc(r.Keys, func(k keystore.Key) bool { return k.State == keystore.Staged && nobodyHas(all, k.ID) })
 }
 
 func nobodyHas(all []nodeAnswer, id string) bool {
@@ -96,19 +97,19 @@ func nobodyHas(all []nodeAnswer, id string) bool {
 }
 
 // advance moves one key of next to its next state.
-func (s *Service) advance(v *View, next *Record, kind string) (*key, error) {
-	if k := next.find(kind, former); k != nil && kind == kindAuthority {
-		k.State = ended
+func (s *Service) advance(v *keystore.View, next *keystore.Record, kind string) (*keystore.Key, error) {
+	if k := next.Find(kind, keystore.Former); k != nil && kind == keystore.KindAuthority {
+		k.State = keystore.Retired
 		next.Rotations[kind]++
 		return k, nil
 	}
-	if next.find(kind, staged) == nil {
+	if next.Find(kind, keystore.Staged) == nil {
 		k, err := s.newKey(v, kind)
 		next.Keys = append(next.Keys, k)
-		return next.find(kind, staged), err
+		return next.Find(kind, keystore.Staged), err
 	}
-	if k := next.find(kind, active); k != nil {
-		k.State, k.SinceMS = former, s.Store.now().UnixMilli()
+	if k := next.Find(kind, keystore.Active); k != nil {
+		k.State, k.SinceMS = keystore.Former, s.Store.Now().UnixMilli()
 	} else {
 		founding, err := s.foundingKeys(v, kind)
 		if err != nil {
@@ -116,27 +117,27 @@ func (s *Service) advance(v *View, next *Record, kind string) (*key, error) {
 		}
 		next.Keys = append(founding, next.Keys...)
 	}
-	k := next.find(kind, staged)
-	k.State = active
-	if kind != kindAuthority {
+	k := next.Find(kind, keystore.Staged)
+	k.State = keystore.Active
+	if kind != keystore.KindAuthority {
 		next.Rotations[kind]++
 	}
 	return k, nil
 }
 
 // foundingKeys lists the signing keys of the nodes' files as former ones, so that they can be ended.
-func (s *Service) foundingKeys(v *View, kind string) (keys []key, err error) {
-	k := key{Kind: kind, State: former, SinceMS: s.Store.now().UnixMilli()}
+func (s *Service) foundingKeys(v *keystore.View, kind string) (keys []keystore.Key, err error) {
+	k := keystore.Key{Kind: kind, State: keystore.Former, SinceMS: s.Store.Now().UnixMilli()}
 	switch kind {
-	case kindAuthority:
-		a, err := v.authority()
+	case keystore.KindAuthority:
+		a, err := v.Authority()
 		if err != nil {
 			return nil, err
 		}
-		k.ID, k.Public = idOf(a.CertPEM()), a.CertPEM()
+		k.ID, k.Public = keystore.KeyID(a.CertPEM()), a.CertPEM()
 		keys = append(keys, k)
-	case kindTokens:
-		public := v.from.tokens.Verifier("", nil).Keys
+	case keystore.KindTokens:
+		public := v.SharedKeys().Tokens.Verifier("", nil).Keys
 		for _, id := range slices.Sorted(maps.Keys(public)) {
 			k.ID, k.Public = id, public[id]
 			keys = append(keys, k)
@@ -146,32 +147,32 @@ func (s *Service) foundingKeys(v *View, kind string) (keys []key, err error) {
 }
 
 // newKey makes a key and stores its secret on this node.
-func (s *Service) newKey(v *View, kind string) (key, error) {
-	k, secret := key{Kind: kind, State: staged}, make([]byte, ed25519.SeedSize)
+func (s *Service) newKey(v *keystore.View, kind string) (keystore.Key, error) {
+	k, secret := keystore.Key{Kind: kind, State: keystore.Staged}, make([]byte, ed25519.SeedSize)
 	_, err := io.ReadFull(s.Rand, secret)
 	switch {
 	case err != nil:
 		return k, fmt.Errorf("make a key: %w", err)
-	case kind == kindTokens:
+	case kind == keystore.KindTokens:
 		k.Public = ed25519.NewKeyFromSeed(secret)[ed25519.SeedSize:]
-	case kind == kindAuthority:
+	case kind == keystore.KindAuthority:
 		if secret, err = s.newAuthority(v, &k); err != nil {
 			return k, err
 		}
 	}
-	k.ID = idOf(secret)
-	if err := s.Store.takeSecret(secret); err != nil {
-		return k, api.Refuse("unavailable", "node %s: %s", s.Store.cfg.Node, err)
+	k.ID = keystore.KeyID(secret)
+	if err := s.Store.SaveSecret(secret); err != nil {
+		return k, api.Refuse("unavailable", "node %s: %s", s.Store.Config().Node, err)
 	}
 	return k, nil
 }
 
-func (s *Service) newAuthority(v *View, k *key) (secret []byte, err error) {
-	present, err := v.authority()
+func (s *Service) newAuthority(v *keystore.View, k *keystore.Key) (secret []byte, err error) {
+	present, err := v.Authority()
 	if err != nil {
 		return nil, err
 	}
-	next, err := provision.NewAuthority(present.Cluster(), s.Store.now())
+	next, err := provision.NewAuthority(present.Cluster(), s.Store.Now())
 	if err != nil {
 		return nil, err
 	}

@@ -1,4 +1,4 @@
-package trust
+package keystore
 
 import (
 	"cmp"
@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	configFile = "node.yaml"
+	ConfigFile = "node.yaml"
 	// joinKeyFile keeps the private key until the join is complete, so that it can be repeated.
 	joinKeyFile = "join-key.pem"
 )
@@ -38,7 +38,7 @@ type Host struct {
 }
 
 // Config is the path of the node's configuration.
-func (h Host) Config() string { return filepath.Join(h.Folder, configFile) }
+func (h Host) Config() string { return filepath.Join(h.Folder, ConfigFile) }
 
 // Join makes a private key, has redeem call the cluster, and writes the answer.
 func (h Host) Join(redeem func(*edgereelv1.JoinRequest) (*edgereelv1.JoinResponse, error)) (config.Config, error) {
@@ -123,7 +123,7 @@ func (h Host) key(earlier string) ([]byte, error) {
 
 func (h Host) install(cfg config.Config, key []byte, res *edgereelv1.JoinResponse) (_ config.Config, err error) {
 	var sent config.Config
-	if err := yaml.Unmarshal(res.GetFiles()[configFile], &sent); err != nil {
+	if err := yaml.Unmarshal(res.GetFiles()[ConfigFile], &sent); err != nil {
 		return cfg, fmt.Errorf("read the configuration that the cluster sent: %w", err)
 	}
 	if cfg.Node == "" {
@@ -203,7 +203,7 @@ func (h Host) writeConfig(cfg config.Config) (config.Config, error) {
 
 // installTrust ends with what the node does at its start.
 func installTrust(cfg *config.Config, res *edgereelv1.JoinResponse) error {
-	record, err := decodeRecord(res.GetRecord(), cfg.Cluster, fromCache)
+	record, err := decodeRecord(res.GetRecord(), cfg.Cluster, FromCache)
 	if err == nil {
 		err = (&Store{cfg: cfg}).writeRecord(record)
 	}
@@ -218,7 +218,7 @@ func installTrust(cfg *config.Config, res *edgereelv1.JoinResponse) error {
 		return fmt.Errorf("%s and %s are the keys of an edge: remove them", cfg.Keys.Tokens, cfg.Keys.Directory)
 	}
 	for _, secret := range res.GetSecrets() {
-		err = errors.Join(err, s.takeSecret(secret))
+		err = errors.Join(err, s.SaveSecret(secret))
 	}
 	return errors.Join(err, s.ReadIdentity())
 }

@@ -1,25 +1,22 @@
 package trust
 
 import (
-	"crypto/rand"
-	"crypto/x509"
-	"encoding/pem"
 	"maps"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/internal/provision"
 	"github.com/edgereel/edgereel/node/gateway"
-	"github.com/edgereel/edgereel/transport"
 )
 
 // issue logs a token as IssueToken does, which needs a gateway. It gives the token's number.
 func (c *trio) issue(holder string, life time.Duration, roles ...string) (number uint64) {
 	c.t.Helper()
 	s := c.nodes["a"]
-	e := event{Action: actionIssued, About: issuedToken{holder: holder, roles: roles, end: s.Store.now().Add(life)}.about()}
-	c.must(s.change(c.t.Context(), e, func(_ *View, next *Record) error {
+	e := keystore.Event{Action: keystore.ActionIssued, About: keystore.DescribeToken(holder, roles, s.Store.Now().Add(life))}
+	c.must(s.change(c.t.Context(), e, func(_ *keystore.View, next *keystore.Record) error {
 		number = next.Seq
 		return nil
 	}))
@@ -27,9 +24,9 @@ func (c *trio) issue(holder string, life time.Duration, roles ...string) (number
 	return number
 }
 
-func (c *trio) edit(change func(next *Record)) {
+func (c *trio) edit(change func(next *keystore.Record)) {
 	c.t.Helper()
-	c.must(c.nodes["a"].change(c.t.Context(), event{}, func(_ *View, next *Record) error {
+	c.must(c.nodes["a"].change(c.t.Context(), keystore.Event{}, func(_ *keystore.View, next *keystore.Record) error {
 		change(next)
 		return nil
 	}))
@@ -38,8 +35,8 @@ func (c *trio) edit(change func(next *Record)) {
 
 func (c *trio) endKey(id string) {
 	c.t.Helper()
-	c.edit(func(next *Record) {
-		next.Keys[slices.IndexFunc(next.Keys, func(k key) bool { return k.ID == id })].State = ended
+	c.edit(func(next *keystore.Record) {
+		next.Keys[slices.IndexFunc(next.Keys, func(k keystore.Key) bool { return k.ID == id })].State = keystore.Retired
 	})
 }
 
@@ -52,10 +49,10 @@ func (c *trio) daysLeft(when string, want map[string]int) {
 	}
 }
 
-func daysLeftIn(store *Store) map[string]int {
+func daysLeftIn(store *keystore.Store) map[string]int {
 	days := map[string]int{}
 	for role, end := range store.TokenEnds() {
-		days[role] = int(end.Sub(store.now()).Round(day) / day)
+		days[role] = int(end.Sub(store.Now()).Round(day) / day)
 	}
 	return days
 }
@@ -68,7 +65,7 @@ func TestTokenEnds_TheFirstTokenUntilItIsReplaced(t *testing.T) {
 	c := newTrio(t)
 	c.daysLeft("at the start", allRoles(90))
 	c.passed = 40 * day
-	c.rotate(kindAuthority)
+	c.rotate(keystore.KindAuthority)
 	c.daysLeft("with another authority", allRoles(50))
 	c.issue("ann", 90*day, "admin")
 	c.daysLeft("with a token of another holder", allRoles(50))
@@ -81,7 +78,7 @@ func TestTokenEnds_TheFirstTokenUntilItIsReplaced(t *testing.T) {
 func TestTokenEnds_ShortRevokedAndEndedOnes(t *testing.T) {
 	const ann = "ann as admin until noon"
 	c := newTrio(t)
-	c.edit(func(next *Record) { next.Holders["acme"] = next.Seq })
+	c.edit(func(next *keystore.Record) { next.Holders["acme"] = next.Seq })
 	c.daysLeft("without the first token", nil)
 	c.issue("bob", 8*time.Hour, "admin")
 	c.issue("bob", 29*day, "admin")
@@ -89,7 +86,7 @@ func TestTokenEnds_ShortRevokedAndEndedOnes(t *testing.T) {
 	c.issue(ann, 40*day, "auditor", "studio")
 	kept := c.issue(ann, 30*day, "auditor")
 	c.daysLeft("with lasting tokens", map[string]int{"auditor": 40, "studio": 40})
-	c.edit(func(next *Record) { next.Holders[ann] = kept })
+	c.edit(func(next *keystore.Record) { next.Holders[ann] = kept })
 	c.daysLeft("with the longer one revoked", map[string]int{"auditor": 30})
 	c.passed = 36 * day
 	c.daysLeft("after its end", map[string]int{"auditor": -6})
@@ -101,51 +98,15 @@ func TestTokenEnds_GoWithTheirKey(t *testing.T) {
 	c := newTrio(t)
 	founding := c.view("a").Issuer.KeyID
 	c.issue("ann", 40*day, "admin")
-	second := c.rotate(kindTokens)
+	second := c.rotate(keystore.KindTokens)
 	c.issue("bob", 50*day, "admin")
-	c.rotate(kindTokens)
+	c.rotate(keystore.KindTokens)
 	c.issue("cy", 60*day, "admin")
 	c.daysLeft("while former keys verify", map[string]int{"operator": 90, "auditor": 90, "admin": 40, "studio": 90})
 	c.endKey(founding)
 	c.daysLeft("without the first key", map[string]int{"admin": 50})
 	c.endKey(second)
 	c.daysLeft("without the second", map[string]int{"admin": 60})
-}
-
-func TestTokenEnds_OutlastAFullLog(t *testing.T) {
-	now := time.Now()
-	issued := func(holder string, at time.Time, life time.Duration) event {
-		return event{AtMS: at.UnixMilli(), Action: actionIssued, About: issuedToken{holder: holder, roles: []string{"admin"}, end: at.Add(life)}.about()}
-	}
-	routine := issued("bob", now, time.Hour)
-	r := &Record{Log: []event{issued("gone", now.Add(-100*day), 90*day), {Action: "key active", About: "tokens k2"}, issued("ann", now, 90*day)}}
-	r.Log = append(r.Log, slices.Repeat([]event{routine}, maxEvents-len(r.Log))...)
-	for range 5 {
-		if _, err := r.note(routine); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if got := r.lastingTokens(); len(r.Log) != maxEvents || len(got) != 1 || got[0].holder != "ann" || got[0].keyID != "k2" {
-		t.Errorf("%d events tell of %+v, want ann's token of key k2", len(r.Log), got)
-	}
-}
-
-func TestTokenEnds_TheFirstReleaseMadeNoToken(t *testing.T) {
-	c := newTrio(t)
-	v := *c.view("a")
-	first := v.firstAuthority()
-	first.MaxPathLen, first.MaxPathLenZero = 0, true
-	signer, err := transport.NewKeyPEM()
-	c.must(err)
-	block, _ := pem.Decode(signer)
-	private, err := x509.ParsePKCS8PrivateKey(block.Bytes)
-	c.must(err)
-	der, err := x509.CreateCertificate(rand.Reader, first, &x509.Certificate{}, first.PublicKey, private)
-	c.must(err)
-	v.authorities = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
-	if got := v.firstToken("acme"); got != nil {
-		t.Errorf("a token is made up: %+v", got)
-	}
 }
 
 func TestAuthorityEnd_FollowsTheNodesCertificate(t *testing.T) {
@@ -155,30 +116,31 @@ func TestAuthorityEnd_FollowsTheNodesCertificate(t *testing.T) {
 		t.Fatalf("the first authority has %v left (%v)", left, known)
 	}
 	c.passed = 10 * day
-	res := c.steps(kindAuthority, func() {
+	founding := c.view("b").Credentials.Leaf()
+	res := c.steps(keystore.KindAuthority, func() {
 		c.work()
 		v, want := c.view("b"), time.Duration(0)
-		if v.from.renewed != nil {
+		if !v.Credentials.Leaf().Equal(founding) {
 			want = c.passed
 		}
 		if end, _ := v.AuthorityEnd(); end.Sub(first).Round(day) != want {
 			t.Errorf("the authority ends %v after the first, want %v", end.Sub(first), want)
 		}
 	})
-	if !res.GetDone() || c.view("b").from.renewed == nil {
+	if !res.GetDone() || c.view("b").Credentials.Leaf().Equal(founding) {
 		t.Errorf("the rotation has not reached the node: %v", res)
 	}
 }
 
 // recoverAs does to a stopped node what the manual does after `cluster recover`.
-func (c *trio) recoverAs(node, cluster string) *Store {
+func (c *trio) recoverAs(node, cluster string) *keystore.Store {
 	c.t.Helper()
-	cfg, now := *c.nodes[node].Store.cfg, c.nodes[node].Store.now
+	cfg, now := *c.nodes[node].Store.Config(), c.nodes[node].Store.Now
 	cfg.Cluster = cluster
 	authority, err := provision.NewAuthority(cluster, now())
 	c.must(err)
 	c.must(provision.Renew(authority, cfg, now(), provision.CertificateLife))
-	store, err := Open(&cfg, now, nil)
+	store, err := keystore.Open(&cfg, now, nil)
 	c.must(err)
 	c.must(store.ReadIdentity())
 	return store
@@ -194,32 +156,5 @@ func TestTokenEnds_NoneOfTheClusterBeforeARecovery(t *testing.T) {
 	store := c.recoverAs("b", "test-2")
 	if got := daysLeftIn(store); !maps.Equal(got, allRoles(90)) {
 		t.Errorf("days left are %v, want the 90 of the new cluster's token", got)
-	}
-}
-
-// Who reads of a token in the log must also read that it was revoked.
-func TestNote_KeepsNoTokenLongerThanItsRevocation(t *testing.T) {
-	now := time.Now()
-	issued := event{Seq: 1, AtMS: now.UnixMilli(), Action: actionIssued, About: issuedToken{holder: "ann", roles: []string{"admin"}, end: now.Add(90 * day)}.about()}
-	revoked, routine := event{Seq: 2, Action: "tokens revoked", About: "ann"}, event{AtMS: now.UnixMilli()}
-	r := &Record{Holders: map[string]uint64{"ann": revoked.Seq}, Log: append([]event{issued, revoked}, slices.Repeat([]event{routine}, maxEvents-2)...)}
-	if _, err := r.note(routine); err != nil {
-		t.Fatal(err)
-	}
-	if r.Log[0] != revoked {
-		t.Errorf("the log begins with %+v, want the revocation", r.Log[0])
-	}
-}
-
-// Without the event of their key, all later tokens would pass for those of an earlier one.
-func TestNote_KeepsTheSignerInALogFullOfTokens(t *testing.T) {
-	now := time.Now()
-	issued := event{AtMS: now.UnixMilli(), Action: actionIssued, About: issuedToken{holder: "ann", roles: []string{"admin"}, end: now.Add(90 * day)}.about()}
-	r := &Record{Log: append([]event{{Action: "key active", About: "tokens k2"}}, slices.Repeat([]event{issued}, maxEvents-1)...)}
-	if _, err := r.note(issued); err != nil {
-		t.Fatal(err)
-	}
-	if got := r.lastingTokens()[0].keyID; len(r.Log) != maxEvents || got != "k2" {
-		t.Errorf("%d events tell of tokens of key %q, want k2", len(r.Log), got)
 	}
 }
