@@ -16,32 +16,32 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 )
 
-// stepEvery is the pause between two steps of a change of members.
+// stepEvery is the pause between two steps of a membership change.
 const stepEvery = 500 * time.Millisecond
 
-// asideLimit bounds a step that a command can do without.
-const asideLimit = 5 * time.Second
+// optionalStepTimeout is the timeout of a step whose failure does not fail the command.
+const optionalStepTimeout = 5 * time.Second
 
-// glanceLimit bounds a status that only a message needs.
-const glanceLimit = time.Second
+// progressStatusTimeout is the timeout of a status request that only feeds a progress message.
+const progressStatusTimeout = time.Second
 
-// changeFlags are those of every verb that changes who votes.
+// changeFlags are the flags of every command that adds or removes voters.
 type changeFlags struct {
 	reachFlags
-	Within time.Duration `help:"Give up after this time; what was done stays done, and repeating goes on from there." default:"30m" placeholder:"DURATION"`
+	Within time.Duration `help:"Timeout. Completed steps are kept; run the command again to continue." default:"30m" placeholder:"DURATION"`
 }
 
-// membersReport is --json of join and decommission.
+// membersReport is the --json output of cluster join and cluster decommission.
 type membersReport struct {
 	Schema int    `json:"schema"`
 	Node   string `json:"node"`
-	// Replaced is the node that was taken out for it, "" for none.
+	// Replaced is the node that the new node replaced, or empty.
 	Replaced string         `json:"replaced"`
 	Groups   []votersReport `json:"groups"`
 }
 
-// votersReport is who votes in a group after a change. Shard 0 is the registry
-// of releases.
+// votersReport lists the voters of a Raft group after the change. Shard 0 is the
+// release registry.
 type votersReport struct {
 	Shard  uint32   `json:"shard"`
 	Voters []string `json:"voters"`
@@ -51,7 +51,7 @@ func (r *membersReport) print(out io.Writer, done string) error {
 	for _, g := range r.Groups {
 		note := ""
 		if len(g.Voters) < 3 {
-			note = ": it stops at the next loss, join another node"
+			note = ": one more failure would cost it its quorum, so join another node"
 		}
 		if _, err := fmt.Fprintf(out, "%s %s %s; its voters are %s%s\n", r.Node, done, groupName(g.Shard), strings.Join(g.Voters, ", "), note); err != nil {
 			return fmt.Errorf("print the result: %w", err)
@@ -62,22 +62,23 @@ func (r *membersReport) print(out io.Writer, done string) error {
 
 func groupName(shard uint32) string {
 	if shard == 0 {
-		return "the registry of releases"
+		return "the release registry"
 	}
 	return fmt.Sprintf("shard %d", shard)
 }
 
-// changer makes steps through whichever node answers.
+// changer sends administrative requests to any node that can serve them.
 type changer struct {
 	file *clusterfile.File
 	c    *client.Client
 	err  io.Writer
 	said string
-	// silent are the nodes that gave no status when they were asked last.
+	// silent lists the nodes that did not respond to, or could not serve, the last
+	// request.
 	silent []string
 }
 
-// status asks all nodes what they know.
+// status fetches the status of all nodes in the cluster file.
 func (h *changer) status(ctx context.Context) (*statusReport, error) {
 	status, err := askAll(ctx, h.file, h.c)
 	if err == nil {
@@ -86,7 +87,8 @@ func (h *changer) status(ctx context.Context) (*statusReport, error) {
 	return status, err
 }
 
-// nodes lists the silent ones last: a dead node would cost each step a call's whole time.
+// nodes returns the node names with the unresponsive nodes last. Otherwise a dead node
+// would delay every step by a full call timeout.
 func (h *changer) nodes() (names []string) {
 	for _, n := range h.file.Nodes {
 		if !slices.Contains(h.silent, n.Node) {
@@ -96,7 +98,7 @@ func (h *changer) nodes() (names []string) {
 	return append(names, h.silent...)
 }
 
-// tell prints progress when there is news.
+// tell prints a progress message, unless it equals the previous one.
 func (h *changer) tell(format string, args ...any) {
 	if text := fmt.Sprintf(format, args...); text != h.said {
 		h.said = text
@@ -104,7 +106,8 @@ func (h *changer) tell(format string, args ...any) {
 	}
 }
 
-// step asks the nodes in turn until one does it. A final refusal ends it.
+// step calls do for each node in turn until one call succeeds or is rejected with an
+// error that cannot be retried.
 func (h *changer) step(ctx context.Context, do func(n *client.NodeCaller) error) error {
 	var last error
 	for _, node := range h.nodes() {
@@ -122,7 +125,8 @@ func (h *changer) step(ctx context.Context, do func(n *client.NodeCaller) error)
 		if ctx.Err() != nil {
 			return errors.Join(err, ctx.Err())
 		}
-		// A node that cannot help is asked last next time, and another one's reason says more.
+		// Try this node last next time. Prefer an earlier node's error, which is more
+		// informative.
 		if code := client.CodeOf(err); code == client.CodeNoAnswer || code == "not_here" {
 			h.silent = append(slices.DeleteFunc(h.silent, func(name string) bool { return name == node }), node)
 			err = cmp.Or(last, err)
@@ -132,13 +136,13 @@ func (h *changer) step(ctx context.Context, do func(n *client.NodeCaller) error)
 	return &retry{last}
 }
 
-// retry is a step that no node could do now.
+// retry is the error of a step that failed on every node and can be retried.
 type retry struct{ err error }
 
 func (r *retry) Error() string { return r.err.Error() }
 func (r *retry) Unwrap() error { return r.err }
 
-// until repeats a step until it is done, refused, or out of time.
+// until repeats a step until it is done, it is rejected, or ctx expires.
 func (h *changer) until(ctx context.Context, do func(n *client.NodeCaller) (done bool, err error)) error {
 	for {
 		done := false
@@ -156,12 +160,12 @@ func (h *changer) until(ctx context.Context, do func(n *client.NodeCaller) (done
 			h.tell("waiting: %v", err)
 		}
 		if !wait.For(ctx, stepEvery) {
-			return fmt.Errorf("out of time, repeat the command to go on: %w", errors.Join(err, context.DeadlineExceeded))
+			return fmt.Errorf("timed out; run the command again to continue: %w", errors.Join(err, context.DeadlineExceeded))
 		}
 	}
 }
 
-// admit repeats steps until a node votes.
+// admit calls AddVoter until node is a voter of the shard.
 func (h *changer) admit(ctx context.Context, shard uint32, node string) (voters []string, err error) {
 	err = h.until(ctx, func(n *client.NodeCaller) (bool, error) {
 		res, err := n.AddVoter(ctx, shard, node)
@@ -170,14 +174,14 @@ func (h *changer) admit(ctx context.Context, shard uint32, node string) (voters 
 		}
 		voters = res.GetVoters()
 		if !res.GetVoter() {
-			h.tell("%s: %s holds %d of %d entries", groupName(shard), node, res.GetAckedIndex(), res.GetLastIndex())
+			h.tell("%s: %s has replicated %d of %d entries", groupName(shard), node, res.GetAckedIndex(), res.GetLastIndex())
 		}
 		return res.GetVoter(), nil
 	})
 	return voters, err
 }
 
-// expel repeats steps until a node is out.
+// expel calls RemoveVoter until node is no longer a member of the shard.
 func (h *changer) expel(ctx context.Context, shard uint32, node string) (voters []string, err error) {
 	err = h.until(ctx, func(n *client.NodeCaller) (bool, error) {
 		var err error
@@ -187,8 +191,9 @@ func (h *changer) expel(ctx context.Context, shard uint32, node string) (voters 
 	return voters, err
 }
 
-// expelFromOthers asks the groups in which a node does not vote. A join that was given up leaves
-// it there without a vote, which no status shows. A group that does not answer is only told of.
+// expelFromOthers removes node from the groups in which it does not vote. An abandoned
+// join leaves the node there as a non-voter, which the status does not show. If a
+// group does not respond, expelFromOthers only prints a warning.
 func (h *changer) expelFromOthers(ctx context.Context, status *statusReport, node string) {
 	votes := status.groupsOf(node)
 	for _, group := range append([]shardReport{{Leader: status.Registry.Leader}}, status.Shards...) {
@@ -197,7 +202,7 @@ func (h *changer) expelFromOthers(ctx context.Context, status *statusReport, nod
 		}
 		err := errors.New("it has no leader")
 		if group.Leader != "" {
-			limited, cancel := context.WithTimeout(ctx, asideLimit)
+			limited, cancel := context.WithTimeout(ctx, optionalStepTimeout)
 			err = h.step(limited, func(n *client.NodeCaller) error {
 				_, err := n.RemoveVoter(limited, group.Shard, node)
 				return err
@@ -205,27 +210,27 @@ func (h *changer) expelFromOthers(ctx context.Context, status *statusReport, nod
 			cancel()
 		}
 		if err != nil {
-			h.tell("%s was not asked whether %s is a member without a vote: %v", groupName(group.Shard), node, err)
+			h.tell("could not ask %s whether %s is a non-voting member: %v", groupName(group.Shard), node, err)
 		}
 	}
 }
 
-// drain says what a node has to give away, and has it do so.
+// drain prints which groups node leads and asks it to transfer their leadership.
 func (h *changer) drain(ctx context.Context, node string) error {
-	glance, cancel := context.WithTimeout(ctx, glanceLimit)
+	glance, cancel := context.WithTimeout(ctx, progressStatusTimeout)
 	status, err := h.status(glance)
 	cancel()
 	if err != nil {
-		h.tell("waiting for %s to give away what it leads; no node has said what that is", node)
+		h.tell("waiting for %s to transfer leadership; no node has reported which groups it leads", node)
 	} else if led := status.ledBy(node); len(led) > 0 {
-		h.tell("waiting for %s to give away the lead of %s", node, strings.Join(led, ", "))
+		h.tell("waiting for %s to transfer leadership of %s", node, strings.Join(led, ", "))
 	} else {
-		h.tell("waiting for %s to take no new players; it is not known to lead anything", node)
+		h.tell("waiting for %s to stop accepting new players; it is not known to lead any group", node)
 	}
 	return h.step(ctx, func(n *client.NodeCaller) error { return n.Drain(ctx, node) })
 }
 
-// begin opens the cluster for a change.
+// begin connects to the cluster. The returned function closes the connection.
 func (r reachFlags) begin(ctx context.Context, std *streams) (*changer, func(), error) {
 	file, c, err := r.openAsOperator(ctx)
 	if err != nil {
@@ -234,7 +239,7 @@ func (r reachFlags) begin(ctx context.Context, std *streams) (*changer, func(), 
 	return &changer{file: file, c: c, err: std.err}, func() { closeClient(c) }, nil
 }
 
-// groupsOf lists the groups a node votes in, the registry as shard 0.
+// groupsOf returns the groups in which node votes. The release registry is group 0.
 func (r *statusReport) groupsOf(node string) (groups []uint32) {
 	for _, s := range r.Shards {
 		if slices.Contains(s.Voters, node) {
@@ -247,7 +252,7 @@ func (r *statusReport) groupsOf(node string) (groups []uint32) {
 	return groups
 }
 
-// ledBy names the groups that a node leads.
+// ledBy returns the names of the groups that node leads.
 func (r *statusReport) ledBy(node string) (names []string) {
 	for _, s := range r.Shards {
 		if s.Leader == node {
@@ -267,26 +272,28 @@ func (r *statusReport) alive(node string) bool {
 // clusterDecommission is `edgereel cluster decommission`.
 type clusterDecommission struct {
 	changeFlags
-	Node string `arg:"" help:"The node to take out." placeholder:"NODE"`
+	Node string `arg:"" help:"Node to remove." placeholder:"NODE"`
 }
 
 // Help is shown by --help.
 func (*clusterDecommission) Help() string {
-	return `Takes a node out of every shard it votes in and out of the registry of releases,
-one after the other. What the others remember of it is forgotten, so that its
-name can come back with an empty disk. Where it leads, leadership moves first. It
-is refused where the voters that are left had no majority up. A node that lost
-its disk, or whose join was given up, is taken out the same way: it need not run.
-A group in which it does not vote need not answer; a warning then names that group.
+	return `Removes a node from every shard and from the release registry, one Raft group at a
+time. If the node leads a group, leadership is transferred first. The other nodes
+discard their metadata about it, so its name can be reused with an empty disk. The
+removal is rejected if too few of the remaining voters are up to form a quorum.
 
-Exit codes: 0 it votes nowhere, 1 refused or out of time (repeat it), 2 usage.
+The node does not have to be running, so this also works after a lost disk or an
+abandoned join. If a group in which the node does not vote is unreachable, the
+command prints a warning and continues.
+
+Exit codes: 0 removed, 1 rejected or timed out (run it again), 2 usage.
 
 Examples:
   edgereel cluster decommission eu-west-2
   edgereel cluster decommission eu-west-2 --json | jq '.groups[] | {shard, voters}'`
 }
 
-// Run takes the node out.
+// Run removes the node from all Raft groups.
 func (d *clusterDecommission) Run(ctx context.Context, std *streams) error {
 	h, done, err := d.begin(ctx, std)
 	if err != nil {
@@ -304,7 +311,7 @@ func (d *clusterDecommission) Run(ctx context.Context, std *streams) error {
 	for _, shard := range groups {
 		voters, err := h.expel(ctx, shard, d.Node)
 		if err != nil {
-			return fmt.Errorf("take %s out of %s: %w", d.Node, groupName(shard), err)
+			return fmt.Errorf("remove %s from %s: %w", d.Node, groupName(shard), err)
 		}
 		report.Groups = append(report.Groups, votersReport{shard, notNil(voters)})
 	}
@@ -313,23 +320,23 @@ func (d *clusterDecommission) Run(ctx context.Context, std *streams) error {
 		return printJSON(std.out, report)
 	}
 	if len(groups) == 0 {
-		_, err := fmt.Fprintf(std.out, "%s votes nowhere\n", d.Node)
+		_, err := fmt.Fprintf(std.out, "%s is not a voter in any group\n", d.Node)
 		return err
 	}
 	if err := report.print(std.out, "left"); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(std.out, "%s may be stopped; before it joins again, empty its data folder\n", d.Node)
+	_, err = fmt.Fprintf(std.out, "%s can be stopped; empty its data directory before it joins again\n", d.Node)
 	return err
 }
 
 // clusterDrain is `edgereel cluster drain`.
 type clusterDrain struct {
 	reachFlags
-	Node string `arg:"" help:"The node that is to be stopped." placeholder:"NODE"`
+	Node string `arg:"" help:"Node to drain." placeholder:"NODE"`
 }
 
-// drainReport is --json of cluster drain.
+// drainReport is the --json output of cluster drain.
 type drainReport struct {
 	Schema int    `json:"schema"`
 	Node   string `json:"node"`
@@ -337,11 +344,12 @@ type drainReport struct {
 
 // Help is shown by --help.
 func (*clusterDrain) Help() string {
-	return `Has a node give every leadership away, take no more of them, and tell the others
-to send it no new players. It goes on voting and forwarding, so that stopping it
-costs no election. Starting it again ends this.
+	return `Prepares a node for shutdown, so that stopping it causes no election. The node
+transfers all its leaderships, accepts no new ones, and asks the other nodes to send
+it no new players. It continues to vote and to forward requests. It stays drained
+until it is restarted.
 
-Exit codes: 0 it leads nothing, 1 not all was given away (repeat it), 2 usage.
+Exit codes: 0 drained, 1 the node may still lead a group (run it again), 2 usage.
 
 Example:
   edgereel cluster drain eu-west-2 && systemctl stop edgereel`
@@ -360,38 +368,39 @@ func (d *clusterDrain) Run(ctx context.Context, std *streams) error {
 	if d.JSON {
 		return printJSON(std.out, &drainReport{1, d.Node})
 	}
-	_, err = fmt.Fprintf(std.out, "%s leads nothing and takes no new players: it may be stopped\n", d.Node)
+	_, err = fmt.Fprintf(std.out, "%s is drained and can be stopped: it leads no group and accepts no new players\n", d.Node)
 	return err
 }
 
 // clusterJoin is `edgereel cluster join`.
 type clusterJoin struct {
 	changeFlags
-	Config  string   `help:"The configuration of the node that joins, on this machine." required:"" placeholder:"FILE" type:"path"`
-	Shards  []uint32 `help:"Shards to vote in; default is all of the file." placeholder:"SHARD"`
-	Replace string   `help:"Take this node out of each shard once the new one votes there." placeholder:"NODE"`
+	Config  string   `help:"Configuration file of the joining node, on this machine." required:"" placeholder:"FILE" type:"path"`
+	Shards  []uint32 `help:"Shards to join (default: all shards in the configuration)." placeholder:"SHARD"`
+	Replace string   `help:"Remove this node from each shard once the new node votes there." placeholder:"NODE"`
 }
 
 // Help is shown by --help.
 func (*clusterJoin) Help() string {
-	return `Run it where the node runs. It marks the shards in the node's file with "join:
-true", so that the node opens them empty instead of founding them, waits until
-the node is started, and has each shard send it its log. The node votes once it
-keeps up. One shard after the other; repeating it goes on where it ended.
+	return `Run this command on the new node's host. It sets "join: true" on the shards in the
+node's configuration, so that the node opens them empty instead of bootstrapping
+them. It then waits for you to start the node, and adds the node to one shard at a
+time. The node becomes a voter once it has caught up with the log. If the command is
+interrupted, run it again to continue.
 
-The node needs a certificate and the keys of the cluster, a file like that of its
-neighbours with its own name and addresses, and an empty data folder. The others
-learn its address from the node itself. A name that voted before has to be
-decommissioned first.
+The node needs a certificate, the cluster's keys, an empty data directory, and a
+configuration like that of the other nodes with its own name and addresses. It
+announces its address to the other nodes itself. To reuse the name of an earlier
+voter, decommission that voter first.
 
-Exit codes: 0 it votes, 1 refused or out of time (repeat it), 2 usage.
+Exit codes: 0 the node is a voter, 1 rejected or timed out (run it again), 2 usage.
 
 Examples:
   edgereel cluster join --config /etc/edgereel/eu-west-3.yaml
   edgereel cluster join --config node.yaml --shards 1,2 --replace us-east-1`
 }
 
-// Run lets the node join.
+// Run adds the node as a voter.
 func (j *clusterJoin) Run(ctx context.Context, std *streams) error {
 	h, done, err := j.begin(ctx, std)
 	if err != nil {
@@ -419,7 +428,7 @@ func (j *clusterJoin) Run(ctx context.Context, std *streams) error {
 			voters, err = h.expel(ctx, shard, j.Replace)
 		}
 		if err != nil {
-			return fmt.Errorf("let %s vote in %s: %w", node, groupName(shard), err)
+			return fmt.Errorf("add %s as a voter to %s: %w", node, groupName(shard), err)
 		}
 		report.Groups = append(report.Groups, votersReport{shard, notNil(voters)})
 	}
@@ -429,8 +438,9 @@ func (j *clusterJoin) Run(ctx context.Context, std *streams) error {
 	return report.print(std.out, "votes in")
 }
 
-// mark prepares the node's file and tells which groups it is to join. It joins
-// the registry of releases where it is a founder of it, or replaces a voter.
+// mark sets "join: true" in the node's configuration and returns the groups to join.
+// These include the release registry if the node is one of its initial voters or
+// replaces one of its current voters.
 func (j *clusterJoin) mark(status *statusReport) (node string, groups []uint32, err error) {
 	before, err := config.Read(j.Config)
 	if err != nil {
@@ -438,20 +448,22 @@ func (j *clusterJoin) mark(status *statusReport) (node string, groups []uint32, 
 	}
 	node = before.Node
 	if before.Cluster != status.Cluster {
-		return "", nil, fmt.Errorf("%s is for cluster %q, the cluster asked is %q", j.Config, before.Cluster, status.Cluster)
+		return "", nil, fmt.Errorf("%s is for cluster %q, but the nodes belong to cluster %q", j.Config, before.Cluster, status.Cluster)
 	}
-	// The status lacks a shard whose voters did not answer, so the file may have more.
+	// The configuration may list more shards than the status, which omits a shard if
+	// none of its voters responded.
 	for _, s := range status.Shards {
-		// A node whose own file has a shard too many reports one that never ran.
+		// Ignore a shard that never ran. A node reports such a shard if its own
+		// configuration lists it by mistake.
 		ran := s.Leader != "" || s.ShardSeq > 0
 		if ran && !slices.ContainsFunc(before.Shards, func(listed config.Shard) bool { return listed.ID == s.Shard }) {
-			return "", nil, fmt.Errorf("%s lacks shard %d: copy the list of shards from a node that runs", j.Config, s.Shard)
+			return "", nil, fmt.Errorf("%s lacks shard %d: copy the list of shards from a running node", j.Config, s.Shard)
 		}
 	}
-	// The others need some seconds to notice that a node has ended.
+	// Gossip takes a few seconds to notice that a node has exited.
 	ended := !status.alive(node) || slices.Contains(status.Unreachable, node)
 	if votes := status.groupsOf(node); len(votes) > 0 && ended {
-		return "", nil, fmt.Errorf("%s still votes (%s) and is not alive: start it as it was, or run `edgereel cluster decommission %s` first",
+		return "", nil, fmt.Errorf("%s still votes (%s) but is down: start it with its existing data, or run `edgereel cluster decommission %s` first",
 			node, groupName(votes[0]), node)
 	}
 	registry := slices.Contains(before.Registry.Voters, node) || slices.Contains(status.Registry.Voters, j.Replace)
@@ -470,7 +482,7 @@ func (j *clusterJoin) mark(status *statusReport) (node string, groups []uint32, 
 	return node, groups, nil
 }
 
-// await returns once the others see the node.
+// await waits until the cluster reports the node as alive.
 func (j *clusterJoin) await(ctx context.Context, h *changer, node string) error {
 	for {
 		status, err := h.status(ctx)
@@ -479,7 +491,7 @@ func (j *clusterJoin) await(ctx context.Context, h *changer, node string) error 
 		}
 		h.tell("start the node now: edgereel node --config %s", j.Config)
 		if !wait.For(ctx, stepEvery) {
-			return fmt.Errorf("%s was not started, repeat the command to go on: %w", node, context.DeadlineExceeded)
+			return fmt.Errorf("%s was not started; run the command again to continue: %w", node, context.DeadlineExceeded)
 		}
 	}
 }

@@ -41,7 +41,7 @@ func TestClusterRecover_Prints(t *testing.T) {
 	if err := r.print(&done, report); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"shard 1 ", "the registry of releases", "231", "221", "only voter of cluster prod-2", "/data.of-prod", `"cluster: prod-2" into node.yaml`, "cluster certificate --config node.yaml", "cluster join"} {
+	for _, want := range []string{"shard 1 ", "the release registry", "231", "221", "only voter of cluster prod-2", "/data.of-prod", `"cluster: prod-2" into node.yaml`, "cluster certificate --config node.yaml", "cluster join"} {
 		if !strings.Contains(done.String(), want) {
 			t.Errorf("it does not say %q:\n%s", want, &done)
 		}
@@ -144,7 +144,7 @@ func TestMembersReport(t *testing.T) {
 		t.Fatal(err)
 	}
 	const want = "d votes in shard 1; its voters are a, b, d\n" +
-		"d votes in the registry of releases; its voters are a, b: it stops at the next loss, join another node\n"
+		"d votes in the release registry; its voters are a, b: one more failure would cost it its quorum, so join another node\n"
 	if out.String() != want {
 		t.Errorf("prints\n%swant\n%s", &out, want)
 	}

@@ -90,10 +90,10 @@ func TestDrain_SaysWhatItWaitsFor(t *testing.T) {
 		mute bool
 		want string
 	}{
-		{"a", false, "waiting for a to give away the lead of shard 2\n"},
-		{"b", false, "waiting for b to give away the lead of shard 1, shard 3, the registry of releases\n"},
-		{"c", false, "waiting for c to take no new players; it is not known to lead anything\n"},
-		{"b", true, "waiting for b to give away what it leads; no node has said what that is\n"},
+		{"a", false, "waiting for a to transfer leadership of shard 2\n"},
+		{"b", false, "waiting for b to transfer leadership of shard 1, shard 3, the release registry\n"},
+		{"c", false, "waiting for c to stop accepting new players; it is not known to lead any group\n"},
+		{"b", true, "waiting for b to transfer leadership; no node has reported which groups it leads\n"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			// The time is the bubble's: only waits use it up.
@@ -125,7 +125,7 @@ func TestReplace_SaysWhatItWaitsFor(t *testing.T) {
 			_, err := h.admit(t.Context(), 1, "d")
 			return err
 		})
-		if said != "shard 1: d holds 0 of 20 entries\nshard 1: d holds 10 of 20 entries\n" {
+		if said != "shard 1: d has replicated 0 of 20 entries\nshard 1: d has replicated 10 of 20 entries\n" {
 			t.Errorf("it says %q", said)
 		}
 	})
