@@ -20,7 +20,7 @@ func TestDeadForwarder_PlayContinues(t *testing.T) {
 	tier.CI(t)
 	result := passes(t, sim.Config{Seed: 1, Players: 3, Think: time.Second, Faults: []sim.Fault{
 		{Kind: sim.DeadForwarder, Shard: 1, Pause: 2 * time.Second, Hold: 5 * time.Second},
-		{Kind: sim.DeadForwarder, Shard: 1, Pause: 8 * time.Second, Hold: 5 * time.Second, Persisted: true},
+		{Kind: sim.DeadForwarder, Shard: 1, Pause: 8 * time.Second, Hold: tier.Size(5*time.Second, 90*time.Second), Persisted: true},
 	}})
 	for _, f := range result.Faults {
 		if len(f.Led) == 0 || f.Gap == 0 || f.Gap > 6*time.Second {
@@ -67,8 +67,12 @@ func TestDeadForwarder_LeadsNothingUntilItReturns(t *testing.T) {
 // The two nodes that run are still a quorum, whichever of them leads.
 func TestDeadForwarder_AndADeadVoter(t *testing.T) {
 	withCluster(t, func(t *testing.T, c forwarded) {
-		c.setForwarder(c.Leader(1), simnet.Refusing)
+		target := c.Leader(1)
+		c.setForwarder(target, simnet.Refusing)
 		<-time.After(6 * time.Second)
+		if c.Leader(1) == target {
+			t.Fatal("the unreachable node still leads")
+		}
 		c.Kill(0, c.Leader(1))
 		<-time.After(3 * time.Second)
 		c.deposit(t)
