@@ -237,19 +237,19 @@ func (s *Store) expire() error {
 		}
 	}
 	s.mu.Unlock()
+	var failures []error
 	for d, size := range old {
 		err := s.files.Remove(partialName(d, size))
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			s.mu.Lock()
-			s.partials[d].busy = false
-			s.mu.Unlock()
-			return fmt.Errorf("remove an expired upload: %w", err)
-		}
 		s.mu.Lock()
-		delete(s.partials, d)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			s.partials[d].busy = false
+			failures = append(failures, fmt.Errorf("remove an expired upload: %w", err))
+		} else {
+			delete(s.partials, d)
+		}
 		s.mu.Unlock()
 	}
-	return nil
+	return errors.Join(failures...)
 }
 
 // Abort discards an unfinished upload.

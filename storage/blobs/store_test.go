@@ -447,3 +447,27 @@ func TestStore_NameOfAnEarlierLife(t *testing.T) {
 		})
 	}
 }
+
+func TestAppend_FailedExpiryLeavesNoUploadBusy(t *testing.T) {
+	now, dir := time.Unix(1000, 0), t.TempDir()
+	s := open(t, dir, func(c *blobs.Config) { c.PartialTTL, c.Now = time.Minute, func() time.Time { return now } })
+	start := func(seed byte) error {
+		data, digest := blob(100, seed)
+		_, _, err := s.Append(digest, 100, 0, data[:10])
+		return err
+	}
+	must(t, errors.Join(start(1), start(2)))
+	uploads, err := filepath.Glob(filepath.Join(dir, "*", "*.100"))
+	must(t, err)
+	for _, path := range uploads { // a directory with content cannot be removed
+		must(t, errors.Join(os.Remove(path), os.MkdirAll(filepath.Join(path, "obstacle"), 0o700)))
+	}
+	now = now.Add(time.Hour)
+	if start(3) == nil {
+		t.Fatal("the expired uploads were removed despite the obstacles")
+	}
+	for _, path := range uploads {
+		must(t, os.RemoveAll(path))
+	}
+	must(t, errors.Join(start(1), start(2)))
+}
