@@ -457,8 +457,7 @@ func TestAppend_FailedExpiryLeavesNoUploadBusy(t *testing.T) {
 		return err
 	}
 	must(t, errors.Join(start(1), start(2)))
-	uploads, err := filepath.Glob(filepath.Join(dir, "*", "*.100"))
-	must(t, err)
+	uploads := files(t, dir)
 	for _, path := range uploads { // a directory with content cannot be removed
 		must(t, errors.Join(os.Remove(path), os.MkdirAll(filepath.Join(path, "obstacle"), 0o700)))
 	}
