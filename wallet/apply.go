@@ -7,29 +7,30 @@ import (
 	"slices"
 )
 
-// Outcome is what an entry came to: a result for every operation, in order,
-// and a record for each that changed the ledger.
+// Outcome is the output of applying an entry. It has a result for every operation, in
+// order, and a record for each operation that changed the ledger.
 type Outcome struct {
 	Results []Result
 	Records []Record
 }
 
-// Apply applies one committed entry. An error means that this replica must
-// stop before it diverges; refusals are results, never errors. Records share the
-// memory of data, which nobody may change after this.
+// Apply applies one committed entry. An error means that this replica must stop before
+// it diverges. Refusals are returned as results, never as errors. The returned records
+// alias data, so the caller must not modify data afterwards.
 func (s *Shard) Apply(data []byte) (Outcome, error) { return s.ApplyIn(&Memory{}, data) }
 
-// ApplyIn is Apply for a replica: the records lie in m, and there are results only
-// where somebody may wait for them.
+// ApplyIn is like Apply, but stores the records in m. If m.Node is set, it returns
+// results only for entries that this node proposed.
 func (s *Shard) ApplyIn(m *Memory, data []byte) (Outcome, error) {
-	// Up to version 2 the state keeps parts of operations.
+	// Up to version 2 the state retains parts of decoded operations, so they must be
+	// copied out of data.
 	s.reading.alias = s.version >= versionPacked
 	entry, inputs, err := s.reading.entry(data)
 	if err != nil {
 		return Outcome{}, err
 	}
 	if entry.Version > s.version {
-		return Outcome{}, fmt.Errorf("entry of version %d before it was activated (active %d): %w",
+		return Outcome{}, fmt.Errorf("entry has ledger version %d, but version %d is active: %w",
 			entry.Version, s.version, ErrUnsupported)
 	}
 	s.proposer, s.sinceMS = entry.Proposer, entry.SinceAnchorMS
@@ -41,7 +42,7 @@ func (s *Shard) ApplyIn(m *Memory, data []byte) (Outcome, error) {
 	if m.awaited(entry) {
 		out.Results = make([]Result, len(entry.Ops))
 	}
-	seal := sealer{salter: newSalter(entry.Salt), room: m.results}
+	seal := sealer{salter: newSalter(entry.Salt), buf: m.results}
 	for i, op := range entry.Ops {
 		slot := &m.unread
 		if out.Results != nil {
@@ -73,14 +74,15 @@ func (s *Shard) ApplyIn(m *Memory, data []byte) (Outcome, error) {
 			*slot = *res
 		}
 	}
-	m.results = seal.room
+	m.results = seal.buf
 	if last := len(m.records); last > first {
 		out.Records = m.records[first:last:last]
 	}
 	return out, nil
 }
 
-// blank gives an empty result: where the outcome wants it, while Apply runs.
+// blank returns an empty result. During Apply it returns the current operation's slot
+// in the outcome, which saves an allocation.
 func (s *Shard) blank() *Result {
 	switch {
 	case s.slot == nil:
@@ -92,10 +94,10 @@ func (s *Shard) blank() *Result {
 	return s.slot
 }
 
-// advance moves shard time: never back, never past what the proposer's
-// monotonic time since the last agreement of the voters' clocks allows. Only
-// the proposer of that agreement measured such a time: a leader that comes
-// back after another one would count from an agreement of its own, long past.
+// advance moves shard time forward to the entry's timestamp, but no further than the
+// last clock anchor plus the monotonic time that the proposer has measured since. Only
+// entries from the node that proposed that anchor count. Any other leader would be
+// measuring from an older anchor of its own.
 func (s *Shard) advance(e *Entry) {
 	if s.anchorMS == 0 || e.Proposer != s.anchorBy || e.SinceAnchorMS < 0 || e.SinceAnchorMS > maxTimeMS {
 		return
@@ -107,29 +109,30 @@ func (s *Shard) advance(e *Entry) {
 	s.nowMS = max(s.nowMS, min(e.StampMS, limit, maxTimeMS))
 }
 
-// sealer is what the operations of an entry share on their way into the chain.
+// sealer holds the salter and the buffers that all operations of an entry share.
 type sealer struct {
 	salter salter
-	// room is where results are encoded, content where a commitment's parts meet.
-	room    []byte
+	// buf receives the encoded results. content is scratch space for the input of the
+	// commitment hash.
+	buf     []byte
 	content []byte
 }
 
-// seal gives an applied operation its place in the chain.
+// seal appends an applied operation to the hash chain and returns its journal record.
 func (s *Shard) seal(e *sealer, op Op, res *Result, position int, input []byte) Record {
 	s.seq++
 	res.Kind, res.Effect, res.Epoch, res.Seq, res.TimeMS = op.Kind(), Applied, s.epoch, s.seq, s.nowMS
 	if s.work != nil && s.version >= versionFair && res.Kind != KindCommitSeed {
 		s.work.links.add(s.seq, res)
 	}
-	start := len(e.room)
-	w := &writer{b: e.room}
+	start := len(e.buf)
+	w := &writer{b: e.buf}
 	if s.version >= versionBrief {
 		res.encodeBrief(w)
 	} else {
 		res.encode(w)
 	}
-	e.room = w.b
+	e.buf = w.b
 	salt := e.salter.leaf(position)
 	rec := Record{Epoch: s.epoch, Seq: s.seq, Prev: s.chain, Salt: salt, Input: input, Result: w.b[start:len(w.b):len(w.b)]}
 	e.content = appendCommitted(e.content[:0], salt, rec.Input, rec.Result)
@@ -148,10 +151,10 @@ func (s *Shard) seal(e *sealer, op Op, res *Result, position int, input []byte) 
 	return rec
 }
 
-// applyOp decides one operation. A *Refusal means that nothing changed.
+// applyOp executes one operation. If it returns a *Refusal, nothing has changed.
 func (s *Shard) applyOp(op Op) (*Result, error) {
 	if s.epoch == 0 && op.Kind() != KindGenesis {
-		return nil, refuseRetryable(CodeNotInitialised, "the shard has no genesis yet")
+		return nil, refuseRetryable(CodeNotInitialised, "the shard is not initialised yet")
 	}
 	kind := &kinds[op.Kind()]
 	if !kind.keyed {

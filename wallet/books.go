@@ -2,7 +2,7 @@ package wallet
 
 import "fmt"
 
-// houseKind separates an operator's accounts.
+// houseKind identifies one of an operator's own accounts, the house accounts.
 type houseKind uint8
 
 const (
@@ -23,14 +23,17 @@ type houseAccount struct {
 // brand is an operator in one currency.
 type brand struct{ operator, currency string }
 
-// books are the accounts that the wallets of a brand are booked against.
+// books holds a brand's house accounts, which are the other side of every posting to
+// its wallets.
 type books struct {
 	accounts [houseEscrow + 1]houseBalance
-	// winnable is the most that the open rounds may still win; it follows from the wallets.
+	// winnable is the most that the brand's open rounds can still win. It is derived
+	// from the wallets and is not part of a snapshot.
 	winnable wide
 }
 
-// houseBalance is that of one account. Nobody has heard of one that was never booked on.
+// houseBalance is the balance of one house account. booked is false until the first
+// posting, and until then the account is left out of snapshots and sums.
 type houseBalance struct {
 	minor  int64
 	booked bool
@@ -38,7 +41,8 @@ type houseBalance struct {
 
 func (b *books) of(kind houseKind) *houseBalance { return &b.accounts[kind] }
 
-// booksOf finds the books of a wallet's brand, once for each operation.
+// booksOf returns the books of the wallet's brand, creating them if necessary, and
+// caches them in a.
 func (s *Shard) booksOf(a *account) *books {
 	if a.books == nil {
 		a.books = s.booksFor(brand{a.operator, a.currency.Code})
@@ -46,8 +50,9 @@ func (s *Shard) booksOf(a *account) *books {
 	return a.books
 }
 
-// readBooks gives them to somebody who books nothing. Outside of an operation leaders read
-// side by side, so nothing is noted then; a brand that was never booked on has empty books.
+// readBooks is like booksOf, for callers that post nothing. Outside Apply several
+// goroutines may read the shard at once, so it then neither creates nor caches
+// anything. A brand without postings gets empty books.
 func (s *Shard) readBooks(a *account) *books {
 	if s.applying {
 		return s.booksOf(a)
@@ -67,7 +72,7 @@ func (s *Shard) booksFor(of brand) *books {
 	return b
 }
 
-// house gives the balances of all accounts that were booked on.
+// house returns the balances of all house accounts that have had a posting.
 func (s *Shard) house() map[houseAccount]int64 {
 	balances := make(map[houseAccount]int64, len(s.books)*int(houseEscrow))
 	for of, b := range s.books {
@@ -87,16 +92,16 @@ type posting struct {
 	delta   int64
 }
 
-// post applies postings all or none. They must sum to zero: anything else is a
-// fault of this program, and the replica has to stop.
+// post applies all of the postings or none. They must sum to zero. Any other sum is a
+// bug, and the returned error stops the replica.
 func (s *Shard) post(postings ...posting) error {
 	var sum int64
-	var room [4]int64
-	after := room[:len(postings)]
+	var buf [4]int64
+	after := buf[:len(postings)]
 	for i, p := range postings {
 		total, err := Add(sum, p.delta)
 		if err != nil {
-			return refuse(CodeOverflow, "the postings leave the 64-bit range")
+			return refuse(CodeOverflow, "the postings overflow 64 bits")
 		}
 		sum = total
 		var before int64
@@ -106,7 +111,7 @@ func (s *Shard) post(postings ...posting) error {
 			before = p.house.minor
 		}
 		if after[i], err = Add(before, p.delta); err != nil {
-			return refuse(CodeOverflow, "an account would leave the 64-bit range")
+			return refuse(CodeOverflow, "an account would overflow 64 bits")
 		}
 		if p.account != nil && after[i] < 0 {
 			return refuse(CodeInsufficientFunds, "the balance is %d", p.account.balance)
@@ -125,8 +130,9 @@ func (s *Shard) post(postings ...posting) error {
 	return nil
 }
 
-// payOut ends a round: what is held of it leaves the escrow, and the wallet gets its part
-// of it, a debt first.
+// payOut settles a round. It releases held from escrow, credits pay to the wallet, and
+// posts the difference to the game account. If the wallet has a debt, the credit
+// repays it first.
 func (s *Shard) payOut(a *account, held, pay int64) error {
 	moved, owed := a.credit(pay)
 	b := s.booksOf(a)

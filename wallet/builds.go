@@ -5,16 +5,16 @@ import (
 	"slices"
 )
 
-// GameBuilds is what a shard runs under a game's name.
+// GameBuilds describes the builds of one game that a shard runs.
 type GameBuilds struct {
 	Game string
-	// RegistrySeq is the sequence the release was read at, 0 for a game outside
-	// the registry.
+	// RegistrySeq is the registry sequence at which the release was read, or 0 if the
+	// registry does not manage the game.
 	RegistrySeq uint64
-	// Enabled is the registry's switch, Halted the operator's.
+	// Enabled is set by the registry, and Halted by the operator.
 	Enabled bool
 	Halted  bool
-	// Live has no digest where the game has no live build.
+	// Live has a zero digest if the game has no live build.
 	Live              Build
 	LiveQuarantined   bool
 	Canary            *Build
@@ -23,11 +23,11 @@ type GameBuilds struct {
 	MinStakeMinor     int64
 	MaxStakeMinor     int64
 	StakeLimits       []StakeLimit
-	// Tallies are those of both builds, in order of digest and mode.
+	// Tallies holds the tallies of both builds, sorted by digest and mode.
 	Tallies []Tally
 }
 
-// Builds gives copies of what the shard runs, in order of game.
+// Builds returns a copy of every game's builds, sorted by game.
 func (s *Shard) Builds() []GameBuilds {
 	list := make([]GameBuilds, 0, len(s.games))
 	for _, name := range slices.Sorted(maps.Keys(s.games)) {
@@ -36,7 +36,7 @@ func (s *Shard) Builds() []GameBuilds {
 	return list
 }
 
-// BuildsOf gives a copy of what the shard runs under one name.
+// BuildsOf returns a copy of one game's builds, and reports whether the game exists.
 func (s *Shard) BuildsOf(name string) (GameBuilds, bool) {
 	g := s.games[name]
 	if g == nil {
@@ -70,9 +70,9 @@ func (b *Build) clone() Build {
 	return c
 }
 
-// Games gives copies of the shard's games as catalogue entries, in order of
-// game: the live build, or the canary where there is no other. Enabled says
-// whether new rounds are taken at all.
+// Games returns the shard's games as catalogue entries, sorted by name. Each entry is
+// a copy that describes the live build, or the canary if there is no live build.
+// Enabled reports whether any wallet can start a round.
 func (s *Shard) Games() []Catalogue {
 	games := make([]Catalogue, 0, len(s.games))
 	for _, name := range slices.Sorted(maps.Keys(s.games)) {
@@ -84,8 +84,8 @@ func (s *Shard) Games() []Catalogue {
 	return games
 }
 
-// Pinned gives the digests that this shard needs, in order: those of its
-// games' builds and of open rounds. No node may delete one (PROTOCOL 16).
+// Pinned returns the sorted digests of the modules that this shard's games and open
+// rounds use. No node may delete these modules (PROTOCOL 16).
 func (s *Shard) Pinned() []Hash {
 	set := map[Hash]struct{}{}
 	for digest, p := range s.pins {
@@ -101,8 +101,8 @@ func (s *Shard) Pinned() []Hash {
 	return slices.SortedFunc(maps.Keys(set), compareHash)
 }
 
-// Users names the games that a module runs under, in order: as a build, or in
-// an open round.
+// Users returns the sorted names of the games that use a module, either as a current
+// build or in an open round. It may read every wallet.
 func (s *Shard) Users(digest Hash) []string {
 	set := map[string]struct{}{}
 	for name, g := range s.games {

@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// about fills a result with the present state of a wallet.
-func (s *Shard) about(a *account) *Result {
+// walletResult returns a result filled with the wallet's current state.
+func (s *Shard) walletResult(a *account) *Result {
 	res := s.blank()
 	res.Wallet, res.WalletSeq, res.Currency = a.id, a.seq, a.currency.Code
 	res.BalanceBeforeMinor, res.BalanceMinor, res.HeldMinor, res.DebtMinor = a.balance, a.balance, a.held, a.debt
@@ -16,9 +16,9 @@ func (s *Shard) about(a *account) *Result {
 	return res
 }
 
-// decidedCash looks up a transaction id: first of all checks, so that a retry
-// is never told "refused" while its first copy is in the ledger. request gives the
-// digest of the body, which only a key that is there is asked for.
+// decidedCash looks up a transaction id. It must run before all other checks, so that
+// a retry is never refused when the first attempt is in the ledger. request computes
+// the digest of the request body, and is called only if the id is found.
 func (s *Shard) decidedCash(key cashKey, request func() Hash) (*Result, error) {
 	rec, found, old := s.cashOf(key)
 	if found && !mutantNoDedupe {
@@ -28,10 +28,11 @@ func (s *Shard) decidedCash(key cashKey, request func() Hash) (*Result, error) {
 		case rec.request != s.cashDigest(request()):
 			return nil, refuse(CodeKeyReused, "transaction %q was used with another body", key.id)
 		}
-		return s.again(rec.answer), nil
+		return s.repeatResult(rec.saved), nil
 	}
 	if old {
-		// It was applied or reversed then: "not applied" would have it paid twice.
+		// The transaction was applied or cancelled long ago. Reporting "not applied"
+		// could make the caller pay it twice.
 		return nil, &Refusal{
 			Effect: Unknown, Code: CodeKeyExpired,
 			Detail: fmt.Sprintf("transaction %q was decided longer ago than keys are kept: look it up in the ledger", key.id),
@@ -40,15 +41,16 @@ func (s *Shard) decidedCash(key cashKey, request func() Hash) (*Result, error) {
 	return nil, nil
 }
 
-func expiredKey(key cashKey) Hash {
+func keyDigest(key cashKey) Hash {
 	b := appendString(make([]byte, 0, 160), key.operator)
 	return sha256.Sum256(appendString(b, key.id))
 }
 
-// cashAccount checks what deposits, withdrawals and reversals have in common.
+// cashAccount runs the checks that deposits, withdrawals and reversals share, and
+// returns the wallet.
 func (s *Shard) cashAccount(operator string, wallet ID, id string) (*account, error) {
 	if id == "" || len(id) > maxKeyBytes {
-		return nil, refuse(CodeInvalid, "a transaction id has 1 to %d bytes", maxKeyBytes)
+		return nil, refuse(CodeInvalid, "a transaction id must have 1 to %d bytes", maxKeyBytes)
 	}
 	a := s.account(wallet)
 	if a == nil {
@@ -60,16 +62,18 @@ func (s *Shard) cashAccount(operator string, wallet ID, id string) (*account, er
 	return a, nil
 }
 
-// needsSecond reports a missing second person where the operator demands one.
+// needsSecond returns a refusal if the operator requires dual approval and the request
+// does not name two different people.
 func (s *Shard) needsSecond(operator, actor, approver string) error {
 	if p := s.operators[operator]; p != nil && p.SecondApprover && (actor == "" || approver == "" || approver == actor) {
-		return refuse(CodeSecondApprover, "the operator's profile demands a second person")
+		return refuse(CodeSecondApprover, "the operator's profile requires a second approver")
 	}
 	return nil
 }
 
-// moveCash posts between a wallet and its operator's cash account and keeps
-// the key. What pays a debt stays with the operator, who gave it out already.
+// moveCash posts delta between a wallet and its operator's cash account, and stores
+// the idempotency key. Any part that repays a debt stays in the cash account, because
+// the operator has already paid that money out.
 func (s *Shard) moveCash(a *account, delta int64, key cashKey, rec *cashRecord) (*Result, error) {
 	before := a.balance
 	moved, owed := a.credit(delta)
@@ -83,7 +87,7 @@ func (s *Shard) moveCash(a *account, delta int64, key cashKey, rec *cashRecord) 
 	a.seq++
 	rec.wallet = a.id
 	s.keepCash(key, rec)
-	res := s.about(a)
+	res := s.walletResult(a)
 	res.BalanceBeforeMinor = before
 	if delta < 0 {
 		res.CostMinor = -delta
@@ -93,13 +97,13 @@ func (s *Shard) moveCash(a *account, delta int64, key cashKey, rec *cashRecord) 
 	return res, nil
 }
 
-// keepCash stores what a key was used for.
+// keepCash stores the record of an idempotency key.
 func (s *Shard) keepCash(key cashKey, rec *cashRecord) {
 	rec.timeMS = s.nowMS
 	s.keysAdded++
 	if s.version >= versionPacked {
 		if !rec.tombstone {
-			rec.answer.seq = s.seq + 1
+			rec.saved.seq = s.seq + 1
 		}
 		s.cashKeys.add(key.packed, s.packCash(rec))
 		return
@@ -109,8 +113,9 @@ func (s *Shard) keepCash(key cashKey, rec *cashRecord) {
 	s.cashOrder = append(s.cashOrder, key)
 }
 
-// credit parts what comes to a wallet: a debt is paid first. A negative amount leaves
-// the wallet and pays none.
+// credit splits an incoming amount into the part that is added to the balance (moved)
+// and the part that repays the wallet's debt (owed). The debt is repaid first. A
+// negative amount repays nothing.
 func (a *account) credit(amount int64) (moved, owed int64) {
 	if a.debt != 0 && amount > 0 {
 		owed = min(amount, a.debt)

@@ -7,11 +7,12 @@ import (
 	"hash"
 )
 
-// CheckpointEvery is the distance of the sequences whose chain hashes a shard
-// keeps, so that replicas can be compared at a common point.
+// CheckpointEvery is the number of operations between checkpoints. A shard keeps the
+// chain hash at recent checkpoints, so that replicas can be compared at a common
+// sequence.
 const CheckpointEvery = 4096
 
-// Domain separation of everything that is hashed; one byte each.
+// Prefix bytes for domain separation of hashes.
 const (
 	domainLeaf       = 0x00
 	domainChain      = 0x01
@@ -22,8 +23,9 @@ const (
 	domainCanary     = 0x07
 )
 
-// Origin is the chain hash before sequence 1. It names cluster, shard and
-// epoch, so that a restored cluster ends a chain and never continues it.
+// Origin returns the chain hash before sequence 1. It covers the cluster, shard and
+// epoch, so that a restored cluster starts a new chain instead of continuing the old
+// one.
 func Origin(cluster string, shard, epoch uint32) Hash {
 	b := []byte{domainOrigin}
 	b = binary.BigEndian.AppendUint32(b, shard)
@@ -40,7 +42,7 @@ func LeafSalt(entrySalt Hash, position int) Hash {
 // salter derives the salts of one entry's operations.
 type salter struct {
 	mac hash.Hash
-	// b holds what goes in and what comes out.
+	// b is scratch space for the HMAC's input and output.
 	b [sha256.Size]byte
 }
 
@@ -54,9 +56,9 @@ func (s *salter) leaf(position int) (salt Hash) {
 	return salt
 }
 
-// Commitment hides an operation's content behind its salt: without the salt
-// amounts cannot be guessed from it, and content can be erased while the chain
-// still verifies.
+// Commitment returns the salted hash of an operation's input and result. Amounts
+// cannot be guessed from it without the salt, and the chain still verifies after the
+// content has been erased.
 func Commitment(salt Hash, input, result []byte) Hash {
 	const fixed = 1 + sha256.Size + 8
 	return sha256.Sum256(appendCommitted(make([]byte, 0, fixed+len(input)+len(result)), salt, input, result))
@@ -70,7 +72,7 @@ func appendCommitted(b []byte, salt Hash, input, result []byte) []byte {
 	return append(b, result...)
 }
 
-// Leaf is what the chain covers of one operation.
+// Leaf returns the hash that represents one operation in the chain.
 func Leaf(version uint8, epoch uint32, seq uint64, commitment Hash) Hash {
 	b := append(make([]byte, 0, 64), domainLeaf, version)
 	b = binary.BigEndian.AppendUint32(b, epoch)
@@ -78,16 +80,16 @@ func Leaf(version uint8, epoch uint32, seq uint64, commitment Hash) Hash {
 	return sha256.Sum256(append(b, commitment[:]...))
 }
 
-// ChainHash is the chain hash after a leaf.
+// ChainHash returns the hash of the chain after leaf is appended to prev.
 func ChainHash(prev, leaf Hash) Hash {
 	b := append(make([]byte, 0, 65), domainChain)
 	b = append(b, prev[:]...)
 	return sha256.Sum256(append(b, leaf[:]...))
 }
 
-// SeedCommitment is what a player sees of a sealed seed before any wager:
-// SHA-256 over the length-prefixed domain and the seed, the formula of
-// gamelogic.Commitment. Its domain is apart from every use of the seed as a key.
+// SeedCommitment returns the commitment to a seed that a player sees before any wager.
+// It is SHA-256 over the length-prefixed domain and the seed, the same formula as
+// gamelogic.Commitment. The domain separates it from every use of the seed as a key.
 func SeedCommitment(seed [32]byte) Hash {
 	const domain = "edgereel/seed-commitment/1"
 	b := binary.BigEndian.AppendUint32(nil, uint32(len(domain)))
@@ -95,7 +97,8 @@ func SeedCommitment(seed [32]byte) Hash {
 	return sha256.Sum256(append(b, seed[:]...))
 }
 
-// StateHash names a round's opaque state; the empty state has the zero hash.
+// StateHash returns the hash of a round's opaque state, or the zero hash if the state
+// is empty.
 func StateHash(state []byte) Hash {
 	if len(state) == 0 {
 		return Hash{}

@@ -7,11 +7,11 @@ import (
 	"iter"
 )
 
-// The codec is canonical: one value has one encoding, because stored bytes are
-// what the chain commits to. Integers are minimal varints (signed ones zigzag),
-// digests are raw, byte strings carry their length.
+// The encoding is canonical: each value has exactly one encoding, because the chain
+// commits to the stored bytes. Integers are minimal varints (zigzag if signed),
+// digests are raw bytes, and byte strings are length-prefixed.
 
-// errTruncated and errNonCanonical are the two ways bytes can be wrong.
+// Decoding errors.
 var (
 	errTruncated    = errors.New("record is truncated")
 	errNonCanonical = errors.New("record is not in canonical form")
@@ -19,7 +19,7 @@ var (
 
 type writer struct {
 	b []byte
-	// format is that of the snapshot being written; records have none.
+	// format is the version of the snapshot being written, or 0 for a record.
 	format uint8
 }
 
@@ -45,8 +45,8 @@ func (w *writer) bytes(p []byte) {
 
 func (w *writer) string(s string) { w.b = appendString(w.b, s) }
 
-// appendString and appendInt write as a writer does. What they write to may lie
-// on the stack, a writer's bytes may not.
+// appendString and appendInt use the same encoding as writer. Unlike a writer's
+// buffer, b can stay on the stack.
 func appendString(b []byte, s string) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(s))), s...)
 }
@@ -55,27 +55,31 @@ func appendInt(b []byte, v int64) []byte {
 	return binary.AppendUvarint(b, uint64(v)<<1^uint64(v>>63))
 }
 
-// reader decodes with a sticky error; after one every value is zero.
+// reader decodes values from b. After the first error, every method returns a zero
+// value.
 type reader struct {
 	b   []byte
 	err error
-	// format is that of the snapshot being read; records have none.
+	// format is the version of the snapshot being read, or 0 for a record.
 	format uint8
-	// alias lets byte strings share b's memory, strings finds texts seen before,
-	// spare has operations to fill again. whole, where it is set, ends as b does.
+	// These optional fields avoid allocations. If alias is set, decoded byte slices
+	// point into b. strings interns common strings, and spare supplies reusable
+	// operations. whole is a string copy of the input that ends at the same byte as b.
 	alias   bool
 	strings *stringCache
 	spare   *spareOps
 	whole   string
 }
 
-// stringCache keeps texts that operations repeat: actors, operators, games.
+// stringCache interns the strings that many operations repeat, such as actors,
+// operators and games.
 type stringCache struct{ slots [1 << slotBits]string }
 
 const slotBits = 6
 
-// text gives p, which is not empty, as a string. Its length and three of its bytes
-// choose the slot: there are few texts, and each of them comes thousands of times.
+// text returns p, which must not be empty, as a string. The hash covers only the
+// length and three bytes, which is enough for a few frequent strings. A collision just
+// replaces the cached string, at the cost of one allocation.
 func (c *stringCache) text(p []byte) string {
 	h := uint32(len(p))<<24 ^ uint32(p[0])<<16 ^ uint32(p[len(p)/2])<<8 ^ uint32(p[len(p)-1])
 	slot := &c.slots[h*0x9e3779b1>>(32-slotBits)]
@@ -93,7 +97,7 @@ func (r *reader) fail(err error) {
 }
 
 func (r *reader) uint() uint64 {
-	if len(r.b) != 0 && r.b[0] < 0x80 { // most are one byte
+	if len(r.b) != 0 && r.b[0] < 0x80 { // fast path for one-byte values
 		v := r.b[0]
 		r.b = r.b[1:]
 		return uint64(v)
@@ -177,8 +181,8 @@ func (r *reader) id() (id ID) {
 	return id
 }
 
-// bytes copies, so that a decoded value never aliases the log's buffer, unless
-// the reader is told that nothing outlives that.
+// bytes reads a byte string. It returns a copy unless r.alias is set, which promises
+// that the value does not outlive the log's buffer.
 func (r *reader) bytes() []byte {
 	p := r.limited()
 	switch {
@@ -190,7 +194,7 @@ func (r *reader) bytes() []byte {
 	return append([]byte(nil), p...)
 }
 
-// limited gives a byte string where it stands.
+// limited reads a byte string of at most maxBytes without copying it.
 func (r *reader) limited() []byte {
 	n := r.uint()
 	if n > maxBytes {
@@ -212,9 +216,9 @@ func (r *reader) string() string {
 	return r.strings.text(p)
 }
 
-// once reads a text that comes once. It shares the memory of whole, where that is
-// set: nothing may keep it.
-func (r *reader) once() string {
+// uniqueString reads a string that is not worth interning, such as a transaction id.
+// If r.whole is set, the result is a substring of it and must not be retained.
+func (r *reader) uniqueString() string {
 	p := r.limited()
 	if r.whole == "" {
 		return string(p)
@@ -233,8 +237,8 @@ func (r *reader) count() int {
 	return int(n)
 }
 
-// items counts through a list and stops at the first damage, so that a false
-// length costs no memory.
+// items reads the length of a list and iterates over its indexes. It stops at the
+// first decoding error, so a corrupt length cannot cause a large allocation.
 func (r *reader) items() iter.Seq[int] {
 	return func(yield func(int) bool) {
 		for i := range r.count() {
@@ -245,17 +249,18 @@ func (r *reader) items() iter.Seq[int] {
 	}
 }
 
-// more says whether an optional part follows, set that it says something: one that
-// does not would be a second form of the same record.
+// more reports whether an optional trailing field follows. After reading the field,
+// call set with whether it is non-zero. An encoded zero is rejected, because it would
+// be a second encoding of the same record.
 func (r *reader) more() bool { return r.err == nil && len(r.b) != 0 }
 
-func (r *reader) set(says bool) {
-	if !says {
+func (r *reader) set(nonZero bool) {
+	if !nonZero {
 		r.fail(errNonCanonical)
 	}
 }
 
-// done reports the first error, or that bytes are left over.
+// done returns the first decoding error, or an error if bytes are left over.
 func (r *reader) done() error {
 	if r.err == nil && len(r.b) != 0 {
 		r.err = errNonCanonical

@@ -2,22 +2,22 @@ package wallet
 
 import "math"
 
-// Rounds are counted when they end, and short ones end first: of the rounds that a
-// thousand players have under way, those that win nothing are counted at once and the
-// features, which hold a good part of a game's return, a minute later. A watcher would
-// take a healthy game for one that pays too little. So what rounds came to is told only
-// for whole cohorts: all that began before a moment, once the last of them has ended.
+// Counting each round as it ends would bias the measured return, because short rounds
+// end first. Losing spins would be counted at once, while bonus features, which pay
+// much of a game's return, would be counted a minute later. A canary check would then
+// conclude that a healthy game pays too little. Tallies therefore include only whole
+// cohorts: all rounds that began in one period, once the last of them has ended.
 
-// cohort is the rounds of one module and mode that began within one span of time.
+// A cohort is the set of rounds of one module and mode that began in the same period.
 type cohort struct {
-	// number is its own among those of the tally; 0 is none.
+	// number identifies the cohort within its tally. 0 means that there is no cohort.
 	number uint64
-	// open counts the rounds that have not ended; it follows from the accounts.
+	// open counts the rounds that have not ended. It is derived from the wallets.
 	open  uint64
 	ended count
 }
 
-// count is what rounds came to.
+// count accumulates the outcomes of rounds.
 type count struct {
 	rounds         uint64
 	returnX1000000 uint64
@@ -37,7 +37,7 @@ func saturated(a, b uint64) uint64 {
 	return a + b
 }
 
-// take adds a count to what is told of the module.
+// take adds c to the published tally.
 func (t *Tally) take(c *count) {
 	t.Rounds += c.rounds
 	t.ReturnX1000000 = saturated(t.ReturnX1000000, c.returnX1000000)
@@ -46,22 +46,23 @@ func (t *Tally) take(c *count) {
 	}
 }
 
-// join puts a round that stays open into the cohort that forms now.
+// join adds a round that stays open to the cohort that is currently forming.
 func (s *Shard) join(r *round) {
 	if s.version < versionFair {
 		return
 	}
 	t := s.tally(r.digest, r.mode.Name)
 	if t.forming.number == 0 {
-		// Greater than any number before: a tally can be forgotten while rounds of
-		// its cohorts are open.
+		// The number must exceed all earlier ones, because open rounds may still refer
+		// to cohorts of a tally that has been evicted.
 		t.forming.number = s.seq + 2
 	}
 	r.cohort = t.forming.number
 	t.forming.open++
 }
 
-// leave takes a round out of its cohort that ended without an outcome of its module.
+// leave removes a round from its cohort without counting it. It is used when approvers
+// end the round instead of the module.
 func (s *Shard) leave(r *round) {
 	if r.cohort == 0 {
 		return
@@ -71,14 +72,15 @@ func (s *Shard) leave(r *round) {
 	}
 }
 
-// rejoin counts an open round of a restored wallet.
+// rejoin adds an open round back to its cohort when a snapshot is restored.
 func (s *Shard) rejoin(r *round) {
 	if c := s.tallies[tallyKey{r.digest, r.mode.Name}].cohort(r.cohort); c != nil {
 		c.open++
 	}
 }
 
-// cohort gives the one of a number, nil where it is settled or nobody knows it.
+// cohort returns the cohort with the given number, or nil if it has already been
+// published or is unknown.
 func (t *tally) cohort(number uint64) *cohort {
 	switch {
 	case t == nil || number == 0:
@@ -91,9 +93,9 @@ func (t *tally) cohort(number uint64) *cohort {
 	return nil
 }
 
-// end counts a round that ended. One that came and went in one step never
-// joined any: it belongs to the one that forms now. ageMS is how long the older cohort has
-// been waited for.
+// end counts a finished round. A single-step round never joined a cohort, so it is
+// counted in the forming cohort, if there is one. ageMS is how long t.ending has been
+// waiting for its last rounds.
 func (t *tally) end(r *round, class int, returned uint64, nowMS, ageMS int64) {
 	c := t.cohort(r.cohort)
 	switch {
@@ -115,7 +117,8 @@ func (t *tally) end(r *round, class int, returned uint64, nowMS, ageMS int64) {
 	t.ending, t.forming, t.sinceMS = t.forming, cohort{number: t.forming.number + 1}, nowMS
 	if t.ending.open == 0 {
 		t.take(&t.ending.ended)
-		// Nobody is under way: what begins and ends at once is told at once.
+		// No rounds are pending, so single-step rounds can be published directly
+		// again.
 		t.ending, t.forming = cohort{}, cohort{}
 	}
 }

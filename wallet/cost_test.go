@@ -67,7 +67,7 @@ func TestKeyIndex_CostOfPatterns(t *testing.T) {
 // bounded memory, and they must not collide on another replica.
 func TestKeyIndex_CostOfGroundKeys(t *testing.T) {
 	const keys, sharedBits = 2000, 9
-	known, other := keyLog{ages: &ages{now: 1}}, keyLog{ages: &ages{now: 1}}
+	known, other := keyLog{generations: &generations{now: 1}}, keyLog{generations: &generations{now: 1}}
 	for n := 0; known.count < keys; n++ {
 		if id := countedID(0, n); n == 0 || known.index.hash(&id)>>(hashBits-sharedBits) == 0 {
 			if _, found := known.find(&id); found {
@@ -102,7 +102,7 @@ func TestTree_CostOfPatterns(t *testing.T) {
 		"longest prefixes":     func(n int) ID { return ID{0: byte(n / crowd), 15: byte(n % crowd)} },
 	} {
 		t.Run(name, func(t *testing.T) {
-			tr, want := &tree{ages: &ages{now: 1}}, map[ID][]byte{}
+			tr, want := &tree{generations: &generations{now: 1}}, map[ID][]byte{}
 			for n := range keys {
 				tr.put(key(n), []byte{1})
 				want[key(n)] = []byte{1}
@@ -114,9 +114,9 @@ func TestTree_CostOfPatterns(t *testing.T) {
 				if nodes++; depth > keyBytes || n.size > maxLeafKeys {
 					t.Fatalf("a node at depth %d holds %d keys", depth, n.size)
 				}
-				if n.kids != nil {
-					for _, kid := range slices.Compact(slices.Clone(n.kids[:])) {
-						visit(kid, depth+1)
+				if n.children != nil {
+					for _, child := range slices.Compact(slices.Clone(n.children[:])) {
+						visit(child, depth+1)
 					}
 				}
 			}

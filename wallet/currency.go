@@ -6,12 +6,12 @@ import "sort"
 // was opened with, so a later table never changes what an amount means.
 const CurrencyTableVersion = 1
 
-// currencySince is the version of the ledger from which on a shard opens wallets in a
-// currency of the table. One that is new belongs to a new version: a build without it
-// refuses what the others take.
+// currencySince returns the first ledger version in which wallets can be opened in a
+// currency. A new currency needs a new version. Otherwise an older build would refuse
+// an operation that other replicas apply.
 func currencySince(_ string) uint8 { return 1 }
 
-// currency finds one that wallets may be opened in.
+// currency looks up a currency that the active ledger version supports.
 func (s *Shard) currency(code string) (Currency, bool) {
 	if currencySince(code) > s.version {
 		return Currency{}, false
@@ -26,7 +26,7 @@ type Currency struct {
 	Exponent uint8
 }
 
-// LookUpCurrency finds a currency of the present table.
+// LookUpCurrency finds a currency in the current table.
 func LookUpCurrency(code string) (Currency, bool) {
 	table := currencyTable()
 	i := sort.Search(len(table), func(i int) bool { return table[i].Code >= code })
@@ -36,7 +36,7 @@ func LookUpCurrency(code string) (Currency, bool) {
 	return table[i], true
 }
 
-// CurrencyCodes lists the present table in order.
+// CurrencyCodes returns the sorted codes of all supported currencies.
 func CurrencyCodes() (codes []string) {
 	for _, c := range currencyTable() {
 		codes = append(codes, c.Code)
@@ -44,9 +44,9 @@ func CurrencyCodes() (codes []string) {
 	return codes
 }
 
-// currencyTable is ISO 4217 as published on 2026-01-01 for the currencies
-// operators use, in order of code. The exponents differ from CLDR's rounding
-// digits on purpose: a ledger follows the standard, not the shop's habit.
+// currencyTable returns the currencies that operators use, sorted by code, with their
+// ISO 4217 exponents as published on 2026-01-01. The exponents deliberately differ
+// from CLDR's rounding digits, which describe how prices are displayed.
 func currencyTable() []Currency {
 	return []Currency{
 		{"AED", 2},

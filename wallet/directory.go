@@ -2,7 +2,8 @@ package wallet
 
 import "fmt"
 
-// claimed gives what a person was given, nil where there is nothing.
+// claimed returns the entry for a lookup digest in the player directory, or nil if
+// there is none.
 func (s *Shard) claimed(lookup Hash) (*Claim, error) {
 	if s.version < versionPacked {
 		return s.directory[lookup], nil
@@ -16,7 +17,7 @@ func (s *Shard) claimed(lookup Hash) (*Claim, error) {
 		panic(fmt.Sprintf("directory: %v", err))
 	}
 	if c.Lookup != lookup {
-		return nil, refuse(CodeInvalid, "the lookup begins as that of another person")
+		return nil, refuse(CodeInvalid, "the lookup digest has the same prefix as another player's")
 	}
 	return c, nil
 }
@@ -38,7 +39,8 @@ func (s *Shard) dropClaim(lookup Hash) {
 	s.persons.drop(ID(lookup[:16]))
 }
 
-// storeClaim keeps what nobody else does; who claimed and why is journaled.
+// storeClaim packs a claim into the player directory. It omits the actor and the
+// reason, which are in the journal.
 func (s *Shard) storeClaim(o *Claim) {
 	w := &s.pack
 	w.b = w.b[:0]

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// Header is what an entry says besides its operations; see [Entry].
+// Header holds the fields of an [Entry] other than its operations.
 type Header struct {
 	Version       uint8
 	Proposer      string
@@ -31,42 +31,41 @@ type Draft struct {
 	op writer
 }
 
-// Add takes in an operation that an entry may hold: it promises what CheckOp
-// does. A refused one leaves the draft as it was.
+// Add appends op to the draft. It rejects the same operations as CheckOp, and leaves
+// the draft unchanged if it returns an error.
 //
-// That the bytes can be read back and are canonical needs no proof by decoding:
-// the operations of this package write each field in the one form its reader
-// takes (FuzzDraft holds that against CheckOp), and no byte string inside can be
-// over the limit while the whole is not.
+// Unlike CheckOp, it does not decode the bytes again. This package's operations always
+// encode canonically (FuzzDraft compares the two functions), and no field can exceed
+// the size limit unless the whole operation does.
 func (d *Draft) Add(op Op) error {
 	if d.n >= MaxEntryOps {
-		return refuseRetryable(CodeInvalid, "an entry has at most %d operations", MaxEntryOps)
+		return refuseRetryable(CodeInvalid, "an entry may have at most %d operations", MaxEntryOps)
 	}
 	if !ownOp(op) {
-		return fmt.Errorf("check operation: %T is none of this package", op)
+		return fmt.Errorf("check operation: %T is not an operation of package wallet", op)
 	}
 	if a, ok := op.(*Activate); ok && a.Version > Version {
-		return refuse(CodeUnsupportedVersion, "this build knows versions up to %d", Version)
+		return refuse(CodeUnsupportedVersion, "this build supports ledger versions up to %d", Version)
 	}
 	d.op.b = d.op.b[:0]
 	d.op.byte(byte(op.Kind()))
 	op.encode(&d.op)
 	if len(d.op.b) > maxBytes {
-		return refuse(CodeInvalid, "an operation has at most %d bytes", maxBytes)
+		return refuse(CodeInvalid, "an operation may have at most %d bytes", maxBytes)
 	}
 	d.body.bytes(d.op.b)
 	d.n++
 	return nil
 }
 
-// Ops is how many operations the draft holds.
+// Ops returns the number of operations in the draft.
 func (d *Draft) Ops() int { return d.n }
 
-// Size is how many bytes they take in the entry.
+// Size returns the encoded size of the operations in bytes.
 func (d *Draft) Size() int { return len(d.body.b) }
 
-// Encode gives the canonical bytes of the entry. They share nothing with the
-// draft, which may go on.
+// Encode returns the canonical encoding of the entry in a new slice. The draft remains
+// usable.
 func (d *Draft) Encode(h Header) []byte {
 	const fixed = 1 + len(h.Salt) + 4*binary.MaxVarintLen64
 	w := &writer{b: make([]byte, 0, fixed+len(h.Proposer)+len(d.body.b))}

@@ -2,24 +2,28 @@ package wallet
 
 import "fmt"
 
-// Effect answers the first question of every error: what happened to the
-// money? Values are written into the journal and never change.
+// Effect states whether an operation changed the ledger. Every error reports it first.
+// The values are stored in the journal and never change.
 type Effect uint8
 
 const (
-	// Applied: the operation is in the ledger (or was already, for a repeat).
+	// Applied means that the operation is in the ledger, from this attempt or an
+	// earlier one.
 	Applied Effect = 1
-	// NotApplied: this attempt changed nothing, and asking again as things stand
-	// is refused again. It speaks for the attempt: an earlier copy of the same
-	// key may be on its way, unless a tombstone says it cannot come.
+	// NotApplied means that this attempt changed nothing, and that a retry will be
+	// refused too unless the state changes. It covers only this attempt. An earlier
+	// request with the same idempotency key may still be in flight, unless the key has
+	// a tombstone.
 	NotApplied Effect = 2
-	// NotAppliedRetryable: this attempt changed nothing; a later one may succeed.
+	// NotAppliedRetryable means that this attempt changed nothing and a retry may
+	// succeed.
 	NotAppliedRetryable Effect = 3
-	// Unknown: nobody can say without asking the key.
+	// Unknown means that the operation may have been applied. Retry or look it up with
+	// the same idempotency key to find out.
 	Unknown Effect = 4
 )
 
-// String gives the word that every error text begins with.
+// String returns the name of the effect, which is the prefix of every error message.
 func (e Effect) String() string {
 	switch e {
 	case Applied:
@@ -34,11 +38,11 @@ func (e Effect) String() string {
 	return fmt.Sprintf("effect(%d)", uint8(e))
 }
 
-// Code says why an operation was refused. Values are written into the journal
-// and onto the wire and never change; the empty code means "not refused".
+// Code identifies why an operation was refused. It is empty if the operation was not
+// refused. Codes appear in the journal and in the API, and never change.
 type Code string
 
-// Codes of refusals.
+// Refusal codes.
 const (
 	CodeOK                  Code = ""
 	CodeInvalid             Code = "invalid"
@@ -92,7 +96,7 @@ const (
 type Refusal struct {
 	Effect Effect
 	Code   Code
-	// Detail is one sentence for a person; it holds no secret.
+	// Detail is one human-readable sentence. It never contains a secret.
 	Detail string
 }
 
@@ -103,12 +107,12 @@ func (r *Refusal) Error() string {
 	return fmt.Sprintf("%s: %s: %s", r.Effect, r.Code, r.Detail)
 }
 
-// refuse builds a final refusal.
+// refuse returns a refusal that should not be retried.
 func refuse(code Code, format string, args ...any) *Refusal {
 	return &Refusal{Effect: NotApplied, Code: code, Detail: fmt.Sprintf(format, args...)}
 }
 
-// refuseRetryable builds a refusal of this attempt only.
+// refuseRetryable returns a refusal that may be retried.
 func refuseRetryable(code Code, format string, args ...any) *Refusal {
 	return &Refusal{Effect: NotAppliedRetryable, Code: code, Detail: fmt.Sprintf(format, args...)}
 }

@@ -6,28 +6,29 @@ import (
 	"slices"
 )
 
-// MaxEntryOps bounds the operations of one entry.
+// MaxEntryOps is the maximum number of operations in one entry.
 const MaxEntryOps = 4096
 
-// ErrUnsupported means that an entry or operation is from a newer build. The
-// replica must stop: skipping it would diverge.
+// ErrUnsupported means that an entry or operation was written by a newer build. The
+// replica must stop, because it would diverge if it skipped the entry.
 var ErrUnsupported = errors.New("entry needs a newer version of Edgereel")
 
-// Entry is what one Raft log entry carries.
+// Entry is the payload of one Raft log entry.
 type Entry struct {
 	Version uint8
 	// Proposer is the node that wrote the entry.
 	Proposer string
-	// StampMS is the proposer's wall clock, SinceAnchorMS its monotonic time
-	// since it proposed the last Clock operation; the second bounds the first.
+	// StampMS is the proposer's wall clock. SinceAnchorMS is the monotonic time since
+	// that node last proposed a Clock operation, and limits how far StampMS can
+	// advance shard time.
 	StampMS       int64
 	SinceAnchorMS int64
-	// Salt is fresh randomness; the leaves' salts derive from it.
+	// Salt is random for each entry. The salt of each operation is derived from it.
 	Salt Hash
 	Ops  []Op
 }
 
-// Encode gives the canonical bytes of an entry.
+// Encode returns the canonical encoding of the entry.
 func (e *Entry) Encode() []byte {
 	w := &writer{b: make([]byte, 0, 128+256*len(e.Ops))}
 	h := Header{Version: e.Version, Proposer: e.Proposer, StampMS: e.StampMS, SinceAnchorMS: e.SinceAnchorMS, Salt: e.Salt}
@@ -39,7 +40,8 @@ func (e *Entry) Encode() []byte {
 	return w.b
 }
 
-// DecodeEntry reads an entry. A newer version gives ErrUnsupported.
+// DecodeEntry decodes an entry. It returns ErrUnsupported if the entry has a newer
+// version than this build supports.
 func DecodeEntry(b []byte) (*Entry, error) {
 	var r entryReader
 	e, _, err := r.entry(b)
@@ -48,8 +50,9 @@ func DecodeEntry(b []byte) (*Entry, error) {
 
 // entryReader decodes entries.
 type entryReader struct {
-	// alias lets byte strings share the entry's memory, and the next entry take
-	// the memory of its operations; ops and inputs are the lists of the last one.
+	// If alias is set, decoded byte slices point into the entry, and spare, ops and
+	// inputs are reused. Operations are then valid only until the next entry is
+	// decoded.
 	alias   bool
 	strings stringCache
 	spare   spareOps
@@ -57,8 +60,8 @@ type entryReader struct {
 	inputs  [][]byte
 }
 
-// spareOps are operations that were applied, to be filled again: those of the
-// kinds that come by the thousand.
+// spareOps pools the most frequent kinds of operations, so that decoding them does not
+// allocate.
 type spareOps struct {
 	deposits  spares[Deposit]
 	withdraws spares[Withdraw]
@@ -79,8 +82,8 @@ func (s *spares[T]) next() *T {
 	return s.all[s.used-1]
 }
 
-// op gives an operation to be decoded: one of the spare ones, whose decode sets
-// every field, or without any a new one.
+// op returns an operation of kind k to decode into, from the pool if possible. The
+// decode method of a pooled kind must overwrite every field.
 func (s *spareOps) op(k Kind) Op {
 	switch {
 	case s == nil:
@@ -96,7 +99,7 @@ func (s *spareOps) op(k Kind) Op {
 	return kinds[k].goType.new()
 }
 
-// entry reads an entry, and gives the bytes of each operation beside it.
+// entry decodes an entry. It also returns the encoded bytes of each operation.
 func (er *entryReader) entry(b []byte) (*Entry, [][]byte, error) {
 	r := &reader{b: b, strings: &er.strings}
 	e := &Entry{Version: r.byte()}
@@ -146,7 +149,8 @@ func (er *entryReader) entry(b []byte) (*Entry, [][]byte, error) {
 	return e, inputs, nil
 }
 
-// EncodeOp gives the canonical bytes of one operation: its kind and its body.
+// EncodeOp returns the canonical encoding of an operation, which is its kind followed
+// by its fields.
 func EncodeOp(op Op) []byte {
 	w := &writer{b: make([]byte, 0, 256)}
 	w.byte(byte(op.Kind()))
@@ -154,7 +158,7 @@ func EncodeOp(op Op) []byte {
 	return w.b
 }
 
-// DecodeOp reads one operation. An unknown kind gives ErrUnsupported.
+// DecodeOp decodes one operation. It returns ErrUnsupported if the kind is unknown.
 func DecodeOp(b []byte) (Op, error) { return decodeOp(&reader{b: b}) }
 
 func decodeOp(r *reader) (Op, error) {

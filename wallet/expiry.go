@@ -26,7 +26,7 @@ func (s *Shard) expireOldest() bool {
 		}
 		s.cashOrder = s.cashOrder[1:]
 		delete(s.cash, oldest)
-		s.expired[expiredKey(oldest)] = struct{}{}
+		s.expired[keyDigest(oldest)] = struct{}{}
 		return true
 	}
 	if s.cashSinceMS == 0 {

@@ -6,22 +6,20 @@ import (
 	"io"
 )
 
-// ErrReleased means that a frozen state was given back before it was read.
+// ErrReleased is returned if a Frozen is read after Release.
 var ErrReleased = errors.New("frozen state was released")
 
-// Frozen is the state of a shard at one moment: what it says never changes,
-// whatever is applied to the shard meanwhile. It belongs to one goroutine, which
-// need not be the shard's owner: what the two share neither of them writes to.
-// What the shard changes after the freeze it copies first, so a frozen state that
-// is kept costs the memory of all that changed since.
+// Frozen is an immutable, point-in-time view of a shard. It belongs to one goroutine,
+// which need not be the shard's owner. The shard copies shared memory before it writes
+// to it, so retaining a Frozen costs as much memory as has changed since the freeze.
 type Frozen struct {
 	head      Head
 	setBackMS int64
-	// start is the snapshot up to its trees; of a shard in an old format all of it.
+	// start is the encoded snapshot up to the first tree.
 	start []byte
-	// whole says that start is the whole snapshot.
+	// whole is true if start is the complete snapshot, as in versions 1 and 2.
 	whole bool
-	// sums are those of a shard in an old format, or why there are none.
+	// sums and sumsErr hold the result of Shard.Sums if whole is true.
 	sums    []Sum
 	sumsErr error
 
@@ -34,8 +32,8 @@ type Frozen struct {
 	released bool
 }
 
-// Freeze gives the present state, for the goroutine that owns the shard. From
-// version 3 on its cost does not depend on the number of wallets.
+// Freeze returns an immutable view of the current state. Only the shard's owner may
+// call it. Since version 3 its cost does not depend on the number of wallets.
 func (s *Shard) Freeze() *Frozen {
 	f := s.image()
 	if f.whole {
@@ -43,12 +41,12 @@ func (s *Shard) Freeze() *Frozen {
 		return f
 	}
 	f.house = s.house()
-	s.ages.frozen = s.ages.now
-	s.ages.now++
+	s.generations.frozen = s.generations.now
+	s.generations.now++
 	return f
 }
 
-// image gives the present state as long as nothing is applied.
+// image is like Freeze, but the view is valid only until the next entry is applied.
 func (s *Shard) image() *Frozen {
 	f := &Frozen{head: s.Head(), setBackMS: s.setBackMS}
 	if s.version < versionPacked {
@@ -60,7 +58,7 @@ func (s *Shard) image() *Frozen {
 	return f
 }
 
-// Head tells where the shard stood.
+// Head returns the shard's head at the time of the freeze.
 func (f *Frozen) Head() Head { return f.head }
 
 // WriteTo streams the snapshot; [RestoreFrom] reads it.
@@ -75,7 +73,7 @@ func (f *Frozen) WriteTo(w io.Writer) (int64, error) {
 	return out.written, nil
 }
 
-// Sums adds up all accounts per currency, as [Shard.Sums] would have.
+// Sums returns the result that [Shard.Sums] had at the time of the freeze.
 func (f *Frozen) Sums() ([]Sum, error) {
 	if f.released {
 		return nil, fmt.Errorf("sum up: %w", ErrReleased)
@@ -91,5 +89,5 @@ func (f *Frozen) Sums() ([]Sum, error) {
 	return totals.sums()
 }
 
-// Release lets go of the memory; after it there is nothing to read any more.
+// Release frees the view's memory. Only Head may be used afterwards.
 func (f *Frozen) Release() { *f = Frozen{head: f.head, released: true} }

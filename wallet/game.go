@@ -38,9 +38,9 @@ func checkModes(modes []Mode) error {
 		return refuse(CodeInvalid, "a catalogue entry needs 1 to %d modes", maxModes)
 	}
 	for i, m := range modes {
-		twin := slices.ContainsFunc(modes[:i], func(x Mode) bool { return x.Name == m.Name || x.ID == m.ID })
-		if !validName(m.Name) || m.CostX100 == 0 || twin {
-			return refuse(CodeInvalid, "mode %d needs a name and an id of its own, and a cost", i)
+		duplicate := slices.ContainsFunc(modes[:i], func(x Mode) bool { return x.Name == m.Name || x.ID == m.ID })
+		if !validName(m.Name) || m.CostX100 == 0 || duplicate {
+			return refuse(CodeInvalid, "mode %d needs a unique name, a unique id and a cost", i)
 		}
 	}
 	return nil
@@ -51,9 +51,9 @@ type Build struct {
 	Version string
 	Digest  Hash
 	Modes   []Mode
-	// MeterVersion and FuelPerStep are what its steps are held to: which steps
-	// end as exhausted, and so what a replay gives, depends on both. Zero leaves
-	// them to the node, as version 1 did.
+	// MeterVersion and FuelPerStep set the fuel budget of each step. They determine
+	// which steps run out of fuel, so a replay needs the same values. If they are
+	// zero, the node uses its defaults, as in version 1.
 	MeterVersion uint16
 	FuelPerStep  uint64
 }
@@ -80,71 +80,72 @@ func (b *Build) mode(name string) (Mode, bool) {
 	return Mode{}, false
 }
 
-// game is what a shard runs under a name. Two switches must both be on for new
-// rounds: the registry's (Enabled of the release) and the operator's.
+// game is a shard's configuration for one game. New rounds can start only if the
+// registry has enabled the release and the operator has not halted the game.
 type game struct {
-	// release is the last order of the registry; with RegistrySeq 0 it stands
-	// for a Catalogue entry.
+	// release is the latest release from the registry. If its RegistrySeq is 0, it was
+	// converted from a Catalogue operation.
 	release Release
-	// halted is the operator's switch, set by a Catalogue entry. No release
-	// moves it.
+	// halted is set by the operator through a Catalogue operation. Releases do not
+	// change it.
 	halted bool
 }
 
-// pin is the build of open rounds.
+// A pin counts the open rounds that use a module, and records their highest meter
+// version and fuel budget.
 type pin struct {
 	rounds int
 	meter  uint16
 	fuel   uint64
 }
 
-// ShareAll is a canary's share that takes all wallets.
+// ShareAll is the canary share that includes every wallet.
 const ShareAll = 10_000
 
-// InCanary says whether a wallet plays a canary of the given share. It depends
-// on nothing but its arguments, so that a wallet stays with its build while the
-// share stands, and one that is in stays in while the share grows.
+// InCanary reports whether a wallet plays the canary build at the given share. It is a
+// pure function, so a wallet keeps its build while the share is unchanged, and stays
+// in the canary when the share grows.
 func InCanary(wallet ID, game string, canary Hash, shareX10000 uint32) bool {
 	b := append(make([]byte, 0, 128), domainCanary)
 	b = append(b, wallet[:]...)
 	b = append(b, canary[:]...)
 	sum := sha256.Sum256(append(b, game...))
-	// 2^64 mod 10,000 favours some residues by less than 10^-15.
+	// The modulo bias is less than 10^-15.
 	return binary.BigEndian.Uint64(sum[:8])%ShareAll < uint64(shareX10000)
 }
 
-// buildFor chooses what a wallet's next round of a game runs on, nil where it
-// may not open one. A canary out of play falls back to the live build.
+// buildFor returns the build for a wallet's next round, or nil if the wallet may not
+// start one. If the canary is quarantined, its wallets fall back to the live build.
 func (s *Shard) buildFor(wallet ID, g *game) *Build {
 	r := &g.release
 	if g.halted || !r.Enabled {
 		return nil
 	}
-	if r.Canary != nil && s.fit(r.Canary) && InCanary(wallet, r.Game, r.Canary.Digest, r.CanaryShareX10000) {
+	if r.Canary != nil && s.usable(r.Canary) && InCanary(wallet, r.Game, r.Canary.Digest, r.CanaryShareX10000) {
 		return r.Canary
 	}
-	if s.fit(&r.Live) {
+	if s.usable(&r.Live) {
 		return &r.Live
 	}
 	return nil
 }
 
-// closedTo says why a wallet that buildFor has nothing for opens no round.
-func (s *Shard) closedTo(g *game) error {
+// disabledError returns the refusal for a wallet for which buildFor returned nil.
+func (s *Shard) disabledError(g *game) error {
 	if r := &g.release; s.playable(g) {
 		return refuse(CodeGameDisabled, "game %q is in canary for %d.%02d %% of the wallets, and this one is not among them", r.Game, r.CanaryShareX10000/100, r.CanaryShareX10000%100)
 	}
 	return refuse(CodeGameDisabled, "game %q takes no new rounds", g.release.Game)
 }
 
-// fit says whether a build is there and not quarantined.
-func (s *Shard) fit(b *Build) bool {
+// usable reports whether a build exists and is not quarantined.
+func (s *Shard) usable(b *Build) bool {
 	_, held := s.quarantined[b.Digest]
 	return !b.Digest.IsZero() && !held
 }
 
-// playable says whether a game takes new rounds of any wallet.
+// playable reports whether any wallet can start a round of the game.
 func (s *Shard) playable(g *game) bool {
 	r := &g.release
-	return !g.halted && r.Enabled && (s.fit(&r.Live) || r.Canary != nil && r.CanaryShareX10000 > 0 && s.fit(r.Canary))
+	return !g.halted && r.Enabled && (s.usable(&r.Live) || r.Canary != nil && r.CanaryShareX10000 > 0 && s.usable(r.Canary))
 }

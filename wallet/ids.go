@@ -11,19 +11,19 @@ import (
 // assigns slots to shards, so a later move never changes a wallet's identity.
 const Slots = 256
 
-// ID is a wallet's random surrogate. Its first byte is its slot; entries never
-// name the player.
+// ID is the random identifier of a wallet. Its first byte is the wallet's slot. Log
+// entries use it instead of the player's id.
 type ID [16]byte
 
-// Slot is the wallet's place in the slot map, 0 to Slots-1.
+// Slot returns the wallet's slot, from 0 to Slots-1.
 func (id ID) Slot() int { return int(id[0]) }
 
 func (id ID) String() string { return hex.EncodeToString(id[:]) }
 
-// IsZero reports whether the surrogate is unset.
+// IsZero reports whether the id is unset.
 func (id ID) IsZero() bool { return id == ID{} }
 
-// ParseID reads the 32 hexadecimal digits of a wallet.
+// ParseID parses a wallet id of 32 lower-case hexadecimal digits.
 func ParseID(s string) (ID, error) {
 	var id ID
 	if len(s) != 2*len(id) || strings.ToLower(s) != s {
@@ -35,8 +35,8 @@ func ParseID(s string) (ID, error) {
 	return id, nil
 }
 
-// Ref names a session or a round: a wallet and one of the wallet's counters,
-// which start at 1. Its text form is "<wallet>-<number>".
+// Ref identifies a session or a round by its wallet and its number within that wallet.
+// Numbers start at 1. The text form is "<wallet>-<number>".
 type Ref struct {
 	Wallet ID
 	Number uint64
@@ -56,7 +56,7 @@ func ParseRef(s string) (Ref, error) {
 	}
 	number, err := strconv.ParseUint(n, 10, 64)
 	if err != nil || number == 0 || strconv.FormatUint(number, 10) != n {
-		return Ref{}, fmt.Errorf("parse %.60q: want a number from 1 after the dash", s)
+		return Ref{}, fmt.Errorf("parse %.60q: want a positive number after the dash", s)
 	}
 	return Ref{Wallet: id, Number: number}, nil
 }

@@ -12,8 +12,8 @@ import "hash/maphash"
 // grows only in proportion to the number of keys.
 type keyIndex struct {
 	seed maphash.Seed
-	// depth is how many bits choose among places; a page with fewer stands at all
-	// places that begin with them.
+	// places is the directory, indexed by the first depth bits of a hash. A page with
+	// a smaller depth appears at every index that starts with its prefix.
 	depth  uint8
 	places []*indexPage
 	// overflow holds the keys whose page was full and could not be split. It stays nil as
@@ -21,8 +21,8 @@ type keyIndex struct {
 	overflow map[ID]uint64
 }
 
-// indexPage is 4 KiB. A slot has the key's hash above its number plus one, 0 where
-// it is free.
+// indexPage is a 4 KiB hash table. Each slot holds a key's hash in the high bits and
+// its number plus one in the low bits. A free slot is 0.
 type indexPage struct {
 	depth uint8
 	used  uint16
@@ -36,7 +36,8 @@ const (
 	// minKeysPerPlace is how many keys the index must hold for each directory entry before
 	// the directory may double. With evenly spread hashes it holds about 300.
 	minKeysPerPlace = 64
-	// hashBits and what they leave for numbers: 68 billion keys are beyond any memory.
+	// A 28-bit hash leaves 36 bits for the number. That allows 68 billion keys, more
+	// than fit into memory.
 	hashBits   = 28
 	slotHash   = 64 - hashBits
 	slotNumber = 1<<slotHash - 1
@@ -52,11 +53,11 @@ func (x *keyIndex) hash(id *ID) uint64 { return maphash.Bytes(x.seed, id[:]) >> 
 
 func (x *keyIndex) page(hash uint64) *indexPage { return x.places[hash>>(hashBits-x.depth)] }
 
-// first is the slot of its page that a hash leads to. The product's leading bits follow
-// from all of the hash's, so they differ on a page, whose hashes begin alike; and nothing
-// of the page is read for it, which would be a second wait for memory.
+// first returns the slot at which probing for a hash starts. All hashes on a page
+// share a prefix, so the multiplication mixes the other bits into the leading ones.
+// Shifting by the page's depth instead would cost a second cache miss.
 func first(hash uint64) uint64 {
-	const odd = 0x9e3779b // 2^28 over the golden ratio
+	const odd = 0x9e3779b // 2^28 divided by the golden ratio
 	return (hash * odd & (1<<hashBits - 1)) * pageSlots >> hashBits
 }
 
@@ -86,7 +87,8 @@ func (p *indexPage) put(slot uint64) {
 	p.used++
 }
 
-// split parts a page by the next bit of its hashes. hash is one that leads to it.
+// split divides p in two by the next bit of its hashes. hash is any hash that maps to
+// p.
 func (x *keyIndex) split(p *indexPage, hash uint64) {
 	if p.depth == x.depth {
 		places := make([]*indexPage, 2*len(x.places))

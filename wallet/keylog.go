@@ -6,31 +6,32 @@ import (
 	"slices"
 )
 
-// keyLog holds transaction ids and what they came to, in order of time. Numbers
-// count them from 0. The first live of them have expired: only their keys stay,
-// for ever. What is new goes to the end, so a key that was never seen costs one
-// random place in memory, that of the index, whatever number of them there is.
+// keyLog is an append-only list of idempotency keys and their records, numbered from 0
+// in the order they were added. Keys numbered below live have expired: their records
+// are dropped, but the keys are kept forever. Adding a key costs one random memory
+// access, in the index, however long the log is.
 type keyLog struct {
-	chunks []keyChunk
-	count  uint64
-	live   uint64
-	index  keyIndex
-	ages   *ages
+	chunks      []keyChunk
+	count       uint64
+	live        uint64
+	index       keyIndex
+	generations *generations
 }
 
-// keyChunk has chunkKeys keys and their values one behind the other. A frozen log
-// shares its memory up to the lengths of that moment. Value i ends at ends[i]; once
-// all keys of a chunk have expired it has neither values nor ends.
+// keyChunk holds up to chunkKeys keys and their concatenated values. Value i ends at
+// offset ends[i]. Once all keys of a chunk have expired, values and ends are nil. A
+// frozen log shares these slices up to their lengths at the time of the freeze.
 type keyChunk struct {
-	// age is that of values, which may change in place only after the last freeze.
+	// age is the generation in which values was allocated. If a freeze has happened
+	// since, values must be copied before it is modified.
 	age    uint64
 	keys   []ID
 	ends   []uint16
 	values []byte
 }
 
-// chunkKeys keys with values of at most maxKeyValue bytes fill less than ends can
-// say; valueBytes is what most values take.
+// chunkKeys * maxKeyValue must fit into the uint16 offsets of keyChunk.ends.
+// valueBytes is the typical size of a value.
 const (
 	chunkKeys   = 1024
 	maxKeyValue = 1 + 16 + 3*10
@@ -48,8 +49,8 @@ func (l *keyLog) key(number uint64) *ID {
 	return &l.chunks[number/chunkKeys].keys[number%chunkKeys]
 }
 
-// value gives what a key came to, nil where it has expired. It is the log's own
-// memory, good until the log changes.
+// value returns a key's packed record, or nil if the key has expired. The slice is
+// valid until the log changes.
 func (l *keyLog) value(number uint64) []byte {
 	if number < l.live {
 		return nil
@@ -58,7 +59,7 @@ func (l *keyLog) value(number uint64) []byte {
 	return c.values[c.start(i):c.ends[i]]
 }
 
-// find gives the number of a key.
+// find returns the number of a key, and reports whether the key is present.
 func (l *keyLog) find(id *ID) (number uint64, ok bool) {
 	if l.count == 0 {
 		return 0, false
@@ -74,14 +75,14 @@ func (l *keyLog) find(id *ID) (number uint64, ok bool) {
 	return number, ok
 }
 
-// add puts a key that is not there yet at the end.
+// add appends a key, which must not be present yet.
 func (l *keyLog) add(id ID, value []byte) {
 	if l.count == 0 {
 		l.index = newKeyIndex()
 	}
 	if l.count%chunkKeys == 0 {
-		c := keyChunk{age: l.ages.now}
-		if l.count > 0 { // a log of a few keys stays small
+		c := keyChunk{age: l.generations.now}
+		if l.count > 0 { // the first chunk grows on demand, so that a short log stays small
 			c.keys, c.ends, c.values = make([]ID, 0, chunkKeys), make([]uint16, 0, chunkKeys), make([]byte, 0, chunkKeys*valueBytes)
 		}
 		l.chunks = append(l.chunks, c)
@@ -99,13 +100,13 @@ func (l *keyLog) mark(number uint64, bits byte) {
 		return
 	}
 	c := &l.chunks[number/chunkKeys]
-	if c.age <= l.ages.frozen {
-		c.age, c.values = l.ages.now, append(make([]byte, 0, cap(c.values)), c.values...)
+	if c.age <= l.generations.frozen {
+		c.age, c.values = l.generations.now, append(make([]byte, 0, cap(c.values)), c.values...)
 	}
 	c.values[c.start(number%chunkKeys)] |= bits
 }
 
-// expire lets go of what the oldest live key came to.
+// expire drops the record of the oldest live key.
 func (l *keyLog) expire() {
 	l.live++
 	if l.live%chunkKeys == 0 {
@@ -114,12 +115,13 @@ func (l *keyLog) expire() {
 	}
 }
 
-// frozen gives the present log without its index, for another goroutine to read.
+// frozen returns a read-only copy of the log, without the index, for use by another
+// goroutine.
 func (l *keyLog) frozen() keyLog {
 	return keyLog{chunks: slices.Clone(l.chunks), count: l.count, live: l.live}
 }
 
-// sorted gives the numbers of the first keys up to end in order of the keys.
+// sorted returns the numbers from 0 to end-1, sorted by their keys.
 func (l *keyLog) sorted(end uint64) []uint64 {
 	type place struct{ prefix, number uint64 }
 	places := make([]place, 0, end)
@@ -139,14 +141,14 @@ func (l *keyLog) sorted(end uint64) []uint64 {
 	return numbers
 }
 
-// settle puts the expired keys in the order in which a replica has them that
-// restored a snapshot of format 3.
-func (l *keyLog) settle() {
+// sortExpired sorts the expired keys. A replica restored from a format 3 snapshot
+// already has them sorted, and from format 4 on all replicas must have the same order.
+func (l *keyLog) sortExpired() {
 	if l.live == 0 {
 		return
 	}
 	old := *l
-	*l = keyLog{ages: l.ages}
+	*l = keyLog{generations: l.generations}
 	for _, number := range old.sorted(old.live) {
 		l.add(*old.key(number), nil)
 		l.expire()

@@ -37,7 +37,7 @@ func TestKeyLog_Oracle(t *testing.T) {
 		}
 	}
 	r := rand.New(rand.NewPCG(7, 1))
-	now := held{log: keyLog{ages: &ages{now: 1}}}
+	now := held{log: keyLog{generations: &generations{now: 1}}}
 	var frozen []held
 	for range 60_000 {
 		switch n := r.IntN(100); {
@@ -62,8 +62,8 @@ func TestKeyLog_Oracle(t *testing.T) {
 		}
 		if r.IntN(3000) == 0 {
 			frozen = append(frozen, held{now.log.frozen(), now.keys, append([][]byte(nil), now.values...), now.live})
-			now.log.ages.frozen = now.log.ages.now
-			now.log.ages.now++
+			now.log.generations.frozen = now.log.generations.now
+			now.log.generations.now++
 		}
 	}
 	same(&now)
@@ -73,7 +73,7 @@ func TestKeyLog_Oracle(t *testing.T) {
 	if len(frozen) < 5 || now.log.index.depth < 5 || now.live < 2*chunkKeys {
 		t.Fatalf("%d freezes, depth %d, %d expired: too little happened", len(frozen), now.log.index.depth, now.live)
 	}
-	now.log.settle()
+	now.log.sortExpired()
 	for i, id := range now.keys {
 		number, ok := now.log.find(&id)
 		if !ok || i >= now.live && number != uint64(i) || i < now.live && number >= uint64(now.live) {

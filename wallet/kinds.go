@@ -5,32 +5,35 @@ import (
 	"math"
 )
 
-// Version is the newest behaviour this build knows. Entries carry the version
-// they were written for; a shard follows the version last activated.
+// Version is the newest ledger version that this build supports. Each entry carries
+// the version it was written for, and a shard behaves according to the version last
+// activated.
 //
-// Version 2 adds the operation Release, canary builds, and tallies of what the
-// rounds of a build came to. Version 3 packs the state and keeps of a decided key
-// the sequence of its result instead of the result; it adds the operation NewEpoch.
-// Version 4 writes results without their empty fields, and snapshots with cash keys
-// in order of time. Version 5 keeps beside a wallet what only few of them have.
+//   - Version 2 adds Release, canary builds, and tallies of each build's rounds.
+//   - Version 3 adds NewEpoch and packs the state. For a committed idempotency key it
+//     stores the result's journal sequence instead of the result.
+//   - Version 4 omits empty fields from results, and writes transaction keys to
+//     snapshots in chronological order.
+//   - Version 5 adds CommitSeed, Block, and optional wallet fields such as debt.
 const Version uint8 = 5
 
-// versionReleases is the first one with releases and tallies.
+// versionReleases is the first version with releases and tallies.
 const versionReleases = 2
 
-// versionPacked is the first one with a packed state and recalls.
+// versionPacked is the first version that packs the state and reads the results of
+// retries from the journal.
 const versionPacked = 3
 
-// versionBrief is the first one with brief results.
+// versionBrief is the first version that omits empty fields from results.
 const versionBrief = 4
 
-// versionFair is the first one in which a seed is committed before the player's is known,
-// and persons can end a round that its player left. It also adds blocked players, debts,
-// and stake limits by currency.
+// versionFair is the first version in which the server seed is committed before the
+// client seed is known, and in which staff can end an abandoned round. It also adds
+// player blocks, debts, and stake limits by currency.
 const versionFair = 5
 
-// Kind numbers the operations. Values are written into the log and never
-// change or come back with another meaning.
+// Kind identifies the type of an operation. The values are stored in the log, and are
+// never changed or reused.
 type Kind uint8
 
 // Kinds of operations.

@@ -1,14 +1,15 @@
 package wallet
 
-// Limits of what one shard holds. They are part of the state machine's
-// behaviour: changing one needs a new Version.
+// Limits of one shard. They are part of the state machine's behaviour, so changing one
+// requires a new Version.
 const (
 	maxSessions     = 8
 	maxModes        = 64
 	maxStakeLimits  = 1024
 	maxRoundState   = 4096
 	maxPresentation = 16 << 10
-	// maxStateBudget is looked at when a round opens: states that grow later may pass it.
+	// maxStateBudget limits the total size of open rounds' states. It is checked only
+	// when a round opens, so states that grow later may exceed it.
 	maxStateBudget = 64 << 20
 	maxKeyBytes    = 64
 	maxNameBytes   = 64
@@ -18,7 +19,7 @@ const (
 	maxReadings    = 16
 	// maxBytes bounds one byte string inside a record.
 	maxBytes = 1 << 20
-	// expiredAtOnce is how many of the oldest cash keys a new one lets expire.
+	// expiredAtOnce is the most old transaction keys that expire for each new key.
 	expiredAtOnce    = 4
 	retainedResults  = 4
 	retainedSessions = 4
@@ -33,13 +34,13 @@ const (
 	maxCashMinor     = 1_000_000_000_000_000
 	cashRetentionMS  = 124 * 24 * 60 * 60 * 1000
 	keptCheckpoints  = 256
-	// cohortMostMS is how long a cohort waits for its last rounds. Who walked away from
-	// one must not hold up the others.
+	// cohortMostMS is the longest that a cohort waits for its last rounds, so that an
+	// abandoned round does not delay the tally.
 	cohortMostMS = 60 * 60 * 1000
-	// maxTallies bounds what a shard counts, about 300 bytes each.
+	// maxTallies limits the number of tallies, which take about 300 bytes each.
 	maxTallies = 4096
-	// linkStep is how many operations of a wallet one far link leads over at most, and
-	// linkLevels how often it is multiplied.
+	// linkStep is the fan-out of a wallet's skip list in the journal, and linkLevels
+	// is its number of levels; see links.go.
 	linkStep   = 64
 	linkLevels = 4
 	// maxTimeMS is the end of the year 9999.

@@ -1,20 +1,23 @@
 package wallet
 
-// From version 5 on the records of a wallet are a list in the journal: each says how far
-// back the one before it lies, and a further one, so that any of them is found by reading a
-// few. The wallet keeps where its last record is, and the last one at each multiple of
-// linkStep, linkStep², and so on.
+// Since version 5 the journal records of a wallet form a backward skip list. Each
+// record stores the distance to the wallet's previous record and to an earlier one, so
+// any record can be found in a few reads. The wallet stores the position of its latest
+// record, and of the latest records whose wallet sequence is a multiple of linkStep,
+// linkStep², and so on.
 
-// links are where the records of a wallet lie in the journal.
+// links is the head of a wallet's skip list.
 type links struct {
-	// last is the sequence of the newest record, 0 where version 5 has seen none.
+	// last is the sequence of the wallet's newest record, or 0 if that record predates
+	// version 5.
 	last uint64
-	// far[i] is that of the newest one whose wallet sequence linkStep^(i+1) divides; 0 where
-	// it is older than version 5.
+	// far[i] is the sequence of the newest record whose wallet sequence is a multiple
+	// of linkStep^(i+1), or 0 if that record predates version 5.
 	far [linkLevels]uint64
 }
 
-// levels counts the levels that a wallet of so many operations uses.
+// levels returns how many levels of the skip list a wallet with walletSeq operations
+// uses.
 func levels(walletSeq uint64) (n int) {
 	for walletSeq /= linkStep; walletSeq != 0 && n < linkLevels; walletSeq /= linkStep {
 		n++
@@ -22,12 +25,12 @@ func levels(walletSeq uint64) (n int) {
 	return n
 }
 
-// add takes in a record and notes in its result where those before it lie.
+// add appends the record at seq to the list, and sets res.Back and res.BackFar.
 func (l *links) add(seq uint64, res *Result) {
 	if l.last != 0 {
 		res.Back = seq - l.last
 	}
-	// level is the first one whose multiple the wallet's sequence is not.
+	// level counts how many times linkStep divides the wallet sequence.
 	level := 0
 	for n := res.WalletSeq; n%linkStep == 0 && n != 0 && level < linkLevels; n /= linkStep {
 		level++
@@ -43,14 +46,15 @@ func (l *links) add(seq uint64, res *Result) {
 	l.last = seq
 }
 
-// FindBack gives the newest record of a wallet, from one of them on, that does not lie beyond
-// what is sought; nil where all do that its links lead to. It reads a few dozen, whatever
-// number of them lies between.
+// FindBack searches a wallet's records backwards, starting at from, and returns the
+// newest one for which beyond is false. It returns nil if the links lead to no such
+// record. If beyond is false for a record, it must be false for all earlier ones. The
+// search reads a few dozen records, regardless of the distance.
 func FindBack(from *Result, read func(seq uint64) (*Result, error), beyond func(*Result) bool) (*Result, error) {
 	if !beyond(from) {
 		return from, nil
 	}
-	reached := uint64(0) // it does not lie beyond, nor does what is before it
+	reached := uint64(0) // beyond is known to be false at and before this sequence
 	for from.Back != 0 {
 		if far := from.Seq - from.BackFar; from.BackFar != 0 && far > reached {
 			r, err := read(far)
@@ -72,8 +76,9 @@ func FindBack(from *Result, read func(seq uint64) (*Result, error), beyond func(
 	return nil, nil
 }
 
-// packLinks writes the links, and behind them the block of a wallet that has one: the order
-// for it was a record, so there are links. The lowest bit of the first number says so.
+// packLinks writes the links, followed by the wallet's block if it has one. The lowest
+// bit of the first number marks a block. A blocked wallet always has links, because
+// the Block operation is one of its records.
 func (a *account) packLinks(w *writer) {
 	first := a.links.last << 1
 	if a.block != nil {

@@ -2,16 +2,18 @@ package wallet
 
 import "math"
 
-// Place is a step of a session and the sequence of its record in the journal;
-// step 0 is the session's opening.
+// Place pairs a step of a session with the sequence of its journal record. Step 0 is
+// the opening of the session.
 type Place struct{ Step, Seq uint64 }
 
-// StepSpan says where the journal has a step: behind After and not behind
-// Before. Both are the step itself where the state still knows its sequence.
-// A Before of step math.MaxUint64 is only known to lie behind the whole session.
+// StepSpan is the part of the journal that contains a step: later than After and no
+// later than Before. If the shard still knows the step's sequence, both fields are the
+// step itself. If Before.Step is math.MaxUint64, Before is just some position after
+// all of the session's steps.
 type StepSpan struct{ After, Before Place }
 
-// FindStep says where to look for a step, or that it was never decided.
+// FindStep returns the part of the journal in which to search for a step, or a refusal
+// if the step was never committed.
 func (s *Shard) FindStep(wallet ID, session, step uint64) (StepSpan, error) {
 	a := s.account(wallet)
 	if a == nil {
@@ -23,9 +25,9 @@ func (s *Shard) FindStep(wallet ID, session, step uint64) (StepSpan, error) {
 	}
 	ses, _ := a.find(session)
 	if ses == nil {
-		// It closed before all that are kept.
+		// The session is no longer retained, so it closed before all retained ones.
 		span := StepSpan{Before: Place{math.MaxUint64, s.seq + 1}}
-		for _, younger := range a.ended() {
+		for _, younger := range a.closedSessions() {
 			if younger.closing.seq != 0 {
 				span.Before.Seq = younger.closing.seq
 				break
@@ -38,7 +40,7 @@ func (s *Shard) FindStep(wallet ID, session, step uint64) (StepSpan, error) {
 	}
 	span := StepSpan{After: Place{0, ses.opened.seq}, Before: Place{math.MaxUint64, s.seq + 1}}
 	for _, d := range ses.recent {
-		at := Place{d.step, d.answer.seq}
+		at := Place{d.step, d.saved.seq}
 		if d.step <= step {
 			span.After = at
 		}

@@ -2,38 +2,38 @@ package wallet
 
 import "slices"
 
-// Memory is what a replica lends to ApplyIn for the records of one batch of
-// entries after the other. The zero value is empty and takes any number of them.
+// Memory holds the buffers in which ApplyIn stores records. A replica reuses it for
+// each batch of entries. The zero value is ready to use.
 type Memory struct {
-	// Node, where it is set, leaves out the results of entries that other nodes
-	// proposed: nobody waits for them here.
+	// Node is the name of this node. If it is set, ApplyIn returns no results for
+	// entries that other nodes proposed, because no local caller is waiting for them.
 	Node string
 
 	records []Record
-	// results are the encoded ones that the records share.
+	// results holds the encoded results, which the records point into.
 	results []byte
-	// unread takes the results that are left out.
+	// unread is scratch space for results that are not returned.
 	unread Result
 }
 
 const (
-	// resultBytes is about what a result takes in the journal.
+	// resultBytes is the approximate size of an encoded result.
 	resultBytes = 224
-	// keptRecords bounds what stays of the memory of a batch.
+	// keptRecords is the largest capacity that Reset retains.
 	keptRecords = 4096
 )
 
-// Reset makes room for the next batch. Records given before are void.
+// Reset prepares m for the next batch. It invalidates all records returned so far.
 func (m *Memory) Reset() {
 	if cap(m.records) > keptRecords {
 		m.records, m.results = nil, nil
 		return
 	}
-	clear(m.records) // what they point to is free
+	clear(m.records) // let the garbage collector free the entries
 	m.records, m.results = m.records[:0], m.results[:0]
 }
 
-// prepare makes room for an entry and says where its records begin.
+// prepare grows the buffers for an entry and returns the index of its first record.
 func (m *Memory) prepare(ops int) int {
 	m.records = slices.Grow(m.records, ops)
 	m.results = slices.Grow(m.results, resultBytes*ops)

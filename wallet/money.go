@@ -6,8 +6,8 @@ import (
 	"math/bits"
 )
 
-// ErrOverflow is returned where an amount would leave the range of int64.
-var ErrOverflow = errors.New("amount leaves the 64-bit range")
+// ErrOverflow is returned if an amount does not fit into an int64.
+var ErrOverflow = errors.New("amount overflows 64 bits")
 
 // Add adds two amounts in minor units.
 func Add(a, b int64) (int64, error) {
@@ -39,8 +39,8 @@ func Mul(a int64, n uint64) (int64, error) {
 	return int64(lo), nil
 }
 
-// Cost gives what a round of a mode costs: stake × costX100 / 100. A cost that
-// is not a whole number of minor units is refused, never rounded.
+// Cost returns the cost of a round, stake × costX100 / 100. It never rounds, and
+// returns an error if the cost is not a whole number of minor units.
 func Cost(stakeMinor int64, costX100 uint32) (int64, error) {
 	product, err := Mul(stakeMinor, uint64(costX100))
 	if err != nil {
@@ -67,7 +67,7 @@ func (w wide) plus(v wide) wide {
 	return wide{hi, lo}
 }
 
-// narrow gives the total where it fits into 64 bits.
+// narrow converts the total to an int64, or returns ErrOverflow.
 func (w wide) narrow() (int64, error) {
 	if w.hi != uint64(int64(w.lo)>>63) {
 		return 0, ErrOverflow

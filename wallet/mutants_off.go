@@ -2,10 +2,10 @@
 
 package wallet
 
-// Seeded faults, each marked by an if where a real one would sit. They are
-// constants here, so that no program carries them. A build with the tag mutants
-// can switch one on to show that the chaos suite finds it; chaos/mutants
-// says what each of them breaks.
+// Mutants are deliberate bugs, each guarded by one of these flags. In a normal build
+// the flags are constants, so the bugs are compiled out. A build with the mutants tag
+// can enable one to show that the chaos suite detects it. Package chaos/mutants
+// describes them.
 const (
 	mutantNoDedupe            = false
 	mutantSnapshotWithoutKeys = false
@@ -18,6 +18,7 @@ const (
 	mutantLeaderRoundID       = false
 )
 
-// mutantNow and mutantRoll stand for what this package has none of.
+// mutantNow and mutantRoll are placeholders for the clock and the randomness that some
+// mutants use.
 func mutantNow() int64         { return 0 }
 func mutantRoll(n int64) int64 { return n }

@@ -2,8 +2,8 @@
 
 package wallet
 
-// See mutants_off.go. They are set before the first shard is made, and only read
-// after that.
+// See mutants_off.go. These variables must be set before the first shard is created,
+// and are read-only afterwards.
 var (
 	mutantNoDedupe            bool
 	mutantSnapshotWithoutKeys bool
@@ -19,9 +19,9 @@ var (
 	mutantRoll func(n int64) int64
 )
 
-// Mutants are the seeded faults of this package by their names. Those that need
-// what a wallet may not have get it here: nowMS reads a replica's own clock, roll
-// draws from 0 to below n.
+// Mutants returns the flags of this package's deliberate bugs by name. Some of the
+// bugs need a clock or randomness, which the package must not import. nowMS reads the
+// replica's clock, and roll returns a random number in [0, n).
 func Mutants(nowMS func() int64, roll func(n int64) int64) map[string]*bool {
 	mutantNow, mutantRoll = nowMS, roll
 	return map[string]*bool{
@@ -37,7 +37,8 @@ func Mutants(nowMS func() int64, roll func(n int64) int64) map[string]*bool {
 	}
 }
 
-// ReadNow answers a read outside of an entry, nil where there is no wallet.
+// ReadNow serves a read without going through the log. It returns nil if the wallet
+// does not exist.
 func (s *Shard) ReadNow(o *Read) *Result {
 	res, err := o.apply(s)
 	if err != nil {

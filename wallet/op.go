@@ -37,11 +37,12 @@ type (
 	}
 )
 
-// Meta is what every operation says about its origin.
+// Meta records who requested an operation and why. Every operation embeds it.
 type Meta struct {
-	// Actor is who asked: a token's subject, never a player's own id.
+	// Actor identifies the requester. It is never a player's own id.
 	Actor string
-	// Reason is a person's or a rule's, where one is due.
+	// Reason is the justification given by a person or an automatic rule. Only some
+	// operations require it.
 	Reason string
 }
 
@@ -49,10 +50,10 @@ func (m *Meta) encode(w *writer) { w.string(m.Actor); w.string(m.Reason) }
 
 func (m *Meta) decode(r *reader) { m.Actor = r.string(); m.Reason = r.string() }
 
-// checkOrigin bounds what an operation says about where it came from.
+// checkOrigin checks the lengths of the actor and the reason.
 func (m *Meta) checkOrigin() error {
 	if len(m.Actor) > maxOriginBytes || len(m.Reason) > maxOriginBytes {
-		return refuse(CodeInvalid, "actor and reason have at most %d bytes each", maxOriginBytes)
+		return refuse(CodeInvalid, "actor and reason may have at most %d bytes each", maxOriginBytes)
 	}
 	return nil
 }
@@ -78,20 +79,20 @@ func versionIf(used bool, version uint8) uint8 {
 // could name one kind and encode the fields of another.
 func ownOp(op Op) bool { return op != nil && op.Kind().known() && kinds[op.Kind()].goType.is(op) }
 
-// CheckOp says why an operation must not be put into an entry at all: Apply
-// would not refuse it but stop every replica, because its bytes are over the
-// codec's limits or it asks for a version this build does not have.
+// CheckOp returns an error if op must be kept out of the log, because applying it
+// would stop every replica. That is the case if it exceeds the codec's limits or
+// activates a version that this build does not support.
 func CheckOp(op Op) error {
 	if a, ok := op.(*Activate); ok && a.Version > Version {
-		return refuse(CodeUnsupportedVersion, "this build knows versions up to %d", Version)
+		return refuse(CodeUnsupportedVersion, "this build supports ledger versions up to %d", Version)
 	}
 	b := EncodeOp(op)
 	if len(b) > maxBytes {
-		return refuse(CodeInvalid, "an operation has at most %d bytes", maxBytes)
+		return refuse(CodeInvalid, "an operation may have at most %d bytes", maxBytes)
 	}
 	back, err := DecodeOp(b)
 	if err != nil {
-		return refuse(CodeInvalid, "the operation cannot be read back: %v", err)
+		return refuse(CodeInvalid, "the operation cannot be decoded: %v", err)
 	}
 	if !bytes.Equal(EncodeOp(back), b) {
 		return fmt.Errorf("check operation %s: encoding is not canonical", op.Kind())

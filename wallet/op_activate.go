@@ -2,7 +2,7 @@ package wallet
 
 import "fmt"
 
-// Activate raises the version whose behaviour Apply follows.
+// Activate raises the shard's active ledger version.
 type Activate struct {
 	Meta
 	Version uint8
@@ -20,13 +20,13 @@ func (o *Activate) apply(s *Shard) (*Result, error) {
 		return nil, fmt.Errorf("activate version %d: %w", o.Version, ErrUnsupported)
 	}
 	if o.Version <= s.version {
-		return nil, refuse(CodeInvalid, "version %d is active already", s.version)
+		return nil, refuse(CodeInvalid, "version %d is already active", s.version)
 	}
 	if s.version < versionPacked && o.Version >= versionPacked {
 		s.packAll()
 	}
 	if s.version < versionBrief && o.Version >= versionBrief {
-		s.cashKeys.settle()
+		s.cashKeys.sortExpired()
 	}
 	s.version = o.Version
 	return &Result{}, nil

@@ -5,37 +5,41 @@ import (
 	"fmt"
 )
 
-// Blocked says what is kept from a player, bit by bit.
+// Blocked is a bit set of the actions that a player may not take.
 type Blocked uint8
 
-// What an operator may keep from a player. Values are written into the log.
+// The actions that an operator can block. The values are stored in the log.
 const (
-	// BlockedPlay refuses new sessions and every step. Open rounds wait for two persons
-	// or for the end of the block.
+	// BlockedPlay refuses new sessions and all of the player's steps. Open rounds stay
+	// open until staff resolve them or the block is lifted.
 	BlockedPlay Blocked = 1
-	// BlockedDeposit refuses deposits, BlockedWithdraw withdrawals. Reversals go on.
+	// BlockedDeposit refuses deposits, and BlockedWithdraw refuses withdrawals.
+	// Reversals are never blocked.
 	BlockedDeposit  Blocked = 2
 	BlockedWithdraw Blocked = 4
 
 	blockedAll = BlockedPlay | BlockedDeposit | BlockedWithdraw
 )
 
-// Block keeps a player from a wallet, or lets him back. It needs version 5. With a Lookup
-// in place of the wallet it keeps the person from new wallets of this shard's directory.
+// Block is an operator's order to block or unblock the player of a wallet. If Lookup
+// is set instead of Wallet, it controls whether the player can claim new wallets in
+// this shard's player directory. It requires version 5.
 type Block struct {
 	Meta
 	Wallet ID
 	// Lookup is a keyed digest of operator and player. It never reaches the journal.
 	Lookup Hash
-	// Key names the order: a late copy of it is answered and changes nothing.
+	// Key is the idempotency key. A retry returns the first result and changes
+	// nothing.
 	Key string
-	// Person gave the order.
+	// Person is the staff member who gave the order.
 	Person string
-	// Blocked is what is kept from the player from now on, 0 for nothing.
+	// Blocked replaces the set of blocked actions. 0 unblocks the player.
 	Blocked Blocked
-	// Number puts the orders about a player in order, for his wallets and directories that get
-	// them at different times: OrderNumber of the place where the first directory has it. One
-	// that comes after a later order changes nothing. 0 asks that directory for a place.
+	// Number sequences the orders for one player, which can reach the player's wallets
+	// and directory shards in any order. An order is ignored if one with a higher
+	// number has been applied. The first directory shard receives 0, and the
+	// OrderNumber of its record is then sent to all others.
 	Number uint64
 }
 
@@ -64,7 +68,7 @@ func (o *Block) redacted() Op {
 	return &c
 }
 
-// apply carries an order out.
+// apply updates the block of a wallet, or of a player in the directory.
 func (o *Block) apply(s *Shard) (*Result, error) {
 	if o.Wallet.IsZero() {
 		return s.blockPerson(o)
@@ -80,7 +84,7 @@ func (o *Block) apply(s *Shard) (*Result, error) {
 		return nil, err
 	}
 	if a.block.late(o) {
-		return s.again(answer{seq: a.block.seq}), nil
+		return s.repeatResult(savedResult{seq: a.block.seq}), nil
 	}
 	if a.block == nil {
 		a.block = &block{}
@@ -88,27 +92,31 @@ func (o *Block) apply(s *Shard) (*Result, error) {
 	a.block.carryOut(o, s.seq+1)
 	s.keepOrder(o)
 	a.seq++
-	return s.about(a), nil
+	return s.walletResult(a), nil
 }
 
-// OrderNumber is the number of an order that a shard recorded. A recovered shard counts on
-// from an earlier sequence, in a later epoch.
+// OrderNumber returns the Block.Number of the order recorded at the given position.
+// The epoch is in the high bits, because a recovered shard may reuse sequences in a
+// later epoch.
 func OrderNumber(epoch uint32, seq uint64) uint64 { return uint64(epoch)<<40 | seq }
 
-// block is what was ordered about the player of a wallet, nil where nothing ever was.
+// block is a player's current block state. It is nil if the player has never had a
+// Block operation.
 type block struct {
 	now Blocked
-	// tokens counts the orders that ended the player's tokens.
+	// tokens counts the orders that revoked the player's tokens.
 	tokens uint64
-	// seq is the sequence of the last order, number that of the last one that had any.
+	// seq is the journal sequence of the last order. number is the highest
+	// Block.Number applied.
 	seq, number uint64
 }
 
-// late says whether a later order than this one was carried out already.
+// late reports whether a newer order than o has already been applied.
 func (b *block) late(o *Block) bool { return b != nil && o.Number != 0 && o.Number < b.number }
 
-// orderKey names an order about a wallet or a person. It stands among the transaction ids,
-// none of which leads to the same bytes, and answers for as long as they do.
+// orderKey returns the idempotency key of an order, scoped to its wallet or player.
+// The key is stored with the transaction ids and expires like them. The "order" suffix
+// keeps it from colliding with one.
 func (s *Shard) orderKey(o *Block) (key cashKey) {
 	about := string(o.Wallet[:])
 	if o.Wallet.IsZero() {
@@ -124,20 +132,21 @@ func (o *Block) digest() Hash {
 	return sha256.Sum256([]byte{domainRequest, byte(KindBlock), byte(o.Blocked)})
 }
 
-// decidedOrder finds the answer that an order was given.
+// decidedOrder looks up an order's idempotency key. It returns nil, nil if the key is
+// new.
 func (s *Shard) decidedOrder(o *Block) (*Result, error) {
 	switch rec, found, old := s.cashOf(s.orderKey(o)); {
 	case old:
 		return nil, &Refusal{
 			Effect: Unknown, Code: CodeKeyExpired,
-			Detail: fmt.Sprintf("order %q was carried out longer ago than keys are kept: look at the wallet", o.Key),
+			Detail: fmt.Sprintf("idempotency key %q was used before and has expired: read the wallet to see whether it is blocked", o.Key),
 		}
 	case !found:
 		return nil, nil
 	case rec.request != s.cashDigest(o.digest()):
-		return nil, refuse(CodeKeyReused, "order %q was another one", o.Key)
+		return nil, refuse(CodeKeyReused, "idempotency key %q was used for a different block or unblock", o.Key)
 	default:
-		return s.again(rec.answer), nil
+		return s.repeatResult(rec.saved), nil
 	}
 }
 
@@ -145,7 +154,7 @@ func (s *Shard) keepOrder(o *Block) {
 	s.keepCash(s.orderKey(o), &cashRecord{request: s.cashDigest(o.digest()), kind: KindBlock})
 }
 
-// blocked refuses what is kept from the player.
+// blocked returns a refusal if the action is blocked for the wallet's player.
 func (a *account) blocked(what Blocked) error {
 	if a.block == nil || a.block.now&what == 0 {
 		return nil
@@ -160,21 +169,22 @@ func (b *block) carryOut(o *Block, seq uint64) {
 	}
 }
 
-// check says why an order cannot be carried out.
+// check validates the fields of the order.
 func (o *Block) check() error {
 	switch {
 	case o.Key == "" || len(o.Key) > maxKeyBytes || !validName(o.Person):
-		return refuse(CodeInvalid, "an order names its key and the person who gives it, in 1 to %d bytes each", maxKeyBytes)
+		return refuse(CodeInvalid, "a block or unblock needs a key and a person, of 1 to %d bytes each", maxKeyBytes)
 	case o.Reason == "":
-		return refuse(CodeInvalid, "an order needs a reason")
+		return refuse(CodeInvalid, "a block or unblock needs a reason")
 	case o.Blocked&^blockedAll != 0 || o.Blocked != 0 && o.Blocked&BlockedPlay == 0:
-		return refuse(CodeInvalid, "who is blocked from anything is blocked from play")
+		return refuse(CodeInvalid, "a block must include play, and may add only deposits and withdrawals")
 	}
 	return o.checkOrigin()
 }
 
-// blockPerson keeps a person from new wallets. The directory has the order where it has the
-// wallets of persons: as one of no currency, with the block in place of a name.
+// blockPerson applies an order to the player directory, which controls whether the
+// player can claim new wallets. The block is stored as a Claim without a wallet or
+// currency, whose Identity field holds the packed block.
 func (s *Shard) blockPerson(o *Block) (*Result, error) {
 	b, err := s.personBlock(o.Lookup)
 	if err != nil {
@@ -187,7 +197,7 @@ func (s *Shard) blockPerson(o *Block) (*Result, error) {
 		return nil, err
 	}
 	if b.late(o) {
-		return s.again(answer{seq: b.seq}), nil
+		return s.repeatResult(savedResult{seq: b.seq}), nil
 	}
 	if b == nil {
 		b = &block{}
@@ -203,10 +213,11 @@ func (s *Shard) blockPerson(o *Block) (*Result, error) {
 	return &Result{}, nil
 }
 
-// personBlock gives what was ordered about a person, nil for nothing.
+// personBlock returns a player's block state from the directory, or nil if there is
+// none.
 func (s *Shard) personBlock(lookup Hash) (*block, error) {
 	if lookup.IsZero() {
-		return nil, refuse(CodeInvalid, "an order names a wallet or a person")
+		return nil, refuse(CodeInvalid, "a block or unblock needs a wallet or a player")
 	}
 	held, err := s.claimed(lookup)
 	if held == nil || err != nil {
@@ -214,13 +225,13 @@ func (s *Shard) personBlock(lookup Hash) (*block, error) {
 	}
 	b, r := &block{}, &reader{b: held.Identity}
 	if b.unpack(r); r.done() != nil || !held.Wallet.IsZero() {
-		return nil, refuse(CodeInvalid, "the lookup is that of a wallet")
+		return nil, refuse(CodeInvalid, "the lookup digest identifies a wallet, not a player")
 	}
 	return b, nil
 }
 
-// mayClaim refuses a new wallet to a person who is blocked. Claims of before version 5
-// do not name the person.
+// mayClaim refuses a new wallet if the player is blocked. Claims from before version 5
+// have no Person digest and always pass.
 func (s *Shard) mayClaim(o *Claim) error {
 	if o.Person.IsZero() {
 		return nil

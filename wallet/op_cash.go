@@ -13,7 +13,7 @@ type Cash struct {
 	TransactionID string
 	AmountMinor   int64
 	Currency      string
-	// Approver is the second person, where the profile demands one.
+	// Approver is the second approver, if the operator's profile requires one.
 	Approver string
 }
 
@@ -29,11 +29,12 @@ func (o *Cash) encode(w *writer) {
 
 func (o *Cash) decode(r *reader) {
 	o.Meta.decode(r)
-	o.Operator, o.Wallet, o.TransactionID = r.string(), r.id(), r.once()
+	o.Operator, o.Wallet, o.TransactionID = r.string(), r.id(), r.uniqueString()
 	o.AmountMinor, o.Currency, o.Approver = r.int(), r.string(), r.string()
 }
 
-// digest names the body of a cash request; who asked and why is not part of it.
+// digest hashes the fields that a retry must repeat. The actor, approver and reason
+// are not included.
 func (o *Cash) digest(k Kind) Hash {
 	b := append(make([]byte, 0, 64), domainRequest, byte(k))
 	b = appendInt(append(b, o.Wallet[:]...), o.AmountMinor)
@@ -41,7 +42,7 @@ func (o *Cash) digest(k Kind) Hash {
 }
 
 func (o *Cash) remember(s *Shard, res *Result) {
-	s.answerCash(o.Operator, o.TransactionID, res)
+	s.saveCashResult(o.Operator, o.TransactionID, res)
 }
 
 func (s *Shard) checkCash(o *Cash) (*account, error) {
@@ -53,7 +54,7 @@ func (s *Shard) checkCash(o *Cash) (*account, error) {
 		return nil, err
 	}
 	if len(o.Approver) > maxOriginBytes {
-		return nil, refuse(CodeInvalid, "an approver has at most %d bytes", maxOriginBytes)
+		return nil, refuse(CodeInvalid, "an approver's name may have at most %d bytes", maxOriginBytes)
 	}
 	if o.AmountMinor <= 0 {
 		return nil, refuse(CodeInvalid, "the amount is %d; it must be at least 1", o.AmountMinor)
@@ -86,7 +87,7 @@ func (o *Deposit) apply(s *Shard) (*Result, error) {
 		return nil, err
 	}
 	if o.AmountMinor > math.MaxInt64-a.balance-a.exposure() {
-		return nil, refuse(CodeOverflow, "balance and open rounds would leave the 64-bit range")
+		return nil, refuse(CodeOverflow, "balance and open rounds would overflow 64 bits")
 	}
 	return s.moveCash(a, o.AmountMinor, key, &cashRecord{request: s.cashDigest(o.digest(KindDeposit)), kind: KindDeposit, amount: o.AmountMinor})
 }

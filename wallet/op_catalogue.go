@@ -1,7 +1,8 @@
 package wallet
 
-// Catalogue sets what this shard runs under a game's name. It is part of the
-// shard, so that no retry can meet another module than its first attempt.
+// Catalogue sets the module that this shard runs for a game. The choice is replicated
+// with the shard, so that a retry cannot run a different module than the first attempt
+// did.
 type Catalogue struct {
 	Meta
 	Game          string
@@ -11,7 +12,7 @@ type Catalogue struct {
 	Modes         []Mode
 	MinStakeMinor int64
 	MaxStakeMinor int64
-	// StakeLimits go before those two; they need version 5.
+	// StakeLimits override MinStakeMinor and MaxStakeMinor. They require version 5.
 	StakeLimits []StakeLimit
 }
 
@@ -40,11 +41,11 @@ func (o *Catalogue) decode(r *reader) {
 
 func (o *Catalogue) fieldsVersion() uint8 { return versionIf(len(o.StakeLimits) != 0, versionFair) }
 
-// apply sets a game outside the registry, or moves the operator's switch of
-// one that the registry governs.
+// apply configures the game. If the registry manages the game, it keeps the builds and
+// only halts or resumes the game.
 func (o *Catalogue) apply(s *Shard) (*Result, error) {
 	if !validName(o.Game) || o.Digest.IsZero() || len(o.Version) > maxNameBytes {
-		return nil, refuse(CodeInvalid, "a catalogue entry needs a game, a digest and stake limits from 1")
+		return nil, refuse(CodeInvalid, "a catalogue entry needs a valid game name, version and digest")
 	}
 	if err := s.checkLimits(o.MinStakeMinor, o.MaxStakeMinor, o.StakeLimits); err != nil {
 		return nil, err
@@ -55,7 +56,7 @@ func (o *Catalogue) apply(s *Shard) (*Result, error) {
 	held := s.games[o.Game]
 	governed := held != nil && held.release.RegistrySeq != 0
 	if governed && !held.release.runs(o.Digest) {
-		return nil, refuse(CodeStaleRelease, "the registry of releases decides which build of %q runs", o.Game)
+		return nil, refuse(CodeStaleRelease, "the release registry decides which build of %q runs", o.Game)
 	}
 	if _, quarantined := s.quarantined[o.Digest]; quarantined && o.Enabled {
 		if o.Reason == "" {
@@ -78,7 +79,7 @@ func gameOf(o *Catalogue) *game {
 	}}
 }
 
-// catalogue gives the entry a game would have been set by; Enabled is left out.
+// catalogue converts the game to a Catalogue operation. It does not set Enabled.
 func (g *game) catalogue() *Catalogue {
 	r, b := &g.release, &g.release.Live
 	if b.Digest.IsZero() && r.Canary != nil {

@@ -1,9 +1,9 @@
 package wallet
 
-// Claim binds (operator, player, currency) to a wallet surrogate, once. Lookup
-// is a keyed digest of the three; Identity is the player's id sealed under a
-// key of its own, which is WrappedKey. Neither Lookup nor WrappedKey reaches
-// the journal, so that destroying them erases the person.
+// Claim assigns a wallet id to an (operator, player, currency) triple. The first claim
+// wins. Lookup is a keyed digest of the triple. Identity is the player's id, encrypted
+// under its own key, which is stored in WrappedKey. Lookup and WrappedKey are never
+// journaled, so deleting them from the state erases the player's identity.
 type Claim struct {
 	Meta
 	Operator   string
@@ -12,8 +12,8 @@ type Claim struct {
 	Lookup     Hash
 	Identity   []byte
 	WrappedKey []byte
-	// Person is the digest by which a block of the player is found, from version 5 on. It
-	// does not reach the journal either.
+	// Person is the digest under which the player's block is stored. It requires
+	// version 5 and is never journaled.
 	Person Hash
 }
 

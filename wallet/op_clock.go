@@ -2,9 +2,9 @@ package wallet
 
 import "slices"
 
-// Clock anchors shard time: the wall clocks a majority of voters just reported,
-// in milliseconds since 1970. The median counts, so that one clock that runs
-// hours ahead cannot carry the shard along.
+// Clock sets the anchor from which shard time advances. ReadingsMS are the current
+// wall clocks of a quorum of voters, in Unix milliseconds. The median is used, so that
+// a single wrong clock cannot move shard time.
 type Clock struct {
 	Meta
 	ReadingsMS []int64
@@ -28,15 +28,15 @@ func (o *Clock) decode(r *reader) {
 	}
 }
 
-// apply takes the lower median, so that half the voters running ahead cannot
-// move the shard's time on their own.
+// apply uses the lower median, so shard time stays correct even if half of the voters'
+// clocks run ahead.
 func (o *Clock) apply(s *Shard) (*Result, error) {
 	if len(o.ReadingsMS) == 0 || len(o.ReadingsMS) > maxReadings {
 		return nil, refuse(CodeInvalid, "a clock anchor needs 1 to %d readings, not %d", maxReadings, len(o.ReadingsMS))
 	}
 	readings := slices.Sorted(slices.Values(o.ReadingsMS))
 	if readings[0] <= 0 || readings[len(readings)-1] > maxTimeMS || len(s.proposer) > maxNameBytes {
-		return nil, refuse(CodeInvalid, "a clock reading is from 1 to %d ms, by a proposer of at most %d bytes", maxTimeMS, maxNameBytes)
+		return nil, refuse(CodeInvalid, "a clock reading must be 1 to %d ms, and the proposer's name at most %d bytes", maxTimeMS, maxNameBytes)
 	}
 	if s.version >= versionFair {
 		return s.agree(readings, o.Reason), nil
@@ -46,19 +46,21 @@ func (o *Clock) apply(s *Shard) (*Result, error) {
 	return &Result{}, nil
 }
 
-// ClockJump is what the result of a Clock names as its incident where the voters' clocks
-// were not believed.
+// ClockJump is the Result.Incident of a Clock operation whose readings were rejected
+// as an implausible jump.
 const ClockJump = "clock_jump"
 
-// agree takes the readings of the voters' clocks, in order, as the shard's time from
-// version 5 on. Half of the voters cannot move it, whichever way they are wrong.
+// agree sets shard time from the voters' sorted clock readings, since version 5. Half
+// of the voters cannot move it in either direction.
 //
-// A jump by more than an hour is believed where the shard may have stood still for that
-// long: no voter says that it has not, and the proposer did not measure it either. An
-// operator's reason decides in any other case; without one the time goes on as it did.
-// What is measured from a time that was only guessed so denies nothing.
-// So most voters' clocks can be wrong at once, and where that was believed, time comes
-// back with them.
+// A jump of more than an hour is accepted if the shard could have been down for that
+// long. It is rejected if any voter's clock is still near the expected time, or if it
+// is a forward jump that contradicts the proposer's monotonic clock. Time then
+// continues from the expected value. A measurement from an anchor that was itself a
+// guess (see Shard.guessed) does not count. A reason from an operator forces the jump.
+//
+// Most clocks can be wrong at once, so a wrong jump may be accepted. Shard time moves
+// back when the clocks are corrected.
 func (s *Shard) agree(readings []int64, reason string) *Result {
 	expected, measured := s.nowMS, s.anchorMS != 0 && s.proposer == s.anchorBy && s.sinceMS > 0 && s.sinceMS <= maxTimeMS
 	if measured {
@@ -89,8 +91,8 @@ func (s *Shard) agree(readings []int64, reason string) *Result {
 
 func jumps(fromMS, toMS int64) bool { return toMS-fromMS > clockJumpMS || fromMS-toMS > clockJumpMS }
 
-// age gives the shard time since a moment of it. What lies ahead was noted before time
-// was set back, and is as old as that at least.
+// age returns the shard time that has passed since ms. A timestamp in the future was
+// recorded before shard time was set back, so its age is counted from that correction.
 func (s *Shard) age(ms int64) int64 { return age(ms, s.nowMS, s.setBackMS) }
 
 func age(ms, nowMS, setBackMS int64) int64 {

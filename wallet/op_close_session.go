@@ -25,15 +25,16 @@ func (o *CloseSession) decode(r *reader) {
 	o.Wallet, o.Session, o.Seed = r.id(), r.uint(), r.hash()
 }
 
-// ClosingSession is what a proposer needs to reveal a seed.
+// ClosingSession holds the data that a proposer needs to reveal a session's seed.
 type ClosingSession struct {
 	Sealed     []byte
 	KeyID      string
 	Commitment Hash
 }
 
-// PrepareClose says what a CloseSession must reveal, or that the session is
-// closed already (a result), or why it would be refused.
+// PrepareClose returns the sealed seed that a CloseSession must reveal. It returns a
+// result instead if the session is already closed, or a refusal if it cannot be
+// closed.
 func (s *Shard) PrepareClose(wallet ID, number uint64) (ClosingSession, *Result, error) {
 	a := s.account(wallet)
 	if a == nil {
@@ -42,10 +43,10 @@ func (s *Shard) PrepareClose(wallet ID, number uint64) (ClosingSession, *Result,
 	ses, open := a.find(number)
 	switch {
 	case ses != nil && !open:
-		if ses.dead || ses.closing == (answer{}) {
-			return ClosingSession{}, nil, refuse(CodeSessionExpired, "session %s ended with its epoch", Ref{wallet, number})
+		if ses.dead || ses.closing == (savedResult{}) {
+			return ClosingSession{}, nil, refuse(CodeSessionExpired, "session %s ended when the cluster was recovered", Ref{wallet, number})
 		}
-		return ClosingSession{}, s.again(ses.closing), nil
+		return ClosingSession{}, s.repeatResult(ses.closing), nil
 	case ses == nil && number != 0 && number <= a.lastSession:
 		return ClosingSession{}, nil, alreadyDecided(wallet, number)
 	case ses == nil:
@@ -53,7 +54,7 @@ func (s *Shard) PrepareClose(wallet ID, number uint64) (ClosingSession, *Result,
 	case ses.round != nil:
 		return ClosingSession{}, nil, refuse(CodeRoundOpen, "round %s is open: finish it first", Ref{wallet, ses.round.number})
 	}
-	f := ses.fix()
+	f := ses.fixedPart()
 	return ClosingSession{Sealed: slices.Clone(f.sealed), KeyID: f.keyID, Commitment: f.commitment}, nil, nil
 }
 
@@ -67,36 +68,37 @@ func (o *CloseSession) apply(s *Shard) (*Result, error) {
 	}
 	a := s.account(o.Wallet)
 	ses, _ := a.find(o.Session)
-	commitment := ses.fix().commitment
+	commitment := ses.fixedPart().commitment
 	if SeedCommitment(o.Seed) != commitment {
 		return nil, refuse(CodeBadSeed, "the revealed seed does not match its commitment")
 	}
 	s.endSession(a, ses)
 	a.seq++
-	res := s.about(a)
+	res := s.walletResult(a)
 	res.Game, res.Session, res.Commitment, res.Seed = ses.game, ses.number, commitment, o.Seed
 	return res, nil
 }
 
 func (o *CloseSession) remember(s *Shard, res *Result) {
 	ses, _ := s.account(o.Wallet).find(o.Session)
-	ses.closing = s.answerOf(res)
+	ses.closing = s.saveResult(res)
 }
 
-// endSession moves a session to the few closed ones that are kept.
+// endSession moves a session to the wallet's list of recently closed sessions.
 func (s *Shard) endSession(a *account, ses *session) {
 	a.sessions = slices.DeleteFunc(a.sessions, func(x *session) bool { return x == ses })
 	if ses.fixed.sealed = nil; s.version >= versionPacked {
 		ses.retire()
 	}
-	a.closed = append(a.ended(), ses)
+	a.closed = append(a.closedSessions(), ses)
 	if len(a.closed) > retainedSessions {
 		a.closed = slices.Delete(a.closed, 0, len(a.closed)-retainedSessions)
 	}
 }
 
-// alreadyDecided is the answer for keys that left the retained window: they
-// are looked up in the journal, never executed again.
+// alreadyDecided returns the refusal for a retry whose result is no longer retained.
+// The caller must look the result up in the journal. The request is never executed
+// again.
 func alreadyDecided(wallet ID, session uint64) error {
 	return &Refusal{
 		Effect: Unknown, Code: CodeAlreadyDecided,

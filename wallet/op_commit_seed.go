@@ -2,9 +2,9 @@ package wallet
 
 import "slices"
 
-// CommitSeed seals the seed of a wallet's next session, before anybody can know
-// the player's part of it: whoever draws a seed after that could try many until it
-// likes the outcomes. It needs version 5.
+// CommitSeed commits to the server seed of a wallet's next session before the client
+// seed is known. A server that chose its seed afterwards could try many and keep a
+// favourable one. It requires version 5.
 type CommitSeed struct {
 	Meta
 	Wallet ID
@@ -49,12 +49,13 @@ func (o *CommitSeed) apply(s *Shard) (*Result, error) {
 	case o.Session != basis.Session || o.Epoch != basis.Epoch:
 		return nil, refuseRetryable(CodeStaleEvaluation, "the seed was sealed for session %d of epoch %d", o.Session, o.Epoch)
 	case !validSeal(o.Commitment, o.Sealed, o.KeyID):
-		return nil, refuse(CodeInvalid, "a seed is committed by its seal and its commitment")
+		return nil, refuse(CodeInvalid, "committing a seed needs the sealed seed, its key id and its commitment")
 	}
 	a := s.account(o.Wallet)
 	a.next = &Committed{Commitment: o.Commitment, Sealed: o.Sealed, KeyID: o.KeyID, epoch: s.epoch, atMS: s.nowMS}
-	// The wallet's sequence counts what its owner did: this only prepares for it.
-	res := s.about(a)
+	// a.seq is not incremented. It counts the wallet's activity, and this operation
+	// only prepares a session.
+	res := s.walletResult(a)
 	res.Session, res.Commitment = o.Session, o.Commitment
 	if v, ok := s.View(o.Wallet); ok {
 		res.View = &v
@@ -62,7 +63,7 @@ func (o *CommitSeed) apply(s *Shard) (*Result, error) {
 	return res, nil
 }
 
-// Committed is the sealed seed that the next session of a wallet takes.
+// Committed is the sealed seed that a wallet's next session must use.
 type Committed struct {
 	Commitment Hash
 	Sealed     []byte
@@ -72,9 +73,9 @@ type Committed struct {
 	atMS  int64
 }
 
-// committedNext gives the seed that a wallet's next session takes, nil for none. One of
-// an earlier epoch died with it. One that nobody used for as long as a session may last
-// holds for nothing any more: the key that sealed it may be gone.
+// committedNext returns the seed for the wallet's next session, or nil if there is no
+// valid one. A seed from an earlier epoch is invalid. An unused seed expires after the
+// maximum session age, because the key that sealed it may have been deleted.
 func (s *Shard) committedNext(a *account) *Committed {
 	if a.next == nil || a.next.epoch != s.epoch || s.age(a.next.atMS) >= sessionAgeMS {
 		return nil
@@ -82,16 +83,17 @@ func (s *Shard) committedNext(a *account) *Committed {
 	return a.next
 }
 
-// PrepareCommit says for which session and epoch a seed must be sealed, or that the
-// wallet has one already. Only time and a new epoch end one: whoever could replace it
-// would draw until it likes the outcomes.
+// PrepareCommit returns the session and epoch for which a seed must be sealed, and
+// reports whether the wallet already has a committed seed. A committed seed cannot be
+// replaced until it expires or a new epoch begins. Otherwise a server could redraw it
+// until the outcomes were favourable.
 func (s *Shard) PrepareCommit(wallet ID) (SessionBasis, bool, error) {
 	a := s.account(wallet)
 	switch {
 	case a == nil:
 		return SessionBasis{}, false, refuse(CodeUnknownWallet, "no wallet %s", wallet)
 	case s.version < versionFair:
-		return SessionBasis{}, false, refuseRetryable(CodeUnsupportedVersion, "seeds are committed ahead from version %d on, active is %d", versionFair, s.version)
+		return SessionBasis{}, false, refuseRetryable(CodeUnsupportedVersion, "committing a seed needs ledger version %d, but version %d is active", versionFair, s.version)
 	}
 	return SessionBasis{Session: a.lastSession + 1, Epoch: s.epoch}, s.committedNext(a) != nil, nil
 }
@@ -100,11 +102,12 @@ func validSeal(commitment Hash, sealed []byte, keyID string) bool {
 	return len(sealed) > 0 && len(sealed) <= maxSealBytes && !commitment.IsZero() && validName(keyID)
 }
 
-// takeCommitted holds a new session to the seed that was committed for it.
+// takeCommitted checks that a new session uses the committed seed, if there is one,
+// and consumes that seed.
 func (s *Shard) takeCommitted(a *account, o *OpenSession) error {
 	next := s.committedNext(a)
 	if next != nil && (o.Commitment != next.Commitment || o.KeyID != next.KeyID || !slices.Equal(o.Sealed, next.Sealed)) {
-		return refuseRetryable(CodeStaleEvaluation, "the session takes the seed that was committed for it")
+		return refuseRetryable(CodeStaleEvaluation, "the session must use the seed that was committed for it")
 	}
 	a.next = nil
 	return nil

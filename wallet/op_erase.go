@@ -1,6 +1,6 @@
 package wallet
 
-// Erase destroys the directory entry of a person.
+// Erase deletes the directory entry that links a player to a wallet.
 type Erase struct {
 	Meta
 	Wallet ID
@@ -23,7 +23,7 @@ func (o *Erase) redacted() Op {
 func (o *Erase) apply(s *Shard) (*Result, error) {
 	held, err := s.claimed(o.Lookup)
 	if err != nil || held == nil || held.Wallet != o.Wallet {
-		return nil, refuse(CodeUnknownWallet, "no person is recorded for this wallet")
+		return nil, refuse(CodeUnknownWallet, "no player is recorded for this wallet")
 	}
 	s.dropClaim(o.Lookup)
 	return &Result{Wallet: o.Wallet}, nil

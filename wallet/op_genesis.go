@@ -1,6 +1,6 @@
 package wallet
 
-// Genesis founds a shard: the first operation of its log.
+// Genesis initialises a shard. It is the first operation in the shard's log.
 type Genesis struct {
 	Meta
 	Cluster string
@@ -28,7 +28,7 @@ func (o *Genesis) apply(s *Shard) (*Result, error) {
 		return nil, refuse(CodeAlreadyInitialised, "the shard belongs to cluster %s", s.cluster)
 	}
 	if !validName(o.Cluster) || o.Epoch == 0 {
-		return nil, refuse(CodeInvalid, "a genesis names a cluster in 1 to %d bytes and an epoch from 1", maxNameBytes)
+		return nil, refuse(CodeInvalid, "a genesis needs a cluster id of 1 to %d bytes and an epoch of at least 1", maxNameBytes)
 	}
 	s.cluster, s.number, s.epoch = o.Cluster, o.Shard, o.Epoch
 	s.chain = Origin(o.Cluster, o.Shard, o.Epoch)

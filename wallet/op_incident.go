@@ -1,12 +1,12 @@
 package wallet
 
-// Incident records that the module failed at a step. Nothing is debited for a
-// round not yet open; an open round freezes until it is resolved.
+// Incident records that the module failed during a step. If it was the first step of a
+// round, nothing is debited. Otherwise the round is frozen until it is resolved.
 type Incident struct {
 	Meta
 	PlayRequest
 	Basis
-	// Trap names what the module did, e.g. "trap" or "bad_output".
+	// Trap is the kind of failure, such as "trap" or "bad_output".
 	Trap        string
 	DrawsDigest Hash
 	Draws       uint32
@@ -37,9 +37,9 @@ func (o *Incident) fieldsVersion() uint8 {
 	return versionIf(o.Meter != 0 || o.Fuel != 0 || o.Person != "", versionFair)
 }
 
-// apply records a module's failure: the step is decided, the nonce used up,
-// nothing debited, and the module takes no new rounds in this shard. The number
-// of a round that failed to open is used up too, so that it names one thing.
+// apply commits the step, consumes its nonce and quarantines the module in this shard.
+// It debits nothing. If the round failed to open, its number is consumed too, so that
+// the number stays unique.
 func (o *Incident) apply(s *Shard) (*Result, error) {
 	ev, repeat, err := s.PreparePlay(o.PlayRequest)
 	if repeat != nil || err != nil {
@@ -52,7 +52,7 @@ func (o *Incident) apply(s *Shard) (*Result, error) {
 		return nil, err
 	}
 	if !validName(o.Trap) {
-		return nil, refuse(CodeInvalid, "an incident names what happened")
+		return nil, refuse(CodeInvalid, "an incident must name the kind of failure")
 	}
 	a := s.account(o.Wallet)
 	ses, _ := a.find(o.Session)
@@ -60,7 +60,7 @@ func (o *Incident) apply(s *Shard) (*Result, error) {
 	s.quarantined[o.Digest] = struct{}{}
 	s.countIncident(o.Digest, ev.mode.Name)
 	a.seq++
-	res := s.about(a)
+	res := s.walletResult(a)
 	if r := ses.round; r != nil {
 		r.frozen = true
 		res.RoundWinMinor = r.winMinor

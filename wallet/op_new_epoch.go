@@ -1,15 +1,14 @@
 package wallet
 
-// NewEpoch ends the log of a lost or restored cluster and begins that of a new
-// one (PROTOCOL 22): what the shard holds may be older than what the old cluster
-// acknowledged, so nothing that was drawn before it may be drawn on.
+// NewEpoch ends the log of a lost or restored cluster and begins the log of a new one
+// (PROTOCOL 22). The recovered state may lack operations that the old cluster
+// acknowledged, so no earlier seed may be used again.
 //
-// Its record is the seam. It is the last that links to the old log's head and
-// the first of the new epoch: its input names cluster and epoch, its leaf covers
-// the epoch, and every later hash follows from it. So the hash after it is the
-// new log's origin, and no hash of the new log is one of the old. Sequences go
-// on, so that keys decided before are found in the same journal; a place in the
-// ledger is (epoch, sequence).
+// Its record joins the two logs. It links to the old log's head and is the first
+// record of the new epoch. Its input names the cluster and the epoch, and its leaf
+// covers the epoch, so no later hash can equal a hash of the old log. Sequences
+// continue, so that earlier idempotency keys are still found in the same journal. A
+// position in the ledger is therefore a pair of epoch and sequence.
 type NewEpoch struct {
 	Meta
 	Cluster string
@@ -30,10 +29,11 @@ func (o *NewEpoch) decode(r *reader) {
 	o.Cluster, o.Epoch = r.string(), r.uint32()
 }
 
-// apply kills every seed and freezes every open round. It visits all wallets.
-// A shard of an older version follows version 3 from here on, by this very
-// operation: whoever recovers a cluster is its only voter, and anything before the
-// seam would take the place of what the old cluster acknowledged last.
+// apply invalidates every seed and freezes every open round. It visits all wallets.
+//
+// It also upgrades an older shard to version 3, which is safe because the recovering
+// node is the only voter. A separate Activate before it would take a position in the
+// old epoch that the old cluster may have acknowledged for another operation.
 func (o *NewEpoch) apply(s *Shard) (*Result, error) {
 	switch {
 	case o.Epoch == s.epoch && o.Cluster == s.cluster:
@@ -50,23 +50,23 @@ func (o *NewEpoch) apply(s *Shard) (*Result, error) {
 		s.packAll()
 		s.version = versionPacked
 	}
-	for _, id := range s.seated() {
+	for _, id := range s.walletsWithSessions() {
 		s.work = nil
 		a := s.account(id)
 		for _, ses := range append([]*session(nil), a.sessions...) {
-			s.bury(a, ses)
+			s.invalidateSession(a, ses)
 		}
 		s.save()
 	}
 	s.work = nil
 	s.cluster, s.epoch = o.Cluster, o.Epoch
-	// The new cluster's voters agree on the time anew.
+	// The new cluster's voters must set a new clock anchor.
 	s.anchorMS, s.anchorBy = 0, ""
 	return &Result{Commitment: Origin(o.Cluster, s.number, o.Epoch)}, nil
 }
 
-// seated gives the wallets with open sessions, in order.
-func (s *Shard) seated() (ids []ID) {
+// walletsWithSessions returns the sorted ids of the wallets that have open sessions.
+func (s *Shard) walletsWithSessions() (ids []ID) {
 	_ = s.wallets.ascend(func(id ID, b []byte) error {
 		if openSessions(b) != 0 {
 			ids = append(ids, id)
@@ -76,11 +76,11 @@ func (s *Shard) seated() (ids []ID) {
 	return ids
 }
 
-// bury ends a session whose seed died with its epoch. Its round, if one is open,
-// is frozen and held until two persons resolve it; the session stays for that
-// alone and takes no step.
-func (s *Shard) bury(a *account, ses *session) {
-	ses.fix().sealed = nil
+// invalidateSession discards the seed of a session from the previous epoch and closes
+// the session. If it has an open round, the round is frozen instead, and the session
+// remains, without accepting steps, until two approvers resolve the round.
+func (s *Shard) invalidateSession(a *account, ses *session) {
+	ses.fixedPart().sealed = nil
 	if ses.round == nil {
 		s.endSession(a, ses)
 		return

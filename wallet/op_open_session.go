@@ -2,14 +2,15 @@ package wallet
 
 import "slices"
 
-// OpenSession starts a sitting at a game and commits to its seed.
+// OpenSession starts a game session and commits to its seed.
 type OpenSession struct {
 	Meta
 	Wallet     ID
 	Key        string
 	Game       string
 	ClientSeed string
-	// Session is the number the proposer foresaw and sealed the seed for.
+	// Session is the number that the proposer expects the session to get. The seed is
+	// sealed for that number.
 	Session    uint64
 	Epoch      uint32
 	Commitment Hash
@@ -42,30 +43,31 @@ func (o *OpenSession) decode(r *reader) {
 	o.Sealed, o.KeyID, o.Algorithm = r.bytes(), r.string(), r.uint32()
 }
 
-// SessionBasis is what a proposer needs to know before it seals a seed.
+// SessionBasis holds the data that a proposer needs to seal a seed.
 type SessionBasis struct {
 	Session uint64
 	Epoch   uint32
-	// Next is the seed that was committed for the session, nil where the proposer
-	// draws one.
+	// Next is the seed that was committed for the session. If it is nil, the proposer
+	// generates one.
 	Next *Committed
 }
 
-// PrepareSession says what an OpenSession must carry, or that the key is
-// decided already (a result), or why it would be refused.
+// PrepareSession returns the values that an OpenSession must carry. It returns a
+// result instead if the idempotency key is already committed, or a refusal if the
+// session cannot be opened.
 func (s *Shard) PrepareSession(wallet ID, key, game string) (SessionBasis, *Result, error) {
 	a := s.account(wallet)
 	if a == nil {
 		return SessionBasis{}, nil, refuse(CodeUnknownWallet, "no wallet %s", wallet)
 	}
 	if key == "" || len(key) > maxKeyBytes {
-		return SessionBasis{}, nil, refuse(CodeInvalid, "a session key has 1 to %d bytes", maxKeyBytes)
+		return SessionBasis{}, nil, refuse(CodeInvalid, "a session key must have 1 to %d bytes", maxKeyBytes)
 	}
 	if ses := a.openedBy(key); ses != nil {
 		if ses.game != game {
 			return SessionBasis{}, nil, refuse(CodeKeyReused, "key %q opened a session of another game", key)
 		}
-		res := s.again(ses.opened)
+		res := s.repeatResult(ses.opened)
 		res.Wallet, res.Session = wallet, ses.number
 		return SessionBasis{}, res, nil
 	}
@@ -77,7 +79,7 @@ func (s *Shard) PrepareSession(wallet ID, key, game string) (SessionBasis, *Resu
 		return SessionBasis{}, nil, refuse(CodeUnknownGame, "no game %q", game)
 	}
 	if s.buildFor(a.id, g) == nil {
-		return SessionBasis{}, nil, s.closedTo(g)
+		return SessionBasis{}, nil, s.disabledError(g)
 	}
 	living := 0
 	for _, ses := range a.sessions {
@@ -127,12 +129,12 @@ func (o *OpenSession) apply(s *Shard) (*Result, error) {
 			sealed: o.Sealed, keyID: o.KeyID, algorithm: o.Algorithm,
 		},
 	})
-	res := s.about(a)
+	res := s.walletResult(a)
 	res.Game, res.Session, res.Commitment = o.Game, o.Session, o.Commitment
 	return res, nil
 }
 
 func (o *OpenSession) remember(s *Shard, res *Result) {
 	ses, _ := s.account(o.Wallet).find(res.Session)
-	ses.opened = s.answerOf(res)
+	ses.opened = s.saveResult(res)
 }

@@ -32,7 +32,7 @@ func (o *OpenWallet) apply(s *Shard) (*Result, error) {
 		if a.operator != o.Operator || a.currency.Code != o.Currency {
 			return nil, refuse(CodeWalletMismatch, "the wallet belongs to another operator or currency")
 		}
-		res := s.about(a)
+		res := s.walletResult(a)
 		res.Kind, res.Effect, res.Seq, res.Repeat = KindOpenWallet, Applied, s.seq, true
 		res.Epoch, res.Hash, res.TimeMS = s.epoch, s.chain, s.nowMS
 		return res, nil
@@ -42,9 +42,9 @@ func (o *OpenWallet) apply(s *Shard) (*Result, error) {
 		return nil, refuse(CodeUnknownCurrency, "currency %q is not in the table", o.Currency)
 	}
 	if o.Wallet.IsZero() {
-		return nil, refuse(CodeInvalid, "a wallet needs a surrogate")
+		return nil, refuse(CodeInvalid, "the wallet id must not be zero")
 	}
 	a := &account{id: o.Wallet, operator: o.Operator, currency: currency, seq: 1}
 	s.add(a)
-	return s.about(a), nil
+	return s.walletResult(a), nil
 }

@@ -7,7 +7,7 @@ type Operator struct {
 	Jurisdiction string
 	// MinCycleMS is the shortest time between two rounds of a wallet.
 	MinCycleMS int64
-	// SecondApprover demands a second person for withdrawals and reversals.
+	// SecondApprover requires dual approval for withdrawals and reversals.
 	SecondApprover bool
 }
 

@@ -73,10 +73,10 @@ func (o *Play) apply(s *Shard) (*Result, error) {
 	r := ses.round
 	opens := r == nil
 	if opens {
-		if ses.space == nil {
-			ses.space = &round{}
+		if ses.scratch == nil {
+			ses.scratch = &round{}
 		}
-		r = ses.space
+		r = ses.scratch
 		*r = round{
 			number: ev.Round, digest: ev.Digest, mode: ev.mode, stakeMinor: o.StakeMinor, costMinor: ev.CostMinor,
 			meter: ev.MeterVersion, fuel: ev.FuelPerStep,
@@ -102,30 +102,30 @@ func (o *Play) apply(s *Shard) (*Result, error) {
 	if o.Closed {
 		s.countRound(r)
 		if o.Person != "" {
-			a.keepWord(s.wordOf(&Resolve{Meta: o.Meta, Round: r.number, Approver: o.Person, Resolution: PlayOn}))
+			a.keepApproval(s.approvalOf(&Resolve{Meta: o.Meta, Round: r.number, Approver: o.Person, Resolution: PlayOn}))
 		}
 	}
 	ses.decided, ses.nonce = o.Step, ev.Nonce
 	a.seq++
-	res := s.about(a)
+	res := s.walletResult(a)
 	res.BalanceBeforeMinor, res.CostMinor, res.WinMinor, res.RoundWinMinor = before, ev.CostMinor, o.WinMinor, r.winMinor
 	res.Game, res.Session, res.Round, res.Step, res.Nonce = ses.game, ses.number, r.number, o.Step, ev.Nonce
 	res.RoundOpen, res.NextActions, res.Digest, res.DrawsDigest = !o.Closed, r.nextActions, ev.Digest, o.DrawsDigest
 	return res, nil
 }
 
-// checkOutcome is the host's word for what a module may do; the leader checked
-// it too, so a failure here is a fault, not a player's.
+// checkOutcome checks a module's output against the ledger's limits. The leader has
+// already checked it, so a failure here indicates a bug, not a bad request.
 func checkOutcome(o *Play, ev *Evaluation) error {
 	switch {
 	case o.WinMinor < 0 || o.WinMinor > ev.MaxWinMinor:
 		return refuse(CodeInvalid, "a win of %d is outside 0 to %d", o.WinMinor, ev.MaxWinMinor)
 	case len(o.State) > maxRoundState || o.Closed && len(o.State) != 0:
-		return refuse(CodeInvalid, "a round's state has at most %d bytes and none once it is closed", maxRoundState)
+		return refuse(CodeInvalid, "a round's state may have at most %d bytes, and must be empty once the round is closed", maxRoundState)
 	case len(o.Presentation) > maxPresentation:
-		return refuse(CodeInvalid, "a presentation has at most %d bytes", maxPresentation)
+		return refuse(CodeInvalid, "a presentation may have at most %d bytes", maxPresentation)
 	case !o.Closed && o.NextActions == 0:
-		return refuse(CodeInvalid, "an open round needs an action to go on with")
+		return refuse(CodeInvalid, "an open round must allow at least one next action")
 	}
 	return nil
 }
@@ -158,14 +158,14 @@ func (s *Shard) moveRound(a *account, ses *session, r *round, o *Play, opens boo
 	s.holdRound(a, r)
 }
 
-// winnable is the most that an open round can still win.
+// winnable returns the most that an open round can still win.
 func (o *round) winnable() int64 {
-	// Checked when the round opened.
+	// Overflow was ruled out when the round opened.
 	limit, _ := Mul(o.stakeMinor, o.mode.MaxWinX)
 	return limit - o.winMinor
 }
 
-// holdRound and dropRound keep what follows from the open rounds.
+// holdRound adds an open round to the shard's derived counters. dropRound reverses it.
 func (s *Shard) holdRound(a *account, r *round) {
 	s.stateBytes += len(r.state)
 	s.openRounds++

@@ -1,6 +1,6 @@
 package wallet
 
-// Read answers with a view of a wallet at its place in the log. It changes
+// Read returns a view of a wallet as of the read's position in the log. It changes
 // nothing and is not journaled.
 type Read struct {
 	Meta

@@ -2,36 +2,37 @@ package wallet
 
 import "slices"
 
-// Release sets what this shard runs under a game's name, by order of the
-// registry of releases. It needs version 2.
+// Release sets the builds that this shard runs for a game, as specified by the release
+// registry. It requires version 2.
 type Release struct {
 	Meta
 	Game string
-	// RegistrySeq is the registry's sequence the order was read at: one that is
-	// older than the last one taken is refused.
+	// RegistrySeq is the registry sequence at which the release was read. The shard
+	// refuses a release that is older than its current one.
 	RegistrySeq uint64
 	Enabled     bool
-	// Live is the build of most wallets; without a digest there is none.
+	// Live is the build for all wallets outside the canary. A zero digest means that
+	// there is none.
 	Live Build
-	// Canary is the build of a share of the wallets, in ten-thousandths; nil for
-	// none.
+	// Canary, if not nil, is the build for CanaryShareX10000 ten-thousandths of the
+	// wallets.
 	Canary            *Build
 	CanaryShareX10000 uint32
 	MinStakeMinor     int64
 	MaxStakeMinor     int64
-	// StakeLimits go before those two; they need version 5.
+	// StakeLimits override MinStakeMinor and MaxStakeMinor. They require version 5.
 	StakeLimits []StakeLimit
 }
 
 // Kind implements Op.
 func (*Release) Kind() Kind { return KindRelease }
 
-func (o *Release) encode(w *writer) { o.encodeOrder(w); encodeStakeLimits(w, o.StakeLimits) }
+func (o *Release) encode(w *writer) { o.encodeBase(w); encodeStakeLimits(w, o.StakeLimits) }
 
-func (o *Release) decode(r *reader) { o.decodeOrder(r); o.StakeLimits = decodeStakeLimits(r) }
+func (o *Release) decode(r *reader) { o.decodeBase(r); o.StakeLimits = decodeStakeLimits(r) }
 
-// encodeOrder writes what releases had from the first.
-func (o *Release) encodeOrder(w *writer) {
+// encodeBase writes the fields that Release has had since version 2.
+func (o *Release) encodeBase(w *writer) {
 	o.Meta.encode(w)
 	w.string(o.Game)
 	w.uint(o.RegistrySeq)
@@ -46,7 +47,7 @@ func (o *Release) encodeOrder(w *writer) {
 	w.int(o.MaxStakeMinor)
 }
 
-func (o *Release) decodeOrder(r *reader) {
+func (o *Release) decodeBase(r *reader) {
 	o.Meta.decode(r)
 	o.Game, o.RegistrySeq, o.Enabled = r.string(), r.uint(), r.bool()
 	o.Live.decode(r)
@@ -59,8 +60,8 @@ func (o *Release) decodeOrder(r *reader) {
 
 func (o *Release) fieldsVersion() uint8 { return versionIf(len(o.StakeLimits) != 0, versionFair) }
 
-// apply takes an order of the registry. It lifts no quarantine and moves no
-// operator's switch, and open rounds go on with their own build.
+// apply installs the release. It does not lift a quarantine or resume a halted game,
+// and open rounds continue on the build they started with.
 func (o *Release) apply(s *Shard) (*Result, error) {
 	if err := o.check(); err != nil {
 		return nil, err
@@ -72,10 +73,10 @@ func (o *Release) apply(s *Shard) (*Result, error) {
 	if held != nil {
 		switch old := &held.release; {
 		case o.RegistrySeq < old.RegistrySeq:
-			return nil, refuse(CodeStaleRelease, "the shard follows sequence %d of the registry, this is %d", old.RegistrySeq, o.RegistrySeq)
+			return nil, refuse(CodeStaleRelease, "the shard is at registry sequence %d, but the release is from sequence %d", old.RegistrySeq, o.RegistrySeq)
 		case o.RegistrySeq > old.RegistrySeq:
-		case !old.sameBuilds(o) && !s.raises(old, o):
-			return nil, refuse(CodeStaleRelease, "sequence %d of the registry said otherwise before", o.RegistrySeq)
+		case !old.sameBuilds(o) && !s.onlyRaisesMeter(old, o):
+			return nil, refuse(CodeStaleRelease, "the shard already has a different release for registry sequence %d", o.RegistrySeq)
 		case old.sameBuilds(o) && old.sameLimits(o):
 			return &Result{
 				Kind: KindRelease, Effect: Applied, Epoch: s.epoch, Seq: s.seq, TimeMS: s.nowMS, Hash: s.chain,
@@ -96,7 +97,7 @@ func (o *Release) apply(s *Shard) (*Result, error) {
 	}
 	s.games[o.Game] = next
 	if o.Canary != nil && s.version >= versionFair && !(held != nil && held.release.Canary != nil && held.release.Canary.Digest == o.Canary.Digest) {
-		// A canary is judged by what comes after its beginning.
+		// A new canary is judged only on rounds played from now on.
 		s.forgetTallies(o.Canary.Digest)
 	}
 	return &Result{Game: o.Game, Digest: o.Live.Digest}, nil
@@ -107,9 +108,9 @@ func (o *Release) check() error {
 	case !validName(o.Game) || o.RegistrySeq == 0:
 		return refuse(CodeInvalid, "a release needs a game and the registry's sequence")
 	case o.Canary == nil && o.CanaryShareX10000 != 0 || o.CanaryShareX10000 > ShareAll:
-		return refuse(CodeInvalid, "a share of 0 to %d belongs to a canary", ShareAll)
+		return refuse(CodeInvalid, "a canary share must be 0 to %d, and needs a canary build", ShareAll)
 	case o.Canary != nil && o.Canary.Digest == o.Live.Digest:
-		return refuse(CodeInvalid, "the canary is the live build")
+		return refuse(CodeInvalid, "the canary must differ from the live build")
 	case o.Live.Digest.IsZero() && (o.Live.Version != "" || len(o.Live.Modes) != 0 || o.Live.MeterVersion != 0 || o.Live.FuelPerStep != 0):
 		return refuse(CodeInvalid, "the live build has no digest")
 	case o.Live.Digest.IsZero() && o.Canary == nil && o.Enabled:
@@ -126,7 +127,7 @@ func (o *Release) check() error {
 	return nil
 }
 
-// builds are those a release names.
+// builds returns the live and canary builds, if they are present.
 func (o *Release) builds() []*Build {
 	var list []*Build
 	if !o.Live.Digest.IsZero() {
@@ -146,7 +147,7 @@ func (o *Release) sameLimits(p *Release) bool {
 	return o.MinStakeMinor == p.MinStakeMinor && o.MaxStakeMinor == p.MaxStakeMinor && slices.Equal(o.StakeLimits, p.StakeLimits)
 }
 
-// sameBuilds says whether two releases give the same rounds to the same wallets.
+// sameBuilds reports whether two releases assign the same builds to the same wallets.
 func (o *Release) sameBuilds(p *Release) bool {
 	return o.Enabled == p.Enabled && o.CanaryShareX10000 == p.CanaryShareX10000 &&
 		o.Live.equal(&p.Live) && (o.Canary == nil) == (p.Canary == nil) && (o.Canary == nil || o.Canary.equal(p.Canary))
@@ -157,23 +158,25 @@ func (b *Build) equal(c *Build) bool {
 		slices.Equal(b.Modes, c.Modes)
 }
 
-// raises says whether a release differs from the one before only in later meters: nodes
-// of a new build hold the same modules to theirs.
-func (s *Shard) raises(old, o *Release) bool {
+// onlyRaisesMeter reports whether o differs from old only by newer meter versions and
+// their fuel budgets. This happens when upgraded nodes apply their meter to the same
+// modules.
+func (s *Shard) onlyRaisesMeter(old, o *Release) bool {
 	if s.version < versionFair || (old.Canary == nil) != (o.Canary == nil) {
 		return false
 	}
 	as := *o
-	as.Live = o.Live.under(&old.Live)
+	as.Live = o.Live.withMeterOf(&old.Live)
 	if o.Canary != nil {
-		canary := o.Canary.under(old.Canary)
+		canary := o.Canary.withMeterOf(old.Canary)
 		as.Canary = &canary
 	}
 	return old.sameBuilds(&as)
 }
 
-// under gives a build with the budget of an earlier meter.
-func (b *Build) under(old *Build) Build {
+// withMeterOf returns a copy of b that has old's meter version and fuel, if old's
+// meter version is lower.
+func (b *Build) withMeterOf(old *Build) Build {
 	same := *b
 	if b.MeterVersion > old.MeterVersion {
 		same.MeterVersion, same.FuelPerStep = old.MeterVersion, old.FuelPerStep
@@ -181,10 +184,13 @@ func (b *Build) under(old *Build) Build {
 	return same
 }
 
-// checkBudget refuses another meter or fuel for a module this shard runs: up to version
-// 4 steps evaluated under either would be taken, and a replay could not tell which. From
-// then on the basis of a round's first step says it. What pins know of rounds that ended
-// is not in a snapshot, which is why nothing else may follow from them.
+// checkBudget refuses to change the meter version or fuel of a module that this shard
+// is running. Up to version 4, steps evaluated under either budget would be accepted,
+// and a replay could not tell which was used. Since version 5 the Basis of a round's
+// first step records the budget.
+//
+// A pin can retain the budget of rounds that have ended, which a snapshot does not. No
+// other decision may therefore depend on a pin's budget.
 func (s *Shard) checkBudget(b *Build) error {
 	differs := func(meter uint16, fuel uint64) bool {
 		return (meter != 0 || fuel != 0) && (meter != b.MeterVersion || fuel != b.FuelPerStep)
@@ -197,7 +203,7 @@ func (s *Shard) checkBudget(b *Build) error {
 		}
 	}
 	if found {
-		return refuse(CodeInvalid, "module %s runs here with another meter or fuel", b.Digest)
+		return refuse(CodeInvalid, "module %s already runs with a different meter version or fuel budget", b.Digest)
 	}
 	return nil
 }

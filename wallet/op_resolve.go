@@ -5,25 +5,25 @@ import (
 	"slices"
 )
 
-// Resolution says how a frozen round ends.
+// Resolution specifies how staff end or freeze an open round.
 type Resolution uint8
 
 // Resolutions. Values are written into the log.
 const (
-	// Refund gives the stake back and voids the wins.
+	// Refund returns the round's cost and voids its wins.
 	Refund Resolution = 1
 	// PayWinSoFar pays what the round has won.
 	PayWinSoFar Resolution = 2
-	// PlayOn is that of a round which the game's declared strategy ended, step by step. No
-	// Resolve has it.
+	// PlayOn marks a round that the game's declared strategy played to its end. It is
+	// not valid in a Resolve operation.
 	PlayOn Resolution = 3
-	// Freeze ends nothing: one person's word holds a round that stands still until two end it.
-	// It needs version 5.
+	// Freeze lets a single staff member freeze a stalled round, so that two approvers
+	// can then end it. It requires version 5.
 	Freeze Resolution = 4
 )
 
-// Resolve is one person's word about an open round. To end a frozen one it is an approval;
-// the second person's approval of the same resolution executes it.
+// Resolve records one approval of a resolution for an open round. The round ends when
+// a second approver approves the same resolution. Freeze needs only one.
 type Resolve struct {
 	Meta
 	Wallet     ID
@@ -50,9 +50,9 @@ func (o *Resolve) decode(r *reader) {
 
 func (o *Resolve) fieldsVersion() uint8 { return versionIf(o.Resolution == Freeze, versionFair) }
 
-// apply ends a frozen round, an abandoned one, or one of a blocked player, once two persons
-// asked for the same.
-// The first one's word freezes it: the second has to find what the first one saw.
+// apply ends a round once two approvers have asked for the same resolution. The round
+// must be frozen, be abandoned, or belong to a blocked player. The first approval
+// freezes the round, so that both approvers see the same state.
 func (o *Resolve) apply(s *Shard) (*Result, error) {
 	a := s.account(o.Wallet)
 	if a == nil {
@@ -66,7 +66,7 @@ func (o *Resolve) apply(s *Shard) (*Result, error) {
 	}
 	ses := a.sessionOfRound(o.Round)
 	if ses == nil {
-		return nil, a.over(o.Round)
+		return nil, a.notOpenError(o.Round)
 	}
 	if o.Resolution == Freeze {
 		return s.freeze(a, ses, o)
@@ -75,7 +75,7 @@ func (o *Resolve) apply(s *Shard) (*Result, error) {
 		return nil, err
 	}
 	if !validName(o.Approver) || o.Resolution != Refund && o.Resolution != PayWinSoFar {
-		return nil, refuse(CodeInvalid, "a resolution needs a person and one of refund or pay_win_so_far")
+		return nil, refuse(CodeInvalid, "a resolution needs an approver, and must be refund or pay_win_so_far")
 	}
 	r := ses.round
 	pay, other := r.costMinor, r.winMinor
@@ -83,17 +83,18 @@ func (o *Resolve) apply(s *Shard) (*Result, error) {
 		pay, other = other, pay
 	}
 	if r.stopped && pay < other {
-		return nil, refuse(CodeInvalid, "a person froze round %s: it pays the greater of its cost and its win, %d", Ref{o.Wallet, o.Round}, other)
+		return nil, refuse(CodeInvalid, "round %s was frozen manually, so it must pay the greater of its cost and its win, %d", Ref{o.Wallet, o.Round}, other)
 	}
-	res := s.about(a)
+	res := s.walletResult(a)
 	res.Game, res.Session, res.Round = ses.game, ses.number, r.number
-	said := s.wordOf(o)
+	given := s.approvalOf(o)
 	if r.approver == "" || r.approver == o.Approver {
-		// A person may change their mind; that never counts as a second one.
+		// The first approver may change their mind. That never counts as a second
+		// approval.
 		r.approver, r.resolution, r.frozen = o.Approver, o.Resolution, true
 		a.seq++
 		if s.version >= versionFair {
-			a.keepWord(said)
+			a.keepApproval(given)
 		}
 		res.WalletSeq, res.RoundOpen = a.seq, true
 		return res, nil
@@ -110,8 +111,8 @@ func (o *Resolve) apply(s *Shard) (*Result, error) {
 	s.leave(r)
 	ses.round = nil
 	if s.version >= versionFair {
-		a.keepWord(firstWord(r))
-		a.keepWord(said)
+		a.keepApproval(firstApproval(r))
+		a.keepApproval(given)
 	} else {
 		ses.resolved = &resolved{round: r.number, approvers: [2]string{r.approver, o.Approver}, resolution: o.Resolution}
 	}
@@ -128,62 +129,64 @@ func (o *Resolve) remember(s *Shard, res *Result) {
 	ses, _ := s.account(o.Wallet).find(res.Session)
 	switch {
 	case !res.Resolved:
-		ses.round.approval = s.answerOf(res)
+		ses.round.approval = s.saveResult(res)
 	case s.version < versionFair: // later versions store the result with the approval
-		ses.resolved.answer = s.answerOf(res)
+		ses.resolved.saved = s.saveResult(res)
 	}
 }
 
-// freeze holds a round which its player cannot go on with for a reason that no rule foresaw.
-// Who can, has a day after each step: nobody stops a round that is played.
+// freeze freezes a round that its player cannot continue for an unforeseen reason. The
+// last step must be at least a day old, so that staff cannot stop a round that is
+// being played.
 func (s *Shard) freeze(a *account, ses *session, o *Resolve) (*Result, error) {
 	r := ses.round
 	switch {
 	case s.version < versionFair:
-		return nil, refuseRetryable(CodeUnsupportedVersion, "persons freeze rounds from version %d on, active is %d", versionFair, s.version)
+		return nil, refuseRetryable(CodeUnsupportedVersion, "freezing a round needs ledger version %d, but version %d is active", versionFair, s.version)
 	case !validName(o.Approver) || o.Reason == "":
-		return nil, refuse(CodeInvalid, "to freeze a round takes a person and a reason")
+		return nil, refuse(CodeInvalid, "freezing a round needs a person and a reason")
 	case r.frozen:
-		return nil, refuse(CodeRoundFrozen, "round %s is frozen already", Ref{o.Wallet, o.Round})
+		return nil, refuse(CodeRoundFrozen, "round %s is already frozen", Ref{o.Wallet, o.Round})
 	case r.steppedMS == 0:
-		return nil, refuse(CodeRoundNotStill, "nobody knows when round %s was played last: that was before version %d of the ledger", Ref{o.Wallet, o.Round}, versionFair)
+		return nil, refuse(CodeRoundNotStill, "round %s was last played before ledger version %d, so the time of its last step is unknown", Ref{o.Wallet, o.Round}, versionFair)
 	case s.age(r.steppedMS) < standstillMS:
 		return nil, refuse(CodeRoundNotStill, "round %s was played less than a day ago", Ref{o.Wallet, o.Round})
 	}
 	r.frozen, r.stopped = true, true
 	a.seq++
-	a.keepWord(s.wordOf(o))
-	res := s.about(a)
+	a.keepApproval(s.approvalOf(o))
+	res := s.walletResult(a)
 	res.Game, res.Session, res.Round, res.RoundOpen = ses.game, ses.number, r.number, true
 	return res, nil
 }
 
-// decidedResolve finds the answer an approval was given before: a person who
-// asks again must not be told "refused" while the approval stands. Beside
-// the words there is a round's standing approval, and what versions up to 4 kept.
+// decidedResolve returns the earlier result if o is a retry, or nil. A retry must not
+// be refused while its approval is in effect. It searches the wallet's approvals, the
+// pending approval of each open round, and the resolutions stored by versions up to 4.
 func (s *Shard) decidedResolve(a *account, o *Resolve) *Result {
-	if len(a.words) != 0 {
-		if found, ok := a.said(s.wordOf(o), a.sessionOfRound(o.Round) == nil); ok {
-			return s.again(found)
+	if len(a.approvals) != 0 {
+		if found, ok := a.findApproval(s.approvalOf(o), a.sessionOfRound(o.Round) == nil); ok {
+			return s.repeatResult(found)
 		}
 	}
-	for _, ses := range slices.Concat(a.sessions, a.ended()) {
-		var found *answer
+	for _, ses := range slices.Concat(a.sessions, a.closedSessions()) {
+		var found *savedResult
 		if r := ses.round; r != nil && r.number == o.Round && r.approver != "" && r.approver == o.Approver && r.resolution == o.Resolution {
 			found = &r.approval
 		}
 		if d := ses.resolved; d != nil && d.round == o.Round && d.resolution == o.Resolution && d.by(o.Approver) {
-			found = &d.answer
+			found = &d.saved
 		}
 		if found != nil {
-			return s.again(*found)
+			return s.repeatResult(*found)
 		}
 	}
 	return nil
 }
 
-// abandoned says whether the player has long walked away from the open round of a session.
-// No round opens in a session older than a day, so the session's age tells that of its round.
+// abandoned reports whether the session's open round is old enough to count as
+// abandoned. Rounds open only during a session's first day, so the session's age
+// approximates the round's.
 func (s *Shard) abandoned(ses *session) bool {
 	return s.version >= versionFair && s.age(ses.openedMS) >= abandonedMS
 }

@@ -5,8 +5,8 @@ import (
 	"math"
 )
 
-// Reverse undoes a deposit or withdrawal of the same wallet. What a reversed
-// deposit cannot take back because it was spent is reported as shortfall.
+// Reverse undoes a deposit or withdrawal of the same wallet. If part of a reversed
+// deposit has already been spent, that part is reported as the shortfall.
 type Reverse struct {
 	Meta
 	Operator      string
@@ -30,8 +30,8 @@ func (o *Reverse) encode(w *writer) {
 
 func (o *Reverse) decode(r *reader) {
 	o.Meta.decode(r)
-	o.Operator, o.Wallet, o.TransactionID = r.string(), r.id(), r.once()
-	o.Original, o.Approver = r.once(), r.string()
+	o.Operator, o.Wallet, o.TransactionID = r.string(), r.id(), r.uniqueString()
+	o.Original, o.Approver = r.uniqueString(), r.string()
 }
 
 func (o *Reverse) digest() Hash {
@@ -52,10 +52,10 @@ func (o *Reverse) apply(s *Shard) (*Result, error) {
 		return nil, err
 	}
 	if len(o.Approver) > maxOriginBytes {
-		return nil, refuse(CodeInvalid, "an approver has at most %d bytes", maxOriginBytes)
+		return nil, refuse(CodeInvalid, "an approver's name may have at most %d bytes", maxOriginBytes)
 	}
 	if o.Original == "" || len(o.Original) > maxKeyBytes || o.Original == o.TransactionID {
-		return nil, refuse(CodeInvalid, "a reversal names the transaction it undoes")
+		return nil, refuse(CodeInvalid, "a reversal needs the id of the original transaction, which must differ from its own id")
 	}
 	if err := s.needsSecond(o.Operator, o.Actor, o.Approver); err != nil {
 		return nil, err
@@ -89,11 +89,11 @@ func (o *Reverse) apply(s *Shard) (*Result, error) {
 		delta = -min(original.amount, a.balance)
 		short = original.amount + delta
 	} else if delta > math.MaxInt64-a.balance-a.exposure() {
-		return nil, refuse(CodeOverflow, "balance and open rounds would leave the 64-bit range")
+		return nil, refuse(CodeOverflow, "balance and open rounds would overflow 64 bits")
 	}
 	debt, err := Add(a.debt, short)
 	if err != nil {
-		return nil, refuse(CodeOverflow, "the wallet's debt would leave the 64-bit range")
+		return nil, refuse(CodeOverflow, "the wallet's debt would overflow 64 bits")
 	}
 	res, err := s.moveCash(a, delta, key, rec)
 	if err != nil {
@@ -113,5 +113,5 @@ func (o *Reverse) decided(s *Shard) (*Result, error) {
 }
 
 func (o *Reverse) remember(s *Shard, res *Result) {
-	s.answerCash(o.Operator, o.TransactionID, res)
+	s.saveCashResult(o.Operator, o.TransactionID, res)
 }

@@ -6,30 +6,32 @@ import (
 	"slices"
 )
 
-// OpenRound is a round that stands open, with the money it holds.
+// OpenRound describes an unfinished round and the money held for it.
 type OpenRound struct {
 	Wallet    ID
 	Currency  Currency
 	Session   uint64
 	Game      string
 	HeldMinor int64
-	// OpenedMS is when the round's session was opened: the round is younger by a day at most.
+	// OpenedMS is when the round's session was opened. The round began at most a day
+	// later.
 	OpenedMS int64
-	// Abandoned says that it may be ended in its player's place though it is not frozen.
-	// Approver is the first person who spoke of how.
+	// Abandoned is true if staff may end the round even though it is not frozen.
+	// Approver is the first approver of a pending resolution, if there is one.
 	Abandoned bool
 	Approver  string
 	RoundView
 }
 
-// OpenRounds gives an operator's open rounds of sessions that are at least minAgeMS old, the
-// oldest first and at most limit, and how many there are in all. It reads every wallet.
+// OpenRounds lists an operator's open rounds in sessions that are at least minAgeMS
+// old. It returns up to limit rounds, oldest first, and the total number that match.
+// It reads every wallet.
 func (f *Frozen) OpenRounds(operator string, minAgeMS int64, limit int) (oldest []OpenRound, total int, err error) {
 	switch {
 	case f.released:
 		return nil, 0, fmt.Errorf("list open rounds: %w", ErrReleased)
 	case f.whole:
-		return nil, 0, refuseRetryable(CodeUnsupportedVersion, "open rounds are listed from version %d on, active is %d", versionPacked, f.head.Version)
+		return nil, 0, refuseRetryable(CodeUnsupportedVersion, "listing open rounds needs ledger version %d, but version %d is active", versionPacked, f.head.Version)
 	}
 	err = f.wallets.ascend(func(id ID, packed []byte) error {
 		if openSessions(packed) == 0 {
@@ -62,7 +64,7 @@ func (f *Frozen) openRound(a *account, ses *session) OpenRound {
 	}
 }
 
-// keepOldest puts a round into its place among the oldest ones.
+// keepOldest inserts r into the sorted list and truncates the list to limit.
 func keepOldest(oldest []OpenRound, r OpenRound, limit int) []OpenRound {
 	at, _ := slices.BinarySearchFunc(oldest, r, func(a, b OpenRound) int {
 		return cmp.Or(cmp.Compare(a.OpenedMS, b.OpenedMS), a.Wallet.compare(&b.Wallet), cmp.Compare(a.Round, b.Round))

@@ -6,12 +6,13 @@ import (
 	"slices"
 )
 
-// From version 3 on a shard keeps wallets, cash keys and the directory packed
-// in trees: an operation unpacks what it touches and packs it again. Names that
-// many wallets share stand once, in a list of the shard.
+// Since version 3 a shard stores wallets, transaction keys and the player directory as
+// packed bytes. An operation unpacks the values it needs and packs them again
+// afterwards. Strings that many wallets share are stored once per shard and referenced
+// by number.
 
-// names numbers strings in the order in which they were first used, which is
-// the same on every replica.
+// names is the table of shared strings. They are numbered in order of first use, which
+// is the same on every replica.
 type names struct {
 	list  []string
 	index map[string]uint64
@@ -30,7 +31,7 @@ func (n *names) number(name string) uint64 {
 	return i
 }
 
-// name reads one of the numbered strings.
+// name reads a string number and returns that string from list.
 func (r *reader) name(list []string) string {
 	i := r.uint()
 	if i >= uint64(len(list)) {
@@ -40,12 +41,12 @@ func (r *reader) name(list []string) string {
 	return list[i]
 }
 
-// briefBytes is what stays of a request's digest, or of a closed session's key,
-// beside a wallet. A false match could only repeat an answer of the same wallet,
-// never execute anything.
+// briefBytes is the length to which a wallet truncates the digests of requests and of
+// closed sessions' keys. A collision could only return another result of the same
+// wallet. It could never execute anything.
 const briefBytes = 8
 
-// brief cuts a digest down to what is kept.
+// brief zeroes all but the first briefBytes of a digest.
 func brief(h Hash) Hash {
 	clear(h[briefBytes:])
 	return h
@@ -56,8 +57,9 @@ func briefOf(text string) string {
 	return string(sum[:briefBytes])
 }
 
-// account gives a wallet, nil where there is none. From version 3 on it is a
-// copy: one operation's, which save takes back.
+// account returns a wallet, or nil if it does not exist. Since version 3 it returns an
+// unpacked copy. During Apply the copy is valid for the current operation, and save
+// writes it back.
 func (s *Shard) account(id ID) *account {
 	if s.version < versionPacked {
 		return s.accounts[id]
@@ -71,20 +73,21 @@ func (s *Shard) account(id ID) *account {
 	}
 	var a *account
 	if s.applying {
-		a = &s.space
+		a = &s.scratch
 		s.work = a
 	} else {
 		a = &account{}
 	}
 	*a = account{id: id, sessions: a.sessions[:0]}
 	if err := a.unpack(b, s.names.list); err != nil {
-		// Restore has read every wallet, and the rest was packed here.
+		// This cannot happen: every wallet was either validated by Restore or packed
+		// by this process.
 		panic(fmt.Sprintf("wallet %s: %v", id, err))
 	}
 	return a
 }
 
-// add takes in a new wallet.
+// add inserts a new wallet.
 func (s *Shard) add(a *account) {
 	if s.version < versionPacked {
 		s.accounts[a.id] = a
@@ -103,7 +106,8 @@ func (s *Shard) save() {
 	s.wallets.put(s.work.id, s.pack.b)
 }
 
-// eachAccount visits the wallets in order of id, in version 3, or in none.
+// eachAccount calls fn for every wallet. Wallets are sorted by id since version 3, and
+// unordered before.
 func (s *Shard) eachAccount(fn func(*account)) {
 	for _, a := range s.accounts {
 		fn(a)
@@ -118,24 +122,24 @@ func (s *Shard) eachAccount(fn func(*account)) {
 	})
 }
 
-// What few wallets have stands behind the open sessions, and a bit above the
-// exponent says that it is there. So a wallet without any is packed as in version 3,
-// and none has to be packed anew when a version adds a field.
+// The high bits of a packed wallet's exponent byte flag its optional fields, which
+// follow the open sessions. A wallet without optional fields has the same encoding as
+// in version 3, so adding a field does not require repacking existing wallets.
 const (
-	walletExponent = 0x0f
-	walletDebt     = 0x10
-	walletWords    = 0x20
-	walletNext     = 0x40
-	walletLinks    = 0x80
+	walletExponent  = 0x0f
+	walletDebt      = 0x10
+	walletApprovals = 0x20
+	walletNext      = 0x40
+	walletLinks     = 0x80
 )
 
-// rare gives the bits of what is set of the rare fields.
+// rare returns the flags of the optional fields that are set.
 func (a *account) rare() (bits byte) {
 	if a.debt != 0 {
 		bits |= walletDebt
 	}
-	if len(a.words) != 0 {
-		bits |= walletWords
+	if len(a.approvals) != 0 {
+		bits |= walletApprovals
 	}
 	if a.next != nil {
 		bits |= walletNext
@@ -146,7 +150,8 @@ func (a *account) rare() (bits byte) {
 	return bits
 }
 
-// The first fields of a packed wallet are those that sums are made of.
+// pack encodes the wallet. The currency and the balance are near the start, so that
+// Sums can skip the rest.
 func (a *account) pack(w *writer, n *names) {
 	rare := a.rare()
 	w.uint(n.number(a.operator))
@@ -165,10 +170,10 @@ func (a *account) pack(w *writer, n *names) {
 	if rare&walletDebt != 0 {
 		w.int(a.debt)
 	}
-	if rare&walletWords != 0 {
-		w.uint(uint64(len(a.words)))
-		for i := range a.words {
-			a.words[i].pack(w)
+	if rare&walletApprovals != 0 {
+		w.uint(uint64(len(a.approvals)))
+		for i := range a.approvals {
+			a.approvals[i].pack(w)
 		}
 	}
 	if rare&walletNext != 0 {
@@ -187,7 +192,7 @@ func (a *account) pack(w *writer, n *names) {
 	}
 }
 
-// openSessions reads how many a packed wallet has.
+// openSessions returns the number of open sessions in a packed wallet.
 func openSessions(b []byte) uint64 {
 	r := &reader{b: b}
 	r.uint()
@@ -217,11 +222,11 @@ func (a *account) unpack(b []byte, list []string) error {
 	if first&walletDebt != 0 {
 		a.debt = r.int()
 	}
-	if first&walletWords != 0 {
+	if first&walletApprovals != 0 {
 		for range r.items() {
-			var said word
-			said.unpack(r)
-			a.words = append(a.words, said)
+			var given approval
+			given.unpack(r)
+			a.approvals = append(a.approvals, given)
 		}
 	}
 	if first&walletNext != 0 {
@@ -241,7 +246,8 @@ func (a *account) unpack(b []byte, list []string) error {
 	return nil
 }
 
-// spare adds an empty session, in memory of one unpacked before if there is any.
+// spare appends an empty session and returns it, reusing a previously allocated one if
+// possible.
 func (a *account) spare() *session {
 	n := len(a.sessions)
 	if n == cap(a.sessions) || a.sessions[:n+1][n] == nil {
@@ -250,12 +256,13 @@ func (a *account) spare() *session {
 	}
 	a.sessions = a.sessions[:n+1]
 	ses := a.sessions[n]
-	*ses = session{recent: ses.recent[:0], space: ses.space}
+	*ses = session{recent: ses.recent[:0], scratch: ses.scratch}
 	return ses
 }
 
-// ended gives the retained closed sessions; most operations never ask.
-func (a *account) ended() []*session {
+// closedSessions returns the retained closed sessions. It unpacks them on first use,
+// because most operations do not need them.
+func (a *account) closedSessions() []*session {
 	if a.packedClosed != nil {
 		closed, err := unpackClosed(a.packedClosed, a.names)
 		if err != nil {
@@ -294,7 +301,7 @@ func (s *session) pack(w *writer, n *names) {
 	for i := range s.recent {
 		d := &s.recent[i]
 		w.b = append(w.b, d.request[:briefBytes]...)
-		w.uint(d.answer.seq)
+		w.uint(d.saved.seq)
 	}
 	w.bool(s.resolved != nil)
 	if s.resolved != nil {
@@ -308,10 +315,10 @@ func (s *session) unpack(r *reader, list []string) {
 	s.dead, s.openedMS, s.decided, s.nonce, s.rounds = r.bool(), r.int(), r.uint(), r.uint(), r.uint()
 	s.opened.seq = r.uint()
 	if r.bool() {
-		if s.space == nil {
-			s.space = &round{}
+		if s.scratch == nil {
+			s.scratch = &round{}
 		}
-		s.round = s.space
+		s.round = s.scratch
 		*s.round = round{}
 		s.round.unpack(r, list)
 	}
@@ -323,7 +330,7 @@ func (s *session) unpack(r *reader, list []string) {
 	for i := range kept {
 		d := decidedStep{step: s.decided - kept + 1 + i}
 		copy(d.request[:], r.take(briefBytes))
-		d.answer.seq = r.uint()
+		d.saved.seq = r.uint()
 		s.recent = append(s.recent, d)
 	}
 	if r.bool() {
@@ -332,10 +339,10 @@ func (s *session) unpack(r *reader, list []string) {
 	}
 }
 
-// retire makes a session that ended into what is kept of it: enough to answer a
-// retry of its opening, of its last step, of its closing and of a resolution.
+// retire shrinks a closed session to the data needed for retries of its opening, its
+// last step, its closing and a resolution.
 func (s *session) retire() {
-	s.briefKey, s.fixed, s.openedMS, s.nonce, s.rounds = briefOf(s.fix().key), fixed{}, 0, 0, 0
+	s.briefKey, s.fixed, s.openedMS, s.nonce, s.rounds = briefOf(s.fixedPart().key), fixed{}, 0, 0, 0
 	if kept := len(s.recent); kept > 1 {
 		s.recent = slices.Clone(s.recent[kept-1:])
 	}
@@ -359,7 +366,7 @@ func (s *session) packClosed(w *writer, n *names) {
 	w.bool(len(s.recent) != 0)
 	if len(s.recent) != 0 {
 		w.b = append(w.b, s.recent[0].request[:briefBytes]...)
-		w.uint(s.recent[0].answer.seq)
+		w.uint(s.recent[0].saved.seq)
 	}
 	w.bool(s.resolved != nil)
 	if s.resolved != nil {
@@ -373,7 +380,7 @@ func (s *session) unpackClosed(r *reader, list []string) {
 	if r.bool() {
 		d := decidedStep{step: s.decided}
 		copy(d.request[:], r.take(briefBytes))
-		d.answer.seq = r.uint()
+		d.saved.seq = r.uint()
 		s.recent = []decidedStep{d}
 	}
 	if r.bool() {
@@ -385,7 +392,7 @@ func (s *session) unpackClosed(r *reader, list []string) {
 	}
 }
 
-// skipClosed reads past what unpackClosed would give.
+// skipClosed validates and skips one packed closed session.
 func skipClosed(r *reader, list []string) {
 	r.uint()
 	if i := r.uint(); i >= uint64(len(list)) {
@@ -417,12 +424,12 @@ func (d *resolved) pack(w *writer) {
 	w.string(d.approvers[0])
 	w.string(d.approvers[1])
 	w.byte(byte(d.resolution))
-	w.uint(d.answer.seq)
+	w.uint(d.saved.seq)
 }
 
 func (d *resolved) unpack(r *reader) {
 	d.round, d.brief, d.approvers = r.uint(), r.bool(), [2]string{r.string(), r.string()}
-	d.resolution, d.answer.seq = Resolution(r.byte()), r.uint()
+	d.resolution, d.saved.seq = Resolution(r.byte()), r.uint()
 }
 
 func (o *round) pack(w *writer, n *names) {
@@ -453,12 +460,12 @@ func (o *round) pack(w *writer, n *names) {
 	}
 }
 
-// What a packed round says in one byte.
+// Flags of a packed round.
 const (
 	roundFrozen = 0x01
-	// roundCohort says that the number of its cohort follows.
+	// roundCohort means that the round's cohort number follows.
 	roundCohort = 0x02
-	// roundStepped says that the time of its last step follows.
+	// roundStepped means that the time of the round's last step follows.
 	roundStepped = 0x04
 	roundStopped = 0x08
 )
@@ -502,8 +509,8 @@ func (o *round) unpack(r *reader, list []string) {
 	}
 }
 
-// fixed is what never changes of an open session. In version 3 it is unpacked
-// only where it is needed.
+// fixed holds the immutable fields of an open session. Since version 3 they stay
+// packed until they are needed.
 type fixed struct {
 	packed     []byte
 	key        string
@@ -535,8 +542,8 @@ func (f *fixed) unpack() error {
 	return r.done()
 }
 
-// fix gives the fixed part, unpacked once.
-func (s *session) fix() *fixed {
+// fixedPart returns the session's immutable fields, unpacking them on first use.
+func (s *session) fixedPart() *fixed {
 	if s.fixed.packed != nil {
 		if err := s.fixed.unpack(); err != nil {
 			panic(fmt.Sprintf("session %d: %v", s.number, err))
@@ -546,13 +553,14 @@ func (s *session) fix() *fixed {
 	return &s.fixed
 }
 
-// openedBy finds the session that a key opened, nil for none. It hashes the key once at most.
+// openedBy returns the session that was opened with the idempotency key, or nil. It
+// hashes the key at most once.
 func (a *account) openedBy(key string) *session {
 	brief := ""
-	for _, list := range [][]*session{a.sessions, a.ended()} {
+	for _, list := range [][]*session{a.sessions, a.closedSessions()} {
 		for _, ses := range list {
 			if ses.briefKey == "" {
-				if ses.fix().key == key {
+				if ses.fixedPart().key == key {
 					return ses
 				}
 				continue
@@ -568,7 +576,7 @@ func (a *account) openedBy(key string) *session {
 	return nil
 }
 
-// by says whether a person took part in a resolution.
+// by reports whether person was one of the two approvers.
 func (d *resolved) by(person string) bool {
 	if d.brief {
 		person = briefOf(person)

@@ -6,26 +6,26 @@ import (
 	"slices"
 )
 
-// packedState is what a shard holds packed from version 3 on. Persons and
-// transaction ids are found by the first 16 bytes of a digest.
+// packedState holds the parts of a shard that are packed since version 3. Directory
+// entries and transaction ids are keyed by the first 16 bytes of a digest.
 type packedState struct {
-	ages     ages
-	names    names
-	wallets  tree
-	persons  tree
-	cashKeys keyLog
-	// cashSinceMS is the time of the oldest live key; 0 where it is not known. It
-	// only saves the look at that key.
+	generations generations
+	names       names
+	wallets     tree
+	persons     tree
+	cashKeys    keyLog
+	// cashSinceMS caches the timestamp of the oldest live key. It is 0 if nothing is
+	// cached.
 	cashSinceMS int64
 }
 
 func (p *packedState) init() {
-	p.ages = ages{now: 1}
-	p.wallets.ages, p.persons.ages, p.cashKeys.ages = &p.ages, &p.ages, &p.ages
+	p.generations = generations{now: 1}
+	p.wallets.generations, p.persons.generations, p.cashKeys.generations = &p.generations, &p.generations, &p.generations
 }
 
-// packAll is the step to version 3: in order of the keys, so that replicas which
-// got here by different ways number the names alike.
+// packAll migrates the state to version 3. It visits the maps in sorted order, so that
+// every replica assigns the same numbers to shared strings.
 func (s *Shard) packAll() {
 	ids := slices.SortedFunc(maps.Keys(s.accounts), func(a, b ID) int { return a.compare(&b) })
 	if mutantMapOrder {
@@ -54,7 +54,7 @@ func (s *Shard) packAll() {
 	}
 	for _, key := range s.cashOrder {
 		rec := s.cash[key]
-		sum := expiredKey(key)
+		sum := keyDigest(key)
 		rec.request = packedRequest(rec.request)
 		s.cashKeys.add(ID(sum[:16]), s.packCash(rec))
 	}
@@ -64,7 +64,7 @@ func (s *Shard) packAll() {
 	s.accounts, s.expired, s.cash, s.cashOrder, s.directory = nil, nil, nil, nil, nil
 }
 
-// First byte of a packed cash key: its kind and flags, or that it expired.
+// Bits of the first byte of a packed cashRecord.
 const (
 	cashExpired   = 0x80
 	cashReversed  = 0x40
@@ -72,15 +72,16 @@ const (
 	cashKind      = 0x1f
 )
 
-// cashKey names a transaction as the shard's version looks it up. From version 5 on an id
-// names a transaction of one wallet: two wallets of an operator may live in two shards, which
-// know nothing of each other's ids. An id that was kept before stays the operator's.
+// cashKey returns the idempotency key of a transaction under the active version. Since
+// version 5 a transaction id is scoped to its wallet, because an operator's wallets
+// may be in different shards, which cannot see each other's ids. An id stored before
+// version 5 remains scoped to the operator.
 func (s *Shard) cashKey(operator string, wallet ID, id string) cashKey {
 	key := cashKey{operator: operator, id: id}
 	if s.version < versionPacked {
 		return key
 	}
-	sum := expiredKey(key)
+	sum := keyDigest(key)
 	key.packed = ID(sum[:16])
 	if s.version < versionFair {
 		return key
@@ -94,9 +95,10 @@ func (s *Shard) cashKey(operator string, wallet ID, id string) cashKey {
 	return key
 }
 
-// cashDigest is as much of a request's digest as the shard's version keeps: from
-// 3 on 16 bytes, since only the operator itself could make two bodies collide,
-// and would get an answer of its own in place of a refusal.
+// cashDigest truncates a request digest to the length that the active version stores,
+// which is 16 bytes since version 3. That is enough because only the operator could
+// craft two colliding requests, and it would merely get its own earlier result instead
+// of a refusal.
 func (s *Shard) cashDigest(request Hash) Hash {
 	if s.version >= versionPacked {
 		return packedRequest(request)
@@ -109,13 +111,14 @@ func packedRequest(request Hash) Hash {
 	return request
 }
 
-// cashOf gives what a key came to: a record that was found, or that it expired, or neither.
+// cashOf looks up the record of a key. If the key has never been used, both found and
+// expired are false.
 func (s *Shard) cashOf(key cashKey) (rec cashRecord, found, expired bool) {
 	if s.version < versionPacked {
 		if rec := s.cash[key]; rec != nil {
 			return *rec, true, false
 		}
-		_, expired = s.expired[expiredKey(key)]
+		_, expired = s.expired[keyDigest(key)]
 		return rec, false, expired
 	}
 	number, ok := s.cashKeys.find(&key.packed)
@@ -133,8 +136,8 @@ func (s *Shard) cashOf(key cashKey) (rec cashRecord, found, expired bool) {
 	return rec, true, false
 }
 
-// cashFrom says whether a transaction was the wallet's. Version 3 keeps no
-// wallet beside a key: the request's digest covers it.
+// cashFrom reports whether a transaction belongs to the wallet. A packed record has no
+// wallet id, so it recomputes the request digest, which covers the id.
 func (s *Shard) cashFrom(rec *cashRecord, a *account) bool {
 	if s.version < versionPacked {
 		return rec.wallet == a.id
@@ -143,7 +146,8 @@ func (s *Shard) cashFrom(rec *cashRecord, a *account) bool {
 	return rec.request == s.cashDigest(same.digest(rec.kind))
 }
 
-// markReversed notes that a transaction was undone, in the record that cashOf gave.
+// markReversed marks a stored transaction as reversed. rec must have been returned by
+// cashOf for key during the current operation.
 func (s *Shard) markReversed(key cashKey, rec *cashRecord) {
 	if s.version < versionPacked {
 		s.cash[key].reversed = true
@@ -152,15 +156,15 @@ func (s *Shard) markReversed(key cashKey, rec *cashRecord) {
 	s.cashKeys.mark(rec.number, cashReversed)
 }
 
-// answerCash keeps the result of a cash operation; version 3 knew its sequence
-// when it kept the key.
-func (s *Shard) answerCash(operator, id string, res *Result) {
+// saveCashResult stores the sealed result of a cash operation in versions 1 and 2.
+// Later versions need only the sequence, which keepCash has already stored.
+func (s *Shard) saveCashResult(operator, id string, res *Result) {
 	if s.version < versionPacked {
-		s.cash[cashKey{operator: operator, id: id}].answer = s.answerOf(res)
+		s.cash[cashKey{operator: operator, id: id}].saved = s.saveResult(res)
 	}
 }
 
-// packCash gives a record's bytes, good until something else is packed.
+// packCash encodes a record. The returned slice is valid until s.pack is used again.
 func (s *Shard) packCash(rec *cashRecord) []byte {
 	w := &s.pack
 	w.b = w.b[:0]
@@ -175,7 +179,7 @@ func (s *Shard) packCash(rec *cashRecord) []byte {
 	w.b = append(w.b, rec.request[:16]...)
 	w.int(rec.amount)
 	w.int(rec.timeMS)
-	w.uint(rec.answer.seq)
+	w.uint(rec.saved.seq)
 	return w.b
 }
 
@@ -187,6 +191,6 @@ func (c *cashRecord) unpack(b []byte) error {
 	}
 	c.kind, c.tombstone, c.reversed = Kind(flags&cashKind), flags&cashTombstone != 0, flags&cashReversed != 0
 	copy(c.request[:], r.take(16))
-	c.amount, c.timeMS, c.answer.seq = r.int(), r.int(), r.uint()
+	c.amount, c.timeMS, c.saved.seq = r.int(), r.int(), r.uint()
 	return r.done()
 }

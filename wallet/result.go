@@ -2,18 +2,18 @@ package wallet
 
 import "fmt"
 
-// Encodings of a Result in the journal: with all fields, and from version 4 of the
-// ledger on with those that are set.
+// Encodings of a Result in the journal. resultVersion has all fields. resultBrief,
+// used since ledger version 4, has only the non-zero fields.
 const (
 	resultVersion = 1
 	resultBrief   = 2
 )
 
-// leafVersion numbers the form of a leaf.
+// leafVersion is the version of the leaf hash format.
 const leafVersion uint8 = 1
 
-// Result is what one operation came to. Its encoded part is journaled and
-// covered by the chain; a repeat of a key returns the first result.
+// Result is the outcome of one operation. Its encoded fields are journaled and covered
+// by the hash chain. A retry with the same idempotency key returns the first result.
 type Result struct {
 	Kind   Kind
 	Effect Effect
@@ -30,11 +30,11 @@ type Result struct {
 	BalanceBeforeMinor int64
 	BalanceMinor       int64
 	HeldMinor          int64
-	// DebtMinor is what the wallet owes after the operation, from version 5 on.
+	// DebtMinor is the wallet's debt after the operation, since version 5.
 	DebtMinor int64
 
-	// CostMinor was debited, WinMinor credited or held by this step;
-	// RoundWinMinor is the round's win so far.
+	// CostMinor is the amount that this operation debited, and WinMinor is the amount
+	// that it credited or held. RoundWinMinor is the round's total win so far.
 	CostMinor     int64
 	WinMinor      int64
 	RoundWinMinor int64
@@ -54,27 +54,28 @@ type Result struct {
 	Commitment     Hash
 	Seed           Hash
 	Resolved       bool
-	// Back says how many records before this one that of the wallet's operation before it
-	// lies, BackFar the same of one that lies further back; see FindBack. 0 is none, or one
-	// of before version 5.
+	// Back is the distance in the journal to the wallet's previous record, and BackFar
+	// is the distance to an earlier one; see FindBack. Each is 0 if there is no such
+	// record or it predates version 5.
 	Back    uint64
 	BackFar uint64
 
-	// The rest is not encoded: where the chain stands after the operation, the
-	// salt of its leaf, a refusal's sentence and a read's answer.
+	// The remaining fields are not encoded. Hash is the chain hash after the
+	// operation, Salt is the salt of its leaf, Detail explains a refusal, and View is
+	// the response to a read.
 	Hash   Hash
 	Salt   Hash
 	Detail string
 	View   *View
-	// Repeat says that the key was decided before.
+	// Repeat is true if the idempotency key was already committed.
 	Repeat bool
-	// Recall says that of the first result only its sequence is known here: the
-	// whole stands in the journal's record Seq. Only a Repeat is one, from
-	// version 3 on.
+	// Recall is true if this is only a reference to the first result, which the caller
+	// must read from journal record Seq. It is set only together with Repeat, since
+	// version 3.
 	Recall bool
 }
 
-// Refusal gives the error form of a result that was not applied, else nil.
+// Refusal returns the result as an error, or nil if the operation was applied.
 func (r *Result) Refusal() *Refusal {
 	if r.Effect == Applied {
 		return nil
@@ -148,7 +149,7 @@ func DecodeResult(b []byte) (*Result, error) {
 	return r, nil
 }
 
-// Record is one operation as the journal keeps it.
+// Record is the journal's record of one operation.
 type Record struct {
 	Epoch  uint32
 	Seq    uint64
@@ -159,21 +160,21 @@ type Record struct {
 	Result []byte
 }
 
-// Recalled gives the record's result as a repeat of its key gets it: what a
-// [Result] with Recall stands for.
+// Recalled decodes the record's result as the response to a retry. Use it to resolve a
+// [Result] that has Recall set.
 func (r *Record) Recalled() (*Result, error) {
 	res, err := DecodeResult(r.Result)
 	if err != nil {
 		return nil, fmt.Errorf("recall record %d: %w", r.Seq, err)
 	}
 	if res.Seq != r.Seq || res.Effect != Applied {
-		return nil, fmt.Errorf("recall record %d: its result is of %d: %w", r.Seq, res.Seq, ErrDamaged)
+		return nil, fmt.Errorf("recall record %d: its result has sequence %d or was not applied: %w", r.Seq, res.Seq, ErrDamaged)
 	}
 	res.Hash, res.Salt, res.Repeat = ChainHash(r.Prev, r.Leaf), r.Salt, true
 	return res, nil
 }
 
-// Verify recomputes the record's leaf from its content and salt.
+// Verify checks the record's leaf against its content and salt.
 func (r *Record) Verify() error {
 	if Leaf(leafVersion, r.Epoch, r.Seq, Commitment(r.Salt, r.Input, r.Result)) != r.Leaf {
 		return fmt.Errorf("record %d: content does not match its leaf", r.Seq)

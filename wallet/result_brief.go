@@ -5,15 +5,15 @@ import (
 	"math/bits"
 )
 
-// sparse writes fields that are set, and which ones they are: four bytes before
-// them have a bit for each field, the first field the lowest. A bool is its bit.
+// sparse writes only non-zero fields, and builds a 32-bit mask of the fields written.
+// The first field has the lowest bit. A bool is stored in the mask alone.
 type sparse struct {
 	w    *writer
 	next uint32
 	set  uint32
 }
 
-// has takes the next field's place and notes whether it is set.
+// has records whether the next field is present, and returns set.
 func (s *sparse) has(set bool) bool {
 	if s.next++; set {
 		s.set |= 1 << (s.next - 1)
@@ -45,8 +45,8 @@ func (s *sparse) hash(v *Hash) {
 	}
 }
 
-// encodeBrief writes kind and effect, then what is set of the fields that encode
-// writes, in the same order, and of those that came later.
+// encodeBrief writes the kind, the effect, the mask and the non-zero fields. The
+// fields have the same order as in encode, followed by those added in later versions.
 func (r *Result) encodeBrief(w *writer) {
 	w.b = append(w.b, resultBrief, byte(r.Kind), byte(r.Effect), 0, 0, 0, 0)
 	at := len(w.b) - 4
@@ -88,8 +88,8 @@ func (r *Result) encodeBrief(w *writer) {
 	binary.BigEndian.PutUint32(w.b[at:], s.set)
 }
 
-// sparseReader reads what sparse wrote. A field that is there but not set would be
-// a second form of the same result.
+// sparseReader decodes the output of sparse. It rejects a field that is present but
+// zero, because that would be a second encoding of the same result.
 type sparseReader struct {
 	r   *reader
 	set uint32

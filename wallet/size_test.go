@@ -43,8 +43,8 @@ func resting(r *rand.Rand, seq uint64) *account {
 	for i := range uint64(4) {
 		at := seq - 5_000_000*(4-i)
 		ses := &session{
-			number: 37 + i, game: "harbor-lines", briefKey: "12345678", decided: 150, opened: answer{seq: at - 100_000}, closing: answer{seq: at},
-			recent: []decidedStep{{step: 150, request: Hash{1, 2, 3, 4, 5, 6, 7, 8}, answer: answer{seq: at - 10}}},
+			number: 37 + i, game: "harbor-lines", briefKey: "12345678", decided: 150, opened: savedResult{seq: at - 100_000}, closing: savedResult{seq: at},
+			recent: []decidedStep{{step: 150, request: Hash{1, 2, 3, 4, 5, 6, 7, 8}, saved: savedResult{seq: at - 10}}},
 		}
 		a.closed = append(a.closed, ses)
 	}

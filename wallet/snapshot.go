@@ -11,9 +11,9 @@ import (
 	"slices"
 )
 
-// snapshotVersion numbers the newest encoding of a whole shard. A shard is
-// written in that of its active version, so that builds which all know only
-// version 1 can still install each other's snapshots while another learns more.
+// snapshotVersion is the newest snapshot format. A shard writes the format of its
+// active ledger version, so that older builds can still install its snapshots during a
+// rolling upgrade.
 const snapshotVersion = 5
 
 // snapshotMagic begins every snapshot.
@@ -31,27 +31,28 @@ const (
 	sectionCash       = 8
 	sectionExpired    = 9
 	sectionEnd        = 10
-	// sectionTally stands before the end, in format 2.
+	// sectionTally was added in format 2. Despite its number, it precedes sectionEnd.
 	sectionTally = 11
 )
 
-// ErrDamaged means that a snapshot's bytes are not what was written.
-var ErrDamaged = errors.New("snapshot is damaged")
+// ErrDamaged means that a snapshot is corrupt.
+var ErrDamaged = errors.New("snapshot is corrupt")
 
-// Snapshot encodes the whole shard. Equal states give equal bytes.
+// Snapshot encodes the whole shard. Equal states produce equal bytes.
 //
-// Sections stand in the order of their kinds, and within a kind in the order of
-// their keys; the keys of cash stand in order of time. The end is the last.
+// Sections are sorted by kind and then by key, except that transaction keys are in
+// chronological order and the end section comes last.
 //
-// Layout: magic, version byte, then sections. A section is kind (1 byte),
-// length (uvarint), body, CRC-32C of kind and body (4 bytes, big-endian).
+// The layout is the magic string, a version byte, and the sections. A section consists
+// of its kind (1 byte), length (uvarint), body, and the CRC-32C of kind and body (4
+// bytes, big-endian).
 func (s *Shard) Snapshot() []byte {
 	f := s.image()
 	if f.whole {
 		return f.start
 	}
 	var b bytes.Buffer
-	// A buffer takes everything.
+	// Writing to a bytes.Buffer cannot fail.
 	_ = f.write(&blockWriter{out: &b})
 	return b.Bytes()
 }
@@ -78,7 +79,7 @@ func (s *Shard) oldSnapshot() []byte {
 	return section(out, sectionEnd, func(*writer) {})
 }
 
-// snapshotFormat is the encoding of the shard's active version.
+// snapshotFormat returns the snapshot format for the active ledger version.
 func (s *Shard) snapshotFormat() uint8 { return min(s.version, snapshotVersion) }
 
 func formatted(format uint8, encode func(*writer)) func(*writer) {
@@ -88,7 +89,7 @@ func formatted(format uint8, encode func(*writer)) func(*writer) {
 	}
 }
 
-// Restore reads what Snapshot wrote.
+// Restore decodes the output of Snapshot.
 func Restore(b []byte) (*Shard, error) { return RestoreFrom(bytes.NewReader(b)) }
 
 // restoreOld reads a snapshot of format 1 or 2.
@@ -111,7 +112,7 @@ func restoreOld(b []byte) (*Shard, error) {
 		rest = after
 		if kind == sectionEnd {
 			if number == 0 || len(body) != 0 {
-				return nil, fmt.Errorf("restore shard: the end stands out of place: %w", ErrDamaged)
+				return nil, fmt.Errorf("restore shard: misplaced end section: %w", ErrDamaged)
 			}
 			break
 		}
@@ -154,12 +155,12 @@ func cutSection(b []byte) (kind byte, body, rest []byte, err error) {
 		return 0, nil, nil, fmt.Errorf("%w: %w", r.err, ErrDamaged)
 	}
 	if binary.BigEndian.Uint32(sum) != sectionSum(kind, body) {
-		return 0, nil, nil, fmt.Errorf("checksum differs: %w", ErrDamaged)
+		return 0, nil, nil, fmt.Errorf("checksum mismatch: %w", ErrDamaged)
 	}
 	return kind, body, r.b, nil
 }
 
-// decodeSection adds one section to the shard and gives the key it sorts by.
+// decodeSection adds one section to the shard and returns the section's sort key.
 func (s *Shard) decodeSection(kind byte, r *reader) (key string) {
 	switch kind {
 	case sectionHead:
@@ -199,7 +200,7 @@ func (s *Shard) decodeSection(kind byte, r *reader) (key string) {
 		rec := &cashRecord{}
 		k := rec.decode(r)
 		if s.cash[k] != nil {
-			r.fail(fmt.Errorf("transaction twice: %w", ErrDamaged))
+			r.fail(fmt.Errorf("duplicate transaction: %w", ErrDamaged))
 		}
 		s.cash[k] = rec
 		s.cashOrder = append(s.cashOrder, k)
@@ -220,12 +221,12 @@ func (s *Shard) decodeSection(kind byte, r *reader) (key string) {
 	return key
 }
 
-// addAccount takes in a decoded wallet and what follows from it.
+// addAccount validates and inserts a decoded wallet, and updates the derived counters.
 func (s *Shard) addAccount(a *account, r *reader) {
 	s.accounts[a.id] = a
 	for _, ses := range a.sessions {
 		if ses.closing.result != nil || s.games[ses.game] == nil {
-			r.fail(fmt.Errorf("open session %d does not stand: %w", ses.number, ErrDamaged))
+			r.fail(fmt.Errorf("open session %d is inconsistent: %w", ses.number, ErrDamaged))
 		}
 		if ses.round != nil {
 			s.holdRound(a, ses.round)
@@ -233,7 +234,7 @@ func (s *Shard) addAccount(a *account, r *reader) {
 	}
 	for _, ses := range a.closed {
 		if ses.closing.result == nil || ses.round != nil {
-			r.fail(fmt.Errorf("closed session %d does not stand: %w", ses.number, ErrDamaged))
+			r.fail(fmt.Errorf("closed session %d is inconsistent: %w", ses.number, ErrDamaged))
 		}
 	}
 }

@@ -39,7 +39,7 @@ func (s *Shard) decodeHead(r *reader) {
 		}
 	}
 	if r.err == nil && s.version > Version {
-		r.fail(fmt.Errorf("behaviour of version %d: %w", s.version, ErrUnsupported))
+		r.fail(fmt.Errorf("ledger version %d: %w", s.version, ErrUnsupported))
 	}
 }
 
@@ -97,7 +97,7 @@ func (s *session) encode(w *writer) {
 	w.uint(uint64(len(s.recent)))
 	for _, d := range s.recent {
 		w.hash(d.request)
-		d.answer.result.encodeSealed(w)
+		d.saved.result.encodeSealed(w)
 	}
 	s.opened.result.encodeSealed(w)
 	w.bool(s.closing.result != nil)
@@ -110,7 +110,7 @@ func (s *session) encode(w *writer) {
 		w.string(s.resolved.approvers[0])
 		w.string(s.resolved.approvers[1])
 		w.byte(byte(s.resolved.resolution))
-		s.resolved.answer.result.encodeSealed(w)
+		s.resolved.saved.result.encodeSealed(w)
 	}
 }
 
@@ -125,22 +125,22 @@ func (s *session) decode(r *reader) {
 	}
 	for range r.items() {
 		d := decidedStep{request: r.hash()}
-		d.answer = decodeAnswer(r)
-		d.step = d.answer.result.Step
+		d.saved = decodeSavedResult(r)
+		d.step = d.saved.result.Step
 		s.recent = append(s.recent, d)
 	}
 	for i, d := range s.recent {
 		if r.err == nil && d.step != s.decided-uint64(len(s.recent)-1-i) {
-			r.fail(fmt.Errorf("step %d of session %d does not stand: %w", d.step, s.number, ErrDamaged))
+			r.fail(fmt.Errorf("step %d of session %d is out of sequence: %w", d.step, s.number, ErrDamaged))
 		}
 	}
-	s.opened = decodeAnswer(r)
+	s.opened = decodeSavedResult(r)
 	if r.bool() {
-		s.closing = decodeAnswer(r)
+		s.closing = decodeSavedResult(r)
 	}
 	if r.bool() {
 		s.resolved = &resolved{round: r.uint(), approvers: [2]string{r.string(), r.string()}, resolution: Resolution(r.byte())}
-		s.resolved.answer = decodeAnswer(r)
+		s.resolved.saved = decodeSavedResult(r)
 	}
 }
 
@@ -175,17 +175,17 @@ func (o *round) decode(r *reader) {
 	o.nextActions, o.state, o.frozen = r.uint32(), r.bytes(), r.bool()
 	o.approver, o.resolution = r.string(), Resolution(r.byte())
 	if o.approver != "" {
-		o.approval = decodeAnswer(r)
+		o.approval = decodeSavedResult(r)
 	}
 	if r.format >= versionReleases {
 		o.meter, o.fuel = r.uint16(), r.uint()
 	}
 }
 
-// encode writes a game as the entry that set it: in format 1 a Catalogue.
+// encode writes a game as a Release, or as a Catalogue in format 1.
 func (g *game) encode(w *writer) {
 	if w.format >= versionReleases {
-		g.release.encodeOrder(w)
+		g.release.encodeBase(w)
 		w.bool(g.halted)
 		encodeStakeLimits(w, g.release.StakeLimits)
 		return
@@ -197,7 +197,7 @@ func (g *game) encode(w *writer) {
 
 func (g *game) decode(r *reader) {
 	if r.format >= versionReleases {
-		g.release.decodeOrder(r)
+		g.release.decodeBase(r)
 		g.halted = r.bool()
 		g.release.StakeLimits = decodeStakeLimits(r)
 		return
@@ -255,25 +255,25 @@ func (c *cashRecord) decode(r *reader) cashKey {
 	key := cashKey{operator: r.string(), id: r.string()}
 	c.request, c.kind, c.wallet, c.amount = r.hash(), Kind(r.byte()), r.id(), r.int()
 	c.tombstone, c.reversed, c.timeMS = r.bool(), r.bool(), r.int()
-	c.answer = decodeAnswer(r)
+	c.saved = decodeSavedResult(r)
 	return key
 }
 
-// encodeSealed adds to a result where it stands in the chain.
+// encodeSealed writes a result followed by its chain hash and salt.
 func (r *Result) encodeSealed(w *writer) { r.encode(w); w.hash(r.Hash); w.hash(r.Salt) }
 
-func decodeAnswer(r *reader) answer {
+func decodeSavedResult(r *reader) savedResult {
 	res := &Result{}
 	res.decodeSealed(r)
-	return answer{seq: res.Seq, result: res}
+	return savedResult{seq: res.Seq, result: res}
 }
 
-// sealed is the record's result; a tombstone has an empty one.
+// sealed returns the record's result, which is empty for a tombstone.
 func (c *cashRecord) sealed() *Result {
-	if c.answer.result == nil {
+	if c.saved.result == nil {
 		return &Result{}
 	}
-	return c.answer.result
+	return c.saved.result
 }
 
 func (r *Result) decodeSealed(rd *reader) {

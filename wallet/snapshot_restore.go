@@ -9,7 +9,7 @@ import (
 	"slices"
 )
 
-// RestoreFrom reads what WriteTo or Snapshot wrote, up to the end of r.
+// RestoreFrom decodes the output of WriteTo or Snapshot. It reads r to the end.
 func RestoreFrom(r io.Reader) (*Shard, error) {
 	head := make([]byte, len(snapshotMagic)+1)
 	n, err := io.ReadFull(r, head)
@@ -36,7 +36,7 @@ func RestoreFrom(r io.Reader) (*Shard, error) {
 	}
 }
 
-// source reads a stream a buffer at a time.
+// source is a minimal buffered reader.
 type source struct {
 	r       io.Reader
 	b       []byte
@@ -48,7 +48,7 @@ func (s *source) ReadByte() (byte, error) {
 	if s.at == s.end {
 		n, err := io.ReadAtLeast(s.r, s.b, 1)
 		if err != nil {
-			return 0, err //nolint:wrapcheck // RestoreFrom says what was read
+			return 0, err //nolint:wrapcheck // RestoreFrom adds the context
 		}
 		s.at, s.end = 0, n
 	}
@@ -56,12 +56,12 @@ func (s *source) ReadByte() (byte, error) {
 	return s.b[s.at-1], nil
 }
 
-// fill reads all of p.
+// fill reads exactly len(p) bytes into p.
 func (s *source) fill(p []byte) error {
 	n := copy(p, s.b[s.at:s.end])
 	s.at += n
 	_, err := io.ReadFull(s.r, p[n:])
-	return err //nolint:wrapcheck // RestoreFrom says what was read
+	return err //nolint:wrapcheck // RestoreFrom adds the context
 }
 
 // streamReader restores a shard section by section.
@@ -71,17 +71,19 @@ type streamReader struct {
 	format uint8
 
 	body []byte
-	// kind and key are the last section's; size its length.
+	// kind, key and size describe the section read last.
 	kind byte
 	key  string
 	size int
-	// last is the last key of the present section in order of keys, if there was one.
+	// last is the previous key in the current kind of section. It is valid if ordered
+	// is true.
 	last    ID
 	ordered bool
 	load    loader
-	// waiting has the live cash keys of format 3 until the queue tells their order.
+	// waiting holds the live transaction keys of a format 3 snapshot until the queue
+	// section supplies their chronological order.
 	waiting tree
-	// wallet is where wallets are unpacked to be looked at.
+	// wallet is scratch space for validating wallets.
 	wallet account
 }
 
@@ -93,7 +95,7 @@ func (d *streamReader) next(number int) (end bool, err error) {
 	before, size := d.kind, d.size
 	d.kind, d.size = kind, len(d.body)
 	if kind != before {
-		d.load.settle()
+		d.load.flush()
 		d.load.t = nil
 	}
 	r := &reader{b: d.body, format: d.format}
@@ -121,21 +123,21 @@ func (d *streamReader) next(number int) (end bool, err error) {
 		if kind != before {
 			d.ordered = false
 		} else if size < blockBytes {
-			return false, fmt.Errorf("a block before is not full: %w", ErrDamaged)
+			return false, fmt.Errorf("the previous block is not full: %w", ErrDamaged)
 		}
 		d.block(kind, r)
 	}
 	return false, r.done()
 }
 
-// cut reads a section into body and checks its sum.
+// cut reads the next section into d.body and verifies its checksum.
 func (d *streamReader) cut() (kind byte, err error) {
 	if kind, err = d.in.ReadByte(); err != nil {
-		return 0, torn(err)
+		return 0, asTruncated(err)
 	}
 	length, err := binary.ReadUvarint(&d.in)
 	if err != nil {
-		return kind, torn(err)
+		return kind, asTruncated(err)
 	}
 	if length > maxSection {
 		return kind, fmt.Errorf("section of %d bytes: %w", length, ErrDamaged)
@@ -145,18 +147,18 @@ func (d *streamReader) cut() (kind byte, err error) {
 	}
 	var sum [4]byte
 	if err := d.in.fill(d.body); err != nil {
-		return kind, torn(err)
+		return kind, asTruncated(err)
 	}
 	if err := d.in.fill(sum[:]); err != nil {
-		return kind, torn(err)
+		return kind, asTruncated(err)
 	}
 	if binary.BigEndian.Uint32(sum[:]) != sectionSum(kind, d.body) {
-		return kind, fmt.Errorf("checksum differs: %w", ErrDamaged)
+		return kind, fmt.Errorf("checksum mismatch: %w", ErrDamaged)
 	}
 	return kind, nil
 }
 
-func torn(err error) error {
+func asTruncated(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return fmt.Errorf("%w: %w", errTruncated, ErrDamaged)
 	}
@@ -167,17 +169,17 @@ func (d *streamReader) names(r *reader) {
 	for range r.items() {
 		name := r.string()
 		if n := uint64(len(d.s.names.list)); d.s.names.number(name) != n && r.err == nil {
-			r.fail(fmt.Errorf("name twice: %w", ErrDamaged))
+			r.fail(fmt.Errorf("duplicate name: %w", ErrDamaged))
 		}
 	}
 }
 
-// block takes in the keys of one block.
+// block restores the keys and values of one block.
 func (d *streamReader) block(kind byte, r *reader) {
 	size := len(r.b)
 	for r.err == nil && len(r.b) > 0 {
 		if size-len(r.b) >= blockBytes {
-			r.fail(fmt.Errorf("block goes on behind its end: %w", ErrDamaged))
+			r.fail(fmt.Errorf("block exceeds the size limit: %w", ErrDamaged))
 			return
 		}
 		id := r.id()
@@ -194,7 +196,7 @@ func (d *streamReader) block(kind byte, r *reader) {
 	}
 }
 
-// take checks that a value can be unpacked, and keeps it.
+// take validates one value and stores it.
 func (d *streamReader) take(kind byte, id ID, value []byte) error {
 	switch kind {
 	case sectionWallets:
@@ -204,7 +206,7 @@ func (d *streamReader) take(kind byte, id ID, value []byte) error {
 		return errors.Join(d.sorted(&d.s.persons, id, value), new(Claim).unpack(id, value, d.s.names.list))
 	case sectionCashKeys:
 		if len(value) != 1 || value[0] != cashExpired {
-			d.waiting.ages = &d.s.ages
+			d.waiting.generations = &d.s.generations
 			return errors.Join(d.sorted(&d.waiting, id, value), new(cashRecord).unpack(value))
 		}
 		if err := d.inOrder(id); err != nil {
@@ -220,7 +222,7 @@ func (d *streamReader) take(kind byte, id ID, value []byte) error {
 		}
 	}
 	if _, twice := d.s.cashKeys.find(&id); twice && !mutantNoDedupe {
-		return errors.New("it stands there twice")
+		return errors.New("duplicate key")
 	}
 	if d.s.cashKeys.add(id, value); kind == sectionCashKeys || kind == sectionCashExpired {
 		d.s.cashKeys.expire()
@@ -228,13 +230,13 @@ func (d *streamReader) take(kind byte, id ID, value []byte) error {
 	return nil
 }
 
-// sorted puts a key into a tree whose keys come in ascending order.
+// sorted inserts a key into t. Keys must arrive in ascending order.
 func (d *streamReader) sorted(t *tree, id ID, value []byte) error {
 	if err := d.inOrder(id); err != nil {
 		return err
 	}
 	if len(value) == 0 {
-		return errors.New("it has no value")
+		return errors.New("empty value")
 	}
 	d.load.t = t
 	d.load.add(id, value)
@@ -243,7 +245,7 @@ func (d *streamReader) sorted(t *tree, id ID, value []byte) error {
 
 func (d *streamReader) inOrder(id ID) error {
 	if d.ordered && id.compare(&d.last) <= 0 {
-		return errors.New("it stands out of order")
+		return errors.New("key out of order")
 	}
 	d.last, d.ordered = id, true
 	return nil
@@ -254,7 +256,7 @@ func (d *streamReader) finish(number int) error {
 		return fmt.Errorf("%d of %d live cash keys are in the queue: %w", live, d.waiting.count, ErrDamaged)
 	}
 	if number == 0 || d.size != 0 {
-		return fmt.Errorf("the end stands out of place: %w", ErrDamaged)
+		return fmt.Errorf("misplaced end section: %w", ErrDamaged)
 	}
 	if _, err := d.in.ReadByte(); !errors.Is(err, io.EOF) {
 		return fmt.Errorf("bytes after the end: %w", errors.Join(err, ErrDamaged))
@@ -262,13 +264,14 @@ func (d *streamReader) finish(number int) error {
 	return nil
 }
 
-// restoreWallet checks a packed wallet and takes in what follows from it.
+// restoreWallet validates a packed wallet and adds its open rounds to the derived
+// counters.
 func (s *Shard) restoreWallet(a *account, value []byte) error {
 	if err := a.unpack(value, s.names.list); err != nil {
 		return err
 	}
 	if a.rare() != 0 && s.version < versionFair {
-		return errors.New("it has a field of a newer version")
+		return errors.New("the wallet has a field of a newer version")
 	}
 	for _, ses := range a.sessions {
 		if err := ses.fixed.unpack(); err != nil {
@@ -279,7 +282,7 @@ func (s *Shard) restoreWallet(a *account, value []byte) error {
 		}
 		if r := ses.round; r != nil {
 			if r.flags()&^roundFrozen != 0 && s.version < versionFair {
-				return errors.New("its open round has a field of a newer version")
+				return errors.New("an open round has a field of a newer version")
 			}
 			s.holdRound(a, r)
 			s.rejoin(r)

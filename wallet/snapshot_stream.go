@@ -7,17 +7,19 @@ import (
 	"slices"
 )
 
-// From format 3 on snapshots stream: what there may be millions of is written as
-// blocks of many keys, each block a section of its own, and read one block at a time.
+// Since format 3, snapshots are streamed. Collections that can have millions of items
+// are split into blocks. Each block is one section and is read on its own.
 const (
-	// blockBytes is what ends a block: the key that reaches it is its last.
+	// blockBytes is the target size of a block. The item that reaches it is the
+	// block's last.
 	blockBytes = 64 << 10
-	// maxSection bounds one section.
+	// maxSection is the maximum size of a section in bytes.
 	maxSection = 8 << 20
 )
 
-// Sections beside the small ones of format 2. Format 3 has cash keys in order of key
-// and the live ones again in order of time, format 4 all of them in order of time.
+// Sections added after format 2. Format 3 stores transaction keys sorted by key,
+// followed by a chronological queue of the live ones. Format 4 stores all of them in
+// chronological order.
 const (
 	sectionNames       = 12
 	sectionWallets     = 13
@@ -28,7 +30,7 @@ const (
 	sectionCashLive    = 18
 )
 
-// snapshotStart encodes what there are few of.
+// snapshotStart encodes the header and the small sections, which are not streamed.
 func (s *Shard) snapshotStart() []byte {
 	format := s.snapshotFormat()
 	out := append([]byte(snapshotMagic), format)
@@ -43,7 +45,7 @@ func (s *Shard) snapshotStart() []byte {
 	})
 }
 
-// blockWriter cuts what is added to it into sections.
+// blockWriter splits a stream of items into sections of about blockBytes.
 type blockWriter struct {
 	out     io.Writer
 	kind    byte
@@ -57,7 +59,7 @@ func (b *blockWriter) write(p []byte) error {
 	return err
 }
 
-// flush writes the block begun, if there is any.
+// flush writes the current block unless it is empty.
 func (b *blockWriter) flush() error {
 	if len(b.body.b) == 0 {
 		return nil
@@ -87,7 +89,7 @@ func (b *blockWriter) tree(kind byte, t *tree) error {
 	return b.flush()
 }
 
-// keys writes cash keys in order of time.
+// keys writes the transaction keys in chronological order.
 func (b *blockWriter) keys(l *keyLog) error {
 	b.kind = sectionCashExpired
 	for number := range l.count {
@@ -108,7 +110,7 @@ func (b *blockWriter) keys(l *keyLog) error {
 	return b.flush()
 }
 
-// sortedKeys writes cash keys as format 3 has them.
+// sortedKeys writes the transaction keys in format 3.
 func (b *blockWriter) sortedKeys(l *keyLog) error {
 	b.kind = sectionCashKeys
 	for _, number := range l.sorted(l.count) {

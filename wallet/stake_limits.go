@@ -2,18 +2,19 @@ package wallet
 
 import "slices"
 
-// StakeLimit bounds the stakes of the wallets of one currency: a minor unit of one is
-// worth thousands of another's.
+// StakeLimit sets the range of stakes for one currency. A single range cannot fit all
+// currencies, because the values of their minor units differ by factors of thousands.
 type StakeLimit struct {
-	// Operator is the brand it is for; the empty one is for all that have none of
-	// their own in this currency.
+	// Operator is the brand that the limit applies to. If it is empty, the limit is
+	// the default for the currency.
 	Operator      string
 	Currency      string
 	MinStakeMinor int64
 	MaxStakeMinor int64
 }
 
-// encodeStakeLimits ends an operation, as encodeLater does.
+// encodeStakeLimits writes the limits as an optional trailing field, so it must be
+// called last.
 func encodeStakeLimits(w *writer, limits []StakeLimit) {
 	if len(limits) == 0 {
 		return
@@ -38,28 +39,27 @@ func decodeStakeLimits(r *reader) (limits []StakeLimit) {
 	return limits
 }
 
-// checkLimits looks at the stake limits of a game: those for all wallets, and those for
-// some of them.
+// checkLimits validates a game's default stake range and its per-currency limits.
 func (s *Shard) checkLimits(minMinor, maxMinor int64, limits []StakeLimit) error {
 	if len(limits) != 0 && s.version < versionFair {
-		return refuseRetryable(CodeUnsupportedVersion, "stake limits of a currency need version %d, active is %d", versionFair, s.version)
+		return refuseRetryable(CodeUnsupportedVersion, "per-currency stake limits need ledger version %d, but version %d is active", versionFair, s.version)
 	}
 	if len(limits) > maxStakeLimits {
-		return refuse(CodeInvalid, "a game has at most %d stake limits", maxStakeLimits)
+		return refuse(CodeInvalid, "a game may have at most %d stake limits", maxStakeLimits)
 	}
 	if minMinor <= 0 || maxMinor < minMinor {
-		return refuse(CodeInvalid, "a game needs stake limits from 1, the greater one last")
+		return refuse(CodeInvalid, "a game's minimum stake must be at least 1 and must not exceed its maximum")
 	}
 	for i, l := range limits {
-		twin := slices.ContainsFunc(limits[:i], func(x StakeLimit) bool { return x.Operator == l.Operator && x.Currency == l.Currency })
-		if l.MinStakeMinor <= 0 || l.MaxStakeMinor < l.MinStakeMinor || !validName(l.Currency) || len(l.Operator) > maxNameBytes || twin {
-			return refuse(CodeInvalid, "stake limit %d needs a currency, once for each operator, and limits from 1, the greater one last", i)
+		duplicate := slices.ContainsFunc(limits[:i], func(x StakeLimit) bool { return x.Operator == l.Operator && x.Currency == l.Currency })
+		if l.MinStakeMinor <= 0 || l.MaxStakeMinor < l.MinStakeMinor || !validName(l.Currency) || len(l.Operator) > maxNameBytes || duplicate {
+			return refuse(CodeInvalid, "stake limit %d needs a currency that is unique for its operator, and a minimum between 1 and its maximum", i)
 		}
 	}
 	return nil
 }
 
-// stakes gives the least and the greatest stake that a game takes of a wallet.
+// stakes returns the game's minimum and maximum stake for a wallet.
 func (o *Release) stakes(a *account) (least, greatest int64) {
 	least, greatest = o.MinStakeMinor, o.MaxStakeMinor
 	for i := range o.StakeLimits {

@@ -1,68 +1,70 @@
 package wallet
 
-// Shard is the state of one wallet shard: everything that is replicated,
-// snapshotted and needed to decide the next operation.
+// Shard is the replicated state of one wallet shard. It holds everything needed to
+// apply the next operation.
 type Shard struct {
 	cluster string
 	number  uint32
 	epoch   uint32
 	version uint8
 
-	// seq and chain stand at the last operation that changed the ledger.
+	// seq and chain are the sequence and chain hash of the last operation that changed
+	// the ledger.
 	seq   uint64
 	chain Hash
-	// nowMS is shard time; anchorMS the median of the voters' last reading and
-	// anchorBy the node that proposed it.
+	// nowMS is shard time. anchorMS is the time set by the last Clock operation, and
+	// anchorBy is the node that proposed it.
 	nowMS    int64
 	anchorMS int64
 	anchorBy string
-	// setBackMS is the shard time to which it was last set back, 0 for never; see age.
+	// setBackMS is the value to which shard time was last moved back, or 0 if it never
+	// was; see age.
 	setBackMS int64
-	// guessed says that the last anchor is no agreement: a voter spoke against the others,
-	// and nobody had measured how long the shard stood still; see agree.
+	// guessed is true if the last anchor is only an estimate, because the voters
+	// disagreed about a jump and no leader had measured the elapsed time; see agree.
 	guessed bool
 
 	operators map[string]*Operator
 	games     map[string]*game
-	// quarantined holds the digests an incident took out of play, under
-	// whatever game they come back.
+	// quarantined holds the digests of modules that an incident has disabled. It
+	// applies to every game that uses them.
 	quarantined map[Hash]struct{}
-	// accounts, directory, cash, cashOrder and expired hold wallets, persons and
-	// keys up to version 2; from version 3 on they are empty, see packedState.
+	// accounts, directory, cash, cashOrder and expired are used only up to version 2.
+	// Later versions use packedState instead.
 	accounts  map[ID]*account
 	directory map[Hash]*Claim
 	books     map[brand]*books
 	cash      map[cashKey]*cashRecord
-	// cashOrder lists the keys of cash in order of time, for expiry.
+	// cashOrder lists the keys of the cash map from oldest to newest, for expiry.
 	cashOrder   []cashKey
 	expired     map[Hash]struct{}
 	checkpoints []Checkpoint
 
-	// tallies count what rounds came to, from version 2 on.
+	// tallies holds statistics on finished rounds, since version 2.
 	tallies map[tallyKey]*tally
 
-	// openRounds, stateBytes and pins follow from accounts; pins has the builds of
-	// the open rounds.
+	// openRounds, stateBytes and pins are derived from the wallets' open rounds. pins
+	// is keyed by module digest.
 	openRounds int
 	stateBytes int
 	pins       map[Hash]*pin
 
 	packedState
 
-	// applying says that Apply runs, work is the wallet its present operation
-	// unpacked and pack where it is packed again.
+	// applying is true during Apply. work is the wallet that the current operation has
+	// unpacked, and pack is the buffer for packing it again.
 	applying bool
 	work     *account
 	pack     writer
-	// space is where work is unpacked, slot where the present result is wanted,
-	// reading what decodes entries.
-	space account
-	slot  *Result
-	// fresh says that nothing was written into slot yet.
+	// scratch is the reusable storage behind work. slot is the destination of the
+	// current operation's result.
+	scratch account
+	slot    *Result
+	// fresh is true while *slot is still the zero value.
 	fresh   bool
 	reading entryReader
-	// proposer is that of the entry being applied, sinceMS what it measured since its last
-	// Clock; they outlive no Apply.
+	// proposer and sinceMS are the Proposer and SinceAnchorMS of the current entry.
+	// They are valid only during Apply.
 	proposer string
 	sinceMS  int64
 	// keysAdded counts the keys that the current operation stored; see expireKeys.
@@ -80,72 +82,78 @@ type account struct {
 	id       ID
 	operator string
 	currency Currency
-	// books are those of its brand, once booksOf looked for them.
+	// books caches the result of booksOf.
 	books   *books
 	balance int64
 	held    int64
-	// debt is what reversals could not take back because it was spent. What comes in pays
-	// it first, so a wallet has a balance or a debt, never both.
+	// debt is the part of reversed deposits that had already been spent. Credits repay
+	// it first, so a wallet never has both a balance and a debt.
 	debt int64
-	// next is the seed that the next session takes, nil for none.
+	// next is the committed seed for the next session, or nil.
 	next *Committed
 	seq  uint64
-	// links are where its records lie, block what was ordered about its player.
+	// links locates the wallet's records in the journal. block is the player's block
+	// state.
 	links links
 	block *block
 
-	// words are what persons last said about frozen rounds, from version 5 on.
-	words []word
+	// approvals holds the latest staff decisions on the wallet's rounds, since version
+	// 5.
+	approvals []approval
 
 	lastSession uint64
 	lastRound   uint64
 	lastRoundMS int64
-	// sessions are the open ones in order of number; closed keeps the last few
-	// that ended, so that a late retry still gets its answer.
+	// sessions holds the open sessions, sorted by number. closed holds the last few
+	// closed ones, so that a late retry still gets its result.
 	sessions []*session
 	closed   []*session
-	// packedClosed are the closed ones as long as nobody asked for them, with the
-	// names they use; see ended.
+	// packedClosed holds the closed sessions until closedSessions unpacks them. names
+	// is the string table that they refer to.
 	packedClosed []byte
 	names        []string
 }
 
-// session is a sitting at a game. At most one per wallet and game is open.
+// A session is a series of rounds of one game that share a seed. A wallet has at most
+// one open session per game.
 type session struct {
 	number uint64
 	game   string
 	fixed  fixed
-	// briefKey is what stays of the key once a session of version 3 is closed.
+	// briefKey is the truncated digest of a closed session's idempotency key, since
+	// version 3.
 	briefKey string
-	// dead says that a new epoch ended the session while its round is held for
+	// dead is true if a new epoch has ended the session, but its round still awaits
 	// resolution.
 	dead     bool
 	openedMS int64
-	// decided is the last step with a result, nonce the last one consumed.
+	// decided is the number of the last committed step, and nonce is the last nonce
+	// used.
 	decided uint64
 	nonce   uint64
 	rounds  uint64
 	round   *round
-	// space is where round is unpacked.
-	space *round
-	// recent holds the last results in order of step, with what was asked.
+	// scratch is the reusable storage behind round.
+	scratch *round
+	// recent holds the request digests and results of the last few steps, in order.
 	recent []decidedStep
-	opened answer
-	// resolved is the last resolution of a frozen round, for its retries.
+	opened savedResult
+	// resolved is the last resolution of a frozen round, kept for retries.
 	resolved *resolved
-	// closing is the answer to the session's end; none where a new epoch ended it.
-	closing answer
+	// closing is the result of CloseSession. It is zero if a new epoch ended the
+	// session.
+	closing savedResult
 }
 
-// answer is what a key came to: up to version 2 the whole result, from version 3
-// on the sequence at which the journal has it.
-type answer struct {
+// savedResult is the result stored for an idempotency key. Versions 1 and 2 store the
+// whole result. Later versions store only its journal sequence.
+type savedResult struct {
 	seq    uint64
 	result *Result
 }
 
-// again gives the answer once more.
-func (s *Shard) again(a answer) *Result {
+// repeatResult returns the response to a retry of a committed operation.
+func (s *Shard) repeatResult(a savedResult) *Result {
 	if a.result != nil {
 		res := *a.result
 		res.Repeat = true
@@ -154,19 +162,19 @@ func (s *Shard) again(a answer) *Result {
 	return &Result{Effect: Applied, Epoch: s.epoch, Seq: a.seq, Repeat: true, Recall: true}
 }
 
-// answerOf keeps a sealed result as the shard's version wants it.
-func (s *Shard) answerOf(res *Result) answer {
+// saveResult converts a sealed result to the form that the active version stores.
+func (s *Shard) saveResult(res *Result) savedResult {
 	if s.version >= versionPacked {
-		return answer{seq: res.Seq}
+		return savedResult{seq: res.Seq}
 	}
 	kept := *res
-	return answer{seq: res.Seq, result: &kept}
+	return savedResult{seq: res.Seq, result: &kept}
 }
 
 type decidedStep struct {
 	step    uint64
 	request Hash
-	answer  answer
+	saved   savedResult
 }
 
 // round is a paid game cycle that is still open.
@@ -180,39 +188,41 @@ type round struct {
 	nextActions uint32
 	state       []byte
 	frozen      bool
-	// stopped says that a person froze it, steppedMS when its last step was decided, 0 for
-	// before version 5.
+	// stopped is true if staff froze the round with Freeze. steppedMS is the time of
+	// the last step, or 0 if that step predates version 5.
 	stopped   bool
 	steppedMS int64
-	// meter and fuel are those of the build the round opened on.
+	// meter and fuel are the meter version and fuel budget that the round opened with.
 	meter uint16
 	fuel  uint64
-	// cohort is the number of the one it is counted in; 0 is none.
+	// cohort is the number of the round's cohort, or 0 if it has none.
 	cohort uint64
-	// approver asked for resolution; approval is the result of that.
+	// approver, resolution and approval describe the first approval of a pending
+	// resolution.
 	approver   string
 	resolution Resolution
-	approval   answer
+	approval   savedResult
 }
 
-// resolved is how a frozen round ended and who asked for it.
+// resolved records how a frozen round ended and who approved it.
 type resolved struct {
 	round      uint64
 	approvers  [2]string
 	resolution Resolution
-	answer     answer
-	// brief says that only digests stay of the approvers.
+	saved      savedResult
+	// brief is true if approvers holds truncated digests instead of names.
 	brief bool
 }
 
 type cashKey struct {
 	operator string
 	id       string
-	// packed is the digest of both that version 3 keeps; before, it is unset.
+	// packed is the digest used as the key since version 3. It is zero in earlier
+	// versions.
 	packed ID
 }
 
-// cashRecord is what a transaction id came to.
+// cashRecord describes the operation that used a transaction id.
 type cashRecord struct {
 	request   Hash
 	kind      Kind
@@ -221,12 +231,12 @@ type cashRecord struct {
 	tombstone bool
 	reversed  bool
 	timeMS    int64
-	answer    answer
-	// number is that of a packed key among the others.
+	saved     savedResult
+	// number is the record's position in the keyLog, since version 3.
 	number uint64
 }
 
-// New gives an empty shard, before its Genesis.
+// New returns an empty shard. Its first operation must be a Genesis.
 func New() *Shard {
 	s := &Shard{
 		version:     1,
@@ -245,14 +255,15 @@ func New() *Shard {
 	return s
 }
 
-// find gives the open session of a number, or one of the retained closed ones.
+// find returns the open or recently closed session with the given number, or nil. open
+// reports whether the session accepts steps.
 func (a *account) find(number uint64) (s *session, open bool) {
 	for _, s := range a.sessions {
 		if s.number == number {
 			return s, !s.dead
 		}
 	}
-	for _, s := range a.ended() {
+	for _, s := range a.closedSessions() {
 		if s.number == number {
 			return s, false
 		}

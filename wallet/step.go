@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// PlayRequest is the part of a step that the player decides; together with
-// (session, step) it is what a retry must repeat.
+// PlayRequest is the player's input to a step. Session and Step form the idempotency
+// key, and a retry must repeat the other fields.
 type PlayRequest struct {
 	Wallet     ID
 	Session    uint64
@@ -15,8 +15,9 @@ type PlayRequest struct {
 	StakeMinor int64
 	Action     uint32
 	Choice     uint32
-	// Person had the game's declared strategy decide in the player's place, from version 5 on;
-	// empty where the player did. A retry need not repeat it.
+	// Person is the staff member who had the game's declared strategy take the step
+	// for the player, since version 5. It is empty for the player's own steps. A retry
+	// need not repeat it.
 	Person string
 }
 
@@ -35,30 +36,30 @@ func (o *PlayRequest) decode(r *reader) {
 	o.StakeMinor, o.Action, o.Choice = r.int(), r.uint32(), r.uint32()
 }
 
-// digest names the body of a step's request: what a retry must repeat.
-// room is where the body is written.
-func (o *PlayRequest) digest(room []byte) Hash {
-	w := writer{b: append(room[:0], domainRequest)}
+// digest hashes the fields that a retry must repeat. It uses buf as scratch space.
+func (o *PlayRequest) digest(buf []byte) Hash {
+	w := writer{b: append(buf[:0], domainRequest)}
 	o.encode(&w)
 	return sha256.Sum256(w.b)
 }
 
-// stepDigest is as much of it as the shard's version keeps.
+// stepDigest returns the request's digest, truncated to the length that the active
+// version stores.
 func (s *Shard) stepDigest(o *PlayRequest) Hash {
-	var room []byte
+	var buf []byte
 	if s.applying {
-		room = s.pack.b // free but while a wallet or a key is packed
+		buf = s.pack.b // unused except while a wallet or a key is being packed
 	}
 	if s.version >= versionPacked {
-		return brief(o.digest(room))
+		return brief(o.digest(buf))
 	}
-	return o.digest(room)
+	return o.digest(buf)
 }
 
 // remember stores the result of a Play or an Incident, which both embed the request.
 func (o *PlayRequest) remember(s *Shard, res *Result) {
 	ses, _ := s.account(o.Wallet).find(o.Session)
-	ses.keep(decidedStep{step: o.Step, request: s.stepDigest(o), answer: s.answerOf(res)})
+	ses.keep(decidedStep{step: o.Step, request: s.stepDigest(o), saved: s.saveResult(res)})
 }
 
 func (s *session) keep(d decidedStep) {
@@ -68,15 +69,16 @@ func (s *session) keep(d decidedStep) {
 	}
 }
 
-// Basis is the state a step was evaluated on; Apply refuses any other.
+// Basis identifies the state on which a step was evaluated. Apply refuses the step if
+// the state has changed since.
 type Basis struct {
 	Epoch     uint32
 	Round     uint64
 	Nonce     uint64
 	StateHash Hash
 	Digest    Hash
-	// Meter and Fuel are what a new round is held to, from version 5 on: a Release may
-	// change them between a step's evaluation and its commit.
+	// Meter and Fuel are the budget of a new round, since version 5. They are part of
+	// the basis because a Release may change them between evaluation and commit.
 	Meter uint16
 	Fuel  uint64
 }
@@ -93,8 +95,8 @@ func (o *Basis) decode(r *reader) {
 	o.Epoch, o.Round, o.Nonce, o.StateHash, o.Digest = r.uint32(), r.uint(), r.uint(), r.hash(), r.hash()
 }
 
-// encodeLater and decodeLater end a step. What came after version 4 stands there only
-// where it is set, so that all else is written as it was.
+// encodeLater writes the trailing fields that version 5 added to a step. It omits them
+// if they are unset, so that older steps keep their encoding.
 func encodeLater(w *writer, o *Basis, person string) {
 	if o.Meter != 0 || o.Fuel != 0 || person != "" {
 		w.uint(uint64(o.Meter))

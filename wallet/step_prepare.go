@@ -6,21 +6,23 @@ import (
 	"slices"
 )
 
-// Evaluation is what the leader needs to evaluate a step: a copy of the state
-// the outcome is a function of.
+// Evaluation is a copy of all the state that determines a step's outcome. The leader
+// runs the module on it.
 type Evaluation struct {
 	Basis
 	Game string
-	// ModeID and StakeMinor are those of the round, on all of its steps.
+	// ModeID and StakeMinor are the same for all steps of a round.
 	ModeID     uint32
 	StakeMinor int64
-	// CostMinor is debited by this step: 0 for later steps of a round.
+	// CostMinor is the amount that this step debits. It is 0 after a round's first
+	// step.
 	CostMinor int64
-	// MaxWinMinor is what this step may win at most.
+	// MaxWinMinor is the most that this step may win.
 	MaxWinMinor int64
-	// WonMinor is what the round's earlier steps won.
+	// WonMinor is the total win of the round's earlier steps.
 	WonMinor int64
-	// Offered are the actions that the step before allowed, a bit for each; 0 for a new round.
+	// Offered is the bit set of actions that the previous step allowed, or 0 for a new
+	// round.
 	Offered    uint32
 	State      []byte
 	ClientSeed string
@@ -28,19 +30,20 @@ type Evaluation struct {
 	KeyID      string
 	Algorithm  uint32
 	SessionRef Ref
-	// MinCycleMS is the jurisdiction's minimum game cycle, for the admission
-	// check against the node's own clock; 0 on later steps.
+	// MinCycleMS is the jurisdiction's minimum time between rounds, which the leader
+	// also checks against its own clock. It is 0 after a round's first step.
 	MinCycleMS int64
-	// MeterVersion and FuelPerStep are what the step must be held to; zero
-	// leaves them to the node.
+	// MeterVersion and FuelPerStep are the step's fuel budget. If they are zero, the
+	// node uses its defaults.
 	MeterVersion uint16
 	FuelPerStep  uint64
 
 	mode Mode
 }
 
-// PreparePlay says what a step must be evaluated on, or that it is decided
-// already (a result), or why it would be refused. Apply uses the same checks.
+// PreparePlay returns the state on which a step must be evaluated. It returns a result
+// instead if the step is already committed, or a refusal if it is not allowed. Apply
+// runs the same checks.
 func (s *Shard) PreparePlay(req PlayRequest) (Evaluation, *Result, error) {
 	a := s.account(req.Wallet)
 	if a == nil {
@@ -67,13 +70,14 @@ func (s *Shard) PreparePlay(req PlayRequest) (Evaluation, *Result, error) {
 		return Evaluation{}, nil, err
 	}
 	if !s.applying {
-		f := ses.fix()
+		f := ses.fixedPart()
 		ev.ClientSeed, ev.Sealed, ev.KeyID, ev.Algorithm = f.clientSeed, slices.Clone(f.sealed), f.keyID, f.algorithm
 	}
 	return ev, nil, nil
 }
 
-// lookUpStep finds the session of a step and whether the step is decided.
+// lookUpStep returns the step's session, and also the step's result if it is already
+// committed.
 func (s *Shard) lookUpStep(a *account, req *PlayRequest) (*session, *Result, error) {
 	ses, open := a.find(req.Session)
 	if ses == nil {
@@ -83,7 +87,7 @@ func (s *Shard) lookUpStep(a *account, req *PlayRequest) (*session, *Result, err
 		return nil, nil, refuse(CodeUnknownSession, "no session %s", Ref{a.id, req.Session})
 	}
 	if req.Step == 0 {
-		return nil, nil, refuse(CodeInvalid, "steps are counted from 1")
+		return nil, nil, refuse(CodeInvalid, "step numbers start at 1")
 	}
 	if req.Step <= ses.decided {
 		found := ses.step(req.Step)
@@ -93,7 +97,7 @@ func (s *Shard) lookUpStep(a *account, req *PlayRequest) (*session, *Result, err
 		case found.request != s.stepDigest(req):
 			return nil, nil, refuse(CodeKeyReused, "step %d was asked with another body", req.Step)
 		}
-		return ses, s.again(found.answer), nil
+		return ses, s.repeatResult(found.saved), nil
 	}
 	if !open {
 		return nil, nil, refuse(CodeUnknownSession, "session %s is closed", Ref{a.id, req.Session})
@@ -104,7 +108,7 @@ func (s *Shard) lookUpStep(a *account, req *PlayRequest) (*session, *Result, err
 	return ses, nil, nil
 }
 
-// prepareStep is for a further step of the open round.
+// prepareStep validates a step that continues an open round, and fills in ev.
 func (s *Shard) prepareStep(ev *Evaluation, r *round, req *PlayRequest) error {
 	switch {
 	case r.frozen:
@@ -118,7 +122,7 @@ func (s *Shard) prepareStep(ev *Evaluation, r *round, req *PlayRequest) error {
 	}
 	limit, err := Mul(r.stakeMinor, r.mode.MaxWinX)
 	if err != nil {
-		return refuse(CodeOverflow, "the greatest win leaves the 64-bit range")
+		return refuse(CodeOverflow, "the maximum win would overflow 64 bits")
 	}
 	ev.Round, ev.Digest, ev.ModeID, ev.StakeMinor = r.number, r.digest, r.mode.ID, r.stakeMinor
 	ev.MaxWinMinor, ev.WonMinor, ev.Offered = limit-r.winMinor, r.winMinor, r.nextActions
@@ -133,12 +137,12 @@ func (s *Shard) prepareStep(ev *Evaluation, r *round, req *PlayRequest) error {
 	return nil
 }
 
-// prepareRound is for the first step of a new round.
+// prepareRound validates the first step of a new round, and fills in ev.
 func (s *Shard) prepareRound(ev *Evaluation, a *account, ses *session, req *PlayRequest) error {
 	game := s.games[ses.game]
 	build, g := s.buildFor(a.id, game), &game.release
 	if build == nil {
-		return s.closedTo(game)
+		return s.disabledError(game)
 	}
 	mode, ok := build.mode(req.Mode)
 	least, greatest := g.stakes(a)
@@ -156,7 +160,7 @@ func (s *Shard) prepareRound(ev *Evaluation, a *account, ses *session, req *Play
 	}
 	cost, err := Cost(req.StakeMinor, mode.CostX100)
 	if errors.Is(err, ErrOverflow) {
-		return refuse(CodeOverflow, "the cost leaves the 64-bit range")
+		return refuse(CodeOverflow, "the cost would overflow 64 bits")
 	}
 	if err != nil {
 		return refuse(CodeBadStake, "%v", err)
@@ -166,7 +170,7 @@ func (s *Shard) prepareRound(ev *Evaluation, a *account, ses *session, req *Play
 	}
 	limit, err := Mul(req.StakeMinor, mode.MaxWinX)
 	if err != nil || !s.hasRoom(a, cost, limit) {
-		return refuse(CodeOverflow, "the greatest win leaves the 64-bit range")
+		return refuse(CodeOverflow, "the maximum win would overflow 64 bits")
 	}
 	if p := s.operators[a.operator]; p != nil && p.MinCycleMS > 0 {
 		ev.MinCycleMS = p.MinCycleMS
@@ -186,14 +190,14 @@ func (s *Shard) prepareRound(ev *Evaluation, a *account, ses *session, req *Play
 	return nil
 }
 
-// exposure is the most that the open rounds of a wallet can still come to, held
-// stakes included: a credit that fails after its outcome is known would be a
-// free look at it.
+// exposure returns the most that the wallet's open rounds can pay, including their
+// held stakes. That much headroom is reserved in the balance, because a payout that
+// overflowed would reveal an outcome without settling it.
 func (a *account) exposure() int64 {
 	var total int64
 	for _, ses := range a.sessions {
 		if r := ses.round; r != nil {
-			// Checked when the round opened.
+			// Overflow was ruled out when the round opened.
 			limit, _ := Mul(r.stakeMinor, r.mode.MaxWinX)
 			total += r.costMinor + limit
 		}
@@ -201,10 +205,10 @@ func (a *account) exposure() int64 {
 	return total
 }
 
-// hasRoom says whether a wallet, and the house accounts it plays against, can
-// take a new round's greatest win on top of all they may come to already. The
-// round's cost, at most the balance, stays within that total. Up to version 4 what
-// other wallets' open rounds may still win is left out of the house accounts.
+// hasRoom reports whether the wallet and its house accounts can absorb a new round's
+// maximum win, on top of their current exposure, without overflow. The cost comes out
+// of the balance, so it does not raise the wallet's total. Up to version 4 the check
+// of the house accounts ignores other wallets' open rounds.
 func (s *Shard) hasRoom(a *account, cost, limit int64) bool {
 	if limit > math.MaxInt64-a.balance-a.exposure() {
 		return false
@@ -215,7 +219,7 @@ func (s *Shard) hasRoom(a *account, cost, limit int64) bool {
 	if s.version >= versionFair {
 		wins = wins.plus(b.winnable)
 	}
-	// ^game is -game-1: the least balance has no opposite in 64 bits.
+	// ^game is -game-1. Plain negation would overflow for math.MinInt64.
 	_, gameErr := wins.add(^game).narrow()
 	_, escrowErr := wins.add(cost).add(escrow).narrow()
 	return gameErr == nil && escrowErr == nil

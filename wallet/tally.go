@@ -9,23 +9,25 @@ import (
 	"strings"
 )
 
-// Classes is the number of classes of win per cost that rounds are counted in.
+// Classes is the number of histogram buckets for a round's return, which is its win
+// divided by its cost.
 const Classes = 15
 
-// classFromX1000000 has the least win per cost of each class, in millionths.
-// Class 0 is no win at all, class 1 any below half the cost. The classes are
-// part of the state machine's behaviour: changing one needs a new Version.
+// classFromX1000000 holds the lower bound of each class, in millionths of the cost.
+// Class 0 is no win, and class 1 is any win below half the cost. The bounds are part
+// of the state machine's behaviour, so changing one requires a new Version.
 var classFromX1000000 = [Classes]uint64{
 	0, 0, 500_000, 1_000_000, 2_000_000, 5_000_000, 10_000_000, 20_000_000, 50_000_000, 100_000_000,
 	200_000_000, 500_000_000, 1_000_000_000, 2_000_000_000, 5_000_000_000,
 }
 
-// ClassFrom gives the least win per cost of a class, in millionths. Class 1 has
-// every win above nothing and below the next.
+// ClassFrom returns the lower bound of a class, in millionths of the cost. The bound
+// of class 1 is 0 and is exclusive.
 func ClassFrom(class int) uint64 { return classFromX1000000[class] }
 
-// ClassOf gives the class of a round and its win per cost in millionths,
-// rounded down and held to 64 bits. cost is at least 1 and win not negative.
+// ClassOf returns a round's class and its return in millionths, rounded down and
+// capped at math.MaxUint64. The cost must be positive and the win must not be
+// negative.
 func ClassOf(winMinor, costMinor int64) (class int, returnX1000000 uint64) {
 	if winMinor == 0 {
 		return 0, 0
@@ -40,26 +42,28 @@ func ClassOf(winMinor, costMinor int64) (class int, returnX1000000 uint64) {
 	return class, returnX1000000
 }
 
-// Tally counts what the rounds of one module in one mode came to: from version 5 on
-// those of whole cohorts, before that each at its end. Rounds that two persons
-// resolved are no outcomes of the module and are left out.
+// Tally holds statistics on the rounds of one module in one mode. Since version 5,
+// rounds that began in the same period are added together, once all have ended.
+// Earlier versions add each round as it ends. Rounds that approvers resolved are
+// excluded, because the module did not determine their outcome.
 type Tally struct {
 	Digest Hash
 	Mode   string
 	Rounds uint64
-	// Incidents are the steps at which the module failed.
+	// Incidents counts the steps in which the module failed.
 	Incidents uint64
-	// ReturnX1000000 is the sum of the rounds' wins per cost, in millionths.
+	// ReturnX1000000 is the sum of win divided by cost over all rounds, in millionths.
 	ReturnX1000000 uint64
 	Counts         [Classes]uint64
 }
 
-// tally is a Tally and when it was counted last.
+// tally extends a Tally with the sequence of its last update and its unfinished
+// cohorts.
 type tally struct {
 	Tally
 	lastSeq uint64
-	// New rounds join the cohort that forms; the one before it has stopped taking
-	// them at sinceMS and waits for its last to end.
+	// New rounds join forming. ending stopped accepting rounds at sinceMS, and is
+	// waiting for its open rounds to finish.
 	forming, ending cohort
 	sinceMS         int64
 }
@@ -82,7 +86,7 @@ func (s *Shard) countRound(r *round) {
 	t.end(r, class, returned, s.nowMS, s.age(t.sinceMS))
 }
 
-// forgetTallies begins to count a module anew.
+// forgetTallies resets all tallies of a module.
 func (s *Shard) forgetTallies(digest Hash) {
 	maps.DeleteFunc(s.tallies, func(key tallyKey, _ *tally) bool { return key.digest == digest })
 }
@@ -107,8 +111,8 @@ func (s *Shard) tally(digest Hash, mode string) *tally {
 	return t
 }
 
-// forgetTally drops the tally that was counted longest ago, one of a module
-// that nothing here runs any more if there is any.
+// forgetTally evicts the least recently updated tally, preferring modules that the
+// shard no longer runs.
 func (s *Shard) forgetTally() {
 	pinned := map[Hash]struct{}{}
 	for _, digest := range s.Pinned() {
@@ -132,7 +136,7 @@ func boolOrder(a, b bool) int {
 	return 1
 }
 
-// Tallies gives copies of all that is counted, in order of digest and mode.
+// Tallies returns copies of all tallies, sorted by digest and mode.
 func (s *Shard) Tallies() []Tally {
 	list := make([]Tally, 0, len(s.tallies))
 	for _, key := range slices.SortedFunc(maps.Keys(s.tallies), tallyKey.compare) {

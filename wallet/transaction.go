@@ -1,34 +1,42 @@
 package wallet
 
-// TransactionsKeptMS is how long a transaction id answers at least.
+// TransactionsKeptMS is the minimum time for which a retry of a transaction returns
+// its first result.
 const TransactionsKeptMS = cashRetentionMS
 
-// Fate is what became of a transaction id.
+// Fate is the status of a transaction id.
 type Fate uint8
 
 // Fates of a transaction id.
 const (
-	// NeverSeen: no copy of it was applied. One may still be on its way.
+	// NeverSeen means that no request with the id has been applied. One may still be
+	// in flight.
 	NeverSeen Fate = iota
-	// Booked: it is in the ledger, and Reversed: it was undone since.
+	// Booked means that the transaction is in the ledger. Reversed means that it was
+	// booked and later undone.
 	Booked
 	Reversed
-	// Cancelled: it was reversed before it arrived, and is refused when it does.
+	// Cancelled means that the transaction was reversed before it arrived, and will be
+	// refused if it does.
 	Cancelled
-	// Expired: it was applied or cancelled longer ago than its key is kept.
+	// Expired means that the transaction was applied or cancelled so long ago that its
+	// record has been dropped.
 	Expired
 )
 
-// Transaction is what the state knows of a transaction id; the journal has the rest.
+// Transaction is the status of a transaction id and the position of its details in the
+// journal.
 type Transaction struct {
 	Fate Fate
-	// Seq is the sequence of its record, 0 where it has none or is expired.
+	// Seq is the sequence of the transaction's record, or 0 if it has none or has
+	// expired.
 	Seq uint64
-	// ReversedSeq is that of its reversal, 0 where there is none or it is older than version 5.
+	// ReversedSeq is the sequence of the reversal, or 0 if there is none or it
+	// predates version 5.
 	ReversedSeq uint64
 }
 
-// FindTransaction looks up what a transaction id is for a wallet of the operator.
+// FindTransaction looks up a transaction id in one of the operator's wallets.
 func (s *Shard) FindTransaction(operator string, wallet ID, id string) Transaction {
 	key := s.cashKey(operator, wallet, id)
 	rec, found, old := s.cashOf(key)
@@ -38,7 +46,7 @@ func (s *Shard) FindTransaction(operator string, wallet ID, id string) Transacti
 	case !found:
 		return Transaction{}
 	}
-	t := Transaction{Fate: Booked, Seq: rec.answer.seq}
+	t := Transaction{Fate: Booked, Seq: rec.saved.seq}
 	switch {
 	case rec.tombstone:
 		t.Fate = Cancelled
@@ -48,14 +56,14 @@ func (s *Shard) FindTransaction(operator string, wallet ID, id string) Transacti
 		return t
 	}
 	if by, found, _ := s.cashOf(reversalKey(key)); found && s.version >= versionFair {
-		t.ReversedSeq = by.answer.seq
+		t.ReversedSeq = by.saved.seq
 	}
 	return t
 }
 
-// reversalKey is a second name of a reversal: that of what it undoes, with the bits of its
-// second half turned. To find an id that leads there is as hard as to find two with one
-// digest.
+// reversalKey returns the key under which the reversal of a transaction can be found.
+// It is the original's key with the second half inverted. Finding a transaction id
+// that maps to it is as hard as finding a digest collision.
 func reversalKey(original cashKey) cashKey {
 	half := original.packed[len(original.packed)/2:]
 	for i := range half {
@@ -64,7 +72,8 @@ func reversalKey(original cashKey) cashKey {
 	return original
 }
 
-// keepReversal keeps a reversal under its second name, beside its own key.
+// keepReversal stores a second record for the current reversal, so that it can be
+// found from the original transaction.
 func (s *Shard) keepReversal(original cashKey) {
 	if s.version >= versionFair {
 		s.keepCash(reversalKey(original), &cashRecord{kind: KindReverse})

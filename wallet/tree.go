@@ -6,54 +6,56 @@ import (
 	"slices"
 )
 
-// Bounds of a tree's leaves. A leaf is what one write after a freeze copies and
-// what a value that grows moves, so it stays at a few kilobytes.
+// Size limits of a leaf. The first write after a freeze copies a whole leaf, and
+// resizing a value shifts the rest of it, so leaves are kept to a few kilobytes.
 const (
 	maxLeafKeys  = 34
 	maxLeafBytes = 4 << 10
 )
 
-// ages says which nodes a shard's owner may change in place: those made after
-// the last freeze. Whether a frozen state is still held is not asked: that would
-// take a word between two goroutines, and one copy of what changes between two
-// snapshots is cheap. All trees of a shard share one.
-type ages struct{ now, frozen uint64 }
+// generations implements copy-on-write for all trees of a shard. A node may be
+// modified in place only if it was created after the last freeze, that is, if its age
+// is greater than frozen. Older nodes are copied even if the frozen view has been
+// released. Tracking that would need synchronisation, and one copy per snapshot is
+// cheap.
+type generations struct{ now, frozen uint64 }
 
-// tree holds values under wallet-sized keys, which are digests or drawn at
-// random: a radix tree whose pages lead down by a byte of the key each, without a
-// search, to leaves that pack some dozens of keys and values into one piece of
-// memory, so that ten million wallets are some hundred thousand objects to the
-// collector. Which leaves there are follows from the keys alone. A freeze
-// copies the root's pointer; after it, what is written is copied first, from the
-// root down to the leaf.
+// tree is a copy-on-write radix tree with 16-byte keys, which are digests or random
+// ids. Each inner node, called a page, is indexed directly by one byte of the key.
+// Each leaf packs a few dozen keys and values into one allocation, so ten million
+// wallets are only some hundred thousand objects for the garbage collector. The tree
+// is never rebalanced. A freeze copies only the root pointer, and later writes copy
+// the path from the root to their leaf.
 type tree struct {
-	root  *node
-	count int
-	ages  *ages
+	root        *node
+	count       int
+	generations *generations
 }
 
-// node is a page, with a kid for each value of its byte, or a leaf, with records
-// in the order in which they came. What a look-up of an absent key reads stands
-// together at the front.
+// A node is either a page, with a child for each byte value, or a leaf, with records
+// in insertion order. The fields needed to rule out an absent key come first, so that
+// they share a cache line.
 type node struct {
-	kids *[pageKids]*node
-	age  uint64
-	// bits is how many leading bits of its page's byte all keys of a leaf share;
-	// it hangs at every place that begins with them. A page has one place.
+	children *[pageChildren]*node
+	age      uint64
+	// bits is the number of leading bits that all keys of a leaf share in the byte
+	// that indexes its parent. The parent points to the leaf at every index with that
+	// prefix. For a page, bits is 8.
 	bits uint8
-	// size is how many records a leaf has, one too many before it is split.
+	// size is the number of records in a leaf. It reaches maxLeafKeys+1 just before a
+	// split.
 	size uint8
-	// tags[i] is drawn from key i, so that most keys are found by one byte;
-	// ends[i] is where record i, key and value, ends in data.
+	// tags[i] is a one-byte hash of key i, which avoids most key comparisons. ends[i]
+	// is the offset in data at which record i, a key followed by its value, ends.
 	tags [maxLeafKeys + 1]byte
 	data []byte
 	ends [maxLeafKeys + 1]uint32
 }
 
-// pageKids is how many places a page has, keyBytes what a key takes.
+// pageChildren is the fan-out of a page, and keyBytes is the length of a key.
 const (
-	pageKids = 256
-	keyBytes = len(ID{})
+	pageChildren = 256
+	keyBytes     = len(ID{})
 )
 
 func (id *ID) compare(other *ID) int {
@@ -92,7 +94,7 @@ func (n *node) key(i int) []byte {
 
 func (n *node) value(i int) []byte { return n.data[n.start(i)+keyBytes : n.ends[i] : n.ends[i]] }
 
-// find gives the place of a key in a leaf, -1 where it is not there.
+// find returns the index of a key in a leaf, or -1 if it is absent.
 func (n *node) find(id *ID) int {
 	for from := 0; ; from++ {
 		next := bytes.IndexByte(n.tags[from:n.size], id.tag())
@@ -105,15 +107,15 @@ func (n *node) find(id *ID) int {
 	}
 }
 
-// get gives a value, nil where there is none. It is the tree's own memory, good
-// until the tree changes.
+// get returns the value of a key, or nil if it is absent. The slice is valid until the
+// tree changes.
 func (t *tree) get(id ID) []byte {
 	n := t.root
 	if n == nil {
 		return nil
 	}
-	for depth := 0; n.kids != nil; depth++ {
-		n = n.kids[id[depth]]
+	for depth := 0; n.children != nil; depth++ {
+		n = n.children[id[depth]]
 	}
 	i := n.find(&id)
 	if i < 0 {
@@ -122,14 +124,14 @@ func (t *tree) get(id ID) []byte {
 	return n.value(i)
 }
 
-// put sets a value, which has at least one byte.
+// put sets the value of a key. The value must not be empty.
 func (t *tree) put(id ID, value []byte) {
 	page, leaf, depth := t.reach(&id)
 	t.insert(page, leaf, depth, &id, value)
 }
 
-// insert sets a value in the leaf that reach gave, and gives the leaf it is in
-// then: another one where the first was split.
+// insert sets a value in the leaf that reach returned. It returns the leaf that now
+// holds the key, which is a new one after a split.
 func (t *tree) insert(page, leaf *node, depth int, id *ID, value []byte) *node {
 	if leaf.set(id, value) {
 		t.count++
@@ -143,7 +145,7 @@ func (t *tree) insert(page, leaf *node, depth int, id *ID, value []byte) *node {
 	return leaf
 }
 
-// drop removes a key. A leaf may be left empty: it is found by its place.
+// drop removes a key. A leaf that becomes empty stays in the tree.
 func (t *tree) drop(id ID) {
 	if t.get(id) == nil {
 		return
@@ -153,67 +155,66 @@ func (t *tree) drop(id ID) {
 	leaf.remove(leaf.find(&id))
 }
 
-// reach goes down to the leaf of a key and makes all that is on the way ready to
-// be changed. depth is how many bytes of the key led there; page is nil where the
-// root is a leaf.
+// reach returns the leaf for a key and its parent page, and makes every node on the
+// path writable. depth is the number of key bytes consumed. page is nil if the root is
+// a leaf.
 func (t *tree) reach(id *ID) (page, leaf *node, depth int) {
 	if t.root == nil {
-		t.root = &node{age: t.ages.now}
+		t.root = &node{age: t.generations.now}
 	}
 	t.root = t.own(t.root)
 	leaf = t.root
-	for ; leaf.kids != nil; depth++ {
-		page, leaf = leaf, leaf.kids[id[depth]]
+	for ; leaf.children != nil; depth++ {
+		page, leaf = leaf, leaf.children[id[depth]]
 		if mine := t.own(leaf); mine != leaf {
 			leaf = mine
-			page.hang(id[depth], leaf)
+			page.attach(id[depth], leaf)
 		}
 	}
 	return page, leaf, depth
 }
 
-// own gives a node that may be changed: itself, or a copy where a frozen state
-// may have it.
+// own returns a writable version of n. It is a copy if a frozen view may share n.
 func (t *tree) own(n *node) *node {
-	if n.age > t.ages.frozen {
+	if n.age > t.generations.frozen {
 		return n
 	}
 	c := *n
-	c.age = t.ages.now
-	if n.kids != nil {
-		kids := *n.kids
-		c.kids = &kids
+	c.age = t.generations.now
+	if n.children != nil {
+		children := *n.children
+		c.children = &children
 		return &c
 	}
 	c.data = append(make([]byte, 0, len(n.data)+len(n.data)/16), n.data...)
 	return &c
 }
 
-// hang puts a kid at every place that begins with the bits it shares with b.
-func (n *node) hang(b byte, kid *node) {
-	span := pageKids >> kid.bits
+// attach stores child at every index that shares its first child.bits bits with b.
+func (n *node) attach(b byte, child *node) {
+	span := pageChildren >> child.bits
 	first := int(b) &^ (span - 1)
 	for i := first; i < first+span; i++ {
-		n.kids[i] = kid
+		n.children[i] = child
 	}
 }
 
-// deepen puts a page where a leaf has a place of its own, and the leaf at all
-// places of that page.
+// deepen replaces a leaf that cannot be split at its current level with a new page,
+// whose children all point to that leaf. It returns the new page.
 func (t *tree) deepen(page, leaf *node, id *ID, depth int) *node {
-	deeper := &node{age: t.ages.now, bits: 8, kids: new([pageKids]*node)}
+	deeper := &node{age: t.generations.now, bits: 8, children: new([pageChildren]*node)}
 	if page == nil {
 		t.root = deeper
 	} else {
-		page.hang(id[depth-1], deeper)
+		page.attach(id[depth-1], deeper)
 	}
 	leaf.bits = 0
-	deeper.hang(0, leaf)
+	deeper.attach(0, leaf)
 	return deeper
 }
 
-// split parts a leaf by the next bit of its page's byte, which is byte at of the
-// keys, and gives the part that b belongs to.
+// split divides a leaf in two by the next bit of key[at], the byte that indexes page.
+// It returns the half that the byte value b belongs to.
 func (t *tree) split(page, leaf *node, b byte, at int) *node {
 	bit := byte(0x80) >> leaf.bits
 	half := func(i int) int { return int(leaf.key(i)[at]&bit) / int(bit) }
@@ -223,20 +224,20 @@ func (t *tree) split(page, leaf *node, b byte, at int) *node {
 	}
 	var parts [2]*node
 	for i := range parts {
-		parts[i] = &node{age: t.ages.now, bits: leaf.bits + 1, data: make([]byte, 0, bytes[i]+bytes[i]/8)}
+		parts[i] = &node{age: t.generations.now, bits: leaf.bits + 1, data: make([]byte, 0, bytes[i]+bytes[i]/8)}
 	}
 	for i := range int(leaf.size) {
 		parts[half(i)].append(leaf.tags[i], leaf.data[leaf.start(i):leaf.ends[i]], nil)
 	}
-	page.hang(b&^bit, parts[0])
-	page.hang(b|bit, parts[1])
+	page.attach(b&^bit, parts[0])
+	page.attach(b|bit, parts[1])
 	if b&bit != 0 {
 		return parts[1]
 	}
 	return parts[0]
 }
 
-// set puts a value into a leaf and says whether its key is new there.
+// set stores a value in a leaf and reports whether the key is new.
 func (n *node) set(id *ID, value []byte) (added bool) {
 	i := n.find(id)
 	if i < 0 {
@@ -247,9 +248,9 @@ func (n *node) set(id *ID, value []byte) (added bool) {
 	return false
 }
 
-// append adds a record of two parts. Its memory grows by less than append would
-// let it, up to what the allocator gives anyway: a leaf stops growing soon, and
-// there are many.
+// append adds a record to a leaf. It grows the buffer by only a sixth, rounded up to
+// the allocator's size class. The built-in append would waste memory, because leaves
+// are numerous and soon stop growing.
 func (n *node) append(tag byte, key, value []byte) {
 	if size := len(n.data) + len(key) + len(value); size > cap(n.data) {
 		n.data = append(slices.Grow([]byte(nil), size+size/6), n.data...)
@@ -259,7 +260,7 @@ func (n *node) append(tag byte, key, value []byte) {
 	n.size++
 }
 
-// resize makes room for a value of another length and gives that room.
+// resize changes the length of value i and returns the slice to write it into.
 func (n *node) resize(i, length int) []byte {
 	from, end := n.start(i)+keyBytes, int(n.ends[i])
 	delta := length - (end - from)
@@ -291,38 +292,39 @@ func (n *node) remove(i int) {
 	}
 }
 
-// loader fills a tree with keys in ascending order. The leaf they come to lies in
-// memory with room until they come to the next one.
+// loader bulk-loads a tree from keys in ascending order. The current leaf borrows a
+// large shared buffer, so that it is not reallocated as it grows.
 type loader struct {
 	t    *tree
 	leaf *node
-	room []byte
+	buf  []byte
 }
 
 func (l *loader) add(id ID, value []byte) {
 	page, leaf, depth := l.t.reach(&id)
 	if leaf != l.leaf {
-		l.settle()
-		if l.room == nil {
-			l.room = make([]byte, 0, 4*maxLeafBytes)
+		l.flush()
+		if l.buf == nil {
+			l.buf = make([]byte, 0, 4*maxLeafBytes)
 		}
-		l.leaf, leaf.data = leaf, append(l.room[:0], leaf.data...)
+		l.leaf, leaf.data = leaf, append(l.buf[:0], leaf.data...)
 	}
 	if l.t.insert(page, leaf, depth, &id, value) != leaf {
-		l.leaf = nil // its parts have memory of their own
+		l.leaf = nil // the leaf was split, and its halves have their own buffers
 	}
 }
 
-// settle gives the present leaf memory of its own; it is called at the end, too.
-func (l *loader) settle() {
+// flush copies the current leaf out of the shared buffer. It must also be called after
+// the last key.
+func (l *loader) flush() {
 	if l.leaf != nil {
 		l.leaf.data = append(make([]byte, 0, len(l.leaf.data)+len(l.leaf.data)/16), l.leaf.data...)
 	}
 	l.leaf = nil
 }
 
-// ascend calls fn for every key in order, until it fails. Values are the tree's
-// own memory.
+// ascend calls fn for every key in ascending order, and stops at the first error. The
+// values point into the tree and must not be modified.
 func (t *tree) ascend(fn func(id ID, value []byte) error) error {
 	if t.root == nil {
 		return nil
@@ -331,21 +333,21 @@ func (t *tree) ascend(fn func(id ID, value []byte) error) error {
 }
 
 func (n *node) ascend(fn func(id ID, value []byte) error) error {
-	if n.kids != nil {
+	if n.children != nil {
 		var before *node
-		for _, kid := range n.kids {
-			if kid == before {
+		for _, child := range n.children {
+			if child == before {
 				continue
 			}
-			if err := kid.ascend(fn); err != nil {
+			if err := child.ascend(fn); err != nil {
 				return err
 			}
-			before = kid
+			before = child
 		}
 		return nil
 	}
-	var room [maxLeafKeys]int
-	order := room[:n.size]
+	var buf [maxLeafKeys]int
+	order := buf[:n.size]
 	for i := range order {
 		order[i] = i
 	}

@@ -8,10 +8,10 @@ import (
 // BenchmarkState does what a deposit does to a shard's state: it looks up a new
 // transaction beside 500,000 others and keeps it, and updates one of 10,000 wallets.
 func BenchmarkState(b *testing.B) {
-	ages := &ages{now: 1}
+	generations := &generations{now: 1}
 	r := rand.New(rand.NewPCG(1, 2))
 	b.Run("new cash key", func(b *testing.B) {
-		l, value := &keyLog{ages: ages}, make([]byte, 29)
+		l, value := &keyLog{generations: generations}, make([]byte, 29)
 		for range 500_000 {
 			l.add(randomID(r), value)
 		}
@@ -25,7 +25,7 @@ func BenchmarkState(b *testing.B) {
 		}
 	})
 	b.Run("wallet", func(b *testing.B) {
-		wallets := &tree{ages: ages}
+		wallets := &tree{generations: generations}
 		var ids []ID
 		for range 10_000 {
 			ids = append(ids, randomID(r))

@@ -16,8 +16,8 @@ import (
 func TestTree_Oracle(t *testing.T) {
 	for seed := range uint64(8) {
 		r := rand.New(rand.NewPCG(seed, 1))
-		ages := &ages{now: 1}
-		tr, want := &tree{ages: ages}, map[ID][]byte{}
+		generations := &generations{now: 1}
+		tr, want := &tree{generations: generations}, map[ID][]byte{}
 		type frozen struct {
 			t    tree
 			want map[ID][]byte
@@ -36,8 +36,8 @@ func TestTree_Oracle(t *testing.T) {
 				want[id] = v
 			case step%50 == 0:
 				held = append(held, frozen{*tr, maps.Clone(want)})
-				ages.frozen = ages.now
-				ages.now++
+				generations.frozen = generations.now
+				generations.now++
 			}
 			if got := tr.get(id); !bytes.Equal(got, want[id]) {
 				t.Fatalf("seed %d step %d: %s is %x, want %x", seed, step, id, got, want[id])
@@ -47,10 +47,10 @@ func TestTree_Oracle(t *testing.T) {
 		for i := range held {
 			sameTree(t, &held[i].t, held[i].want)
 		}
-		loaded := &tree{ages: ages}
+		loaded := &tree{generations: generations}
 		load := loader{t: loaded}
 		_ = tr.ascend(func(id ID, v []byte) error { load.add(id, v); return nil })
-		load.settle()
+		load.flush()
 		sameTree(t, loaded, want)
 		for range 3000 {
 			id := randomKey(r, seed)
@@ -58,8 +58,8 @@ func TestTree_Oracle(t *testing.T) {
 			want[id] = []byte{1, 2, 3}
 		}
 		sameTree(t, loaded, want)
-		if len(held) == 0 || tr.root.kids == nil {
-			t.Fatalf("seed %d: %d freezes, the root is a leaf %v", seed, len(held), tr.root.kids == nil)
+		if len(held) == 0 || tr.root.children == nil {
+			t.Fatalf("seed %d: %d freezes, the root is a leaf %v", seed, len(held), tr.root.children == nil)
 		}
 	}
 }

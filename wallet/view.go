@@ -6,24 +6,28 @@ import (
 	"slices"
 )
 
-// View is a copy of a wallet for its owner; it holds no seed.
+// View is a copy of a wallet that can be shown to its owner. It contains no server
+// seed.
 type View struct {
 	Wallet       ID
 	Operator     string
 	Currency     Currency
 	BalanceMinor int64
 	HeldMinor    int64
-	// DebtMinor is what reversals could not take back: what comes in pays it first.
+	// DebtMinor is the part of reversed deposits that had already been spent. Credits
+	// repay it first.
 	DebtMinor int64
 	Seq       uint64
 	Sessions  []SessionView
-	// NextCommitment is that of the seed which the next session takes; zero where
-	// none is drawn.
+	// NextCommitment is the commitment to the next session's seed, or zero if no seed
+	// is committed.
 	NextCommitment Hash
-	// LastSeq is the sequence of the wallet's newest record, 0 where it is older than version 5.
+	// LastSeq is the sequence of the wallet's newest record, or 0 if that record
+	// predates version 5.
 	LastSeq uint64
-	// Blocked is what is kept from the player, BlockedSeq the sequence of the last order
-	// about that. Tokens counts the orders that ended his tokens.
+	// Blocked is the set of blocked actions, and BlockedSeq is the sequence of the
+	// last Block operation. Tokens counts how often the player's tokens have been
+	// revoked.
 	Blocked    Blocked
 	BlockedSeq uint64
 	Tokens     uint64
@@ -51,7 +55,7 @@ type RoundView struct {
 	Frozen      bool
 }
 
-// Head is where a shard stands.
+// Head summarises a shard's identity, ledger position and size.
 type Head struct {
 	Cluster    string
 	Shard      uint32
@@ -64,7 +68,7 @@ type Head struct {
 	OpenRounds int
 }
 
-// Head tells where the shard stands.
+// Head returns the shard's current head.
 func (s *Shard) Head() Head {
 	return Head{
 		Cluster: s.cluster, Shard: s.number, Epoch: s.epoch, Version: s.version, Seq: s.seq, Hash: s.chain,
@@ -72,16 +76,16 @@ func (s *Shard) Head() Head {
 	}
 }
 
-// Sum adds up all accounts of one currency in minor units; it must be zero.
+// Sum is the total of all accounts in one currency, in minor units. It must be zero.
 type Sum struct {
 	Currency string
 	SumMinor int64
 }
 
-// Sums adds up all accounts per currency, in order of currency.
+// Sums returns the total of all accounts in each currency, sorted by currency.
 func (s *Shard) Sums() ([]Sum, error) {
-	// Totals have 128 bits: one side alone may leave 64, depending on the order
-	// of a map, while both sides together are zero.
+	// Totals have 128 bits, because a partial sum may overflow 64 bits even though the
+	// final sum is zero.
 	totals := totals{}
 	for _, a := range s.accounts {
 		totals.add(a.currency.Code, a.balance)
@@ -93,7 +97,7 @@ func (s *Shard) Sums() ([]Sum, error) {
 	return totals.sums()
 }
 
-// totals are the accounts of each currency added up.
+// totals holds a running sum for each currency.
 type totals map[string]wide
 
 func (t totals) add(currency string, amount int64) { t[currency] = t[currency].add(amount) }
@@ -104,8 +108,8 @@ func (t totals) addHouse(house map[houseAccount]int64) {
 	}
 }
 
-// addPacked adds up the wallets of a tree, currency by currency: a map is asked
-// once for many of them.
+// addPacked adds the balances of all wallets in a tree. It accumulates them in a slice
+// first, to avoid a map lookup for each wallet.
 func (t totals) addPacked(wallets *tree, list []string) error {
 	sums := make([]wide, len(list))
 	used := make([]bool, len(list))
@@ -141,10 +145,11 @@ func (t totals) sums() ([]Sum, error) {
 	return sums, nil
 }
 
-// Checkpoints gives the retained checkpoint hashes in order of sequence.
+// Checkpoints returns the retained checkpoints, oldest first.
 func (s *Shard) Checkpoints() []Checkpoint { return slices.Clone(s.checkpoints) }
 
-// OperatorProfile gives a copy of an operator's profile.
+// OperatorProfile returns a copy of an operator's profile, and reports whether it
+// exists.
 func (s *Shard) OperatorProfile(name string) (Operator, bool) {
 	p := s.operators[name]
 	if p == nil {
@@ -153,7 +158,8 @@ func (s *Shard) OperatorProfile(name string) (Operator, bool) {
 	return *p, true
 }
 
-// Claimed gives the wallet a person was given, by the keyed lookup digest.
+// Claimed returns the wallet assigned to a player's lookup digest, and reports whether
+// there is one.
 func (s *Shard) Claimed(lookup Hash) (ID, bool) {
 	c, err := s.claimed(lookup)
 	if c == nil || err != nil {
@@ -162,7 +168,7 @@ func (s *Shard) Claimed(lookup Hash) (ID, bool) {
 	return c.Wallet, true
 }
 
-// View copies one wallet for its owner; false where it does not exist.
+// View returns a copy of a wallet, and reports whether the wallet exists.
 func (s *Shard) View(id ID) (View, bool) {
 	a := s.account(id)
 	if a == nil {
@@ -178,7 +184,7 @@ func (s *Shard) View(id ID) (View, bool) {
 	}
 	for _, ses := range a.sessions {
 		sv := SessionView{
-			Session: ses.number, Game: ses.game, ClientSeed: ses.fix().clientSeed, Commitment: ses.fix().commitment,
+			Session: ses.number, Game: ses.game, ClientSeed: ses.fixedPart().clientSeed, Commitment: ses.fixedPart().commitment,
 			NextStep: ses.decided + 1, Rounds: ses.rounds,
 		}
 		if r := ses.round; r != nil {
