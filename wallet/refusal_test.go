@@ -5,7 +5,9 @@ import (
 	"go/parser"
 	"go/token"
 	"math"
+	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/edgereel/edgereel/wallet"
@@ -367,12 +369,12 @@ func TestCodes_AllProduced(t *testing.T) {
 	for _, c := range refusals {
 		produced[c.code] = true
 	}
-	file, err := parser.ParseFile(token.NewFileSet(), "effect.go", nil, 0)
+	paths, err := filepath.Glob("*.go")
 	if err != nil {
 		t.Fatal(err)
 	}
 	found := 0
-	ast.Inspect(file, func(n ast.Node) bool {
+	visit := func(n ast.Node) bool {
 		spec, ok := n.(*ast.ValueSpec)
 		if !ok || len(spec.Values) != 1 {
 			return true
@@ -390,7 +392,17 @@ func TestCodes_AllProduced(t *testing.T) {
 			t.Errorf("code %q: reached by the table %v, listed as given elsewhere %v", code, produced[code], other)
 		}
 		return true
-	})
+	}
+	for _, path := range paths {
+		if strings.HasSuffix(path, "_test.go") {
+			continue
+		}
+		file, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		ast.Inspect(file, visit)
+	}
 	if found != 46 {
 		t.Errorf("%d codes in the source; this test knows 46", found)
 	}
