@@ -34,7 +34,7 @@ func TestJoinTokens(t *testing.T) {
 	h.refused(join(word[:len(word)/2], "eu-e1"), "cut off")
 	h.refused(join(word, "eu-1"), "name another folder")
 	// A join that fails after the cluster has answered is repeated, but only by the same host.
-	h.refused(join(word, "eu-e1", "--admin", "nowhere"), "run the command again")
+	h.refused(join(word, "eu-e1", "--admin", "nowhere"), "repeat the command")
 	h.refused(join(word, "other"), "invitation_ended")
 	h.ok(join(word, "eu-e1"))
 	h.refused(join(word, "eu-e1"), "invitation_ended")
