@@ -28,6 +28,18 @@ type Piece struct {
 	Dir string `json:"dir"`
 }
 
+// Check returns an error if the stack is unknown or cannot inject one of the faults.
+func (p Piece) Check() error {
+	switch p.Stack {
+	case Whole:
+		return plan.Check(p.Faults, Whole, wholeConfig(p).Cluster.Shards)
+	case Shards:
+		return plan.Check(p.Faults, Shards, max(shardsConfig(p).Cluster.Shards, 1))
+	default:
+		return fmt.Errorf("unknown stack %q; valid stacks: %s, %s", p.Stack, Whole, Shards)
+	}
+}
+
 // Again is the command line that repeats the piece.
 func (p Piece) Again() string {
 	if p.Plan != "" {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/chaos/internal/stats"
 	"github.com/edgereel/edgereel/chaos/scenario"
 )
 
@@ -89,7 +90,7 @@ func (m *meter) unsteady(h scenario.Hypothesis) string {
 	m.mu.Unlock()
 	slices.Sort(times)
 	rate := float64(len(times)) / span.Seconds()
-	switch p99 := quantile(times, 99); {
+	switch p99 := stats.Quantile(times, 99); {
 	case len(times) == 0:
 		return fmt.Sprintf("nothing was acknowledged within %s", span)
 	case young:

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/chaos/internal/stats"
 	"github.com/edgereel/edgereel/chaos/scenario"
 )
 
@@ -90,6 +91,6 @@ func (r *Result) others(shards []Voters) {
 	slices.Sort(quiet)
 	slices.Sort(faulty)
 	r.Others = Others{
-		QuietP99MS: milliseconds(quantile(quiet, 99)), FaultP99MS: milliseconds(quantile(faulty, 99)), FaultMaxMS: milliseconds(quantile(faulty, 100)), Count: len(faulty),
+		QuietP99MS: milliseconds(stats.Quantile(quiet, 99)), FaultP99MS: milliseconds(stats.Quantile(faulty, 99)), FaultMaxMS: milliseconds(stats.Quantile(faulty, 100)), Count: len(faulty),
 	}
 }

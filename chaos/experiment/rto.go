@@ -1,12 +1,12 @@
 package experiment
 
 import (
-	"cmp"
 	"slices"
 	"sort"
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/chaos/internal/stats"
 )
 
 // Outage is what one fault cost the players.
@@ -122,19 +122,9 @@ func spread(waits []float64) Spread {
 	slices.Sort(waits)
 	s := Spread{Count: len(waits)}
 	if len(waits) > 0 {
-		s.P50MS, s.P99MS, s.MaxMS = quantile(waits, 50), quantile(waits, 99), waits[len(waits)-1]
+		s.P50MS, s.P99MS, s.MaxMS = stats.Quantile(waits, 50), stats.Quantile(waits, 99), waits[len(waits)-1]
 	}
 	return s
-}
-
-// quantile is the smallest of the sorted times that percent of them are not
-// above.
-func quantile[T cmp.Ordered](sorted []T, percent int) T {
-	if len(sorted) == 0 {
-		var none T
-		return none
-	}
-	return sorted[min((len(sorted)*percent+99)/100, len(sorted))-1]
 }
 
 func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/edgereel/edgereel/chaos/check"
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/chaos/internal/stats"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/chaos/verify"
 )
@@ -155,7 +156,7 @@ func (r *Result) count(records []history.Record) {
 		r.AckedPercent = 100 * float64(r.Acknowledged) / float64(all)
 	}
 	slices.Sort(times)
-	r.P50MS, r.P99MS = milliseconds(quantile(times, 50)), milliseconds(quantile(times, 99))
+	r.P50MS, r.P99MS = milliseconds(stats.Quantile(times, 50)), milliseconds(stats.Quantile(times, 99))
 }
 
 // take adds what the checkers found.

@@ -24,6 +24,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/chaos/internal/stats"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/wait"
 )
@@ -313,16 +314,8 @@ func (t *tally) result() Result {
 	defer t.mu.Unlock()
 	slices.Sort(t.times)
 	sum := t.sum
-	sum.P50MS, sum.P99MS, sum.LongestGapMS = quantile(t.times, 50), quantile(t.times, 99), milliseconds(t.gap)
+	sum.P50MS, sum.P99MS, sum.LongestGapMS = milliseconds(stats.Quantile(t.times, 50)), milliseconds(stats.Quantile(t.times, 99)), milliseconds(t.gap)
 	return sum
-}
-
-// quantile is the smallest time that percent of all are not above.
-func quantile(sorted []time.Duration, percent int) float64 {
-	if len(sorted) == 0 {
-		return 0
-	}
-	return milliseconds(sorted[(len(sorted)*percent+99)/100-1])
 }
 
 func milliseconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }

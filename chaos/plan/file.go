@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"os"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/faultcatalog"
 )
 
 // Version numbers the form of a file.
@@ -45,7 +47,20 @@ func Read(path string) (*File, error) {
 	if d, err := time.ParseDuration(f.Virtual); err != nil || d <= 0 {
 		return nil, fmt.Errorf("%s: virtual %q is no time above 0, such as 30m", path, f.Virtual)
 	}
+	for i, fault := range f.Faults {
+		if _, err := faultcatalog.PlanKind(string(fault.Kind), stacks(f.Stack)...); err != nil {
+			return nil, fmt.Errorf("%s: fault %d: %w", path, i+1, err)
+		}
+	}
 	return f, nil
+}
+
+// stacks returns the simulation that a plan names, or both if it names neither.
+func stacks(name string) []faultcatalog.Runner {
+	if stack := faultcatalog.Runner(name); stack == faultcatalog.Whole || stack == faultcatalog.Shards {
+		return []faultcatalog.Runner{stack}
+	}
+	return []faultcatalog.Runner{faultcatalog.Whole, faultcatalog.Shards}
 }
 
 // Write writes it, a fault a line.

@@ -7,6 +7,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/faultcatalog"
 )
 
 // Kind is a sort of fault.
@@ -44,6 +46,30 @@ func (f Fault) String() string {
 		text += " without recovery"
 	}
 	return text
+}
+
+// Resolve checks that a cluster of the given stack ("whole" or "shards") and number
+// of shards can inject f. It returns f with Kind set to the simulation's constant.
+func (f Fault) Resolve(stack string, shards int) (Fault, error) {
+	kind, err := faultcatalog.PlanKind(string(f.Kind), stacks(stack)...)
+	if err != nil {
+		return f, err
+	}
+	if int64(f.Shard) > int64(shards) {
+		return f, fmt.Errorf("%s targets a node of shard %d, which does not exist; valid shards: 1 to %d", f.Kind, f.Shard, shards)
+	}
+	f.Kind = Kind(kind)
+	return f, nil
+}
+
+// Check returns an error for the first fault that [Fault.Resolve] rejects.
+func Check(faults []Fault, stack string, shards int) error {
+	for i, f := range faults {
+		if _, err := f.Resolve(stack, shards); err != nil {
+			return fmt.Errorf("fault %d: %w", i+1, err)
+		}
+	}
+	return nil
 }
 
 // line is a fault in a file.

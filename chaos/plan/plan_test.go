@@ -41,6 +41,7 @@ func TestRead_Refuses(t *testing.T) {
 		"a shard":    `{"version":1,"virtual":"1m","faults":[{"kind":"kill","pause":"1s","hold":"1s"}]}`,
 		"hold of":    `{"version":1,"virtual":"1m","faults":[{"kind":"kill","shard":1,"pause":"1s","hold":"long"}]}`,
 		"unexpected": `{"version":1`,
+		"\"kil\"":    `{"version":1,"virtual":"1m","faults":[{"kind":"kil","shard":1,"pause":"1s","hold":"1s"}]}`,
 	} {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/edgereel/edgereel/internal/faultcatalog"
 )
 
 // Level is a way to run a scenario.
@@ -107,19 +109,33 @@ func (s Sort) check(v string) error {
 	return nil
 }
 
-var (
-	everywhere = []Level{Sim, Run, Live}
-	spawned    = []Level{Sim, Run}
-)
-
-// Faults is the catalogue, by name.
+// Faults returns the faults that a scenario can use, by name. Their names,
+// descriptions and levels come from the catalogue that all runners share. This
+// package adds their parameters and the properties that validation needs.
 func Faults() map[string]*Fault {
-	all := slices.Concat(processFaults(), linkFaults(), diskFaults(), lifeFaults())
-	m := make(map[string]*Fault, len(all))
-	for i := range all {
-		m[all[i].Name] = &all[i]
+	properties := map[string]Fault{}
+	for _, f := range slices.Concat(processFaults(), linkFaults(), diskFaults(), lifeFaults()) {
+		properties[f.Name] = f
 	}
-	return m
+	faults := map[string]*Fault{}
+	for _, entry := range faultcatalog.For(faultcatalog.Run) {
+		f := properties[entry.Name]
+		f.Does, f.Levels = entry.Description, levelsOf(entry)
+		faults[entry.Name] = &f
+	}
+	return faults
+}
+
+func levelsOf(entry faultcatalog.Fault) []Level {
+	var levels []Level
+	if entry.RunsIn(faultcatalog.Whole, faultcatalog.Shards) {
+		levels = append(levels, Sim)
+	}
+	levels = append(levels, Run)
+	if entry.RunsIn(faultcatalog.Live) {
+		levels = append(levels, Live)
+	}
+	return levels
 }
 
 // FaultNames lists the catalogue in order.
@@ -127,86 +143,85 @@ func FaultNames() []string { return slices.Sorted(maps.Keys(Faults())) }
 
 func processFaults() []Fault {
 	return []Fault{
-		{Name: "kill", Does: "ends the process at once and starts it again afterwards", Lasts: true, Downs: true, Levels: everywhere},
+		{Name: "kill", Lasts: true, Downs: true},
 		{
-			Name: "crash_loop", Does: "ends the process at once, again and again as soon as it runs", Lasts: true, Downs: true, Levels: spawned,
+			Name: "crash_loop", Lasts: true, Downs: true,
 			Params: map[string]Param{"every": {SortDuration, "3s"}},
 		},
-		{Name: "pause", Does: "stops the process and lets it go on afterwards, as a long collection or a moved machine does", Lasts: true, Downs: true, Levels: everywhere},
+		{Name: "pause", Lasts: true, Downs: true},
 		{
-			Name: "pause_kill", Does: "stops the process once or thrice for 0.2 to 0.4 s, as a failing machine does, then ends it at once and starts it again afterwards",
-			Lasts: true, Downs: true, Levels: []Level{Run},
+			Name: "pause_kill", Lasts: true, Downs: true,
 		},
-		{Name: "stop", Does: "ends the process as planned and starts it again afterwards", Lasts: true, Downs: true, Levels: everywhere},
+		{Name: "stop", Lasts: true, Downs: true},
 		{
-			Name: "overload", Does: "adds that many players at once", Lasts: true, Levels: spawned,
+			Name: "overload", Lasts: true,
 			Params: map[string]Param{"players": {SortCount, ""}},
 		},
 		{
-			Name: "starve", Does: "lets the process run for a small share of the time, a tenth of a second at a time", Lasts: true, Levels: []Level{Run},
+			Name: "starve", Lasts: true,
 			Params: map[string]Param{"share": {SortPercent, "20"}},
 		},
 		{
-			Name: "clock_jump", Does: "moves the node's wall clock", Lasts: true, Levels: everywhere, Needs: []Need{NeedFaults},
+			Name: "clock_jump", Lasts: true, Needs: []Need{NeedFaults},
 			Params: map[string]Param{"by": {SortSigned, ""}},
 		},
 		{
-			Name: "clock_drift", Does: "lets the node's wall clock run away", Lasts: true, Levels: everywhere, Needs: []Need{NeedFaults},
+			Name: "clock_drift", Lasts: true, Needs: []Need{NeedFaults},
 			Params: map[string]Param{"ppm": {SortCount, "500"}},
 		},
 	}
 }
 
 func linkFaults() []Fault {
-	link := func(name, does string, params map[string]Param) Fault {
-		return Fault{Name: name, Does: does, Lasts: true, Link: true, Params: params, Levels: spawned}
+	link := func(name string, params map[string]Param) Fault {
+		return Fault{Name: name, Lasts: true, Link: true, Params: params}
 	}
 	return []Fault{
-		link("cut", "lets nothing through, either way", nil),
-		{Name: "black_hole", Does: "lets nothing through, either way, to players either", Lasts: true, Link: true, Players: true, Levels: everywhere},
-		{Name: "block_udp", Does: "drops the players' packets over UDP, as many firewalls do; TCP stays open", Lasts: true, Link: true, Players: true, Levels: []Level{Run}},
+		link("cut", nil),
+		{Name: "black_hole", Lasts: true, Link: true, Players: true},
+		{Name: "block_udp", Lasts: true, Link: true, Players: true},
 		{
-			Name: "dead_forwarder", Does: "breaks the load balancer in front of the node, which can still call the others", Lasts: true, Downs: true, Levels: spawned,
+			Name: "dead_forwarder", Lasts: true, Downs: true,
 			Params: map[string]Param{"mode": {SortRejection, "refuse"}},
 		},
-		link("mute", "lets the node hear the others, but not be heard", nil),
-		link("deaf", "lets the node be heard, but not hear", nil),
-		link("flap", "cuts and heals in turn", map[string]Param{"every": {SortDuration, "500ms"}}),
-		link("delay", "makes the way longer", map[string]Param{"by": {SortDuration, ""}, "jitter": {SortDuration, "1ms"}}),
-		link("loss", "loses packets", map[string]Param{"percent": {SortPercent, ""}}),
-		link("duplicate", "sends packets twice", map[string]Param{"percent": {SortPercent, ""}}),
-		link("reorder", "holds packets back behind later ones", map[string]Param{"percent": {SortPercent, ""}, "by": {SortDuration, "20ms"}}),
-		link("corrupt", "flips a bit in packets", map[string]Param{"percent": {SortPercent, ""}}),
-		link("narrow", "bounds the rate", map[string]Param{"kbit": {SortCount, ""}}),
+		link("mute", nil),
+		link("deaf", nil),
+		link("flap", map[string]Param{"every": {SortDuration, "500ms"}}),
+		link("delay", map[string]Param{"by": {SortDuration, ""}, "jitter": {SortDuration, "1ms"}}),
+		link("loss", map[string]Param{"percent": {SortPercent, ""}}),
+		link("duplicate", map[string]Param{"percent": {SortPercent, ""}}),
+		link("reorder", map[string]Param{"percent": {SortPercent, ""}, "by": {SortDuration, "20ms"}}),
+		link("corrupt", map[string]Param{"percent": {SortPercent, ""}}),
+		link("narrow", map[string]Param{"kbit": {SortCount, ""}}),
 	}
 }
 
 func diskFaults() []Fault {
 	faults := []Need{NeedFaults}
 	return []Fault{
-		{Name: "disk_full", Does: "lets writes fail for want of room; the node must stop", Lasts: true, Downs: true, Levels: everywhere, Needs: faults},
+		{Name: "disk_full", Lasts: true, Downs: true, Needs: faults},
 		{
-			Name: "disk_slow", Does: "lets each fsync take that long", Lasts: true, Levels: everywhere, Needs: faults,
+			Name: "disk_slow", Lasts: true, Needs: faults,
 			Params: map[string]Param{"by": {SortDuration, ""}},
 		},
 		{
-			Name: "disk_short", Does: "lets the node find that few megabytes free on its disk", Lasts: true, Levels: []Level{Run, Live}, Needs: faults,
+			Name: "disk_short", Lasts: true, Needs: faults,
 			Params: map[string]Param{"left_mb": {SortCount, ""}},
 		},
-		{Name: "disk_hang", Does: "lets no fsync return; the node must give up", Lasts: true, Downs: true, Levels: everywhere, Needs: faults},
-		{Name: "fsync_error", Does: "lets one fsync fail; the node must stop and may come back", Lasts: true, Downs: true, Levels: everywhere, Needs: faults},
-		{Name: "lose_unsynced", Does: "ends the process and loses what it had not synced", Lasts: true, Downs: true, Levels: spawned, Needs: faults},
-		{Name: "torn_write", Does: "ends the process and leaves its last write half done", Lasts: true, Downs: true, Levels: spawned, Needs: faults},
+		{Name: "disk_hang", Lasts: true, Downs: true, Needs: faults},
+		{Name: "fsync_error", Lasts: true, Downs: true, Needs: faults},
+		{Name: "lose_unsynced", Lasts: true, Downs: true, Needs: faults},
+		{Name: "torn_write", Lasts: true, Downs: true, Needs: faults},
 		{
-			Name: "flip_byte", Does: "stops the node, changes a byte of a file and starts it: it must refuse or not notice, never serve it", Lasts: true, Downs: true, Levels: spawned,
+			Name: "flip_byte", Lasts: true, Downs: true,
 			Params: map[string]Param{"file": {SortWord, "any"}},
 		},
-		{Name: "join_twice", Does: "ends the process and lets an empty host join in its place: a second host with the same token must be refused", Lasts: true, Downs: true, Levels: spawned},
-		{Name: "replaced_node", Does: "lets an empty host join in the node's place, then starts the old one: it must be refused", Lasts: true, Downs: true, Refused: true, Levels: spawned},
-		{Name: "key_service_down", Does: "upgrades the node while the key service that wraps its keys beside an age file is down", Lasts: true, Downs: true, Levels: spawned},
-		{Name: "lose_disk", Does: "ends the process and removes its data folder: it must be refused and rejoin as new", Lasts: true, Downs: true, Refused: true, Levels: spawned},
+		{Name: "join_twice", Lasts: true, Downs: true},
+		{Name: "replaced_node", Lasts: true, Downs: true, Refused: true},
+		{Name: "key_service_down", Lasts: true, Downs: true},
+		{Name: "lose_disk", Lasts: true, Downs: true, Refused: true},
 		{
-			Name: "old_disk", Does: "ends the process and puts back its data folder of an earlier time: it must be refused", Lasts: true, Downs: true, Refused: true, Levels: spawned,
+			Name: "old_disk", Lasts: true, Downs: true, Refused: true,
 			Params: map[string]Param{"age": {SortDuration, "20s"}}, Ahead: "age",
 		},
 	}
@@ -214,22 +229,22 @@ func diskFaults() []Fault {
 
 func lifeFaults() []Fault {
 	return []Fault{
-		{Name: "move_leader", Does: "makes the leader give its shards away", Levels: everywhere, Needs: []Need{NeedFaults}},
-		{Name: "snapshot", Does: "makes the node take snapshots now", Levels: spawned, Needs: []Need{NeedFaults}},
-		{Name: "upgrade", Does: "replaces the node by the other build, as a rolling upgrade does", Lasts: true, Downs: true, Levels: []Level{Run}},
-		{Name: "module_trap", Does: "lets more people play a game whose module traps on a big win", Lasts: true, Levels: spawned, Needs: []Need{NeedFaults}},
-		{Name: "module_runaway", Does: "lets more people play a game whose module never ends on a big win", Lasts: true, Levels: spawned, Needs: []Need{NeedFaults}},
+		{Name: "move_leader", Needs: []Need{NeedFaults}},
+		{Name: "snapshot", Needs: []Need{NeedFaults}},
+		{Name: "upgrade", Lasts: true, Downs: true},
+		{Name: "module_trap", Lasts: true, Needs: []Need{NeedFaults}},
+		{Name: "module_runaway", Lasts: true, Needs: []Need{NeedFaults}},
 		{
-			Name: "module_swap", Does: "releases another build of the game that is played, while its rounds are open", Levels: spawned,
+			Name:   "module_swap",
 			Params: map[string]Param{"check": {SortDuration, "1m30s"}}, Ahead: "check",
 		},
 		{
-			Name: "certificate_expiry", Does: "restarts the node with a certificate that runs out, and renews it afterwards", Lasts: true, Downs: true, Levels: spawned,
+			Name: "certificate_expiry", Lasts: true, Downs: true,
 			Params: map[string]Param{"left": {SortDuration, "5s"}},
 		},
-		{Name: "collector_down", Does: "lets the collector of traces answer nobody", Lasts: true, Levels: []Level{Run}},
+		{Name: "collector_down", Lasts: true},
 		{
-			Name: "double_submit", Does: "lets more people play, who send each operation to two nodes at once", Lasts: true, Levels: spawned,
+			Name: "double_submit", Lasts: true,
 			Params: map[string]Param{"players": {SortCount, "4"}},
 		},
 	}

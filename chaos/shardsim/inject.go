@@ -46,6 +46,10 @@ func (i Injected) String() string {
 // Inject makes a fault, holds it, heals it and waits for the recovery. An error
 // means that the cluster did not come back.
 func (c *Cluster) Inject(f Fault) (Injected, error) {
+	f, err := f.Resolve(stackName, c.cfg.Shards)
+	if err != nil {
+		return Injected{Fault: f}, err
+	}
 	if err := c.wait(f.Pause); err != nil {
 		return Injected{Fault: f}, err
 	}

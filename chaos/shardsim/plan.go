@@ -6,7 +6,11 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/plan"
+	"github.com/edgereel/edgereel/internal/faultcatalog"
 )
+
+// stackName identifies this simulation in plans and in the fault catalogue.
+const stackName = string(faultcatalog.Shards)
 
 // Kind and Fault are those of every simulation.
 type (

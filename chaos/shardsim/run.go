@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/chaos/plan"
 )
 
 // Config describes a run.
@@ -92,6 +93,9 @@ type Result struct {
 // shards did wrong is in the result's Violations.
 func Run(cfg Config) (result Result, err error) {
 	cfg.setDefaults()
+	if err := plan.Check(cfg.Faults, stackName, cfg.Cluster.Shards); err != nil {
+		return result, fmt.Errorf("check the plan: %w", err)
+	}
 	began := time.Now()
 	result.Seed = cfg.Seed
 	defer func() { result.Virtual = time.Since(began) }()

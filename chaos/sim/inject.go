@@ -39,10 +39,14 @@ func (i Injected) String() string {
 // Inject makes a fault, holds it, heals it and waits for the recovery. An error
 // means that the cluster did not come back.
 func (c *Cluster) Inject(ctx context.Context, f Fault) (Injected, error) {
+	f, err := f.Resolve(stackName, c.cfg.Shards)
+	if err != nil {
+		return Injected{Fault: f}, err
+	}
 	wait.For(ctx, f.Pause)
 	target := c.target(ctx, f)
 	done := Injected{Fault: f, Node: c.members[target].Name, Led: c.led(target), At: time.Now()}
-	err := c.apply(ctx, f, target)
+	err = c.apply(ctx, f, target)
 	done.Healed = time.Now()
 	if err != nil {
 		return done, fmt.Errorf("%s of %s: %w", f.Kind, done.Node, err)

@@ -11,6 +11,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/chaos/plan"
 	"github.com/edgereel/edgereel/chaos/verify"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/internal/wait"
@@ -82,6 +83,9 @@ type Result struct {
 // cluster did wrong is in the result's Violations.
 func Run(ctx context.Context, cfg Config) (result Result, err error) {
 	cfg.setDefaults()
+	if err := plan.Check(cfg.Faults, stackName, cfg.Cluster.Shards); err != nil {
+		return result, fmt.Errorf("check the plan: %w", err)
+	}
 	began := time.Now()
 	result.Seed = cfg.Seed
 	defer func() { result.Virtual = time.Since(began) }()

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/edgereel/edgereel/chaos/internal/stats"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/wallet"
@@ -194,10 +195,7 @@ func (s *seat) play(ctx context.Context, p *phase, now func() time.Time) error {
 
 // Quantile is the smallest of sorted times that percent of all are not above.
 func Quantile(sorted []time.Duration, percent int) time.Duration {
-	if len(sorted) == 0 {
-		return 0
-	}
-	return sorted[(len(sorted)*percent+99)/100-1]
+	return stats.Quantile(sorted, percent)
 }
 
 func sortedTimes(seats []*seat) []time.Duration {

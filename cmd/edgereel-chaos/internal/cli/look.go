@@ -12,6 +12,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/experiment"
 	"github.com/edgereel/edgereel/chaos/scenario"
 	"github.com/edgereel/edgereel/chaos/suite"
+	"github.com/edgereel/edgereel/internal/faultcatalog"
 )
 
 type verifyCommand struct {
@@ -104,27 +105,47 @@ func (c *checkCommand) Run(std *streams) error {
 
 type faultsCommand struct{}
 
+// Help implements kong.HelpProvider.
+func (*faultsCommand) Help() string {
+	return `RUNNERS shows where each fault is available:
+
+    run, live      in a scenario, for the command of that name
+    whole, shards  in a plan for "sim --faults", with that stack
+
+WITH (parameters) and NEEDS (build tags) apply only to scenarios. Plans also accept
+the OLD NAME, which is the name that simulations print.`
+}
+
 func (*faultsCommand) Run(std *streams) error {
 	w := tabwriter.NewWriter(std.out, 0, 4, 2, ' ', 0)
-	fmt.Fprintln(w, "FAULT\tWITH\tLEVELS\tNEEDS\tWHAT IT DOES")
-	all := scenario.Faults()
-	for _, name := range scenario.FaultNames() {
-		f := all[name]
-		var params, levels, needs []string
-		for _, l := range f.Levels {
-			levels = append(levels, string(l))
+	fmt.Fprintln(w, "FAULT\tWITH\tRUNNERS\tNEEDS\tOLD NAME\tWHAT IT DOES")
+	inScenarios := scenario.Faults()
+	for _, entry := range faultcatalog.All() {
+		var params, needs string
+		if f := inScenarios[entry.Name]; f != nil {
+			params, needs = formatParams(f.Params), joinWords(f.Needs)
 		}
-		for p, form := range f.Params {
-			if form.Default != "" {
-				p += "=" + form.Default
-			}
-			params = append(params, p)
-		}
-		slices.Sort(params)
-		for _, n := range f.Needs {
-			needs = append(needs, string(n))
-		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", name, strings.Join(params, " "), strings.Join(levels, " "), strings.Join(needs, " "), f.Does)
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", entry.Name, params, joinWords(entry.Runners), needs, entry.OldName, entry.Description)
 	}
 	return w.Flush()
+}
+
+func formatParams(params map[string]scenario.Param) string {
+	var words []string
+	for name, param := range params {
+		if param.Default != "" {
+			name += "=" + param.Default
+		}
+		words = append(words, name)
+	}
+	slices.Sort(words)
+	return joinWords(words)
+}
+
+func joinWords[S ~string](values []S) string {
+	words := make([]string, len(values))
+	for i, v := range values {
+		words[i] = string(v)
+	}
+	return strings.Join(words, " ")
 }

@@ -104,7 +104,11 @@ func (c *simCommand) pieces() ([]campaign.Piece, error) {
 			return nil, err
 		}
 		c.Seed, c.Stack, c.Virtual = file.Seed, file.Stack, file.Duration()
-		return []campaign.Piece{{Stack: file.Stack, Seed: file.Seed, Virtual: file.Duration(), Faults: file.Faults, Plan: c.Faults, Dir: c.Out}}, nil
+		piece := campaign.Piece{Stack: file.Stack, Seed: file.Seed, Virtual: file.Duration(), Faults: file.Faults, Plan: c.Faults, Dir: c.Out}
+		if err := piece.Check(); err != nil {
+			return nil, fmt.Errorf("%s: %w", c.Faults, err)
+		}
+		return []campaign.Piece{piece}, nil
 	}
 	if c.Virtual <= 0 {
 		return nil, fmt.Errorf("--virtual %s: it must be above 0, such as 2h", c.Virtual)

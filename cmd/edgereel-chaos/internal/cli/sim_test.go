@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -63,5 +64,35 @@ func TestSim_JSON(t *testing.T) {
 	}
 	if info, err := os.Stat(filepath.Join(dir, "shards-4-history.jsonl")); err != nil || info.Size() == 0 {
 		t.Errorf("no history is kept: %v", err)
+	}
+}
+
+// A plan may use a fault's name or its old name. A mistake in a plan is a usage error.
+func TestSim_PlanNames(t *testing.T) {
+	for _, tc := range []struct {
+		stack, kind string
+		shard, code int
+		want        string
+	}{
+		{"shards", "pause", 1, 0, `"faults":{"freeze":1}`},
+		{"shards", "freeze", 1, 0, `"faults":{"freeze":1}`},
+		{"shards", "kil", 1, 2, " kill, "},
+		{"shards", "flap", 1, 2, "valid names"},
+		{"whole", "overtake", 1, 2, "valid names"},
+		{"whole", "torn_write", 1, 2, "valid names"},
+		{"shards", "kill", 2, 2, "valid shards: 1 to 1"},
+		{"whole", "kill", 3, 2, "valid shards: 1 to 2"},
+		{"run", "kill", 1, 2, "valid stacks: whole, shards"},
+	} {
+		path := filepath.Join(t.TempDir(), "plan.json")
+		text := fmt.Sprintf(`{"version":1,"stack":%q,"seed":1,"virtual":"5s","faults":[{"kind":%q,"shard":%d,"pause":"1s","hold":"1s"}]}`,
+			tc.stack, tc.kind, tc.shard)
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		code, out, stderr := call(t, "sim", "--json", "--faults", path)
+		if code != tc.code || !strings.Contains(out+stderr, tc.want) || code != 0 && out != "" {
+			t.Errorf("%+v: code %d\n%s%s", tc, code, out, stderr)
+		}
 	}
 }

@@ -1,0 +1,77 @@
+package faultcatalog
+
+// table lists every fault: name, old name, runners and description.
+var table = []Fault{
+	// Processes and clocks.
+	{"kill", "", []Runner{Run, Live, Whole, Shards}, "kills the node and restarts it afterwards"},
+	{"crash_loop", "crash loop", []Runner{Run, Whole}, "kills the node repeatedly, soon after each restart"},
+	{"pause", "freeze", []Runner{Run, Live, Whole, Shards}, "suspends the node and resumes it afterwards; the whole stack models this as black_hole"},
+	{"pause_kill", "", []Runner{Run}, "suspends the node one or three times for 0.2 to 0.4 s, then kills it and restarts it afterwards"},
+	{"stop", "", []Runner{Run, Live, Whole, Shards}, "shuts the node down gracefully and restarts it afterwards"},
+	{"absence", "", []Runner{Whole, Shards}, "kills the node for so long that it must install a snapshot"},
+	{"blackout", "", []Runner{Whole, Shards}, "kills all nodes at once and restarts them one by one"},
+	{"overload", "", []Runner{Run}, "adds the given number of players at once"},
+	{"starve", "busy", []Runner{Run, Shards}, "lets the node use the CPU for only a share of the time"},
+	{"clock_jump", "skew", []Runner{Run, Live, Whole, Shards}, "moves the node's wall clock forward or back"},
+	{"clock_drift", "drift", []Runner{Run, Live, Whole, Shards}, "makes the node's wall clock run fast"},
+
+	// Network.
+	{"cut", "partition", []Runner{Run, Whole, Shards}, "drops all packets between the node and its peers"},
+	{"black_hole", "freeze", []Runner{Run, Live, Whole}, "drops all packets to and from the node, including those of players"},
+	{"block_udp", "", []Runner{Run}, "drops the players' UDP packets, as many firewalls do; TCP stays open"},
+	{"dead_forwarder", "", []Runner{Run, Whole}, "breaks the load balancer in front of the node, which can still call the others"},
+	{"mute", "", []Runner{Run, Whole, Shards}, "drops the packets that the node sends to its peers"},
+	{"deaf", "", []Runner{Run, Whole, Shards}, "drops the packets that the node receives from its peers"},
+	{"bridge", "", []Runner{Whole, Shards}, "splits the cluster into two sides, with one node that reaches both"},
+	{"flap", "", []Runner{Run, Whole}, "cuts and restores the node's links repeatedly"},
+	{"swizzle", "", []Runner{Whole}, "isolates the nodes one by one and reconnects them in a different order"},
+	{"delay", "slow", []Runner{Run, Whole, Shards}, "adds latency to the node's links"},
+	{"far", "", []Runner{Whole}, "puts the node 400 ms away from its peers; no node may be declared lost"},
+	{"loss", "lossy", []Runner{Run, Whole, Shards}, "drops a share of the packets; simulations also duplicate and reorder them, on all links"},
+	{"duplicate", "", []Runner{Run}, "sends a share of the packets twice"},
+	{"reorder", "", []Runner{Run}, "delays a share of the packets so that later ones overtake them"},
+	{"corrupt", "", []Runner{Run}, "flips a bit in a share of the packets"},
+	{"narrow", "", []Runner{Run}, "limits the bandwidth"},
+
+	// Disks.
+	{"disk_full", "full disk", []Runner{Run, Live, Shards}, "fails writes for lack of disk space; the node must stop"},
+	{"disk_slow", "slow disk", []Runner{Run, Live, Whole, Shards}, "slows down every fsync"},
+	{"disk_jitter", "restless disk", []Runner{Shards}, "gives every write a random latency"},
+	{"disk_short", "", []Runner{Run, Live}, "makes the node see only the given number of free megabytes"},
+	{"disk_hang", "hung disk", []Runner{Run, Live, Whole, Shards}, "blocks every fsync; the node must give up"},
+	{"fsync_error", "bad sync", []Runner{Run, Live, Whole, Shards}, "fails one fsync; the node must stop and may then restart"},
+	{"lose_unsynced", "", []Runner{Run}, "kills the node and discards its unsynced writes"},
+	{"torn_write", "", []Runner{Run}, "kills the node and leaves its last write incomplete"},
+	{"flip_byte", "rot", []Runner{Run, Shards}, "corrupts a byte of a file while the node is down; the node must never serve the corrupt data"},
+	{"lose_disk", "", []Runner{Run}, "kills the node and deletes its data directory; it must be rejected and rejoin as a new member"},
+	{"old_disk", "old folder", []Runner{Run, Whole, Shards}, "restarts the node on an older copy of its data directory; it must be rejected"},
+	{"rewind", "", []Runner{Whole}, "restarts all nodes on older files; this tests the checker, which must report the loss"},
+
+	// Operations and games.
+	{"join_twice", "", []Runner{Run}, "kills the node and joins an empty host in its place; a second host with the same token must be rejected"},
+	{"replaced_node", "", []Runner{Run}, "joins an empty host in the node's place, then starts the old node, which must be rejected"},
+	{"key_service_down", "", []Runner{Run}, "upgrades the node while its key service is down; an age file also wraps its keys"},
+	{"move_leader", "move", []Runner{Run, Live, Whole, Shards}, "makes the node transfer leadership"},
+	{"snapshot", "", []Runner{Run, Shards}, "makes the node take snapshots now; the shards stack also kills it meanwhile"},
+	{"upgrade", "", []Runner{Run}, "restarts the node with the other build, as a rolling upgrade does"},
+	{"module_trap", "trap", []Runner{Run, Whole}, "has players play a game whose module traps on a big win"},
+	{"module_runaway", "runaway", []Runner{Run, Whole}, "has players play a game whose module loops forever on a big win"},
+	{"module_swap", "swap", []Runner{Run, Whole}, "releases another build of the game while its rounds are open"},
+	{"certificate_expiry", "expiry", []Runner{Run, Whole}, "lets the node's certificate expire and renews it afterwards"},
+	{"collector_down", "", []Runner{Run}, "makes the trace collector stop responding"},
+	{"double_submit", "storm", []Runner{Run, Whole}, "has players send each operation to several nodes at once"},
+
+	// Raft races, which need control over the order of messages.
+	{"quit", "", []Runner{Shards}, "shuts leaders down with entries in flight, without transferring leadership"},
+	{"truncate", "", []Runner{Shards}, "kills all nodes while a deposed leader truncates its log"},
+	{"slander", "", []Runner{Shards}, "falsely reports to the other nodes that the node has exited"},
+	{"overtake", "", []Runner{Shards}, "delays single RPCs so that later ones overtake them while leadership moves"},
+	{"tail", "", []Runner{Shards}, "makes a new leader's snapshot end within the old leader's uncommitted entries"},
+	{"orphan", "", []Runner{Shards}, "kills the leader while it sends a snapshot to a lagging voter"},
+	{"beat", "", []Runner{Shards}, "delivers a heartbeat ahead of all other messages during a change of leader"},
+	{"refuse", "", []Runner{Shards}, "fails the RPCs that carry entries to a follower; heartbeats get through"},
+	{"silent", "", []Runner{Shards}, "holds a full batch for an unresponsive follower while another voter takes over"},
+	{"install", "", []Runner{Shards}, "makes the shard's preferred leader install a snapshot for half a minute"},
+	{"return", "", []Runner{Shards}, "restarts the nodes one by one and slows all CPUs at times; leadership must stay stable"},
+	{"differ", "", []Runner{Shards}, "makes a follower store altered entries; it must detect the divergence and stop"},
+}
