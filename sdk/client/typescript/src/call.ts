@@ -1,7 +1,7 @@
-// One request, repeated from node to node until it is known what became of it.
+// Retries one request across the nodes until its outcome is known.
 
 import type { Nodes, Ranked } from "./nodes.js";
-import { type Failure, harmless, type NotApplied, type Result } from "./result.js";
+import { asNotApplied, type Failure, type NotApplied, type Result } from "./result.js";
 import { decidedCodes, finalCodes } from "./schema.js";
 import { first, within } from "./time.js";
 import { noAnswer } from "./wire.js";
@@ -9,26 +9,29 @@ import { noAnswer } from "./wire.js";
 export interface Call<T> {
   /** Sends the same request each time. */
   send(node: Ranked, signal: AbortSignal): Promise<Result<T>>;
-  /** The request moves no money. */
+  /** Whether the request is a read, which moves no money. */
   readonly reads: boolean;
-  /** A copy that an earlier call sent may still take effect. */
+  /** Whether an earlier call sent this request and that attempt may still take effect. */
   readonly unsure: boolean;
   readonly inRound: boolean;
-  /** How long a node may be silent before the next one is asked as well. */
+  /** How long to wait for a response before also sending the request to the next node. */
   readonly patienceMS: number;
 }
 
-/** A node gives up on a call after 5 s. */
+/** The timeout of one attempt. It exceeds the node's own timeout of 5 s. */
 const attemptLimitMS = 8000;
 
-/** Asks until a node decides or the signal aborts. The result never claims more than is known. */
+/**
+ * Retries until a node applies or rejects the request, or the signal aborts. A failed write is reported as
+ * "unknown" if any attempt may have taken effect or still could.
+ */
 export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSignal): Promise<Result<T>> {
   const order = nodes.order(request.inRound);
   const turns = [...order];
   const waiting = new Map<Ranked, Promise<[Ranked, Result<T>]>>();
   const failedWith = new Map<Ranked, string>();
   let unsure = request.unsure;
-  let last: Failure = noAnswer("no node answered in time");
+  let last: Failure = noAnswer("no node responded in time");
   let refusal: NotApplied | undefined;
   let failures = 0;
   let waitMS = 0;
@@ -52,7 +55,7 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
     const [node, result] = answer;
     waiting.delete(node);
     if (result.effect === "applied" || result.effect === "not_applied") {
-      // A failure that this node had too, such as "too_fast", is no reason to leave another.
+      // Do not blame another node for an error that this node also returned, such as "too_fast".
       const atFault = (other: Ranked) => !failedWith.has(node) || failedWith.get(other) !== failedWith.get(node);
       nodes.answered(node, order.slice(0, order.indexOf(node)).filter(atFault));
     }
@@ -60,7 +63,7 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
     last = result;
     failedWith.set(node, result.code);
     if (decidedCodes.includes(result.code)) {
-      unsure = true; // it was decided long ago, and no node can say how
+      unsure = true; // the request was committed so long ago that its result is no longer stored
       refusal = undefined;
       break;
     }
@@ -70,15 +73,18 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
     }
     unsure ||= result.effect === "unknown";
     if (refusal && waiting.size === 0) break;
-    // After a refusal nothing more is sent, but copies that are on their way get time to speak.
+    // After a rejection, send no more attempts, but wait for the responses to those in flight.
     waitMS = refusal ? request.patienceMS : pauseMS(result, Math.floor(++failures / order.length));
   }
 
-  if (request.reads || (!unsure && waiting.size === 0)) return refusal ?? harmless(last);
+  if (request.reads || (!unsure && waiting.size === 0)) return refusal ?? asNotApplied(last);
   return { ...(refusal ?? last), effect: "unknown", refused: refusal !== undefined };
 }
 
-/** The next node is asked at once. Once all have failed, the pause doubles with each lap. */
+/**
+ * Returns the delay before the next attempt. There is no backoff until every node has failed; it then doubles
+ * with each pass over the nodes.
+ */
 function pauseMS(failure: Failure, laps: number): number {
   const backOffMS = laps === 0 ? 0 : Math.min(20 * 2 ** laps, 400) * (0.5 + Math.random() / 2);
   return Math.max(backOffMS, failure.retryAfterMS ?? 0);

@@ -3,32 +3,35 @@ import { within } from "./time.js";
 export interface Node {
   readonly name: string;
   readonly region: string;
-  /** Such as "https://eu.play.example:7443". */
+  /** The node's base URL, such as "https://eu.play.example:7443". */
   readonly url: string;
-  /** Where it speaks WebTransport. */
+  /** The URL of the node's WebTransport endpoint. */
   readonly streamURL?: string;
-  /** SHA-256 of the certificate there, in hex, where no public authority has signed it. */
+  /** The hex SHA-256 of that endpoint's certificate. It is needed only if no public CA signed the certificate. */
   readonly certificateHash?: string;
 }
 
 const regionMapLimitMS = 15_000;
 
-/** Reads the cluster's nodes from whichever address names them first. It throws where none does within 15 s. */
+/**
+ * Requests the cluster's node list from all URLs and returns the first valid response. It throws if there is
+ * none within 15 s.
+ */
 export function regionMap(urls: readonly string[], signal?: AbortSignal): Promise<Node[]> {
   const read = async (url: string, over: AbortSignal): Promise<Node[]> => {
     const response = await fetch(new URL("/nodes.json", url), { signal: over });
     const { nodes } = await response.json();
-    if (!Array.isArray(nodes) || nodes.length === 0) throw new Error(`${url} names no nodes`);
+    if (!Array.isArray(nodes) || nodes.length === 0) throw new Error(`${url} returned no nodes`);
     return nodes;
   };
   return within(regionMapLimitMS, [signal], (over) => Promise.any(urls.map((url) => read(url, over))));
 }
 
-/** A node with what was seen of it. */
+/** A node with its measured latency and health. */
 export interface Ranked extends Node {
-  /** The best of its last probes; Infinity where none was answered. */
+  /** The lowest round-trip time of the latest probes, or Infinity if none got a response. */
   roundTripMS: number;
-  /** How often in a row another node had to answer for it, and until when it is asked last. */
+  /** The number of consecutive failovers away from this node, and the time until which it is tried last. */
   failures: number;
   leftUntilMS: number;
 }
@@ -37,9 +40,9 @@ const surveyEveryMS = 300_000;
 const warmEveryMS = 20_000;
 const probesEach = 3;
 
-/** Chooses whom to ask. It has no timer: a player who rests sends nothing. */
+/** Selects the node for each request. It uses no timers, so an idle player sends no traffic. */
 export class Nodes {
-  /** The node that answered last. */
+  /** The node that responded most recently. */
   inUse: Ranked | undefined;
 
   readonly #all: Ranked[];
@@ -47,24 +50,27 @@ export class Nodes {
   readonly #now: () => number;
   #stay = new AbortController();
   #home: Ranked | undefined;
-  /** The node that was clearly nearer than home in the last survey. */
+  /** The node that was clearly faster than the preferred node, #home, in the last measurement. */
   #rival: Ranked | undefined;
   #surveyAtMS = 0;
   #warmAtMS = 0;
 
-  /** probe gives the time of one request that a node answers by itself, or Infinity. */
+  /** `probe` returns the duration of a request that the node serves locally, or Infinity if it gets no response. */
   constructor(nodes: readonly Node[], probe: (node: Node) => Promise<number>, now: () => number) {
     this.#all = nodes.map((node) => ({ ...node, roundTripMS: Infinity, failures: 0, leftUntilMS: 0 }));
     this.#probe = probe;
     this.#now = now;
   }
 
-  /** Aborts when another node comes into use. */
+  /** A signal that aborts when the player switches to another node. */
   get moved(): AbortSignal {
     return this.#stay.signal;
   }
 
-  /** Lists all nodes, the one to ask first and then its standby. In a round only a failure moves a player. */
+  /**
+   * Returns all nodes in the order in which to try them. The second is the standby. During a round, the
+   * player switches nodes only after a failure.
+   */
   order(inRound: boolean): Ranked[] {
     const left = (node: Ranked) => Number(node.leftUntilMS > this.#now());
     const other = (node: Ranked) => Number(node !== (inRound ? this.inUse : this.#home));
@@ -73,7 +79,10 @@ export class Nodes {
     return head ? [head, ...rest.sort((a, b) => left(a) - left(b) || beside(a) - beside(b))] : [];
   }
 
-  /** Notes who answered a call. Those asked before are left for 2 s, twice as long each time, a minute at most. */
+  /**
+   * Records which node responded to a call. The nodes that were tried before it get a backoff of 2 s, which
+   * doubles with each failure up to one minute.
+   */
   answered(node: Ranked, askedBefore: readonly Ranked[]): void {
     for (const other of askedBefore) {
       other.leftUntilMS = this.#now() + Math.min(2000 * 2 ** other.failures++, 60_000);
@@ -85,7 +94,7 @@ export class Nodes {
     this.#stay = new AbortController();
   }
 
-  /** Measures all nodes, or keeps the standby's connection open, where that is due. */
+  /** Runs the periodic work that is due: measuring all nodes, or keeping the standby's connection open. */
   async tend(): Promise<void> {
     if (this.#all.length < 2 || this.#now() < this.#warmAtMS) return;
     this.#warmAtMS = this.#now() + warmEveryMS;
@@ -107,7 +116,10 @@ export class Nodes {
     }
   }
 
-  /** Home moves to a node that is below two thirds of its round trip and 10 ms better, twice in a row. */
+  /**
+   * Changes the preferred node if another one is a third faster and at least 10 ms faster in two consecutive
+   * measurements.
+   */
   #chooseHome(): void {
     const [best] = this.#nearestFirst();
     if (!best || best.roundTripMS === Infinity) {

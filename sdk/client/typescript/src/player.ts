@@ -1,34 +1,34 @@
 import { call } from "./call.js";
 import { type Node, Nodes } from "./nodes.js";
 import { encode } from "./protobuf.js";
-import { type Applied, applied, harmless, type NotApplied, type Options } from "./result.js";
+import { type Applied, applied, asNotApplied, type NotApplied, type Options } from "./result.js";
 import { type Game, procedures, type Wallet, type WalletChange } from "./schema.js";
 import { type Ask, Session } from "./session.js";
 import { Stream } from "./stream.js";
 import { first, within } from "./time.js";
-import { fitting, fromFrame, type Procedure, post, type RequestOf } from "./wire.js";
+import { checkStep, fromFrame, type Procedure, post, type RequestOf } from "./wire.js";
 
 export interface PlayerConfig {
-  /** The cluster's nodes. The first one is asked until they are measured. */
+  /** The cluster's nodes. The first one is used until their latencies have been measured. */
   readonly nodes: readonly Node[];
   readonly wallet: string;
-  /** What the operator got from IssuePlayerToken. */
+  /** The player's token, which the operator obtains from IssuePlayerToken. */
   readonly token: string;
-  /** How long one request is repeated; 15,000 by default. */
+  /** How long a request is retried. The default is 15,000. */
   readonly budgetMS?: number;
-  /** How long a node may be silent before the next one is asked as well; 500 by default. */
+  /** How long to wait for a response before also sending the request to the next node. The default is 500. */
   readonly patienceMS?: number;
   readonly fetch?: typeof fetch;
 }
 
 const probeLimitMS = 3000;
-/** After so long a request of the stream is repeated over HTTPS, also at the same node. */
+/** The timeout after which a request on the stream is retried over HTTPS, possibly at the same node. */
 const streamLimitMS = 1000;
 const reopenAfterMS = 10_000;
-/** A node answers a watch after 20 s. */
+/** The timeout of a watch request. A node responds within 20 s even if nothing has changed. */
 const watchLimitMS = 30_000;
 
-/** One wallet's way into a cluster. It sends nothing before its first call. */
+/** A client for one wallet. It sends nothing until its first call. */
 export class Player {
   readonly #config: PlayerConfig;
   readonly #nodes: Nodes;
@@ -39,7 +39,7 @@ export class Player {
   #reopenAtMS = 0;
 
   constructor(config: PlayerConfig) {
-    if (config.nodes.length === 0) throw new TypeError("nodes is empty: name at least one");
+    if (config.nodes.length === 0) throw new TypeError("nodes is empty: specify at least one node");
     for (const { name, url } of config.nodes) {
       if (!/^(https:\/\/|http:\/\/127\.0\.0\.1:\d+(\/|$))/.test(url))
         throw new TypeError(`the url of node ${name} must begin with https://`);
@@ -53,43 +53,47 @@ export class Player {
     this.#nodes = new Nodes(config.nodes, this.#probe, () => performance.now());
   }
 
-  /** The name of the node that answered last. */
+  /** The name of the node that responded most recently. */
   get node(): string | undefined {
     return this.#nodes.inUse?.name;
   }
 
-  /** How the next request goes to that node. */
+  /** The transport that the next request to that node will use. */
   get transport(): "webtransport" | "https" {
     return this.#streamTo(this.#nodes.inUse) ? "webtransport" : "https";
   }
 
-  /** Takes a new token, also for the calls that are under way. */
+  /** Replaces the token. Retries of calls in progress also use the new token. */
   renew(token: string): void {
     this.#token = token;
   }
 
-  /** Reads the wallet with everything that was acknowledged before. */
+  /** Reads the wallet. The result includes every operation that was acknowledged before the call. */
   async wallet(options: Options = {}): Promise<Applied<Wallet> | NotApplied> {
     const read = await this.#ask("GetWallet", { wallet: this.#config.wallet }, options);
-    return read.effect === "applied" ? applied(read.value.wallet) : harmless(read);
+    return read.effect === "applied" ? applied(read.value.wallet) : asNotApplied(read);
   }
 
   async games(options: Options = {}): Promise<Applied<Game[]> | NotApplied> {
     const read = await this.#ask("ListGames", {}, options);
-    return read.effect === "applied" ? applied(read.value.games) : harmless(read);
+    return read.effect === "applied" ? applied(read.value.games) : asNotApplied(read);
   }
 
-  /** Downloads a game's module, where the operator has opened it to players. */
+  /** Downloads a game's module. The game must be listed in the node's `browser.open_games`. */
   async module(digest: string, options: Options = {}): Promise<Applied<Uint8Array> | NotApplied> {
     const read = await this.#ask("GetModule", { digest }, options);
-    return read.effect === "applied" ? applied(read.value.wasm) : harmless(read);
+    return read.effect === "applied" ? applied(read.value.wasm) : asNotApplied(read);
   }
 
-  /** Gives each operation of the wallet after a walletSeq once and in order, until the signal or a refusal. */
+  /**
+   * Yields each wallet operation after the walletSeq `afterSeq`, exactly once and in order. It stops if the
+   * signal aborts or a node rejects the request.
+   */
   async *changes(afterSeq: bigint, { signal }: Options = {}): AsyncGenerator<Applied<WalletChange> | NotApplied> {
     const ended = () => signal?.aborted || this.#closed.signal.aborted;
     for (let { moved } = this.#nodes, turn = 0, failures = 0; !ended(); ) {
-      // A watch stays where it is answered until play moves. Then it ends at once: a frozen node would not end it.
+      // Keep watching at a responsive node until play switches nodes. Then abort the watch immediately, because a
+      // frozen node would never complete it.
       if (moved.aborted) [moved, turn, failures] = [this.#nodes.moved, 0, 0];
       const order = this.#nodes.order(true);
       const node = order[turn % order.length] as Node;
@@ -109,14 +113,14 @@ export class Player {
     }
   }
 
-  /** Continues the wallet's session of a game, or opens one. A game has one Session, however often this is called. */
+  /** Resumes the wallet's session in a game, or opens one. Repeated calls for a game return the same Session. */
   async sit(game: string, options: Options = {}): Promise<Applied<Session> | NotApplied> {
     const session = this.#sessions.get(game) ?? new Session(this.#ask, this.#config.wallet, game);
     this.#sessions.set(game, session);
     return (await session.refresh(options)) ?? applied(session);
   }
 
-  /** Ends all requests. Sessions stay open in the cluster. */
+  /** Aborts all requests. Sessions stay open in the cluster. */
   close(): void {
     this.#closed.abort();
     this.#stream?.close();
@@ -129,7 +133,7 @@ export class Player {
   readonly #ask: Ask = async (procedure, request, { signal, unsure = false, inRound = this.#inRound() }) => {
     const { budgetMS = 15_000, patienceMS = 500 } = this.#config;
     const { reads } = procedures[procedure];
-    // Only the first attempt takes the stream, so a network that drops UDP costs one wait.
+    // Only the first attempt uses the stream, so a network that drops UDP causes only one timeout.
     let attempts = 0;
     const send = async (node: Node, limit: AbortSignal) => {
       const stream = attempts++ === 0 && procedures[procedure].frame ? this.#streamTo(node) : undefined;
@@ -148,7 +152,7 @@ export class Player {
     this.#openStream();
     const undecided = result.effect === "unknown" || result.effect === "not_applied_retryable";
     if (undecided && (signal?.aborted || this.#closed.signal.aborted)) {
-      return { effect: result.effect, code: "aborted", message: "the call was aborted", hint: "Repeat the same call." };
+      return { effect: result.effect, code: "aborted", message: "the call was aborted", hint: "Retry the same call." };
     }
     return result;
   };
@@ -160,7 +164,7 @@ export class Player {
       return read.effect === "unknown" ? Infinity : performance.now() - beganMS;
     });
 
-  /** Has a stream follow the node in use. No request waits for it. */
+  /** Opens a stream to the current node in the background, if one is needed. Requests do not wait for it. */
   #openStream(): void {
     const node = this.#nodes.inUse ?? this.#nodes.order(false)[0];
     if (!node?.streamURL || !globalThis.WebTransport || this.#closed.signal.aborted) return;
@@ -185,11 +189,11 @@ export class Player {
     const stream = this.#streamTo(node);
     const body = stream && encode(`${procedure}Request`, request);
     if (!body) return this.#post(node, procedure, request, signal);
-    return fitting(request, fromFrame(procedure, await stream.ask(procedures[procedure].frame, body, signal)));
+    return checkStep(request, fromFrame(procedure, await stream.ask(procedures[procedure].frame, body, signal)));
   }
 
   async #post<P extends Procedure>(node: Node, procedure: P, request: RequestOf<P>, signal: AbortSignal) {
     const to = { fetch: this.#config.fetch ?? fetch, url: node.url, token: this.#token };
-    return fitting(request, await post(to, procedure, request, signal));
+    return checkStep(request, await post(to, procedure, request, signal));
   }
 }

@@ -1,4 +1,4 @@
-// Protobuf, as far as the schema uses it. A field's number is its place in `fields`.
+// The subset of Protobuf that the schema uses. A field's number is its position in `fields`, starting at 1.
 
 import { fields } from "./schema.js";
 
@@ -13,7 +13,7 @@ export class Reader {
   constructor(public rest: Uint8Array) {}
 
   take(length: number): Uint8Array {
-    if (length < 0 || length > this.rest.length) throw new Error("a message is cut off");
+    if (length < 0 || length > this.rest.length) throw new Error("the message is truncated");
     const taken = this.rest.subarray(0, length);
     this.rest = this.rest.subarray(length);
     return taken;
@@ -28,7 +28,10 @@ export class Reader {
   }
 }
 
-/** Writes a request. It gives nothing for a value that its field cannot hold: JSON gets the node's refusal. */
+/**
+ * Encodes a request. It returns undefined if a value does not fit its field. The caller then sends JSON, so
+ * that the node reports the error.
+ */
 export function encode(type: string, message: Record<string, unknown>): number[] | undefined {
   let bytes: number[] = [];
   for (const [i, [name, kind]] of Object.entries(fields[type] ?? {}).entries()) {
@@ -43,7 +46,7 @@ export function encode(type: string, message: Record<string, unknown>): number[]
   return bytes;
 }
 
-/** Reads the fields that a message has and the schema knows. */
+/** Parses a message and skips unknown fields. */
 export function parse(type: string, bytes: Uint8Array): Record<string, unknown> {
   const known = Object.entries(fields[type] ?? {});
   const found: Record<string, unknown> = {};

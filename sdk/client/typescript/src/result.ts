@@ -1,4 +1,4 @@
-/** What a call came to. Calls do not throw: `value` exists only where `effect` is "applied". */
+/** The outcome of a call. Calls do not throw. `value` is present only if `effect` is "applied". */
 export type Result<T> = Applied<T> | Failure;
 export type Failure = NotApplied | Unknown;
 
@@ -8,12 +8,12 @@ export interface Applied<T> {
 }
 
 interface Reason {
-  /** A stable word, such as "insufficient_funds". */
+  /** A stable error code, such as "insufficient_funds". */
   readonly code: string;
   readonly message: string;
   /** What to do next, in one sentence. */
   readonly hint: string;
-  /** How long the node asked to wait. */
+  /** How long the node asked the client to wait before a retry. */
   readonly retryAfterMS?: number;
 }
 
@@ -22,15 +22,15 @@ export interface NotApplied extends Reason {
   readonly effect: "not_applied" | "not_applied_retryable";
 }
 
-/** The call may have taken effect, or still may. Only the same call can find out. */
+/** The call may have taken effect, or may still do so. Retry the same call to learn its outcome. */
 export interface Unknown extends Reason {
   readonly effect: "unknown";
-  /** A node refused the last copy of the request, but an earlier one was not answered. */
+  /** Whether a node rejected the last attempt while an earlier attempt had no definite outcome. */
   readonly refused?: boolean;
 }
 
 export interface Options {
-  /** Ends the waiting. It cannot take back what was sent, whose effect is then unknown. */
+  /** Stops waiting for the call. A request that was already sent is not undone, so its effect is unknown. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -38,7 +38,7 @@ export function applied<T>(value: T): Applied<T> {
   return { effect: "applied", value };
 }
 
-/** Restates the failure of a call that moves no money, whatever became of it. */
-export function harmless({ effect, code, message, hint }: Failure): NotApplied {
+/** Converts the failure of a call that moves no money. Such a call is safe to retry even if its effect is unknown. */
+export function asNotApplied({ effect, code, message, hint }: Failure): NotApplied {
   return { effect: effect === "unknown" ? "not_applied_retryable" : effect, code, message, hint };
 }

@@ -8,7 +8,7 @@ export function fromHex(text: string): Uint8Array<ArrayBuffer> {
   return Uint8Array.from(text.match(/../g) ?? [], (pair) => Number.parseInt(pair, 16));
 }
 
-/** 128 random bits, for a key or a client seed. */
+/** Returns 128 random bits in hex, for an idempotency key or a client seed. */
 export function randomHex(): string {
   return toHex(crypto.getRandomValues(new Uint8Array(16)));
 }

@@ -1,4 +1,4 @@
-import { applied, harmless, type NotApplied, type Options, type Result, type Unknown } from "./result.js";
+import { applied, asNotApplied, type NotApplied, type Options, type Result, type Unknown } from "./result.js";
 import { decidedCodes, finalCodes, type PlayResponse, type Round, type Session as State } from "./schema.js";
 import { commitmentOf, randomHex } from "./seed.js";
 import type { Procedure, RequestOf, ResponseOf } from "./wire.js";
@@ -9,7 +9,7 @@ export type Ask = <P extends Procedure>(
   options: Options & { unsure?: boolean; inRound?: boolean },
 ) => Promise<Result<ResponseOf<P>>>;
 
-/** A stake opens a round; an action that the open round offers goes on with it. */
+/** Either a stake, which starts a round, or an action, which continues the open round. */
 export type Bet = { mode: string; stakeMinor: bigint } | { action: number; choice?: number };
 
 /** The seed of a closed session. */
@@ -17,16 +17,22 @@ export interface Reveal {
   readonly session: string;
   readonly seed: string;
   readonly clientSeed: string;
-  /** The seed is the one that the session showed a commitment to. */
+  /** Whether the seed matches the session's commitment. */
   readonly matches: boolean;
-  /** This client saw that commitment before it drew its own seed. False for a session that another page opened. */
+  /**
+   * Whether this client saw the commitment before it generated its own seed. It is false if another page
+   * opened the session.
+   */
   readonly committedFirst: boolean;
 }
 
-/** Refusals which say that the session takes no more steps. */
+/** The error codes that mean that the session accepts no more steps. */
 const endedCodes = ["session_expired", "unknown_session"];
 
-/** A player's sitting at one game. It counts the steps, and takes a new seed when the cluster asks for one. */
+/**
+ * A player's session in one game. It numbers the steps, and opens a new session with new seeds if the current
+ * one expires.
+ */
 export class Session {
   /** The seeds that were revealed so far, the oldest first. */
   readonly reveals: Reveal[] = [];
@@ -34,12 +40,12 @@ export class Session {
   readonly #ask: Ask;
   readonly #wallet: string;
   readonly #game: string;
-  /** For each client seed, the commitment that was shown before it was drawn. */
+  /** For each client seed, the server's commitment that was received before the seed was generated. */
   readonly #shown = new Map<string, string>();
   #state: State | undefined;
   /** What has to happen before the next step: nothing, reading the wallet, or closing the session first. */
   #due: "step" | "read" | "close" = "read";
-  /** The step whose outcome is not known, and whether a copy of it may still arrive. */
+  /** The step whose outcome is unknown, and whether an earlier attempt may still reach the cluster. */
   #pending: { step: RequestOf<"Play">; unsure: boolean } | undefined;
   #busy = false;
 
@@ -49,27 +55,27 @@ export class Session {
     this.#game = game;
   }
 
-  /** The name of the session in the cluster, as `reveals` will have it. */
+  /** The session's id in the cluster, which also identifies it in `reveals`. */
   get id(): string | undefined {
     return this.#state?.session;
   }
 
-  /** The round that waits for its next step. */
+  /** The round that is waiting for its next step, if any. */
   get openRound(): Round | undefined {
     return this.#state?.openRound;
   }
 
-  /** The last step has no outcome yet. */
+  /** Whether the outcome of the last step is still unknown. */
   get pending(): boolean {
     return this.#pending !== undefined;
   }
 
-  /** Makes the next step. After "unknown" nothing else can be played until `settle` has found the outcome. */
+  /** Plays the next step. If the result is "unknown", further steps are rejected until `settle` returns the outcome. */
   async play(bet: Bet, options: Options = {}): Promise<Result<PlayResponse>> {
     if (this.#busy || this.#pending) return stepPending;
     const fields =
       "action" in bet ? { action: bet.action, choice: bet.choice } : { mode: bet.mode, stakeMinor: bet.stakeMinor };
-    return this.#alone(async () => {
+    return this.#exclusively(async () => {
       for (let again = !("action" in bet); ; again = false) {
         const failed = (await this.#prepare(options)) ?? this.#notOffered(bet);
         if (failed) return failed;
@@ -81,29 +87,32 @@ export class Session {
     });
   }
 
-  /** Asks for the pending step again. The cluster plays it once, however often it is asked. */
+  /** Retries the pending step. The cluster applies it at most once, however often it is retried. */
   async settle(options: Options = {}): Promise<Result<PlayResponse>> {
     const pending = this.#pending;
     if (this.#busy) return { ...stepPending, effect: "unknown" };
-    if (!pending) return refusal("nothing_pending", "no step waits for its outcome", "Call play.");
-    return this.#alone(() => this.#decide(pending, options));
+    if (!pending) return refusal("nothing_pending", "no step is pending", "Call play.");
+    return this.#exclusively(() => this.#decide(pending, options));
   }
 
-  /** Ends the session and adds its seed to `reveals`. A round must not be open. The next `play` opens another. */
+  /**
+   * Closes the session and adds its seed to `reveals`. It fails if a round is open. The next `play` opens a
+   * new session.
+   */
   async close(options: Options = {}): Promise<Result<void>> {
     if (this.#busy || this.#pending) return stepPending;
-    return this.#alone(() => this.#end(options));
+    return this.#exclusively(() => this.#end(options));
   }
 
-  /** Reads where the session stands in the cluster, unless a step is under way. Gives a failure or nothing. */
+  /** Reloads the session's state from the cluster, unless a step is pending. It returns undefined on success. */
   async refresh(options: Options = {}): Promise<NotApplied | undefined> {
     if (this.#pending) return undefined;
     if (this.#busy) return { ...stepPending, effect: "not_applied_retryable" };
     if (this.#due === "step") this.#due = "read";
-    return this.#alone(() => this.#prepare(options));
+    return this.#exclusively(() => this.#prepare(options));
   }
 
-  async #alone<T>(work: () => Promise<T>): Promise<T> {
+  async #exclusively<T>(work: () => Promise<T>): Promise<T> {
     this.#busy = true;
     try {
       return await work();
@@ -112,39 +121,53 @@ export class Session {
     }
   }
 
-  /** Sees to a session that takes steps. It looks for an open one first, so it also finds one whose answer was lost. */
+  /**
+   * Ensures that a session is open. It looks for an existing one first, which also covers a lost response to
+   * OpenSession.
+   */
   async #prepare(options: Options): Promise<NotApplied | undefined> {
     if (this.#due === "close") {
       const closed = await this.#end(options);
-      if (closed.effect !== "applied" && closed.code !== "round_open") return harmless(closed);
+      if (closed.effect !== "applied" && closed.code !== "round_open") return asNotApplied(closed);
     }
     for (let tries = 0; this.#due !== "step"; tries++) {
       if (tries === 3)
-        return refusal("session_exists", "another client opens and closes sessions", "Play in one place.");
+        return refusal(
+          "session_exists",
+          "another client keeps opening and closing sessions",
+          "Play from one client at a time.",
+        );
       const found = await this.#findOrOpen(options);
       if (found.effect !== "applied") {
         if (found.code === "session_exists" || found.code === "commitment_changed") continue;
-        return harmless(found);
+        return asNotApplied(found);
       }
       if (found.value.closed) continue;
       const shown = this.#shown.get(found.value.clientSeed);
       this.#state = found.value;
       if (shown && shown !== found.value.commitment) {
         this.#due = "close";
-        await this.#end(options); // a page that is loaded anew would continue it
-        return refusal("commitment_broken", "the session has another seed than was shown", "Report the node.");
+        await this.#end(options); // otherwise a page reload would resume this session
+        return refusal(
+          "commitment_broken",
+          "the session's seed commitment differs from the one announced",
+          "Report this node to the operator.",
+        );
       }
       this.#due = "step";
     }
     return undefined;
   }
 
-  /** Keeps back a bet that the open round refuses. A lost copy would stay unknown, as the session cannot be closed. */
+  /**
+   * Rejects a bet locally if the open round does not offer it. If such a request were sent and lost, its
+   * outcome would stay unknown, because a session with an open round cannot be closed.
+   */
   #notOffered(bet: Bet): NotApplied | undefined {
     const round = this.openRound;
     if (!round || round.frozen) return undefined;
     if ("action" in bet && bet.action === (bet.action & 31) && round.nextActions & (1 << bet.action)) return undefined;
-    this.#due = "read"; // another client or the operator may have moved it on
+    this.#due = "read"; // another client or the operator may have advanced the round
     const code = "action" in bet ? "action_not_allowed" : "bad_stake";
     return refusal(code, "the open round does not offer this bet", "Play one of openRound.nextActions.");
   }
@@ -168,7 +191,7 @@ export class Session {
   ): Promise<Result<PlayResponse>> {
     const { step, unsure } = pending;
     let played = await this.#ask("Play", step, { ...options, unsure, inRound: this.openRound !== undefined });
-    if (played.effect === "unknown" && played.refused) played = await this.#forestall(step, played, options);
+    if (played.effect === "unknown" && played.refused) played = await this.#resolveRejected(step, played, options);
     if (played.effect === "unknown") {
       pending.unsure = true;
       return { ...played, hint: played.code.startsWith("token_") ? "Call renew, then settle." : "Call settle." };
@@ -178,24 +201,27 @@ export class Session {
       this.#advance(step, played.value);
     } else if (endedCodes.includes(played.code)) {
       this.#due = "close";
-      this.#state &&= { ...this.#state, openRound: undefined }; // a session ends only after its round
+      this.#state &&= { ...this.#state, openRound: undefined }; // a session never ends with an open round
     } else if (played.effect === "not_applied" && this.#due === "step") {
-      this.#due = "read"; // another client or the operator may have moved it on
+      this.#due = "read"; // another client or the operator may have changed the session
     }
     return played;
   }
 
-  /** Decides a refused step of which a copy may still arrive: a closed session refuses that copy too. */
-  async #forestall(step: RequestOf<"Play">, refused: Unknown, options: Options): Promise<Result<PlayResponse>> {
+  /**
+   * Resolves a step that was rejected while an earlier attempt may still be in flight. It closes the session,
+   * so that the cluster also rejects the earlier attempt, and then retries to learn the final outcome.
+   */
+  async #resolveRejected(step: RequestOf<"Play">, refused: Unknown, options: Options): Promise<Result<PlayResponse>> {
     const final = refusal(refused.code, refused.message, refused.hint);
-    if (!step.stakeMinor && refused.code === "action_not_allowed") return final; // a step's offer never changes
+    if (!step.stakeMinor && refused.code === "action_not_allowed") return final; // a step's actions never change
     const closed = await this.#end(options);
-    if (closed.effect !== "applied" && closed.code !== "round_open") return refused; // the step may have opened it
+    if (closed.effect !== "applied" && closed.code !== "round_open") return refused; // the step may have opened a round
     const played = await this.#ask("Play", step, { ...options, unsure: true });
     return played.effect === "not_applied" ? final : played;
   }
 
-  /** Moves the state on as the cluster's has moved. */
+  /** Updates the local state to match the cluster's state after a step. */
   #advance(step: RequestOf<"Play">, played: PlayResponse): void {
     const { mode = "", stakeMinor = 0n } = this.openRound ?? step;
     const { round, moduleDigest, nextActions, roundWinMinor: winSoFarMinor } = played;
@@ -203,7 +229,7 @@ export class Session {
     this.#state &&= { ...this.#state, nextStep: played.step + 1n, openRound: played.roundOpen ? open : undefined };
   }
 
-  /** Sees to it that the session takes no more steps. */
+  /** Closes the session in the cluster and records the revealed seed. */
   async #end(options: Options): Promise<Result<void>> {
     if (!this.#state) return applied(undefined);
     const { session, clientSeed, commitment } = this.#state;
@@ -219,8 +245,8 @@ export class Session {
         committedFirst: this.#shown.get(clientSeed) === commitment,
       });
     } else if (!finalCodes.includes(closed.code) && !decidedCodes.includes(closed.code)) {
-      if (closed.effect === "unknown") this.#due = "close"; // only a repeat gets its seed
-      return closed; // with those codes it has ended before
+      if (closed.effect === "unknown") this.#due = "close"; // retry the close to obtain the seed
+      return closed; // the codes excluded above mean that the session had already ended
     }
     this.#state = undefined;
     this.#due = "read";
@@ -235,5 +261,5 @@ function refusal(code: string, message: string, hint: string): NotApplied {
 const stepPending = refusal(
   "step_pending",
   "the last call has no outcome yet",
-  "Wait for it; after unknown, call settle.",
+  "Wait for that call. If it returns unknown, call settle.",
 );

@@ -13,7 +13,7 @@ export interface Answer {
   readonly body: Uint8Array;
 }
 
-/** One stream to one node under one token. Once it has ended it stays so. */
+/** A stream to one node, authenticated with one token. It cannot be reopened after it ends. */
 export class Stream {
   state: "opening" | "open" | "ended" = "opening";
 
@@ -31,7 +31,10 @@ export class Stream {
     this.#run().then(close, close);
   }
 
-  /** Gives nothing where no answer came: the request may have arrived all the same. */
+  /**
+   * Sends a request. It returns undefined if there is no response, in which case the request may still have
+   * arrived.
+   */
   ask(method: number, body: number[], signal: AbortSignal): Promise<Answer | undefined> {
     return new Promise((resolve) => {
       if (signal.aborted) return resolve(undefined);
@@ -79,7 +82,7 @@ export class Stream {
         bytes = Uint8Array.from([...bytes, ...value]);
         continue;
       }
-      if (bytes[4] === frame.goaway) return; // what waits is asked again under its key
+      if (bytes[4] === frame.goaway) return; // callers retry pending requests with the same idempotency key
       this.#take(bytes[4], new Reader(bytes.subarray(5, end)));
       bytes = bytes.subarray(end);
     }

@@ -1,4 +1,4 @@
-/** Runs work with a signal that aborts with any of the given ones, after a time, and when the work ends. */
+/** Runs `work` with a signal that aborts when one of `signals` aborts, `limitMS` elapses, or the work finishes. */
 export async function within<T>(
   limitMS: number,
   signals: (AbortSignal | undefined)[],
@@ -20,7 +20,7 @@ export async function within<T>(
   }
 }
 
-/** Gives the first of the promises, or undefined when the time is up or the signal aborts. */
+/** Returns the result of the first promise to settle, or undefined if `limitMS` elapses or the signal aborts. */
 export function first<T>(promises: Iterable<Promise<T>>, limitMS: number, signal: AbortSignal): Promise<T | undefined> {
   return within(limitMS, [signal], (over) => {
     const ended = new Promise<undefined>((resolve) => {

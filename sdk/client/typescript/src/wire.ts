@@ -1,4 +1,4 @@
-// One request and its answer, in the JSON form of the Connect protocol or as a frame.
+// Encodes requests and decodes responses, either as Connect JSON or as stream frames.
 
 import { parse } from "./protobuf.js";
 import { applied, type Failure, type Result, type Unknown } from "./result.js";
@@ -9,15 +9,21 @@ export type Procedure = keyof Procedures;
 export type RequestOf<P extends Procedure> = Partial<Procedures[P]["request"]>;
 export type ResponseOf<P extends Procedure> = Procedures[P]["response"];
 
-/** Whatever is no answer of a node, a proxy's error page too, says nothing about the money. */
+/**
+ * Returns the result of an attempt that got no valid response from a node, such as a proxy's error page. Its
+ * effect is unknown.
+ */
 export function noAnswer(message: string): Unknown {
-  return { effect: "unknown", code: "no_answer", message, hint: "Check the network, then repeat the same call." };
+  return { effect: "unknown", code: "no_answer", message, hint: "Check the network, then retry the same call." };
 }
 
-/** The draws depend on a step's number, so a node must not choose it. */
-export function fitting<T>(request: object, result: Result<T>): Result<T> {
+/**
+ * Rejects a response for a different step. The draws depend on the step number, so a node must not be able to
+ * choose it.
+ */
+export function checkStep<T>(request: object, result: Result<T>): Result<T> {
   const other = "step" in request && result.effect === "applied" && Object(result.value).step !== request.step;
-  return other ? noAnswer("the answer is of another step") : result;
+  return other ? noAnswer("the response is for a different step") : result;
 }
 
 /** Sends a request once. */
@@ -47,9 +53,9 @@ export async function post<P extends Procedure>(
   }
 }
 
-/** Reads what a stream answered. */
+/** Decodes a response from the stream. */
 export function fromFrame<P extends Procedure>(procedure: P, answer: Answer | undefined): Result<ResponseOf<P>> {
-  if (!answer) return noAnswer("the stream gave no answer");
+  if (!answer) return noAnswer("the stream returned no response");
   try {
     const type = answer.ok ? procedures[procedure].response : "ForwardedError";
     const value = decode(type, parse(type, answer.body));
@@ -59,7 +65,10 @@ export function fromFrame<P extends Procedure>(procedure: P, answer: Answer | un
   }
 }
 
-/** Reads JSON as a type of the schema. Unknown fields are a newer node's; a missing message throws. */
+/**
+ * Decodes JSON as a schema type. It ignores unknown fields, which newer nodes may send, and throws if a
+ * required message is missing.
+ */
 function decode(type: string, json: unknown): unknown {
   if (type.endsWith("[]")) return ((json ?? []) as unknown[]).map((item) => decode(type.slice(0, -2), item));
   if (type.endsWith("?")) return json ? decode(type.slice(0, -1), json) : undefined;
@@ -75,7 +84,7 @@ function decode(type: string, json: unknown): unknown {
     case "Uint8Array":
       return json instanceof Uint8Array ? json : fromBase64((json ?? "") as string);
   }
-  if (typeof json !== "object" || json === null) throw new Error(`the answer has no ${type}`);
+  if (typeof json !== "object" || json === null) throw new Error(`the response has no ${type}`);
   const values = json as Record<string, unknown>;
   return Object.fromEntries(Object.entries(fields[type] ?? {}).map(([name, of]) => [name, decode(of, values[name])]));
 }
@@ -87,7 +96,7 @@ function fromBase64(text: string): Uint8Array {
 function failure(json: unknown): Failure {
   const { message = "", details = [] } = json as { message?: string; details?: { type: string; value: string }[] };
   const packed = details.find((detail) => detail.type === "edgereel.v1.ErrorDetail");
-  if (!packed) throw new Error(`an error without an effect: ${message}`);
+  if (!packed) throw new Error(`the error response does not state an effect: ${message}`);
   return failureOf({
     message,
     detail: decode("ErrorDetail", parse("ErrorDetail", fromBase64(packed.value))) as ErrorDetail,
@@ -99,7 +108,7 @@ function failureOf({ message, detail }: { message: string; detail: ErrorDetail }
   return {
     effect: effect === 1 ? "not_applied" : effect === 2 ? "not_applied_retryable" : "unknown",
     code,
-    message: message.replace(/^\w+: \w+: /, ""), // effect and code of this one attempt
+    message: message.replace(/^\w+: \w+: /, ""), // strip the prefix, which describes only this attempt
     hint,
     retryAfterMS: Number(retryAfterMs),
   };
