@@ -1,4 +1,4 @@
-// Builds the pages into the Go package that embeds them. With --check it only compares.
+// Builds the pages into the Go package that embeds them. With --check, it only verifies that they are up to date.
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import { build } from "esbuild";
@@ -26,7 +26,7 @@ for (const [name, text] of files) {
   if (!process.argv.includes("--check")) {
     writeFileSync(path, text);
   } else if (!existsSync(path) || readFileSync(path, "utf8") !== text) {
-    console.error(`${name} is not what its source builds: run npm run build in web`);
+    console.error(`${name} is out of date: run npm run build in web`);
     process.exitCode = 1;
   }
 }

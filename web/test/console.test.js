@@ -27,7 +27,7 @@ test("a node's console needs a token, and shows what its roles allow", async (t)
   await sees(page, "Not signed in: the token has no role");
   await audit(page, "login");
   await signIn(process.env.EDGEREEL_AUDITOR_TOKEN);
-  await sees(page, /3 of 3 nodes are up.*keeps its majority/);
+  await sees(page, /3 of 3 nodes are up.*keeps its quorum/);
   assert.equal(await page.locator(".kill").count(), 0);
   await go(page, "Money");
   await sees(page, "3 equal");
@@ -56,9 +56,9 @@ test("Operations fills its tables from what real nodes tell", async (t) => {
   await assert.rejects(operate("GetWallet", { wallet: "0".repeat(32) }), /unknown_wallet/);
   await page.goto(`${origin}/console${hash}`);
   await go(page, "Operations");
-  await sees(page, "3 of 3 nodes answer");
+  await sees(page, "3 of 3 nodes responded");
   const [stages, disks, refusals, events] = await Promise.all(
-    ["Latency by stage", "Disks", "Refusals", "Events"].map((name) => cells(page, name)),
+    ["Latency by stage", "Disks", "Errors", "Events"].map((name) => cells(page, name)),
   );
   const names = nodes.map(({ name }) => name);
   assert.equal(stages.filter(([, p50, p99]) => Number(p50) <= Number(p99)).length, 3, String(stages));
@@ -111,19 +111,19 @@ test("Operations adds the nodes' figures up, and each chart has its table", asyn
   }
   await page.goto(`${origin}/console${hash}`);
   await go(page, "Operations");
-  await sees(page, "Errors: 1,200 not applied, 0 to be retried, 3 unknown");
+  await sees(page, "Errors: 1,200 not applied, 0 retryable, 3 unknown");
   const [a, b, c] = nodes.map(({ name }) => name);
   assert.deepEqual(await cells(page, "Latency by stage"), [
     ["Game module", "1.00", "1.98"],
     ["Disk sync", "–", "–"],
-    ["Commit by a majority", "15.00", "19.90"],
+    ["Quorum commit", "15.00", "19.90"],
   ]);
   assert.deepEqual(await cells(page, "Disks"), [
     [a, "1.5", "2.0"],
     [b, "2.5", "4.0"],
     [c, "3.5", "6.0"],
   ]);
-  assert.deepEqual(await cells(page, "Refusals"), [
+  assert.deepEqual(await cells(page, "Errors"), [
     ["not_applied", "insufficient_funds", "1,200"],
     ["unknown", "timeout", "3"],
   ]);
@@ -134,7 +134,7 @@ test("Operations adds the nodes' figures up, and each chart has its table", asyn
   ]);
   assert.deepEqual(await rows(page, "Events").locator(".held").allInnerTexts(), ["event 1"]);
 
-  const charts = { "Steps a second": "15", "Commit, p99 in ms": "19.9" };
+  const charts = { "Steps per second": "15", "Commit latency p99 (ms)": "19.9" };
   assert.equal(await page.locator(".chart").count(), Object.keys(charts).length);
   for (const [title, figure] of Object.entries(charts)) {
     await page.getByRole("img", { name: title }).locator("+ details summary").click();
@@ -222,12 +222,12 @@ test("every page shows its evidence, also after a kill", async (t) => {
   await page.goto(`${origin}/console${hash}`);
   await sees(page, /nodes are up/);
   t.diagnostic(`first live figure after ${await page.evaluate("Math.round(performance.now())")} ms`);
-  await sees(page, "keeps its majority");
+  await sees(page, "keeps its quorum");
   if (process.env.EDGEREEL_LONG) await visit("whole");
   await button(page, "Kill ap-south").click();
   await button(page, "Really kill ap-south").click();
-  await sees(page, /2 of 3 nodes are up.*cannot spare another region/);
+  await sees(page, /2 of 3 nodes are up.*would lose quorum if another region failed/);
   await visit("killed");
   await button(page, "Start ap-south").click();
-  await sees(page, "keeps its majority");
+  await sees(page, "keeps its quorum");
 });

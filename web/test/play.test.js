@@ -77,7 +77,7 @@ test("each result is spoken, and only a return above the stake is a win", async 
   assert.deepEqual(await page.evaluate("spoken"), [
     ["No win", false],
     ["No win", false],
-    [`0.01 EUR of ${stake} EUR came back`, false],
+    [`0.01 EUR of ${stake} EUR returned`, false],
     ["Won 25.00 EUR", true],
   ]);
   await page.unrouteAll({ behavior: "ignoreErrors" });
@@ -146,7 +146,7 @@ test("free spins are counted down aloud, and the lines that paid are drawn", asy
   const reports = readFileSync("test/comet-spins.jsonl", "utf8").trim().split("\n").map(JSON.parse);
   const steps = [
     // Line 5, three long, returns less than the stake.
-    ["0.06 EUR of 0.10 EUR came back", false, ". . # . .|   -     |. # . . .| -       |# . . . ."],
+    ["0.06 EUR of 0.10 EUR returned", false, ". . # . .|   -     |. # . . .| -       |# . . . ."],
     // Line 3, two long, and line 7, four long.
     ["1.72 EUR so far · 10 free spins left", true, ". . . # .|     -   |. . # . .|   -     |#-# . . ."],
     // Line 2, four long, and line 8, three long. Both have wilds.
@@ -406,7 +406,7 @@ test("play goes on when the player's region is killed", async (t) => {
   await rows(page, "Payments").getByText("3.03").waitFor();
   isUTC(await rows(page, "Payments").locator("td").first().innerText(), paidMS);
   assert.deepEqual(await rows(page, "Payments").locator(".figure").allInnerTexts(), ["3.03", "2.02", "1.01"]);
-  isUTC(await rows(page, "Gaps").locator("td").first().innerText(), beganMS);
+  isUTC(await rows(page, "Failovers and slow spins").locator("td").first().innerText(), beganMS);
   const { sessions } = (await operate("GetWallet", { wallet })).wallet;
   assert.equal(
     await rows(page, "Your rounds").count(),

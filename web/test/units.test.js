@@ -37,16 +37,16 @@ test("a return up to the cost is not celebrated", async () => {
     [0n, 4n, 10n, 11n].map((roundWinMinor) => outcomeOf({ roundWinMinor }, 10n, euro)),
     [
       { won: false, text: "No win" },
-      { won: false, text: "0.04 EUR of 0.10 EUR came back" },
-      { won: false, text: "0.10 EUR of 0.10 EUR came back" },
+      { won: false, text: "0.04 EUR of 0.10 EUR returned" },
+      { won: false, text: "0.10 EUR of 0.10 EUR returned" },
       { won: true, text: "Won 0.11 EUR" },
     ],
   );
 });
 
 test("a round keeps its own cost and session", async () => {
-  const { Seat } = await load("play/seat");
-  const seat = new Seat({ changes: () => [] }, { walletSeq: 0n });
+  const { PlayState } = await load("play/state");
+  const seat = new PlayState({ changes: () => [] }, { walletSeq: 0n });
   const shown = [];
   const step = (round, costMinor) => {
     const value = { round, costMinor, position: {} };
@@ -200,7 +200,7 @@ for (const [page, when, setup, tone, text = /./] of [
     "the accounts of a shard do not sum to 0",
     { ...two, replica: (_, s) => offBy(s === 2 ? "-5" : "0") },
     "act",
-    /books of shard 2 are not right\. Run edgereel ledger verify.*1\[good\]0.*2\[act\]-5 minor EUR\[good\]3 equal/,
+    /ledger of shard 2 is inconsistent\. Run edgereel ledger verify.*1\[good\]0.*2\[act\]-5 minor EUR\[good\]3 equal/,
   ],
   ["Money", "one replica's sum is not 0", { replica: (n) => n === "c" && offBy("1") }, "act", /\[act\]1 minor EUR\[/],
   [
@@ -208,16 +208,16 @@ for (const [page, when, setup, tone, text = /./] of [
     "one replica has another chain",
     { replica: (n) => n === "c" && { shardHash: "x" } },
     "act",
-    /books of shard 1 are not right.*\[good\]0\[act\]differ/,
+    /ledger of shard 1 is inconsistent.*\[good\]0\[act\]diverged/,
   ],
   ["Money", "a replica is ahead on the same chain", ahead("h"), "good", /3 equal/],
-  ["Money", "a replica is ahead on another chain", ahead("x"), "act", /\[act\]differ/],
+  ["Money", "a replica is ahead on another chain", ahead("x"), "act", /\[act\]diverged/],
   [
     "Money",
     "the books are wrong and a shard is left out",
     { ...apart, dead: "def", replica: () => offBy("1") },
     "act",
-    /not right.*left out/,
+    /inconsistent.*missing/,
   ],
   ["Games", "the return is just inside the band", returned(105.86), "good", /1 inside the band, 0 out.*\[good\]inside/],
   ...[105.88, 86.12].map((percent) => [
@@ -228,7 +228,7 @@ for (const [page, when, setup, tone, text = /./] of [
     new RegExp(`0 inside the band, 1 outside.*\\[held\\]outside96.00 %${percent} %± 9.87 %10,000`),
   ]),
   ["Games", "a studio's return is outside", { ...returned(50), roles: ["studio"] }, "held", /\[held\]outside/],
-  ["Games", "rounds are too few to judge", returned(50, 9999), "none", /0 outside, 1 not judged.*too few rounds/],
+  ["Games", "rounds are too few to judge", returned(50, 9999), "none", /0 outside, 1 not evaluated.*too few rounds/],
   ["Games", "a tally is missing", { ...two, untold: 2 }, "held", /^(?!.*\[good\])/],
   ["Games", "the token cannot list shards", { ...two, untold: 2, roles: ["studio"] }, "none", /^(?!.*\[good\])/],
 ]) {

@@ -7,7 +7,7 @@ export function count(value: bigint | number | string): string {
   return (typeof value === "string" ? BigInt(value) : value).toLocaleString("en-US", { maximumFractionDigits: 1 });
 }
 
-/** Writes minor units with every digit, and without the currency. */
+/** Formats minor units as an exact decimal amount, without the currency code. */
 export function amount(minor: bigint | string, { exponent }: Currency): string {
   const value = BigInt(minor);
   const [size, unit] = [value < 0n ? -value : value, 10n ** BigInt(exponent)];

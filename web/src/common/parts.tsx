@@ -2,7 +2,7 @@ import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
 import { askDev, messageOf } from "./site";
 
-/** "held" is a fault that the cluster bears by itself; "act" needs a person. */
+/** The severity of a status. "held" is a fault that the cluster tolerates, and "act" needs manual intervention. */
 export type Tone = "good" | "held" | "act" | "none";
 
 export function State({ tone, children }: { tone: Tone; children: ComponentChildren }) {
@@ -23,7 +23,7 @@ export function Header({ children }: { children: ComponentChildren }) {
 
 interface TableProps {
   label: string;
-  /** A heading that begins with "#" stands above figures. */
+  /** The column headings. A leading "#" marks a numeric column. */
   head: string[];
   /** Each row is its key, then its cells. */
   rows: [string | number, ...ComponentChildren[]][];
@@ -34,7 +34,7 @@ export function Table({ label, head, rows, empty = "None." }: TableProps) {
   if (rows.length === 0) return <p class="quiet">{empty}</p>;
   const kind = (name: string) => (name.startsWith("#") ? "figure" : undefined);
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard has to reach what scrolls
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: keyboard users must be able to scroll the table
     <section class="table" aria-label={label} tabIndex={0}>
       <table>
         <thead>
@@ -62,7 +62,7 @@ export function Table({ label, head, rows, empty = "None." }: TableProps) {
   );
 }
 
-/** Kills a region of `edgereel dev` at the second press, or starts it again. */
+/** Kills or restarts a region of `edgereel dev`. A kill needs a second click as confirmation. */
 export function KillButton({ node, region, up }: { node: string; region: string; up: boolean }) {
   const [armed, setArmed] = useState(false);
   const [error, setError] = useState("");

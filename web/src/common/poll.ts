@@ -6,13 +6,16 @@ export interface Polled<T> {
   error?: string;
 }
 
-/** The pause after a call that walks through all wallets: a large ledger is asked less often. */
+/** Returns the polling interval for a call that scans all wallets. Slower calls are polled less often. */
 export const sparingly = (tookMS: number) => Math.min(3000 + 20 * tookMS, 30_000);
 
-/** A read may try one silent node after the other. The old value stays no longer than this meanwhile. */
+/** How long the previous value stays visible during a slow read, such as one that tries several unresponsive nodes. */
 const patienceMS = 10_000;
 
-/** Reads again and again while the component is shown. A failure replaces the value: old figures must not pass for new. */
+/**
+ * Calls `read` periodically while the component is mounted. An error replaces the last value, so that stale
+ * data never looks current.
+ */
 export function usePoll<T>(key: string, everyMS: number | typeof sparingly, read: () => Promise<T>): Polled<T> {
   const [polled, setPolled] = useState<Polled<T> & { key: string }>({ key });
   useEffect(() => {
@@ -20,7 +23,7 @@ export function usePoll<T>(key: string, everyMS: number | typeof sparingly, read
     let shown = true;
     const again = async () => {
       const beganMS = performance.now();
-      timer = setTimeout(() => setPolled({ key, error: "The nodes are slow to answer." }), patienceMS);
+      timer = setTimeout(() => setPolled({ key, error: "The nodes are slow to respond." }), patienceMS);
       const next = await read().then(
         (value) => ({ value }),
         (error) => ({ error: messageOf(error) }),

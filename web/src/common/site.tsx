@@ -1,4 +1,4 @@
-// What both pages do first: find the nodes, and take what the address carries.
+// Startup code for both pages: it reads the credentials from the URL and loads the list of nodes.
 
 import type { Node } from "@edgereel/client";
 import { type ComponentChild, render } from "preact";
@@ -14,16 +14,19 @@ export interface Demo {
 export interface Site {
   cluster: string;
   nodes: Node[];
-  /** Only `edgereel dev` and `edgereel studio preview` have it. */
+  /** Set only by `edgereel dev` and `edgereel studio preview`. */
   demo?: Demo;
 }
 
-/** Moves secrets from the address into this tab's storage, so that a copied link has none. */
-function takeLaunch(): boolean {
+/**
+ * Moves credentials from the URL into browser storage, so that a copied link does not leak them. Reports
+ * whether the URL had any.
+ */
+function storeCredentials(): boolean {
   const launch = [...new URLSearchParams(location.hash.slice(1))].filter(([name]) =>
     ["key", "wallet", "token"].includes(name),
   );
-  // The key of dev is for all tabs: the console often stands beside the game.
+  // All tabs share the key of `edgereel dev`, because the console is often opened in a second tab.
   for (const [name, value] of launch) (name === "key" ? localStorage : sessionStorage).setItem(name, value);
   if (launch.length > 0) history.replaceState(null, "", location.pathname);
   return launch.length > 0;
@@ -44,8 +47,8 @@ export function messageOf(error: unknown): string {
 
 export async function start(page: (site: Site) => ComponentChild | Promise<ComponentChild>): Promise<void> {
   try {
-    takeLaunch();
-    addEventListener("hashchange", () => takeLaunch() && location.reload());
+    storeCredentials();
+    addEventListener("hashchange", () => storeCredentials() && location.reload());
     const site: Site & { dev?: boolean } = await (await fetch("/nodes.json")).json();
     if (site.dev) site.demo = await askDev("demo");
     render(await page(site), document.body);
@@ -60,7 +63,7 @@ export async function start(page: (site: Site) => ComponentChild | Promise<Compo
   }
 }
 
-/** The parts of the address behind "#". */
+/** Returns the path segments of the URL fragment. */
 export function useRoute(): string[] {
   const [hash, setHash] = useState(location.hash);
   useEffect(() => {

@@ -4,12 +4,12 @@ import type { Procedures } from "./schema";
 
 type Name = keyof Procedures;
 
-/** A node said no, and every other node would say the same. */
+/** A rejection that every node would return, so the call is not retried. */
 export class Refusal extends Error {}
 
-/** The public API under one token. The console only reads. */
+/** A read-only client for the public API that uses one token. */
 export class Api {
-  /** Nodes whose last call got no answer are asked last. */
+  /** The nodes that did not respond to their last call. They are tried last. */
   readonly #silent = new Set<Node>();
 
   constructor(
@@ -17,7 +17,7 @@ export class Api {
     readonly token: string,
   ) {}
 
-  /** What the token says of itself. The nodes decide whether that is true. */
+  /** The roles that the token claims. Only the nodes verify them. */
   get roles(): string[] {
     try {
       return [...JSON.parse(atob((this.token.split(".")[1] ?? "").replaceAll("-", "+").replaceAll("_", "/"))).roles];
@@ -41,11 +41,11 @@ export class Api {
     const answer = await response?.json().catch(() => undefined);
     this.#silent[answer ? "delete" : "add"](node);
     if (answer && response?.ok) return answer;
-    const message = String(answer?.message ?? `${node.name} does not answer`);
+    const message = String(answer?.message ?? `${node.name} did not respond`);
     throw new (message.startsWith("not_applied: ") ? Refusal : Error)(message.replace(/^\w+: \w+: /, ""));
   }
 
-  /** Asks one node after the other until one decides. */
+  /** Tries the nodes in turn until one returns a result or a Refusal. */
   async any<P extends Name>(procedure: P, request: Partial<Procedures[P][0]>): Promise<Procedures[P][1]> {
     let last: unknown;
     for (const node of this.site.nodes.toSorted((a, b) => Number(this.#silent.has(a)) - Number(this.#silent.has(b)))) {
@@ -59,14 +59,14 @@ export class Api {
     throw last;
   }
 
-  /** Asks all nodes, and gives the answers that come in time. It throws where there is none. */
+  /** Calls all nodes and returns the responses that arrive in time. It throws if no call succeeds. */
   async each<P extends Name>(procedure: P): Promise<Procedures[P][1][]> {
     const all = await Promise.allSettled(this.site.nodes.map((node) => this.at(node, procedure, {})));
     const answers = all.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
     if (answers.length > 0) return answers;
     throw (
       all.map((one) => (one as PromiseRejectedResult).reason).find((error) => error instanceof Refusal) ??
-      new Error("No node answers this browser.")
+      new Error("This browser cannot reach any node.")
     );
   }
 

@@ -7,7 +7,7 @@ import { Table } from "../common/parts";
 const height = 170;
 export const chartSpanMS = 120_000;
 
-/** One figure over time, with the same as a table. null is a moment without a figure. */
+/** Shows a time series as a chart and as a table. A null value is a missing sample. */
 export function Chart({ title, points }: { title: string; points: [timeMS: number, value: number | null][] }) {
   const box = useRef<HTMLDivElement>(null);
   const [plot, setPlot] = useState<uPlot>();
@@ -52,7 +52,7 @@ export function Chart({ title, points }: { title: string; points: [timeMS: numbe
       </h2>
       <div ref={box} class="chart" role="img" aria-label={`${title} in the last two minutes. The table follows.`} />
       <details>
-        <summary>As a table</summary>
+        <summary>Show as a table</summary>
         <Table
           label={title}
           head={["UTC", `#${title}`]}

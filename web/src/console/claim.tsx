@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { State, type Tone } from "../common/parts";
 
-/** Opens a page: the promise that it is about, and the evidence. */
+/** The heading of a page: the guarantee that the page checks, and its current status. */
 export function Claim({ promise, tone, children }: { promise: string; tone: Tone; children: ComponentChildren }) {
   return (
     <div class="claim">
@@ -13,11 +13,11 @@ export function Claim({ promise, tone, children }: { promise: string; tone: Tone
   );
 }
 
-/** A promise without evidence, so far. */
+/** The heading of a page whose data is loading or has failed to load. */
 export function Unproved({ promise, error }: { promise: string; error: string | undefined }) {
   return (
     <Claim promise={promise} tone={error ? "held" : "none"}>
-      {error ?? "Asking the nodes …"}
+      {error ?? "Loading …"}
     </Claim>
   );
 }

@@ -6,17 +6,17 @@ import { Claim, Unproved } from "./claim";
 import { leftOut } from "./coverage";
 import type { Release } from "./schema";
 
-const promise = "A game returns what its sheet declares";
-/** 99.9 % of a normal distribution lie within so many deviations. */
+const promise = "Each game pays its declared RTP";
+/** 99.9% of a normal distribution lies within this many standard deviations of the mean. */
 const deviations = 3.29;
-/** Below this, rare wins make a normal band meaningless. */
+/** With fewer rounds than this, rare large wins make the normal approximation meaningless. */
 const leastRounds = 10_000;
 
 interface Sheet {
   modes?: { name: string; sd?: string }[];
 }
 
-/** A sheet never changes under its digest. */
+/** A cache of PAR sheets by digest. The content for a digest never changes. */
 const sheets = new Map<string, Sheet>([["", {}]]);
 
 async function sheetOf(api: Api, digest: string): Promise<Sheet> {
@@ -61,7 +61,7 @@ export function Games({ api }: { api: Api }) {
     const played = releases.filter(({ state }) => state === "live" || state === "canary");
     const [returns, statuses] = await Promise.all([
       Promise.all(played.map((release) => returnsOf(api, release))),
-      // GetRelease leaves out a shard without a leader. Only an auditor can ask which shards there are.
+      // GetRelease omits shards without a leader. Only an auditor can list the shards to detect that.
       auditor ? api.each("ClusterService/Status").catch(() => []) : undefined,
     ]);
     return {
@@ -73,7 +73,7 @@ export function Games({ api }: { api: Api }) {
   const { releases, modes } = value;
   const gap = modes.find((m) => m.gap)?.gap;
   const [judged, outside] = [modes.filter((m) => m.band !== undefined), modes.filter((m) => m.outside)];
-  // Not by rounds: rows would change places while they are read.
+  // Sorting by the number of rounds would reorder the rows while the user reads them.
   const weight = (m: (typeof modes)[number]) => Number(m.outside) + Number(m.band !== undefined) + Math.sign(m.rounds);
   return (
     <>
@@ -83,7 +83,7 @@ export function Games({ api }: { api: Api }) {
       >
         {plural(sum(modes.map((m) => m.rounds)), "round")} so far. Of {plural(modes.length, "mode")}:{" "}
         {judged.length - outside.length} inside the band, {outside.length} outside, {modes.length - judged.length} not
-        judged yet. {auditor ? gap : "Only an auditor sees whether every shard is counted."}
+        evaluated yet. {auditor ? gap : "The auditor role is needed to confirm that all shards are included."}
       </Claim>
       <h2>Return to player</h2>
       <Table
@@ -96,7 +96,7 @@ export function Games({ api }: { api: Api }) {
             m.release,
             m.name,
             m.band === undefined ? (
-              <State tone="none">{m.rounds < leastRounds ? "too few rounds" : "no deviation known"}</State>
+              <State tone="none">{m.rounds < leastRounds ? "too few rounds" : "variance unknown"}</State>
             ) : (
               <State tone={m.outside ? "held" : auditor && !m.gap ? "good" : "none"}>
                 {m.outside ? "outside" : "inside"}
@@ -110,13 +110,13 @@ export function Games({ api }: { api: Api }) {
           ])}
       />
       <p class="quiet">
-        The band is {deviations} standard errors wide on each side, from {count(leastRounds)} rounds on. One rare win
-        can leave it. The nodes' own alarm uses the whole distribution.
+        The confidence band is ± {deviations} standard errors and needs {count(leastRounds)} rounds. One rare large win
+        can move a correct game outside it. The cluster's own RTP alert uses the full win distribution.
       </p>
       <h2>Releases</h2>
       <Table
         label="Releases"
-        head={["Game", "Version", "State", "Studio", "Module", "Last step, UTC", "By"]}
+        head={["Game", "Version", "State", "Studio", "Module", "Last change (UTC)", "By"]}
         rows={releases.map((r) => {
           const last = r.history.at(-1);
           return [

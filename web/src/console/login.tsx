@@ -2,7 +2,7 @@ import { useState } from "preact/hooks";
 import { messageOf, type Site } from "../common/site";
 import { Api } from "./api";
 
-/** Has a node check a token, by a call that its roles allow. */
+/** Validates a token by making a call that its roles allow. */
 async function check(api: Api): Promise<void> {
   if (api.roles.includes("auditor")) await api.any("ClusterService/Status", {});
   else if (api.roles.includes("operator")) await api.any("OperatorService/ListOpenRounds", { limit: 1 });
@@ -23,7 +23,8 @@ export function Login({ site, onToken }: { site: Site; onToken: (token: string) 
     <main class="narrow">
       <h1>Sign in to {site.cluster}</h1>
       <p class="quiet">
-        <code>edgereel cluster token</code> makes a token. Its roles decide what you see, and only this tab keeps it.
+        Create a token with <code>edgereel cluster token</code>. Its roles determine what you can see. The token is
+        stored only in this tab.
       </p>
       <form class="row" onSubmit={submit}>
         <label>

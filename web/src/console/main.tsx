@@ -10,7 +10,7 @@ import { Operations } from "./operations";
 import { Regions } from "./regions";
 import "./console.css";
 
-/** A token needs one of a page's roles. The nodes hold every call to them. */
+/** A page is shown if the token has one of its roles. The nodes enforce the roles on every call. */
 const pages = [
   { name: "Regions", roles: ["auditor"], View: Regions },
   { name: "Operations", roles: ["auditor"], View: Operations },

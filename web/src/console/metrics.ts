@@ -21,7 +21,10 @@ export function named(answers: GetTelemetryResponse[], name: string): Metric[] {
 
 export const total = (metrics: Metric[]) => sum(metrics.map((m) => m.value));
 
-/** How fast counters grew between two answers, a second. A node that has started again counts from 0. */
+/**
+ * Returns the per-second rates of counters between two samples. A counter that was reset by a restart counts
+ * from 0.
+ */
 export function rates(before: GetTelemetryResponse[], now: GetTelemetryResponse[], name: string): Metric[] {
   const labels = (m: Metric) => String(Object.entries(m.labels).sort());
   return now.flatMap((answer) => {
@@ -40,7 +43,7 @@ export function rates(before: GetTelemetryResponse[], now: GetTelemetryResponse[
   });
 }
 
-/** Estimates a quantile of histograms as Prometheus does, in milliseconds; null where they are empty. */
+/** Estimates a quantile in milliseconds, as Prometheus does. It returns null if the histograms are empty. */
 export function quantileMS(histograms: Metric[], share: number): number | null {
   const rank = share * total(histograms);
   if (rank <= 0) return null;

@@ -16,7 +16,7 @@ async function audit(api: Api) {
   ]);
   const heads = answers.flatMap(({ node, shards }) => shards.map((head) => ({ ...head, node })));
   const founded = heads.filter((head) => head.shardSeq !== "0").sort((a, b) => a.shard - b.shard);
-  if (founded.length === 0) throw new Error("No node with a replica answers.");
+  if (founded.length === 0) throw new Error("No node with a replica responded.");
   const shards = await Promise.all(
     groupBy(founded, (head) => head.shard).map(async ([shard, replicas]) => {
       const oldest = replicas.reduce((a, b) => (BigInt(b.shardSeq) < BigInt(a.shardSeq) ? b : a));
@@ -28,7 +28,7 @@ async function audit(api: Api) {
       );
       const hashes = (await Promise.all(asked)).flatMap((answer) => answer?.shardHash ?? []);
       const wrongSums = replicas.flatMap((r) => r.sums).filter(({ sumMinor }) => sumMinor !== "0");
-      // Replicas that agree name one sum, not one each.
+      // Report each nonzero sum once, even if several replicas have it.
       const unbalanced = [...new Set(wrongSums.map((s) => `${s.sumMinor} minor ${s.currency}`))];
       return { ...oldest, compared: hashes.length, equal: new Set(hashes).size === 1, unbalanced };
     }),
@@ -46,20 +46,20 @@ function Conservation({ api }: { api: Api }) {
     <>
       <Claim promise={promise} tone={wrong.length > 0 ? "act" : alone || gap ? "held" : "good"}>
         {wrong.length > 0
-          ? `The books of shard ${wrong.map((s) => s.shard).join(", ")} are not right. Run edgereel ledger verify.`
-          : `The accounts of ${plural(shards.length, "shard")} sum to 0 after ${plural(sum(shards.map((s) => Number(s.shardSeq))), "operation")}. ${alone ? "A shard has no second replica to compare with." : "The replicas that answer hold the same chain."}`}{" "}
+          ? `The ledger of shard ${wrong.map((s) => s.shard).join(", ")} is inconsistent. Run edgereel ledger verify.`
+          : `The accounts of ${plural(shards.length, "shard")} sum to 0 after ${plural(sum(shards.map((s) => Number(s.shardSeq))), "operation")}. ${alone ? "A shard has no second replica to compare with." : "All responding replicas have the same chain hash."}`}{" "}
         {gap}
       </Claim>
-      <h2>Conservation</h2>
+      <h2>Ledger consistency</h2>
       <Table
-        label="Conservation"
+        label="Ledger consistency"
         head={["Shard", "Sum of accounts", "Replicas", "#At sequence", "Chain hash", "#Wallets", "#Open rounds"]}
         rows={shards.map((s) => [
           s.shard,
           s.shard,
           <State tone={s.unbalanced.length > 0 ? "act" : "good"}>{s.unbalanced.join(", ") || "0"}</State>,
           <State tone={!s.equal ? "act" : s.compared > 1 ? "good" : "held"}>
-            {!s.equal ? "differ" : s.compared > 1 ? `${s.compared} equal` : "only 1"}
+            {!s.equal ? "diverged" : s.compared > 1 ? `${s.compared} equal` : "only 1"}
           </State>,
           count(s.shardSeq),
           <code title={s.shardHash}>{s.shardHash.slice(0, 16)}</code>,
@@ -78,8 +78,8 @@ function OpenRounds({ api }: { api: Api }) {
       <h2>Open rounds{value && `: ${count(value.total)}`}</h2>
       <Table
         label="Open rounds"
-        head={["Round", "Game", "State", "Session opened, UTC", "#Held"]}
-        empty={error ?? (value ? "No money waits in a round." : "…")}
+        head={["Round", "Game", "State", "Session opened (UTC)", "#Held"]}
+        empty={error ?? (value ? "There are no open rounds." : "…")}
         rows={(value?.rounds ?? []).map((r) => [
           r.round.round,
           <a href={`#money/${r.wallet}`}>
@@ -115,7 +115,7 @@ export function Money({ api, subject }: { api: Api; subject?: string }) {
         <Conservation api={api} />
       ) : (
         <Claim promise={promise} tone="none">
-          The proof needs a token with the role auditor.
+          The ledger check needs a token with the role auditor.
         </Claim>
       )}
       <h2>Wallet</h2>

@@ -8,15 +8,15 @@ import { Claim, Unproved } from "./claim";
 import { named, quantileMS, rates, total } from "./metrics";
 import type { GetTelemetryResponse } from "./schema";
 
-const promise = "Every error says what happened to the money";
+const promise = "Every error states whether money moved";
 const stages = {
   "Game module": "evaluate_seconds",
   "Disk sync": "fsync_seconds",
-  "Commit by a majority": "commit_seconds",
+  "Quorum commit": "commit_seconds",
 };
 const spanNames = ["gateway", "forwarded", "commit", "apply"];
 
-/** Gives a reader that remembers what it has read before. */
+/** Returns a function that reads the telemetry and keeps a history of it for the charts. */
 function recorder(api: Api) {
   let before: GetTelemetryResponse[] = [];
   let history: { timeMS: number; steps: number; commitMS: number | null }[] = [];
@@ -53,18 +53,18 @@ export function Operations({ api }: { api: Api }) {
   return (
     <>
       <Claim promise={promise} tone={answers.length < api.site.nodes.length ? "held" : "good"}>
-        {answers.length} of {api.site.nodes.length} nodes answer. Since their start they have settled{" "}
+        {answers.length} of {api.site.nodes.length} nodes responded. Since they started, they have settled{" "}
         {plural(total(named(answers, "steps_total")), "step")}. Errors: {withEffect("not_applied")} not applied,{" "}
-        {withEffect("not_applied_retryable")} to be retried, {withEffect("unknown")} unknown until asked again.
+        {withEffect("not_applied_retryable")} retryable, {withEffect("unknown")} unknown.
       </Claim>
       <div class="pair">
-        <Chart title="Steps a second" points={history.map((p) => [p.timeMS, p.steps])} />
-        <Chart title="Commit, p99 in ms" points={history.map((p) => [p.timeMS, p.commitMS])} />
+        <Chart title="Steps per second" points={history.map((p) => [p.timeMS, p.steps])} />
+        <Chart title="Commit latency p99 (ms)" points={history.map((p) => [p.timeMS, p.commitMS])} />
         <div>
-          <h2>Latency by stage, since the start</h2>
+          <h2>Latency by stage since node start</h2>
           <Table
             label="Latency by stage"
-            head={["Stage", "#p50, ms", "#p99, ms"]}
+            head={["Stage", "#p50 (ms)", "#p99 (ms)"]}
             rows={Object.entries(stages).map(([stage, name]) => [
               name,
               stage,
@@ -76,7 +76,7 @@ export function Operations({ api }: { api: Api }) {
           <h2>Disks</h2>
           <Table
             label="Disks"
-            head={["Node", "#Free, GiB", "#Journals, MiB"]}
+            head={["Node", "#Free (GiB)", "#Journals (MiB)"]}
             rows={answers.map((a) => [
               a.node,
               a.node,
@@ -86,11 +86,11 @@ export function Operations({ api }: { api: Api }) {
           />
         </div>
       </div>
-      <h2>Refusals</h2>
+      <h2>Errors</h2>
       <Table
-        label="Refusals"
+        label="Errors"
         head={["Effect", "Code", "#Calls"]}
-        empty="No call was refused."
+        empty="No call has failed."
         rows={groupBy(
           refusals.filter((m) => m.value > 0),
           (m) => `${m.labels.effect} ${m.labels.code}`,
@@ -99,8 +99,8 @@ export function Operations({ api }: { api: Api }) {
       <h2>Traces</h2>
       <Table
         label="Traces"
-        head={["UTC", ...spanNames.map((name) => `#${name}, ms`), "Trace"]}
-        empty="While this page is open, each node traces one request a second."
+        head={["UTC", ...spanNames.map((name) => `#${name} (ms)`), "Trace"]}
+        empty="While this page is open, each node traces one request per second."
         rows={traces.slice(0, 8).map(([trace, all]) => [
           trace,
           clock(Number(all[0]?.startUs) / 1000),
@@ -114,7 +114,7 @@ export function Operations({ api }: { api: Api }) {
       <h2>Events</h2>
       <Table
         label="Events"
-        head={["UTC", "Event", "Node", "About"]}
+        head={["UTC", "Event", "Node", "Details"]}
         rows={events
           .slice(0, 100)
           .map((e, i) => [

@@ -7,9 +7,9 @@ import { Claim, Unproved } from "./claim";
 import { leftOut } from "./coverage";
 import type { StatusResponse } from "./schema";
 
-const promise = "Any one region may die";
-/** So many nodes are seen without scrolling. */
-const inSight = 10;
+const promise = "The cluster survives the loss of any one region";
+/** The number of nodes that fit on the page without scrolling. */
+const visibleNodes = 10;
 
 function nodesOf(api: Api, answers: StatusResponse[]) {
   const members = answers.flatMap((answer) => answer.members);
@@ -35,26 +35,26 @@ function shardsOf(answers: StatusResponse[], nodes: ReturnType<typeof nodesOf>) 
   return groupBy(replicas, (r) => r.shard)
     .map(([, all]) => {
       const newest = all.reduce((a, b) => (BigInt(b.appliedIndex) > BigInt(a.appliedIndex) ? b : a));
-      // A replica that is cut off still names the leader of its old term.
+      // A partitioned replica still reports the leader of its old term, so use the newest term.
       const term = Math.max(...all.map((r) => Number(r.term)));
       const leader = nodes.find((n) => n.up && all.some((r) => Number(r.term) === term && r.leader === n.name));
       const troubled = all.filter((r) => r.trouble);
-      const sound = nodes.filter(
+      const healthy = nodes.filter(
         (n) => n.up && newest.voters.includes(n.name) && !troubled.some((r) => r.node === n.name),
       );
       const majorityWithout = (region?: string) =>
-        2 * sound.filter((n) => n.region !== region).length > newest.voters.length;
+        2 * healthy.filter((n) => n.region !== region).length > newest.voters.length;
       return {
         ...newest,
         term,
         leader: leader?.name,
-        // Others see that a node lives, but not how its replica is.
-        unheard: sound.some((n) => !n.own),
+        // Gossip shows that such a node is alive, but not whether its replica is healthy.
+        unheard: healthy.some((n) => !n.own),
         troubled,
-        sound,
+        healthy,
         lag: Math.max(...all.map((r) => Number(r.lag))),
         stopped: !majorityWithout(),
-        spare: sound.every((n) => majorityWithout(n.region)),
+        spare: healthy.every((n) => majorityWithout(n.region)),
       };
     })
     .sort((a, b) => a.shard - b.shard);
@@ -69,21 +69,23 @@ export function Regions({ api }: { api: Api }) {
   const nodes = nodesOf(api, answers);
   const shards = shardsOf(answers, nodes);
   const regions = [...new Set(nodes.map((n) => n.region))];
-  const [stopped, bare, led] = [
+  const [stopped, atRisk, led] = [
     shards.filter((s) => s.stopped),
     shards.filter((s) => !s.spare),
     shards.filter((s) => s.leader && !s.stopped),
   ];
   const gap = leftOut(api, answers, shards);
   const verdict = (): [Tone, string] => {
-    if (stopped.length > 0) return ["act", `${plural(stopped.length, "shard")} without a majority: bring a node back.`];
-    if (shards.some((s) => s.troubled.length > 0)) return ["act", "A replica is in trouble."];
-    if (bare.length > 0) return ["held", `${plural(bare.length, "shard")} cannot spare another region.`];
-    if (gap || shards.some((s) => s.unheard)) return ["held", "Not every voter answers this browser."];
-    return [led.length < shards.length ? "held" : "good", "Every shard keeps its majority without any one region."];
+    if (stopped.length > 0)
+      return ["act", `${plural(stopped.length, "shard")} without a quorum. Restart the failed nodes.`];
+    if (shards.some((s) => s.troubled.length > 0)) return ["act", "A replica is unhealthy."];
+    if (atRisk.length > 0)
+      return ["held", `${plural(atRisk.length, "shard")} would lose quorum if another region failed.`];
+    if (gap || shards.some((s) => s.unheard)) return ["held", "This browser cannot reach every voter."];
+    return [led.length < shards.length ? "held" : "good", "Every shard keeps its quorum if any one region fails."];
   };
   const [tone, finding] = verdict();
-  const listed = nodes.length > inSight ? nodes.toSorted((a, b) => Number(!b.own) - Number(!a.own)) : nodes;
+  const listed = nodes.length > visibleNodes ? nodes.toSorted((a, b) => Number(!b.own) - Number(!a.own)) : nodes;
   const roundTrip = (from: string, to: string) => {
     const probes = answers
       .filter((a) => a.region === from)
@@ -94,7 +96,7 @@ export function Regions({ api }: { api: Api }) {
   return (
     <>
       {shards.length === 0 ? (
-        <Unproved promise={promise} error={error ?? "No node with a replica answers."} />
+        <Unproved promise={promise} error={error ?? "No node with a replica responded."} />
       ) : (
         <Claim promise={promise} tone={tone}>
           {nodes.filter((n) => n.up).length} of {nodes.length} nodes are up, and {led.length} of {shards.length} shards
@@ -118,7 +120,7 @@ export function Regions({ api }: { api: Api }) {
           name,
           name,
           <State tone={own ? "good" : up || error ? "none" : "held"}>
-            {own ? "up" : up ? "seen by others" : error ? "unknown" : "down"}
+            {own ? "up" : up ? "seen by peers" : error ? "unknown" : "down"}
           </State>,
           ...(running ? [<KillButton node={name} region={region} up={running.includes(name)} />] : []),
           region,
@@ -132,13 +134,13 @@ export function Regions({ api }: { api: Api }) {
       <h2>Shards</h2>
       <Table
         label="Shards"
-        head={["Shard", "Leader", "Sound voters", "Home", "#Term", "#Sequence", "#Most lag"]}
+        head={["Shard", "Leader", "Healthy voters", "Home", "#Term", "#Sequence", "#Max lag"]}
         rows={shards.map((s) => [
           s.shard,
           s.shard,
           s.leader || "none",
           <State tone={s.stopped ? "act" : s.spare && !s.unheard ? "good" : "held"}>
-            {s.sound.length} of {s.voters.length}
+            {s.healthy.length} of {s.voters.length}
           </State>,
           s.homeRegion,
           s.term,
@@ -146,7 +148,7 @@ export function Regions({ api }: { api: Api }) {
           count(s.lag),
         ])}
       />
-      <h2>Round trips, ms</h2>
+      <h2>Round-trip times (ms)</h2>
       <Table
         label="Round trips"
         head={["From", ...regions.map((r) => `#${r}`)]}

@@ -6,7 +6,7 @@ import { messageOf } from "../common/site";
 import type { Api } from "./api";
 import type { StatementLine } from "./schema";
 
-/** A round's steps are looked for so many entries before and after the chosen one. */
+/** The number of wallet entries before and after the selected one that are searched for the round's steps. */
 const reach = 250;
 
 export function Round({ api, wallet, line }: { api: Api; wallet: string; line: StatementLine }) {
@@ -21,7 +21,7 @@ export function Round({ api, wallet, line }: { api: Api; wallet: string; line: S
   const steps = page.lines.filter(({ round }) => round === line.round);
 
   const replay = async (): Promise<[Tone, string]> => {
-    setVerdict(["none", "A node reads its journal …"]);
+    setVerdict(["none", "Replaying from the journal …"]);
     const [{ shard }, fromSeq, toSeq] = [
       page.position,
       steps[0]?.shardSeq ?? line.shardSeq,
@@ -30,7 +30,7 @@ export function Round({ api, wallet, line }: { api: Api; wallet: string; line: S
     const keeper = (await api.each("AuditService/GetShards")).find((a) =>
       a.shards.some((s) => s.shard === shard && BigInt(s.shardSeq) >= BigInt(toSeq)),
     );
-    if (!keeper) return ["held", "No node that has this round answers."];
+    if (!keeper) return ["held", "No node that has this round responded."];
     const { replayed, mismatches } = await api.at(
       api.node(keeper.node),
       "AuditService/Replay",
@@ -38,9 +38,9 @@ export function Round({ api, wallet, line }: { api: Api; wallet: string; line: S
       600_000,
     );
     if (mismatches.length > 0) return ["act", mismatches.map((m) => `Sequence ${m.shardSeq}: ${m.detail}.`).join(" ")];
-    if (replayed === "0") return ["none", "These entries hold no game step."];
+    if (replayed === "0") return ["none", "These entries contain no game step."];
     const span = fromSeq === toSeq ? `sequence ${count(toSeq)}` : `sequences ${count(fromSeq)} to ${count(toSeq)}`;
-    return ["good", `${keeper.node} played ${span} again, with the same result.`];
+    return ["good", `${keeper.node} replayed ${span} with the same result.`];
   };
   return (
     <>
@@ -62,7 +62,8 @@ export function Round({ api, wallet, line }: { api: Api; wallet: string; line: S
         ])}
       />
       <p class="quiet">
-        These are its steps within {reach} entries of the wallet. <code>edgereel ledger round</code> exports all of it.
+        Only its steps within {reach} wallet entries are shown. <code>edgereel ledger round</code> exports the whole
+        round.
       </p>
       <p class="row" aria-live="polite">
         <button

@@ -21,8 +21,8 @@ export function Wallet({ api, wallet }: { api: Api; wallet: string }) {
     <>
       <p>
         <State tone={right ? "good" : "act"}>
-          {right ? "Reconciled" : "Not reconciled"}: {amount(page.openingMinor, page)} before these entries,{" "}
-          {amount(changeMinor, page)} in them, <b>{money(page.closingMinor, page)}</b> after.
+          {right ? "Reconciled" : "Not reconciled"}: opening balance {amount(page.openingMinor, page)}, net change{" "}
+          {amount(changeMinor, page)}, closing balance <b>{money(page.closingMinor, page)}</b>.
         </State>
       </p>
       <Table

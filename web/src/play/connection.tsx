@@ -4,24 +4,24 @@ import { clock, count } from "../common/format";
 import { KillButton, State, Table } from "../common/parts";
 import { usePoll } from "../common/poll";
 import { askDev } from "../common/site";
-import { gapMS, type Seat } from "./seat";
+import { gapMS, type PlayState } from "./state";
 
-/** Names the node, and counts the milliseconds while a step waits. */
-export function Connection({ seat: { player, waitingSinceMS, tookMS } }: { seat: Seat }) {
+/** Shows the current node, or the elapsed time while a step waits for its response. */
+export function Connection({ state: { player, waitingSinceMS, tookMS } }: { state: PlayState }) {
   const [nowMS, setNowMS] = useState(0);
   useEffect(() => {
     const timer = setInterval(() => setNowMS(performance.now()), waitingSinceMS ? 50 : 500);
     return () => clearInterval(timer);
   }, [waitingSinceMS]);
   const waitedMS = nowMS - (waitingSinceMS ?? nowMS);
-  const way = player.transport === "webtransport" ? "WebTransport" : "HTTPS";
+  const transport = player.transport === "webtransport" ? "WebTransport" : "HTTPS";
   return (
     <code class="connection">
       {waitedMS > gapMS ? (
         <State tone="held">waiting {Math.round(waitedMS)} ms</State>
       ) : (
         <State tone="good">
-          {player.node} · {way}
+          {player.node} · {transport}
           {tookMS !== undefined && ` · ${Math.round(tookMS)} ms`}
         </State>
       )}
@@ -29,18 +29,18 @@ export function Connection({ seat: { player, waitingSinceMS, tookMS } }: { seat:
   );
 }
 
-export function Gaps({ seat }: { seat: Seat }) {
+export function Gaps({ state }: { state: PlayState }) {
   return (
     <>
-      <h2>Gaps</h2>
+      <h2>Failovers and slow spins</h2>
       <Table
-        label="Gaps"
-        head={["UTC", "Answered by", "#Wait, ms"]}
+        label="Failovers and slow spins"
+        head={["UTC", "Node", "#Wait (ms)"]}
         empty={`No spin has waited longer than ${gapMS} ms.`}
-        rows={seat.gaps.map(({ atMS, from, to, tookMS }) => [
+        rows={state.gaps.map(({ atMS, from, to, tookMS }) => [
           atMS,
           clock(atMS),
-          from === to ? to : `moved to ${to}`,
+          from === to ? to : `switched to ${to}`,
           count(Math.round(tookMS)),
         ])}
       />
@@ -48,19 +48,19 @@ export function Gaps({ seat }: { seat: Seat }) {
   );
 }
 
-/** The regions of `edgereel dev`. */
-export function Regions({ seat, nodes }: { seat: Seat; nodes: Node[] }) {
+/** Lists the regions of `edgereel dev`, with buttons to kill and restart them. */
+export function Regions({ state, nodes }: { state: PlayState; nodes: Node[] }) {
   const running = usePoll("running", 500, () => askDev<string[]>("running")).value;
   if (!running) return null;
   return (
     <>
-      <h2>Lose a region</h2>
+      <h2>Kill a region</h2>
       <p class="quiet">
         {running.length === nodes.length
           ? "Start Autoplay, then kill your region."
           : 2 * running.length > nodes.length
-            ? "A region is down, and play goes on."
-            : "No majority: play waits. Start a region."}
+            ? "A region is down. Play continues."
+            : "The quorum is lost. Start a region to resume play."}
       </p>
       <Table
         label="Regions"
@@ -70,7 +70,7 @@ export function Regions({ seat, nodes }: { seat: Seat; nodes: Node[] }) {
           return [
             name,
             region,
-            <State tone={up ? "good" : "held"}>{!up ? "down" : name === seat.player.node ? "serves you" : "up"}</State>,
+            <State tone={up ? "good" : "held"}>{!up ? "down" : name === state.player.node ? "connected" : "up"}</State>,
             <KillButton node={name} region={region} up={up} />,
           ];
         })}

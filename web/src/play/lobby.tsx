@@ -8,8 +8,8 @@ export function Lobby({ games }: { games: Game[] }) {
       <h1>Choose a game</h1>
       <p class="quiet">
         {games.length > 0
-          ? "A spin is settled once, even if a region dies while the reels turn."
-          : "No game is switched on."}
+          ? "Each spin is settled exactly once, even if a region fails during the spin."
+          : "No games are available."}
       </p>
       <ul class="lobby">
         {games.map((game) => (

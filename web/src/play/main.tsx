@@ -6,13 +6,13 @@ import { type Site, start, useRoute } from "../common/site";
 import { Gaps, Regions } from "./connection";
 import { Lobby } from "./lobby";
 import { Payments, Rounds } from "./rounds";
-import { explain, Seat } from "./seat";
 import { Slot } from "./slot";
+import { explain, PlayState } from "./state";
 import "./play.css";
 
-function Page({ site, seat, games }: { site: Site; seat: Seat; games: Game[] }) {
+function Page({ site, state, games }: { site: Site; state: PlayState; games: Game[] }) {
   const [, redraw] = useState({});
-  seat.onChange = () => redraw({});
+  state.onChange = () => redraw({});
   const [id] = useRoute();
   const game = games.length === 1 ? games[0] : games.find((g) => g.id === id);
   return (
@@ -30,22 +30,22 @@ function Page({ site, seat, games }: { site: Site; seat: Seat; games: Game[] }) 
         </nav>
         <span class="quiet">
           {site.demo && "Play money "}
-          {!game && <code>{money(seat.balanceMinor, seat.wallet)}</code>}
+          {!game && <code>{money(state.balanceMinor, state.wallet)}</code>}
         </span>
       </Header>
-      {game ? <Room key={game.id} site={site} seat={seat} game={game} /> : <Lobby games={games} />}
+      {game ? <Room key={game.id} site={site} state={state} game={game} /> : <Lobby games={games} />}
     </>
   );
 }
 
-function Room({ site, seat, game }: { site: Site; seat: Seat; game: Game }) {
+function Room({ site, state, game }: { site: Site; state: PlayState; game: Game }) {
   const [sat, setSat] = useState<Applied<Session> | NotApplied>();
-  const sit = () => void seat.player.sit(game.id).then(setSat);
+  const sit = () => void state.player.sit(game.id).then(setSat);
   useEffect(sit, []);
   return (
     <main class="room">
       {sat?.effect === "applied" ? (
-        <Slot seat={seat} game={game} session={sat.value} />
+        <Slot state={state} game={game} session={sat.value} />
       ) : (
         <section class="stage" aria-label="Game">
           <h1>{game.name || game.id}</h1>
@@ -58,10 +58,10 @@ function Room({ site, seat, game }: { site: Site; seat: Seat; game: Game }) {
         </section>
       )}
       <div class="side">
-        {site.demo?.kills && <Regions seat={seat} nodes={site.nodes} />}
-        <Gaps seat={seat} />
-        <Rounds seat={seat} />
-        <Payments seat={seat} />
+        {site.demo?.kills && <Regions state={state} nodes={site.nodes} />}
+        <Gaps state={state} />
+        <Rounds state={state} />
+        <Payments state={state} />
       </div>
     </main>
   );
@@ -70,14 +70,15 @@ function Room({ site, seat, game }: { site: Site; seat: Seat; game: Game }) {
 void start(async (site) => {
   const wallet = sessionStorage.getItem("wallet") ?? site.demo?.players[0]?.wallet;
   const token = sessionStorage.getItem("token") ?? site.demo?.players[0]?.token;
-  if (!wallet || !token) throw new Error("Open it from your operator's site. Its link ends in #wallet=…&token=…");
+  if (!wallet || !token)
+    throw new Error("Open this page from your operator's site. The link must end in #wallet=…&token=…");
   const player = new Player({ nodes: site.nodes, wallet, token });
   const [read, games] = await Promise.all([player.wallet(), player.games()]);
   if (read.effect !== "applied") throw new Error(explain(read));
   if (games.effect !== "applied") throw new Error(explain(games));
-  // An open round is played to its end, also in a game that was switched off.
+  // A disabled game stays listed if the player has an open round in it, so that they can finish the round.
   const playable = games.value.filter(
     ({ id, enabled }) => enabled || read.value.sessions.some((s) => s.game === id && s.openRound),
   );
-  return <Page site={site} seat={new Seat(player, read.value)} games={playable} />;
+  return <Page site={site} state={new PlayState(player, read.value)} games={playable} />;
 });

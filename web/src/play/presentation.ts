@@ -1,28 +1,29 @@
-// Reads a presentation record (games/README.md). It is a studio's, so any field may be anything.
+// Parses a presentation record (games/README.md). The record comes from a studio's module, so no field can be trusted
+// to have the expected type.
 
 import { lines as cometLines } from "../../../games/comet-spins/design.json";
 import { lines as emberLines } from "../../../games/ember-vault/design.json";
 import { lines as harborLines } from "../../../games/harbor-lines/design.json";
 
-/** Reels from the left, each from the top. */
+/** Symbols by reel, from left to right, and then by row, from top to bottom. */
 export type Grid = string[][];
 export type Cell = [reel: number, row: number];
 
 export interface Screen {
   grid: Grid;
-  /** What paid. The cells of a line are joined. */
+  /** The winning cells. If `line` is true, they are drawn as a connected payline. */
   wins: { cells: Cell[]; line: boolean }[];
 }
 
 export interface Presentation {
   screens: Screen[];
-  /** Such as "7 free spins left". */
+  /** The status of a bonus feature, such as "7 free spins left". */
   feature: string;
-  /** The record itself, for a game without a grid. */
+  /** The raw record, which is shown if the game has no grid. */
   text: string;
 }
 
-/** The released reference games name their lines by number alone. */
+/** The paylines of the reference games, whose records identify a line only by its number. */
 const paylines = new Map([
   ["comet-spins", cometLines],
   ["ember-vault", emberLines],

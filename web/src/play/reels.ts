@@ -1,7 +1,7 @@
 import type { Cell, Screen } from "./presentation";
 import { lookOf } from "./symbols";
 
-/** The first reel stops so long after the spin began, at the earliest; each other one a little later. */
+/** The first reel spins for at least leastSpinMS. Each following reel stops nextReelMS later. */
 const leastSpinMS = 600;
 const nextReelMS = 120;
 const landMS = 260;
@@ -10,18 +10,18 @@ const cellsPerMS = 0.012;
 
 const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** Draws reels on a canvas. It asks for frames only while they move. */
+/** Draws reels on a canvas. It requests animation frames only while the reels move. */
 export class Reels {
   readonly #canvas: HTMLCanvasElement;
   readonly #still = matchMedia("(prefers-reduced-motion: reduce)");
   readonly #resized = new ResizeObserver(() => this.#redraw());
   readonly #sprites = new Map<string, HTMLCanvasElement>();
   #screen: Screen;
-  /** What passes by during a spin. It is no part of the outcome. */
+  /** The symbols that scroll past during a spin. They are decoration and do not affect the outcome. */
   #strip: string[];
   #gold = false;
   #beganMS = 0;
-  /** When the first reel stands; Infinity while the outcome is not known. */
+  /** The time at which the first reel stops, or Infinity while the outcome is unknown. */
   #stopMS = -Infinity;
   #frame = 0;
 
@@ -39,7 +39,10 @@ export class Reels {
     this.#redraw();
   }
 
-  /** Stops on the first screen and shows the others in turn. Without screens the last one stays. */
+  /**
+   * Stops the reels on the first screen, then shows the others in turn. If `screens` is empty, the current
+   * screen stays.
+   */
   async stop(screens: Screen[], gold: boolean): Promise<void> {
     const [first = this.#screen, ...falls] = screens;
     const stopMS = Math.max(this.#beganMS + leastSpinMS, performance.now() + landMS);
@@ -47,7 +50,7 @@ export class Reels {
     this.#gold = gold;
     this.#stopMS = this.#still.matches ? -Infinity : stopMS;
     this.#redraw();
-    // A round takes as long without motion: that setting must not speed up betting.
+    // Wait even if reduced motion is on, because that setting must not speed up betting.
     await pause(stopMS + nextReelMS * (first.grid.length - 1) - performance.now());
     this.#strip = [...new Set(first.grid.flat())];
     for (const screen of falls) {
@@ -110,7 +113,7 @@ export class Reels {
     if (moving) this.#redraw();
   }
 
-  /** Draws what paid, below the symbols. */
+  /** Draws the paylines and frames of wins behind the symbols. */
   #mark(pen: CanvasRenderingContext2D, wins: Screen["wins"], size: number): void {
     const middle = ([reel, row]: Cell): Cell => [(reel + 0.5) * size, (row + 0.5) * size];
     pen.strokeStyle = this.#gold ? "#ffd25e" : "#7f8db3";

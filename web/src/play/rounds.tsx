@@ -1,16 +1,16 @@
 import { useState } from "preact/hooks";
 import { amount, clock } from "../common/format";
 import { State, Table } from "../common/parts";
-import type { Round, Seat } from "./seat";
+import type { PlayState, Round } from "./state";
 
-export function Rounds({ seat }: { seat: Seat }) {
+export function Rounds({ state }: { state: PlayState }) {
   const [asked, setAsked] = useState<Round>();
   const verify = (round: Round) => {
-    if (seat.busy) return;
+    if (state.busy) return;
     setAsked(round);
-    void seat.verify(round);
+    void state.verify(round);
   };
-  const named = asked ?? seat.rounds[0];
+  const named = asked ?? state.rounds[0];
   return (
     <>
       <h2>Your rounds</h2>
@@ -18,13 +18,13 @@ export function Rounds({ seat }: { seat: Seat }) {
         label="Your rounds"
         head={["Round", "#Cost", "#Return", "Proof"]}
         empty="Each round that you play can be verified here."
-        rows={seat.rounds.map((round) => {
+        rows={state.rounds.map((round) => {
           const number = round.id.split("-")[1];
           const button = (
             <button
               type="button"
               aria-label={`Verify round ${number}`}
-              aria-disabled={seat.busy}
+              aria-disabled={state.busy}
               onClick={() => verify(round)}
             >
               Verify
@@ -33,8 +33,8 @@ export function Rounds({ seat }: { seat: Seat }) {
           return [
             round.id,
             number,
-            amount(round.costMinor, seat.wallet),
-            amount(round.winMinor, seat.wallet),
+            amount(round.costMinor, state.wallet),
+            amount(round.winMinor, state.wallet),
             round.open ? "open" : button,
           ];
         })}
@@ -56,19 +56,19 @@ export function Rounds({ seat }: { seat: Seat }) {
   );
 }
 
-export function Payments({ seat }: { seat: Seat }) {
-  if (seat.payments.length === 0) return null;
+export function Payments({ state }: { state: PlayState }) {
+  if (state.payments.length === 0) return null;
   return (
     <>
       <h2>Payments</h2>
       <Table
         label="Payments"
         head={["UTC", "Kind", "#Amount"]}
-        rows={seat.payments.map((p) => [
+        rows={state.payments.map((p) => [
           String(p.walletSeq),
           clock(p.timeMs),
           p.kind,
-          amount(p.changeMinor, seat.wallet),
+          amount(p.changeMinor, state.wallet),
         ])}
       />
     </>

@@ -5,14 +5,14 @@ import { Connection } from "./connection";
 import { outcomeOf } from "./outcome";
 import { type Presentation, readPresentation } from "./presentation";
 import { Reels } from "./reels";
-import type { Seat } from "./seat";
+import type { PlayState } from "./state";
 import { symbolsOf } from "./symbols";
 
-/** Autoplay stops by itself after so many rounds, and leaves each result on the screen for a moment. */
+/** Autoplay stops after autoRounds rounds, and shows each result for autoPauseMS. */
 const autoRounds = 50;
 const autoPauseMS = 500;
 
-/** Stakes at which every mode costs a whole amount. */
+/** Returns the stakes to offer. At each of them, every mode costs a whole number of minor units. */
 function stakesOf(game: Game): bigint[] {
   const multiple = game.stakeMultipleMinor || 100n;
   let least = multiple;
@@ -20,24 +20,25 @@ function stakesOf(game: Game): bigint[] {
   return [1n, 2n, 5n, 10n, 20n, 50n].map((times) => times * least);
 }
 
-export function Slot({ seat, game, session }: { seat: Seat; game: Game; session: Session }) {
+export function Slot({ state, game, session }: { state: PlayState; game: Game; session: Session }) {
   const canvas = useRef<HTMLCanvasElement>(null);
   const reels = useRef<Reels | null>(null);
   const clicked = useRef(false);
   const [wager, setWager] = useState({ mode: game.modes[0]?.name ?? "", stakeMinor: stakesOf(game)[0] ?? 0n });
   const [choice, setChoice] = useState(0);
   const [autoLeft, setAutoLeft] = useState(0);
-  // The session knows of free spins before the reels stop. The controls follow the reels.
+  // The session learns of free spins before the reels stop. The controls use this delayed copy of the round, so that
+  // they do not reveal the outcome early.
   const [round, setRound] = useState(session.openRound);
   const [outcome, setOutcome] = useState({
-    text: round ? "Your open round goes on" : "Press Spin or the space bar",
+    text: round ? "Continue your open round" : "Press Spin or the space bar",
     won: false,
   });
   const [shown, setShown] = useState<Presentation>();
 
   const costOf = (bet: typeof wager) =>
     (bet.stakeMinor * BigInt(game.modes.find(({ name }) => name === bet.mode)?.costX100 ?? 100)) / 100n;
-  // A canary may offer an action that the live version does not name.
+  // A canary release may offer an action that the live version does not declare.
   const offered = [...Array(32).keys()]
     .filter((id) => (round?.nextActions ?? 0) & (1 << id))
     .map((id) => game.actions.find((action) => action.id === id) ?? { id, name: `action ${id}`, choices: 0 });
@@ -45,12 +46,12 @@ export function Slot({ seat, game, session }: { seat: Seat; game: Game; session:
   const bets: [string, Bet][] = round
     ? offered.map((action) => [action.name, { action: action.id, choice: action.choices ? choice : 0 }])
     : [["Spin", wager]];
-  /** The next step, where the player has nothing to decide. */
+  /** The bet for the next step, or undefined if the player has to make a choice. */
   const plain = bets.length === 1 && choices === 0 ? bets[0]?.[1] : undefined;
 
   const show = async (played: PlayResponse | undefined, costMinor: bigint) => {
     const presentation = played && readPresentation(game.id, played.presentation);
-    const next = played ? outcomeOf(played, costMinor, seat.wallet) : { text: "Not played", won: false };
+    const next = played ? outcomeOf(played, costMinor, state.wallet) : { text: "Not played", won: false };
     await reels.current?.stop(presentation?.screens ?? [], next.won);
     if (!played) await session.refresh();
     setShown(presentation ?? shown);
@@ -58,10 +59,10 @@ export function Slot({ seat, game, session }: { seat: Seat; game: Game; session:
     setChoice(0);
   };
   const step = async (bet: Bet | undefined) => {
-    if (seat.busy || !bet) return;
+    if (state.busy || !bet) return;
     reels.current?.spin();
     setOutcome({ text: "", won: false });
-    const played = await seat.step(session, bet, costOf(round ?? wager), show);
+    const played = await state.step(session, bet, costOf(round ?? wager), show);
     setAutoLeft((left) => (played ? Math.max(0, left - Number(!session.openRound)) : 0));
   };
 
@@ -70,9 +71,9 @@ export function Slot({ seat, game, session }: { seat: Seat; game: Game; session:
     return () => reels.current?.close();
   }, []);
   useLayoutEffect(() => {
-    if (!seat.busy) setRound(session.openRound);
+    if (!state.busy) setRound(session.openRound);
     const press = (event: KeyboardEvent) => {
-      if (event.key === "Enter" && event.repeat) event.preventDefault(); // it would click again and again
+      if (event.key === "Enter" && event.repeat) event.preventDefault(); // a held key would keep clicking
       if (event.code !== "Space" || (event.target as Element).closest("a, button, select, .table")) return;
       if (event.ctrlKey || event.altKey || event.metaKey || event.shiftKey) return;
       event.preventDefault();
@@ -81,13 +82,13 @@ export function Slot({ seat, game, session }: { seat: Seat; game: Game; session:
     addEventListener("keydown", press);
     return () => removeEventListener("keydown", press);
   });
-  // useEffect would clear the timer a frame after Stop, and it could fire before that.
+  // useEffect would clear the timer one frame after Stop is pressed, which could let another spin start.
   useLayoutEffect(() => {
-    const timer = autoLeft > 0 && !seat.busy ? setTimeout(() => step(plain), autoPauseMS) : 0;
+    const timer = autoLeft > 0 && !state.busy ? setTimeout(() => step(plain), autoPauseMS) : 0;
     return () => clearTimeout(timer);
-  }, [autoLeft, seat.busy, round]);
+  }, [autoLeft, state.busy, round]);
 
-  /** A double click in the lobby may end on a button that has just appeared. */
+  /** Ignores the second half of a double click in the lobby, which can land on a button that has just appeared. */
   const dropStrayClick = (event: MouseEvent) => {
     clicked.current ||= event.detail < 2;
     if (!clicked.current) event.stopPropagation();
@@ -99,7 +100,7 @@ export function Slot({ seat, game, session }: { seat: Seat; game: Game; session:
     <section class="stage" aria-label="Game">
       <div class="top">
         <h1>{game.name || game.id}</h1>
-        <Connection seat={seat} />
+        <Connection state={state} />
       </div>
       <canvas
         ref={canvas}
@@ -110,12 +111,12 @@ export function Slot({ seat, game, session }: { seat: Seat; game: Game; session:
       {shown && !grid && <pre>{shown.text.slice(0, 1000)}</pre>}
       <p role="status" class={outcome.won ? "outcome won" : "outcome"}>
         {outcome.text}
-        {/* Preact writes an empty text anew at each render, and a screen reader may then repeat the result. */}
+        {/* Preact recreates empty text nodes on each render, which can make a screen reader repeat the result. */}
         {outcome.text && shown?.feature ? <small> · {shown.feature}</small> : null}
       </p>
       <div class="controls" onClickCapture={dropStrayClick}>
         <p class="balance">
-          Balance <b class="figure">{money(seat.balanceMinor, seat.wallet)}</b>
+          Balance <b class="figure">{money(state.balanceMinor, state.wallet)}</b>
         </p>
         <label>
           Stake
@@ -126,7 +127,7 @@ export function Slot({ seat, game, session }: { seat: Seat; game: Game; session:
           >
             {stakesOf(game).map((stake) => (
               <option key={stake} value={String(stake)}>
-                {amount(stake, seat.wallet)}
+                {amount(stake, state.wallet)}
               </option>
             ))}
           </select>
@@ -140,7 +141,7 @@ export function Slot({ seat, game, session }: { seat: Seat; game: Game; session:
           >
             {game.modes.map(({ name }) => (
               <option key={name} value={name}>
-                {name}, {amount(costOf({ ...(round ?? wager), mode: name }), seat.wallet)}
+                {name}, {amount(costOf({ ...(round ?? wager), mode: name }), state.wallet)}
               </option>
             ))}
           </select>
@@ -161,13 +162,13 @@ export function Slot({ seat, game, session }: { seat: Seat; game: Game; session:
           {autoLeft > 0 ? `Stop (${autoLeft})` : "Autoplay"}
         </button>
         {bets.map(([name, bet], i) => (
-          <button key={i} type="button" class="spin" aria-disabled={seat.busy} onClick={() => step(bet)}>
+          <button key={i} type="button" class="spin" aria-disabled={state.busy} onClick={() => step(bet)}>
             {name}
           </button>
         ))}
       </div>
       <p role="alert" class="held">
-        {seat.trouble}
+        {state.trouble}
       </p>
     </section>
   );

@@ -1,6 +1,6 @@
 import * as mdi from "@mdi/js";
 
-// No symbol is gold: gold is for money won.
+// No symbol is gold, because that colour is reserved for wins.
 const [coral, sky, mint, violet, pink, teal, sand, steel] = [
   "#ff8a75",
   "#6cb8ff",
@@ -97,7 +97,7 @@ const colours = [coral, sky, mint, violet, pink, teal, sand, steel];
 const looks = new Map([...themes.values()].flatMap((theme) => Object.entries(theme)));
 looks.set("empty", ["", steel]).set("", ["", steel]).set("?", [mdi.mdiHelp, steel]);
 
-/** A symbol that no reference game has gets the next plain shape. Its name stands below it. */
+/** Returns a symbol's icon and colour. A symbol that is in no reference game is assigned the next generic shape. */
 export function lookOf(symbol: string): Look {
   const look = looks.get(symbol) ?? [
     shapes[looks.size % shapes.length] ?? "",
@@ -107,7 +107,7 @@ export function lookOf(symbol: string): Look {
   return look;
 }
 
-/** The symbols to show before a game has shown any. */
+/** Returns the symbols to display before the first spin of a game. */
 export function symbolsOf(game: string): string[] {
   return Object.keys(themes.get(game.replace(/-\d+$/, "")) ?? { "?": 0 });
 }

@@ -1,7 +1,7 @@
 import type { Player } from "@edgereel/client";
 import type { Tone } from "../common/parts";
 import type { Job } from "../verify/replay";
-import type { Round } from "./seat";
+import type { Round } from "./state";
 
 export interface Verdict {
   tone: Tone;
@@ -11,7 +11,7 @@ export interface Verdict {
 
 const workerLimitMS = 20_000;
 
-/** Has the round's seed revealed, and computes the round again in this browser. */
+/** Replays a round in this browser. If the round's seed is still secret, it first closes the session to reveal it. */
 export async function verify(player: Player, { session, sessionID, steps }: Round): Promise<Verdict> {
   const revealed = () => session.reveals.find((reveal) => reveal.session === sessionID);
   if (!revealed()) {
@@ -22,20 +22,19 @@ export async function verify(player: Player, { session, sessionID, steps }: Roun
   const reveal = revealed();
   if (!reveal) return { tone: "held", text: "The session was closed elsewhere. Ask the operator for its seed." };
   const { seed, clientSeed } = reveal;
-  if (!reveal.matches)
-    return { tone: "act", seed, text: "The seed is not the one that was committed to. Report this round." };
+  if (!reveal.matches) return { tone: "act", seed, text: "The seed does not match its commitment. Report this round." };
 
   const wasm = await player.module(steps[0]?.played.moduleDigest ?? "");
   const { difference, error } =
     wasm.effect === "applied" ? await inWorker({ wasm: wasm.value, seed, clientSeed, steps }) : { error: wasm.message };
   if (difference === undefined)
-    return { tone: "none", seed, text: `The seed matches its commitment. The round was not computed again: ${error}.` };
-  if (difference) return { tone: "act", seed, text: `Computed again, ${difference}. Report this round.` };
+    return { tone: "none", seed, text: `The seed matches its commitment. The round could not be replayed: ${error}.` };
+  if (difference) return { tone: "act", seed, text: `Verification failed: ${difference}. Report this round.` };
   const order = reveal.committedFirst
-    ? "The seed was fixed before yours was drawn."
-    : "The session is older than this page, so the order of the seeds is not checked.";
-  // The draws depend on both, and this page cannot know them ahead.
-  const trusted = "Round number and game version are as the node named them.";
+    ? "The server's seed was fixed before yours was generated."
+    : "The session was opened before this page loaded, so the page cannot check which seed was chosen first.";
+  // The draws also depend on the round number and the game version, which this page cannot know in advance.
+  const trusted = "The round number and game version were taken from the server.";
   return {
     tone: "good",
     seed,
@@ -53,7 +52,7 @@ function inWorker(job: Job): Promise<Computed> {
   return new Promise<Computed>((resolve) => {
     worker.onmessage = ({ data }) => resolve(data);
     worker.onerror = () => resolve({ error: "the verifier did not load" });
-    setTimeout(resolve, workerLimitMS, { error: "it took too long" });
+    setTimeout(resolve, workerLimitMS, { error: "the verifier timed out" });
     worker.postMessage(job);
   }).finally(() => worker.terminate());
 }

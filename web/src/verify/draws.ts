@@ -1,4 +1,4 @@
-// Draws, algorithm 1, as docs/abi.md describes it. It shares no code with the nodes.
+// An independent implementation of draw algorithm 1, as specified in docs/abi.md.
 
 import { chacha20 } from "@noble/ciphers/chacha.js";
 import { bytesToHex, concatBytes, numberToBytesBE } from "@noble/ciphers/utils.js";

@@ -1,4 +1,4 @@
-// Computes a round again from its revealed seed, with the game's own module.
+// Replays a round by running the game's module with the revealed seed.
 
 import type { Bet, PlayResponse } from "@edgereel/client";
 import { bytesToHex, equalBytes, hexToBytes } from "@noble/ciphers/utils.js";
@@ -33,7 +33,10 @@ interface Guest {
 const outputAt = 16_384;
 const headBytes = 32;
 
-/** Gives the first difference from what the node answered, "" for none. It throws where it cannot compute. */
+/**
+ * Returns the first difference between the replay and the node's responses, or "" if they match. It throws if
+ * the round cannot be replayed.
+ */
 export async function replay({ wasm, seed, clientSeed, steps }: Job): Promise<string> {
   const digest = await sha256(wasm);
   if (steps.some(({ played }) => played.moduleDigest !== bytesToHex(digest)))
@@ -54,7 +57,7 @@ export async function replay({ wasm, seed, clientSeed, steps }: Job): Promise<st
     const draws = await Draws.of({ seed: hexToBytes(seed), clientSeed, module: digest, round, nonce: played.step });
     const { action, choice = 0 } = "action" in bet ? bet : { action: manifest.actions[0]?.id ?? 0 };
     const out = play(await instantiate(module, digest, draws), [action, mode.id, choice], opening.stakeMinor, state);
-    if (!out) return `the module refuses step ${i + 1}`;
+    if (!out) return `the module rejected step ${i + 1}`;
     wonMinor += out.winMinor;
     const same = {
       draws: (await draws.digest()) === played.drawsDigest,

@@ -1,4 +1,4 @@
-// The constant system that modules with a language's runtime get (docs/abi.md).
+// The deterministic WASI functions for modules that include a language runtime (docs/abi.md).
 
 import { concatBytes, numberToBytesBE } from "@noble/ciphers/utils.js";
 import { field, sha256 } from "./draws";
@@ -33,7 +33,7 @@ export async function wasi(digest: Uint8Array, memory: () => DataView): Promise<
       put(event, memory().getBigUint64(asked, true), 32) || put(at, 1, 4),
     sched_yield: () => 0,
     proc_exit: () => {
-      throw new Error("the module exits");
+      throw new Error("the module exited");
     },
     fd_close: badFile,
     fd_fdstat_get: badFile,

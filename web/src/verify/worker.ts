@@ -1,4 +1,4 @@
-// A studio's module runs here, away from the page and its token. The page ends a worker that takes too long.
+// This worker runs a studio's module in isolation from the page and its token. The page terminates it on timeout.
 
 import { type Job, replay } from "./replay";
 

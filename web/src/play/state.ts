@@ -2,10 +2,10 @@ import type { Bet, Failure, Player, PlayResponse, Session, Wallet, WalletChange 
 import type { Step } from "../verify/replay";
 import { type Verdict, verify } from "./verify";
 
-/** A wait longer than this is a gap. */
+/** A step that takes longer than this is listed as a gap in play. */
 export const gapMS = 300;
-/** The page keeps so many rounds, gaps and payments. */
-const kept = 50;
+/** The maximum length of the lists of rounds, gaps and payments. */
+const historyLimit = 50;
 
 export interface Round {
   id: string;
@@ -27,15 +27,15 @@ export interface Gap {
 
 export const explain = ({ message, hint }: Failure) => `${message}. ${hint}`;
 
-/** What one player has done on this page. Lists have the newest first. */
-export class Seat {
+/** The state of one player on this page. Lists are ordered newest first. */
+export class PlayState {
   balanceMinor: bigint;
   rounds: Round[] = [];
   gaps: Gap[] = [];
   payments: WalletChange[] = [];
-  /** A step or a verification is under way. */
+  /** Whether a step or a verification is in progress. */
   busy = false;
-  /** Since when a step has waited for its answer, and how long the last one did. */
+  /** When the pending step was sent, and how long the previous step took. */
   waitingSinceMS: number | undefined;
   tookMS: number | undefined;
   trouble = "";
@@ -56,8 +56,9 @@ export class Seat {
   }
 
   /**
-   * Plays a step, and asks until its outcome is known. `show` has it before the balance gives it away.
-   * The listed cost stands in where this page did not see the round begin.
+   * Plays a step and retries until its outcome is known. The displayed balance changes only after `show` has
+   * finished, so that it does not reveal the outcome early. `listedCostMinor` is used as the round's cost if
+   * this page did not see the round's first step.
    */
   async step(
     session: Session,
@@ -67,22 +68,22 @@ export class Seat {
   ): Promise<boolean> {
     const [from, beganMS] = [this.player.node, performance.now()];
     this.#set({ busy: true, trouble: "", waitingSinceMS: beganMS });
-    // A step that another tab has played would be answered with that tab's round.
+    // If another tab has played, our step number is already used and the node would return that tab's round.
     if ("mode" in bet && this.#stepSeq > (this.#ownSeq.get(session) ?? 0n)) await session.refresh();
     let result = await session.play(bet);
     while (result.effect === "unknown") {
       this.#set({
-        trouble: `The outcome is not known yet: ${result.message}. The page asks again; the stake is taken once at most.`,
+        trouble: `The outcome is not known yet: ${result.message}. Retrying. You will not be charged twice.`,
       });
       await new Promise((resolve) => setTimeout(resolve, 1000));
       result = await session.settle();
     }
     const tookMS = performance.now() - beganMS;
-    // For the browser's own tools and for observers. Entries would pile up in a long session.
+    // Publish the duration to developer tools and observers, then clear it so that entries do not accumulate.
     performance.measure("step", { start: beganMS, duration: tookMS });
     performance.clearMeasures("step");
     if (tookMS > gapMS || from !== this.player.node) {
-      this.gaps = [{ atMS: Date.now(), tookMS, from, to: this.player.node }, ...this.gaps].slice(0, kept);
+      this.gaps = [{ atMS: Date.now(), tookMS, from, to: this.player.node }, ...this.gaps].slice(0, historyLimit);
     }
     this.#set({
       tookMS,
@@ -119,7 +120,7 @@ export class Seat {
 
   #record(round: Round, step: Step): void {
     const { played } = step;
-    if (!this.rounds.includes(round)) this.rounds = [round, ...this.rounds].slice(0, kept);
+    if (!this.rounds.includes(round)) this.rounds = [round, ...this.rounds].slice(0, historyLimit);
     this.#ownSeq.set(round.session, played.position.walletSeq);
     round.steps.push(step);
     round.winMinor = played.roundWinMinor;
@@ -131,19 +132,20 @@ export class Seat {
     if (state.walletSeq > this.#newest.walletSeq) this.#newest = state;
   }
 
-  /** Follows what others do to the wallet, such as a deposit. */
+  /** Watches the wallet for changes made elsewhere, such as a deposit. */
   async #follow(): Promise<void> {
     for await (const change of this.player.changes(this.wallet.walletSeq)) {
       if (change.effect !== "applied") return this.#set({ trouble: explain(change) });
       const { value } = change;
-      if (value.kind !== "play" && value.changeMinor !== 0n) this.payments = [value, ...this.payments].slice(0, kept);
+      if (value.kind !== "play" && value.changeMinor !== 0n)
+        this.payments = [value, ...this.payments].slice(0, historyLimit);
       if (value.kind === "play" || value.kind === "incident") this.#stepSeq = value.walletSeq;
       this.#saw(value);
       if (!this.busy) this.#set({});
     }
   }
 
-  #set(change: Partial<Seat>): void {
+  #set(change: Partial<PlayState>): void {
     Object.assign(this, change);
     if (!this.busy) this.balanceMinor = this.#newest.balanceMinor;
     this.onChange();
