@@ -1,14 +1,14 @@
-# Three regions on one host, from the folders that `edgereel cluster init --out prod`
-# made beside this file, for a plan with addresses of this host.
+# Runs three regions on one host. First run `edgereel cluster init --out prod` in this
+# directory, with a plan that uses this host's addresses.
 #
-# EDGEREEL_USER is who owns them: "$(id -u):$(id -g)", or 0:0 for podman without root.
+# Set EDGEREEL_USER to the owner of prod: "$(id -u):$(id -g)", or 0:0 for rootless podman.
 name: edgereel
 
 x-node: &node
   image: edgereel
   build: {context: ., dockerfile: image/Containerfile}
-  user: ${EDGEREEL_USER:?set it to the owner of the folders, as UID:GID}
-  # Nodes and players meet at the addresses of the plan, on UDP and TCP.
+  user: ${EDGEREEL_USER:?set it to the owner of the node directories, as UID:GID}
+  # Nodes must be reachable at the plan's addresses over UDP and TCP.
   network_mode: host
   command: [node, --config, /var/lib/edgereel/node.yaml]
   restart: on-failure

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Makes a release from the last commit: for each architecture a static archive and a
-# Debian package, and SHA256SUMS of them all. The same commit, version and Go give the same
-# bytes. Needs Go, git, GNU tar and dpkg-deb.
+# Builds a release from HEAD: an archive with a static binary and a Debian package for each
+# architecture, and SHA256SUMS. The output is reproducible for the same commit, version and
+# Go toolchain. Needs Go, git, GNU tar and dpkg-deb.
 #
 #   deploy/release.sh 1.2.0                 into dist/
 #   deploy/release.sh 1.2.0 amd64           this architecture only
@@ -19,11 +19,11 @@ shift
 [ $# -gt 0 ] || set -- amd64 arm64
 
 commit=$(git rev-parse HEAD)
-SOURCE_DATE_EPOCH=$(git log -1 --format=%ct "$commit") # dpkg-deb heeds it as well
+SOURCE_DATE_EPOCH=$(git log -1 --format=%ct "$commit") # dpkg-deb also uses this
 export SOURCE_DATE_EPOCH
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-# What is committed, and nothing that lies beside it.
+# Build only from committed files.
 mkdir -p "$work/source" dist
 git archive "$commit" | tar -x -C "$work/source"
 
@@ -34,7 +34,7 @@ build() {
 		go build -trimpath -buildvcs=false -ldflags "-s -w -X $stamp.Release=$version -X $stamp.Revision=${commit:0:12}" -o "$2" ./cmd/edgereel)
 }
 
-# notices prints the licences of what is built into the program, which ask for it.
+# notices prints the licences and notices that must accompany the binary's dependencies.
 notices() {
 	local module folder file
 	{
@@ -49,13 +49,13 @@ notices() {
 	done
 }
 
-# archive FOLDER FILE: fixed order, times and owners.
+# archive DIR FILE writes a tarball with a fixed file order, timestamps and owners.
 archive() {
 	tar -C "$(dirname "$1")" --format=ustar --sort=name --mtime="@$SOURCE_DATE_EPOCH" --owner=0 --group=0 --numeric-owner \
 		-cf - "$(basename "$1")" | gzip -9n >"$2"
 }
 
-# package FOLDER ARCHITECTURE FILE makes a Debian package of an archive's files.
+# package DIR ARCHITECTURE FILE builds a Debian package from an archive's files.
 package() {
 	local root="$work/debian-$2" script
 	install -D -m 755 "$1/edgereel" "$root/usr/bin/edgereel"
@@ -77,8 +77,8 @@ package() {
 		Priority: optional
 		Homepage: https://github.com/edgereel/edgereel
 		Description: backend for slot games that survives the loss of a region
-		 One node of a cluster, as the service edgereel, and the program that
-		 operators, studios and auditors use.
+		 Contains the edgereel service, which runs one cluster node, and the
+		 command-line tool for operators, studios and auditors.
 	CONTROL
 	dpkg-deb --root-owner-group -Zgzip --build "$root" "$3" >/dev/null
 }

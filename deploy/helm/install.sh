@@ -1,7 +1,7 @@
 #!/bin/sh
-# Installs what tests the chart, and says what it did: helm, kubectl, and an API server
-# with its etcd. They go into the user's cache, where the tests look first, so that they
-# take the place of no etcd or kubectl that is in use. No service begins to run.
+# Installs the tools for the chart's tests: helm, kubectl, an API server and etcd. They go
+# into the user's cache directory, where the tests look first, so existing installations are
+# not replaced. No service is started.
 set -eu
 
 packages="kubernetes-server=1.34.3 kubernetes-client=1.34.3 kubernetes-helm=4.2.0 etcd=3.4.16"
@@ -16,15 +16,15 @@ if ! command -v ip >/dev/null; then
   echo "installed: iproute2"
 fi
 if [ "$(cat "$folder/installed" 2>/dev/null)" = "$packages" ]; then
-  echo "there already: $packages"
+  echo "already installed: $packages"
   exit
 fi
 if ! command -v micromamba >/dev/null; then
-  echo "cannot install without micromamba; wanted, of conda-forge: $packages" >&2
+  echo "cannot install without micromamba; required conda-forge packages: $packages" >&2
   exit 1
 fi
 rm -rf "$folder"
-# shellcheck disable=SC2086 # one word a package
+# shellcheck disable=SC2086 # split the list into packages
 micromamba create --yes --quiet --prefix "$folder" --override-channels --channel conda-forge $packages
 echo "$packages" >"$folder/installed"
 echo "installed in $folder: $packages"

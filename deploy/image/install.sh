@@ -1,7 +1,7 @@
 #!/bin/sh
-# Installs what tests the image and the package, and says what it did: podman, and with
-# "hosts" two things in the user's cache: conda-forge's Docker Compose, and a small Debian with
-# systemd for containers that stand for hosts.
+# Installs podman for the image and package tests. With the argument "hosts", it also
+# installs Docker Compose and a minimal Debian with systemd into the user's cache directory.
+# The tests use that Debian for containers that simulate hosts.
 set -eu
 
 sudo=
@@ -16,7 +16,7 @@ wanted() {
     echo "installed: $*"
     return
   done
-  echo "there already: $*"
+  echo "already installed: $*"
 }
 
 wanted podman runc iptables containernetworking-plugins
@@ -24,7 +24,7 @@ wanted podman runc iptables containernetworking-plugins
 
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/edgereel
 if [ -x "$cache/compose/bin/docker-compose" ]; then
-  echo "there already: Docker Compose in $cache/compose"
+  echo "already installed: Docker Compose in $cache/compose"
 else
   micromamba create -q -y -p "$cache/compose" --override-channels -c conda-forge docker-compose==5.5.1
   echo "installed: Docker Compose into $cache/compose"
@@ -32,7 +32,7 @@ fi
 
 folder=$cache/debian
 if [ -d "$folder" ]; then
-  echo "there already: Debian in $folder"
+  echo "already installed: Debian in $folder"
   exit
 fi
 wanted debootstrap

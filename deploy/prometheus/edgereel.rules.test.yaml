@@ -1,7 +1,7 @@
 # promtool test rules edgereel.rules.test.yaml
 #
-# Each test has nodes, shards or games that are well beside those that are not, and looks
-# before an alert is due and after it.
+# Each test mixes healthy and faulty nodes, shards or games, and evaluates the rules before
+# and after an alert should fire.
 
 rule_files: [edgereel.rules.yaml]
 evaluation_interval: 1m

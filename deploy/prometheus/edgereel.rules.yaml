@@ -1,14 +1,13 @@
-# Alerts of Edgereel. edgereel.rules.test.yaml shows each of them fire and not fire.
+# Edgereel's alert rules. edgereel.rules.test.yaml tests when each one fires.
 #
-# Each target needs the labels cluster, region and node: prometheus.yaml shows them.
-# severity is page where somebody has to act now, and ticket where a working day is soon
-# enough.
+# Each target needs the labels cluster, region and node; see prometheus.yaml. The severity
+# is "page" if someone must act now, and "ticket" if the next working day is soon enough.
 
 groups:
   - name: edgereel-players
     rules:
-      # The objective is that 99.9 % of all calls are answered: the budget is 0.001. A
-      # refusal for which the caller is to blame is an answer.
+      # The SLO is that 99.9% of calls succeed, so the error budget is 0.001. Errors caused
+      # by the caller do not count as failures.
       - record: edgereel:calls:rate2m
         expr: sum by (cluster) (rate(edgereel_refusals_total[2m]) or rate(edgereel_batch_operations_sum[2m]))
       - record: edgereel:failures:rate2m
@@ -20,7 +19,7 @@ groups:
           or 0 * edgereel:calls:rate2m
 
       - alert: EdgereelErrorBudgetBurns
-        # The month's budget would be gone in two days, or in five.
+        # At these burn rates, a month's error budget lasts two days or five days.
         expr: |
           (
             avg_over_time(edgereel:failures:rate2m[1h]) > 14.4 * 0.001 * avg_over_time(edgereel:calls:rate2m[1h])
@@ -32,8 +31,8 @@ groups:
           and avg_over_time(edgereel:failures:rate2m[1h]) * 3600 > 10
         labels: {severity: page}
         annotations:
-          summary: "Players of cluster {{ $labels.cluster }} get errors: {{ $value | humanize }} calls a second fail."
-          action: "`edgereel cluster status` names shards without a leader and replicas in trouble. The dashboard's refusals by code say what players are told."
+          summary: "Cluster {{ $labels.cluster }} is failing {{ $value | humanize }} calls per second."
+          action: "Run `edgereel cluster status` to find shards without a leader and unhealthy replicas. The dashboard shows the errors by code."
 
       - alert: EdgereelErrorBudgetLeaks
         expr: |
@@ -43,8 +42,8 @@ groups:
         for: 1h
         labels: {severity: ticket}
         annotations:
-          summary: "Cluster {{ $labels.cluster }} has failed more than one call in a thousand in the last days."
-          action: "Find the code that grows in the dashboard's refusals, then look for it in the nodes' logs."
+          summary: "More than 0.1% of the calls to cluster {{ $labels.cluster }} failed in the last three days."
+          action: "Find the rising error code on the dashboard, then search the nodes' logs for it."
 
       - alert: EdgereelNobodyPlays
         expr: |
@@ -53,13 +52,14 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "Nobody plays in cluster {{ $labels.cluster }} any more; before, there were {{ $value | humanize }} steps a second."
-          action: "Play yourself: `edgereel play --game GAME --rounds 20`. If that works, look for the cause between players and nodes: names, certificates, load balancers, the operator's own site."
+          summary: "Play has stopped in cluster {{ $labels.cluster }}. The previous rate was {{ $value | humanize }} steps per second."
+          action: "Run `edgereel play --game GAME --rounds 20`. If it works, check the path from players to the nodes: DNS, certificates, load balancers and the operator's site."
 
   - name: edgereel-shards
     rules:
       - alert: EdgereelNoLeader
-        # A leader that Prometheus does not reach shows by what the others apply.
+        # If replicas still apply operations, there is a leader that Prometheus cannot
+        # scrape.
         expr: |
           max by (cluster, shard) (edgereel_shard_sequence)
             unless on (cluster, shard) edgereel_shard_leads == 1
@@ -67,8 +67,8 @@ groups:
         for: 30s
         labels: {severity: page}
         annotations:
-          summary: "Shard {{ $labels.shard }} of cluster {{ $labels.cluster }} has no leader: its wallets stand still."
-          action: "`edgereel cluster status` names the nodes that are not reached. Start them, or mend the network between the regions: with a majority of its voters the shard goes on by itself. Only where a majority is lost for good: `edgereel cluster recover --help`."
+          summary: "Shard {{ $labels.shard }} of cluster {{ $labels.cluster }} has no leader, so its wallets are unavailable."
+          action: "Run `edgereel cluster status` to find the unreachable nodes. Start them or repair the network. The shard resumes automatically once it has a quorum. Only if the quorum is permanently lost, see `edgereel cluster recover --help`."
 
       - alert: EdgereelQuorumAtRisk
         expr: |
@@ -77,15 +77,15 @@ groups:
         for: 10m
         labels: {severity: page}
         annotations:
-          summary: "Shard {{ $labels.shard }} of cluster {{ $labels.cluster }} has no replica to spare: {{ $value }} of them are healthy."
-          action: "Bring the node back that `edgereel cluster status` does not reach. If its disk is lost: `edgereel cluster invite --help`."
+          summary: "Shard {{ $labels.shard }} of cluster {{ $labels.cluster }} has only {{ $value }} healthy replicas and cannot tolerate another failure."
+          action: "Run `edgereel cluster status` and restart the unreachable node. If its disk is lost, see `edgereel cluster invite --help`."
 
       - alert: EdgereelReplicaDiffers
         expr: edgereel_replica_differs == 1
         labels: {severity: page}
         annotations:
-          summary: "Shard {{ $labels.shard }} on {{ $labels.node }} holds something else than the other replicas, and has stopped."
-          action: "`edgereel cluster status` says since when, and what to do: as a rule, the node takes a fresh copy by itself after three minutes. Where no majority agrees, the shard stays stopped until a person names the right copy: `edgereel cluster keep-copy --help`. Then prove the ledger: `edgereel ledger verify`."
+          summary: "Shard {{ $labels.shard }} on {{ $labels.node }} has diverged from the other replicas and stopped."
+          action: "Run `edgereel cluster status` for details. The node normally replaces its replica automatically after three minutes. If no majority of replicas agrees, the shard stays stopped until you choose the correct one; see `edgereel cluster keep-copy --help`. Afterwards, run `edgereel ledger verify`."
 
       - alert: EdgereelReplicaBehind
         expr: |
@@ -95,7 +95,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "Shard {{ $labels.shard }} on {{ $labels.node }} is more than two minutes behind."
-          action: "`edgereel cluster status` says whether the replica stands still. Look at the node's disk, processor and log; if it lasts, restart the node."
+          action: "Run `edgereel cluster status` to see whether the replica has stalled. Check the node's disk, CPU and log. If the lag persists, restart the node."
 
   - name: edgereel-nodes
     rules:
@@ -106,26 +106,27 @@ groups:
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "Half of the nodes of {{ with $labels.cluster }}cluster {{ . }}{{ else }}all clusters{{ end }}, or more, do not answer Prometheus."
-          action: "`edgereel cluster status` asks them on another way. If they answer there, mend the way from Prometheus to their `addresses.admin`: until then no other alert can be trusted."
+          summary: "Prometheus cannot scrape at least half of the nodes of {{ with $labels.cluster }}cluster {{ . }}{{ else }}all clusters{{ end }}."
+          action: "Run `edgereel cluster status`. If the nodes respond, Prometheus cannot reach `addresses.admin`: check routes and firewalls. Other alerts are unreliable until this is fixed."
 
       - alert: EdgereelNodeDown
         expr: up == 0 and on (job, instance) last_over_time(edgereel_build_info[1w])
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "Node {{ $labels.node }} ({{ $labels.instance }}) does not answer."
-          action: "Start it, and read the last lines of its log. If it is gone for good: `edgereel cluster decommission NODE`."
+          summary: "Node {{ $labels.node }} ({{ $labels.instance }}) is not responding."
+          action: "Read the end of the node's log, and start the node. If it is permanently lost, run `edgereel cluster decommission NODE`."
 
       - alert: EdgereelNodeRestarts
         expr: changes(process_start_time_seconds[1h]) > 3 and on (job, instance) edgereel_build_info
         labels: {severity: ticket}
         annotations:
           summary: "Node {{ $labels.node }} has started {{ $value }} times within an hour."
-          action: "The last line of its log before each start says why it ended."
+          action: "Read the last log line before each restart to see why the node exited."
 
       - alert: EdgereelClockOff
-        # Against the median of the cluster: Prometheus' own clock does not matter.
+        # Clocks are compared with the cluster's median, so Prometheus's own clock does not
+        # matter.
         expr: |
           abs(
             (edgereel_clock_seconds - timestamp(edgereel_clock_seconds))
@@ -134,98 +135,101 @@ groups:
         for: 5m
         labels: {severity: ticket}
         annotations:
-          summary: "The clock of {{ $labels.node }} is off by {{ $value | humanizeDuration }}. From 2 s on it leads no shard."
-          action: "Repair the host's time service. If most clocks had jumped, and are right again: `edgereel cluster confirm-clocks --reason TEXT`."
+          summary: "The clock of {{ $labels.node }} is off by {{ $value | humanizeDuration }}. At 2 s, the node stops leading shards."
+          action: "Fix time synchronisation on the host. If most clocks jumped and are correct again, run `edgereel cluster confirm-clocks --reason TEXT`."
 
       - alert: EdgereelCertificateEnds
         expr: edgereel_certificate_expiry_seconds - time() < 21 * 86400
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "The certificate of {{ $labels.node }} ends in {{ $value | humanizeDuration }}."
-          action: "The node's log says why it is not renewed. Without `keys.authority`, `edgereel cluster certificate` issues the next one."
+          summary: "The certificate of {{ $labels.node }} expires in {{ $value | humanizeDuration }}."
+          action: "Check the node's log for the reason that renewal fails. If `keys.authority` is not set, renew manually with `edgereel cluster certificate`."
 
       - alert: EdgereelCertificateEndsNow
         expr: edgereel_certificate_expiry_seconds - time() < 2 * 86400
         for: 10m
         labels: {severity: page}
         annotations:
-          summary: "The certificate of {{ $labels.node }} ends in {{ $value | humanizeDuration }}. Then no other node talks to it."
-          action: "Stop the node and let it join again: `edgereel cluster invite --help`. Without `keys.authority`: `edgereel cluster certificate --help`."
+          summary: "The certificate of {{ $labels.node }} expires in {{ $value | humanizeDuration }}. Other nodes will then reject its connections."
+          action: "Stop the node and rejoin it; see `edgereel cluster invite --help`. If `keys.authority` is not set, see `edgereel cluster certificate --help`."
 
       - alert: EdgereelBrowserCertificateEnds
-        # Some are issued for a few days only, and are renewed with a third of them left.
+        # The threshold scales with the lifetime, because short-lived certificates are
+        # normally renewed when a third of it remains.
         expr: edgereel_browser_certificate_expiry_seconds - time() < clamp_max(edgereel_browser_certificate_life_seconds / 4, 21 * 86400)
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "The certificate that {{ $labels.node }} shows to browsers ends in {{ $value | humanizeDuration }}."
-          action: "Have its issuer renew `browser.cert` and `browser.key`. The node takes them, or logs why not."
+          summary: "The browser certificate of {{ $labels.node }} expires in {{ $value | humanizeDuration }}."
+          action: "Renew `browser.cert` and `browser.key` with their issuer. The node reloads them automatically and logs any error."
 
       - alert: EdgereelBrowserCertificateEndsNow
         expr: edgereel_browser_certificate_expiry_seconds - time() < clamp_max(edgereel_browser_certificate_life_seconds / 10, 2 * 86400)
         for: 10m
         labels: {severity: page}
         annotations:
-          summary: "The certificate that {{ $labels.node }} shows to browsers ends in {{ $value | humanizeDuration }}. Then no browser plays there."
+          summary: "The browser certificate of {{ $labels.node }} expires in {{ $value | humanizeDuration }}. Browsers will then refuse to connect."
           action: "Renew `browser.cert` and `browser.key` now."
 
   - name: edgereel-keys
     rules:
       - alert: EdgereelAuthorityEnds
-        # Early, since every client needs the next one's certificate.
+        # This fires early because every client needs the new CA certificate.
         expr: min by (cluster) (edgereel_authority_expiry_seconds) - time() < 90 * 86400
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "The authority of {{ $labels.cluster }} ends in {{ $value | humanizeDuration }}."
-          action: "`edgereel cluster rotate authority`, then give all clients the new file. Without `keys.authority`: `edgereel cluster certificate --help`."
+          summary: "The CA of {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}."
+          action: "Run `edgereel cluster rotate authority`, then distribute the new CA certificate to all clients. If `keys.authority` is not set, see `edgereel cluster certificate --help`."
 
       - alert: EdgereelAuthorityEndsNow
         expr: min by (cluster) (edgereel_authority_expiry_seconds) - time() < 7 * 86400
         for: 10m
         labels: {severity: page}
         annotations:
-          summary: "The authority of {{ $labels.cluster }} ends in {{ $value | humanizeDuration }}. Then no node talks to another."
-          action: "`edgereel cluster rotate authority` now: it needs nodes that still trust each other."
+          summary: "The CA of {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}. Nodes will then reject each other's connections."
+          action: "Run `edgereel cluster rotate authority` now. Rotation is not possible after the CA expires."
 
       - alert: EdgereelTokenEnds
-        # All nodes go by one record. One that is behind has not heard of the successor.
+        # All nodes report from the same trust record. Use the maximum, because a lagging
+        # node may not know of a replacement token yet.
         expr: max by (cluster, role) (edgereel_token_expiry_seconds) - time() < 14 * 86400
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "A holder's last {{ $labels.role }} token for {{ $labels.cluster }} ends in {{ $value | humanizeDuration }}."
-          action: "`edgereel cluster trust --json` says whose; if none fits, it is that of `cluster.json`. Hand out a new one with the same roles (`edgereel cluster token --help`), or `edgereel cluster revoke holder NAME`."
+          summary: "A holder's last {{ $labels.role }} token for {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}."
+          action: "Find the token's holder with `edgereel cluster trust --json`. If none matches, it is the token in `cluster.json`. Issue a new token with the same roles (`edgereel cluster token --help`), or run `edgereel cluster revoke holder NAME` if it is no longer needed."
 
       - alert: EdgereelTokenEndsNow
         expr: max by (cluster, role) (edgereel_token_expiry_seconds{role=~"admin|operator"}) - time() < 2 * 86400
         for: 10m
         labels: {severity: page}
         annotations:
-          summary: "A holder's last {{ $labels.role }} token for {{ $labels.cluster }} ends in {{ $value | humanizeDuration }}. Then an administrator is locked out, or an operator's players are."
-          action: "Replace it now. If you are locked out, make a token with `--config`, and with that one a logged one: alerts see no other."
+          summary: "A holder's last {{ $labels.role }} token for {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}. An administrator or an operator's players will then be locked out."
+          action: "Replace the token now. If you are locked out, run `edgereel cluster token` with `--config` on a voter's host. Use that token to issue another through the cluster, because alerts do not track tokens issued offline."
 
       - alert: EdgereelKeyProviderDown
         expr: edgereel_key_provider_up == 0
         for: 2m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.provider }} does not unwrap the keys of {{ $labels.node }}."
-          action: "`edgereel node wrap --config FILE` on the node's host says why, and what to do."
+          summary: "{{ $labels.provider }} cannot decrypt the keys of {{ $labels.node }}."
+          action: "Run `edgereel node wrap --config FILE` on the node's host to see the provider's error."
 
       - alert: EdgereelKeysLocked
         expr: max without (provider) (edgereel_key_provider_up) == 0
         for: 2m
         labels: {severity: page}
         annotations:
-          summary: "No provider unwraps the keys of {{ $labels.node }}. It runs, and would not start again."
-          action: "Do not restart or upgrade the node. `edgereel node wrap --config FILE` on its host says what each provider lacks."
+          summary: "No key provider can decrypt the keys of {{ $labels.node }}. The node is running, but would fail to restart."
+          action: "Do not restart or upgrade the node. Run `edgereel node wrap --config FILE` on its host to see each provider's error."
 
   - name: edgereel-disks
     rules:
       - alert: EdgereelDiskFull
-        # A few minutes foretell nothing: a new node takes its first copy in them.
+        # The prediction needs an hour of data, because a new node's initial sync distorts
+        # the trend.
         expr: |
           edgereel_disk_free_bytes < 2 ^ 30
             or predict_linear(edgereel_disk_free_bytes[1h], 4 * 3600) < 2 ^ 30 and edgereel_disk_free_bytes offset 1h
@@ -233,7 +237,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "The disk of {{ $labels.node }} is full, or will be within four hours."
-          action: "Free room on it or enlarge it; `edgereel cluster drain NODE` first if the node has to stop. Below 1 GiB it leads no shard, below 256 MiB it refuses new work."
+          action: "Free up disk space or enlarge the disk. If you must stop the node, run `edgereel cluster drain NODE` first. A node stops leading shards below 1 GiB of free space, and rejects new work below 256 MiB."
 
       - alert: EdgereelDiskFills
         expr: predict_linear(edgereel_disk_free_bytes[1d], 7 * 86400) < 2 ^ 30 and edgereel_disk_free_bytes offset 6h
@@ -241,7 +245,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The disk of {{ $labels.node }} will be full within a week."
-          action: "Enlarge it, or have old journal segments moved away: `storage.archive` in its node.yaml."
+          action: "Enlarge the disk, or set `storage.archive` in node.yaml to move old journal segments elsewhere."
 
       - alert: EdgereelDiskStalls
         expr: |
@@ -249,18 +253,18 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations:
-          summary: "One sync in a hundred takes the disk of {{ $labels.node }} {{ $value | humanizeDuration }} or longer."
-          action: "Find what else writes to the disk, or replace it. `edgereel cluster drain NODE` has others lead until then."
+          summary: "The p99 fsync latency on {{ $labels.node }} is {{ $value | humanizeDuration }}."
+          action: "Check for other processes that write to the disk, or replace it. Meanwhile, run `edgereel cluster drain NODE` to move leadership to other nodes."
 
       - alert: EdgereelDiskDamages
         expr: increase(edgereel_damaged_segments_total[1d]) > 0 or increase(edgereel_damaged_blobs_total[1d]) > 0
         labels: {severity: ticket}
         annotations:
-          summary: "Files on the disk of {{ $labels.node }} have changed by themselves."
-          action: "Nothing is lost: the node takes what is damaged from the others. Test the disk and the memory of the host, and replace what is broken."
+          summary: "{{ $labels.node }} has found corrupt files on its disk."
+          action: "The node repairs corrupt files from other replicas. Test the host's disk and memory, and replace any faulty hardware."
 
-  # The counter of a game is not there before it has counted once. Then it has not
-  # increased, but is new.
+  # A game's counter does not exist until its first increment, which increase() misses.
+  # These rules therefore also match new series.
   - name: edgereel-games
     rules:
       - alert: EdgereelGameReturnsWrong
@@ -271,8 +275,8 @@ groups:
           )
         labels: {severity: page}
         annotations:
-          summary: "The live version of {{ $labels.game }} does not pay as its report says."
-          action: "`edgereel studio releases GAME` names the live version, `edgereel studio release GAME@VERSION` what was counted. Decide with the studio; an administrator takes it back: `edgereel studio rollback --help`."
+          summary: "The payouts of the live version of {{ $labels.game }} do not match its release report."
+          action: "Find the live version with `edgereel studio releases GAME`, and its statistics with `edgereel studio release GAME@VERSION`. Decide with the studio whether an administrator should roll it back; see `edgereel studio rollback --help`."
 
       - alert: EdgereelCanaryTakenBack
         expr: |
@@ -282,8 +286,8 @@ groups:
           )
         labels: {severity: ticket}
         annotations:
-          summary: "The cluster has taken a canary of {{ $labels.game }} back."
-          action: "`edgereel studio release GAME@VERSION` says why. Tell the studio."
+          summary: "A canary release of {{ $labels.game }} was rolled back automatically."
+          action: "Run `edgereel studio release GAME@VERSION` to see the reason, and inform the studio."
 
       - alert: EdgereelGameFails
         expr: |
@@ -294,7 +298,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The module of {{ $labels.game }} has failed in players' rounds."
-          action: "`edgereel round list` shows the rounds that are frozen; two persons end each: `edgereel round resolve --help`. Tell the studio."
+          action: "Find the frozen rounds with `edgereel round list`. Two approvers must resolve each one; see `edgereel round resolve --help`. Inform the studio."
 
       - alert: EdgereelGameMissing
         expr: edgereel_modules{state="missing"} > 0
@@ -302,4 +306,4 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.node }} cannot load {{ $value }} games."
-          action: "`edgereel cluster status` says which, and why."
+          action: "Run `edgereel cluster status` to see which games are affected and why."

@@ -1,10 +1,10 @@
 #!/bin/sh
-# Installs prometheus and promtool, which test the alerts, and says what it did. Debian has
-# them in one package; only the programs are taken out, so that no service begins to run.
+# Installs prometheus and promtool for the alert tests. It extracts only the binaries from
+# the Debian package, so no service is started.
 set -eu
 
 if command -v promtool >/dev/null && command -v prometheus >/dev/null; then
-  echo "there already: prometheus, promtool"
+  echo "already installed: prometheus, promtool"
   exit
 fi
 if ! command -v apt-get >/dev/null; then
@@ -16,7 +16,7 @@ sudo=
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 cd "$folder"
-# The lists of a fresh machine are empty, and a mirror may be slow for a moment.
+# A new machine has no package lists yet, and a mirror may be temporarily slow.
 tries=0
 until apt-get -qq -o APT::Sandbox::User="$(id -un)" download prometheus >log 2>&1; do
   tries=$((tries + 1))

@@ -1,4 +1,5 @@
-# A Prometheus that watches one cluster: put your nodes in, or copy the parts into yours.
+# An example configuration for one cluster. Replace the targets with your nodes, or copy
+# these sections into your own configuration.
 
 global:
   scrape_interval: 15s
@@ -8,7 +9,8 @@ rule_files: [edgereel.rules.yaml]
 
 scrape_configs:
   - job_name: edgereel
-    # The targets are `addresses.admin` of each node.yaml. Alerts and dashboard go by the labels.
+    # Each target is a node's `addresses.admin`. The alerts and the dashboard need these
+    # labels.
     static_configs:
       - {targets: ["10.0.1.5:7444"], labels: {cluster: prod, region: eu-west, node: eu-west-1}}
       - {targets: ["10.0.2.5:7444"], labels: {cluster: prod, region: us-east, node: us-east-1}}

@@ -1,12 +1,12 @@
 #!/bin/sh
-# Installs conda-forge's Vault where the tests of wrapped keys look for it, and says what
-# it did. It is for tests only: no service begins to run, and nothing of it is shipped.
+# Installs Vault from conda-forge for the tests of wrapped keys. No service is started, and
+# Vault is not part of a release.
 set -eu
 
 version=2.0.1
 folder=${XDG_CACHE_HOME:-$HOME/.cache}/edgereel/vault
 if [ -x "$folder/bin/vault" ] && ls "$folder/conda-meta/vault-$version"-*.json >/dev/null 2>&1; then
-  echo "there already: vault $version in $folder"
+  echo "already installed: vault $version in $folder"
   exit
 fi
 if ! command -v micromamba >/dev/null; then

@@ -191,7 +191,7 @@ const (
 // TestAlerts_SayWhatToDo: each alert says how urgent it is, where it is and what to do,
 // and the manual has all of them.
 func TestAlerts_SayWhatToDo(t *testing.T) {
-	table := "| alert | | what to do |\n|---|---|---|\n"
+	table := "| Alert | Severity | What to do |\n|---|---|---|\n"
 	for _, r := range readRules(t) {
 		if r.Alert == "" {
 			continue

@@ -17,12 +17,12 @@ var (
 	lineOfNode  = regexp.MustCompile(`(?m)^edgereel node [^&\n]*prod/nodes/([\w-]+)/[^&\n]*`)
 )
 
-// The manual's "Begin", with a network namespace and a working folder for each host. A
+// The manual's "Create a cluster", with a network namespace and a working folder for each host. A
 // command that names a node's folder is typed on its host, any other by the administrators.
 func TestLong_BeginOnThreeHosts(t *testing.T) {
 	tier.Long(t)
 	bin, hub := program(t), newHub(t)
-	section := manualSection(t, "Begin")
+	section := manualSection(t, "Create a cluster")
 	admin, hosts, readers := newReader(t, bin), map[string]netHost{}, map[string]*reader{}
 	for i, n := range plannedNode.FindAllStringSubmatch(section, -1) {
 		ip := fmt.Sprint("192.0.2.", 11+i)

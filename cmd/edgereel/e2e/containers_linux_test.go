@@ -22,7 +22,7 @@ type site struct {
 	admin *reader
 	// podman is the folder of its storage and settings.
 	podman string
-	// blocks are those of the manual's "As a service".
+	// blocks are those of the manual's "Run as a service".
 	blocks []string
 }
 
@@ -52,14 +52,14 @@ func newSite(t *testing.T, addressOf func(s *site, node, planned string) string)
 	in(t, source, "cp", "-r", "dist/.", s.admin.home)
 	s.ownPodman()
 
-	begin := manualSection(t, "Begin")
+	begin := manualSection(t, "Create a cluster")
 	for _, n := range plannedNode.FindAllStringSubmatch(begin, -1) {
 		begin = strings.ReplaceAll(begin, n[2], addressOf(s, n[1], n[2]))
 	}
 	s.sh(shellBlock.FindStringSubmatch(begin)[1])
 	s.sh(`for file in prod/nodes/*/node.yaml; do echo 'limits: {rtp_margin: "0.1"}' >>"$file"; done`) // a push is checked in seconds
 	s.admin.env = append(s.admin.env, "EDGEREEL_CLUSTER="+filepath.Join(s.admin.home, "prod", "cluster.json"))
-	for _, b := range shellBlock.FindAllStringSubmatch(manualSection(t, "As a service"), -1) {
+	for _, b := range shellBlock.FindAllStringSubmatch(manualSection(t, "Run as a service"), -1) {
 		s.blocks = append(s.blocks, b[1])
 	}
 	if len(s.blocks) != 2 {

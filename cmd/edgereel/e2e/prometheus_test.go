@@ -30,8 +30,8 @@ func TestLong_Prometheus(t *testing.T) {
 
 	// These have nothing to show while all is well.
 	empty := []string{
-		"Alerts", "Refusals a second, by code", "Nodes that do not answer", "Replicas that differ", "Replicas that stand still",
-		"Live versions that do not", "Return of canaries", "Steps whose module failed",
+		"Alerts", "Errors per second by code", "Unreachable nodes", "Diverged replicas", "Stalled replicas",
+		"Payout alarms of live versions", "Canary RTP", "Module failures",
 	}
 	var dashboard struct {
 		Panels []struct {

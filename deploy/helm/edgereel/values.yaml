@@ -1,29 +1,32 @@
-# The text of the plan that `edgereel cluster init` was given: --set-file plan=plan.yaml
+# The plan that you passed to `edgereel cluster init`: --set-file plan=plan.yaml
 plan: ""
 # The region of the plan whose nodes this release runs.
 region: ""
-# NAME@sha256:DIGEST. With a tag, a restart could change a voter's program.
+# NAME@sha256:DIGEST. Tags are rejected, because a restart could then change a voter's
+# binary.
 image: ""
 imagePullSecrets: []
 
 voters:
-  # How many a drain of hosts may evict, 0 or 1. A budget sees one Kubernetes cluster:
-  # with 1, drains in several regions at once can take the majority.
+  # The number of voters that a drain may evict, 0 or 1. The budget covers only one
+  # Kubernetes cluster, so with 1, simultaneous drains in several regions can break the
+  # quorum.
   maxUnavailable: 0
-  # Both request and limit. The check of a pushed game may take 3 GiB beside the node.
+  # Used as both request and limit. Checking a pushed game can use an additional 3 GiB.
   resources: {cpu: "2", memory: 8Gi}
-  # An empty class is the default one. ReadWriteOncePod needs a CSI driver.
+  # An empty class selects the default StorageClass. ReadWriteOncePod needs a CSI driver. To
+  # change the size after installation, see docs/kubernetes.md.
   storage: {size: 100Gi, class: "", accessMode: ReadWriteOncePod}
   priorityClassName: ""
   nodeSelector: {}
   tolerations: []
-  # More variables, in a container's form, such as EDGEREEL_TELEMETRY_LOG_LEVEL.
+  # Additional entries for the container's `env`, such as EDGEREEL_TELEMETRY_LOG_LEVEL.
   env: []
 
 edges:
-  # The fewest that run. The most are those that the plan has in this region.
+  # The minimum number of edges. The maximum is the number that the plan has in this region.
   min: 1
-  # The use of the processor, in percent of resources.cpu, above which more are started.
+  # The autoscaler's target CPU utilisation, as a percentage of resources.cpu.
   targetCPU: 60
   resources: {cpu: "1", memory: 1Gi}
   storage: {size: 4Gi, class: "", accessMode: ReadWriteOncePod}
@@ -32,19 +35,20 @@ edges:
   tolerations: []
   env: []
 
-# Each node has a Service at its address in the plan, for UDP and TCP. An IP is asked for
-# as the Service's own; a name is given to external-dns, or is yours to point there.
+# Each node has a UDP and TCP Service at its address in the plan. An IP address is requested
+# as the Service's IP. A DNS name is published through external-dns; without external-dns,
+# create the record yourself.
 service:
-  # ClusterIP is for networks in which players and the other regions reach such addresses.
+  # Use ClusterIP only if players and the other regions can reach cluster IPs.
   type: LoadBalancer
   annotations: {}
-  # More for single nodes, by their names: {eu-west-1: {KEY: VALUE}}.
+  # Additional annotations by node name: {eu-west-1: {KEY: VALUE}}.
   nodeAnnotations: {}
 
 networkPolicy:
-  # Who may read metrics at port 7444, which asks for no token, as a policy's `from`.
-  # Empty is nobody.
+  # NetworkPolicy `from` entries for port 7444, which serves metrics without authentication.
+  # An empty list denies all access.
   adminFrom: []
-  # Where nodes may go besides DNS and the ports of the plan, as a policy's `egress`:
-  # a key service, a collector of traces.
+  # Additional NetworkPolicy `egress` rules, such as for a key provider or a trace
+  # collector. DNS and the plan's ports are always allowed.
   egress: []

@@ -1,11 +1,11 @@
 {{/*
-What the pods of voters and edges have in common. It takes the chart as "root", the values
-of the role as "values", and as "nodes" those that a pod of this kind can be.
+The pod specification that voters and edges share. "root" is the chart's context, "values"
+is the role's values, and "nodes" lists the nodes that the pod may run.
 */}}
 {{- define "edgereel.pod" -}}
 serviceAccountName: {{ .root.Release.Name }}
 automountServiceAccountToken: false
-{{- /* The variables of a Service named edgereel-... could be read as keys of node.yaml. */}}
+{{- /* The variables for a Service named edgereel-... could be mistaken for node.yaml overrides. */}}
 enableServiceLinks: false
 terminationGracePeriodSeconds: 60
 {{- with .root.Values.imagePullSecrets }}
@@ -22,7 +22,7 @@ securityContext:
   runAsUser: 65532
   runAsGroup: 65532
   fsGroup: 65532
-  {{- /* Otherwise each start opens the keys on the volume to the group, and a node refuses such keys. */}}
+  {{- /* Otherwise each start makes the keys on the volume group-readable, and the node rejects them. */}}
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
 containers:
@@ -37,7 +37,7 @@ containers:
       - {name: EDGEREEL_ADDRESSES_ADMIN, value: "0.0.0.0:7444"}
       {{- range .values.env }}
       {{- if has .name (list "POD_NAME" "EDGEREEL_DATA" "EDGEREEL_ADDRESSES_PUBLIC" "EDGEREEL_ADDRESSES_ADMIN") }}
-        {{- fail (printf "env: the chart sets %s itself; leave it out" .name) }}
+        {{- fail (printf "env: the chart sets %s itself; remove it from env" .name) }}
       {{- end }}
       - {{ toJson . }}
       {{- end }}
@@ -45,7 +45,7 @@ containers:
       - {name: quic, containerPort: 7443, protocol: UDP}
       - {name: https, containerPort: 7443, protocol: TCP}
       - {name: admin, containerPort: 7444, protocol: TCP}
-    {{- /* A long log may take an hour. Only readiness depends on other nodes. */}}
+    {{- /* Allow an hour to replay a long log. Only readiness depends on other nodes. */}}
     startupProbe: {httpGet: {path: /healthz/startup, port: admin}, periodSeconds: 2, failureThreshold: 1800}
     livenessProbe: {httpGet: {path: /healthz/live, port: admin}, periodSeconds: 10, timeoutSeconds: 5}
     readinessProbe: {httpGet: {path: /healthz/ready, port: admin}, periodSeconds: 2, timeoutSeconds: 2}
@@ -65,13 +65,13 @@ containers:
       {{- end }}
 volumes:
   - {name: tmp, emptyDir: {}}
-  {{- /* Whole Secrets, whatever files a folder has. 288 is the mode 0440. */}}
+  {{- /* Mount every file of each Secret. 288 is the mode 0440. */}}
   {{- range .nodes }}
   - {name: {{ .name }}, secret: {secretName: {{ .name }}, defaultMode: 288}}
   {{- end }}
 {{- end -}}
 
-{{/* A volume that outlasts pod and release. It takes the storage of a role. */}}
+{{/* A volume claim that outlives the pod and the release. The argument is a role's storage values. */}}
 {{- define "edgereel.claim" -}}
 persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Retain}
 volumeClaimTemplates:

@@ -1,6 +1,6 @@
 {{- /*
-One StatefulSet for the region's edges: pod 0 is the first in the plan, pod 1 the second.
-Each has the folders of all of them, and finds its own by its name.
+One StatefulSet runs the region's edges. Pod 0 is the first edge in the plan, pod 1 the
+second, and so on. Each pod mounts the Secrets of all edges and selects its own by pod name.
 */}}
 {{- $edges := (include "edgereel.region" . | fromJson).edges }}
 {{- $labels := printf "%s\napp.kubernetes.io/component: edge" (include "edgereel.labels" .) }}
@@ -18,7 +18,7 @@ metadata:
   name: {{ .Release.Name }}-edge
   labels: {{- $labels | nindent 4 }}
 spec:
-  {{- /* No replicas: an upgrade would undo what the autoscaler did. */}}
+  {{- /* replicas is omitted so that an upgrade does not override the autoscaler. */}}
   serviceName: {{ .Release.Name }}
   podManagementPolicy: Parallel
   updateStrategy: {type: RollingUpdate}
@@ -30,7 +30,7 @@ spec:
       labels: {{- $labels | nindent 8 }}
     spec:
       {{- include "edgereel.pod" (dict "root" . "values" .Values.edges "nodes" $edges) | nindent 6 }}
-      {{- /* Where all edges name zones they are spread over these, in any order. */}}
+      {{- /* If every edge has a zone, the pods are spread across those zones in any order. */}}
       {{- if not (has "" $zones) }}
       affinity: {{- include "edgereel.zones" $zones | nindent 8 }}
       {{- end }}

@@ -1,4 +1,4 @@
-{{- /* It has no role and no token: a node cannot ask Kubernetes for another's Secret. */}}
+{{- /* The account has no role or token, so a node cannot read another node's Secret through the API. */}}
 apiVersion: v1
 kind: ServiceAccount
 metadata:

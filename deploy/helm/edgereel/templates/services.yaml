@@ -1,5 +1,5 @@
 {{- $region := include "edgereel.region" . | fromJson }}
-{{- /* Gives the pods their names, and Prometheus its targets. */}}
+{{- /* This headless Service provides the pods' DNS names and the targets for Prometheus. */}}
 apiVersion: v1
 kind: Service
 metadata:
@@ -11,7 +11,7 @@ spec:
   selector: {{- include "edgereel.labels" . | nindent 4 }}
   ports:
     - {name: admin, port: 7444, targetPort: admin, protocol: TCP}
-{{- /* One for each node: players and nodes choose whom they speak to. */}}
+{{- /* Each node has its own Service, because clients and peers connect to specific nodes. */}}
 {{- range concat $region.voters $region.edges }}
 {{- $isIP := regexMatch "^[0-9.]+$|:" .host }}
 {{- $balanced := eq $.Values.service.type "LoadBalancer" }}

@@ -1,4 +1,4 @@
-{{- /* A StatefulSet for each voter: the pods of one would share Secrets and zones. */}}
+{{- /* Each voter has its own StatefulSet, because pods in one set would share Secrets and zones. */}}
 {{- $voters := (include "edgereel.region" . | fromJson).voters }}
 {{- $labels := printf "%s\napp.kubernetes.io/component: voter" (include "edgereel.labels" .) }}
 {{- range $voters }}
@@ -52,7 +52,7 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 spec:
   maxUnavailable: {{ .Values.voters.maxUnavailable }}
-  {{- /* Without a leader no voter is ready, and just then each one is needed. */}}
+  {{- /* No voter is ready while there is no leader. Evicting one then would make it harder to regain a quorum. */}}
   unhealthyPodEvictionPolicy: IfHealthyBudget
   selector:
     matchLabels: {{- $labels | nindent 6 }}
