@@ -174,7 +174,7 @@ func TestLong_LiveWithin(t *testing.T) {
 	tier.Long(t)
 	d := startDev(t, "edgereel-faults")
 	status, err := exec.CommandContext(t.Context(), filepath.Join(d.bin, "edgereel"), "cluster", "status", "--cluster", d.file).Output()
-	if err != nil || strings.Count(string(status), "is a build for trials") != 3 {
+	if err != nil || strings.Count(string(status), "runs a test build") != 3 {
 		t.Errorf("%v\n%s", err, status)
 	}
 	full, slow := d.scenario("disk_full", "us-east-1", ""), d.scenario("disk_slow", "us-east-1", ", with: {by: 300ms}")

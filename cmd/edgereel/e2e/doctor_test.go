@@ -58,14 +58,14 @@ func TestLong_Doctor(t *testing.T) {
 	}{
 		{"killed", "^node us-1.*no process", signal(syscall.SIGKILL, "us-1")},
 		{"stopped", "^node us-1.*no process", signal(syscall.SIGTERM, "us-1")},
-		{"frozen", "^node us-1.*does not answer", signal(syscall.SIGSTOP, "us-1")},
+		{"frozen", "^node us-1.*does not respond", signal(syscall.SIGSTOP, "us-1")},
 		{"no majority", "^node (us|ap)-1.*no process", signal(syscall.SIGKILL, "us-1", "ap-1")},
 		{"all down", "^node .*no process", signal(syscall.SIGKILL, founders...)},
 		{"clock ahead", "^clock of us-1", inject(faults.ClockJump, map[string]string{"by": "10m"})},
 		{"clock behind", "^clock of us-1", inject(faults.ClockJump, map[string]string{"by": "-10m"})},
 		{"clock drifts", "^clock of us-1", inject(faults.ClockDrift, map[string]string{"ppm": "400000"})},
 		{"disk fills", "^disk of us-1.*free", inject(faults.DiskShort, map[string]string{"left_mb": "100"})},
-		{"disk slow", "^disk of us-1.*durable", inject(faults.DiskSlow, map[string]string{"by": "200ms"})},
+		{"disk slow", "^disk of us-1.*fsync takes", inject(faults.DiskSlow, map[string]string{"by": "200ms"})},
 		{"disk hangs", "^(node|disk of) us-1", inject(faults.DiskHang, nil)},
 		{"disk fails", "^node us-1.*no process", inject(faults.FsyncError, nil)},
 		{"certificate ends", "^certificate of us-1", func(h *hosts) {
@@ -83,7 +83,7 @@ func TestLong_Doctor(t *testing.T) {
 			h.ok(h.runAny("cluster", "login", h.ok(h.run("cluster", "token", "bob", "--role", "admin", "--login"))))
 			h.ok(h.runAny("cluster", "revoke", "holder", "acme"))
 		}},
-		{"other authority", "^cluster file.*another authority", func(h *hosts) {
+		{"other authority", "^cluster file.*not signed by the CA", func(h *hosts) {
 			other, err := provision.NewAuthority("prod", time.Now())
 			h.must(errors.Join(err, os.WriteFile(provision.Folder(h.dir).CA(), other.CertPEM(), 0o600)))
 		}},

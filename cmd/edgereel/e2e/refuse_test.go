@@ -66,7 +66,7 @@ func TestBadInput(t *testing.T) {
 		}
 	}
 	// A cluster that nobody named is named where it does not know something.
-	named := "the last dev's cluster, " + filepath.Join(c.dir, "cluster.json")
+	named := "the default cluster, " + filepath.Join(c.dir, "cluster.json")
 	if r := c.runAny("wallet", "show", strings.Repeat("0", 32)); r.code != 1 || !strings.Contains(r.stderr, named) {
 		t.Errorf("without --cluster an unknown wallet is told %d %s", r.code, r.stderr)
 	}

@@ -22,16 +22,16 @@ func TestJoinTokens(t *testing.T) {
 	join := func(word, folder string, flags ...string) result {
 		return h.runAny(append([]string{"node", "join", word, "--out", h.path(folder)}, flags...)...)
 	}
-	h.refused(h.runAny("cluster", "init", "--plan", "plan.yaml", "--out", "again"), "of cluster prod runs at")
+	h.refused(h.runAny("cluster", "init", "--plan", "plan.yaml", "--out", "again"), "of cluster prod is already running at")
 	short := h.invite("eu-e9", "edge", "--for", "1s")
 	h.rotate("seeds")
-	h.refused(join(short, "eu-e9"), "the join token ended")
+	h.refused(join(short, "eu-e9"), "the join token expired")
 	h.refused(h.run("cluster", "invite", "us-1", "--role", "voter", "--region", "us", "--address", h.address("us-1"), "--within", "2s"), "us-1 is running")
 	h.refused(h.run("cluster", "invite", "us-2", "--role", "voter", "--region", "us", "--address", h.address("us-1")), "is the address of us-1")
 
 	replaced, word := h.invite("eu-e1", "edge"), h.invite("eu-e1", "edge")
 	h.refused(join(replaced, "eu-e1"), "invitation_ended")
-	h.refused(join(word[:len(word)/2], "eu-e1"), "cut off")
+	h.refused(join(word[:len(word)/2], "eu-e1"), "is truncated")
 	h.refused(join(word, "eu-1"), "name another folder")
 	// A join that fails after the cluster has answered is repeated, but only by the same host.
 	h.refused(join(word, "eu-e1", "--admin", "nowhere"), "repeat the command")
@@ -45,7 +45,7 @@ func TestJoinTokens(t *testing.T) {
 			t.Errorf("an edge has %q", found)
 		}
 	}
-	h.refused(h.runAny("cluster", "token", "eve", "--role", "admin", "--config", h.path("eu-e1", "node.yaml")), "no key that signs")
+	h.refused(h.runAny("cluster", "token", "eve", "--role", "admin", "--config", h.path("eu-e1", "node.yaml")), "no token signing key")
 
 	began := time.Now()
 	h.ok(h.run("cluster", "revoke", "node", "eu-e1"))

@@ -1,6 +1,7 @@
-// Package clusterfile is cluster.json: what a client needs to reach a cluster.
-// `edgereel dev` writes it, every other verb reads it. It holds tokens, so it
-// is written readable by its owner alone.
+// Package clusterfile reads and writes cluster.json, which holds the addresses, CA and
+// tokens that a client needs to reach a cluster. `edgereel dev`, `edgereel cluster
+// init` and `edgereel cluster login` write it. Because it contains tokens, only its
+// owner may read it.
 package clusterfile
 
 import (
@@ -17,26 +18,26 @@ import (
 	"github.com/edgereel/edgereel/internal/durable"
 )
 
-// Schema numbers the form of the file.
+// Schema is the version of the file format.
 const Schema = 1
 
-// EnvName names the file where no flag does.
+// EnvName is the environment variable that selects the file if --cluster is not set.
 const EnvName = "EDGEREEL_CLUSTER"
 
-// File is one cluster as its clients see it.
+// File is the content of a cluster file.
 type File struct {
 	Schema int `json:"schema"`
-	// CA is the path of the authority's certificate; a relative one starts at
-	// the file's folder.
+	// CA is the path of the CA certificate. A relative path is resolved against the
+	// directory of the cluster file.
 	CA            string   `json:"ca"`
 	Nodes         []Node   `json:"nodes"`
 	Players       []Player `json:"players"`
 	OperatorToken string   `json:"operator_token"`
-	// StudioToken is for a studio that is no operator; empty means that the
-	// operator's serves.
+	// StudioToken is the token for release commands. If it is empty, they use
+	// OperatorToken.
 	StudioToken string `json:"studio_token,omitempty"`
-	// Studio is who signs where no flag says so, and StudioKey the file of its
-	// private key; a relative one starts at the file's folder.
+	// Studio is the default studio that signs releases, and StudioKey is the path of
+	// its private key. A relative path is resolved as for CA.
 	Studio    string `json:"studio,omitempty"`
 	StudioKey string `json:"studio_key,omitempty"`
 
@@ -44,7 +45,8 @@ type File struct {
 	Path string `json:"-"`
 }
 
-// Node is one node's public and admin address, host:port.
+// Node describes one node. API and Admin are its public and admin addresses, as
+// host:port.
 type Node struct {
 	Node   string `json:"node"`
 	Region string `json:"region"`
@@ -60,8 +62,8 @@ type Player struct {
 	Token  string `json:"token"`
 }
 
-// Read reads and checks a file. Fields it does not know are a newer build's and
-// are ignored.
+// Read reads and validates a cluster file. It ignores unknown fields, which a newer
+// version may have written.
 func Read(path string) (*File, error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) && stopped(path) {
@@ -91,7 +93,7 @@ func Open(flag string) (*File, error) {
 
 func (f *File) check() error {
 	if f.Schema != Schema {
-		return fmt.Errorf("schema is %d, this build reads %d", f.Schema, Schema)
+		return fmt.Errorf("schema is %d, but this version reads only schema %d", f.Schema, Schema)
 	}
 	if f.CA == "" || len(f.Nodes) == 0 {
 		return errors.New("it needs a ca and at least one node")
@@ -99,14 +101,14 @@ func (f *File) check() error {
 	seen := map[string]bool{}
 	for i, n := range f.Nodes {
 		if n.Node == "" || n.API == "" || seen[n.Node] {
-			return fmt.Errorf("node %d needs a name of its own and an api address", i+1)
+			return fmt.Errorf("node %d needs a unique name and an api address", i+1)
 		}
 		seen[n.Node] = true
 	}
 	return nil
 }
 
-// resolve lets a relative path start at the file's folder.
+// resolve resolves a relative path against the directory of the cluster file.
 func (f *File) resolve(path string) string {
 	if path == "" || filepath.IsAbs(path) {
 		return path
@@ -114,24 +116,24 @@ func (f *File) resolve(path string) string {
 	return filepath.Join(filepath.Dir(f.Path), path)
 }
 
-// CAFile is where CA is.
+// CAFile returns the resolved path of the CA certificate.
 func (f *File) CAFile() string { return f.resolve(f.CA) }
 
-// Roots are the authorities that vouch for the nodes.
+// Roots returns the CA certificates with which to verify the nodes.
 func (f *File) Roots() (*x509.CertPool, error) {
 	path := f.CAFile()
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("read the cluster's authority: %w", err)
+		return nil, fmt.Errorf("read the cluster's CA: %w", err)
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(text) {
-		return nil, fmt.Errorf("read the cluster's authority: %s holds no certificate", path)
+		return nil, fmt.Errorf("read the cluster's CA: %s contains no certificate", path)
 	}
 	return pool, nil
 }
 
-// ClientNodes are the nodes as a client takes them.
+// ClientNodes returns the nodes in the form that client.Config expects.
 func (f *File) ClientNodes() (nodes []client.Node) {
 	for _, n := range f.Nodes {
 		nodes = append(nodes, client.Node{Name: n.Node, Region: n.Region, Address: n.API})
@@ -153,7 +155,8 @@ func (f *File) NodeNames() (names []string) {
 	return names
 }
 
-// Wallet finds the wallet of one of the file's players by name; anything else it gives back.
+// Wallet returns the wallet id of the named player. If the file has no such player, it
+// returns name unchanged.
 func (f *File) Wallet(name string) string {
 	for _, p := range f.Players {
 		if p.Player == name {
@@ -163,10 +166,10 @@ func (f *File) Wallet(name string) string {
 	return name
 }
 
-// StudioKeyFile is where StudioKey is, empty for none.
+// StudioKeyFile returns the resolved path of the studio's key, or "" if there is none.
 func (f *File) StudioKeyFile() string { return f.resolve(f.StudioKey) }
 
-// Write replaces the file in one step: a reader sees the old or the new one.
+// Write validates f and replaces the file at path atomically.
 func Write(path string, f *File) error {
 	out := *f
 	out.Schema = Schema
@@ -183,17 +186,18 @@ func Write(path string, f *File) error {
 	return nil
 }
 
-// stopped says whether a dev kept its state beside a cluster file that is gone.
+// stopped reports whether the directory of a missing cluster file still holds the
+// state of `edgereel dev`, which means that the dev cluster was stopped.
 func stopped(path string) bool {
 	_, err := os.Stat(filepath.Join(filepath.Dir(path), "dev.json")) //nolint:gosec // the user names the file
 	return err == nil
 }
 
-// ErrNone means that no cluster was named and no dev has run.
-var ErrNone = errors.New("no cluster is named: give --cluster FILE, set EDGEREEL_CLUSTER, or start `edgereel dev`")
+// ErrNone is returned by Find if no cluster was specified and there is no default.
+var ErrNone = errors.New("no cluster is selected: pass --cluster FILE, set EDGEREEL_CLUSTER, or start `edgereel dev`")
 
-// Find says which file to use: the flag, else the environment, else that of the last
-// dev, login or use.
+// Find returns the path of the cluster file to use. It tries flag, then EnvName, then
+// the default set by the most recent dev, cluster login or cluster use.
 func Find(flag string) (string, error) {
 	if flag != "" {
 		return orNamed(flag), nil
@@ -201,31 +205,31 @@ func Find(flag string) (string, error) {
 	if path := os.Getenv(EnvName); path != "" {
 		return orNamed(path), nil
 	}
-	note, err := lastDev()
+	note, err := defaultPathFile()
 	if err != nil {
-		return "", ErrNone // without a home there is no last dev
+		return "", ErrNone // without a home directory, no default can be stored
 	}
 	text, err := os.ReadFile(note)
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", ErrNone
 	}
 	if err != nil {
-		return "", fmt.Errorf("find the last dev: %w", err)
+		return "", fmt.Errorf("find the default cluster: %w", err)
 	}
 	path := strings.TrimSpace(string(text))
-	if _, err := os.Stat(path); err != nil && !stopped(path) { //nolint:gosec // the owner's own note
-		return "", fmt.Errorf("the last dev is gone (%s): start `edgereel dev` again, or give --cluster FILE", path)
+	if _, err := os.Stat(path); err != nil && !stopped(path) { //nolint:gosec // the path comes from the user's own cache directory
+		return "", fmt.Errorf("the default cluster's file no longer exists (%s): start `edgereel dev` again, or pass --cluster FILE", path)
 	}
 	return path, nil
 }
 
-// Remember makes a file the one that Find falls back to.
+// Remember stores path as the default that Find falls back to.
 func Remember(path string) error {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return fmt.Errorf("remember the cluster file: %w", err)
 	}
-	note, err := lastDev()
+	note, err := defaultPathFile()
 	if err == nil {
 		err = os.MkdirAll(filepath.Dir(note), 0o700)
 	}
@@ -238,7 +242,7 @@ func Remember(path string) error {
 	return nil
 }
 
-func lastDev() (string, error) {
+func defaultPathFile() (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return "", err

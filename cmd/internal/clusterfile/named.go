@@ -12,15 +12,15 @@ var clusterName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$`)
 func namedFolder() (string, error) {
 	home, err := os.UserConfigDir()
 	if err != nil {
-		return "", fmt.Errorf("find the folder of cluster files: %w", err)
+		return "", fmt.Errorf("find the directory of cluster files: %w", err)
 	}
 	return filepath.Join(home, "edgereel", "clusters"), nil
 }
 
-// Named is where the file of a cluster lies that the user has logged in to.
+// Named returns the path at which cluster login stores the file of the named cluster.
 func Named(name string) (string, error) {
 	if !clusterName.MatchString(name) {
-		return "", fmt.Errorf("%q is no name for a cluster: use letters, digits, - and _", name)
+		return "", fmt.Errorf("%q is not a valid cluster name: use letters, digits, - and _", name)
 	}
 	folder, err := namedFolder()
 	return filepath.Join(folder, name, "cluster.json"), err
@@ -44,8 +44,9 @@ func Names() (names []string, err error) {
 	return names, nil
 }
 
-// orNamed takes a word for a cluster's name where no file has it. The command line has
-// made such a word a path in the working directory.
+// orNamed returns the file of a logged-in cluster if path is that cluster's name and
+// not an existing file. Otherwise it returns path. The flag parser expands a bare name
+// to a path in the working directory, so such a path also counts as a name.
 func orNamed(path string) string {
 	here, _ := filepath.Abs(filepath.Base(path))
 	if isFile(path) || path != here && path != filepath.Base(path) {
@@ -58,6 +59,6 @@ func orNamed(path string) string {
 }
 
 func isFile(path string) bool {
-	info, err := os.Stat(path) //nolint:gosec // the user names a file of his own
+	info, err := os.Stat(path) //nolint:gosec // the user chooses the file
 	return err == nil && !info.IsDir()
 }

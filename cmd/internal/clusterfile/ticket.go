@@ -15,39 +15,40 @@ import (
 
 const ticketPrefix = "edgereel1."
 
-// Ticket is a token with all that a first call needs, as one word: a join token or a
-// login token.
+// Ticket is a join token or login token together with the addresses and CAs that a
+// client needs for its first call.
 type Ticket struct {
 	Cluster string `json:"cluster"`
-	// Authorities are certificates in PEM.
+	// Authorities are the CA certificates in PEM format.
 	Authorities string `json:"authorities"`
 	Nodes       []Node `json:"nodes"`
 	Token       string `json:"-"`
 }
 
-// Encode gives the word.
+// Encode returns the ticket as one string without spaces.
 func (t Ticket) Encode() (string, error) {
 	text, err := json.Marshal(t)
 	return ticketPrefix + base64.RawURLEncoding.EncodeToString(text) + "." + t.Token, err
 }
 
-// ParseTicket reads the word, also where a mail or a terminal has broken it into lines.
+// ParseTicket decodes the result of Encode. It ignores white space, because email
+// clients and terminals wrap long lines.
 func ParseTicket(word string) (t Ticket, err error) {
 	rest, ours := strings.CutPrefix(strings.Join(strings.Fields(strings.TrimPrefix(word, "\ufeff")), ""), ticketPrefix)
 	if !ours {
-		return t, errors.New("the token does not begin with " + ticketPrefix + " as those of `edgereel cluster invite` and `edgereel cluster token --login` do")
+		return t, errors.New("the token does not begin with " + ticketPrefix + " (create one with `edgereel cluster invite` or `edgereel cluster token --login`)")
 	}
 	head, token, _ := strings.Cut(rest, ".")
 	text, err := base64.RawURLEncoding.DecodeString(head)
 	if err != nil || json.Unmarshal(text, &t) != nil || len(t.Nodes) == 0 || strings.Count(token, ".") != 2 {
-		return t, errors.New("the token is cut off or altered: copy all of it again")
+		return t, errors.New("the token is truncated or altered: copy the whole token again")
 	}
 	t.Token = token
 	return t, nil
 }
 
-// Store writes a ticket into a cluster file, and its authorities beside it. What else the
-// file says stays.
+// Store writes the ticket's token and nodes to the cluster file, and its CA
+// certificates to a file next to it. The other fields of f are kept.
 func (t Ticket) Store(f *File) error {
 	nodes := slices.Clone(t.Nodes)
 	for i, n := range nodes {
@@ -62,7 +63,7 @@ func (t Ticket) Store(f *File) error {
 		err = durable.WriteFile(ca, []byte(t.Authorities), 0o600)
 	}
 	if err != nil {
-		return fmt.Errorf("write the cluster's authorities: %w", err)
+		return fmt.Errorf("write the cluster's CA certificates: %w", err)
 	}
 	return Write(f.Path, f)
 }

@@ -1,9 +1,9 @@
-// Package bundle packs what people who help need to know of a cluster and of a host, into
-// one archive.
+// Package bundle collects diagnostics about a cluster and a host into one archive.
 //
-// It promises that no key, no token and no player is in it: it takes typed values that hold
-// none, and of the data folder names and sizes alone. What cannot be had is left out and
-// named, so that it works beside a dead node.
+// A bundle contains no keys, tokens or player data. It is built from typed values that
+// hold none, and it lists the files of the data directory without reading them.
+// Anything that cannot be collected is skipped and recorded in missing.txt, so a
+// bundle can also be made for a node that is down.
 package bundle
 
 import (
@@ -17,25 +17,26 @@ import (
 	"time"
 )
 
-// maxBytes bounds one file of a bundle.
+// maxBytes is the maximum size of one file in a bundle.
 const maxBytes = 16 << 20
 
-// Bundle is an archive under way. It is one goroutine's.
+// Bundle is an archive that is being written. It is not safe for concurrent use.
 type Bundle struct {
 	gz  *gzip.Writer
 	tar *tar.Writer
 	now time.Time
-	// Names are the files in it, Missing says what could not be had.
+	// Names lists the files added so far. Missing lists the items that could not be
+	// collected.
 	Names, Missing []string
 }
 
-// New begins an archive.
+// New returns a Bundle that writes a gzipped tar archive to out.
 func New(out io.Writer, now time.Time) *Bundle {
 	gz := gzip.NewWriter(out)
 	return &Bundle{gz: gz, tar: tar.NewWriter(gz), now: now}
 }
 
-// Add writes a file. What is too long loses its end.
+// Add adds a file, truncated to maxBytes.
 func (b *Bundle) Add(name string, content []byte) error {
 	content = content[:min(len(content), maxBytes)]
 	header := &tar.Header{Name: "edgereel-support/" + name, Mode: 0o600, Size: int64(len(content)), ModTime: b.now}
@@ -49,7 +50,7 @@ func (b *Bundle) Add(name string, content []byte) error {
 	return nil
 }
 
-// AddJSON writes a value.
+// AddJSON adds a file that contains value as JSON.
 func (b *Bundle) AddJSON(name string, value any) error {
 	text, err := json.MarshalIndent(value, "", "  ")
 	if err != nil {
@@ -58,19 +59,19 @@ func (b *Bundle) AddJSON(name string, value any) error {
 	return b.Add(name, append(text, '\n'))
 }
 
-// Lacks notes what could not be had, and why.
+// Lacks records that an item could not be collected, and why.
 func (b *Bundle) Lacks(what string, err error) {
 	b.Missing = append(b.Missing, fmt.Sprintf("%s: %v", what, err))
 }
 
-// Close writes what is missing and ends the archive.
+// Close adds missing.txt if any item is missing, and finishes the archive.
 func (b *Bundle) Close() error {
 	var err error
 	if len(b.Missing) > 0 {
 		err = b.Add("missing.txt", []byte(strings.Join(b.Missing, "\n")+"\n"))
 	}
 	if err = errors.Join(err, b.tar.Close(), b.gz.Close()); err != nil {
-		return fmt.Errorf("end the bundle: %w", err)
+		return fmt.Errorf("finish the bundle: %w", err)
 	}
 	return nil
 }

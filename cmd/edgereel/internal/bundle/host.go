@@ -15,7 +15,8 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 )
 
-// AddHost adds what is known of a node on this machine, whether it runs or not.
+// AddHost adds the diagnostics of a node on this machine. The node need not be
+// running.
 func (b *Bundle) AddHost(cfg config.Config) error {
 	text, err := yaml.Marshal(redacted(cfg))
 	if err != nil {
@@ -28,20 +29,21 @@ func (b *Bundle) AddHost(cfg config.Config) error {
 		return err
 	}
 	if remains, err := node.Remains(cfg, 0); err != nil {
-		b.Lacks("what the data folder holds of each shard", err)
+		b.Lacks("the stored state of each shard", err)
 	} else if err := b.AddJSON("host/shards.json", remains); err != nil {
 		return err
 	}
 	files, err := listing(cfg.Data)
 	if err != nil {
-		b.Lacks("the files of the data folder", err)
+		b.Lacks("the listing of the data directory", err)
 		return nil
 	}
 	return b.Add("host/files.txt", []byte(files))
 }
 
-// redacted is a configuration without what may stand in the address of a collector. Its keys
-// are names of files.
+// redacted returns cfg with the OTLP endpoint reduced to scheme and host, because the
+// rest of the URL may contain credentials. Keys need no redaction: the configuration
+// holds only their file names.
 func redacted(cfg config.Config) config.Config {
 	if at, err := url.Parse(cfg.Telemetry.OTLPEndpoint); err == nil && at.Host != "" {
 		cfg.Telemetry.OTLPEndpoint = (&url.URL{Scheme: at.Scheme, Host: at.Host}).String()
@@ -51,7 +53,8 @@ func redacted(cfg config.Config) config.Config {
 	return cfg
 }
 
-// listing has size, time and name of each file, and reads none.
+// listing returns the size, modification time, mode and name of each file. It does not
+// read the files.
 func listing(folder string) (string, error) {
 	var text strings.Builder
 	err := filepath.WalkDir(folder, func(path string, entry fs.DirEntry, err error) error {

@@ -12,35 +12,36 @@ import (
 
 // benchGroup is `edgereel bench`.
 type benchGroup struct {
-	Wasm      benchWasm      `cmd:"" help:"Measure what running games in the sandbox costs."`
-	Consensus benchConsensus `cmd:"" help:"Measure durable wallet operations on three nodes in this process."`
-	Spins     benchSpins     `cmd:"" help:"Measure whole rounds over the network on three processes."`
-	Failover  benchFailover  `cmd:"" help:"Lose leaders under load and measure how long players wait."`
-	Wallets   benchWallets   `cmd:"" help:"Measure a shard with very many wallets."`
+	Wasm      benchWasm      `cmd:"" help:"Measure the overhead of the game sandbox."`
+	Consensus benchConsensus `cmd:"" help:"Measure durable wallet operations on three in-process nodes."`
+	Spins     benchSpins     `cmd:"" help:"Measure complete rounds against three node processes."`
+	Failover  benchFailover  `cmd:"" help:"Measure how long players wait when a leader fails."`
+	Wallets   benchWallets   `cmd:"" help:"Measure a shard with millions of wallets."`
 }
 
 type benchWasm struct {
 	Seconds uint   `help:"How long to measure." default:"20"`
-	Go      string `help:"The built example of the Go kit; its figures are left out without it." placeholder:"M.wasm" default:"sdk/go/example/example.wasm" type:"path"`
+	Go      string `help:"Compiled example of the Go SDK. If the file is missing, the Go measurements are skipped." placeholder:"M.wasm" default:"sdk/go/example/example.wasm" type:"path"`
 	JSON    bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
 // Help is shown by --help.
 func (*benchWasm) Help() string {
-	return `Runs one game in native Go and as a module of each kit, in turns of a few
-milliseconds, and what else the sandbox costs: meters, a step that plays for
-money, instances, compiling, simulations, a step that never ends. Times are
-processor time; what counts is the median. Leave the machine alone meanwhile.
+	return `Runs the same game as native Go and as a module from each SDK, alternating every few
+milliseconds. It also measures the sandbox's other costs: fuel metering, a
+real-money step, instantiation, compilation, simulation, and stopping an infinite
+loop. Times are CPU time; compare the medians. Keep the machine otherwise idle.
 
 Examples:
   edgereel bench wasm
   edgereel bench wasm --seconds 60 --json`
 }
 
-// Run measures and reports. A missed goal is no failure: this machine may be busy.
+// Run runs the benchmark and prints the results. A slow result is not an error,
+// because the machine may be busy.
 func (b *benchWasm) Run(ctx context.Context, std *streams) error {
 	if b.Seconds > 3600 {
-		return usage("%d seconds are more than an hour: name fewer with --seconds", b.Seconds)
+		return usage("--seconds must be at most 3600 (one hour), not %d", b.Seconds)
 	}
 	cfg := bench.Config{Duration: time.Duration(b.Seconds) * time.Second}
 	module, err := os.ReadFile(b.Go)
@@ -48,9 +49,9 @@ func (b *benchWasm) Run(ctx context.Context, std *streams) error {
 	case err == nil:
 		cfg.GoModule = module
 	case errors.Is(err, os.ErrNotExist):
-		fmt.Fprintln(std.err, "The Go kit is left out: there is no "+b.Go+"; name its built example with --go.")
+		fmt.Fprintln(std.err, "Skipping the Go SDK: there is no "+b.Go+"; pass its compiled example with --go.")
 	default:
-		return fmt.Errorf("read the Go kit's example: %w", err)
+		return fmt.Errorf("read the Go SDK's example: %w", err)
 	}
 	report, err := bench.Wasm(ctx, cfg)
 	if err != nil {

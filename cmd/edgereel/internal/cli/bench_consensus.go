@@ -9,25 +9,26 @@ import (
 
 type benchConsensus struct {
 	benchFlags
-	Clients int     `help:"Clients at once, each with a wallet of its own, each one operation at a time (default ${default})." default:"1024" placeholder:"N"`
+	Clients int     `help:"Concurrent clients. Each has its own wallet and sends one operation at a time (default ${default})." default:"1024" placeholder:"N"`
 	Shards  int     `help:"Wallet shards the clients are spread over (default ${default})." default:"1" placeholder:"N"`
-	Store   string  `help:"Kind of log: bolt or segments; without it the one a new node gets." placeholder:"STORE" enum:",bolt,segments" default:""`
+	Store   string  `help:"Raft log store: bolt or segments (default: the same as for a new node)." placeholder:"STORE" enum:",bolt,segments" default:""`
 	Seconds float64 `help:"How long to measure (default ${default})." default:"10" placeholder:"N"`
 	Profile string  `help:"Write a CPU profile of the measured process to FILE." placeholder:"FILE" type:"path"`
 }
 
 // Help is shown by --help.
 func (*benchConsensus) Help() string {
-	return `Runs three whole nodes in this process (mutual TLS over QUIC between real sockets,
-real files and syncs, journal, chain, metrics) and lets clients deposit and
-withdraw. Counted is what was acknowledged, that is committed by a majority and
-applied, within the measured time. An operation is handed to its shard's leader
-by call, so the way of a player over the network is not in it; bench spins has
-that. cpu_us_per_op is the processor time of the whole process: clients, leader
-and both followers. fsyncs_per_s counts the syncs of all three nodes' logs.
+	return `Runs three complete nodes in this process, with mutual TLS over QUIC on real
+sockets, real fsyncs, the journal, the hash chain and metrics. Clients deposit and
+withdraw. An operation counts if a quorum committed it and it was applied within the
+measured time. Clients call the shard's leader directly, so the results exclude the
+player's network path; bench spins includes it.
 
-At the end every acknowledged operation has to be in its wallet, the books sum to
-zero and the replicas' chains be equal; else the benchmark fails.
+cpu_us_per_op is the CPU time of the whole process: the clients, the leader and both
+followers. fsyncs_per_s counts the log fsyncs of all three nodes.
+
+The benchmark fails unless, at the end, every acknowledged operation is in its
+wallet, the ledger sums to zero, and the replicas' hash chains are equal.
 
 Examples:
   edgereel bench consensus
@@ -36,10 +37,10 @@ Examples:
   edgereel bench consensus --rtt 40`
 }
 
-// Run measures and reports.
+// Run runs the benchmark and prints the results.
 func (b *benchConsensus) Run(ctx context.Context, std *streams) error {
 	if b.Clients < 1 || b.Clients > maxBenchClients || b.Shards < 1 || b.Shards > maxBenchShards || b.Seconds <= 0 || b.Seconds > maxBenchSeconds {
-		return usage("--clients is between 1 and %d, --shards between 1 and %d, --seconds at most %d", maxBenchClients, maxBenchShards, maxBenchSeconds)
+		return usage("--clients must be between 1 and %d, --shards between 1 and %d, and --seconds above 0 and at most %d", maxBenchClients, maxBenchShards, maxBenchSeconds)
 	}
 	cfg := trio.ConsensusConfig{ClusterConfig: trio.ClusterConfig{Shards: b.Shards, Store: b.Store}, Clients: b.Clients, Duration: seconds(b.Seconds)}
 	var r *trio.ConsensusReport
@@ -52,5 +53,5 @@ func (b *benchConsensus) Run(ctx context.Context, std *streams) error {
 	}
 	return b.print(std.out, r, "STORE\tCLIENTS\tSHARDS\tOPS_PER_S\tP50_MS\tP99_MS\tCPU_US_PER_OP\tFSYNCS_PER_S",
 		fmt.Sprintf("%s\t%d\t%d\t%.0f\t%.2f\t%.2f\t%.1f\t%.0f", r.Store, r.Clients, r.Shards, r.OpsPerS, r.P50MS, r.P99MS, r.CPUUSPerOp, r.FsyncsPerS),
-		fmt.Sprintf("%d acknowledged operations found again, books zero, replicas equal.", r.Verified))
+		fmt.Sprintf("Verified %d acknowledged operations. The ledger sums to zero and the replicas are equal.", r.Verified))
 }

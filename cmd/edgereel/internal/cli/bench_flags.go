@@ -18,7 +18,8 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/heap"
 )
 
-// Limits of the benchmarks: more would measure this machine's memory.
+// Upper limits of the benchmark flags. Larger runs would be limited by the machine's
+// memory.
 const (
 	maxBenchClients = 100_000
 	maxBenchShards  = 64
@@ -26,18 +27,19 @@ const (
 	maxBenchRTTMS   = 2000
 )
 
-// benchFlags are what the benchmarks of a cluster have in common.
+// benchFlags are the flags shared by the cluster benchmarks.
 type benchFlags struct {
-	Parent string  `name:"data" help:"Make the temporary folder in DIR; it is removed at the end." placeholder:"DIR" type:"existingdir"`
-	Log    string  `help:"Write what the nodes log to FILE." placeholder:"FILE" type:"path"`
-	RTT    float64 `help:"Round trip between any two nodes in milliseconds, made by each node's own packet layer." placeholder:"MS"`
+	Parent string  `name:"data" help:"Create the temporary directory in DIR. It is removed at the end." placeholder:"DIR" type:"existingdir"`
+	Log    string  `help:"Write the nodes' logs to FILE." placeholder:"FILE" type:"path"`
+	RTT    float64 `help:"Simulated round-trip time between any two nodes, in milliseconds." placeholder:"MS"`
 	JSON   bool    `help:"Print JSON, see docs/cli-json.md."`
 }
 
-// cluster checks the flags and opens the log, which end closes.
+// cluster validates the flags and opens the log file. The caller must call end to
+// close it.
 func (f *benchFlags) cluster(store string, std *streams) (cfg bench.ClusterConfig, end func() error, err error) {
 	if f.RTT < 0 || f.RTT > maxBenchRTTMS {
-		return cfg, nil, usage("--rtt is between 0 and %d milliseconds", maxBenchRTTMS)
+		return cfg, nil, usage("--rtt must be between 0 and %d milliseconds", maxBenchRTTMS)
 	}
 	cfg = bench.ClusterConfig{
 		Store: store, RTT: time.Duration(f.RTT * float64(time.Millisecond)), Progress: func(text string) { fmt.Fprintln(std.err, text) },
@@ -50,24 +52,26 @@ func (f *benchFlags) cluster(store string, std *streams) (cfg bench.ClusterConfi
 
 func seconds(n float64) time.Duration { return time.Duration(n * float64(time.Second)) }
 
-// place is where temporary folders go: beside other caches, because a system's
-// folder for temporary files may be in memory, where a sync costs nothing.
+// place returns the parent of the temporary directories. The default is the user's
+// cache directory, because the system's temporary directory may be in memory, where
+// fsync costs nothing.
 func (f *benchFlags) place() (string, error) {
 	if f.Parent != "" {
 		return f.Parent, nil
 	}
 	base, err := os.UserCacheDir()
 	if err != nil {
-		return "", nil //nolint:nilerr // without a home the system's folder serves
+		return "", nil //nolint:nilerr // without a home directory, use the system's temporary directory
 	}
 	base = filepath.Join(base, "edgereel", "bench")
 	if err := os.MkdirAll(base, 0o700); err != nil {
-		return "", fmt.Errorf("make a place for the benchmark: %w", err)
+		return "", fmt.Errorf("create the benchmark directory: %w", err)
 	}
 	return base, nil
 }
 
-// inProcess runs a benchmark of three nodes in this process. It completes cfg for measure.
+// inProcess fills in cfg from the flags and calls measure, which runs three nodes in
+// this process.
 func (f *benchFlags) inProcess(ctx context.Context, std *streams, cfg trio.ConsensusConfig, profilePath string,
 	measure func(context.Context, trio.ConsensusConfig) error,
 ) error {
@@ -77,7 +81,7 @@ func (f *benchFlags) inProcess(ctx context.Context, std *streams, cfg trio.Conse
 	if err != nil {
 		return err
 	}
-	defer heap.Room()() // three nodes have the room of one
+	defer heap.Room()() // the three nodes share one node's heap allowance
 	defer trio.Threads(cfg.Clients)()
 	end, err := profile(profilePath)
 	if err != nil {
@@ -87,7 +91,7 @@ func (f *benchFlags) inProcess(ctx context.Context, std *streams, cfg trio.Conse
 	return stopped(errors.Join(measure(ctx, cfg), end(), endLog()))
 }
 
-// print prints a report: as JSON, or as one row under its head, and what was verified.
+// print prints report as JSON, or else a one-row table followed by the verified line.
 func (f *benchFlags) print(out io.Writer, report any, head, row, verified string) error {
 	if f.JSON {
 		return printJSON(out, report)
@@ -95,13 +99,14 @@ func (f *benchFlags) print(out io.Writer, report any, head, row, verified string
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(table, "%s\n%s\n", head, row)
 	if err := table.Flush(); err != nil {
-		return fmt.Errorf("print the figures: %w", err)
+		return fmt.Errorf("print the results: %w", err)
 	}
 	_, err := fmt.Fprintf(out, "\n%s\n", verified)
 	return err
 }
 
-// createFile makes a file for writing; an empty path is nil and closes well.
+// createFile creates a file and returns it with its close function. If path is empty,
+// it returns a nil writer and a close function that does nothing.
 func createFile(path string) (io.Writer, func() error, error) {
 	if path == "" {
 		return nil, func() error { return nil }, nil
@@ -113,17 +118,18 @@ func createFile(path string) (io.Writer, func() error, error) {
 	return file, file.Close, nil
 }
 
-// benchContext ends with a signal, so that folders are removed.
+// benchContext returns a context that SIGINT and SIGTERM cancel, so that an
+// interrupted benchmark still removes its directories.
 func benchContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGINT, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop) // a second signal ends it at once
+	context.AfterFunc(ctx, stop) // a second signal terminates the process
 	return ctx, stop
 }
 
-// stopped gives a benchmark that was ended by hand its exit code.
+// stopped turns the cancellation of a benchmark into a failure with exit code 1.
 func stopped(err error) error {
 	if errors.Is(err, context.Canceled) {
-		return &failure{ExitFailed, errors.New("stopped before the end")}
+		return &failure{ExitFailed, errors.New("interrupted before completion")}
 	}
 	return err
 }

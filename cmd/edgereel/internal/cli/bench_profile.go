@@ -7,8 +7,8 @@ import (
 	"runtime/pprof"
 )
 
-// profile writes a CPU profile of this process until end is called; an empty
-// path writes none.
+// profile writes a CPU profile of this process to path until end is called. If path is
+// empty, it does nothing.
 func profile(path string) (end func() error, err error) {
 	if path == "" {
 		return func() error { return nil }, nil

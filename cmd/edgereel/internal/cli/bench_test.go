@@ -45,7 +45,7 @@ func TestBench_Wasm(t *testing.T) {
 	var stdout, stderr bytes.Buffer
 	missing := filepath.Join(t.TempDir(), "missing.wasm")
 	code := Main(t.Context(), []string{"bench", "wasm", "--seconds", "0", "--go", missing, "--json"}, strings.NewReader(""), &stdout, &stderr)
-	if code != ExitOK || !strings.Contains(stderr.String(), "name its built example with --go") {
+	if code != ExitOK || !strings.Contains(stderr.String(), "pass its compiled example with --go") {
 		t.Fatalf("code %d: %s%s", code, stdout.String(), stderr.String())
 	}
 	var r bench.Report

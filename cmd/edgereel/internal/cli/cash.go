@@ -9,17 +9,17 @@ import (
 	"github.com/edgereel/edgereel/client"
 )
 
-// cashFlags are what deposits, withdrawals and reversals have in common.
+// cashFlags are the flags shared by wallet deposit, withdraw and reverse.
 type cashFlags struct {
 	reachFlags
-	Wallet      string `arg:"" help:"Id of the wallet, or a player of the cluster file."`
-	Transaction string `help:"Your own id of this transaction. Repeating the command with it is harmless." required:"" placeholder:"ID"`
-	Reason      string `help:"Why, for the ledger." required:"" placeholder:"TEXT"`
+	Wallet      string `arg:"" help:"Wallet id, or the name of a player in the cluster file."`
+	Transaction string `help:"Your id for this transaction. It is the idempotency key: retrying with the same id is safe." required:"" placeholder:"ID"`
+	Reason      string `help:"Reason to record in the ledger." required:"" placeholder:"TEXT"`
 }
 
-// sumFlags say how much is moved.
+// sumFlags specify an amount of money.
 type sumFlags struct {
-	Amount   int64  `help:"How much, in minor units (100 is 1.00 EUR)." required:"" placeholder:"MINOR"`
+	Amount   int64  `help:"Amount in minor units (100 is 1.00 EUR)." required:"" placeholder:"MINOR"`
 	Currency string `help:"Currency of the wallet (default ${default})." default:"EUR" placeholder:"CODE"`
 }
 
@@ -31,34 +31,35 @@ type walletDeposit struct {
 type walletWithdraw struct {
 	cashFlags
 	sumFlags
-	Approver string `help:"The second person, where the operator's profile demands one." placeholder:"NAME"`
+	Approver string `help:"Second approver, if the operator's profile requires one." placeholder:"NAME"`
 }
 
 type walletReverse struct {
 	cashFlags
 	Original string `help:"Id of the deposit or withdrawal to undo." required:"" placeholder:"ID"`
-	Approver string `help:"The second person, where the operator's profile demands one." placeholder:"NAME"`
+	Approver string `help:"Second approver, if the operator's profile requires one." placeholder:"NAME"`
 }
 
-// cashReport is --json of all three.
+// cashReport is the --json output of wallet deposit, withdraw and reverse.
 type cashReport struct {
 	Schema       int    `json:"schema"`
 	Wallet       string `json:"wallet"`
 	Transaction  string `json:"transaction"`
-	BalanceMinor int64  `json:"balance_minor"` // afterwards
-	// ShortfallMinor: what a reversal could not take back because it was spent; the wallet owes it.
+	BalanceMinor int64  `json:"balance_minor"` // the balance after the transaction
+	// ShortfallMinor is the amount that a reversal could not recover because it was
+	// already spent. The wallet owes it.
 	ShortfallMinor int64  `json:"shortfall_minor"`
-	Tombstone      bool   `json:"tombstone"` // the original never arrived, and is refused when it does
+	Tombstone      bool   `json:"tombstone"` // true if the original transaction has not arrived; it will be rejected if it does
 	Shard          uint32 `json:"shard"`
-	ShardSeq       uint64 `json:"shard_seq"` // where it stands in the ledger
-	Repeat         bool   `json:"repeat"`    // it was there already: all of the above is as it was then
-	// BalanceNowMinor: the balance when this was answered.
+	ShardSeq       uint64 `json:"shard_seq"` // the transaction's position in the ledger
+	Repeat         bool   `json:"repeat"`    // true if this was a retry; the fields above then describe the first attempt
+	// BalanceNowMinor is the balance at the time of this response.
 	BalanceNowMinor int64 `json:"balance_now_minor"`
 }
 
 const cashExits = `
 
-Exit codes: 0 it is in the ledger, 1 refused, unknown or nobody could be asked (the
+Exit codes: 0 committed, 1 rejected, outcome unknown or cluster unreachable (the
 error says which), 2 usage.
 
 Examples:
@@ -66,24 +67,25 @@ Examples:
 
 // Help is shown by --help.
 func (*walletDeposit) Help() string {
-	return `Pays money in from the operator's cash account.` + cashExits +
+	return `Moves money from the operator's cash account to a wallet.` + cashExits +
 		`  edgereel wallet deposit 00f3a1… --amount 5000 --transaction bank-771 --reason "transfer 771"`
 }
 
 // Help is shown by --help.
 func (*walletWithdraw) Help() string {
-	return `Pays money out to the operator's cash account.` + cashExits +
+	return `Moves money from a wallet to the operator's cash account.` + cashExits +
 		`  edgereel wallet withdraw 00f3a1… --amount 5000 --transaction out-12 --reason "payout 12"
   edgereel wallet withdraw 00f3a1… --amount 900000 --transaction out-13 --reason "payout 13" --approver ben`
 }
 
 // Help is shown by --help.
 func (*walletReverse) Help() string {
-	return `Undoes one deposit or withdrawal. One that never arrived is refused when it does.` + cashExits +
+	return `Reverses one deposit or withdrawal. If the original transaction has not arrived yet,
+it will be rejected when it does.` + cashExits +
 		`  edgereel wallet reverse 00f3a1… --original bank-771 --transaction back-771 --reason "chargeback" --approver ben`
 }
 
-// Run deposits.
+// Run sends the deposit.
 func (w *walletDeposit) Run(ctx context.Context, std *streams) error {
 	return w.book(ctx, std, func(o *client.Operator) (*edgereelv1.CashResponse, error) {
 		return o.Deposit(ctx, &edgereelv1.DepositRequest{
@@ -92,7 +94,7 @@ func (w *walletDeposit) Run(ctx context.Context, std *streams) error {
 	})
 }
 
-// Run withdraws.
+// Run sends the withdrawal.
 func (w *walletWithdraw) Run(ctx context.Context, std *streams) error {
 	return w.book(ctx, std, func(o *client.Operator) (*edgereelv1.CashResponse, error) {
 		return o.Withdraw(ctx, &edgereelv1.WithdrawRequest{
@@ -101,7 +103,7 @@ func (w *walletWithdraw) Run(ctx context.Context, std *streams) error {
 	})
 }
 
-// Run reverses.
+// Run sends the reversal.
 func (w *walletReverse) Run(ctx context.Context, std *streams) error {
 	return w.book(ctx, std, func(o *client.Operator) (*edgereelv1.CashResponse, error) {
 		return o.Reverse(ctx, &edgereelv1.ReverseRequest{

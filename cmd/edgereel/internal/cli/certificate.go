@@ -15,33 +15,33 @@ import (
 
 // clusterCertificate is `edgereel cluster certificate`.
 type clusterCertificate struct {
-	Config       string        `help:"The configuration of the node, which names the files to write." required:"" placeholder:"FILE" type:"path"`
-	Authority    string        `help:"Folder of the cluster's authority." required:"" placeholder:"DIR" type:"path"`
-	For          time.Duration `help:"How long it is good for (default 90 days)." placeholder:"DURATION"`
-	NewAuthority bool          `help:"After cluster recover: make the authority of the new cluster first, and keep the old one beside it."`
+	Config       string        `help:"The node's configuration file, which names the files to write." required:"" placeholder:"FILE" type:"path"`
+	Authority    string        `help:"Directory of the cluster's CA." required:"" placeholder:"DIR" type:"path"`
+	For          time.Duration `help:"Validity period of the certificate (default 90 days)." placeholder:"DURATION"`
+	NewAuthority bool          `help:"After cluster recover: first create a CA for the new cluster. The old CA is kept next to it."`
 	JSON         bool          `help:"Print JSON, see docs/cli-json.md."`
 }
 
-// certificateReport is --json of cluster certificate.
+// certificateReport is the --json output of cluster certificate.
 type certificateReport struct {
 	Schema      int    `json:"schema"`
 	Cluster     string `json:"cluster"`
 	Node        string `json:"node"`
 	File        string `json:"file"`
 	ExpiresAtMS int64  `json:"expires_at_ms"`
-	Kept        string `json:"kept"` // where the old authority lies, empty if none was replaced
+	Kept        string `json:"kept"` // the directory to which the old CA was moved; empty if the CA was not replaced
 }
 
 // Help is shown by --help.
 func (*clusterCertificate) Help() string {
-	return `Issues a certificate with a new private key for one node, under its name, region and
-public address in its node.yaml. Bring the files to the node's host: a running node takes
-them within 10 s. Nodes renew their certificates by themselves where voters have
-keys.authority, each for as long as this one is good.
+	return `Issues a certificate and a new private key for one node, using the name, region and
+public address in its node.yaml. Copy the files to the node's host; a running node
+loads them within 10 s. If the voters have keys.authority configured, the node
+renews its certificate automatically, with the same validity period.
 
-Operators, studios and auditors have no certificates but tokens: edgereel cluster token.
+Operators, studios and auditors use tokens instead: see edgereel cluster token.
 
-Exit codes: 0 issued, 1 refused and nothing is written, 2 usage.
+Exit codes: 0 issued, 1 rejected (nothing was written), 2 usage.
 
 Examples:
   edgereel cluster certificate --config prod/nodes/eu-west-1/node.yaml --authority prod/ca
@@ -59,16 +59,16 @@ func (c *clusterCertificate) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	if cfg.Identity.CA == "" || cfg.Identity.Cert == "" || cfg.Identity.Key == "" {
-		return fmt.Errorf("%s names no files for the certificate: write identity: {ca: ca.pem, cert: node.pem, key: node-key.pem} there", c.Config)
+		return fmt.Errorf("%s names no certificate files: add identity: {ca: ca.pem, cert: node.pem, key: node-key.pem}", c.Config)
 	}
 	now := time.Now()
 	authority, kept, err := c.authority(ctx, cfg.Cluster, now)
 	if err != nil {
 		return err
 	}
-	// Keys that cannot be read here say nothing against the authority.
+	// Skip this check if the node's keys cannot be read on this machine.
 	if keys, err := keystore.Open(&cfg, time.Now, nil); err == nil && !keys.View().Trusts(authority) {
-		return fmt.Errorf("the cluster has replaced the authority in %s: `edgereel cluster invite` gives the node a certificate of the present one", c.Authority)
+		return fmt.Errorf("the cluster has replaced the CA in %s: use `edgereel cluster invite` to get a certificate from the current CA", c.Authority)
 	}
 	noteChange(ctx) // Renew writes several files
 	if err := provision.Renew(authority, cfg, now, life); err != nil {
@@ -79,36 +79,38 @@ func (c *clusterCertificate) Run(ctx context.Context, std *streams) error {
 		return printJSON(std.out, report)
 	}
 	if kept != "" {
-		fmt.Fprintf(std.out, "%s is the authority of cluster %s now, the old one is kept as %s\n", c.Authority, cfg.Cluster, kept)
+		fmt.Fprintf(std.out, "%s is now the CA of cluster %s; the old CA was moved to %s\n", c.Authority, cfg.Cluster, kept)
 	}
-	_, err = fmt.Fprintf(std.out, "%s has a certificate of cluster %s until %s: %s\n", report.Node, report.Cluster, timeOf(report.ExpiresAtMS), report.File)
+	_, err = fmt.Fprintf(std.out, "%s has a certificate for cluster %s, valid until %s: %s\n", report.Node, report.Cluster, timeOf(report.ExpiresAtMS), report.File)
 	return err
 }
 
-// lifeOf is a flag's time, or the usual one.
+// lifeOf returns the validity period given by --for, or the default if flag is 0.
 func lifeOf(flag time.Duration) (time.Duration, error) {
 	if flag == 0 {
 		return provision.CertificateLife, nil
 	}
 	if flag < time.Second {
-		return 0, usage("--for %s is no time to live; write it like 720h", flag)
+		return 0, usage("--for %s is too short: use at least 1s, for example 720h", flag)
 	}
 	return flag, nil
 }
 
-// authority is that of the node's cluster. kept is where the one lies that it replaces.
+// authority loads the cluster's CA. If the stored CA belongs to another cluster and
+// --new-authority is set, it creates a new CA and moves the old one to the directory
+// kept.
 func (c *clusterCertificate) authority(ctx context.Context, cluster string, now time.Time) (authority *transport.Authority, kept string, err error) {
 	authority, err = transport.LoadAuthority(c.Authority)
 	switch {
 	case err != nil || authority.Cluster() == cluster:
 		return authority, "", err
 	case !c.NewAuthority:
-		return nil, "", fmt.Errorf("%s is the authority of cluster %s, and %s is for cluster %s: correct one of them, or add --new-authority if the cluster was recovered under this id",
+		return nil, "", fmt.Errorf("%s is the CA of cluster %s, but %s is for cluster %s: correct one of them, or add --new-authority if the cluster was recovered under this id",
 			c.Authority, authority.Cluster(), c.Config, cluster)
 	}
 	fresh := c.Authority + ".new"
 	kept = c.Authority + ".of-" + authority.Cluster()
-	if err = os.RemoveAll(fresh); err == nil { // what an earlier attempt left
+	if err = os.RemoveAll(fresh); err == nil { // left over from an earlier attempt
 		authority, err = provision.OpenAuthority(fresh, cluster, now, filepath.Join(c.Authority, transport.CAKeyFile))
 	}
 	if err == nil {
@@ -119,7 +121,7 @@ func (c *clusterCertificate) authority(ctx context.Context, cluster string, now 
 		err = os.Rename(fresh, c.Authority)
 	}
 	if err != nil {
-		return nil, "", fmt.Errorf("replace the authority: %w", err)
+		return nil, "", fmt.Errorf("replace the CA: %w", err)
 	}
 	return authority, kept, nil
 }

@@ -9,28 +9,31 @@ import (
 	"github.com/edgereel/edgereel/client"
 )
 
-// A verb can fail after it has changed something: a later call is refused, a wait runs
-// out, or the result cannot be printed. Its error must not say not_applied then. So each
-// command line has one flag in its context, and whatever makes a change sets it.
+// A command can fail after it has changed something: a later call is rejected, a wait
+// times out, or the result cannot be printed. Its error must then not claim
+// not_applied. Each invocation therefore carries a flag in its context, and all code
+// that makes a change sets it.
 
-const changedHint = "All or part of the command has taken effect, or may have."
+const changedHint = "Some or all of the command may have taken effect."
 
 type changedKey struct{}
 
-// withChanged gives the context of one command line, and its flag.
+// withChanged returns the context for one invocation and the flag that noteChange
+// sets.
 func withChanged(ctx context.Context) (context.Context, *atomic.Bool) {
 	changed := &atomic.Bool{}
 	return context.WithValue(ctx, changedKey{}, changed), changed
 }
 
-// noteChange says that the command line has changed something, or may have.
+// noteChange records that the command has changed something, or may have.
 func noteChange(ctx context.Context) {
 	if changed, ok := ctx.Value(changedKey{}).(*atomic.Bool); ok {
 		changed.Store(true)
 	}
 }
 
-// newClient makes a client that notes the changes of its calls.
+// newClient returns a client that calls noteChange for every write that succeeded or
+// whose outcome is unknown.
 func newClient(ctx context.Context, cfg client.Config) (*client.Client, error) {
 	cfg.Observe = func(call client.Call) {
 		if api.AccessOf(call.Request) != api.Reads && (call.Err == nil || call.Err.Effect == client.Unknown) {
@@ -40,7 +43,8 @@ func newClient(ctx context.Context, cfg client.Config) (*client.Client, error) {
 	return client.New(ctx, cfg)
 }
 
-// afterChange is the output of work that prints only once it has written its files.
+// afterChange is a writer that calls noteChange on every write. It is for commands
+// that print only after they have written their files.
 type afterChange struct {
 	out  io.Writer
 	note func()

@@ -1,13 +1,14 @@
-// Package cli is the command line of edgereel: which verbs there are, what they
-// print and how they end.
+// Package cli implements the commands of the edgereel binary.
 //
-// It promises that what a script reads (JSON on standard output, one value per
-// line, each with "schema":1) is apart from what a person reads (progress and
-// errors on standard error); that every error says its effect first and what to
-// do next; and that exit codes mean the same for every verb: 0 fine, 1 failed,
-// 2 usage, 10 and above a verdict.
+// All commands follow the same conventions. With --json, standard output has one JSON
+// value per line, marked "schema":1. Progress and errors go to standard error. An
+// error states its effect first and then what to do next. The exit code is 0 for
+// success, 1 for failure, 2 for a usage error, and 10 or above for the verdict of a
+// check.
 //
-// The formats are described in docs/cli-json.md and held by golden files.
+// docs/cli-json.md describes the JSON formats, and golden files test them. A source
+// file's name starts with its command group: cluster_token.go implements `edgereel
+// cluster token`.
 package cli
 
 import (
@@ -30,19 +31,19 @@ const (
 	ExitOK     = 0
 	ExitFailed = 1
 	ExitUsage  = 2
-	// ExitVerdict is a question that was asked and answered "no".
+	// ExitVerdict means that a check ran and its result is negative.
 	ExitVerdict = 10
-	// ExitUnproved is a question that has no answer yet.
+	// ExitUnproved means that a check ran and was inconclusive.
 	ExitUnproved = 11
 )
 
-// streams are what a verb reads from and writes to.
+// streams are a command's standard input, output and error.
 type streams struct {
 	in       io.Reader
 	out, err io.Writer
 }
 
-// commands is the tree of verbs.
+// commands is the command tree. The group tags are the headings in --help.
 type commands struct {
 	Dev           devCommand     `cmd:"" help:"Run a three-region cluster on this machine."`
 	Node          nodeGroup      `cmd:"" help:"Run one regional node, or look at its host first."`
@@ -60,7 +61,7 @@ type commands struct {
 	Bench         benchGroup     `cmd:"" help:"Measure this machine."`
 	Version       versionCommand `cmd:"" help:"Show the version of this program."`
 
-	GateChild gateChildCommand `cmd:"" hidden:"" help:"Check a module within limits; a node starts it."`
+	GateChild gateChildCommand `cmd:"" hidden:"" help:"Check a module under resource limits. Nodes run this internally."`
 }
 
 // failure is an error with its exit code.
@@ -76,20 +77,22 @@ func usage(format string, args ...any) error {
 	return &failure{ExitUsage, fmt.Errorf(format, args...)}
 }
 
-// errVerdict ends a verb whose report says "no"; the report was printed.
+// errVerdict is returned by a command that has printed a report with a negative
+// result.
 var errVerdict = &failure{ExitVerdict, errors.New("the verdict is no")}
 
-// errUnproved is errVerdict for a report that says neither yes nor no.
+// errUnproved is like errVerdict, for an inconclusive result.
 var errUnproved = &failure{ExitUnproved, errors.New("not proved")}
 
-// leave carries an exit code out of kong, which ends a program for --help.
-type leave int
+// kongExit is the panic value that Main uses in place of os.Exit when kong wants to
+// exit, as it does after --help.
+type kongExit int
 
 // Main runs one command line and returns its exit code.
 func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer) (code int) {
 	defer func() {
 		if at := recover(); at != nil {
-			asked, ok := at.(leave)
+			asked, ok := at.(kongExit)
 			if !ok {
 				panic(at)
 			}
@@ -104,14 +107,14 @@ func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io
 		kong.Description("Edgereel settles slot rounds in several regions at once and loses none of them with a region."+"\n\n"+
 			"Start with `edgereel dev`, then `edgereel play --game comet-spins --rounds 200` in a second terminal."),
 		kong.Writers(stdout, stderr),
-		kong.Exit(func(code int) { panic(leave(code)) }),
+		kong.Exit(func(code int) { panic(kongExit(code)) }),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true}),
 		kong.ShortUsageOnError(),
 		kong.BindTo(ctx, (*context.Context)(nil)),
 		kong.Bind(std),
 	)
 	if err != nil {
-		panic(err) // the tree above is wrong
+		panic(err) // a struct tag in the command tree is invalid
 	}
 	if len(args) > 0 && args[0] == "help" {
 		args = append(slices.Clone(args[1:]), "--help")
@@ -122,24 +125,26 @@ func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io
 	}
 	err = parsed.Run()
 	code = report(stderr, err, "", changed.Load())
-	if missed(err) {
-		if path := lastDevOf(parsed); path != "" {
-			fmt.Fprintf(stderr, "  That was asked of the last dev's cluster, %s; --cluster names another.\n", path)
+	if isNotFound(err) {
+		if path := defaultClusterOf(parsed); path != "" {
+			fmt.Fprintf(stderr, "  The request went to the default cluster, %s; select another with --cluster.\n", path)
 		}
 	}
 	return code
 }
 
-// missed says whether a cluster does not know what was asked for.
-func missed(err error) bool {
+// isNotFound reports whether the cluster rejected a call with an unknown_* code, such
+// as unknown_game.
+func isNotFound(err error) bool {
 	var call *client.Error
 	return errors.As(err, &call) && call.Effect == client.NotApplied && strings.HasPrefix(call.Code, "unknown_")
 }
 
-// lastDevOf is the cluster file that a verb took because none was named, "" where one was.
-func lastDevOf(verb *kong.Context) string {
-	for _, flag := range verb.Flags() {
-		if flag.Name != "cluster" || verb.FlagValue(flag) != "" || os.Getenv(clusterfile.EnvName) != "" {
+// defaultClusterOf returns the path of the default cluster file if the command fell
+// back to it, and "" otherwise.
+func defaultClusterOf(command *kong.Context) string {
+	for _, flag := range command.Flags() {
+		if flag.Name != "cluster" || command.FlagValue(flag) != "" || os.Getenv(clusterfile.EnvName) != "" {
 			continue
 		}
 		if path, err := clusterfile.Find(""); err == nil {
@@ -149,8 +154,8 @@ func lastDevOf(verb *kong.Context) string {
 	return ""
 }
 
-// helpOf names the command line that explains what was typed, as far as it is
-// a command.
+// helpOf returns the --help command line for the longest prefix of args that is a
+// command.
 func helpOf(node *kong.Node, args []string) string {
 	line := "edgereel"
 	for _, arg := range args {
@@ -164,8 +169,8 @@ func helpOf(node *kong.Node, args []string) string {
 	return line + " --help"
 }
 
-// report prints an error, effect first, and gives the exit code. changed says
-// that the verb had changed something before it failed.
+// report prints err, effect first, and returns the exit code. changed is true if the
+// command changed something before it failed.
 func report(stderr io.Writer, err error, help string, changed bool) int {
 	call, isCall := errors.AsType[*client.Error](err)
 	if err == nil || errors.Is(err, context.Canceled) && !isCall {
@@ -182,13 +187,15 @@ func report(stderr io.Writer, err error, help string, changed bool) int {
 	}
 	switch {
 	case isCall && changed && call.Effect != client.Unknown:
-		// The call speaks for itself alone, and so does a hint that nothing was changed.
+		// The error's effect covers only this call, not the earlier change. Report
+		// "unknown", and drop the hint of a retryable error, which may claim that
+		// nothing changed.
 		text, hint = "unknown"+strings.TrimPrefix(withEffectFirst(text, call), string(call.Effect)), changedHint
 		if call.Effect == client.NotApplied && call.Hint != "" {
 			hint += " " + call.Hint
 		}
 	case isCall:
-		// The effect of the money comes first, whatever was on the way to it.
+		// The effect must come first even if the error was wrapped.
 		text = withEffectFirst(text, call)
 		if call.Hint != "" {
 			hint = call.Hint
@@ -207,7 +214,7 @@ func report(stderr io.Writer, err error, help string, changed bool) int {
 	return failed.code
 }
 
-// withEffectFirst moves "while doing something: " behind the effect.
+// withEffectFirst rewrites "context: effect: message" as "effect: context: message".
 func withEffectFirst(text string, call *client.Error) string {
 	own := call.Error()
 	doing := strings.TrimSuffix(text, own)

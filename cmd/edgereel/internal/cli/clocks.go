@@ -11,10 +11,10 @@ import (
 // clusterConfirmClocks is `edgereel cluster confirm-clocks`.
 type clusterConfirmClocks struct {
 	reachFlags
-	Reason string `help:"Why the clocks jumped, for the ledger." required:"" placeholder:"TEXT"`
+	Reason string `help:"Why the clocks jumped. This is recorded in the ledger." required:"" placeholder:"TEXT"`
 }
 
-// clocksReport is --json.
+// clocksReport is the --json output of cluster confirm-clocks.
 type clocksReport struct {
 	Schema int           `json:"schema"`
 	Shards []clockReport `json:"shards"`
@@ -27,18 +27,18 @@ type clockReport struct {
 
 // Help is shown by --help.
 func (*clusterConfirmClocks) Help() string {
-	return `After the clocks of the nodes jumped by more than an hour, the ledger may go on with its
-own time, and the nodes log "the voters' clocks jumped and are not believed". Once the
-clocks are right, this has every shard take their time. It needs a token with the role
-admin. Repeating it is harmless.
+	return `If the nodes' clocks jump by more than an hour, the ledger may ignore the jump and
+keep its own time. The nodes then log that "the voters' clocks jumped". Once the
+clocks are correct, run this command to make every shard adopt their time. It
+requires the admin role and is safe to retry.
 
-Exit codes: 0 every shard has the clocks' time, 1 refused or shards are left (repeat it).
+Exit codes: 0 all shards updated, 1 rejected or some shards remain (run it again).
 
 Examples:
   edgereel cluster confirm-clocks --reason "time server was a day behind, ticket 31"`
 }
 
-// Run confirms.
+// Run makes every shard adopt the nodes' time.
 func (c *clusterConfirmClocks) Run(ctx context.Context, std *streams) error {
 	if strings.TrimSpace(c.Reason) == "" {
 		return usage("--reason must not be empty")

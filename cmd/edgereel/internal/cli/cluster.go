@@ -46,29 +46,30 @@ type clusterStatus struct{ reachFlags }
 
 // Help is shown by --help.
 func (*clusterStatus) Help() string {
-	return `Asks every member of the cluster, including nodes that the cluster file lacks, and lists
-those that do not respond. VOTES shows the shards in which a node votes, and "registry" if
-it votes in the registry of releases. A drained node is "draining" until it is restarted.
+	return `Queries every member of the cluster, including nodes that the cluster file lacks,
+and lists those that do not respond. VOTES shows the shards in which a node votes,
+and "registry" if it votes in the release registry. A drained node is "draining"
+until it is restarted.
 
 Examples:
   edgereel cluster status
   edgereel cluster status --json | jq -r '.shards[] | "\(.shard) \(.leader)"'`
 }
 
-// statusReport is the line of --json.
+// statusReport is the --json output of cluster status.
 type statusReport struct {
 	Schema      int            `json:"schema"`
 	Cluster     string         `json:"cluster"`
-	Members     []memberReport `json:"members"` // as the first node that answered knows them
-	Shards      []shardReport  `json:"shards"`  // as the node with the newest term knows them
+	Members     []memberReport `json:"members"` // as reported by the first responding node
+	Shards      []shardReport  `json:"shards"`  // as reported by the node with the highest term
 	Registry    registryReport `json:"registry"`
-	Nodes       []nodeReport   `json:"nodes"`       // those that answered
-	Unreachable []string       `json:"unreachable"` // the nodes that did not answer
+	Nodes       []nodeReport   `json:"nodes"`       // the nodes that responded
+	Unreachable []string       `json:"unreachable"` // the nodes that did not respond
 }
 
-// registryReport is the registry of releases as the most advanced node sees it.
+// registryReport is the state of the release registry on the most up-to-date node.
 type registryReport struct {
-	Leader      string   `json:"leader"` // empty where there is none
+	Leader      string   `json:"leader"` // empty if there is no leader
 	RegistrySeq uint64   `json:"registry_seq"`
 	Voters      []string `json:"voters"`
 }
@@ -78,55 +79,55 @@ type memberReport struct {
 	Region      string   `json:"region"`
 	Roles       []string `json:"roles"`
 	State       string   `json:"state"` // alive, suspect, dead or left
-	API         string   `json:"api"`   // where players reach it
-	Mesh        string   `json:"mesh"`  // where nodes reach it
-	Leads       []uint32 `json:"leads"` // shards
+	API         string   `json:"api"`   // the address for clients
+	Mesh        string   `json:"mesh"`  // the address for other nodes
+	Leads       []uint32 `json:"leads"` // the shards that it leads
 	LoadPercent uint32   `json:"load_percent"`
-	Votes       []uint32 `json:"votes"`              // the shards in which it votes; 0 is the registry of releases
+	Votes       []uint32 `json:"votes"`              // the shards in which it votes; 0 is the release registry
 	Version     string   `json:"version"`            // empty if it is not known
 	Draining    *bool    `json:"draining,omitempty"` // whether it is running and drained; nodes of v0.2.0 and older do not report it
 }
 
-// shardReport is a shard as its leader sees it, or else the most advanced node.
+// shardReport is the state of a shard on its most up-to-date replica.
 type shardReport struct {
 	Shard      uint32   `json:"shard"`
 	HomeRegion string   `json:"home_region"`
-	Leader     string   `json:"leader"` // empty where there is none
+	Leader     string   `json:"leader"` // empty if there is no leader
 	Term       uint64   `json:"term"`
 	ShardSeq   uint64   `json:"shard_seq"`
 	Voters     []string `json:"voters"`
 }
 
-// nodeReport is what one node says of itself.
+// nodeReport is one node's own status.
 type nodeReport struct {
 	Node    string      `json:"node"`
 	Region  string      `json:"region"`
 	Version string      `json:"version"`
 	Lag     []lagReport `json:"lag"`
-	// RegistrySeq is how much of the registry the node knows; Modules are the
-	// games it has loaded, or cannot load.
+	// RegistrySeq is the last registry sequence that the node knows. Modules lists the
+	// game modules that it has loaded or failed to load.
 	RegistrySeq uint64         `json:"registry_seq"`
 	Modules     []moduleReport `json:"modules"`
 }
 
-// moduleReport is one game on one node.
+// moduleReport is the state of one game module on one node.
 type moduleReport struct {
 	Digest   string `json:"digest"`
 	Loaded   bool   `json:"loaded"`
-	Trouble  string `json:"trouble"`        // empty where nothing is wrong
-	Verified int64  `json:"verified_at_ms"` // 0 where it is not loaded
+	Trouble  string `json:"trouble"`        // the problem with the module; empty if there is none
+	Verified int64  `json:"verified_at_ms"` // 0 if the module is not loaded
 }
 
 type lagReport struct {
 	Shard        uint32 `json:"shard"`
 	AppliedIndex uint64 `json:"applied_index"`
 	LastIndex    uint64 `json:"last_index"`
-	Lag          uint64 `json:"lag"` // entries that it is behind
-	// Trouble is what keeps this replica from doing its part, empty for nothing.
+	Lag          uint64 `json:"lag"` // the number of entries by which the replica is behind
+	// Trouble is the problem that keeps this replica from working, or empty.
 	Trouble string `json:"trouble"`
 }
 
-// Run shows the cluster.
+// Run prints the cluster's status.
 func (s *clusterStatus) Run(ctx context.Context, std *streams) error {
 	cluster, err := s.discover(ctx, statusTime)
 	if err != nil {
@@ -143,11 +144,13 @@ func (s *clusterStatus) Run(ctx context.Context, std *streams) error {
 	return report.print(std.out)
 }
 
-// statusTime is what a node has to answer. A client's whole budget would make
-// an operator wait for a frozen node when the answer is needed most.
+// statusTime is how long a node has to return its status. It is shorter than the
+// client's usual timeout, so that a frozen node does not delay an operator during an
+// incident.
 const statusTime = 3 * time.Second
 
-// askAll asks the nodes of the cluster file only.
+// askAll fetches the status of the nodes in the cluster file. Unlike discover, it does
+// not look for other members.
 func askAll(ctx context.Context, file *clusterfile.File, c *client.Client) (*statusReport, error) {
 	nodes := make([]discovery.Node, len(file.Nodes))
 	var asking sync.WaitGroup
@@ -182,7 +185,7 @@ func newStatusReport(nodes []discovery.Node) (*statusReport, error) {
 		report.add(n.Status)
 	}
 	if len(view) == 0 {
-		return nil, fmt.Errorf("no node answered: %w", errors.Join(errs...))
+		return nil, fmt.Errorf("no node responded: %w", errors.Join(errs...))
 	}
 	registry := view.Registry()
 	report.Registry = registryReport{Leader: registry.GetLeader(), RegistrySeq: registry.GetRegistrySeq(), Voters: notNil(registry.GetVoters())}
@@ -192,7 +195,7 @@ func newStatusReport(nodes []discovery.Node) (*statusReport, error) {
 	return report, nil
 }
 
-// addMember adds a member, after the shards and the registry are known.
+// addMember adds a member. r.Shards and r.Registry must already be filled in.
 func (r *statusReport) addMember(view discovery.View, x *edgereelv1.Member) {
 	m := memberReport{
 		Node: x.GetNode(), Region: x.GetRegion(), Roles: notNil(x.GetRoles()), State: x.GetState(), API: x.GetApiAddress(),
@@ -217,7 +220,8 @@ func (r *statusReport) addMember(view discovery.View, x *edgereelv1.Member) {
 	r.Members = append(r.Members, m)
 }
 
-// add takes in one node's view. Of a shard the view with the highest term counts.
+// add merges one node's response into the report. For each shard, the highest term
+// wins.
 func (r *statusReport) add(m *edgereelv1.StatusResponse) {
 	r.Cluster = m.GetCluster()
 	known := m.GetRegistry()
@@ -287,10 +291,10 @@ func (r *statusReport) print(out io.Writer) error {
 		fmt.Fprintf(table, "%d\t%s\t%s\t%d\t%d\t%s\t%s\n", s.Shard, s.HomeRegion, s.Leader, s.Term, s.ShardSeq, r.lag(s.Shard), strings.Join(s.Voters, ","))
 	}
 	leader := cmp.Or(r.Registry.Leader, "none")
-	fmt.Fprintf(table, "\nregistry of releases: leader %s, sequence %d\n", leader, r.Registry.RegistrySeq)
+	fmt.Fprintf(table, "\nrelease registry: leader %s, sequence %d\n", leader, r.Registry.RegistrySeq)
 	for _, n := range r.Nodes {
 		if strings.HasSuffix(n.Version, faultsMark) {
-			fmt.Fprintf(table, "%s is a build for trials: it takes injected faults (%s)\n", n.Node, n.Version)
+			fmt.Fprintf(table, "%s runs a test build that accepts injected faults (%s)\n", n.Node, n.Version)
 		}
 		for _, l := range n.Lag {
 			if l.Trouble != "" {
@@ -309,7 +313,7 @@ func (r *statusReport) print(out io.Writer) error {
 	return table.Flush()
 }
 
-// faultsMark ends the version of a build with the tag faults.
+// faultsMark is the version suffix of a binary built with the "faults" tag.
 const faultsMark = "+faults"
 
 // lag lists the nodes that are behind in a shard.

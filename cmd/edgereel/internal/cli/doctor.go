@@ -11,28 +11,30 @@ import (
 // doctorCommand is `edgereel doctor`.
 type doctorCommand struct{ reachFlags }
 
-// doctorReport is --json of doctor.
+// doctorReport is the --json output of doctor.
 type doctorReport struct {
 	Schema   int               `json:"schema"`
-	OK       bool              `json:"ok"`       // nothing failed; there may be warnings
-	Findings []finding.Finding `json:"findings"` // the most likely cause first, empty where nothing is wrong
+	OK       bool              `json:"ok"`       // true if no check failed; there may be warnings
+	Findings []finding.Finding `json:"findings"` // the most likely cause first; empty if nothing is wrong
 }
 
 // Help is shown by --help.
 func (*doctorCommand) Help() string {
-	return `Checks every member of the cluster, including nodes that the cluster file lacks. It reads
-their status and metrics, and finds out why a node does not respond. It reports what is
-wrong, the most likely cause first, and what to do. A check that could not run is a warning.
-It needs a token with the role auditor, changes nothing and takes a few seconds.
+	return `Checks every member of the cluster, including nodes that the cluster file lacks. It
+reads their status and metrics, and finds out why a node does not respond. It lists
+each problem with a suggested fix, the most likely cause first. A check that could
+not run is a warning. The command requires the auditor role, changes nothing and
+takes a few seconds.
 
-Exit codes: 0 nothing failed, 1 it could not look, 2 usage, 10 something failed.
+Exit codes: 0 no check failed, 1 the checks could not run, 2 usage, 10 a check
+failed.
 
 Examples:
   edgereel doctor
   edgereel doctor --json | jq -r '.findings[0] | .says, .do'`
 }
 
-// Run looks at the cluster.
+// Run diagnoses the cluster.
 func (d *doctorCommand) Run(ctx context.Context, std *streams) error {
 	cluster, err := d.discover(ctx, statusTime)
 	if err != nil {

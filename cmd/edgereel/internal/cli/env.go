@@ -9,14 +9,15 @@ import (
 
 // clusterEnv is `edgereel cluster env`.
 type clusterEnv struct {
-	Cluster string `help:"The cluster's file; default is $$EDGEREEL_CLUSTER, then the last dev's." placeholder:"FILE" type:"path"`
+	Cluster string `help:"Cluster file or name (default: $$EDGEREEL_CLUSTER, or else the cluster of the last dev, login or use)." placeholder:"FILE" type:"path"`
 }
 
 // Help is shown by --help.
 func (*clusterEnv) Help() string {
-	return `Prints shell variables for curl and scripts: NODE and ADMIN (host:port of the first node), CA, and
-as far as the cluster's file has them OPERATOR_TOKEN, and TOKEN and WALLET of its first player.
-The tokens are secrets.
+	return `Prints shell variables for curl and scripts. NODE and ADMIN are the addresses of the
+first node, and CA is the path of the CA certificate. If the cluster file has them,
+it also prints OPERATOR_TOKEN, and the TOKEN and WALLET of the first player. The
+tokens are secrets.
 
 Examples:
   eval "$(edgereel cluster env)"
@@ -42,5 +43,5 @@ func (c *clusterEnv) Run(std *streams) error {
 	return nil
 }
 
-// quoted gives a text as one word of a POSIX shell, whatever is in it.
+// quoted quotes text as a single word for a POSIX shell.
 func quoted(text string) string { return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'" }

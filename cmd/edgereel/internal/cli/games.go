@@ -11,22 +11,22 @@ import (
 // gamesCommand is `edgereel games`.
 type gamesCommand struct{ reachFlags }
 
-// gameReport is one element of --json.
+// gameReport is one game in the --json output of games.
 type gameReport struct {
 	Schema  int          `json:"schema"`
 	ID      string       `json:"id"`
 	Version string       `json:"version"`
 	Digest  string       `json:"digest"` // the module's SHA-256
 	Modes   []modeReport `json:"modes"`
-	RTP     string       `json:"rtp"`     // of the first mode
-	Enabled bool         `json:"enabled"` // whether new rounds are taken
+	RTP     string       `json:"rtp"`     // the return to player of the first mode
+	Enabled bool         `json:"enabled"` // whether the game accepts new rounds
 }
 
 type modeReport struct {
 	Name     string `json:"name"`
-	CostX100 uint32 `json:"cost_x100"` // hundredths of the stake
-	RTP      string `json:"rtp"`       // a decimal fraction
-	MaxWinX  uint64 `json:"max_win_x"` // stakes
+	CostX100 uint32 `json:"cost_x100"` // the cost of a round, in hundredths of the stake
+	RTP      string `json:"rtp"`       // the return to player, as a decimal fraction
+	MaxWinX  uint64 `json:"max_win_x"` // the maximum win, as a multiple of the stake
 }
 
 // Help is shown by --help.

@@ -19,19 +19,19 @@ import (
 
 // clusterInit is `edgereel cluster init`.
 type clusterInit struct {
-	Plan    string `help:"What the cluster consists of, see below." required:"" placeholder:"FILE" type:"path"`
-	Out     string `help:"The folder to write, new or empty." required:"" placeholder:"DIR" type:"path"`
+	Plan    string `help:"YAML file that describes the cluster, as shown above." required:"" placeholder:"FILE" type:"path"`
+	Out     string `help:"Output directory. It must be new or empty." required:"" placeholder:"DIR" type:"path"`
 	Offline bool   `help:"Do not look for running nodes at the plan's addresses."`
 	JSON    bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
-// initReport is --json of cluster init.
+// initReport is the --json output of cluster init.
 type initReport struct {
 	Schema      int              `json:"schema"`
 	Cluster     string           `json:"cluster"`
-	ClusterFile string           `json:"cluster_file"`  // what the other verbs take as --cluster
-	Authority   string           `json:"authority"`     // the folder of the authority
-	ExpiresAtMS int64            `json:"expires_at_ms"` // the end of certificates and of the cluster file's token
+	ClusterFile string           `json:"cluster_file"`  // the file to pass to other commands as --cluster
+	Authority   string           `json:"authority"`     // the directory of the CA
+	ExpiresAtMS int64            `json:"expires_at_ms"` // when the certificates and the cluster file's token expire
 	Nodes       []initNodeReport `json:"nodes"`
 }
 
@@ -39,19 +39,23 @@ type initNodeReport struct {
 	Node   string `json:"node"`
 	Region string `json:"region"`
 	Votes  bool   `json:"votes"`
-	Folder string `json:"folder"`         // what belongs on the node's host
-	Zone   string `json:"zone,omitempty"` // where the plan names one
+	Folder string `json:"folder"`         // the directory to copy to the node's host
+	Zone   string `json:"zone,omitempty"` // present if the plan gives the node a zone
 }
 
 // Help is shown by --help.
 func (*clusterInit) Help() string {
-	return `Makes what a new cluster needs before its first start: in DIR/nodes one folder for each
-node with its node.yaml, certificate and keys, in DIR/ca the authority, in DIR/keys the
-keys that all nodes share, and DIR/cluster.json for its administrators. It starts nothing,
-and is refused where a node runs at an address of the plan. Private keys lie wrapped, by the wrap-key.txt in the folder of their
-node or in DIR, and are lost without it: edgereel node wrap --help.
+	return `Creates everything that a new cluster needs before its first start. DIR/nodes has a
+directory for each node with its node.yaml, certificate and keys. DIR/ca holds the
+CA, DIR/keys the keys that the nodes share, and DIR/cluster.json the administrators'
+cluster file. The command starts nothing, and fails if a node is already running at
+an address in the plan.
 
-A plan:
+Private keys are encrypted (wrapped) with the wrap-key.txt in their node's directory
+or in DIR. They cannot be recovered without it: see edgereel node wrap --help.
+
+A plan looks like this:
+
   cluster: prod
   operators:
     - {id: acme, jurisdiction: MT}
@@ -60,27 +64,30 @@ A plan:
     - {node: us-east-1, region: us-east, address: "10.0.2.10:7443"}
     - {node: ap-south-1, region: ap-south, address: "10.0.3.10:7443"}
 
-Players and nodes reach a node at its address, on UDP and TCP. It listens there too, or
-where that is a name on all addresses of its host; "listen" says otherwise. Metrics are at
-the next port of loopback, or at "admin". All nodes vote, or those that "voters" lists:
-three in three regions, or five as 2+2+1. A node may name its "zone": two voters of a
-region cannot share one.
+Players and other nodes reach a node at its address, over UDP and TCP. The node
+listens on that address, or on all interfaces if the address is a host name;
+"listen" overrides this. Metrics are served on loopback at the next higher port;
+"admin" overrides this.
 
-Exit codes: 0 done, 1 refused and nothing is written, 2 usage.
+All nodes vote, unless "voters" lists a subset. Use three voters in three regions,
+or five as 2+2+1. A node may have a "zone"; two voters in one region must not share
+a zone.
+
+Exit codes: 0 done, 1 rejected (nothing was written), 2 usage.
 
 Examples:
   edgereel cluster init --plan plan.yaml --out prod
   edgereel cluster init --plan plan.yaml --out prod --json | jq -r '.nodes[].folder'`
 }
 
-// Run writes the folder.
+// Run creates the cluster's files.
 func (c *clusterInit) Run(ctx context.Context, std *streams) error {
 	plan, err := provision.ReadPlan(c.Plan)
 	if err != nil {
 		return err
 	}
 	if entries, err := os.ReadDir(c.Out); err == nil && len(entries) > 0 {
-		return fmt.Errorf("%s has something in it (%s): name a new folder, since a cluster is made only once", c.Out, entries[0].Name())
+		return fmt.Errorf("%s is not empty (it contains %s): choose a new directory, because a cluster is initialized only once", c.Out, entries[0].Name())
 	}
 	if !c.Offline {
 		if err := refuseRunning(ctx, plan); err != nil {
@@ -126,7 +133,7 @@ func (c *clusterInit) write(plan provision.Plan, now time.Time) (*initReport, er
 	return report, clusterfile.Write(report.ClusterFile, file)
 }
 
-// isLoopback tells an address that only its own host reaches.
+// isLoopback reports whether address is a loopback IP address with a port.
 func isLoopback(address string) bool {
 	addr, err := netip.ParseAddrPort(address)
 	return err == nil && addr.Addr().IsLoopback()
@@ -134,7 +141,7 @@ func isLoopback(address string) bool {
 
 func (r *initReport) print(out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(table, "Cluster %s is ready to be started.\n\nNODE\tREGION\tVOTES\tFOLDER\n", r.Cluster)
+	fmt.Fprintf(table, "Cluster %s is ready to be started.\n\nNODE\tREGION\tVOTES\tDIRECTORY\n", r.Cluster)
 	for _, n := range r.Nodes {
 		place := n.Region
 		if n.Zone != "" {
@@ -144,13 +151,13 @@ func (r *initReport) print(out io.Writer) error {
 	}
 	fmt.Fprintf(table, `
 Next:
-  1. Bring each folder to its node's host, for the user that runs the node.
+  1. Copy each directory to its node's host, owned by the user that runs the node.
   2. Start each node there: edgereel node --config node.yaml
-  3. Look at the cluster: edgereel cluster status --cluster %s
+  3. Check the cluster: edgereel cluster status --cluster %s
 
-Keep %s where no node runs: who has it can add nodes.
-Its key is read only with %s: keep a copy of that elsewhere.
-The administrators' token ends on %s: edgereel cluster token --help
+Keep %s off the nodes' hosts: anyone who has the CA can add nodes.
+The CA key can be decrypted only with %s: back that file up separately.
+The administrators' token expires on %s: edgereel cluster token --help
 `, r.ClusterFile, r.Authority, provision.Folder(filepath.Dir(r.Authority)).Identity(), dayOf(r.ExpiresAtMS))
 	return table.Flush()
 }

@@ -14,8 +14,9 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// refuseRunning looks for a node at each address of a plan. Silence counts as none: most
-// hosts of a new cluster do not answer yet.
+// refuseRunning returns an error if a node is running at any address in the plan. An
+// address that does not respond counts as free, because most hosts of a new cluster
+// are not up yet.
 func refuseRunning(ctx context.Context, plan provision.Plan) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
@@ -24,7 +25,7 @@ func refuseRunning(ctx context.Context, plan provision.Plan) error {
 	for i, n := range plan.Nodes {
 		looks.Go(func() {
 			if id, runs := nodeAt(ctx, n.Public); runs {
-				found[i] = fmt.Errorf("node %s of cluster %s runs at %s, and a cluster is made only once: `edgereel cluster invite` adds a node", id.Node, id.Cluster, n.Public)
+				found[i] = fmt.Errorf("node %s of cluster %s is already running at %s: to add a node to that cluster, use `edgereel cluster invite`", id.Node, id.Cluster, n.Public)
 			}
 		})
 	}
@@ -32,7 +33,8 @@ func refuseRunning(ctx context.Context, plan provision.Plan) error {
 	return cmp.Or(found...)
 }
 
-// nodeAt trusts nobody, and reads the certificate that it refuses.
+// nodeAt returns the identity of the node at address, if there is one. It connects
+// with an empty CA pool and reads the certificate from the verification error.
 func nodeAt(ctx context.Context, address string) (transport.Identity, bool) {
 	conn, err := (&tls.Dialer{Config: &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS13}}).DialContext(ctx, "tcp", address)
 	if err == nil {

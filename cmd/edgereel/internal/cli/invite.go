@@ -17,14 +17,14 @@ import (
 type clusterInvite struct {
 	trustFlags
 	Node    string        `arg:"" help:"The node's name."`
-	Region  string        `help:"Where it runs." required:"" placeholder:"REGION"`
-	Role    string        `help:"A voter keeps wallets; an edge only serves players." required:"" enum:"voter,edge" placeholder:"ROLE"`
-	Address string        `help:"Where players and nodes reach it." required:"" placeholder:"HOST:PORT"`
+	Region  string        `help:"Region in which the node runs." required:"" placeholder:"REGION"`
+	Role    string        `help:"voter (stores wallets) or edge (only serves players)." required:"" enum:"voter,edge" placeholder:"ROLE"`
+	Address string        `help:"Address at which players and other nodes reach it." required:"" placeholder:"HOST:PORT"`
 	Replace string        `help:"Revoke this voter once the new one votes." placeholder:"NODE"`
-	For     time.Duration `help:"How long the token is good for, at most 15m." default:"15m" placeholder:"DURATION"`
+	For     time.Duration `help:"Validity period of the token, at most 15m." default:"15m" placeholder:"DURATION"`
 }
 
-// inviteReport is --json of cluster invite.
+// inviteReport is the --json output of cluster invite.
 type inviteReport struct {
 	Schema      int    `json:"schema"`
 	Node        string `json:"node"`
@@ -34,13 +34,13 @@ type inviteReport struct {
 
 // Help is shown by --help.
 func (*clusterInvite) Help() string {
-	return `Prints a join token for one host: edgereel node join redeems it there, once. Keep it as
-a password, since a voter gets the cluster's keys.
+	return `Prints a single-use join token. Redeem it on the new host with edgereel node join.
+Treat the token like a password, because a voter receives the cluster's keys.
 
-Invite a name that the cluster knows after a lost disk, or when the node was down until its
-certificate ended. Its earlier certificates end with the join.
+You can invite an existing node again if it lost its disk, or if its certificate
+expired while it was down. Joining revokes its earlier certificates.
 
-Exit codes: 0 invited, 1 refused, 2 usage.
+Exit codes: 0 invited, 1 rejected, 2 usage.
 
 Examples:
   edgereel cluster invite sa-east-e1 --role edge --region sa-east --address 10.0.4.20:7443
@@ -76,45 +76,46 @@ func (c *clusterInvite) Run(ctx context.Context, std *streams) error {
 // nodeJoin is `edgereel node join`.
 type nodeJoin struct {
 	Token  string        `arg:"" help:"A join token, or - to read it from standard input."`
-	Out    string        `help:"The node's folder." default:"." placeholder:"DIR" type:"path"`
-	Listen string        `help:"Where to listen, if not at the token's address." placeholder:"HOST:PORT"`
-	Admin  string        `help:"Where metrics are; default is the next port of loopback." placeholder:"HOST:PORT"`
+	Out    string        `help:"Directory for the node's files." default:"." placeholder:"DIR" type:"path"`
+	Listen string        `help:"Listen address (default: the address in the token)." placeholder:"HOST:PORT"`
+	Admin  string        `help:"Address for metrics (default: the next higher port on loopback)." placeholder:"HOST:PORT"`
 	Within time.Duration `help:"Give up after this time." default:"2m" placeholder:"DURATION"`
 	JSON   bool          `help:"Print JSON, see docs/cli-json.md."`
 }
 
-// nodeJoinReport is --json of node join.
+// nodeJoinReport is the --json output of node join.
 type nodeJoinReport struct {
 	Schema  int    `json:"schema"`
 	Cluster string `json:"cluster"`
 	Node    string `json:"node"`
 	Votes   bool   `json:"votes"`
-	Config  string `json:"config"` // the node's configuration
+	Config  string `json:"config"` // the path of the node's configuration file
 }
 
 // Help is shown by --help.
 func (*nodeJoin) Help() string {
-	return `Makes this host's private key, redeems a token of edgereel cluster invite, and writes
-node.yaml, certificate and keys. A node.yaml and data in the folder stay. Start the node
-afterwards: a voter gets its votes by itself once it keeps up.
+	return `Generates this host's private key, redeems a token from edgereel cluster invite, and
+writes node.yaml, the certificate and the keys. An existing node.yaml and existing
+data are kept. Start the node afterwards. A voter is promoted automatically once it
+has caught up.
 
-A join that broke off can be repeated in the same folder with the same token.
+If the join is interrupted, run it again with the same directory and token.
 
-Exit codes: 0 joined, 1 refused, 2 usage.
+Exit codes: 0 joined, 1 rejected, 2 usage.
 
 Examples:
   edgereel node join - --out /var/lib/edgereel < token.txt
   edgereel node join "$TOKEN" --admin 10.0.4.20:7444 && edgereel node --config node.yaml`
 }
 
-// Run writes the folder.
+// Run redeems the token and writes the node's files.
 func (j *nodeJoin) Run(ctx context.Context, std *streams) error {
 	t, claims, err := readTicket(std, j.Token)
 	if err != nil {
 		return err
 	}
 	if !claims.HasRole(token.RoleJoin) {
-		return usage("this is a login token: `edgereel cluster invite` makes a join token")
+		return usage("this is a login token: create a join token with `edgereel cluster invite`")
 	}
 	host := keystore.Host{Folder: j.Out, Cluster: t.Cluster, Node: claims.Operator, Listen: j.Listen, Admin: j.Admin, LastIndex: node.LastIndex}
 	return withTicket(ctx, std, t, j.Within, func(ctx context.Context, h *changer) error {
@@ -123,7 +124,7 @@ func (j *nodeJoin) Run(ctx context.Context, std *streams) error {
 		})
 		switch {
 		case client.CodeOf(err) == "token_expired":
-			return fmt.Errorf("the join token ended at %s: `edgereel cluster invite` makes another", timeOf(claims.Expires.UnixMilli()))
+			return fmt.Errorf("the join token expired at %s: create another with `edgereel cluster invite`", timeOf(claims.Expires.UnixMilli()))
 		case err != nil:
 			return partly(err)
 		}

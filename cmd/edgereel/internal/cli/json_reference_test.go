@@ -12,21 +12,23 @@ import (
 
 const (
 	jsonPage = "../../../../docs/cli-json.md"
-	jsonHead = `# What scripts can read
+	jsonHead = `# JSON output and exit codes
 
-With ` + "`--json`" + ` a verb prints one line of JSON on standard output, unless its section says otherwise. Progress and errors go to standard error. Every object has ` + "`\"schema\": 1`" + `: within a schema fields may be added; none changes its meaning or goes. This page is written from the code (` + "`go test ./cmd/edgereel/internal/cli -run JSON -update`" + `), and ` + "`cmd/edgereel/testdata/json`" + ` has examples.
+With ` + "`--json`" + `, a command prints one line of JSON on standard output, unless its section says otherwise. Progress and errors go to standard error. Every object has ` + "`\"schema\": 1`" + `. Within a schema version, fields may be added, but no field is removed or changes its meaning. This page is generated from the code (` + "`go test ./cmd/edgereel/internal/cli -run JSON -update`" + `), and ` + "`cmd/edgereel/testdata/json`" + ` has examples.
 
-Amounts (` + "`…_minor`" + `) are integers in the minor unit of the wallet's currency: 12345 is 123.45 EUR. Use a parser that keeps 64 bits. Identifiers and hashes are lower-case hexadecimal, ` + "`…_ms`" + ` of a moment counts from 1970. A heading names the verb or the format. The fields of an inner object are indented, and ` + "`[]`" + ` marks a list of objects. Fields without a word beside them are what their name says. A field that its neighbour's sentence explains has no item of its own.
+Amounts (` + "`…_minor`" + `) are integers in the minor unit of the wallet's currency: 12345 is 123.45 EUR. Use a parser that preserves 64-bit integers. Identifiers and hashes are lower-case hexadecimal. Timestamps (` + "`…_ms`" + `) are milliseconds since the Unix epoch.
+
+Each heading names a command or a format. The fields of a nested object are indented, and ` + "`[]`" + ` marks a list of objects. Self-explanatory fields have no description, and related fields may share one.
 
 | exit code | meaning |
 |---|---|
-| 0 | fine |
-| 1 | failed: standard error says the effect first, then why, then what to do |
-| 2 | usage: nothing was done |
-| 10 | a verdict: the question was answered, and the answer is no, as when ` + "`ok`" + ` is false |
-| 11 | ` + "`studio check`, `round verify`, `ledger verify`" + `: nothing is wrong, and too little is proved |
+| 0 | Success. |
+| 1 | Failure. Standard error states the effect, then the cause, then what to do. |
+| 2 | Usage error. Nothing was done. |
+| 10 | A check ran and its result is negative, for example when ` + "`ok`" + ` is false. |
+| 11 | ` + "`studio check`, `round verify`, `ledger verify`" + `: the check found no error, but is inconclusive. |
 
-The effect is one of ` + "`not_applied`, `not_applied_retryable` and `unknown`" + `; the [operator guide](operator-guide.md#what-to-do-when-a-call-fails) says what each means for the money. A command that fails after it has changed the cluster or the files of a node, like a deposit that cannot print its result, says ` + "`unknown`" + `. A session that ` + "`play`" + ` opened without a step counts as no change.
+The effect is one of ` + "`not_applied`, `not_applied_retryable` and `unknown`" + `; the [operator guide](operator-guide.md#what-to-do-when-a-call-fails) explains how to handle each. If a command fails after it has changed the cluster or a node's files (for example, a deposit that cannot print its result), the effect is ` + "`unknown`" + `. A session that ` + "`play`" + ` opened but never played does not count as a change.
 `
 )
 
@@ -37,11 +39,11 @@ type jsonOutput struct{ name, text, folder, kind string }
 func jsonOutputs() []jsonOutput {
 	const cli, studio, bench = "cmd/edgereel/internal/cli", "cmd/edgereel/internal/studio", "cmd/edgereel/internal/bench"
 	return []jsonOutput{
-		{"play", "Once at the end. The exit code is 1 where `unknown` is not 0, or a round is missing.", cli, "playReport"},
-		{"history", "`edgereel play --history FILE` writes one line for each operation, with all its repeats.", "chaos/history", "Record"},
+		{"play", "Printed once, at the end. The exit code is 1 if `unknown` is not 0 or a round was not played.", cli, "playReport"},
+		{"history", "`edgereel play --history FILE` writes one line for each operation, covering all its retries.", "chaos/history", "Record"},
 		{"wallet show", "", cli, "walletReport"},
 		{"wallet-reverse", "`edgereel wallet reverse`, `deposit` and `withdraw` with `--json`.", cli, "cashReport"},
-		{"wallet transaction", "The exit code is 10 when it was never seen.", cli, "transactionReport"},
+		{"wallet transaction", "The exit code is 10 if the transaction was never seen.", cli, "transactionReport"},
 		{"wallet statement", "", cli, "statementReport"},
 		{"player block", "`player unblock` prints the same.", cli, "playerReport"},
 		{"cluster confirm-clocks", "", cli, "clocksReport"},
@@ -72,31 +74,31 @@ func jsonOutputs() []jsonOutput {
 		{"round list", "", cli, "roundListReport"},
 		{"round freeze", "", cli, "freezeReport"},
 		{"round resolve", "", cli, "resolveReport"},
-		{"ledger verify", "Without a history the fields that need one are 0.", "chaos/verify", "Report"},
-		{"ledger round", "One round as the journal holds it, for `studio replay`. The exit code is 10 when no journal has it.", "gamelogic/record", "Round"},
+		{"ledger verify", "Without `--history`, the fields that depend on it are 0.", "chaos/verify", "Report"},
+		{"ledger round", "One round as recorded in the journal, for `studio replay`. The exit code is 10 when no journal has it.", "gamelogic/record", "Round"},
 		{"studio init", "", studio, "InitReport"},
-		{"studio build", "The exit code is 10 when `admitted` is false. When nothing was built there is no line.", studio, "BuildReport"},
+		{"studio build", "The exit code is 10 when `admitted` is false. If the build fails, no JSON is printed.", studio, "BuildReport"},
 		{"studio inspect", "The exit code is 10 when `admitted` is false.", studio, "InspectReport"},
 		{"studio try", "A line for each step. The exit code is 10, and nothing is printed, when `--until` found no round.", studio, "TryReport"},
 		{"studio simulate", "", studio, "SimulateReport"},
 		{"studio exact", "The exit code is 10 when `countable` is false.", studio, "ExactReport"},
-		{"studio check", "The exit code is 10 when `verdict` is `fail`, 11 when it is `unproved`. `edgereel studio report GAME@VERSION --json` prints what a push stored. There is no time and no host in it: the same module, sheet and flags give the same bytes.", "gamelogic/gate", "Report"},
+		{"studio check", "The exit code is 10 when `verdict` is `fail`, 11 when it is `unproved`. `edgereel studio report GAME@VERSION --json` prints what a push stored. The report contains no timestamp or host name, so the same module, PAR sheet and flags produce the same bytes.", "gamelogic/gate", "Report"},
 		{"studio import stake-engine", "", studio, "ImportReport"},
-		{"studio replay", "The exit code is 10 when `same` is false. `edgereel round verify` prints the same; its exit code is 0 only when `seed_first` is true as well, and 11 where nothing shows the order.", studio, "ReplayReport"},
-		{"studio push", "Once the check has ended; the exit code is 10 when it failed. `approve`, `canary`, `promote`, `rollback` and `retire` print the same.", cli, "releaseReport"},
+		{"studio replay", "The exit code is 10 when `same` is false. `edgereel round verify` prints the same; its exit code is 0 only when `seed_first` is true as well, and 11 if there is no proof that the server committed to its seed first.", studio, "ReplayReport"},
+		{"studio push", "Printed when the checks finish. The exit code is 10 if they failed. `approve`, `canary`, `promote`, `rollback` and `retire` print the same.", cli, "releaseReport"},
 		{"studio release", "As [studio push](#studio-push), with `shards`.", "", ""},
 		{"studio releases", "An array of what [studio push](#studio-push) prints, without `shards`.", "", ""},
 		{"studio-keys", "`edgereel studio keys list --json`: an array. `keys add` and `keys revoke` print one element of it.", cli, "studioReport"},
 		{"studio keys new", "", studio, "KeysNewReport"},
-		{"bench consensus", "A ledger that is not what was acknowledged is an error and prints nothing, here and below.", "chaos/trio", "ConsensusReport"},
+		{"bench consensus", "Each cluster benchmark fails and prints no JSON if the ledger does not match the acknowledged operations.", "chaos/trio", "ConsensusReport"},
 		{"bench wallets", "", "chaos/trio", "WalletsReport"},
 		{"bench spins", "", bench, "SpinsReport"},
 		{"bench failover", "", bench, "FailoverReport"},
-		{"bench wasm", "Times are processor time.", bench, "Report"},
-		{"chaos-run", "`edgereel-chaos run`, `live` and `verify` with `--json` print `result.json` of the run's folder. [Each verdict has its `exit_code`](chaos-guide.md#kill-the-leader-five-times).", "chaos/experiment", "Result"},
-		{"chaos-live", "`edgereel-chaos live SCENARIO --json` without `--confirm`: what would be done.", "chaos/experiment", "Rehearsal"},
-		{"chaos-suite", "`edgereel-chaos suite`, and `verify` of its folder, print `suite.json`.", "chaos/suite", "Result"},
-		{"chaos-sim", "`edgereel-chaos sim --json`: a line for each piece ([below](#chaos-sim-piece)), then this one for all.", "cmd/edgereel-chaos/internal/cli", "simTotal"},
+		{"bench wasm", "Times are CPU time.", bench, "Report"},
+		{"chaos-run", "`edgereel-chaos run`, `live` and `verify` with `--json` print `result.json` from the run's directory. [Each verdict has its `exit_code`](chaos-guide.md#kill-the-leader-five-times).", "chaos/experiment", "Result"},
+		{"chaos-live", "`edgereel-chaos live SCENARIO --json` without `--confirm` prints the planned actions.", "chaos/experiment", "Rehearsal"},
+		{"chaos-suite", "`edgereel-chaos suite`, and `verify` on its directory, print `suite.json`.", "chaos/suite", "Result"},
+		{"chaos-sim", "`edgereel-chaos sim --json`: a line for each piece ([below](#chaos-sim-piece)), then this line with the totals.", "cmd/edgereel-chaos/internal/cli", "simTotal"},
 		{"chaos-sim-piece", "One piece of `edgereel-chaos sim --json`.", "cmd/edgereel-chaos/internal/cli", "simPiece"},
 		{"chaos-mutants", "`edgereel-chaos mutants --json`.", "cmd/edgereel-chaos/internal/cli", "huntReport"},
 	}

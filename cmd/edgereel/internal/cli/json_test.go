@@ -98,11 +98,11 @@ func outputs() map[string]any {
 		"support-bundle": &bundleReport{
 			1, "/help.tar.gz", 48_123,
 			[]string{"version.txt", "findings.json", "nodes/eu-west-1/status.json"},
-			[]string{"what us-east-1 says: nothing answers at 10.0.2.10:7443"},
+			[]string{"the status of us-east-1: no response from 10.0.2.10:7443"},
 		},
 		"doctor": &doctorReport{Schema: 1, Findings: []finding.Finding{{
-			Check: "node us-east-1", State: finding.Failed, Says: "its host answers, and no process listens at 10.0.2.10:7443",
-			Do: "start it; the last lines of its log say why it ended",
+			Check: "node us-east-1", State: finding.Failed, Says: "its host is up, but no process listens at 10.0.2.10:7443",
+			Do: "start the node; the end of its log shows why it exited",
 		}}},
 		"cluster-invite": &inviteReport{1, "eu-west-2", 1_805_512_436_000, "edgereel1.e30.eyJhbGciOiJFZERTQSJ9.e30.c2ln"},
 		"node-join":      &nodeJoinReport{1, "prod", "eu-west-2", true, "/var/lib/edgereel/node.yaml"},

@@ -11,42 +11,45 @@ import (
 // clusterKeepCopy is `edgereel cluster keep-copy`.
 type clusterKeepCopy struct {
 	Config   string `help:"The configuration of the stopped node, on this machine." required:"" placeholder:"FILE" type:"path"`
-	Shard    uint32 `help:"The shard whose replicas differ." required:"" placeholder:"N"`
-	Outvoted bool   `help:"Also where a majority held something else: for cluster recover, when every other copy is lost."`
+	Shard    uint32 `help:"Shard whose replicas have diverged." required:"" placeholder:"N"`
+	Outvoted bool   `help:"Keep the replica even if a majority disagreed with it. Use this before cluster recover if all other replicas are lost."`
 	JSON     bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
-// keepCopyReport is --json of cluster keep-copy.
+// keepCopyReport is the --json output of cluster keep-copy.
 type keepCopyReport struct {
 	Schema int    `json:"schema"`
 	Node   string `json:"node"`
 	Shard  uint32 `json:"shard"`
-	// Epoch and ShardSeq are where the difference was found.
+	// Epoch and ShardSeq are the position at which the divergence was detected.
 	Epoch    uint32 `json:"epoch"`
 	ShardSeq uint64 `json:"shard_seq"`
 }
 
 // Help is shown by --help.
 func (*clusterKeepCopy) Help() string {
-	return `Where the replicas of a shard differ and no majority agrees, each of them stays
-stopped, also after a restart. This names the right one: stop its node, run this
-there, and start the node. Voters that were away then get what it holds, and a copy
-that differs from it is replaced. Run it on one node only.
+	return `If the replicas of a shard diverge and no majority agrees, each of them stops and
+stays stopped across restarts. This command declares one replica correct. Stop its
+node, run the command on its host, and start the node. Voters that were offline then
+replicate from it, and any replica that differs from it is replaced. Run it on one
+node only.
 
-The kept copy needs a majority: itself and voters that have not stopped. Where all
-have stopped, or the others are lost, use cluster recover on the right node instead.
+The kept replica must be able to form a quorum with voters that have not stopped. If
+all replicas have stopped, or the others are lost, run cluster recover on the
+correct node instead.
 
-cluster status says which replica led when the difference was found. Unless it had
-only just been elected, players were told what that one holds.
-Afterwards prove the ledger: edgereel ledger verify.
+cluster status shows which replica was the leader when the divergence was detected.
+Unless it had only just been elected, its state is the one that players saw.
 
-Exit codes: 0 done, 1 refused, 2 usage.
+Afterwards, run edgereel ledger verify.
+
+Exit codes: 0 done, 1 rejected, 2 usage.
 
 Example:
   edgereel cluster keep-copy --config node.yaml --shard 2`
 }
 
-// Run lifts the stop of the copy.
+// Run allows the stopped replica to start again.
 func (k *clusterKeepCopy) Run(ctx context.Context, std *streams) error {
 	cfg, err := config.Read(k.Config)
 	if err != nil {
@@ -54,12 +57,12 @@ func (k *clusterKeepCopy) Run(ctx context.Context, std *streams) error {
 	}
 	d, err := node.KeepCopy(cfg, k.Shard, k.Outvoted)
 	if err != nil {
-		return fmt.Errorf("keep the copy: %w", err)
+		return fmt.Errorf("keep the replica: %w", err)
 	}
 	noteChange(ctx)
 	if k.JSON {
 		return printJSON(std.out, keepCopyReport{Schema: 1, Node: cfg.Node, Shard: k.Shard, Epoch: d.Epoch, ShardSeq: d.Seq})
 	}
-	_, err = fmt.Fprintf(std.out, "%s keeps its copy of shard %d, which differed at sequence %d of epoch %d. Start the node.\n", cfg.Node, k.Shard, d.Seq, d.Epoch)
+	_, err = fmt.Fprintf(std.out, "%s keeps its replica of shard %d, which diverged at sequence %d of epoch %d. Start the node.\n", cfg.Node, k.Shard, d.Seq, d.Epoch)
 	return err
 }

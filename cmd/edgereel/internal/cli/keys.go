@@ -13,15 +13,15 @@ import (
 
 // keysGroup is `edgereel studio keys`.
 type keysGroup struct {
-	New    keysNew    `cmd:"" help:"Make a key pair on this machine."`
-	Add    keysAdd    `cmd:"" help:"Let a studio sign with a key."`
-	Revoke keysRevoke `cmd:"" help:"End a key for good."`
+	New    keysNew    `cmd:"" help:"Generate a signing key pair on this machine."`
+	Add    keysAdd    `cmd:"" help:"Register a studio's public key."`
+	Revoke keysRevoke `cmd:"" help:"Revoke a studio's key permanently."`
 	List   keysList   `cmd:"" help:"List the studios and their keys."`
 }
 
 type keysNew struct{ studio.KeysNew }
 
-// Run makes a key pair.
+// Run generates a key pair.
 func (k *keysNew) Run(ctx context.Context, std *streams) error {
 	return k.Do(printsAfterChange(ctx, std.out))
 }
@@ -30,12 +30,12 @@ func (k *keysNew) Run(ctx context.Context, std *streams) error {
 type keyReport struct {
 	KeyID       string `json:"key_id"`
 	State       string `json:"state"`  // active or revoked
-	Reason      string `json:"reason"` // of the last change
+	Reason      string `json:"reason"` // the reason given for the last change
 	AddedAtMS   int64  `json:"added_at_ms"`
 	RevokedAtMS int64  `json:"revoked_at_ms"` // 0 while active
 }
 
-// studioReport is one studio of --json.
+// studioReport is one studio in the --json output of studio keys.
 type studioReport struct {
 	Schema int         `json:"schema"`
 	Studio string      `json:"studio"`
@@ -54,15 +54,15 @@ func newStudioReport(m *edgereelv1.Studio) studioReport {
 
 type keysAdd struct {
 	reachFlags
-	Studio string `help:"The studio; its first key founds it." required:"" placeholder:"NAME"`
-	Public string `help:"File of the public key." required:"" placeholder:"FILE" type:"existingfile"`
+	Studio string `help:"Name of the studio. Adding its first key creates it." required:"" placeholder:"NAME"`
+	Public string `help:"Public key file." required:"" placeholder:"FILE" type:"existingfile"`
 	personFlags
 }
 
 // Help is shown by --help.
 func (*keysAdd) Help() string {
-	return `Needs a token with the role admin. Make sure that the key is the studio's:
-compare the key id over another channel.
+	return `Requires the admin role. Confirm the key id with the studio over a separate channel
+first.
 
 Example:
   edgereel studio keys add --studio acme --public acme.key.pub --person Ann`
@@ -76,16 +76,17 @@ func (k *keysAdd) Run(ctx context.Context, std *streams) error {
 	}
 	return k.change(ctx, std, k.Person, func(ctx context.Context, s *client.Studio, person string) (*edgereelv1.Studio, error) {
 		m, err := s.AddKey(ctx, &edgereelv1.AddStudioKeyRequest{Studio: k.Studio, PublicKey: public, Person: person, Reason: k.Reason})
-		if client.CodeOf(err) == "key_exists" && holds(ctx, s, k.Studio, dsse.KeyID(public)) {
-			// A repeat, or an attempt whose answer was lost.
+		if client.CodeOf(err) == "key_exists" && hasActiveKey(ctx, s, k.Studio, dsse.KeyID(public)) {
+			// The key was added by an earlier run, or by an attempt whose response was
+			// lost.
 			return &edgereelv1.Studio{Studio: k.Studio, Keys: []*edgereelv1.StudioKey{{KeyId: dsse.KeyID(public), State: "active"}}}, nil
 		}
 		return m, err
 	})
 }
 
-// holds tells whether a studio has an active key.
-func holds(ctx context.Context, s *client.Studio, studio, id string) bool {
+// hasActiveKey reports whether the studio has an active key with the given id.
+func hasActiveKey(ctx context.Context, s *client.Studio, studio, id string) bool {
 	all, err := s.Studios(ctx)
 	if err != nil {
 		return false
@@ -109,8 +110,9 @@ type keysRevoke struct {
 
 // Help is shown by --help.
 func (*keysRevoke) Help() string {
-	return `Needs a token with the role admin. What the key signed is not taken any more, and
-what was not released yet never will be. A revoked key never comes back.
+	return `Requires the admin role. The cluster no longer accepts modules signed with the key,
+and those that it has accepted but not yet released can never be released. This
+cannot be undone.
 
 Example:
   edgereel studio keys revoke --studio acme --key 0123456789abcdef --person Ann --reason "laptop lost"`
@@ -123,7 +125,7 @@ func (k *keysRevoke) Run(ctx context.Context, std *streams) error {
 	})
 }
 
-// change runs a change of keys and prints the studio.
+// change calls do to add or revoke a key, and prints the studio's keys.
 func (r reachFlags) change(ctx context.Context, std *streams, named string,
 	do func(context.Context, *client.Studio, string) (*edgereelv1.Studio, error),
 ) error {

@@ -18,29 +18,31 @@ import (
 
 // ledgerGroup is `edgereel ledger`.
 type ledgerGroup struct {
-	Verify ledgerVerify `cmd:"" help:"Ask every node whether the ledger is what it should be."`
-	Round  ledgerRound  `cmd:"" help:"Read one round out of the journal, to be replayed."`
+	Verify ledgerVerify `cmd:"" help:"Verify the ledger on every node."`
+	Round  ledgerRound  `cmd:"" help:"Export one round from the journal, for replay."`
 }
 
 type ledgerVerify struct {
 	reachFlags
-	History   string   `help:"Compare with what clients were told, as play --history wrote it." placeholder:"FILE" type:"existingfile"`
-	Module    []string `help:"Evaluate the steps of this module or table here too. May be repeated." placeholder:"GAME.wasm" type:"existingfile"`
-	Exclusive bool     `help:"Nobody else used the wallets of the history: report operations nobody asked for."`
+	History   string   `help:"Compare the ledger with the responses that play --history recorded." placeholder:"FILE" type:"existingfile"`
+	Module    []string `help:"Also re-evaluate the steps of this module or table locally. May be repeated." placeholder:"GAME.wasm" type:"existingfile"`
+	Exclusive bool     `help:"Assume that no other client used the history's wallets, and report operations that are not in the history."`
 }
 
 // Help is shown by --help.
 func (*ledgerVerify) Help() string {
-	return `Asks every member of the cluster. It compares each replica, at its own last sequence, with
-the most advanced one, recomputes every journal's chain, checks that all entries sum to
-zero, and has the recorded outcomes evaluated again. With a history, everything acknowledged
-must be in the journal once, with the same win and balance.
+	return `Queries every member of the cluster. It compares each replica, at its own last
+sequence, with the most up-to-date one. It recomputes every journal's hash chain,
+checks that all entries sum to zero, and re-evaluates the recorded outcomes. With
+--history, every acknowledged operation must be in the journal exactly once, with
+the same win and balance.
 
-A node that does not respond is listed and does not change the verdict. A corrupt journal
-segment is a finding.
+A node that does not respond is listed and does not change the verdict. A corrupt
+journal segment is a finding.
 
-Exit codes: 0 the ledger is right, 10 it is not, 1 nobody could be asked, 11 nothing wrong
-was found, but a shard or the journal of a responding node could not be read to its end.
+Exit codes: 0 the ledger is correct, 10 it is not, 1 cluster unreachable, 11 nothing
+wrong was found, but a shard or a responding node's journal could not be read
+completely.
 
 Examples:
   edgereel ledger verify
@@ -97,7 +99,8 @@ func (l *ledgerVerify) Run(ctx context.Context, std *streams) error {
 	return errVerdict
 }
 
-// onlyIncomplete reports whether all that a report found is that something could not be checked.
+// onlyIncomplete reports whether the report's only findings are checks that could not
+// be completed.
 func onlyIncomplete(r *verify.Report) bool {
 	return len(r.Found) > 0 && check.Count(r.Found, check.Untold) == len(r.Found) &&
 		!slices.ContainsFunc(r.Shards, func(s verify.Shard) bool { return !s.HashEqual || s.SumMinor != 0 })
@@ -111,7 +114,7 @@ func readHistory(path string) ([]history.Record, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = file.Close() }() // only read
+	defer func() { _ = file.Close() }() // the file was only read
 	records, err := history.Read(file)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
@@ -119,8 +122,9 @@ func readHistory(path string) ([]history.Record, error) {
 	return records, nil
 }
 
-// printVerdict prints a report. Under load replicas always differ by a few operations, so one
-// is listed as behind only if it has not reached the shard's head from the start of the run.
+// printVerdict prints a report. Under load, replicas are always a few operations
+// apart. A replica is therefore listed as behind only if it has not reached the
+// sequence that its shard had when the run started.
 func printVerdict(out io.Writer, r *verify.Report, headsAtStart map[uint32]uint64, withHistory bool) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "SHARD\tSEQUENCE\tREPLICAS\tHASH\tSUM")
@@ -140,9 +144,9 @@ func printVerdict(out io.Writer, r *verify.Report, headsAtStart map[uint32]uint6
 	fmt.Fprintf(table, "\noutcomes\t%d evaluated again by nodes, %d here, %d differ; %d from seeds not revealed yet\n",
 		r.Replayed, r.Revealed, r.ReplayMismatch, r.Unrevealed)
 	if r.OtherModules > 0 {
-		fmt.Fprintf(table, "\t%d steps are of modules that this program did not come with: name them with --module GAME.wasm to evaluate them here\n", r.OtherModules)
+		fmt.Fprintf(table, "\t%d steps belong to modules that are not built into this binary: pass them with --module GAME.wasm to evaluate them here\n", r.OtherModules)
 	}
-	fmt.Fprintf(table, "seeds\t%d sessions had theirs committed before the player's was known, %d drew it then; %d of ledger versions before %d cannot show it\n",
+	fmt.Fprintf(table, "seeds\t%d sessions committed to the server seed before the client seed was known, %d drew it afterwards; %d from ledger versions before %d have no record of the order\n",
 		r.CommittedFirst, r.DrawnAtOpening, r.NotShown, record.CommittedSince)
 	if withHistory {
 		fmt.Fprintf(table, "history\t%d acknowledged: %d missing, %d duplicated, %d mismatched, %d with conflicting results\n",

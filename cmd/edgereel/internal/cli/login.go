@@ -15,7 +15,7 @@ import (
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
 
-// ticket puts the cluster's present nodes and authorities beside a token.
+// ticket combines the token text with the cluster's current nodes and CAs.
 func (h *changer) ticket(ctx context.Context, text string) (clusterfile.Ticket, error) {
 	res, err := askAny(ctx, h, (*client.NodeCaller).Login, &edgereelv1.LoginRequest{})
 	t := clusterfile.Ticket{Cluster: res.GetCluster(), Authorities: res.GetAuthorities(), Token: text}
@@ -25,7 +25,8 @@ func (h *changer) ticket(ctx context.Context, text string) (clusterfile.Ticket, 
 	return t, err
 }
 
-// ticketNodes keeps a ticket short enough for a terminal's line. The voters come first.
+// ticketNodes limits the nodes in a ticket, so that it can be pasted as one line in a
+// terminal. Voters are listed first.
 const ticketNodes = 5
 
 func (h *changer) ticketWord(ctx context.Context, text string) (string, error) {
@@ -37,7 +38,8 @@ func (h *changer) ticketWord(ctx context.Context, text string) (string, error) {
 	return t.Encode()
 }
 
-// readTicket reads an argument, or standard input for "-".
+// readTicket parses word as a ticket. If word is "-", it reads the ticket from
+// standard input.
 func readTicket(std *streams, word string) (t clusterfile.Ticket, claims token.Claims, err error) {
 	if word == "-" {
 		text, err := io.ReadAll(io.LimitReader(std.in, 64<<10))
@@ -55,11 +57,11 @@ func readTicket(std *streams, word string) (t clusterfile.Ticket, claims token.C
 	return t, claims, nil
 }
 
-// withTicket opens the cluster that a ticket names.
+// withTicket connects to the ticket's cluster and calls do with a timeout.
 func withTicket(ctx context.Context, std *streams, t clusterfile.Ticket, limit time.Duration, do func(context.Context, *changer) error) error {
 	file, roots := &clusterfile.File{Nodes: t.Nodes, OperatorToken: t.Token}, x509.NewCertPool()
 	if !roots.AppendCertsFromPEM([]byte(t.Authorities)) {
-		return usage("the token names no authority: copy all of it again")
+		return usage("the token contains no CA certificate: copy the whole token again")
 	}
 	c, err := newClient(ctx, client.Config{Nodes: file.ClientNodes(), CA: roots})
 	if err != nil {
@@ -75,10 +77,10 @@ func withTicket(ctx context.Context, std *streams, t clusterfile.Ticket, limit t
 type clusterLogin struct {
 	reachFlags
 	Token string `arg:"" optional:"" help:"A login token, or - to read it from standard input."`
-	Name  string `help:"What to call the cluster on this machine; default is its own name." placeholder:"NAME"`
+	Name  string `help:"Local name for the cluster (default: the cluster's own name)." placeholder:"NAME"`
 }
 
-// loginReport is --json of cluster login.
+// loginReport is the --json output of cluster login.
 type loginReport struct {
 	Schema      int      `json:"schema"`
 	Cluster     string   `json:"cluster"`
@@ -90,9 +92,9 @@ type loginReport struct {
 
 // Help is shown by --help.
 func (*clusterLogin) Help() string {
-	return `With a token of edgereel cluster token --login it writes a cluster file into your
-configuration folder, and the other verbs use it from then on. Without a token it brings
-the nodes and authorities of the present file up to date.
+	return `Takes a token from edgereel cluster token --login, writes a cluster file to your
+configuration directory, and makes that cluster the default. Without a token, it
+refreshes the nodes and CAs in the current cluster file.
 
 Examples:
   edgereel cluster login - < token.txt
@@ -105,7 +107,7 @@ func (c *clusterLogin) Run(ctx context.Context, std *streams) error {
 	store := func(ctx context.Context, h *changer) error { return c.store(ctx, std, h) }
 	switch {
 	case c.Token == "" && c.Name != "", c.Token != "" && c.Cluster != "":
-		return usage("--name goes with a token, --cluster without one")
+		return usage("--name requires a token, and --cluster cannot be used with a token")
 	case c.Token == "":
 		return c.within(ctx, std, readTime, store)
 	}
@@ -114,7 +116,7 @@ func (c *clusterLogin) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	if claims.HasRole(token.RoleJoin) {
-		return usage("this is a join token: `edgereel node join` takes it")
+		return usage("this is a join token: use it with `edgereel node join`")
 	}
 	return withTicket(ctx, std, t, readTime, store)
 }

@@ -22,7 +22,7 @@ func TestClusterRecover_Asks(t *testing.T) {
 		if (err == nil) != ok || err != nil && !errors.Is(err, errNotConfirmed) {
 			t.Errorf("typed %q: %v", typed, err)
 		}
-		if !strings.Contains(shown.String(), "cannot be known here") || !strings.Contains(shown.String(), "Type the id of the new cluster") {
+		if !strings.Contains(shown.String(), "cannot tell how many") || !strings.Contains(shown.String(), "Type the id of the new cluster") {
 			t.Errorf("it asks %q", shown.String())
 		}
 	}

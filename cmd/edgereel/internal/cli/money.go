@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// amount prints minor units as people write them: 12345 with exponent 2 and
-// EUR is "123.45 EUR".
+// amount formats minor units for display: 12345 with exponent 2 and currency EUR is
+// "123.45 EUR".
 func amount(minor int64, exponent uint32, currency string) string {
 	sign, digits := "", fmt.Sprint(minor)
 	if minor < 0 {

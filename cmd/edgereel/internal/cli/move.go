@@ -25,11 +25,11 @@ func (s *Share) UnmarshalText(text []byte) error {
 	percent, ok := strings.CutSuffix(string(text), "%")
 	v, valid := new(big.Rat).SetString(percent)
 	if !ok || !valid || len(percent) > 8 || strings.ContainsAny(percent, "eEpPxX/_ ") {
-		return fmt.Errorf("%q is no share: write it in percent, like 5%%", text)
+		return fmt.Errorf("%q is not a percentage: write it like 5%%", text)
 	}
 	v.Mul(v, big.NewRat(100, 1))
 	if !v.IsInt() || v.Sign() <= 0 || v.Cmp(big.NewRat(10_000, 1)) > 0 {
-		return fmt.Errorf("%q is no share between 0.01%% and 100%% in steps of 0.01%%", text)
+		return fmt.Errorf("%q must be between 0.01%% and 100%%, in steps of 0.01%%", text)
 	}
 	*s = Share(v.Num().Uint64())
 	return nil
@@ -42,16 +42,16 @@ func (s Share) String() string {
 	return fmt.Sprintf("%d.%02d%%", s/100, s%100)
 }
 
-// moveFlags are the flags of every verb that takes a release on, or back.
+// moveFlags are the flags of every command that changes the state of a release.
 type moveFlags struct {
 	reachFlags
 	Name releaseName `arg:"" name:"release" help:"The release." placeholder:"GAME@VERSION"`
 	personFlags
 }
 
-// waitFlags are those of the steps that shards follow.
+// waitFlags are the flags of the state changes that the shards have to apply.
 type waitFlags struct {
-	Wait   bool          `help:"Wait until every shard follows, and tell of it."`
+	Wait   bool          `help:"Wait until every shard has applied the change, and print progress."`
 	Within time.Duration `help:"Give up waiting after this time." default:"1m" placeholder:"DURATION"`
 }
 
@@ -60,7 +60,7 @@ type (
 	studioCanary  struct {
 		moveFlags
 		waitFlags
-		Share Share `help:"Share of the wallets, like 5%. It is the same wallets for as long as it is this canary." required:"" placeholder:"SHARE"`
+		Share Share `help:"Percentage of wallets, like 5%. The same wallets stay selected for the life of the canary." required:"" placeholder:"SHARE"`
 	}
 	studioPromote struct {
 		moveFlags
@@ -78,7 +78,7 @@ type (
 
 // Help is shown by --help.
 func (*studioApprove) Help() string {
-	return `Needs a token with the role admin, and another person than the one who pushed.
+	return `Requires the admin role. The approver must not be the person who pushed the release.
 
 Example:
   edgereel studio approve comet-spins@1.1.0 --person Ben --reason "read the report"`
@@ -86,9 +86,10 @@ Example:
 
 // Help is shown by --help.
 func (*studioCanary) Help() string {
-	return `Needs a token with the role admin. The share is chosen by wallet and stays the
-same wallets; again with another share widens or narrows it. Incidents, slow
-evaluation or results beside the sheet take a canary back without anybody.
+	return `Requires the admin role. The canary is assigned by wallet, and the same wallets stay
+selected. Run the command again with another share to widen or narrow it. The
+cluster rolls a canary back automatically if its module fails, is slow, or produces
+results that deviate from its PAR sheet.
 
 Example:
   edgereel studio canary comet-spins@1.1.0 --share 5% --wait --person Ben --reason "first look"`
@@ -96,9 +97,9 @@ Example:
 
 // Help is shown by --help.
 func (*studioPromote) Help() string {
-	return `Needs a token with the role admin. New rounds play this version in every region;
-rounds that are open end on the version they began with. The version before is
-kept for a way back.
+	return `Requires the admin role. New rounds use this version in every region. Open rounds
+finish on the version that they started with. The previous version is kept for
+rollback.
 
 Example:
   edgereel studio promote comet-spins@1.1.0 --wait --person Ben --reason "a quiet night"`
@@ -106,9 +107,9 @@ Example:
 
 // Help is shown by --help.
 func (*studioRollback) Help() string {
-	return `Needs a token with the role admin. A canary ends; in place of a live version the
-one before is live again. Rounds that are open end on the version they began
-with.
+	return `Requires the admin role. Rolling back a canary stops it. Rolling back a live version
+makes the previous version live again. Open rounds finish on the version that they
+started with.
 
 Example:
   edgereel studio rollback comet-spins@1.1.0 --wait --person Ben --reason "players complain"`
@@ -116,19 +117,19 @@ Example:
 
 // Help is shown by --help.
 func (*studioRetire) Help() string {
-	return `Needs a token with the role admin. The game takes no new rounds unless another
-version is live; rounds that are open go on to their end.
+	return `Requires the admin role. The game accepts no new rounds unless another version is
+live. Open rounds can still be finished.
 
 Example:
   edgereel studio retire comet-spins@1.1.0 --person Ben --reason "end of contract"`
 }
 
-// Run approves.
+// Run approves a release.
 func (m *studioApprove) Run(ctx context.Context, std *streams) error {
 	return m.move(ctx, std, "approved", 0, waitFlags{})
 }
 
-// Run starts or widens a canary.
+// Run starts a canary or changes its share.
 func (m *studioCanary) Run(ctx context.Context, std *streams) error {
 	return m.move(ctx, std, "canary", m.Share, m.waitFlags)
 }
@@ -138,12 +139,12 @@ func (m *studioPromote) Run(ctx context.Context, std *streams) error {
 	return m.move(ctx, std, "live", 0, m.waitFlags)
 }
 
-// Run takes a release back.
+// Run rolls a release back.
 func (m *studioRollback) Run(ctx context.Context, std *streams) error {
 	return m.move(ctx, std, "rolled_back", 0, m.waitFlags)
 }
 
-// Run ends a release.
+// Run retires a release.
 func (m *studioRetire) Run(ctx context.Context, std *streams) error {
 	return m.move(ctx, std, "retired", 0, m.waitFlags)
 }
@@ -164,7 +165,7 @@ func (m *moveFlags) move(ctx context.Context, std *streams, to string, share Sha
 	began := time.Now()
 	moved, err := s.Move(ctx, request)
 	if err != nil {
-		if moved = taken(ctx, s, request, err, began); moved == nil {
+		if moved = alreadyMoved(ctx, s, request, err, began); moved == nil {
 			return fmt.Errorf("move %s to %s: %w", m.Name, to, err)
 		}
 	}
@@ -182,9 +183,11 @@ func (m *moveFlags) move(ctx context.Context, std *streams, to string, share Sha
 	return err
 }
 
-// taken reads a release after a step whose answer was lost, or which a repeat
-// found taken, and gives it if the step was this one.
-func taken(ctx context.Context, s *client.Studio, asked *edgereelv1.MoveReleaseRequest, err error, began time.Time) *edgereelv1.Release {
+// alreadyMoved checks whether a state change took effect although it returned err.
+// This happens if the response was lost, or if a retry was rejected because the first
+// attempt succeeded. It returns the release if its latest history entry matches the
+// request, and nil otherwise.
+func alreadyMoved(ctx context.Context, s *client.Studio, asked *edgereelv1.MoveReleaseRequest, err error, began time.Time) *edgereelv1.Release {
 	var call *client.Error
 	if !errors.As(err, &call) || call.Effect != client.Unknown && call.Attempts < 2 {
 		return nil
@@ -204,7 +207,7 @@ func taken(ctx context.Context, s *client.Studio, asked *edgereelv1.MoveReleaseR
 	return nil
 }
 
-// follows tells whether a shard does what a step asks for.
+// follows reports whether a shard has applied the requested state change.
 func follows(s *edgereelv1.ShardRelease, asked *edgereelv1.MoveReleaseRequest) bool {
 	version := asked.GetVersion()
 	switch asked.GetTo() {
@@ -212,26 +215,28 @@ func follows(s *edgereelv1.ShardRelease, asked *edgereelv1.MoveReleaseRequest) b
 		return s.GetCanaryVersion() == version && s.GetCanaryShareX10000() == asked.GetShareX10000()
 	case "live":
 		return s.GetLiveVersion() == version && s.GetEnabled()
-	default: // rolled_back, retired: nobody new plays it
+	default: // rolled_back or retired: no new round may use the version
 		return s.GetCanaryVersion() != version && (s.GetLiveVersion() != version || !s.GetEnabled())
 	}
 }
 
-// neverPlayed tells whether a release was retired before it reached any shard. Only then
-// does an empty list of shards end a wait: a node of the first release leaves silent ones out.
+// neverPlayed reports whether a release was retired before it reached any shard. Only
+// then may await accept an empty list of shards, because v0.1.0 nodes also omit shards
+// that did not respond.
 func neverPlayed(r *edgereelv1.Release) bool {
 	return r.GetState() == "retired" && !slices.ContainsFunc(r.GetHistory(), func(s *edgereelv1.ReleaseStep) bool {
 		return s.GetState() == "canary" || s.GetState() == "live"
 	})
 }
 
-// releaseReader reads a release, as a *client.Studio does.
+// releaseReader is the part of *client.Studio that await uses.
 type releaseReader interface {
 	Release(ctx context.Context, game, version string) (*edgereelv1.GetReleaseResponse, error)
 }
 
-// await tells of every shard that follows until all do. A node that has not
-// heard of the step yet, which is at a sequence before it, is asked again.
+// await polls until every shard has applied the change, and prints each shard as it
+// does. It fails if the release has moved to another state, unless that report comes
+// from a node that has not reached registry sequence seq yet.
 func (m *moveFlags) await(ctx context.Context, std *streams, s releaseReader, asked *edgereelv1.MoveReleaseRequest, seq uint64, within time.Duration,
 ) ([]*edgereelv1.ShardRelease, error) {
 	ctx, cancel := context.WithTimeout(ctx, within)
@@ -253,34 +258,34 @@ func (m *moveFlags) await(ctx context.Context, std *streams, s releaseReader, as
 			}
 			if !told[shard.GetShard()] {
 				told[shard.GetShard()] = true
-				fmt.Fprintf(std.err, "shard %d follows after %.1f s\n", shard.GetShard(), time.Since(began).Seconds())
+				fmt.Fprintf(std.err, "shard %d applied the change after %.1f s\n", shard.GetShard(), time.Since(began).Seconds())
 			}
 		}
 		if all {
 			return found.GetShards(), nil
 		}
 		if r := found.GetRelease(); err == nil && r.GetRegistrySeq() >= seq && r.GetState() != asked.GetTo() {
-			return nil, fmt.Errorf("%s is %s meanwhile: edgereel studio release %s says why", m.Name, found.GetRelease().GetState(), m.Name)
+			return nil, fmt.Errorf("%s has since changed to %s: edgereel studio release %s shows why", m.Name, found.GetRelease().GetState(), m.Name)
 		}
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return nil, fmt.Errorf("%s is recorded as %s, but not every shard follows within %s (waiting for %s): the nodes go on trying; "+
-				"see edgereel studio release %s and edgereel cluster status", m.Name, asked.GetTo(), within, strings.Join(append(behind, "an answer"), ", "), m.Name)
+			return nil, fmt.Errorf("%s is recorded as %s, but not every shard applied that within %s (waiting for %s): the nodes keep trying; "+
+				"see edgereel studio release %s and edgereel cluster status", m.Name, asked.GetTo(), within, strings.Join(append(behind, "a response"), ", "), m.Name)
 		}
 	}
 }
 
-type studioReportVerb struct {
+type studioReportCommand struct {
 	reachFlags
 	Name releaseName `arg:"" name:"release" help:"The release." placeholder:"GAME@VERSION"`
 	HTML string      `help:"Write the report as one HTML file." placeholder:"FILE" type:"path"`
 }
 
 // Help is shown by --help.
-func (*studioReportVerb) Help() string {
-	return `Reads the report that the cluster stored when it checked the release. With --json
-it is printed as it is stored, to the byte.
+func (*studioReportCommand) Help() string {
+	return `Prints the report that the cluster stored when it checked the release. With --json,
+the stored bytes are printed unchanged.
 
 Examples:
   edgereel studio report comet-spins@1.1.0
@@ -288,7 +293,7 @@ Examples:
 }
 
 // Run reads a report.
-func (r *studioReportVerb) Run(ctx context.Context, std *streams) error {
+func (r *studioReportCommand) Run(ctx context.Context, std *streams) error {
 	_, s, done, err := r.openStudio(ctx)
 	if err != nil {
 		return err
@@ -315,7 +320,7 @@ func (r *studioReportVerb) Run(ctx context.Context, std *streams) error {
 		if err := report.WriteHTML(&page); err != nil {
 			return err
 		}
-		if err := os.WriteFile(r.HTML, page.Bytes(), 0o644); err != nil { //nolint:gosec // a report is for everybody who may read the folder
+		if err := os.WriteFile(r.HTML, page.Bytes(), 0o644); err != nil { //nolint:gosec // the report is not secret
 			return fmt.Errorf("write the report: %w", err)
 		}
 	}
@@ -327,13 +332,13 @@ func printReport(out io.Writer, text []byte, report *gate.Report, asJSON bool) e
 		return report.WriteText(out)
 	}
 	_, err := out.Write(append(bytes.TrimRight(text, "\n"), '\n'))
-	return err //nolint:wrapcheck // of standard output
+	return err //nolint:wrapcheck // a write error on standard output needs no context
 }
 
-// reportless says why a release has no report.
+// reportless returns the reason why a release has no report.
 func reportless(r *edgereelv1.Release) string {
 	if r.GetKeyId() == "" {
-		return "a game that came with the program"
+		return "a built-in game"
 	}
 	return r.GetState()
 }

@@ -72,7 +72,7 @@ func TestRelease_NamesSilentShards(t *testing.T) {
 	r := newReleaseReport(exampleRelease(), nil)
 	r.SilentShards = []uint32{2, 3}
 	var out strings.Builder
-	if err := r.print(&out); err != nil || !strings.Contains(out.String(), "No leader answered for shards [2 3]") {
+	if err := r.print(&out); err != nil || !strings.Contains(out.String(), "No leader responded for shards [2 3]") {
 		t.Errorf("%v:\n%s", err, &out)
 	}
 }

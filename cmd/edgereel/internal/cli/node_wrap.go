@@ -15,49 +15,51 @@ import (
 
 // nodeWrap is `edgereel node wrap`.
 type nodeWrap struct {
-	Files            []string `arg:"" optional:"" name:"file" help:"Key files that no node.yaml names, such as the administrators'." type:"path"`
+	Files            []string `arg:"" optional:"" name:"file" help:"Key files that are not listed in a node.yaml, such as the administrators' copies." type:"path"`
 	Config           string   `help:"Configuration of the node." placeholder:"FILE" type:"path"`
-	Age              string   `help:"Wrap by this age identity, which is made if it is missing." placeholder:"FILE" type:"path"`
-	Transit          string   `help:"Wrap by the transit engine of the OpenBao or Vault at this address." placeholder:"URL"`
-	TransitMount     string   `help:"Where the engine is mounted (default transit)." placeholder:"PATH"`
-	TransitKey       string   `help:"The name of its key." placeholder:"NAME"`
-	TransitTokenFile string   `help:"Holds a token that may encrypt and decrypt with that key." placeholder:"FILE" type:"path"`
-	TransitCAFile    string   `name:"transit-ca-file" help:"Holds the authority of the server's certificate." placeholder:"FILE" type:"path"`
-	Plain            bool     `help:"Unwrap the files, before a rollback to a program that reads only plain keys."`
+	Age              string   `help:"Wrap with this age identity. It is created if it does not exist." placeholder:"FILE" type:"path"`
+	Transit          string   `help:"Wrap with the transit engine of the OpenBao or Vault server at this address." placeholder:"URL"`
+	TransitMount     string   `help:"Mount path of the transit engine (default transit)." placeholder:"PATH"`
+	TransitKey       string   `help:"Name of the transit key." placeholder:"NAME"`
+	TransitTokenFile string   `help:"File with a token that may encrypt and decrypt with the transit key." placeholder:"FILE" type:"path"`
+	TransitCAFile    string   `name:"transit-ca-file" help:"CA certificate with which to verify the transit server." placeholder:"FILE" type:"path"`
+	Plain            bool     `help:"Store the keys unencrypted, before a rollback to a version that cannot read wrapped keys."`
 	JSON             bool     `help:"Print JSON, see docs/cli-json.md."`
 }
 
-// wrapReport is --json of node wrap.
+// wrapReport is the --json output of node wrap.
 type wrapReport struct {
 	Schema    int                  `json:"schema"`
-	OK        bool                 `json:"ok"`       // every provider unwraps
-	Replaced  int                  `json:"replaced"` // how many files were written anew
+	OK        bool                 `json:"ok"`       // true if every provider can unwrap the keys
+	Replaced  int                  `json:"replaced"` // the number of files that were rewritten
 	Files     []wrapFileReport     `json:"files"`
 	Providers []wrapProviderReport `json:"providers"`
 }
 
 type wrapFileReport struct {
 	File      string   `json:"file"`
-	Providers []string `json:"providers"` // empty for a plain file
+	Providers []string `json:"providers"` // empty for an unencrypted file
 }
 
 type wrapProviderReport struct {
 	Provider string `json:"provider"` // age or transit
 	Where    string `json:"where"`    // the identity's file, or the URL of the key
 	Up       bool   `json:"up"`
-	Error    string `json:"error"` // why it does not unwrap, and what to do
+	Error    string `json:"error"` // why the provider cannot unwrap the keys, and how to fix that
 }
 
 // Help is shown by --help.
 func (*nodeWrap) Help() string {
-	return `Shows what wraps each private key of a node, and whether each provider unwraps now. With
---age, --transit or both it wraps the keys by these and no others; either alone unwraps.
-Nothing is replaced before each has shown that it does. Run it as the node's user. The node
-may run meanwhile.
+	return `Shows which providers wrap (encrypt) each private key of a node, and whether each
+provider can unwrap it now. With --age, --transit or both, it rewraps the keys with
+exactly those providers; either one is then enough to unwrap them. No file is
+replaced until every provider has been tested. Run it as the node's user. The node
+can keep running.
 
-An identity beside the keys protects only copies made without it: docs/wrapped-keys.md.
+An age identity stored next to the keys protects only backups that exclude it. See
+docs/wrapped-keys.md.
 
-Exit codes: 0 every provider unwraps, 1 refused, 2 usage, 10 a provider does not unwrap.
+Exit codes: 0 all providers work, 1 rejected, 2 usage, 10 a provider cannot unwrap.
 
 Examples:
   edgereel node wrap --config node.yaml
@@ -66,7 +68,7 @@ Examples:
   edgereel node wrap --plain prod/ca/ca-key.pem prod/keys/*.json`
 }
 
-// Run wraps the files anew if it is asked to, and shows how they lie then.
+// Run rewraps the files if a flag asks for it, and then prints how each is wrapped.
 func (n *nodeWrap) Run(ctx context.Context, std *streams) error {
 	providers, err := n.providers()
 	if err != nil {
@@ -76,7 +78,7 @@ func (n *nodeWrap) Run(ctx context.Context, std *streams) error {
 	paths, err := n.paths()
 	if err == nil && (n.Plain || len(providers) > 0) {
 		if report.Replaced, err = secretfile.Rewrap(ctx, paths, providers...); err == nil {
-			paths, err = n.paths() // a running node may have made another
+			paths, err = n.paths() // a running node may have created another key file
 		}
 	}
 	if report.Replaced > 0 {
@@ -86,7 +88,7 @@ func (n *nodeWrap) Run(ctx context.Context, std *streams) error {
 		err = report.add(secretfile.Probe(ctx, paths))
 	}
 	if err != nil && report.Replaced > 0 {
-		return fmt.Errorf("%d files are replaced, so keep the old providers and run this again: %w", report.Replaced, err)
+		return fmt.Errorf("%d files were already replaced, so keep the old providers and run this again: %w", report.Replaced, err)
 	}
 	if err != nil {
 		return err
@@ -110,19 +112,19 @@ func (n *nodeWrap) providers() (providers []secretfile.Provider, _ error) {
 	if transit != (secretfile.Transit{}) {
 		transit.Mount = cmp.Or(transit.Mount, "transit")
 		if err := transit.Check(); err != nil {
-			return nil, usage("%v; edgereel node wrap --help has the flags", err)
+			return nil, usage("%v; see edgereel node wrap --help", err)
 		}
 		providers = append(providers, transit)
 	}
 	if n.Plain && len(providers) > 0 {
-		return nil, usage("--plain wraps by nothing; leave it out, or --age and --transit")
+		return nil, usage("--plain cannot be combined with --age or --transit")
 	}
 	return providers, nil
 }
 
 func (n *nodeWrap) paths() ([]string, error) {
 	if n.Config == "" && len(n.Files) == 0 {
-		return nil, usage("name a node with --config FILE, or files of keys")
+		return nil, usage("pass --config FILE, or one or more key files")
 	}
 	if n.Config == "" {
 		return n.Files, nil
@@ -138,7 +140,7 @@ func (n *nodeWrap) paths() ([]string, error) {
 func (r *wrapReport) add(files []secretfile.File) error {
 	for _, f := range files {
 		if _, err := os.Stat(f.Path); err != nil {
-			return fmt.Errorf("%w: bring the file, or correct its path", err)
+			return fmt.Errorf("%w: restore the file, or correct its path", err)
 		}
 		if f.Err != nil {
 			return f.Err
@@ -162,11 +164,11 @@ func (r *wrapReport) add(files []secretfile.File) error {
 func (r *wrapReport) print(out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	if r.Replaced > 0 {
-		fmt.Fprint(table, "The files are written anew. Copies from before are read as before.\n\n")
+		fmt.Fprint(table, "The files were rewritten. Earlier copies of them keep their old wrapping.\n\n")
 	}
 	fmt.Fprintln(table, "FILE\tWRAPPED BY")
 	for _, f := range r.Files {
-		fmt.Fprintf(table, "%s\t%s\n", f.File, cmp.Or(strings.Join(f.Providers, ", "), "nothing: it is plain"))
+		fmt.Fprintf(table, "%s\t%s\n", f.File, cmp.Or(strings.Join(f.Providers, ", "), "nothing (unencrypted)"))
 	}
 	if len(r.Providers) > 0 {
 		fmt.Fprintln(table, "\nPROVIDER\tWHERE\tUNWRAPS")

@@ -16,26 +16,27 @@ type operatorGroup struct {
 
 type operatorSet struct {
 	reachFlags
-	Operator       string  `arg:"" help:"Id of the operator, as node.yaml names it."`
-	SecondApprover string  `help:"Whether withdrawals and reversals need a second person: true or false." enum:",true,false" default:"" placeholder:"BOOL"`
-	MinCycleMS     *int64  `name:"min-cycle-ms" help:"Shortest time between two rounds of a wallet." placeholder:"MS"`
-	Jurisdiction   *string `help:"Jurisdiction, as the ledger notes it." placeholder:"CODE"`
-	Reason         string  `help:"Why, for the ledger." required:"" placeholder:"TEXT"`
+	Operator       string  `arg:"" help:"Operator id from node.yaml."`
+	SecondApprover string  `help:"Whether withdrawals and reversals need a second approver: true or false." enum:",true,false" default:"" placeholder:"BOOL"`
+	MinCycleMS     *int64  `name:"min-cycle-ms" help:"Minimum time between two rounds of a wallet." placeholder:"MS"`
+	Jurisdiction   *string `help:"Jurisdiction to record in the ledger." placeholder:"CODE"`
+	Reason         string  `help:"Reason to record in the ledger." required:"" placeholder:"TEXT"`
 }
 
-// operatorReport is --json of operator set.
+// operatorReport is the --json output of operator set.
 type operatorReport struct {
 	Schema   int    `json:"schema"`
 	Operator string `json:"operator"`
-	Shards   int    `json:"shards"` // how many have the profile now: all of them
+	Shards   int    `json:"shards"` // the number of shards that have the new profile, which is all of them
 }
 
 // Help is shown by --help.
 func (*operatorSet) Help() string {
-	return `What is not named stays as it is. node.yaml founds a profile once; this changes it.
-It needs a token with the role admin.
+	return `Changes only the settings that you pass. node.yaml provides an operator's initial
+profile; later changes must use this command. It requires the admin role.
 
-Exit codes: 0 every shard has it, 1 refused or shards are left (repeat it), 2 usage.
+Exit codes: 0 all shards updated, 1 rejected or some shards remain (run it again), 2
+usage.
 
 Examples:
   edgereel operator set demo --second-approver true --reason "policy 4"
@@ -61,7 +62,7 @@ func (o *operatorSet) Run(ctx context.Context, std *streams) error {
 	if o.JSON {
 		return printJSON(std.out, report)
 	}
-	_, err = fmt.Fprintf(std.out, "the profile of %s is changed in %d shards\n", report.Operator, report.Shards)
+	_, err = fmt.Fprintf(std.out, "updated the profile of %s in %d shards\n", report.Operator, report.Shards)
 	return err
 }
 
@@ -71,7 +72,7 @@ func (o *operatorSet) request() (*edgereelv1.SetOperatorRequest, error) {
 		req.SecondApprover = &yes
 	}
 	if req.Jurisdiction == nil && req.MinCycleMs == nil && req.SecondApprover == nil {
-		return nil, usage("name what to change: --second-approver, --min-cycle-ms or --jurisdiction")
+		return nil, usage("pass at least one of --second-approver, --min-cycle-ms and --jurisdiction")
 	}
 	if strings.TrimSpace(o.Reason) == "" {
 		return nil, usage("--reason must not be empty")

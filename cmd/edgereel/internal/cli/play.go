@@ -21,7 +21,8 @@ import (
 
 const (
 	playCurrency = "EUR"
-	// playFundsMinor is what an extra player gets, and an empty wallet again.
+	// playFundsMinor is the minimum deposit for an additional player or for a wallet
+	// that ran out of money.
 	playFundsMinor = 10_000_000
 	playTokenTTL   = 24 * 60 * 60
 )
@@ -30,21 +31,21 @@ const (
 type playCommand struct {
 	reachFlags
 	Game         string        `help:"Id of the game, see edgereel games." required:"" placeholder:"ID"`
-	Rounds       int           `help:"How many rounds, all players together (default ${default})." default:"100" placeholder:"N"`
-	Players      int           `help:"How many players at once. The cluster file's come first; for more, wallets are opened and funded (default ${default})." default:"1" placeholder:"P"`
+	Rounds       int           `help:"Total number of rounds across all players (default ${default})." default:"100" placeholder:"N"`
+	Players      int           `help:"Concurrent players. If the cluster file has too few, more wallets are opened and funded (default ${default})." default:"1" placeholder:"P"`
 	Mode         string        `help:"Bet mode of the game (default ${default})." default:"base" placeholder:"M"`
 	Stake        int64         `help:"Stake of a round in minor units (default ${default})." default:"100" placeholder:"MINOR"`
-	LoadSeed     uint64        `help:"Chooses among actions; the same seed chooses the same (default ${default})." default:"1" placeholder:"N"`
+	LoadSeed     uint64        `help:"Seed for the players' choice of actions (default ${default})." default:"1" placeholder:"N"`
 	History      string        `help:"Write one JSON line per operation to FILE, for edgereel ledger verify." placeholder:"FILE" type:"path"`
 	Pause        time.Duration `help:"How long a player waits between two rounds." placeholder:"DURATION"`
-	KeepSessions bool          `help:"Leave the sessions open: their seeds are not revealed."`
+	KeepSessions bool          `help:"Leave the sessions open, so that their seeds are not revealed."`
 }
 
 // Help is shown by --help.
 func (*playCommand) Help() string {
-	return `Finds the nearest healthy node and plays; when that node dies, play goes on at
-another one under the same keys. Ends with what came of it; the exit code is 1
-when a round is missing or an outcome stayed unknown.
+	return `Plays rounds on the nearest healthy node and prints a summary. If that node fails,
+the client fails over to another node and retries with the same idempotency keys.
+The exit code is 1 if a round was not played or an outcome is still unknown.
 
 Examples:
   edgereel play --game comet-spins --rounds 200
@@ -52,16 +53,16 @@ Examples:
   edgereel ledger verify --history h.jsonl`
 }
 
-// playReport is the line of --json.
+// playReport is the --json output of play.
 type playReport struct {
 	Schema int `json:"schema"`
 	load.Result
 }
 
-// Run plays.
+// Run plays the rounds and prints a summary.
 func (p *playCommand) Run(ctx context.Context, std *streams) error {
 	if p.Rounds < 1 || p.Players < 1 || p.Players > 10_000 {
-		return usage("--rounds and --players start at 1, --players ends at 10000")
+		return usage("--rounds must be at least 1, and --players between 1 and 10000")
 	}
 	file, cfg, err := p.load()
 	if err != nil {
@@ -69,7 +70,7 @@ func (p *playCommand) Run(ctx context.Context, std *streams) error {
 	}
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
-	defer context.AfterFunc(ctx, stop)() // a second signal ends it at once
+	defer context.AfterFunc(ctx, stop)() // a second signal terminates the process
 	seats, err := p.seats(ctx, file, cfg)
 	if err != nil {
 		return err
@@ -85,7 +86,7 @@ func (p *playCommand) Run(ctx context.Context, std *streams) error {
 		History: history, Think: p.Pause, KeepSessions: p.KeepSessions, Progress: progress.add,
 	})
 	progress.end()
-	if result.Steps+result.Unknown > 0 { // a session alone moves no money
+	if result.Steps+result.Unknown > 0 { // opening a session moves no money, so it is not a change
 		noteChange(ctx)
 	}
 	err = errors.Join(err, closeHistory())
@@ -96,14 +97,15 @@ func (p *playCommand) Run(ctx context.Context, std *streams) error {
 	case err != nil:
 		return err
 	case result.Unknown > 0:
-		return fmt.Errorf("%d operations stayed unknown: `edgereel ledger verify --history` tells what became of them", result.Unknown)
+		return fmt.Errorf("the outcome of %d operations is unknown: check them with `edgereel ledger verify --history`", result.Unknown)
 	case result.Rounds < uint64(p.Rounds):
-		return fmt.Errorf("stopped after %d of %d rounds; run it again to go on", result.Rounds, p.Rounds)
+		return fmt.Errorf("stopped after %d of %d rounds; run the command again to continue", result.Rounds, p.Rounds)
 	}
 	return nil
 }
 
-// seats takes the file's players, and opens wallets for more.
+// seats returns the players of the run. It uses those in the cluster file first, and
+// opens wallets for the rest.
 func (p *playCommand) seats(ctx context.Context, file *clusterfile.File, cfg client.Config) ([]load.Seat, error) {
 	var seats []load.Seat
 	for _, player := range file.Players[:min(p.Players, len(file.Players))] {
@@ -163,8 +165,8 @@ func (p *playCommand) print(out io.Writer, r load.Result) error {
 	return table.Flush()
 }
 
-// progress shows how far a play is: a bar for a person, lines otherwise. One
-// goroutine prints; add only counts.
+// progress shows how many rounds have been played, as a bar on a terminal and as lines
+// of text otherwise. Only the run goroutine prints; add just increments a counter.
 type progress struct {
 	done  atomic.Int64
 	total int64

@@ -15,28 +15,28 @@ import (
 
 // playerGroup is `edgereel player`.
 type playerGroup struct {
-	Block   playerBlock   `cmd:"" help:"Keep a player from all his wallets, at once."`
-	Unblock playerUnblock `cmd:"" help:"Let a player back."`
+	Block   playerBlock   `cmd:"" help:"Block a player in all their wallets, immediately."`
+	Unblock playerUnblock `cmd:"" help:"Unblock a player."`
 }
 
-// orderFlags are what both orders have in common.
+// orderFlags are the flags shared by player block and player unblock.
 type orderFlags struct {
 	reachFlags
-	Player string `arg:"" help:"The player, as OpenWallet named him."`
-	Person string `help:"Who gives the order." required:"" placeholder:"NAME"`
-	Reason string `help:"Why, for the ledger." required:"" placeholder:"TEXT"`
-	Key    string `help:"Your own id of this order: a late copy of it changes nothing. Default is a new one." placeholder:"ID"`
+	Player string `arg:"" help:"Player id, as passed to OpenWallet."`
+	Person string `help:"Name of the person who requests this." required:"" placeholder:"NAME"`
+	Reason string `help:"Reason to record in the ledger." required:"" placeholder:"TEXT"`
+	Key    string `help:"Idempotency key. A delayed duplicate with the same key has no effect (default: a new key)." placeholder:"ID"`
 }
 
 type playerBlock struct {
 	orderFlags
-	AllowDeposits bool `help:"Deposits go on."`
-	FreezeMoney   bool `help:"Withdrawals are refused too, yours included."`
+	AllowDeposits bool `help:"Continue to accept deposits."`
+	FreezeMoney   bool `help:"Also reject withdrawals, including the operator's."`
 }
 
 type playerUnblock struct{ orderFlags }
 
-// playerReport is --json of both.
+// playerReport is the --json output of player block and player unblock.
 type playerReport struct {
 	Schema  int                    `json:"schema"`
 	Player  string                 `json:"player"`
@@ -50,11 +50,12 @@ type blockedWalletReport struct {
 	BalanceMinor  int64        `json:"balance_minor"`
 	HeldMinor     int64        `json:"held_minor"`
 	SessionsEnded uint32       `json:"sessions_ended"`
-	OpenRounds    []string     `json:"open_rounds"` // two persons can end them now
+	OpenRounds    []string     `json:"open_rounds"` // the rounds that are still open; round resolve can settle them
 	Blocked       *blockReport `json:"blocked"`
 }
 
-// blockReport is what a player is kept from; null for nothing.
+// blockReport is the set of actions that the player is blocked from. It is null if the
+// player is not blocked.
 type blockReport struct {
 	Play        bool   `json:"play"`
 	Deposits    bool   `json:"deposits"`
@@ -75,11 +76,13 @@ func newBlockReport(b *edgereelv1.PlayerBlock) *blockReport {
 
 // Help is shown by --help.
 func (*playerBlock) Help() string {
-	return `From the moment this returns, no node lets the player play, open a session or pay in,
-and every token he has is refused. Sessions end; a round that stands open holds its money
-until two persons end it with "edgereel round resolve". You can still pay him out.
+	return `Once this command returns, the player cannot play, open a session or deposit on any
+node. Their tokens are revoked and their sessions are closed. An open round keeps
+its money on hold until it is settled with "edgereel round resolve". You can still
+pay out the player's balance.
 
-Exit codes: 0 blocked in all his wallets, 1 refused or something is left (repeat it), 2 usage.
+Exit codes: 0 blocked in all wallets, 1 rejected or incomplete (run it again), 2
+usage.
 
 Examples:
   edgereel player block anna --person ben --reason "self-exclusion, case 812"
@@ -88,9 +91,10 @@ Examples:
 
 // Help is shown by --help.
 func (*playerUnblock) Help() string {
-	return `The player needs a new token. What he had before stays ended.
+	return `The player needs a new token. Their earlier tokens and sessions stay invalid.
 
-Exit codes: 0 let back in all his wallets, 1 refused or something is left (repeat it), 2 usage.
+Exit codes: 0 unblocked in all wallets, 1 rejected or incomplete (run it again), 2
+usage.
 
 Examples:
   edgereel player unblock anna --person ben --reason "case 812 is closed"`
@@ -104,9 +108,9 @@ func (o *orderFlags) check() error {
 	return nil
 }
 
-// Run blocks.
+// Run blocks the player.
 func (p *playerBlock) Run(ctx context.Context, std *streams) error {
-	return p.give(ctx, std, func(o *client.Operator) ([]*edgereelv1.BlockedWallet, error) {
+	return p.submit(ctx, std, func(o *client.Operator) ([]*edgereelv1.BlockedWallet, error) {
 		res, err := o.BlockPlayer(ctx, &edgereelv1.BlockPlayerRequest{
 			Player: p.Player, Key: p.Key, Person: p.Person, Reason: p.Reason, AllowDeposits: p.AllowDeposits, FreezeMoney: p.FreezeMoney,
 		})
@@ -114,16 +118,16 @@ func (p *playerBlock) Run(ctx context.Context, std *streams) error {
 	})
 }
 
-// Run lets back.
+// Run unblocks the player.
 func (p *playerUnblock) Run(ctx context.Context, std *streams) error {
-	return p.give(ctx, std, func(o *client.Operator) ([]*edgereelv1.BlockedWallet, error) {
+	return p.submit(ctx, std, func(o *client.Operator) ([]*edgereelv1.BlockedWallet, error) {
 		res, err := o.UnblockPlayer(ctx, &edgereelv1.UnblockPlayerRequest{Player: p.Player, Key: p.Key, Person: p.Person, Reason: p.Reason})
 		return res.GetWallets(), err
 	})
 }
 
-// give completes the order, sends it, and prints the player's wallets.
-func (o *orderFlags) give(ctx context.Context, std *streams, send func(*client.Operator) ([]*edgereelv1.BlockedWallet, error)) error {
+// submit validates the flags, calls send, and prints the player's wallets.
+func (o *orderFlags) submit(ctx context.Context, std *streams, send func(*client.Operator) ([]*edgereelv1.BlockedWallet, error)) error {
 	if err := o.check(); err != nil {
 		return err
 	}
@@ -161,7 +165,7 @@ func newPlayerReport(player string, wallets []*edgereelv1.BlockedWallet) *player
 	return report
 }
 
-// from says what a player is kept from, for a person.
+// from returns the blocked actions as text for display.
 func (b *blockReport) from() string {
 	if b == nil {
 		return "nothing"
@@ -178,7 +182,7 @@ func (b *blockReport) from() string {
 
 func (r *playerReport) print(out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "WALLET\tBALANCE\tHELD\tKEPT FROM\tSESSIONS ENDED\tOPEN ROUNDS")
+	fmt.Fprintln(table, "WALLET\tBALANCE\tHELD\tBLOCKED FROM\tSESSIONS ENDED\tOPEN ROUNDS")
 	for _, w := range r.Wallets {
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%d\t%s\n", w.Wallet, amount(w.BalanceMinor, w.Exponent, w.Currency), amount(w.HeldMinor, w.Exponent, w.Currency),
 			w.Blocked.from(), w.SessionsEnded, strings.Join(w.OpenRounds, " "))

@@ -11,20 +11,20 @@ import (
 
 type studioPreview struct {
 	Module  string `arg:"" help:"The module or table." placeholder:"GAME.wasm" type:"existingfile"`
-	WebPort int    `help:"Port of the page; without it a free one is chosen." placeholder:"N"`
+	WebPort int    `help:"Port of the play page (default: a free port)." placeholder:"N"`
 }
 
 // Help is shown by --help.
 func (*studioPreview) Help() string {
-	return `Runs one node with this game alone, and prints the address of the play page. The
-money is play money, and nothing is kept. The publish gate is not asked: edgereel
-studio check does that.
+	return `Runs a single node with only this game, and prints the address of the play page. It
+uses play money and keeps no data. It does not run the release checks; use edgereel
+studio check for those.
 
 Example:
   edgereel studio preview game.wasm`
 }
 
-// Run serves the page until a signal asks for the end.
+// Run serves the play page until the process receives a signal.
 func (p *studioPreview) Run(ctx context.Context, std *streams) error {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()

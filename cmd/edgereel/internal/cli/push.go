@@ -17,27 +17,27 @@ import (
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
 
-// releaseVerbs are the verbs of `edgereel studio` that need a cluster.
-type releaseVerbs struct {
-	Push     studioPush       `cmd:"" help:"Upload a module; the cluster checks and records it."`
-	Releases studioReleases   `cmd:"" help:"List the releases."`
-	Release  studioRelease    `cmd:"" help:"Show one release, its history and where it runs."`
-	Report   studioReportVerb `cmd:"" help:"Read the report of a release's check."`
-	Approve  studioApprove    `cmd:"" help:"Agree to a checked release, as a second person."`
-	Canary   studioCanary     `cmd:"" help:"Let a share of the wallets play an approved release."`
-	Promote  studioPromote    `cmd:"" help:"Let everybody play a release."`
-	Rollback studioRollback   `cmd:"" help:"Take a canary or a live release back."`
-	Retire   studioRetire     `cmd:"" help:"End a release."`
-	Keys     keysGroup        `cmd:"" help:"Keep the keys that studios sign with."`
+// releaseCommands are the commands of `edgereel studio` that need a cluster.
+type releaseCommands struct {
+	Push     studioPush          `cmd:"" help:"Upload a module for the cluster to check."`
+	Releases studioReleases      `cmd:"" help:"List the releases."`
+	Release  studioRelease       `cmd:"" help:"Show a release, its history and where it runs."`
+	Report   studioReportCommand `cmd:"" help:"Show the report of a release's checks."`
+	Approve  studioApprove       `cmd:"" help:"Approve a release that someone else pushed."`
+	Canary   studioCanary        `cmd:"" help:"Roll a release out to a percentage of wallets."`
+	Promote  studioPromote       `cmd:"" help:"Make a release live for all players."`
+	Rollback studioRollback      `cmd:"" help:"Roll back a canary or a live release."`
+	Retire   studioRetire        `cmd:"" help:"Retire a release."`
+	Keys     keysGroup           `cmd:"" help:"Manage the studios' signing keys."`
 }
 
-// personFlags say who does something and why. Both stand in the record.
+// personFlags record who makes a change and why, for the audit trail.
 type personFlags struct {
-	Person string `help:"Who does this; default is your user name." placeholder:"NAME"`
-	Reason string `help:"Why, for the record." placeholder:"TEXT"`
+	Person string `help:"Who makes this change (default: your user name)." placeholder:"NAME"`
+	Reason string `help:"Reason to record in the audit trail." placeholder:"TEXT"`
 }
 
-// personOf is the named one, else the user of this machine.
+// personOf returns named, or the current user's name if named is blank.
 func personOf(named string) (string, error) {
 	if named = strings.TrimSpace(named); named != "" {
 		return named, nil
@@ -48,10 +48,11 @@ func personOf(named string) (string, error) {
 	if u, err := user.Current(); err == nil && u.Username != "" {
 		return u.Username, nil
 	}
-	return "", usage("nobody is named: give --person NAME")
+	return "", usage("cannot determine your user name: pass --person NAME")
 }
 
-// openStudio reaches the cluster with the token for releases.
+// openStudio connects to the cluster with the studio token, or else the operator
+// token.
 func (r reachFlags) openStudio(ctx context.Context) (*clusterfile.File, *client.Studio, func(), error) {
 	file, c, err := r.open(ctx)
 	if err != nil {
@@ -60,7 +61,7 @@ func (r reachFlags) openStudio(ctx context.Context) (*clusterfile.File, *client.
 	token := cmp.Or(file.StudioToken, file.OperatorToken)
 	if token == "" {
 		closeClient(c)
-		return nil, nil, nil, fmt.Errorf("%s holds neither studio_token nor operator_token: ask the operator for a file with one", file.Path)
+		return nil, nil, nil, fmt.Errorf("%s has neither studio_token nor operator_token: ask the operator for a cluster file with a token", file.Path)
 	}
 	return file, c.Studio(token), func() { closeClient(c) }, nil
 }
@@ -68,21 +69,21 @@ func (r reachFlags) openStudio(ctx context.Context) (*clusterfile.File, *client.
 type studioPush struct {
 	reachFlags
 	Module string       `arg:"" help:"The module." placeholder:"M.wasm" type:"existingfile"`
-	Par    string       `help:"Its PAR sheet." required:"" placeholder:"par.json" type:"existingfile"`
-	Key    string       `help:"File of the studio's private key; default is the cluster file's studio_key." placeholder:"FILE" type:"path"`
-	Studio string       `help:"The studio; default is the cluster file's studio." placeholder:"NAME"`
-	Rounds studio.Count `help:"Rounds that the check simulates in each mode, unless the cluster asks for more." placeholder:"N"`
-	Person string       `help:"Who pushes; somebody else has to approve. Default is your user name." placeholder:"NAME"`
+	Par    string       `help:"The module's PAR sheet." required:"" placeholder:"par.json" type:"existingfile"`
+	Key    string       `help:"The studio's private key (default: studio_key in the cluster file)." placeholder:"FILE" type:"path"`
+	Studio string       `help:"Name of the studio (default: studio in the cluster file)." placeholder:"NAME"`
+	Rounds studio.Count `help:"Rounds to simulate in each mode, unless the cluster requires more." placeholder:"N"`
+	Person string       `help:"Who pushes the release. Someone else must approve it (default: your user name)." placeholder:"NAME"`
 }
 
 // Help is shown by --help.
 func (*studioPush) Help() string {
-	return `Signs the module and its sheet with the studio's key, uploads both to the nearest
-node and follows the check there, which is that of edgereel studio check. Game and
-version are those of the module's manifest. Pushing the same files again is
-harmless; other files need another version.
+	return `Signs the module and its PAR sheet with the studio's key and uploads both to the
+nearest node. The node runs the same checks as edgereel studio check, and this
+command shows their progress. The game and version come from the module's manifest.
+Pushing the same files again is safe; changed files need a new version.
 
-Exit codes: 0 the release is checked, 10 the check rejected it, 1 anything else.
+Exit codes: 0 the checks passed, 10 a check failed, 1 any other error.
 
 Examples:
   edgereel studio push game.wasm --par par.json
@@ -105,8 +106,8 @@ func (p *studioPush) Run(ctx context.Context, std *streams) error {
 		return studioFailure(err)
 	}
 	parcel.Pushed.Person, parcel.Pushed.Rounds = person, uint64(p.Rounds)
-	// The node is told, or it would check for nobody until the connection is
-	// given up for dead.
+	// Cancel the call on a signal. Otherwise the node would keep checking the module
+	// until the connection times out.
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	show := &studio.PushProgress{Out: std.err, Live: isTerminal(std.err), Now: time.Now}
@@ -134,14 +135,15 @@ func (p *studioPush) Run(ctx context.Context, std *streams) error {
 	return err
 }
 
-// pack signs with what the flags say, else with what the cluster file says.
+// pack signs the module and its PAR sheet. The key and studio come from the flags, or
+// else from the cluster file.
 func (p *studioPush) pack(ctx context.Context, file *clusterfile.File) (*studio.Parcel, error) {
 	path, name := cmp.Or(p.Key, file.StudioKeyFile()), cmp.Or(p.Studio, file.Studio)
 	switch {
 	case path == "":
-		return nil, usage("%s names no studio_key: give --key FILE (edgereel studio keys new makes one)", file.Path)
+		return nil, usage("%s has no studio_key: pass --key FILE (edgereel studio keys new creates one)", file.Path)
 	case name == "":
-		return nil, usage("%s names no studio: give --studio NAME", file.Path)
+		return nil, usage("%s has no studio: pass --studio NAME", file.Path)
 	}
 	key, err := dsse.ReadPrivate(path)
 	if err != nil {

@@ -15,13 +15,13 @@ import (
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
 
-// reachFlags are the flags of every verb that talks to a cluster.
+// reachFlags are the flags of every command that connects to a cluster.
 type reachFlags struct {
-	Cluster string `help:"The cluster's file; default is $$EDGEREEL_CLUSTER, then the last dev's." placeholder:"FILE" type:"path"`
+	Cluster string `help:"Cluster file or name (default: $$EDGEREEL_CLUSTER, or else the cluster of the last dev, login or use)." placeholder:"FILE" type:"path"`
 	JSON    bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
-// load reads the cluster's file and makes the configuration of a client.
+// load reads the cluster file and returns it with a client configuration.
 func (r reachFlags) load() (*clusterfile.File, client.Config, error) {
 	file, err := clusterfile.Open(r.Cluster)
 	if err != nil {
@@ -31,7 +31,7 @@ func (r reachFlags) load() (*clusterfile.File, client.Config, error) {
 	return file, cfg, err
 }
 
-// open reaches the cluster.
+// open reads the cluster file and returns it with a client.
 func (r reachFlags) open(ctx context.Context) (*clusterfile.File, *client.Client, error) {
 	file, cfg, err := r.load()
 	if err != nil {
@@ -44,7 +44,7 @@ func (r reachFlags) open(ctx context.Context) (*clusterfile.File, *client.Client
 	return file, c, nil
 }
 
-// openAsOperator reaches the cluster for a verb that needs the operator's token.
+// openAsOperator is like open, but fails if the file has no operator token.
 func (r reachFlags) openAsOperator(ctx context.Context) (*clusterfile.File, *client.Client, error) {
 	file, c, err := r.open(ctx)
 	if err != nil {
@@ -69,14 +69,14 @@ func (r reachFlags) discover(ctx context.Context, timeout time.Duration) (*disco
 	return discovery.Find(ctx, file, timeout)
 }
 
-// closeClient ends a client whose work is done; what its sockets say to that
-// changes nothing any more.
+// closeClient closes a client after its last call. It ignores the error, which cannot
+// affect the command's result.
 func closeClient(c *client.Client) { _ = c.Close() }
 
-// needOperator refuses a file whose owner may not ask what a verb asks.
+// needOperator returns an error if the file has no operator token.
 func needOperator(file *clusterfile.File) error {
 	if file.OperatorToken == "" {
-		return fmt.Errorf("%s holds no operator_token: use the operator's file", file.Path)
+		return fmt.Errorf("%s has no operator_token: use the operator's cluster file", file.Path)
 	}
 	return nil
 }
@@ -91,7 +91,7 @@ func printJSON(out io.Writer, value any) error {
 	return nil
 }
 
-// isTerminal tells whether a person watches.
+// isTerminal reports whether w is a terminal.
 func isTerminal(w io.Writer) bool {
 	file, ok := w.(*os.File)
 	return ok && term.IsTerminal(int(file.Fd()))

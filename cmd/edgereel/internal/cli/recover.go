@@ -17,25 +17,25 @@ import (
 // clusterRecover is `edgereel cluster recover`.
 type clusterRecover struct {
 	Config string `help:"The configuration of the stopped node, on this machine." required:"" placeholder:"FILE" type:"path"`
-	To     string `help:"Id of the new cluster; without it the folder is only looked at." placeholder:"CLUSTER"`
-	Yes    bool   `help:"Do not ask."`
+	To     string `help:"Id of the new cluster. Without it, the command only inspects the data directory." placeholder:"CLUSTER"`
+	Yes    bool   `help:"Do not ask for confirmation."`
 	JSON   bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
-// recoverReport is --json of cluster recover.
+// recoverReport is the --json output of cluster recover.
 type recoverReport struct {
 	Schema int    `json:"schema"`
 	Node   string `json:"node"`
 	From   string `json:"from"`
-	// To is the new cluster, "" where the folder was only looked at; Kept is
-	// where the old folder lies then.
+	// To is the id of the new cluster, and Kept is the new path of the old data
+	// directory. Both are empty if the directory was only inspected.
 	To     string          `json:"to"`
 	Kept   string          `json:"kept"`
 	Groups []remainsReport `json:"groups"`
 }
 
-// remainsReport is what the folder knows of one group; shard 0 is the registry
-// of releases. last_index 0 says that the folder has nothing of it.
+// remainsReport is the stored state of one Raft group. Shard 0 is the release
+// registry. If last_index is 0, the data directory has nothing for the group.
 type remainsReport struct {
 	Shard       uint32   `json:"shard"`
 	LastIndex   uint64   `json:"last_index"`
@@ -43,31 +43,34 @@ type remainsReport struct {
 	WrittenAtMS int64    `json:"written_at_ms"`
 	ShardSeq    uint64   `json:"shard_seq"`
 	Voters      []string `json:"voters"`
-	// Outvoted says that a majority was found to hold something else than this copy.
+	// Outvoted is true if this replica was found to differ from a majority.
 	Outvoted bool `json:"outvoted,omitempty"`
 }
 
 // Help is shown by --help.
 func (*clusterRecover) Help() string {
-	return `Only after a majority of a shard's voters is lost for good: it makes a new cluster
-of what one stopped node still has, in which that node votes alone. Look at every
-survivor first (without --to) and take the one whose logs end in the highest term
-and, of those, at the highest index. The old data folder is kept beside the new one.
+	return `Use this only if a shard has permanently lost its quorum. It creates a new cluster
+from the data of one stopped node, with that node as the only voter. First run it
+without --to on every surviving node. Choose the node whose logs end in the highest
+term and, among those, at the highest index. The old data directory is kept next to
+the new one.
 
-It can lose what the lost voters acknowledged and this node never received; how
-much that is cannot be known here. The new cluster has a new id, so that survivors
-of the old one cannot come back with their disks: they join with empty ones. Every
-shard begins a new epoch: the seeds of open sessions die, and open rounds are held
-until two persons resolve them (edgereel round resolve).
+Operations that the lost voters acknowledged and this node never received are lost.
+The command cannot tell how many there are.
 
-Exit codes: 0 done or looked at, 1 refused, 2 usage.
+The new cluster has a new id, so the other survivors cannot rejoin with their old
+data and must join with empty data directories. Every shard starts a new epoch. The
+seeds of open sessions become invalid, and open rounds are frozen until two
+approvers resolve them (edgereel round resolve).
+
+Exit codes: 0 recovered or inspected, 1 rejected, 2 usage.
 
 Examples:
   edgereel cluster recover --config node.yaml
   edgereel cluster recover --config node.yaml --to prod-2`
 }
 
-// Run recovers.
+// Run inspects the data directory and, with --to, creates a new cluster from it.
 func (r *clusterRecover) Run(ctx context.Context, std *streams) error {
 	cfg, err := config.Read(r.Config)
 	if err != nil {
@@ -90,7 +93,7 @@ func (r *clusterRecover) Run(ctx context.Context, std *streams) error {
 		}
 	}
 	_, report.Kept, err = node.Recover(cfg, r.To, 0)
-	if _, gone := os.Stat(cfg.Data); report.Kept != "" || gone != nil { // the old folder has moved
+	if _, gone := os.Stat(cfg.Data); report.Kept != "" || gone != nil { // the old data directory was moved
 		noteChange(ctx)
 	}
 	if err != nil {
@@ -112,20 +115,22 @@ func newRecoverReport(cfg config.Config, remains []node.GroupRemains) *recoverRe
 	return report
 }
 
-// errNotConfirmed ends the verb where the person thinks better of it.
+// errNotConfirmed is returned if the user does not confirm the recovery.
 var errNotConfirmed = errors.New("not confirmed, nothing was changed")
 
-// ask wants the new id typed: a habit of answering yes must not be enough.
+// ask makes the user type the new cluster's id. A yes/no prompt would be too easy to
+// confirm out of habit.
 func (r *clusterRecover) ask(std *streams) error {
 	fmt.Fprintf(std.err, `
-Whatever the lost voters acknowledged after these entries is lost with them, and
-how much that is cannot be known here. Seeds of open sessions die; open rounds are
-held for resolution. Survivors cannot come back with their disks.
-Type the id of the new cluster to go on: `)
+Any operation that the lost voters acknowledged after these entries will be lost,
+and this node cannot tell how many there are. The seeds of open sessions become
+invalid, and open rounds are frozen until they are resolved. The other survivors
+cannot rejoin with their old data.
+Type the id of the new cluster to continue: `)
 	line, err := bufio.NewReader(std.in).ReadString('\n')
 	if strings.TrimSpace(line) != r.To {
 		if errors.Is(err, io.EOF) {
-			return fmt.Errorf("%w: nobody answered, give --yes where nobody can", errNotConfirmed)
+			return fmt.Errorf("%w: standard input is closed; pass --yes to run without a prompt", errNotConfirmed)
 		}
 		return errNotConfirmed
 	}
@@ -144,30 +149,31 @@ func (r *clusterRecover) print(out io.Writer, report *recoverReport) error {
 		return err
 	}
 	_, err := fmt.Fprintf(out, `
-%[1]s is now the only voter of cluster %[2]s. The old folder is %[3]s.
+%[1]s is now the only voter of cluster %[2]s. The old data directory is now %[3]s.
 Next:
   1. Write "cluster: %[2]s" into %[4]s
-  2. Issue its certificate, where the folder DIR of the authority is, and start it:
+  2. Issue its certificate on the host that has the CA directory DIR, then start it:
        edgereel cluster certificate --config %[4]s --authority DIR --new-authority
        edgereel node --config %[4]s
-  3. Give its clients new tokens: edgereel cluster token --help
-  4. Let the others join into empty folders: edgereel cluster invite --help. Without
-     keys.authority, give them the id and a certificate: edgereel cluster join --config FILE
-  5. Resolve the rounds that are held: edgereel round resolve
+  3. Issue new tokens for all clients: edgereel cluster token --help
+  4. Join the other nodes with empty data directories: edgereel cluster invite --help
+     Without keys.authority, give each the new cluster id and a certificate, and run:
+       edgereel cluster join --config FILE
+  5. Resolve the frozen rounds: edgereel round resolve
 `, report.Node, report.To, report.Kept, r.Config)
 	return err
 }
 
 func (r *recoverReport) table(out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(table, "What %s holds of cluster %s:\n\nGROUP\tLAST TERM\tLAST INDEX\tWRITTEN\tSEQUENCE AT LEAST\tVOTERS\n", r.Node, r.From)
+	fmt.Fprintf(table, "Data on %s for cluster %s:\n\nGROUP\tLAST TERM\tLAST INDEX\tWRITTEN\tSEQUENCE AT LEAST\tVOTERS\n", r.Node, r.From)
 	for _, g := range r.Groups {
 		written, seq := "unknown", fmt.Sprint(g.ShardSeq)
 		if g.WrittenAtMS > 0 {
 			written = timeOf(g.WrittenAtMS)
 		}
 		if g.LastIndex == 0 {
-			written = "nothing is here"
+			written = "no data"
 		}
 		if g.Outvoted {
 			written += ", DIFFERS from the majority"

@@ -20,7 +20,7 @@ type releaseName struct{ game, version string }
 func (n *releaseName) UnmarshalText(text []byte) error {
 	game, version, ok := strings.Cut(string(text), "@")
 	if !ok || game == "" || version == "" {
-		return fmt.Errorf("%q names no release: write GAME@VERSION, like comet-spins@1.1.0", text)
+		return fmt.Errorf("%q is not a release name: write GAME@VERSION, like comet-spins@1.1.0", text)
 	}
 	n.game, n.version = game, version
 	return nil
@@ -28,47 +28,47 @@ func (n *releaseName) UnmarshalText(text []byte) error {
 
 func (n releaseName) String() string { return n.game + "@" + n.version }
 
-// releaseReport is what --json prints of a release.
+// releaseReport is the --json output for one release.
 type releaseReport struct {
 	Schema  int    `json:"schema"`
 	Game    string `json:"game"`
 	Version string `json:"version"`
 	Family  string `json:"family"` // empty for a game without variants
 	Variant string `json:"variant"`
-	Studio  string `json:"studio"` // who signed it
-	KeyID   string `json:"key_id"` // with which key; empty for a game that came with the program
+	Studio  string `json:"studio"` // the studio that signed the release
+	KeyID   string `json:"key_id"` // the signing key; empty for a built-in game
 	// State: draft, checked, rejected, approved, canary, live, rolled_back or retired.
 	State             string         `json:"state"`
-	CanaryShareX10000 uint32         `json:"canary_share_x10000"` // share of the wallets that play a canary, in ten-thousandths
-	Module            string         `json:"module"`              // SHA-256, as of the other documents; empty where there is none
+	CanaryShareX10000 uint32         `json:"canary_share_x10000"` // the share of wallets that play the canary, in ten-thousandths
+	Module            string         `json:"module"`              // a SHA-256 digest, like envelope, par_sheet and report; each is empty if there is no such document
 	ModuleBytes       uint64         `json:"module_bytes"`
 	Envelope          string         `json:"envelope"`
 	ParSheet          string         `json:"par_sheet"`
 	Report            string         `json:"report"`
 	Modes             []modeReport   `json:"modes"`
-	History           []stepReport   `json:"history"`                 // every step
-	Shards            []shardRelease `json:"shards"`                  // what each shard runs; with --wait and in studio release
-	SilentShards      []uint32       `json:"silent_shards,omitempty"` // shards whose leader did not answer; in studio release, and only if there are any
+	History           []stepReport   `json:"history"`                 // every state change
+	Shards            []shardRelease `json:"shards"`                  // the versions that each shard runs; filled in by --wait and studio release
+	SilentShards      []uint32       `json:"silent_shards,omitempty"` // the shards whose leader did not respond; only in studio release, and only if there are any
 	Failures          []string       `json:"failures"`                // a sentence for each failed check of this push
-	RegistrySeq       uint64         `json:"registry_seq"`            // where the registry stood when this was read
+	RegistrySeq       uint64         `json:"registry_seq"`            // the registry's sequence at the time of the read
 }
 
 type stepReport struct {
 	State       string `json:"state"`
 	Person      string `json:"person"`
 	Reason      string `json:"reason"`
-	AtMS        int64  `json:"at_ms"`        // the registry's clock
-	ShareX10000 uint32 `json:"share_x10000"` // of a canary
+	AtMS        int64  `json:"at_ms"`        // the time on the registry's clock
+	ShareX10000 uint32 `json:"share_x10000"` // the share of wallets, for a canary
 }
 
-// shardRelease is what one shard runs of the release's game.
+// shardRelease describes which versions of the game one shard runs.
 type shardRelease struct {
 	Shard             uint32        `json:"shard"`
 	LiveVersion       string        `json:"live_version"`
 	CanaryVersion     string        `json:"canary_version"`
 	CanaryShareX10000 uint32        `json:"canary_share_x10000"`
-	Enabled           bool          `json:"enabled"`     // whether the game takes new rounds
-	Quarantined       bool          `json:"quarantined"` // the canary ran into incidents there and nobody new plays it
+	Enabled           bool          `json:"enabled"`     // whether the game accepts new rounds
+	Quarantined       bool          `json:"quarantined"` // true if the canary had incidents on this shard and gets no new rounds
 	Tallies           []tallyReport `json:"tallies"`
 }
 
@@ -77,7 +77,7 @@ type tallyReport struct {
 	Mode           string `json:"mode"`
 	Rounds         uint64 `json:"rounds"`
 	Incidents      uint64 `json:"incidents"`
-	ReturnX1000000 uint64 `json:"return_x1000000"` // sum over rounds of win per cost, in millionths
+	ReturnX1000000 uint64 `json:"return_x1000000"` // the sum of win divided by cost over all rounds, in millionths
 }
 
 func newReleaseReport(m *edgereelv1.Release, shards []*edgereelv1.ShardRelease) *releaseReport {
@@ -115,7 +115,7 @@ func newShardRelease(s *edgereelv1.ShardRelease) shardRelease {
 
 type studioReleases struct {
 	reachFlags
-	Game string `arg:"" optional:"" help:"Only those of this game." placeholder:"GAME"`
+	Game string `arg:"" optional:"" help:"List only the releases of this game." placeholder:"GAME"`
 }
 
 // Help is shown by --help.
@@ -159,8 +159,8 @@ type studioRelease struct {
 
 // Help is shown by --help.
 func (*studioRelease) Help() string {
-	return `Shows the documents and the history of a release, which version each shard runs,
-and what was counted there.
+	return `Shows a release's digests and history, the version that each shard runs, and each
+shard's round and incident counts.
 
 Examples:
   edgereel studio release comet-spins@1.1.0
@@ -193,7 +193,7 @@ func (r *releaseReport) lastStep() stepReport {
 	return r.History[len(r.History)-1]
 }
 
-// stateText is the state, with the share of a canary.
+// stateText returns the state, followed by the share if the release is a canary.
 func (r *releaseReport) stateText() string {
 	if r.CanaryShareX10000 > 0 {
 		return r.State + " " + Share(r.CanaryShareX10000).String()
@@ -226,7 +226,7 @@ func (r *releaseReport) print(out io.Writer) error {
 		s.print(table, r.Version)
 	}
 	if len(r.SilentShards) > 0 {
-		fmt.Fprintf(table, "\nNo leader answered for shards %v, so what they run is not known: see edgereel cluster status\n", r.SilentShards)
+		fmt.Fprintf(table, "\nNo leader responded for shards %v, so their versions are unknown: see edgereel cluster status\n", r.SilentShards)
 	}
 	return table.Flush()
 }
@@ -255,7 +255,7 @@ func (s *shardRelease) print(table io.Writer, version string) {
 	fmt.Fprintf(table, "%d\t%s\t%s\t%s\t%d\t%d\t%s\n", s.Shard, live, canary, takes, rounds, incidents, rtp)
 }
 
-// printPushed says what a push came to, and what comes next.
+// printPushed prints the result of a push and the next step.
 func (r *releaseReport) printPushed(out io.Writer) error {
 	name := r.Game + "@" + r.Version
 	fmt.Fprintf(out, "%s is %s\nmodule  %s\nreport  %s\n", name, r.State, r.Module, r.Report)
@@ -265,9 +265,9 @@ func (r *releaseReport) printPushed(out io.Writer) error {
 	next := "edgereel studio release " + name
 	switch r.State {
 	case "checked":
-		next = "somebody else reads the report (edgereel studio report " + name + ") and agrees:\n        edgereel studio approve " + name + " --person NAME --reason TEXT"
+		next = "someone else reviews the report (edgereel studio report " + name + ") and approves it:\n        edgereel studio approve " + name + " --person NAME --reason TEXT"
 	case "rejected":
-		next = "correct what failed and push again; edgereel studio report " + name + " --html report.html shows all of it"
+		next = "fix the failures and push again; edgereel studio report " + name + " --html report.html writes the full report"
 	}
 	_, err := fmt.Fprintf(out, "next    %s\n", next)
 	return err

@@ -68,7 +68,7 @@ func TestRelease_Usage(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
 		{"release comet-spins", "write GAME@VERSION"},
 		{"canary comet-spins@1.0.0 --person ann", "--share"},
-		{"canary comet-spins@1.0.0 --share 5 --person ann", "write it in percent"},
+		{"canary comet-spins@1.0.0 --share 5 --person ann", "is not a percentage"},
 		{"push none.wasm --par none.json", "none.wasm"},
 		{"keys add --studio acme --person ann", "--public"},
 	} {

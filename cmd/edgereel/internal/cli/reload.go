@@ -12,11 +12,11 @@ import (
 // nodeReload is `edgereel node reload`.
 type nodeReload struct {
 	Config string `help:"Configuration of the running node." required:"" placeholder:"FILE" type:"path"`
-	DryRun bool   `help:"Only print the difference."`
+	DryRun bool   `help:"Print the changes without applying them."`
 	JSON   bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
-// reloadReport is --json of node reload.
+// reloadReport is the --json output of node reload.
 type reloadReport struct {
 	Schema  int             `json:"schema"`
 	Applied bool            `json:"applied"`
@@ -25,17 +25,18 @@ type reloadReport struct {
 
 // Help is shown by --help.
 func (*nodeReload) Help() string {
-	return `Has the node on this host read its certificates and its node.yaml again, as SIGHUP does.
-It takes all changed keys or none: docs/node-yaml.md says which can change live.
+	return `Makes the node on this host reload its certificates and node.yaml, as SIGHUP does.
+The node applies either all changed settings or none. docs/node-yaml.md lists the
+settings that can change without a restart.
 
-Exit codes: 0 taken, 1 refused, 2 usage.
+Exit codes: 0 applied, 1 rejected, 2 usage.
 
 Examples:
   edgereel node reload --config node.yaml --dry-run
   edgereel node reload --config node.yaml`
 }
 
-// Run prints the difference.
+// Run asks the node to reload and prints the changed settings.
 func (c *nodeReload) Run(ctx context.Context, std *streams) error {
 	r, err := nodecmd.Reload(ctx, c.Config, c.DryRun)
 	if errors.Is(err, nodecmd.ErrAnswerLost) && !c.DryRun {
@@ -57,7 +58,7 @@ func (c *nodeReload) Run(ctx context.Context, std *streams) error {
 		fmt.Fprintf(std.out, "%s: %s -> %s\n", change.Key, change.From, change.To)
 	}
 	if len(r.Changes) == 0 && err == nil {
-		fmt.Fprintln(std.out, "No key has changed.")
+		fmt.Fprintln(std.out, "No setting has changed.")
 	}
 	return err
 }

@@ -10,48 +10,50 @@ import (
 
 // roundGroup is `edgereel round`.
 type roundGroup struct {
-	List    roundList    `cmd:"" help:"List the rounds that stand open, the oldest first."`
-	Verify  roundVerify  `cmd:"" help:"Check for its player that a round was fair: seeds in order, outcomes as the module gives them."`
-	Freeze  roundFreeze  `cmd:"" help:"Hold a round that its player cannot go on with, until two persons end it."`
-	Resolve roundResolve `cmd:"" help:"End a round that is frozen, or that its player left."`
+	List    roundList    `cmd:"" help:"List open rounds, oldest first."`
+	Verify  roundVerify  `cmd:"" help:"Verify that a round's seeds and outcomes were fair."`
+	Freeze  roundFreeze  `cmd:"" help:"Freeze a stuck round, so that it can be resolved."`
+	Resolve roundResolve `cmd:"" help:"Settle a frozen or abandoned round."`
 }
 
 // roundResolve is `edgereel round resolve`.
 type roundResolve struct {
 	reachFlags
 	Round  string `arg:"" help:"The round, as wallet show prints it." placeholder:"WALLET-NUMBER"`
-	As     string `help:"How it ends: play-on has the game's declared strategy finish it and pays what it wins; refund gives the stake back and voids the wins, pay-win-so-far pays what it has won." enum:"play-on,refund,pay-win-so-far" required:"" placeholder:"play-on|refund|pay-win-so-far"`
-	Person string `help:"Who asks for it." required:"" placeholder:"NAME"`
-	Reason string `help:"Why, for the ledger." required:"" placeholder:"TEXT"`
+	As     string `help:"How to settle the round. play-on finishes it with the game's declared strategy and pays the win. refund returns the stake and voids the wins. pay-win-so-far pays the wins so far." enum:"play-on,refund,pay-win-so-far" required:"" placeholder:"play-on|refund|pay-win-so-far"`
+	Person string `help:"Name of the approver." required:"" placeholder:"NAME"`
+	Reason string `help:"Reason to record in the ledger." required:"" placeholder:"TEXT"`
 }
 
-// resolveReport is --json of round resolve.
+// resolveReport is the --json output of round resolve.
 type resolveReport struct {
 	Schema       int    `json:"schema"`
 	Round        string `json:"round"`
 	As           string `json:"as"`
 	Person       string `json:"person"`
-	Resolved     bool   `json:"resolved"`      // whether the round has ended; false while a second person has to agree
-	BalanceMinor int64  `json:"balance_minor"` // afterwards
+	Resolved     bool   `json:"resolved"`      // whether the round is settled; false while it waits for a second approver
+	BalanceMinor int64  `json:"balance_minor"` // the balance after this approval
 	Shard        uint32 `json:"shard"`
-	ShardSeq     uint64 `json:"shard_seq"` // where the approval stands in the ledger
+	ShardSeq     uint64 `json:"shard_seq"` // the approval's position in the ledger
 }
 
 // Help is shown by --help.
 func (*roundResolve) Help() string {
-	return `A round is abandoned when its session is 30 days old or its player is blocked. One
-person can have it played on: nobody chooses, the game's declared strategy does, and
-the player gets what he would have got with its choices.
+	return `A round is abandoned if its session is 30 days old or its player is blocked. One
+approver can settle it with play-on: the game's declared strategy makes the
+remaining choices, and the player receives the resulting win.
 
-A round is frozen when its module failed in the middle of it: its stake and wins are
-held, and nothing can be played on it (see round freeze too). It ends by refund or pay-win-so-far, once two
-persons asked for the same; until then the first may change their mind. So can an
-abandoned round; the first person who asks freezes it.
+A round is frozen if its module failed during the round, or after round freeze. Its
+stake and wins are held and it cannot be played. It is settled once two approvers
+request the same resolution, either refund or pay-win-so-far. Until then, the first
+approver may change their request. An abandoned round can also be settled this way;
+the first request freezes it.
 
-Repeating a command is harmless. A long round may need it: it goes on where it stands.
+The command is safe to retry. A long round may need several runs, and each continues
+where the last one stopped.
 
-Exit codes: 0 the approval is in the ledger (the answer tells whether the round
-has ended), 1 refused or nobody could be asked, 2 usage.
+Exit codes: 0 the approval is committed (the output shows whether the round is
+settled), 1 rejected or cluster unreachable, 2 usage.
 
 Examples:
   edgereel round list
@@ -60,7 +62,7 @@ Examples:
   edgereel round resolve 0cb30b8a8b7d663d33639ba1b41011ae-41 --as refund --person ben --reason "ticket 7"`
 }
 
-// Run approves.
+// Run records one approval.
 func (r *roundResolve) Run(ctx context.Context, std *streams) error {
 	req, err := r.request()
 	if err != nil {
@@ -79,9 +81,9 @@ func (r *roundResolve) Run(ctx context.Context, std *streams) error {
 	if r.JSON {
 		return printJSON(std.out, report)
 	}
-	state := "waits for a second person who asks for the same"
+	state := "waits for a second approver to request the same resolution"
 	if report.Resolved {
-		state = fmt.Sprintf("has ended, the balance is %d (minor units)", report.BalanceMinor)
+		state = fmt.Sprintf("is settled, and the balance is %d (minor units)", report.BalanceMinor)
 	}
 	_, err = fmt.Fprintf(std.out, "%s asked for %s: round %s %s (shard %d, sequence %d)\n",
 		report.Person, report.As, report.Round, state, report.Shard, report.ShardSeq)
@@ -107,11 +109,12 @@ func (r *roundResolve) report(res *edgereelv1.ResolveRoundResponse) *resolveRepo
 	}
 }
 
-// walletOfRound reads what a person says of a round.
+// walletOfRound validates the arguments of round freeze and round resolve, and returns
+// the wallet part of the round id.
 func walletOfRound(round, person, reason string) (string, error) {
 	wallet, number, ok := strings.Cut(round, "-")
 	if !ok || wallet == "" || number == "" {
-		return "", usage("a round is named WALLET-NUMBER, as `edgereel wallet show` prints it, not %q", round)
+		return "", usage("a round id has the form WALLET-NUMBER, as `edgereel wallet show` prints it; got %q", round)
 	}
 	if strings.TrimSpace(person) == "" || strings.TrimSpace(reason) == "" {
 		return "", usage("--person and --reason must not be empty")

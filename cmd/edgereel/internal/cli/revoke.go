@@ -11,12 +11,12 @@ import (
 // clusterRevoke is `edgereel cluster revoke`.
 type clusterRevoke struct {
 	trustFlags
-	Kind   string `arg:"" help:"What ends: ${enum}." enum:"node,holder,token-key"`
-	Name   string `arg:"" help:"Its name or id."`
-	Before uint64 `help:"Of a holder: keep the tokens from this number on." placeholder:"NUMBER"`
+	Kind   string `arg:"" help:"What to revoke: ${enum}." enum:"node,holder,token-key"`
+	Name   string `arg:"" help:"Name of the node or holder, or id of the key."`
+	Before uint64 `help:"For a holder: revoke only tokens with a lower number." placeholder:"NUMBER"`
 }
 
-// revokeReport is --json of cluster revoke.
+// revokeReport is the --json output of cluster revoke.
 type revokeReport struct {
 	Schema int    `json:"schema"`
 	Kind   string `json:"kind"`
@@ -25,16 +25,20 @@ type revokeReport struct {
 
 // Help is shown by --help.
 func (*clusterRevoke) Help() string {
-	return `Every node that reaches a voter obeys within 10 s, on open connections too.
+	return `Every node that can reach a voter enforces the revocation within 10 s, including on
+open connections.
 
-  node       Loses its votes, its certificates and its invitation. It is refused where
-             the other voters would have no majority up. A voter knew all keys: rotate them.
-  holder     Loses all tokens issued so far. Its players keep theirs.
-  token-key  A former one: all tokens that it signed end, players' too.
+  node       Removes the node as a voter and revokes its certificates and
+             invitation. This is rejected if the other voters could not
+             form a quorum. A voter has seen all keys, so rotate them.
+  holder     Revokes all tokens issued to the holder so far. The tokens
+             of its players stay valid.
+  token-key  Revokes a former signing key and all tokens that it signed,
+             including players' tokens.
 
-The token that you call with is never ended.
+The token that you use for this command is never revoked.
 
-Exit codes: 0 revoked, 1 refused or out of time (repeat it), 2 usage.
+Exit codes: 0 revoked, 1 rejected or timed out (run it again), 2 usage.
 
 Examples:
   edgereel cluster revoke node eu-west-edge-2
@@ -42,10 +46,10 @@ Examples:
   edgereel cluster revoke holder acme --before 17`
 }
 
-// Run revokes.
+// Run sends the revocation.
 func (c *clusterRevoke) Run(ctx context.Context, std *streams) error {
 	if c.Before != 0 && c.Kind != "holder" {
-		return usage("--before is for a holder's tokens")
+		return usage("--before applies only to a holder's tokens")
 	}
 	return c.with(ctx, std, func(ctx context.Context, h *changer) error {
 		req := &edgereelv1.RevokeRequest{BeforeNumber: c.Before, Person: c.Person, Reason: c.Reason}

@@ -12,28 +12,31 @@ import (
 // clusterRotate is `edgereel cluster rotate`.
 type clusterRotate struct {
 	trustFlags
-	Kind string `arg:"" help:"Which key: ${enum}." enum:"authority,seeds,tokens,directory"`
+	Kind string `arg:"" help:"Key to rotate: ${enum}." enum:"authority,seeds,tokens,directory"`
 }
 
-// rotateReport is --json of cluster rotate.
+// rotateReport is the --json output of cluster rotate.
 type rotateReport struct {
 	Schema int    `json:"schema"`
 	Kind   string `json:"kind"`
-	KeyID  string `json:"key_id"` // of the key that is active now
+	KeyID  string `json:"key_id"` // the id of the key that is now active
 }
 
 // Help is shown by --help.
 func (*clusterRotate) Help() string {
-	return `Replaces a key while players play. Each step waits for every voter and every live node,
-and names those that it waits for.
+	return `Replaces a key without interrupting play. Each step waits for every voter and every
+live node, and prints which nodes it is waiting for.
 
-  authority  Nodes trust the new one, take its certificates, then drop the old one.
-             Clients that know only the old one go on for three rotations.
-  seeds      New sessions use the new key; the former ones still open what they sealed.
-  tokens     New tokens use the new key; edgereel cluster revoke ends the former one.
+  authority  The CA. Nodes trust the new CA, get certificates from it,
+             and then drop the old CA. Clients that trust only the old
+             CA keep working for three rotations.
+  seeds      New sessions use the new key. Former keys still decrypt the
+             seeds that they encrypted.
+  tokens     New tokens use the new key. To invalidate the former key,
+             use edgereel cluster revoke.
   directory  New players' identities use the new key.
 
-Exit codes: 0 done, 1 refused or out of time (repeat it), 2 usage.
+Exit codes: 0 done, 1 rejected or timed out (run it again), 2 usage.
 
 Examples:
   edgereel cluster rotate seeds --reason "Bob has left"
@@ -67,10 +70,11 @@ func (c *clusterRotate) Run(ctx context.Context, std *streams) error {
 	})
 }
 
-// partly marks a change in steps that ran out of time: some of the steps may be made.
+// partly gives a timeout or cancellation the effect "unknown", because some steps of
+// the change may have been applied. It returns other errors unchanged.
 func partly(err error) error {
 	if !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, context.Canceled) {
 		return err
 	}
-	return &client.Error{Effect: client.Unknown, Code: "trust_undecided", Err: err, Hint: "`edgereel cluster trust` shows how far it is."}
+	return &client.Error{Effect: client.Unknown, Code: "trust_undecided", Err: err, Hint: "`edgereel cluster trust` shows how far the change got."}
 }

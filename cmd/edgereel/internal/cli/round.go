@@ -21,13 +21,13 @@ type ledgerRound struct {
 
 // Help is shown by --help.
 func (*ledgerRound) Help() string {
-	return `Reads one round out of the journal of the first node that answers: what was asked
-and decided in every step, and the seed once its session is closed. With --json it
-is a record that studio replay plays again offline.
+	return `Reads one round from the journal of the first node that responds. It shows the
+request and outcome of every step, and the seed if the session is closed. With
+--json, it prints a record that studio replay can replay offline.
 
-It reads whole journals, so it is for a round in question, not for many.
+The command scans whole journals. Use it for a disputed round, not for bulk export.
 
-Exit codes: 0 found, 10 no journal has it, 1 nobody could be asked.
+Exit codes: 0 found, 10 not in any journal, 1 cluster unreachable.
 
 Examples:
   edgereel ledger round 0cb30b8a8b7d663d33639ba1b41011ae-41
@@ -49,7 +49,7 @@ func (l *ledgerRound) Run(ctx context.Context, std *streams) error {
 	return printRound(std.out, r)
 }
 
-// export asks the cluster for a round.
+// export fetches the record of a round from the cluster.
 func (r reachFlags) export(ctx context.Context, ref string) (*record.Round, error) {
 	file, c, err := r.openAsOperator(ctx)
 	if err != nil {
@@ -64,7 +64,7 @@ func printRound(out io.Writer, r *record.Round) error {
 	seed := cmp.Or(r.Seed, "still sealed: it is revealed when the session is closed")
 	fmt.Fprintf(out, "round        %s of session %s, game %s\nmodule       %s\nmode         %s, stake %d\ncommitment   %s\nclient seed  %q\nseed         %s\n",
 		r.Round, r.Session, r.Game, r.ModuleDigest, r.Mode, r.StakeMinor, r.Commitment, r.ClientSeed, seed)
-	order := fmt.Sprintf("committed at sequence %d, before the player's was known at %d", r.CommittedSeq, r.OpenedSeq)
+	order := fmt.Sprintf("committed at sequence %d, before the client seed was known at %d", r.CommittedSeq, r.OpenedSeq)
 	if err := r.SeedFirst(); err != nil {
 		order = strings.TrimPrefix(err.Error(), "record: ")
 	}
@@ -83,11 +83,12 @@ func printRound(out io.Writer, r *record.Round) error {
 	return err
 }
 
-// studioReplay is `edgereel studio replay`, with a way to the cluster.
+// studioReplay is `edgereel studio replay`. It extends studio.Replay with flags to
+// fetch the round from a cluster.
 type studioReplay struct {
 	studio.Replay
-	Cluster string `help:"With --round: the cluster's file; default is $$EDGEREEL_CLUSTER, then the last dev's." placeholder:"FILE" type:"path"`
-	Round   string `help:"Ask the cluster for the record of this round." placeholder:"WALLET-NUMBER" xor:"record"`
+	Cluster string `help:"With --round: cluster file or name (default: $$EDGEREEL_CLUSTER, or else the cluster of the last dev, login or use)." placeholder:"FILE" type:"path"`
+	Round   string `help:"Fetch the record of this round from the cluster." placeholder:"WALLET-NUMBER" xor:"record"`
 }
 
 // Run replays a round.
@@ -101,14 +102,14 @@ func (s *studioReplay) Run(ctx context.Context, std *streams) error {
 
 func (s *studioReplay) find(ctx context.Context, std *streams) (*record.Round, error) {
 	if s.Round == "" && s.Record == "" {
-		return nil, &failure{ExitUsage, errors.New("name a record with --record or a round with --round")}
+		return nil, &failure{ExitUsage, errors.New("pass a record with --record or a round with --round")}
 	}
 	if s.Round == "" {
 		return s.Read(std.in)
 	}
 	r, err := reachFlags{Cluster: s.Cluster}.export(ctx, s.Round)
 	if err != nil {
-		return nil, fmt.Errorf("ask the cluster: %w", err)
+		return nil, fmt.Errorf("fetch the round: %w", err)
 	}
 	return r, nil
 }

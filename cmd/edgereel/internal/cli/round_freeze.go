@@ -11,34 +11,35 @@ import (
 type roundFreeze struct {
 	reachFlags
 	Round  string `arg:"" help:"The round, as round list prints it." placeholder:"WALLET-NUMBER"`
-	Person string `help:"Who says that it is stuck." required:"" placeholder:"NAME"`
-	Reason string `help:"What is known of that, for the ledger." required:"" placeholder:"TEXT"`
+	Person string `help:"Name of the person who reports the round as stuck." required:"" placeholder:"NAME"`
+	Reason string `help:"Why the round is stuck. This is recorded in the ledger." required:"" placeholder:"TEXT"`
 }
 
-// freezeReport is --json of round freeze.
+// freezeReport is the --json output of round freeze.
 type freezeReport struct {
 	Schema    int    `json:"schema"`
 	Round     string `json:"round"`
 	Person    string `json:"person"`
-	HeldMinor int64  `json:"held_minor"` // cost and wins, until two persons end the round
+	HeldMinor int64  `json:"held_minor"` // the round's cost and wins, held until two approvers resolve it
 	Shard     uint32 `json:"shard"`
-	ShardSeq  uint64 `json:"shard_seq"` // where the freeze stands in the ledger
+	ShardSeq  uint64 `json:"shard_seq"` // the position of the freeze in the ledger
 }
 
 // Help is shown by --help.
 func (*roundFreeze) Help() string {
-	return `For a round that its player cannot go on with, though its module did not fail. Nothing
-can be played on it any more, and two persons end it with round resolve, as refund or
-pay-win-so-far: whichever pays the player more. A round that was played within the last
-day is refused, so nobody is stopped who can play. Repeating the command is harmless.
+	return `Use this if a player cannot continue a round although its module did not fail. The
+round can no longer be played. Two approvers then settle it with round resolve, as
+refund or pay-win-so-far, whichever pays the player more. To protect active players,
+a round that was played within the last day cannot be frozen. The command is safe to
+retry.
 
-Exit codes: 0 frozen, 1 refused or nobody could be asked, 2 usage.
+Exit codes: 0 frozen, 1 rejected or cluster unreachable, 2 usage.
 
 Examples:
   edgereel round freeze 0cb30b8a8b7d663d33639ba1b41011ae-41 --person ann --reason "ticket 9: the app shows an empty screen"`
 }
 
-// Run freezes.
+// Run freezes the round.
 func (r *roundFreeze) Run(ctx context.Context, std *streams) error {
 	wallet, err := walletOfRound(r.Round, r.Person, r.Reason)
 	if err != nil {
@@ -57,7 +58,7 @@ func (r *roundFreeze) Run(ctx context.Context, std *streams) error {
 	if r.JSON {
 		return printJSON(std.out, report)
 	}
-	_, err = fmt.Fprintf(std.out, "round %s is frozen and holds %d (minor units) until two persons end it (shard %d, sequence %d)\n",
+	_, err = fmt.Fprintf(std.out, "round %s is frozen and holds %d (minor units) until two approvers resolve it (shard %d, sequence %d)\n",
 		report.Round, report.HeldMinor, report.Shard, report.ShardSeq)
 	return err
 }

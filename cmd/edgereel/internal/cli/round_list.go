@@ -13,14 +13,14 @@ import (
 // roundList is `edgereel round list`.
 type roundList struct {
 	reachFlags
-	MinAge time.Duration `help:"Only rounds whose session was opened at least so long ago, e.g. 720h." placeholder:"DURATION"`
-	Limit  uint32        `help:"How many at most, up to 1000 (default ${default})." default:"100" placeholder:"N"`
+	MinAge time.Duration `help:"List only rounds whose session is at least this old, for example 720h." placeholder:"DURATION"`
+	Limit  uint32        `help:"Maximum number of rounds to list, up to 1000 (default ${default})." default:"100" placeholder:"N"`
 }
 
-// roundListReport is --json of round list.
+// roundListReport is the --json output of round list.
 type roundListReport struct {
 	Schema int               `json:"schema"`
-	Total  uint64            `json:"total"`  // how many such rounds there are, listed or not
+	Total  uint64            `json:"total"`  // the number of matching rounds, including those beyond --limit
 	Rounds []openRoundReport `json:"rounds"` // the oldest first
 }
 
@@ -31,26 +31,27 @@ type openRoundReport struct {
 	Exponent          uint32 `json:"exponent"`
 	StakeMinor        int64  `json:"stake_minor"`
 	WinSoFarMinor     int64  `json:"win_so_far_minor"`
-	HeldMinor         int64  `json:"held_minor"` // cost and wins
+	HeldMinor         int64  `json:"held_minor"` // the round's cost and wins
 	SessionOpenedAtMS int64  `json:"session_opened_at_ms"`
 	State             string `json:"state"`    // open, abandoned or frozen
-	Approver          string `json:"approver"` // who asked for its end first, empty where nobody did
+	Approver          string `json:"approver"` // the first approver of a resolution; empty if there is none
 }
 
 // Help is shown by --help.
 func (*roundList) Help() string {
-	return `Lists the rounds of your operator that stand open in any shard, the oldest first.
-The state says who can end one: open, its player; abandoned (its session is 30 days
-old, or he is blocked), round resolve too; frozen, two persons alone.
+	return `Lists your operator's open rounds in all shards, oldest first. A round in the state
+"open" can be finished only by its player. An "abandoned" round, whose session is 30
+days old or whose player is blocked, can also be settled with round resolve. A
+"frozen" round can be settled only by two approvers.
 
-Exit codes: 0 listed, 1 a shard could not be asked, 2 usage.
+Exit codes: 0 listed, 1 a shard is unreachable, 2 usage.
 
 Examples:
   edgereel round list
   edgereel round list --min-age 720h --json | jq -r '.rounds[].round'`
 }
 
-// Run lists.
+// Run lists the open rounds.
 func (r *roundList) Run(ctx context.Context, std *streams) error {
 	if r.MinAge < 0 || r.Limit == 0 {
 		return usage("--min-age must not be negative and --limit must be at least 1")
@@ -94,7 +95,7 @@ func newRoundListReport(found *edgereelv1.ListOpenRoundsResponse) *roundListRepo
 
 func (r *roundListReport) print(out io.Writer) error {
 	if len(r.Rounds) == 0 {
-		_, err := fmt.Fprintln(out, "no such round stands open")
+		_, err := fmt.Fprintln(out, "no open rounds match")
 		return err
 	}
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
@@ -102,7 +103,7 @@ func (r *roundListReport) print(out io.Writer) error {
 	for _, o := range r.Rounds {
 		state := o.State
 		if o.Approver != "" {
-			state += fmt.Sprintf(", %q asked for its end", o.Approver)
+			state += fmt.Sprintf(", resolution requested by %q", o.Approver)
 		}
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\t%s\n", o.Round, o.Game, amount(o.StakeMinor, o.Exponent, o.Currency),
 			amount(o.WinSoFarMinor, o.Exponent, o.Currency), amount(o.HeldMinor, o.Exponent, o.Currency),

@@ -16,8 +16,8 @@ type devCommand struct{ dev.Options }
 
 // Help is shown by --help.
 func (*devCommand) Help() string {
-	return `Starts three regional nodes as three processes, makes what they need, and stays
-in the foreground until Ctrl-C.
+	return `Starts three regional nodes as separate processes, creates their configuration and
+keys, and stays in the foreground until Ctrl-C.
 
 Examples:
   edgereel dev
@@ -25,7 +25,7 @@ Examples:
   edgereel dev --rtt eu-west/us-east=80ms,eu-west/ap-south=120ms,us-east/ap-south=190ms`
 }
 
-// Run runs a cluster until a signal asks for its end.
+// Run runs a cluster until the process receives a signal.
 func (d *devCommand) Run(ctx context.Context, std *streams) error {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
@@ -38,8 +38,8 @@ type nodeCommand struct{ nodecmd.Options }
 
 // Help is shown by --help.
 func (*nodeCommand) Help() string {
-	return `Runs until SIGTERM or SIGINT, then hands its leadership over and stops. It takes new
-certificates and authorities from their files by itself within 10 s, or at once on SIGHUP.
+	return `Runs until SIGTERM or SIGINT, then transfers leadership and exits. The node reloads
+changed certificate and CA files within 10 s, or immediately on SIGHUP.
 
 Example:
   edgereel node --config /etc/edgereel/node.yaml`
@@ -53,10 +53,11 @@ func (n *nodeCommand) Run(ctx context.Context) error {
 	return nil
 }
 
-// gateChildCommand is what a node starts to check a module.
+// gateChildCommand is the hidden command that a node runs as a subprocess to check a
+// module.
 type gateChildCommand struct{ gatechild.Options }
 
-// Run is one phase of a check.
+// Run runs one phase of the check.
 func (g *gateChildCommand) Run(ctx context.Context, std *streams) error {
 	return gatechild.Run(ctx, g.Options, os.Args[1:], std.in, std.out)
 }

@@ -12,41 +12,43 @@ import (
 // clusterSeedKey is `edgereel cluster seed-key`.
 type clusterSeedKey struct {
 	Files []string      `arg:"" name:"file" help:"All copies of the cluster's seeds.json." type:"path"`
-	In    time.Duration `help:"When sessions begin to use the key: by then every node must have it." default:"24h" placeholder:"DURATION"`
-	Copy  bool          `help:"Make no key: give the other files the keys of the first."`
+	In    time.Duration `help:"Delay until new sessions use the key. Every node must have it by then." default:"24h" placeholder:"DURATION"`
+	Copy  bool          `help:"Copy the keys of the first file to the other files, without generating a key."`
 	JSON  bool          `help:"Print JSON, see docs/cli-json.md."`
 }
 
-// seedKeyReport is --json of cluster seed-key.
+// seedKeyReport is the --json output of cluster seed-key.
 type seedKeyReport struct {
 	Schema     int      `json:"schema"`
-	Files      []string `json:"files"` // those that have the key now
+	Files      []string `json:"files"` // the files that now contain the key
 	KeyID      string   `json:"key_id"`
-	UsedFromMS int64    `json:"used_from_ms"` // when sessions begin to use it; 0 with --copy
+	UsedFromMS int64    `json:"used_from_ms"` // when new sessions start to use the key; 0 with --copy
 }
 
 // Help is shown by --help.
 func (*clusterSeedKey) Help() string {
-	return `Whoever has the key and a copy of the ledger can foresee the outcomes of open sessions.
-A new one bounds what a stolen one is worth. The present keys stay in the file, for the
-sessions that began with them.
+	return `Anyone who has the seed key and a copy of the ledger can predict the outcomes of
+open sessions. Adding a new key limits the damage from a stolen one. The existing
+keys stay in the file for the sessions that use them. This command edits files; to
+replace the key without restarts, use edgereel cluster rotate seeds.
 
-All nodes need the same key. Make it once, bring the file to every node that votes, and
-restart them in turn before the time has come: a node without the key cannot lead the
-sessions that use it. A wrapped file is read only in the folder that it was made for:
-bring each node its own, and use --copy in the place of cp.
+All nodes need the same key. Generate it once, copy the file to every voter, and
+restart the voters one at a time before the key takes effect. A node without the key
+cannot lead the sessions that use it. A wrapped file can be read only in the
+directory that it was created for, so give each node its own file and use --copy
+instead of cp.
 
-Exit codes: 0 made, 1 refused, 2 usage.
+Exit codes: 0 done, 1 rejected, 2 usage.
 
 Examples:
   edgereel cluster seed-key prod/keys/seeds.json prod/nodes/*/seeds.json
   edgereel cluster seed-key seeds.json --in 72h --json | jq .used_from_ms`
 }
 
-// Run makes the key.
+// Run generates a key and adds it to every file.
 func (c *clusterSeedKey) Run(ctx context.Context, std *streams) error {
 	if c.In < 0 {
-		return usage("--in %s is in the past; write it like 24h", c.In)
+		return usage("--in %s is in the past; use a positive duration such as 24h", c.In)
 	}
 	var ring *seeds.Ring
 	for _, file := range c.Files {
@@ -58,10 +60,10 @@ func (c *clusterSeedKey) Run(ctx context.Context, std *streams) error {
 			ring = copied
 		}
 		if c.Copy && slices.ContainsFunc(copied.KeyIDs(), func(id string) bool { return !slices.Contains(ring.KeyIDs(), id) }) {
-			return fmt.Errorf("%s has a key that %s lacks, and would lose it: name the file with all keys first", file, c.Files[0])
+			return fmt.Errorf("%s has a key that %s lacks, and would lose it: list the file that has all keys first", file, c.Files[0])
 		}
 		if !c.Copy && !slices.Equal(copied.KeyIDs(), ring.KeyIDs()) {
-			return fmt.Errorf("%s has other keys than %s: copy the keys first, with --copy and the file with more keys in front", file, c.Files[0])
+			return fmt.Errorf("%s and %s contain different keys: first run with --copy, listing the file with more keys first", file, c.Files[0])
 		}
 	}
 	if c.Copy {
@@ -74,7 +76,7 @@ func (c *clusterSeedKey) Run(ctx context.Context, std *streams) error {
 	}
 	for i, file := range c.Files {
 		if err := ring.Save(file); err != nil {
-			return fmt.Errorf("%d of %d files have the new key, give it to the others with --copy: %w", i, len(c.Files), err)
+			return fmt.Errorf("%d of %d files have the new key; add it to the others with --copy: %w", i, len(c.Files), err)
 		}
 		noteChange(ctx)
 	}
@@ -83,15 +85,16 @@ func (c *clusterSeedKey) Run(ctx context.Context, std *streams) error {
 	if c.JSON {
 		return printJSON(std.out, report)
 	}
-	_, err = fmt.Fprintf(std.out, "Sessions use key %s from %s on. Before that bring seeds.json to every node that votes, and restart them in turn.\n", report.KeyID, timeOf(report.UsedFromMS))
+	_, err = fmt.Fprintf(std.out, "New sessions use key %s from %s. Before then, copy seeds.json to every voter and restart the voters one at a time.\n", report.KeyID, timeOf(report.UsedFromMS))
 	return err
 }
 
-// copy gives all files the keys of the first. Each stays wrapped as it is.
+// copy writes the keys of the first file to the other files. Each file keeps its own
+// wrapping.
 func (c *clusterSeedKey) copy(ctx context.Context, ring *seeds.Ring, std *streams) error {
 	for _, file := range c.Files[1:] {
 		if err := ring.Save(file); err != nil {
-			return fmt.Errorf("%w: mend that, and run this again", err)
+			return fmt.Errorf("%w: fix that, and run the command again", err)
 		}
 		noteChange(ctx)
 	}

@@ -18,20 +18,21 @@ import (
 // walletStatement is `edgereel wallet statement`.
 type walletStatement struct {
 	reachFlags
-	Wallet string `arg:"" help:"Id of the wallet, or a player of the cluster file."`
-	From   string `help:"Operations from this moment on: 2026-11-01 or 2026-11-01T08:30:00Z." placeholder:"TIME"`
-	To     string `help:"Operations before this moment." placeholder:"TIME"`
-	Last   int    `help:"The newest N operations of that time; 50 without --from and --to." placeholder:"N"`
+	Wallet string `arg:"" help:"Wallet id, or the name of a player in the cluster file."`
+	From   string `help:"Start time, inclusive: 2026-11-01 or 2026-11-01T08:30:00Z." placeholder:"TIME"`
+	To     string `help:"End time, exclusive." placeholder:"TIME"`
+	Last   int    `help:"List only the newest N operations (default 50 if neither --from nor --to is given)." placeholder:"N"`
 	CSV    bool   `help:"Print CSV for a spreadsheet." xor:"format"`
 }
 
 // Help is shown by --help.
 func (*walletStatement) Help() string {
-	return `Lists a wallet's operations in order of time. The opening balance and all changes add
-up to the closing balance. Times are the ledger's, in UTC; a day ends where the next
-one begins. In CSV a text that a spreadsheet would take for a formula begins with '.
+	return `Lists a wallet's operations in chronological order. The opening balance plus all
+changes equals the closing balance. Times are ledger times in UTC, and a date means
+the start of that day. In CSV output, text that a spreadsheet would treat as a
+formula is prefixed with '.
 
-Exit codes: 0 listed, 1 the shard could not be asked, 2 usage.
+Exit codes: 0 listed, 1 shard unreachable, 2 usage.
 
 Examples:
   edgereel wallet statement 00f3a1…
@@ -39,38 +40,39 @@ Examples:
   edgereel wallet statement 00f3a1… --last 5 --json | jq .closing_minor`
 }
 
-// statementReport is --json.
+// statementReport is the --json output of wallet statement.
 type statementReport struct {
 	Schema       int    `json:"schema"`
 	Wallet       string `json:"wallet"`
 	Currency     string `json:"currency"`
 	Exponent     uint32 `json:"exponent"`
-	OpeningMinor int64  `json:"opening_minor"` // before the first line
-	ClosingMinor int64  `json:"closing_minor"` // after the last one
-	// Earlier: operations that no statement has, because they are older than version 5 of the ledger.
+	OpeningMinor int64  `json:"opening_minor"` // the balance before the first line
+	ClosingMinor int64  `json:"closing_minor"` // the balance after the last line
+	// Earlier is the number of operations that cannot be listed because they predate
+	// ledger version 5.
 	Earlier uint64             `json:"earlier"`
-	Lines   []*operationReport `json:"lines"` // in order of time
+	Lines   []*operationReport `json:"lines"` // in chronological order
 }
 
 // operationReport is one operation of a wallet.
 type operationReport struct {
-	WalletSeq           uint64 `json:"wallet_seq"` // counts the wallet's operations
+	WalletSeq           uint64 `json:"wallet_seq"` // the operation's sequence number within the wallet
 	TimeMS              int64  `json:"time_ms"`
 	Kind                string `json:"kind"`         // deposit, withdraw, reverse, open_session, play, ...
-	ChangeMinor         int64  `json:"change_minor"` // of the balance
+	ChangeMinor         int64  `json:"change_minor"` // the change in the balance
 	BalanceMinor        int64  `json:"balance_minor"`
 	HeldMinor           int64  `json:"held_minor"`
 	DebtMinor           int64  `json:"debt_minor"`
 	CostMinor           int64  `json:"cost_minor"`
 	WinMinor            int64  `json:"win_minor"`
 	Transaction         string `json:"transaction"`
-	OriginalTransaction string `json:"original_transaction"` // what a reversal undid
+	OriginalTransaction string `json:"original_transaction"` // for a reversal, the id of the reversed transaction
 	Game                string `json:"game"`
 	Session             string `json:"session"`
 	Round               string `json:"round"`
 	Step                uint64 `json:"step"`
 	Reason              string `json:"reason"`
-	Person              string `json:"person"` // who approved or ordered it
+	Person              string `json:"person"` // who approved or requested the operation
 	ShardSeq            uint64 `json:"shard_seq"`
 	ShardHash           string `json:"shard_hash"`
 }
@@ -87,7 +89,7 @@ func newOperationReport(l *edgereelv1.StatementLine) *operationReport {
 	}
 }
 
-// Run lists.
+// Run prints the statement.
 func (w *walletStatement) Run(ctx context.Context, std *streams) error {
 	req, err := w.request()
 	if err != nil {
@@ -112,11 +114,11 @@ func (w *walletStatement) Run(ctx context.Context, std *streams) error {
 }
 
 func (w *walletStatement) request() (*edgereelv1.GetStatementRequest, error) {
-	from, err := moment(w.From)
+	from, err := parseTimeMS(w.From)
 	if err != nil {
 		return nil, usage("--from: %w", err)
 	}
-	to, err := moment(w.To)
+	to, err := parseTimeMS(w.To)
 	if err != nil {
 		return nil, usage("--to: %w", err)
 	}
@@ -124,15 +126,16 @@ func (w *walletStatement) request() (*edgereelv1.GetStatementRequest, error) {
 	case w.Last < 0:
 		return nil, usage("--last must not be negative")
 	case w.JSON && w.CSV:
-		return nil, usage("--json and --csv exclude each other")
+		return nil, usage("--json and --csv cannot be combined")
 	case w.Last == 0 && w.From == "" && w.To == "":
 		w.Last = 50
 	}
 	return &edgereelv1.GetStatementRequest{Wallet: w.Wallet, FromMs: from, ToMs: to, Limit: 500, NewestFirst: w.Last > 0}, nil
 }
 
-// moment reads a day or a time, "" as 0.
-func moment(text string) (int64, error) {
+// parseTimeMS parses a date or an RFC 3339 time as Unix milliseconds. It returns 0 for
+// "".
+func parseTimeMS(text string) (int64, error) {
 	if text == "" {
 		return 0, nil
 	}
@@ -141,10 +144,10 @@ func moment(text string) (int64, error) {
 			return at.UnixMilli(), nil
 		}
 	}
-	return 0, fmt.Errorf("%q is no time like 2026-11-01 or 2026-11-01T08:30:00Z", text)
+	return 0, fmt.Errorf("%q is not a time like 2026-11-01 or 2026-11-01T08:30:00Z", text)
 }
 
-// collect asks for pages until all lines are there.
+// collect fetches pages of the statement until it has all requested lines.
 func (w *walletStatement) collect(ctx context.Context, o *client.Operator, req *edgereelv1.GetStatementRequest) (*statementReport, error) {
 	report := &statementReport{Schema: 1, Lines: []*operationReport{}}
 	for first := true; ; first = false {
@@ -180,26 +183,26 @@ func (w *walletStatement) collect(ctx context.Context, o *client.Operator, req *
 func (r *statementReport) print(out io.Writer) error {
 	money := func(minor int64) string { return amount(minor, r.Exponent, r.Currency) }
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "TIME\tOPERATION\tCHANGE\tBALANCE\tOF")
+	fmt.Fprintln(table, "TIME\tOPERATION\tCHANGE\tBALANCE\tDETAILS")
 	fmt.Fprintf(table, "\topening balance\t\t%s\n", money(r.OpeningMinor))
 	for _, l := range r.Lines {
 		change := ""
 		if l.ChangeMinor != 0 {
 			change = money(l.ChangeMinor)
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", clockTime(l.TimeMS), l.Kind, change, money(l.BalanceMinor), l.of())
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", clockTime(l.TimeMS), l.Kind, change, money(l.BalanceMinor), l.details())
 	}
 	fmt.Fprintf(table, "\tclosing balance\t\t%s\n", money(r.ClosingMinor))
 	if r.Earlier > 0 {
-		fmt.Fprintf(table, "%d earlier operations are older than version 5 of the ledger: no statement has them, and the opening balance contains them\n", r.Earlier)
+		fmt.Fprintf(table, "%d earlier operations predate ledger version 5 and cannot be listed; the opening balance includes them\n", r.Earlier)
 	}
 	return table.Flush()
 }
 
 func clockTime(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.DateTime) }
 
-// of says what an operation is about, for a person.
-func (o *operationReport) of() string {
+// details returns the operation's ids, person and reason as text for display.
+func (o *operationReport) details() string {
 	var parts []string
 	for _, p := range []struct{ name, value string }{
 		{"", o.Transaction}, {"undoes ", o.OriginalTransaction}, {"", o.Game}, {"round ", o.Round}, {"by ", o.Person}, {"", o.Reason},
@@ -211,7 +214,8 @@ func (o *operationReport) of() string {
 	return strings.Join(parts, ", ")
 }
 
-// printable keeps what people wrote from steering a terminal or a table.
+// printable quotes text if it contains characters that need escaping, so that user
+// input cannot control the terminal or break a table.
 func printable(text string) string {
 	if quoted := strconv.Quote(text); quoted != `"`+text+`"` {
 		return quoted
@@ -219,7 +223,8 @@ func printable(text string) string {
 	return text
 }
 
-// csv prints amounts as numbers, and what people wrote as text.
+// csv prints the statement as CSV. Amounts are plain numbers, and user input is
+// escaped with cell.
 func (r *statementReport) csv(out io.Writer) error {
 	number := func(minor int64) string {
 		text, _, _ := strings.Cut(amount(minor, r.Exponent, ""), " ")
@@ -243,7 +248,7 @@ func (r *statementReport) csv(out io.Writer) error {
 	return nil
 }
 
-// cell keeps a spreadsheet from taking a text for a formula.
+// cell prefixes text with ' if a spreadsheet would treat it as a formula.
 func cell(text string) string {
 	if start := strings.TrimLeft(text, " "); start != "" && strings.ContainsRune("=+-@\t\r\n＝＋－＠", []rune(start)[0]) {
 		return "'" + text

@@ -13,19 +13,19 @@ import (
 
 // studioGroup is `edgereel studio`.
 type studioGroup struct {
-	Init     studioInit     `cmd:"" help:"Begin a project in Rust, AssemblyScript, C or Go."`
-	Build    studioBuild    `cmd:"" help:"Build a project with its language's own compiler."`
-	Inspect  studioInspect  `cmd:"" help:"Look into a module, and whether a host would take it."`
-	Try      studioTry      `cmd:"" help:"Play rounds of a module and look at every step."`
+	Init     studioInit     `cmd:"" help:"Create a project in Rust, AssemblyScript, C or Go."`
+	Build    studioBuild    `cmd:"" help:"Compile a project to a module."`
+	Inspect  studioInspect  `cmd:"" help:"Describe a module and whether a node would load it."`
+	Try      studioTry      `cmd:"" help:"Play rounds of a module and show every step."`
 	Preview  studioPreview  `cmd:"" help:"Play a module in the browser, with play money."`
-	Simulate studioSimulate `cmd:"" help:"Play many rounds of a module and measure what it pays."`
-	Exact    studioExact    `cmd:"" help:"Walk all draws of a module and compute what it pays."`
-	Par      studioPar      `cmd:"" help:"Write the PAR sheet of a module: every figure, counted."`
-	Check    studioCheck    `cmd:"" help:"Run the publish gate: everything that decides whether a module may be released."`
-	Replay   studioReplay   `cmd:"" help:"Play a recorded round again from its revealed seed, bit for bit."`
-	Import   studioImport   `cmd:"" help:"Make games of content that was published elsewhere."`
+	Simulate studioSimulate `cmd:"" help:"Estimate a module's payouts by simulation."`
+	Exact    studioExact    `cmd:"" help:"Compute exact payouts by enumerating all draws."`
+	Par      studioPar      `cmd:"" help:"Compute and write a module's PAR sheet."`
+	Check    studioCheck    `cmd:"" help:"Run all checks that a release must pass."`
+	Replay   studioReplay   `cmd:"" help:"Replay a recorded round from its revealed seed."`
+	Import   studioImport   `cmd:"" help:"Import games from other platforms."`
 
-	releaseVerbs
+	releaseCommands
 }
 
 type (
@@ -54,12 +54,12 @@ func (s *studioSimulate) Run(ctx context.Context, std *streams) error {
 	return studioFailure(s.Do(ctx, std.out, std.progress()))
 }
 
-// Run walks a module.
+// Run enumerates all draws of a module.
 func (s *studioExact) Run(ctx context.Context, std *streams) error {
 	return studioFailure(s.Do(ctx, std.out, std.progress()))
 }
 
-// Run writes a sheet.
+// Run writes a PAR sheet.
 func (s *studioPar) Run(ctx context.Context, std *streams) error {
 	return studioFailure(s.Do(ctx, std.out, std.progress()))
 }
@@ -73,7 +73,7 @@ func (s *streams) progress() *studio.Progress {
 	return &studio.Progress{Out: s.err, Live: isTerminal(s.err), Now: time.Now}
 }
 
-// studioFailure tells a question that has no sense from one that has no answer.
+// studioFailure maps the error of a studio command to its exit code.
 func studioFailure(err error) error {
 	switch {
 	case errors.Is(err, studio.ErrNo):
@@ -83,8 +83,9 @@ func studioFailure(err error) error {
 	case errors.Is(err, gamelogic.ErrUnknownMode), errors.Is(err, gamelogic.ErrBadStake), errors.Is(err, studio.ErrFlag), errors.Is(err, gate.ErrConfig):
 		return &failure{ExitUsage, err}
 	case errors.Is(err, context.Canceled):
-		// Unlike a cluster that is stopped, a figure that was asked for is missing.
-		return &failure{ExitFailed, errors.New("stopped before the end")}
+		// Cancellation is a normal exit for a server, but here it means that there is
+		// no result.
+		return &failure{ExitFailed, errors.New("interrupted before completion")}
 	}
 	return err
 }

@@ -8,7 +8,7 @@ import (
 
 // studioImport is `edgereel studio import`.
 type studioImport struct {
-	StakeEngine importStakeEngine `cmd:"" help:"Make a table game of what Stake Engine's math-sdk publishes."`
+	StakeEngine importStakeEngine `cmd:"" help:"Convert Stake Engine math-sdk output to a table game."`
 }
 
 type importStakeEngine struct{ studio.ImportTable }

@@ -12,17 +12,18 @@ type (
 	studioBuild struct{ studio.Build }
 )
 
-// Run begins a project.
+// Run creates a project.
 func (s *studioInit) Run(ctx context.Context, std *streams) error {
 	return projectFailure(s.Do(printsAfterChange(ctx, std.out)))
 }
 
-// Run builds a project; what its compiler says is for people.
+// Run builds a project. The compiler's output goes to standard error.
 func (s *studioBuild) Run(ctx context.Context, std *streams) error {
 	return projectFailure(s.Do(ctx, std.out, std.err))
 }
 
-// projectFailure tells what was typed wrongly from what is wrong here.
+// projectFailure is like studioFailure, and also treats studio.ErrUsage as a usage
+// error.
 func projectFailure(err error) error {
 	if errors.Is(err, studio.ErrUsage) {
 		return &failure{ExitUsage, err}

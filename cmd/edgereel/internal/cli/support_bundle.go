@@ -19,28 +19,28 @@ import (
 type supportBundle struct {
 	reachFlags
 
-	Config string `help:"The configuration of a node on this machine, which may be dead." placeholder:"FILE" type:"path"`
+	Config string `help:"Configuration of a node on this machine. The node need not be running." placeholder:"FILE" type:"path"`
 	Out    string `help:"The archive to write (default edgereel-support-TIME.tar.gz)." placeholder:"FILE" type:"path"`
 }
 
-// bundleReport is --json of support-bundle.
+// bundleReport is the --json output of support-bundle.
 type bundleReport struct {
 	Schema  int      `json:"schema"`
 	File    string   `json:"file"`
 	Bytes   int64    `json:"bytes"`
 	Files   []string `json:"files"`
-	Missing []string `json:"missing"` // what could not be had, and why
+	Missing []string `json:"missing"` // the items that could not be collected, each with the reason
 }
 
 // Help is shown by --help.
 func (*supportBundle) Help() string {
-	return `Packs what somebody who helps you needs to know: what every node says of itself and of the
-cluster, its metrics, and what edgereel doctor finds. With --config also a node's
-configuration, limits and disk, and the names and sizes of its files; the node may be dead,
-and the cluster too. No key, no token and no player is in it. Look through it all the same
-before you send it.
+	return `Collects every node's status and metrics, and the findings of edgereel doctor, into
+one archive. With --config, it adds a local node's configuration, resource limits,
+disk state, and the names and sizes of its files. That part works even if the node
+and the cluster are down. The archive contains no keys, tokens or player data, but
+review it before you send it.
 
-Exit codes: 0 written, 1 nothing could be had, 2 usage.
+Exit codes: 0 written, 1 nothing could be collected, 2 usage.
 
 Examples:
   edgereel support-bundle
@@ -68,7 +68,7 @@ func (s *supportBundle) Run(ctx context.Context, std *streams) (err error) {
 		return err
 	}
 	if len(b.Names) == 1 {
-		return fmt.Errorf("nothing could be had: %s", b.Missing)
+		return fmt.Errorf("nothing could be collected: %s", b.Missing)
 	}
 	if err := b.Close(); err != nil {
 		return err
@@ -87,11 +87,11 @@ func (s *supportBundle) Run(ctx context.Context, std *streams) (err error) {
 	return nil
 }
 
-// cluster adds what the nodes say.
+// cluster adds the doctor's findings and each node's status and metrics.
 func (s *supportBundle) cluster(ctx context.Context, b *bundle.Bundle) error {
 	cluster, err := s.discover(ctx, statusTime)
 	if err != nil {
-		b.Lacks("what the nodes say", err)
+		b.Lacks("the status of the nodes", err)
 		return nil
 	}
 	defer cluster.Close()
@@ -101,9 +101,9 @@ func (s *supportBundle) cluster(ctx context.Context, b *bundle.Bundle) error {
 	}
 	for _, n := range nodes {
 		if n.Status == nil {
-			b.Lacks("what "+n.Name+" says", errors.New(n.Silence.Says))
+			b.Lacks("the status of "+n.Name, errors.New(n.Silence.Says))
 		} else if text, err := protojson.Marshal(n.Status); err != nil {
-			return fmt.Errorf("write what %s says: %w", n.Name, err)
+			return fmt.Errorf("encode the status of %s: %w", n.Name, err)
 		} else if err := b.Add("nodes/"+n.Name+"/status.json", text); err != nil {
 			return err
 		}

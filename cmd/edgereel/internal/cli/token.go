@@ -18,38 +18,39 @@ import (
 
 // clusterToken is `edgereel cluster token`.
 type clusterToken struct {
-	Holder string `arg:"" help:"Who it is for: an operator by its id in node.yaml, any name for others."`
+	Holder string `arg:"" help:"Holder of the token: an operator id from node.yaml, or any name for the other roles."`
 	trustFlags
-	Config string        `help:"Sign with the keys of this voter, without asking the cluster." placeholder:"FILE" type:"path" xor:"online"`
+	Config string        `help:"Sign offline with the keys of the voter that has this configuration." placeholder:"FILE" type:"path" xor:"online"`
 	Login  bool          `help:"Print a token for edgereel cluster login." xor:"online,out"`
-	Role   []string      `help:"What it is good for: ${enum}." required:"" enum:"operator,auditor,admin,studio" placeholder:"ROLE"`
-	For    time.Duration `help:"How long it is good for (default 90 days)." placeholder:"DURATION"`
-	Into   string        `help:"Put it into this cluster file instead of printing it." placeholder:"FILE" type:"path" xor:"out"`
+	Role   []string      `help:"Roles to grant: ${enum}." required:"" enum:"operator,auditor,admin,studio" placeholder:"ROLE"`
+	For    time.Duration `help:"Validity period of the token (default 90 days)." placeholder:"DURATION"`
+	Into   string        `help:"Write the token to this cluster file instead of printing it." placeholder:"FILE" type:"path" xor:"out"`
 }
 
-// tokenReport is --json of cluster token.
+// tokenReport is the --json output of cluster token.
 type tokenReport struct {
 	Schema      int      `json:"schema"`
 	Holder      string   `json:"holder"`
 	Roles       []string `json:"roles"`
 	ExpiresAtMS int64    `json:"expires_at_ms"`
 	Token       string   `json:"token"`  // empty with --into
-	Number      uint64   `json:"number"` // for cluster revoke --before
+	Number      uint64   `json:"number"` // the token's serial number, for cluster revoke --before
 }
 
 // Help is shown by --help.
 func (*clusterToken) Help() string {
-	return `Roles:
-  operator  its own wallets and players
+	return `Each role grants access to:
+
+  operator  the operator's own wallets and players
   auditor   every journal, and the state of the cluster
   admin     nodes, games and studios' keys
   studio    pushing modules
 
-Whoever has the token can do this until it ends or is revoked: keep it as a password.
-The cluster issues it to an administrator and logs that. When no administrator has a token
-left, use --config on a voter's host.
+Anyone who has the token has this access until it expires or is revoked, so treat it
+like a password. Issuing a token requires the admin role, and the cluster logs it.
+If no administrator has a valid token, use --config on a voter's host.
 
-Exit codes: 0 issued, 1 refused, 2 usage.
+Exit codes: 0 issued, 1 rejected, 2 usage.
 
 Examples:
   edgereel cluster token acme --role operator
@@ -89,7 +90,7 @@ func (c *clusterToken) Run(ctx context.Context, std *streams) error {
 	case c.Into == "":
 		_, err = fmt.Fprintln(std.out, report.Token)
 	default:
-		_, err = fmt.Fprintf(std.out, "%s has a token of %s with the roles %s until %s\n", c.Into, c.Holder, strings.Join(c.Role, ", "), timeOf(report.ExpiresAtMS))
+		_, err = fmt.Fprintf(std.out, "%s now has a token for %s with the roles %s, valid until %s\n", c.Into, c.Holder, strings.Join(c.Role, ", "), timeOf(report.ExpiresAtMS))
 	}
 	return err
 }
@@ -118,7 +119,7 @@ func (c *clusterToken) sign(report *tokenReport, life time.Duration) error {
 		return err
 	}
 	if keys.Issuer() == nil {
-		return fmt.Errorf("node %s has no key that signs tokens: use the configuration of a voter", cfg.Node)
+		return fmt.Errorf("node %s has no token signing key: use the configuration of a voter", cfg.Node)
 	}
 	report.Number = keys.View().NumberOf(c.Holder)
 	report.Token, err = keys.Issuer().Numbered(c.Holder, c.Role, report.Number, life)

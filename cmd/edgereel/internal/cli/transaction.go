@@ -13,35 +13,35 @@ import (
 // walletTransaction is `edgereel wallet transaction`.
 type walletTransaction struct {
 	reachFlags
-	Wallet      string `arg:"" help:"Id of the wallet that it was for, or a player of the cluster file."`
-	Transaction string `arg:"" help:"Your own id of the transaction."`
+	Wallet      string `arg:"" help:"Wallet id, or the name of a player in the cluster file."`
+	Transaction string `arg:"" help:"Your id for the transaction."`
 }
 
 // Help is shown by --help.
 func (*walletTransaction) Help() string {
-	return `Tells what became of a deposit, a withdrawal or a reversal, and sends nothing again.
-The state is one of applied, reversed, cancelled, expired and never_seen. One that was
-never seen may still be on its way: to be sure that it never arrives, cancel its id with
-"edgereel wallet reverse".
+	return `Looks up a deposit, withdrawal or reversal without resending it. The state is
+applied, reversed, cancelled, expired or never_seen. A transaction that was never
+seen may still be in flight. To make sure that it is never applied, cancel its id
+with "edgereel wallet reverse".
 
-Exit codes: 0 the ledger knows it, 10 it was never seen, 1 the shard could not be asked.
+Exit codes: 0 found, 10 never seen, 1 shard unreachable.
 
 Examples:
   edgereel wallet transaction 00f3a1… bank-771
   edgereel wallet transaction 00f3a1… bank-771 --json | jq -r .state`
 }
 
-// transactionReport is --json.
+// transactionReport is the --json output of wallet transaction.
 type transactionReport struct {
 	Schema      int              `json:"schema"`
 	ID          string           `json:"id"`
-	State       string           `json:"state"`   // applied, reversed, cancelled (refused when it arrives), expired or never_seen
-	Meaning     string           `json:"meaning"` // what that says, and what to do next
-	Wallet      string           `json:"wallet"`  // the one that the id was used for
+	State       string           `json:"state"`   // applied, reversed, cancelled (rejected if it arrives), expired or never_seen
+	Meaning     string           `json:"meaning"` // an explanation of the state, and what to do next
+	Wallet      string           `json:"wallet"`  // the wallet for which the id was used
 	Currency    string           `json:"currency"`
 	Exponent    uint32           `json:"exponent"`
 	Transaction *operationReport `json:"transaction"`
-	Reversal    *operationReport `json:"reversal"` // what undid or cancelled it
+	Reversal    *operationReport `json:"reversal"` // the operation that reversed or cancelled the transaction
 }
 
 // Run looks a transaction up.
@@ -86,7 +86,7 @@ func (r *transactionReport) print(out io.Writer) error {
 			continue
 		}
 		fmt.Fprintf(table, "%s\t%s at %s (UTC)\n", o.Kind, amount(o.ChangeMinor, r.Exponent, r.Currency), clockTime(o.TimeMS))
-		fmt.Fprintf(table, "\tof %s\n\tbalance after it %s\n\tsequence %d, hash %.16s…\n", o.of(), amount(o.BalanceMinor, r.Exponent, r.Currency), o.ShardSeq, o.ShardHash)
+		fmt.Fprintf(table, "\tof %s\n\tbalance after it %s\n\tsequence %d, hash %.16s…\n", o.details(), amount(o.BalanceMinor, r.Exponent, r.Currency), o.ShardSeq, o.ShardHash)
 	}
 	return table.Flush()
 }

@@ -13,14 +13,15 @@ import (
 	"github.com/edgereel/edgereel/client"
 )
 
-// trustFlags are those of the verbs that change who and what the cluster trusts.
+// trustFlags are the flags of the commands that issue, rotate or revoke credentials.
 type trustFlags struct {
 	reachFlags
 	personFlags
-	Within time.Duration `help:"Give up after this time; repeating goes on from there." default:"2m" placeholder:"DURATION"`
+	Within time.Duration `help:"Timeout. Run the command again to continue." default:"2m" placeholder:"DURATION"`
 }
 
-// with opens the cluster for a verb, and completes Person.
+// with fills in the default for Person, connects to the cluster, and calls do with the
+// --within timeout.
 func (f *trustFlags) with(ctx context.Context, std *streams, do func(context.Context, *changer) error) (err error) {
 	if f.Person, err = personOf(f.Person); err != nil {
 		return err
@@ -28,7 +29,7 @@ func (f *trustFlags) with(ctx context.Context, std *streams, do func(context.Con
 	return f.within(ctx, std, f.Within, do)
 }
 
-// readTime is how long a verb that only reads asks the nodes.
+// readTime is the timeout of cluster trust and cluster login.
 const readTime = 30 * time.Second
 
 func (r reachFlags) within(ctx context.Context, std *streams, limit time.Duration, do func(context.Context, *changer) error) error {
@@ -42,7 +43,8 @@ func (r reachFlags) within(ctx context.Context, std *streams, limit time.Duratio
 	return do(ctx, h)
 }
 
-// askAny repeats a call until some node has answered it.
+// askAny retries a call on one node after another until it succeeds, it is rejected,
+// or ctx expires.
 func askAny[Req, Res any](ctx context.Context, h *changer, call func(*client.NodeCaller, context.Context, Req) (Res, error), req Req) (res Res, err error) {
 	err = h.until(ctx, func(n *client.NodeCaller) (bool, error) {
 		res, err = call(n, ctx, req)
@@ -54,22 +56,22 @@ func askAny[Req, Res any](ctx context.Context, h *changer, call func(*client.Nod
 // clusterTrust is `edgereel cluster trust`.
 type clusterTrust struct {
 	reachFlags
-	Last uint `help:"How many events to show; --json has all." default:"20" placeholder:"N"`
+	Last uint `help:"Number of events to show. --json always includes all of them." default:"20" placeholder:"N"`
 }
 
-// trustReport is --json of cluster trust.
+// trustReport is the --json output of cluster trust.
 type trustReport struct {
 	Schema      int                `json:"schema"`
 	Nodes       []trustNodeReport  `json:"nodes"`
-	Keys        []trustKeyReport   `json:"keys"` // those that rotations made or replaced
+	Keys        []trustKeyReport   `json:"keys"` // the keys that rotations created or replaced
 	Invitations []invitationReport `json:"invitations"`
 	Events      []trustEventReport `json:"events"` // the oldest first, at most 1000
 }
 
 type trustNodeReport struct {
 	Node        string `json:"node"`
-	ExpiresAtMS int64  `json:"expires_at_ms"` // of its certificate; 0 where it did not answer
-	Behind      string `json:"behind"`        // what a rotation would wait for
+	ExpiresAtMS int64  `json:"expires_at_ms"` // when the node's certificate expires; 0 if the node did not respond
+	Behind      string `json:"behind"`        // why a rotation would have to wait for this node; empty if it is up to date
 }
 
 type trustKeyReport struct {
@@ -83,13 +85,13 @@ type invitationReport struct {
 	Node        string `json:"node"`
 	Role        string `json:"role"`
 	ExpiresAtMS int64  `json:"expires_at_ms"`
-	Used        bool   `json:"used"` // the host has joined, and the node is not admitted yet
+	Used        bool   `json:"used"` // true if the token was redeemed but the node is not admitted yet
 }
 
 type trustEventReport struct {
-	Number uint64 `json:"number"` // also that of a token which it issued
+	Number uint64 `json:"number"` // the event's number; if the event issued a token, also the token's number
 	AtMS   int64  `json:"at_ms"`
-	By     string `json:"by"` // the holder of the token, or a node
+	By     string `json:"by"` // the token holder or node that made the change
 	Person string `json:"person"`
 	Reason string `json:"reason"`
 	Action string `json:"action"`
@@ -98,15 +100,16 @@ type trustEventReport struct {
 
 // Help is shown by --help.
 func (*clusterTrust) Help() string {
-	return `Shows when each node's certificate ends, the keys, open invitations, and who issued or
-changed what. The cluster keeps 1000 recent events; each also stands in the nodes' logs.
+	return `Shows when each node's certificate expires, the cluster's keys, pending invitations,
+and an audit trail of changes. The cluster keeps the 1000 most recent events. Every
+event is also written to the nodes' logs.
 
 Examples:
   edgereel cluster trust
   edgereel cluster trust --json | jq '.events[] | select(.action == "token issued")'`
 }
 
-// Run asks one node.
+// Run fetches the trust state from one node and prints it.
 func (c *clusterTrust) Run(ctx context.Context, std *streams) error {
 	return c.within(ctx, std, readTime, func(ctx context.Context, h *changer) error {
 		res, err := askAny(ctx, h, (*client.NodeCaller).GetTrust, &edgereelv1.GetTrustRequest{})
@@ -140,7 +143,7 @@ func newTrustReport(res *edgereelv1.GetTrustResponse) trustReport {
 
 func (r trustReport) print(out io.Writer, last uint) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "NODE\tCERTIFICATE ENDS\tSTATE")
+	fmt.Fprintln(table, "NODE\tCERTIFICATE EXPIRES\tSTATE")
 	for _, n := range r.Nodes {
 		ends := "-"
 		if n.ExpiresAtMS != 0 {
@@ -151,7 +154,7 @@ func (r trustReport) print(out io.Writer, last uint) error {
 	for _, i := range r.Invitations {
 		state := "invited as " + i.Role + " until " + timeOf(i.ExpiresAtMS)
 		if i.Used {
-			state = "has joined; admitted as " + i.Role + " once it runs and keeps up"
+			state = "has joined; will be admitted as " + i.Role + " once it is running and has caught up"
 		}
 		fmt.Fprintf(table, "%s\t-\t%s\n", i.Node, state)
 	}

@@ -13,20 +13,21 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/roll"
 )
 
-// rollFlags are those of upgrade and activate.
+// rollFlags are the flags shared by cluster upgrade and cluster activate.
 type rollFlags struct {
 	reachFlags
 	Within time.Duration `help:"How long to wait for a node." default:"2m" placeholder:"DURATION"`
 }
 
-// roll reaches every node of the cluster file. restart is the shell command, if there is one.
+// roll prepares a rolling upgrade of all nodes in the cluster file. restart is the
+// shell command that restarts one node, and may be empty.
 func (f rollFlags) roll(ctx context.Context, std *streams, to, restart string) (*roll.Roll, func(), error) {
 	h, done, err := f.begin(ctx, std)
 	if err != nil {
 		return nil, nil, err
 	}
 	r := &roll.Roll{To: to, Within: f.Within, Tell: h.tell}
-	regions := map[string]string{} // by the file, since a node that is down does not say
+	regions := map[string]string{} // from the cluster file, because a node that is down cannot report its region
 	for _, n := range h.file.Nodes {
 		caller, err := h.c.Node(n.Node, h.file.OperatorToken)
 		if err != nil {
@@ -50,29 +51,32 @@ func (f rollFlags) roll(ctx context.Context, std *streams, to, restart string) (
 // clusterUpgrade is `edgereel cluster upgrade`.
 type clusterUpgrade struct {
 	rollFlags
-	To      string        `help:"The release, as cluster status will show it." required:"" placeholder:"RELEASE"`
-	Restart string        `help:"Shell command that gives one node the release and restarts it." placeholder:"COMMAND"`
+	To      string        `help:"Target release, as cluster status will show it." required:"" placeholder:"RELEASE"`
+	Restart string        `help:"Shell command that installs the release on one node and restarts it." placeholder:"COMMAND"`
 	Pause   time.Duration `help:"How long to watch the cluster after each node." default:"30s" placeholder:"DURATION"`
-	DryRun  bool          `help:"Check the cluster and print the order."`
+	DryRun  bool          `help:"Only check the cluster and print the restart order."`
 }
 
-// upgradeReport is --json of cluster upgrade and activate.
+// upgradeReport is the --json output of cluster upgrade and activate.
 type upgradeReport struct {
 	Schema  int      `json:"schema"`
 	Release string   `json:"release"`
-	Nodes   []string `json:"nodes"` // those that were restarted, or would be, in their order
+	Nodes   []string `json:"nodes"` // the nodes that were restarted, in order; with --dry-run, those that would be
 }
 
 // Help is shown by --help.
 func (*clusterUpgrade) Help() string {
-	return `Runs your command for one node after the other: edges first, leaders last. The command
-finds NODE, REGION and RELEASE in its environment, and stops the node by SIGTERM. A node of
-the first release is drained before, and takes no players until it is restarted.
+	return `Runs your restart command for one node at a time, edge nodes first and leaders last.
+The command receives NODE, REGION and RELEASE in its environment, and must stop the
+node with SIGTERM. A v0.1.0 node is drained first, and accepts no players until it
+is restarted.
 
-It stops when replicas differ, when a round fails by the cluster's fault, when a node has
-no key provider that answers, and when a node does not come back. Repeating it goes on.
-The same command goes back to the previous release, until edgereel cluster activate; a
-node that has not come back is then the first.
+The upgrade stops if replicas diverge, the cluster causes a round to fail, none of a
+node's key providers responds, or a node does not come back. Run it again to
+continue.
+
+Until you run edgereel cluster activate, you can roll back by passing the previous
+release to --to. A rollback starts with any node that did not come back.
 
 Exit codes: 0 all nodes run the release, 1 stopped, 2 usage.
 
@@ -81,10 +85,10 @@ Examples:
   edgereel cluster upgrade --to 1.1.0 --restart ./restart-node.sh`
 }
 
-// Run rolls the cluster.
+// Run performs the rolling upgrade.
 func (c *clusterUpgrade) Run(ctx context.Context, std *streams) error {
 	if c.Restart == "" && !c.DryRun {
-		return usage("give --restart COMMAND, or --dry-run")
+		return usage("pass --restart COMMAND or --dry-run")
 	}
 	r, done, err := c.roll(ctx, std, c.To, c.Restart)
 	if err != nil {
@@ -101,7 +105,7 @@ func (c *clusterUpgrade) Run(ctx context.Context, std *streams) error {
 	case err != nil && len(nodes) > 0 && !c.DryRun:
 		return &client.Error{
 			Effect: client.Unknown, Code: "upgrade_stopped", Err: errors.New(err.Error()),
-			Hint: "It has restarted " + strings.Join(nodes, ", ") + ". Mend the cause and repeat it, or go back with --to.",
+			Hint: "Restarted so far: " + strings.Join(nodes, ", ") + ". Fix the cause and run the command again, or roll back with --to.",
 		}
 	case err != nil:
 	case c.JSON:
@@ -109,7 +113,7 @@ func (c *clusterUpgrade) Run(ctx context.Context, std *streams) error {
 	case c.DryRun && len(nodes) > 0:
 		_, err = fmt.Fprintf(std.out, "The cluster is ready. The order is %s.\n", strings.Join(nodes, ", "))
 	default:
-		_, err = fmt.Fprintf(std.out, "All nodes run %s. When you will not go back: edgereel cluster activate\n", c.To)
+		_, err = fmt.Fprintf(std.out, "All nodes run %s. Once you are sure that you will not roll back, run: edgereel cluster activate\n", c.To)
 	}
 	return err
 }
@@ -119,16 +123,17 @@ type clusterActivate struct{ rollFlags }
 
 // Help is shown by --help.
 func (*clusterActivate) Help() string {
-	return `Ends an upgrade: shards and registry take up the rules of the new release. There is no
-way back afterwards, and a node with the previous program stops.
+	return `Finalizes an upgrade: the shards and the release registry switch to the rules of the
+new release. You cannot roll back afterwards, and a node that runs the previous
+binary stops.
 
-Exit codes: 0 active, 1 refused or out of time (repeat it), 2 usage.
+Exit codes: 0 active, 1 rejected or timed out (run it again), 2 usage.
 
 Example:
   edgereel cluster activate`
 }
 
-// Run ends the hold.
+// Run finalizes the upgrade.
 func (c *clusterActivate) Run(ctx context.Context, std *streams) error {
 	r, done, err := c.roll(ctx, std, "", "")
 	if err != nil {

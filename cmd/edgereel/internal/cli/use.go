@@ -15,31 +15,32 @@ type clusterUse struct {
 	JSON bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
-// useReport is --json of cluster use.
+// useReport is the --json output of cluster use.
 type useReport struct {
 	Schema   int      `json:"schema"`
 	Clusters []string `json:"clusters"`
-	Chosen   string   `json:"chosen"` // empty where the verbs use none of them
+	Chosen   string   `json:"chosen"` // the cluster that commands use by default; empty if it is none of these
 }
 
 // Help is shown by --help.
 func (*clusterUse) Help() string {
-	return `Lists the clusters that you have logged in to, and chooses one. The choice holds until the
-next login, use or dev. --cluster and EDGEREEL_CLUSTER take a name too, and come first.
+	return `Lists the clusters that you have logged in to. With a name, it makes that cluster
+the default until the next login, use or dev. --cluster and EDGEREEL_CLUSTER also
+accept a name, and override the default.
 
 Examples:
   edgereel cluster use
   edgereel cluster use staging`
 }
 
-// Run chooses and lists.
+// Run sets the default cluster if a name is given, and lists the clusters.
 func (c *clusterUse) Run(ctx context.Context, std *streams) error {
 	names, err := clusterfile.Names()
 	if err != nil {
 		return err
 	}
 	if c.Name != "" && !slices.Contains(names, c.Name) {
-		return fmt.Errorf("%q is none of your clusters %q: `edgereel cluster login` adds one", c.Name, names)
+		return fmt.Errorf("%q is not one of your clusters %q: add it with `edgereel cluster login`", c.Name, names)
 	}
 	files := map[string]string{}
 	for _, name := range names {
@@ -54,7 +55,7 @@ func (c *clusterUse) Run(ctx context.Context, std *streams) error {
 		}
 		files[path] = name
 	}
-	found, _ := clusterfile.Find("") // none is chosen then
+	found, _ := clusterfile.Find("") // an error means that there is no default
 	report := useReport{1, notNil(names), files[found]}
 	if c.JSON {
 		return printJSON(std.out, report)
@@ -74,7 +75,7 @@ func (c *clusterUse) Run(ctx context.Context, std *streams) error {
 
 func choose(std *streams, path string) error {
 	if other := os.Getenv(clusterfile.EnvName); other != "" {
-		fmt.Fprintf(std.err, "%s=%s comes first in this shell: unset it.\n", clusterfile.EnvName, other)
+		fmt.Fprintf(std.err, "%s=%s overrides the default cluster in this shell: unset it.\n", clusterfile.EnvName, other)
 	}
 	return clusterfile.Remember(path)
 }

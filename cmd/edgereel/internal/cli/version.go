@@ -12,7 +12,7 @@ import (
 // versionCommand is `edgereel version`.
 type versionCommand struct{}
 
-// Run prints the version. A build that takes injected faults says so in it.
+// Run prints the version. A build with fault injection has the suffix "+faults".
 func (*versionCommand) Run(std *streams) error {
 	version, commit := stamp.Release, stamp.Revision
 	if info, ok := debug.ReadBuildInfo(); ok && version == "" {

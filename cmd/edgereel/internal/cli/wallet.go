@@ -13,59 +13,61 @@ import (
 // walletGroup is `edgereel wallet`.
 type walletGroup struct {
 	Show     walletShow     `cmd:"" help:"Show a wallet with its open sessions."`
-	Deposit  walletDeposit  `cmd:"" help:"Pay money in."`
-	Withdraw walletWithdraw `cmd:"" help:"Pay money out."`
-	Reverse  walletReverse  `cmd:"" help:"Undo a deposit or a withdrawal."`
+	Deposit  walletDeposit  `cmd:"" help:"Deposit money into a wallet."`
+	Withdraw walletWithdraw `cmd:"" help:"Withdraw money from a wallet."`
+	Reverse  walletReverse  `cmd:"" help:"Reverse a deposit or a withdrawal."`
 
-	Transaction walletTransaction `cmd:"" help:"Tell what became of a transaction."`
+	Transaction walletTransaction `cmd:"" help:"Look up the state of a transaction."`
 	Statement   walletStatement   `cmd:"" help:"List a wallet's operations and balances."`
 }
 
 type walletShow struct {
 	reachFlags
-	Wallet string `arg:"" help:"Id of the wallet, or a player of the cluster file."`
-	Stale  bool   `help:"Take the nearest replica's answer at once, labelled with its sequence."`
+	Wallet string `arg:"" help:"Wallet id, or the name of a player in the cluster file."`
+	Stale  bool   `help:"Read from the nearest replica, which may be behind. The output shows its sequence."`
 }
 
 // Help is shown by --help.
 func (*walletShow) Help() string {
-	return `Reads the wallet in its shard's log, so that everything acknowledged before is in.
+	return `Reads the wallet through its shard's Raft log, so the result includes every
+operation that was acknowledged before the call.
 
 Examples:
   edgereel wallet show demo-eu
   edgereel wallet show 00f3a1… --json | jq .balance_minor`
 }
 
-// walletReport is the line of --json.
+// walletReport is the --json output of wallet show.
 type walletReport struct {
 	Schema       int    `json:"schema"`
 	Wallet       string `json:"wallet"`
 	Currency     string `json:"currency"`
-	Exponent     uint32 `json:"exponent"`      // digits behind the decimal point
-	BalanceMinor int64  `json:"balance_minor"` // what can be staked
-	HeldMinor    int64  `json:"held_minor"`    // what open rounds hold
-	// DebtMinor: what a chargeback could not take back because it was spent; all that comes in pays it first.
+	Exponent     uint32 `json:"exponent"`      // the number of digits after the decimal point
+	BalanceMinor int64  `json:"balance_minor"` // the amount available to stake
+	HeldMinor    int64  `json:"held_minor"`    // the amount held by open rounds
+	// DebtMinor is the amount that a chargeback could not recover because it was
+	// already spent. Incoming money repays it first.
 	DebtMinor int64           `json:"debt_minor"`
 	WalletSeq uint64          `json:"wallet_seq"`
 	Shard     uint32          `json:"shard"`
 	Epoch     uint32          `json:"epoch"`
-	ShardSeq  uint64          `json:"shard_seq"` // where this answer stands in the ledger
+	ShardSeq  uint64          `json:"shard_seq"` // the ledger position at which the wallet was read
 	ShardHash string          `json:"shard_hash"`
-	Node      string          `json:"node"`       // who answered
-	Stale     bool            `json:"stale"`      // a replica's answer, asked for with --stale
-	Sessions  []sessionReport `json:"sessions"`   // open ones
-	LastRound string          `json:"last_round"` // for ledger round; empty when it is older than the last hundred operations, and with --stale
+	Node      string          `json:"node"`       // the node that responded
+	Stale     bool            `json:"stale"`      // true if a replica served the read because of --stale
+	Sessions  []sessionReport `json:"sessions"`   // the open sessions
+	LastRound string          `json:"last_round"` // the id of the last round, for ledger round; empty with --stale, or if the last 100 operations include no round
 	Blocked   *blockReport    `json:"blocked"`
 }
 
 type sessionReport struct {
 	Session    string       `json:"session"`
 	Game       string       `json:"game"`
-	Commitment string       `json:"commitment"` // to the seed
+	Commitment string       `json:"commitment"` // the commitment to the server seed
 	ClientSeed string       `json:"client_seed"`
 	NextStep   uint64       `json:"next_step"`
 	Rounds     uint64       `json:"rounds"`
-	OpenRound  *roundReport `json:"open_round"` // null where there is none
+	OpenRound  *roundReport `json:"open_round"` // null if no round is open
 }
 
 type roundReport struct {
@@ -74,8 +76,8 @@ type roundReport struct {
 	Mode          string `json:"mode"`
 	StakeMinor    int64  `json:"stake_minor"`
 	WinSoFarMinor int64  `json:"win_so_far_minor"`
-	NextActions   uint32 `json:"next_actions"` // bit mask
-	Frozen        bool   `json:"frozen"`       // waits for two persons
+	NextActions   uint32 `json:"next_actions"` // a bit mask of the allowed actions
+	Frozen        bool   `json:"frozen"`       // true if the round waits for two approvers to resolve it
 }
 
 // Run shows a wallet.
@@ -90,7 +92,7 @@ func (w *walletShow) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	report := newWalletReport(found)
-	if !w.Stale { // the shard's leader answers that, and there may be none
+	if !w.Stale { // lastRound needs the shard's leader, and --stale must work without one
 		report.LastRound = lastRound(ctx, c.Operator(file.OperatorToken), report.Wallet)
 	}
 	if w.JSON {
@@ -99,11 +101,12 @@ func (w *walletShow) Run(ctx context.Context, std *streams) error {
 	return report.print(std.out)
 }
 
-// lastRound finds the round that a wallet played last.
+// lastRound returns the id of the newest round among the wallet's last 100 operations,
+// or "".
 func lastRound(ctx context.Context, o *client.Operator, wallet string) string {
 	page, err := o.GetStatement(ctx, &edgereelv1.GetStatementRequest{Wallet: wallet, Limit: 100, NewestFirst: true})
 	if err != nil {
-		return "" // a node of an earlier build has no statements
+		return "" // v0.1.0 nodes do not serve statements
 	}
 	for _, line := range page.GetLines() {
 		if line.GetRound() != "" {

@@ -37,7 +37,7 @@ type Node struct {
 	Err    error
 }
 
-// Cluster is what Find found. The caller closes it.
+// Cluster is the result of Find. The caller must close it.
 type Cluster struct {
 	// Nodes are the members, those of the cluster file first.
 	Nodes []Node
@@ -78,7 +78,7 @@ func Find(ctx context.Context, file *clusterfile.File, timeout time.Duration) (*
 // Close closes the client.
 func (c *Cluster) Close() {
 	if c.Client != nil {
-		_ = c.Client.Close() // it has only read
+		_ = c.Client.Close() // the client made no changes
 	}
 }
 
@@ -92,7 +92,7 @@ func (c *Cluster) View() (v View) {
 	return v
 }
 
-// addresses lists the nodes that have responded or are still to be asked.
+// addresses returns the nodes that have responded or have not been asked yet.
 func (c *Cluster) addresses() (nodes []client.Node) {
 	for _, n := range c.Nodes {
 		if n.Err == nil {
@@ -123,8 +123,10 @@ func (c *Cluster) ask(ctx context.Context, timeout time.Duration) {
 	asking.Wait()
 }
 
-// checkNames makes sure that no response counts for a node that did not send it. An entry
-// of the cluster file takes the responder's name, unless another entry has that name.
+// checkNames handles responses from a node other than the expected one, and reports
+// whether it renamed an entry. An entry from the cluster file is renamed to the
+// responder, unless another entry has that name. In all other cases the response is
+// discarded.
 func (c *Cluster) checkNames() (renamed bool) {
 	for i := range c.Nodes {
 		n := &c.Nodes[i]
@@ -139,8 +141,9 @@ func (c *Cluster) checkNames() (renamed bool) {
 	return renamed
 }
 
-// addMembers adds the nodes that the responses name, and reports whether any of them is to
-// be asked. A voter is always a member, even after gossip has forgotten it.
+// addMembers adds the nodes that appear in the responses, and reports whether any of
+// them still has to be asked for its status. A voter is always a member, even after
+// gossip has forgotten it.
 func (c *Cluster) addMembers() (toAsk bool) {
 	v := c.View()
 	for _, name := range v.Names() {

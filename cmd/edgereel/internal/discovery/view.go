@@ -8,11 +8,13 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// View combines status responses. If they disagree, the best informed node counts.
+// View combines the status responses of several nodes. If they disagree, its methods
+// use the most up-to-date response.
 type View []*edgereelv1.StatusResponse
 
-// Shards returns each shard that has a responding replica, in order, as the replica with
-// the newest term sees it. Within a term, one that knows the leader and is furthest counts.
+// Shards returns the status of each shard that has a responding replica, sorted by id.
+// It prefers the replica with the highest term, then a replica that knows the leader,
+// then the highest applied index.
 func (v View) Shards() []*edgereelv1.ShardStatus {
 	newest := map[uint32]*edgereelv1.ShardStatus{}
 	for _, status := range v {
@@ -54,8 +56,8 @@ func (v View) Heads() map[uint32]uint64 {
 // Registry returns the state of the release registry, or nil if no node responded.
 func (v View) Registry() *edgereelv1.RegistryStatus { return v.registrySource().GetRegistry() }
 
-// registrySource is the node that is furthest in the registry. Among equals it is the leader,
-// or else a voter: other nodes only guess who votes.
+// registrySource returns the response with the highest registry sequence. Ties go to
+// the leader and then to a voter, because other nodes may have a stale list of voters.
 func (v View) registrySource() *edgereelv1.StatusResponse {
 	if len(v) == 0 {
 		return nil

@@ -13,18 +13,18 @@ import (
 )
 
 const (
-	// certificateSoon, clockLimit, leastFree and slowSync are those of the alerts.
+	// These four thresholds match the Prometheus alerts.
 	certificateSoon = 21 * 24 * time.Hour
 	clockLimit      = 2 * time.Second
 	leastFree       = 1 << 30
 	slowSync        = 50 * time.Millisecond
-	// behind is a lag in entries that no healthy replica has for long.
-	behind = 1000
+	// maxLagEntries is a replication lag that a healthy replica exceeds only briefly.
+	maxLagEntries = 1000
 )
 
-// Diagnose says what is wrong: what failed first, and a cause before what follows from it.
-// It finds nothing only if every check ran and passed. revoked are the nodes of the cluster
-// file that are no longer members.
+// Diagnose returns the problems of a cluster. Failures come before warnings, and
+// causes before their symptoms. The result is empty only if every check ran and
+// passed. revoked lists the nodes of the cluster file that are no longer members.
 func Diagnose(nodes []Node, revoked []string) []finding.Finding {
 	c := &cluster{nodes: nodes, silent: map[string]bool{}}
 	for _, n := range nodes {
@@ -69,11 +69,13 @@ func (c *cluster) warn(check, says, do string) {
 	c.found = append(c.found, finding.Warn(check, says, do))
 }
 
-// access: where the caller's own file is the reason, nothing is known of the nodes.
+// access reports a problem with the caller's token or CA, which says nothing about the
+// nodes' health. If only a minority rejects the token as expired or not yet valid, it
+// blames their clocks instead.
 func (c *cluster) access() {
 	for _, n := range c.nodes {
 		if n.Silence.ByTime && len(c.silent) <= len(c.nodes)/2 {
-			c.fail("clock of "+n.Name, "the token is good at most nodes, and "+n.Silence.Says, "repair the time service of its host")
+			c.fail("clock of "+n.Name, "most nodes accept the token, but "+n.Silence.Says, "fix time synchronization (NTP) on its host")
 			continue
 		}
 		if n.Silence.Ours {
@@ -83,7 +85,7 @@ func (c *cluster) access() {
 	}
 }
 
-// stoppedBy gives the shards that have lost their majority, a silent voter among them.
+// stoppedBy returns the shards in which node votes and that have lost their quorum.
 func (c *cluster) stoppedBy(node string) (stopped []uint32) {
 	for _, s := range c.view.Shards() {
 		if slices.Contains(s.GetVoters(), node) && !c.majority(s.GetVoters()) {
@@ -112,7 +114,7 @@ func shards(numbers []uint32) string {
 }
 
 func (c *cluster) certificates() {
-	const renew = "its log says why it is not renewed; `edgereel cluster invite` or `edgereel cluster certificate` gives it a new one"
+	const renew = "check the node's log for why renewal fails; issue a new certificate with `edgereel cluster invite` or `edgereel cluster certificate`"
 	for _, n := range c.nodes {
 		end, ok := n.Metrics.gauge("edgereel_certificate_expiry_seconds")
 		if !ok {
@@ -120,14 +122,15 @@ func (c *cluster) certificates() {
 		}
 		switch left := time.Unix(int64(end), 0).Sub(n.Metrics.at); {
 		case left <= 0:
-			c.fail("certificate of "+n.Name, "it has ended: no other node talks to it", renew)
+			c.fail("certificate of "+n.Name, "expired: other nodes reject its connections", renew)
 		case left < certificateSoon:
-			c.warn("certificate of "+n.Name, fmt.Sprintf("it ends in %.1f days", left.Hours()/24), renew)
+			c.warn("certificate of "+n.Name, fmt.Sprintf("expires in %.1f days", left.Hours()/24), renew)
 		}
 	}
 }
 
-// clocks compares with the median of the cluster: this machine's own may be wrong.
+// clocks compares each node's clock with the cluster's median, because the clock of
+// this machine may be wrong.
 func (c *cluster) clocks() {
 	offsets := map[string]time.Duration{}
 	for _, n := range c.nodes {
@@ -136,10 +139,10 @@ func (c *cluster) clocks() {
 		}
 	}
 	if len(offsets) < 3 {
-		// Too few for a median, so this machine's clock is the only reference.
+		// There are too few nodes for a median, so compare with this machine's clock.
 		for _, n := range c.nodes {
 			if off := offsets[n.Name]; off.Abs() > clockLimit {
-				c.warn("clock of "+n.Name, fmt.Sprintf("it differs from this machine's by %s", off.Round(100*time.Millisecond)), "check the time service on both hosts")
+				c.warn("clock of "+n.Name, fmt.Sprintf("it differs from this machine's by %s", off.Round(100*time.Millisecond)), "check time synchronization (NTP) on both hosts")
 			}
 		}
 		return
@@ -147,7 +150,7 @@ func (c *cluster) clocks() {
 	median := slices.Sorted(maps.Values(offsets))[len(offsets)/2]
 	for _, n := range c.nodes {
 		if off, read := offsets[n.Name]; read && (off-median).Abs() > clockLimit {
-			c.fail("clock of "+n.Name, fmt.Sprintf("it is off by %s: the node leads no shard", (off-median).Round(100*time.Millisecond)), "repair the time service of its host")
+			c.fail("clock of "+n.Name, fmt.Sprintf("it is off by %s, so the node cannot lead a shard", (off-median).Round(100*time.Millisecond)), "fix time synchronization (NTP) on its host")
 		}
 	}
 }
@@ -155,22 +158,23 @@ func (c *cluster) clocks() {
 func (c *cluster) disks() {
 	for _, n := range c.nodes {
 		if free, ok := n.Metrics.gauge("edgereel_disk_free_bytes"); ok && free < leastFree {
-			c.fail("disk of "+n.Name, fmt.Sprintf("%.0f MB are free: below 1 GiB it leads no shard, below 256 MiB it refuses new work", free/1e6), "free room on it, or enlarge it")
+			c.fail("disk of "+n.Name, fmt.Sprintf("%.0f MB are free: below 1 GiB the node leads no shard, and below 256 MiB it rejects new work", free/1e6), "free disk space or enlarge the disk")
 		}
 		if mean, ok := n.Metrics.mean("edgereel_fsync_seconds"); ok && mean > slowSync {
-			c.warn("disk of "+n.Name, fmt.Sprintf("a write is durable after %s", mean.Round(time.Millisecond)),
-				fmt.Sprintf("find what else writes to it, or replace it; until then `edgereel cluster drain %s` has others lead", n.Name))
+			c.warn("disk of "+n.Name, fmt.Sprintf("fsync takes %s on average", mean.Round(time.Millisecond)),
+				fmt.Sprintf("look for other processes that write to the disk, or replace it; meanwhile, move leadership away with `edgereel cluster drain %s`", n.Name))
 		}
 	}
 }
 
-// links: a node that answers here, and is dead for another one.
+// links reports nodes that respond to this command although another node sees them as
+// dead or suspect.
 func (c *cluster) links() {
 	for _, n := range c.nodes {
 		for _, m := range n.Status.GetMembers() {
 			if state := m.GetState(); (state == "dead" || state == "suspect") && c.answers(m.GetNode()) {
-				c.fail("network", fmt.Sprintf("%s does not reach %s, which answers here", n.Name, m.GetNode()),
-					fmt.Sprintf("let UDP through between them (%s), both ways; `edgereel node check` looks at it from a host", m.GetMeshAddress()))
+				c.fail("network", fmt.Sprintf("%s cannot reach %s, although it responds to this command", n.Name, m.GetNode()),
+					fmt.Sprintf("allow UDP between them (%s) in both directions; `edgereel node check` tests this from a host", m.GetMeshAddress()))
 			}
 		}
 	}
@@ -180,18 +184,19 @@ func (c *cluster) answers(node string) bool {
 	return slices.ContainsFunc(c.nodes, func(n Node) bool { return n.Name == node && n.Status != nil })
 }
 
-// leaders names only what no silent node explains.
+// leaders reports groups that have no leader although a quorum of their voters
+// responds.
 func (c *cluster) leaders() {
 	for _, s := range c.view.Shards() {
 		if s.GetLeader() == "" && c.majority(s.GetVoters()) {
-			c.fail(fmt.Sprintf("shard %d", s.GetShard()), "it has no leader, although a majority of its voters answers",
-				"ask again in ten seconds; if it lasts, the logs of "+strings.Join(s.GetVoters(), ", ")+" say why nobody is elected")
+			c.fail(fmt.Sprintf("shard %d", s.GetShard()), "it has no leader, although a quorum of its voters responds",
+				"run doctor again in ten seconds; if this persists, check the logs of "+strings.Join(s.GetVoters(), ", ")+" for why elections fail")
 		}
 	}
 	for _, n := range c.nodes {
 		// A node without a vote learns the leader only when it next calls the registry.
 		if r := n.Status.GetRegistry(); slices.Contains(r.GetVoters(), n.Name) && r.GetLeader() == "" && c.majority(r.GetVoters()) {
-			c.warn("registry", n.Name+" knows no leader of the registry of releases: games are played, and none is released", "ask again in ten seconds; if it lasts, look at the nodes' logs")
+			c.warn("registry", n.Name+" knows no leader of the release registry: play continues, but no game can be released", "run doctor again in ten seconds; if this persists, check the nodes' logs")
 			return
 		}
 	}
@@ -202,9 +207,9 @@ func (c *cluster) replicas() {
 		for _, s := range n.Status.GetShards() {
 			check := fmt.Sprintf("shard %d on %s", s.GetShard(), n.Name)
 			if s.GetTrouble() != "" {
-				c.fail(check, s.GetTrouble(), "as a rule, restart the node: it takes a fresh copy; then `edgereel ledger verify`")
-			} else if s.GetLag() > behind {
-				c.warn(check, fmt.Sprintf("it is %d entries behind", s.GetLag()), "look at the node's disk and processor; if it does not catch up, restart it")
+				c.fail(check, s.GetTrouble(), "in most cases, restart the node so that it rebuilds the replica; then run `edgereel ledger verify`")
+			} else if s.GetLag() > maxLagEntries {
+				c.warn(check, fmt.Sprintf("it is %d entries behind", s.GetLag()), "check the node's disk and CPU; if it does not catch up, restart it")
 			}
 		}
 	}
@@ -215,24 +220,25 @@ func (c *cluster) modules() {
 		for _, m := range n.Status.GetModules() {
 			if m.GetTrouble() != "" {
 				c.warn("games on "+n.Name, fmt.Sprintf("module %.12s: %s", m.GetDigest(), strings.ReplaceAll(m.GetTrouble(), "\n", "; ")),
-					"its rounds wait or are led by other nodes; `edgereel studio releases` says which game it is")
+					"rounds of this game wait or run on other nodes; `edgereel studio releases` shows which game it is")
 			}
 		}
 	}
 }
 
-// games are those whose modules fail at this moment.
+// games reports the games whose modules failed between the two readings of the
+// metrics.
 func (c *cluster) games() {
 	for _, n := range c.nodes {
 		for _, game := range growing(n.Metrics.grown("edgereel_incidents_total", "game")) {
-			c.fail("game "+game, "its module fails", "`edgereel round list` shows the rounds that are frozen; tell the studio, or take the release back: `edgereel studio rollback --help`")
+			c.fail("game "+game, "its module is failing", "`edgereel round list` shows the frozen rounds; notify the studio, or roll the release back (`edgereel studio rollback --help`)")
 		}
 	}
 }
 
 func (c *cluster) builds() {
 	if slices.ContainsFunc(c.nodes, func(n Node) bool { return n.Status.GetHeld() }) {
-		c.warn("upgrade", "it is not activated, so the rules of the previous release hold", "when you will not go back: `edgereel cluster activate`")
+		c.warn("upgrade", "it is not activated, so the rules of the previous release still apply", "run `edgereel cluster activate` once you are sure that you will not roll back")
 	}
 	builds := map[string][]string{}
 	for _, n := range c.nodes {
@@ -247,10 +253,11 @@ func (c *cluster) builds() {
 	for _, version := range slices.Sorted(maps.Keys(builds)) {
 		texts = append(texts, version+" on "+strings.Join(builds[version], ", "))
 	}
-	c.warn("releases", "the nodes run different ones: "+strings.Join(texts, "; "), "bring all to the newest: new rules hold once every voter runs it")
+	c.warn("releases", "the nodes run different releases: "+strings.Join(texts, "; "), "upgrade all nodes to the newest release; its rules cannot apply until every voter runs it")
 }
 
-// refusals are what players and operators are told at this moment.
+// refusals reports the error codes that clients received between the two readings of
+// the metrics.
 func (c *cluster) refusals() {
 	sum := map[string]float64{}
 	for _, n := range c.nodes {
@@ -266,10 +273,10 @@ func (c *cluster) refusals() {
 	for _, code := range codes {
 		texts = append(texts, fmt.Sprintf("%s %.0f", code, sum[code]))
 	}
-	c.warn("refusals", fmt.Sprintf("calls refused within %s: %s", interval, strings.Join(texts, ", ")), "what each code means stands in docs/errors.md")
+	c.warn("refusals", fmt.Sprintf("calls rejected within %s: %s", interval, strings.Join(texts, ", ")), "docs/errors.md explains each code")
 }
 
-// growing gives the names of what grew, the most first.
+// growing returns the names whose counters increased, largest increase first.
 func growing(grown map[string]float64) (names []string) {
 	for name, more := range grown {
 		if more > 0 {

@@ -1,9 +1,8 @@
-// Package doctor finds out what is wrong with a running cluster, and says it with the most
-// likely cause first.
+// Package doctor diagnoses a running cluster and reports the most likely cause first.
 //
-// It examines every member of the cluster: it finds out why a node does not respond, and
-// reads each node's metrics twice. A check that cannot run is itself a finding. It changes
-// nothing.
+// It examines every member, finds out why a node does not respond, and reads each
+// node's metrics twice. A check that cannot run is itself a finding. The package
+// changes nothing in the cluster.
 package doctor
 
 import (
@@ -14,21 +13,21 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
 )
 
-// Node is what became known about one node.
+// Node holds the observations about one node.
 type Node struct {
 	discovery.Node
-	// Silence explains a missing status.
+	// Silence explains why Status is nil.
 	Silence Silence
-	// Metrics are the node's own. If they are nil, MetricsErr is the reason.
+	// Metrics holds the node's metrics. If it is nil, MetricsErr is the reason.
 	Metrics    *Metrics
 	MetricsErr error
 }
 
 const (
-	// answerTime is what a node has to answer, interval what lies between the two readings
-	// of its metrics.
-	answerTime = 3 * time.Second
-	interval   = 3 * time.Second
+	// responseTimeout limits each request to a node. interval is the time between the
+	// two readings of its metrics.
+	responseTimeout = 3 * time.Second
+	interval        = 3 * time.Second
 )
 
 // Look examines all members of a cluster.

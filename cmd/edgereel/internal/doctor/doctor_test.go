@@ -101,7 +101,7 @@ func TestDiagnose(t *testing.T) {
 			for _, s := range n[0].Status.GetShards() {
 				s.Leader = ""
 			}
-		}, "node us", "shards 1, 2 cannot decide without it", 1},
+		}, "node us", "without it there is no quorum in shards 1, 2", 1},
 		{"a token that ended", func(_ *testing.T, n []Node) {
 			for i := range n {
 				n[i] = Node{Node: discovery.Node{Name: n[i].Name}, Silence: Silence{Says: "it refuses", Do: "make a new one", Ours: true}}
@@ -110,15 +110,15 @@ func TestDiagnose(t *testing.T) {
 		{"one key provider of two", func(t *testing.T, n []Node) {
 			n[0].Metrics = metrics(t, map[string]float64{`edgereel_key_provider_up{provider="age"}`: 1})
 			n[1].Metrics = metrics(t, map[string]float64{`edgereel_key_provider_up{provider="age"}`: 1, `edgereel_key_provider_up{provider="transit"}`: 0})
-		}, "keys of us", "transit does not unwrap", 0},
+		}, "keys of us", "transit cannot unwrap", 0},
 		{"the only key provider", func(t *testing.T, n []Node) {
 			n[1].Metrics = metrics(t, map[string]float64{`edgereel_key_provider_up{provider="age"}`: 0})
-		}, "keys of us", "would not start again", 0},
-		{"a link that is cut", func(_ *testing.T, n []Node) { n[0].Status.Members[2].State = "dead" }, "network", "eu does not reach ap", 0},
+		}, "keys of us", "could not start again", 0},
+		{"a link that is cut", func(_ *testing.T, n []Node) { n[0].Status.Members[2].State = "dead" }, "network", "eu cannot reach ap", 0},
 		{"a certificate that ended", func(t *testing.T, n []Node) {
 			n[2].Metrics = metrics(t, map[string]float64{`edgereel_certificate_expiry_seconds`: float64(time.Now().Add(-time.Hour).Unix())})
 			n[0].Status.Members[2].State = "dead"
-		}, "certificate of ap", "has ended", 1},
+		}, "certificate of ap", "expired", 1},
 		{"a clock that is off", func(t *testing.T, n []Node) {
 			n[0].Metrics = metrics(t, map[string]float64{`edgereel_clock_seconds`: float64(time.Now().Unix() + 60)})
 		}, "clock of eu", "it is off by", 0},
@@ -127,7 +127,7 @@ func TestDiagnose(t *testing.T) {
 		}, "disk of us", "100 MB are free", 1},
 		{"a disk that stalls", func(t *testing.T, n []Node) {
 			n[1].Metrics = metrics(t, map[string]float64{`edgereel_fsync_seconds_sum`: 20, `edgereel_fsync_seconds_count`: 10100})
-		}, "disk of us", "durable after 100ms", 0},
+		}, "disk of us", "fsync takes 100ms", 0},
 		{"no leader although all answer", func(_ *testing.T, n []Node) {
 			for i := range n {
 				n[i].Status.Shards[1].Leader = ""
@@ -137,7 +137,7 @@ func TestDiagnose(t *testing.T) {
 		{"a replica that is behind", func(_ *testing.T, n []Node) { n[2].Status.Shards[0].Lag = 5000 }, "shard 1 on ap", "5000 entries", 0},
 		{"a game whose module fails", func(t *testing.T, n []Node) {
 			n[0].Metrics = metrics(t, map[string]float64{`edgereel_incidents_total{game="comet-spins"}`: 3})
-		}, "game comet-spins", "fails", 0},
+		}, "game comet-spins", "is failing", 0},
 		{"a module that is missing", func(_ *testing.T, n []Node) {
 			n[1].Status.Modules = []*edgereelv1.ModuleStatus{{Digest: "abc", Trouble: "nobody has it"}}
 		}, "games on us", "nobody has it", 0},
@@ -212,7 +212,7 @@ func TestWhySilent(t *testing.T) {
 	defer other.Close()
 	failed := &client.Error{Effect: client.NotAppliedRetryable, Code: client.CodeNoAnswer, Err: errors.New("no answer")}
 	for address, says := range map[string]string{
-		gone.Addr().String(): "no process listens", frozen.Addr().String(): "its process is there and does not answer", other.Listener.Addr().String(): "another authority",
+		gone.Addr().String(): "no process listens", frozen.Addr().String(): "its process accepts connections but does not respond", other.Listener.Addr().String(): "not signed by the CA",
 	} {
 		if got := whySilent(t.Context(), address, nil, failed); !strings.Contains(got.Says, says) || got.Do == "" {
 			t.Errorf("%q, want %q", got.Says, says)

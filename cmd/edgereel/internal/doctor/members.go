@@ -12,8 +12,8 @@ import (
 
 const updateFile = "`edgereel cluster login` updates the cluster file"
 
-// silence names the nodes that did not respond. That is a failure for a voter, and for an
-// edge that the cluster file lists.
+// silence reports the nodes that did not respond. This is a failure for a voter and
+// for an edge node that the cluster file lists. For other nodes it is a warning.
 func (c *cluster) silence() {
 	for _, n := range c.nodes {
 		if n.Status != nil || n.Silence.Ours {
@@ -25,7 +25,7 @@ func (c *cluster) silence() {
 			c.warn(check, "not checked: "+says, n.Silence.Do)
 		case len(c.view.Shards()) == 0 || c.view.Votes(n.Name):
 			if stopped := c.stoppedBy(n.Name); len(stopped) > 0 {
-				says += fmt.Sprintf("; %s cannot decide without it", shards(stopped))
+				says += fmt.Sprintf("; without it there is no quorum in %s", shards(stopped))
 			}
 			c.fail(check, says, n.Silence.Do)
 		case n.Unlisted:
@@ -36,7 +36,7 @@ func (c *cluster) silence() {
 	}
 }
 
-// unseenShards names the shards that no responding node has a replica of.
+// unseenShards reports the shards for which no replica responded.
 func (c *cluster) unseenShards() {
 	unseen := c.view.Heads()
 	for _, s := range c.view.Shards() {
@@ -47,13 +47,13 @@ func (c *cluster) unseenShards() {
 	}
 }
 
-// voterCounts names the groups that have fewer than three voters, or an even number.
+// voterCounts reports the groups that have fewer than three voters, or an even number.
 func (c *cluster) voterCounts() {
 	count := func(group string, voters []string) {
 		switch n := len(voters); {
 		case n == 0: // only a joining replica responded
 		case n < 3:
-			c.warn(group, fmt.Sprintf("it has %d voters, and stops at the next loss", n), "`edgereel cluster invite` adds one")
+			c.warn(group, fmt.Sprintf("it has %d voters, so one failure would cost it its quorum", n), "add a voter with `edgereel cluster invite`")
 		case n%2 == 0:
 			c.warn(group, fmt.Sprintf("it has %d voters (%s): an even number needs a larger quorum and survives no more failures than %d", n, strings.Join(voters, ", "), n-1),
 				"unless a replacement is in progress, add a voter with `edgereel cluster invite` or remove one with `edgereel cluster decommission`")
@@ -73,7 +73,7 @@ func (c *cluster) drained() {
 	}
 }
 
-// unchecked says which checks could not run on the nodes that responded.
+// unchecked reports the checks that could not run on the nodes that responded.
 func (c *cluster) unchecked() {
 	var old []string
 	for _, n := range c.nodes {

@@ -19,14 +19,14 @@ import (
 
 // Metrics are two readings of a node's metrics.
 type Metrics struct {
-	// Text is the second one as the node wrote it.
+	// Text is the second reading, in the Prometheus text format.
 	Text          []byte
 	before, after map[string]*dto.MetricFamily
-	// at is this machine's clock at the second one.
+	// at is the local time of the second reading.
 	at time.Time
 }
 
-// maxMetricsBytes is far more than a node tells.
+// maxMetricsBytes limits a scrape. A node's metrics are far smaller.
 const maxMetricsBytes = 8 << 20
 
 // readMetrics reads a node's metrics twice.
@@ -52,10 +52,11 @@ func readMetrics(ctx context.Context, c *discovery.Cluster, n discovery.Node) (*
 	return m, nil
 }
 
-// fetchMetrics uses the status call. The admin address serves for a node that did not respond
-// to it, and for v0.2.0 and older, which report no shard ids and refuse with_metrics.
+// fetchMetrics gets a node's metrics through the status call. It scrapes the admin
+// address instead if the node returned no status, or if it runs v0.2.0 or older. Those
+// versions reject with_metrics, and are recognized by not reporting shard ids.
 func fetchMetrics(ctx context.Context, c *discovery.Cluster, n discovery.Node) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	switch {
 	case len(n.Status.GetShardIds()) > 0:
@@ -92,7 +93,8 @@ func scrape(ctx context.Context, admin string) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(response.Body, maxMetricsBytes))
 }
 
-// gauge is the sum of a gauge over its labels; false where there is none.
+// gauge returns the sum of a gauge over all its labels. ok is false if the metric is
+// missing.
 func (m *Metrics) gauge(name string) (sum float64, ok bool) {
 	if m == nil || m.after[name] == nil {
 		return 0, false
@@ -103,7 +105,8 @@ func (m *Metrics) gauge(name string) (sum float64, ok bool) {
 	return sum, true
 }
 
-// grown is how much each counter grew between the readings, by the value of a label.
+// grown returns the increase of a counter between the two readings, for each value of
+// label.
 func (m *Metrics) grown(name, label string) map[string]float64 {
 	if m == nil || m.after[name] == nil {
 		return nil
@@ -118,7 +121,8 @@ func (m *Metrics) grown(name, label string) map[string]float64 {
 	return grown
 }
 
-// mean is a histogram's between the readings; false where nothing was counted.
+// mean returns the mean of a histogram's observations between the two readings, or
+// false if there were none.
 func (m *Metrics) mean(name string) (time.Duration, bool) {
 	if m == nil || m.after[name] == nil {
 		return 0, false

@@ -14,17 +14,18 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
 )
 
-// Silence is why a node does not answer, and what to do about it.
+// Silence describes why a node returned no status (Says) and how to fix that (Do).
 type Silence struct {
 	Says, Do string
-	// Ours means that the caller's own file is the reason.
+	// Ours means that the cause is the token or CA in the caller's cluster file.
 	Ours bool
-	// ByTime means that the node has refused the token by its clock.
+	// ByTime means that the node rejected the token as expired or not yet valid.
 	ByTime bool
 }
 
-// whySilent looks at the node's address from below: is there a host, a process, a valid
-// certificate?
+// whySilent explains a failed status call. If the error does not tell, it tries a TCP
+// connection and a TLS handshake to distinguish an unreachable host, a stopped process
+// and an invalid certificate.
 func whySilent(ctx context.Context, address string, roots *x509.CertPool, failed error) Silence {
 	switch {
 	case errors.Is(failed, discovery.ErrNoAddress), errors.Is(failed, discovery.ErrDead):
@@ -34,21 +35,21 @@ func whySilent(ctx context.Context, address string, roots *x509.CertPool, failed
 	}
 	if code := client.CodeOf(failed); code != "" && code != client.CodeNoAnswer {
 		return Silence{
-			Says: "it refuses: " + failed.Error(), Do: "make a new token with `edgereel cluster token`, and put it into the cluster file with --into",
+			Says: "it rejects the request: " + failed.Error(), Do: "issue a new token with `edgereel cluster token`, and write it to the cluster file with --into",
 			Ours: true, ByTime: code == "token_expired" || code == "token_not_yet_valid",
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	var timeout net.Error
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return Silence{Says: "its host answers, and no process listens at " + address, Do: "start it; the last lines of its log say why it ended"}
+		return Silence{Says: "its host is up, but no process listens at " + address, Do: "start the node; the end of its log shows why it exited"}
 	case errors.As(err, &timeout) && timeout.Timeout(), errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
-		return Silence{Says: "nothing answers at " + address, Do: "look whether its host runs, then at the network and the firewalls on the way"}
+		return Silence{Says: "no response from " + address, Do: "check that its host is up, then check routes and firewalls"}
 	case err != nil:
-		return Silence{Says: fmt.Sprintf("it cannot be reached: %v", err), Do: "look whether its host runs, then at the network on the way"}
+		return Silence{Says: fmt.Sprintf("it cannot be reached: %v", err), Do: "check that its host is up, then check the network path to it"}
 	}
 	defer func() { _ = conn.Close() }()
 	host, _, err := net.SplitHostPort(address)
@@ -60,17 +61,17 @@ func whySilent(ctx context.Context, address string, roots *x509.CertPool, failed
 	switch {
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		return Silence{
-			Says: fmt.Sprintf("its certificate is not valid now: %v", err),
-			Do:   "`edgereel cluster certificate` issues the next one; if its end is still to come, this machine's clock is wrong",
+			Says: fmt.Sprintf("its certificate has expired or is not yet valid: %v", err),
+			Do:   "issue a new one with `edgereel cluster certificate`; if it should still be valid, check this machine's clock",
 		}
 	case errors.As(err, &unknown):
 		return Silence{
-			Says: "its certificate is of another authority than the cluster file's",
-			Do:   "take the cluster file of the node's own cluster, and look at `identity` in its node.yaml", Ours: true,
+			Says: "its certificate is not signed by the CA in the cluster file",
+			Do:   "use the cluster file of the node's own cluster, and check `identity` in its node.yaml", Ours: true,
 		}
 	}
 	return Silence{
-		Says: fmt.Sprintf("its process is there and does not answer: %v", cmp.Or(err, failed)),
-		Do:   "look at its log, its disk and its processor; if it stands still, restart it",
+		Says: fmt.Sprintf("its process accepts connections but does not respond: %v", cmp.Or(err, failed)),
+		Do:   "check its log, disk and CPU; if it is stalled, restart it",
 	}
 }
