@@ -23,20 +23,42 @@ type Help func(verb ...string) string
 
 var (
 	verbLine = regexp.MustCompile(`(?m)^  ([a-z][a-z0-9-]*(?: [a-z][a-z0-9-]*)*)(?:  .*)?$`)
+	roleLine = regexp.MustCompile(`(?m)^(?:[A-Z][\w ]*:)?  +([a-z][a-z0-9-]*(?: [a-z][a-z0-9-]*)*)  +[A-Z]`)
 	flagLine = regexp.MustCompile(`(?m)^  (?:(-\w), |    )(--[^\s=]+=?)`)
 	optional = regexp.MustCompile(`\[<[^>]+>`)
 	argument = regexp.MustCompile(`<[^>]+>`)
 	given    = regexp.MustCompile(` (--[^\s=]+=?)`)
 )
 
-// Verbs asks a program for all that it can do.
+// Verbs returns every command that a binary's help lists, in order. It follows
+// command groups to their subcommands.
 func Verbs(help Help) []Verb {
-	_, list, _ := strings.Cut(help(), "\nCommands:\n")
 	var verbs []Verb
-	for _, line := range verbLine.FindAllStringSubmatch(list, -1) {
-		verbs = append(verbs, verbOf(line[1], help))
+	for _, name := range commandsUnder("", help) {
+		if !slices.ContainsFunc(verbs, func(v Verb) bool { return v.Name == name }) {
+			verbs = append(verbs, verbOf(name, help))
+		}
 	}
 	return verbs
+}
+
+// commandsUnder returns the commands below a group, or name itself if it is not a group.
+func commandsUnder(name string, help Help) (names []string) {
+	usage, list, _ := strings.Cut(help(strings.Fields(name)...), "\n\n")
+	if !strings.Contains(usage, "<command>") {
+		return []string{name}
+	}
+	if _, commands, ok := strings.Cut(list, "\nCommands:\n"); ok {
+		list = commands
+	}
+	lines := verbLine.FindAllStringSubmatch(list, -1)
+	if lines == nil {
+		lines = roleLine.FindAllStringSubmatch(list, -1)
+	}
+	for _, line := range lines {
+		names = append(names, commandsUnder(line[1], help)...)
+	}
+	return names
 }
 
 func verbOf(name string, help Help) Verb {

@@ -23,6 +23,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/completion"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
 
@@ -43,23 +44,30 @@ type streams struct {
 	out, err io.Writer
 }
 
-// commands is the command tree. The group tags are the headings in --help.
+// commands is the command tree. A role tag lists a command under that heading in
+// `edgereel --help`, and a group tag does the same in the help of its parent.
 type commands struct {
-	Dev           devCommand     `cmd:"" help:"Run a three-region cluster on this machine."`
-	Node          nodeGroup      `cmd:"" help:"Run one regional node, or look at its host first."`
-	Play          playCommand    `cmd:"" help:"Play rounds and report how it went."`
-	Wallet        walletGroup    `cmd:"" help:"Look at wallets, pay in and out."`
-	Player        playerGroup    `cmd:"" help:"Block players and let them back."`
-	Ledger        ledgerGroup    `cmd:"" help:"Verify the ledger."`
-	Round         roundGroup     `cmd:"" help:"List open rounds, and end those whose module failed or whose player went away."`
-	Operator      operatorGroup  `cmd:"" help:"Change what holds for an operator."`
-	Games         gamesCommand   `cmd:"" help:"List the games."`
-	Studio        studioGroup    `cmd:"" help:"Prove the maths of a module."`
-	Cluster       clusterGroup   `cmd:"" help:"Look at the cluster and change it."`
-	Doctor        doctorCommand  `cmd:"" help:"Find out what is wrong with the cluster."`
-	SupportBundle supportBundle  `cmd:"" help:"Pack what somebody who helps you needs to know."`
-	Bench         benchGroup     `cmd:"" help:"Measure this machine."`
-	Version       versionCommand `cmd:"" help:"Show the version of this program."`
+	Dev   devCommand   `cmd:"" role:"Try it" help:"Run a three-region cluster on this machine."`
+	Games gamesCommand `cmd:"" role:"Try it" help:"List the games."`
+	Play  playCommand  `cmd:"" role:"Try it" help:"Play rounds and print a summary."`
+
+	Wallet   walletGroup   `cmd:"" role:"Operators" help:"Show wallets, deposit and withdraw."`
+	Player   playerGroup   `cmd:"" role:"Operators" help:"Block and unblock players."`
+	Round    roundGroup    `cmd:"" role:"Operators" help:"List, verify, freeze and resolve rounds."`
+	Operator operatorGroup `cmd:"" role:"Operators" help:"Change an operator's profile."`
+
+	Ledger ledgerGroup `cmd:"" role:"Auditors" help:"Verify the ledger and export rounds."`
+
+	Studio studioGroup `cmd:"" role:"Studios" help:"Build, test and release games."`
+
+	Node          nodeGroup     `cmd:"" role:"SREs" help:"Run and configure a node on this host."`
+	Cluster       clusterGroup  `cmd:"" role:"SREs" help:"Manage members, upgrades, keys and tokens."`
+	Doctor        doctorCommand `cmd:"" role:"SREs" help:"Diagnose problems in the cluster."`
+	SupportBundle supportBundle `cmd:"" role:"SREs" help:"Collect diagnostics into an archive."`
+
+	Bench      benchGroup        `cmd:"" role:"Offline" help:"Run benchmarks on this machine."`
+	Completion completionCommand `cmd:"" role:"Offline" help:"Print a shell completion script."`
+	Version    versionCommand    `cmd:"" role:"Offline" help:"Print the version."`
 
 	GateChild gateChildCommand `cmd:"" hidden:"" help:"Check a module under resource limits. Nodes run this internally."`
 }
@@ -104,17 +112,20 @@ func Main(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io
 	tree := &commands{}
 	parser, err := kong.New(tree,
 		kong.Name("edgereel"),
-		kong.Description("Edgereel settles slot rounds in several regions at once and loses none of them with a region."+"\n\n"+
-			"Start with `edgereel dev`, then `edgereel play --game comet-spins --rounds 200` in a second terminal."),
+		kong.Description("Edgereel is a slot-game backend with wallets replicated across regions."),
 		kong.Writers(stdout, stderr),
 		kong.Exit(func(code int) { panic(kongExit(code)) }),
-		kong.ConfigureHelp(kong.HelpOptions{Compact: true}),
+		kong.ConfigureHelp(kong.HelpOptions{Compact: true, NoExpandSubcommands: true}),
+		kong.Help(printHelp),
 		kong.ShortUsageOnError(),
 		kong.BindTo(ctx, (*context.Context)(nil)),
 		kong.Bind(std),
 	)
 	if err != nil {
 		panic(err) // a struct tag in the command tree is invalid
+	}
+	if len(args) > 0 && args[0] == completion.Request {
+		return report(stderr, completion.Respond(stdout, parser.Model.Node, args[1:]), "", false)
 	}
 	if len(args) > 0 && args[0] == "help" {
 		args = append(slices.Clone(args[1:]), "--help")

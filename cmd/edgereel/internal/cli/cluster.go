@@ -20,26 +20,29 @@ import (
 
 // clusterGroup is `edgereel cluster`.
 type clusterGroup struct {
-	Init          clusterInit          `cmd:"" help:"Make certificates, keys and configurations for a new cluster."`
-	Status        clusterStatus        `cmd:"" help:"Show members, voters, versions, leaders and lag."`
-	Join          clusterJoin          `cmd:"" help:"Let a new node vote, or one with a new disk."`
-	Drain         clusterDrain         `cmd:"" help:"Have a node lead nothing, before it is stopped."`
-	Decommission  clusterDecommission  `cmd:"" help:"Take a node out of everything it votes in."`
-	Upgrade       clusterUpgrade       `cmd:"" help:"Take the nodes to another release, one after the other."`
-	Activate      clusterActivate      `cmd:"" help:"End an upgrade, and with it the way back."`
-	Invite        clusterInvite        `cmd:"" help:"Make a join token for a new node, or for one with a new disk."`
-	Login         clusterLogin         `cmd:"" help:"Get a cluster file by a token, or bring one up to date."`
-	Use           clusterUse           `cmd:"" help:"Choose among the clusters that you have logged in to."`
-	Trust         clusterTrust         `cmd:"" help:"Show certificates, keys, invitations, and who changed them."`
-	Rotate        clusterRotate        `cmd:"" help:"Replace the authority or a key while the cluster runs."`
-	Revoke        clusterRevoke        `cmd:"" help:"Shut a node out, or end tokens."`
-	Certificate   clusterCertificate   `cmd:"" help:"Issue a new certificate for a node."`
-	Token         clusterToken         `cmd:"" help:"Issue a token for an operator, an auditor or a studio."`
-	SeedKey       clusterSeedKey       `cmd:"" help:"Add a seed key to the key files; a running cluster has rotate."`
-	Env           clusterEnv           `cmd:"" help:"Print shell variables for curl and scripts."`
-	ConfirmClocks clusterConfirmClocks `cmd:"" help:"Have the ledger take the nodes' time, after their clocks jumped and were put right."`
-	KeepCopy      clusterKeepCopy      `cmd:"" help:"Name the right copy of a shard whose replicas differ without a majority."`
-	Recover       clusterRecover       `cmd:"" help:"Make a new cluster of what one node still has, after a lost majority."`
+	Login clusterLogin `cmd:"" group:"Access:" help:"Create a cluster file from a token, or refresh it."`
+	Use   clusterUse   `cmd:"" group:"Access:" help:"List your clusters and select the default."`
+	Env   clusterEnv   `cmd:"" group:"Access:" help:"Print shell variables for curl and scripts."`
+
+	Status       clusterStatus       `cmd:"" group:"Members and upgrades:" help:"Show members, voters, versions, leaders and lag."`
+	Invite       clusterInvite       `cmd:"" group:"Members and upgrades:" help:"Create a join token for a new or rebuilt node."`
+	Join         clusterJoin         `cmd:"" group:"Members and upgrades:" help:"Add a manually configured node as a voter."`
+	Drain        clusterDrain        `cmd:"" group:"Members and upgrades:" help:"Move leadership off a node before stopping it."`
+	Decommission clusterDecommission `cmd:"" group:"Members and upgrades:" help:"Remove a node from all Raft groups."`
+	Upgrade      clusterUpgrade      `cmd:"" group:"Members and upgrades:" help:"Upgrade or roll back the nodes one at a time."`
+	Activate     clusterActivate     `cmd:"" group:"Members and upgrades:" help:"Finalize an upgrade. This prevents rollback."`
+
+	Trust  clusterTrust  `cmd:"" group:"Keys and tokens:" help:"Show certificates, keys, invitations and their history."`
+	Token  clusterToken  `cmd:"" group:"Keys and tokens:" help:"Issue a token for an operator, auditor, admin or studio."`
+	Rotate clusterRotate `cmd:"" group:"Keys and tokens:" help:"Replace the CA or a key while the cluster runs."`
+	Revoke clusterRevoke `cmd:"" group:"Keys and tokens:" help:"Revoke a node, a holder's tokens or a token key."`
+
+	Init          clusterInit          `cmd:"" group:"Offline and recovery:" help:"Create the keys and configuration of a new cluster."`
+	Certificate   clusterCertificate   `cmd:"" group:"Offline and recovery:" help:"Issue a node certificate from the CA's files."`
+	SeedKey       clusterSeedKey       `cmd:"" group:"Offline and recovery:" help:"Add a seed key to the key files."`
+	ConfirmClocks clusterConfirmClocks `cmd:"" group:"Offline and recovery:" help:"Accept the nodes' time after a clock jump."`
+	KeepCopy      clusterKeepCopy      `cmd:"" group:"Offline and recovery:" role:"Recovery" help:"Choose the right replica after a divergence."`
+	Recover       clusterRecover       `cmd:"" group:"Offline and recovery:" role:"Recovery" help:"Rebuild a cluster that has lost its quorum."`
 }
 
 type clusterStatus struct{ reachFlags }

@@ -3,35 +3,10 @@ package cli
 import (
 	"context"
 	"os"
-	"os/signal"
-	"syscall"
 
-	"github.com/edgereel/edgereel/cmd/edgereel/internal/dev"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/gatechild"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/nodecmd"
 )
-
-// devCommand is `edgereel dev`.
-type devCommand struct{ dev.Options }
-
-// Help is shown by --help.
-func (*devCommand) Help() string {
-	return `Starts three regional nodes as separate processes, creates their configuration and
-keys, and stays in the foreground until Ctrl-C.
-
-Examples:
-  edgereel dev
-  edgereel dev --data ./cluster
-  edgereel dev --rtt eu-west/us-east=80ms,eu-west/ap-south=120ms,us-east/ap-south=190ms`
-}
-
-// Run runs a cluster until the process receives a signal.
-func (d *devCommand) Run(ctx context.Context, std *streams) error {
-	ctx, stop := signal.NotifyContext(ctx, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
-	defer stop()
-	d.Out = std.out
-	return dev.Run(ctx, d.Options)
-}
 
 // nodeCommand is `edgereel node`.
 type nodeCommand struct{ nodecmd.Options }

@@ -19,16 +19,16 @@ import (
 
 // releaseCommands are the commands of `edgereel studio` that need a cluster.
 type releaseCommands struct {
-	Push     studioPush          `cmd:"" help:"Upload a module for the cluster to check."`
-	Releases studioReleases      `cmd:"" help:"List the releases."`
-	Release  studioRelease       `cmd:"" help:"Show a release, its history and where it runs."`
-	Report   studioReportCommand `cmd:"" help:"Show the report of a release's checks."`
-	Approve  studioApprove       `cmd:"" help:"Approve a release that someone else pushed."`
-	Canary   studioCanary        `cmd:"" help:"Roll a release out to a percentage of wallets."`
-	Promote  studioPromote       `cmd:"" help:"Make a release live for all players."`
-	Rollback studioRollback      `cmd:"" help:"Roll back a canary or a live release."`
-	Retire   studioRetire        `cmd:"" help:"Retire a release."`
-	Keys     keysGroup           `cmd:"" help:"Manage the studios' signing keys."`
+	Push     studioPush          `cmd:"" group:"Release to a cluster:" help:"Upload a module for the cluster to check."`
+	Releases studioReleases      `cmd:"" group:"Release to a cluster:" help:"List the releases."`
+	Release  studioRelease       `cmd:"" group:"Release to a cluster:" help:"Show a release, its history and where it runs."`
+	Report   studioReportCommand `cmd:"" group:"Release to a cluster:" help:"Show the report of a release's checks."`
+	Approve  studioApprove       `cmd:"" group:"Release to a cluster:" help:"Approve a release that someone else pushed."`
+	Canary   studioCanary        `cmd:"" group:"Release to a cluster:" help:"Roll a release out to a percentage of wallets."`
+	Promote  studioPromote       `cmd:"" group:"Release to a cluster:" help:"Make a release live for all players."`
+	Rollback studioRollback      `cmd:"" group:"Release to a cluster:" help:"Roll back a canary or a live release."`
+	Retire   studioRetire        `cmd:"" group:"Release to a cluster:" help:"Retire a release."`
+	Keys     keysGroup           `cmd:"" group:"Release to a cluster:" help:"Manage the studios' signing keys."`
 }
 
 // personFlags record who makes a change and why, for the audit trail.

@@ -1,0 +1,44 @@
+package cli
+
+import (
+	"fmt"
+	"text/tabwriter"
+
+	"github.com/alecthomas/kong"
+)
+
+const overviewFooter = "Run `edgereel dev`, then `edgereel play --game comet-spins` in another terminal.\n" +
+	"Add --help to any command to see its subcommands, flags and examples.\n"
+
+// printHelp prints a one-screen overview for `edgereel --help`, and kong's usual help for
+// a command.
+func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
+	if ctx.Selected() != nil {
+		return kong.DefaultHelpPrinter(options, ctx)
+	}
+	table := tabwriter.NewWriter(ctx.Stdout, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(table, "Usage: %s <command> [flags]\n%s\n\n", ctx.Model.Name, ctx.Model.Help)
+	previous := ""
+	for _, command := range overviewCommands(ctx.Model.Node) {
+		heading := ""
+		if role := command.Tag.Get("role"); role != previous {
+			heading, previous = role+":", role
+		}
+		fmt.Fprintf(table, "%s\t%s\t%s\n", heading, command.Path(), command.Help)
+	}
+	fmt.Fprint(table, "\n"+overviewFooter)
+	return table.Flush()
+}
+
+// overviewCommands returns the commands below parent that have a role tag, direct
+// children first.
+func overviewCommands(parent *kong.Node) []*kong.Node {
+	var direct, nested []*kong.Node
+	for _, child := range parent.Children {
+		if child.Tag.Has("role") {
+			direct = append(direct, child)
+		}
+		nested = append(nested, overviewCommands(child)...)
+	}
+	return append(direct, nested...)
+}
