@@ -30,7 +30,7 @@ func parseRounds(args []string, errs io.Writer) (*roundsOptions, error) {
 	o := &roundsOptions{options: options{reportEvery: errs}}
 	flags := flag.NewFlagSet("bench "+commandRounds, flag.ContinueOnError)
 	flags.SetOutput(errs)
-	flags.StringVar(&o.edgereel, "edgereel", "", "path of the edgereel binary")
+	flags.StringVar(&o.edgereel, "edgereel", "", "path of the Edgereel binary")
 	flags.StringVar(&o.slotopol, "slotopol", "", "path of the github.com/slotopol/server binary, next to its appdata directory; see README.md")
 	flags.IntVar(&o.clients, "players", 256, "number of concurrent players, each playing one round at a time")
 	flags.IntVar(&o.rounds, "rounds", 3, "rounds of the comparison; each side has one turn in each")
