@@ -89,6 +89,8 @@ func (m modules) Game(digest [32]byte) gamelogic.Game { return m[digest] }
 // world is a cluster of three nodes with one shard and one wallet, played for
 // real. It makes the history that goes with it.
 type world struct {
+	walletReadErr error // returned by GetWallet, if set
+
 	t       *testing.T
 	games   *evaluator
 	module  gamelogic.Game
@@ -250,6 +252,9 @@ type gateway struct {
 }
 
 func (g gateway) GetWallet(context.Context, *edgereelv1.OperatorGetWalletRequest) (*edgereelv1.OperatorGetWalletResponse, error) {
+	if g.w.walletReadErr != nil {
+		return nil, g.w.walletReadErr
+	}
 	return &edgereelv1.OperatorGetWalletResponse{Position: &edgereelv1.Position{Shard: 1, ShardSeq: g.w.copies["eu"].shard.Head().Seq}}, nil
 }
 

@@ -10,6 +10,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/client"
 )
 
 // meetTime is what a node has for its first answer: one that is frozen is named
@@ -27,6 +28,9 @@ type replica struct {
 // shard's log. Everything acknowledged before stands below the sequences it
 // returns. Without it, a replica that has not heard yet what a dead leader
 // committed would look as if it had lost it.
+//
+// An auditor's token cannot read wallets. The highest acknowledged sequence then serves
+// as the barrier, so a lost tail makes the verification fail without a verdict.
 func barrier(ctx context.Context, cfg Config) (map[uint32]uint64, error) {
 	goal := map[uint32]uint64{}
 	if cfg.Copies != nil {
@@ -42,6 +46,10 @@ func barrier(ctx context.Context, cfg Config) (map[uint32]uint64, error) {
 			continue
 		}
 		found, err := operator.GetWallet(ctx, r.Wallet, false)
+		if code := client.CodeOf(err); code == "wrong_role" || code == "wrong_operator" {
+			goal[r.Shard] = lastAcknowledged(cfg.History, r.Shard)
+			continue
+		}
 		if err != nil {
 			return nil, fmt.Errorf("read shard %d through its log, without which nobody can tell what it holds: %w", r.Shard, err)
 		}
@@ -50,12 +58,21 @@ func barrier(ctx context.Context, cfg Config) (map[uint32]uint64, error) {
 	return goal, nil
 }
 
+func lastAcknowledged(records []history.Record, shard uint32) (seq uint64) {
+	for i := range records {
+		if r := &records[i]; r.Shard == shard && r.Effect == history.Applied {
+			seq = max(seq, r.ShardSeq)
+		}
+	}
+	return seq
+}
+
 // reached makes sure that at least one replica of every shard holds all that
 // the barrier covers.
 func reached(goal map[uint32]uint64, replicas []*replica) error {
 	for shard, seq := range goal {
 		if !slices.ContainsFunc(replicas, func(r *replica) bool { return r.heads[shard].GetShardSeq() >= seq }) {
-			return fmt.Errorf("no node that answered has shard %d up to %d yet: try again when more nodes are back", shard, seq)
+			return fmt.Errorf("no node that answered has shard %d up to %d yet: try again when more nodes are back; if all voters are up and this persists, acknowledged operations are missing", shard, seq)
 		}
 	}
 	return nil

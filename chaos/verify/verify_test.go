@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/storage"
@@ -52,6 +53,23 @@ func TestLedger_OwnModule(t *testing.T) {
 	w.given = [][]byte{own}
 	if r, err := w.verify(); err != nil || !r.OK || r.Revealed != 5 || r.OtherModules != 0 {
 		t.Errorf("with the module: %+v, %v", r, err)
+	}
+}
+
+// An auditor can check a history without access to its wallets, and a lost tail still fails.
+func TestLedger_HistoryWithoutWalletAccess(t *testing.T) {
+	for _, code := range []string{"wrong_role", "wrong_operator"} {
+		w := played(t)
+		w.walletReadErr = api.Refuse(code, "the token may not read this wallet")
+		if r, err := w.verify(); err != nil || !r.OK || r.Acknowledged != 14 {
+			t.Errorf("%s: report %+v, error %v", code, r, err)
+		}
+		for name, c := range w.copies {
+			w.copies[name] = replayed(t, &copyOf{shard: wallet.New(), records: slices.Clone(c.records[:6])})
+		}
+		if r, err := w.verify(); err == nil {
+			t.Errorf("%s: got a verdict from replicas that end before the history: %+v", code, r)
+		}
 	}
 }
 
