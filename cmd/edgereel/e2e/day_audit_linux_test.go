@@ -1,0 +1,88 @@
+package e2e
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"sync/atomic"
+
+	"github.com/edgereel/edgereel/client"
+)
+
+// reconcile compares every wallet with its account, and checks that there are no others.
+func (d *day) reconcile() {
+	var debtors atomic.Int64
+	d.forEach(d.accounts, func(op *client.Operator, a *account) error {
+		res, err := op.GetWallet(d.ctx, a.wallet, false)
+		if err != nil {
+			return err
+		}
+		w, netMinor := res.GetWallet(), a.netMinor.Load()
+		if w.GetBalanceMinor() != max(netMinor, 0) || w.GetDebtMinor() != max(-netMinor, 0) || w.GetHeldMinor() != 0 || w.GetCurrency() != a.currency {
+			return fmt.Errorf("the books have %d %s, but the cluster has {%v}", netMinor, a.currency, w)
+		}
+		if netMinor < 0 {
+			debtors.Add(1)
+		}
+		return nil
+	})
+	if debtors.Load() == 0 {
+		d.t.Error("no chargeback left a debt")
+	}
+	for _, node := range d.voters {
+		heads, err := d.caller(node, d.file.OperatorToken).GetShards(d.ctx)
+		d.must(err)
+		wallets := 0
+		for _, head := range heads.GetShards() {
+			wallets += int(head.GetWallets())
+		}
+		if wallets != len(d.accounts) {
+			d.t.Errorf("%s has %d wallets, want %d", node, wallets, len(d.accounts))
+		}
+	}
+	d.t.Logf("%d wallets match the books, %d of them in debt", len(d.accounts), debtors.Load())
+}
+
+// verifyLedger checks all replicas, and the archive, against the day's history.
+func (d *day) verifyLedger() {
+	d.closeHistory()
+	var v verdict
+	d.ask(&v, "ledger", "verify", "--history", "history.jsonl", "--exclusive", "--module", releaseFile(d.t, newVersion, ".wasm"))
+	// Every wallet got at least its first deposit and the bonus.
+	steps := int(d.steps.Load())
+	if !v.OK || len(v.Shards) != dayShards || v.Acknowledged < steps+2*len(d.accounts) || v.Replayed < steps || v.Unrevealed != 0 {
+		d.t.Errorf("after %d steps, ledger verify reports %+v", steps, v)
+	}
+	for _, s := range v.Shards {
+		if s.Replicas != len(d.voters) || !s.HashEqual || s.SumMinor != 0 {
+			d.t.Errorf("ledger verify reports shard %+v", s)
+		}
+	}
+	d.t.Logf("ledger verify confirmed %d operations, including %d game steps", v.Acknowledged, steps)
+}
+
+// checkDoctor expects one complaint about each node, because doctor wants 1 GiB free and
+// the disks are smaller than that. Once they are enlarged, it must find nothing.
+func (d *day) checkDoctor() {
+	d.await("doctor to report only the small disks", func() error { return d.expectFullDisks(d.members()) })
+	d.enlargeDisks()
+	d.await("doctor to report nothing", func() error { return d.expectFullDisks(nil) })
+}
+
+func (d *day) expectFullDisks(nodes []string) error {
+	type finding struct{ Check string }
+	var report struct {
+		OK       bool
+		Findings []finding
+	}
+	r := d.run("doctor", "--json")
+	err := json.Unmarshal([]byte(r.stdout), &report)
+	expected := err == nil && report.OK == (len(nodes) == 0) && report.OK == (r.code == 0) && len(report.Findings) == len(nodes)
+	for _, node := range nodes {
+		expected = expected && slices.Contains(report.Findings, finding{"disk of " + node})
+	}
+	if !expected {
+		return fmt.Errorf("exit code %d\n%s%s", r.code, r.stdout, r.stderr)
+	}
+	return nil
+}

@@ -1,0 +1,197 @@
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"testing"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/provision"
+)
+
+const (
+	dayEdge   = "sa-e1"
+	dayShards = 3
+	// dayArchiveAge archives a segment 3.6 seconds after it is sealed.
+	dayArchiveAge = "after_hours: 0.001"
+)
+
+// daySettings compress months into minutes: nodes archive and snapshot early, brands
+// may call quickly, and a game is checked in seconds.
+const daySettings = `
+storage: {archive: {folder: %q, ` + dayArchiveAge + `}}
+raft: {snapshot_entries: 1000, snapshot_check_ms: 2000, trailing_entries: 500}
+limits: {rate_per_second: 20000, rtp_margin: "0.1"}
+`
+
+// foundDayCluster starts three voters and an edge on v0.2.0.
+func foundDayCluster(t *testing.T) *day {
+	t.Helper()
+	home := t.TempDir()
+	c := &cluster{t: t, bin: os.Getenv(dayOldBinaryEnv), home: home, dir: filepath.Join(home, "prod"), hand: map[string]*process{}}
+	d := &day{
+		hosts: &hosts{cluster: c, addresses: map[string]string{}}, act: "found the cluster",
+		voters: slices.Clone(founders), forwarders: map[string]*dayForwarder{}, disks: map[string]*dayDisk{},
+	}
+	d.ctx, d.abort = context.WithCancelCause(t.Context())
+	t.Cleanup(d.showLogs)
+	var err error
+	d.port, err = provision.FreePorts(40)
+	d.must(err)
+
+	plan := "cluster: prod\noperators: [{id: acme, jurisdiction: MT}, {id: rival, jurisdiction: GB}]\nnodes:\n"
+	for _, node := range founders {
+		plan += fmt.Sprintf("  - {node: %s, region: %s, address: %q, listen: %q}\n", node, regionOf(node), d.address(node), d.listenAddress(node))
+	}
+	d.must(os.WriteFile(filepath.Join(home, "plan.yaml"), []byte(plan), 0o600))
+	d.ok(d.runAny("cluster", "init", "--plan", "plan.yaml", "--out", "prod"))
+	d.must(os.Mkdir(d.archiveDir(), 0o700))
+	for _, node := range founders {
+		config := d.path(node, "node.yaml")
+		d.must(os.WriteFile(config, fmt.Appendf(readFile(t, config), daySettings, d.archiveDir()), 0o600))
+		d.mountDisk(node)
+		d.startForwarder(node)
+		d.start(node)
+	}
+	d.awaitVoters(founders...)
+
+	// From here on the CLI has a token that cannot touch wallets.
+	d.initialToken = d.readFile().OperatorToken
+	d.ok(d.run("cluster", "token", "sre", "--role", "admin,auditor", "--into", "prod/cluster.json"))
+	d.addNode(dayEdge, "edge")
+	d.awaitHealthy()
+	return d
+}
+
+func (d *day) archiveDir() string { return filepath.Join(d.home, "archive") }
+
+func (d *day) listenAddress(node string) string { return d.address(node + " listener") }
+
+func (d *day) members() []string { return append(slices.Clone(d.voters), dayEdge) }
+
+func (d *day) startForwarder(node string) {
+	d.t.Helper()
+	d.forwarders[node] = startDayForwarder(d.t, d.address(node), d.listenAddress(node))
+}
+
+// addNode invites a node, starts it with the node.yaml that the join wrote, and waits
+// until the cluster has admitted it.
+func (d *day) addNode(node, role string, inviteFlags ...string) {
+	d.t.Helper()
+	d.mountDisk(node)
+	d.startForwarder(node)
+	d.ok(d.runAny("node", "join", d.invite(node, role, inviteFlags...), "--out", d.path(node), "--listen", d.listenAddress(node)))
+	d.start(node)
+	d.await("the admission of "+node, func() error {
+		var trust struct{ Invitations []struct{ Node string } }
+		if d.ask(&trust, "cluster", "trust"); len(trust.Invitations) > 0 {
+			return fmt.Errorf("pending invitations: %v", trust.Invitations)
+		}
+		return nil
+	})
+	d.login()
+}
+
+// login refreshes the members and CAs that the administrators know.
+func (d *day) login() {
+	d.t.Helper()
+	d.ok(d.run("cluster", "login"))
+	d.file = d.readFile()
+	d.admin = d.reach()
+}
+
+func (d *day) stopNode(node string, signal syscall.Signal) {
+	d.t.Helper()
+	p := d.hand[node]
+	delete(d.hand, node)
+	p.end(d.t, signal)
+	if signal == syscall.SIGTERM && p.code() != 0 {
+		d.t.Fatalf("%s: node %s exited with code %d on SIGTERM", d.act, node, p.code())
+	}
+}
+
+func (d *day) caller(node, token string) *client.NodeCaller {
+	d.t.Helper()
+	caller, err := d.admin.Node(node, token)
+	d.must(err)
+	return caller
+}
+
+func (d *day) statusOf(node string) (*edgereelv1.StatusResponse, error) {
+	ctx, cancel := context.WithTimeout(d.ctx, 2*time.Second)
+	defer cancel()
+	return d.caller(node, d.file.OperatorToken).Status(ctx)
+}
+
+func (d *day) awaitStatus(node string) (status *edgereelv1.StatusResponse) {
+	d.t.Helper()
+	d.await("the status of "+node, func() (err error) {
+		status, err = d.statusOf(node)
+		return err
+	})
+	return status
+}
+
+// awaitHealthy waits until all members see each other, and every voter votes in every
+// group and has applied what any voter had applied when the wait began.
+func (d *day) awaitHealthy() {
+	d.t.Helper()
+	targetSeq := map[uint32]uint64{} // shard 0 is the registry
+	for _, node := range d.voters {
+		for _, group := range raftGroups(d.awaitStatus(node)) {
+			targetSeq[group.GetShard()] = max(targetSeq[group.GetShard()], group.GetShardSeq())
+		}
+	}
+	for _, node := range d.members() {
+		d.await(node+" to be healthy", func() error { return d.checkHealth(node, targetSeq) })
+	}
+}
+
+func (d *day) checkHealth(node string, targetSeq map[uint32]uint64) error {
+	status, err := d.statusOf(node)
+	if err != nil {
+		return err
+	}
+	for _, member := range d.members() {
+		if !slices.ContainsFunc(status.GetMembers(), func(m *edgereelv1.Member) bool { return m.GetNode() == member && m.GetState() == "alive" }) {
+			return fmt.Errorf("%s is not alive in %v", member, status.GetMembers())
+		}
+	}
+	if node == dayEdge {
+		return nil
+	}
+	if len(status.GetShards()) != dayShards {
+		return fmt.Errorf("it has %d shards", len(status.GetShards()))
+	}
+	for _, group := range raftGroups(status) {
+		sameVoters := slices.Equal(slices.Sorted(slices.Values(group.GetVoters())), slices.Sorted(slices.Values(d.voters)))
+		if want := targetSeq[group.GetShard()]; !sameVoters || group.GetLeader() == "" || group.GetTrouble() != "" || group.GetShardSeq() < want {
+			return fmt.Errorf("got {%v}, want voters %v at sequence %d", group, d.voters, want)
+		}
+	}
+	for _, module := range status.GetModules() {
+		if !module.GetLoaded() || module.GetTrouble() != "" {
+			return fmt.Errorf("module {%v}", module)
+		}
+	}
+	return nil
+}
+
+// raftGroups returns a node's shards, followed by the registry as shard 0.
+func raftGroups(status *edgereelv1.StatusResponse) []*edgereelv1.ShardStatus {
+	r := status.GetRegistry()
+	return append(slices.Clone(status.GetShards()), &edgereelv1.ShardStatus{Leader: r.GetLeader(), Voters: r.GetVoters(), ShardSeq: r.GetRegistrySeq()})
+}
+
+func (d *day) glob(elements ...string) []string {
+	d.t.Helper()
+	paths, err := filepath.Glob(filepath.Join(elements...))
+	d.must(err)
+	return paths
+}

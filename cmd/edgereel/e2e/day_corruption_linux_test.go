@@ -1,0 +1,155 @@
+package e2e
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"syscall"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+)
+
+// dataFileKind is one kind of file in a data directory.
+type dataFileKind struct {
+	name string
+	// pattern matches the relative path, followed by " sealed" if the file is read-only.
+	pattern string
+	// target, if set, is the text whose middle byte is flipped.
+	target string
+}
+
+// dataFileKinds lists every kind of file that a stopped voter has. The day fails if it
+// finds a file that is not listed, or no file of a listed kind. Kinds whose corruption
+// can make the node discard its replicas come last.
+var dataFileKinds = []dataFileKind{
+	{name: "sealed journal segment", pattern: `journal/\w+/\d+\.seg sealed`},
+	{name: "open journal segment", pattern: `journal/\w+/\d+\.seg`},
+	{name: "journal watermark", pattern: `journal/\w+/synced`},
+	{name: "archive index", pattern: `journal/\w+/archived`},
+	{name: "archive index copy", pattern: `journal/\w+/archived\.copy`},
+	{name: "trust record", pattern: `trust/record\.json`, target: `"acme":`}, // the revoked holder
+	{name: "trust record copy", pattern: `trust/record\.copy\.json`, target: `"acme":`},
+	{name: "renewed certificate", pattern: `trust/node\.pem`},
+	{name: "rotated key", pattern: `trust/\w+\.key`},
+	{name: "placement", pattern: `placement\.json`},
+	{name: "blob", pattern: `blobs/\w+/\w+( sealed)?`},
+	{name: "compiled module", pattern: `compiled/.+`},
+	{name: "snapshot", pattern: `snapshots/\w+/[\d-]+\.snap( sealed)?`},
+	{name: "Raft log", pattern: `log/\d+\.log`},
+	{name: "node database", pattern: `node\.db`},
+}
+
+// setAsideFiles matches what a node keeps of corrupt data, or had not finished writing.
+var setAsideFiles = regexp.MustCompile(`damaged|\.new$`)
+
+// corruptFiles stops a voter once for each kind of file, flips one bit in every file of
+// that kind, and requires the voter to recover without help.
+func (d *day) corruptFiles() {
+	const node = "us-1"
+	d.corruptArchive(node)
+	for _, kind := range dataFileKinds {
+		began := time.Now()
+		d.act = "corrupt " + kind.name
+		d.stopNode(node, syscall.SIGTERM)
+		paths := d.dataFiles(node)[kind.name]
+		if len(paths) == 0 {
+			d.t.Fatalf("%s: %s has no such file", d.act, node)
+		}
+		for _, path := range paths {
+			d.flipBit(path, kind.target)
+		}
+		d.startNode(node)
+		d.awaitHealthy()
+		// A trust change made at this node must not spread a corrupt local record.
+		d.await("a token from "+node, func() error {
+			_, err := d.caller(node, d.file.OperatorToken).IssueToken(d.ctx, &edgereelv1.IssueTokenRequest{Holder: "auditor", Roles: []string{"auditor"}, TtlSeconds: 3600})
+			return err
+		})
+		d.awaitPlay()
+		d.checkRevocations()
+		d.t.Logf("  %-24s %5.1f s, %d flipped", kind.name, time.Since(began).Seconds(), len(paths))
+	}
+}
+
+// corruptArchive flips a bit in an archived segment and waits for its repair. It first
+// raises the keeper's archive age, so that this voter keeps a copy of the segment.
+func (d *day) corruptArchive(keeper string) {
+	const shard = 1
+	config := d.path(keeper, "node.yaml")
+	d.stopNode(keeper, syscall.SIGTERM)
+	d.must(os.WriteFile(config, bytes.Replace(readFile(d.t, config), []byte(dayArchiveAge), []byte("after_hours: 24"), 1), 0o600))
+	d.startNode(keeper)
+	d.awaitHealthy()
+
+	firstSeq := d.shardSeq(shard)/daySegmentRecords*daySegmentRecords + 1
+	d.growJournal(shard, firstSeq+daySegmentRecords)
+	others := d.votersExcept(keeper)
+	path := d.awaitArchived(shard, firstSeq, others)
+	intact := readFile(d.t, path)
+	d.flipBit(path, "")
+	d.await("the repair of the archive", func() error {
+		// An auditor's read makes the node notice the corruption.
+		err := d.caller(others[0], d.file.OperatorToken).ReadJournal(d.ctx, shard, firstSeq, firstSeq+daySegmentRecords-1,
+			func(*edgereelv1.JournalEntry) error { return nil })
+		if !bytes.Equal(readFile(d.t, path), intact) {
+			return errors.Join(fmt.Errorf("%s is still corrupt", path), err)
+		}
+		return err
+	})
+}
+
+// dataFiles groups the non-empty files of a stopped node by the name of their kind.
+func (d *day) dataFiles(node string) map[string][]string {
+	d.t.Helper()
+	dir, files := d.path(node, "data"), map[string][]string{}
+	d.must(fs.WalkDir(os.DirFS(dir), ".", func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() || setAsideFiles.MatchString(path) {
+			return err
+		}
+		info, err := entry.Info()
+		if err != nil || info.Size() == 0 {
+			return err
+		}
+		label := path
+		if info.Mode()&0o200 == 0 {
+			label += " sealed"
+		}
+		i := slices.IndexFunc(dataFileKinds, func(k dataFileKind) bool { return regexp.MustCompile("^" + k.pattern + "$").MatchString(label) })
+		if i < 0 {
+			d.t.Errorf("%s has an unknown kind of file, %q: add it to dataFileKinds", node, label)
+			return nil
+		}
+		files[dataFileKinds[i].name] = append(files[dataFileKinds[i].name], filepath.Join(dir, path))
+		return nil
+	}))
+	return files
+}
+
+// flipBit changes one bit in the middle of target, or else in the middle of the file's
+// content. It skips zero bytes, which are mostly padding.
+func (d *day) flipBit(path, target string) {
+	d.t.Helper()
+	content := bytes.TrimRight(readFile(d.t, path), "\x00")
+	start := bytes.Index(content, []byte(target))
+	if start < 0 || len(content) == 0 {
+		d.t.Fatalf("%s is blank or lacks %q", path, target)
+	}
+	offset := len(content) / 2
+	if target != "" {
+		offset = start + len(target)/2
+	}
+	for content[offset] == 0 {
+		offset++
+	}
+	// The test is root in its namespace, so it can write to sealed files.
+	file, err := os.OpenFile(path, os.O_WRONLY, 0)
+	d.must(err)
+	_, err = file.WriteAt([]byte{content[offset] ^ 1}, int64(offset))
+	d.must(errors.Join(err, file.Close()))
+}

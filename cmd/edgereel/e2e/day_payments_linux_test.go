@@ -1,0 +1,96 @@
+package e2e
+
+import (
+	"errors"
+	"fmt"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+)
+
+const dayBonusID = "weekend-bonus"
+
+func sharedDepositID(*account) string { return "welcome" }
+
+// openOldWallets opens a fifth of the wallets. Only 16 share each transaction id, which
+// v0.2.0 can handle.
+func (d *day) openOldWallets() {
+	d.openWallets(len(d.accounts)/5, func(a *account) string { return fmt.Sprint("import-", a.number/16) })
+}
+
+func (d *day) openRemainingWallets() { d.openWallets(len(d.accounts), sharedDepositID) }
+
+// bulkCredit credits every wallet of both brands under one transaction id.
+func (d *day) bulkCredit() {
+	d.forEach(d.accounts, func(op *client.Operator, a *account) error { return d.credit(op, a, dayBonusID, a.bonusMinor()) })
+}
+
+// chargebacks reverses deposits, most of which are archived by now.
+func (d *day) chargebacks() {
+	d.forEach(d.sample(11), func(op *client.Operator, a *account) error {
+		switch {
+		case a.number < dayPlayerCount: // the wallet is in play and must stay funded
+			return d.reverse(op, a, dayBonusID, a.bonusMinor())
+		case a.number%5 != 0:
+			return d.reverse(op, a, a.firstDepositID, a.firstDepositMinor())
+		}
+		// The money has been paid out, so the chargeback leaves a debt that a deposit reduces.
+		a.netMinor.Add(-a.firstDepositMinor())
+		_, err := op.Withdraw(d.ctx, &edgereelv1.WithdrawRequest{Wallet: a.wallet, TransactionId: "payout", AmountMinor: a.firstDepositMinor(), Currency: a.currency})
+		return errors.Join(err, d.reverse(op, a, a.firstDepositID, a.firstDepositMinor()), d.credit(op, a, "instalment", 700))
+	})
+}
+
+func (d *day) reverse(op *client.Operator, a *account, depositID string, amountMinor int64) error {
+	a.netMinor.Add(-amountMinor)
+	res, err := op.Reverse(d.ctx, &edgereelv1.ReverseRequest{Wallet: a.wallet, TransactionId: "chargeback", OriginalTransactionId: depositID, Reason: "disputed"})
+	if res.GetTombstone() {
+		return fmt.Errorf("the cluster has forgotten deposit %s", depositID)
+	}
+	return err
+}
+
+// retryDeposits repeats the first requests of the day. Despite the upgrade, the rotations
+// and the failures since then, they must find the same wallet and must not pay again.
+func (d *day) retryDeposits() {
+	d.forEach(d.sample(13), func(op *client.Operator, a *account) error {
+		opened, err := op.OpenWallet(d.ctx, &edgereelv1.OpenWalletRequest{Player: a.player, Currency: a.currency, HomeRegion: a.region})
+		if err != nil {
+			return err
+		}
+		res, err := op.Deposit(d.ctx, &edgereelv1.DepositRequest{
+			Wallet: opened.GetWallet().GetWallet(), TransactionId: a.firstDepositID, AmountMinor: a.firstDepositMinor(), Currency: a.currency,
+		})
+		if err == nil && (!res.GetRepeat() || res.GetBalanceMinor() != a.firstDepositMinor()) {
+			return fmt.Errorf("the retry did not return the original response: %v", res)
+		}
+		return err
+	})
+}
+
+// checkBrandIsolation calls every node about one brand's wallets with the other's token.
+func (d *day) checkBrandIsolation() {
+	for _, node := range d.members() {
+		c := d.reach(node)
+		d.forEach(d.accounts[:dayPlayerCount], func(_ *client.Operator, a *account) error {
+			other, errs := c.Operator(d.brands[1-a.brand].Token), map[string]error{}
+			_, errs["read"] = other.GetWallet(d.ctx, a.wallet, false)
+			_, errs["stale read"] = other.GetWallet(d.ctx, a.wallet, true)
+			_, errs["statement"] = other.GetStatement(d.ctx, &edgereelv1.GetStatementRequest{Wallet: a.wallet})
+			_, errs["lookup"] = other.LookUpTransaction(d.ctx, &edgereelv1.LookUpTransactionRequest{Wallet: a.wallet, TransactionId: a.firstDepositID})
+			_, errs["retried deposit"] = other.Deposit(d.ctx, &edgereelv1.DepositRequest{Wallet: a.wallet, TransactionId: a.firstDepositID, AmountMinor: a.firstDepositMinor(), Currency: a.currency})
+			_, errs["withdrawal"] = other.Withdraw(d.ctx, &edgereelv1.WithdrawRequest{Wallet: a.wallet, TransactionId: "foreign", AmountMinor: 1, Currency: a.currency})
+			for call, err := range errs {
+				if code := client.CodeOf(err); code != "wrong_operator" && code != "unknown_wallet" {
+					return fmt.Errorf("the other brand's %s at %s returned code %q", call, node, code)
+				}
+			}
+			return nil
+		})
+		for _, b := range d.brands {
+			if _, err := d.caller(node, b.Token).GetShards(d.ctx); client.CodeOf(err) != "wrong_role" {
+				d.t.Fatalf("an audit call to %s with a brand's token returned %v", node, err)
+			}
+		}
+	}
+}

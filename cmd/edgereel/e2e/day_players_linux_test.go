@@ -1,0 +1,123 @@
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/wait"
+)
+
+const (
+	dayPlayerCount      = 12
+	dayRoundPause       = 100 * time.Millisecond
+	dayRoundsPerSession = 200
+	dayStakeMinor       = 100
+)
+
+// dayPlayer plays all day with the token and the CA that it got in the morning.
+type dayPlayer struct {
+	account *account
+	client  *client.Player
+
+	rounds        atomic.Int64
+	slowestStepMS atomic.Int64
+	lastModule    atomic.Value // the digest of the module that played the last step
+}
+
+// startPlayers starts two groups that each cover both brands and every shard. One group
+// knows only the original voters, and the other only the edge.
+func (d *day) startPlayers() {
+	d.t.Helper()
+	d.openWallets(dayPlayerCount, sharedDepositID)
+	clients := []*client.Client{d.recordedClient(d.voters...), d.recordedClient(dayEdge)}
+	playing, stop := context.WithCancel(d.ctx)
+	var players sync.WaitGroup
+	d.stopPlayers = func() {
+		stop()
+		players.Wait()
+	}
+	d.t.Cleanup(d.stopPlayers)
+	shards := map[uint32]bool{}
+	for i, a := range d.accounts[:dayPlayerCount] {
+		token, err := d.office.Operator(d.brands[a.brand].Token).IssuePlayerToken(d.ctx,
+			&edgereelv1.IssuePlayerTokenRequest{Player: a.player, Wallet: a.wallet, TtlSeconds: 3600})
+		d.must(err)
+		p := &dayPlayer{account: a, client: clients[i*len(clients)/dayPlayerCount].Player(token.GetToken(), a.wallet)}
+		d.players, shards[a.shard] = append(d.players, p), true
+		players.Go(func() {
+			for playing.Err() == nil {
+				if err := p.playSession(d.ctx, playing); err != nil {
+					d.abort(fmt.Errorf("player %d: %w", i, err))
+				}
+			}
+		})
+	}
+	if len(shards) != dayShards {
+		d.t.Fatalf("the players use only shards %v", shards)
+	}
+}
+
+// playSession finishes its round and closes the session when playing is cancelled.
+func (p *dayPlayer) playSession(ctx, playing context.Context) error {
+	session, err := p.client.Sit(ctx, releasedGame, "working day")
+	if err != nil {
+		return err
+	}
+	for round := 0; round < dayRoundsPerSession && wait.For(playing, dayRoundPause); round++ {
+		if err := p.playRound(ctx, session); err != nil {
+			return err
+		}
+	}
+	_, err = session.Close(ctx)
+	return err
+}
+
+func (p *dayPlayer) playRound(ctx context.Context, session *client.Session) error {
+	p.account.netMinor.Add(-dayStakeMinor)
+	for bet := (client.Bet{Mode: "base", StakeMinor: dayStakeMinor, Action: 1}); ; bet = (client.Bet{Action: 1}) {
+		began := time.Now()
+		step, err := session.Play(ctx, bet)
+		if err != nil {
+			return err
+		}
+		if tookMS := time.Since(began).Milliseconds(); tookMS > p.slowestStepMS.Load() {
+			p.slowestStepMS.Store(tookMS)
+		}
+		p.account.netMinor.Add(step.GetWinMinor())
+		p.lastModule.Store(step.GetModuleDigest())
+		if !step.GetRoundOpen() {
+			p.rounds.Add(1)
+			return nil
+		}
+	}
+}
+
+// awaitPlay waits until every player has started and finished at least two more rounds.
+func (d *day) awaitPlay() {
+	d.t.Helper()
+	var before []int64
+	for _, p := range d.players {
+		before = append(before, p.rounds.Load())
+	}
+	d.await("play to continue", func() error {
+		for i, p := range d.players {
+			if p.rounds.Load() < before[i]+3 {
+				return fmt.Errorf("player %d on shard %d is stalled", i, p.account.shard)
+			}
+		}
+		return nil
+	})
+}
+
+// takeSlowestStep returns the longest wait of any player since the previous call.
+func (d *day) takeSlowestStep() (slowest time.Duration) {
+	for _, p := range d.players {
+		slowest = max(slowest, time.Duration(p.slowestStepMS.Swap(0))*time.Millisecond)
+	}
+	return slowest
+}
