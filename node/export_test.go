@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/node/releases"
 	"github.com/edgereel/edgereel/storage/blobs"
@@ -24,24 +25,24 @@ func (n *Node) Blobs() *blobs.Store { return n.blobs }
 
 // Builds is what this node's replica of a shard runs of a game.
 func (n *Node) Builds(shard uint32, game string) (b wallet.GameBuilds) {
-	n.replicas[shard].group.View(func(sh *wallet.Shard) { b, _ = sh.BuildsOf(game) })
+	n.replicas[shard].Group.View(func(sh *wallet.Shard) { b, _ = sh.BuildsOf(game) })
 	return b
 }
 
 // AwaitMeter says why modules that a version of the meter charges have to wait.
 func (n *Node) AwaitMeter(ctx context.Context, version uint16) error {
-	return spread{roster: n.roster, peers: n.peers}.awaitMeter(ctx, version)
+	return n.distribution().AwaitMeter(ctx, version)
 }
 
 // Pins reports whether this node's replica of a shard needs a module.
 func (n *Node) Pins(shard uint32, digest wallet.Hash) (yes bool) {
-	n.replicas[shard].group.View(func(sh *wallet.Shard) { yes = slices.Contains(sh.Pinned(), digest) })
+	n.replicas[shard].Group.View(func(sh *wallet.Shard) { yes = slices.Contains(sh.Pinned(), digest) })
 	return yes
 }
 
 // ShortDisks is how many members say that their disk has little room left.
 func (n *Node) ShortDisks() (count int) {
-	for _, m := range n.members.Members() {
+	for _, m := range n.gossip.Members() {
 		if m.Short {
 			count++
 		}
@@ -51,11 +52,11 @@ func (n *Node) ShortDisks() (count int) {
 
 // RememberDifference stores a difference for the next start, as if this run had stopped with it.
 func (n *Node) RememberDifference(shard uint32, d consensus.Difference) error {
-	return n.copies.change(shard, 0, func(st *copyState) { st.Differs = &d })
+	return n.manager.Update(shard, 0, func(st *replica.State) { st.Differs = &d })
 }
 
 // CatchesUp says whether a fresh copy of a shard is a member that has no vote yet.
 func (n *Node) CatchesUp(shard uint32) bool {
-	st, err := readCopyState(n.store, shard)
+	st, err := replica.ReadState(n.store, shard)
 	return err == nil && st.Joins && !st.Renews && st.Member
 }

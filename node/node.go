@@ -15,11 +15,17 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/consensus/plain"
-	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/games"
 	"github.com/edgereel/edgereel/internal/keystore"
+	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/node/internal/catalog"
+	"github.com/edgereel/edgereel/node/internal/identity"
+	"github.com/edgereel/edgereel/node/internal/members"
+	"github.com/edgereel/edgereel/node/internal/monitor"
+	"github.com/edgereel/edgereel/node/internal/peers"
+	"github.com/edgereel/edgereel/node/internal/repair"
 	"github.com/edgereel/edgereel/node/internal/trust"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/membership"
@@ -53,39 +59,40 @@ type Node struct {
 	log  *slog.Logger
 	now  func() time.Time
 
-	mesh     *transport.Mesh
-	rpc      *transport.RPC
-	trunk    *trunk.Trunk
-	peers    *peers
-	room     *room
-	identity *identity
-	roster   *roster
-	cluster  *clusterService
-	tallies  *tallies
-	comparer *comparer
-	watcher  *watcher
-	members  *membership.Membership
-	store    *storage.Store
-	copies   copies
-	life     consensus.Life
+	mesh         *transport.Mesh
+	rpc          *transport.RPC
+	trunk        *trunk.Trunk
+	peers        *peers.Client
+	disk         *repair.Disk
+	certificates *identity.Certificates
+	roster       *members.Roster
+	hold         members.Hold
+	cluster      *members.Service
+	tallies      *catalog.Tallies
+	comparers    []*repair.Comparer
+	monitor      *monitor.Monitor
+	gossip       *membership.Membership
+	store        *storage.Store
+	manager      *replica.Manager
+	incarnation  consensus.Life
 	// recovered is the cluster this folder was recovered from, "" for none.
 	recovered string
-	modules   []gamelogic.Game // those that came with the program
+	games     catalog.Games
 	// times are those of this node's evaluations.
 	times       *leader.Times
 	blobs       *blobs.Store
 	registry    *registry.Service
 	registryLog *plain.Group
-	// registryCopy is the state of the registry's replica at the start.
-	registryCopy copyState
-	releases     *releases.Service
-	keys         *keystore.Store
-	trust        *trust.Service
-	router       *router.Router
-	replicas     map[uint32]*replica
+	// registryAtStart is the state of the registry's replica at the start.
+	registryAtStart replica.State
+	releases        *releases.Service
+	keys            *keystore.Store
+	trust           *trust.Service
+	router          *router.Router
+	replicas        replica.Set
 	// groups are those of replicas, once all are open.
 	groups    atomic.Pointer[[]*consensus.Group]
-	timing    *timing
+	timing    *peers.Timing
 	gateway   *gateway.Gateway
 	streams   *play.Server
 	endpoints endpoints
@@ -93,9 +100,9 @@ type Node struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 	wg     sync.WaitGroup
-	// renews closes renewing, which has Run return ErrRenews.
-	renews   func()
-	renewing chan struct{}
+	// restart closes restarting, which has Run return ErrRenews.
+	restart    func()
+	restarting chan struct{}
 	// cleanup lists what Close ends, in the order it was started.
 	cleanup []cleanup
 
@@ -129,15 +136,16 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	}
 	n := &Node{
 		opts: opts, cfg: opts.Config, tel: opts.Telemetry, log: opts.Telemetry.Log, now: opts.Now,
-		replicas: map[uint32]*replica{}, times: leader.NewTimes(), renewing: make(chan struct{}),
+		replicas: replica.Set{}, times: leader.NewTimes(), restarting: make(chan struct{}),
 	}
 	n.tel.Metrics.UseClock(n.now)
-	n.renews = sync.OnceFunc(func() { close(n.renewing) })
-	n.room = &room{dir: n.cfg.Data, free: opts.FreeBytes, log: n.log}
+	n.restart = sync.OnceFunc(func() { close(n.restarting) })
+	n.disk = &repair.Disk{Dir: n.cfg.Data, FreeBytes: opts.FreeBytes, Log: n.log}
+	n.hold = members.Hold{DataDir: n.cfg.Data, Groups: &n.groups}
 	n.ctx, n.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	for _, start := range []func() error{
-		n.startSecrets, n.startStore, n.startTransport, n.startPlacement, n.startMembership, n.startRegistry, n.startRoster,
-		n.startGames, n.startShards, n.startEligibility, n.startTrust, n.startPublic, n.startAdmin,
+		n.startSecrets, n.startStore, n.startTransport, n.startPlacement, n.startMembership, n.startReplicaManager,
+		n.startRegistry, n.startRoster, n.startGames, n.startShards, n.startEligibility, n.startTrust, n.startPublic, n.startAdmin,
 	} {
 		if err := start(); err != nil {
 			if n.ctx.Err() != nil {
@@ -151,8 +159,8 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 		}
 	}
 	n.watchLiveness()
-	n.watchHealth()
-	n.wg.Go(func() { n.watcher.run(n.ctx) })
+	n.watchReadiness()
+	n.wg.Go(func() { n.monitor.Run(n.ctx) })
 	n.log.Info("node started", "build", Build(), "boot", n.store.Boot(), "public", n.cfg.Addresses.Public)
 	return n, nil
 }
@@ -178,7 +186,7 @@ func (n *Node) Err() error { return context.Cause(n.ctx) }
 // benchmark that runs nodes in its own process.
 func (n *Node) Group(shard uint32) *consensus.Group {
 	if r := n.replicas[shard]; r != nil {
-		return r.group
+		return r.Group
 	}
 	return nil
 }
@@ -202,7 +210,7 @@ func (n *Node) RemoveVoter(ctx context.Context, req *edgereelv1.RemoveVoterReque
 // others told. It returns when that is done or ctx ends.
 func (n *Node) Drain(ctx context.Context) error {
 	err := n.drainNode(ctx)
-	return errors.Join(err, n.members.Leave(leaveTimeout))
+	return errors.Join(err, n.gossip.Leave(leaveTimeout))
 }
 
 // drainNode has this node give its leaderships away. It goes on serving and voting, so
@@ -211,12 +219,12 @@ func (n *Node) drainNode(ctx context.Context) error {
 	n.tel.Health.Draining()
 	// Players of a stream leave first: what they still sent is answered.
 	n.streams.Drain()
-	err := n.members.UpdateMeta(func(s *membership.Status) { s.Draining = true })
+	err := n.gossip.UpdateMeta(func(s *membership.Status) { s.Draining = true })
 	// All shards at once: one that finds no heir must not hold up the others.
 	drained := make(chan error, len(n.replicas)+1)
 	n.wg.Go(func() { drained <- n.resignRegistry(ctx) })
 	for _, r := range n.replicas {
-		n.wg.Go(func() { drained <- r.group.Drain(ctx) })
+		n.wg.Go(func() { drained <- r.Group.Drain(ctx) })
 	}
 	for range len(n.replicas) + 1 {
 		err = errors.Join(err, <-drained)
@@ -246,7 +254,7 @@ func (n *Node) Run(ctx context.Context) error {
 	var why error
 	select {
 	case <-ctx.Done():
-	case <-n.renewing:
+	case <-n.restarting:
 		why = ErrRenews
 	case <-n.ctx.Done():
 		return errors.Join(n.Err(), n.Close())

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/edgereel/edgereel/node/internal/catalog"
+	"github.com/edgereel/edgereel/node/internal/peers"
 	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/transport"
 )
@@ -26,7 +28,7 @@ func TestServePeer_SurvivesAPanic(t *testing.T) {
 // and must not speak for players or persons.
 func TestServePeer_OnlyNodes(t *testing.T) {
 	n := &Node{log: slog.New(slog.DiscardHandler)}
-	for _, method := range []string{methodForward, methodClock, methodSegment, methodTallies, registry.MethodCommand, registry.MethodState} {
+	for _, method := range []string{methodForward, peers.MethodClock, peers.MethodSegment, catalog.MethodTallies, registry.MethodCommand, registry.MethodState} {
 		_, err := n.servePeer(t.Context(), transport.Identity{Node: "ops", Role: transport.RoleOperator}, method, nil)
 		var coded *transport.CodeError
 		if !errors.As(err, &coded) || coded.Code != transport.CodeNoHandler {

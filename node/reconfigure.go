@@ -11,3 +11,8 @@ func (n *Node) Reconfigure(next config.Config) error {
 	n.gateway.SetOrigins(allowedOrigins(&next))
 	return nil
 }
+
+// Reload takes the certificate, its key and the trusted authorities from their files
+// again. New connections use them at once; open ones whose peer is no longer trusted
+// end. The certificate for browsers is taken too. Of one that fails, the node keeps what it had.
+func (n *Node) Reload() error { return n.certificates.Reload() }

@@ -104,6 +104,10 @@ type Config struct {
 	Times *Times
 	// Owns says whether the slot map gives a slot to this shard; nil gives it all.
 	Owns func(slot int) bool
+	// Admit reports whether there is enough disk space for a request. If there is not, a
+	// retry of a committed operation still gets its stored result, and any other call fails
+	// with CodeDiskFull. If Admit is nil, all requests are admitted.
+	Admit func(request proto.Message) bool
 }
 
 // Service answers the calls of one shard.
@@ -141,6 +145,9 @@ type Call struct {
 
 // Serve answers one call. The error carries its effect (package api).
 func (s *Service) Serve(ctx context.Context, call Call) (proto.Message, error) {
+	if call.UnlessDecided == "" && s.cfg.Admit != nil && !s.cfg.Admit(call.Request) {
+		call.UnlessDecided = string(CodeDiskFull)
+	}
 	res, err := s.serve(ctx, &call)
 	if err == nil {
 		return res, nil

@@ -1,0 +1,91 @@
+package catalog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/edgereel/edgereel/node/canary"
+	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/storage/blobs"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// CanaryReleases is the registry as the watcher needs it.
+type CanaryReleases struct {
+	Registry *registry.Service
+	Blobs    *blobs.Store
+}
+
+// Leads reports whether this node leads the registry.
+func (r CanaryReleases) Leads() bool { return r.Registry.Leads() }
+
+// Canaries returns the releases that are in the canary phase.
+func (r CanaryReleases) Canaries() []canary.Canary {
+	var list []canary.Canary
+	for _, d := range r.Registry.State().AllDesired() {
+		if d.Canary == nil {
+			continue
+		}
+		c := canary.Canary{Game: d.Game, Version: d.Canary.Version, Module: wallet.Hash(d.Canary.Digest)}
+		if d.Live != nil {
+			c.Live = wallet.Hash(d.Live.Digest)
+		}
+		list = append(list, c)
+	}
+	return list
+}
+
+// Live returns the enabled live releases that have a gate report.
+func (r CanaryReleases) Live() []canary.Canary {
+	var list []canary.Canary
+	state := r.Registry.State()
+	for _, d := range state.AllDesired() {
+		if d.Live == nil || !d.Enabled {
+			continue
+		}
+		// What came with the program has no report here.
+		if release := state.Release(d.Game, d.Live.Version); release != nil && !release.Report.IsZero() {
+			list = append(list, canary.Canary{Game: d.Game, Version: d.Live.Version, Module: wallet.Hash(d.Live.Digest)})
+		}
+	}
+	return list
+}
+
+// Report reads the stored report of a canary's check. Every node that holds the
+// registry's blobs has it, or soon will.
+func (r CanaryReleases) Report(_ context.Context, c canary.Canary) ([]byte, error) {
+	release := r.Registry.State().Release(c.Game, c.Version)
+	if release == nil || release.Report.IsZero() {
+		return nil, fmt.Errorf("the registry lists no report of %s", c)
+	}
+	report, err := r.Blobs.Read(blobs.Digest(release.Report))
+	if err != nil {
+		return nil, fmt.Errorf("read the report of %s: %w", c, err)
+	}
+	return report, nil
+}
+
+// Rollback rolls back a canary release.
+func (r CanaryReleases) Rollback(ctx context.Context, c canary.Canary, reason string) error {
+	_, err := r.Registry.Submit(ctx, registry.Op{
+		Person: registry.Watcher, Reason: shorten(reason, maxReasonBytes),
+		Move: &registry.Move{Game: c.Game, Version: c.Version, To: registry.RolledBack, IfModule: registry.Digest(c.Module)},
+	})
+	var refusal *registry.Refusal
+	if errors.As(err, &refusal) {
+		if now := r.Registry.State().Release(c.Game, c.Version); now == nil || now.Phase != registry.Canary {
+			return nil // somebody else was quicker
+		}
+	}
+	return err
+}
+
+// maxReasonBytes is what the registry keeps of a reason.
+const maxReasonBytes = 512
+
+// shorten cuts between two characters: the registry refuses a reason that is not UTF-8.
+func shorten(text string, most int) string {
+	return strings.ToValidUTF8(text[:min(len(text), most)], "")
+}

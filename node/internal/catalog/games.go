@@ -1,0 +1,125 @@
+package catalog
+
+import (
+	"slices"
+
+	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/internal/replica"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/node/releases"
+	"github.com/edgereel/edgereel/node/rounds"
+	"github.com/edgereel/edgereel/storage/blobs"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// Games joins what the releases say with whether the shards take rounds.
+type Games struct {
+	Config   *config.Config
+	Replicas replica.Set
+	Registry *registry.Service
+	Releases *releases.Service
+	Blobs    *blobs.Store
+	Modules  []gamelogic.Game // built into the binary
+}
+
+// List returns the released and built-in games, and whether the shards accept rounds of each.
+func (c Games) List() []gateway.Game {
+	enabled := map[string]bool{}
+	// A node without a replica cannot tell; the shard decides at every round.
+	unknown := len(c.Replicas) == 0
+	for _, s := range c.Config.Votes() {
+		c.Replicas[s.ID].Group.View(func(sh *wallet.Shard) {
+			for _, g := range sh.Games() {
+				enabled[g.Game] = enabled[g.Game] || g.Enabled
+			}
+		})
+	}
+	state := c.Registry.State()
+	var list []gateway.Game
+	known := map[string]bool{}
+	for _, want := range state.AllDesired() {
+		b := want.Live
+		if b == nil {
+			b = want.Canary
+		}
+		if b == nil {
+			continue
+		}
+		known[want.Game] = true
+		g := gateway.Game{ID: want.Game, Version: b.Version, Digest: b.Digest.String(), Modes: listedModes(b.Modes), Enabled: enabled[want.Game] || unknown && want.Enabled}
+		if loaded := c.Releases.Game(b.Digest); loaded != nil {
+			g.Manifest = loaded.Manifest()
+		}
+		list = append(list, g)
+	}
+	for _, m := range c.Modules {
+		man := m.Manifest()
+		if known[man.ID] {
+			continue
+		}
+		list = append(list, gateway.Game{
+			ID: man.ID, Version: man.Release, Digest: wallet.Hash(m.Digest()).String(), Modes: listedModes(registry.Declared(man).Modes),
+			Enabled: unknown || enabled[man.ID], Manifest: man,
+		})
+	}
+	return list
+}
+
+func listedModes(modes []registry.Mode) (list []gateway.Mode) {
+	for _, m := range modes {
+		list = append(list, gateway.Mode{Name: m.Name, CostX100: uint32(m.CostX100), RTP: m.RTP, MaxWinX: uint64(m.MaxWinX)})
+	}
+	return list
+}
+
+// StakeLimits gives the greatest stakes by currency and brand as the ledger has them.
+func StakeLimits(configured config.Limits) []wallet.StakeLimit {
+	var limits []wallet.StakeLimit
+	for _, s := range configured.StakeLimits() {
+		limits = append(limits, wallet.StakeLimit{Operator: s.Operator, Currency: s.Currency, MaxStakeMinor: s.MaxStakeMinor})
+	}
+	return limits
+}
+
+// Bootstrap lists the operators and games a shard lacks. What is there already
+// is never changed by a restart: later changes are operators' entries.
+func (c Games) Bootstrap(s *wallet.Shard) []wallet.Op {
+	meta := wallet.Meta{Actor: c.Config.Node, Reason: "bootstrap"}
+	var ops []wallet.Op
+	for _, o := range c.Config.Operators {
+		if _, ok := s.OperatorProfile(o.ID); !ok {
+			ops = append(ops, &wallet.Operator{
+				Meta: meta, Operator: o.ID, Jurisdiction: o.Jurisdiction, MinCycleMS: o.MinCycleMS, SecondApprover: o.SecondApprover,
+			})
+		}
+	}
+	present := map[string]bool{}
+	for _, g := range s.Games() {
+		present[g.Game] = true
+	}
+	for _, m := range c.Modules {
+		if !present[m.Manifest().ID] {
+			entry := rounds.Catalogue(m, c.Config.Limits.MaxStakeMinor)
+			entry.Meta = meta
+			ops = append(ops, entry)
+		}
+	}
+	return ops
+}
+
+// OpenModule reads a module that players may have.
+func (c Games) OpenModule(text string) ([]byte, error) {
+	digest, err := blobs.ParseDigest(text)
+	if err != nil {
+		return nil, api.Refuse("invalid", "%s", err)
+	}
+	open := c.Config.Browser.OpenGames
+	module, ok := c.Releases.Game(digest).(*gamelogic.Module)
+	if !ok || !slices.Contains(open, "*") && !slices.Contains(open, module.Manifest().ID) {
+		return nil, api.Refuse("unknown_blob", "no module %s is open to players", digest)
+	}
+	return c.Blobs.Read(digest)
+}

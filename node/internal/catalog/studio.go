@@ -1,0 +1,253 @@
+package catalog
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"slices"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/internal/tally"
+	"github.com/edgereel/edgereel/node/push"
+	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/node/releases"
+	"github.com/edgereel/edgereel/storage/blobs"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// StudioService answers StudioService on this node, whichever it is: operations
+// go to the registry's leader, blobs come from whoever has them.
+type StudioService struct {
+	*push.Service // takes modules in
+
+	Registry     *registry.Service
+	Releases     *releases.Service
+	Blobs        *blobs.Store
+	Tallies      *Tallies
+	Distribution Distribution
+	Log          *slog.Logger
+}
+
+var _ edgereelv1connect.StudioServiceHandler = (*StudioService)(nil)
+
+// blobChunkBytes is what one answer carries of a document.
+const blobChunkBytes = 512 << 10
+
+// Push checks an uploaded module and records it as a release.
+func (s *StudioService) Push(ctx context.Context, req *edgereelv1.PushRequest, stream edgereelv1connect.StudioServicePushServerStream) error {
+	s.Registry.CatchUp(ctx) // a key that was just added signs
+	return s.Service.Push(ctx, req, stream)
+}
+
+// submit has the registry decide and gives its answer the form of the API.
+func (s *StudioService) submit(ctx context.Context, op registry.Op) error {
+	if registry.OfMachine(op.Person) {
+		return api.RefuseWithHint("invalid", "Name the person who asks for it.", "%q is a name that only the cluster itself acts under", op.Person)
+	}
+	_, err := s.Registry.Submit(ctx, op)
+	var refusal *registry.Refusal
+	var undecided *registry.Error
+	switch {
+	case err == nil:
+		return nil
+	case errors.As(err, &refusal) && refusal.Code == registry.CodeInvalid:
+		return api.RefuseWithHint("invalid", refusal.Hint, "%s", refusal.Text)
+	case refusal != nil:
+		return api.RefuseByRegistry(string(refusal.Code), refusal.Hint, refusal.Text)
+	case errors.As(err, &undecided) && undecided.Effect == wallet.NotAppliedRetryable:
+		s.Log.WarnContext(ctx, "registry operation not decided", "error", err)
+		return api.Refuse("registry_unavailable", "the registry has no leader that this node can reach")
+	}
+	s.Log.WarnContext(ctx, "registry operation undecided", "error", err)
+	return api.Refuse("registry_undecided", "the registry did not say what became of the request")
+}
+
+// AddStudioKey registers a studio's signing key.
+func (s *StudioService) AddStudioKey(ctx context.Context, req *edgereelv1.AddStudioKeyRequest) (*edgereelv1.AddStudioKeyResponse, error) {
+	err := s.submit(ctx, registry.Op{
+		Person: req.GetPerson(), Reason: req.GetReason(), AddKey: &registry.AddKey{Studio: req.GetStudio(), PublicKey: req.GetPublicKey()},
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &edgereelv1.AddStudioKeyResponse{Studio: studioMessage(s.Registry.State().Studio(req.GetStudio()))}, nil
+}
+
+// RevokeStudioKey revokes a studio's signing key.
+func (s *StudioService) RevokeStudioKey(ctx context.Context, req *edgereelv1.RevokeStudioKeyRequest) (*edgereelv1.RevokeStudioKeyResponse, error) {
+	err := s.submit(ctx, registry.Op{
+		Person: req.GetPerson(), Reason: req.GetReason(), RevokeKey: &registry.RevokeKey{Studio: req.GetStudio(), KeyID: req.GetKeyId()},
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &edgereelv1.RevokeStudioKeyResponse{Studio: studioMessage(s.Registry.State().Studio(req.GetStudio()))}, nil
+}
+
+// latest is the registry with all that was acknowledged before.
+func (s *StudioService) latest(ctx context.Context) *registry.State {
+	s.Registry.CatchUp(ctx)
+	return s.Registry.State()
+}
+
+// ListStudios returns all studios with their keys.
+func (s *StudioService) ListStudios(ctx context.Context, _ *edgereelv1.ListStudiosRequest) (*edgereelv1.ListStudiosResponse, error) {
+	res := &edgereelv1.ListStudiosResponse{}
+	for _, st := range s.latest(ctx).Studios() {
+		res.Studios = append(res.Studios, studioMessage(st))
+	}
+	return res, nil
+}
+
+func studioMessage(st *registry.Studio) *edgereelv1.Studio {
+	if st == nil {
+		return nil
+	}
+	m := &edgereelv1.Studio{Studio: st.Name}
+	for _, k := range st.Keys {
+		state := "active"
+		if k.Revoked {
+			state = "revoked"
+		}
+		m.Keys = append(m.Keys, &edgereelv1.StudioKey{
+			KeyId: k.ID, PublicKey: k.PublicKey, State: state, Reason: k.Reason, AddedAtMs: k.AddedMS, RevokedAtMs: k.RevokedMS,
+		})
+	}
+	return m
+}
+
+// ListReleases returns the releases of one game, or of all games.
+func (s *StudioService) ListReleases(ctx context.Context, req *edgereelv1.ListReleasesRequest) (*edgereelv1.ListReleasesResponse, error) {
+	state := s.latest(ctx)
+	res := &edgereelv1.ListReleasesResponse{RegistrySeq: state.Seq()}
+	if game := req.GetGame(); game != "" && state.Game(game) == nil {
+		return nil, unknownRelease(game, "")
+	}
+	for _, r := range state.Releases(req.GetGame()) {
+		res.Releases = append(res.Releases, push.Message(r, state.Seq()))
+	}
+	return res, nil
+}
+
+func unknownRelease(game, version string) error {
+	code, what := registry.CodeUnknownGame, fmt.Sprintf("there is no release of a game %q", game)
+	if version != "" {
+		code, what = registry.CodeUnknownVersion, fmt.Sprintf("there is no release %q of a game %q", version, game)
+	}
+	return api.RefuseWithHint(string(code), "List the releases.", "%s", what)
+}
+
+// GetRelease tells of one release, and what each shard runs of its game.
+func (s *StudioService) GetRelease(ctx context.Context, req *edgereelv1.GetReleaseRequest) (*edgereelv1.GetReleaseResponse, error) {
+	state := s.latest(ctx)
+	r := state.Release(req.GetGame(), req.GetVersion())
+	if r == nil {
+		return nil, unknownRelease(req.GetGame(), req.GetVersion())
+	}
+	shards, silent := releasesIn(s.Tallies.Tallies(ctx, req.GetGame()), req.GetGame(), s.Tallies.Config.Shards)
+	return &edgereelv1.GetReleaseResponse{Release: push.Message(r, state.Seq()), Shards: shards, SilentShards: silent}, nil
+}
+
+// releasesIn lists what each shard runs. Once any shard has the game, one whose leader
+// answers without it is listed as running nothing, so that `promote --wait` waits for it.
+// A shard for which nobody answers is silent.
+func releasesIn(replies []*edgereelv1.TalliesReply, game string, shards []config.Shard) (list []*edgereelv1.ShardRelease, silent []uint32) {
+	newest := tally.Newest{}
+	var answered []uint32
+	for _, reply := range replies {
+		answered = append(answered, reply.GetLedShards()...)
+		newest.Take(reply, game)
+	}
+	for _, t := range newest {
+		list = append(list, t.GetRelease())
+	}
+	for _, shard := range shards {
+		switch {
+		case newest[shard.ID] != nil:
+		case !slices.Contains(answered, shard.ID):
+			silent = append(silent, shard.ID)
+		case len(newest) > 0:
+			list = append(list, &edgereelv1.ShardRelease{Shard: shard.ID})
+		}
+	}
+	slices.SortFunc(list, func(a, b *edgereelv1.ShardRelease) int { return cmp.Compare(a.GetShard(), b.GetShard()) })
+	slices.Sort(silent)
+	return list, silent
+}
+
+// GetBlob reads a document of a recorded release. Modules are their studios'
+// own and are not given out.
+func (s *StudioService) GetBlob(ctx context.Context, req *edgereelv1.GetBlobRequest) (*edgereelv1.GetBlobResponse, error) {
+	digest, err := blobs.ParseDigest(req.GetDigest())
+	if err != nil {
+		return nil, api.Refuse("invalid", "%s", err.Error())
+	}
+	if !isDocument(s.Registry.State(), registry.Digest(digest)) && !isDocument(s.latest(ctx), registry.Digest(digest)) {
+		return nil, api.Refuse("unknown_blob", "no release has a document %s", digest)
+	}
+	if err := s.Releases.Ensure(ctx, digest); err != nil {
+		s.Log.WarnContext(ctx, "a document is not here", "digest", digest.String(), "error", err)
+		return nil, api.Refuse("blob_unavailable", "no node that is up has the document %s", digest)
+	}
+	data, size, err := readChunk(s.Blobs, digest, req.GetOffset())
+	if err != nil {
+		return nil, err
+	}
+	return &edgereelv1.GetBlobResponse{Data: data, Size: uint64(size)}, nil
+}
+
+func readChunk(store *blobs.Store, digest blobs.Digest, offset uint64) (data []byte, size int64, err error) {
+	f, err := store.Open(digest)
+	if err != nil {
+		return nil, 0, err
+	}
+	defer func() { err = errors.Join(err, f.Close()) }()
+	info, err := f.Stat()
+	if err != nil {
+		return nil, 0, fmt.Errorf("read a document: %w", err)
+	}
+	size = info.Size()
+	if offset > uint64(size) {
+		return nil, 0, api.RefuseWithHint("invalid", "Begin at 0.", "offset %d lies behind the %d bytes of the document", offset, size)
+	}
+	data, err = io.ReadAll(io.NewSectionReader(f, int64(offset), blobChunkBytes))
+	if err != nil {
+		return nil, 0, fmt.Errorf("read a document: %w", err)
+	}
+	return data, size, nil
+}
+
+func isDocument(state *registry.State, d registry.Digest) bool {
+	return slices.ContainsFunc(state.Releases(""), func(r *registry.Release) bool {
+		return d == r.Envelope || d == r.ParSheet || d == r.Report
+	})
+}
+
+// MoveRelease takes a release one step on, or back.
+func (s *StudioService) MoveRelease(ctx context.Context, req *edgereelv1.MoveReleaseRequest) (*edgereelv1.MoveReleaseResponse, error) {
+	to := registry.Phase(req.GetTo())
+	if r := s.latest(ctx).Release(req.GetGame(), req.GetVersion()); r != nil && r.Phase == registry.Approved && (to == registry.Canary || to == registry.Live) {
+		if err := s.Distribution.awaitModule(ctx, r); err != nil {
+			return nil, err
+		}
+	}
+	err := s.submit(ctx, registry.Op{
+		Person: req.GetPerson(), Reason: req.GetReason(),
+		Move: &registry.Move{Game: req.GetGame(), Version: req.GetVersion(), To: to, ShareX10000: req.GetShareX10000()},
+	})
+	if err != nil {
+		return nil, err
+	}
+	state := s.Registry.State()
+	r := state.Release(req.GetGame(), req.GetVersion())
+	if r == nil {
+		return nil, unknownRelease(req.GetGame(), req.GetVersion())
+	}
+	return &edgereelv1.MoveReleaseResponse{Release: push.Message(r, state.Seq())}, nil
+}

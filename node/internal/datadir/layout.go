@@ -1,0 +1,7 @@
+package datadir
+
+// Subdirectories of the data directory.
+const (
+	BlobsDir    = "blobs"
+	CompiledDir = "compiled"
+)

@@ -1,0 +1,69 @@
+package members
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/edgereel/edgereel/internal/voters"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/membership"
+)
+
+// AllGroups treats all shards and the registry as one membership.
+type AllGroups struct{ Service *Service }
+
+// groups has the registry last, as shard 0: its leader is the one that admits nodes.
+func (g AllGroups) groups() (all []config.Shard) {
+	ro := g.Service.Roster
+	for _, s := range ro.Config.Shards {
+		all = append(all, config.Shard{ID: s.ID, Voters: ro.VotersOf(s.ID, s.Voters)})
+	}
+	return append(all, config.Shard{Voters: ro.RegistryVoters()})
+}
+
+// Voters returns the nodes that vote in at least one group.
+func (g AllGroups) Voters() (nodes []string) {
+	for _, group := range g.groups() {
+		nodes = append(nodes, group.Voters...)
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
+}
+
+// Alive returns the nodes that gossip reports as alive, including this one.
+func (g AllGroups) Alive() (alive []config.Peer) {
+	for _, m := range g.Service.Roster.Gossip.Members() {
+		if m.State == membership.StateAlive {
+			alive = append(alive, config.Peer{Node: m.Node, Region: m.Region, Mesh: m.Mesh, Public: m.Public})
+		}
+	}
+	return alive
+}
+
+// Admit adds node to the groups without waiting for it to catch up, and reports whether it
+// now votes in all of them. If replaces is not empty, that node is removed from each group.
+func (g AllGroups) Admit(ctx context.Context, node, replaces string) (bool, error) {
+	change := voters.Changer{Cluster: g.Service}
+	for _, group := range g.groups() {
+		if _, err := change.Add(ctx, group.ID, node, replaces); errors.Is(err, voters.ErrCatchingUp) {
+			return false, nil
+		} else if err != nil {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// Expel removes node from all groups. Only the groups in which it votes have to respond.
+func (g AllGroups) Expel(ctx context.Context, node string) error {
+	change := voters.Changer{Cluster: g.Service}
+	for _, group := range g.groups() {
+		if !slices.Contains(group.Voters, node) {
+			_ = change.RemoveNonVoter(ctx, group.ID, node)
+		} else if _, err := change.Remove(ctx, group.ID, node); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,37 @@
+package members
+
+import (
+	"slices"
+
+	"github.com/edgereel/edgereel/node/membership"
+)
+
+// QuorumWithoutSelf says whether each group in which this node votes has a majority without it.
+func (ro *Roster) QuorumWithoutSelf() bool {
+	voters := map[uint32][]string{}
+	if ro.RegistryLog != nil {
+		voters[0] = ro.RegistryLog.Voters()
+	}
+	for _, shard := range ro.healthyShards() {
+		voters[shard] = ro.Replicas[shard].Group.Voters()
+	}
+	return othersHaveQuorum(voters, ro.Gossip.Members())
+}
+
+// othersHaveQuorum says whether the other members make a majority of each group's voters.
+// Group 0 is the registry.
+func othersHaveQuorum(voters map[uint32][]string, members []membership.Member) bool {
+	for group, names := range voters {
+		healthy := 0
+		for _, m := range members {
+			up := !m.Self && m.State == membership.StateAlive && !m.Draining
+			if up && slices.Contains(names, m.Node) && (group == 0 || slices.Contains(m.Keeps, group)) {
+				healthy++
+			}
+		}
+		if 2*healthy <= len(names) {
+			return false
+		}
+	}
+	return true
+}

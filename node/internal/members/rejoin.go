@@ -1,0 +1,80 @@
+package members
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/replica"
+	"github.com/edgereel/edgereel/internal/voters"
+	"github.com/edgereel/edgereel/node/internal/meshcall"
+)
+
+// MethodMember is the mesh call by which a node asks a group's leader whether it belongs
+// to the group. The question is the shard's number, the answer one byte, 1 for yes.
+const MethodMember = "member"
+
+// ServeMember tells a node whether it belongs to a group that this one leads.
+func (ro *Roster) ServeMember(peer string, body []byte) ([]byte, error) {
+	if len(body) < 4 {
+		return nil, errors.New("the question is cut off")
+	}
+	members, _, err := ro.membersOf(binary.BigEndian.Uint32(body))
+	if err != nil {
+		return nil, err
+	}
+	if has, err := members.Has(peer); !has {
+		return []byte{0}, err
+	}
+	return []byte{1}, nil
+}
+
+var _ replica.Cluster = (*Service)(nil)
+
+// IsMember asks the leader whether this node is a member of the group.
+func (c *Service) IsMember(ctx context.Context, leader string, group uint32) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, operateTimeout)
+	defer cancel()
+	reply, err := c.Mesh.Call(ctx, leader, MethodMember, binary.BigEndian.AppendUint32(nil, group))
+	switch {
+	case meshcall.OlderBuild(err):
+		return true, nil // an older release does not implement the check
+	case err != nil:
+		return false, fmt.Errorf("ask the group's leader %q: %w", leader, err)
+	}
+	return len(reply) == 1 && reply[0] == 1, nil
+}
+
+// Leaders returns the nodes that may be the group's leader. An empty replica hears from no
+// leader until its predecessor has been removed. Gossip names the leaders of shards but not
+// that of the registry, so for the registry Leaders falls back to all other voters.
+func (c *Service) Leaders(group uint32) []string {
+	if leader := c.Roster.LeaderOf(group); leader != "" {
+		return []string{leader}
+	}
+	if group != voters.Registry {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(c.Roster.Registry.Presumed()), func(node string) bool { return node == c.Config.Node })
+}
+
+// At returns a client that sends membership changes to the given node.
+func (c *Service) At(leader string) voters.Cluster { return leaderClient{c, leader} }
+
+type leaderClient struct {
+	service *Service
+	node    string
+}
+
+func (l leaderClient) AddVoter(ctx context.Context, req *edgereelv1.AddVoterRequest) (*edgereelv1.AddVoterResponse, error) {
+	res := &edgereelv1.AddVoterResponse{}
+	return res, l.service.operateAt(ctx, l.node, req, res)
+}
+
+func (l leaderClient) RemoveVoter(ctx context.Context, req *edgereelv1.RemoveVoterRequest) (*edgereelv1.RemoveVoterResponse, error) {
+	res := &edgereelv1.RemoveVoterResponse{}
+	return res, l.service.operateAt(ctx, l.node, req, res)
+}

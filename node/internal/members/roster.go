@@ -1,0 +1,224 @@
+package members
+
+import (
+	"log/slog"
+	"slices"
+	"sync"
+
+	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/consensus/plain"
+	"github.com/edgereel/edgereel/internal/replica"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/membership"
+	"github.com/edgereel/edgereel/node/registry"
+)
+
+// RosterConfig lists the sources of a Roster.
+type RosterConfig struct {
+	Config      *config.Config
+	Gossip      *membership.Membership
+	Replicas    replica.Set
+	Registry    *registry.Service
+	RegistryLog *plain.Group // nil without a vote there
+	Log         *slog.Logger
+}
+
+// Roster reports the leader and the voters of each group. It prefers this node's replicas,
+// then gossip, then the configuration. It also gossips which shards this node stores and
+// leads. mu guards the fields below it.
+type Roster struct {
+	RosterConfig
+
+	mu  sync.Mutex
+	led map[uint32]bool
+	// stopped are the shards whose replica here was found to differ, troubles what
+	// operators should know of the replicas.
+	stopped  map[uint32]bool
+	troubles map[uint32]string
+}
+
+// NewRoster returns a roster in which all local replicas are healthy.
+func NewRoster(cfg RosterConfig) *Roster {
+	return &Roster{RosterConfig: cfg, led: map[uint32]bool{}, stopped: map[uint32]bool{}, troubles: map[uint32]string{}}
+}
+
+// LeaderOf is the node that leads a group as far as this one knows, "" for none.
+func (ro *Roster) LeaderOf(shard uint32) string {
+	if shard == 0 {
+		return ro.Registry.Leader()
+	}
+	if r := ro.Replicas[shard]; r != nil {
+		if at := r.Group.Leader(); at != "" {
+			return at
+		}
+	}
+	return ro.GossipedLeader(shard)
+}
+
+// GossipedLeader is a hint where this node has no replica.
+func (ro *Roster) GossipedLeader(shard uint32) string {
+	for _, m := range ro.Gossip.Members() {
+		if m.State == membership.StateAlive && slices.Contains(m.Leads, shard) {
+			return m.Node
+		}
+	}
+	return ""
+}
+
+// VotersOf lists who votes in a shard: by this node's replica, or else the nodes
+// that say they keep one, the healthiest first, or else those of the configuration.
+func (ro *Roster) VotersOf(shard uint32, configured []string) []string {
+	if r := ro.Replicas[shard]; r != nil && !ro.IsStopped(shard) {
+		if voters := r.Group.Voters(); len(voters) > 0 {
+			return voters
+		}
+	}
+	var keepers []string
+	members := ro.Gossip.Members()
+	for _, m := range members {
+		if m.State == membership.StateAlive && slices.Contains(m.Keeps, shard) {
+			keepers = append(keepers, m.Node)
+		}
+	}
+	if len(keepers) > 0 {
+		return healthiestFirst(keepers, members)
+	}
+	return configured
+}
+
+// RegistryVoters lists who votes in the registry as far as this node knows.
+func (ro *Roster) RegistryVoters() []string {
+	if ro.RegistryLog != nil {
+		if voters := ro.RegistryLog.Voters(); len(voters) > 0 {
+			return voters
+		}
+	}
+	return ro.Registry.Presumed()
+}
+
+func (ro *Roster) membersOf(shard uint32) (*consensus.Members, func() []string, error) {
+	switch r := ro.Replicas[shard]; {
+	case shard == 0 && ro.RegistryLog != nil:
+		return ro.RegistryLog.Members(), ro.RegistryLog.Voters, nil
+	case r != nil:
+		return r.Group.Members(), r.Group.Voters, nil
+	}
+	return nil, nil, api.Refuse("not_leader", "this node has no replica of the group")
+}
+
+// AlivePeers lists the other nodes that are alive, the healthiest first.
+func (ro *Roster) AlivePeers() []string {
+	var alive []string
+	members := ro.Gossip.Members()
+	for _, m := range members {
+		if !m.Self && m.State == membership.StateAlive {
+			alive = append(alive, m.Node)
+		}
+	}
+	return healthiestFirst(alive, members)
+}
+
+// HomeOf picks the voter that is to lead a shard: one in its home region, this
+// node before others, so that leadership does not move within the region.
+func (ro *Roster) HomeOf(region string) func(voters []string) string {
+	return func(voters []string) string {
+		home := ""
+		for _, v := range voters {
+			switch {
+			case ro.regionOf(v) != region:
+			case v == ro.Config.Node:
+				return v
+			case home == "":
+				home = v
+			}
+		}
+		return home
+	}
+}
+
+// regionOf is a node's region by the address book, or as gossip tells it.
+func (ro *Roster) regionOf(node string) string {
+	if p, ok := ro.Config.Peer(node); ok {
+		return p.Region
+	}
+	m, _ := ro.Gossip.Member(node)
+	return m.Region
+}
+
+// SetLeading keeps the gossiped list of led shards up to date.
+func (ro *Roster) SetLeading(shard uint32, leads bool) {
+	ro.mu.Lock()
+	ro.led[shard] = leads
+	var led []uint32
+	for id, yes := range ro.led {
+		if yes {
+			led = append(led, id)
+		}
+	}
+	ro.mu.Unlock()
+	slices.Sort(led)
+	if err := ro.Gossip.UpdateMeta(func(s *membership.Status) { s.Leads = led }); err != nil {
+		ro.Log.Warn("led shards not gossiped", "error", err)
+	}
+}
+
+// healthyShards lists the shards that this node has a sound replica of.
+func (ro *Roster) healthyShards() (shards []uint32) {
+	for _, s := range ro.Config.Votes() {
+		if !ro.IsStopped(s.ID) {
+			shards = append(shards, s.ID)
+		}
+	}
+	slices.Sort(shards)
+	return shards
+}
+
+// SetTrouble sets the text that Trouble returns.
+func (ro *Roster) SetTrouble(shard uint32, text string) {
+	ro.mu.Lock()
+	defer ro.mu.Unlock()
+	ro.troubles[shard] = text
+}
+
+// Trouble is what keeps this node's replica of a shard from doing its part, "" for
+// nothing.
+func (ro *Roster) Trouble(shard uint32) string {
+	ro.mu.Lock()
+	defer ro.mu.Unlock()
+	return ro.troubles[shard]
+}
+
+// IsStopped says whether this node's replica of a shard was found to differ.
+func (ro *Roster) IsStopped(shard uint32) bool {
+	ro.mu.Lock()
+	defer ro.mu.Unlock()
+	return ro.stopped[shard]
+}
+
+// MarkStopped notes that this node's replica of a shard differs.
+func (ro *Roster) MarkStopped(shard uint32) {
+	ro.mu.Lock()
+	defer ro.mu.Unlock()
+	ro.stopped[shard] = true
+}
+
+// GossipReplicas gossips which shards this node has a sound replica of.
+func (ro *Roster) GossipReplicas() {
+	if err := ro.Gossip.UpdateMeta(func(s *membership.Status) { s.Keeps = ro.healthyShards() }); err != nil {
+		ro.Log.Warn("kept shards not gossiped", "error", err)
+	}
+}
+
+// PresumedVoters are the registry's as far as a node can tell without its log: the founders
+// and the live voters that came later, but none that was revoked. The healthiest is first.
+func PresumedVoters(cfg *config.Config, members []membership.Member, revoked func(node string) bool) []string {
+	voters := slices.Clone(cfg.Registry.Voters)
+	for _, m := range members {
+		founder := slices.Contains(voters, m.Node) || slices.ContainsFunc(cfg.Shards, func(s config.Shard) bool { return slices.Contains(s.Voters, m.Node) })
+		if !founder && !m.Self && m.State == membership.StateAlive && slices.Contains(m.Roles, string(config.RoleVoter)) {
+			voters = append(voters, m.Node)
+		}
+	}
+	return healthiestFirst(slices.DeleteFunc(voters, revoked), members)
+}

@@ -1,0 +1,36 @@
+package monitor
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/replica"
+)
+
+// Ready returns nil if a replica can serve: it has not diverged, knows a leader and has
+// applied most of its log.
+func Ready(r *replica.Replica, roster Roster) error {
+	if roster.IsStopped(r.Shard) {
+		return errors.New(roster.Trouble(r.Shard))
+	}
+	return checkReplica(r.Group.Status())
+}
+
+// checkReplica says what keeps a replica from serving. It measures by the end of the log:
+// after a start nobody has said yet how much of it is committed, and a replica that has
+// to apply it all gives no vote meanwhile.
+func checkReplica(st consensus.Status) error {
+	switch {
+	case st.Leader == "":
+		return errors.New("no leader is known")
+	case st.Head.Epoch == 0:
+		return errors.New("the shard is not founded yet")
+	case st.LastIndex > st.AppliedIndex+maxReadyLag:
+		return fmt.Errorf("%d entries behind", st.LastIndex-st.AppliedIndex)
+	}
+	return nil
+}
+
+// maxReadyLag is how many entries a ready replica may be behind.
+const maxReadyLag = 1000

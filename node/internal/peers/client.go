@@ -1,0 +1,111 @@
+package peers
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/reach"
+	"github.com/edgereel/edgereel/node/internal/meshcall"
+	"github.com/edgereel/edgereel/node/membership"
+	"github.com/edgereel/edgereel/transport"
+)
+
+// WireVersion is the version of the protobuf messages between nodes.
+const WireVersion = 1
+
+// MethodClock is the mesh call that returns a node's wall clock and ledger version.
+const MethodClock = reach.MethodClock
+
+// Client asks other nodes what a replica needs of them outside of Raft.
+type Client struct {
+	Node   string
+	RPC    *transport.RPC
+	Now    func() time.Time
+	Gossip *membership.Membership
+	// MaxVersion returns the highest ledger version that this node agrees to.
+	MaxVersion func() uint8
+}
+
+var _ consensus.Peers = (*Client)(nil)
+
+// Clocks reads the wall clocks of a majority of the voters, this node's first.
+func (p *Client) Clocks(ctx context.Context, voters []string) ([]int64, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	var calls sync.WaitGroup
+	defer calls.Wait()
+	defer cancel()
+	answers := make(chan int64, len(voters))
+	asked := 0
+	for _, v := range voters {
+		if v == p.Node {
+			continue
+		}
+		asked++
+		calls.Go(func() {
+			ms, err := p.clock(ctx, v)
+			if err != nil {
+				ms = 0
+			}
+			answers <- ms
+		})
+	}
+	readings := []int64{p.Now().UnixMilli()}
+	for range asked {
+		if len(readings) > len(voters)/2 {
+			break
+		}
+		if ms := <-answers; ms != 0 {
+			readings = append(readings, ms)
+		}
+	}
+	if len(readings) <= len(voters)/2 {
+		return nil, fmt.Errorf("only %d of %d voters told their clock", len(readings), len(voters))
+	}
+	return readings, nil
+}
+
+func (p *Client) clock(ctx context.Context, node string) (int64, error) {
+	var reply edgereelv1.ClockReply
+	if err := meshcall.Ask(ctx, p.RPC, node, MethodClock, &edgereelv1.ClockRequest{Version: WireVersion}, &reply); err != nil {
+		return 0, err
+	}
+	return reply.GetUnixMs(), nil
+}
+
+// LedgerVersion asks a node for the newest version of the ledger that both it and this
+// node agree to.
+func (p *Client) LedgerVersion(ctx context.Context, node string) (uint8, error) {
+	var reply edgereelv1.ClockReply
+	if err := meshcall.Ask(ctx, p.RPC, node, MethodClock, &edgereelv1.ClockRequest{Version: WireVersion}, &reply); err != nil {
+		return 0, err
+	}
+	// A build that does not say knows the first one.
+	return uint8(min(max(reply.GetLedgerVersion(), 1), uint32(p.MaxVersion()))), nil
+}
+
+// Healthy tells for how long a node has been alive without a break, 0 where others should
+// lead.
+func (p *Client) Healthy(node string) time.Duration {
+	m, ok := p.Gossip.Member(node)
+	if !ok || m.Short || !p.Up(node) {
+		return 0
+	}
+	return p.Now().Sub(m.Since)
+}
+
+// Up says whether a node is there to stay: it votes then, whatever room its disk has.
+func (p *Client) Up(node string) bool {
+	m, ok := p.Gossip.Member(node)
+	return ok && m.State == membership.StateAlive && !m.Draining
+}
+
+// ServeClock handles MethodClock.
+func (p *Client) ServeClock() ([]byte, error) {
+	return proto.Marshal(&edgereelv1.ClockReply{Version: WireVersion, UnixMs: p.Now().UnixMilli(), LedgerVersion: uint32(p.MaxVersion())})
+}

@@ -1,0 +1,18 @@
+package repair
+
+import "testing"
+
+func TestRoom_DownloadsStopAtReserve(t *testing.T) {
+	const segmentBytes = 2 << 20
+	for diskBytes, reserveBytes := range map[uint64]uint64{500 << 20: 10 << 20, 1 << 40: 256 << 20} {
+		freeBytes := reserveBytes + segmentBytes
+		r := &Disk{FreeBytes: func(string) (uint64, uint64, error) { return freeBytes, diskBytes, nil }}
+		if err := r.AllowSegment(segmentBytes); err != nil {
+			t.Errorf("disk of %d bytes: a segment that fits is refused: %v", diskBytes, err)
+		}
+		freeBytes--
+		if r.AllowSegment(segmentBytes) == nil {
+			t.Errorf("disk of %d bytes: a segment may use the reserve", diskBytes)
+		}
+	}
+}

@@ -1,0 +1,62 @@
+package repair
+
+import (
+	"log/slog"
+	"os"
+	"slices"
+
+	"github.com/edgereel/edgereel/internal/replica"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/internal/datadir"
+	"github.com/edgereel/edgereel/storage"
+)
+
+// OpenStore opens the data folder's store. Where it is damaged and the others can do
+// without this node, the node comes back as a new member of its groups.
+func OpenStore(node *config.Config, cfg storage.Config, placement datadir.Placement, log *slog.Logger) (*storage.Store, error) {
+	if !storage.BegunAnew(cfg.Dir) {
+		store, err := storage.Open(cfg)
+		if !storage.IsDamage(err) || !nodeReplaceable(node) || cfg.LogFS != nil {
+			return store, err
+		}
+		log.Error("the data folder is damaged: this node takes what it had from the others", "error", err)
+	}
+	// The new store is prepared for the configured shards, so those must be the right ones.
+	if _, err := datadir.CheckPlacement(cfg.Dir, placement, log); err != nil {
+		return nil, err
+	}
+	store, kept, err := storage.OpenAnew(cfg, func(store *storage.Store) error { return markForRejoin(node, store) })
+	if err == nil && kept != "" {
+		log.Warn("the damaged files are kept: remove them once this node votes again", "folder", kept)
+	}
+	return store, err
+}
+
+// nodeReplaceable says whether each group of a node has a majority without it.
+func nodeReplaceable(cfg *config.Config) bool {
+	for _, s := range cfg.Votes() {
+		if !replica.Replaceable(s.Join, s.Voters) {
+			return false
+		}
+	}
+	r := cfg.Registry
+	return !slices.Contains(r.Voters, cfg.Node) || replica.Replaceable(r.Join, r.Voters)
+}
+
+// markForRejoin writes into a new store that the others have yet to forget this node. Its
+// journals are whatever copy the old store had last.
+func markForRejoin(cfg *config.Config, store *storage.Store) error {
+	st := replica.Rejoining(0)
+	for _, s := range cfg.Votes() {
+		mine := st
+		for c := uint32(1); c <= replica.MaxCopy; c++ {
+			if _, err := os.Stat(store.JournalDir(replica.Rejoining(c).StoreID(s.ID))); err == nil {
+				mine.Copy = c
+			}
+		}
+		if err := mine.Save(store, s.ID); err != nil {
+			return err
+		}
+	}
+	return st.Save(store, replica.RegistryGroup)
+}

@@ -1,0 +1,187 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/edgereel/edgereel/consensus/plain"
+	"github.com/edgereel/edgereel/gamelogic"
+	"github.com/edgereel/edgereel/internal/replica"
+	"github.com/edgereel/edgereel/node/canary"
+	"github.com/edgereel/edgereel/node/internal/catalog"
+	"github.com/edgereel/edgereel/node/internal/datadir"
+	"github.com/edgereel/edgereel/node/internal/members"
+	"github.com/edgereel/edgereel/node/internal/peers"
+	"github.com/edgereel/edgereel/node/push"
+	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/node/releases"
+	"github.com/edgereel/edgereel/node/telemetry"
+	"github.com/edgereel/edgereel/storage/blobs"
+	"github.com/edgereel/edgereel/transport"
+)
+
+// Raft settings of the registry, which changes a few times an hour.
+const (
+	registrySnapshotEntries = 256
+	registryTrailingEntries = 256
+)
+
+// startRegistry opens this node's part of the registry, and its replica where
+// it is a voter.
+func (n *Node) startRegistry() error {
+	machine := registry.NewMachine()
+	cfg := registry.Config{
+		Node: n.cfg.Node, Voters: n.cfg.Registry.Voters, Presumed: n.presumedVoters, Machine: machine, Mesh: n.rpc, Now: n.now, Rand: n.opts.Rand, Logger: n.log,
+	}
+	if n.cfg.Registry.Join || slices.Contains(cfg.Voters, n.cfg.Node) {
+		if err := n.openRegistryLog(machine); err != nil {
+			return err
+		}
+		cfg.Group, cfg.Members, cfg.LedgerVersion = n.registryLog, n.registryLog.Voters, n.peers.LedgerVersion
+	}
+	var err error
+	if n.registry, err = registry.New(cfg); err != nil {
+		return fmt.Errorf("start the registry: %w", err)
+	}
+	n.onClose("registry", n.registry.Close)
+	return nil
+}
+
+// registryHeartbeat is the shortest of the registry's group.
+const registryHeartbeat = 300 * time.Millisecond
+
+func (n *Node) openRegistryLog(machine *registry.Machine) (err error) {
+	log := n.log.With("group", replica.RegistryGroup)
+	timers := peers.Timers(&n.cfg, n.store)
+	timers.Heartbeat = max(timers.Heartbeat, registryHeartbeat)
+	timers.Election = max(timers.Election, timers.Heartbeat)
+	timers.SnapshotEntries, timers.TrailingEntries = registrySnapshotEntries, registryTrailingEntries
+	n.registryLog, n.registryAtStart, err = n.manager.OpenRegistry(n.cfg.Registry.Voters, n.cfg.Registry.Join, func() plain.Config {
+		return plain.Config{
+			Name: "registry", Node: n.cfg.Node, Timers: timers, Transport: n.raftTransport(replica.RegistryGroup), Machine: machine,
+			Healthy: n.peers.Up, Logger: log, RaftLogger: telemetry.HCLog(log, "raft"),
+		}
+	})
+	if err != nil {
+		return err
+	}
+	n.onClose("registry log", n.registryLog.Close)
+	return nil
+}
+
+func (n *Node) presumedVoters() []string {
+	return members.PresumedVoters(&n.cfg, n.gossip.Members(), n.keys.View().Out)
+}
+
+// resignRegistry gives leadership of the registry away before a planned stop.
+func (n *Node) resignRegistry(ctx context.Context) error {
+	if n.registryLog == nil {
+		return nil
+	}
+	resigned := make(chan error, 1)
+	n.wg.Go(func() { resigned <- n.registryLog.Resign() })
+	select {
+	case err := <-resigned:
+		return err
+	case <-ctx.Done():
+		return fmt.Errorf("give leadership of the registry away: %w", ctx.Err())
+	}
+}
+
+// startGames opens the store of blobs, serves it to other nodes and loads the
+// games that came with the program.
+func (n *Node) startGames() error {
+	var err error
+	n.blobs, err = blobs.Open(blobs.Config{
+		Dir: filepath.Join(n.cfg.Data, datadir.BlobsDir), MaxBytes: n.cfg.Limits.MaxBlobBytes,
+		MaxPartials: n.cfg.Limits.MaxUploads, MaxPartialBytes: n.cfg.Limits.MaxUploadBytes, Now: n.now, Logger: n.log,
+	})
+	if err != nil {
+		return fmt.Errorf("open the store of blobs: %w", err)
+	}
+	n.onClose("blobs", n.blobs.Close)
+	compiled := catalog.OpenCompileCache(filepath.Join(n.cfg.Data, datadir.CompiledDir), n.log)
+	host, err := gamelogic.NewHost(n.ctx, gamelogic.HostConfig{CompileCacheDir: compiled.Dir})
+	if err != nil {
+		return fmt.Errorf("start module host: %w", err)
+	}
+	writeChecksums := func() error {
+		if err := compiled.WriteChecksums(); err != nil {
+			n.log.Warn("the next start compiles modules anew", "error", err)
+		}
+		return nil
+	}
+	n.onClose("compiled modules", writeChecksums)
+	n.onClose("module host", host.Close)
+	bulk, err := transport.NewBulk(transport.BulkConfig{Mesh: n.mesh, Source: releases.BulkSource{Blobs: n.blobs}, Logger: n.log})
+	if err != nil {
+		return fmt.Errorf("serve blobs: %w", err)
+	}
+	var builtin []releases.Builtin
+	for _, g := range n.opts.Games {
+		builtin = append(builtin, releases.Builtin{Wasm: g.Wasm, Par: g.Par})
+	}
+	n.releases, err = releases.New(n.ctx, releases.Config{
+		Node: n.cfg.Node, Host: host, Blobs: n.blobs, Registry: n.registry, Fetch: bulk, Peers: n.roster.AlivePeers,
+		Builtin: builtin, MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Stakes: catalog.StakeLimits(n.cfg.Limits), Now: n.now, Metrics: n.tel.Metrics, Logger: n.log,
+	})
+	if err != nil {
+		return fmt.Errorf("load the games of the program: %w", err)
+	}
+	n.onClose("releases", n.releases.Close)
+	_ = writeChecksums() // a crash must not cost the program's own games
+	n.games = catalog.Games{
+		Config: &n.cfg, Replicas: n.replicas, Registry: n.registry, Releases: n.releases, Blobs: n.blobs, Modules: n.releases.Builtins(),
+	}
+	return nil
+}
+
+// startReleases begins to install and to keep the shards at the registry's word.
+func (n *Node) startReleases() {
+	var shards []releases.Shard
+	for _, s := range n.cfg.Votes() {
+		shards = append(shards, n.replicas[s.ID].Group)
+	}
+	n.releases.Start(shards)
+	// The reconcilers end before the replicas they write to.
+	n.onClose("releases of the shards", n.releases.Close)
+}
+
+// startCanary begins to watch canaries, on whichever node leads the registry.
+func (n *Node) startCanary() error {
+	if n.registryLog == nil {
+		return nil
+	}
+	watcher, err := canary.New(canary.Config{
+		Releases: catalog.CanaryReleases{Registry: n.registry, Blobs: n.blobs}, Cluster: n.tallies, Metrics: n.tel.Metrics, Now: n.now, Logger: n.log,
+	})
+	if err != nil {
+		return err
+	}
+	n.onClose("canary watcher", watcher.Close)
+	return nil
+}
+
+func (n *Node) distribution() catalog.Distribution {
+	return catalog.Distribution{Config: &n.cfg, Replicas: n.replicas, Roster: n.roster, Peers: n.peers, Releases: n.releases, Now: n.now}
+}
+
+func (n *Node) newStudioService() (*catalog.StudioService, error) {
+	gate := n.opts.Gate
+	if gate == nil {
+		gate = &push.Child{}
+	}
+	p, err := push.New(push.Config{
+		Blobs: n.blobs, Registry: n.registry, Gate: gate, FloorRTP: n.cfg.Limits.FloorRTP, MarginRTP: n.cfg.Limits.RTPMargin, AwaitMeter: n.distribution().AwaitMeter,
+		Rand: n.opts.Rand, Now: n.now, Logger: n.log,
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &catalog.StudioService{
+		Service: p, Registry: n.registry, Releases: n.releases, Blobs: n.blobs, Tallies: n.tallies, Distribution: n.distribution(), Log: n.log,
+	}, nil
+}

@@ -1,0 +1,230 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"runtime/debug"
+	"time"
+
+	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/reach"
+	"github.com/edgereel/edgereel/node/internal/catalog"
+	"github.com/edgereel/edgereel/node/internal/identity"
+	"github.com/edgereel/edgereel/node/internal/members"
+	"github.com/edgereel/edgereel/node/internal/peers"
+	"github.com/edgereel/edgereel/node/internal/repair"
+	"github.com/edgereel/edgereel/node/internal/trust"
+	"github.com/edgereel/edgereel/node/membership"
+	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/transport"
+	"github.com/edgereel/edgereel/transport/trunk"
+)
+
+// startTransport opens the endpoints: one for everything, or one for the mesh
+// and one for players.
+func (n *Node) startTransport() error {
+	n.certificates = &identity.Certificates{Config: &n.cfg, Keys: n.keys, SetCredentials: n.endpoints.setCredentials, Metrics: n.tel.Metrics, Log: n.log}
+	before := n.certificates.ReadFiles()
+	if err := errors.Join(n.keys.ReadIdentity(), n.certificates.LoadForBrowsers()); err != nil {
+		return err
+	}
+	creds := n.keys.View().Credentials
+	mesh := transport.EndpointConfig{
+		PacketConn: n.opts.Sockets.Mesh, Credentials: creds, MeshIdleTimeout: n.opts.MeshIdle, MeshKeepAlive: n.opts.MeshIdle / 4, Now: n.now, Logger: n.log,
+		OnRevoked: func() { n.fatal(transport.ErrRevoked) },
+	}
+	if n.opts.Sockets.Public != nil {
+		mesh.Accept = transport.MeshALPNs()
+	}
+	endpoint, err := n.startEndpoint("mesh", mesh)
+	if err != nil {
+		return err
+	}
+	public := endpoint
+	if n.opts.Sockets.Public != nil {
+		public, err = n.startEndpoint("public", transport.EndpointConfig{
+			PacketConn: n.opts.Sockets.Public, Credentials: creds, Accept: transport.PublicALPNs(), Now: n.now, Logger: n.log,
+		})
+		if err != nil {
+			return err
+		}
+	}
+	n.endpoints = endpoints{mesh: endpoint, public: public}
+	if n.opts.Sockets.Browser != nil {
+		n.endpoints.browser, err = n.startEndpoint("browser", transport.EndpointConfig{
+			PacketConn: n.opts.Sockets.Browser, Credentials: creds, BrowserCertificate: n.certificates.BrowserCertificate, Accept: []string{transport.ALPNH3}, Now: n.now, Logger: n.log,
+		})
+		if err != nil {
+			return err
+		}
+	}
+	n.certificates.Apply()
+	n.wg.Go(func() { n.certificates.Watch(n.ctx, before) })
+	gone := func(node string) { suspect(n.groups.Load(), node) }
+	if n.mesh, err = transport.NewMesh(transport.MeshConfig{Endpoint: endpoint, Resolve: n.resolve, OnGone: gone, UseReturnPath: true}); err != nil {
+		return err
+	}
+	n.onClose("mesh", n.mesh.Close)
+	n.wg.Go(func() { identity.WatchKeyProviders(n.ctx, n.cfg.SecretFiles, n.tel.Metrics, n.log) })
+	if n.rpc, err = transport.NewRPC(transport.RPCConfig{Mesh: n.mesh, Handler: n.servePeer, Logger: n.log}); err != nil {
+		return err
+	}
+	n.trunk, err = trunk.New(trunk.Config{
+		Endpoint: endpoint, Mesh: n.mesh, Calls: n.rpc, Handler: n.servePeer, Methods: []string{methodForward}, Logger: n.log,
+	})
+	if err != nil {
+		return err
+	}
+	n.onClose("trunks", n.trunk.Close)
+	return nil
+}
+
+type endpoints struct{ mesh, public, browser *transport.Endpoint }
+
+func (e *endpoints) setCredentials(creds *transport.Credentials) {
+	e.mesh.SetCredentials(creds)
+	if e.public != e.mesh {
+		e.public.SetCredentials(creds)
+	}
+}
+
+func (n *Node) startEndpoint(name string, cfg transport.EndpointConfig) (*transport.Endpoint, error) {
+	e, err := transport.NewEndpoint(cfg)
+	if err != nil {
+		return nil, fmt.Errorf("open %s endpoint: %w", name, err)
+	}
+	n.onClose(name+" endpoint", e.Close)
+	return e, nil
+}
+
+// runEndpoints begins to accept connections, once all handlers are in place.
+func (n *Node) runEndpoints() {
+	n.runEndpoint(n.endpoints.mesh)
+	if n.endpoints.public != n.endpoints.mesh {
+		n.runEndpoint(n.endpoints.public)
+	}
+}
+
+func (n *Node) runEndpoint(e *transport.Endpoint) {
+	n.wg.Go(func() {
+		if err := e.Run(n.ctx); err != nil && n.ctx.Err() == nil {
+			n.fatal(fmt.Errorf("accept connections: %w", err))
+		}
+	})
+}
+
+// meshIdle is how long a silent peer keeps its connections: longer than a busy
+// machine's scheduler may pause a node, because nothing waits for it (elections
+// and calls have times of their own).
+const meshIdle = 2 * time.Second
+
+// suspect tells the groups that a node's process has ended. They are nil until all are open.
+func suspect(groups *[]*consensus.Group, node string) {
+	if groups != nil {
+		for _, g := range *groups {
+			g.Suspect(node)
+		}
+	}
+}
+
+func (n *Node) startMembership() error {
+	self := n.cfg.Self()
+	advertise, err := peers.AdvertisedAddress(n.ctx, self.Mesh, net.DefaultResolver.LookupNetIP)
+	if err != nil {
+		return err
+	}
+	gossip, err := transport.NewGossip(transport.GossipConfig{Endpoint: n.endpoints.mesh, Advertise: advertise, Logger: n.log})
+	if err != nil {
+		return err
+	}
+	var join []membership.Peer
+	for _, p := range n.cfg.Peers {
+		join = append(join, membership.Peer{Node: p.Node, Mesh: p.Mesh})
+	}
+	var roles []string
+	for _, r := range n.cfg.Roles {
+		roles = append(roles, string(r))
+	}
+	started, err := membership.New(membership.Config{
+		Node: n.cfg.Node, Region: n.cfg.Region, Roles: roles, Mesh: self.Mesh, Public: self.Public, Admin: n.cfg.Addresses.Admin,
+		Build: Build(), Transport: gossip, Join: join, OnChange: n.memberChanged, ProbeInterval: n.opts.MeshIdle / 4, Now: n.now, Logger: n.log,
+	})
+	if err != nil {
+		return fmt.Errorf("start membership: %w", err)
+	}
+	n.onClose("membership", started.Close)
+	n.gossip = started
+	n.peers = &peers.Client{Node: n.cfg.Node, RPC: n.rpc, Now: n.now, Gossip: n.gossip, MaxVersion: n.hold.MaxVersion}
+	return nil
+}
+
+func (n *Node) memberChanged(e membership.Event) {
+	n.log.Info("member changed", "change", e.Kind, "member", e.Member.Node, "member_region", e.Member.Region, "state", e.Member.State)
+}
+
+var errNoAddress = errors.New("it is in no address book and not alive")
+
+// resolve finds the mesh address of a node.
+func (n *Node) resolve(node string) (string, error) {
+	var seen membership.Member
+	if n.gossip != nil {
+		seen, _ = n.gossip.Member(node)
+	}
+	listed, _ := n.cfg.Peer(node)
+	if at := peers.MeshAddress(seen, listed); at != "" {
+		return at, nil
+	}
+	return "", fmt.Errorf("find node %q: %w", node, errNoAddress)
+}
+
+// servePeer answers the calls of other nodes.
+func (n *Node) servePeer(ctx context.Context, peer transport.Identity, method string, body []byte) (_ []byte, err error) {
+	defer func() {
+		// One call's fault must not take this node's replicas down, nor be sent
+		// on to bring down the next node.
+		if cause := recover(); cause != nil {
+			n.log.ErrorContext(ctx, "a call of a peer panicked", "peer", peer.Node, "method", method, "cause", cause, "stack", string(debug.Stack()))
+			err = errors.New("the call panicked")
+		}
+	}()
+	// The transport lets operators' certificates call too. These methods trust
+	// what the caller says of principals and persons, so they are for nodes.
+	if peer.Role != transport.RoleNode {
+		return nil, &transport.CodeError{Code: transport.CodeNoHandler, Err: fmt.Errorf("method %q is not for a %s", method, peer.Role)}
+	}
+	switch method {
+	case methodForward:
+		return n.router.ServeForwarded(ctx, body)
+	case peers.MethodClock:
+		return n.peers.ServeClock()
+	case reach.Method:
+		return reach.Serve(ctx, n.mesh, peer.Node, n.now)
+	case trust.Method:
+		return n.trust.Serve(ctx, peer.Node, body)
+	case members.MethodOperate:
+		return n.cluster.ServeOperate(ctx, body)
+	case peers.MethodHello:
+		return peers.ServeHello(n.replicas, n.registryLog, peer.Node, body)
+	case peers.MethodTestify:
+		return peers.ServeTestify(ctx, n.replicas, body)
+	case peers.MethodHas:
+		return peers.ServeHas(n.releases, n.keys.View().Ring, body)
+	case repair.MethodCompare:
+		return repair.ServeCompare(n.replicas, body)
+	case members.MethodMember:
+		return n.roster.ServeMember(peer.Node, body)
+	case peers.MethodTiming:
+		return n.timing.Serve(peer.Node, body)
+	case registry.MethodCommand:
+		return n.registry.ServeCommand(ctx, body)
+	case registry.MethodState:
+		return n.registry.ServeState(body)
+	case catalog.MethodTallies:
+		return n.tallies.Serve(body)
+	case peers.MethodSegment:
+		return peers.ServeSegment(n.replicas, body)
+	}
+	return nil, &transport.CodeError{Code: transport.CodeNoHandler, Err: fmt.Errorf("no method %q", method)}
+}

@@ -1,0 +1,139 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+
+	"go.opentelemetry.io/contrib/instrumentation/net/http/otelhttp"
+	"go.opentelemetry.io/otel/metric/noop"
+
+	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/internal/pages"
+	"github.com/edgereel/edgereel/node/audit"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/node/internal/members"
+	"github.com/edgereel/edgereel/transport"
+	"github.com/edgereel/edgereel/transport/play"
+)
+
+func (n *Node) startPublic() error {
+	auditor := &audit.Service{Node: n.cfg.Node, Modules: n.releases, Seeds: n.keys}
+	for _, s := range n.cfg.Votes() {
+		r := n.replicas[s.ID]
+		auditor.Replicas = append(auditor.Replicas, audit.Replica{Shard: s.ID, State: r.Group, Journal: r.Journal})
+	}
+	studio, err := n.newStudioService()
+	if err != nil {
+		return fmt.Errorf("serve studios: %w", err)
+	}
+	cfg := gateway.Config{
+		Studio: studio, Telemetry: n.tel, OpenModule: n.games.OpenModule,
+		Node: n.cfg.Node, Router: n.router, Keys: n.keys, Trust: n.trust, Upgrade: members.UpgradeService{Versions: n.hold, Roster: n.roster, Log: n.log},
+		Games: n.games.List, Replica: n.readableReplica, Audit: auditor, Cluster: n.cluster,
+		AllowedOrigins: allowedOrigins(&n.cfg), RatePerSecond: n.cfg.Limits.RatePerSecond, Burst: n.cfg.Limits.Burst, Now: n.now, Rand: n.opts.Rand,
+		Metrics: n.tel.Metrics, Logger: n.log,
+	}
+	if n.keys.View().Directory != nil {
+		cfg.Directory = n.keys
+	}
+	if n.keys.Issuer() == nil {
+		n.log.Info("this node verifies tokens and issues none")
+	}
+	g := gateway.New(cfg)
+	n.gateway = g
+	handler := otelhttp.NewHandler(g.Handler(), "gateway", otelhttp.WithTracerProvider(n.tel.TracerProvider),
+		otelhttp.WithPropagators(n.tel.Propagator), otelhttp.WithSpanNameFormatter(func(operation string, _ *http.Request) string { return operation }),
+		otelhttp.WithMeterProvider(noop.NewMeterProvider()))
+	public, err := transport.ServePublic(transport.PublicConfig{
+		Endpoint: n.endpoints.public, Listener: n.opts.Sockets.PublicTCP, Handler: handler, MaxBodyBytes: n.cfg.Limits.MaxBodyBytes, Logger: n.log,
+	})
+	if err != nil {
+		return err
+	}
+	n.onClose("public address", func() error { return shutDown(public) })
+	return n.startStreams(g, handler)
+}
+
+// readableReplica returns this node's replica of a shard for stale reads. It returns nil if
+// there is none, or if it has diverged or stalled.
+func (n *Node) readableReplica(shard uint32) gateway.Replica {
+	if r := n.replicas[shard]; r != nil && n.roster.Trouble(shard) == "" {
+		return r.Group
+	}
+	return nil
+}
+
+// startStreams serves the play streams, beside HTTP on the same port and to browsers.
+func (n *Node) startStreams(g *gateway.Gateway, calls http.Handler) error {
+	var err error
+	n.streams, err = play.NewServer(play.ServerConfig{
+		Endpoint: n.endpoints.public, Handler: g.Streams(n.tel.Tracer), Logger: n.log,
+		MaxRequestBytes: int(min(int64(api.MaxRequestBytes), n.cfg.Limits.MaxBodyBytes)),
+	})
+	if err != nil {
+		return err
+	}
+	err = n.startBrowsers(g, calls) // it closes after the streams, which say their goaway over it
+	n.onClose("play streams", func() error {
+		n.streams.Drain()
+		g.EndWatches() // or every address would wait for them, and then cut them off
+		ctx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
+		defer cancel()
+		if err := n.streams.Shutdown(ctx); err != nil && !errors.Is(err, context.DeadlineExceeded) {
+			return err
+		}
+		return nil
+	})
+	return err
+}
+
+// startBrowsers serves pages, API and play streams on the address of browsers, if there is one.
+func (n *Node) startBrowsers(g *gateway.Gateway, calls http.Handler) error {
+	if n.endpoints.browser == nil {
+		return nil
+	}
+	mux := http.NewServeMux()
+	mux.Handle("/", calls)
+	mux.Handle("GET /", pages.Handler(regionMap(&n.cfg)))
+	server, err := transport.ServeBrowsers(transport.BrowserConfig{
+		Public: transport.PublicConfig{
+			Endpoint: n.endpoints.browser, Listener: n.opts.Sockets.BrowserTCP, Handler: mux, MaxBodyBytes: n.cfg.Limits.MaxBodyBytes, Logger: n.log,
+		},
+		AllowsOrigin: g.AllowsOrigin, Serve: n.streams.ServeSession,
+	})
+	if err != nil {
+		return err
+	}
+	n.onClose("address of browsers", func() error { return shutDown(server) })
+	n.runEndpoint(n.endpoints.browser)
+	return nil
+}
+
+// regionMap lists the nodes that browsers reach, this one first.
+func regionMap(cfg *config.Config) pages.RegionMap {
+	m := pages.RegionMap{Cluster: cfg.Cluster}
+	for _, p := range cfg.Peers {
+		node := pages.Node{Name: p.Node, Region: p.Region, URL: p.Browser, StreamURL: p.Browser + transport.WebTransportPath}
+		switch {
+		case p.Browser == "":
+		case p.Node == cfg.Node:
+			m.Nodes = slices.Insert(m.Nodes, 0, node)
+		default:
+			m.Nodes = append(m.Nodes, node)
+		}
+	}
+	return m
+}
+
+// allowedOrigins are the configured ones and those of the nodes' own pages.
+func allowedOrigins(cfg *config.Config) []string {
+	origins := slices.Clone(cfg.CORS.AllowedOrigins)
+	for _, node := range regionMap(cfg).Nodes {
+		origins = append(origins, node.URL)
+	}
+	return origins
+}

@@ -1,0 +1,51 @@
+package node
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/edgereel/edgereel/internal/replica"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/internal/datadir"
+	"github.com/edgereel/edgereel/node/internal/repair"
+	"github.com/edgereel/edgereel/node/telemetry"
+	"github.com/edgereel/edgereel/storage"
+)
+
+func (n *Node) startStore() error {
+	kind, err := storage.ParseLogKind(cmp.Or(n.cfg.Storage.Log, config.DefaultLog))
+	if err != nil {
+		return fmt.Errorf("open data folder: %w", err)
+	}
+	cfg := storage.Config{
+		Dir: n.cfg.Data, Cluster: n.cfg.Cluster, Node: n.cfg.Node, Log: kind,
+		Logger: n.log, OnFatal: n.fatal, Observer: fsyncs{n.tel.Metrics}, Now: n.now, Rand: n.opts.Rand,
+	}
+	if n.opts.Storage != nil {
+		n.opts.Storage(&cfg)
+	}
+	if n.store, err = repair.OpenStore(&n.cfg, cfg, datadir.PlacementOf(n.cfg.Shards, n.keys.View().Directory), n.log); err != nil {
+		return fmt.Errorf("open data folder: %w", err)
+	}
+	if got := n.store.LogKind(); got != kind {
+		n.log.Info("data folder keeps the kind of log it was made with", "kind", got.String(), "configured", kind.String())
+	}
+	n.onClose("store", n.store.Close)
+	if n.incarnation, err = replica.ReadIncarnation(n.store, n.opts.Rand); err != nil {
+		return err
+	}
+	n.recovered, err = repair.ReadRecovered(n.store)
+	return err
+}
+
+// fsyncs turns the store's commits into metrics.
+type fsyncs struct{ metrics *telemetry.Metrics }
+
+func (f fsyncs) FsyncDone(d time.Duration, _, _ int) { f.metrics.Fsynced(d) }
+
+// startPlacement comes before the node tells anybody of itself, and after what a first
+// start usually fails at.
+func (n *Node) startPlacement() error {
+	return datadir.EnsurePlacement(n.cfg.Data, datadir.PlacementOf(n.cfg.Shards, n.keys.View().Directory), n.log)
+}

@@ -1,0 +1,33 @@
+package node
+
+import (
+	"slices"
+
+	"github.com/edgereel/edgereel/internal/keystore"
+	"github.com/edgereel/edgereel/node/internal/identity"
+	"github.com/edgereel/edgereel/node/internal/members"
+	"github.com/edgereel/edgereel/node/internal/trust"
+)
+
+func (n *Node) startSecrets() (err error) {
+	n.onClose("log of unwrapped keys", identity.LogUnwraps(&n.cfg, n.log))
+	n.keys, err = keystore.OpenForService(&n.cfg, n.now, n.opts.Rand)
+	return err
+}
+
+func (n *Node) newTrust() *trust.Service {
+	return &trust.Service{
+		Store: n.keys, Registry: n.registry, Members: members.AllGroups{Service: n.cluster}, Mesh: n.rpc, Apply: n.certificates.Apply, Fatal: n.fatal, Rand: n.opts.Rand, Logger: n.log,
+		Follows: func() bool {
+			return n.registryLog != nil && n.registryLog.Leader() != "" && slices.Contains(n.registryLog.Voters(), n.cfg.Node)
+		},
+	}
+}
+
+func (n *Node) startTrust() error {
+	if err := n.trust.Prepare(n.ctx); err != nil {
+		return err
+	}
+	n.runUntilClose("trust", n.trust.Run)
+	return nil
+}
