@@ -57,7 +57,7 @@ func TestReadmeCommands(t *testing.T) {
 			continue
 		}
 		if len(blocks) == 0 {
-			if name == "README.md" {
+			if path == filepath.Join(root, "README.md") {
 				t.Errorf("README.md has no block to run: put <!-- run: dev --> or <!-- run --> above its ```sh blocks")
 			}
 			continue
