@@ -1,8 +1,8 @@
-// Package bubble hosts a simulation in virtual time from an ordinary program.
+// Package bubble runs simulations in virtual time from an ordinary program.
 //
-// A testing/synctest bubble needs a test, and a test needs the runner of package
-// testing, which reads the command line, prints its verdict and ends the
-// process. Main gives it all three in a process that is there for nothing else.
+// A testing/synctest bubble can only be created inside a test. This package therefore
+// starts the test runner itself. The runner takes over the command line and exits the
+// process, so use a dedicated process.
 package bubble
 
 import (
@@ -12,15 +12,15 @@ import (
 	"time"
 )
 
-// Main is Each of one simulation.
+// Main calls Each with a single simulation.
 func Main(settle time.Duration, f func(t *testing.T) int) { Each(settle, f) }
 
-// Each runs simulations one after the other, each in a bubble of its own, and ends the
-// process with the first code that is not 0, or 0. settle is the virtual time that
-// goroutines may need to end after one. What blocks for good or panics in a bubble ends
-// the process with another code and the stacks on standard error.
+// Each runs the simulations in sequence, each in its own bubble. It exits the process
+// with the first non-zero code that a simulation returns, or with 0. After each
+// simulation, its goroutines get settle of virtual time to exit. A deadlock or panic
+// exits the process with a non-zero code and prints the stacks to standard error.
 //
-// Nothing of the process's own command line reaches package testing.
+// The process's arguments are hidden from package testing.
 func Each(settle time.Duration, simulations ...func(t *testing.T) int) {
 	os.Args = []string{os.Args[0], "-test.timeout=0"}
 	everything := func(string, string) (bool, error) { return true, nil }
@@ -28,13 +28,13 @@ func Each(settle time.Duration, simulations ...func(t *testing.T) int) {
 		for _, simulate := range simulations {
 			code := 1
 			synctest.Test(t, func(t *testing.T) {
-				defer func() { <-time.After(settle) }() // a bubble's clock stops with this function
+				defer func() { <-time.After(settle) }() // virtual time stops when this function returns
 				code = simulate(t)
 			})
 			if code != 0 {
 				os.Exit(code)
 			}
 		}
-		os.Exit(0) // before the runner prints a verdict of its own
+		os.Exit(0) // exit before the test runner prints PASS
 	}}}, nil, nil)
 }

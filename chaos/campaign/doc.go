@@ -1,17 +1,17 @@
-// Package campaign makes a long simulation of many short ones, each with a seed
-// of its own, and adds up what they came to. A piece has a process of its own, but
-// those of less than a minute share one.
+// Package campaign splits a long simulation into shorter ones, called pieces, and sums
+// their results. Each piece has its own seed and runs in a subprocess. Shard
+// simulations of less than a minute share a subprocess.
 //
-// What it promises: the seed of every piece is a pure function of the campaign's
-// seed, and a piece can be repeated alone (Piece.Again); a piece that hangs,
-// panics or is killed counts as one that failed, and the others go on; the
-// processor time is that of the pieces' processes, all of it.
+// A piece's seed is a pure function of the campaign's seed, and [Piece.Again] returns
+// the command that repeats the piece alone. If a piece hangs, panics or is killed, it
+// counts as failed and the others continue. The reported CPU time is the total of all
+// subprocesses.
 //
-// The program that uses it must call Serve where Config.Command starts it.
+// The subprocess that Config.Command starts must call [Serve].
 //
 // # Concurrency
 //
-// Run starts as many pieces at once as it is told and returns after all of them.
-// Each has one thread for Go code, which costs far less than several that look
-// for work in one bubble. A piece ends when the process that started it does.
+// Run starts up to Config.Parallel subprocesses at once and waits for all of them.
+// Each runs with GOMAXPROCS=1, which is much cheaper than several threads competing
+// for work in one synctest bubble. A subprocess exits when its parent does.
 package campaign

@@ -10,13 +10,13 @@ import (
 	"github.com/edgereel/edgereel/chaos/plan"
 )
 
-// ErrHolds means that nothing was broken, so that there is nothing to minimize.
-var ErrHolds = errors.New("nothing was broken")
+// ErrHolds means that the piece had no violation, so there is nothing to minimize.
+var ErrHolds = errors.New("no violation was found")
 
-// Minimize finds few faults that still break what a piece breaks. The schedule
-// is another one each time, so every choice of faults gets as many tries as
-// said before it counts as harmless; the answer breaks in at least one of them.
-// tried hears of every choice, and may be nil.
+// Minimize finds a small subset of p's faults that still causes one of p's violations.
+// Goroutine scheduling varies between runs, so each subset is run tries times and
+// counts as failing if any run fails. If tried is not nil, it is called with the
+// outcome of each subset.
 func Minimize(ctx context.Context, cfg Config, p Piece, tries int, tried func(faults int, breaks bool)) (*plan.File, error) {
 	p.Dir, cfg.Done, cfg.Fault = "", nil, nil
 	run := func(p Piece) (*Result, error) {
@@ -39,7 +39,7 @@ func Minimize(ctx context.Context, cfg Config, p Piece, tries int, tried func(fa
 	if first == nil {
 		return nil, fmt.Errorf("%w in %d tries of %s", ErrHolds, max(tries, 1), p.Again())
 	}
-	wanted := complaints(first)
+	wanted := violationKeys(first)
 	smallest := shrink(first.Made, func(faults []plan.Fault) bool {
 		if err != nil {
 			return false
@@ -47,7 +47,7 @@ func Minimize(ctx context.Context, cfg Config, p Piece, tries int, tried func(fa
 		p.Faults = faults
 		var r *Result
 		r, err = run(p)
-		breaks := r != nil && overlap(wanted, complaints(r))
+		breaks := r != nil && overlap(wanted, violationKeys(r))
 		if tried != nil {
 			tried(len(faults), breaks)
 		}
@@ -59,8 +59,8 @@ func Minimize(ctx context.Context, cfg Config, p Piece, tries int, tried func(fa
 	return &plan.File{Version: plan.Version, Stack: p.Stack, Seed: p.Seed, Virtual: p.Virtual.String(), Faults: smallest}, nil
 }
 
-// shrink is delta debugging: it drops ever smaller parts of a list as long as
-// the rest still fails. The list itself is taken to fail.
+// shrink implements delta debugging. It removes smaller and smaller parts of list
+// while the remainder still fails. It assumes that the full list fails.
 func shrink[T any](list []T, fails func([]T) bool) []T {
 	for parts := 2; len(list) > 1; {
 		size := (len(list) + parts - 1) / parts
@@ -72,7 +72,7 @@ func shrink[T any](list []T, fails func([]T) bool) []T {
 					return part
 				}
 				if parts == 2 {
-					continue // the rest is the other half
+					continue // with two parts, the complement is tested as a part itself
 				}
 				if rest := slices.Concat(list[:from], list[to:]); fails(rest) {
 					parts = max(parts-1, 2)
@@ -93,8 +93,8 @@ func shrink[T any](list []T, fails func([]T) bool) []T {
 	return list
 }
 
-// complaints are a result's violations without what differs from run to run.
-func complaints(r *Result) []string {
+// violationKeys returns r's violations without the details that vary between runs.
+func violationKeys(r *Result) []string {
 	var all []string
 	for _, v := range r.Violations {
 		words := slices.DeleteFunc(strings.Fields(v), func(word string) bool { return strings.ContainsAny(word, "0123456789") })

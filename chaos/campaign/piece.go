@@ -9,8 +9,8 @@ import (
 
 // Stacks that can be simulated.
 const (
-	// Whole is nodes with all they have (package sim), Shards the consensus
-	// groups alone (package shardsim).
+	// Whole simulates complete nodes (package sim). Shards simulates only the Raft
+	// groups (package shardsim).
 	Whole  = "whole"
 	Shards = "shards"
 )
@@ -20,11 +20,11 @@ type Piece struct {
 	Stack   string        `json:"stack"`
 	Seed    uint64        `json:"seed"`
 	Virtual time.Duration `json:"virtual"`
-	// Faults replace those drawn from the seed; nil draws them. Plan is the file
-	// they came from.
+	// Faults are the faults to inject. If nil, they are drawn from the seed. Plan is
+	// the file that they were read from.
 	Faults []plan.Fault `json:"faults"`
 	Plan   string       `json:"plan"`
-	// Dir takes plan and history; empty keeps neither.
+	// Dir is the directory for the plan and the history. If empty, they are not saved.
 	Dir string `json:"dir"`
 }
 
@@ -40,7 +40,7 @@ func (p Piece) Check() error {
 	}
 }
 
-// Again is the command line that repeats the piece.
+// Again returns the command line that repeats the piece.
 func (p Piece) Again() string {
 	if p.Plan != "" {
 		return "edgereel-chaos sim --faults " + p.Plan
@@ -48,8 +48,8 @@ func (p Piece) Again() string {
 	return fmt.Sprintf("edgereel-chaos sim --stack %s --seed %d --virtual %s", p.Stack, p.Seed, p.Virtual)
 }
 
-// length is what a campaign is cut into: short enough that a failing piece is
-// soon repeated, long enough that the start of a cluster hardly counts.
+// length returns the maximum duration of a piece. It is short enough to repeat a
+// failure quickly and long enough that cluster start-up costs little.
 func length(stack string) time.Duration {
 	if stack == Shards {
 		return time.Hour
@@ -57,13 +57,15 @@ func length(stack string) time.Duration {
 	return 40 * time.Minute
 }
 
-// shortest is what a piece takes at least in which faults are as rare as they usually are.
+// shortest is the minimum duration of a regular piece; see Piece.short.
 const shortest = time.Minute
 
-// short says that a piece is one in which calls overtake each other for most of the time.
+// short reports whether p is a brief shard simulation, which reorders Raft RPCs most
+// of the time instead of injecting occasional faults.
 func (p Piece) short() bool { return p.Stack == Shards && p.Virtual < shortest }
 
-// Repeat makes as many campaigns of one length, the first with the seed itself.
+// Repeat returns the pieces of runs campaigns of equal length. The first campaign uses
+// seed, and the others use seeds derived from it.
 func Repeat(runs int, stack string, seed uint64, virtual time.Duration) []Piece {
 	var pieces []Piece
 	for n := range runs {
@@ -72,8 +74,8 @@ func Repeat(runs int, stack string, seed uint64, virtual time.Duration) []Piece 
 	return pieces
 }
 
-// Cut makes pieces of a campaign. The first has the campaign's own seed, so that
-// a short campaign is the same as a piece.
+// Cut splits a campaign into pieces. The first piece uses the campaign's seed, so a
+// short campaign is identical to a single piece.
 func Cut(stack string, seed uint64, virtual time.Duration) []Piece {
 	var pieces []Piece
 	for n := uint64(0); virtual > 0; n++ {
@@ -84,13 +86,13 @@ func Cut(stack string, seed uint64, virtual time.Duration) []Piece {
 	return pieces
 }
 
-// derive gives the seed of the n-th piece. It stays below 2^48, which every
-// reader of JSON keeps exact.
+// derive returns the seed of the n-th piece. Derived seeds are below 2^48, so that
+// every JSON parser represents them exactly.
 func derive(seed, n uint64) uint64 {
 	if n == 0 {
 		return seed
 	}
-	// The finalizer of splitmix64: neighbours have nothing in common.
+	// The splitmix64 finalizer maps adjacent inputs to unrelated outputs.
 	x := seed + n*0x9e3779b97f4a7c15
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9
 	x = (x ^ x>>27) * 0x94d049bb133111eb

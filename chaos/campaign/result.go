@@ -8,33 +8,33 @@ import (
 	"github.com/edgereel/edgereel/chaos/plan"
 )
 
-// Result is what a piece came to.
+// Result is the outcome of one piece.
 type Result struct {
 	Piece   Piece
 	Virtual time.Duration
-	// Made are the faults in their order.
+	// Made lists the injected faults in order.
 	Made []plan.Fault
-	// Acknowledged, Refused and Unknown count operations that change the
-	// ledger, each with all its attempts; Reads count acknowledged reads.
+	// Acknowledged, Refused and Unknown count write operations; retries of an
+	// operation count once. Reads counts acknowledged reads.
 	Acknowledged, Refused, Unknown, Reads int
-	// Leaderless is the longest time that a shard had no leader while a majority was
-	// connected, CaughtUp the longest until all replicas were equal after a fault. Only
-	// Shards measure them.
+	// Leaderless is the longest time that a shard had no leader while a quorum was
+	// connected. CaughtUp is the longest time that replicas took to converge after a
+	// fault. Only the Shards stack measures them.
 	Leaderless, CaughtUp time.Duration
-	// Trace is the hash of the piece's course (see package trace).
+	// Trace is a hash of the execution (see package trace).
 	Trace string
-	// Violations are everything that may not happen.
+	// Violations describes every invariant violation that was found.
 	Violations []string
-	// Error says why the piece could not be made; it has shown nothing then.
+	// Error is set if the piece could not run. The result then proves nothing.
 	Error string
-	// Processor is the time the piece's process took.
+	// Processor is the CPU time that the piece used.
 	Processor time.Duration
 }
 
-// OK says that the piece was made and nothing was wrong.
+// OK reports whether the piece ran and found no violation.
 func (r *Result) OK() bool { return r.Error == "" && len(r.Violations) == 0 }
 
-// Total is what a campaign came to.
+// Total sums the results of a campaign.
 type Total struct {
 	Seed    uint64
 	Pieces  []*Result
@@ -48,12 +48,12 @@ type Total struct {
 	Leaderless, CaughtUp time.Duration
 
 	Violations int
-	// Errors counts pieces that could not be made.
+	// Errors counts the pieces that could not run.
 	Errors    int
 	Processor time.Duration
 }
 
-// add takes over a piece.
+// add adds the result of a piece to the totals.
 func (t *Total) add(r *Result) {
 	t.Pieces = append(t.Pieces, r)
 	t.Virtual += r.Virtual
@@ -78,7 +78,7 @@ func (t *Total) add(r *Result) {
 func (t *Total) Trace() string {
 	sum := sha256.New()
 	for _, r := range t.Pieces {
-		_, _ = sum.Write([]byte(r.Trace + "\n")) // a hash takes everything
+		_, _ = sum.Write([]byte(r.Trace + "\n")) // hash writes never fail
 	}
 	return hex.EncodeToString(sum.Sum(nil))
 }

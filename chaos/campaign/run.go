@@ -23,18 +23,18 @@ import (
 type Config struct {
 	Seed   uint64
 	Pieces []Piece
-	// Command starts a process that calls Serve with its standard input and
-	// output; it ends with ctx.
+	// Command returns a subprocess that calls Serve with its standard input and
+	// output. The subprocess must be killed when ctx is canceled.
 	Command func(ctx context.Context) *exec.Cmd
-	// Parallel is how many pieces run at once; 0 is 1.
+	// Parallel is the number of pieces that run at once. The default is 1.
 	Parallel int
-	// Fault hears of every fault that was made, Done of every piece in the
-	// order they end; both from one goroutine at a time, and may be nil.
+	// Fault is called after each injected fault, and Done after each piece. They are
+	// never called concurrently, and either may be nil.
 	Fault func(p Piece, text string)
 	Done  func(*Result)
 }
 
-// Run simulates all pieces. It returns an error only when ctx ends first.
+// Run simulates all pieces. It returns an error only if ctx is canceled.
 func Run(ctx context.Context, cfg Config) (*Total, error) {
 	loads := load(cfg.Pieces)
 	results := make([][]*Result, len(loads))
@@ -79,8 +79,8 @@ func Run(ctx context.Context, cfg Config) (*Total, error) {
 	return total, nil
 }
 
-// load gives each piece a process, short ones one for many: a process takes as much time
-// to start as they do.
+// load groups the pieces by subprocess. Short pieces share one, because starting a
+// process takes as long as running such a piece.
 func load(pieces []Piece) [][]Piece {
 	var loads [][]Piece
 	for _, p := range pieces {
@@ -97,20 +97,21 @@ func load(pieces []Piece) [][]Piece {
 // shortPieces is how many short pieces one process simulates.
 const shortPieces = 50
 
-// simulate runs pieces in one process, and gives the results up to the first that had none.
+// simulate runs pieces in one subprocess and returns their results. If the subprocess
+// dies, the last result is a failure for the piece that was running.
 func (cfg *Config) simulate(ctx context.Context, pieces []Piece, fault func(Piece, string)) []*Result {
-	scratch, err := scratchFolder()
+	scratch, err := scratchDir()
 	if err != nil {
-		return []*Result{{Piece: pieces[0], Error: fmt.Sprintf("make a folder for the simulation: %v", err)}}
+		return []*Result{{Piece: pieces[0], Error: fmt.Sprintf("create a directory for the simulation: %v", err)}}
 	}
 	defer func() { _ = os.RemoveAll(scratch) }()
 	cmd := cfg.Command(ctx)
 	cmd.Env = append(cmd.Environ(), "TMPDIR="+scratch, "GOMAXPROCS=1", "GOGC=400")
 	stacks := &head{}
 	cmd.Stderr = stacks
-	results, err := converse(cmd, pieces, fault)
+	results, err := runSubprocess(cmd, pieces, fault)
 	if len(results) < len(pieces) {
-		// The product panicked, or a bubble cannot end: a finding as any other.
+		// The product panicked or deadlocked. That counts as a violation.
 		results = append(results, &Result{Violations: []string{fmt.Sprintf("the simulation ended without a result: %v\n%s", err, stacks)}})
 	}
 	for i, r := range results {
@@ -122,8 +123,8 @@ func (cfg *Config) simulate(ctx context.Context, pieces []Piece, fault func(Piec
 	return results
 }
 
-// converse gives a process its pieces and hears what it tells.
-func converse(cmd *exec.Cmd, pieces []Piece, fault func(Piece, string)) ([]*Result, error) {
+// runSubprocess starts cmd, sends it the pieces and collects their results.
+func runSubprocess(cmd *exec.Cmd, pieces []Piece, fault func(Piece, string)) ([]*Result, error) {
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		return nil, fmt.Errorf("start a simulation: %w", err)
@@ -156,30 +157,30 @@ func converse(cmd *exec.Cmd, pieces []Piece, fault func(Piece, string)) ([]*Resu
 		err = nil
 	}
 	if err != nil {
-		_ = in.Close() // ends the process, which else goes on until the bubble is empty
+		_ = in.Close() // makes the subprocess exit without finishing its simulation
 	}
 	return results, errors.Join(err, cmd.Wait())
 }
 
-// scratchFolder makes one whose name is as long as any other's: the length of a
-// path moves what is allocated after it, and with it the order in which maps are
-// walked whose keys are pointers. Where that matters is tools/simdet.
-func scratchFolder() (string, error) {
-	within := memory()
+// scratchDir creates a temporary directory whose name has a fixed length. The length
+// of a path affects later allocations, and therefore the iteration order of maps with
+// pointer keys. The deterministic runs of tools/simdet depend on that order.
+func scratchDir() (string, error) {
+	within := memoryDir()
 	if within == "" {
 		within = os.TempDir()
 	}
 	for {
-		path := filepath.Join(within, fmt.Sprintf("edgereel-sim-%08x", rand.Uint32())) //nolint:gosec // a name, no secret
+		path := filepath.Join(within, fmt.Sprintf("edgereel-sim-%08x", rand.Uint32())) //nolint:gosec // not security-sensitive
 		if err := os.Mkdir(path, 0o700); !errors.Is(err, os.ErrExist) {
 			return path, err
 		}
 	}
 }
 
-// memory is a folder whose files never reach a disk, empty where there is none.
-// Nothing of a simulation has to survive the machine.
-func memory() string {
+// memoryDir returns a memory-backed directory, or "" if there is none. A simulation's
+// files need not be durable.
+func memoryDir() string {
 	const shared = "/dev/shm"
 	if info, err := os.Stat(shared); err == nil && info.IsDir() {
 		if probe, err := os.MkdirTemp(shared, "edgereel-sim-"); err == nil {
@@ -190,8 +191,7 @@ func memory() string {
 	return ""
 }
 
-// head keeps the beginning of what is written to it: of a panic, the part that
-// says why.
+// head keeps the first headBytes written to it, which include a panic's message.
 type head struct{ bytes.Buffer }
 
 const headBytes = 16 << 10

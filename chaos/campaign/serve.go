@@ -18,19 +18,19 @@ import (
 	"github.com/edgereel/edgereel/chaos/sim"
 )
 
-// hangs is how long virtual time may stand still in real time. A machine that
-// is busy otherwise needs some patience.
-const hangs = 3 * time.Minute
+// stallTimeout is how long, in real time, the virtual clock may stall. It is generous
+// because the machine may be busy.
+const stallTimeout = 3 * time.Minute
 
-// message is a line from a piece's process: a fault that was made, or the end.
+// message is one line of a subprocess's output: an injected fault or a result.
 type message struct {
 	Fault  string  `json:"fault,omitempty"`
 	Result *Result `json:"result,omitempty"`
 }
 
-// Serve is the process of some pieces: it reads a list of them from in, simulates one
-// after the other, writes messages to out, and ends the process; it never returns. It
-// also ends the process when in ends.
+// Serve is the main function of a simulation subprocess. It reads a list of pieces
+// from in, simulates them in sequence and writes progress and results to out. It never
+// returns: the process exits after the last piece, or when in is closed.
 func Serve(in io.Reader, out io.Writer) {
 	decoder := json.NewDecoder(in)
 	var pieces []Piece
@@ -40,10 +40,10 @@ func Serve(in io.Reader, out io.Writer) {
 	}
 	go func() {
 		_, _ = io.Copy(io.Discard, io.MultiReader(decoder.Buffered(), in))
-		os.Exit(1) // whoever wanted the result is gone
+		os.Exit(1) // the parent has exited or closed the pipe
 	}()
-	pulse, _ := sim.Watchdog(hangs, func(stacks []byte) {
-		fmt.Fprintf(os.Stderr, "virtual time stands still\n%s\n", stacks)
+	pulse, _ := sim.Watchdog(stallTimeout, func(stacks []byte) {
+		fmt.Fprintf(os.Stderr, "virtual time has stalled\n%s\n", stacks)
 		os.Exit(1)
 	})
 	tell := json.NewEncoder(out)
@@ -51,7 +51,7 @@ func Serve(in io.Reader, out io.Writer) {
 	for _, p := range pieces {
 		simulations = append(simulations, func(t *testing.T) int {
 			s := &served{piece: p, dir: t.TempDir(), pulse: pulse, logs: &sim.Tail{}, fault: func(text string) {
-				_ = tell.Encode(message{Fault: text}) // without a reader the process ends
+				_ = tell.Encode(message{Fault: text}) // if the parent is gone, this process exits anyway
 			}}
 			r, err := s.run()
 			if err != nil {
@@ -66,7 +66,7 @@ func Serve(in io.Reader, out io.Writer) {
 	bubble.Each(sim.Settle, simulations...)
 }
 
-// served is a piece in its process.
+// served holds the state of a piece while a subprocess runs it.
 type served struct {
 	piece Piece
 	dir   string
@@ -85,7 +85,7 @@ func (s *served) run() (*Result, error) {
 	case Shards:
 		r, err = s.shards()
 	default:
-		return &Result{}, fmt.Errorf("there is no stack %q", s.piece.Stack)
+		return &Result{}, fmt.Errorf("unknown stack %q", s.piece.Stack)
 	}
 	r.Piece = s.piece
 	if s.piece.Dir != "" {
@@ -130,7 +130,8 @@ func (s *served) shards() (*Result, error) {
 	}, err
 }
 
-// keep writes what a person needs who looks into a run.
+// keep saves the plan and the history for debugging, and the node logs if the run
+// failed.
 func (s *served) keep(r *Result) error {
 	at := func(name string) string {
 		return filepath.Join(s.piece.Dir, fmt.Sprintf("%s-%d-%s", s.piece.Stack, s.piece.Seed, name))
@@ -141,12 +142,12 @@ func (s *served) keep(r *Result) error {
 	}
 	if len(r.Violations) > 0 {
 		if err := os.WriteFile(at("nodes.log"), []byte(s.logs.String()), 0o600); err != nil {
-			return fmt.Errorf("keep what the nodes said: %w", err)
+			return fmt.Errorf("save the node logs: %w", err)
 		}
 	}
 	file, err := os.Create(at("history.jsonl"))
 	if err != nil {
-		return fmt.Errorf("keep the history: %w", err)
+		return fmt.Errorf("save the history: %w", err)
 	}
 	w := history.NewWriter(file)
 	for i := range s.seen {

@@ -9,8 +9,8 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// wholeConfig draws the shape of a cluster of nodes from a piece's seed. Most of
-// what an idle one costs is what its nodes ask each other, so they have patience.
+// wholeConfig derives the cluster layout from a piece's seed. The heartbeat timeout is
+// long because periodic messages dominate the cost of simulating an idle cluster.
 func wholeConfig(p Piece) sim.Config {
 	cfg := sim.Config{
 		Seed: p.Seed, Duration: p.Virtual, Faults: p.Faults, Rest: time.Minute, Players: 4, Think: 4 * time.Second,
@@ -29,7 +29,7 @@ func btoi(b bool) int {
 	return 0
 }
 
-// shardsConfig draws the shape of a cluster of shards from a piece's seed.
+// shardsConfig derives the layout of a shard simulation from a piece's seed.
 func shardsConfig(p Piece) shardsim.Config {
 	cfg := shardsim.Config{Seed: p.Seed, Duration: p.Virtual, Faults: p.Faults, Think: 3 * time.Second, Wallets: 3}
 	if p.short() {
@@ -38,7 +38,8 @@ func shardsConfig(p Piece) shardsim.Config {
 	draw := p.Seed / 8
 	cfg.Cluster = shardsim.ClusterConfig{Nodes: 3 + 2*btoi(draw%2 == 0), Log: storage.LogSegments}
 	if draw/64%16 == 5 {
-		// So much is written that a follower which comes back needs many requests.
+		// Use the heavier default workload, so that a restarted follower needs many
+		// requests to catch up.
 		cfg.Think, cfg.Wallets = 0, 0
 	}
 	if draw/16%4 > 0 {
@@ -54,8 +55,8 @@ func shardsConfig(p Piece) shardsim.Config {
 	return cfg
 }
 
-// shortConfig is a cluster as nodes on one site have it, in which calls overtake each
-// other.
+// shortConfig configures a short piece: a single-site cluster whose RPCs are
+// reordered.
 func shortConfig(cfg shardsim.Config) shardsim.Config {
 	if cfg.Faults == nil {
 		cfg.Faults = shardsim.Brief(cfg.Seed, cfg.Duration)

@@ -10,28 +10,29 @@ import (
 	"github.com/edgereel/edgereel/internal/faultcatalog"
 )
 
-// Version numbers the form of a file.
+// Version is the version of the plan file format.
 const Version = 1
 
-// File is one simulation that can be made again: its seed decides everything but
-// the faults and the runtime's schedule.
+// File is a plan file, which describes a repeatable simulation. The seed determines
+// everything except the faults and the goroutine schedule.
 type File struct {
 	Version int    `json:"version"`
 	Stack   string `json:"stack"`
 	Seed    uint64 `json:"seed"`
-	// Virtual is how long the run was that the faults were drawn for; made again,
-	// they take the time they need.
+	// Virtual is the duration of the run that the faults were drawn for. A replay
+	// lasts as long as its faults need.
 	Virtual string  `json:"virtual"`
 	Faults  []Fault `json:"faults"`
 }
 
-// Duration is Virtual.
+// Duration returns Virtual as a time.Duration.
 func (f *File) Duration() time.Duration {
-	d, _ := time.ParseDuration(f.Virtual) // Read has looked at it
+	d, _ := time.ParseDuration(f.Virtual) // validated by Read
 	return d
 }
 
-// Read reads a file and refuses one it does not understand completely.
+// Read reads a plan file. It rejects unknown keys, invalid values and faults that the
+// plan's stack does not support.
 func Read(path string) (*File, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
@@ -42,10 +43,10 @@ func Read(path string) (*File, error) {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	if f.Version != Version {
-		return nil, fmt.Errorf("%s: version %d, this build knows %d", path, f.Version, Version)
+		return nil, fmt.Errorf("%s: unsupported version %d; this build reads version %d", path, f.Version, Version)
 	}
 	if d, err := time.ParseDuration(f.Virtual); err != nil || d <= 0 {
-		return nil, fmt.Errorf("%s: virtual %q is no time above 0, such as 30m", path, f.Virtual)
+		return nil, fmt.Errorf("%s: virtual %q must be a positive duration, such as 30m", path, f.Virtual)
 	}
 	for i, fault := range f.Faults {
 		if _, err := faultcatalog.PlanKind(string(fault.Kind), stacks(f.Stack)...); err != nil {
@@ -63,7 +64,7 @@ func stacks(name string) []faultcatalog.Runner {
 	return []faultcatalog.Runner{faultcatalog.Whole, faultcatalog.Shards}
 }
 
-// Write writes it, a fault a line.
+// Write writes the plan to path, with one fault per line.
 func (f *File) Write(path string) error {
 	var b bytes.Buffer
 	head, err := json.Marshal(File{Version: Version, Stack: f.Stack, Seed: f.Seed, Virtual: f.Virtual, Faults: []Fault{}})
@@ -88,7 +89,7 @@ func (f *File) Write(path string) error {
 	return nil
 }
 
-// strict refuses fields that nobody knows.
+// strict decodes JSON and rejects unknown fields.
 func strict(b []byte, into any) error {
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.DisallowUnknownFields()

@@ -1,6 +1,6 @@
-// Package plan is how simulations say what goes wrong, and when: a fault, and a
-// file of faults that a run can be repeated with. What a kind of fault does is
-// for the simulation that makes it.
+// Package plan describes which faults a simulation injects and when, and stores them
+// in files so that a run can be repeated. Packages sim and shardsim implement the
+// faults.
 package plan
 
 import (
@@ -11,28 +11,28 @@ import (
 	"github.com/edgereel/edgereel/internal/faultcatalog"
 )
 
-// Kind is a sort of fault.
+// Kind is the name of a fault. `edgereel-chaos faults` lists the valid names.
 type Kind string
 
-// Fault is one thing that goes wrong.
+// Fault is one fault to inject.
 type Fault struct {
 	Kind Kind
-	// Shard chooses the node: its leader at that moment, or with Follower
-	// another one.
+	// The target is the current leader of Shard or, if Follower is set, one of its
+	// followers.
 	Shard    uint32
 	Follower bool
-	// Pause lies between the recovery from the fault before and this one; Hold
-	// is how long it lasts.
+	// Pause is the delay between recovery from the previous fault and this one. Hold
+	// is how long this fault lasts.
 	Pause, Hold time.Duration
-	// Rush lets the next fault come without waiting for the recovery from this
-	// one.
+	// Rush starts the next fault without waiting for recovery from this one.
 	Rush bool
-	// KeepUnsynced is how many bytes a kill leaves of what no journal had synced. Where
-	// the disk decides about that, it chooses between forms of the fault.
+	// KeepUnsynced is how many unsynced journal bytes survive a kill. In shardsim the
+	// simulated disk decides that, and the value selects a variant of the fault
+	// instead.
 	KeepUnsynced int64
-	// Persisted chooses between two forms of a fault. A write that failed is on
-	// disk all the same; a clock goes back, not ahead; a folder is empty, not
-	// old; a disk was slow before its node was killed.
+	// Persisted selects the second variant of a fault. For example, a failed write
+	// reaches the disk anyway, a clock jumps back instead of forward, a data directory
+	// is empty instead of old, or a disk slows down before its node is killed.
 	Persisted bool
 }
 
@@ -72,7 +72,7 @@ func Check(faults []Fault, stack string, shards int) error {
 	return nil
 }
 
-// line is a fault in a file.
+// line is the JSON form of a Fault.
 type line struct {
 	Kind         Kind   `json:"kind"`
 	Shard        uint32 `json:"shard"`
@@ -84,12 +84,12 @@ type line struct {
 	Persisted    bool   `json:"persisted,omitempty"`
 }
 
-// MarshalJSON writes times as people do.
+// MarshalJSON encodes f with durations as strings, such as "1.5s".
 func (f Fault) MarshalJSON() ([]byte, error) {
 	return json.Marshal(line{f.Kind, f.Shard, f.Follower, f.Pause.String(), f.Hold.String(), f.Rush, f.KeepUnsynced, f.Persisted})
 }
 
-// UnmarshalJSON is the reverse; it refuses what no simulation can hold.
+// UnmarshalJSON decodes a fault and rejects missing or negative values.
 func (f *Fault) UnmarshalJSON(b []byte) error {
 	var l line
 	if err := strict(b, &l); err != nil {
@@ -104,7 +104,7 @@ func (f *Fault) UnmarshalJSON(b []byte) error {
 		return fmt.Errorf("hold of a fault: %w", err)
 	}
 	if pause < 0 || hold < 0 || l.Shard == 0 || l.Kind == "" || l.KeepUnsynced < 0 {
-		return fmt.Errorf("fault %s: it needs a kind, a shard from 1 on, and times that are not negative", b)
+		return fmt.Errorf("fault %s needs a kind and a shard of at least 1, and its values must not be negative", b)
 	}
 	*f = Fault{l.Kind, l.Shard, l.Follower, pause, hold, l.Rush, l.KeepUnsynced, l.Persisted}
 	return nil

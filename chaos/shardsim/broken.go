@@ -10,56 +10,55 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Break plants a fault of the product, to see whether the verdict sees it.
+// Break enables deliberate bugs, to test that the checks detect them.
 type Break struct {
-	// EarlyAck acknowledges what the log has taken but not written yet. It
-	// needs a log of segments.
+	// EarlyAck acknowledges log entries before they are durable. It requires the
+	// segment log.
 	EarlyAck bool
-	// Forgets makes leaders forget that a transaction was decided before.
+	// Forgets makes leaders forget the idempotency keys of committed transactions.
 	Forgets bool
-	// LosesTail makes every disk forget, when its node dies, some of the last
-	// writes it had said were durable.
+	// LosesTail makes each disk lose some recently synced writes when its node dies.
 	LosesTail bool
-	// Rolls draws outcomes anew at every evaluation.
+	// Rolls draws a different outcome on every evaluation.
 	Rolls bool
 
 	copies *atomic.Uint64
 }
 
-// log is what a replica with these faults takes for its log.
+// log wraps a replica's log if EarlyAck is set.
 func (b Break) log(inner storage.GroupLog) storage.GroupLog {
 	if b.EarlyAck {
-		return hasty{inner}
+		return earlyAckLog{inner}
 	}
 	return inner
 }
 
-// hasty is a log that claims to be durable before it is.
-type hasty struct{ storage.GroupLog }
+// earlyAckLog reports entries as durable without waiting for the disk.
+type earlyAckLog struct{ storage.GroupLog }
 
-func (hasty) Await(uint64) error { return nil }
+func (earlyAckLog) Await(uint64) error { return nil }
 
-// lying is a folder whose files are never made durable, though they say so.
-type lying struct{ storage.FS }
+// noSyncFS is a file system on which Sync succeeds but does nothing.
+type noSyncFS struct{ storage.FS }
 
-func (f lying) Open(name string, create bool) (storage.File, error) {
+func (f noSyncFS) Open(name string, create bool) (storage.File, error) {
 	file, err := f.FS.Open(name, create)
 	if err != nil {
 		return nil, err
 	}
-	return lyingFile{file}, nil
+	return noSyncFile{file}, nil
 }
 
-type lyingFile struct{ storage.File }
+type noSyncFile struct{ storage.File }
 
-func (lyingFile) Sync() error { return nil }
+func (noSyncFile) Sync() error { return nil }
 
-// twin stands between a key and the number of its copy.
-const twin = "~"
+// copySeparator separates an idempotency key from the suffix that forget adds.
+const copySeparator = "~"
 
-// forget gives an operation a key nobody has used.
+// forget returns a copy of a deposit or withdrawal with a unique suffix on its key.
 func (b Break) forget(op wallet.Op, key string) wallet.Op {
-	key = fmt.Sprintf("%s%s%d", key, twin, b.copies.Add(1))
+	key = fmt.Sprintf("%s%s%d", key, copySeparator, b.copies.Add(1))
 	switch o := op.(type) {
 	case *wallet.Deposit:
 		again := *o
@@ -73,13 +72,13 @@ func (b Break) forget(op wallet.Op, key string) wallet.Op {
 	return op
 }
 
-// original is the key a client knows.
+// original removes the suffix that forget added to a key.
 func original(key string) string {
-	before, _, _ := strings.Cut(key, twin)
+	before, _, _ := strings.Cut(key, copySeparator)
 	return before
 }
 
-// nonce is what an outcome is drawn from.
+// nonce returns the nonce to draw an outcome from, which is random if Rolls is set.
 func (b Break) nonce(nonce uint64) uint64 {
 	if b.Rolls {
 		return rand.Uint64() //nolint:gosec // the fault to be found

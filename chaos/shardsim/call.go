@@ -11,7 +11,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// clientDelay is the way from a client to a node and back.
+// clientDelay is the one-way latency between a client and a node.
 const clientDelay = time.Millisecond
 
 type outcome struct {
@@ -19,11 +19,10 @@ type outcome struct {
 	err    error
 }
 
-// submit gives a task to one node and waits for as long as limit. What is on
-// its way then goes on: a request that a frozen node got is served when it
-// thaws.
+// submit sends a task to one node and waits up to limit for the response. A timeout
+// does not cancel the request: a frozen node still serves it when it resumes.
 func (c *Cluster) submit(m *member, shard uint32, task consensus.Task, limit time.Duration) (consensus.Answer, error) {
-	l := c.lifeOf(m)
+	l := c.incarnationOf(m)
 	if l == nil {
 		pause(clientDelay, nil)
 		return consensus.Answer{}, &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeUnavailable}
@@ -40,8 +39,8 @@ func (c *Cluster) submit(m *member, shard uint32, task consensus.Task, limit tim
 	}
 }
 
-// serve is the node's side. A node that died answers nothing more.
-func (c *Cluster) serve(l *life, shard uint32, task consensus.Task, limit time.Duration, done chan<- outcome) {
+// serve handles a request on the node. If the node dies, the outcome is unknown.
+func (c *Cluster) serve(l *incarnation, shard uint32, task consensus.Task, limit time.Duration, done chan<- outcome) {
 	lost := outcome{err: &consensus.Error{Effect: wallet.Unknown, Code: consensus.CodeUnavailable, Err: errUnreachable}}
 	pause(clientDelay, nil)
 	if !l.gate.pass(l.dead) {
@@ -51,7 +50,7 @@ func (c *Cluster) serve(l *life, shard uint32, task consensus.Task, limit time.D
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	var o outcome
-	if takes := c.wires.thinking(); takes > 0 {
+	if takes := c.network.evaluationTime(); takes > 0 {
 		prepare := task.Prepare
 		task.Prepare = func(ctx context.Context, view func(func(*wallet.Shard))) (wallet.Op, *wallet.Result, error) {
 			pause(takes, ctx.Done())
@@ -69,12 +68,12 @@ func (c *Cluster) serve(l *life, shard uint32, task consensus.Task, limit time.D
 	done <- o
 }
 
-// recalls says whether a repeat is answered from the journal. An opening is
-// answered with the wallet as it is by then.
+// recalls reports whether a retry of this kind is answered from the journal. A retried
+// wallet opening returns the wallet's current state instead.
 func recalls(k wallet.Kind) bool { return k != wallet.KindOpenWallet && k != wallet.KindClaim }
 
-// recall reads the first result of a decided key from the journal.
-func (l *life) recall(shard uint32, res wallet.Result) (wallet.Result, error) {
+// recall reads the original result of a retried operation from the journal.
+func (l *incarnation) recall(shard uint32, res wallet.Result) (wallet.Result, error) {
 	rec, err := l.journals[shard].Get(res.Seq)
 	if err != nil {
 		if errors.Is(err, storage.ErrClosed) || l.isDead() {

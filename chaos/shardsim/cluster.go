@@ -20,50 +20,52 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// What the simulated shards are made of.
+// Fixed settings of the simulated cluster.
 const (
 	clusterName = "shardsim"
 	operator    = "acme"
-	// segmentBytes is little, so that segments come and go.
+	// segmentBytes is small, so that log segments are created and deleted often.
 	segmentBytes = 128 << 10
 )
 
 // ClusterConfig describes a simulated cluster.
 type ClusterConfig struct {
-	// Dir is the folder of all files; required, and empty or absent.
+	// Dir is the directory for all files. It is required and must be empty or not
+	// exist.
 	Dir string
-	// Nodes are all voters of all shards: 3 or 5; 0 is 3.
+	// Nodes is 3 (the default) or 5. Every node votes in every shard.
 	Nodes int
-	// Shards is how many groups each node runs; 0 is 1.
+	// Shards is the number of Raft groups. The default is 1.
 	Shards int
-	// Seed decides the network's draws and the entries' salts.
+	// Seed determines the network's random behavior and the entries' salts.
 	Seed uint64
-	// Between is the way from one node to another; zero is 5 ms with 2 ms of
-	// jitter.
+	// Between is the link between any two nodes. The default is a delay of 5 ms with 2
+	// ms of jitter.
 	Between Link
-	// Heartbeat is the timeout after which voters miss their leader; 0 is that of
-	// a LAN. A cluster with many hours before it has more patience.
+	// Heartbeat is the Raft heartbeat timeout. The default is that of consensus.LAN. A
+	// larger value makes long simulations cheaper.
 	Heartbeat time.Duration
-	// Timers of the groups; zero takes those of a LAN with snapshots so often
-	// that a node that was away has to install one.
+	// Timers configures the groups. The default is consensus.LAN, with snapshots so
+	// frequent that a node has to install one after an outage.
 	Timers consensus.Timers
-	// SegmentRecords of a journal segment; 0 is 256.
+	// SegmentRecords is the number of records per journal segment. The default is 256.
 	SegmentRecords uint32
-	// Build is the newest version of the ledger that the nodes say they know
-	// at first; 0 is the newest there is.
+	// Build is the highest ledger version that the nodes initially support. The
+	// default is wallet.Version.
 	Build uint8
-	// Log is the kind of log that the nodes keep; 0 is segments.
+	// Log selects the Raft log implementation. The default is the segment log.
 	Log storage.LogKind
-	// Sparse groups take a snapshot only when they are told to, and keep no entries
-	// before it.
+	// Sparse disables automatic snapshots and keeps no trailing entries after a
+	// snapshot.
 	Sparse bool
-	// Break plants a fault of the product.
+	// Break enables deliberate bugs.
 	Break Break
-	// Output takes what the groups and the library say; nil drops it.
+	// Output receives the logs of the groups and of the Raft library. If it is nil,
+	// they are discarded.
 	Output io.Writer
-	// Logger takes what the groups say in place of Output.
+	// Logger, if set, receives the groups' logs instead of Output.
 	//
-	// Deprecated: Output has what the library says too.
+	// Deprecated: Use Output, which also receives the Raft library's logs.
 	Logger *slog.Logger
 }
 
@@ -93,37 +95,38 @@ func (cfg *ClusterConfig) setDefaults() {
 	}
 }
 
-// Cluster is a simulated cluster. It belongs to one goroutine; the mutex
-// guards what the nodes' own goroutines and the clients look at.
+// Cluster is a simulated cluster. Only one goroutine may call its exported methods. mu
+// guards the state that the goroutines of nodes and clients share.
 type Cluster struct {
 	cfg     ClusterConfig
 	log     *slog.Logger
-	wires   *wires
+	network *network
 	members []*member
-	calls   sync.WaitGroup // of clients
-	// restored is the node that a new cluster was made of, empty in the first one.
+	calls   sync.WaitGroup // client requests in progress
+	// restored is the surviving node that the cluster was restored from, or "" before
+	// the restore.
 	restored string
 	// rebuilt is set while a member is replaced by a new one.
 	rebuilt atomic.Bool
 
 	mu       sync.Mutex
-	segments int // fetched
+	segments int // journal segments fetched from peers
 	stopped  int // nodes that stopped by themselves
-	marks    map[uint32]map[place]mark
+	observed map[uint32]map[position]observedHead
 	looked   int
-	risen    int // builds
+	risen    int // number of node upgrades
 	wrong    []string
-	stirred  chan struct{} // closed when a fault begins
+	stirred  chan struct{} // closed to wake the probes
 }
 
-// place is one in a shard's ledger.
-type place struct {
+// position identifies an operation in a shard's ledger.
+type position struct {
 	epoch uint32
 	seq   uint64
 }
 
-// mark is where a shard stood when somebody looked.
-type mark struct {
+// observedHead is the chain hash that a node had at some position.
+type observedHead struct {
 	hash wallet.Hash
 	node string
 }
@@ -132,11 +135,11 @@ type mark struct {
 func NewCluster(cfg ClusterConfig) (*Cluster, error) {
 	cfg.setDefaults()
 	if cfg.Dir == "" {
-		return nil, errors.New("a simulated cluster needs a folder for its files")
+		return nil, errors.New("a simulated cluster needs a directory for its files")
 	}
 	c := &Cluster{
-		cfg: cfg, log: slog.New(slog.DiscardHandler), marks: map[uint32]map[place]mark{}, stirred: make(chan struct{}),
-		wires: newWires(rand.New(rand.NewPCG(cfg.Seed, 1)), cfg.Between), //nolint:gosec // a network, no secret
+		cfg: cfg, log: slog.New(slog.DiscardHandler), observed: map[uint32]map[position]observedHead{}, stirred: make(chan struct{}),
+		network: newNetwork(rand.New(rand.NewPCG(cfg.Seed, 1)), cfg.Between), //nolint:gosec // not security-sensitive
 	}
 	switch {
 	case cfg.Logger != nil:
@@ -148,11 +151,11 @@ func NewCluster(cfg ClusterConfig) (*Cluster, error) {
 		name := string(rune('a' + i))
 		c.members = append(c.members, &member{
 			name: name, number: i, dir: filepath.Join(cfg.Dir, name), build: cfg.Build, began: time.Now().Round(0), c: c,
-			files: memfs.New(), crashes: rand.New(rand.NewPCG(cfg.Seed, uint64(100+i))), //nolint:gosec // a disk, no secret
+			files: memfs.New(), crashes: rand.New(rand.NewPCG(cfg.Seed, uint64(100+i))), //nolint:gosec // not security-sensitive
 		})
 	}
 	for shard := range c.shards() {
-		c.marks[shard] = map[place]mark{}
+		c.observed[shard] = map[position]observedHead{}
 	}
 	for _, m := range c.members {
 		if err := c.start(m); err != nil {
@@ -162,7 +165,7 @@ func NewCluster(cfg ClusterConfig) (*Cluster, error) {
 	return c, nil
 }
 
-// shards are the shards' numbers.
+// shards yields the shard numbers.
 func (c *Cluster) shards() iter.Seq[uint32] {
 	return func(yield func(uint32) bool) {
 		for i := range c.cfg.Shards {
@@ -173,7 +176,7 @@ func (c *Cluster) shards() iter.Seq[uint32] {
 	}
 }
 
-// founders are the voters of the beginning.
+// founders returns the initial voters.
 func (c *Cluster) founders() []string {
 	if c.restored != "" {
 		return []string{c.restored}
@@ -185,7 +188,8 @@ func (c *Cluster) founders() []string {
 	return names
 }
 
-// names gives the cluster's name for a node and that of the one it was made of.
+// names returns the cluster name that a node uses and, for the survivor of a restore,
+// the previous cluster's name.
 func (c *Cluster) names(node string) (cluster, recoveredFrom string) {
 	switch c.restored {
 	case "":
@@ -196,14 +200,14 @@ func (c *Cluster) names(node string) (cluster, recoveredFrom string) {
 	return restoredName, ""
 }
 
-// lifeOf is nil for a node that is down, and for none.
-func (c *Cluster) lifeOf(m *member) *life {
+// incarnationOf returns m's running incarnation, or nil if m is down or nil.
+func (c *Cluster) incarnationOf(m *member) *incarnation {
 	if m == nil {
 		return nil
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return m.life
+	return m.incarnation
 }
 
 func (c *Cluster) build(m *member) uint8 {
@@ -212,8 +216,8 @@ func (c *Cluster) build(m *member) uint8 {
 	return m.build
 }
 
-// upgrade lets the members' builds rise one after the other while the faults
-// go on: by one version in the first half of a run, to the newest in the second.
+// upgrade simulates a rolling upgrade, one member per fault. The supported ledger
+// version rises by one in the first half of the run, and to the newest in the second.
 func (c *Cluster) upgrade(fault, faults int) {
 	n := len(c.members)
 	if faults < 4*n {
@@ -238,15 +242,15 @@ func (c *Cluster) count(what *int) {
 	*what++
 }
 
-// tell lets the others see that a node's process has ended, true or not.
-func (c *Cluster) tell(m *member) {
+// reportExit notifies m's peers that its process has exited, whether or not it has.
+func (c *Cluster) reportExit(m *member) {
 	c.mu.Lock()
 	m.gone = time.Now()
 	c.mu.Unlock()
 	pause(c.cfg.Between.Delay, nil)
 	for _, other := range c.members {
-		l := c.lifeOf(other)
-		if l == nil || other == m || !c.wires.reach(m.name, other.name) {
+		l := c.incarnationOf(other)
+		if l == nil || other == m || !c.network.reach(m.name, other.name) {
 			continue
 		}
 		for shard := range c.shards() {
@@ -255,8 +259,8 @@ func (c *Cluster) tell(m *member) {
 	}
 }
 
-// refuse is what the host of an ended process does with every question: that
-// nobody listens there is news each time.
+// refuse models the host of an exited node rejecting a request. Each rejection is
+// fresh evidence that the node is gone.
 func (c *Cluster) refuse(node string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -267,28 +271,28 @@ func (c *Cluster) refuse(node string) {
 	}
 }
 
-// clear takes back what was told of a node that lives.
+// clear retracts reportExit for a node that is still running.
 func (c *Cluster) clear(m *member) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	m.gone = time.Time{}
 }
 
-// bend sets a member's clock: how far it is ahead, and by how much it runs too
-// fast from now on.
+// bend sets the offset of a member's clock and the rate at which it drifts from now
+// on.
 func (c *Cluster) bend(m *member, ahead time.Duration, drift float64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	m.began, m.ahead, m.drift = time.Now().Round(0), ahead, drift
 }
 
-// kill takes the power from nodes, all at the same instant.
+// kill simulates a simultaneous power loss on the members.
 func (c *Cluster) kill(members ...*member) {
 	c.end(func(m *member) *memfs.FS { return m.files.Crash(m.crashes) }, members...)
 }
 
-// exit ends the processes of nodes alone: the kernel has what they wrote, and has not
-// brought all of it to the disk yet.
+// exit kills only the members' processes. Their unsynced writes remain in the page
+// cache.
 func (c *Cluster) exit(members ...*member) {
 	c.end(func(m *member) *memfs.FS { return m.files.Exit() }, members...)
 }
@@ -297,8 +301,8 @@ func (c *Cluster) end(left func(*member) *memfs.FS, members ...*member) {
 	var ends sync.WaitGroup
 	for _, m := range members {
 		c.mu.Lock()
-		l := m.life
-		m.life = nil
+		l := m.incarnation
+		m.incarnation = nil
 		c.mu.Unlock()
 		if l != nil {
 			ends.Go(func() { l.end(left) })
@@ -307,28 +311,28 @@ func (c *Cluster) end(left func(*member) *memfs.FS, members ...*member) {
 	ends.Wait()
 }
 
-// stop ends a node as planned: it gives leadership away and closes.
+// stop shuts a node down gracefully, after transferring leadership.
 func (c *Cluster) stop(m *member) error {
-	l := c.lifeOf(m)
+	l := c.incarnationOf(m)
 	if l == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	for shard := range c.shards() {
-		_ = l.group(shard).Drain(ctx) // nobody may be there to take over
+		_ = l.group(shard).Drain(ctx) // fails if no voter can take over
 	}
 	return c.shut(m)
 }
 
-// shut closes a node in order, whatever it leads.
+// shut closes a node cleanly without transferring leadership.
 func (c *Cluster) shut(m *member) error {
-	l := c.lifeOf(m)
+	l := c.incarnationOf(m)
 	if l == nil {
 		return nil
 	}
 	c.mu.Lock()
-	m.life = nil
+	m.incarnation = nil
 	c.mu.Unlock()
 	err := l.close()
 	close(l.dead)

@@ -12,45 +12,45 @@ import (
 	"github.com/edgereel/edgereel/storage/memfs"
 )
 
-// usualTakes is what a write takes on a disk without faults.
-const usualTakes = time.Millisecond
+// normalWriteLatency is the latency of a healthy disk.
+const normalWriteLatency = time.Millisecond
 
-// errDisk is what a failing disk says.
+// errDisk is the error of an injected disk failure.
 var errDisk = memfs.ErrDisk
 
-// disk is how the disk of one node behaves. The mutex guards the fields below
+// disk injects latency and failures into one node's writes. mu guards the fields after
 // it.
 type disk struct {
 	mu    sync.Mutex
-	takes time.Duration // what a write takes beyond the usual
-	draws *rand.Rand    // where set, a write takes any time up to takes
+	takes time.Duration // extra latency per write
+	draws *rand.Rand    // if set, the extra latency is random, up to takes
 	bad   bool          // slow or hung since the last start
 	fails bool          // the next write fails, once
-	holds bool          // that write reaches the disk all the same
-	hangs gate          // while it is shut nothing is written
+	holds bool          // the failed write reaches the disk anyway
+	hangs gate          // blocks all writes while it is shut
 
-	// loses is the fault to be found: the file goes back to its copy when the
-	// node dies. The copy is made every some commits.
+	// loses is the path of a file for Break.LosesTail. The file is copied every
+	// copyEvery commits and reverts to the copy when the node dies.
 	loses   string
 	commits int
 }
 
-// behave sets how the disk takes writes from now on.
-func (d *disk) behave(takes time.Duration) {
+// setLatency sets the extra latency of all later writes.
+func (d *disk) setLatency(takes time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.takes, d.draws, d.bad = takes, nil, true
 }
 
-// restless lets each write take another time, up to the given.
-func (d *disk) restless(most time.Duration, draws *rand.Rand) {
+// setRandomLatency gives each write a random extra latency of up to most.
+func (d *disk) setRandomLatency(most time.Duration, draws *rand.Rand) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.takes, d.draws, d.bad = most, draws, true
 }
 
-// failNext fails the next write; persisted means that it is on disk all the
-// same.
+// failNext fails the next write. If persisted is set, the write reaches the disk
+// anyway.
 func (d *disk) failNext(persisted bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -60,15 +60,15 @@ func (d *disk) failNext(persisted bool) {
 func (d *disk) next() (takes time.Duration, fails, holds bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	takes, fails, holds = d.takes+usualTakes, d.fails, d.holds
+	takes, fails, holds = d.takes+normalWriteLatency, d.fails, d.holds
 	if d.draws != nil && d.takes > 0 {
-		takes = usualTakes + time.Duration(d.draws.Int64N(int64(d.takes)))
+		takes = normalWriteLatency + time.Duration(d.draws.Int64N(int64(d.takes)))
 	}
 	d.fails = false
 	return takes, fails, holds
 }
 
-// commit is the storage.CommitFunc of one life of a node.
+// commit returns the storage.CommitFunc for one incarnation of a node.
 func (d *disk) commit(g *gate) storage.CommitFunc {
 	return func(abandoned <-chan struct{}, commit func() error) error {
 		if !g.pass(abandoned) || !d.hangs.pass(abandoned) {
@@ -87,10 +87,11 @@ func (d *disk) commit(g *gate) storage.CommitFunc {
 	}
 }
 
-// fence keeps what a dead life still writes from panicking in the library: its
-// network is cut and its files are closed, so nothing of it can have an effect.
+// fence prevents the Raft library from panicking when a killed incarnation fails to
+// write. Ignoring the error is safe, because its network and files are already closed.
 //
-// It also sees to it that a stored term only rises. mu guards the highest one.
+// It also checks that the stored term never decreases. mu guards term, the highest so
+// far.
 type fence struct {
 	storage.GroupLog
 	dead <-chan struct{}
@@ -124,8 +125,8 @@ func (f *fence) SetUint64(key []byte, val uint64) error {
 	return nil
 }
 
-// outlive holds a failed write back until its node has ended: the library would end this
-// process, in which the others live too.
+// outlive blocks after a failed write until the node is killed, and then hides the
+// error. Otherwise the Raft library would panic and crash all simulated nodes.
 func (f *fence) outlive(err error) error {
 	if err == nil || !pause(stopsWithin, f.dead) {
 		return nil
@@ -133,7 +134,8 @@ func (f *fence) outlive(err error) error {
 	return err
 }
 
-// rise holds the stored term against the highest that was stored before.
+// rise reports a violation if the stored term is below the highest term stored
+// earlier.
 func (f *fence) rise(key []byte, term uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -151,17 +153,18 @@ func (d *disk) heal() {
 	d.hangs.open()
 }
 
-// failed says that the failure that was asked for has happened.
+// failed reports whether the failure requested by failNext has occurred.
 func (d *disk) failed() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return !d.fails
 }
 
-// copyEvery is how many commits a disk that loses its tail loses at most.
+// copyEvery is the maximum number of commits that Break.LosesTail discards.
 const copyEvery = 40
 
-// keep copies the file between two commits, while nobody writes it.
+// keep periodically copies the file d.loses. It runs between commits, when the file is
+// idle.
 func (d *disk) keep() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -169,11 +172,11 @@ func (d *disk) keep() {
 		return
 	}
 	if d.commits++; d.commits%copyEvery == 0 {
-		_ = copyFile(d.loses, d.loses+".kept") // a plant: the test says whether it works
+		_ = copyFile(d.loses, d.loses+".kept") // if this fails, the test of the planted bug fails
 	}
 }
 
-// lose puts the copy back.
+// lose reverts the file d.loses to its last copy.
 func (d *disk) lose() {
 	if d.loses != "" {
 		_ = copyFile(d.loses+".kept", d.loses)
@@ -185,7 +188,7 @@ func copyFile(from, to string) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(to, b, 0o600) //nolint:gosec // within the simulation's own folder
+	return os.WriteFile(to, b, 0o600) //nolint:gosec // within the simulation's own directory
 }
 
 // hang stops all writes.
@@ -196,21 +199,22 @@ func (d *disk) hang() {
 	d.hangs.shut()
 }
 
-// isBad says that a watchdog may find fault with the disk.
+// isBad reports whether the node's disk watchdog has a reason to fire.
 func (d *disk) isBad() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.bad
 }
 
-// works says that the disk takes writes as usual.
+// works reports whether the disk has no active fault.
 func (d *disk) works() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.takes == 0 && !d.fails && !d.hangs.isShut()
 }
 
-// replaced is what a new start finds.
+// replaced is called when the node starts. It forgets the faults that have been
+// healed.
 func (d *disk) replaced() {
 	d.mu.Lock()
 	defer d.mu.Unlock()

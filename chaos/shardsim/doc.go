@@ -1,42 +1,40 @@
-// Package shardsim runs wallet shards alone, without gateways and modules, in
-// one process: real consensus groups, ledgers, journals and logs of three or
-// five nodes, on modelled disks and a modelled network, with clients at work
-// while faults drawn from a seed hit them. An hour of a cluster's life costs
-// about a minute of processor time. At the end the clients' history is held
-// against the replicas' journals.
+// Package shardsim simulates only the wallet shards of a cluster, in one process. It
+// runs the real Raft groups, ledgers, journals and logs of three or five nodes on
+// simulated disks and a simulated network. Clients use the shards while faults drawn
+// from a seed are injected. At the end, the clients' history is checked against the
+// replicas' journals. A simulated hour costs about a minute of CPU time.
 //
-// What it promises: a Result without violations means that every acknowledged
-// operation was found once, at its place and with its amounts, in journals that
-// are equal on all nodes; that one order explains what every client saw of its
-// wallet; that every outcome is the one its nonce gives; that the books balanced
-// whenever they were looked at; and that the shards took writes again after
-// every fault. In the end all nodes but one are lost for good, and a cluster made
-// of what that one has takes up nothing that somebody may know.
+// A Result without violations means that:
 //
-// What it does not: the same seed gives the same faults and the same clients,
-// not the same schedule, except in a build by tools/simdet. QUIC, gateways,
-// modules and gossip are not here; package sim runs whole nodes.
+//   - every acknowledged operation is journaled exactly once, with the position and
+//     amounts in its response, and the journals are equal on all nodes;
+//   - each wallet's history is linearizable, and each outcome matches its nonce;
+//   - the accounts summed to zero at every check;
+//   - the shards accepted writes after every fault, and every replica caught up within
+//     10 s of the last one;
+//   - no shard with a connected quorum was leaderless for longer than two elections;
+//   - no two RPCs carried different entries for the same index and term;
+//   - after a final loss of all nodes but one, the cluster restored from the survivor
+//     reused no ledger position or seed that a client may have seen.
 //
-// Beside that, no shard may be without a leader for longer than two elections take
-// while a majority of its voters runs and is connected; every replica has caught up
-// 10 s after the last fault; and no call may carry an entry that is another than
-// one of its index and term was before.
+// A seed determines the faults and the workload. It determines goroutine scheduling
+// only in a build made by tools/simdet. QUIC, gateways, game modules and gossip are
+// not simulated; package sim covers them.
 //
-// The network carries Raft's messages, not packets: it delays, loses, repeats
-// and reorders them and cuts ways one by one. While calls overtake each other each
-// takes a time of its own, drawn by its sort: votes, entries, heartbeats, snapshots,
-// moves of leadership.
+// The network carries Raft messages, not packets. It can delay, drop, duplicate and
+// reorder them, and cut each link in one direction. Some faults delay messages by
+// type: votes, entries, heartbeats, snapshots and leadership transfers.
 //
-// All files of a node lie on one disk. It may take its time, hang, be full, rot, fail
-// a write or a sync that did or did not reach it, and lose or tear what was not
-// synced when its node dies. A frozen node neither sends nor hears nor writes, but its
-// timers go on; only a stopped process shows what happens otherwise.
+// All files of a node are on one disk. The disk can be slow, hang, fill up, flip a
+// bit, fail a write or sync with or without persisting it, and lose or tear unsynced
+// data when the node dies. A frozen node cannot send, receive or write, but unlike a
+// suspended process its timers keep running.
 //
-// Everything is meant to run in a testing/synctest bubble, where only virtual
-// time passes; outside of one the same run takes as long as it says.
+// Run the simulation in a testing/synctest bubble, so that it uses virtual time.
+// Outside a bubble it runs in real time.
 //
 // # Concurrency
 //
-// A Cluster belongs to one goroutine, which also makes the faults. Clients run
-// beside it and reach the nodes through the Cluster's mutex.
+// One goroutine owns a Cluster and injects the faults. Clients run concurrently and
+// look up the nodes under the Cluster's mutex.
 package shardsim

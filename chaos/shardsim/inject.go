@@ -10,30 +10,30 @@ import (
 	"time"
 )
 
-// Times of recovery. A cluster that is not whole again by then is a violation.
+// Timing of faults and recovery. Exceeding a limit is a violation.
 const (
 	recoveryLimit = 40 * time.Second
-	lookEvery     = 100 * time.Millisecond
-	// restartAfter is how long a supervisor takes to start a node again that
-	// stopped by itself.
+	pollInterval  = 100 * time.Millisecond
+	// restartAfter is the simulated supervisor's delay before it restarts a stopped
+	// node.
 	restartAfter = time.Second
-	// dyingTakes is what a write takes on a disk whose node is about to die.
-	dyingTakes = 250 * time.Millisecond
-	// eve is how long before the end of a fault the witnesses are woken: what
-	// they ask a frozen node then is answered as soon as it thaws.
-	eve = 100 * time.Millisecond
-	// stopsWithin is how soon a node must stop whose disk failed.
+	// dyingWriteLatency is the disk latency of a node that is about to be killed.
+	dyingWriteLatency = 250 * time.Millisecond
+	// probeLead is how long before the end of a fault the probes are woken, so that a
+	// frozen node has requests waiting when it resumes.
+	probeLead = 100 * time.Millisecond
+	// stopsWithin is how soon a node must stop after a disk failure.
 	stopsWithin = 5 * time.Second
 )
 
-// Injected is a fault that was made.
+// Injected describes a fault that was injected.
 type Injected struct {
 	Fault Fault
-	// Node is who it hit; Led is how many shards that node led.
+	// Node is the affected node, and Led is the number of shards that it led.
 	Node string
 	Led  int
-	// Lost is how many of the shards had another leader, or the same one of a
-	// later term, in the end.
+	// Lost is the number of shards whose term increased, even if the same node was
+	// re-elected.
 	Lost     int
 	At       time.Time
 	Recovery time.Duration
@@ -43,8 +43,8 @@ func (i Injected) String() string {
 	return fmt.Sprintf("%s: %s, led %d, lost %d; recovered in %s", i.Fault, i.Node, i.Led, i.Lost, i.Recovery.Round(time.Millisecond))
 }
 
-// Inject makes a fault, holds it, heals it and waits for the recovery. An error
-// means that the cluster did not come back.
+// Inject injects a fault, holds it, heals it and waits for recovery. It returns an
+// error if f is invalid or the cluster did not recover.
 func (c *Cluster) Inject(f Fault) (Injected, error) {
 	f, err := f.Resolve(stackName, c.cfg.Shards)
 	if err != nil {
@@ -61,7 +61,7 @@ func (c *Cluster) Inject(f Fault) (Injected, error) {
 			done.Led++
 		}
 	}
-	c.stir()
+	c.wakeProbes()
 	if err := c.apply(f, target); err != nil {
 		return done, fmt.Errorf("%s of %s: %w", f.Kind, done.Node, err)
 	}
@@ -80,10 +80,10 @@ func (c *Cluster) Inject(f Fault) (Injected, error) {
 	return done, nil
 }
 
-// terms are the latest terms any replica knows.
+// terms returns the highest term of each shard on any running replica.
 func (c *Cluster) terms() map[uint32]uint64 {
 	terms := map[uint32]uint64{}
-	for _, l := range c.lives() {
+	for _, l := range c.incarnations() {
 		for shard := range c.shards() {
 			terms[shard] = max(terms[shard], l.group(shard).Status().Term)
 		}
@@ -91,14 +91,15 @@ func (c *Cluster) terms() map[uint32]uint64 {
 	return terms
 }
 
-// target waits a little for a leader.
+// target returns the member that f affects. It waits briefly for the shard to have a
+// leader.
 func (c *Cluster) target(f Fault) *member {
 	var leader *member
 	for range 50 {
 		if leader = c.leader(f.Shard); leader != nil {
 			break
 		}
-		pause(lookEvery, nil)
+		pause(pollInterval, nil)
 	}
 	if leader == nil {
 		leader = c.members[int(f.Shard)%len(c.members)]
@@ -109,7 +110,7 @@ func (c *Cluster) target(f Fault) *member {
 	return leader
 }
 
-// apply makes a fault, holds it and heals it.
+// apply injects a fault, holds it and heals it.
 func (c *Cluster) apply(f Fault, m *member) error {
 	switch f.Kind {
 	case Kill, Absence:
@@ -117,7 +118,7 @@ func (c *Cluster) apply(f Fault, m *member) error {
 		c.die(f, m)
 		m.disk.heal()
 		if !f.Persisted {
-			c.tell(m) // only the process ended: its host says so
+			c.reportExit(m) // the host is still up and rejects packets for the dead process
 		}
 		return c.holdAndStart(f.Hold, m)
 	case Blackout:
@@ -171,28 +172,28 @@ func (c *Cluster) apply(f Fault, m *member) error {
 	case Rot:
 		return c.rot(f, m)
 	default:
-		heal, err := c.harm(f, m)
+		heal, err := c.beginFault(f, m)
 		if err != nil {
 			return err
 		}
-		err = c.wait(f.Hold - eve)
-		c.stir()
-		pause(eve, nil)
+		err = c.wait(f.Hold - probeLead)
+		c.wakeProbes()
+		pause(probeLead, nil)
 		heal()
 		return err
 	}
 }
 
-// dying makes the disks slow for a moment before their nodes die, so that much
-// of what was handed to them is not on them.
+// dying slows the disks just before their nodes are killed, if f.Persisted is set, so
+// that many writes are still pending.
 func (c *Cluster) dying(f Fault, members ...*member) {
 	if !f.Persisted {
 		return
 	}
 	for _, m := range members {
-		m.disk.behave(dyingTakes)
+		m.disk.setLatency(dyingWriteLatency)
 	}
-	pause(dyingTakes+time.Duration(f.KeepUnsynced)*100*time.Microsecond, nil)
+	pause(dyingWriteLatency+time.Duration(f.KeepUnsynced)*100*time.Microsecond, nil)
 }
 
 func (c *Cluster) healDisks() {
@@ -201,59 +202,59 @@ func (c *Cluster) healDisks() {
 	}
 }
 
-// holdAndStart starts nodes again.
+// holdAndStart waits for hold and then restarts m.
 func (c *Cluster) holdAndStart(hold time.Duration, m *member) error {
 	if err := c.wait(hold); err != nil {
 		return err
 	}
-	if c.lifeOf(m) != nil {
-		return nil // the supervisor was faster
+	if c.incarnationOf(m) != nil {
+		return nil // the supervisor has already restarted it
 	}
 	return c.start(m)
 }
 
-// harm makes a fault that lasts and returns what ends it.
-func (c *Cluster) harm(f Fault, m *member) (heal func(), err error) {
+// beginFault starts a lasting fault and returns the function that heals it.
+func (c *Cluster) beginFault(f Fault, m *member) (heal func(), err error) {
 	switch f.Kind {
 	case Freeze:
-		l := c.lifeOf(m)
+		l := c.incarnationOf(m)
 		if l == nil {
 			return func() {}, nil
 		}
-		m.disk.behave(0) // the watchdog may find its disk slow when it thaws
+		m.disk.setLatency(0) // the disk watchdog may fire when the node resumes
 		l.gate.shut()
 		return l.gate.open, nil
 	case Partition, Mute, Deaf:
 		for _, other := range c.members {
 			if other != m {
-				c.wires.cut(m.name, other.name, f.Kind != Deaf)
-				c.wires.cut(other.name, m.name, f.Kind != Mute)
+				c.network.cut(m.name, other.name, f.Kind != Deaf)
+				c.network.cut(other.name, m.name, f.Kind != Mute)
 			}
 		}
-		return c.wires.heal, nil
+		return c.network.heal, nil
 	case Bridge:
 		c.bridge(m)
-		return c.wires.heal, nil
+		return c.network.heal, nil
 	case Slow:
 		slow := Link{Delay: 10 * c.cfg.Between.Delay, Jitter: 20 * c.cfg.Between.Jitter}
 		for _, other := range c.members {
-			c.wires.setLink(m.name, other.name, slow)
-			c.wires.setLink(other.name, m.name, slow)
+			c.network.setLink(m.name, other.name, slow)
+			c.network.setLink(other.name, m.name, slow)
 		}
-		return c.wires.heal, nil
+		return c.network.heal, nil
 	case Lossy:
 		poor := Link{Delay: c.cfg.Between.Delay, Jitter: 20 * c.cfg.Between.Delay, Loss: 0.1, Repeat: 0.2}
 		for _, from := range c.members {
 			for _, to := range c.members {
-				c.wires.setLink(from.name, to.name, poor)
+				c.network.setLink(from.name, to.name, poor)
 			}
 		}
-		return c.wires.heal, nil
+		return c.network.heal, nil
 	case SlowDisk:
-		m.disk.behave(400 * time.Millisecond)
+		m.disk.setLatency(400 * time.Millisecond)
 		return m.disk.heal, nil
 	case RestlessDisk:
-		m.disk.restless(400*time.Millisecond, draws(f))
+		m.disk.setRandomLatency(400*time.Millisecond, draws(f))
 		return m.disk.heal, nil
 	case FullDisk:
 		full := m.files
@@ -263,13 +264,13 @@ func (c *Cluster) harm(f Fault, m *member) (heal func(), err error) {
 		m.disk.hang()
 		return m.disk.heal, nil
 	case Slander:
-		c.tell(m)
+		c.reportExit(m)
 		if f.Persisted {
 			c.isolate(m, true)
 		}
 		return func() {
 			c.clear(m)
-			c.wires.heal()
+			c.network.heal()
 		}, nil
 	case Skew, Drift:
 		ahead, drift := time.Hour, 0.0
@@ -282,26 +283,26 @@ func (c *Cluster) harm(f Fault, m *member) (heal func(), err error) {
 		c.bend(m, ahead, drift)
 		return func() { c.bend(m, 0, 0) }, nil
 	default:
-		return nil, fmt.Errorf("there is no fault %q", f.Kind)
+		return nil, fmt.Errorf("fault %q is not implemented", f.Kind)
 	}
 }
 
-// bridge leaves one node that all others reach; those of either half do not
-// reach the other half. The target is not the bridge.
+// bridge splits the cluster into two halves, except for one node that still reaches
+// all others. m is never that node.
 func (c *Cluster) bridge(m *member) {
 	n := len(c.members)
-	side := func(i int) int { return ((i - m.number + n) % n) * 2 / n } // the target is the first of the first half
+	side := func(i int) int { return ((i - m.number + n) % n) * 2 / n } // m is the first node of the first half
 	middle := (m.number + n/2) % n
 	for i, a := range c.members {
 		for j, b := range c.members {
 			if i != middle && j != middle && side(i) != side(j) {
-				c.wires.cut(a.name, b.name, true)
+				c.network.cut(a.name, b.name, true)
 			}
 		}
 	}
 }
 
-// die takes the power from a node, or ends its process alone.
+// die simulates either a power loss or a process crash, depending on f.
 func (c *Cluster) die(f Fault, m *member) {
 	if f.Persisted || f.KeepUnsynced%2 == 0 {
 		c.kill(m)
@@ -310,8 +311,8 @@ func (c *Cluster) die(f Fault, m *member) {
 	}
 }
 
-// failNext fails the next write of a node's log, or the next sync of one of its other
-// files. failed says that it has happened.
+// failNext fails the next write to a node's log, or the next sync of its journal or
+// node.db. The returned function reports whether the failure has occurred.
 func (c *Cluster) failNext(f Fault, m *member) (failed func() bool) {
 	of := []string{"", journalFolder, nodeFileName}[f.KeepUnsynced%3]
 	if of == "" {
@@ -326,17 +327,17 @@ func (c *Cluster) failNext(f Fault, m *member) (failed func() bool) {
 	return done.Load
 }
 
-// badSync fails a write of the node and sees to it that the node stops.
+// badSync fails one of the node's writes, checks that the node stops, and restarts it.
 func (c *Cluster) badSync(f Fault, m *member) error {
 	failed := c.failNext(f, m)
-	for began := time.Now(); time.Since(began) < f.Hold; pause(lookEvery, nil) {
+	for began := time.Now(); time.Since(began) < f.Hold; pause(pollInterval, nil) {
 		if !failed() {
 			continue
 		}
-		l := c.lifeOf(m)
-		for failed := time.Now(); l != nil && l.fatals() == nil; pause(lookEvery, nil) {
+		l := c.incarnationOf(m)
+		for failed := time.Now(); l != nil && l.fatals() == nil; pause(pollInterval, nil) {
 			if time.Since(failed) > stopsWithin {
-				return errors.New("the node goes on after a failed write")
+				return errors.New("the node kept running after a failed write")
 			}
 		}
 		break
@@ -346,16 +347,16 @@ func (c *Cluster) badSync(f Fault, m *member) error {
 	return c.holdAndStart(f.Hold/2, m)
 }
 
-// snapshot takes one on the node and kills it at some moment of that.
+// snapshot kills the node while it takes a snapshot, and restarts it.
 func (c *Cluster) snapshot(f Fault, m *member) error {
-	l := c.lifeOf(m)
+	l := c.incarnationOf(m)
 	if l == nil {
 		return nil
 	}
 	taken := make(chan struct{})
 	go func() {
 		defer close(taken)
-		_ = l.group(f.Shard).Snapshot() // there may be nothing new
+		_ = l.group(f.Shard).Snapshot() // fails if there are no new entries
 	}()
 	pause(time.Duration(f.KeepUnsynced)*time.Microsecond, nil)
 	c.kill(m)
@@ -363,10 +364,10 @@ func (c *Cluster) snapshot(f Fault, m *member) error {
 	return c.holdAndStart(f.Hold, m)
 }
 
-// move gives the leadership of a shard away, and soon again.
+// move transfers a shard's leadership twice in quick succession.
 func (c *Cluster) move(f Fault, m *member) error {
 	for range 2 {
-		if l := c.lifeOf(m); l != nil {
+		if l := c.incarnationOf(m); l != nil {
 			ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 			err := l.group(f.Shard).GiveAway(ctx)
 			cancel()

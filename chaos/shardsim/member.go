@@ -10,39 +10,39 @@ import (
 	"github.com/edgereel/edgereel/storage/memfs"
 )
 
-// member is one place for a node: its name, its files, its disk and its clock.
+// member is a simulated host. Its name, files, disk and clock persist across restarts.
 type member struct {
 	name   string
 	number int
 	dir    string
 	disk   disk
-	files  *memfs.FS // all that the node keeps
-	// crashes draws what a power loss leaves there.
+	files  *memfs.FS // all of the node's files
+	// crashes randomly decides which unsynced data survives a power loss.
 	crashes *rand.Rand
 	starts  int
-	// bends is the shard whose log keeps other entries than it is given, 0 for none.
-	bends atomic.Uint32
-	// joins says that the node came after the founding.
+	// corruptShard is the shard whose log entries corruptingLog alters, or 0.
+	corruptShard atomic.Uint32
+	// joins is true if the node was added after the cluster was bootstrapped.
 	joins bool
-	// began, ahead and drift bend the clock; Cluster.mu guards them, build,
-	// life and gone.
-	began time.Time
-	ahead time.Duration
-	drift float64
-	build uint8
-	life  *life     // nil while the node is down
-	gone  time.Time // when the others saw its process end; zero for not
-	c     *Cluster
+	// began, ahead and drift define the clock's error. Cluster.mu guards them, and
+	// also build, incarnation and gone.
+	began       time.Time
+	ahead       time.Duration
+	drift       float64
+	build       uint8
+	incarnation *incarnation // nil while the node is down
+	gone        time.Time    // when the peers saw the process exit, or zero
+	c           *Cluster
 }
 
-// Folders of a node's files: one for the log, and one of each shard in the others.
+// A node's directories. Journals and snapshots have a subdirectory per shard.
 const (
 	logFolder      = "log"
 	journalFolder  = "journal"
 	snapshotFolder = "snapshots"
 )
 
-// of gives a shard's folder.
+// of returns a shard's subdirectory of the directory kind.
 func of(shard uint32, files *memfs.FS, kind string) memfs.Folder {
 	return files.In(fmt.Sprintf("%s/%d", kind, shard))
 }

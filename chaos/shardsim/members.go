@@ -10,14 +10,14 @@ import (
 	"github.com/edgereel/edgereel/storage/memfs"
 )
 
-// Times of changes of members.
+// Timeouts for membership changes.
 const (
 	refusedWithin = 10 * time.Second
 	changedWithin = time.Minute
 )
 
-// oldFolder starts a node on files that lost what it promised, sees to it that
-// it is refused, and brings it back as a new member.
+// oldFolder starts a node on files that lack acknowledged writes, checks that the
+// cluster rejects it, and adds it again as a new member.
 func (c *Cluster) oldFolder(f Fault, m *member) error {
 	if err := c.stop(m); err != nil {
 		return err
@@ -42,31 +42,30 @@ func (c *Cluster) oldFolder(f Fault, m *member) error {
 	return c.replace(m)
 }
 
-// refused starts a node that lost something and waits until it says so.
+// refused starts a node that has lost data and waits until it reports a fatal error.
 func (c *Cluster) refused(m *member, empty bool) error {
 	if err := c.start(m); err != nil {
 		return err
 	}
-	l := c.lifeOf(m)
+	l := c.incarnationOf(m)
 	defer c.kill(m)
-	for began := time.Now(); time.Since(began) < refusedWithin; pause(lookEvery, nil) {
+	for began := time.Now(); time.Since(began) < refusedWithin; pause(pollInterval, nil) {
 		if err := l.fatals(); err != nil {
 			return nil
 		}
 		for shard := range c.shards() {
 			if l.group(shard).TakesPart() {
-				return fmt.Errorf("takes part in shard %d with files that lost what it promised", shard)
+				return fmt.Errorf("the node participates in shard %d although it has lost acknowledged writes", shard)
 			}
 		}
 	}
 	if m.joins && empty {
-		return nil // it waits to be added, and takes no part until then
+		return nil // the node stays passive until it is added
 	}
 	return fmt.Errorf("not refused within %s", refusedWithin)
 }
 
-// replace takes a node that is down out of all shards, empties its folder and
-// adds it again.
+// replace removes a stopped node from all shards, deletes its files and adds it again.
 func (c *Cluster) replace(m *member) error {
 	for shard := range c.shards() {
 		if err := c.change(shard, func(ctx context.Context, members *consensus.Members) (bool, error) {
@@ -78,7 +77,7 @@ func (c *Cluster) replace(m *member) error {
 	return c.admit(m)
 }
 
-// admit adds a node that is down with an empty folder.
+// admit starts a stopped node with no files and adds it to all shards.
 func (c *Cluster) admit(m *member) error {
 	m.files, m.joins = memfs.New(), true
 	if err := c.start(m); err != nil {
@@ -95,11 +94,12 @@ func (c *Cluster) admit(m *member) error {
 	return nil
 }
 
-// change repeats a step of a change of members on whoever leads.
+// change retries a step of a membership change on the current leader until it
+// completes.
 func (c *Cluster) change(shard uint32, step func(context.Context, *consensus.Members) (bool, error)) error {
 	err := errors.New("no leader")
 	for began := time.Now(); time.Since(began) < changedWithin; {
-		if err := c.wait(lookEvery); err != nil {
+		if err := c.wait(pollInterval); err != nil {
 			return err
 		}
 		m := c.leader(shard)
@@ -108,7 +108,7 @@ func (c *Cluster) change(shard uint32, step func(context.Context, *consensus.Mem
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 		var done bool
-		done, err = step(ctx, c.lifeOf(m).group(shard).Members())
+		done, err = step(ctx, c.incarnationOf(m).group(shard).Members())
 		cancel()
 		if done && err == nil {
 			return nil

@@ -12,11 +12,11 @@ import (
 	"github.com/edgereel/edgereel/storage/memfs"
 )
 
-// nodeFileName is that of the file with votes and marks.
+// nodeFileName is the bbolt file that holds votes and node metadata.
 const nodeFileName = "node.db"
 
-// nodeFile brings the node file to the simulated disk. Its library needs a real file, so
-// each commit is written there once more, in the library's order: pages, sync, the two
+// nodeFile mirrors node.db onto the simulated disk. bbolt needs a real file, so each
+// commit is repeated on the simulated disk in bbolt's order: data pages, sync, the two
 // meta pages, sync.
 type nodeFile struct {
 	path string
@@ -25,8 +25,8 @@ type nodeFile struct {
 
 func metaBytes() int { return 2 * os.Getpagesize() }
 
-// restore gives the library the file that the disk has, and writes the meta pages again,
-// as the store does when it opens.
+// restore replaces the real file with the simulated disk's version. It also rewrites
+// the meta pages, as the store does when it opens.
 func (n nodeFile) restore() error {
 	b := n.disk.Bytes(nodeFileName)
 	if b == nil {
@@ -43,22 +43,23 @@ func (n nodeFile) restore() error {
 	return errors.Join(err, os.WriteFile(n.path, b, 0o600))
 }
 
-// commit has a commit return when it is on the simulated disk.
+// commit wraps inner so that a commit returns only once it is on the simulated disk.
 func (n nodeFile) commit(inner storage.CommitFunc) storage.CommitFunc {
 	return func(abandoned <-chan struct{}, commit func() error) error {
 		return inner(abandoned, func() error {
 			if err := commit(); err != nil {
 				return err
 			}
-			return n.save(func() { pause(usualTakes, abandoned) })
+			return n.save(func() { pause(normalWriteLatency, abandoned) })
 		})
 	}
 }
 
-// pagesAt is where a meta page of the library says how many pages are in use.
+// pagesAt is the offset of the count of used pages in a bbolt meta page.
 const pagesAt = 56
 
-// used reads the pages that are in use, which are few of the file's, and gives its size.
+// used returns the pages in use, which are a small part of the file, and the file's
+// size.
 func (n nodeFile) used() (b []byte, size int64, err error) {
 	f, err := os.Open(n.path)
 	if err != nil {
@@ -79,7 +80,8 @@ func (n nodeFile) used() (b []byte, size int64, err error) {
 	return b, size, err
 }
 
-// save writes what has changed. between passes the time from one sync to the next.
+// save writes the changed pages to the simulated disk. It calls between after the
+// first of the two syncs.
 func (n nodeFile) save(between func()) error {
 	b, size, err := n.used()
 	if err != nil {
@@ -90,8 +92,8 @@ func (n nodeFile) save(between func()) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = f.Close() }() // synced, or of no use
-	if int64(len(old)) < size {      // the library makes the file longer than it needs
+	defer func() { _ = f.Close() }() // the data is synced, or the save has failed anyway
+	if int64(len(old)) < size {      // bbolt preallocates the file
 		if _, err := f.WriteAt([]byte{0}, size-1); err != nil {
 			return err
 		}

@@ -8,48 +8,48 @@ import (
 	"time"
 )
 
-// draws is the randomness of one fault.
+// draws returns a random source determined by the fault.
 func draws(f Fault) *rand.Rand {
-	return rand.New(rand.NewPCG(uint64(f.KeepUnsynced), uint64(f.Hold))) //nolint:gosec // a fault, no secret
+	return rand.New(rand.NewPCG(uint64(f.KeepUnsynced), uint64(f.Hold))) //nolint:gosec // not security-sensitive
 }
 
-// overtake lets single calls overtake each other, and gives voters reasons to stand
-// for election meanwhile: leadership that is given away, a leader whose process is
-// said to have ended, and with Persisted one that is in trouble. Processors and disks
-// take their time then too, so that calls come between two steps of one replica.
+// overtake reorders messages while it provokes elections, through leadership transfers
+// and false reports that the leader has exited. With f.Persisted it also calls trouble
+// and slows the disks. Slow evaluations and writes let messages arrive between two
+// steps of a replica.
 func (c *Cluster) overtake(f Fault) error {
 	rng := draws(f)
-	defer c.wires.heal()
+	defer c.network.heal()
 	if f.Persisted {
 		for _, m := range c.members {
-			m.disk.restless(20*time.Millisecond, rand.New(rand.NewPCG(rng.Uint64(), 0))) //nolint:gosec // a disk, no secret
+			m.disk.setRandomLatency(20*time.Millisecond, rand.New(rand.NewPCG(rng.Uint64(), 0))) //nolint:gosec // not security-sensitive
 		}
 		defer c.healDisks()
 	}
 	for left := f.Hold; left > 0; {
 		if f.Persisted && rng.IntN(2) == 0 {
 			took := between(rng, 200*time.Millisecond, 1500*time.Millisecond)
-			c.wires.delay(drawLateness(rng))
+			c.network.delay(drawDelayRules(rng))
 			if err := c.trouble(f.Shard, rng, took); err != nil {
 				return err
 			}
 			left -= took
 			continue
 		}
-		c.wires.delay(drawLateness(rng))
+		c.network.delay(drawDelayRules(rng))
 		leader, next := c.leader(f.Shard), between(rng, 200*time.Millisecond, 1500*time.Millisecond)
 		ctx, cancel := context.WithTimeout(context.Background(), next)
 		var moved chan struct{}
-		switch l := c.lifeOf(leader); {
+		switch l := c.incarnationOf(leader); {
 		case l == nil:
 		case rng.IntN(2) == 0:
-			c.tell(leader)
+			c.reportExit(leader)
 			c.clear(leader)
 		default:
 			moved = make(chan struct{})
 			go func() {
 				defer close(moved)
-				_ = l.group(f.Shard).GiveAway(ctx) // it may well not come to pass
+				_ = l.group(f.Shard).GiveAway(ctx) // the transfer may fail
 			}()
 		}
 		err := c.wait(next)
@@ -65,11 +65,11 @@ func (c *Cluster) overtake(f Fault) error {
 	return nil
 }
 
-// trouble freezes a leader once or thrice, cuts it off, kills it, or kills the one that
-// takes over from it, within some time.
+// trouble injects one random fault. It freezes the leader one or three times, isolates
+// it, kills it, or kills its successor.
 func (c *Cluster) trouble(shard uint32, rng *rand.Rand, within time.Duration) error {
 	leader := c.leader(shard)
-	l := c.lifeOf(leader)
+	l := c.incarnationOf(leader)
 	if l == nil {
 		return c.wait(within)
 	}
@@ -88,10 +88,10 @@ func (c *Cluster) trouble(shard uint32, rng *rand.Rand, within time.Duration) er
 		return c.wait(within)
 	case 2:
 		c.kill(leader)
-		c.tell(leader)
+		c.reportExit(leader)
 		return c.holdAndStart(within, leader)
 	default:
-		c.tell(leader)
+		c.reportExit(leader)
 		c.clear(leader)
 		next := leader
 		for began := time.Now(); next == leader && time.Since(began) < within; pause(time.Millisecond, nil) {
@@ -99,30 +99,29 @@ func (c *Cluster) trouble(shard uint32, rng *rand.Rand, within time.Duration) er
 		}
 		pause(between(rng, 0, 100*time.Millisecond), nil)
 		c.kill(next)
-		// The others have all it takes now, and must do without it.
-		c.wires.heal()
+		// Heal everything else. The remaining nodes must elect a leader without next.
+		c.network.heal()
 		c.healDisks()
 		return c.holdAndStart(c.cfg.elections()+time.Second, next)
 	}
 }
 
-// busy gives a node, or with Persisted all of them, the processor in turns, and keeps
-// it for longer than an election now and then.
+// busy starves a node of CPU time, or all nodes if f.Persisted is set. Some stalls
+// exceed the election timeout.
 func (c *Cluster) busy(f Fault, m *member) error {
 	nodes := []*member{m}
 	if f.Persisted {
 		nodes = c.members
 	}
-	return c.takeTurns(draws(f), nodes, 320*time.Millisecond, f.Hold)
+	return c.stallRandomly(draws(f), nodes, 320*time.Millisecond, f.Hold)
 }
 
-// takeTurns gives nodes the processor in turns for a while, and keeps it from each for as
-// long as most.
-func (c *Cluster) takeTurns(rng *rand.Rand, nodes []*member, most, hold time.Duration) error {
+// stallRandomly repeatedly freezes each node for up to most, until hold has passed.
+func (c *Cluster) stallRandomly(rng *rand.Rand, nodes []*member, most, hold time.Duration) error {
 	ended := make(chan struct{})
 	stopped := make(chan struct{}, len(nodes))
 	for _, m := range nodes {
-		l, turns := c.lifeOf(m), rand.New(rand.NewPCG(rng.Uint64(), 0)) //nolint:gosec // a processor, no secret
+		l, turns := c.incarnationOf(m), rand.New(rand.NewPCG(rng.Uint64(), 0)) //nolint:gosec // not security-sensitive
 		go func() {
 			defer func() { stopped <- struct{}{} }()
 			for l != nil && pause(between(turns, time.Millisecond, 200*time.Millisecond), ended) {
@@ -140,57 +139,57 @@ func (c *Cluster) takeTurns(rng *rand.Rand, nodes []*member, most, hold time.Dur
 	return err
 }
 
-// tail leaves a deposed leader with entries that nobody else has, and the next one
-// with a snapshot that ends among their places.
+// tail leaves a deposed leader with unreplicated entries, and makes the new leader
+// take a snapshot whose last index falls among them.
 func (c *Cluster) tail(f Fault, old *member) error {
-	l := c.lifeOf(old)
+	l := c.incarnationOf(old)
 	if l == nil {
 		return nil
 	}
 	c.isolate(old, true)
-	defer c.wires.heal()
+	defer c.network.heal()
 	c.load(old, f.Shard, 12, 10*time.Millisecond)
 	next := c.successor(f.Shard, old)
 	if next == nil {
-		return nil // one more fault was there before
+		return nil // an earlier fault prevents an election
 	}
-	c.cutLogs(f.Shard, old)
-	// A leader may have read what the old one needs before it cut its log; the one after
-	// it has nothing but its snapshot.
-	if n := c.lifeOf(next); n != nil {
+	c.compactLogs(f.Shard, old)
+	// This leader may have read the entries that the old one needs before compacting
+	// its log. Transfer leadership to a node that has only its snapshot.
+	if n := c.incarnationOf(next); n != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-		_ = n.group(f.Shard).GiveAway(ctx) // the others may be no better off
+		_ = n.group(f.Shard).GiveAway(ctx) // the transfer may fail
 		cancel()
 	}
 	return c.wait(f.Hold / 4)
 }
 
-// cutLogs lets all nodes but one take snapshots until their logs begin about here. A log
-// reaches back to the snapshot before the newest one.
-func (c *Cluster) cutLogs(shard uint32, but *member) {
+// compactLogs compacts the logs of all nodes except but, to about the current index.
+// That takes two snapshots, because a log is kept back to the second-newest one.
+func (c *Cluster) compactLogs(shard uint32, but *member) {
 	for range 2 {
-		_ = c.answers(shard) // one entry more
-		l := c.lifeOf(c.leader(shard))
+		_ = c.pingLeader(shard) // commits one more entry
+		l := c.incarnationOf(c.leader(shard))
 		if l == nil {
 			return
 		}
 		here := l.group(shard).Status().AppliedIndex
 		for _, m := range c.members {
-			l := c.lifeOf(m)
+			l := c.incarnationOf(m)
 			if m == but || l == nil {
 				continue
 			}
 			for began := time.Now(); l.group(shard).Status().AppliedIndex < here && time.Since(began) < time.Second; {
 				pause(time.Millisecond, nil)
 			}
-			_ = l.group(shard).Snapshot() // there may be nothing new
+			_ = l.group(shard).Snapshot() // fails if there are no new entries
 		}
 	}
 }
 
-// successor waits for another leader.
+// successor waits for a leader other than old. It returns nil on timeout.
 func (c *Cluster) successor(shard uint32, old *member) *member {
-	for began := time.Now(); time.Since(began) < recoveryLimit; pause(lookEvery/20, nil) {
+	for began := time.Now(); time.Since(began) < recoveryLimit; pause(pollInterval/20, nil) {
 		if m := c.leader(shard); m != nil && m != old {
 			return m
 		}
@@ -198,11 +197,11 @@ func (c *Cluster) successor(shard uint32, old *member) *member {
 	return nil
 }
 
-// installTakes is how long a snapshot is on its way where that matters.
-const installTakes = 25 * time.Second
+// installDuration is how long the Install fault delays a snapshot.
+const installDuration = 25 * time.Second
 
-// install lets a voter take in a snapshot for long, and leadership be moved meanwhile:
-// by hand, and by itself where the voter is the shard's home.
+// install makes the shard's home node install a slow snapshot. Meanwhile the leader
+// tries to transfer leadership to it, automatically and, with f.Persisted, on request.
 func (c *Cluster) install(f Fault) error {
 	home := c.members[int(f.Shard-1)%len(c.members)]
 	c.kill(home)
@@ -210,59 +209,63 @@ func (c *Cluster) install(f Fault) error {
 	if err := c.wait(f.Hold); err != nil {
 		return err
 	}
-	// So much that the log which is kept does not reach back to it.
+	// Write enough entries that the home node needs a snapshot.
 	c.load(next, f.Shard, 2*int(min(c.cfg.Timers.TrailingEntries, 100)), loadEvery)
-	c.cutLogs(f.Shard, home)
-	var slow lateness
-	slow[snapshot] = late{share: 1, least: installTakes, most: installTakes + time.Second}
-	c.wires.delay(slow)
+	c.compactLogs(f.Shard, home)
+	var slow delayRules
+	slow[snapshot] = late{share: 1, least: installDuration, most: installDuration + time.Second}
+	c.network.delay(slow)
 	err := c.whileInstalling(f, home, next)
-	c.wires.heal()
+	c.network.heal()
 	if err != nil {
 		return err
 	}
-	// A snapshot that set out just before the heal stays late, so the fault lasts until it is there.
-	return c.goesOn(f.Shard, c.wires.lateFor())
+	// A snapshot sent just before the heal is still delayed, so the fault lasts until
+	// it arrives.
+	return c.checkAvailable(f.Shard, c.network.lateFor())
 }
 
-// whileInstalling starts the home node, and sees that the shard goes on under next.
+// whileInstalling starts the home node and checks that the shard stays available under
+// next.
 func (c *Cluster) whileInstalling(f Fault, home, next *member) error {
 	if err := c.holdAndStart(0, home); err != nil {
 		return err
 	}
-	if l := c.lifeOf(next); l != nil && f.Persisted {
-		c.until(func() bool { return c.wires.sends(snapshot) })
-		// The library keeps one order for a busy follower, and waits with the second (upstream 696).
+	if l := c.incarnationOf(next); l != nil && f.Persisted {
+		c.until(func() bool { return c.network.sends(snapshot) })
+		// The Raft library queues one transfer request for a busy follower and blocks
+		// on the second (upstream 696).
 		for range 2 {
 			ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-			_ = l.group(f.Shard).GiveTo(ctx, home.name) // it is to be refused
+			_ = l.group(f.Shard).GiveTo(ctx, home.name) // expected to be rejected
 			cancel()
 		}
-		if err := c.goesOn(f.Shard, 2*standsStill); err != nil {
+		if err := c.checkAvailable(f.Shard, 2*maxUnavailable); err != nil {
 			return err
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
-		_ = l.group(f.Shard).GiveAway(ctx) // the others may be no better off
+		_ = l.group(f.Shard).GiveAway(ctx) // the transfer may fail
 		cancel()
-		return c.goesOn(f.Shard, installTakes-2*standsStill)
+		return c.checkAvailable(f.Shard, installDuration-2*maxUnavailable)
 	}
-	return c.goesOn(f.Shard, installTakes)
+	return c.checkAvailable(f.Shard, installDuration)
 }
 
-// standsStill is how long a shard may refuse everything although a majority is well.
-const standsStill = 3 * time.Second
+// maxUnavailable is how long a shard with a healthy quorum may reject all requests.
+const maxUnavailable = 3 * time.Second
 
-// goesOn asks a shard all the time.
-func (c *Cluster) goesOn(shard uint32, span time.Duration) error {
+// checkAvailable polls a shard for span. It fails if the shard is unavailable for
+// longer than maxUnavailable.
+func (c *Cluster) checkAvailable(shard uint32, span time.Duration) error {
 	last := time.Now()
 	for began := last; time.Since(began) < span; {
-		err := c.answers(shard)
+		err := c.pingLeader(shard)
 		if err == nil {
 			last = time.Now()
-		} else if time.Since(last) > standsStill {
-			return fmt.Errorf("a majority is connected, but for %s %w", standsStill, err)
+		} else if time.Since(last) > maxUnavailable {
+			return fmt.Errorf("a majority is connected, but for %s %w", maxUnavailable, err)
 		}
-		if err := c.wait(lookEvery); err != nil {
+		if err := c.wait(pollInterval); err != nil {
 			return err
 		}
 	}

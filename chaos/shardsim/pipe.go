@@ -7,28 +7,28 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// pipe sends appends in order without waiting for the answers, which come back
-// in order too, like a stream of its own.
+// pipe implements raft.AppendPipeline. Like a stream, it delivers requests and
+// responses in order, and sends without waiting for responses.
 type pipe struct {
 	port  *port
 	to    string
-	slots chan struct{} // bounds what is under way
+	slots chan struct{} // limits the requests in flight
 	queue chan *flight
 	done  chan raft.AppendFuture
-	// last is closed when everything sent before has been answered; AppendEntries
-	// is called by one goroutine, which owns it.
+	// last is closed when all earlier requests have completed. Only the goroutine that
+	// calls AppendEntries uses the field.
 	last chan struct{}
 
 	closing sync.Once
 	closed  chan struct{}
 }
 
-// flight is one append under way.
+// flight is one pipelined request. It implements raft.AppendFuture.
 type flight struct {
 	start    time.Time
 	due      time.Time
 	arrives  bool
-	request  *raft.AppendEntriesRequest // the sender's
+	request  *raft.AppendEntriesRequest // the sender's original; sent is a copy
 	sent     *raft.AppendEntriesRequest
 	response *raft.AppendEntriesResponse
 	before   <-chan struct{}
@@ -48,7 +48,7 @@ func newPipe(p *port, to string) *pipe {
 		port: p, to: to, slots: make(chan struct{}, inFlight), queue: make(chan *flight, inFlight),
 		done: make(chan raft.AppendFuture), last: first, closed: make(chan struct{}),
 	}
-	p.wires.carried.Go(s.run)
+	p.network.carried.Go(s.run)
 	return s
 }
 
@@ -67,18 +67,18 @@ func (s *pipe) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendE
 	case <-s.port.closed:
 		return nil, raft.ErrTransportShutdown
 	}
-	delay, arrives, _ := s.port.wires.trip(s.port.at.shard, s.port.at.node, s.to, args)
+	delay, arrives, _ := s.port.network.trip(s.port.at.shard, s.port.at.node, s.to, args)
 	now := time.Now()
 	f := &flight{
 		start: now, due: now.Add(delay), arrives: arrives, request: args, sent: cloneAppend(args), response: resp,
 		before: s.last, ended: make(chan struct{}),
 	}
 	s.last = f.ended
-	s.queue <- f // has room for every slot
+	s.queue <- f // never blocks, because the queue has one element per slot
 	return f, nil
 }
 
-// run delivers in order; each answer has a goroutine of its own.
+// run delivers the requests in order and starts a goroutine to wait for each response.
 func (s *pipe) run() {
 	for {
 		var f *flight
@@ -97,15 +97,15 @@ func (s *pipe) run() {
 		if q != nil && f.arrives {
 			answer, _ = q.hand(f.sent, nil)
 		}
-		s.port.wires.carried.Go(func() { s.answer(q, answer, f) })
+		s.port.network.carried.Go(func() { s.answer(q, answer, f) })
 	}
 }
 
-// answer ends a flight: in order, or after the time an exchange may take.
+// answer completes f with its response or a timeout, after all earlier flights.
 func (s *pipe) answer(q *port, answer <-chan raft.RPCResponse, f *flight) {
 	answered := make(chan raft.RPCResponse, 1)
 	if answer != nil {
-		s.port.wires.carried.Go(func() {
+		s.port.network.carried.Go(func() {
 			if r, ok := q.hear(answer); ok {
 				s.port.carryBack(q, r, answered)
 			}
@@ -134,5 +134,5 @@ func (s *pipe) answer(q *port, answer <-chan raft.RPCResponse, f *flight) {
 	case <-s.closed:
 	case <-s.port.closed:
 	}
-	<-s.slots // as long as nobody reads answers, there is no room for more
+	<-s.slots // an unread response keeps its slot, which applies backpressure
 }

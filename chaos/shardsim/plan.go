@@ -12,98 +12,100 @@ import (
 // stackName identifies this simulation in plans and in the fault catalogue.
 const stackName = string(faultcatalog.Shards)
 
-// Kind and Fault are those of every simulation.
+// Kind and Fault are shared with the other simulation; see package plan.
 type (
 	Kind  = plan.Kind
 	Fault = plan.Fault
 )
 
-// Kinds of faults.
+// Kinds of faults. A plan may also use the names that `edgereel-chaos faults` lists.
 const (
-	// Kill ends the node as the end of its process or its power does, and
-	// starts it again on what its disk kept.
+	// Kill simulates a crash or a power loss and restarts the node with the data that
+	// survived.
 	Kill Kind = "kill"
 	// Absence is a kill for so long that the node has to install a snapshot.
 	Absence Kind = "absence"
 	// Blackout kills every node at once and starts them again one by one.
 	Blackout Kind = "blackout"
-	// Freeze stops what the node sends, hears and writes; all of it goes on
-	// later, as after a stop of the process.
+	// Freeze blocks the node's messages and writes and releases them later, as if its
+	// process had been suspended.
 	Freeze Kind = "freeze"
 	// Partition cuts the node off from the other nodes; clients still reach it.
 	Partition Kind = "partition"
-	// Mute lets the node hear the others, but not be heard; Deaf is the reverse.
+	// Mute drops the messages that the node sends. Deaf drops those that it receives.
 	Mute Kind = "mute"
 	Deaf Kind = "deaf"
-	// Bridge cuts the nodes into halves that only one node of them all still
-	// connects.
+	// Bridge splits the cluster into two halves, with one node that reaches both.
 	Bridge Kind = "bridge"
-	// Slow makes the node's links ten times as long; Lossy loses, repeats and
-	// reorders much of what the nodes say.
+	// Slow multiplies the latency of the node's links by ten. Lossy drops, duplicates
+	// and reorders many messages between all nodes.
 	Slow  Kind = "slow"
 	Lossy Kind = "lossy"
-	// SlowDisk makes every write of the node take longer than an election,
-	// HungDisk makes it wait until the fault ends.
+	// SlowDisk makes each of the node's writes take longer than an election. HungDisk
+	// blocks writes until the fault is healed.
 	SlowDisk Kind = "slow disk"
 	HungDisk Kind = "hung disk"
 	// BadSync fails one write of the node, which must stop, and starts it again.
 	BadSync Kind = "bad sync"
-	// FullDisk leaves the node no room for a while, Rot changes one bit of its files.
+	// FullDisk temporarily exhausts the node's disk space. Rot flips one bit in its
+	// files.
 	FullDisk Kind = "full disk"
 	Rot      Kind = "rot"
 	// Skew sets the node's clock an hour ahead or back, Drift lets it run fast.
 	Skew  Kind = "skew"
 	Drift Kind = "drift"
-	// Move gives leadership away as planned; Stop ends the node as planned.
+	// Move transfers leadership. Stop shuts the node down gracefully and restarts it.
 	Move Kind = "move"
 	Stop Kind = "stop"
-	// Quit closes leaders in order with entries in flight: nobody has taken over.
+	// Quit closes leaders with entries in flight, without transferring leadership.
 	Quit Kind = "quit"
 	// Snapshot takes a snapshot under load and kills the node meanwhile.
 	Snapshot Kind = "snapshot"
-	// Truncate cuts the leader off, lets its log be cut by the next leader while
-	// its disk is slow, and ends all nodes at that moment.
+	// Truncate isolates the leader, lets the next leader truncate its log while its
+	// disk is slow, and kills all nodes at that moment.
 	Truncate Kind = "truncate"
-	// Slander lets the others believe that the node's process has ended. With
-	// Persisted it is cut off from them at that moment, and goes on to lead for as
-	// long as its lease lasts.
+	// Slander falsely reports to the peers that the node has exited. With Persisted,
+	// the node is also isolated and keeps leading until its lease expires.
 	Slander Kind = "slander"
-	// OldFolder starts the node on an older copy of its files, or with Persisted
-	// on none at all. It must be refused; then it is taken out of the shards and
-	// comes back as a new member.
+	// OldFolder starts the node on an older copy of its files or, with Persisted, on
+	// none. The cluster must reject the node, which is then removed and added as a new
+	// member.
 	OldFolder Kind = "old folder"
-	// Overtake lets single calls take so long that others overtake them, while
-	// leadership moves. With Persisted leaders also die, freeze and are cut off meanwhile.
+	// Overtake delays single RPCs so that later ones overtake them, while leadership
+	// moves. With Persisted, leaders are also killed, frozen and isolated.
 	Overtake Kind = "overtake"
-	// Busy gives the node the processor in turns, with Persisted all nodes.
+	// Busy starves the node of CPU time or, with Persisted, all nodes.
 	Busy Kind = "busy"
-	// RestlessDisk lets each write take another time.
+	// RestlessDisk gives each write a random latency.
 	RestlessDisk Kind = "restless disk"
-	// Tail cuts the leader off with entries that nobody else has, and lets the next
-	// one take a snapshot that ends among them.
+	// Tail isolates a leader that has unreplicated entries, and makes the next leader
+	// take a snapshot whose last index falls among them.
 	Tail Kind = "tail"
-	// Orphan kills the leader while its snapshot is on the way to a voter that was away.
+	// Orphan kills the leader while it sends a snapshot to a lagging voter.
 	Orphan Kind = "orphan"
-	// Beat lets a heartbeat overtake all else: the next leader's comes while the old one
-	// makes an entry, or with Persisted the old one's while the next writes its term.
+	// Beat delivers a heartbeat ahead of all other messages. The new leader's
+	// heartbeat arrives while the old leader builds an entry. With Persisted, the old
+	// leader's arrives while a candidate writes its term.
 	Beat Kind = "beat"
-	// Refuse lets calls with entries to a follower fail again and again while there are
-	// always more; heartbeats get through.
+	// Refuse repeatedly fails replication to a follower while new entries keep
+	// arriving.
 	Refuse Kind = "refuse"
-	// Silent lets a full call wait for a follower that is silent, while another voter takes over.
+	// Silent keeps a full batch waiting for an unresponsive follower while another
+	// voter takes over.
 	Silent Kind = "silent"
-	// Install lets the shard's home take in a snapshot for half a minute. With
-	// Persisted leadership is given away meanwhile.
+	// Install makes the shard's home node spend half a minute installing a snapshot.
+	// With Persisted, a leadership transfer is requested meanwhile.
 	Install Kind = "install"
-	// Return starts all nodes again, one by one, and makes all processors slow now and then.
-	// That moves no leader.
+	// Return restarts the nodes one by one and then stalls their CPUs intermittently.
+	// This must cause almost no elections.
 	Return Kind = "return"
-	// Differ lets a follower keep other entries than its leader sent. It must find out,
-	// stop, and be replaced.
+	// Differ makes a follower store altered entries. It must detect the divergence and
+	// stop, and is then replaced.
 	Differ Kind = "differ"
 )
 
-// deck is what a plan is drawn from: every card once before any comes twice.
+// deck returns the kinds that Plan draws from. The deck is used up before it is
+// reshuffled.
 func deck() []Kind {
 	return []Kind{
 		Kill, Kill, Kill, Freeze, Freeze, Partition, Partition, Mute, Deaf, Bridge, Move, Move, Stop, Blackout, BadSync, BadSync,
@@ -112,15 +114,14 @@ func deck() []Kind {
 	}
 }
 
-// Plan draws faults that take about the given time in all, their pauses and
-// holds together; recovery comes on top. A dense plan leaves little time between
-// two faults.
+// Plan draws faults whose pauses and holds add up to about total, not counting
+// recovery. If dense is set, the pauses between faults are short.
 func Plan(seed uint64, total time.Duration, shards int, dense bool) []Fault {
 	least, most := 5*time.Second, 45*time.Second
 	if dense {
 		least, most = 200*time.Millisecond, 3*time.Second
 	}
-	rng := rand.New(rand.NewPCG(seed, 2)) //nolint:gosec // a plan, no secret
+	rng := rand.New(rand.NewPCG(seed, 2)) //nolint:gosec // not security-sensitive
 	var drawn []Fault
 	var cards []Kind
 	for spent := time.Duration(0); ; {
@@ -144,15 +145,15 @@ func Plan(seed uint64, total time.Duration, shards int, dense bool) []Fault {
 	}
 }
 
-// Brief draws the faults of a short run: calls overtake each other for about the given
-// time, with a fault of one node before or behind that.
+// Brief draws the faults of a short run: an Overtake that lasts for about total, and
+// one other fault before or after it.
 func Brief(seed uint64, total time.Duration) []Fault {
-	rng := rand.New(rand.NewPCG(seed, 3)) //nolint:gosec // a plan, no secret
+	rng := rand.New(rand.NewPCG(seed, 3)) //nolint:gosec // not security-sensitive
 	overtaking := Fault{
 		Kind: Overtake, Shard: 1, Pause: between(rng, 100*time.Millisecond, time.Second), Hold: between(rng, total/2, total),
 		Rush: rng.IntN(2) == 0, KeepUnsynced: rng.Int64N(4096), Persisted: rng.IntN(4) > 0,
 	}
-	// What comes and goes within a second or two needs no long run.
+	// Use only the faults that can complete within a few seconds.
 	cards := slices.DeleteFunc(append(deck(), Beat, Beat, Refuse), func(k Kind) bool {
 		return slices.Contains([]Kind{Overtake, Absence, Install, OldFolder, Rot, Differ, Skew, Drift}, k)
 	})

@@ -16,22 +16,22 @@ import (
 
 const (
 	exchangeTimeout = 2 * time.Second
-	// installTimeout is for snapshots, which the library sends in one piece.
+	// installTimeout is the RPC timeout for snapshots, which are sent as one message.
 	installTimeout = time.Minute
 	inFlight       = 4
-	// repeatedWithin is how much later the second copy of a message arrives.
+	// repeatedWithin is the maximum delay of a duplicated message.
 	repeatedWithin = 3 * time.Second
 )
 
-var errUnreachable = errors.New("no answer")
+var errUnreachable = errors.New("no response")
 
-// port is the Raft transport of one replica: one life of one node in one shard.
+// port is the Raft transport of one shard in one incarnation of a node.
 type port struct {
-	wires *wires
-	at    address
-	gate  *gate // the node's
-	calls chan raft.RPC
-	beat  atomic.Pointer[func(raft.RPC)]
+	network *network
+	at      address
+	gate    *gate // shut while the node is frozen
+	calls   chan raft.RPC
+	beat    atomic.Pointer[func(raft.RPC)]
 
 	closing sync.Once
 	closed  chan struct{}
@@ -43,21 +43,21 @@ var (
 	_ raft.WithClose   = (*port)(nil)
 )
 
-func newPort(w *wires, at address, g *gate) *port {
-	p := &port{wires: w, at: at, gate: g, calls: make(chan raft.RPC), closed: make(chan struct{})}
+func newPort(w *network, at address, g *gate) *port {
+	p := &port{network: w, at: at, gate: g, calls: make(chan raft.RPC), closed: make(chan struct{})}
 	w.plug(p)
 	return p
 }
 
 func (p *port) Close() error {
 	p.closing.Do(func() {
-		p.wires.unplug(p)
+		p.network.unplug(p)
 		close(p.closed)
 	})
 	return nil
 }
 
-// Inject hands this replica a request as if another one had sent it.
+// Inject delivers a request to this replica as if a peer had sent it.
 func (p *port) Inject(ctx context.Context, rpc raft.RPC) error {
 	select {
 	case p.calls <- rpc:
@@ -106,7 +106,7 @@ func (p *port) InstallSnapshot(_ raft.ServerID, target raft.ServerAddress, args 
 	return exchange(p, target, &request, body, resp)
 }
 
-// cloneAppend is what arrives: nothing of it is shared with the sender.
+// cloneAppend copies a request so that the receiver shares no entries with the sender.
 func cloneAppend(args *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
 	c := *args
 	c.Entries = make([]*raft.Log, len(args.Entries))
@@ -118,8 +118,8 @@ func cloneAppend(args *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
 	return &c
 }
 
-// exchange sends a request and waits for its answer. A lost snapshot is noticed as soon as
-// anything else that is lost: a connection that brings nothing ends, whatever it carries.
+// exchange sends a request and waits for the response. A lost snapshot fails after the
+// ordinary timeout, because a real connection would also time out without traffic.
 func exchange[T any](p *port, target raft.ServerAddress, request any, body []byte, resp *T) error {
 	limit := exchangeTimeout
 	var lost chan struct{}
@@ -127,7 +127,7 @@ func exchange[T any](p *port, target raft.ServerAddress, request any, body []byt
 		limit, lost = installTimeout, make(chan struct{})
 	}
 	answered := make(chan raft.RPCResponse, 1)
-	p.wires.carried.Go(func() {
+	p.network.carried.Go(func() {
 		p.carry(string(target), request, body, answered)
 		if body != nil && len(answered) == 0 && pause(exchangeTimeout, p.closed) {
 			close(lost)
@@ -153,23 +153,23 @@ func take[T any](r raft.RPCResponse, resp *T) error {
 	}
 	answer, ok := r.Response.(*T)
 	if !ok {
-		return fmt.Errorf("answer is a %T", r.Response)
+		return fmt.Errorf("unexpected response type %T", r.Response)
 	}
 	*resp = *answer
 	return nil
 }
 
-// carry takes a message to its receiver and the answer back, or loses them.
+// carry delivers a request and its response, unless the network drops one of them.
 func (p *port) carry(to string, request any, body []byte, answered chan<- raft.RPCResponse) {
 	if !p.gate.pass(p.closed) {
 		return
 	}
-	delay, arrives, twice := p.wires.trip(p.at.shard, p.at.node, to, request)
+	delay, arrives, twice := p.network.trip(p.at.shard, p.at.node, to, request)
 	if !arrives || !pause(delay, nil) {
 		return
 	}
 	if twice && body == nil {
-		p.wires.carried.Go(func() {
+		p.network.carried.Go(func() {
 			pause(repeatedWithin*time.Duration(delay.Microseconds()%97)/97, nil)
 			if q := p.receiver(to); q != nil {
 				q.serve(again(request), nil)
@@ -185,7 +185,7 @@ func (p *port) carry(to string, request any, body []byte, answered chan<- raft.R
 	}
 }
 
-// again is a second copy, so that two deliveries share nothing.
+// again copies a request for duplicate delivery.
 func again(request any) any {
 	if a, ok := request.(*raft.AppendEntriesRequest); ok {
 		return cloneAppend(a)
@@ -193,20 +193,20 @@ func again(request any) any {
 	return request
 }
 
-// receiver is who a message reaches that is through: nobody behind a cut, and
-// a frozen node only when it thaws.
+// receiver returns the destination's port, or nil if the link is cut or the node is
+// down. It blocks while the node is frozen.
 func (p *port) receiver(to string) *port {
-	if !p.wires.arrives(p.at.node, to) {
+	if !p.network.arrives(p.at.node, to) {
 		return nil
 	}
-	q := p.wires.port(address{p.at.shard, to})
+	q := p.network.port(address{p.at.shard, to})
 	if q == nil || !q.gate.pass(q.closed) {
 		return nil
 	}
 	return q
 }
 
-// serve gives a request to the replica and waits for what it says.
+// serve passes a request to the replica and waits for its response.
 func (p *port) serve(request any, body []byte) (raft.RPCResponse, bool) {
 	answer, ok := p.hand(request, body)
 	if !ok {
@@ -215,7 +215,7 @@ func (p *port) serve(request any, body []byte) (raft.RPCResponse, bool) {
 	return p.hear(answer)
 }
 
-// hand returns once the replica has taken a request.
+// hand blocks until the replica accepts the request, and returns the response channel.
 func (p *port) hand(request any, body []byte) (<-chan raft.RPCResponse, bool) {
 	answer := make(chan raft.RPCResponse, 1)
 	rpc := raft.RPC{Command: request, RespChan: answer}
@@ -243,20 +243,20 @@ func (p *port) hear(answer <-chan raft.RPCResponse) (raft.RPCResponse, bool) {
 	}
 }
 
-// carryBack returns an answer; a copy of it has no effect, so there is none.
-// What a node said before it died may still arrive.
+// carryBack delivers a response. Responses are never duplicated, because a duplicate
+// would have no effect. A response in transit still arrives if its sender dies.
 func (p *port) carryBack(q *port, r raft.RPCResponse, answered chan<- raft.RPCResponse) {
 	if !q.gate.pass(q.closed) {
 		return
 	}
-	delay, arrives, _ := p.wires.trip(p.at.shard, q.at.node, p.at.node, r.Response)
-	if !arrives || !pause(delay, nil) || !p.wires.arrives(q.at.node, p.at.node) || !p.gate.pass(p.closed) {
+	delay, arrives, _ := p.network.trip(p.at.shard, q.at.node, p.at.node, r.Response)
+	if !arrives || !pause(delay, nil) || !p.network.arrives(q.at.node, p.at.node) || !p.gate.pass(p.closed) {
 		return
 	}
 	answered <- r
 }
 
-// isHeartbeat is the library's own test.
+// isHeartbeat recognizes heartbeats in the same way as the Raft library.
 func isHeartbeat(request any) bool {
 	a, ok := request.(*raft.AppendEntriesRequest)
 	return ok && a.Term != 0 && a.PrevLogEntry == 0 && a.PrevLogTerm == 0 && len(a.Entries) == 0 && a.LeaderCommitIndex == 0

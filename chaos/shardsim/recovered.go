@@ -11,25 +11,26 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// wait lets time pass, looks at the replicas, and starts nodes again that
-// stopped by themselves.
+// wait waits for d. Meanwhile it checks the replicas and restarts nodes that have
+// stopped.
 func (c *Cluster) wait(d time.Duration) error {
 	for began := time.Now(); ; {
 		left := d - time.Since(began)
 		if left <= 0 {
 			return nil
 		}
-		pause(min(left, 10*lookEvery), nil)
-		c.lookAll()
+		pause(min(left, 10*pollInterval), nil)
+		c.checkReplicas()
 		if err := c.supervise(); err != nil {
 			return err
 		}
 	}
 }
 
-// supervise starts nodes again that told to stop. Only a disk may be why.
+// supervise restarts the nodes that reported a fatal disk error. Any other fatal error
+// is a violation.
 func (c *Cluster) supervise() error {
-	for m, l := range c.lives() {
+	for m, l := range c.incarnations() {
 		if l.fatals() == nil {
 			continue
 		}
@@ -48,11 +49,11 @@ func (c *Cluster) supervise() error {
 	return nil
 }
 
-// Recovered waits until every node runs, every shard has a leader that answers,
-// and every replica holds what any replica held at the call.
+// Recovered waits until all nodes run, every shard has a responsive leader, and every
+// replica has reached the highest sequence known at the time of the call.
 func (c *Cluster) Recovered(limit time.Duration) error {
 	goal := map[uint32]uint64{}
-	for _, l := range c.lives() {
+	for _, l := range c.incarnations() {
 		for shard := range c.shards() {
 			goal[shard] = max(goal[shard], l.head(shard).Seq)
 		}
@@ -60,9 +61,9 @@ func (c *Cluster) Recovered(limit time.Duration) error {
 	return c.within(limit, func() error { return c.whole(goal) })
 }
 
-// within supervises the nodes until holds has nothing to say.
+// within supervises the nodes and polls holds until it returns nil or limit expires.
 func (c *Cluster) within(limit time.Duration, holds func() error) (err error) {
-	for began := time.Now(); time.Since(began) < limit; pause(lookEvery, nil) {
+	for began := time.Now(); time.Since(began) < limit; pause(pollInterval, nil) {
 		if err = c.supervise(); err != nil {
 			return err
 		}
@@ -75,7 +76,7 @@ func (c *Cluster) within(limit time.Duration, holds func() error) (err error) {
 
 func (c *Cluster) whole(goal map[uint32]uint64) error {
 	for _, m := range c.members {
-		l := c.lifeOf(m)
+		l := c.incarnationOf(m)
 		if l == nil {
 			return fmt.Errorf("%s is down", m.name)
 		}
@@ -86,28 +87,29 @@ func (c *Cluster) whole(goal map[uint32]uint64) error {
 		}
 	}
 	for shard := range c.shards() {
-		if err := c.answers(shard); err != nil {
+		if err := c.pingLeader(shard); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// answers asks the leader of a shard for anything.
-func (c *Cluster) answers(shard uint32) error {
+// pingLeader sends a read to the shard's leader and returns nil if the leader serves
+// it.
+func (c *Cluster) pingLeader(shard uint32) error {
 	m := c.leader(shard)
 	if m == nil {
 		return fmt.Errorf("shard %d has no leader", shard)
 	}
 	_, err := c.submit(m, shard, consensus.Propose(wallet.ID{}, &wallet.Read{}), time.Second)
 	if refusal := (*wallet.Refusal)(nil); err != nil && !errors.As(err, &refusal) {
-		return fmt.Errorf("the leader of shard %d does not answer: %w", shard, err)
+		return fmt.Errorf("the leader of shard %d does not respond: %w", shard, err)
 	}
 	return nil
 }
 
-// Level waits until all replicas of each shard stand at one place: at one
-// sequence and one shard time, which a read moves too. Nobody may write meanwhile.
+// Level waits until all replicas of each shard have the same sequence and shard time.
+// Reads also advance shard time. There must be no concurrent writes.
 func (c *Cluster) Level(limit time.Duration) error {
 	return c.within(limit, c.level)
 }
@@ -116,7 +118,7 @@ func (c *Cluster) level() error {
 	for shard := range c.shards() {
 		var heads []wallet.Head
 		for _, m := range c.members {
-			l := c.lifeOf(m)
+			l := c.incarnationOf(m)
 			if l == nil {
 				return fmt.Errorf("%s is down", m.name)
 			}
@@ -124,7 +126,7 @@ func (c *Cluster) level() error {
 		}
 		for _, head := range heads {
 			if head.Seq != heads[0].Seq || head.TimeMS != heads[0].TimeMS {
-				return fmt.Errorf("the replicas of shard %d stand at %+v", shard, heads)
+				return fmt.Errorf("the replicas of shard %d are at %+v", shard, heads)
 			}
 		}
 	}

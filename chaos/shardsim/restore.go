@@ -15,24 +15,25 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// restoredName is the new cluster's.
+// restoredName is the name of the restored cluster.
 const restoredName = clusterName + "-restored"
 
-// restore is the end of a run: one node is cut off while the others go on, then
-// the others lose their disks for good, and an operator makes a new cluster of
-// what the one still has (PROTOCOL 22). What was acknowledged meanwhile is lost,
-// and said to be. But nothing may be taken for it: no place behind the survivor's log
-// has two operations, and no seed is drawn from whose outcomes somebody has seen.
-func (r *Result) restore(c *Cluster, w *crowd) {
+// restore tests disaster recovery at the end of a run (PROTOCOL 22). One node is
+// isolated while the others keep committing. The others then lose their disks, and a
+// new cluster is restored from the survivor. Operations acknowledged during the
+// isolation are lost, as documented. However, no ledger position after the survivor's
+// log may be reused for another operation, and no seed whose outcomes a player has
+// seen may be used again.
+func (r *Result) restore(c *Cluster, w *workload) {
 	if err := c.restore(w); err != nil {
 		r.violation("restored: %v", err)
 	}
 	for shard := range c.shards() {
-		for _, id := range w.seated(shard) {
-			r.unseeded(c, shard, id)
+		for _, id := range w.activeWallets(shard) {
+			r.checkSessionsEnded(c, shard, id)
 		}
 	}
-	r.looks(c)
+	r.collectViolations(c)
 	if len(r.Violations) > 0 {
 		return
 	}
@@ -42,9 +43,9 @@ func (r *Result) restore(c *Cluster, w *crowd) {
 	}
 	w.pay()
 	if err := c.Level(recoveryLimit); err != nil {
-		r.violation("restored: the replicas did not come to one sequence: %v", err)
+		r.violation("restored: the replicas did not converge: %v", err)
 	}
-	c.lookAll()
+	c.checkReplicas()
 	records, ledger := r.Records, check.NewLedger(nil)
 	for shard := range c.shards() {
 		r.judgeShard(c, shard, ledger)
@@ -53,23 +54,23 @@ func (r *Result) restore(c *Cluster, w *crowd) {
 	for _, p := range ledger.Problems() {
 		r.violation("%s", p)
 	}
-	r.looks(c)
+	r.collectViolations(c)
 }
 
-// restore loses a majority and starts one node alone in a new cluster.
-func (c *Cluster) restore(w *crowd) error {
+// restore destroys the quorum and starts the survivor as a new single-node cluster.
+func (c *Cluster) restore(w *workload) error {
 	survivor := c.target(Fault{Shard: 1, Follower: true})
 	c.isolate(survivor, true)
 	w.pay()
-	c.lookAll()
-	if err := c.concede(c.lifeOf(survivor)); err != nil {
+	c.checkReplicas()
+	if err := c.concede(c.incarnationOf(survivor)); err != nil {
 		return fmt.Errorf("read the end of the log of %s: %w", survivor.name, err)
 	}
 	c.kill(c.members...)
-	c.wires.heal()
-	c.wires.renew()
+	c.network.heal()
+	c.network.renew()
 	if err := c.takeOver(survivor); err != nil {
-		return fmt.Errorf("take over what %s has: %w", survivor.name, err)
+		return fmt.Errorf("recover the data of %s: %w", survivor.name, err)
 	}
 	c.restored = survivor.name
 	if err := c.start(survivor); err != nil {
@@ -77,23 +78,23 @@ func (c *Cluster) restore(w *crowd) error {
 	}
 	for shard := range c.shards() {
 		err := errors.New("no leader")
-		for began := time.Now(); err != nil && time.Since(began) < recoveryLimit; pause(lookEvery, nil) {
-			err = c.answers(shard)
+		for began := time.Now(); err != nil && time.Since(began) < recoveryLimit; pause(pollInterval, nil) {
+			err = c.pingLeader(shard)
 		}
 		if err != nil {
 			return fmt.Errorf("%s alone: %w", survivor.name, err)
 		}
 	}
-	// The places that were lost are taken again, in another epoch.
+	// These deposits reuse the lost sequence numbers, but in a new epoch.
 	w.pay()
-	c.lookAll()
+	c.checkReplicas()
 	return nil
 }
 
-// concede forgets what others held in the places that the end of a survivor's log
-// fills, where that end is another than theirs. What it has there and never heard to
-// be committed counts from now on, since it may have been acknowledged.
-func (c *Cluster) concede(survivor *life) error {
+// concede handles a survivor whose unapplied log tail differs from the leader's. The
+// restore commits that tail, since it may have been acknowledged. concede therefore
+// discards the hashes that other replicas had at those positions.
+func (c *Cluster) concede(survivor *incarnation) error {
 	for shard := range c.shards() {
 		st, log, leader := survivor.group(shard).Status(), survivor.store.Group(shard), c.leader(shard)
 		places, differs := 0, false
@@ -103,7 +104,7 @@ func (c *Cluster) concede(survivor *life) error {
 				return fmt.Errorf("entry %d of shard %d: %w", index, shard, err)
 			}
 			differs = differs || leader == nil ||
-				c.lifeOf(leader).store.Group(shard).GetLog(index, &theirs) != nil || theirs.Term != own.Term
+				c.incarnationOf(leader).store.Group(shard).GetLog(index, &theirs) != nil || theirs.Term != own.Term
 			if own.Type != raft.LogCommand {
 				continue
 			}
@@ -111,33 +112,33 @@ func (c *Cluster) concede(survivor *life) error {
 			if err != nil {
 				return fmt.Errorf("entry %d of shard %d: %w", index, shard, err)
 			}
-			places += len(entry.Ops) // at most: what is refused takes none
+			places += len(entry.Ops) // an upper bound, because rejected operations get no position
 		}
 		if differs {
-			c.forget(shard, place{st.Head.Epoch, st.Head.Seq}, places)
+			c.forget(shard, position{st.Head.Epoch, st.Head.Seq}, places)
 		}
 	}
 	return nil
 }
 
-// forget drops the marks of some places behind one.
-func (c *Cluster) forget(shard uint32, at place, places int) {
+// forget discards the observed hashes of the given number of positions after at.
+func (c *Cluster) forget(shard uint32, at position, places int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for range places {
 		at.seq++
-		delete(c.marks[shard], at)
+		delete(c.observed[shard], at)
 	}
 }
 
-// takeOver moves what a stopped node has into the folder of a new cluster.
+// takeOver moves a stopped node's data into the data directory of a new cluster.
 func (c *Cluster) takeOver(m *member) error {
 	open := func(dir, cluster string, files *memfs.FS) (*storage.Store, error) {
 		return storage.Open(storage.Config{
 			Dir: dir, Cluster: cluster, Node: m.name, OnFatal: func(error) {}, Now: time.Now, Log: c.cfg.Log, LogFS: files.In(logFolder), SegmentBytes: segmentBytes,
 		})
 	}
-	taken := m.files.Clone() // journals and snapshots; log and node file are new
+	taken := m.files.Clone() // keep journals and snapshots; the log and node.db are recreated
 	taken.Drop(nodeFileName)
 	segments, err := taken.In(logFolder).List()
 	for _, name := range segments {
@@ -169,7 +170,7 @@ func (c *Cluster) takeOver(m *member) error {
 	return m.nodeFile().save(func() {})
 }
 
-// rejoin adds the others with new disks.
+// rejoin adds the other nodes to the restored cluster with empty disks.
 func (c *Cluster) rejoin() error {
 	for _, m := range c.members {
 		if m.name != c.restored {
@@ -181,22 +182,22 @@ func (c *Cluster) rejoin() error {
 	return c.Recovered(recoveryLimit)
 }
 
-// unseeded sees to it that a wallet has no session left whose seed could be drawn
-// from: the players may know what comes next.
-func (r *Result) unseeded(c *Cluster, shard uint32, id wallet.ID) {
-	for _, l := range c.lives() {
+// checkSessionsEnded checks that a wallet has no playable session from before the
+// restore, because the player may already know its next outcomes.
+func (r *Result) checkSessionsEnded(c *Cluster, shard uint32, id wallet.ID) {
+	for _, l := range c.incarnations() {
 		var v wallet.View
 		l.group(shard).View(func(s *wallet.Shard) { v, _ = s.View(id) })
 		for _, ses := range v.Sessions {
 			if ses.Round == nil || !ses.Round.Frozen {
-				r.violation("restored: session %d of %s goes on in the new cluster on a seed of the old one", ses.Session, id)
+				r.violation("restored: session %d of %s continues in the new cluster with a seed of the old one", ses.Session, id)
 			}
 		}
 	}
 }
 
-// seated are the wallets of a shard that were played on.
-func (w *crowd) seated(shard uint32) []wallet.ID {
+// activeWallets returns the wallets of a shard that players used.
+func (w *workload) activeWallets(shard uint32) []wallet.ID {
 	var ids []wallet.ID
 	for _, s := range w.seats {
 		if s.shard == shard {
@@ -206,8 +207,8 @@ func (w *crowd) seated(shard uint32) []wallet.ID {
 	return ids
 }
 
-// pay makes some payments on every wallet, whoever leads.
-func (w *crowd) pay() {
+// pay makes a few deposits into every active wallet.
+func (w *workload) pay() {
 	payer := w.client(9, 0)
 	for range 3 {
 		for _, s := range w.seats {

@@ -6,18 +6,18 @@ import (
 	"time"
 )
 
-// Slow processors after a return.
+// Parameters of the CPU stalls in the Return fault.
 const (
 	slowFor = time.Minute
-	// slowMost is how long a processor is away at most. It is longer than the lease that
-	// the ways of a quiet hour ask for, and half as long as the least of nodes that are apart.
+	// slowMost is the longest stall. It exceeds a lease derived from idle round-trip
+	// times, and is half the minimum lease of nodes on separate hosts.
 	slowMost = 160 * time.Millisecond
-	// slowElections may be held meanwhile. Hardly any run needs one.
+	// slowElections is the number of elections tolerated. Most runs have none.
 	slowElections = 4
 )
 
-// comeBack starts all nodes again, one after the other, with the timers of nodes that have
-// measured the ways between them; then processors are slow, and nothing else is wrong.
+// comeBack restarts the nodes one by one, with timers fitted to the measured
+// round-trip time. It then stalls their CPUs and checks that leadership stays stable.
 func (c *Cluster) comeBack(f Fault) error {
 	trip := 2 * (c.cfg.Between.Delay + c.cfg.Between.Jitter)
 	c.cfg.Timers.Lease, c.cfg.Timers.Heartbeat = 0, 0
@@ -34,8 +34,8 @@ func (c *Cluster) comeBack(f Fault) error {
 		}
 	}
 	before := c.terms()
-	turns := rand.New(rand.NewPCG(c.cfg.Seed, uint64(f.KeepUnsynced))) //nolint:gosec // processors, no secret
-	if err := c.takeTurns(turns, c.members, slowMost, slowFor); err != nil {
+	turns := rand.New(rand.NewPCG(c.cfg.Seed, uint64(f.KeepUnsynced))) //nolint:gosec // not security-sensitive
+	if err := c.stallRandomly(turns, c.members, slowMost, slowFor); err != nil {
 		return err
 	}
 	for shard, term := range c.terms() {

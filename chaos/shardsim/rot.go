@@ -10,11 +10,12 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// mendedWithin is how soon a node has replaced what was damaged of its journals.
-const mendedWithin = 10 * time.Second
+// repairLimit is how long a node may take to repair its corrupt journal segments.
+const repairLimit = 10 * time.Second
 
-// rot changes one bit of the files of a node that is down. It starts with what the others
-// have, or where its log or votes are damaged comes back as a new member, as nodes do.
+// rot stops a node, flips one bit in its files and restarts it. Like a real node, it
+// repairs its journal from its peers. If its log, votes or snapshots are too corrupt
+// to start, it rejoins as a new member.
 func (c *Cluster) rot(f Fault, m *member) error {
 	if err := c.stop(m); err != nil {
 		return err
@@ -28,7 +29,7 @@ func (c *Cluster) rot(f Fault, m *member) error {
 	err := c.start(m)
 	switch {
 	case err == nil:
-		err = c.mend(m)
+		err = c.repairJournals(m)
 	case storage.IsDamage(err), strings.HasPrefix(file, snapshotFolder):
 		err = c.replace(m)
 	}
@@ -38,17 +39,18 @@ func (c *Cluster) rot(f Fault, m *member) error {
 	return nil
 }
 
-// mend verifies the journals of a node and fetches from the others what is damaged.
-func (c *Cluster) mend(m *member) error {
-	ctx, cancel := context.WithTimeout(context.Background(), mendedWithin)
+// repairJournals verifies a node's journals and fetches corrupt segments from its
+// peers.
+func (c *Cluster) repairJournals(m *member) error {
+	ctx, cancel := context.WithTimeout(context.Background(), repairLimit)
 	defer cancel()
-	l := c.lifeOf(m)
+	l := c.incarnationOf(m)
 	for shard, journal := range l.journals {
 		err := journal.Verify(ctx, func(ctx context.Context) error { return ctx.Err() })
-		for ; err != nil && pause(lookEvery, ctx.Done()); err = journal.Verify(ctx, func(ctx context.Context) error { return ctx.Err() }) {
+		for ; err != nil && pause(pollInterval, ctx.Done()); err = journal.Verify(ctx, func(ctx context.Context) error { return ctx.Err() }) {
 			for _, ref := range journal.Damaged() {
 				if body, ferr := (peers{l}).Segment(ctx, shard, l.group(shard).Voters(), ref); ferr == nil {
-					_ = errors.Join(journal.InstallSegment(ref, body), body.Close()) // verified again
+					_ = errors.Join(journal.InstallSegment(ref, body), body.Close()) // the next iteration verifies the result
 				}
 			}
 		}

@@ -13,30 +13,32 @@ import (
 
 // Config describes a run.
 type Config struct {
-	// Seed decides the faults, the clients, the network's draws and the salts.
+	// Seed determines the faults, the workload, the network's behavior and the salts.
 	Seed    uint64
 	Cluster ClusterConfig
-	// Duration is how long a run with drawn faults lasts at least; 0 is two
-	// minutes.
+	// Duration is the minimum length of a run whose faults are drawn from the seed.
+	// The default is 2 minutes.
 	Duration time.Duration
-	// Dense leaves little time between two faults.
+	// Dense shortens the pauses between drawn faults.
 	Dense bool
-	// Faults replace those drawn from the seed.
+	// Faults are the faults to inject. If nil, they are drawn from the seed.
 	Faults []Fault
-	// KeepMajority ends the run without the loss of all nodes but one.
+	// KeepMajority skips the final disaster recovery test, which destroys all nodes
+	// but one.
 	KeepMajority bool
-	// Wallets of players; 0 is 4. Think is about how long a player pauses
-	// between two steps; 0 is one second.
+	// Wallets is the number of active wallets, by default 4. Think is a player's
+	// average time between steps, by default one second.
 	Wallets int
 	Think   time.Duration
-	// History gets what clients saw before it is judged; Progress hears of every
-	// fault when it is over.
+	// History receives the clients' history before it is checked. Progress is called
+	// after each fault.
 	History  func([]history.Record)
 	Progress func(Injected)
 	// Pulse is called every virtual second, for a watchdog outside the bubble.
 	Pulse func()
 
-	// quiet is the Duration of drawn faults, which may end a little early.
+	// quiet is the minimum run time. It is set to Duration for a drawn plan, whose
+	// faults may finish slightly early.
 	quiet time.Duration
 }
 
@@ -52,45 +54,45 @@ func (cfg *Config) setDefaults() {
 	}
 }
 
-// leastAcknowledged is the share of operations in hundredths below which a run
-// was too rough to show anything.
+// leastAcknowledged is the percentage of operations that must be acknowledged for a
+// run to be conclusive.
 const leastAcknowledged = 60
 
-// shownViolations bounds a report.
+// shownViolations limits the violations that Result.String prints.
 const shownViolations = 20
 
-// Result is what a run came to.
+// Result is the outcome of a run.
 type Result struct {
 	Seed    uint64
 	Virtual time.Duration
 	Faults  []Injected
-	// Attempts of all operations; a key counts once in the numbers after it.
+	// Attempts counts all requests, including retries. The other fields count each
+	// operation once.
 	Attempts, Acknowledged, Unknown, Refused, Reads int
-	// Looks is how often a replica's books were added up, Records how many
-	// operations the journals hold, Segments how many pieces of journals
-	// replicas fetched, Stopped how many nodes stopped by themselves.
+	// Looks counts the zero-sum checks of replicas, Records the journaled operations,
+	// Segments the journal segments fetched from peers, and Stopped the nodes that
+	// stopped themselves.
 	Looks, Records, Segments, Stopped int
-	// Version is the one that the shards followed in the end.
+	// Version is the shards' ledger version at the end of the run.
 	Version uint8
 	// Leaderless is the longest time a shard had no leader while a majority was
 	// connected.
 	Leaderless time.Duration
-	// CaughtUp is the longest time until all replicas had what any had at the end of a
-	// fault, and all shards answered.
+	// CaughtUp is the longest time after a fault until all replicas had caught up and
+	// all shards responded.
 	CaughtUp time.Duration
-	// Messages that were lost or arrived twice.
+	// Lost and Repeated count the dropped and duplicated messages.
 	Lost, Repeated int
-	// Trace is the hash of all messages that set out and of where every replica's
-	// chain ended (see package trace).
+	// Trace is a hash of all sent messages and of each replica's final chain head (see
+	// package trace).
 	Trace string
-	// Violations are everything that may not happen; none means that the run
-	// passed.
+	// Violations describes every invariant violation. The run passed if it is empty.
 	Violations []string
 }
 
-// Run starts a cluster, lets clients use it, makes faults, heals everything and
-// judges. It returns an error when the run itself could not be made; what the
-// shards did wrong is in the result's Violations.
+// Run starts a cluster, runs the workload, injects and heals the faults, and checks
+// the outcome. It returns an error if the plan is invalid or the simulation could not
+// run. Misbehavior of the shards is reported in Result.Violations.
 func Run(cfg Config) (result Result, err error) {
 	cfg.setDefaults()
 	if err := plan.Check(cfg.Faults, stackName, cfg.Cluster.Shards); err != nil {
@@ -108,14 +110,14 @@ func Run(cfg Config) (result Result, err error) {
 	if err := c.Recovered(recoveryLimit); err != nil {
 		return result, fmt.Errorf("wait for the first leaders: %w", err)
 	}
-	people, err := newCrowd(c, cfg)
+	people, err := newWorkload(c, cfg)
 	if err != nil {
 		return result, fmt.Errorf("open wallets: %w", err)
 	}
 	people.work()
 	retire := make(chan struct{})
-	watched := make(chan map[uint32]*office, 1)
-	go func() { watched <- c.watchOffices(retire) }()
+	watched := make(chan map[uint32]*leaderWatch, 1)
+	go func() { watched <- c.watchLeaders(retire) }()
 	for i, f := range cfg.Faults {
 		c.upgrade(i, len(cfg.Faults))
 		injected, err := c.Inject(f)
@@ -134,7 +136,7 @@ func Run(cfg Config) (result Result, err error) {
 	}
 	result.settle(c)
 	close(retire)
-	result.judgeOffices(c, <-watched)
+	result.checkLeaderless(c, <-watched)
 	people.rest()
 	if cfg.History != nil {
 		cfg.History(people.history())
@@ -147,16 +149,16 @@ func Run(cfg Config) (result Result, err error) {
 	return result, nil
 }
 
-// caughtUpWithin is how soon after a fault every replica has what the others have, and
-// its shard answers.
+// caughtUpWithin is how soon after a fault every replica must have caught up and every
+// shard must respond.
 const caughtUpWithin = 10 * time.Second
 
-// settle heals all there is and waits for the shards.
+// settle heals all remaining faults and waits for the shards to recover.
 func (r *Result) settle(c *Cluster) {
-	c.wires.heal()
+	c.network.heal()
 	for _, m := range c.members {
 		m.disk.heal()
-		if l := c.lifeOf(m); l != nil {
+		if l := c.incarnationOf(m); l != nil {
 			l.gate.open()
 		}
 	}
@@ -171,7 +173,7 @@ func (r *Result) settle(c *Cluster) {
 	pause(3*time.Second, nil)
 }
 
-// pulse beats until the function it returns is called.
+// pulse calls cfg.Pulse every second until stop is called.
 func (cfg *Config) pulse() (stop func()) {
 	if cfg.Pulse == nil {
 		return func() {}
@@ -202,7 +204,7 @@ func (r *Result) LeaderLosses() int {
 	return n
 }
 
-// Kinds counts the faults.
+// Kinds returns the number of injected faults of each kind.
 func (r *Result) Kinds() map[Kind]int {
 	kinds := map[Kind]int{}
 	for _, f := range r.Faults {
@@ -211,8 +213,8 @@ func (r *Result) Kinds() map[Kind]int {
 	return kinds
 }
 
-// count adds up what clients saw.
-func (r *Result) count(w *crowd) {
+// count computes the operation counts from the history.
+func (r *Result) count(w *workload) {
 	last := map[[3]string]string{}
 	for _, at := range w.history() {
 		if !at.Mutating() {
@@ -238,7 +240,7 @@ func (r *Result) count(w *crowd) {
 	}
 	r.Attempts = w.attempts
 	if all := r.Acknowledged + r.Refused + r.Unknown; 100*r.Acknowledged < leastAcknowledged*all {
-		r.violation("only %d of %d operations were acknowledged: the run was too rough to show anything", r.Acknowledged, all)
+		r.violation("only %d of %d operations were acknowledged, so the run is inconclusive", r.Acknowledged, all)
 	}
 }
 
@@ -249,7 +251,7 @@ func (r *Result) String() string {
 		r.Seed, r.Virtual.Round(time.Second), len(r.Faults), r.LeaderLosses(), r.Acknowledged, r.Refused, r.Unknown, r.Reads, r.Attempts)
 	fmt.Fprintf(&b, "  faults: %v; nodes that stopped by themselves %d, segments fetched %d, messages lost %d, repeated %d\n",
 		r.Kinds(), r.Stopped, r.Segments, r.Lost, r.Repeated)
-	fmt.Fprintf(&b, "  %d operations in the journals, books added up %d times, version %d in the end\n", r.Records, r.Looks, r.Version)
+	fmt.Fprintf(&b, "  %d operations in the journals, %d zero-sum checks, final ledger version %d\n", r.Records, r.Looks, r.Version)
 	fmt.Fprintf(&b, "  no shard was without a leader for longer than %s while a majority was connected; all replicas had caught up %s after a fault\n",
 		r.Leaderless, r.CaughtUp.Round(time.Millisecond))
 	for i, v := range r.Violations {

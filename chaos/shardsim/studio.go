@@ -9,21 +9,21 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// What is played and for what. Wallets differ in both, so that replicas meet the
-// names in many orders.
+// Wallets use different games and currencies, so that replicas encounter these names
+// in many different orders.
 var (
 	games      = []string{"dice", "wheel", "lines"}
 	currencies = []string{"EUR", "USD", "SEK", "JPY", "GBP"}
 )
 
-// Modes of every game. One costs a quarter more than the stake, so that stakes
-// which are no multiple of four have no price in whole minor units.
+// Every game has these modes. modeAnte costs 1.25 times the stake, so its price is
+// fractional unless the stake is a multiple of four.
 const (
 	modeBase = "base"
 	modeAnte = "ante"
 )
 
-// onOffer puts a build of a game on offer.
+// onOffer returns the operation that adds a build of a game to the catalogue.
 func onOffer(game string, build byte) *wallet.Catalogue {
 	return &wallet.Catalogue{
 		Game: game, Version: fmt.Sprint(build), Digest: wallet.Hash{9, build}, Enabled: true, MinStakeMinor: 1, MaxStakeMinor: 1000,
@@ -31,14 +31,14 @@ func onOffer(game string, build byte) *wallet.Catalogue {
 	}
 }
 
-// studio brings out new builds while rounds are open on old ones.
+// studio releases new builds while rounds are open on older ones.
 type studio struct{ *client }
 
 func (s *studio) run() {
 	for build := byte(2); s.think(20); build++ {
 		name := games[s.rng.IntN(len(games))]
 		for shard := range s.w.c.shards() {
-			// Whether a shard takes it is no matter: the next build comes soon.
+			// Failures are ignored, because another build follows soon.
 			m := s.w.c.members[s.rng.IntN(len(s.w.c.members))]
 			if leader := s.w.c.leader(shard); leader != nil {
 				m = leader
@@ -48,17 +48,18 @@ func (s *studio) run() {
 	}
 }
 
-// haste makes a leader propose what it evaluated for the step before, as one
-// would whose evaluation took longer than the state stood still. The ledger must
-// refuse that, and have the step evaluated anew.
-type haste struct {
+// staleEvaluation makes a leader propose a step with the previous step's basis, as if
+// the state had changed during a slow evaluation. The ledger must reject the proposal
+// so that the step is evaluated again.
+type staleEvaluation struct {
 	before atomic.Pointer[wallet.Basis]
-	// due is taken by the first evaluation that meets it.
+	// due makes the next evaluation stale, which clears the flag.
 	due atomic.Bool
 }
 
-// basis gives what a step is evaluated on.
-func (h *haste) basis(now wallet.Basis) wallet.Basis {
+// basis returns the basis to evaluate a step on: now, or the previous one if due is
+// set.
+func (h *staleEvaluation) basis(now wallet.Basis) wallet.Basis {
 	before := h.before.Load()
 	if before == nil || !h.due.Swap(false) {
 		h.before.Store(&now)

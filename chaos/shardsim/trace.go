@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// essence is what tells a message from another one of its kind.
-func essence(message any) []byte {
+// fingerprint encodes the fields that identify a message in the trace.
+func fingerprint(message any) []byte {
 	b := fmt.Appendf(nil, "%T", message)
 	number := func(ns ...uint64) {
 		for _, n := range ns {
@@ -32,14 +32,13 @@ func essence(message any) []byte {
 	return b
 }
 
-// trace is the hash of every message so far and of where each replica's chain
-// stands now.
+// trace returns a hash of all messages so far and of each replica's chain head.
 func (c *Cluster) trace() string {
-	for m, l := range c.lives() {
+	for m, l := range c.incarnations() {
 		for shard := range c.shards() {
 			head := l.head(shard)
-			c.wires.course.Head(m.name, shard, head.Seq, head.Hash)
+			c.network.course.Head(m.name, shard, head.Seq, head.Hash)
 		}
 	}
-	return c.wires.course.String()
+	return c.network.course.String()
 }

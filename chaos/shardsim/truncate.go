@@ -2,14 +2,15 @@ package shardsim
 
 import "time"
 
-// truncate makes a leader's log be cut while its disk is slow, lets a majority
-// rest on what it acknowledges then, and takes the power from all nodes at that
-// moment; the new leader comes back last. What was acknowledged must be on the
-// old leader's disk, however far its log had been durable before the cut.
+// truncate tests durability after log truncation. A deposed leader's log is truncated
+// while its disk is slow and the quorum depends on its acknowledgements. All nodes
+// then lose power, and the new leader restarts last. Every acknowledged entry must be
+// on the old leader's disk, regardless of how far its log was durable before the
+// truncation.
 func (c *Cluster) truncate(f Fault, old *member) error {
 	c.isolate(old, true)
 	var next *member
-	for began := time.Now(); time.Since(began) < recoveryLimit; pause(lookEvery/10, nil) {
+	for began := time.Now(); time.Since(began) < recoveryLimit; pause(pollInterval/10, nil) {
 		if m := c.leader(f.Shard); m != nil && m != old {
 			next = m
 			break
@@ -24,7 +25,7 @@ func (c *Cluster) truncate(f Fault, old *member) error {
 	c.slowFrom(f.Shard, old, next)
 	pause(80*time.Millisecond+time.Duration(f.KeepUnsynced)*100*time.Microsecond, nil)
 	c.kill(c.members...)
-	c.wires.heal()
+	c.network.heal()
 	c.healDisks()
 	for _, m := range c.members {
 		if m != next {
@@ -39,24 +40,24 @@ func (c *Cluster) truncate(f Fault, old *member) error {
 	return c.holdAndStart(f.Hold, next)
 }
 
-// slowFrom makes the old leader's disk slow as soon as it knows the term of the
-// next: what follows is the cut, and what is written in its place.
+// slowFrom slows the old leader's disk as soon as it learns the new term. Its next
+// writes are the truncation and the replacement entries.
 func (c *Cluster) slowFrom(shard uint32, old, next *member) {
 	for began := time.Now(); next != nil && time.Since(began) < time.Second; pause(time.Millisecond, nil) {
-		a, b := c.lifeOf(old), c.lifeOf(next)
+		a, b := c.incarnationOf(old), c.incarnationOf(next)
 		if a == nil || b == nil || a.group(shard).Status().Term >= b.group(shard).Status().Term {
 			break
 		}
 	}
-	old.disk.behave(4 * dyingTakes)
+	old.disk.setLatency(4 * dyingWriteLatency)
 }
 
-// isolate cuts a node off from all others, or lets it back.
+// isolate disconnects a node from all others, or reconnects it if cut is false.
 func (c *Cluster) isolate(m *member, cut bool) {
 	for _, other := range c.members {
 		if other != m {
-			c.wires.cut(m.name, other.name, cut)
-			c.wires.cut(other.name, m.name, cut)
+			c.network.cut(m.name, other.name, cut)
+			c.network.cut(other.name, m.name, cut)
 		}
 	}
 }

@@ -11,13 +11,13 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// judge compares the replicas with each other and with what clients saw.
-func (r *Result) judge(c *Cluster, w *crowd) {
+// judge compares the replicas with each other and with the clients' history.
+func (r *Result) judge(c *Cluster, w *workload) {
 	if err := c.Level(recoveryLimit); err != nil {
-		r.violation("the replicas did not come to one sequence: %v", err)
+		r.violation("the replicas did not converge: %v", err)
 	}
 	r.Trace = c.trace()
-	c.lookAll()
+	c.checkReplicas()
 	if c.cfg.Build < wallet.Version && c.risen > 0 {
 		r.versions(c)
 	}
@@ -25,10 +25,10 @@ func (r *Result) judge(c *Cluster, w *crowd) {
 	for shard := range c.shards() {
 		r.judgeShard(c, shard, ledger)
 	}
-	r.looks(c)
-	c.wires.mu.Lock()
-	r.Lost, r.Repeated = c.wires.lost, c.wires.copies
-	c.wires.mu.Unlock()
+	r.collectViolations(c)
+	c.network.mu.Lock()
+	r.Lost, r.Repeated = c.network.lost, c.network.copies
+	c.network.mu.Unlock()
 	for _, wrong := range w.wrong {
 		r.violation("%s", wrong)
 	}
@@ -44,9 +44,9 @@ func (r *Result) judge(c *Cluster, w *crowd) {
 	}
 }
 
-// looks takes over what was seen whenever somebody looked at a replica.
-func (r *Result) looks(c *Cluster) {
-	r.Violations = append(r.Violations, c.wires.broken()...)
+// collectViolations moves the violations and counters gathered during the run into r.
+func (r *Result) collectViolations(c *Cluster) {
+	r.Violations = append(r.Violations, c.network.broken()...)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	r.Looks, r.Segments, r.Stopped = c.looked, c.segments, c.stopped
@@ -56,12 +56,13 @@ func (r *Result) looks(c *Cluster) {
 	c.wrong = nil
 }
 
-// judgeShard reads every replica's journal; the first one is the ledger.
+// judgeShard checks that all replicas of a shard have the same journal and state. It
+// adds the first replica's operations to ledger.
 func (r *Result) judgeShard(c *Cluster, shard uint32, ledger *check.Ledger) {
 	var first wallet.Hash
 	var state []byte
 	for i, m := range c.members {
-		l := c.lifeOf(m)
+		l := c.incarnationOf(m)
 		if l == nil {
 			r.violation("%s is down in the end", m.name)
 			continue
@@ -95,7 +96,7 @@ func (r *Result) judgeShard(c *Cluster, shard uint32, ledger *check.Ledger) {
 	}
 }
 
-// journalReader follows one replica's journal of one shard.
+// journalReader checks one replica's journal of one shard.
 type journalReader struct {
 	r      *Result
 	c      *Cluster
@@ -103,7 +104,7 @@ type journalReader struct {
 	node   string
 	chain  *check.ChainReader
 	sum    hash.Hash
-	ledger *check.Ledger // nil but for one replica
+	ledger *check.Ledger // set only for the first replica
 }
 
 func (j *journalReader) read(rec storage.Record) error {
@@ -114,10 +115,10 @@ func (j *journalReader) read(rec storage.Record) error {
 	}
 	for _, part := range [][]byte{record.Prev[:], record.Leaf[:], record.Salt[:], record.Input, record.Result} {
 		fmt.Fprintf(j.sum, "%d:", len(part))
-		_, _ = j.sum.Write(part) // a hash takes everything
+		_, _ = j.sum.Write(part) // hash writes never fail
 	}
 	seq, hash := j.chain.Head()
-	if m, seen := j.c.marks[j.shard][place{rec.Epoch, seq}]; seen && m.hash != hash {
+	if m, seen := j.c.observed[j.shard][position{rec.Epoch, seq}]; seen && m.hash != hash {
 		j.r.violation("%s: shard %d at %d: the journal of %s says %s, the state was %s", m.node, j.shard, seq, j.node, hash, m.hash)
 	}
 	if j.ledger == nil {
@@ -133,11 +134,11 @@ func (j *journalReader) read(rec storage.Record) error {
 	return nil
 }
 
-// outcome holds a step against what its place draws.
+// outcome checks that a recorded step has the outcome that its nonce determines.
 func (j *journalReader) outcome(record *wallet.Record) {
 	op, err := wallet.DecodeOp(record.Input)
 	if err != nil {
-		return // the chain has reported it
+		return // already reported by the chain reader
 	}
 	p, ok := op.(*wallet.Play)
 	if !ok {
@@ -151,13 +152,14 @@ func (j *journalReader) outcome(record *wallet.Record) {
 	}
 }
 
-// versions sees to it that the shards follow what the builds have risen to.
+// versions checks that the shards activated the ledger version that the upgraded nodes
+// support.
 func (r *Result) versions(c *Cluster) {
-	for m, l := range c.lives() {
+	for m, l := range c.incarnations() {
 		for shard := range c.shards() {
 			head := l.head(shard)
 			if head.Version != c.build(m) {
-				r.violation("%s: shard %d follows version %d, all builds know %d", m.name, shard, head.Version, c.build(m))
+				r.violation("%s: shard %d is at ledger version %d, but all builds support %d", m.name, shard, head.Version, c.build(m))
 			}
 		}
 	}

@@ -8,9 +8,9 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// expiry has a node run on a certificate that ends. Its connections outlive that;
-// then it loses them, and the others do not take it back before it has a new
-// certificate.
+// expiry restarts a node with a certificate that soon expires. Existing connections
+// outlive the certificate, so expiry then breaks them. The peers reject the node until
+// it restarts with a new certificate.
 func (c *Cluster) expiry(ctx context.Context, f Fault, target int) error {
 	for _, life := range []time.Duration{f.Hold, provision.CertificateLife} {
 		if err := c.Stop(ctx, target); err != nil {
@@ -34,7 +34,7 @@ func (c *Cluster) expiry(ctx context.Context, f Fault, target int) error {
 	return nil
 }
 
-// silence is how long a node must hear nothing to lose its connections.
+// silence returns how long a node must be isolated for its connections to time out.
 func (c *Cluster) silence() time.Duration {
 	return max(4*c.cfg.Heartbeat, 2*time.Second) + time.Second
 }

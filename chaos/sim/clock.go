@@ -10,7 +10,7 @@ type clock struct {
 	mu    sync.Mutex
 	bent  time.Time
 	ahead time.Duration
-	drift float64 // by how much it runs too fast since it was bent
+	drift float64 // fraction by which the clock runs fast since the last call to bend
 }
 
 func (c *clock) now() time.Time {

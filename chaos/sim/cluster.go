@@ -29,38 +29,40 @@ import (
 	"github.com/edgereel/edgereel/transport/simnet"
 )
 
-// segmentBytes is little, so that segments of the log come and go.
+// segmentBytes is small, so that log segments are created and deleted often.
 const segmentBytes = 256 << 10
 
-// Settle is the virtual time a bubble needs after Cluster.Close: the gossip
-// library does not wait for a probe under way.
+// Settle is the virtual time that a synctest bubble needs after Cluster.Close, because
+// the gossip library does not wait for a probe in progress.
 const Settle = 10 * time.Second
 
 // ClusterConfig describes a simulated cluster.
 type ClusterConfig struct {
-	// Dir is the folder of all files; required, and empty or absent.
+	// Dir is the directory for all files. It is required and must be empty or not
+	// exist.
 	Dir string
-	// Regions get one node and one shard each; nil is the three of the demo.
+	// Regions lists the regions, each with one node. The default is the three demo
+	// regions.
 	Regions []string
-	// Shards is how many there are, at home in one region after the other; 0 is
-	// one per region.
+	// Shards is the number of shards, with home regions assigned round-robin. The
+	// default is one per region.
 	Shards int
-	// Heartbeat is the timeout after which nodes miss each other, which all their
-	// questions without need follow: a cluster with many hours before it has
-	// patience. 0 leaves everything as nodes choose it themselves.
+	// Heartbeat is the failure detection timeout. All periodic traffic scales with it,
+	// so a large value makes long simulations cheaper. If it is 0, the nodes use their
+	// defaults.
 	Heartbeat time.Duration
-	// Seed decides jitter and loss of the network.
+	// Seed determines the network's jitter and packet loss.
 	Seed uint64
-	// Between is the way from one region to another; zero is 5 ms with 1 ms of
-	// jitter and one packet in a thousand lost.
+	// Between is the network path between regions. The default is a delay of 5 ms, 1
+	// ms of jitter and 0.1% packet loss.
 	Between simnet.Path
-	// Raft tunes the shards; zero takes snapshots often enough that a node
-	// that was away has to install one.
+	// Raft tunes the shards. The default takes snapshots so often that a node has to
+	// install one after an outage.
 	Raft config.Raft
-	// SegmentRecords of a journal segment; 0 is 256.
+	// SegmentRecords is the number of records per journal segment. The default is 256.
 	SegmentRecords uint32
-	// LogLevel of the nodes; empty is "warn". LogOutput takes their JSON lines;
-	// nil drops them.
+	// LogLevel is the nodes' log level, by default "warn". LogOutput receives their
+	// JSON logs. If it is nil, they are discarded.
 	LogLevel  string
 	LogOutput io.Writer
 }
@@ -76,7 +78,8 @@ func (cfg *ClusterConfig) setDefaults() {
 	if cfg.Raft == (config.Raft{}) {
 		cfg.Raft = config.Raft{SnapshotEntries: 300, SnapshotCheckMS: 5000, TrailingEntries: 100}
 		if cfg.Heartbeat > 0 {
-			// Such a cluster has little to do in the same time.
+			// Long simulations have a light load, so take snapshots after fewer
+			// entries.
 			cfg.Raft = config.Raft{HeartbeatMS: cfg.Heartbeat.Milliseconds(), SnapshotEntries: 80, SnapshotCheckMS: 10_000, TrailingEntries: 30}
 		}
 	}
@@ -87,7 +90,7 @@ func (cfg *ClusterConfig) setDefaults() {
 	}
 }
 
-// Member is one place for a node: a host, its files, and the node while it runs.
+// Member is a simulated host with its files and, while it runs, its node.
 type Member struct {
 	Name, Region string
 	// Node is nil while the member is down.
@@ -98,17 +101,17 @@ type Member struct {
 	journals map[uint32]*storage.Journal
 	clock    clock
 	disk     disk
-	// logs is what the node's log lies on; crashes draws what a loss of power
-	// leaves there.
+	// logs is the file system that holds the Raft log. crashes randomly decides which
+	// unsynced data survives a power loss.
 	logs    *memfs.FS
 	crashes *rand.Rand
-	// end is the death of the node's process, as its log sees it.
+	// end cuts the node off from its Raft log, as the death of its process would.
 	end func()
-	// joined says that the node came back as a new member.
+	// joined is true if the node rejoined the cluster as a new member.
 	joined bool
 }
 
-// Cluster is a simulated cluster. It belongs to one goroutine.
+// Cluster is a simulated cluster. It is not safe for concurrent use.
 type Cluster struct {
 	cfg     ClusterConfig
 	network *simnet.Network
@@ -116,11 +119,11 @@ type Cluster struct {
 	made    *provision.Cluster
 	trace   *trace.Trace
 	stopped int // nodes that stopped by themselves, because of their disk
-	// storm has everybody repeat what they do.
+	// storm makes all clients send duplicate requests.
 	storm atomic.Bool
-	// lure is the game everybody plays while it is set.
-	lure atomic.Pointer[string]
-	// pushed says that the other build of a game is there.
+	// forcedGame, if set, is the game that all players must play.
+	forcedGame atomic.Pointer[string]
+	// pushed is true once the second build of a game has been pushed.
 	pushed        bool
 	operatorToken string
 }
@@ -129,17 +132,17 @@ type Cluster struct {
 func NewCluster(ctx context.Context, cfg ClusterConfig) (*Cluster, error) {
 	cfg.setDefaults()
 	if cfg.Dir == "" {
-		return nil, errors.New("a simulated cluster needs a folder for its files")
+		return nil, errors.New("a simulated cluster needs a directory for its files")
 	}
 	c := &Cluster{cfg: cfg, trace: trace.New()}
 	c.network = simnet.New(simnet.Config{
-		Rand: rand.New(rand.NewPCG(cfg.Seed, 1)), Default: cfg.Between, //nolint:gosec // a network, no secret
+		Rand: rand.New(rand.NewPCG(cfg.Seed, 1)), Default: cfg.Between, //nolint:gosec // not security-sensitive
 		Arrived: func(at time.Time, from, to string, data []byte) { c.trace.Message(at, from, to, data) },
 	})
 	for i, region := range cfg.Regions {
 		c.members = append(c.members, &Member{
 			Name: region + "-1", Region: region, logs: memfs.New(),
-			crashes: rand.New(rand.NewPCG(cfg.Seed, uint64(100+i))), //nolint:gosec // a disk, no secret
+			crashes: rand.New(rand.NewPCG(cfg.Seed, uint64(100+i))), //nolint:gosec // not security-sensitive
 		})
 	}
 	err := c.layout()
@@ -154,7 +157,7 @@ func NewCluster(ctx context.Context, cfg ClusterConfig) (*Cluster, error) {
 	return c, nil
 }
 
-// shards are the shards' numbers.
+// shards yields the shard numbers.
 func (c *Cluster) shards() iter.Seq[uint32] {
 	return func(yield func(uint32) bool) {
 		for i := range c.cfg.Shards {
@@ -165,20 +168,20 @@ func (c *Cluster) shards() iter.Seq[uint32] {
 	}
 }
 
-// Network is where faults of the network are made. Hosts have the members' names.
+// Network returns the simulated network. Its hosts are named after the members.
 func (c *Cluster) Network() *simnet.Network { return c.network }
 
-// Members are the places for nodes, in the order of the regions.
+// Members returns the members in the order of the regions.
 func (c *Cluster) Members() []*Member { return c.members }
 
-// OperatorToken is good for every call of operators and of the audit.
+// OperatorToken returns a token that is valid for all operator and audit calls.
 func (c *Cluster) OperatorToken() string { return c.operatorToken }
 
-// Start starts the node of a member that is down, on the files it left.
+// Start starts the node of member i with its existing files.
 func (c *Cluster) Start(ctx context.Context, i int) error {
 	m := c.members[i]
 	if m.Node != nil {
-		return fmt.Errorf("start %s: it runs already", m.Name)
+		return fmt.Errorf("start %s: already running", m.Name)
 	}
 	tel, err := telemetry.New(telemetry.Config{
 		Cluster: clusterName, Node: m.Name, Region: m.Region, Build: node.Version, LogLevel: c.cfg.LogLevel, LogOutput: c.cfg.LogOutput,
@@ -194,7 +197,7 @@ func (c *Cluster) Start(ctx context.Context, i int) error {
 		return fmt.Errorf("start %s: %w", m.Name, errors.Join(err, sockets.Mesh.Close()))
 	}
 	c.network.Up(m.Name)
-	m.disk.forgive()
+	m.disk.clearHarmed()
 	dead := make(chan struct{})
 	m.end = sync.OnceFunc(func() { close(dead) })
 	m.Node, err = node.New(ctx, node.Options{
@@ -213,11 +216,10 @@ func (c *Cluster) Start(ctx context.Context, i int) error {
 	return nil
 }
 
-// Kill ends nodes, all at the same instant, as a loss of their power would:
-// nothing of them reaches the network or their files any more, of what their
-// logs had not synced any sectors survive, and of what their journals had not the
-// first keepUnsynced bytes. It takes the virtual time the goroutines of the dead
-// nodes need to end.
+// Kill simulates a simultaneous power loss on the given members. Their nodes can no
+// longer reach the network or their files. A random subset of unsynced log sectors
+// survives, as do the first keepUnsynced unsynced bytes of each journal. Kill waits,
+// in virtual time, for the nodes' goroutines to exit.
 func (c *Cluster) Kill(keepUnsynced int64, members ...int) {
 	for _, i := range members {
 		c.network.Down(c.members[i].Name)
@@ -237,7 +239,7 @@ func (c *Cluster) Kill(keepUnsynced int64, members ...int) {
 	var ends sync.WaitGroup
 	for _, i := range members {
 		if m := c.members[i]; m.Node != nil {
-			// A node whose files refuse it closes with errors: its process is gone.
+			// Close is expected to fail, because the node's files have been abandoned.
 			ends.Go(func() { _ = m.Node.Close() })
 		}
 	}
@@ -247,7 +249,7 @@ func (c *Cluster) Kill(keepUnsynced int64, members ...int) {
 	}
 }
 
-// Stop ends a node as planned: it gives leadership away, leaves and closes.
+// Stop shuts a node down gracefully: it transfers leadership, leaves and closes.
 func (c *Cluster) Stop(ctx context.Context, i int) error {
 	m := c.members[i]
 	if m.Node == nil {
@@ -255,7 +257,7 @@ func (c *Cluster) Stop(ctx context.Context, i int) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	// As a process does: what could not be given away is lost with the node.
+	// Like a real process, the node exits even if it could not transfer leadership.
 	_ = m.Node.Drain(ctx)
 	m.end()
 	err := m.Node.Close()
@@ -267,8 +269,8 @@ func (c *Cluster) Stop(ctx context.Context, i int) error {
 	return nil
 }
 
-// Leader is the member that the others take for the leader of a shard, -1
-// while nobody is.
+// Leader returns the index of the member that a majority regards as the shard's
+// leader, or -1.
 func (c *Cluster) Leader(shard uint32) int {
 	votes := map[string]int{}
 	for _, status := range c.Statuses() {
@@ -286,7 +288,7 @@ func (c *Cluster) Leader(shard uint32) int {
 	return -1
 }
 
-// Statuses asks every running node what it knows, within the process.
+// Statuses returns the status of every running node, bypassing the network.
 func (c *Cluster) Statuses() []*edgereelv1.StatusResponse {
 	var all []*edgereelv1.StatusResponse
 	for _, m := range c.members {
@@ -300,8 +302,8 @@ func (c *Cluster) Statuses() []*edgereelv1.StatusResponse {
 	return all
 }
 
-// Client makes a client on a host of the simulated network, as near to a region
-// as two machines of one city. The caller closes it.
+// Client creates a client on a new simulated host that is 1 ms away from the given
+// region. The caller must close it.
 func (c *Cluster) Client(ctx context.Context, host, region string, cfg client.Config) (*client.Client, error) {
 	c.network.AddHost(host)
 	for _, m := range c.members {
@@ -314,7 +316,7 @@ func (c *Cluster) Client(ctx context.Context, host, region string, cfg client.Co
 		Roots: c.made.Roots(), LookupHost: c.network.LookupHost, IdleTimeout: 2 * c.cfg.Heartbeat,
 		PacketConn: func() (net.PacketConn, error) { return c.network.ListenPacket(host, 0) },
 		DialTCP: func(context.Context, string, string) (net.Conn, error) {
-			return nil, fmt.Errorf("dial TCP: %w", syscall.ECONNREFUSED) // the simulated network has none
+			return nil, fmt.Errorf("dial TCP: %w", syscall.ECONNREFUSED) // the simulated network has no TCP
 		},
 	})
 	if err != nil {
@@ -324,7 +326,7 @@ func (c *Cluster) Client(ctx context.Context, host, region string, cfg client.Co
 	return client.New(ctx, cfg)
 }
 
-// Close ends every node and the network.
+// Close stops all nodes and the network.
 func (c *Cluster) Close() error {
 	var errs []error
 	for i := range c.members {

@@ -10,26 +10,26 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// stopsWithin is how soon a node must stop whose disk failed.
+// stopsWithin is how soon a node must stop after a disk failure.
 const stopsWithin = 5 * time.Second
 
-// errDisk is what a failing disk says.
-var errDisk = errors.New("the disk fails")
+// errDisk is the error of an injected write failure.
+var errDisk = errors.New("simulated disk failure")
 
-// disk is how the disk of one member takes writes. The mutex guards all fields.
+// disk injects latency and failures into one member's writes. mu guards all fields.
 type disk struct {
 	mu    sync.Mutex
 	takes time.Duration
-	// fails is the next write's; kept means that it reaches the disk all the
-	// same.
+	// If fails is set, the next write fails. If kept is also set, that write reaches
+	// the disk anyway.
 	fails, kept bool
-	// harmed says that the node may stop because of this disk.
+	// harmed is true if a disk fault entitles the node to stop.
 	harmed bool
-	healed chan struct{} // closed by heal, for writes that wait
+	healed chan struct{} // closed by heal to release blocked writes
 }
 
-// behave makes every write take so long from now on.
-func (d *disk) behave(takes time.Duration) {
+// setLatency sets the duration of all later writes.
+func (d *disk) setLatency(takes time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.takes, d.harmed = takes, true
@@ -45,14 +45,14 @@ func (d *disk) failNext(kept bool) {
 	d.fails, d.kept, d.harmed = true, kept, true
 }
 
-// failing says that the write that is to fail has not come yet.
+// failing reports whether the failure requested by failNext is still pending.
 func (d *disk) failing() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.fails
 }
 
-// heal ends all faults and lets go what waits.
+// heal removes all faults and releases blocked writes.
 func (d *disk) heal() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -63,8 +63,9 @@ func (d *disk) heal() {
 	}
 }
 
-// forgive is for a node that starts: its predecessor's disk is no excuse.
-func (d *disk) forgive() {
+// clearHarmed is called when the node starts, so that earlier disk faults do not
+// excuse a later stop.
+func (d *disk) clearHarmed() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.harmed = false
@@ -102,7 +103,7 @@ func (d *disk) commit(abandoned <-chan struct{}, commit func() error) error {
 
 var _ storage.CommitFunc = (*disk)(nil).commit
 
-// badSync fails the node's next write and sees to it that the node stops.
+// badSync fails the node's next write, checks that the node stops, and restarts it.
 func (c *Cluster) badSync(ctx context.Context, f Fault, target int) error {
 	m := c.members[target]
 	m.disk.failNext(f.Persisted)
@@ -112,7 +113,7 @@ func (c *Cluster) badSync(ctx context.Context, f Fault, target int) error {
 	if !m.disk.failing() {
 		for failed := time.Now(); m.Node.Err() == nil; wait.For(ctx, look) {
 			if time.Since(failed) > stopsWithin {
-				return errors.New("it goes on after a failed write")
+				return errors.New("the node kept running after a failed write")
 			}
 		}
 	}

@@ -1,32 +1,32 @@
-// Package sim runs a whole cluster in one process: real nodes with their real
-// files, modules, Raft groups, gossip and QUIC, on a simulated network, with
-// players and cashiers at work, while faults drawn from a seed hit it. At the
-// end the nodes are asked for their ledger and the clients' history is held
-// against it.
+// Package sim simulates a complete cluster in one process. It runs real nodes, with
+// their files, game modules, Raft groups, gossip and QUIC, on a simulated network.
+// Players and cashiers use the cluster while faults drawn from a seed are injected. At
+// the end, the clients' history is checked against the nodes' ledgers.
 //
-// What it promises: a Result without violations means that every acknowledged
-// operation was found once, at its place and with its amounts, in journals that
-// are equal on all nodes, that one order explains what every client saw of its
-// wallet, that the recorded outcomes come out the same again, and that the
-// cluster came back after every fault by itself.
+// A Result without violations means that:
 //
-// What it does not: the same seed gives the same faults and the same players,
-// not the same schedule, because goroutines and TLS draw their own randomness;
-// only a build by tools/simdet repeats that too. Real sockets, real fsync stalls
-// and the exit of a process are for tests with processes.
+//   - every acknowledged operation is journaled exactly once, with the position and
+//     amounts in its response;
+//   - the journals are equal on all nodes;
+//   - each wallet's history is linearizable;
+//   - the recorded outcomes replay identically;
+//   - the cluster recovered from every fault without intervention.
 //
-// A node's log lies on a modelled disk that may be slow, hang or fail a write, and
-// that loses or tears what was not synced when the power goes. Its journals,
-// snapshots and small database are real files; of these a journal loses its
-// unsynced end.
+// A seed determines the faults and the workload. It determines goroutine scheduling
+// and TLS randomness only in a build made by tools/simdet. Real sockets, real fsync
+// stalls and process exits are tested by package experiment instead.
 //
-// Everything is meant to run in a testing/synctest bubble, where only virtual
-// time passes; outside of one the same run takes as long as it says. A Cluster
-// makes certificates, keys and tokens by the clock it is started under.
+// A node's Raft log is stored on a simulated disk, which can be slow, hang, fail a
+// write, and lose or tear unsynced data on power loss. Journals, snapshots and node.db
+// are real files. Of these, only a journal loses its unsynced tail.
+//
+// Run the simulation in a testing/synctest bubble, so that it uses virtual time.
+// Outside a bubble it runs in real time. Certificates, keys and tokens use the same
+// clock as the Cluster.
 //
 // # Concurrency
 //
-// A Cluster belongs to one goroutine. Run starts one goroutine per player,
-// cashier and reader, and returns after all of them and of the nodes'. In a
-// bubble the caller must let Settle pass before the bubble ends.
+// A Cluster is not safe for concurrent use. Run starts one goroutine per player,
+// cashier and reader, and waits for them and for the nodes. The caller must let
+// [Settle] pass before the bubble ends.
 package sim

@@ -10,10 +10,12 @@ import (
 	"github.com/edgereel/edgereel/transport/simnet"
 )
 
-// farthest is the longest round trip at which members must stay alive to each other.
+// farthest is the longest round-trip time at which members must still consider each
+// other alive.
 const farthest = 400 * time.Millisecond
 
-// far moves a node to another continent, and fails when anybody is taken for lost.
+// far gives a node intercontinental latency and fails if any member is not reported as
+// alive.
 func (c *Cluster) far(ctx context.Context, f Fault, target int) error {
 	link := func(path simnet.Path) {
 		c.others(target, func(other string) { c.network.SetLink(c.members[target].Name, other, path) })
@@ -24,7 +26,7 @@ func (c *Cluster) far(ctx context.Context, f Fault, target int) error {
 		for _, status := range c.Statuses() {
 			for _, m := range status.GetMembers() {
 				if m.GetState() != string(membership.StateAlive) {
-					return fmt.Errorf("%s takes %s for %s although it is only far away", status.GetNode(), m.GetNode(), m.GetState())
+					return fmt.Errorf("%s reports %s as %s although it is only far away", status.GetNode(), m.GetNode(), m.GetState())
 				}
 			}
 		}

@@ -2,10 +2,9 @@ package sim
 
 import "github.com/edgereel/edgereel/storage"
 
-// fence stands before the log of one life of a node. The library panics where a
-// term or vote cannot be written, which ends a process and would end the
-// simulation: here the caller gets no further until the node is dead, and then
-// nothing it does can have an effect.
+// fence wraps the Raft log of one incarnation of a node. The Raft library panics if it
+// cannot store a term or vote, which would crash the whole simulation. Instead, fence
+// blocks the caller until the node has been killed and can no longer affect anything.
 type fence struct {
 	storage.GroupLog
 	dead <-chan struct{}

@@ -16,34 +16,34 @@ import (
 )
 
 const (
-	// swappedGame has rounds of several steps, which are open when its build
-	// changes.
+	// swappedGame has multi-step rounds, so some are open when its build changes.
 	swappedGame = "ember-vault"
-	// swapRounds are enough for the check of a game that is known to pass.
+	// swapRounds is enough rounds for the release check of a game that is known to
+	// pass.
 	swapRounds = 20_000
 )
 
-// modules are all that a run may play beside the reference games.
+// modules returns the modules that a run may use in addition to the reference games.
 func modules() ([][]byte, error) {
 	next, _, err := swap.Next(swappedGame)
 	return append(trials.Modules(), next), err
 }
 
-// badGame has everybody try a game that fails on a big win, and puts it back into
-// play afterwards, as an operator would: a shard takes it out at the first
-// failure.
+// badGame makes all players play a game that fails on a big win. A shard disables the
+// game at its first failure, so badGame re-enables it afterwards, as an operator
+// would.
 func (c *Cluster) badGame(ctx context.Context, f Fault) error {
 	game := trials.Traps
 	if f.Kind == Runaway {
 		game = trials.Runaway
 	}
-	c.lure.Store(&game)
+	c.forcedGame.Store(&game)
 	err := c.hold(ctx, f.Hold)
-	c.lure.Store(nil)
+	c.forcedGame.Store(nil)
 	if err != nil {
 		return err
 	}
-	if err := c.Recovered(ctx, c.limit()); err != nil { // the fault before may have been in a rush
+	if err := c.Recovered(ctx, c.limit()); err != nil { // the previous fault may have had Rush set
 		return err
 	}
 	return c.asOperator(ctx, func(reach *client.Client) error {
@@ -52,8 +52,8 @@ func (c *Cluster) badGame(ctx context.Context, f Fault) error {
 	})
 }
 
-// swapBuild makes another build of a game live while its rounds are open, takes
-// it back, and makes it live again.
+// swapBuild activates another build of a game while its rounds are open and rolls it
+// back, twice.
 func (c *Cluster) swapBuild(ctx context.Context, f Fault) error {
 	if err := c.Recovered(ctx, c.limit()); err != nil {
 		return err
@@ -62,7 +62,7 @@ func (c *Cluster) swapBuild(ctx context.Context, f Fault) error {
 		s := swap.Swap{Studio: reach.Studio(c.operatorToken), Game: swappedGame, Reason: "simulation", Rounds: swapRounds}
 		steps := []func(context.Context) error{s.Live, s.Back, s.Approve, s.Live, s.Back}
 		if c.pushed {
-			steps = slices.Insert(steps, 0, s.Approve) // it was taken back last time
+			steps = slices.Insert(steps, 0, s.Approve) // the previous swap ended with a rollback
 		} else if err := s.Push(ctx); err != nil {
 			return err
 		}
@@ -77,18 +77,18 @@ func (c *Cluster) swapBuild(ctx context.Context, f Fault) error {
 	})
 }
 
-// asOperator reaches the cluster from a host of its own.
+// asOperator calls do with a client on a separate host.
 func (c *Cluster) asOperator(ctx context.Context, do func(*client.Client) error) error {
 	reach, err := c.Client(ctx, "office", c.members[0].Region, client.Config{})
 	if err != nil {
 		return fmt.Errorf("reach the cluster: %w", err)
 	}
-	defer func() { _ = reach.Close() }() // what it had to say was said
+	defer func() { _ = reach.Close() }() // all calls have finished
 	return do(reach)
 }
 
-// seededGate checks with the run's seed in place of one that the node draws, so that a
-// run can be repeated.
+// seededGate runs release checks with the run's seed instead of a random one, so that
+// the run is repeatable.
 type seededGate struct {
 	push.InProcess
 	seed uint64

@@ -8,8 +8,8 @@ import (
 	"github.com/edgereel/edgereel/chaos/history"
 )
 
-// waits finds how long players waited for acknowledgements, and which faults
-// were on meanwhile. records are in order of their calls.
+// waits measures how long players waited for acknowledgements and attributes each wait
+// to the faults that overlapped it. records must be sorted by call time.
 func (r *Result) waits(records []history.Record) {
 	plays := map[string][]history.Record{}
 	for i := range records {
@@ -28,9 +28,9 @@ func (r *Result) waits(records []history.Record) {
 	}
 }
 
-// waitedFrom is when a player wanted to go on after the acknowledgement before:
-// with the first call since, whatever came of it, so that thinking does not
-// count, and not before that acknowledgement.
+// waitedFrom returns when a player started waiting. That is their first call,
+// successful or not, since the previous acknowledgement at time before. Think time is
+// thus excluded.
 func waitedFrom(calls []history.Record, before, call int64) int64 {
 	i, _ := slices.BinarySearchFunc(calls, before, func(p history.Record, at int64) int { return cmp.Compare(p.CallNS, at) })
 	if i < len(calls) {
@@ -50,7 +50,7 @@ func (r *Result) wait(from, to int64) {
 	}
 }
 
-// Gaps are the longest gaps of all faults of a kind, the shortest first.
+// Gaps returns the Gap of each fault of a kind, in ascending order.
 func (r *Result) Gaps(kind Kind) []time.Duration {
 	var gaps []time.Duration
 	for _, f := range r.Faults {

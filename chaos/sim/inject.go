@@ -8,26 +8,26 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// Times of recovery. A cluster that is not whole again by then is a violation.
+// Timing of faults. It is a violation if recovery takes longer than Cluster.limit.
 const (
 	recoveryLimit = 30 * time.Second
 	look          = 50 * time.Millisecond
 	flapEvery     = 150 * time.Millisecond
 )
 
-// Injected is a fault that was made.
+// Injected describes a fault that was injected.
 type Injected struct {
 	Fault Fault
-	// Node is who it hit, and Led the shards that node led.
+	// Node is the affected node, and Led lists the shards that it led.
 	Node string
 	Led  []uint32
-	// At is when it began and Healed when it ended. Recovery is how long after
-	// that every replica had what the cluster had held at that moment, and
-	// every shard had a leader all agree on.
+	// At and Healed are when the fault began and ended. Recovery is the time from
+	// Healed until every replica had caught up and all nodes agreed on each shard's
+	// leader.
 	At, Healed time.Time
 	Recovery   time.Duration
-	// Gap is the longest a player waited for an acknowledgement meanwhile, from
-	// the moment they wanted to play.
+	// Gap is the longest time that a player waited for an acknowledgement during the
+	// fault and recovery, excluding think time.
 	Gap time.Duration
 }
 
@@ -36,8 +36,8 @@ func (i Injected) String() string {
 		i.Fault, i.Node, i.Led, i.Gap.Round(time.Millisecond), i.Recovery.Round(time.Millisecond))
 }
 
-// Inject makes a fault, holds it, heals it and waits for the recovery. An error
-// means that the cluster did not come back.
+// Inject injects a fault, holds it, heals it and waits for recovery. It returns an
+// error if f is invalid or the cluster did not recover.
 func (c *Cluster) Inject(ctx context.Context, f Fault) (Injected, error) {
 	f, err := f.Resolve(stackName, c.cfg.Shards)
 	if err != nil {
@@ -61,7 +61,8 @@ func (c *Cluster) Inject(ctx context.Context, f Fault) (Injected, error) {
 	return done, nil
 }
 
-// target waits a little for a leader; without one it is the shard's home.
+// target returns the member that f affects. It waits briefly for a leader and
+// otherwise uses the shard's home node in the leader's place.
 func (c *Cluster) target(ctx context.Context, f Fault) int {
 	leader := -1
 	for range 40 {
@@ -89,7 +90,7 @@ func (c *Cluster) led(target int) []uint32 {
 	return led
 }
 
-// apply makes a fault, holds it and heals it.
+// apply injects a fault, holds it and heals it.
 func (c *Cluster) apply(ctx context.Context, f Fault, target int) error {
 	switch f.Kind {
 	case Kill, Absence:
@@ -137,13 +138,13 @@ func (c *Cluster) apply(ctx context.Context, f Fault, target int) error {
 			c.around((target+i)%len(c.members), c.network.Cut)
 			wait.For(ctx, f.Hold/6)
 		}
-		for i := range c.members { // the one that was first is let back second
+		for i := range c.members { // the node that was isolated first reconnects second
 			c.around((target+i+2)%len(c.members), c.network.Heal)
 			wait.For(ctx, f.Hold/6)
 		}
 		return nil
 	}
-	heal, err := c.harm(f, target)
+	heal, err := c.beginFault(f, target)
 	if err != nil {
 		return err
 	}
@@ -152,7 +153,7 @@ func (c *Cluster) apply(ctx context.Context, f Fault, target int) error {
 	return err
 }
 
-// crashLoop kills a node several times before it can have caught up.
+// crashLoop kills a node several times, each time before it can catch up.
 func (c *Cluster) crashLoop(ctx context.Context, f Fault, target int) error {
 	for range 4 {
 		c.Kill(f.KeepUnsynced, target)
@@ -178,11 +179,11 @@ func (c *Cluster) blackout(ctx context.Context, f Fault) error {
 	return nil
 }
 
-// move gives the leadership of a shard away, several times in a row.
+// move transfers a shard's leadership several times in a row.
 func (c *Cluster) move(ctx context.Context, f Fault) error {
 	for range 3 {
 		if leader := c.Leader(f.Shard); leader >= 0 {
-			// Nobody may be there to take over; then it stays.
+			// If no voter can take over, the leader stays.
 			asked, cancel := context.WithTimeout(ctx, 5*time.Second)
 			_ = c.members[leader].Node.Group(f.Shard).GiveAway(asked)
 			cancel()

@@ -19,7 +19,7 @@ const (
 	publicPort   = 7443
 )
 
-// layout writes what operators write before a cluster starts.
+// layout writes the nodes' configuration, keys and certificates.
 func (c *Cluster) layout() error {
 	p := provision.Plan{Cluster: clusterName, Shards: c.cfg.Shards}
 	for _, m := range c.members {

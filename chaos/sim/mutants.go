@@ -9,7 +9,7 @@ import (
 	"github.com/edgereel/edgereel/node/router"
 )
 
-// Mutants are the seeded faults of nodes by their names.
+// Mutants returns the switches of the node-level mutants, by name.
 func Mutants() map[string]*bool {
 	all := router.Mutants()
 	maps.Copy(all, membership.Mutants())

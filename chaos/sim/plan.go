@@ -11,33 +11,33 @@ import (
 // stackName identifies this simulation in plans and in the fault catalogue.
 const stackName = string(faultcatalog.Whole)
 
-// Kind and Fault are those of every simulation.
+// Kind and Fault are shared with the other simulation; see package plan.
 type (
 	Kind  = plan.Kind
 	Fault = plan.Fault
 )
 
-// Kinds of faults.
+// Kinds of faults. A plan may also use the names that `edgereel-chaos faults` lists.
 const (
-	// Kill ends the node as a loss of its power does, and starts it again on what
-	// its disk kept.
+	// Kill simulates a power loss and restarts the node with the data that survived.
 	Kill Kind = "kill"
-	// CrashLoop kills the node again and again soon after its start.
+	// CrashLoop kills the node repeatedly, soon after each start.
 	CrashLoop Kind = "crash loop"
 	// Absence is a kill for so long that the node has to install a snapshot.
 	Absence Kind = "absence"
 	// Blackout kills every node at once and starts them again one by one.
 	Blackout Kind = "blackout"
-	// Stop ends the node as planned, and starts it again.
+	// Stop shuts the node down gracefully and restarts it.
 	Stop Kind = "stop"
-	// Move gives leadership away as planned, and again.
+	// Move transfers leadership several times.
 	Move Kind = "move"
-	// Freeze is a black hole around the node, both ways, for players too; the
-	// node goes on and does not know.
+	// Freeze drops all packets to and from the node, including the players'. The node
+	// itself keeps running.
 	Freeze Kind = "freeze"
 	// Partition cuts the node off from the other nodes; players still reach it.
 	Partition Kind = "partition"
-	// Mute lets the node hear the others, but not be heard; Deaf is the reverse.
+	// Mute drops the packets that the node sends to its peers. Deaf drops those that
+	// it receives from them.
 	Mute Kind = "mute"
 	Deaf Kind = "deaf"
 	// DeadForwarder breaks the forwarder in front of the node, which can still call the
@@ -45,52 +45,51 @@ const (
 	DeadForwarder Kind = "dead_forwarder"
 	// Bridge cuts the node off from one other, so that only a third reaches both.
 	Bridge Kind = "bridge"
-	// Flap cuts the node off and lets it back several times a second.
+	// Flap isolates and reconnects the node several times a second.
 	Flap Kind = "flap"
-	// Swizzle cuts one node after the other off, and lets them back in another
-	// order.
+	// Swizzle isolates the nodes one by one and reconnects them in a different order.
 	Swizzle Kind = "swizzle"
-	// Slow makes the node's links ten times as long, and lossy; Lossy loses,
-	// repeats, reorders and damages packets between all nodes.
+	// Slow multiplies the latency of the node's links by ten and adds packet loss.
+	// Lossy drops, duplicates, reorders and corrupts packets between all nodes.
 	Slow  Kind = "slow"
 	Lossy Kind = "lossy"
-	// SlowDisk makes every write of the node take longer than an election should,
-	// HungDisk makes it wait until the fault ends.
+	// SlowDisk makes each of the node's writes take longer than an election should.
+	// HungDisk blocks writes until the fault is healed.
 	SlowDisk Kind = "slow disk"
 	HungDisk Kind = "hung disk"
 	// BadSync fails one write of the node, which must stop, and starts it again.
 	BadSync Kind = "bad sync"
-	// OldFolder starts the node on an older copy of its files, or on none. It must
-	// be refused; then it is taken out and comes back as a new member.
+	// OldFolder starts the node on an old or empty data directory. The cluster must
+	// reject the node, which is then removed and added as a new member.
 	OldFolder Kind = "old folder"
 	// Skew sets the node's clock an hour ahead or back, Drift lets it run fast.
 	Skew  Kind = "skew"
 	Drift Kind = "drift"
-	// Expiry lets the node's certificate end while it is in use, and then gives it
-	// a new one.
+	// Expiry lets the node's certificate expire while it runs, and then renews it.
 	Expiry Kind = "expiry"
-	// Storm makes everybody repeat what they do, at once and by every way in.
+	// Storm makes all clients send more requests and duplicate them, also through
+	// other nodes.
 	Storm Kind = "storm"
-	// Trap and Runaway have everybody play a game whose module traps, or never
-	// ends, on a big win.
+	// Trap and Runaway make all players play a game whose module traps, or loops
+	// forever, on a big win.
 	Trap    Kind = "trap"
 	Runaway Kind = "runaway"
-	// Swap makes another build of a game live while its rounds are open, and takes
-	// it back.
+	// Swap activates another build of a game while its rounds are open, and rolls it
+	// back.
 	Swap Kind = "swap"
-	// Far puts 400 ms between the node and the others, and nobody may be taken for lost.
-	// It is never drawn: it needs the nodes' own timers and a cluster at rest.
+	// Far sets a 400 ms round trip between the node and its peers. No node may be
+	// declared lost. Plan never draws Far, because it needs default timers and a
+	// settled cluster.
 	Far Kind = "far"
-	// Rewind kills every node and starts all of them on the files of an earlier
-	// moment: what was acknowledged since is lost. No cluster survives it; it
-	// is there to see whether the verdict does see it, and never drawn.
+	// Rewind restarts all nodes on older files, which loses acknowledged operations.
+	// It exists to test that the checks detect the loss, and Plan never draws it.
 	Rewind Kind = "rewind"
 )
 
 // usualRest is the pause between two faults, on average.
 const usualRest = 2500 * time.Millisecond
 
-// cards are what a plan is drawn from.
+// cards returns the kinds that Plan draws from. Repeated kinds are drawn more often.
 func cards() []Kind {
 	return []Kind{
 		Kill, Kill, Kill, Freeze, Freeze, Partition, Partition, Stop, Move, Blackout, Mute, Deaf, Bridge, Flap, Swizzle, Slow, Lossy,
@@ -98,12 +97,12 @@ func cards() []Kind {
 	}
 }
 
-// Plan draws faults that take about the given time in all, their pauses and
-// holds together; recovery comes on top. rest is the pause between two, on
-// average, and patience is added to every hold. Every kind comes before any comes again, except those that are in the
-// cards more than once, and a kill is first.
+// Plan draws faults whose pauses and holds add up to about total, not counting
+// recovery. rest is the average pause between faults, and patience is added to each
+// hold. The first fault is a Kill. The others are dealt from a shuffled deck, so every
+// kind occurs before the deck is reused.
 func Plan(seed uint64, total time.Duration, shards int, rest, patience time.Duration) []Fault {
-	rng := rand.New(rand.NewPCG(seed, 2)) //nolint:gosec // a plan, no secret
+	rng := rand.New(rand.NewPCG(seed, 2)) //nolint:gosec // not security-sensitive
 	var drawn []Fault
 	deck := []Kind{Kill}
 	for spent := time.Duration(0); ; {

@@ -9,14 +9,13 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// restartAfter is how long a supervisor takes to start a node again that stopped
-// by itself.
+// restartAfter is the simulated supervisor's delay before it restarts a stopped node.
 const restartAfter = time.Second
 
 // limit is how long a recovery may take.
 func (c *Cluster) limit() time.Duration { return recoveryLimit + 5*c.cfg.Heartbeat }
 
-// hold lets time pass and starts nodes again that stopped because of their disk.
+// hold waits for d and meanwhile restarts nodes that stop because of a disk fault.
 func (c *Cluster) hold(ctx context.Context, d time.Duration) error {
 	for end := time.Now().Add(d); ctx.Err() == nil; {
 		left := time.Until(end)
@@ -31,8 +30,8 @@ func (c *Cluster) hold(ctx context.Context, d time.Duration) error {
 	return nil
 }
 
-// supervise starts nodes again whose harmed disk made them stop, with that disk
-// healed. Any other node that stops by itself is Running's to report.
+// supervise heals and restarts the nodes that stopped because of a disk fault. Running
+// reports nodes that stopped for any other reason.
 func (c *Cluster) supervise(ctx context.Context) error {
 	for i, m := range c.members {
 		if m.Node == nil || m.Node.Err() == nil || !m.disk.isHarmed() {
@@ -49,8 +48,8 @@ func (c *Cluster) supervise(ctx context.Context) error {
 	return nil
 }
 
-// Recovered waits until every node runs, every shard has a leader that all
-// nodes name, and every replica holds what any replica held at the call.
+// Recovered waits until all nodes run and agree on each shard's leader, and every
+// replica has reached the highest sequence known at the time of the call.
 func (c *Cluster) Recovered(ctx context.Context, limit time.Duration) error {
 	goal := map[uint32]uint64{}
 	for _, status := range c.Statuses() {
@@ -73,8 +72,8 @@ func (c *Cluster) Recovered(ctx context.Context, limit time.Duration) error {
 	})
 }
 
-// Level waits until all replicas of each shard stand at one sequence. Nobody
-// may write meanwhile.
+// Level waits until all replicas of each shard are at the same sequence. There must be
+// no concurrent writes.
 func (c *Cluster) Level(ctx context.Context, limit time.Duration) error {
 	return c.until(ctx, limit, func() error {
 		at := map[uint32]uint64{}
@@ -90,7 +89,8 @@ func (c *Cluster) Level(ctx context.Context, limit time.Duration) error {
 	})
 }
 
-// until looks again and again whether a condition holds that needs every node.
+// until polls holds until it returns nil or limit expires. It fails at once if a node
+// is down.
 func (c *Cluster) until(ctx context.Context, limit time.Duration, holds func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -112,7 +112,7 @@ func (c *Cluster) until(ctx context.Context, limit time.Duration, holds func() e
 	}
 }
 
-// Running errs for a node that is down or has to stop by itself.
+// Running returns an error if a node is down or has had a fatal error.
 func (c *Cluster) Running() error {
 	i := slices.IndexFunc(c.members, func(m *Member) bool { return m.Node == nil || m.Node.Err() != nil })
 	switch {

@@ -14,61 +14,62 @@ import (
 	"github.com/edgereel/edgereel/storage/memfs"
 )
 
-// Times of changes of members.
+// Timeouts for membership changes.
 const (
 	refusedWithin = 15 * time.Second
 	changedWithin = time.Minute
 )
 
-// folder is a copy of all that a node keeps.
-type folder struct {
+// diskCopy is a copy of all of a node's files.
+type diskCopy struct {
 	dir  string
 	logs *memfs.FS
 }
 
-// copyFolder copies the files of a node that is down.
-func (m *Member) copyFolder(name string) (*folder, error) {
-	f := &folder{dir: filepath.Join(filepath.Dir(m.config.Data), name), logs: m.logs.Clone()}
+// copyDisk copies the files of a node that is down.
+func (m *Member) copyDisk(name string) (*diskCopy, error) {
+	f := &diskCopy{dir: filepath.Join(filepath.Dir(m.config.Data), name), logs: m.logs.Clone()}
 	if err := errors.Join(os.RemoveAll(f.dir), os.CopyFS(f.dir, os.DirFS(m.config.Data))); err != nil {
-		return nil, fmt.Errorf("copy the folder of %s: %w", m.Name, err)
+		return nil, fmt.Errorf("copy the data directory of %s: %w", m.Name, err)
 	}
 	return f, nil
 }
 
-// replaceFolder gives a node that is down other files, or with nil none.
-func (m *Member) replaceFolder(f *folder) error {
+// replaceDisk replaces the files of a stopped node with f, or deletes them if f is
+// nil.
+func (m *Member) replaceDisk(f *diskCopy) error {
 	err := os.RemoveAll(m.config.Data)
 	m.logs = memfs.New()
 	if f != nil && err == nil {
 		m.logs, err = f.logs, os.Rename(f.dir, m.config.Data)
 	}
 	if err != nil {
-		return fmt.Errorf("replace the folder of %s: %w", m.Name, err)
+		return fmt.Errorf("replace the data directory of %s: %w", m.Name, err)
 	}
 	return nil
 }
 
-// oldFolder starts a node on files that lost what it promised, sees to it that
-// it is refused, and brings it back as a new member.
+// oldFolder starts a node on files that lack acknowledged writes, checks that the
+// cluster rejects it, and adds it again as a new member.
 func (c *Cluster) oldFolder(ctx context.Context, f Fault, target int) error {
 	m := c.members[target]
 	if err := c.Stop(ctx, target); err != nil {
 		return err
 	}
-	old, err := m.copyFolder("old")
+	old, err := m.copyDisk("old")
 	if err != nil {
 		return err
 	}
 	if err := c.Start(ctx, target); err != nil {
 		return err
 	}
-	// Long enough for the others to see it acknowledge something new.
+	// Wait until the peers have seen the node acknowledge newer entries.
 	wait.For(ctx, f.Hold+15*time.Second)
 	c.Kill(f.KeepUnsynced, target)
 	if f.Persisted {
 		old = nil
 	}
-	if err := m.replaceFolder(old); err != nil {
+	if err := m.replaceDisk(old); err != nil {
 		return err
 	}
 	if err := c.refused(ctx, target, old == nil); err != nil {
@@ -77,8 +78,8 @@ func (c *Cluster) oldFolder(ctx context.Context, f Fault, target int) error {
 	return c.rejoin(ctx, target)
 }
 
-// refused starts a node that lost something and waits until it stops by itself.
-// One that came later and finds no files waits to be added again instead.
+// refused starts a node that has lost data and waits until it stops itself. A node
+// that joined after bootstrap and has no files waits to be added instead.
 func (c *Cluster) refused(ctx context.Context, target int, empty bool) error {
 	m := c.members[target]
 	if err := c.Start(ctx, target); err != nil {
@@ -91,7 +92,7 @@ func (c *Cluster) refused(ctx context.Context, target int, empty bool) error {
 		}
 		for shard := range c.shards() {
 			if m.Node.Group(shard).TakesPart() {
-				return fmt.Errorf("it takes part in shard %d with files that lost what it promised", shard)
+				return fmt.Errorf("the node participates in shard %d although it has lost acknowledged writes", shard)
 			}
 		}
 	}
@@ -101,8 +102,8 @@ func (c *Cluster) refused(ctx context.Context, target int, empty bool) error {
 	return fmt.Errorf("it was not refused within %s", refusedWithin)
 }
 
-// rejoin does what operators do: the node that is down is taken out of every
-// group, gets an empty folder, and is added again. Group 0 is the registry.
+// rejoin follows the operator's procedure for a stopped node: remove it from every
+// group, empty its data directory, and add it again. Group 0 is the registry.
 func (c *Cluster) rejoin(ctx context.Context, target int) error {
 	m := c.members[target]
 	groups := []uint32{0}
@@ -114,10 +115,10 @@ func (c *Cluster) rejoin(ctx context.Context, target int) error {
 			_, err := at.Node.RemoveVoter(ctx, &edgereelv1.RemoveVoterRequest{Shard: group, Node: m.Name})
 			return true, err
 		}); err != nil {
-			return fmt.Errorf("take it out of group %d: %w", group, err)
+			return fmt.Errorf("remove the node from group %d: %w", group, err)
 		}
 	}
-	if err := m.replaceFolder(nil); err != nil {
+	if err := m.replaceDisk(nil); err != nil {
 		return err
 	}
 	m.joined, m.config.Registry.Join, m.config.Shards = true, true, slices.Clone(m.config.Shards)
@@ -138,7 +139,7 @@ func (c *Cluster) rejoin(ctx context.Context, target int) error {
 	return nil
 }
 
-// change repeats a step of a change of members, asked of another node.
+// change retries a step of a membership change on another node until it completes.
 func (c *Cluster) change(ctx context.Context, target int, step func(context.Context, *Member) (bool, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, changedWithin)
 	defer cancel()
@@ -155,8 +156,8 @@ func (c *Cluster) change(ctx context.Context, target int, step func(context.Cont
 	}
 }
 
-// rewind copies all files while nobody writes them, lets Hold pass, and puts
-// the copies back.
+// rewind copies the files of all nodes while they are down, runs the cluster for
+// f.Hold, and then restores the copies.
 func (c *Cluster) rewind(ctx context.Context, f Fault) error {
 	restart := func(swap func(m *Member) error) error {
 		c.Kill(0, c.everyone()...)
@@ -172,9 +173,9 @@ func (c *Cluster) rewind(ctx context.Context, f Fault) error {
 		}
 		return c.Recovered(ctx, c.limit())
 	}
-	var kept []*folder
+	var kept []*diskCopy
 	if err := restart(func(m *Member) error {
-		f, err := m.copyFolder("earlier")
+		f, err := m.copyDisk("earlier")
 		kept = append(kept, f)
 		return err
 	}); err != nil {
@@ -184,6 +185,6 @@ func (c *Cluster) rewind(ctx context.Context, f Fault) error {
 	return restart(func(m *Member) error {
 		next := kept[0]
 		kept = kept[1:]
-		return m.replaceFolder(next)
+		return m.replaceDisk(next)
 	})
 }

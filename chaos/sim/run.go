@@ -18,48 +18,49 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// leastAcknowledged is the share of operations, in percent, below which a run
-// was too rough to have shown anything.
+// leastAcknowledged is the percentage of operations that must be acknowledged for a
+// run to be conclusive.
 const leastAcknowledged = 60
 
-// shownViolations bounds what a report prints; the result holds all.
+// shownViolations limits the violations that Result.String prints.
 const shownViolations = 20
 
 // Config describes a run.
 type Config struct {
 	Cluster ClusterConfig
-	// Seed decides faults and players; it replaces the cluster's.
+	// Seed determines the faults and the workload. It overrides Cluster.Seed.
 	Seed uint64
-	// Duration is how long a run with drawn faults lasts at least; 0 is 2
-	// minutes.
+	// Duration is the minimum length of a run whose faults are drawn from the seed.
+	// The default is 2 minutes.
 	Duration time.Duration
-	// Faults are made in their order; nil draws them from the seed, with Rest
-	// between two on average; 0 is 2.5 s.
+	// Faults are injected in order. If Faults is nil, they are drawn from the seed
+	// with an average pause of Rest, by default 2.5 s.
 	Faults []Fault
 	Rest   time.Duration
-	// Players is how many play at once; 0 is 6. Think is their time between two
-	// steps, on average; 0 is 400 ms.
+	// Players is the number of concurrent players, by default 6. Think is their
+	// average time between steps, by default 400 ms.
 	Players int
 	Think   time.Duration
-	// History gets what people saw before it is judged; a test may change it, to
-	// see whether the verdict notices.
+	// History receives the clients' history before it is checked. A test may modify it
+	// to verify that the checks notice.
 	History func([]history.Record)
-	// Progress hears of every fault when it is over.
+	// Progress is called after each fault.
 	Progress func(Injected)
-	// Pulse is called every second of the run's time (see Watchdog).
+	// Pulse is called once per simulated second (see Watchdog).
 	Pulse func()
 
-	// quiet is the Duration of drawn faults, which may end a little early.
+	// quiet is the minimum run time. It is set to Duration for a drawn plan, whose
+	// faults may finish slightly early.
 	quiet time.Duration
 }
 
-// Result is what a run came to.
+// Result is the outcome of a run.
 type Result struct {
 	Seed    uint64
 	Virtual time.Duration
 	Faults  []Injected
-	// Acknowledged, Refused and Unknown count operations that change the
-	// ledger, each with all its attempts; Reads count acknowledged reads.
+	// Acknowledged, Refused and Unknown count write operations; retries of an
+	// operation count once. Reads counts acknowledged reads.
 	Acknowledged, Refused, Unknown, Reads int
 	// Incidents counts steps that failed because of their module.
 	Incidents int
@@ -68,19 +69,18 @@ type Result struct {
 	Stopped int
 	// LongestGap is the longest a player waited for an acknowledgement.
 	LongestGap time.Duration
-	// Verdict is that of the nodes' ledgers, nil when they could not be asked.
+	// Verdict is the ledger verification report, or nil if verification could not run.
 	Verdict *verify.Report
-	// Trace is the hash of all packets that arrived and of where every replica's
-	// chain ended (see package trace).
+	// Trace is a hash of all delivered packets and of each replica's final chain head
+	// (see package trace).
 	Trace string
-	// Violations are everything that may not happen; none means that the run
-	// passed.
+	// Violations describes every invariant violation. The run passed if it is empty.
 	Violations []string
 }
 
-// Run starts a cluster, lets people use it, makes faults, heals everything and
-// judges. It returns an error when the run itself could not be made; what the
-// cluster did wrong is in the result's Violations.
+// Run starts a cluster, runs the workload, injects and heals the faults, and checks
+// the outcome. It returns an error if the plan is invalid or the simulation could not
+// run. Misbehavior of the cluster is reported in Result.Violations.
 func Run(ctx context.Context, cfg Config) (result Result, err error) {
 	cfg.setDefaults()
 	if err := plan.Check(cfg.Faults, stackName, cfg.Cluster.Shards); err != nil {
@@ -98,7 +98,7 @@ func Run(ctx context.Context, cfg Config) (result Result, err error) {
 	if err := c.Recovered(ctx, c.limit()); err != nil {
 		return result, fmt.Errorf("wait for the first leaders: %w", err)
 	}
-	people, err := newCrowd(ctx, c, cfg)
+	people, err := newWorkload(ctx, c, cfg)
 	if err != nil {
 		return result, fmt.Errorf("open wallets: %w", err)
 	}
@@ -149,7 +149,7 @@ func (cfg *Config) setDefaults() {
 	}
 }
 
-// pulse beats until the function it returns is called.
+// pulse calls cfg.Pulse every second until stop is called.
 func (cfg *Config) pulse(ctx context.Context) (stop func()) {
 	if cfg.Pulse == nil {
 		return func() {}
@@ -172,7 +172,7 @@ func (r *Result) violation(format string, args ...any) {
 	r.Violations = append(r.Violations, fmt.Sprintf(format, args...))
 }
 
-// count adds up what people saw.
+// count computes the operation counts from the history.
 func (r *Result) count(records []history.Record) {
 	for i := range records {
 		at := &records[i]
@@ -192,14 +192,14 @@ func (r *Result) count(records []history.Record) {
 		}
 	}
 	if all := r.Acknowledged + r.Refused + r.Unknown; 100*r.Acknowledged < leastAcknowledged*all {
-		r.violation("only %d of %d operations were acknowledged: the run was too rough to show anything", r.Acknowledged, all)
+		r.violation("only %d of %d operations were acknowledged, so the run is inconclusive", r.Acknowledged, all)
 	}
 }
 
-// judge waits for the replicas and asks every node.
+// judge waits for the replicas to converge and verifies the ledger on every node.
 func (r *Result) judge(ctx context.Context, c *Cluster, asker *client.Client, records []history.Record) {
 	if err := c.Level(ctx, c.limit()); err != nil {
-		r.violation("the replicas did not come to one sequence: %v", err)
+		r.violation("the replicas did not converge: %v", err)
 	}
 	r.Trace = c.Trace()
 	var names []string
@@ -220,7 +220,7 @@ func (r *Result) judge(ctx context.Context, c *Cluster, asker *client.Client, re
 	r.Verdict = report
 	r.clocks(ctx, c, asker, report)
 	for _, name := range report.Unreachable {
-		r.violation("%s could not be asked", name)
+		r.violation("%s was unreachable", name)
 	}
 	for _, s := range report.Shards {
 		if !s.HashEqual || s.SumMinor != 0 || s.Replicas != len(names) {
@@ -238,11 +238,11 @@ func (r *Result) judge(ctx context.Context, c *Cluster, asker *client.Client, re
 	}
 }
 
-// clockSlack is how far the time of a shard may be ahead of the true one, which
-// no node's clock may move further.
+// clockSlack is how far shard time may be ahead of true time, however wrong a node's
+// clock is.
 const clockSlack = 5 * time.Second
 
-// clocks looks at the time of every shard's last operation.
+// clocks checks the timestamp of each shard's last operation.
 func (r *Result) clocks(ctx context.Context, c *Cluster, asker *client.Client, report *verify.Report) {
 	node, err := asker.Node(c.Members()[0].Name, c.OperatorToken())
 	if err != nil {
@@ -266,7 +266,7 @@ func (r *Result) clocks(ctx context.Context, c *Cluster, asker *client.Client, r
 	}
 }
 
-// String is the report of a run, one fault a line.
+// String returns a report of the run, with one line per fault.
 func (r *Result) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "seed %d: %s of virtual time, %d faults, %d acknowledged, %d refused, %d unknown, %d reads, longest gap %s\n",

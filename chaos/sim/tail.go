@@ -5,13 +5,14 @@ import (
 	"sync"
 )
 
-// Tail keeps the end of what is written to it. The mutex guards buffer.
+// Tail is an io.Writer that keeps only the most recent output. It is safe for
+// concurrent use.
 type Tail struct {
 	mu     sync.Mutex
 	buffer []byte
 }
 
-// tailBytes is what it keeps at least.
+// tailBytes is the minimum amount of output that a Tail keeps.
 const tailBytes = 64 << 10
 
 func (w *Tail) Write(p []byte) (int, error) {

@@ -2,9 +2,9 @@ package sim
 
 import "github.com/edgereel/edgereel/wallet"
 
-// Trace is the hash of every packet that arrived so far and of where each
-// replica's chain stands now. Two runs of a seed have the same one when the
-// runtime gave both the same schedule.
+// Trace returns a hash of all packets delivered so far and of each replica's chain
+// head. Two runs of a seed have the same hash if their goroutines were scheduled
+// identically.
 func (c *Cluster) Trace() string {
 	for _, m := range c.members {
 		if m.Node == nil {

@@ -74,7 +74,7 @@ func TestRun_TooRough(t *testing.T) {
 			}
 		}
 	}, Faults: []sim.Fault{{Kind: sim.Slow, Shard: 2, Pause: time.Second, Hold: time.Second}}})
-	if !strings.Contains(strings.Join(result.Violations, "\n"), "too rough") {
+	if !strings.Contains(strings.Join(result.Violations, "\n"), "the run is inconclusive") {
 		t.Errorf("violations %v, want the run to be too rough", result.Violations)
 	}
 }

@@ -7,18 +7,21 @@ import (
 	"time"
 )
 
-// computing finds a goroutine of a bubble that has work to do.
+// computing matches a running or runnable goroutine of a synctest bubble in a stack
+// dump.
 var computing = regexp.MustCompile(`(?m)^goroutine \d+ \[runn(ing|able)[^\]]*synctest bubble`)
 
-// longestComputation is how many limits a bubble may compute without a pulse. The check of
-// a game takes no virtual time, and minutes where other work has the processors.
+// longestComputation multiplies the limit while the bubble is computing. A game's
+// release check takes no virtual time, but can take minutes of real time on a busy
+// machine.
 const longestComputation = 10
 
-// Watchdog calls hung, once and with the stacks of all goroutines, when pulse
-// was not called for as long as limit, in real time. A goroutine that waits
-// while it holds a mutex stops a bubble's time for good and in silence; only the
-// outside notices. A bubble that computes has ten times as long. Start and stop it
-// outside of the bubble, and give pulse to Config.Pulse.
+// Watchdog calls hung once, with the stacks of all goroutines, if pulse is not called
+// for limit in real time. A bubble that is still computing gets ten times as long.
+//
+// A goroutine that sleeps while holding a contended mutex silently stops the bubble's
+// clock forever, and this can be detected only from outside. Start and stop the
+// watchdog outside the bubble, and pass pulse as Config.Pulse.
 func Watchdog(limit time.Duration, hung func(stacks []byte)) (pulse, stop func()) {
 	var beats atomic.Int64
 	done := make(chan struct{})

@@ -1,9 +1,9 @@
-// Package trace adds the course of a simulation up into one hash: every message
-// that arrived, in its order and at its virtual time, and where each replica's
-// chain ended. Two runs with the same hash took the same course.
+// Package trace hashes the execution of a simulation: every message in order, with its
+// virtual time, and the final hash chain head of each replica. Two runs with the same
+// hash executed identically.
 //
-// It promises nothing about runs that differ: the runtime's own schedule is part
-// of the course, so only a deterministic one gives a seed the same hash twice.
+// Goroutine scheduling affects the hash, so a seed reproduces it only with a
+// deterministic runtime.
 package trace
 
 import (
@@ -15,8 +15,8 @@ import (
 	"time"
 )
 
-// Trace is a hash under way. It is safe for concurrent use and never waits for
-// anything but its mutex, which guards sum.
+// Trace is a running hash. It is safe for concurrent use and blocks only on mu, which
+// guards sum.
 type Trace struct {
 	mu  sync.Mutex
 	sum hash.Hash
@@ -25,7 +25,7 @@ type Trace struct {
 // New starts a trace.
 func New() *Trace { return &Trace{sum: sha256.New()} }
 
-// Message adds one that arrives, with its parts.
+// Message adds a delivered message, whose content is parts.
 func (t *Trace) Message(at time.Time, from, to string, parts ...[]byte) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -37,7 +37,7 @@ func (t *Trace) Message(at time.Time, from, to string, parts ...[]byte) {
 	}
 }
 
-// Head adds where a replica's chain stands.
+// Head adds the head of a replica's hash chain.
 func (t *Trace) Head(node string, shard uint32, seq uint64, chain [32]byte) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -54,12 +54,13 @@ func (t *Trace) String() string {
 	return hex.EncodeToString(t.sum.Sum(nil))
 }
 
-// number and bytes need the mutex. A hash takes everything.
+// number adds n. Callers of number and bytes hold mu. Hash writes never fail.
 func (t *Trace) number(n uint64) {
 	_, _ = t.sum.Write(binary.BigEndian.AppendUint64(nil, n))
 }
 
-// bytes adds the length too, so that two parts cannot pass for two others.
+// bytes adds b with a length prefix, so that the boundaries between parts affect the
+// hash.
 func (t *Trace) bytes(b []byte) {
 	t.number(uint64(len(b)))
 	_, _ = t.sum.Write(b)

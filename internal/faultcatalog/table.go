@@ -69,7 +69,7 @@ var table = []Fault{
 	{"tail", "", []Runner{Shards}, "makes a new leader's snapshot end within the old leader's uncommitted entries"},
 	{"orphan", "", []Runner{Shards}, "kills the leader while it sends a snapshot to a lagging voter"},
 	{"beat", "", []Runner{Shards}, "delivers a heartbeat ahead of all other messages during a change of leader"},
-	{"refuse", "", []Runner{Shards}, "fails the RPCs that carry entries to a follower; heartbeats get through"},
+	{"refuse", "", []Runner{Shards}, "repeatedly fails replication to a follower while new entries keep arriving"},
 	{"silent", "", []Runner{Shards}, "holds a full batch for an unresponsive follower while another voter takes over"},
 	{"install", "", []Runner{Shards}, "makes the shard's preferred leader install a snapshot for half a minute"},
 	{"return", "", []Runner{Shards}, "restarts the nodes one by one and slows all CPUs at times; leadership must stay stable"},

@@ -18,16 +18,16 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// keptSnapshots is what a node keeps of each shard.
+// keptSnapshots is the number of snapshots that a node keeps per shard.
 const keptSnapshots = 2
 
-// life is one run of a node's process.
-type life struct {
+// incarnation is one run of a node's process, from its start to its exit.
+type incarnation struct {
 	c      *Cluster
 	member *member
 	gate   gate
 	since  time.Time
-	dead   chan struct{} // closed when the process has ended
+	dead   chan struct{} // closed when the process has exited
 
 	id       consensus.Life
 	store    *storage.Store
@@ -39,9 +39,9 @@ type life struct {
 	fatal  []error
 }
 
-// start opens everything on the member's files.
+// start starts a new incarnation of m on its existing files.
 func (c *Cluster) start(m *member) error {
-	l := &life{
+	l := &incarnation{
 		c: c, member: m, since: time.Now(), dead: make(chan struct{}),
 		journals: map[uint32]*storage.Journal{}, groups: map[uint32]*consensus.Group{},
 	}
@@ -67,15 +67,15 @@ func (c *Cluster) start(m *member) error {
 	l.watch()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	m.life, m.gone = l, time.Time{}
+	m.incarnation, m.gone = l, time.Time{}
 	return nil
 }
 
 // openStore opens the store on the member's files.
-func (l *life) openStore(cfg storage.Config) (err error) {
+func (l *incarnation) openStore(cfg storage.Config) (err error) {
 	m, file := l.member, l.member.nodeFile()
 	if l.c.cfg.Break.LosesTail {
-		m.disk.loses, cfg.LogFS = file.path, lying{cfg.LogFS}
+		m.disk.loses, cfg.LogFS = file.path, noSyncFS{cfg.LogFS}
 		l.store, err = storage.Open(cfg)
 		return err
 	}
@@ -89,8 +89,8 @@ func (l *life) openStore(cfg storage.Config) (err error) {
 	return file.save(func() {})
 }
 
-// watch looks after the disk until the groups are closed.
-func (l *life) watch() {
+// watch runs the disk watchdog until unwatch is called.
+func (l *incarnation) watch() {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	l.unwatch = func() {
@@ -103,7 +103,7 @@ func (l *life) watch() {
 	}
 	lag := func() (oldest, normal time.Duration) {
 		if l.gate.isShut() {
-			return 0, 0 // a frozen watchdog sees nothing either
+			return 0, 0 // the watchdog is frozen together with its node
 		}
 		return l.store.Lag()
 	}
@@ -113,17 +113,17 @@ func (l *life) watch() {
 	}()
 }
 
-// random is a source of one life.
-func (l *life) random(part uint32) *bytesOf {
+// random returns a deterministic random source for this incarnation.
+func (l *incarnation) random(part uint32) *bytesOf {
 	m := l.member
 	return &bytesOf{rand.New(rand.NewPCG(l.c.cfg.Seed, uint64(m.starts)<<32|uint64(part)<<16|uint64(m.number)))} //nolint:gosec // a simulation has no secrets
 }
 
-// folderMark is where a node keeps the name of its folder.
+// folderMark is the metadata key that stores the ID of the data directory.
 const folderMark = "folder"
 
-// name draws the name of this run, and that of the folder if it is new.
-func (l *life) name() error {
+// name assigns an ID to this incarnation, and to the data directory if it is new.
+func (l *incarnation) name() error {
 	draw := fmt.Sprintf("%s-%d-%d", l.member.name, l.c.cfg.Seed, l.member.starts)
 	l.id = consensus.Life{Boot: l.store.Boot(), Run: draw, Folder: draw}
 	if folder, ok := l.store.Mark(folderMark); ok {
@@ -133,7 +133,7 @@ func (l *life) name() error {
 	return l.store.SetMark(folderMark, []byte(draw))
 }
 
-func (l *life) openShard(shard uint32) error {
+func (l *incarnation) openShard(shard uint32) error {
 	c, m := l.c, l.member
 	journal, err := storage.OpenJournal(storage.JournalConfig{
 		Dir: l.store.JournalDir(shard), Shard: shard, SegmentRecords: c.cfg.SegmentRecords, VerifySegments: 2, SetAside: len(c.founders()) > 1 || m.joins, OnFatal: l.onFatal, FS: of(shard, m.files, journalFolder),
@@ -148,11 +148,11 @@ func (l *life) openShard(shard uint32) error {
 	if err != nil {
 		return fmt.Errorf("open snapshots: %w", err)
 	}
-	log := c.cfg.Break.log(bent{&fence{GroupLog: l.store.Group(shard), dead: l.dead, tell: func(wrong string) {
-		c.accuse("%s: %s in shard %d", m.name, wrong, shard)
+	log := c.cfg.Break.log(corruptingLog{&fence{GroupLog: l.store.Group(shard), dead: l.dead, tell: func(wrong string) {
+		c.addViolation("%s: %s in shard %d", m.name, wrong, shard)
 	}}, m, shard})
 	cluster, before := c.names(m.name)
-	at := newPort(c.wires, address{shard, m.name}, &l.gate)
+	at := newPort(c.network, address{shard, m.name}, &l.gate)
 	group, err := consensus.Open(consensus.Config{
 		Cluster: cluster, RecoveredFrom: before, Shard: shard, Node: m.name, Voters: c.founders(), Join: m.joins, HomeOf: c.homeOf(shard), Timers: c.cfg.Timers,
 		Logs: log, Stable: log, Snapshots: snapshots, Transport: at, Journal: journal, Peers: peers{l}, Witness: peers{l},
@@ -181,15 +181,16 @@ func (l *life) openShard(shard uint32) error {
 	return nil
 }
 
-// libraryLog takes what the library says, where anybody reads it.
-func (l *life) libraryLog() hclog.Logger {
+// libraryLog returns the logger for the Raft library.
+func (l *incarnation) libraryLog() hclog.Logger {
 	if l.c.cfg.Output == io.Discard {
 		return hclog.NewNullLogger()
 	}
 	return hclog.New(&hclog.LoggerOptions{Name: l.member.name, Output: l.c.cfg.Output, Level: hclog.Info})
 }
 
-// homeOf chooses who leads a shard while it is well, as nodes do by region.
+// homeOf returns the function that picks a shard's preferred leader. Real nodes pick
+// it by region.
 func (c *Cluster) homeOf(shard uint32) func(voters []string) string {
 	home := c.members[int(shard-1)%len(c.members)].name
 	return func(voters []string) string {
@@ -200,12 +201,12 @@ func (c *Cluster) homeOf(shard uint32) func(voters []string) string {
 	}
 }
 
-// end is the end of the process without a warning: nothing of it reaches the
-// network or the files any more. left gives what it leaves on its disk.
-func (l *life) end(left func(*member) *memfs.FS) {
+// end kills the incarnation abruptly and cuts it off from the network and its files.
+// left returns the disk contents that survive.
+func (l *incarnation) end(left func(*member) *memfs.FS) {
 	close(l.dead)
 	for shard := range l.c.shards() {
-		if p := l.c.wires.port(address{shard, l.member.name}); p != nil {
+		if p := l.c.network.port(address{shard, l.member.name}); p != nil {
 			_ = p.Close()
 		}
 	}
@@ -216,12 +217,12 @@ func (l *life) end(left func(*member) *memfs.FS) {
 	for _, j := range l.journals {
 		j.Abandon(-1)
 	}
-	_ = l.close() // its files refuse it
+	_ = l.close() // fails because the files have been abandoned
 	m.disk.lose()
 }
 
-// close ends everything in order.
-func (l *life) close() error {
+// close shuts down the groups, the journals and the store.
+func (l *incarnation) close() error {
 	if l.unwatch != nil {
 		l.unwatch()
 	}
@@ -240,8 +241,8 @@ func (l *life) close() error {
 // closesWithin is how long a replica may take to stop.
 const closesWithin = time.Minute
 
-// closeGroup ends a replica, and tells where that never comes to an end.
-func (l *life) closeGroup(shard uint32, g *consensus.Group) error {
+// closeGroup closes a replica and reports a violation if that hangs.
+func (l *incarnation) closeGroup(shard uint32, g *consensus.Group) error {
 	closed := make(chan error, 1)
 	go func() { closed <- g.Close() }()
 	late := time.NewTimer(closesWithin)
@@ -252,21 +253,21 @@ func (l *life) closeGroup(shard uint32, g *consensus.Group) error {
 	case <-late.C:
 	}
 	err := fmt.Errorf("%s: its replica of shard %d does not stop", l.member.name, shard)
-	l.c.accuse("%v", err)
-	if p := l.c.wires.port(address{shard, l.member.name}); p != nil {
-		_ = p.Close() // ends what it waits for
+	l.c.addViolation("%v", err)
+	if p := l.c.network.port(address{shard, l.member.name}); p != nil {
+		_ = p.Close() // unblocks the replica
 	}
 	return errors.Join(err, <-closed)
 }
 
-// group is nil before it is open.
-func (l *life) group(shard uint32) *consensus.Group {
+// group returns the replica of a shard, or nil if it is not open yet.
+func (l *incarnation) group(shard uint32) *consensus.Group {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.groups[shard]
 }
 
-func (l *life) isDead() bool {
+func (l *incarnation) isDead() bool {
 	select {
 	case <-l.dead:
 		return true
@@ -275,13 +276,13 @@ func (l *life) isDead() bool {
 	}
 }
 
-func (l *life) onFatal(err error) {
+func (l *incarnation) onFatal(err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.fatal = append(l.fatal, err)
 }
 
-func (l *life) fatals() error {
+func (l *incarnation) fatals() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return errors.Join(l.fatal...)
@@ -297,7 +298,7 @@ func (s *bytesOf) Read(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// bootstrap gives a shard its operator and its games.
+// bootstrap returns the operations that add the operator and the games to a new shard.
 func bootstrap(s *wallet.Shard) []wallet.Op {
 	var ops []wallet.Op
 	if _, ok := s.OperatorProfile(operator); !ok {
@@ -311,28 +312,28 @@ func bootstrap(s *wallet.Shard) []wallet.Op {
 	return ops
 }
 
-// peers is what a node asks the others outside of Raft.
-type peers struct{ l *life }
+// peers implements the calls between nodes that do not go through Raft.
+type peers struct{ l *incarnation }
 
-// others lists the lives of the named nodes that can be talked to at present.
-func (p peers) others(voters []string) []*life {
-	var found []*life
+// others returns the incarnations of the named nodes that are currently reachable.
+func (p peers) others(voters []string) []*incarnation {
+	var found []*incarnation
 	if p.l.isDead() {
 		return nil
 	}
 	for _, m := range p.l.c.members {
-		life := p.l.c.lifeOf(m)
-		if m == p.l.member || life == nil || life.gate.isShut() || p.l.gate.isShut() || !p.l.c.wires.reach(p.l.member.name, m.name) {
+		incarnation := p.l.c.incarnationOf(m)
+		if m == p.l.member || incarnation == nil || incarnation.gate.isShut() || p.l.gate.isShut() || !p.l.c.network.reach(p.l.member.name, m.name) {
 			continue
 		}
 		if slices.Contains(voters, m.name) {
-			found = append(found, life)
+			found = append(found, incarnation)
 		}
 	}
 	return found
 }
 
-// Clocks reads this node's clock and those of a majority with it.
+// Clocks reads the clocks of a quorum that includes this node.
 func (p peers) Clocks(ctx context.Context, voters []string) ([]int64, error) {
 	if !pause(2*p.l.c.cfg.Between.Delay, ctx.Done()) {
 		return nil, ctx.Err()
@@ -349,7 +350,7 @@ func (p peers) Clocks(ctx context.Context, voters []string) ([]int64, error) {
 	return readings, nil
 }
 
-// Segment serves from another node's journal.
+// Segment fetches a journal segment from another node.
 func (p peers) Segment(ctx context.Context, shard uint32, voters []string, ref storage.SegmentRef) (io.ReadCloser, error) {
 	if !pause(2*p.l.c.cfg.Between.Delay, ctx.Done()) {
 		return nil, ctx.Err()
@@ -372,7 +373,7 @@ func (p peers) Healthy(node string) time.Duration {
 	return 0
 }
 
-// ask brings a hello to another node.
+// ask exchanges a Hello with another node.
 func (p peers) ask(ctx context.Context, shard uint32, node string, hello consensus.Hello) (consensus.Hello, error) {
 	if !pause(2*p.l.c.cfg.Between.Delay, ctx.Done()) {
 		return consensus.Hello{}, ctx.Err()
@@ -383,7 +384,7 @@ func (p peers) ask(ctx context.Context, shard uint32, node string, hello consens
 	return consensus.Hello{}, errUnreachable
 }
 
-// compare brings a question of the comparison to another node.
+// compare sends a replica comparison request to another node.
 func (p peers) compare(ctx context.Context, shard uint32, node string, question []byte) ([]byte, error) {
 	if !pause(2*p.l.c.cfg.Between.Delay, ctx.Done()) {
 		return nil, ctx.Err()
@@ -394,7 +395,7 @@ func (p peers) compare(ctx context.Context, shard uint32, node string, question 
 	return nil, errUnreachable
 }
 
-// Gone is what the connections told of another node's end.
+// Gone returns when the node was last seen to have exited, or the zero time.
 func (p peers) Gone(node string) time.Time {
 	p.l.c.mu.Lock()
 	defer p.l.c.mu.Unlock()
@@ -406,7 +407,7 @@ func (p peers) Gone(node string) time.Time {
 	return time.Time{}
 }
 
-// Testify brings a question to another node.
+// Testify forwards a witness request to another node's replica.
 func (p peers) Testify(ctx context.Context, node string, shard uint32, question []byte) ([]byte, error) {
 	if !pause(2*p.l.c.cfg.Between.Delay, ctx.Done()) {
 		return nil, ctx.Err()
@@ -418,7 +419,7 @@ func (p peers) Testify(ctx context.Context, node string, shard uint32, question 
 	return nil, errUnreachable
 }
 
-// ledgerVersion asks another node for the newest version its build knows.
+// ledgerVersion returns the highest ledger version that another node supports.
 func (p peers) ledgerVersion(_ context.Context, node string) (uint8, error) {
 	for _, other := range p.others([]string{node}) {
 		return p.l.c.build(other.member), nil
@@ -426,11 +427,11 @@ func (p peers) ledgerVersion(_ context.Context, node string) (uint8, error) {
 	return 0, errUnreachable
 }
 
-// watcher looks at a replica after every entry it has committed as the leader.
-type watcher struct{ l *life }
+// watcher checks a replica after each entry that it commits as leader.
+type watcher struct{ l *incarnation }
 
 func (w watcher) Committed(shard uint32, _ int, _ time.Duration) {
 	w.l.c.look(w.l, shard)
 }
 
-func (w watcher) LeaderChanged(uint32, string) { w.l.c.stir() }
+func (w watcher) LeaderChanged(uint32, string) { w.l.c.wakeProbes() }

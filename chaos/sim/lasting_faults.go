@@ -7,12 +7,12 @@ import (
 	"github.com/edgereel/edgereel/transport/simnet"
 )
 
-// slowTakes is what a write takes on a slow disk: longer than the watchdog
-// leaves a leader there.
-const slowTakes = 600 * time.Millisecond
+// slowWriteLatency is the latency of a slow disk. It is high enough that the disk
+// watchdog makes a leader step down.
+const slowWriteLatency = 600 * time.Millisecond
 
-// harm makes a fault that lasts and returns what ends it.
-func (c *Cluster) harm(f Fault, target int) (heal func(), err error) {
+// beginFault starts a lasting fault and returns the function that heals it.
+func (c *Cluster) beginFault(f Fault, target int) (heal func(), err error) {
 	m := c.members[target]
 	switch f.Kind {
 	case Freeze:
@@ -46,10 +46,10 @@ func (c *Cluster) harm(f Fault, target int) (heal func(), err error) {
 		c.everywhere(simnet.Path{Delay: c.cfg.Between.Delay, Jitter: 5 * c.cfg.Between.Delay, Loss: 0.1, Repeat: 0.1, Damage: 0.02})
 		return func() { c.everywhere(c.cfg.Between) }, nil
 	case SlowDisk:
-		m.disk.behave(slowTakes)
+		m.disk.setLatency(slowWriteLatency)
 		return m.disk.heal, nil
 	case HungDisk:
-		m.disk.behave(time.Hour)
+		m.disk.setLatency(time.Hour)
 		return m.disk.heal, nil
 	case Skew:
 		ahead := time.Hour
@@ -65,7 +65,7 @@ func (c *Cluster) harm(f Fault, target int) (heal func(), err error) {
 		c.storm.Store(true)
 		return func() { c.storm.Store(false) }, nil
 	}
-	return nil, fmt.Errorf("there is no fault %q", f.Kind)
+	return nil, fmt.Errorf("fault %q is not implemented", f.Kind)
 }
 
 // others calls do for every other node.
@@ -77,7 +77,7 @@ func (c *Cluster) others(target int, do func(name string)) {
 	}
 }
 
-// around applies do to all ways between a node and the other nodes.
+// around calls do for both directions of every link between a node and its peers.
 func (c *Cluster) around(target int, do func(from, to string)) {
 	c.others(target, func(other string) { c.both(c.members[target].Name, other, do) })
 }

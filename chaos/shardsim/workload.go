@@ -14,32 +14,32 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// What clients do.
+// Parameters of the workload.
 const (
-	// patience is how long a client asks for one operation under its key before
-	// it leaves it unknown.
+	// patience is how long a client retries an operation before giving up on its
+	// outcome.
 	patience = 12 * time.Second
-	// firstMinor is what every wallet begins with.
+	// firstMinor is each wallet's initial balance.
 	firstMinor = 5000
 )
 
-// seat is one wallet.
+// seat identifies a test wallet.
 type seat struct {
 	id       wallet.ID
 	shard    uint32
 	currency string
 }
 
-// crowd is everybody outside. Each goroutine owns its client; the mutex guards
-// the fields below it.
-type crowd struct {
+// workload simulates all clients. Each goroutine owns its client, and mu guards the
+// fields after it.
+type workload struct {
 	c     *Cluster
 	seats []seat
 	think time.Duration
 	seed  uint64
 	stop  chan struct{}
 	all   sync.WaitGroup
-	// extra counts payments beside those of people; Run's goroutine owns it.
+	// extra counts the deposits made by pay. Only Run's goroutine uses it.
 	extra int
 
 	mu       sync.Mutex
@@ -48,13 +48,13 @@ type crowd struct {
 	wrong    []string
 }
 
-// resting is how many wallets more there are that nobody uses.
-const resting = 12
+// idleWallets is the number of additional wallets that are funded but never used.
+const idleWallets = 12
 
-func newCrowd(c *Cluster, cfg Config) (*crowd, error) {
-	w := &crowd{c: c, think: cfg.Think, seed: cfg.Seed, stop: make(chan struct{})}
+func newWorkload(c *Cluster, cfg Config) (*workload, error) {
+	w := &workload{c: c, think: cfg.Think, seed: cfg.Seed, stop: make(chan struct{})}
 	opener := w.client(1, 0)
-	for i := range cfg.Wallets + resting {
+	for i := range cfg.Wallets + idleWallets {
 		s := seat{wallet.ID{byte(i + 1), byte(cfg.Seed), 1}, uint32(i%c.cfg.Shards) + 1, currencies[i%len(currencies)]}
 		for _, op := range []request{
 			{kind: history.KindOpenWallet, key: s.id.String(), task: consensus.Propose(s.id, &wallet.OpenWallet{Operator: operator, Currency: s.currency, Wallet: s.id})},
@@ -71,20 +71,20 @@ func newCrowd(c *Cluster, cfg Config) (*crowd, error) {
 	return w, nil
 }
 
-// work lets everybody begin; rest makes them end and waits for it.
-func (w *crowd) work() {
+// work starts all clients. rest stops them and waits until they have exited.
+func (w *workload) work() {
 	w.all.Go(func() { (&studio{w.client(1, 1)}).run() })
 	for i := range w.c.members {
 		for j, writes := range []bool{false, true} {
 			w.all.Go(func() {
-				(&witness{client: w.client(8, 2*i+j), seat: w.seats[len(w.seats)-1], node: i, writes: writes}).run()
+				(&probe{client: w.client(8, 2*i+j), seat: w.seats[len(w.seats)-1], node: i, writes: writes}).run()
 			})
 		}
 	}
 	for i, s := range w.seats {
 		w.all.Go(func() { (&player{client: w.client(2, i), seat: s, game: games[i%len(games)]}).run() })
 		w.all.Go(func() { (&reader{client: w.client(3, i)}).run() })
-		// The first wallet is hot: three cashiers and no time to think.
+		// The first wallet is contended: it has three cashiers with short think times.
 		for j := range 1 + 2*btoi(i == 0) {
 			w.all.Go(func() {
 				(&cashier{client: w.client(4+uint64(j), i), seat: s, hot: i == 0, name: fmt.Sprintf("c%d-%d", i, j)}).run()
@@ -100,25 +100,25 @@ func btoi(b bool) int {
 	return 0
 }
 
-func (w *crowd) rest() {
+func (w *workload) rest() {
 	close(w.stop)
 	w.all.Wait()
 }
 
-// history is what was seen, in order of the calls. Everybody must have gone.
-func (w *crowd) history() []history.Record {
+// history returns the records sorted by call time. Call it only after rest.
+func (w *workload) history() []history.Record {
 	slices.SortFunc(w.records, func(a, b history.Record) int {
 		return cmp.Or(cmp.Compare(a.CallNS, b.CallNS), cmp.Compare(a.Wallet, b.Wallet), cmp.Compare(a.Key, b.Key))
 	})
 	return w.records
 }
 
-func (w *crowd) client(part uint64, i int) *client {
-	rng := rand.New(rand.NewPCG(w.seed, part<<32|uint64(i))) //nolint:gosec // people, no outcome
+func (w *workload) client(part uint64, i int) *client {
+	rng := rand.New(rand.NewPCG(w.seed, part<<32|uint64(i))) //nolint:gosec // not security-sensitive
 	return &client{w: w, rng: rng, target: rng.IntN(len(w.c.members))}
 }
 
-// request is one operation under its key.
+// request is one operation with its idempotency key.
 type request struct {
 	kind, key     string
 	amount, stake int64
@@ -127,21 +127,22 @@ type request struct {
 	task          consensus.Task
 }
 
-// client tries operations against whatever node it believes in.
+// client sends operations to the node that it believes to be the leader.
 type client struct {
-	w      *crowd
+	w      *workload
 	rng    *rand.Rand
 	target int
 }
 
-// think pauses between two operations; false when the day is over.
+// think pauses between two operations. It returns false if the workload has been
+// stopped.
 func (cl *client) think(share float64) bool {
 	mean := float64(cl.w.think) * share
 	return pause(time.Duration(mean*(0.5+cl.rng.Float64()))+time.Millisecond, cl.w.stop)
 }
 
-// decide tries an operation with the same key until it is decided or patience
-// ends, and records what came of it.
+// decide retries an operation with the same idempotency key until the outcome is final
+// or limit expires, and records the outcome.
 func (cl *client) decide(s seat, q request, limit time.Duration) history.Record {
 	r := history.Record{
 		Schema: history.Schema, Wallet: s.id.String(), Kind: q.kind, Key: q.key, AmountMinor: q.amount, StakeMinor: q.stake,
@@ -162,7 +163,8 @@ func (cl *client) decide(s seat, q request, limit time.Duration) history.Record 
 			return cl.record(r)
 		case errors.As(err, &refusal) && refusal.Effect == wallet.NotApplied:
 			r.Effect, r.Code = history.NotApplied, string(refusal.Code)
-			// Another attempt may still come through, unless a tombstone stops it.
+			// An earlier attempt may still commit, unless a reversal's tombstone
+			// blocks it.
 			if unknown && refusal.Code != wallet.CodeReversed {
 				r.Effect = history.Unknown
 			}
@@ -190,7 +192,8 @@ func (cl *client) decide(s seat, q request, limit time.Duration) history.Record 
 	return cl.record(r)
 }
 
-// redirect goes where the answer pointed to, or on to the next node.
+// redirect usually switches to the leader named in the response, and otherwise to the
+// next node.
 func (cl *client) redirect(leader string) {
 	cl.target = (cl.target + 1) % len(cl.w.c.members)
 	for i, m := range cl.w.c.members {
@@ -209,13 +212,13 @@ func (cl *client) record(r history.Record) history.Record {
 	return r
 }
 
-func (w *crowd) violation(format string, args ...any) {
+func (w *workload) violation(format string, args ...any) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.wrong = append(w.wrong, fmt.Sprintf(format, args...))
 }
 
-// fill takes over what the answer says.
+// fill copies a result into a history record.
 func fill(r *history.Record, res *wallet.Result) {
 	r.Epoch, r.ShardSeq, r.ShardHash, r.WalletSeq = res.Epoch, res.Seq, res.Hash.String(), res.WalletSeq
 	r.BalanceMinor, r.CostMinor, r.WinMinor, r.RoundWinMinor, r.RoundOpen = res.BalanceMinor, res.CostMinor, res.WinMinor, res.RoundWinMinor, res.RoundOpen

@@ -11,23 +11,25 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// The faults below make one course of events each, which single calls have to take in an
-// order that is rare by chance.
+// Each fault in this file forces a specific order of messages that random delays
+// rarely produce.
 
-// always makes every call of a sort late, by a time that is drawn between two.
+// always returns a rule that delays every message by between least and most.
 func always(least, most time.Duration) late { return late{share: 1, least: least, most: most} }
 
-// load gives a node some operations, one after the other, and does not wait for answers.
+// load submits operations to a node at a fixed interval without waiting for the
+// responses.
 func (c *Cluster) load(m *member, shard uint32, operations int, every time.Duration) {
 	for i := range operations {
-		// One operation of a wallet is in flight at a time, and one of no wallet goes alone.
+		// Use distinct wallets. A wallet has only one operation in flight, and an
+		// operation without a wallet runs alone.
 		id := wallet.ID{15: byte(i%200 + 1)}
 		c.calls.Go(func() { _, _ = c.submit(m, shard, consensus.Propose(id, &wallet.Read{Wallet: id}), time.Second) })
 		pause(every, nil)
 	}
 }
 
-// beat lets a heartbeat come at the one moment at which a term changes.
+// beat repeatedly delivers a heartbeat just as the term changes.
 func (c *Cluster) beat(f Fault, leader *member) error {
 	for rng, left := draws(f), f.Hold; left > 0; left -= time.Second {
 		leader = cmp.Or(c.leader(f.Shard), leader)
@@ -43,47 +45,47 @@ func (c *Cluster) beat(f Fault, leader *member) error {
 	return nil
 }
 
-// overtaken lets a leader hear of the next one by its heartbeats alone, at the end of an
-// evaluation.
+// overtaken makes a leader learn of its successor only through a heartbeat, which
+// arrives just as the leader finishes evaluating a request.
 func (c *Cluster) overtaken(shard uint32, leader *member) {
-	l := c.lifeOf(leader)
+	l := c.incarnationOf(leader)
 	if l == nil {
 		return
 	}
-	var slow lateness
-	for _, s := range []sort{vote, preVote, entries} {
+	var slow delayRules
+	for _, s := range []messageType{vote, preVote, entries} {
 		slow[s] = always(200*time.Millisecond, 400*time.Millisecond)
 	}
 	slow[answer] = always(60*time.Millisecond, 100*time.Millisecond)
-	c.wires.delay(slow, leader.name)
-	defer c.wires.heal()
+	c.network.delay(slow, leader.name)
+	defer c.network.heal()
 	term, id := l.group(shard).Status().Term, wallet.ID{15: 1}
 	c.calls.Go(func() {
 		_, _ = c.submit(leader, shard, consensus.Task{Wallet: id, Prepare: func(ctx context.Context, _ func(func(*wallet.Shard))) (wallet.Op, *wallet.Result, error) {
-			for began := time.Now(); l.group(shard).Status().Term == term && time.Since(began) < thinkingTakes; {
+			for began := time.Now(); l.group(shard).Status().Term == term && time.Since(began) < maxEvaluationTime; {
 				pause(100*time.Microsecond, ctx.Done())
 			}
 			return &wallet.Read{Wallet: id}, nil, nil
 		}}, time.Second)
 	})
-	c.standNow(shard, leader, c.after(leader))
-	pause(thinkingTakes, nil)
+	c.sendTimeoutNow(shard, leader, c.after(leader))
+	pause(maxEvaluationTime, nil)
 }
 
-// standNow brings a voter a leader's call to stand for election, of a move that the leader
-// has given up long ago.
-func (c *Cluster) standNow(shard uint32, leader, next *member) {
-	if p := c.wires.port(address{shard, leader.name}); p != nil {
+// sendTimeoutNow makes next start an election, as if it had received a late TimeoutNow
+// from a leadership transfer that the leader abandoned.
+func (c *Cluster) sendTimeoutNow(shard uint32, leader, next *member) {
+	if p := c.network.port(address{shard, leader.name}); p != nil {
 		from := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(leader.name), Addr: []byte(leader.name)}
 		_ = p.TimeoutNow(raft.ServerID(next.name), raft.ServerAddress(next.name), &raft.TimeoutNowRequest{RPCHeader: from}, &raft.TimeoutNowResponse{})
 	}
 }
 
-// returning freezes a leader until another voter writes the term in which it stands, and a
-// little longer: the heartbeats that were held up come then. The voters have lost each
-// other too for a while, so that they cannot agree who stands.
+// returning freezes a leader until another voter is writing its new term as a
+// candidate, so that the delayed heartbeats arrive during that write. The followers
+// are first isolated from each other, so that they cannot agree on a candidate.
 func (c *Cluster) returning(shard uint32, leader *member, after time.Duration) {
-	l := c.lifeOf(leader)
+	l := c.incarnationOf(leader)
 	if l == nil {
 		return
 	}
@@ -91,49 +93,50 @@ func (c *Cluster) returning(shard uint32, leader *member, after time.Duration) {
 	defer l.gate.open()
 	for _, m := range c.members {
 		if m != leader {
-			m.disk.behave(termTakes)
+			m.disk.setLatency(termWriteLatency)
 			c.isolate(m, true)
 		}
 	}
 	defer c.healDisks()
 	c.until(func() bool { return !c.followed(shard, leader) })
-	c.wires.heal()
-	c.wires.delay(lateness{})
-	c.until(func() bool { return c.wires.sends(preVote) })
+	c.network.heal()
+	c.network.delay(delayRules{})
+	c.until(func() bool { return c.network.sends(preVote) })
 	pause(after, nil)
 	l.gate.open()
-	pause(termTakes, nil)
+	pause(termWriteLatency, nil)
 }
 
-// termTakes is what the write of a term takes where something is to happen meanwhile.
-const termTakes = 200 * time.Millisecond
+// termWriteLatency makes the write of a term slow enough for a message to arrive
+// meanwhile.
+const termWriteLatency = 200 * time.Millisecond
 
-// until waits for a moment, not for longer than elections take.
+// until waits until come returns true, for at most the duration of two elections.
 func (c *Cluster) until(come func() bool) {
 	for began := time.Now(); time.Since(began) < c.cfg.elections() && !come(); {
 		pause(time.Millisecond, nil)
 	}
 }
 
-// followed says that another replica still takes a member for the leader.
+// followed reports whether any replica other than leader still knows of a leader.
 func (c *Cluster) followed(shard uint32, leader *member) bool {
 	for _, m := range c.members {
-		if l := c.lifeOf(m); m != leader && l != nil && l.group(shard).Leader() != "" {
+		if l := c.incarnationOf(m); m != leader && l != nil && l.group(shard).Leader() != "" {
 			return true
 		}
 	}
 	return false
 }
 
-// refuseEntries lets what a leader sends to a follower be lost for longer than anybody
-// waits for an answer, several times, while there are always more entries.
+// refuseEntries repeatedly drops the leader's messages to a follower for longer than
+// the RPC timeout, while new entries keep arriving.
 func (c *Cluster) refuseEntries(f Fault, leader *member) error {
-	defer c.wires.heal()
+	defer c.network.heal()
 	for rng, left := draws(f), f.Hold; left > 0; left -= exchangeTimeout {
 		leader = cmp.Or(c.leader(f.Shard), leader)
-		c.wires.cut(leader.name, c.after(leader).name, true)
-		c.load(leader, f.Shard, int((exchangeTimeout+eve)/loadEvery), loadEvery)
-		c.wires.heal()
+		c.network.cut(leader.name, c.after(leader).name, true)
+		c.load(leader, f.Shard, int((exchangeTimeout+probeLead)/loadEvery), loadEvery)
+		c.network.heal()
 		if err := c.wait(between(rng, 500*time.Millisecond, time.Second)); err != nil {
 			return err
 		}
@@ -141,69 +144,69 @@ func (c *Cluster) refuseEntries(f Fault, leader *member) error {
 	return nil
 }
 
-// silent lets a leader lose its office while a call of it waits for a follower. The next
-// leader's entries are in its log when that call goes on.
+// silent deposes a leader while one of its RPCs is waiting for a follower. When the
+// RPC resumes, the old leader's log holds the new leader's entries.
 func (c *Cluster) silent(f Fault, leader *member) error {
-	defer c.wires.heal()
+	defer c.network.heal()
 	away, next := c.after(leader), c.after(c.after(leader))
-	c.wires.cut(leader.name, away.name, true)
+	c.network.cut(leader.name, away.name, true)
 	c.load(leader, f.Shard, int(f.Hold/(2*loadEvery)), 2*loadEvery)
-	c.standNow(f.Shard, leader, next)
+	c.sendTimeoutNow(f.Shard, leader, next)
 	return c.wait(exchangeTimeout)
 }
 
-// loadEvery is the time between two operations where entries are to follow each other
-// closely.
+// loadEvery is the interval between operations that produces a steady stream of
+// entries.
 const loadEvery = 5 * time.Millisecond
 
-// orphan kills a leader right after its snapshot has come to a voter that was away, and
-// that has given the leader up by then: no heartbeat came in the meantime. The others go
-// on alone.
+// orphan kills a leader just after its snapshot reaches a lagging voter. Heartbeats
+// are delayed, so that voter has already timed out on the leader. The remaining nodes
+// must elect a new one.
 func (c *Cluster) orphan(f Fault, leader *member) error {
 	away := c.after(leader)
 	c.kill(away)
 	if err := c.wait(f.Hold / 4); err != nil {
 		return err
 	}
-	// So much that the log which is kept does not reach back to it.
+	// Write enough entries that the stopped voter needs a snapshot.
 	c.load(c.leader(f.Shard), f.Shard, 2*int(min(c.cfg.Timers.TrailingEntries, 100)), loadEvery)
-	c.cutLogs(f.Shard, away)
+	c.compactLogs(f.Shard, away)
 	leader = cmp.Or(c.leader(f.Shard), leader)
 	rng, timeout := draws(f), c.cfg.Timers.Heartbeat
-	var slow lateness
+	var slow delayRules
 	slow[snapshot] = always(2*timeout, 3*timeout)
-	c.wires.delay(slow, away.name)
-	defer c.wires.heal()
+	c.network.delay(slow, away.name)
+	defer c.network.heal()
 	if err := c.holdAndStart(0, away); err != nil {
 		return err
 	}
-	for began := time.Now(); time.Since(began) < time.Second && !c.wires.sends(snapshot); {
+	for began := time.Now(); time.Since(began) < time.Second && !c.network.sends(snapshot); {
 		pause(time.Millisecond, nil)
 	}
 	slow[heartbeat], slow[entries] = always(4*timeout, 5*timeout), always(4*timeout, 5*timeout)
-	c.wires.delay(slow, away.name)
+	c.network.delay(slow, away.name)
 	pause(3*timeout+between(rng, 0, timeout/2), nil)
 	c.kill(leader)
-	c.wires.heal()
-	c.wires.cut(leader.name, away.name, true) // what it said last is lost
+	c.network.heal()
+	c.network.cut(leader.name, away.name, true) // drop the leader's messages that are still in transit
 	return c.holdAndStart(c.cfg.elections()+3*time.Second, leader)
 }
 
-// quit closes leaders in order while several entries are on their way to a majority, as
-// a stop does that found nobody to take over.
+// quit closes leaders cleanly while several entries are being replicated, as a
+// shutdown does if it finds no transfer target.
 func (c *Cluster) quit(f Fault) error {
 	for left := f.Hold; left > 0; left -= time.Second {
 		m := c.target(f)
-		heal, err := c.harm(Fault{Kind: Slow}, m)
+		heal, err := c.beginFault(Fault{Kind: Slow}, m)
 		if err != nil {
 			return err
 		}
-		c.stir()
-		pause(2*eve, nil)
+		c.wakeProbes()
+		pause(2*probeLead, nil)
 		err = c.shut(m)
 		heal()
 		if err == nil {
-			err = c.holdAndStart(eve, m)
+			err = c.holdAndStart(probeLead, m)
 		}
 		if err == nil {
 			err = c.wait(c.cfg.elections())

@@ -11,22 +11,22 @@ import (
 	"github.com/edgereel/edgereel/games/trials"
 )
 
-// guest is one player, who changes games, plays every mode, and sometimes sends
-// a step again by another way into the cluster. It belongs to its goroutine.
-type guest struct {
-	w    *crowd
+// testPlayer is a simulated player. They switch games, play every mode, and sometimes
+// resend a step through another node. Only their goroutine uses the value.
+type testPlayer struct {
+	w    *workload
 	seat load.Seat
 	rng  *rand.Rand
-	// near plays; far repeats.
+	// near sends the steps. far resends some of them from another region.
 	near, far *client.Player
 	games     []*edgereelv1.Game
-	// at is the game that may fail, while it is played; nil at the others.
+	// at is the deliberately faulty game while it is being played, and otherwise nil.
 	at *string
 }
 
-// run plays until ctx ends. What the cluster refuses for now is tried again;
-// only what no player can go on from is an error.
-func (g *guest) run(ctx, calls context.Context) error {
+// run plays until ctx is canceled. It retries after temporary errors and returns only
+// those that a player cannot recover from.
+func (g *testPlayer) run(ctx, calls context.Context) error {
 	for turn := g.rng.IntN(2); ctx.Err() == nil; turn++ {
 		if len(g.games) == 0 {
 			listed, err := g.near.ListGames(calls)
@@ -39,26 +39,26 @@ func (g *guest) run(ctx, calls context.Context) error {
 		game := g.choose(turn)
 		session, err := g.near.Sit(calls, game.GetId(), fmt.Sprintf("luck-%d", g.rng.Uint64()))
 		if client.CodeOf(err) == "too_many_sessions" {
-			continue // there are more games than that: one of the open ones is next
+			continue // try the next game, which may already have an open session
 		}
 		if err != nil {
-			if err := g.bearable(err); err != nil {
+			if err := g.unexpected(err); err != nil {
 				return err
 			}
 			g.w.pause(ctx, g.rng)
 			continue
 		}
-		if err := g.sitting(ctx, calls, game, session); err != nil {
+		if err := g.playSession(ctx, calls, game, session); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// choose takes one game after the other, but for those that fail on purpose;
-// these only while everybody does.
-func (g *guest) choose(turn int) *edgereelv1.Game {
-	g.at = g.w.lure.Load()
+// choose cycles through the games. It picks a deliberately faulty game only while a
+// fault forces it.
+func (g *testPlayer) choose(turn int) *edgereelv1.Game {
+	g.at = g.w.forcedGame.Load()
 	var offered []*edgereelv1.Game
 	for _, game := range g.games {
 		switch game.GetId() {
@@ -74,9 +74,9 @@ func (g *guest) choose(turn int) *edgereelv1.Game {
 	return offered[turn%len(offered)]
 }
 
-// sitting plays some steps of a game and closes every other session.
-func (g *guest) sitting(ctx, calls context.Context, game *edgereelv1.Game, session *client.Session) error {
-	for left := 5 + g.rng.IntN(30); left > 0 && ctx.Err() == nil && (g.at == nil || g.at == g.w.lure.Load()); left-- {
+// playSession plays several steps of a game. It closes about half of the sessions.
+func (g *testPlayer) playSession(ctx, calls context.Context, game *edgereelv1.Game, session *client.Session) error {
+	for left := 5 + g.rng.IntN(30); left > 0 && ctx.Err() == nil && (g.at == nil || g.at == g.w.forcedGame.Load()); left-- {
 		if err := g.step(calls, game, session); err != nil {
 			return err
 		}
@@ -92,18 +92,18 @@ func (g *guest) sitting(ctx, calls context.Context, game *edgereelv1.Game, sessi
 		}
 		_, err = session.Close(client.AfterUnknown(calls))
 	}
-	return g.bearable(err)
+	return g.unexpected(err)
 }
 
-// step makes one step and asks for its outcome until it is known.
-func (g *guest) step(ctx context.Context, game *edgereelv1.Game, session *client.Session) error {
+// step plays one step and retries it while its outcome is unknown.
+func (g *testPlayer) step(ctx context.Context, game *edgereelv1.Game, session *client.Session) error {
 	bet := g.bet(game, session.OpenRound())
 	request := &edgereelv1.PlayRequest{
 		Session: session.ID(), Mode: bet.Mode, StakeMinor: bet.StakeMinor, Action: bet.Action, Choice: bet.Choice,
 	}
 	var played *edgereelv1.PlayResponse
 	var err error
-	earlier := session.Pending() // a bet whose outcome nobody could tell so far
+	earlier := session.Pending() // an earlier bet's outcome is still unknown
 	if !earlier {
 		played, err = session.Play(ctx, bet)
 	}
@@ -114,19 +114,20 @@ func (g *guest) step(ctx context.Context, game *edgereelv1.Game, session *client
 		played, err = session.Settle(ctx)
 	}
 	if err != nil {
-		return g.bearable(err)
+		return g.unexpected(err)
 	}
 	if g.rng.IntN(10) != 0 && !g.w.storm.Load() || earlier || request.GetSession() != session.ID() {
 		return nil
 	}
-	// The same step once more, by another node: it must answer the same.
+	// Resend the step through another node, which must return the same result.
 	request.Step = played.GetStep()
 	_, err = g.far.Play(ctx, request)
-	return g.bearable(err)
+	return g.unexpected(err)
 }
 
-// bet chooses a mode, rarely a dear one, or an action of an open round.
-func (g *guest) bet(game *edgereelv1.Game, open *edgereelv1.Round) client.Bet {
+// bet chooses an action if a round is open. Otherwise it chooses a mode, usually the
+// first.
+func (g *testPlayer) bet(game *edgereelv1.Game, open *edgereelv1.Round) client.Bet {
 	if open != nil {
 		var offered []uint32
 		for action := range uint32(32) {
@@ -146,9 +147,10 @@ func (g *guest) bet(game *edgereelv1.Game, open *edgereelv1.Round) client.Bet {
 	return client.Bet{Mode: mode.GetName(), StakeMinor: stakeMinor}
 }
 
-// bearable keeps errors that a player goes on from: what may succeed later, what
-// stayed unknown (the history says so), an empty wallet, and a game out of play.
-func (g *guest) bearable(err error) error {
+// unexpected returns err unless a player can continue after it. Expected errors are
+// retryable ones, unknown outcomes (which the history records), insufficient funds,
+// and any error of a deliberately faulty game.
+func (g *testPlayer) unexpected(err error) error {
 	if g.at == nil && client.EffectOf(err) == client.NotApplied && client.CodeOf(err) != "insufficient_funds" {
 		return err
 	}

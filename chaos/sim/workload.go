@@ -18,39 +18,39 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// What players play for.
+// Parameters of the workload.
 const (
 	currency   = "EUR"
 	stakeMinor = 100
 	fundsMinor = 200_000
-	// patience is how often an operation of unknown effect is asked for again
-	// under its key, each time for the client's whole budget.
+	// patience is how many times an operation with an unknown outcome is retried with
+	// the same idempotency key, each time with the client's full time budget.
 	patience = 3
-	// hurry is the budget of one region's clients, less than a failover may
-	// take: their operations end unknown, and are asked for again.
-	hurry = 800 * time.Millisecond
+	// shortBudget is the time budget of one region's client. It is shorter than a
+	// failover may take, so that some operations end unknown and are retried.
+	shortBudget = 800 * time.Millisecond
 )
 
-// crowd is everybody outside: one client per region, players at both games,
-// cashiers who move money into and out of the same wallets, and readers. Each
-// goroutine owns its handles; the mutex guards records.
-type crowd struct {
-	clients  []*client.Client
-	recorder *load.Recorder
-	operator string
-	seats    []load.Seat
-	think    time.Duration
-	seed     uint64
-	storm    *atomic.Bool // everybody repeats what they do
-	lure     *atomic.Pointer[string]
+// workload simulates all users, with one client per region. Players play the games,
+// cashiers move money in and out of the players' wallets, and readers read them. Each
+// goroutine owns its client handles, and mu guards records.
+type workload struct {
+	clients    []*client.Client
+	recorder   *load.Recorder
+	operator   string
+	seats      []load.Seat
+	think      time.Duration
+	seed       uint64
+	storm      *atomic.Bool // while set, clients send duplicate requests
+	forcedGame *atomic.Pointer[string]
 
 	mu      sync.Mutex
 	records []history.Record
 }
 
-// newCrowd opens a client in every region and funds one wallet per player.
-func newCrowd(ctx context.Context, c *Cluster, cfg Config) (*crowd, error) {
-	w := &crowd{operator: c.OperatorToken(), think: cfg.Think, seed: cfg.Seed, storm: &c.storm, lure: &c.lure}
+// newWorkload opens a client in every region and funds one wallet per player.
+func newWorkload(ctx context.Context, c *Cluster, cfg Config) (*workload, error) {
+	w := &workload{operator: c.OperatorToken(), think: cfg.Think, seed: cfg.Seed, storm: &c.storm, forcedGame: &c.forcedGame}
 	w.recorder = load.NewRecorder(w.record)
 	var homes []string
 	for i, m := range c.Members() {
@@ -59,7 +59,7 @@ func newCrowd(ctx context.Context, c *Cluster, cfg Config) (*crowd, error) {
 		}
 		at := client.Config{Observe: w.recorder.Observe}
 		if i > 0 && i == len(c.Members())-1 {
-			at.Budget = hurry
+			at.Budget = shortBudget
 		}
 		reach, err := c.Client(ctx, "people-"+m.Region, m.Region, at)
 		if err != nil {
@@ -77,14 +77,15 @@ func newCrowd(ctx context.Context, c *Cluster, cfg Config) (*crowd, error) {
 	return w, nil
 }
 
-func (w *crowd) record(r history.Record) {
+func (w *workload) record(r history.Record) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.records = append(w.records, r)
 }
 
-// history is what was seen, in order of the calls. Everybody must have gone.
-func (w *crowd) history() []history.Record {
+// history returns the records sorted by call time. Call it only after work has
+// returned.
+func (w *workload) history() []history.Record {
 	w.recorder.Flush()
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -94,7 +95,7 @@ func (w *crowd) history() []history.Record {
 	return w.records
 }
 
-func (w *crowd) close() error {
+func (w *workload) close() error {
 	var errs []error
 	for _, c := range w.clients {
 		errs = append(errs, c.Close())
@@ -102,15 +103,15 @@ func (w *crowd) close() error {
 	return errors.Join(errs...)
 }
 
-// work lets everybody go on until ctx ends, and returns when all calls have.
-// Calls under way are not cut short: the clients' budget bounds them.
-func (w *crowd) work(ctx context.Context) error {
+// work runs the workload until ctx is canceled. It then waits for the calls in
+// progress, which the clients' time budget limits.
+func (w *workload) work(ctx context.Context) error {
 	calls := context.WithoutCancel(ctx)
 	var all sync.WaitGroup
 	errs := make([]error, len(w.seats))
 	for i, seat := range w.seats {
 		all.Go(func() {
-			g := &guest{
+			g := &testPlayer{
 				w: w, seat: seat, rng: w.random(3, i),
 				near: w.clients[i%len(w.clients)].Player(seat.Token, seat.Wallet),
 				far:  w.clients[(i+1)%len(w.clients)].Player(seat.Token, seat.Wallet),
@@ -132,12 +133,12 @@ func (w *crowd) work(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-func (w *crowd) random(part uint64, i int) *rand.Rand {
-	return rand.New(rand.NewPCG(w.seed, part<<32|uint64(i))) //nolint:gosec // people, no outcome
+func (w *workload) random(part uint64, i int) *rand.Rand {
+	return rand.New(rand.NewPCG(w.seed, part<<32|uint64(i))) //nolint:gosec // not security-sensitive
 }
 
-// pause is around the time players think, of which there is little in a storm.
-func (w *crowd) pause(ctx context.Context, rng *rand.Rand) {
+// pause sleeps for a randomized think time, which is shorter during a Storm.
+func (w *workload) pause(ctx context.Context, rng *rand.Rand) {
 	think := w.think
 	if w.storm.Load() {
 		think /= 8
@@ -145,9 +146,9 @@ func (w *crowd) pause(ctx context.Context, rng *rand.Rand) {
 	wait.For(ctx, between(rng, think/2, think*3/2+2*time.Millisecond))
 }
 
-// cashier pays in and out, and takes some of it back.
+// cashier makes deposits and withdrawals and reverses some of the deposits.
 type cashier struct {
-	w        *crowd
+	w        *workload
 	c        *client.Client
 	rng      *rand.Rand
 	operator *client.Operator
@@ -168,7 +169,8 @@ func (k *cashier) run(ctx, calls context.Context) {
 	}
 }
 
-// choose makes one operation, which can be repeated.
+// choose picks a random operation and returns a function that sends it and can be
+// retried.
 func (k *cashier) choose(wallet, key string) func(context.Context) error {
 	amount := 1 + k.rng.Int64N(2000)
 	switch dice := k.rng.IntN(20); {
@@ -198,7 +200,7 @@ func (k *cashier) choose(wallet, key string) func(context.Context) error {
 	}
 }
 
-// settle repeats an operation while its effect is unknown.
+// settle runs an operation and retries it while its outcome is unknown.
 func (k *cashier) settle(ctx context.Context, do func(context.Context) error) {
 	err := do(ctx)
 	if k.w.storm.Load() {
@@ -212,10 +214,10 @@ func (k *cashier) settle(ctx context.Context, do func(context.Context) error) {
 	}
 }
 
-// reader reads wallets while others change them: an old leader that still
-// answers shows as a read that went back in time.
+// reader reads wallets while others modify them. If a deposed leader still serves
+// reads, the history shows a stale read.
 type reader struct {
-	w        *crowd
+	w        *workload
 	rng      *rand.Rand
 	operator *client.Operator
 }
@@ -223,7 +225,7 @@ type reader struct {
 func (r *reader) run(ctx, calls context.Context) {
 	for ctx.Err() == nil {
 		r.w.pause(ctx, r.rng)
-		// What a failed read means for the ledger is in the history.
+		// The recorder adds the outcome to the history.
 		_, _ = r.operator.GetWallet(calls, r.w.seats[r.rng.IntN(len(r.w.seats))].Wallet, false)
 	}
 }

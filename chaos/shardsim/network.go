@@ -12,7 +12,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/trace"
 )
 
-// Link is how messages travel from one node to another, one way.
+// Link describes one direction of the connection between two nodes.
 type Link struct {
 	Delay  time.Duration
 	Jitter time.Duration // added to Delay, uniform in [0, Jitter); it reorders
@@ -20,9 +20,9 @@ type Link struct {
 	Repeat float64       // probability that a message arrives a second time, later
 }
 
-// wires is the network between the nodes. The mutex guards the fields below it.
-type wires struct {
-	carried sync.WaitGroup // messages on their way
+// network carries the messages between the nodes. mu guards the fields after it.
+type network struct {
+	carried sync.WaitGroup // messages in transit
 	course  *trace.Trace
 
 	mu    sync.Mutex
@@ -31,15 +31,16 @@ type wires struct {
 	links map[[2]string]Link
 	cuts  map[[2]string]bool
 	ports map[address]*port
-	late  lateness
-	// lateTo are the only ones to whom calls are late, none for all.
+	late  delayRules
+	// lateTo restricts the delay rules to these destinations. If empty, they apply to
+	// all.
 	lateTo []string
-	// overdue is when the last late call that set out has arrived.
-	overdue time.Time
-	sent    [sorts]int // since calls are late
-	law     law
-	lost    int
-	copies  int
+	// overdue is when the last delayed message arrives.
+	overdue     time.Time
+	sent        [messageTypes]int // messages sent since the last call to delay
+	logMatching logMatching
+	lost        int
+	copies      int
 }
 
 type address struct {
@@ -47,38 +48,38 @@ type address struct {
 	node  string
 }
 
-func newWires(rng *rand.Rand, usual Link) *wires {
-	return &wires{
+func newNetwork(rng *rand.Rand, usual Link) *network {
+	return &network{
 		course: trace.New(), rng: rng, usual: usual, links: map[[2]string]Link{}, cuts: map[[2]string]bool{}, ports: map[address]*port{},
-		law: law{seed: maphash.MakeSeed(), known: map[entryAt]entry{}},
+		logMatching: logMatching{seed: maphash.MakeSeed(), known: map[entryAt]entry{}},
 	}
 }
 
-// trip draws how long a message takes, whether it arrives and whether it
-// arrives twice. It stands in the trace in the order of these draws.
-func (w *wires) trip(shard uint32, from, to string, message any) (delay time.Duration, arrives, twice bool) {
+// trip draws a message's delay and whether it is dropped or duplicated. It also adds
+// the message to the trace.
+func (w *network) trip(shard uint32, from, to string, message any) (delay time.Duration, arrives, twice bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if request, ok := message.(*raft.AppendEntriesRequest); ok {
-		w.law.read(shard, from, request)
+		w.logMatching.read(shard, from, request)
 	}
 	link, ok := w.links[[2]string{from, to}]
 	if !ok {
 		link = w.usual
 	}
-	// All draws are made whatever happens, so that one fault does not shift the
-	// randomness of all later ones.
+	// Always draw all the numbers, so that a fault does not shift the random sequence
+	// for later messages.
 	jitter, loss, repeat := w.rng.Float64(), w.rng.Float64(), w.rng.Float64()
 	lateBy := w.late.of(message, w.rng.Float64(), w.rng.Float64())
 	if len(w.lateTo) > 0 && !slices.Contains(w.lateTo, to) {
 		lateBy = 0
 	} else {
-		w.sent[sortOf(message)]++
+		w.sent[typeOf(message)]++
 	}
 	if due := time.Now().Add(lateBy); lateBy > 0 && due.After(w.overdue) {
 		w.overdue = due
 	}
-	w.course.Message(time.Now(), from, to, essence(message))
+	w.course.Message(time.Now(), from, to, fingerprint(message))
 	if loss < link.Loss || w.cuts[[2]string{from, to}] {
 		w.lost++
 		return 0, false, false
@@ -89,54 +90,54 @@ func (w *wires) trip(shard uint32, from, to string, message any) (delay time.Dur
 	return link.Delay + time.Duration(jitter*float64(link.Jitter)) + lateBy, true, twice
 }
 
-// arrives says whether a message that was under way may still come through.
-func (w *wires) arrives(from, to string) bool {
+// arrives reports whether a message in transit can still be delivered.
+func (w *network) arrives(from, to string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return !w.cuts[[2]string{from, to}]
 }
 
-// reach says whether two nodes can talk, both ways.
-func (w *wires) reach(a, b string) bool {
+// reach reports whether two nodes are connected in both directions.
+func (w *network) reach(a, b string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return !w.cuts[[2]string{a, b}] && !w.cuts[[2]string{b, a}]
 }
 
-func (w *wires) cut(from, to string, cut bool) {
+func (w *network) cut(from, to string, cut bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.cuts[[2]string{from, to}] = cut
 }
 
-func (w *wires) setLink(from, to string, link Link) {
+func (w *network) setLink(from, to string, link Link) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.links[[2]string{from, to}] = link
 }
 
 // heal undoes all cuts and all changes of links.
-func (w *wires) heal() {
+func (w *network) heal() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	clear(w.cuts)
 	clear(w.links)
-	w.late = lateness{}
+	w.late = delayRules{}
 }
 
-func (w *wires) port(at address) *port {
+func (w *network) port(at address) *port {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.ports[at]
 }
 
-func (w *wires) plug(p *port) {
+func (w *network) plug(p *port) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.ports[p.at] = p
 }
 
-func (w *wires) unplug(p *port) {
+func (w *network) unplug(p *port) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.ports[p.at] == p {
@@ -144,8 +145,8 @@ func (w *wires) unplug(p *port) {
 	}
 }
 
-// gate stands between a node and its surroundings: while it is shut nothing
-// passes, and what waits passes later. The mutex guards opened.
+// gate blocks callers of pass while it is shut. It is used to freeze a node or a disk.
+// mu guards opened.
 type gate struct {
 	mu     sync.Mutex
 	opened chan struct{} // closed when the gate opens; nil while it is open
@@ -174,7 +175,7 @@ func (g *gate) isShut() bool {
 	return g.opened != nil
 }
 
-// pass waits until the gate is open; false once stop is closed.
+// pass waits until the gate is open. It returns false if stop is closed first.
 func (g *gate) pass(stop <-chan struct{}) bool {
 	for {
 		select {
@@ -196,7 +197,7 @@ func (g *gate) pass(stop <-chan struct{}) bool {
 	}
 }
 
-// pause lets time pass; false when stop came first.
+// pause sleeps for d. It returns false if stop is closed first.
 func pause(d time.Duration, stop <-chan struct{}) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

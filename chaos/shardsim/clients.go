@@ -11,8 +11,8 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// cashier pays in and out of one wallet and takes some of it back, under keys
-// of its own.
+// cashier makes deposits, withdrawals and reversals on one wallet, with its own
+// idempotency keys.
 type cashier struct {
 	*client
 	seat seat
@@ -38,7 +38,7 @@ func (k *cashier) run() {
 		case dice < 15 || len(k.paid) == 0:
 			k.pay(k.cash(k.seat, history.KindWithdraw, key, 1+k.rng.Int64N(400)))
 		case dice < 17 && len(k.past) > 0:
-			// Long decided, and asked once more: the first answer stands.
+			// Retry an old payment, which must return its original result.
 			k.decide(k.seat, k.past[k.rng.IntN(len(k.past))], patience)
 		default:
 			k.reverse(key)
@@ -46,7 +46,7 @@ func (k *cashier) run() {
 	}
 }
 
-// keptPayments is how many payments a cashier may ask for again.
+// keptPayments is how many past payments a cashier keeps for retries.
 const keptPayments = 30
 
 func (k *cashier) pay(q request) {
@@ -58,8 +58,8 @@ func (k *cashier) pay(q request) {
 	}
 }
 
-// reverse undoes the last payment, or one that was never made: its tombstone
-// must keep the payment out.
+// reverse reverses the last deposit, or a deposit that has not been sent yet. In the
+// second case, the reversal's tombstone must block the deposit.
 func (k *cashier) reverse(key string) {
 	original := k.paid[len(k.paid)-1]
 	k.paid = k.paid[:len(k.paid)-1]
@@ -78,7 +78,7 @@ func (k *cashier) reverse(key string) {
 	}
 }
 
-// cash is a deposit or a withdrawal.
+// cash builds a deposit or withdrawal request.
 func (cl *client) cash(s seat, kind, key string, amount int64) request {
 	body := wallet.Cash{Operator: operator, Wallet: s.id, TransactionID: key, AmountMinor: amount, Currency: s.currency}
 	q := request{kind: kind, key: key, amount: amount}
@@ -90,8 +90,8 @@ func (cl *client) cash(s seat, kind, key string, amount int64) request {
 	return q
 }
 
-// task proposes an operation; a leader that forgets keys gives each evaluation
-// one of its own.
+// task returns the task that proposes op. With Break.Forgets, each evaluation uses a
+// new idempotency key.
 func (cl *client) task(s seat, op wallet.Op, key string) consensus.Task {
 	if !cl.w.c.cfg.Break.Forgets {
 		return consensus.Propose(s.id, op)
@@ -101,7 +101,7 @@ func (cl *client) task(s seat, op wallet.Op, key string) consensus.Task {
 	}}
 }
 
-// reader looks at any wallet.
+// reader reads random wallets.
 type reader struct{ *client }
 
 func (r *reader) run() {
@@ -111,8 +111,8 @@ func (r *reader) run() {
 	}
 }
 
-// player plays one wallet's sessions, a step at a time; a step that stayed
-// unknown is asked for again before the next.
+// player plays sessions on one wallet, one step at a time. A step with an unknown
+// outcome is retried before the next step.
 type player struct {
 	*client
 	seat    seat
@@ -121,11 +121,11 @@ type player struct {
 	opening string // key of the session being opened
 	session uint64
 	step    uint64
-	open    bool // a round is
-	// mode and stake are those of the step until it is decided.
-	mode  string
-	stake int64
-	haste *haste
+	open    bool // whether a round is open
+	// mode and stake stay fixed across retries of the current step.
+	mode            string
+	stake           int64
+	staleEvaluation *staleEvaluation
 }
 
 func (p *player) run() {
@@ -173,7 +173,7 @@ func (p *player) enter() {
 		p.w.violation("session %s of %s: %v", key, id, err)
 		return
 	}
-	p.session, p.step, p.open, p.opening, p.haste = ref.Number, 1, false, "", &haste{}
+	p.session, p.step, p.open, p.opening, p.staleEvaluation = ref.Number, 1, false, "", &staleEvaluation{}
 }
 
 func (p *player) leave() {
@@ -182,8 +182,8 @@ func (p *player) leave() {
 	closing := request{kind: history.KindCloseSession, key: ref, session: ref, task: closeTask(id, number)}
 	r := p.decide(p.seat, closing, patience)
 	if r.Effect != history.NotAppliedRetryable {
-		// One that stayed unknown may be open still; a new session of the same
-		// game is refused then, so the question is asked to its end.
+		// If the outcome is unknown, the session may still be open and would block a
+		// new session of the same game. Retry until the outcome is known.
 		for r.Effect == history.Unknown && p.think(1) {
 			r = p.decide(p.seat, closing, patience)
 		}
@@ -213,10 +213,10 @@ func (p *player) play() {
 		}
 		q.Mode, q.StakeMinor = p.mode, p.stake
 	}
-	p.haste.due.Store(p.rng.IntN(8) == 0)
+	p.staleEvaluation.due.Store(p.rng.IntN(8) == 0)
 	ref := wallet.Ref{Wallet: p.seat.id, Number: p.session}.String()
 	r := p.decide(p.seat, request{
-		kind: history.KindPlay, key: fmt.Sprintf("%s/%d", ref, p.step), stake: q.StakeMinor, session: ref, step: p.step, task: p.w.c.play(q, p.haste),
+		kind: history.KindPlay, key: fmt.Sprintf("%s/%d", ref, p.step), stake: q.StakeMinor, session: ref, step: p.step, task: p.w.c.play(q, p.staleEvaluation),
 	}, patience)
 	if r.Effect == history.Applied {
 		p.step, p.open = p.step+1, r.RoundOpen
@@ -226,15 +226,15 @@ func (p *player) play() {
 	}
 }
 
-// play evaluates a step as a leader does.
-func (c *Cluster) play(q wallet.PlayRequest, haste *haste) consensus.Task {
+// play returns a task that evaluates a step, as the real leader service does.
+func (c *Cluster) play(q wallet.PlayRequest, staleEvaluation *staleEvaluation) consensus.Task {
 	return consensus.Task{Wallet: q.Wallet, Prepare: func(_ context.Context, view func(func(*wallet.Shard))) (op wallet.Op, repeat *wallet.Result, err error) {
 		view(func(s *wallet.Shard) {
 			var ev wallet.Evaluation
 			if ev, repeat, err = s.PreparePlay(q); repeat != nil || err != nil {
 				return
 			}
-			basis := haste.basis(ev.Basis)
+			basis := staleEvaluation.basis(ev.Basis)
 			drawn := basis
 			drawn.Nonce = c.cfg.Break.nonce(basis.Nonce)
 			step := draw(q.Wallet, q.Session, drawn)
@@ -248,14 +248,15 @@ func (c *Cluster) play(q wallet.PlayRequest, haste *haste) consensus.Task {
 	}}
 }
 
-// step is what a module would have said.
+// step is the outcome of a simulated game step.
 type step struct {
 	win    int64
 	closed bool
 	digest wallet.Hash
 }
 
-// draw stands for a module: all of a step follows from its place and its build.
+// draw replaces a game module. The outcome is a hash of the step's identity and the
+// module digest.
 func draw(id wallet.ID, session uint64, at wallet.Basis) step {
 	b := append(id[:len(id):len(id)], at.Digest[:]...)
 	for _, part := range []uint64{session, at.Round, at.Nonce} {
@@ -265,7 +266,7 @@ func draw(id wallet.ID, session uint64, at wallet.Basis) step {
 	return step{win: int64(digest[0] % 21), closed: digest[1]%4 > 0, digest: digest}
 }
 
-// seedOf stands for the seed a leader seals.
+// seedOf derives a session's seed, in place of the sealed seed of a real leader.
 func seedOf(id wallet.ID, session uint64, epoch uint32) [32]byte {
 	return sha256.Sum256(fmt.Appendf(nil, "%s/%d/%d", id, session, epoch))
 }

@@ -8,31 +8,31 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// lives yields the members that run, each with its life.
-func (c *Cluster) lives() iter.Seq2[*member, *life] {
-	return func(yield func(*member, *life) bool) {
+// incarnations yields each running member and its incarnation.
+func (c *Cluster) incarnations() iter.Seq2[*member, *incarnation] {
+	return func(yield func(*member, *incarnation) bool) {
 		for _, m := range c.members {
-			if l := c.lifeOf(m); l != nil && !yield(m, l) {
+			if l := c.incarnationOf(m); l != nil && !yield(m, l) {
 				return
 			}
 		}
 	}
 }
 
-// head is where a replica stands.
-func (l *life) head(shard uint32) (head wallet.Head) {
+// head returns the head of a shard's replica.
+func (l *incarnation) head(shard uint32) (head wallet.Head) {
 	l.group(shard).View(func(s *wallet.Shard) { head = s.Head() })
 	return head
 }
 
-// after is the member that follows m in the circle of all.
+// after returns the member after m, wrapping around at the end.
 func (c *Cluster) after(m *member) *member { return c.members[(m.number+1)%len(c.members)] }
 
-// leader is the member that leads a shard, nil while nobody does. Of two that
-// believe so, the one of the later term does.
+// leader returns the shard's leader, or nil. If two members claim to lead, it returns
+// the one with the higher term.
 func (c *Cluster) leader(shard uint32) (found *member) {
 	var term uint64
-	for m, l := range c.lives() {
+	for m, l := range c.incarnations() {
 		if !l.group(shard).Leads() {
 			continue
 		}
@@ -43,13 +43,14 @@ func (c *Cluster) leader(shard uint32) (found *member) {
 	return found
 }
 
-// look notes where a replica stands and that its books balance.
-func (c *Cluster) look(l *life, shard uint32) {
+// look checks that a replica's accounts sum to zero and that its hash matches earlier
+// observations of the same position. It then records the hash.
+func (c *Cluster) look(l *incarnation, shard uint32) {
 	var head wallet.Head
 	var sums []wallet.Sum
 	var err error
 	group := l.group(shard)
-	if group == nil || l.member.bends.Load() == shard {
+	if group == nil || l.member.corruptShard.Load() == shard {
 		return
 	}
 	group.View(func(s *wallet.Shard) {
@@ -67,43 +68,43 @@ func (c *Cluster) look(l *life, shard uint32) {
 			c.wrong = append(c.wrong, fmt.Sprintf("%s: accounts in %s of shard %d sum to %d at %d", l.member.name, sum.Currency, shard, sum.SumMinor, head.Seq))
 		}
 	}
-	at := place{head.Epoch, head.Seq}
-	before, seen := c.marks[shard][at]
+	at := position{head.Epoch, head.Seq}
+	before, seen := c.observed[shard][at]
 	if seen && before.hash != head.Hash {
 		c.wrong = append(c.wrong, fmt.Sprintf("shard %d at %d: %s holds %s, %s held %s", shard, head.Seq, l.member.name, head.Hash, before.node, before.hash))
 	}
-	c.marks[shard][at] = mark{head.Hash, l.member.name}
+	c.observed[shard][at] = observedHead{head.Hash, l.member.name}
 }
 
-// accuse keeps what may not happen.
-func (c *Cluster) accuse(format string, args ...any) {
+// addViolation records an invariant violation.
+func (c *Cluster) addViolation(format string, args ...any) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.wrong = append(c.wrong, fmt.Sprintf(format, args...))
 }
 
-// lookAll looks at every replica.
-func (c *Cluster) lookAll() {
-	for _, l := range c.lives() {
+// checkReplicas calls look for every running replica.
+func (c *Cluster) checkReplicas() {
+	for _, l := range c.incarnations() {
 		for shard := range c.shards() {
 			c.look(l, shard)
 		}
 	}
 }
 
-// Close ends every node and waits for what is on its way.
+// Close stops all nodes and waits for the requests and messages in progress.
 func (c *Cluster) Close() error {
 	var errs []error
-	for m, l := range c.lives() {
+	for m, l := range c.incarnations() {
 		l.gate.open()
 		m.disk.heal()
 		c.mu.Lock()
-		m.life = nil
+		m.incarnation = nil
 		c.mu.Unlock()
 		errs = append(errs, l.close())
 		close(l.dead)
 	}
 	c.calls.Wait()
-	c.wires.carried.Wait()
+	c.network.carried.Wait()
 	return errors.Join(errs...)
 }

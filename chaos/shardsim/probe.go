@@ -1,0 +1,72 @@
+package shardsim
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/edgereel/edgereel/chaos/history"
+	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// Timing of the probes.
+const (
+	// probeDuration is how long probes run after a fault begins or leadership moves.
+	probeDuration = 600 * time.Millisecond
+	// probeInterval is the time between two requests of a probe.
+	probeInterval = 60 * time.Millisecond
+)
+
+// probe is a client pinned to one node. It reads or writes a shared wallet right after
+// a fault, to catch a deposed leader that has missed a payment acknowledged by its
+// successor. It sends requests while its node claims to lead or keeps serving them.
+type probe struct {
+	*client
+	seat   seat
+	node   int
+	writes bool
+	paid   int
+}
+
+func (t *probe) run() {
+	answered := false
+	for {
+		select {
+		case <-t.w.c.probeSignal():
+		case <-t.w.stop:
+			return
+		}
+		for began := time.Now(); time.Since(began) < probeDuration && pause(probeInterval, t.w.stop); {
+			l := t.w.c.incarnationOf(t.w.c.members[t.node])
+			if l != nil && (answered || l.group(t.seat.shard).Leads()) {
+				answered = t.look()
+			}
+		}
+	}
+}
+
+// look sends one request to the probe's node, without retries.
+func (t *probe) look() (answered bool) {
+	q := request{kind: history.KindRead, task: consensus.Propose(t.seat.id, &wallet.Read{Wallet: t.seat.id})}
+	if t.writes {
+		t.paid++
+		q = t.cash(t.seat, history.KindDeposit, fmt.Sprintf("w%d-%d", t.node, t.paid), 1)
+	}
+	t.target = t.node
+	return t.decide(t.seat, q, 0).Effect == history.Applied
+}
+
+// probeSignal returns a channel that is closed at the next fault or leader change.
+func (c *Cluster) probeSignal() <-chan struct{} {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.stirred
+}
+
+// wakeProbes wakes all probes.
+func (c *Cluster) wakeProbes() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	close(c.stirred)
+	c.stirred = make(chan struct{})
+}
