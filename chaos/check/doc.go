@@ -1,24 +1,24 @@
-// Package check judges histories of clients and journals of shards: whether the
-// cluster kept what it acknowledged, once, in an order that makes sense to every
-// client, and whether the journal is the chain it claims to be.
+// Package check verifies client histories against shard journals. It checks that every
+// acknowledged operation was applied exactly once, in an order consistent with what
+// each client saw, and that the journal's hash chain is intact. The tests plant each
+// kind of violation to show that it is detected.
 //
-// What it promises: every checker reports the fault it is for; the tests plant
-// each of them. It does not fetch anything (package verify does) and it knows
-// no game: whether an outcome was drawn rightly is for the replay.
+// The package performs no I/O and runs no games. Package verify fetches the journals
+// and replays the outcomes.
 //
-// An operation that ended unknown may or may not have happened, at any time
-// after its call. With a journal at hand the journal decides; without one the
-// checkers accept both.
+// An operation with an unknown outcome may have taken effect at any time after its
+// call, or never. If a journal is available, it decides. Otherwise the checks accept
+// both possibilities.
 //
 // # Concurrency
 //
-// Everything here belongs to one goroutine, except that Linearizable uses one
-// per wallet inside.
+// The types are not safe for concurrent use unless documented otherwise. Linearizable
+// checks several wallets in parallel internally.
 package check
 
 import "fmt"
 
-// Checks a Problem can be of.
+// Values of Problem.Check.
 const (
 	Missing     = "missing"
 	Duplicated  = "duplicated"
@@ -32,12 +32,12 @@ const (
 	Round       = "round"
 	// ReplayMismatch is found by package verify, which has the games.
 	ReplayMismatch = "replay_mismatch"
-	// Untold is no fault of the ledger: a replica does not say what would be needed
-	// to tell.
+	// Untold means that a replica did not provide the data that a check needs. It does
+	// not show that the ledger is wrong.
 	Untold = "untold"
 )
 
-// Problem is one fault that was found.
+// Problem is one violation found by a check.
 type Problem struct {
 	Check  string `json:"check"`
 	Wallet string `json:"wallet,omitempty"`
@@ -61,7 +61,7 @@ func (p Problem) String() string {
 	return text + ": " + p.Detail
 }
 
-// Count is how many problems are of a check.
+// Count returns the number of problems reported by the given check.
 func Count(problems []Problem, check string) int {
 	n := 0
 	for _, p := range problems {

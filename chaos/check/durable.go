@@ -15,8 +15,8 @@ func compareProblems(a, b Problem) int {
 		cmp.Compare(a.Seq, b.Seq), cmp.Compare(a.Key, b.Key), cmp.Compare(a.Detail, b.Detail))
 }
 
-// Acknowledged counts the operations of a history that a ledger must hold,
-// each key once.
+// Acknowledged returns the number of acknowledged writes in the history, counting each
+// idempotency key once. The ledger must contain all of them.
 func (e *Evidence) Acknowledged() int {
 	counted, n := make([]bool, len(e.facts)), 0
 	for i := range e.records {
@@ -28,10 +28,10 @@ func (e *Evidence) Acknowledged() int {
 	return n
 }
 
-// Durable holds a history against the ledger: what was acknowledged is there,
-// at its place and with its amounts; what was refused is not. A refusal speaks
-// for its own attempt only: another one under the same key, acknowledged or of
-// unknown outcome, may have taken effect.
+// Durable checks that each acknowledged operation is in the ledger with the same
+// position and amounts, and that rejected operations are not. A rejection applies only
+// to its own attempt: another attempt with the same key, acknowledged or of unknown
+// outcome, may have taken effect.
 func (e *Evidence) Durable() []Problem {
 	attempted := e.mayHaveTakenEffect()
 	var problems []Problem
@@ -59,16 +59,16 @@ func problem(check string, r *history.Record, detail string) Problem {
 	return Problem{Check: check, Wallet: r.Wallet, Key: r.Key, Shard: r.Shard, Seq: r.ShardSeq, Detail: detail}
 }
 
-// sameBody keeps a refusal of a reused key apart from a refusal of the
-// operation that is in the journal.
+// sameBody reports whether the rejected request r is the operation in the journal,
+// rather than a different request that reused its key.
 func sameBody(r *history.Record, f *Fact) bool {
 	return r.Code != "key_reused" && r.StakeMinor == f.StakeMinor && r.AmountMinor == f.AmountMinor
 }
 
-// differs says where a record and its fact differ, empty when nowhere.
+// differs describes the first difference between a record and its fact, or returns "".
 func differs(r *history.Record, f *Fact) string {
 	if r.Kind == history.KindOpenWallet {
-		return "" // a repeat is answered with the wallet as it is by then
+		return "" // a retry returns the wallet's current state
 	}
 	if got := rules[f.Kind].history; got == "" || got != r.Kind {
 		return fmt.Sprintf("the journal holds a %s under this key", f.Kind)
@@ -85,8 +85,8 @@ func differs(r *history.Record, f *Fact) string {
 	return ""
 }
 
-// numbersDiffer and textsDiffer name the first place that does. They are asked for
-// every operation, and make no garbage where nothing is wrong.
+// numbersDiffer and textsDiffer describe the first field that differs, or return "".
+// They run for every operation, so they do not allocate if everything matches.
 func numbersDiffer(r *history.Record, f *Fact) string {
 	type place struct {
 		name      string
@@ -122,7 +122,7 @@ func numbersDiffer(r *history.Record, f *Fact) string {
 
 func textsDiffer(r *history.Record, f *Fact) string {
 	const differs = "acknowledged with %s %q, the journal says %q"
-	none := f.ModuleDigest.IsZero() // then no module played, and neither digest is told
+	none := f.ModuleDigest.IsZero() // no module ran, so the response has neither digest
 	digests := [...]struct {
 		name, got string
 		want      wallet.Hash
@@ -133,7 +133,7 @@ func textsDiffer(r *history.Record, f *Fact) string {
 		told = digests[:]
 	}
 	for _, d := range told {
-		if !says(d.got, d.want, d.none) {
+		if !matchesDigest(d.got, d.want, d.none) {
 			return fmt.Sprintf(differs, d.name, d.got, d.want)
 		}
 	}
@@ -150,8 +150,8 @@ func textsDiffer(r *history.Record, f *Fact) string {
 	return ""
 }
 
-// says tells whether a text is the digest's, or empty where there is none.
-func says(text string, digest wallet.Hash, none bool) bool {
+// matchesDigest reports whether text is digest in hex or, if none is set, is empty.
+func matchesDigest(text string, digest wallet.Hash, none bool) bool {
 	if none {
 		return text == ""
 	}
@@ -175,23 +175,23 @@ func (e *Evidence) SameResults() []Problem {
 			continue
 		}
 		if core(r) != core(before) {
-			problems = append(problems, problem(Conflicting, r, fmt.Sprintf("at %d first, at %d now, or with other amounts", before.ShardSeq, r.ShardSeq)))
+			problems = append(problems, problem(Conflicting, r, fmt.Sprintf("acknowledged twice with different results, at sequence %d and at %d", before.ShardSeq, r.ShardSeq)))
 		}
 	}
 	slices.SortFunc(problems, compareProblems)
 	return problems
 }
 
-// core is the part of a record that every retry of its key must repeat.
+// core returns the fields of r that must be equal for every retry of its key.
 func core(r *history.Record) history.Record {
 	c := *r
 	c.CallNS, c.ReturnNS, c.Node, c.Attempts, c.Player, c.Code = 0, 0, "", 0, "", ""
 	return c
 }
 
-// NoInvention reports what the ledger holds of the history's wallets, since
-// their first record, without anybody having tried it. It is only meaningful
-// for wallets nobody else used meanwhile.
+// NoInvention reports ledger operations that no client requested. It covers the
+// history's wallets from their first record on, and is valid only if nobody else used
+// them meanwhile.
 func (e *Evidence) NoInvention() []Problem {
 	since := map[string]uint64{}
 	for i := range e.records {
@@ -201,7 +201,7 @@ func (e *Evidence) NoInvention() []Problem {
 		}
 		begin := r.WalletSeq
 		if r.Kind == history.KindRead {
-			begin++ // a read is not in the journal: what follows it is new
+			begin++ // a read has no journal entry, so start at the next sequence
 		}
 		if at, ok := since[r.Wallet]; !ok || begin < at {
 			since[r.Wallet] = begin
@@ -213,14 +213,15 @@ func (e *Evidence) NoInvention() []Problem {
 	})
 }
 
-// NoInventionSinceOpening reports whatever the ledger holds without anybody having
-// tried it, also before a wallet's first record and of wallets without any. It is
-// for wallets that were opened for the history; their opening needs no record.
+// NoInventionSinceOpening is like NoInvention, but also covers operations before a
+// wallet's first record and wallets with no records. Use it if the wallets were opened
+// for this history. The opening itself needs no record.
 func (e *Evidence) NoInventionSinceOpening() []Problem {
 	return e.invented(func(f *Fact) bool { return f.Class != classWallet })
 }
 
-// invented reports the facts that counts admits and no record asks for.
+// invented reports each fact that has no history record and for which counts returns
+// true.
 func (e *Evidence) invented(counts func(*Fact) bool) []Problem {
 	var problems []Problem
 	for _, facts := range e.ledger.facts {
@@ -231,7 +232,7 @@ func (e *Evidence) invented(counts func(*Fact) bool) []Problem {
 			if counts(f) {
 				problems = append(problems, Problem{
 					Check: Invented, Wallet: f.Wallet, Key: f.Key, Shard: f.Shard, Seq: f.Seq,
-					Detail: fmt.Sprintf("a %s nobody asked for", f.Kind),
+					Detail: fmt.Sprintf("a %s that no client requested", f.Kind),
 				})
 			}
 		}

@@ -2,22 +2,22 @@ package check
 
 import "github.com/edgereel/edgereel/chaos/history"
 
-// Evidence is a history beside the ledger it speaks of, every key looked up once:
-// an hour's run has a million. It may be read by several goroutines.
+// Evidence joins a history with its ledger. Each idempotency key is looked up only
+// once, because a one-hour run has a million. It is safe for concurrent reads.
 type Evidence struct {
 	records []history.Record
 	ledger  *Ledger
-	// The keys are numbered: present has those the ledger holds, by their first
-	// fact, absent the others. key is that of each record, facts what the ledger
-	// holds under each.
+	// Each distinct key has a number. present holds the numbers of the keys in the
+	// ledger, indexed by their first fact, and absent holds the rest. key[i] is the
+	// key number of record i, and facts[n] lists the ledger's facts for key number n.
 	present map[*Fact]int32
 	absent  map[key]int32
 	key     []int32
 	facts   [][]*Fact
 }
 
-// Compare prepares a comparison. A nil ledger knows nothing: then only Settle has
-// a meaning, and leaves unknown operations open. Neither may change any more.
+// Compare joins records with ledger. Neither may be modified afterwards. If ledger is
+// nil, only Settle is meaningful, and it leaves unknown outcomes unresolved.
 func Compare(records []history.Record, ledger *Ledger) *Evidence {
 	e := &Evidence{records: records, ledger: ledger, present: map[*Fact]int32{}, absent: map[key]int32{}, key: make([]int32, len(records))}
 	for i := range records {
@@ -26,7 +26,7 @@ func Compare(records []history.Record, ledger *Ledger) *Evidence {
 	return e
 }
 
-// number gives a key its number.
+// number returns the number of k, and assigns one if k is new.
 func (e *Evidence) number(k key) int32 {
 	var facts []*Fact
 	if e.ledger != nil {
@@ -48,8 +48,8 @@ func (e *Evidence) number(k key) int32 {
 	return next
 }
 
-// mayHaveTakenEffect tells of each key whether an attempt under it was
-// acknowledged, or ended without anybody knowing.
+// mayHaveTakenEffect reports for each key number whether some attempt was acknowledged
+// or had an unknown outcome.
 func (e *Evidence) mayHaveTakenEffect() []bool {
 	keys := make([]bool, len(e.facts))
 	for i := range e.records {

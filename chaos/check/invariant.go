@@ -6,16 +6,23 @@ import (
 	"strconv"
 )
 
-// Invariant is a property of every run, whatever its faults. Reports name it by its number.
+// Invariant is a property that must hold in every run, regardless of faults. Reports
+// identify it by number.
 type Invariant uint8
 
-// The numbers are in stored verdicts and never change. No Problem has those in between:
+// These numbers appear in stored verdicts and must not change. The missing numbers are
+// never used by a Problem:
 //
-//   - I9, no negative balance and no overflow: AddsUp reports the first, wallet's TestShard_Refusals checks the second.
-//   - I11, a deposed leader answers nothing from its old state: consensus's TestGroup_StaleLeader checks it.
-//   - I12, every shard goes on and every replica catches up after a fault: package shardsim checks it.
-//   - I13, each ledger entry is exported once: nothing checks it, because a node sends out no such events.
-//   - I14, the checks find planted faults: TestVerdict_FindsPlanted and package mutants check it.
+//   - I9, no negative balance and no overflow: AddsUp reports the first, and wallet's
+//     TestShard_Refusals checks the second.
+//   - I11, a deposed leader serves no stale state: consensus's TestGroup_StaleLeader
+//     checks it.
+//   - I12, every shard resumes and every replica catches up after a fault: package
+//     shardsim checks it.
+//   - I13, each ledger entry is exported once: nothing checks it, because nodes export
+//     no such events.
+//   - I14, the checks find planted faults: TestVerdict_FindsPlanted and package
+//     mutants check it.
 const (
 	Unnamed      Invariant = 0
 	Linear       Invariant = 1
@@ -30,7 +37,8 @@ const (
 	WholeRounds  Invariant = 15
 )
 
-// invariants says what each one means, and which checks find it broken.
+// invariants maps each invariant to its description and the checks that detect
+// violations. The descriptions are also test case names in junit.xml.
 var invariants = map[Invariant]struct {
 	says   string
 	checks []string
@@ -50,13 +58,13 @@ var invariants = map[Invariant]struct {
 // Invariants lists all but Unnamed, in order.
 func Invariants() []Invariant { return slices.Sorted(maps.Keys(invariants)) }
 
-// String is its name in reports, like "I4".
+// String returns the invariant's name in reports, such as "I4".
 func (i Invariant) String() string { return "I" + strconv.Itoa(int(i)) }
 
-// Says puts it in words, "" for Unnamed.
+// Says returns the invariant's description, or "" for Unnamed.
 func (i Invariant) Says() string { return invariants[i].says }
 
-// Invariant is the one that the problem breaks.
+// Invariant returns the invariant that p violates.
 func (p Problem) Invariant() Invariant {
 	for i, about := range invariants {
 		if slices.Contains(about.checks, p.Check) {

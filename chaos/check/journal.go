@@ -7,7 +7,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Fact is what one journaled operation says about one wallet.
+// Fact describes the effect of one journaled operation on one wallet.
 type Fact struct {
 	Shard, Epoch uint32
 	Seq          uint64
@@ -32,14 +32,16 @@ type Fact struct {
 	Currency, Actor             string
 	ShardTimeMS                 int64
 
-	// round is the number of Round, fault what its record alone shows to be wrong.
+	// round is the numeric part of Round. fault describes a violation that is evident
+	// from this journal record alone.
 	round uint64
 	fault string
-	// operatorWide says that a cash key was the operator's in the whole shard, not the wallet's.
+	// operatorWide is true if the transaction ID must be unique per operator and
+	// shard, rather than per wallet.
 	operatorWide bool
 }
 
-// Classes of keys: what shares one name space within a wallet.
+// Key classes. Each class is a separate namespace of idempotency keys within a wallet.
 const (
 	classWallet = "wallet"
 	classCash   = "cash"
@@ -48,21 +50,23 @@ const (
 	classClose  = "close_session"
 )
 
-// walletKeysVersion is the version of the ledger from which a transaction id is its wallet's.
+// walletKeysVersion is the first ledger version that scopes transaction IDs to a
+// wallet.
 const walletKeysVersion = 5
 
-// ChainReader follows the journal of one shard and recomputes its chain. It
-// belongs to one goroutine.
+// ChainReader reads one shard's journal in order and recomputes its hash chain. It is
+// not safe for concurrent use.
 type ChainReader struct {
 	shard uint32
 	next  uint64
 	epoch uint32
 	hash  wallet.Hash
-	known bool // hash is that of sequence next-1
+	known bool // whether hash holds the chain hash at sequence next-1
 	op    wallet.Op
-	// prices are those the journal has named so far.
+	// prices holds the mode prices seen in the journal so far.
 	prices prices
-	// operatorWide is that of the next fact; false where the ledger's version is not known.
+	// operatorWide is copied to the next fact. It is false if the ledger version is
+	// unknown.
 	operatorWide bool
 }
 
@@ -105,7 +109,7 @@ func (c *ChainReader) Read(r *wallet.Record) (*Fact, error) {
 		return nil, fmt.Errorf("record %d: %w", r.Seq, err)
 	}
 	if result.Seq != r.Seq || result.Epoch != r.Epoch || result.Kind != op.Kind() || result.Effect != wallet.Applied {
-		return nil, fmt.Errorf("record %d: its result is of another place or operation", r.Seq)
+		return nil, fmt.Errorf("record %d: its result belongs to another position or operation", r.Seq)
 	}
 	if err := c.checkOrigin(r, op); err != nil {
 		return nil, err
@@ -127,8 +131,8 @@ func (c *ChainReader) Read(r *wallet.Record) (*Fact, error) {
 	return fact, nil
 }
 
-// checkEpoch lets the epoch rise at the record that begins a new one, and
-// nowhere else.
+// checkEpoch checks that the epoch increases at a NewEpoch record and changes nowhere
+// else.
 func (c *ChainReader) checkEpoch(r *wallet.Record, op wallet.Op) error {
 	seam, begins := op.(*wallet.NewEpoch)
 	switch {
@@ -140,7 +144,8 @@ func (c *ChainReader) checkEpoch(r *wallet.Record, op wallet.Op) error {
 	return nil
 }
 
-// checkOrigin ties the first record to cluster, shard and epoch.
+// checkOrigin checks that only the first record is a genesis, and that the chain
+// starts at the origin hash of its cluster, shard and epoch.
 func (c *ChainReader) checkOrigin(r *wallet.Record, op wallet.Op) error {
 	genesis, ok := op.(*wallet.Genesis)
 	switch {
@@ -187,7 +192,7 @@ func newFact(shard uint32, r *wallet.Record, op wallet.Op, res *wallet.Result, h
 
 func stepKey(session string, step uint64) string { return fmt.Sprintf("%s/%d", session, step) }
 
-// classOf is the name space of a history record's key.
+// classOf returns the key class for a kind of history record.
 func classOf(kind string) string {
 	switch kind {
 	case history.KindOpenWallet:

@@ -8,14 +8,13 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// key names an operation within the whole cluster.
+// key identifies an operation within the cluster.
 type key struct{ wallet, class, key string }
 
 func keyOf(r *history.Record) key { return key{r.Wallet, classOf(r.Kind), r.Key} }
 
-// Ledger collects the facts of all shards that a history can be compared with,
-// and checks the arithmetic of every wallet on the way. It belongs to one
-// goroutine.
+// Ledger collects the facts of all shards for comparison with a history. It checks
+// each wallet's arithmetic as facts are added. It is not safe for concurrent use.
 type Ledger struct {
 	// Keep chooses the wallets whose facts are kept; nil keeps all.
 	Keep func(wallet string) bool
@@ -25,7 +24,7 @@ type Ledger struct {
 	problems []Problem
 }
 
-// walletState is where the journal left a wallet.
+// walletState is a wallet's state after its most recent fact.
 type walletState struct {
 	seq     uint64
 	balance int64
@@ -34,12 +33,14 @@ type walletState struct {
 	rounds  rounds
 }
 
-// NewLedger collects the facts of the wallets keep accepts.
+// NewLedger returns a Ledger that keeps the facts of the wallets for which keep
+// returns true.
 func NewLedger(keep func(wallet string) bool) *Ledger {
 	return &Ledger{Keep: keep, facts: map[key][]*Fact{}, last: map[string]*walletState{}}
 }
 
-// Add takes the facts of one shard in order; nil is skipped.
+// Add adds a fact, or does nothing if f is nil. Each shard's facts must be added in
+// order.
 func (l *Ledger) Add(f *Fact) {
 	if f == nil {
 		return
@@ -52,7 +53,8 @@ func (l *Ledger) Add(f *Fact) {
 	l.facts[at] = append(l.facts[at], f)
 }
 
-// follow checks that a wallet's story has no gap and that every amount adds up.
+// follow checks that f continues its wallet's sequence without a gap and that the
+// amounts add up.
 func (l *Ledger) follow(f *Fact) {
 	report := func(format string, args ...any) {
 		l.problems = append(l.problems, Problem{
@@ -81,7 +83,7 @@ func (l *Ledger) follow(f *Fact) {
 		case f.BalanceBeforeMinor != before.balance:
 			report("balance before is %d, the operation before left %d", f.BalanceBeforeMinor, before.balance)
 		}
-		// What comes in pays a debt first.
+		// A credit pays off any debt first.
 		if want := before.balance - before.debt + rule.delta(f); f.BalanceMinor-f.DebtMinor != want {
 			report("%s leaves a balance of %d and a debt of %d, want %d together", f.Kind, f.BalanceMinor, f.DebtMinor, want)
 		}
@@ -100,7 +102,8 @@ func (l *Ledger) follow(f *Fact) {
 	before.seq, before.balance, before.debt, before.shard = f.WalletSeq, f.BalanceMinor, f.DebtMinor, f.Shard
 }
 
-// Problems are the faults of the journal itself, duplicated keys included.
+// Problems returns the violations within the journal itself, including duplicated
+// keys.
 func (l *Ledger) Problems() []Problem {
 	problems := slices.Clone(l.problems)
 	type scope struct {

@@ -13,28 +13,29 @@ import (
 	"github.com/edgereel/edgereel/chaos/history"
 )
 
-// LinearConfig says what a history claims.
+// LinearConfig configures Linearizable.
 type LinearConfig struct {
-	// Complete means that nobody else used the wallets: every wallet sequence
-	// is then accounted for, and every balance follows from the one before.
-	// Otherwise gaps are allowed, and balances are compared across none.
+	// Complete means that the history contains every operation on its wallets, so
+	// wallet sequences must be consecutive and each balance must follow from the
+	// previous one. Otherwise gaps are allowed, and balances are not compared across a
+	// gap.
 	Complete bool
-	// Timeout bounds the search per wallet; 0 is 30 s.
+	// Timeout limits the search per wallet. The default is 30 s.
 	Timeout time.Duration
-	// Parallel is how many wallets are searched at once; 0 is 2.
+	// Parallel is the number of wallets checked at once. The default is 2.
 	Parallel int
 }
 
-// Linearizable looks, wallet by wallet, for one order of the operations that
-// agrees with the clients' clocks and explains every balance and sequence they
-// were told. records are those of Settle.
+// Linearizable searches, for each wallet, for an order of operations that respects
+// their call and return times and explains every balance and sequence in the
+// responses. records must come from [Evidence.Settle].
 func Linearizable(records []*history.Record, cfg LinearConfig) []Problem {
 	cfg.Timeout = cmp.Or(cfg.Timeout, 30*time.Second)
 	cfg.Parallel = cmp.Or(cfg.Parallel, 2)
 	wallets := map[string][]*history.Record{}
 	for _, r := range records {
 		if r.Kind == history.KindOpenWallet {
-			continue // answered with the wallet as it is by then
+			continue // a retry returns the wallet's current state
 		}
 		wallets[r.Wallet] = append(wallets[r.Wallet], r)
 	}
@@ -93,22 +94,23 @@ func search(wallet string, records []*history.Record, cfg LinearConfig) *Problem
 
 // account is the model of one wallet.
 type account struct {
-	// known is false before the first operation told where the wallet stands.
+	// known is false until a response has revealed the wallet's state.
 	known bool
 	seq   uint64
-	// exact is false after an unknown play: what it won nobody said.
+	// exact is false if the balance is uncertain, as after a play whose win is
+	// unknown.
 	exact   bool
 	balance int64
 }
 
-// step lists the states an operation can lead to; none means that it cannot
-// have happened here.
+// step returns the possible states after r. It returns none if r cannot occur in state
+// a.
 func (a account) step(r *history.Record, complete bool) []account {
 	if r.Effect == history.Unknown {
 		return a.unknown(r)
 	}
 	told := account{known: true, seq: r.WalletSeq, exact: r.BalanceMinor > 0 || a.solvent(r), balance: r.BalanceMinor}
-	if tellsNoBalance(r) {
+	if omitsBalance(r) {
 		told.exact, told.balance = a.exact, a.balance
 	}
 	switch {
@@ -120,11 +122,11 @@ func (a account) step(r *history.Record, complete bool) []account {
 		}
 	case r.WalletSeq == a.seq+1:
 		change, exact := delta(r)
-		if !a.exact || !exact || tellsNoBalance(r) || r.BalanceMinor == a.balance+change {
+		if !a.exact || !exact || omitsBalance(r) || r.BalanceMinor == a.balance+change {
 			return []account{told}
 		}
 	case !complete && r.WalletSeq > a.seq:
-		if tellsNoBalance(r) {
+		if omitsBalance(r) {
 			told.exact = false
 		}
 		return []account{told}
@@ -132,15 +134,15 @@ func (a account) step(r *history.Record, complete bool) []account {
 	return nil
 }
 
-// solvent says that a wallet which is told to have nothing does not owe either. What a
-// reversal could not take back is a debt that the next payment goes to, and no answer
-// names it.
+// solvent reports whether a wallet with a reported balance of zero is known to have no
+// debt. A reversal that exceeds the balance leaves a debt, which the next credit pays
+// off, and the recorded responses do not show it.
 func (a account) solvent(r *history.Record) bool {
 	_, exact := delta(r)
 	return a.known && a.exact && (exact || !r.Mutating()) && r.WalletSeq <= a.seq+1
 }
 
-// unknown may have been applied here, or not at all.
+// unknown returns the states after an operation that may or may not have been applied.
 func (a account) unknown(r *history.Record) []account {
 	if !a.known {
 		return []account{a}
@@ -152,12 +154,13 @@ func (a account) unknown(r *history.Record) []account {
 	return []account{a, applied}
 }
 
-// tellsNoBalance is true for operations whose answer holds no balance.
-func tellsNoBalance(r *history.Record) bool {
+// omitsBalance reports whether the response to r carries no balance.
+func omitsBalance(r *history.Record) bool {
 	return r.Kind == history.KindOpenSession || r.Kind == history.KindCloseSession
 }
 
-// delta is what an operation adds to the balance, where its record says so.
+// delta returns the operation's change to the balance. exact is false if the record
+// does not determine it.
 func delta(r *history.Record) (change int64, exact bool) {
 	switch r.Kind {
 	case history.KindDeposit:

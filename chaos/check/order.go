@@ -8,14 +8,15 @@ import (
 	"github.com/edgereel/edgereel/chaos/history"
 )
 
-// InOrder reports answers that went back in time: an operation called after
-// another one had returned stands later in its wallet and, if both changed the
-// ledger, later in its shard. records are those of Settle.
+// InOrder reports violations of real-time order. If an operation was called after
+// another one returned, it must not precede that one in its wallet. If both are
+// writes, it must also come later in its shard. records must come from
+// [Evidence.Settle].
 func InOrder(records []*history.Record) []Problem {
 	var problems []Problem
 	byWallet, byShard := map[string][]*history.Record{}, map[uint32][]*history.Record{}
 	for _, r := range records {
-		// An opening answers a repeat with the present state of the shard.
+		// A retried open_wallet returns the shard's current state.
 		if r.Effect != history.Applied || r.Kind == history.KindOpenWallet {
 			continue
 		}
@@ -34,8 +35,9 @@ func InOrder(records []*history.Record) []Problem {
 	return problems
 }
 
-// sweep walks through calls in order of time, with the greatest sequence that
-// had been answered before each. strict operations must be above it.
+// sweep visits the calls in time order and tracks the highest sequence returned before
+// each one. An operation's sequence must not be lower, and must be higher if strict
+// returns true for it.
 func sweep(group []*history.Record, name string, seq func(*history.Record) uint64, strict func(*history.Record) bool) []Problem {
 	calls, returns := slices.Clone(group), slices.Clone(group)
 	slices.SortFunc(calls, func(a, b *history.Record) int { return cmp.Compare(a.CallNS, b.CallNS) })

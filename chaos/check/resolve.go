@@ -8,17 +8,18 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// never is the return time of an operation nobody saw end.
+// never is the return time of an operation whose outcome the client never learned.
 const never = int64(math.MaxInt64)
 
-// Settle makes one record of each key and takes out what was refused, so that
-// the rest either happened or may have happened. With a ledger the unknown
-// operations are decided: they took effect as the journal says, at any time
-// after their call, or they never did. A nil ledger leaves them open.
+// Settle merges the records of each idempotency key into one and drops rejected
+// operations. The ledger resolves unknown outcomes: either the operation took effect
+// as journaled, at some time after its call, or it is dropped. With a nil ledger they
+// stay unknown.
 //
-// What it gives is not to be changed: most of it is the history's own.
+// The caller must not modify the returned records, because most point into the
+// history.
 func (e *Evidence) Settle() []*history.Record {
-	at := make([]int, len(e.facts)) // the place of a key, from 1
+	at := make([]int, len(e.facts)) // each key's index in settled, plus 1
 	settled := make([]*history.Record, 0, len(e.records))
 	for i := range e.records {
 		r := &e.records[i]
@@ -55,8 +56,8 @@ func (e *Evidence) Settle() []*history.Record {
 	})
 }
 
-// merge joins two records of one key: it was called with the first call and had
-// taken effect by the first acknowledgement.
+// merge combines two records of one key into a record that spans from the earliest
+// call to the earliest acknowledgement.
 func merge(a, b history.Record) history.Record {
 	if a.Effect == history.Unknown && b.Effect == history.Applied {
 		a, b = b, a
@@ -68,7 +69,7 @@ func merge(a, b history.Record) history.Record {
 	return a
 }
 
-// fill gives an unknown record the result the journal holds.
+// fill completes a record of unknown outcome with the result from the journal.
 func fill(r *history.Record, f *Fact) {
 	r.Effect = history.Applied
 	r.CostMinor, r.WinMinor, r.RoundWinMinor, r.RoundOpen = f.CostMinor, f.WinMinor, f.RoundWinMinor, f.RoundOpen

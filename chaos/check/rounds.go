@@ -6,17 +6,17 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// price names a way of playing as a shard offered it.
+// price identifies one mode of one build of a game.
 type price struct {
 	game   string
 	digest wallet.Hash
 	mode   string
 }
 
-// prices are what a shard asked for its rounds, in hundredths of the stake.
+// prices maps each mode to the cost of a round, in hundredths of the stake.
 type prices map[price]uint32
 
-// learn takes in what an operation puts on offer.
+// learn records the prices that a Catalogue or Release operation sets.
 func (p prices) learn(op wallet.Op) {
 	offer := func(game string, digest wallet.Hash, modes []wallet.Mode) {
 		for _, m := range modes {
@@ -34,10 +34,10 @@ func (p prices) learn(op wallet.Op) {
 	}
 }
 
-// judge says what is wrong with a step as such, empty for nothing: that it was
-// recorded at another place than it was evaluated for, or cost something else
-// than its mode does. The cost is computed anew, in hundredths, so that nobody's
-// rounding is repeated here.
+// judge checks a single step and describes the violation, or returns "". The step must
+// be recorded with the epoch, round, nonce and module that it was evaluated for, and
+// must cost its mode's price. The cost is recomputed in hundredths, so that the check
+// cannot share a rounding error with the ledger.
 func (p prices) judge(op wallet.Op, res *wallet.Result) string {
 	var basis wallet.Basis
 	var asked wallet.PlayRequest
@@ -63,16 +63,16 @@ func (p prices) judge(op wallet.Op, res *wallet.Result) string {
 	return ""
 }
 
-// rounds follows the rounds of one wallet: their numbers are its own counter,
-// and each is played to its end on the module it began on.
+// rounds tracks the rounds of one wallet. Round numbers must be consecutive, and each
+// round must finish on the module that it started on.
 type rounds struct {
-	// known is false until the journal has told where the counter stands.
+	// known is false until the journal has revealed the wallet's round counter.
 	known bool
 	last  uint64
 	open  map[uint64]wallet.Hash // module by round
 }
 
-// follow takes the next step of a wallet and says what is wrong with it.
+// follow checks the wallet's next fact and describes the violation, or returns "".
 func (r *rounds) follow(f *Fact) string {
 	module, open := r.open[f.round]
 	switch {
@@ -85,7 +85,7 @@ func (r *rounds) follow(f *Fact) string {
 	case f.Class != classStep:
 		return ""
 	case open && module != f.ModuleDigest:
-		return fmt.Sprintf("round %d began on module %.8s and goes on on %.8s", f.round, module, f.ModuleDigest)
+		return fmt.Sprintf("round %d began on module %.8s and continues on %.8s", f.round, module, f.ModuleDigest)
 	case !open && r.known && f.round != r.last+1:
 		return fmt.Sprintf("round %d begins after round %d", f.round, r.last)
 	}

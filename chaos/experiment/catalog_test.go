@@ -10,7 +10,7 @@ import (
 
 // The catalogue lists exactly the faults that the process runner implements.
 func TestCatalog_MatchesMakers(t *testing.T) {
-	if implemented := slices.Sorted(maps.Keys(makers())); !slices.Equal(implemented, scenario.FaultNames()) {
+	if implemented := slices.Sorted(maps.Keys(injectors())); !slices.Equal(implemented, scenario.FaultNames()) {
 		t.Errorf("listed %v\nimplemented %v", scenario.FaultNames(), implemented)
 	}
 	for name, f := range scenario.Faults() {

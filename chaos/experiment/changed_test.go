@@ -34,24 +34,24 @@ func faultsChanged() []change {
 		{"no fault was made", func(f *files) {
 			f.event(EventInject, func(*Event) bool { return false })
 			f.event(EventHeal, func(*Event) bool { return false })
-		}, Aborted, "made 0 times"},
-		{"one fault was not made", func(f *files) { f.event(EventInject, func(e *Event) bool { return e.ID != 2 }) }, Aborted, "cut planned for 3s was made 0 times"},
+		}, Aborted, "injected 0 times"},
+		{"one fault was not made", func(f *files) { f.event(EventInject, func(e *Event) bool { return e.ID != 2 }) }, Aborted, "cut planned for 3s was injected 0 times"},
 		{"no events", func(f *files) { f.timeline(func(t *Timeline) { t.Events = nil }) }, NoSteadyState, "steady state"},
 		{"a fault after the end", func(f *files) { f.event(EventInject, func(e *Event) bool { e.AtNS += 60 * second; return true }) }, Aborted, "not between"},
 		{"a fault before the steady state", func(f *files) { f.event(EventInject, func(e *Event) bool { e.AtNS -= 4 * second; return true }) }, Aborted, "not between"},
-		{"a fault twice", func(f *files) { f.event(EventInject, func(e *Event) bool { e.ID = 1; return true }) }, Aborted, "made 2 times"},
+		{"a fault twice", func(f *files) { f.event(EventInject, func(e *Event) bool { e.ID = 1; return true }) }, Aborted, "injected 2 times"},
 		{"a fault that nobody planned", func(f *files) {
 			f.timeline(func(t *Timeline) {
 				t.Events = append(t.Events, Event{AtNS: t.EndedNS, Kind: EventInject, ID: 3, Fault: "kill", Nodes: []string{ap}})
 			})
-		}, Aborted, "no fault of the scenario"},
+		}, Aborted, "not a fault of the scenario"},
 		{"another fault", func(f *files) { f.event(EventInject, func(e *Event) bool { e.Fault = "pause"; return true }) }, Aborted, "was a pause"},
 		{"a node that is none", func(f *files) {
 			f.event(EventInject, func(e *Event) bool { e.Nodes = []string{"mars-1"}; return true })
-		}, Aborted, "no node of the cluster"},
+		}, Aborted, "not a node of the cluster"},
 		{"a follower for the leader", func(f *files) { f.event(EventInject, func(e *Event) bool { e.Nodes = []string{ap}; return true }) }, Aborted, "role=leader"},
 		{"another region", func(f *files) { f.event(EventInject, func(e *Event) bool { e.Nodes = []string{eu}; return true }) }, Aborted, "region=ap-south"},
-		{"a fault on nobody", func(f *files) { f.event(EventInject, func(e *Event) bool { e.Nodes = nil; return true }) }, Aborted, "hit nobody"},
+		{"a fault on nobody", func(f *files) { f.event(EventInject, func(e *Event) bool { e.Nodes = nil; return true }) }, Aborted, "affected no node"},
 		{"never healed", func(f *files) { f.event(EventHeal, func(*Event) bool { return false }) }, Aborted, "healed 0 times"},
 		{"healed at once", func(f *files) { f.event(EventHeal, func(e *Event) bool { e.AtNS -= 14 * second / 10; return true }) }, Aborted, "lasted"},
 		{"healed elsewhere", func(f *files) { f.event(EventHeal, func(e *Event) bool { e.Nodes = []string{us}; return true }) }, Aborted, "healed on"},
@@ -79,8 +79,8 @@ func faultsChanged() []change {
 		}, MoneyBroken, "served"},
 		{"one more fault in the scenario", func(f *files) {
 			f.scenario("length:", "  - {at: 4s, fault: kill, for: 500ms, select: region=us-east}\nlength:")
-		}, Aborted, "made 0 times"},
-		{"a fault of a nanosecond", func(f *files) { f.scenario("for: 1500ms", "for: 1ns") }, Aborted, "before anybody notices"},
+		}, Aborted, "injected 0 times"},
+		{"a fault of a nanosecond", func(f *files) { f.scenario("for: 1500ms", "for: 1ns") }, Aborted, "too short to have an effect"},
 		{"a link from a node to itself", func(f *files) { f.scenario("for: 500ms", "for: 500ms, peer: region=ap-south") }, Aborted, "same node"},
 		{"held to more than it kept", func(f *files) { f.scenario("length:", "slo: {rto_max: 1ms}\nlength:") }, SLOMissed, "recovery took"},
 	}
@@ -94,9 +94,9 @@ func copiesChanged() []change {
 		{"a copy is missing", func(f *files) { f.remove(us) }, Aborted, "shard 1 at us-east-1 was not copied"},
 		{"two copies are missing", func(f *files) { f.remove(us, ap) }, Aborted, "shard 1 at ap-south-1 was not copied"},
 		{"all copies are missing", func(f *files) { f.remove(everyNode...) }, Aborted, "no ledger was copied"},
-		{"a copy without shards", func(f *files) { f.replace(us, `"shards": [`, `"shards": [], "x": [`) }, "", "not a whole copy"},
-		{"a copy of another node in its place", func(f *files) { f.replace(us, `"node": "us-east-1"`, `"node": "eu-west-1"`) }, Aborted, "there twice"},
-		{"a copy of a node that is none", func(f *files) { f.replace(us, `"node": "us-east-1"`, `"node": "mars-1"`) }, Aborted, "no node of the cluster"},
+		{"a copy without shards", func(f *files) { f.replace(us, `"shards": [`, `"shards": [], "x": [`) }, "", "incomplete or corrupt ledger copy"},
+		{"a copy of another node in its place", func(f *files) { f.replace(us, `"node": "us-east-1"`, `"node": "eu-west-1"`) }, Aborted, "is a duplicate"},
+		{"a copy of a node that is none", func(f *files) { f.replace(us, `"node": "us-east-1"`, `"node": "mars-1"`) }, Aborted, "from an unknown node"},
 		{"a shard that nobody has", func(f *files) {
 			f.timeline(func(t *Timeline) { t.Cluster.Shards = append(t.Cluster.Shards, Voters{Shard: 2}) })
 		}, Aborted, "no replica of shard 2"},
@@ -123,7 +123,7 @@ func copiesChanged() []change {
 			f.must(err)
 			content[len(content)/2] ^= 1
 			f.must(os.WriteFile(parts[0], content, 0o600))
-		}, "", "not a whole copy"},
+		}, "", "incomplete or corrupt ledger copy"},
 	}
 }
 
@@ -147,7 +147,7 @@ func historyChanged() []change {
 				first = first && !was
 				return was
 			})
-		}, MoneyBroken, "a deposit nobody asked for"},
+		}, MoneyBroken, "a deposit that no client requested"},
 		{"the beginning is missing", func(f *files) { f.history(func(r []history.Record) []history.Record { return r[60:] }) }, MoneyBroken, "I5"},
 		{"the end is missing", func(f *files) { f.history(func(r []history.Record) []history.Record { return r[:100] }) }, MoneyBroken, "I5"},
 		{"a player is missing", func(f *files) {
@@ -201,7 +201,7 @@ func historyChanged() []change {
 				}
 				return all
 			})
-		}, NoSteadyState, "too rough"},
+		}, NoSteadyState, "the run is inconclusive"},
 	}
 }
 

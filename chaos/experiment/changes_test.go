@@ -45,9 +45,9 @@ func (f *files) must(err error) {
 func (f *files) timeline(change func(*Timeline)) {
 	f.t.Helper()
 	e := &evidence{}
-	f.must(folder(f.dir).readJSON(timelineFile, &e.timeline.Schema, &e.timeline))
+	f.must(runDir(f.dir).readJSON(timelineFile, &e.timeline.Schema, &e.timeline))
 	change(&e.timeline)
-	f.must(folder(f.dir).writeJSON(timelineFile, e.timeline))
+	f.must(runDir(f.dir).writeJSON(timelineFile, e.timeline))
 }
 
 // event changes the events of a kind; false drops one.
@@ -77,10 +77,10 @@ func (f *files) event(kind string, change func(*Event) bool) {
 // their number: a change is to be seen for what it is.
 func (f *files) history(change func([]history.Record) []history.Record) {
 	f.t.Helper()
-	records, err := folder(f.dir).history()
+	records, err := runDir(f.dir).history()
 	f.must(err)
 	records = change(records)
-	file, err := os.Create(folder(f.dir).path(historyFile))
+	file, err := os.Create(runDir(f.dir).path(historyFile))
 	f.must(err)
 	w := history.NewWriter(file)
 	for _, r := range records {
@@ -125,7 +125,7 @@ func (f *files) drop(fits func(history.Record) bool) {
 // scenario changes the text of the scenario.
 func (f *files) scenario(old, by string) {
 	f.t.Helper()
-	f.edit(folder(f.dir).path(scenarioFile), old, by)
+	f.edit(runDir(f.dir).path(scenarioFile), old, by)
 }
 
 func (f *files) copyOf(node string) string { return filepath.Join(f.dir, ledgerDir, node+".json") }

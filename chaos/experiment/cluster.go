@@ -8,29 +8,30 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// Cluster is what a run was made on: whose replicas a verdict needs.
+// Cluster describes the cluster of a run, so that the verdict knows which replicas to
+// expect.
 type Cluster struct {
-	// Own says that it was started for the run: nobody else used it.
+	// Own is true if the cluster was started for the run and had no other users.
 	Own    bool     `json:"own"`
 	Nodes  []string `json:"nodes"`
 	Shards []Voters `json:"shards"`
 }
 
-// Voters are the nodes that keep a shard.
+// Voters lists the nodes that replicate a shard.
 type Voters struct {
 	Shard uint32   `json:"shard"`
 	Nodes []string `json:"nodes"`
 }
 
-// describe asks the nodes who votes where, after the faults. Of several answers
-// that of a leader in the latest term counts.
+// describe asks the nodes for each shard's voters after the faults. It prefers the
+// response with the highest term and, within a term, the leader's.
 func (r *run) describe(ctx context.Context) *Cluster {
 	c := &Cluster{Own: r.own, Nodes: r.names()}
 	latest := map[uint32]*edgereelv1.ShardStatus{}
 	for _, name := range c.Nodes {
 		status, err := r.status(ctx, name)
 		if err != nil {
-			continue // the others tell as well
+			continue // other nodes report the same shards
 		}
 		for _, s := range status.GetShards() {
 			known := latest[s.GetShard()]
@@ -46,9 +47,9 @@ func (r *run) describe(ctx context.Context) *Cluster {
 	return c
 }
 
-// cluster is what the run was made on. Where its files do not say it, a cluster of
-// the run's own follows from the scenario's target, and the nodes of one that was
-// there from the copies; who voted there is not known.
+// cluster returns the cluster of the run. Older timelines do not record it. A spawned
+// cluster is then derived from the scenario's target. For an existing cluster, the
+// nodes come from the ledger copies and the voters are unknown.
 func (e *evidence) cluster() *Cluster {
 	if e.timeline.Cluster != nil {
 		return e.timeline.Cluster

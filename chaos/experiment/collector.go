@@ -13,19 +13,20 @@ import (
 	"github.com/edgereel/edgereel/chaos/scenario"
 )
 
-// collector takes traces and forgets them.
+// collector is a trace collector that discards what it receives.
 type collector struct {
 	url    string
 	server *http.Server
 	ended  chan error
-	// silent are the faults that keep it from answering; taken counts answers.
+	// silent counts the active collector_down faults. taken counts the accepted
+	// requests.
 	silent, taken atomic.Int32
 }
 
 func openCollector() (*collector, error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0") //nolint:noctx // binding a local address does not wait
 	if err != nil {
-		return nil, fmt.Errorf("open a collector of traces: %w", err)
+		return nil, fmt.Errorf("start the trace collector: %w", err)
 	}
 	c := &collector{url: "http://" + listener.Addr().String(), ended: make(chan error, 1)}
 	c.server = &http.Server{Handler: http.HandlerFunc(c.take), ReadHeaderTimeout: 5 * time.Second}
@@ -38,7 +39,7 @@ func (c *collector) take(_ http.ResponseWriter, r *http.Request) {
 		<-r.Context().Done()
 		return
 	}
-	_, _ = io.Copy(io.Discard, r.Body) // a node that left
+	_, _ = io.Copy(io.Discard, r.Body) // fails only if the node disconnects
 	c.taken.Add(1)
 }
 
@@ -48,15 +49,15 @@ func (c *collector) close() error {
 		err = errors.Join(err, ended)
 	}
 	if err != nil {
-		return fmt.Errorf("close the collector of traces: %w", err)
+		return fmt.Errorf("close the trace collector: %w", err)
 	}
 	return nil
 }
 
 var errNoTraces = errors.New("no node sends traces")
 
-// makeSilence lets the collector answer nobody.
-func makeSilence(in *spawned, _ context.Context, _ scenario.Injection, _ []string) (effect, error) {
+// injectCollectorDown makes the trace collector stop responding.
+func injectCollectorDown(in *spawned, _ context.Context, _ scenario.Injection, _ []string) (effect, error) {
 	if in.collector.taken.Load() == 0 {
 		return effect{}, errNoTraces
 	}

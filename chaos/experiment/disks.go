@@ -13,14 +13,14 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// makeLoseDisk takes the folders away: a node starts with an empty one.
-func makeLoseDisk(in *spawned, ctx context.Context, _ scenario.Injection, nodes []string) (effect, error) {
+// injectLoseDisk restarts the nodes with empty data directories.
+func injectLoseDisk(in *spawned, ctx context.Context, _ scenario.Injection, nodes []string) (effect, error) {
 	return in.replaceDisks(ctx, nodes, func(string, string) error { return nil })
 }
 
-// replaceDisks ends the nodes, takes their folders away, has put lay something
-// else in their place and starts them. Such a node must not serve; afterwards it
-// has its own disk back.
+// replaceDisks kills the nodes, moves their data directories aside, calls put to
+// create replacements and restarts the nodes. They must then refuse to serve. Healing
+// restores the original directories.
 func (in *spawned) replaceDisks(ctx context.Context, nodes []string, put func(node, dir string) error) (effect, error) {
 	if err := in.killAll(ctx, nodes); err != nil {
 		return effect{heal: in.restartAll(nodes)}, err
@@ -48,19 +48,20 @@ func (in *spawned) replaceDisks(ctx context.Context, nodes []string, put func(no
 			return made, err
 		}
 		if err := os.Rename(dir, dir+".away"); err != nil {
-			return made, fmt.Errorf("take the disk of %s away: %w", name, err)
+			return made, fmt.Errorf("move the data directory of %s aside: %w", name, err)
 		}
 		away[dir] = dir + ".away"
 		if err := put(name, dir); err != nil {
-			return made, fmt.Errorf("change the disk of %s: %w", name, err)
+			return made, fmt.Errorf("replace the data directory of %s: %w", name, err)
 		}
 	}
 	return made, in.startAll(nodes)(ctx)
 }
 
-// supervise waits until the nodes serve and starts again what ends meanwhile, as
-// any supervisor does. The others remember the start on the other disk, so that
-// the first one on its own may be taken for that of a copy; the next one is not.
+// supervise waits until the nodes are ready and, like a process supervisor, restarts
+// any that exit. The peers remember the start on the replacement disk, so they may
+// reject the first start on the original disk as a stale copy. They accept the next
+// one.
 func (in *spawned) supervise(ctx context.Context, nodes []string) error {
 	for _, name := range nodes {
 		for !in.cluster.Ready(ctx, name) {
@@ -73,7 +74,7 @@ func (in *spawned) supervise(ctx context.Context, nodes []string) error {
 					return err
 				}
 			}
-			if !wait.For(ctx, lookEvery) {
+			if !wait.For(ctx, pollInterval) {
 				return fmt.Errorf("%s does not serve with its own disk; the end of its log:\n%s", name, in.cluster.LastLines(name, 2))
 			}
 		}
@@ -81,11 +82,11 @@ func (in *spawned) supervise(ctx context.Context, nodes []string) error {
 	return nil
 }
 
-// makeFlipByte changes one byte in the middle of what is written of the largest
-// file of a node whose path contains the parameter. What the node makes of it, a
-// refusal to start or a part that it never reads, shows in the ledger. The byte
-// is put back before it starts again, unless it has been written over.
-func makeFlipByte(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
+// injectFlipByte corrupts one byte in the middle of the node's largest file whose path
+// contains the "file" parameter. The node may refuse to start or may never read the
+// byte; the ledger check shows whether it served corrupt data. Healing restores the
+// byte unless it has been overwritten.
+func injectFlipByte(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	if err := in.killAll(ctx, nodes); err != nil {
 		return effect{heal: in.restartAll(nodes)}, err
 	}
@@ -129,13 +130,13 @@ func largest(dir, part string) (path string, err error) {
 		return err
 	})
 	if err == nil && path == "" {
-		err = fmt.Errorf("no file of %q", part)
+		err = fmt.Errorf("no file matches %q", part)
 	}
 	return path, err
 }
 
-// flip changes a byte and says how to put it back. Files are made longer than
-// what is in them, so the end is where only zeros follow.
+// flip changes the middle byte of a file's data and returns a function that restores
+// it. Files are preallocated, so trailing zeros do not count as data.
 func flip(path string) (back func() error, err error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -161,8 +162,8 @@ func writeByte(path string, at int, b byte) error {
 	return errors.Join(err, file.Close())
 }
 
-// keepDisks copies the folders of running nodes as they are at one moment: the
-// process stands still meanwhile, as a machine does for its snapshot.
+// keepDisks copies the data directories of running nodes. Each process is suspended
+// during its copy, so the result resembles a VM snapshot.
 func (in *spawned) keepDisks(nodes []string) error {
 	for _, name := range nodes {
 		dir, err := in.cluster.Dir(name)
@@ -175,7 +176,7 @@ func (in *spawned) keepDisks(nodes []string) error {
 		}
 		kept := in.keptDisk(name)
 		if err := os.RemoveAll(kept); err != nil {
-			return fmt.Errorf("make room for a copy of %s: %w", name, err)
+			return fmt.Errorf("remove the previous disk copy of %s: %w", name, err)
 		}
 		p.Pause()
 		err = os.CopyFS(kept, os.DirFS(dir))
@@ -189,9 +190,9 @@ func (in *spawned) keepDisks(nodes []string) error {
 
 func (in *spawned) keptDisk(node string) string { return filepath.Join(in.scratch, "earlier", node) }
 
-// makeOldDisk puts the copies in the place of the disks. With them a node has
-// forgotten what it promised since, so it must not serve; afterwards it has its
-// own disk back.
-func makeOldDisk(in *spawned, ctx context.Context, _ scenario.Injection, nodes []string) (effect, error) {
+// injectOldDisk restarts the nodes on the copies that keepDisks made. Such a node has
+// lost writes that it acknowledged, so it must refuse to serve. Healing restores the
+// original directories.
+func injectOldDisk(in *spawned, ctx context.Context, _ scenario.Injection, nodes []string) (effect, error) {
 	return in.replaceDisks(ctx, nodes, func(name, dir string) error { return os.Rename(in.keptDisk(name), dir) })
 }

@@ -17,26 +17,26 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// existing makes faults on a cluster that somebody else runs.
+// existing is the stage for a cluster that the runner did not start.
 type existing struct {
 	Existing
 	cluster  string
 	builds   []string
 	progress func(string)
 
-	// turn is held from begin to close.
+	// These fields keep the cluster lock from begin until close.
 	ask  *client.Client
 	stop context.CancelFunc
 	work sync.WaitGroup
 }
 
-// begin keeps other experiments away.
+// begin acquires the lock that excludes other experiments on the cluster.
 func (in *existing) begin(ctx context.Context) error {
 	var err error
 	if in.ask, err = client.New(ctx, client.Config{Nodes: in.Nodes, CA: in.Roots}); err != nil {
 		return fmt.Errorf("reach the cluster: %w", err)
 	}
-	t, err := newTurn(ctx, in.ask, in.Token, in.Nodes[0].Region)
+	t, err := newClusterLock(ctx, in.ask, in.Token, in.Nodes[0].Region)
 	if err == nil {
 		err = t.await(ctx, in.progress)
 	}
@@ -64,10 +64,11 @@ func (in *existing) caller() hooks.Caller {
 	return hooks.Caller{Token: in.Token, HTTP: http.DefaultClient}
 }
 
-// within says that the node itself makes a fault.
-func within(f *scenario.Fault) bool { return slices.Contains(f.Needs, scenario.NeedFaults) }
+// injectedByNode reports whether f is injected through the node's fault API.
+func injectedByNode(f *scenario.Fault) bool { return slices.Contains(f.Needs, scenario.NeedFaults) }
 
-// plan says what every fault would do now, and fails for one that cannot be made.
+// plan returns the actions that each fault would take in the cluster's current state.
+// It fails if a fault cannot be injected.
 func (in *existing) plan(ctx context.Context, r *run) ([]Planned, error) {
 	var plan []Planned
 	members := r.members()
@@ -77,7 +78,7 @@ func (in *existing) plan(ctx context.Context, r *run) ([]Planned, error) {
 			return fmt.Errorf("%s:%d: fault %s: %w", r.cfg.Scenario.Name, i.Line, i.Fault.Name, err)
 		}
 		if !slices.Contains(i.Fault.Levels, scenario.Live) {
-			return nil, refuse(errors.New("it is only for clusters of its own; see `edgereel-chaos run`"))
+			return nil, refuse(errors.New("not supported on an existing cluster; use `edgereel-chaos run`"))
 		}
 		for _, m := range i.Whom.Choose(members) {
 			does, err := in.describe(ctx, i, m.Node)
@@ -94,9 +95,9 @@ func (in *existing) plan(ctx context.Context, r *run) ([]Planned, error) {
 	return plan, nil
 }
 
-// describe gives the lines or calls of a fault of one node.
+// describe returns the shell commands or HTTP calls for a fault on one node.
 func (in *existing) describe(ctx context.Context, i scenario.Injection, node string) ([]string, error) {
-	if !within(i.Fault) {
+	if !injectedByNode(i.Fault) {
 		step, err := in.Adapter.Step(ctx, node, i.Fault.Name)
 		if err != nil {
 			return nil, err
@@ -118,8 +119,8 @@ func (in *existing) describe(ctx context.Context, i scenario.Injection, node str
 
 func (in *existing) prepare(context.Context, scenario.Injection, []string) error { return nil }
 
-// make makes a fault at every node, each guarded by a process of its own or by
-// the node's lease.
+// make injects a fault into the nodes. If the runner dies, a guard process or the
+// node's own lease heals it.
 func (in *existing) make(ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	var heals []func(context.Context) error
 	made := effect{heal: func(ctx context.Context) error {
@@ -143,9 +144,9 @@ func (in *existing) make(ctx context.Context, i scenario.Injection, nodes []stri
 	return made, nil
 }
 
-// one makes a fault at one node.
+// one injects a fault into one node.
 func (in *existing) one(ctx context.Context, i scenario.Injection, node string) (heal func(context.Context) error, err error) {
-	if !within(i.Fault) {
+	if !injectedByNode(i.Fault) {
 		step, err := in.Adapter.Step(ctx, node, i.Fault.Name)
 		if err != nil {
 			return nil, err
@@ -159,7 +160,7 @@ func (in *existing) one(ctx context.Context, i scenario.Injection, node string) 
 	if !i.Fault.Downs {
 		return in.caller().Hold(ctx, []string{in.Admins[node]}, f)
 	}
-	// The node ends by it, and somebody has to start it again.
+	// This fault makes the node exit, so a guard has to restart it.
 	step, err := in.Adapter.Step(ctx, node, outside.Kill)
 	if err != nil {
 		return nil, err
@@ -171,10 +172,10 @@ func (in *existing) one(ctx context.Context, i scenario.Injection, node string) 
 	return heal, in.caller().Put(ctx, in.Admins[node], f)
 }
 
-// backLimit is how long a healed node may take to answer.
+// backLimit is how long a healed node may take to respond.
 const backLimit = 15 * time.Second
 
-// ended names the nodes that do not answer although everything is healed.
+// ended returns the nodes that still do not respond, each with its error.
 func (in *existing) ended() map[string]string {
 	ctx, cancel := context.WithTimeout(context.Background(), backLimit)
 	defer cancel()
@@ -185,12 +186,12 @@ func (in *existing) ended() map[string]string {
 			continue
 		}
 		for {
-			if _, err = node.Status(ctx); err == nil || !wait.For(ctx, lookEvery) {
+			if _, err = node.Status(ctx); err == nil || !wait.For(ctx, pollInterval) {
 				break
 			}
 		}
 		if err != nil {
-			silent[n.Name] = fmt.Sprintf("does not answer: %v", err)
+			silent[n.Name] = fmt.Sprintf("does not respond: %v", err)
 		}
 	}
 	return silent

@@ -8,9 +8,9 @@ import (
 	"github.com/edgereel/edgereel/chaos/scenario"
 )
 
-// makeExpiry gives the nodes certificates that run out soon, while they serve.
-// Then nobody may speak to them, whatever connections there were.
-func makeExpiry(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
+// injectExpiry restarts the nodes with certificates that soon expire. After that, no
+// peer may communicate with them, even over existing connections.
+func injectExpiry(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	left, err := time.ParseDuration(i.With["left"])
 	if err != nil {
 		return effect{}, err

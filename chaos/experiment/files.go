@@ -13,7 +13,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/verify"
 )
 
-// Names in the folder of a run.
+// File names in the directory of a run.
 const (
 	scenarioFile    = "scenario.yaml"
 	environmentFile = "environment.json"
@@ -25,10 +25,10 @@ const (
 	junitFile       = "junit.xml"
 )
 
-// Schema numbers the form of timeline.json, environment.json and result.json.
+// Schema is the format version of timeline.json, environment.json and result.json.
 const Schema = 1
 
-// Environment is what a run was made with.
+// Environment records the seed, build and machine of a run.
 type Environment struct {
 	Schema int    `json:"schema"`
 	Seed   uint64 `json:"seed"`
@@ -36,37 +36,37 @@ type Environment struct {
 	Go     string `json:"go"`
 	OS     string `json:"os"`
 	CPUs   int    `json:"cpus"`
-	// Replay is the command that makes the same run again.
+	// Replay is the command that repeats the run.
 	Replay string `json:"replay"`
 }
 
-// Timeline is what happened when.
+// Timeline is the chronological record of a run's events.
 type Timeline struct {
 	Schema  int     `json:"schema"`
 	BeganNS int64   `json:"began_ns"`
 	EndedNS int64   `json:"ended_ns"`
 	Events  []Event `json:"events"`
-	// Records is how many lines the history has, Cluster what the run was made on.
-	// The first builds wrote neither.
+	// Records is the number of lines in the history, and Cluster describes the
+	// cluster. Early builds wrote neither.
 	Records int      `json:"records,omitempty"`
 	Cluster *Cluster `json:"cluster,omitempty"`
-	// BusyPercent is the part of the time during which something on this machine waited
-	// for a processor, where the system tells.
+	// BusyPercent is the share of the run during which some task on this machine
+	// waited for a CPU. It is 0 if the operating system does not report it.
 	BusyPercent float64 `json:"busy_percent,omitempty"`
 }
 
 // Kinds of events.
 const (
 	EventSteady     = "steady"      // the steady state holds, before or after the faults
-	EventNoSteady   = "no_steady"   // it does not
+	EventNoSteady   = "no_steady"   // the steady state was not reached in time
 	EventInject     = "inject"      // a fault began
-	EventHeal       = "heal"        // it was healed
-	EventTrouble    = "trouble"     // it could not be made or healed
-	EventRefused    = "refused"     // a node refused to serve, as it has to
-	EventNotRefused = "not_refused" // a node served what it had to refuse
-	EventLeader     = "leader"      // a shard has another leader
+	EventHeal       = "heal"        // a fault was healed
+	EventTrouble    = "trouble"     // a fault could not be injected or healed
+	EventRefused    = "refused"     // a node correctly refused to serve
+	EventNotRefused = "not_refused" // a node served although it should have refused
+	EventLeader     = "leader"      // a shard's leader changed
 	EventReturned   = "returned"    // a healed node serves again
-	EventTurnedAway = "turned_away" // a healed node does not, though it has its own disk
+	EventTurnedAway = "turned_away" // a healed node does not serve although its disk is intact
 	EventAbort      = "abort"       // the run was ended early
 )
 
@@ -81,18 +81,19 @@ type Event struct {
 	Shard uint32   `json:"shard,omitempty"`
 	Term  uint64   `json:"term,omitempty"`
 	Text  string   `json:"text,omitempty"`
-	// Packets is how many a fault of links met until it was healed.
+	// Packets is the number of packets that a link fault affected.
 	Packets uint64 `json:"packets,omitempty"`
-	// Leaderless is how long, until then, no node had said that it leads the shard.
+	// LeaderlessNS is how long no node had reported itself as the shard's leader
+	// before this event.
 	LeaderlessNS int64 `json:"leaderless_ns,omitempty"`
 }
 
-// folder is the folder of a run.
-type folder string
+// runDir is the results directory of a run.
+type runDir string
 
-func (f folder) path(name string) string { return filepath.Join(string(f), name) }
+func (f runDir) path(name string) string { return filepath.Join(string(f), name) }
 
-func (f folder) writeJSON(name string, v any) error {
+func (f runDir) writeJSON(name string, v any) error {
 	b, err := json.MarshalIndent(v, "", "  ")
 	if err == nil {
 		err = os.WriteFile(f.path(name), append(b, '\n'), 0o600)
@@ -103,7 +104,7 @@ func (f folder) writeJSON(name string, v any) error {
 	return nil
 }
 
-func (f folder) readJSON(name string, schema *int, v any) error {
+func (f runDir) readJSON(name string, schema *int, v any) error {
 	b, err := os.ReadFile(f.path(name))
 	if err == nil {
 		err = json.Unmarshal(b, v)
@@ -117,7 +118,7 @@ func (f folder) readJSON(name string, schema *int, v any) error {
 	return nil
 }
 
-// evidence is all a verdict is drawn from.
+// evidence holds all inputs of a verdict.
 type evidence struct {
 	scenario    *scenario.Scenario
 	environment Environment
@@ -126,8 +127,8 @@ type evidence struct {
 	copies      []verify.Node
 }
 
-// read takes in the files of a run.
-func (f folder) read() (*evidence, error) {
+// read loads the files of a run.
+func (f runDir) read() (*evidence, error) {
 	e := &evidence{}
 	var err error
 	if e.scenario, err = scenario.ReadPlayed(f.path(scenarioFile)); err != nil {
@@ -148,7 +149,7 @@ func (f folder) read() (*evidence, error) {
 	return e, nil
 }
 
-func (f folder) history() ([]history.Record, error) {
+func (f runDir) history() ([]history.Record, error) {
 	file, err := os.Open(f.path(historyFile))
 	if err != nil {
 		return nil, fmt.Errorf("read the history: %w", err)
@@ -161,8 +162,8 @@ func (f folder) history() ([]history.Record, error) {
 	return inOrder(records), nil
 }
 
-// inOrder sorts records by their return: one of several goroutines writes first, so
-// the order of lines says nothing. Records are large, and are moved once.
+// inOrder sorts records by return time, since concurrent writers leave the lines in no
+// particular order. It sorts pointers so that each large record is copied once.
 func inOrder(records []history.Record) []history.Record {
 	order := make([]*history.Record, len(records))
 	for i := range records {
@@ -176,7 +177,7 @@ func inOrder(records []history.Record) []history.Record {
 	return sorted
 }
 
-// Played gives the scenario of a run.
+// Played returns the scenario of the run in dir.
 func Played(dir string) (*scenario.Scenario, error) {
-	return scenario.ReadPlayed(folder(dir).path(scenarioFile))
+	return scenario.ReadPlayed(runDir(dir).path(scenarioFile))
 }

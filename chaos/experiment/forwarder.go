@@ -8,9 +8,9 @@ import (
 	"github.com/edgereel/edgereel/chaos/scenario"
 )
 
-// makeDeadForwarder breaks the forwarders in front of nodes. A closed port cannot count
+// injectDeadForwarder breaks the forwarders in front of nodes. A closed port cannot count
 // packets, so a status call before the repair shows that the fault was real.
-func makeDeadForwarder(in *spawned, _ context.Context, i scenario.Injection, nodes []string) (effect, error) {
+func injectDeadForwarder(in *spawned, _ context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	heal := func(ctx context.Context) error {
 		var errs []error
 		for _, name := range nodes {

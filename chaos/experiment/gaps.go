@@ -9,53 +9,54 @@ import (
 	"github.com/edgereel/edgereel/chaos/history"
 )
 
-// Gap is what a fault, and the return of what it hit, cost one shard. A gap of players
-// is the longest time between two acknowledgements of one of them, from their history.
+// Gap measures how a fault and its healing affected one shard. A gap is the longest
+// time between two consecutive acknowledgements to one player.
 type Gap struct {
 	Shard uint32 `json:"shard"`
-	// Led says that the fault hit the shard's leader.
+	// Led is true if the fault affected the shard's leader.
 	Led bool `json:"led"`
-	// FaultMS is the gap from the fault until each player was answered again, and
-	// whatever comes after it until the fault is healed; ReturnMS the one from then
-	// until the next fault.
+	// FaultMS is the longest gap from the injection until the fault was healed, or
+	// until each player got a response if that was later. ReturnMS is the longest gap
+	// from then until the next fault.
 	FaultMS  float64 `json:"fault_ms"`
 	ReturnMS float64 `json:"return_ms"`
-	// LeaderlessMS is the longest time until the next fault during which no node said
-	// that it leads the shard.
+	// LeaderlessMS is the longest time before the next fault during which no node
+	// reported itself as the shard's leader.
 	LeaderlessMS float64 `json:"leaderless_ms"`
 }
 
 // Gaps is the summary of the gaps of a run. Each fault has one gap for each shard.
 type Gaps struct {
-	// Fault is over the shards whose leader was hit, or over all where no leader was hit.
+	// Fault covers the shards whose leader was affected, or all shards if no leader
+	// was.
 	Fault Spread `json:"fault"`
-	// Return is over all shards, after each fault was healed.
+	// Return covers all shards, after each fault was healed.
 	Return Spread `json:"return"`
-	// Noticed counts the returns at which a player waited for more than a tenth of a
-	// second longer than usual.
+	// Noticed counts the healed faults after which a player waited over 100 ms longer
+	// than usual.
 	Noticed int `json:"noticed"`
 	// Usual is the time between two acknowledgements of a player before the first fault.
 	Usual Spread `json:"usual"`
-	// Leaderless is how long no node said that it leads, over the same shards as Fault.
+	// Leaderless is the time without a leader, for the same shards as Fault.
 	Leaderless Spread `json:"leaderless"`
 }
 
-// noticeable is how much longer than usual a player has to wait to feel it.
+// noticeable is the extra delay that a player is assumed to notice.
 const noticeable = 100 * time.Millisecond
 
-// answer is one acknowledgement of a player.
-type answer struct{ call, ret int64 }
+// ack holds the call and return times of an acknowledged operation.
+type ack struct{ call, ret int64 }
 
-// seat is one player's story in a shard.
-type seat struct {
-	shard   uint32
-	answers []answer
+// playerAcks holds one player's acknowledged operations.
+type playerAcks struct {
+	shard uint32
+	acks  []ack
 }
 
-// seats gives the acknowledgements of each player, in order. records are in order of
-// their return.
-func seats(records []history.Record) []seat {
-	byWallet := map[string]*seat{}
+// acksByPlayer groups the acknowledged writes by player. records must be sorted by
+// return time.
+func acksByPlayer(records []history.Record) []playerAcks {
+	byWallet := map[string]*playerAcks{}
 	for i := range records {
 		r := &records[i]
 		if !r.Mutating() || r.Effect != history.Applied || r.Shard == 0 {
@@ -63,30 +64,31 @@ func seats(records []history.Record) []seat {
 		}
 		s := byWallet[r.Wallet]
 		if s == nil {
-			s = &seat{shard: r.Shard}
+			s = &playerAcks{shard: r.Shard}
 			byWallet[r.Wallet] = s
 		}
-		s.answers = append(s.answers, answer{r.CallNS, r.ReturnNS})
+		s.acks = append(s.acks, ack{r.CallNS, r.ReturnNS})
 	}
-	all := make([]seat, 0, len(byWallet))
+	all := make([]playerAcks, 0, len(byWallet))
 	for _, s := range byWallet {
 		all = append(all, *s)
 	}
 	return all
 }
 
-// gap is the longest one of the player at a fault, and at the return: from is when the
-// fault came, back when it was healed, until when the next came.
-func (s *seat) gap(from, back, until int64) (atFault, atReturn time.Duration) {
-	again := false // whether something was answered that was asked for after the fault
-	first := sort.Search(len(s.answers), func(i int) bool { return s.answers[i].ret >= from })
-	for i := max(first, 1); i < len(s.answers); i++ {
-		before, now := s.answers[i-1], s.answers[i]
+// gap returns the player's longest gap caused by a fault, and by its healing. from is
+// the time of the injection, back that of the healing, and until that of the next
+// fault.
+func (s *playerAcks) gap(from, back, until int64) (atFault, atReturn time.Duration) {
+	again := false // whether a request sent after the injection has been acknowledged
+	first := sort.Search(len(s.acks), func(i int) bool { return s.acks[i].ret >= from })
+	for i := max(first, 1); i < len(s.acks); i++ {
+		before, now := s.acks[i-1], s.acks[i]
 		if before.ret >= until || again && now.ret >= until {
-			break // the next fault's
+			break // this gap belongs to the next fault
 		}
 		waited := time.Duration(now.ret - before.ret)
-		if !again || now.ret <= back || before.ret < back-int64(noticeable) { // it began without the return
+		if !again || now.ret <= back || before.ret < back-int64(noticeable) { // the healing did not cause this gap
 			atFault = max(atFault, waited)
 		} else {
 			atReturn = max(atReturn, waited)
@@ -96,23 +98,23 @@ func (s *seat) gap(from, back, until int64) (atFault, atReturn time.Duration) {
 	return atFault, atReturn
 }
 
-// pace is how long players wait from one acknowledgement to the next between two
-// moments.
-func pace(all []seat, from, until int64) Spread {
+// pace returns the distribution of the time between a player's acknowledgements within
+// an interval.
+func pace(all []playerAcks, from, until int64) Spread {
 	var waits []float64
 	for _, s := range all {
-		for i := 1; i < len(s.answers); i++ {
-			if s.answers[i-1].ret >= from && s.answers[i].ret < until {
-				waits = append(waits, milliseconds(time.Duration(s.answers[i].ret-s.answers[i-1].ret)))
+		for i := 1; i < len(s.acks); i++ {
+			if s.acks[i-1].ret >= from && s.acks[i].ret < until {
+				waits = append(waits, milliseconds(time.Duration(s.acks[i].ret-s.acks[i-1].ret)))
 			}
 		}
 	}
 	return spread(waits)
 }
 
-// gaps measures every fault that lasts, shard by shard, and sums them up.
+// gaps measures the gaps of every fault per shard and summarizes them.
 func (r *Result) gaps() {
-	players := seats(r.Records)
+	players := acksByPlayer(r.Records)
 	steady := r.Timeline.BeganNS
 	leaders := map[uint32]string{}
 	var outage int
@@ -154,8 +156,8 @@ func (r *Result) gaps() {
 	r.Gaps.Fault, r.Gaps.Return, r.Gaps.Leaderless = spread(faults), spread(returns), spread(leaderless)
 }
 
-// gaps measures what players of each shard waited until the next fault.
-func (o *Outage) gaps(players []seat, fault Event, until int64, leaders map[uint32]string) {
+// gaps measures each shard's gaps between this fault and the next.
+func (o *Outage) gaps(players []playerAcks, fault Event, until int64, leaders map[uint32]string) {
 	back := fault.AtNS + int64(o.Seconds*float64(time.Second))
 	byShard := map[uint32]*Gap{}
 	for _, p := range players {
@@ -174,7 +176,7 @@ func (o *Outage) gaps(players []seat, fault Event, until int64, leaders map[uint
 	slices.SortFunc(o.Shards, func(a, b Gap) int { return int(a.Shard) - int(b.Shard) })
 }
 
-// leaderless takes from the events since a fault how long shards had no leader.
+// leaderless sets each shard's LeaderlessMS from the events since the fault.
 func (o *Outage) leaderless(since []Event, until int64) {
 	for _, e := range since {
 		if e.AtNS-e.LeaderlessNS >= until {
@@ -188,11 +190,12 @@ func (o *Outage) leaderless(since []Event, until int64) {
 	}
 }
 
-// leaderlessTooLong names the times that a shard had no leader for longer than limit.
+// leaderlessTooLong describes each period in which a shard had no leader for longer
+// than limit.
 func (t *Timeline) leaderlessTooLong(limit time.Duration) (told []string) {
 	for _, e := range t.Events {
 		if without := time.Duration(e.LeaderlessNS); limit > 0 && without > limit {
-			told = append(told, fmt.Sprintf("shard %d had no leader for %d ms until %.1f s, %s are allowed",
+			told = append(told, fmt.Sprintf("shard %d had no leader for %d ms until %.1f s; the limit is %s",
 				e.Shard, without.Milliseconds(), time.Duration(e.AtNS-t.BeganNS).Seconds(), limit))
 		}
 	}

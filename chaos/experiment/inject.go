@@ -15,12 +15,12 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// ErrNotHere means that this level cannot make a fault.
-var ErrNotHere = errors.New("cannot be made on processes")
+// ErrNotHere means that the process runner does not support a fault.
+var ErrNotHere = errors.New("cannot be injected into processes")
 
-// effect is a fault that was made. heal undoes it; watch, where there is one,
-// is asked every moment while it lasts and says what must not be. packets counts
-// those that a fault of links has met. says is what was drawn, for the timeline.
+// effect is an injected fault. heal undoes it. watch, if not nil, is polled during the
+// fault and returns a description of any violation. packets returns how many packets a
+// link fault has affected. says holds details for the timeline.
 type effect struct {
 	says    string
 	heal    func(ctx context.Context) error
@@ -28,8 +28,8 @@ type effect struct {
 	packets func() uint64
 }
 
-// untilHealed runs work beside the fault. The heal that it returns ends work's context and
-// waits for its result.
+// untilHealed runs work in a goroutine. The returned heal function cancels work's
+// context and waits for its result.
 func untilHealed(ctx context.Context, work func(context.Context) error) (heal func(context.Context) error) {
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	done := make(chan error, 1)
@@ -40,35 +40,35 @@ func untilHealed(ctx context.Context, work func(context.Context) error) (heal fu
 	}
 }
 
-// maker makes one sort of fault on the chosen nodes. Once it has ended a node it gives a
-// heal, also with an error.
-type maker func(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error)
+// injector injects one kind of fault into the given nodes. If it has terminated a
+// node, it returns a heal function even together with an error.
+type injector func(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error)
 
-// makers lists the faults that processes can have.
-func makers() map[string]maker {
-	m := map[string]maker{
-		"kill": makeKill, "pause_kill": makePauseKill, "crash_loop": makeCrashLoop, "pause": makePause, "starve": makeStarve, "collector_down": makeSilence, "stop": makeStop, "upgrade": makeStop,
-		"overload": makeOverload, "lose_disk": makeLoseDisk, "flip_byte": makeFlipByte, "old_disk": makeOldDisk,
-		"certificate_expiry": makeExpiry, "double_submit": makeDouble, "module_swap": makeSwap,
-		"join_twice": makeJoinTwice, "replaced_node": makeReplacedNode, "key_service_down": makeKeyServiceDown,
-		"module_trap": makeBadGame, "module_runaway": makeBadGame,
+// injectors returns the implementation of each fault, by name.
+func injectors() map[string]injector {
+	m := map[string]injector{
+		"kill": injectKill, "pause_kill": injectPauseKill, "crash_loop": injectCrashLoop, "pause": injectPause, "starve": injectStarve, "collector_down": injectCollectorDown, "stop": injectStop, "upgrade": injectStop,
+		"overload": injectOverload, "lose_disk": injectLoseDisk, "flip_byte": injectFlipByte, "old_disk": injectOldDisk,
+		"certificate_expiry": injectExpiry, "double_submit": injectDouble, "module_swap": injectSwap,
+		"join_twice": injectJoinTwice, "replaced_node": injectReplacedNode, "key_service_down": injectKeyServiceDown,
+		"module_trap": injectBadGame, "module_runaway": injectBadGame,
 	}
 	for name := range linkRules() {
-		m[name] = makeLink
+		m[name] = injectLink
 	}
-	m["flap"] = makeFlap
-	m["dead_forwarder"] = makeDeadForwarder
+	m["flap"] = injectFlap
+	m["dead_forwarder"] = injectDeadForwarder
 	for _, name := range []string{faults.ClockJump, faults.ClockDrift, faults.DiskSlow, faults.DiskShort, faults.Snapshot, faults.MoveLeader} {
-		m[name] = makeHooked
+		m[name] = injectHooked
 	}
 	for _, name := range []string{faults.DiskHang, faults.DiskFull, faults.FsyncError, faults.LoseUnsynced, faults.TornWrite} {
-		m[name] = makeFatal
+		m[name] = injectFatal
 	}
 	return m
 }
 
 func (in *spawned) make(ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
-	return makers()[i.Fault.Name](in, ctx, i, nodes)
+	return injectors()[i.Fault.Name](in, ctx, i, nodes)
 }
 
 func (in *spawned) prepare(ctx context.Context, i scenario.Injection, nodes []string) error {
@@ -78,14 +78,13 @@ func (in *spawned) prepare(ctx context.Context, i scenario.Injection, nodes []st
 	return in.keepDisks(nodes)
 }
 
-// Check says which faults of a scenario cannot be made on processes; nothing is
-// started then.
+// Check returns an error for each fault in s that the process runner does not support.
 func Check(s *scenario.Scenario) error {
 	var errs []error
-	known := makers()
+	known := injectors()
 	for _, i := range s.Plan() {
 		if known[i.Fault.Name] == nil {
-			why := "the simulation may have it"
+			why := "a simulation may support it"
 			if len(i.Fault.Needs) > 0 {
 				why = fmt.Sprintf("it needs %s", i.Fault.Needs[0])
 			}
@@ -95,13 +94,12 @@ func Check(s *scenario.Scenario) error {
 	return errors.Join(errs...)
 }
 
-// NeedsFaults says that a scenario has faults that only builds with the tag
-// faults take.
+// NeedsFaults reports whether s requires nodes built with -tags faults.
 func NeedsFaults(s *scenario.Scenario) bool {
 	return slices.ContainsFunc(s.Plan(), func(i scenario.Injection) bool { return slices.Contains(i.Fault.Needs, scenario.NeedFaults) })
 }
 
-func makeKill(in *spawned, ctx context.Context, _ scenario.Injection, nodes []string) (effect, error) {
+func injectKill(in *spawned, ctx context.Context, _ scenario.Injection, nodes []string) (effect, error) {
 	if err := in.killAll(ctx, nodes); err != nil {
 		return effect{heal: in.restartAll(nodes)}, err
 	}
@@ -112,7 +110,7 @@ func (in *spawned) killAll(ctx context.Context, nodes []string) error {
 	return in.endAll(ctx, nodes, (*processes.Process).Kill)
 }
 
-// endAll sends one node after the other a signal, and waits until it has ended.
+// endAll signals each node in turn and waits for it to exit.
 func (in *spawned) endAll(ctx context.Context, nodes []string, signal func(*processes.Process)) error {
 	for _, name := range nodes {
 		p, err := in.cluster.Node(name)
@@ -150,14 +148,15 @@ func (in *spawned) startAll(nodes []string) func(context.Context) error {
 	}
 }
 
-// restartAll is the heal of a fault that failed while it ended nodes: some may run still.
+// restartAll heals a fault that failed while terminating nodes, so that some may still
+// be running.
 func (in *spawned) restartAll(nodes []string) func(context.Context) error {
 	return func(ctx context.Context) error { return errors.Join(in.killAll(ctx, nodes), in.startAll(nodes)(ctx)) }
 }
 
-// makeStop ends the nodes as planned. The other build of an upgrade is the
-// same program unless the run was given another one.
-func makeStop(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
+// injectStop shuts the nodes down gracefully. For an upgrade, they restart with
+// Config.OtherBuild if it is set.
+func injectStop(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	if err := in.endAll(ctx, nodes, (*processes.Process).Stop); err != nil {
 		return effect{heal: in.restartAll(nodes)}, err
 	}
@@ -167,20 +166,21 @@ func makeStop(in *spawned, ctx context.Context, i scenario.Injection, nodes []st
 	return effect{heal: in.startAll(nodes)}, nil
 }
 
-func makePause(in *spawned, _ context.Context, _ scenario.Injection, nodes []string) (effect, error) {
+func injectPause(in *spawned, _ context.Context, _ scenario.Injection, nodes []string) (effect, error) {
 	resume := func(context.Context) error { return in.signalAll(nodes, (*processes.Process).Resume) }
 	return effect{heal: resume}, in.signalAll(nodes, (*processes.Process).Pause)
 }
 
-// makeCrashLoop kills the nodes as often as asked for; in between they start.
-func makeCrashLoop(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
+// injectCrashLoop kills and restarts the nodes at a fixed interval.
+func injectCrashLoop(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	every, err := time.ParseDuration(i.With["every"])
 	if err != nil {
 		return effect{}, err
 	}
 	return effect{heal: untilHealed(ctx, func(loop context.Context) error {
 		for {
-			// The heal does not cut a kill short: a node starts only once its process has ended.
+			// Healing must not interrupt a kill, because a node can restart only after
+			// it has exited.
 			limited, cancel := context.WithTimeout(context.WithoutCancel(loop), faultLimit)
 			err := in.killAll(limited, nodes)
 			cancel()
@@ -194,7 +194,8 @@ func makeCrashLoop(in *spawned, ctx context.Context, i scenario.Injection, nodes
 	})}, nil
 }
 
-// linkRules are the faults of links, made from their parameters.
+// linkRules maps each link fault to a function that builds its rule from the
+// parameters.
 func linkRules() map[string]func(with map[string]string) links.Rule {
 	share := func(with map[string]string) float64 {
 		f, _ := strconv.ParseFloat(with["percent"], 64)
@@ -221,41 +222,41 @@ func linkRules() map[string]func(with map[string]string) links.Rule {
 	}
 }
 
-// makeLink sets a rule on the ways of the chosen nodes.
-func makeLink(in *spawned, _ context.Context, i scenario.Injection, nodes []string) (effect, error) {
+// injectLink applies a rule to the links of the given nodes.
+func injectLink(in *spawned, _ context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	rule := linkRules()[i.Fault.Name](i.With)
 	pairs := in.pairs(i, nodes)
-	before := in.ways.changed(pairs)
-	id := in.ways.set(rule, pairs)
-	return effect{packets: func() uint64 { return in.ways.changed(pairs) - before }, heal: func(context.Context) error {
-		in.ways.unset(id)
+	before := in.linkFaults.changed(pairs)
+	id := in.linkFaults.set(rule, pairs)
+	return effect{packets: func() uint64 { return in.linkFaults.changed(pairs) - before }, heal: func(context.Context) error {
+		in.linkFaults.unset(id)
 		return nil
 	}}, nil
 }
 
-// makeFlap cuts and heals in turn.
-func makeFlap(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
+// injectFlap alternately cuts and restores the nodes' links.
+func injectFlap(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	every, err := time.ParseDuration(i.With["every"])
 	if err != nil {
 		return effect{}, err
 	}
 	pairs := in.pairs(i, nodes)
-	before := in.ways.changed(pairs)
+	before := in.linkFaults.changed(pairs)
 	heal := untilHealed(ctx, func(loop context.Context) error {
 		for {
-			id := in.ways.set(links.Rule{Cut: true}, pairs)
+			id := in.linkFaults.set(links.Rule{Cut: true}, pairs)
 			again := wait.For(loop, every)
-			in.ways.unset(id)
+			in.linkFaults.unset(id)
 			if !again || !wait.For(loop, every) {
 				return nil
 			}
 		}
 	})
-	return effect{packets: func() uint64 { return in.ways.changed(pairs) - before }, heal: heal}, nil
+	return effect{packets: func() uint64 { return in.linkFaults.changed(pairs) - before }, heal: heal}, nil
 }
 
-// pairs are the one-way ways a fault of links is on: between the nodes and
-// their peers, or everybody.
+// pairs returns the directed links that a fault affects: those between the nodes and
+// the selected peers, by default all other nodes.
 func (in *spawned) pairs(i scenario.Injection, nodes []string) [][2]string {
 	chosen := map[string]bool{}
 	for _, n := range nodes {
@@ -263,7 +264,7 @@ func (in *spawned) pairs(i scenario.Injection, nodes []string) [][2]string {
 	}
 	var peers []string
 	if i.Fault.Name == "block_udp" {
-		peers = nil // nodes hear each other
+		peers = nil // traffic between nodes is unaffected
 	} else if i.Peer.IsZero() {
 		peers = in.cluster.Names()
 	} else {

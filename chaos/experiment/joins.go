@@ -16,23 +16,23 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// joinLimit is enough for the others to notice that a node has ended.
+// joinLimit is long enough for the cluster to notice that a node has exited.
 const joinLimit = 30 * time.Second
 
-// successor is an empty host that has joined in the place of a node.
+// successor is an empty host that joins the cluster in place of a node.
 type successor struct {
 	in *spawned
-	// host is the node as it is configured, in the folder that it has.
+	// host holds the configuration and directory of the node being replaced.
 	host  keystore.Host
 	token string
 }
 
 func (in *spawned) newSuccessor(ctx context.Context, nodes []string) (s *successor, err error) {
-	folder, cfg, err := in.cluster.NodeConfig(nodes[0])
+	dir, cfg, err := in.cluster.NodeConfig(nodes[0])
 	if err = errors.Join(err, in.killAll(ctx, nodes)); err != nil {
 		return nil, err
 	}
-	s = &successor{in: in, host: keystore.Host{Folder: folder, Cluster: cfg.Cluster, Node: cfg.Node, Listen: cfg.Addresses.Public, Admin: cfg.Addresses.Admin}}
+	s = &successor{in: in, host: keystore.Host{Folder: dir, Cluster: cfg.Cluster, Node: cfg.Node, Listen: cfg.Addresses.Public, Admin: cfg.Addresses.Admin}}
 	invite := &edgereelv1.InviteRequest{TtlSeconds: 600, Invitation: &edgereelv1.Invitation{
 		Node: cfg.Node, Region: cfg.Region, Role: string(cfg.Roles[len(cfg.Roles)-1]), Address: cfg.Self().Public,
 	}}
@@ -47,7 +47,8 @@ func (in *spawned) newSuccessor(ctx context.Context, nodes []string) (s *success
 	return s, err
 }
 
-// ask asks the other nodes in turn, until one agrees or refuses for good.
+// ask tries call on the other nodes in turn until it succeeds or is permanently
+// rejected.
 func (s *successor) ask(ctx context.Context, token string, call func(*client.NodeCaller) error) error {
 	ctx, cancel := context.WithTimeout(ctx, joinLimit)
 	defer cancel()
@@ -61,12 +62,12 @@ func (s *successor) ask(ctx context.Context, token string, call func(*client.Nod
 			return err
 		}
 	}
-	return errors.New("no other node is there to ask")
+	return errors.New("the cluster has no other node to ask")
 }
 
-func (s *successor) join(ctx context.Context, folder string) error {
+func (s *successor) join(ctx context.Context, dir string) error {
 	host := s.host
-	host.Folder = folder
+	host.Folder = dir
 	_, err := host.Join(func(req *edgereelv1.JoinRequest) (res *edgereelv1.JoinResponse, err error) {
 		err = s.ask(ctx, s.token, func(n *client.NodeCaller) (err error) {
 			res, err = n.Join(ctx, req)
@@ -77,7 +78,8 @@ func (s *successor) join(ctx context.Context, folder string) error {
 	return err
 }
 
-// start runs the new host where the node was, and waits until it is admitted.
+// start replaces the old node's directory with the successor's, starts the node and
+// waits until the cluster admits it.
 func (s *successor) start(ctx context.Context) error {
 	err := errors.Join(s.in.killAll(ctx, []string{s.host.Node}),
 		os.Rename(filepath.Join(s.host.Folder, "node.log"), filepath.Join(s.host.Folder+".new", "node.log")),
@@ -101,7 +103,7 @@ func onlyOne(nodes []string) error {
 	return nil
 }
 
-func makeJoinTwice(in *spawned, ctx context.Context, _ scenario.Injection, nodes []string) (effect, error) {
+func injectJoinTwice(in *spawned, ctx context.Context, _ scenario.Injection, nodes []string) (effect, error) {
 	if err := onlyOne(nodes); err != nil {
 		return effect{}, err
 	}
@@ -121,7 +123,7 @@ func makeJoinTwice(in *spawned, ctx context.Context, _ scenario.Injection, nodes
 	return made, nil
 }
 
-func makeReplacedNode(in *spawned, ctx context.Context, _ scenario.Injection, nodes []string) (effect, error) {
+func injectReplacedNode(in *spawned, ctx context.Context, _ scenario.Injection, nodes []string) (effect, error) {
 	if err := onlyOne(nodes); err != nil {
 		return effect{}, err
 	}

@@ -27,9 +27,9 @@ type junitFailure struct {
 	Text    string `xml:",chardata"`
 }
 
-// writeJUnit writes the verdict in the form continuous integration reads: one
-// case per invariant, and one for everything else a run is held to.
-func (f folder) writeJUnit(r *Result) error {
+// writeJUnit writes the verdict as JUnit XML for CI systems, with one test case per
+// invariant and one for the overall verdict.
+func (f runDir) writeJUnit(r *Result) error {
 	suite := junitSuite{Name: r.Scenario, Seconds: fmt.Sprintf("%.1f", r.Seconds)}
 	add := func(name string, failure *junitFailure) {
 		suite.Cases = append(suite.Cases, junitCase{Name: name, Class: "edgereel-chaos." + r.Scenario, Failure: failure})

@@ -13,20 +13,20 @@ import (
 	"github.com/edgereel/edgereel/internal/secretfile"
 )
 
-// makeKeyServiceDown wraps the nodes' keys by a key service and an age file, ends the
-// service for good, and upgrades the nodes.
-func makeKeyServiceDown(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
+// injectKeyServiceDown wraps the nodes' keys with both a key service and an age file,
+// shuts the service down permanently, and upgrades the nodes.
+func injectKeyServiceDown(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	service := httptest.NewServer(http.HandlerFunc(standInTransit))
 	defer service.Close()
 	for _, name := range nodes {
-		folder, cfg, err := in.cluster.NodeConfig(name)
+		dir, cfg, err := in.cluster.NodeConfig(name)
 		if err != nil {
 			return effect{}, err
 		}
-		transit := secretfile.Transit{Address: service.URL, Mount: "transit", Key: "chaos", TokenFile: filepath.Join(folder, "token")}
+		transit := secretfile.Transit{Address: service.URL, Mount: "transit", Key: "chaos", TokenFile: filepath.Join(dir, "token")}
 		files, err := cfg.SecretFiles()
 		if err = errors.Join(err, os.WriteFile(transit.TokenFile, []byte("chaos"), 0o600)); err == nil {
-			_, err = secretfile.Rewrap(ctx, files, transit, secretfile.Age{Identity: filepath.Join(folder, secretfile.IdentityFile)})
+			_, err = secretfile.Rewrap(ctx, files, transit, secretfile.Age{Identity: filepath.Join(dir, secretfile.IdentityFile)})
 		}
 		if err != nil {
 			return effect{}, err
@@ -35,10 +35,11 @@ func makeKeyServiceDown(in *spawned, ctx context.Context, i scenario.Injection, 
 	if build := in.run.cfg.OtherBuild; build != "" {
 		in.cluster.Use(build, nodes...)
 	}
-	return makeStop(in, ctx, i, nodes)
+	return injectStop(in, ctx, i, nodes)
 }
 
-// standInTransit answers as a transit engine and hides nothing. Nodes meet only its absence.
+// standInTransit imitates a Vault transit engine without encrypting anything. It is
+// used only to wrap the keys and is down before a node calls it.
 func standInTransit(w http.ResponseWriter, r *http.Request) {
 	var asked map[string]string
 	err := json.NewDecoder(r.Body).Decode(&asked)

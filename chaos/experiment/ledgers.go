@@ -8,13 +8,13 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// copyTries is how often a node is asked for its whole ledger: one that has just
-// come back may be busy.
+// copyTries is the number of attempts to copy a node's ledger. A node that has just
+// restarted may be busy.
 const copyTries = 4
 
-// copyLedgers writes down what every node says, once those that are behind had
-// time to catch up.
-func (r *run) copyLedgers(ctx context.Context, f folder) error {
+// copyLedgers waits for lagging replicas to catch up and then saves every node's
+// ledger.
+func (r *run) copyLedgers(ctx context.Context, f runDir) error {
 	ctx, cancel := context.WithTimeout(ctx, copyLimit)
 	defer cancel()
 	r.cfg.Progress("copying the ledgers")
@@ -24,12 +24,12 @@ func (r *run) copyLedgers(ctx context.Context, f folder) error {
 	for _, name := range r.names() {
 		var err error
 		for range copyTries {
-			if err = r.copyLedger(ctx, name, f.path(ledgerDir)); err == nil || !wait.For(ctx, lookEvery) {
+			if err = r.copyLedger(ctx, name, f.path(ledgerDir)); err == nil || !wait.For(ctx, pollInterval) {
 				break
 			}
 		}
 		if err != nil {
-			// The others still tell what became of the money.
+			// The copies from the other nodes can still be verified.
 			r.event(Event{Kind: EventTrouble, Nodes: []string{name}, Text: err.Error()})
 		}
 	}
@@ -44,9 +44,8 @@ func (r *run) copyLedger(ctx context.Context, name, dir string) error {
 	return verify.Copy(ctx, dir, node)
 }
 
-// level waits until all nodes that answer stand at the same sequences. One that
-// does not get there within the limit is copied where it is: being behind is no
-// fault of the ledger.
+// level waits until all responding nodes are at the same sequence in each shard. A
+// timeout is not an error, because a lagging replica does not make the ledger wrong.
 func (r *run) level(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(r.cfg.Scenario.Heal.Within))
 	defer cancel()
@@ -72,7 +71,7 @@ func (r *run) level(ctx context.Context) error {
 		for _, seqs := range heads {
 			level = level && len(seqs) == 1
 		}
-		if level || !wait.For(ctx, lookEvery) {
+		if level || !wait.For(ctx, pollInterval) {
 			return nil
 		}
 	}

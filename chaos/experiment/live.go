@@ -16,25 +16,26 @@ import (
 	"github.com/edgereel/edgereel/client"
 )
 
-// Existing is a cluster that somebody else runs.
+// Existing describes a cluster that the runner did not start.
 type Existing struct {
 	Nodes []client.Node
 	Roots *x509.CertPool
-	// Admins are the nodes' admin addresses, by name, where they are known.
+	// Admins maps node names to admin addresses, if known.
 	Admins map[string]string
-	// Token has the roles operator, auditor and chaos, and runs out soon.
+	// Token is a short-lived token with the roles operator, auditor and chaos.
 	Token string
-	// Adapter makes faults from outside; Guard is the command that calls
-	// outside.Guard.
+	// Adapter provides the commands for faults that need no support from the node.
+	// Guard is the command line of a program that calls outside.Guard.
 	Adapter outside.Adapter
 	Guard   []string
 }
 
-// longestToken is for a game day: a token of every day may not break things.
+// longestToken is the maximum remaining lifetime of the token, so that long-lived
+// credentials cannot be used to inject faults.
 const longestToken = 24 * time.Hour
 
-// admit refuses a token that is not meant for this, or ends too soon. The
-// cluster verifies it with the first call.
+// admit checks the token's role and lifetime. The cluster verifies its signature on
+// the first call.
 func (e *Existing) admit(s *scenario.Scenario) error {
 	claims, err := token.Peek(e.Token)
 	if err != nil {
@@ -44,26 +45,26 @@ func (e *Existing) admit(s *scenario.Scenario) error {
 	left := time.Until(claims.Expires)
 	switch {
 	case !claims.HasRole(faults.Role):
-		return fmt.Errorf("the token does not have the role %s; issue one for this day with `edgereel-chaos token`", faults.Role)
+		return fmt.Errorf("the token does not have the role %s; issue one with `edgereel-chaos token`", faults.Role)
 	case left > longestToken:
-		return fmt.Errorf("the token is good for another %s; one that may break things ends within %s", left.Round(time.Minute), longestToken)
+		return fmt.Errorf("the token is valid for another %s, but a chaos token must expire within %s", left.Round(time.Minute), longestToken)
 	case left < needs:
-		return fmt.Errorf("the token ends in %s, the experiment may take %s", left.Round(time.Second), needs.Round(time.Second))
+		return fmt.Errorf("the token expires in %s, but the experiment may take %s", left.Round(time.Second), needs.Round(time.Second))
 	}
 	return nil
 }
 
-// Planned is what a fault would do as the cluster is now.
+// Planned describes what a fault would do in the cluster's current state.
 type Planned struct {
 	AtSeconds float64  `json:"at_s"`
 	Seconds   float64  `json:"seconds"`
 	Fault     string   `json:"fault"`
 	Nodes     []string `json:"nodes"`
-	// Does are the lines that would be typed, or calls that would be made.
+	// Does lists the shell commands or HTTP calls that would be executed.
 	Does []string `json:"does"`
 }
 
-// Rehearsal is what Live would do. Who leads may be others by then.
+// Rehearsal is the result of a dry run. Leaders may change before the real run.
 type Rehearsal struct {
 	Schema   int       `json:"schema"`
 	Cluster  string    `json:"cluster"`
@@ -71,9 +72,9 @@ type Rehearsal struct {
 	Faults   []Planned `json:"faults"`
 }
 
-// Rehearse says what Live would do, and to whom. It changes nothing.
+// Rehearse performs a dry run of Live. It does not change the cluster.
 func Rehearse(ctx context.Context, cfg Config, e Existing) (*Rehearsal, error) {
-	r, in, err := attend(ctx, cfg, e)
+	r, in, err := connectExisting(ctx, cfg, e)
 	if err != nil {
 		return nil, err
 	}
@@ -84,10 +85,10 @@ func Rehearse(ctx context.Context, cfg Config, e Existing) (*Rehearsal, error) {
 	return &Rehearsal{Schema: Schema, Cluster: in.cluster, Scenario: cfg.Scenario.Name, Faults: plan}, nil
 }
 
-// Live carries a scenario out on a cluster that somebody else runs, if confirm
-// is its name. The verdict is that of Run.
+// Live runs a scenario on an existing cluster, whose name must equal confirm. It
+// computes the verdict in the same way as Run.
 func Live(ctx context.Context, cfg Config, e Existing, confirm string) (*Result, error) {
-	r, in, err := attend(ctx, cfg, e)
+	r, in, err := connectExisting(ctx, cfg, e)
 	if err != nil {
 		return nil, err
 	}
@@ -105,8 +106,9 @@ func Live(ctx context.Context, cfg Config, e Existing, confirm string) (*Result,
 	return Verify(context.WithoutCancel(ctx), cfg.Dir)
 }
 
-// attend looks at a cluster and refuses what cannot be meant for it.
-func attend(ctx context.Context, cfg Config, e Existing) (*run, *existing, error) {
+// connectExisting connects to the cluster and validates the token and the scenario
+// against it.
+func connectExisting(ctx context.Context, cfg Config, e Existing) (*run, *existing, error) {
 	if cfg.Progress == nil {
 		cfg.Progress = func(string) {}
 	}
@@ -119,7 +121,7 @@ func attend(ctx context.Context, cfg Config, e Existing) (*run, *existing, error
 		access: client.Config{Nodes: e.Nodes, CA: e.Roots}, name: fmt.Sprintf("chaos-%d", time.Now().UnixMilli()),
 	}
 	var err error
-	// Its calls are in no history.
+	// This client's calls are not recorded in the history.
 	if r.client, err = client.New(ctx, r.access); err != nil {
 		return nil, nil, fmt.Errorf("reach the cluster: %w", err)
 	}
@@ -134,8 +136,8 @@ func attend(ctx context.Context, cfg Config, e Existing) (*run, *existing, error
 	return r, in, nil
 }
 
-// look asks every node what it is. All have to answer: a cluster with a node
-// down is not in its steady state.
+// look discovers the cluster's layout. Every node must respond, because a cluster with
+// a node down is not in its steady state.
 func (in *existing) look(ctx context.Context, r *run) (scenario.Target, error) {
 	t := scenario.Target{}
 	for _, n := range in.Nodes {
@@ -145,7 +147,7 @@ func (in *existing) look(ctx context.Context, r *run) (scenario.Target, error) {
 		}
 		status, err := node.Status(ctx)
 		if err != nil {
-			return t, fmt.Errorf("ask %s what it is: %w", n.Name, err)
+			return t, fmt.Errorf("get the status of %s: %w", n.Name, err)
 		}
 		at := slices.Index(t.Regions, status.GetRegion())
 		if at < 0 {
@@ -164,7 +166,7 @@ func (in *existing) look(ctx context.Context, r *run) (scenario.Target, error) {
 		}
 	}
 	if len(r.homes) == 0 {
-		return t, errors.New("no node of the cluster file keeps a shard")
+		return t, errors.New("no node in the cluster file replicates a shard")
 	}
 	return t, nil
 }

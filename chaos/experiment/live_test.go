@@ -26,7 +26,7 @@ func TestExisting_Admit(t *testing.T) {
 	}{
 		{[]string{"operator", "auditor", faults.Role}, time.Hour, ""},
 		{[]string{"operator", "auditor", "admin", "studio"}, time.Hour, "does not have the role chaos"},
-		{[]string{faults.Role}, 48 * time.Hour, "ends within 24h"},
+		{[]string{faults.Role}, 48 * time.Hour, "expire within 24h"},
 		{[]string{faults.Role}, 2 * time.Minute, "may take"},
 		{nil, 0, "malformed"},
 	} {

@@ -15,48 +15,51 @@ import (
 // ErrBusy means that another experiment is under way on the same cluster.
 var ErrBusy = errors.New("another experiment is under way on this cluster; wait until it has ended")
 
-// turn keeps experiments on one cluster apart, without a place to write to but
-// the ledger. Time is cut into spans; whoever pays first into one wallet under
-// the span's key has the span, because a key is settled once and refuses every
-// other amount. The amount is the experiment's name.
-type turn struct {
+// clusterLock prevents concurrent experiments on a cluster, using only the ledger.
+// Time is divided into spans, each with its own idempotency key. An experiment claims
+// a span by depositing into a shared wallet with that key. Each experiment uses its
+// own random amount, so the ledger rejects every other experiment's deposit as
+// key_reused.
+type clusterLock struct {
 	operator *client.Operator
 	wallet   string
 	amount   int64
 }
 
-// turnSpan is how long a span lasts, and so how long after an experiment that
-// was killed the next one may begin.
-const turnSpan = 20 * time.Second
+// lockSpan is the length of a span. It determines how long the lock outlives a killed
+// experiment.
+const lockSpan = 20 * time.Second
 
-func newTurn(ctx context.Context, c *client.Client, token, home string) (*turn, error) {
+func newClusterLock(ctx context.Context, c *client.Client, token, home string) (*clusterLock, error) {
 	operator := c.Operator(token)
 	opened, err := operator.OpenWallet(ctx, &edgereelv1.OpenWalletRequest{Player: "chaos-turn", Currency: currency, HomeRegion: home})
 	if err != nil {
-		return nil, fmt.Errorf("open the wallet that keeps experiments apart: %w", err)
+		return nil, fmt.Errorf("open the wallet for the experiment lock: %w", err)
 	}
-	return &turn{operator: operator, wallet: opened.GetWallet().GetWallet(), amount: 1 + rand.Int64N(1_000_000)}, nil //nolint:gosec // a name, no secret
+	return &clusterLock{operator: operator, wallet: opened.GetWallet().GetWallet(), amount: 1 + rand.Int64N(1_000_000)}, nil //nolint:gosec // not security-sensitive
 }
 
-// take asks for the present span and the next. ErrBusy where another has one.
-func (t *turn) take(ctx context.Context) error {
-	for _, at := range []time.Time{time.Now(), time.Now().Add(turnSpan)} {
+// take claims the current span and the next. It returns ErrBusy if another experiment
+// holds either.
+func (t *clusterLock) take(ctx context.Context) error {
+	for _, at := range []time.Time{time.Now(), time.Now().Add(lockSpan)} {
 		_, err := t.operator.Deposit(ctx, &edgereelv1.DepositRequest{
-			Wallet: t.wallet, TransactionId: fmt.Sprintf("chaos-turn-%d", at.UnixNano()/int64(turnSpan)), AmountMinor: t.amount, Currency: currency, Reason: "chaos",
+			Wallet: t.wallet, TransactionId: fmt.Sprintf("chaos-turn-%d", at.UnixNano()/int64(lockSpan)), AmountMinor: t.amount, Currency: currency, Reason: "chaos",
 		})
 		switch {
 		case client.CodeOf(err) == "key_reused":
 			return ErrBusy
 		case err != nil:
-			return fmt.Errorf("ask whether another experiment is under way: %w", err)
+			return fmt.Errorf("acquire the experiment lock: %w", err)
 		}
 	}
 	return nil
 }
 
-// await takes the turn, and waits where another experiment may just have ended.
-func (t *turn) await(ctx context.Context, progress func(string)) error {
-	limited, cancel := context.WithTimeout(ctx, 5*turnSpan/2)
+// await acquires the lock. It retries long enough for the spans of a finished
+// experiment to expire.
+func (t *clusterLock) await(ctx context.Context, progress func(string)) error {
+	limited, cancel := context.WithTimeout(ctx, 5*lockSpan/2)
 	defer cancel()
 	for told := false; ; told = true {
 		err := t.take(ctx)
@@ -64,7 +67,7 @@ func (t *turn) await(ctx context.Context, progress func(string)) error {
 			return err
 		}
 		if !told {
-			progress("another experiment is under way or has just ended: waiting for its turn to be over")
+			progress("another experiment is under way or has just ended: waiting for its lock to expire")
 		}
 		if !wait.For(limited, time.Second) {
 			return errors.Join(err, ctx.Err())
@@ -72,10 +75,10 @@ func (t *turn) await(ctx context.Context, progress func(string)) error {
 	}
 }
 
-// keep takes span after span until ctx ends. While the cluster does not answer
-// nobody else can take one either.
-func (t *turn) keep(ctx context.Context) {
-	for wait.For(ctx, turnSpan/2) {
-		_ = t.take(ctx) // the next one is in half a span
+// keep renews the lock until ctx is canceled. While the cluster is unavailable, no
+// other experiment can acquire it either.
+func (t *clusterLock) keep(ctx context.Context) {
+	for wait.For(ctx, lockSpan/2) {
+		_ = t.take(ctx) // retried after half a span
 	}
 }

@@ -11,20 +11,20 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// officeEvery is how often each node is asked what it leads. A shard that nobody
-// spoke for during a few of these was without a leader.
+// leaderPollInterval is how often each node is asked which shards it leads. A shard
+// counts as leaderless if no node claims it for longer than silence.
 const (
-	officeEvery = 50 * time.Millisecond
-	silence     = 5 * officeEvery
+	leaderPollInterval = 50 * time.Millisecond
+	silence            = 5 * leaderPollInterval
 )
 
-// look follows who leads until ctx ends. Each node is asked on its own, so that one
-// that is gone keeps nobody waiting.
+// look tracks the shards' leaders until ctx is canceled. Each node is polled in its
+// own goroutine, so an unresponsive node does not delay the others.
 func (r *run) look(ctx context.Context) {
 	var asking sync.WaitGroup
 	for _, name := range r.names() {
 		asking.Go(func() {
-			for wait.For(ctx, officeEvery) {
+			for wait.For(ctx, leaderPollInterval) {
 				r.ask(name)
 			}
 		})
@@ -32,7 +32,7 @@ func (r *run) look(ctx context.Context) {
 	asking.Wait()
 }
 
-// status asks a node how it is, and waits for statusLimit at most.
+// status returns a node's status, with a timeout of statusLimit.
 func (r *run) status(ctx context.Context, name string) (*edgereelv1.StatusResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, statusLimit)
 	defer cancel()
@@ -43,8 +43,8 @@ func (r *run) status(ctx context.Context, name string) (*edgereelv1.StatusRespon
 	return node.Status(ctx)
 }
 
-// ask asks a node where it stands and writes down what is new of leaders; nil where
-// it does not answer.
+// ask fetches a node's status and records any leader changes. It returns nil if the
+// node does not respond.
 func (r *run) ask(name string) *edgereelv1.StatusResponse {
 	asked := time.Now()
 	status, err := r.status(context.Background(), name)
@@ -57,8 +57,9 @@ func (r *run) ask(name string) *edgereelv1.StatusResponse {
 	return status
 }
 
-// learn takes in what a node says of leaders. A node that was cut off still names
-// the leader of its day, so that only a later term and the leader itself count.
+// learn updates the known leaders from a node's status and returns the changes. A
+// partitioned node still reports an outdated leader, so learn accepts only a higher
+// term or a report from the leader itself.
 func (r *run) learn(name string, asked time.Time, shards []*edgereelv1.ShardStatus) (changes []Event) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -83,8 +84,8 @@ func (r *run) learn(name string, asked time.Time, shards []*edgereelv1.ShardStat
 	return changes
 }
 
-// members asks every node where it stands, all at once. A node that does not
-// answer keeps what was known of it.
+// members queries all nodes concurrently and returns their roles. A node that does not
+// respond keeps its last known roles.
 func (r *run) members() []scenario.Member {
 	answers := make([]*edgereelv1.StatusResponse, len(r.names()))
 	var asking sync.WaitGroup

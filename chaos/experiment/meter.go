@@ -11,8 +11,8 @@ import (
 	"github.com/edgereel/edgereel/chaos/scenario"
 )
 
-// meter sees every finished operation and knows the steady state. The mutex
-// guards everything.
+// meter tracks recent acknowledgements to detect the steady state. mu guards all
+// fields.
 type meter struct {
 	mu sync.Mutex
 	// acked are the last acknowledgements, in order of arrival.
@@ -26,10 +26,11 @@ type sample struct {
 	node string
 }
 
-// meterWindow is how far back samples are kept; lately is when a node was busy.
+// meterWindow is how long samples are kept. busiestWindow is the period used to find
+// the busiest node.
 const (
-	meterWindow = time.Minute
-	lately      = 2 * time.Second
+	meterWindow   = time.Minute
+	busiestWindow = 2 * time.Second
 )
 
 func (m *meter) record(r history.Record) {
@@ -48,7 +49,7 @@ func (m *meter) record(r history.Record) {
 	}
 }
 
-// silent is how long nothing has been acknowledged, 0 before the first.
+// silent returns the time since the last acknowledgement, or 0 before the first.
 func (m *meter) silent() time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -58,9 +59,9 @@ func (m *meter) silent() time.Duration {
 	return time.Since(m.last)
 }
 
-// answered counts what each node acknowledged lately.
+// answered returns how many operations each node acknowledged within busiestWindow.
 func (m *meter) answered() map[string]int {
-	since := time.Now().Add(-lately)
+	since := time.Now().Add(-busiestWindow)
 	counts := map[string]int{}
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -73,8 +74,8 @@ func (m *meter) answered() map[string]int {
 	return counts
 }
 
-// unsteady says what keeps the last stretch of time from being the steady
-// state, "" where nothing does.
+// unsteady returns the reason why the most recent h.For does not satisfy the
+// hypothesis, or "" if it does.
 func (m *meter) unsteady(h scenario.Hypothesis) string {
 	span := time.Duration(h.For)
 	since := time.Now().Add(-span)
@@ -94,11 +95,11 @@ func (m *meter) unsteady(h scenario.Hypothesis) string {
 	case len(times) == 0:
 		return fmt.Sprintf("nothing was acknowledged within %s", span)
 	case young:
-		return fmt.Sprintf("operations are acknowledged for less than %s", span)
+		return fmt.Sprintf("operations have been acknowledged for less than %s", span)
 	case rate < h.AckedPerSecond:
-		return fmt.Sprintf("%.1f operations a second were acknowledged, %.1f are the steady state", rate, h.AckedPerSecond)
+		return fmt.Sprintf("%.1f operations per second were acknowledged; the steady state requires %.1f", rate, h.AckedPerSecond)
 	case h.P99 > 0 && p99 > time.Duration(h.P99):
-		return fmt.Sprintf("the 99th percentile is %s, %s are the steady state", p99.Round(time.Millisecond), h.P99)
+		return fmt.Sprintf("the 99th percentile is %s; the steady state allows %s", p99.Round(time.Millisecond), h.P99)
 	}
 	return ""
 }

@@ -9,22 +9,22 @@ import (
 	"github.com/edgereel/edgereel/chaos/verify"
 )
 
-// clockSlack is how far two times of a timeline may be off: they are the wall
-// clock's, which is corrected now and then.
+// clockSlack is the tolerance for comparing timeline timestamps. They come from the
+// wall clock, which may be adjusted.
 const clockSlack = time.Second
 
-// doubt is what keeps a run from showing what it is for.
+// doubt is a reason why a run does not prove what its scenario claims.
 type doubt struct {
 	verdict Verdict
 	text    string
 }
 
-// method holds a timeline against the scenario's method: a fault that was not made,
-// or on somebody else, shows nothing. A run that was ended early says so itself.
+// method checks a timeline against the scenario's steps. A run proves nothing if a
+// fault was skipped or hit the wrong node. Aborted runs are reported elsewhere.
 type method struct {
 	timeline *Timeline
 	cluster  *Cluster
-	regions  map[string]string // of nodes, where the target names them
+	regions  map[string]string // region by node name, if the target defines it
 	doubts   []doubt
 }
 
@@ -45,7 +45,7 @@ func (e *evidence) doubts() []doubt {
 	}
 	plan := e.scenario.Plan()
 	if len(plan) == 0 {
-		return m.doubts // a file cannot have none
+		return m.doubts // not reached for a validated file
 	}
 	began, ended := m.steady(plan)
 	for id, i := range plan {
@@ -53,7 +53,7 @@ func (e *evidence) doubts() []doubt {
 	}
 	for _, event := range e.timeline.Events {
 		if event.Kind == EventInject && (event.ID < 1 || event.ID > len(plan)) {
-			m.doubt(Aborted, "%s at %s is no fault of the scenario", event.Fault, m.at(event))
+			m.doubt(Aborted, "%s at %s is not a fault of the scenario", event.Fault, m.at(event))
 		}
 	}
 	return m.doubts
@@ -67,8 +67,8 @@ func (m *method) at(e Event) string {
 	return fmt.Sprintf("%.1f s", time.Duration(e.AtNS-m.timeline.BeganNS).Seconds())
 }
 
-// steady gives the time between the two moments at which the steady state held:
-// faults come after the first and are healed by the second.
+// steady returns the first and last time at which the steady state was observed. All
+// faults must be injected and healed between the two.
 func (m *method) steady(plan []scenario.Injection) (began, ended int64) {
 	var held []int64
 	for _, e := range m.timeline.Events {
@@ -77,7 +77,7 @@ func (m *method) steady(plan []scenario.Injection) (began, ended int64) {
 		}
 	}
 	if len(held) == 0 {
-		m.doubt(NoSteadyState, "nobody saw the steady state, before the faults or after them")
+		m.doubt(NoSteadyState, "the steady state was not observed before or after the faults")
 		return m.timeline.BeganNS, m.timeline.EndedNS
 	}
 	if last := plan[len(plan)-1]; len(held) == 1 || time.Duration(held[len(held)-1]-held[0]) < last.At+last.For-clockSlack {
@@ -87,7 +87,7 @@ func (m *method) steady(plan []scenario.Injection) (began, ended int64) {
 	return held[0], held[len(held)-1]
 }
 
-// event finds the only one of its kind and number.
+// event returns the last event with the given kind and ID, and how many there are.
 func (m *method) event(kind string, id int) (found Event, count int) {
 	for _, e := range m.timeline.Events {
 		if e.Kind == kind && e.ID == id {
@@ -97,18 +97,18 @@ func (m *method) event(kind string, id int) (found Event, count int) {
 	return found, count
 }
 
-// fault looks for one planned fault.
+// fault checks that one planned fault was injected and healed as specified.
 func (m *method) fault(id int, i scenario.Injection, began, ended int64) {
 	name := fmt.Sprintf("%s planned for %s", i.Fault.Name, i.At)
 	made, count := m.event(EventInject, id)
 	switch {
 	case count != 1:
-		m.doubt(Aborted, "%s was made %d times", name, count)
+		m.doubt(Aborted, "%s was injected %d times", name, count)
 		return
 	case made.Fault != i.Fault.Name:
 		m.doubt(Aborted, "%s was a %s", name, made.Fault)
 	case made.AtNS > ended || time.Duration(made.AtNS-began) < i.At-clockSlack:
-		m.doubt(Aborted, "%s was made at %s, not between the two times of the steady state", name, m.at(made))
+		m.doubt(Aborted, "%s was injected at %s, not between the two observations of the steady state", name, m.at(made))
 	}
 	m.nodes(name, i, made)
 	if !i.Fault.Lasts {
@@ -119,21 +119,21 @@ func (m *method) fault(id int, i scenario.Injection, began, ended int64) {
 	case count != 1:
 		m.doubt(Aborted, "%s was healed %d times", name, count)
 	case !slices.Equal(healed.Nodes, made.Nodes):
-		m.doubt(Aborted, "%s was made on %q and healed on %q", name, made.Nodes, healed.Nodes)
+		m.doubt(Aborted, "%s was injected on %q and healed on %q", name, made.Nodes, healed.Nodes)
 	case healed.AtNS > ended || lasted < i.For-min(clockSlack, i.For/2):
 		m.doubt(Aborted, "%s lasted %s, not %s, or longer than the run", name, lasted, i.For)
 	case i.Fault.Link && m.timeline.Cluster != nil && m.cluster.Own && healed.Packets == 0:
-		m.doubt(Aborted, "%s met no packet: it did nothing", name)
+		m.doubt(Aborted, "%s affected no packet, so it had no effect", name)
 	}
 	if _, refused := m.event(EventRefused, id); i.Fault.Refused && refused == 0 {
-		m.doubt(Aborted, "nobody saw the node refuse to serve after %s", name)
+		m.doubt(Aborted, "the node was not seen to refuse to serve after %s", name)
 	}
 }
 
-// nodes holds whom a fault hit against its selector.
+// nodes checks the affected nodes against the fault's selector.
 func (m *method) nodes(name string, i scenario.Injection, made Event) {
 	if len(made.Nodes) == 0 {
-		m.doubt(Aborted, "%s hit nobody", name)
+		m.doubt(Aborted, "%s affected no node", name)
 	}
 	if i.Whom.Count > 0 && len(made.Nodes) > i.Whom.Count {
 		m.doubt(Aborted, "%s hit %d nodes, not %d", name, len(made.Nodes), i.Whom.Count)
@@ -143,7 +143,7 @@ func (m *method) nodes(name string, i scenario.Injection, made Event) {
 		region, known := m.regions[node]
 		switch {
 		case !slices.Contains(m.cluster.Nodes, node):
-			m.doubt(Aborted, "%s hit %s, which is no node of the cluster", name, node)
+			m.doubt(Aborted, "%s hit %s, which is not a node of the cluster", name, node)
 		case i.Whom.Node != "" && i.Whom.Node != node, known && i.Whom.Region != "" && i.Whom.Region != region,
 			i.Whom.Leads() && !m.led(node, i.Whom.Shard, chosen):
 			m.doubt(Aborted, "%s hit %s, which is not %q", name, node, i.Whom)
@@ -151,10 +151,10 @@ func (m *method) nodes(name string, i scenario.Injection, made Event) {
 	}
 }
 
-// led says that a node led a shard, or any for 0, about that time. Who leads is
-// asked every moment, and may change while it is asked.
+// led reports whether node led the shard (any shard, if 0) at about the given time.
+// The tolerance is needed because leaders are polled and may change between polls.
 func (m *method) led(node string, shard uint32, at int64) bool {
-	from, to := at-int64(clockSlack), at+int64(2*lookEvery)
+	from, to := at-int64(clockSlack), at+int64(2*pollInterval)
 	leading := map[uint32]string{}
 	for _, e := range m.timeline.Events {
 		if e.Kind != EventLeader || shard != 0 && e.Shard != shard || len(e.Nodes) != 1 {
@@ -167,7 +167,7 @@ func (m *method) led(node string, shard uint32, at int64) bool {
 			return true
 		}
 		if e.AtNS > from && leading[e.Shard] == node {
-			return true // until then
+			return true // the node led until this event
 		}
 		leading[e.Shard] = e.Nodes[0]
 	}
@@ -179,8 +179,8 @@ func (m *method) led(node string, shard uint32, at int64) bool {
 	return false
 }
 
-// missingReplicas holds the replicas that were read against the voters of each shard:
-// that all say the same is worth nothing where some were not asked.
+// missingReplicas compares the replicas that were read with each shard's voters.
+// Agreement among replicas proves little if some were never read.
 func (e *evidence) missingReplicas(r *verify.Report) []string {
 	var missing []string
 	c := e.cluster()
@@ -200,7 +200,7 @@ func (e *evidence) missingReplicas(r *verify.Report) []string {
 		}
 		for i, node := range copied {
 			if !slices.Contains(c.Nodes, node) || slices.Index(copied, node) != i {
-				missing = append(missing, fmt.Sprintf("the copy of shard %d at %s is of no node of the cluster, or there twice", s.Shard, node))
+				missing = append(missing, fmt.Sprintf("the copy of shard %d at %s is a duplicate or comes from an unknown node", s.Shard, node))
 			}
 		}
 	}

@@ -9,25 +9,26 @@ import (
 	"github.com/edgereel/edgereel/chaos/scenario"
 )
 
-// Others is how fast players were answered whose shard kept its majority all the time.
+// Others holds the latencies of players whose shard never lost its quorum.
 type Others struct {
-	// QuietP99MS is of what they asked for before the first fault, FaultP99MS of what
-	// they asked for while one lasted. What was never acknowledged is in neither.
+	// QuietP99MS covers requests sent before the first fault, and FaultP99MS those
+	// sent during a fault. Both count only acknowledged operations.
 	QuietP99MS float64 `json:"quiet_p99_ms"`
 	FaultP99MS float64 `json:"fault_p99_ms"`
-	// FaultMaxMS is the longest of those. A player waits for each answer, so one long wait is
-	// one operation, and hardly moves a percentile.
+	// FaultMaxMS is the highest latency during a fault. Each player waits for one
+	// response at a time, so a long outage is a single sample and barely affects a
+	// percentile.
 	FaultMaxMS float64 `json:"fault_max_ms"`
-	// Count is how many operations were asked for while a fault lasted.
+	// Count is the number of acknowledged requests that were sent during a fault.
 	Count int `json:"count"`
 }
 
-// severs says that nobody can count on the vote of a node that a fault hits.
+// severs reports whether a node affected by f cannot be counted toward a quorum.
 func severs(f *scenario.Fault) bool {
 	return f != nil && (f.Downs || slices.Contains([]string{"cut", "black_hole", "mute", "deaf", "flap"}, f.Name))
 }
 
-// orphaned tells which shards had no majority at some moment.
+// orphaned reports for each shard whether it lost its quorum at some point.
 func (t *Timeline) orphaned(shards []Voters) map[uint32]bool {
 	faults, hit, lost := scenario.Faults(), map[string]int{}, map[uint32]bool{}
 	for _, e := range t.Events {

@@ -12,15 +12,15 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// How a machine that is about to fail behaves: it stands still for about as long as
-// the others wait before they elect, goes on for a moment, and then it is gone.
+// These values model a failing machine. It stalls for about one election timeout, runs
+// briefly, and then dies.
 const (
 	leastPause, mostPause = 200 * time.Millisecond, 400 * time.Millisecond
 	mostGoing             = 300 * time.Millisecond
 )
 
-// drawPauses gives the pauses of a failing node, one or three of them, each with how
-// long it goes on afterwards.
+// drawPauses returns one or three random pauses, and how long the node runs after
+// each.
 func drawPauses(chance *rand.Rand) (pauses, going []time.Duration) {
 	for range 1 + 2*chance.IntN(2) {
 		pauses = append(pauses, leastPause+time.Duration(chance.Int64N(int64(mostPause-leastPause))))
@@ -29,13 +29,14 @@ func drawPauses(chance *rand.Rand) (pauses, going []time.Duration) {
 	return pauses, going
 }
 
-// newChance decides a fault by the seed and by the fault's place in the scenario.
+// newChance returns a random source determined by the run's seed and the fault's
+// scheduled time.
 func newChance(seed uint64, at time.Duration) *rand.Rand {
-	return rand.New(rand.NewPCG(seed, uint64(at))) //nolint:gosec // chances of faults, no secret
+	return rand.New(rand.NewPCG(seed, uint64(at))) //nolint:gosec // not security-sensitive
 }
 
-// makePauseKill stops the nodes once or thrice before it kills them.
-func makePauseKill(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
+// injectPauseKill suspends the nodes one or three times and then kills them.
+func injectPauseKill(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	pauses, going := drawPauses(newChance(in.run.cfg.Seed, i.At))
 	made := effect{heal: in.startAll(nodes)}
 	var said []string
@@ -48,11 +49,11 @@ func makePauseKill(in *spawned, ctx context.Context, i scenario.Injection, nodes
 		}
 		said = append(said, fmt.Sprintf("%d ms", d.Milliseconds()))
 	}
-	made.says = "after it stood still for " + strings.Join(said, ", ")
+	made.says = "after it was suspended for " + strings.Join(said, ", ")
 	return made, in.killAll(ctx, nodes)
 }
 
-// stand lets nodes stand still for a while.
+// stand suspends the nodes for d.
 func (in *spawned) stand(ctx context.Context, nodes []string, d time.Duration) error {
 	for _, name := range nodes {
 		p, err := in.cluster.Node(name)

@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// pressureFile is where Linux tells for how long something had to wait for a processor.
+// pressureFile is where Linux reports how long tasks have waited for a CPU.
 const pressureFile = "/proc/pressure/cpu"
 
-// readPressure gives what the system has told; false where it tells nothing.
+// readPressure returns the total CPU stall time, or false if it is unavailable.
 func readPressure() (time.Duration, bool) {
 	text, err := os.ReadFile(pressureFile)
 	if err != nil {
@@ -27,8 +27,9 @@ func parsePressure(text string) (time.Duration, bool) {
 	return time.Duration(micros) * time.Microsecond, found && err == nil && strings.HasPrefix(line, "some ")
 }
 
-// busy measures from now on; the function it gives tells for which part of the time, in
-// percent, something waited for a processor. 0 is also what a silent system tells.
+// busy starts measuring CPU pressure. The returned function reports the percentage of
+// the time since then during which some task waited for a CPU, or 0 if that is
+// unknown.
 func busy() func() float64 {
 	before, told := readPressure()
 	began := time.Now()

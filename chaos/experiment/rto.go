@@ -9,22 +9,23 @@ import (
 	"github.com/edgereel/edgereel/chaos/internal/stats"
 )
 
-// Outage is what one fault cost the players.
+// Outage measures the effect of one fault on the players.
 type Outage struct {
 	ID        int      `json:"id"`
 	Fault     string   `json:"fault"`
 	Nodes     []string `json:"nodes"`
 	AtSeconds float64  `json:"at_s"`
 	Seconds   float64  `json:"seconds"`
-	// RTO is, over all players who were there before, the time from the fault to the first
-	// acknowledgement of an operation that was called after it.
+	// RTO is the time from the fault to the first acknowledgement of a request sent
+	// after it, across all players who were already playing.
 	RTO Spread `json:"rto"`
 	// AckedDuring counts operations called a second after the fault or later
 	// and acknowledged before it was healed.
 	AckedDuring int `json:"acked_during"`
-	// NeverAcked counts players who wanted something and got no answer any more.
+	// NeverAcked counts players who sent requests but got no acknowledgement after the
+	// fault.
 	NeverAcked int `json:"never_acked"`
-	// WaitsMS are the single times behind RTO, the shortest first.
+	// WaitsMS holds the individual times that RTO summarizes, in ascending order.
 	WaitsMS []float64 `json:"waits_ms"`
 	// Shards are the gaps that players of each shard saw.
 	Shards []Gap `json:"shards"`
@@ -38,11 +39,11 @@ type Spread struct {
 	MaxMS float64 `json:"max_ms"`
 }
 
-// settleTime is how long after a fault an acknowledgement may still be of what
-// was decided before it.
+// settleTime is the grace period after an injection during which operations may still
+// be committed.
 const settleTime = time.Second
 
-// outages measures every fault of a run. records are in order of their return.
+// outages measures every fault of a run. records must be sorted by return time.
 func outages(t Timeline, records []history.Record) []Outage {
 	healed := map[int]int64{}
 	for _, e := range t.Events {
@@ -50,7 +51,7 @@ func outages(t Timeline, records []history.Record) []Outage {
 			healed[e.ID] = e.AtNS
 		}
 	}
-	came := map[string]int64{} // when each player first wanted something
+	came := map[string]int64{} // time of each player's first request
 	for i := range records {
 		r := &records[i]
 		if at, known := came[r.Wallet]; !known || r.CallNS < at {
@@ -78,7 +79,7 @@ func outages(t Timeline, records []history.Record) []Outage {
 
 func (o *Outage) measure(at, end int64, records []history.Record, came map[string]int64) {
 	records = records[sort.Search(len(records), func(i int) bool { return records[i].ReturnNS >= at }):]
-	answered := map[string]int64{} // when each was first, 0 before
+	answered := map[string]int64{} // time of each player's first acknowledgement, or 0
 	for i := range records {
 		r := &records[i]
 		if !r.Mutating() {
@@ -100,7 +101,7 @@ func (o *Outage) measure(at, end int64, records []history.Record, came map[strin
 		switch {
 		case returned == 0:
 			o.NeverAcked++
-		case came[player] < at: // a guest who comes with the fault lost nothing by it
+		case came[player] < at: // exclude players that the fault itself added
 			o.WaitsMS = append(o.WaitsMS, milliseconds(time.Duration(returned-at)))
 		}
 	}
@@ -108,7 +109,7 @@ func (o *Outage) measure(at, end int64, records []history.Record, came map[strin
 	o.RTO = SpreadOf([]Outage{*o})
 }
 
-// SpreadOf is how long all players waited after any of the faults.
+// SpreadOf returns the distribution of the players' waiting times across the outages.
 func SpreadOf(outages []Outage) Spread {
 	var waits []float64
 	for _, o := range outages {
@@ -117,7 +118,7 @@ func SpreadOf(outages []Outage) Spread {
 	return spread(waits)
 }
 
-// spread is the distribution of some times.
+// spread sorts waits and returns their distribution.
 func spread(waits []float64) Spread {
 	slices.Sort(waits)
 	s := Spread{Count: len(waits)}

@@ -25,17 +25,17 @@ type Config struct {
 	Scenario *scenario.Scenario
 	// Text is the scenario's file, kept beside the results.
 	Text []byte
-	// Dir is the folder of results, which must be new or empty.
+	// Dir is the results directory, which must be new or empty.
 	Dir string
-	// Executable is the node's binary; OtherBuild what an upgrade replaces it
-	// by, empty for the same.
+	// Executable is the node binary. OtherBuild is the binary that an upgrade switches
+	// to; if it is empty, Executable is used.
 	Executable, OtherBuild string
 	Seed                   uint64
 	Build, Replay          string
 	// Game is what the players bet on.
 	Game       string
 	StakeMinor int64
-	// Progress is told what happens, in words.
+	// Progress receives human-readable progress messages.
 	Progress func(text string)
 }
 
@@ -45,40 +45,42 @@ const (
 	steadyLimit  = 30 * time.Second
 	faultLimit   = 30 * time.Second
 	copyLimit    = 2 * time.Minute
-	lookEvery    = 250 * time.Millisecond
+	pollInterval = 250 * time.Millisecond
 	statusLimit  = 400 * time.Millisecond
 	fundsMinor   = 10_000_000
 	currency     = "EUR"
 	tokenSeconds = 24 * 60 * 60
 )
 
-// stage is the cluster a run plays on.
+// stage is the cluster that a run injects faults into, either spawned or existing.
 type stage interface {
-	// make makes a fault. What an error leaves behind, the effect heals.
+	// make injects a fault. After an error, the returned effect heals any partial
+	// injection.
 	make(ctx context.Context, i scenario.Injection, nodes []string) (effect, error)
-	// prepare does what a fault needs before its time; ahead of it by Ahead.
+	// prepare performs a fault's setup. It is called i.Ahead() before the injection.
 	prepare(ctx context.Context, i scenario.Injection, nodes []string) error
-	// ended says how nodes ended that should run.
+	// ended returns the nodes that are unexpectedly down, each with a description.
 	ended() map[string]string
 	close() error
 }
 
-// run is one run at work. mu guards the fields below it.
+// run is the state of a running experiment. mu guards the fields after it.
 type run struct {
 	cfg    Config
 	stage  stage
 	client *client.Client
 	access client.Config
 	token  string
-	// homes are the regions that wallets may have, name what players are called.
+	// homes lists the valid home regions for wallets. name is the prefix of player
+	// names.
 	homes []string
 	name  string
 	meter *meter
-	// recorder sees the calls of client: opening and funding wallets.
+	// recorder records the calls of client, which opens and funds wallets.
 	recorder *load.Recorder
 	out      *history.Writer
 	written  atomic.Int64
-	// own says that the cluster is started for the run.
+	// own is true if the cluster was started for this run.
 	own bool
 
 	mu       sync.Mutex
@@ -91,12 +93,12 @@ type run struct {
 type leader struct {
 	node string
 	term uint64
-	// said is when it was last asked and spoke for itself.
+	// said is when the node last confirmed its leadership.
 	said time.Time
 }
 
-// Run carries a scenario out and gives its verdict. An error means that there
-// is none.
+// Run starts a cluster, runs the scenario on it and returns the verdict. An error
+// means that no verdict was reached.
 func Run(ctx context.Context, cfg Config) (*Result, error) {
 	if err := Check(cfg.Scenario); err != nil {
 		return nil, err
@@ -116,22 +118,23 @@ func Run(ctx context.Context, cfg Config) (*Result, error) {
 	return Verify(context.WithoutCancel(ctx), cfg.Dir)
 }
 
-// prepareDir makes the folder of results, which must be new or empty.
+// prepareDir creates the results directory, which must be new or empty.
 func prepareDir(dir string) error {
 	if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 {
-		return fmt.Errorf("%s is not empty: name a new folder for the results", dir)
+		return fmt.Errorf("%s is not empty: choose a new directory for the results", dir)
 	}
 	if err := os.MkdirAll(filepath.Join(dir, ledgerDir), 0o700); err != nil {
-		return fmt.Errorf("make the folder of results: %w", err)
+		return fmt.Errorf("create the results directory: %w", err)
 	}
 	return nil
 }
 
-// perform does everything up to the files, on the cluster that open gives.
+// perform calls open to set up the cluster, runs the scenario and writes the files
+// that the verdict needs.
 func (r *run) perform(ctx context.Context, open func(context.Context) error) (err error) {
-	f := folder(r.cfg.Dir)
+	f := runDir(r.cfg.Dir)
 	if err := os.WriteFile(f.path(scenarioFile), r.cfg.Text, 0o600); err != nil {
-		return fmt.Errorf("keep the scenario: %w", err)
+		return fmt.Errorf("save the scenario: %w", err)
 	}
 	err = f.writeJSON(environmentFile, Environment{
 		Schema: Schema, Seed: r.cfg.Seed, Build: r.cfg.Build, Go: runtime.Version(), OS: runtime.GOOS + "/" + runtime.GOARCH,
@@ -173,7 +176,8 @@ func (r *run) perform(ctx context.Context, open func(context.Context) error) (er
 	return f.writeJSON(timelineFile, r.timeline)
 }
 
-// begin starts the timeline. Who leads is told anew.
+// begin starts the timeline. It clears the known leaders so that they are recorded
+// again.
 func (r *run) begin() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -181,7 +185,7 @@ func (r *run) begin() {
 	clear(r.leaders)
 }
 
-// reach makes the client that opens wallets and asks who leads.
+// reach creates the client that opens wallets and polls for leaders.
 func (r *run) reach(ctx context.Context) error {
 	observed := r.access
 	observed.Observe = r.recorder.Observe
@@ -201,8 +205,8 @@ func (r *run) names() []string {
 	return names
 }
 
-// play lets people play, makes the faults and waits for the steady state after
-// them. What the cluster did wrong stands in the timeline.
+// play runs the workload, injects the faults and waits for the steady state to return.
+// Cluster failures are recorded in the timeline, not returned.
 func (r *run) play(ctx context.Context) error {
 	playing, rest := context.WithCancel(ctx)
 	defer rest()
@@ -223,21 +227,21 @@ func (r *run) play(ctx context.Context) error {
 	r.orphans()
 	r.ended()
 	if err != nil {
-		// A player that is stuck shows in the history; the reason helps.
+		// The history shows that a player got stuck, but not why.
 		r.event(Event{Kind: EventTrouble, Text: fmt.Sprintf("a player gave up: %v", err)})
 	}
 	return ctx.Err()
 }
 
-// ended names the nodes that should run and do not: every fault is healed, so
-// they ended by themselves.
+// ended records the nodes that are down. All faults are healed by now, so these nodes
+// exited on their own.
 func (r *run) ended() {
 	for name, how := range r.stage.ended() {
 		r.event(Event{Kind: EventTrouble, Nodes: []string{name}, Text: fmt.Sprintf("node %s %s", name, how)})
 	}
 }
 
-// orphans names the shards that nobody leads at the end.
+// orphans records the shards that have no leader at the end of the run.
 func (r *run) orphans() {
 	now := time.Now()
 	r.mu.Lock()
@@ -253,8 +257,8 @@ func (r *run) orphans() {
 	}
 }
 
-// crowd opens and funds wallets and plays on them until ctx ends.
-func (r *run) crowd(ctx context.Context, count int, game string, play playing) error {
+// crowd opens and funds count wallets and plays on them until ctx is canceled.
+func (r *run) crowd(ctx context.Context, count int, game string, play workloadFunc) error {
 	r.mu.Lock()
 	r.crowds++
 	number := r.crowds
@@ -272,22 +276,23 @@ func (r *run) crowd(ctx context.Context, count int, game string, play playing) e
 	})
 }
 
-// playing is a way to play: load.Run, or another one.
-type playing func(ctx context.Context, cfg load.Config) error
+// workloadFunc runs a workload, such as load.Run or load.Double.
+type workloadFunc func(ctx context.Context, cfg load.Config) error
 
 func usual(ctx context.Context, cfg load.Config) error {
 	_, err := load.Run(ctx, cfg)
 	return err
 }
 
-// record takes a finished operation of any client.
+// record adds a finished operation to the meter and the history.
 func (r *run) record(rec history.Record) {
 	r.meter.record(rec)
 	r.out.Write(rec)
 	r.written.Add(1)
 }
 
-// steady waits for the steady state and writes down whether it came.
+// steady waits for the steady state, records the outcome and reports whether it was
+// reached.
 func (r *run) steady(ctx context.Context, within time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
@@ -297,14 +302,14 @@ func (r *run) steady(ctx context.Context, within time.Duration) bool {
 			r.event(Event{Kind: EventSteady, Text: "the steady state holds"})
 			return true
 		}
-		if !wait.For(ctx, lookEvery) {
+		if !wait.For(ctx, pollInterval) {
 			r.event(Event{Kind: EventNoSteady, Text: fmt.Sprintf("no steady state within %s: %s", within, why)})
 			return false
 		}
 	}
 }
 
-// event adds a line to the timeline and tells it.
+// event appends e to the timeline and reports it as progress.
 func (r *run) event(e Event) {
 	now := time.Now()
 	e.AtNS = now.UnixNano()
@@ -314,7 +319,7 @@ func (r *run) event(e Event) {
 	r.timeline.Events = append(r.timeline.Events, e)
 	r.mu.Unlock()
 	if began == 0 {
-		return // a look before the run
+		return // the run has not started yet
 	}
 	text := fmt.Sprintf("%6.1f s  %-9s", time.Duration(e.AtNS-began).Seconds(), e.Kind)
 	switch e.Kind {

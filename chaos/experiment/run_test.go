@@ -134,7 +134,7 @@ func TestRun_KillsInTurn(t *testing.T) {
 				t.Errorf("fault %d came before the node of the last one was back", e.ID)
 			}
 		case EventHeal:
-			if strings.Contains(e.Text, "stood still for") {
+			if strings.Contains(e.Text, "was suspended for") {
 				still++
 			}
 		}

@@ -19,19 +19,20 @@ import (
 	"github.com/edgereel/edgereel/client"
 )
 
-// spawned is a cluster of processes of its own; it makes the faults of a run.
+// spawned is the stage for a cluster of processes that the runner starts.
 type spawned struct {
-	run     *run
-	cluster *processes.Cluster
-	ways    *ways
-	hooks   hooks.Caller
-	// collector takes the nodes' traces, nil where no fault concerns it.
+	run        *run
+	cluster    *processes.Cluster
+	linkFaults *linkFaults
+	hooks      hooks.Caller
+	// collector receives the nodes' traces. It is nil unless the scenario uses
+	// collector_down.
 	collector *collector
-	// scratch is the folder of the cluster and of what faults need.
+	// scratch is the temporary directory for the cluster and for disk copies.
 	scratch string
 }
 
-// spawn lays the cluster out and waits until it serves.
+// spawn starts the cluster and waits until it is ready.
 func (r *run) spawn(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
@@ -39,7 +40,7 @@ func (r *run) spawn(ctx context.Context) (err error) {
 	r.cfg.Progress(fmt.Sprintf("starting nodes %v in %s", t.Nodes, strings.Join(t.Regions, ", ")))
 	in := &spawned{run: r}
 	if in.scratch, err = os.MkdirTemp("", "edgereel-chaos-*"); err != nil {
-		return fmt.Errorf("make a folder for the cluster: %w", err)
+		return fmt.Errorf("create a directory for the cluster: %w", err)
 	}
 	defer func() {
 		if err != nil {
@@ -63,12 +64,12 @@ func (r *run) spawn(ctx context.Context) (err error) {
 		Name: "chaos", Dir: filepath.Join(in.scratch, "cluster"), Executable: r.cfg.Executable, Regions: t.Regions, Nodes: t.Nodes, Shards: t.Shards,
 		Faults: NeedsFaults(r.cfg.Scenario), Collector: traces, RTPMargin: margin, Spread: t.Spread, TCP: has("block_udp"),
 		Apart: has("join_twice") || has("replaced_node") || has("key_service_down"),
-		Rand:  rand.New(rand.NewPCG(r.cfg.Seed, 1)), //nolint:gosec // chances of faults, no secret
+		Rand:  rand.New(rand.NewPCG(r.cfg.Seed, 1)), //nolint:gosec // not security-sensitive
 	})
 	if err != nil {
 		return fmt.Errorf("start a cluster: %w", err)
 	}
-	in.ways = newWays(in.cluster.Links())
+	in.linkFaults = newLinkFaults(in.cluster.Links())
 	r.stretch(in)
 	if err := in.cluster.Await(ctx); err != nil {
 		return err
@@ -88,8 +89,8 @@ func (r *run) spawn(ctx context.Context) (err error) {
 	return nil
 }
 
-// stretch puts the target's round trips between its regions, and between players and
-// the regions they are not in.
+// stretch applies the target's round-trip times between regions, and between the
+// players and remote regions.
 func (r *run) stretch(in *spawned) {
 	nodes := in.cluster.ClientNodes()
 	if home := r.cfg.Scenario.Load.Region; home != "" {
@@ -101,8 +102,8 @@ func (r *run) stretch(in *spawned) {
 			for _, to := range nodes {
 				if from.Region == a && to.Region == b || from.Region == b && to.Region == a {
 					way := [2]string{from.Name, to.Name}
-					in.ways.base[way] = links.Rule{Delay: time.Duration(rtt) / 2}
-					in.ways.apply([][2]string{way})
+					in.linkFaults.base[way] = links.Rule{Delay: time.Duration(rtt) / 2}
+					in.linkFaults.apply([][2]string{way})
 				}
 			}
 		}
@@ -123,16 +124,16 @@ func (in *spawned) ended() map[string]string {
 	return gone
 }
 
-// keepLogs copies the nodes' logs to the results, for whoever asks why.
+// keepLogs copies the nodes' logs into the results directory.
 func (in *spawned) keepLogs() error {
-	dir := folder(in.run.cfg.Dir).path(logsDir)
+	dir := runDir(in.run.cfg.Dir).path(logsDir)
 	errs := []error{os.MkdirAll(dir, 0o700)}
 	for _, name := range in.cluster.Names() {
 		path, err := in.cluster.LogFile(name)
 		if err == nil {
 			var text []byte
 			if text, err = os.ReadFile(path); err == nil {
-				err = os.WriteFile(filepath.Join(dir, name+".log"), text, 0o600) //nolint:gosec // the caller's own folder of results
+				err = os.WriteFile(filepath.Join(dir, name+".log"), text, 0o600) //nolint:gosec // the caller's own results directory
 			}
 		}
 		errs = append(errs, err)

@@ -11,18 +11,18 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// starveTurn is how long a starved process goes and stands still, together: what
-// a scheduler with many others to serve makes of it.
-const starveTurn = 100 * time.Millisecond
+// starvePeriod is the length of one suspend-and-resume cycle. It imitates an
+// overloaded scheduler.
+const starvePeriod = 100 * time.Millisecond
 
-// makeStarve lets processes go and stand still in turn. It takes no control
-// group, and so no root.
-func makeStarve(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
+// injectStarve alternately suspends and resumes the nodes. Unlike a cgroup limit, this
+// needs no root privileges.
+func injectStarve(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	share, err := strconv.ParseFloat(i.With["share"], 64)
 	if err != nil {
 		return effect{}, err
 	}
-	going := time.Duration(share / 100 * float64(starveTurn))
+	going := time.Duration(share / 100 * float64(starvePeriod))
 	loop, stop := context.WithCancel(context.WithoutCancel(ctx))
 	var work sync.WaitGroup
 	for _, name := range nodes {
@@ -43,7 +43,7 @@ func makeStarve(in *spawned, ctx context.Context, i scenario.Injection, nodes []
 func starve(ctx context.Context, p *processes.Process, going time.Duration) {
 	for again := true; again; again = again && wait.For(ctx, going) {
 		p.Pause()
-		again = wait.For(ctx, starveTurn-going)
+		again = wait.For(ctx, starvePeriod-going)
 		p.Resume()
 	}
 }

@@ -9,27 +9,29 @@ import (
 	"github.com/edgereel/edgereel/games/trials"
 )
 
-// swapRounds are enough for the check of a game that is known to pass.
+// swapRounds is enough rounds for the release check of a game that is known to pass.
 const swapRounds = 100_000
 
-// next is the next build of the game that is played.
+// next returns a Swap for the next build of the game being played.
 func (in *spawned) next() *swap.Swap {
 	return &swap.Swap{Studio: in.run.client.Studio(in.run.token), Game: in.run.game(), Reason: "module_swap", Rounds: swapRounds}
 }
 
-// pushNext brings it to where one step makes it live.
+// pushNext pushes and approves the next build, so that injectSwap only has to activate
+// it.
 func (in *spawned) pushNext(ctx context.Context) error {
 	in.run.cfg.Progress(fmt.Sprintf("pushing the next build of %s, whose check takes a while", in.run.game()))
 	return in.next().Push(ctx)
 }
 
-// makeSwap makes the next version live. Open rounds end on the one they began
-// with; both must replay.
-func makeSwap(in *spawned, ctx context.Context, _ scenario.Injection, _ []string) (effect, error) {
+// injectSwap makes the next build live. Open rounds finish on the build that they
+// started on, and the rounds of both builds must replay.
+func injectSwap(in *spawned, ctx context.Context, _ scenario.Injection, _ []string) (effect, error) {
 	return effect{}, in.next().Live(ctx)
 }
 
-// modulesOf are the modules that a scenario brings beside the reference games.
+// modulesOf returns the modules that a scenario uses in addition to the reference
+// games.
 func modulesOf(s *scenario.Scenario) [][]byte {
 	var all [][]byte
 	for _, step := range s.Method {

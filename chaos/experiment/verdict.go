@@ -14,7 +14,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/verify"
 )
 
-// Verdict is what a run came to, in a word.
+// Verdict is the overall outcome of a run.
 type Verdict string
 
 // Verdicts and their exit codes.
@@ -26,16 +26,16 @@ const (
 	Aborted       Verdict = "aborted"
 )
 
-// ExitCode is what the command ends with.
+// ExitCode returns the exit code of edgereel-chaos for v.
 func (v Verdict) ExitCode() int {
 	return map[Verdict]int{Pass: 0, MoneyBroken: 10, SLOMissed: 11, NoSteadyState: 12, Aborted: 13}[v]
 }
 
-// leastAcknowledged is the share of operations, in percent, below which a run
-// was too rough to mean anything.
+// leastAcknowledged is the percentage of operations that must be acknowledged for a
+// run to be conclusive.
 const leastAcknowledged = 60
 
-// Result is the verdict with its grounds.
+// Result is the verdict and the measurements that support it.
 type Result struct {
 	Schema      int         `json:"schema"`
 	Scenario    string      `json:"scenario"`
@@ -45,8 +45,8 @@ type Result struct {
 	Reasons     []string    `json:"reasons"`
 	Environment Environment `json:"environment"`
 	Seconds     float64     `json:"seconds"`
-	// BusyPercent is the share of the run in which some process waited for a processor;
-	// 0 where the system does not tell.
+	// BusyPercent is the share of the run in which some process waited for a CPU, or 0
+	// if the operating system does not report it.
 	BusyPercent float64 `json:"busy_percent"`
 
 	Acknowledged int     `json:"acknowledged"`
@@ -62,23 +62,23 @@ type Result struct {
 	Gaps       Gaps        `json:"gaps"`
 	Others     Others      `json:"others"`
 	RPO        RPO         `json:"rpo"`
-	// Revealed steps were evaluated again here; Unrevealed ones have a seed
-	// that is not public.
+	// Revealed counts the steps that were replayed locally. Unrevealed counts those
+	// whose seed is still sealed.
 	Revealed   int             `json:"revealed"`
 	Unrevealed int             `json:"unrevealed"`
 	Shards     []verify.Shard  `json:"shards"`
 	Problems   []check.Problem `json:"problems"`
 
-	// Timeline and Records are what a report draws: what happened when, and what
-	// clients saw, in order of return. They have files of their own.
+	// Timeline and Records (sorted by return time) are used for the HTML report. They
+	// are stored in their own files.
 	Timeline Timeline         `json:"-"`
 	Records  []history.Record `json:"-"`
 
-	// untold is what replicas do not say of themselves, or that they are missing.
+	// untold describes replicas that are missing or did not provide the data to check.
 	untold []string
 }
 
-// Invariant is one thing that must hold, and whether it did.
+// Invariant is the result of checking one invariant.
 type Invariant struct {
 	ID         string `json:"id"`
 	Name       string `json:"name"`
@@ -87,16 +87,17 @@ type Invariant struct {
 	Example string `json:"example,omitempty"`
 }
 
-// RPO is what was acknowledged and is missing in the ledger; it must be 0.
+// RPO measures the acknowledged operations that are missing from the ledger. It must
+// be 0.
 type RPO struct {
 	Operations  int   `json:"operations"`
 	AmountMinor int64 `json:"amount_minor"`
 }
 
-// Verify draws the verdict from the files of a run and writes result.json and
+// Verify computes the verdict from the files of a run and writes result.json and
 // junit.xml.
 func Verify(ctx context.Context, dir string) (*Result, error) {
-	e, err := folder(dir).read()
+	e, err := runDir(dir).read()
 	if err != nil {
 		return nil, fmt.Errorf("verify %s: %w", dir, err)
 	}
@@ -104,13 +105,13 @@ func Verify(ctx context.Context, dir string) (*Result, error) {
 	if err != nil {
 		return nil, fmt.Errorf("verify %s: %w", dir, err)
 	}
-	if err := folder(dir).writeJSON(resultFile, r); err != nil {
+	if err := runDir(dir).writeJSON(resultFile, r); err != nil {
 		return nil, err
 	}
-	return r, folder(dir).writeJUnit(r)
+	return r, runDir(dir).writeJUnit(r)
 }
 
-// judge draws the verdict.
+// judge computes the verdict.
 func (e *evidence) judge(ctx context.Context) (*Result, error) {
 	r := &Result{
 		Schema: Schema, Scenario: e.scenario.Name, Proves: e.scenario.Proves, Environment: e.environment,
@@ -134,7 +135,7 @@ func (e *evidence) judge(ctx context.Context) (*Result, error) {
 	return r, nil
 }
 
-// count sums up what clients were told.
+// count computes the operation counts and latencies from the history.
 func (r *Result) count(records []history.Record) {
 	var times []time.Duration
 	for i := range records {
@@ -159,7 +160,7 @@ func (r *Result) count(records []history.Record) {
 	r.P50MS, r.P99MS = milliseconds(stats.Quantile(times, 50)), milliseconds(stats.Quantile(times, 99))
 }
 
-// take adds what the checkers found.
+// take adds the findings of the ledger verification to r.
 func (r *Result) take(report *verify.Report, records []history.Record) {
 	r.Problems, r.Shards, r.Revealed, r.Unrevealed = report.Problems, report.Shards, report.Revealed, report.Unrevealed
 	byID := map[check.Invariant]*Invariant{}
@@ -198,10 +199,10 @@ func (r *Result) take(report *verify.Report, records []history.Record) {
 	}
 }
 
-// operation names one of a history.
+// operation identifies an operation in a history.
 type operation struct{ wallet, key string }
 
-// amountsOf is the money of every acknowledged operation.
+// amountsOf returns the amount of each acknowledged operation.
 func amountsOf(records []history.Record) map[operation]int64 {
 	amounts := map[operation]int64{}
 	for i := range records {
@@ -212,8 +213,8 @@ func amountsOf(records []history.Record) map[operation]int64 {
 	return amounts
 }
 
-// conclude gives the verdict: money first, then whether the run says anything,
-// then how fast it was.
+// conclude sets the verdict. Money violations take precedence, then reasons why the
+// run is inconclusive, then missed SLOs.
 func (r *Result) conclude(e *evidence) {
 	verdict := Pass
 	worse := func(v Verdict, format string, args ...any) {
@@ -228,7 +229,7 @@ func (r *Result) conclude(e *evidence) {
 		}
 	}
 	if len(e.copies) == 0 {
-		worse(Aborted, "no ledger was copied: nothing is known of the money")
+		worse(Aborted, "no ledger was copied, so the money could not be verified")
 	}
 	for _, text := range r.untold {
 		worse(Aborted, "%s", text)
@@ -259,7 +260,7 @@ func (r *Result) conclude(e *evidence) {
 		worse(d.verdict, "%s", d.text)
 	}
 	if r.AckedPercent < leastAcknowledged {
-		worse(NoSteadyState, "only %.0f %% of the operations were acknowledged: too rough to mean anything", r.AckedPercent)
+		worse(NoSteadyState, "only %.0f %% of the operations were acknowledged, so the run is inconclusive", r.AckedPercent)
 	}
 	r.expectations(e, worse)
 	r.Verdict, r.ExitCode = verdict, verdict.ExitCode()
@@ -268,10 +269,10 @@ func (r *Result) conclude(e *evidence) {
 func (r *Result) expectations(e *evidence, worse func(Verdict, string, ...any)) {
 	slo := e.scenario.SLO
 	if limit := time.Duration(slo.RTOP99); limit > 0 && r.RTO.P99MS > milliseconds(limit) {
-		worse(SLOMissed, "recovery took %.0f ms in the 99th percentile, %s are allowed", r.RTO.P99MS, limit)
+		worse(SLOMissed, "recovery took %.0f ms in the 99th percentile; the limit is %s", r.RTO.P99MS, limit)
 	}
 	if limit := time.Duration(slo.RTOMax); limit > 0 && r.RTO.MaxMS > milliseconds(limit) {
-		worse(SLOMissed, "recovery took up to %.0f ms, %s are allowed", r.RTO.MaxMS, limit)
+		worse(SLOMissed, "recovery took up to %.0f ms; the limit is %s", r.RTO.MaxMS, limit)
 	}
 	for _, text := range e.timeline.leaderlessTooLong(time.Duration(slo.Leaderless)) {
 		worse(SLOMissed, "%s", text)
@@ -287,7 +288,7 @@ func (r *Result) expectations(e *evidence, worse func(Verdict, string, ...any)) 
 			worse(MoneyBroken, "%d operations were acknowledged without a majority, in %s at %.1f s", f.AckedDuring, f.Fault, f.AtSeconds)
 		}
 		if f.RTO.Count+f.NeverAcked == 0 {
-			worse(Aborted, "nobody played on after %s at %.1f s: nothing is known of the recovery", f.Fault, f.AtSeconds)
+			worse(Aborted, "no player was active after %s at %.1f s, so recovery could not be measured", f.Fault, f.AtSeconds)
 		}
 		if f.NeverAcked > 0 {
 			worse(SLOMissed, "%d players were never answered again after %s at %.1f s", f.NeverAcked, f.Fault, f.AtSeconds)

@@ -91,10 +91,10 @@ func TestConclude(t *testing.T) {
 func TestJUnit(t *testing.T) {
 	dir := t.TempDir()
 	r := &Result{Scenario: "x", Verdict: MoneyBroken, Reasons: []string{"why"}, Invariants: []Invariant{{ID: "I1", Name: "a"}, {ID: "I2", Name: "b", Violations: 2, Example: "<e>"}}}
-	if err := folder(dir).writeJUnit(r); err != nil {
+	if err := runDir(dir).writeJUnit(r); err != nil {
 		t.Fatal(err)
 	}
-	b, err := os.ReadFile(folder(dir).path(junitFile))
+	b, err := os.ReadFile(runDir(dir).path(junitFile))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,7 +115,7 @@ func TestReady_CanBeMade(t *testing.T) {
 		}
 		if err := Check(s); err == nil {
 			can++
-		} else if !strings.Contains(err.Error(), "cannot be made") {
+		} else if !strings.Contains(err.Error(), "cannot be injected") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -125,7 +125,7 @@ func TestReady_CanBeMade(t *testing.T) {
 }
 
 func TestWays_Overlap(t *testing.T) {
-	w := newWays(links.New(links.Config{}))
+	w := newLinkFaults(links.New(links.Config{}))
 	defer func() { _ = w.links.Close() }()
 	pair := [2]string{"a", "b"}
 	w.base[pair] = links.Rule{Delay: 5}

@@ -1,15 +1,13 @@
-// Package history records what clients did and saw: one JSON line per
-// operation, with the times of one process's clock. It is the evidence the
-// checkers work on, because totals alone prove nothing: a double spend balances.
+// Package history records what clients requested and observed, as one JSON line per
+// operation. All timestamps come from one process's clock. The checkers need this
+// evidence because ledger totals are not enough: a double spend still balances.
 //
-// What it promises: a Writer that was closed without an error has written every
-// record whole, and a Reader refuses a line it does not understand completely.
-// It judges nothing.
+// If Writer.Close returns nil, every record was written completely. Read rejects any
+// line that it cannot fully parse. Package check evaluates the records.
 //
 // # Concurrency
 //
-// A Writer may be used by many goroutines; one goroutine of its own writes. A
-// Reader belongs to one goroutine.
+// A Writer is safe for concurrent use. One background goroutine does the writing.
 package history
 
 import (
@@ -23,7 +21,7 @@ import (
 	"sync"
 )
 
-// Schema numbers the form of a line.
+// Schema is the version of the line format.
 const Schema = 1
 
 // Kinds of operations in a history.
@@ -49,36 +47,36 @@ const (
 // Record is one operation with all of its attempts. Amounts are minor units.
 type Record struct {
 	Schema int `json:"schema"`
-	// CallNS and ReturnNS are nanoseconds since 1970 on a clock that never
-	// steps within a history. The return of an unknown operation is when the
-	// client gave up, not when it took effect.
+	// CallNS and ReturnNS are Unix nanoseconds on a clock that is monotonic within a
+	// history. If the effect is unknown, ReturnNS is when the client gave up, and the
+	// operation may take effect later.
 	CallNS   int64  `json:"call_ns"`
 	ReturnNS int64  `json:"return_ns"`
 	Player   string `json:"player,omitempty"`
 	Wallet   string `json:"wallet"`
 	// Kind: read, open_wallet, deposit, withdraw, reverse, open_session, play or close_session.
 	Kind string `json:"kind"`
-	// Key is what makes the operation idempotent: "<session>/<step>" of a step,
-	// the transaction id of a cash operation, the session of a closing.
+	// Key is the idempotency key: "<session>/<step>" for a step, the transaction ID
+	// for a cash operation, and the session for close_session.
 	Key    string `json:"key,omitempty"`
 	Effect string `json:"effect"`         // applied, not_applied, not_applied_retryable or unknown
-	Code   string `json:"code,omitempty"` // the error's
+	Code   string `json:"code,omitempty"` // the error code
 
 	StakeMinor  int64 `json:"stake_minor"`
-	AmountMinor int64 `json:"amount_minor"` // what the operator paid in or out
-	CostMinor   int64 `json:"cost_minor"`   // what the step debited
+	AmountMinor int64 `json:"amount_minor"` // the amount deposited or withdrawn
+	CostMinor   int64 `json:"cost_minor"`   // the amount that the step debited
 	WinMinor    int64 `json:"win_minor"`
 	// RoundWinMinor is the round's win so far; it is paid when RoundOpen is
 	// false.
 	RoundWinMinor int64 `json:"round_win_minor"`
 	RoundOpen     bool  `json:"round_open"`
-	BalanceMinor  int64 `json:"balance_minor"` // afterwards; sessions answer none
+	BalanceMinor  int64 `json:"balance_minor"` // after the operation; not set for session operations
 
 	WalletSeq uint64 `json:"wallet_seq"`
 	Shard     uint32 `json:"shard"`
 	Epoch     uint32 `json:"epoch"`
-	ShardSeq  uint64 `json:"shard_seq"`            // where the operation stands in the ledger
-	ShardHash string `json:"shard_hash,omitempty"` // of the chain there
+	ShardSeq  uint64 `json:"shard_seq"`            // the operation's position in the shard's ledger
+	ShardHash string `json:"shard_hash,omitempty"` // the chain hash at that position
 
 	Game         string `json:"game,omitempty"`
 	Mode         string `json:"mode,omitempty"`
@@ -89,11 +87,11 @@ type Record struct {
 	DrawsDigest  string `json:"draws_digest,omitempty"`
 	Incident     string `json:"incident,omitempty"`
 
-	Node     string `json:"node,omitempty"` // who answered
-	Attempts int    `json:"attempts"`       // how often it was asked
+	Node     string `json:"node,omitempty"` // the node that responded
+	Attempts int    `json:"attempts"`       // how many times the request was sent
 }
 
-// Mutating tells whether the operation can change the ledger.
+// Mutating reports whether the operation can change the ledger.
 func (r *Record) Mutating() bool { return r.Kind != KindRead }
 
 func (r *Record) check() error {
@@ -134,15 +132,15 @@ func NewWriter(out io.Writer) *Writer {
 	return w
 }
 
-// Write takes a record; what goes wrong with it is reported by Close. It must
-// not be called during or after Close.
+// Write queues a record. Close reports any error. Write must not be called during or
+// after Close.
 func (w *Writer) Write(r Record) {
 	r.Schema = Schema
 	w.records <- r
 }
 
-// run flushes whenever nothing waits, so that a killed process has lost at most
-// the operations of its last moment.
+// run writes the queued records. It flushes whenever the queue is empty, so a killed
+// process loses only its most recent operations.
 func (w *Writer) run(out io.Writer) {
 	defer close(w.done)
 	buffer := bufio.NewWriterSize(out, 64<<10)
@@ -165,7 +163,7 @@ func (w *Writer) run(out io.Writer) {
 	w.err = err
 }
 
-// Close writes what is left.
+// Close writes the remaining records and returns the first error.
 func (w *Writer) Close() error {
 	w.once.Do(func() { close(w.records) })
 	<-w.done
@@ -175,8 +173,9 @@ func (w *Writer) Close() error {
 	return nil
 }
 
-// Read reads a whole history. A cut last line, an unknown field or kind is an
-// error that names its line: a verdict on half a history would be worth nothing.
+// Read reads a complete history. A truncated last line, an unknown field or an unknown
+// kind is an error that includes the line number, because a verdict on a partial
+// history would be meaningless.
 func Read(in io.Reader) ([]Record, error) {
 	var text strings.Builder
 	if f, ok := in.(*os.File); ok {

@@ -12,11 +12,11 @@ import (
 	"sync"
 )
 
-// parseLines reads the lines of a text, some at the same time on each processor.
+// parseLines parses one record per line, dividing the lines among the CPUs.
 func parseLines(text string) ([]Record, error) {
 	records := make([]Record, strings.Count(text, "\n"))
 	if text != "" && !strings.HasSuffix(text, "\n") {
-		return nil, fmt.Errorf("line %d is cut", len(records)+1)
+		return nil, fmt.Errorf("line %d is truncated", len(records)+1)
 	}
 	var work sync.WaitGroup
 	errs := make([]error, runtime.GOMAXPROCS(0))
@@ -34,7 +34,7 @@ func parseLines(text string) ([]Record, error) {
 	return records, cmp.Or(errs...)
 }
 
-// parseInto reads a line for each record; number is that of the first.
+// parseInto parses one line into each record. number is the first line's number.
 func parseInto(records []Record, lines string, number int) error {
 	for i := range records {
 		end := strings.IndexByte(lines, '\n') + 1
@@ -46,9 +46,8 @@ func parseInto(records []Record, lines string, number int) error {
 	return nil
 }
 
-// parse reads one line. Lines as a Writer writes them, which is nearly all, are
-// read by hand, for an hour's run has a million; encoding/json has the last word
-// on every other one.
+// parse parses one line. A one-hour run has a million lines, so those in the Writer's
+// exact format take a fast path. All others go through encoding/json.
 func (r *Record) parse(line string) error {
 	if plain(line, r) {
 		return r.check()
@@ -65,8 +64,9 @@ func (r *Record) parse(line string) error {
 	return r.check()
 }
 
-// plain reads an object of known fields without spaces, escapes or anything but
-// ASCII; false for whatever else. The strings of the record share the line.
+// plain is the fast path of parse. It accepts an ASCII object of known fields without
+// whitespace or escapes, and returns false for any other input. The record's strings
+// share memory with line.
 func plain(line string, r *Record) bool {
 	rest, ok := strings.CutPrefix(strings.TrimSuffix(line, "\n"), "{")
 	for ok {
@@ -98,7 +98,7 @@ func plain(line string, r *Record) bool {
 	return false
 }
 
-// quoted takes a string of printable ASCII without a backslash off the front.
+// quoted consumes a leading quoted string of printable ASCII without backslashes.
 func quoted(s string) (text, rest string, ok bool) {
 	if s == "" || s[0] != '"' {
 		return "", s, false
@@ -114,7 +114,7 @@ func quoted(s string) (text, rest string, ok bool) {
 	return "", s, false
 }
 
-// text is the string of a name, nil where there is none.
+// text returns the string field with the given JSON name, or nil.
 func (r *Record) text(name string) *string {
 	switch name {
 	case "player":
@@ -151,7 +151,8 @@ func (r *Record) text(name string) *string {
 	return nil
 }
 
-// number sets the number or truth of a name.
+// number sets the numeric or boolean field with the given JSON name and reports
+// success.
 func (r *Record) number(name, value string) bool {
 	if name == "round_open" {
 		r.RoundOpen = value == "true"
@@ -188,7 +189,7 @@ func (r *Record) number(name, value string) bool {
 	return true
 }
 
-// count sets the unsigned number of a name.
+// count sets the unsigned field with the given JSON name and reports success.
 func (r *Record) count(name string, v uint64) bool {
 	switch name {
 	case "wallet_seq":
@@ -209,7 +210,7 @@ func (r *Record) count(name string, v uint64) bool {
 	return true
 }
 
-// whole reads a number as JSON writes it.
+// whole parses a JSON integer.
 func whole(s string) (int64, bool) {
 	digits, negative := strings.CutPrefix(s, "-")
 	if digits == "" || len(digits) > 19 || digits[0] == '0' && (len(digits) > 1 || negative) {

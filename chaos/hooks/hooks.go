@@ -1,11 +1,11 @@
-// Package hooks gives faults to nodes that were built for it, and keeps them as
-// long as somebody wants them: a fault of a dead caller heals by itself (package
-// api/faults has the calls).
+// Package hooks injects faults into nodes built with -tags faults, using the HTTP API
+// in package api/faults. Faults are leased, so they heal by themselves if the caller
+// dies.
 //
 // # Concurrency
 //
-// A Caller is safe for concurrent use. Hold starts a goroutine, which its heal
-// ends.
+// A Caller is safe for concurrent use. Hold starts a goroutine that runs until the
+// returned heal function is called.
 package hooks
 
 import (
@@ -23,21 +23,20 @@ import (
 	"github.com/edgereel/edgereel/api/faults"
 )
 
-// Caller speaks to admin addresses.
+// Caller is a client for the fault API on the nodes' admin addresses.
 type Caller struct {
 	// Token has the role chaos.
 	Token string
 	HTTP  *http.Client
 }
 
-// callTime bounds one call: a node that hangs must not hold up the others.
+// callTime is the timeout of one call, so that a hung node does not delay the others.
 const callTime = 2 * time.Second
 
-// ErrNoHooks means that a node takes no faults: it was built or configured
-// without them.
-var ErrNoHooks = errors.New("the node takes no faults; it needs a build with `-tags faults` and faults.enabled in its configuration")
+// ErrNoHooks means that the node was built or configured without fault injection.
+var ErrNoHooks = errors.New("the node does not support fault injection; it needs a build with `-tags faults` and faults.enabled in its configuration")
 
-// Put makes a fault at the node with that admin address, or renews it.
+// Put injects a fault into the node at the admin address, or renews its lease.
 func (c Caller) Put(ctx context.Context, admin string, f faults.Fault) error {
 	body, err := json.Marshal(faults.Fault{With: f.With})
 	if err != nil {
@@ -46,12 +45,12 @@ func (c Caller) Put(ctx context.Context, admin string, f faults.Fault) error {
 	return c.call(ctx, http.MethodPut, admin, f.Name, body)
 }
 
-// Heal ends a fault; one that is not there is no error.
+// Heal removes a fault. It is not an error if the fault is not active.
 func (c Caller) Heal(ctx context.Context, admin, name string) error {
 	return c.call(ctx, http.MethodDelete, admin, name, nil)
 }
 
-// Ask says whether a node takes faults from this caller.
+// Ask returns nil if the node accepts faults from this caller.
 func (c Caller) Ask(ctx context.Context, admin string) error {
 	return c.call(ctx, http.MethodGet, admin, "", nil)
 }
@@ -75,12 +74,12 @@ func (c Caller) call(ctx context.Context, method, admin, name string, body []byt
 	if response.StatusCode == http.StatusNotFound {
 		return fmt.Errorf("%s at %s: %w", name, admin, ErrNoHooks)
 	}
-	text, _ := io.ReadAll(io.LimitReader(response.Body, 1<<10)) // what there is of the reason
+	text, _ := io.ReadAll(io.LimitReader(response.Body, 1<<10)) // best effort, for the error message
 	return fmt.Errorf("%s at %s: %s: %s", name, admin, response.Status, strings.TrimSpace(string(text)))
 }
 
-// Hold makes a fault at several nodes and renews it until heal is called. On an
-// error nothing is left of it.
+// Hold injects a fault into several nodes and renews it until heal is called. If it
+// returns an error, it has removed the fault again.
 func (c Caller) Hold(ctx context.Context, admins []string, f faults.Fault) (heal func(context.Context) error, err error) {
 	for _, admin := range admins {
 		if err = errors.Join(err, c.Put(ctx, admin, f)); err != nil {
@@ -96,7 +95,7 @@ func (c Caller) Hold(ctx context.Context, admins []string, f faults.Fault) (heal
 		stop()
 		work.Wait()
 		for _, admin := range admins {
-			// A node that does not answer has ended, or heals by itself.
+			// An unresponsive node has exited, or will heal when the lease expires.
 			_ = c.Heal(ctx, admin, f.Name)
 		}
 		return nil
@@ -119,8 +118,9 @@ func (c Caller) renew(ctx context.Context, admins []string, f faults.Fault) {
 				if ctx.Err() != nil {
 					return
 				}
-				// One that failed is tried again well before the lease is over. The heal waits
-				// for the answer: a node could carry out an abandoned renewal after it.
+				// A failed renewal is retried well before the lease expires. The call
+				// is not canceled, because the node could then apply the renewal after
+				// the heal.
 				_ = c.Put(context.WithoutCancel(ctx), admin, f)
 			}
 		}

@@ -10,17 +10,17 @@ import (
 	"time"
 )
 
-// fate is what a rule makes of one packet: how long each copy is held. None
-// means that it is lost.
+// fate is the result of applying a rule to a packet. after holds the delay of each
+// copy, and is empty if the packet is dropped.
 type fate struct {
 	after []time.Duration
 	flip  int // the bit to flip, -1 for none
 }
 
-// untouched says that the packet passes at once and as it is.
+// untouched reports whether the packet is forwarded immediately and unchanged.
 func (f fate) untouched() bool { return len(f.after) == 1 && f.after[0] == 0 && f.flip < 0 }
 
-// carry sends a packet on as the rule between two ends has it.
+// carry forwards a packet according to the rule for its source and destination.
 func (l *Links) carry(from, to string, data []byte, out net.PacketConn, dest netip.AddrPort) {
 	now := time.Now()
 	l.mu.Lock()
@@ -43,7 +43,7 @@ func (l *Links) carry(from, to string, data []byte, out net.PacketConn, dest net
 	}
 	for _, after := range f.after {
 		if after == 0 {
-			// An unreachable peer is the sender's to notice.
+			// As with real UDP, the sender has to detect an unreachable peer.
 			_, _ = out.WriteTo(data, net.UDPAddrFromAddrPort(dest))
 			continue
 		}
@@ -51,7 +51,8 @@ func (l *Links) carry(from, to string, data []byte, out net.PacketConn, dest net
 	}
 }
 
-// decide draws a packet's fate; free is when a narrow link is free again.
+// decide applies a rule to one packet. free is the time at which a rate-limited link
+// becomes idle, and decide returns its new value.
 func decide(rule Rule, r *rand.Rand, size int, now, free time.Time) (fate, time.Time) {
 	chance := func(p float64) bool { return p > 0 && r.Float64() < p }
 	if rule.Cut || chance(rule.Loss) {
@@ -96,7 +97,7 @@ type line struct {
 	count uint64
 }
 
-// packet is one that waits; those due at the same time go in order of arrival.
+// packet is a delayed packet. Packets due at the same time are sent in arrival order.
 type packet struct {
 	due   time.Time
 	order uint64
@@ -109,7 +110,7 @@ func newLine() *line {
 	return &line{wake: make(chan struct{}, 1), stopped: make(chan struct{})}
 }
 
-// maxWaiting bounds what is held; beyond it packets are lost.
+// maxWaiting limits the number of delayed packets. Further packets are dropped.
 const maxWaiting = 1 << 16
 
 func (l *line) add(p packet) {
@@ -151,7 +152,7 @@ func (l *line) run() {
 	}
 }
 
-// take gives what is due, and how long until the next.
+// take removes and returns the packets that are due, and the time until the next one.
 func (l *line) take(now time.Time) (due []packet, wait time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -164,7 +165,7 @@ func (l *line) take(now time.Time) (due []packet, wait time.Duration) {
 	return due, l.queue[0].due.Sub(now)
 }
 
-// packets is a heap in order of time.
+// packets is a min-heap ordered by due time.
 type packets []packet
 
 func (q packets) Len() int { return len(q) }

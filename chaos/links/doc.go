@@ -1,22 +1,21 @@
-// Package links stands between the nodes of a cluster on one machine and makes
-// the ways between them as bad as asked: longer, lossy, doubled, out of order,
-// narrow, one-way, cut.
+// Package links is a UDP proxy between the nodes of a local cluster. It can delay,
+// drop, duplicate, reorder, corrupt and rate-limit packets in each direction. It needs
+// no root privileges and works with the ordinary node binary.
 //
-// Each node has a front: an address the others are told instead of its own. A
-// packet that comes to a front is known by its source to be of a node, or else
-// of a player, and goes on from a socket that stands for that pair, so that the
-// answers take the same way back. Nothing needs root, and the nodes are the
-// ordinary binary.
+// Each node has a front: a proxy address that is advertised instead of the node's real
+// address. The proxy identifies the sender of a packet by its source address and
+// treats unknown sources as players. It forwards the packet from a socket dedicated to
+// that sender and node, so that responses return through the proxy.
 //
-// While a node's process is gone, Shut lets the system refuse packets to it, as it
-// does for any port that nobody listens on.
+// While a node is down, Shut closes its front, so that the kernel rejects packets as
+// it would for the node's own closed port.
 //
-// It promises that a rule holds for every packet that arrives after Set
-// returned, that packets nobody slows keep their order, and that Close ends all
-// sockets and goroutines. It changes packets only under a rule that says so.
+// A rule applies to every packet that arrives after Set returns. Packets that are not
+// delayed stay in order, and packets are modified only if a rule says so. Close
+// releases all sockets and goroutines.
 //
 // # Concurrency
 //
-// A Links is safe for concurrent use. One goroutine per socket reads; one sends
-// what is due.
+// A Links is safe for concurrent use. Each socket has a reader goroutine, and one more
+// goroutine sends the delayed packets.
 package links

@@ -12,10 +12,10 @@ import (
 	"time"
 )
 
-// Players stands for everybody who is no node, as one end of a link.
+// Players is the name of the link endpoint for all senders that are not nodes.
 const Players = "players"
 
-// Rule is how packets travel one way. The zero Rule lets them pass at once.
+// Rule describes one direction of a link. The zero Rule forwards packets immediately.
 type Rule struct {
 	Cut    bool
 	Delay  time.Duration
@@ -28,36 +28,34 @@ type Rule struct {
 	Reorder   float64
 	ReorderBy time.Duration
 	Corrupt   float64
-	// BytesPerSecond bounds the rate; what would wait longer than a second is
-	// dropped, as by a full queue. 0 is no bound.
+	// BytesPerSecond limits the rate; 0 means unlimited. Packets that would wait
+	// longer than a second are dropped, as if the queue were full.
 	BytesPerSecond int
 }
 
-// Config is what links are made of.
+// Config configures a Links.
 type Config struct {
-	// Listen opens a socket on a free port; ListenFront the socket of a node's
-	// front, on an address that does not change with a restart of this program, or
-	// when it is opened again after Shut.
+	// Listen opens a socket on a free port. ListenFront opens a node's front. It must
+	// use the same address every time, also after Shut or a restart of this program.
 	Listen      func() (net.PacketConn, error)
 	ListenFront func(node string) (net.PacketConn, error)
-	// Rand decides every chance.
+	// Rand is the source of all random choices.
 	Rand   *rand.Rand
 	Logger *slog.Logger
 }
 
 const (
-	// maxPacket is above any datagram of QUIC on loopback.
+	// maxPacket is larger than any QUIC datagram on loopback.
 	maxPacket = 65535
-	// sessionIdle ends a pair without packets; maxSessions bounds those of
-	// players, so that a flood of sources cannot take all sockets.
+	// sessionIdle is the idle timeout of a session. maxSessions limits player
+	// sessions, so that a flood of senders cannot exhaust the sockets.
 	sessionIdle = 2 * time.Minute
 	maxSessions = 4096
-	// longestQueue is how far ahead a narrow link may promise.
+	// longestQueue is the maximum queueing delay on a rate-limited link.
 	longestQueue = time.Second
 )
 
-// Links are the ways between the nodes of one cluster. The mutex guards the
-// fields after it.
+// Links is the proxy between the nodes of one cluster. mu guards the fields after it.
 type Links struct {
 	cfg   Config
 	line  *line
@@ -66,16 +64,17 @@ type Links struct {
 
 	mu       sync.Mutex
 	fronts   map[string]*front
-	byReal   map[netip.AddrPort]string // the socket a node sends from
+	byReal   map[netip.AddrPort]string // node name by source address
 	rules    map[[2]string]Rule
-	free     map[[2]string]time.Time // when a narrow link has sent what it took
-	changed  map[[2]string]uint64    // packets that a rule did not let pass at once
+	free     map[[2]string]time.Time // when a rate-limited link becomes idle
+	changed  map[[2]string]uint64    // number of packets affected by a rule
 	sessions map[sessionKey]*session
 	closed   bool
 }
 
-// front is where a node is reached; real is where it listens. conn, nil while the
-// front is shut, and ended, of who reads it, are guarded by Links.mu.
+// front is a node's proxy address, and real is the address that the node listens on.
+// conn is nil while the front is shut. ended is closed when conn's reader exits.
+// Links.mu guards conn and ended.
 type front struct {
 	node  string
 	real  netip.AddrPort
@@ -90,7 +89,7 @@ type sessionKey struct {
 	from netip.AddrPort
 }
 
-// session is one source at one node's front. used is guarded by Links.mu.
+// session is the proxy state for one sender and one node. Links.mu guards used.
 type session struct {
 	key  sessionKey
 	peer string // the source: a node, or Players
@@ -98,7 +97,7 @@ type session struct {
 	used time.Time
 }
 
-// New makes links without nodes.
+// New returns a proxy with no nodes. Use Add to add them.
 func New(cfg Config) *Links {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
@@ -130,7 +129,7 @@ func (l *Links) Add(node string, real netip.AddrPort) (netip.AddrPort, error) {
 	return addrOf(conn.LocalAddr()), nil
 }
 
-// read lets a front take packets from a socket. The caller holds mu.
+// read starts the goroutine that reads a front's socket. The caller holds mu.
 func (l *Links) read(f *front, conn net.PacketConn) {
 	ended := make(chan struct{})
 	f.conn, f.ended = conn, ended
@@ -140,8 +139,8 @@ func (l *Links) read(f *front, conn net.PacketConn) {
 	})
 }
 
-// Shut closes the sockets that stand for a node whose process has ended, so that
-// others hear from the system that nobody listens there, as they would without links.
+// Shut closes the proxy sockets of a node that has exited. Its peers then get "port
+// unreachable" from the kernel, as they would without the proxy.
 func (l *Links) Shut(node string) error { return l.closeFront(node, true) }
 
 // closeFront closes a node's front, and with outbound also its sessions at other fronts.
@@ -191,7 +190,7 @@ func (l *Links) Open(node string) error {
 	return nil
 }
 
-// Set makes a rule hold for packets from one node, or Players, to another.
+// Set sets the rule for packets from one endpoint (a node or Players) to another.
 func (l *Links) Set(from, to string, rule Rule) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -202,22 +201,22 @@ func (l *Links) Set(from, to string, rule Rule) {
 	l.rules[[2]string{from, to}] = rule
 }
 
-// Rule is what holds from one end to another now.
+// Rule returns the current rule for packets from one endpoint to another.
 func (l *Links) Rule(from, to string) Rule {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.rules[[2]string{from, to}]
 }
 
-// Changed counts the packets from one end to another that a rule held, lost,
-// doubled or damaged so far.
+// Changed returns how many packets from one endpoint to another have been delayed,
+// dropped, duplicated or corrupted.
 func (l *Links) Changed(from, to string) uint64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.changed[[2]string{from, to}]
 }
 
-// Close ends the links; packets on their way are lost.
+// Close stops the proxy and drops the packets in transit.
 func (l *Links) Close() error {
 	var err error
 	l.close.Do(func() {
@@ -242,7 +241,7 @@ func (l *Links) Close() error {
 	return err
 }
 
-// readFront takes what the others send to a node.
+// readFront forwards the packets that are sent to a node.
 func (l *Links) readFront(f *front, conn net.PacketConn) {
 	buf := make([]byte, maxPacket)
 	for {
@@ -261,7 +260,7 @@ func (l *Links) readFront(f *front, conn net.PacketConn) {
 	}
 }
 
-// readSession takes what a node answers a source.
+// readSession forwards a node's responses to the session's sender.
 func (l *Links) readSession(f *front, s *session) {
 	buf := make([]byte, maxPacket)
 	for {
@@ -281,10 +280,11 @@ func (l *Links) readSession(f *front, s *session) {
 	}
 }
 
-// done tells a closed socket from one that has heard of an unreachable peer.
+// done reports whether err means that the socket is closed, rather than that a peer is
+// unreachable.
 func (l *Links) done(err error) bool { return errors.Is(err, net.ErrClosed) }
 
-// session finds or opens the socket that stands for a source at a node.
+// session returns the session of a sender at a front, and creates it if necessary.
 func (l *Links) session(f *front, from netip.AddrPort) *session {
 	key := sessionKey{f.node, from}
 	l.mu.Lock()
@@ -305,7 +305,7 @@ func (l *Links) session(f *front, from netip.AddrPort) *session {
 	// Only this goroutine opens sessions of this front.
 	conn, err := l.cfg.Listen()
 	if err != nil {
-		l.cfg.Logger.Warn("no socket for a source", "node", f.node, "error", err)
+		l.cfg.Logger.Warn("cannot open a proxy socket for a sender", "node", f.node, "error", err)
 		return nil
 	}
 	s := &session{key: key, peer: peer, conn: conn, used: time.Now()}
@@ -321,7 +321,7 @@ func (l *Links) session(f *front, from netip.AddrPort) *session {
 	return s
 }
 
-// touch notes that a session is used and gives the socket of its front.
+// touch marks a session as used and returns the socket of its front.
 func (l *Links) touch(s *session, f *front) net.PacketConn {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -329,7 +329,7 @@ func (l *Links) touch(s *session, f *front) net.PacketConn {
 	return f.conn
 }
 
-// sweep ends sessions without packets.
+// sweep periodically closes idle sessions.
 func (l *Links) sweep() {
 	tick := time.NewTicker(sessionIdle / 4)
 	defer tick.Stop()

@@ -12,13 +12,12 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// Double plays as Run does until ctx ends, but every step is sent to two nodes
-// at once and the first answer taken, as an impatient client does, or a proxy
-// that repeats what it carries. It needs at least two nodes; each copy is a
-// record of its own in the history.
+// Double plays like Run until ctx is canceled, but sends every step to two nodes at
+// once and uses the first response. This models an impatient client or a retrying
+// proxy. It needs at least two nodes. Each copy gets its own history record.
 func Double(ctx context.Context, cfg Config) error {
 	if len(cfg.Client.Nodes) < 2 {
-		return errors.New("two copies need two nodes")
+		return errors.New("double submission needs at least two nodes")
 	}
 	var ways [2]*client.Client
 	for i := range ways {
@@ -51,7 +50,7 @@ func Double(ctx context.Context, cfg Config) error {
 				p.ways[n] <- c.Player(seat.Token, seat.Wallet)
 			}
 			for ctx.Err() == nil && errs[i] == nil {
-				errs[i] = p.sitting(ctx, ways[0])
+				errs[i] = p.playSession(ctx, ways[0])
 			}
 			p.copies.Wait()
 		})
@@ -60,16 +59,17 @@ func Double(ctx context.Context, cfg Config) error {
 	return errors.Join(errs...)
 }
 
-// twin is one player with two ways into the cluster. A way that still waits for
-// the answer to an earlier copy is not in its channel.
+// twin is a player with two clients, which use different nodes. Each channel in ways
+// holds its client only while that client is idle.
 type twin struct {
 	cfg    *Config
 	ways   [2]chan *client.Player
 	copies sync.WaitGroup
 }
 
-// sitting is one game session, until its seed is due for rotation or ctx ends.
-func (p *twin) sitting(ctx context.Context, c *client.Client) error {
+// playSession plays one game session until its seed is due for rotation or ctx is
+// canceled.
+func (p *twin) playSession(ctx context.Context, c *client.Client) error {
 	calls := context.WithoutCancel(ctx)
 	key, err := c.NewKey()
 	if err != nil {
@@ -79,7 +79,7 @@ func (p *twin) sitting(ctx context.Context, c *client.Client) error {
 	opened, err := first.OpenSession(calls, p.cfg.Game, key, "double")
 	p.ways[0] <- first
 	if client.EffectOf(err) == client.NotAppliedRetryable {
-		return nil // the caller sits down again
+		return nil // the caller retries with a new session
 	}
 	if err != nil {
 		return err
@@ -119,8 +119,8 @@ func (p *twin) steps(ctx context.Context, session string, step uint64) error {
 	return nil
 }
 
-// both sends a step by both ways at once and takes the first answer. It gives
-// nil when the session is over.
+// both sends a step through both clients and returns the first successful response. It
+// returns nil if the session has expired.
 func (p *twin) both(ctx context.Context, request *edgereelv1.PlayRequest) (*edgereelv1.PlayResponse, error) {
 	const patience = 10
 	var last error
@@ -154,8 +154,8 @@ type copied struct {
 	err    error
 }
 
-// send sends a copy by every way that is free, at least by one. The channel has
-// room for as many answers as there will be.
+// send sends the request through every idle client, and waits for one if both are
+// busy. The capacity of the returned channel is the number of responses to expect.
 func (p *twin) send(ctx context.Context, request *edgereelv1.PlayRequest) <-chan copied {
 	free := map[int]*client.Player{}
 	select {

@@ -1,13 +1,13 @@
-// Package load plays: any number of players at once, each with a wallet of its
-// own, each one step at a time, and a history of everything they did.
+// Package load generates a workload of concurrent test players and records its
+// history. Each player has their own wallet and plays one step at a time.
 //
-// What it promises: every operation it started is in the history with what is
-// known of it, also when it is stopped half way, and a step of unknown outcome
-// is asked for under its key before anything else is played. It judges nothing.
+// Every operation that was started appears in the history, even if the load is
+// interrupted. If a step's outcome is unknown, the player retries it with the same
+// idempotency key before playing on. Package check evaluates the history.
 //
 // # Concurrency
 //
-// One goroutine per player. Run returns after all of them.
+// Each player runs in a goroutine. Run waits for all of them.
 package load
 
 import (
@@ -31,40 +31,41 @@ import (
 
 // Config describes a load.
 type Config struct {
-	// Client reaches the cluster; its Observe is replaced.
+	// Client configures the cluster client. Its Observe field is overwritten.
 	Client client.Config
 	// Seats are the players with their wallets, at least one.
 	Seats []Seat
-	// Game, Mode and StakeMinor are what they bet on; an empty Mode is "base".
+	// Game, Mode and StakeMinor define the bet. Mode defaults to "base".
 	Game, Mode string
 	StakeMinor int64
-	// Rounds is how many rounds they play, all together.
+	// Rounds is the total number of rounds across all players.
 	Rounds int
-	// Seed chooses among actions and the players' own part of the randomness.
+	// Seed determines the players' actions and client seeds.
 	Seed uint64
-	// OperatorToken, where given, pays in TopUpMinor when a wallet is empty.
+	// If OperatorToken is set, it is used to deposit TopUpMinor into a wallet that
+	// runs out of money.
 	OperatorToken string
 	TopUpMinor    int64
 	Currency      string
-	// History gets one line per operation; nil keeps none.
+	// History, if not nil, receives one line per operation.
 	History io.Writer
 	// KeepSessions leaves the sessions open, so that their seeds stay sealed.
 	KeepSessions bool
-	// Patience is how often an unknown step is asked for again, each time for
-	// the client's whole budget; 0 is 4.
+	// Patience is how many times a step with an unknown outcome is retried, each time
+	// with the client's full time budget. The default is 4.
 	Patience int
 	// Think is the pause between two rounds of a player.
 	Think time.Duration
-	// Record is told of every finished operation, by several goroutines.
+	// Record is called for every finished operation, possibly concurrently.
 	Record func(history.Record)
-	// Progress is told of every finished round, by several goroutines.
+	// Progress is called for every finished round, possibly concurrently.
 	Progress func(rounds int)
 }
 
-// Seat is one player.
+// Seat is a test player with their wallet and token.
 type Seat struct{ Player, Wallet, Token string }
 
-// Result is what a load came to.
+// Result summarizes a finished load.
 type Result struct {
 	Rounds uint64 `json:"rounds"` // played to their end
 	Steps  uint64 `json:"steps"`
@@ -75,10 +76,10 @@ type Result struct {
 	Unknown         uint64 `json:"unknown"`
 	StakeTotalMinor int64  `json:"stake_total_minor"` // debited, cost multipliers included
 	WinTotalMinor   int64  `json:"win_total_minor"`
-	// P50MS and P99MS are of acknowledged steps, all attempts included.
+	// P50MS and P99MS are latencies of acknowledged steps, including retries.
 	P50MS     float64 `json:"p50_ms"`
 	P99MS     float64 `json:"p99_ms"`
-	Failovers uint64  `json:"failovers"` // moves of a player to another node because one failed
+	Failovers uint64  `json:"failovers"` // how often a player switched nodes after a failure
 	// LongestGapMS is the longest time between two acknowledgements of a player.
 	LongestGapMS float64 `json:"longest_gap_ms"`
 	// LastRound is the round of the last acknowledged step, for ledger round.
@@ -134,7 +135,7 @@ func closeAll(err error, out *history.Writer) error {
 	return errors.Join(err, out.Close())
 }
 
-// player is one seat at work. It belongs to its goroutine.
+// player is the state of one running test player. Only its goroutine uses it.
 type player struct {
 	cfg     *Config
 	number  int
@@ -149,11 +150,12 @@ type player struct {
 }
 
 func newPlayer(cfg *Config, number int) *player {
-	return &player{cfg: cfg, number: number, rng: rand.New(rand.NewPCG(cfg.Seed, uint64(number)))} //nolint:gosec // a load, no outcome
+	return &player{cfg: cfg, number: number, rng: rand.New(rand.NewPCG(cfg.Seed, uint64(number)))} //nolint:gosec // not security-sensitive
 }
 
-// run plays rounds while there are tickets. Calls are not cut short when ctx
-// ends: the client's budget bounds them, and a known outcome is worth the wait.
+// run plays until the shared round count is reached. Canceling ctx does not interrupt
+// a call in progress: the client's time budget limits the call, and the history is
+// more useful with a known outcome.
 func (p *player) run(ctx context.Context) error {
 	calls := context.WithoutCancel(ctx)
 	if err := p.sit(calls); err != nil {
@@ -168,7 +170,7 @@ func (p *player) run(ctx context.Context) error {
 	return errors.Join(err, closed)
 }
 
-// rounds finishes what an earlier load left open, then plays.
+// rounds finishes any round that an earlier load left open, then plays new rounds.
 func (p *player) rounds(ctx context.Context) error {
 	calls := context.WithoutCancel(ctx)
 	if err := p.finishRound(calls); err != nil {
@@ -192,7 +194,7 @@ func (p *player) rounds(ctx context.Context) error {
 	return nil
 }
 
-// round bets, and pays in when the wallet is empty.
+// round plays one round. It tops up the wallet if the funds are insufficient.
 func (p *player) round(ctx context.Context) error {
 	bet := client.Bet{Mode: p.cfg.Mode, StakeMinor: p.cfg.StakeMinor}
 	err := p.step(ctx, bet)
@@ -207,7 +209,8 @@ func (p *player) round(ctx context.Context) error {
 	return p.finishRound(ctx)
 }
 
-// finishRound goes on with an open round, choosing among the offered actions.
+// finishRound plays an open round to its end, choosing randomly among the offered
+// actions.
 func (p *player) finishRound(ctx context.Context) error {
 	for p.session.OpenRound() != nil {
 		if err := frozen(p.session.OpenRound()); err != nil {
@@ -222,7 +225,7 @@ func (p *player) finishRound(ctx context.Context) error {
 
 func frozen(round *edgereelv1.Round) error {
 	if round.GetFrozen() {
-		return fmt.Errorf("round %s is frozen after an incident: it waits for its resolution", round.GetRound())
+		return fmt.Errorf("round %s is frozen after an incident and must be resolved first", round.GetRound())
 	}
 	return nil
 }
@@ -240,7 +243,7 @@ func (p *player) choose(mask uint32) uint32 {
 	return offered[p.rng.IntN(len(offered))]
 }
 
-// step makes one step, and asks for its outcome again while it is unknown.
+// step plays one step and retries it while its outcome is unknown.
 func (p *player) step(ctx context.Context, bet client.Bet) error {
 	played, err := p.session.Play(ctx, bet)
 	for range p.cfg.Patience {
@@ -263,7 +266,7 @@ func (p *player) topUp(ctx context.Context) error {
 	return Deposit(ctx, p.c.Operator(p.cfg.OperatorToken), p.seat.Wallet, key, p.cfg.Currency, p.cfg.TopUpMinor)
 }
 
-// tally adds up what the history says. The mutex guards everything.
+// tally accumulates a Result from history records. mu guards all fields.
 type tally struct {
 	mu    sync.Mutex
 	sum   Result

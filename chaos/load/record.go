@@ -11,12 +11,12 @@ import (
 	"github.com/edgereel/edgereel/client"
 )
 
-// Recorder turns finished calls into history records, one per operation: a
-// call that is repeated because its effect was unknown stays one record. Give
-// its Observe to the client. The mutex guards open.
+// Recorder converts finished calls into history records, one per operation. Retries
+// after an unknown outcome are merged into one record. Use its Observe method as
+// client.Config.Observe. mu guards open.
 type Recorder struct {
 	write func(history.Record)
-	// origin is what all times are counted from, see FromCall.
+	// origin is the base of all timestamps; see FromCall.
 	origin time.Time
 
 	mu sync.Mutex
@@ -24,12 +24,13 @@ type Recorder struct {
 	open map[string]history.Record
 }
 
-// NewRecorder hands every record to write, which several goroutines may call.
+// NewRecorder returns a Recorder that passes each record to write, possibly
+// concurrently.
 func NewRecorder(write func(history.Record)) *Recorder {
 	return &Recorder{write: write, origin: time.Now(), open: map[string]history.Record{}}
 }
 
-// Observe takes a finished call. Calls that say nothing of a wallet are left out.
+// Observe records a finished call. It ignores calls that do not concern a wallet.
 func (r *Recorder) Observe(call client.Call) {
 	record, ok := FromCall(call, r.origin)
 	if !ok {
@@ -39,8 +40,8 @@ func (r *Recorder) Observe(call client.Call) {
 	r.mu.Lock()
 	if earlier, found := r.open[name]; found {
 		record.CallNS, record.Attempts = earlier.CallNS, record.Attempts+earlier.Attempts
-		// The earlier attempt may still commit: a later refusal speaks for its
-		// own attempts only, whatever the client made of it.
+		// The earlier attempt may still commit. A later rejection that is not final
+		// applies only to its own attempts, however the client interpreted it.
 		if record.Effect == history.NotAppliedRetryable || record.Effect == history.NotApplied && !api.Final(record.Code) {
 			record.Effect = history.Unknown
 		}
@@ -56,7 +57,8 @@ func (r *Recorder) Observe(call client.Call) {
 	}
 }
 
-// Flush writes what stayed unknown. Nothing may be observed any more.
+// Flush writes the operations whose outcome is still unknown. Observe must not be
+// called afterwards.
 func (r *Recorder) Flush() {
 	r.mu.Lock()
 	left := r.open
@@ -67,11 +69,13 @@ func (r *Recorder) Flush() {
 	}
 }
 
-// FromCall gives a call its form in a history; false for calls that concern no
-// wallet's money. Its times are origin's and the monotonic time since then: one
-// reading of the wall clock for each call would not do. A thread that is
-// interrupted between its two clocks would have an answer before its time, and a
-// sound ledger would look as if it had gone back.
+// FromCall converts a call into a history record. It returns false if the call does
+// not concern a wallet's money.
+//
+// Timestamps are origin plus the monotonic time elapsed since origin. Using each
+// call's own wall clock reading would be wrong: a thread can be preempted between
+// reading the wall clock and the monotonic clock. A response could then appear too
+// early, and a correct ledger would seem to have gone back in time.
 func FromCall(call client.Call, origin time.Time) (history.Record, bool) {
 	at := func(t time.Time) int64 { return origin.UnixNano() + t.Sub(origin).Nanoseconds() }
 	r := history.Record{
@@ -90,7 +94,7 @@ func FromCall(call client.Call, origin time.Time) (history.Record, bool) {
 	return r, true
 }
 
-// request fills in what the caller decided.
+// request copies the fields of the call's request into r.
 func request(r *history.Record, call client.Call) bool {
 	switch q := call.Request.(type) {
 	case *edgereelv1.PlayRequest:
@@ -118,7 +122,7 @@ func request(r *history.Record, call client.Call) bool {
 	return true
 }
 
-// response fills in what the node answered.
+// response copies the fields of the call's response into r.
 func response(r *history.Record, call client.Call) bool {
 	switch a := call.Response.(type) {
 	case *edgereelv1.PlayResponse:

@@ -10,13 +10,13 @@ import (
 	"github.com/edgereel/edgereel/client"
 )
 
-// OpenConfig says what new players get.
+// OpenConfig configures the wallets and tokens of new test players.
 type OpenConfig struct {
 	Currency    string
 	HomeRegions []string
 	AmountMinor int64
 	TTLSeconds  int64
-	// Name of the players, "load" where it is empty.
+	// Name is the prefix of the player names. The default is "load".
 	Name string
 }
 
@@ -33,7 +33,7 @@ func OpenSeats(ctx context.Context, c *client.Client, operatorToken string, coun
 		opened, err := operator.OpenWallet(ctx, &edgereelv1.OpenWalletRequest{
 			Player: seat.Player, Currency: cfg.Currency, HomeRegion: cfg.HomeRegions[home],
 		})
-		if client.CodeOf(err) == "unknown_region" && len(cfg.HomeRegions) > 1 { // it has nodes and no shard
+		if client.CodeOf(err) == "unknown_region" && len(cfg.HomeRegions) > 1 { // the region has nodes but no shard
 			cfg.HomeRegions = slices.Concat(cfg.HomeRegions[:home], cfg.HomeRegions[home+1:])
 			continue
 		}
@@ -60,7 +60,7 @@ func OpenSeats(ctx context.Context, c *client.Client, operatorToken string, coun
 	return seats, nil
 }
 
-// Deposit pays into a wallet under a key.
+// Deposit credits a wallet, using key as the idempotency key.
 func Deposit(ctx context.Context, operator *client.Operator, wallet, key, currency string, amountMinor int64) error {
 	_, err := operator.Deposit(ctx, &edgereelv1.DepositRequest{
 		Wallet: wallet, TransactionId: key, AmountMinor: amountMinor, Currency: currency, Reason: "load",

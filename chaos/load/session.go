@@ -7,8 +7,8 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// sessionRounds is how many rounds the ledger allows a session. No answer of a node names it,
-// so a test ties it to the ledger's own.
+// sessionRounds is the ledger's limit on rounds per session. The API does not report
+// the limit, so a test checks that the two values agree.
 const sessionRounds = 10_000
 
 // sessionUse counts the rounds of the session that was played last.
@@ -17,8 +17,8 @@ type sessionUse struct {
 	rounds  uint64
 }
 
-// add takes an acknowledged step. In a session that an earlier load began, each step of
-// that load counts as a round: the count may be too high, and is never too low.
+// add counts an acknowledged step. If an earlier load opened the session, each of its
+// steps counts as a round, so the count may be too high but is never too low.
 func (u *sessionUse) add(session string, played *edgereelv1.PlayResponse) {
 	if session != u.session {
 		*u = sessionUse{session, played.GetStep() - 1}
@@ -28,7 +28,7 @@ func (u *sessionUse) add(session string, played *edgereelv1.PlayResponse) {
 	}
 }
 
-// sit goes on with the player's open session, or opens one.
+// sit resumes the player's open session or opens a new one.
 func (p *player) sit(ctx context.Context) error {
 	session, err := p.handle.Sit(ctx, p.cfg.Game, fmt.Sprintf("load-%d-%d", p.cfg.Seed, p.number))
 	if err == nil {
@@ -37,13 +37,14 @@ func (p *player) sit(ctx context.Context) error {
 	return err
 }
 
-// leaveFullSession takes a new session where the next round would be refused.
+// leaveFullSession switches to a new session if the current one has reached its round
+// limit.
 func (p *player) leaveFullSession(ctx context.Context) error {
 	if p.used.rounds < sessionRounds {
 		return nil
 	}
-	// A failure is in the history. If the session stays open, sit finds it again, and
-	// the client closes it after the refusal.
+	// The history records any failure. If the session stays open, sit resumes it, and
+	// the client closes it when the next round is rejected.
 	_, _ = p.session.Close(ctx)
 	return p.sit(ctx)
 }

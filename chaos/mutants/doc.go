@@ -1,24 +1,21 @@
-// Package mutants shows that the chaos suite is not blind: it builds the product
-// with faults that somebody could really have written, one at a time, and lets
-// the simulations look for them.
+// Package mutants tests the simulations by mutation. It builds the product with
+// realistic bugs, enables one at a time, and checks that a simulation detects it.
 //
-// What it promises: a mutant counts as found only when one of the invariants it
-// is meant for was reported, within its budget of processor time; and every
-// simulation that found one is repeated without it and must pass, so that what
-// was seen is the mutant and nothing else.
+// A mutant counts as found only if one of its expected invariants is violated within
+// its CPU time budget. Each simulation that finds a mutant is repeated without it as a
+// control and must pass. This shows that the mutant caused the violation.
 //
-// The faults lie in the product's own packages, each as one if in the place where
-// it would sit, behind the build tag mutants; without the tag they are constants
-// and the compiler leaves nothing of them.
+// Each bug is one if statement in the product's own code. Without the build tag
+// "mutants", its condition is a false constant and the compiler removes it.
 //
-// # A new one
+// # Adding a mutant
 //
-// It takes a constant in mutants_off.go and a switch in mutants_on.go of its package, the
-// if in the place where the mistake would be, and a line in list.go that says which
-// invariant is meant to find it. When none does, the suite is what has to become better.
+// In the affected package, add a constant to mutants_off.go, a variable to
+// mutants_on.go, and the if statement. Then add a line to list.go with the invariants
+// that should detect the bug. If none does, improve the simulations.
 //
 // # Concurrency
 //
-// Hunt runs as many simulations at once as it is told, each in a process of its
-// own, and returns after all of them.
+// Hunt runs up to Config.Parallel simulations at once, each in its own process, and
+// waits for all of them.
 package mutants

@@ -10,43 +10,43 @@ import (
 	"github.com/edgereel/edgereel/chaos/campaign"
 )
 
-// Config describes a hunt.
+// Config configures Hunt.
 type Config struct {
 	Mutants []Mutant
-	// Command starts a process that switches a mutant on, none for the name
-	// None, and then calls campaign.Serve with its standard input and output.
+	// Command returns a subprocess that enables the mutant, unless it is None, and
+	// then calls campaign.Serve with its standard input and output.
 	Command func(ctx context.Context, mutant string) *exec.Cmd
-	// Parallel is how many simulations run at once; 0 is 1.
+	// Parallel is the number of simulations that run at once. The default is 1.
 	Parallel int
-	// Done hears of every catch and control, from one goroutine at a time; it
-	// may be nil.
+	// Done, if not nil, is called with each result. Calls are never concurrent.
 	Done func(*Catch)
 }
 
-// None is the name under which the product runs as it is.
+// None is the mutant name of a control run, which tests the unmodified product.
 const None = "none"
 
-// Catch is what became of the hunt for one mutant, or of a control.
+// Catch is the result for one mutant or one control run.
 type Catch struct {
-	// Mutant is the one hunted; of a control its name is None.
+	// Mutant is the mutant under test. Its name is None in a control run.
 	Mutant Mutant
-	// Found says that an invariant meant for it was reported; of a control, that
-	// nothing was.
+	// Found is true if an expected invariant was violated. In a control run, it is
+	// true if there was no violation.
 	Found bool
-	// By is that invariant and Example one violation of it; where nothing was
-	// found, Example is what was reported instead, if anything.
+	// By is the violated invariant, and Example is one of its violations. If the
+	// mutant was not found, Example is an unrelated violation, if there was one.
 	By      Invariant
 	Example string
-	// Piece is the last simulation; Virtual and Processor are of all of them.
+	// Piece is the last simulation. Virtual and Processor are the virtual time and CPU
+	// time of all simulations.
 	Piece              campaign.Piece
 	Virtual, Processor time.Duration
 }
 
-// Report is what a whole hunt came to: the mutants in their order, and the
-// simulations that found them repeated without.
+// Report holds the result for each mutant, in order, and the results of the control
+// runs.
 type Report struct{ Catches, Controls []*Catch }
 
-// OK says that every mutant was found and every control passed.
+// OK reports whether every mutant was found and every control run passed.
 func (r *Report) OK() bool {
 	for _, all := range [][]*Catch{r.Catches, r.Controls} {
 		for _, c := range all {
@@ -58,7 +58,7 @@ func (r *Report) OK() bool {
 	return true
 }
 
-// Hunt looks for all mutants. It returns an error only when ctx ends first.
+// Hunt tests all configured mutants. It returns an error only if ctx is canceled.
 func Hunt(ctx context.Context, cfg Config) (*Report, error) {
 	r := &Report{Catches: make([]*Catch, len(cfg.Mutants))}
 	cfg.each(len(cfg.Mutants), func(i int) *Catch {
@@ -84,7 +84,7 @@ func Hunt(ctx context.Context, cfg Config) (*Report, error) {
 	return r, nil
 }
 
-// each works through numbers below n, some at once, and tells what came out.
+// each calls do for 0 to n-1 with limited concurrency and passes the results to Done.
 func (cfg *Config) each(n int, do func(i int) *Catch) {
 	turns := make(chan struct{}, max(cfg.Parallel, 1))
 	var all sync.WaitGroup
@@ -126,7 +126,7 @@ func (cfg *Config) hunt(ctx context.Context, m Mutant) *Catch {
 
 // control repeats a simulation without a mutant.
 func (cfg *Config) control(ctx context.Context, p campaign.Piece) *Catch {
-	c := &Catch{Mutant: Mutant{Name: None, Does: "the product as it is", Piece: p}, Piece: p}
+	c := &Catch{Mutant: Mutant{Name: None, Does: "the unmodified product", Piece: p}, Piece: p}
 	violations := cfg.simulate(ctx, c)
 	if c.Found = len(violations) == 0; !c.Found {
 		c.Example = violations[0]
@@ -134,7 +134,7 @@ func (cfg *Config) control(ctx context.Context, p campaign.Piece) *Catch {
 	return c
 }
 
-// simulate runs the catch's piece and gives what was wrong.
+// simulate runs c.Piece and returns its violations.
 func (cfg *Config) simulate(ctx context.Context, c *Catch) []string {
 	total, err := campaign.Run(ctx, campaign.Config{
 		Seed: c.Piece.Seed, Pieces: []campaign.Piece{c.Piece},

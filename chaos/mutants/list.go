@@ -11,43 +11,47 @@ import (
 	"github.com/edgereel/edgereel/chaos/sim"
 )
 
-// Mutant is a seeded fault and how it is hunted.
+// Mutant is a deliberate bug and the simulation that should detect it.
 type Mutant struct {
 	Name string
-	// Does says what the fault is.
+	// Does describes the bug.
 	Does string
-	// Piece is the simulation that looks for it; where it finds nothing, the next
-	// seeds follow until Budget is spent.
+	// Piece is the first simulation to run. If it finds nothing, the following seeds
+	// are tried until the CPU time in Budget is spent.
 	Piece  campaign.Piece
 	Budget time.Duration
-	// By are the invariants that are meant to find it.
+	// By lists the invariants that the bug is expected to violate.
 	By []Invariant
 }
 
-// Simulations that mutants are hunted with.
+// Simulations that detect the mutants.
 var (
-	// shards runs three voters with logs of segments and the newest ledger.
+	// shards runs three voters with the segment log and the newest ledger version.
 	shards = campaign.Piece{Stack: campaign.Shards, Seed: 80, Virtual: 10 * time.Minute}
-	// waiting has a call that waits while leadership moves.
-	waiting = course(shardsim.Silent, false)
-	// beating lets a new leader's heartbeat overtake all else, returning an old one's.
-	beating, returning = course(shardsim.Beat, false), course(shardsim.Beat, true)
-	// refusing lets a follower's entries fail while there are always more.
-	refusing = course(shardsim.Refuse, false)
-	// orphaning kills a leader whose snapshot has just come to a voter that gave it up.
-	orphaning = course(shardsim.Orphan, false)
-	// installing lets a shard's home take in a snapshot while leadership wants to go there.
-	installing = course(shardsim.Install, true)
-	// tailing leaves a deposed leader with a tail that the next one's snapshot ends in.
-	tailing = course(shardsim.Tail, false)
-	// restarted starts all nodes again and makes their processors slow.
-	restarted = course(shardsim.Return, false)
+	// waiting blocks a replication RPC while leadership moves.
+	waiting = singleFault(shardsim.Silent, false)
+	// beating delivers a new leader's heartbeat ahead of all other messages. returning
+	// does the same with the old leader's heartbeat.
+	beating, returning = singleFault(shardsim.Beat, false), singleFault(shardsim.Beat, true)
+	// refusing fails replication to a follower while new entries keep arriving.
+	refusing = singleFault(shardsim.Refuse, false)
+	// orphaning kills a leader just as its snapshot reaches a voter that has become a
+	// candidate.
+	orphaning = singleFault(shardsim.Orphan, false)
+	// installing makes the preferred leader install a snapshot during a leadership
+	// transfer.
+	installing = singleFault(shardsim.Install, true)
+	// tailing makes a new leader's snapshot end within the old leader's uncommitted
+	// entries.
+	tailing = singleFault(shardsim.Tail, false)
+	// restarted restarts all nodes and slows their CPUs.
+	restarted = singleFault(shardsim.Return, false)
 	// quitting closes leaders with entries in flight.
-	quitting = course(shardsim.Quit, false)
-	// upgrade begins with the first version of the ledger and ends with the newest,
-	// which not every seed reaches in that time.
+	quitting = singleFault(shardsim.Quit, false)
+	// upgrade moves from the first ledger version to the newest. Not every seed
+	// completes the upgrade in this time.
 	upgrade = campaign.Piece{Stack: campaign.Shards, Seed: 24, Virtual: 10 * time.Minute}
-	// whole runs nodes with all they have.
+	// whole runs complete nodes.
 	whole = campaign.Piece{Stack: campaign.Whole, Seed: 1, Virtual: time.Minute}
 	// far moves a follower to another continent.
 	far = campaign.Piece{Stack: campaign.Whole, Seed: 1, Virtual: 30 * time.Second, Faults: []plan.Fault{
@@ -55,14 +59,15 @@ var (
 	}}
 )
 
-// course is a short run with one fault, which makes the course of events that a mutant needs.
-func course(kind plan.Kind, persisted bool) campaign.Piece {
+// singleFault returns a short simulation with one fault, chosen to trigger a specific
+// mutant.
+func singleFault(kind plan.Kind, persisted bool) campaign.Piece {
 	return campaign.Piece{Stack: campaign.Shards, Seed: 1, Virtual: 8 * time.Second, Faults: []plan.Fault{
 		{Kind: kind, Shard: 1, Pause: 500 * time.Millisecond, Hold: 3 * time.Second, KeepUnsynced: 77, Persisted: persisted},
 	}}
 }
 
-// Budgets of processor time.
+// CPU time budgets.
 const (
 	shardsBudget = 30 * time.Second
 	wholeBudget  = time.Minute
@@ -71,36 +76,36 @@ const (
 // All lists the mutants in the order of the documentation.
 func All() []Mutant {
 	return []Mutant{
-		{"no-dedupe", "a payment's key is never looked up", shards, shardsBudget, []Invariant{Once}},
-		{"snapshot-without-keys", "snapshots leave out which payments were decided", shards, shardsBudget, []Invariant{Once, Equal}},
+		{"no-dedupe", "a payment's idempotency key is never looked up", shards, shardsBudget, []Invariant{Once}},
+		{"snapshot-without-keys", "snapshots omit the idempotency keys of committed payments", shards, shardsBudget, []Invariant{Once, Equal}},
 		{"early-acknowledgement", "entries count as committed before any disk has them", shards, shardsBudget, []Invariant{Durable}},
-		{"stale-read", "a read asks whose term it is, not who leads", shards, shardsBudget, []Invariant{Linear}},
-		{"lost-tail", "recovery takes the last whole batch of the log for a torn one", shards, shardsBudget, []Invariant{Durable}},
+		{"stale-read", "a read checks the term but does not confirm leadership", shards, shardsBudget, []Invariant{Linear}},
+		{"lost-tail", "recovery discards the last complete log batch as torn", shards, shardsBudget, []Invariant{Durable}},
 		{"skipped-fsync", "the log is written, but not synced", shards, shardsBudget, []Invariant{Durable}},
 		{"local-randomness", "each replica rolls a step's win itself", shards, shardsBudget, []Invariant{Equal}},
 		{"local-clock", "each replica takes the time from its own clock", shards, shardsBudget, []Invariant{Equal}},
-		{"map-order", "an upgrade numbers names in the order of a map", upgrade, shardsBudget, []Invariant{Equal}},
-		{"double-settlement", "a payment whose answer was lost goes to the next leader under a new key", whole, wholeBudget, []Invariant{Once}},
-		{"module-swap", "an open round goes on on the game's newest module", shards, shardsBudget, []Invariant{Rounds}},
-		{"rounding", "a price that is no whole number is cut off", shards, shardsBudget, []Invariant{Rounds}},
-		{"stale-evaluation", "a step is recorded though its state has moved on", shards, shardsBudget, []Invariant{Rounds}},
-		{"restore-without-epoch", "a restored cluster goes on in the epoch of the lost one", shards, shardsBudget, []Invariant{Restored}},
-		{"leader-round-id", "the leader names a round, not the wallet's counter", shards, shardsBudget, []Invariant{Rounds}},
-		{"blind-transfer", "leadership is moved to a voter that takes in a snapshot", installing, shardsBudget, []Invariant{GoesOn}},
-		{"mixed-call", "a call that waited for a voter is filled from the next leader's log", waiting, shardsBudget, []Invariant{Logs}},
-		{"beside-loop", "heartbeats of a newer term pass beside the loop that owns it", beating, shardsBudget, []Invariant{Logs, Equal, Stays}},
-		{"forgotten-term", "a late heartbeat takes a candidate's stored term back", returning, shardsBudget, []Invariant{Stays}},
-		{"kept-leader", "a candidate keeps a leader that it has given up", orphaning, shardsBudget, []Invariant{GoesOn}},
-		{"deaf-pipeline", "one failed call ends the replication of a follower", refusing, shardsBudget, []Invariant{CaughtUp, Ends}},
+		{"map-order", "an upgrade numbers names in map iteration order", upgrade, shardsBudget, []Invariant{Equal}},
+		{"double-settlement", "a payment whose response was lost is retried with a new idempotency key", whole, wholeBudget, []Invariant{Once}},
+		{"module-swap", "an open round continues on the game's newest module", shards, shardsBudget, []Invariant{Rounds}},
+		{"rounding", "a fractional price is truncated", shards, shardsBudget, []Invariant{Rounds}},
+		{"stale-evaluation", "a step is recorded although the state changed after its evaluation", shards, shardsBudget, []Invariant{Rounds}},
+		{"restore-without-epoch", "a restored cluster reuses the epoch of the lost cluster", shards, shardsBudget, []Invariant{Restored}},
+		{"leader-round-id", "round IDs come from the leader instead of the wallet's counter", shards, shardsBudget, []Invariant{Rounds}},
+		{"blind-transfer", "leadership is transferred to a voter that is installing a snapshot", installing, shardsBudget, []Invariant{GoesOn}},
+		{"mixed-call", "a delayed RPC is filled with entries from the next leader's log", waiting, shardsBudget, []Invariant{Logs}},
+		{"beside-loop", "heartbeats of a newer term bypass Raft's main loop", beating, shardsBudget, []Invariant{Logs, Equal, Stays}},
+		{"forgotten-term", "a late heartbeat lowers a candidate's stored term", returning, shardsBudget, []Invariant{Stays}},
+		{"kept-leader", "a candidate does not forget its former leader", orphaning, shardsBudget, []Invariant{GoesOn}},
+		{"deaf-pipeline", "one failed RPC stops replication to a follower", refusing, shardsBudget, []Invariant{CaughtUp, Ends}},
 		{"ghost-tail", "a replica looks for entries that a snapshot replaced", tailing, shardsBudget, []Invariant{CaughtUp}},
-		{"half-lease", "a node that comes back takes its lease from quiet hours alone", restarted, shardsBudget, []Invariant{Calm}},
+		{"half-lease", "a restarted node derives its lease only from latencies measured while idle", restarted, shardsBudget, []Invariant{Calm}},
 		{"near-probe", "a member counts as alive only if it answers within 200 ms", far, wholeBudget, []Invariant{Alive}},
-		{"blind-comparison", "a replica takes the others' past for its own", shards, shardsBudget, []Invariant{Told}},
-		{"gap-at-stop", "a replica that stops leaves entries out and applies later ones", quitting, shardsBudget, []Invariant{Equal}},
+		{"blind-comparison", "a replica assumes that its history matches the other replicas'", shards, shardsBudget, []Invariant{Told}},
+		{"gap-at-stop", "a stopping replica skips entries and applies later ones", quitting, shardsBudget, []Invariant{Equal}},
 	}
 }
 
-// Named gives the mutants of these names, all of them for none.
+// Named returns the mutants with the given names, or all mutants if names is empty.
 func Named(names []string) ([]Mutant, error) {
 	all := All()
 	if len(names) == 0 {
@@ -114,7 +119,7 @@ func Named(names []string) ([]Mutant, error) {
 			for _, m := range all {
 				known = append(known, m.Name)
 			}
-			return nil, fmt.Errorf("there is no mutant %q; there are %q", name, known)
+			return nil, fmt.Errorf("there is no mutant %q; valid names: %q", name, known)
 		}
 		chosen = append(chosen, all[i])
 	}

@@ -4,7 +4,7 @@ package mutants
 
 import "errors"
 
-// Switch turns one seeded fault on; this build has none.
+// Switch always returns an error, because this build contains no mutants.
 func Switch(string) error {
-	return errors.New("this program has no seeded faults: they need a build with the tag mutants")
+	return errors.New("this binary contains no mutants; build it with the tag mutants")
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Switch turns one seeded fault on, for as long as the process lives. Nothing of
-// the product may run yet.
+// Switch enables a mutant for the lifetime of the process. Call it before any product
+// code runs.
 func Switch(name string) error {
 	var names []string
 	for _, all := range []map[string]*bool{
@@ -26,12 +26,12 @@ func Switch(name string) error {
 	} {
 		names = slices.AppendSeq(names, maps.Keys(all))
 		if on := all[name]; on != nil {
-			*on = true // one mistake may be made in two packages
+			*on = true // a mutant may span two packages
 		}
 	}
 	if !slices.Contains(names, name) {
 		slices.Sort(names)
-		return fmt.Errorf("there is no mutant %q; there are %v", name, slices.Compact(names))
+		return fmt.Errorf("there is no mutant %q; valid names: %v", name, slices.Compact(names))
 	}
 	return nil
 }

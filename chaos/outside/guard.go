@@ -16,28 +16,28 @@ import (
 	"time"
 )
 
-// What a guard says on its output.
+// Status lines that a guard process prints.
 const (
 	saidMade   = "made"
 	saidHealed = "healed"
 )
 
-// Guard makes the step it reads from in and heals it when in ends or is silent
-// for a lease. It outlives its caller: signals to it do nothing, and its own
-// output may be gone.
+// Guard reads a Step from in and injects its fault. It heals the fault when in is
+// closed or has been silent for the duration of lease. The guard must outlive its
+// parent, so it ignores termination signals and a closed output.
 func Guard(in io.Reader, out io.Writer, lease time.Duration) error {
 	signal.Ignore(syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	lines := bufio.NewScanner(in)
 	lines.Buffer(nil, 1<<20)
 	if !lines.Scan() {
-		return errors.New("a guard is told what to do on its input; edgereel-chaos starts it itself")
+		return errors.New("the guard expects a step on standard input; it is only meant to be started by edgereel-chaos")
 	}
 	var s Step
 	if err := json.Unmarshal(lines.Bytes(), &s); err != nil {
-		return fmt.Errorf("read what to guard: %w", err)
+		return fmt.Errorf("read the guard's step: %w", err)
 	}
 	if err := s.run(s.Make); err != nil {
-		// Half of it may have happened.
+		// The command may have partly succeeded.
 		return errors.Join(err, s.run(s.Heal))
 	}
 	fmt.Fprintln(out, saidMade)
@@ -83,9 +83,9 @@ func (s Step) run(line string) error {
 	if line == "" {
 		return nil
 	}
-	cmd := exec.Command("sh", "-c", line) //nolint:noctx // it must end what it began, whoever leaves
+	cmd := exec.Command("sh", "-c", line) //nolint:noctx // the command must finish even if the parent exits
 	cmd.Dir, cmd.Env = s.Dir, s.Env
-	// A started node must not hold a pipe of ours open.
+	// Use a file for the output, because a restarted node would keep a pipe open.
 	said, err := os.CreateTemp("", "edgereel-chaos-*")
 	if err != nil {
 		return fmt.Errorf("run %q: %w", line, err)
@@ -93,16 +93,16 @@ func (s Step) run(line string) error {
 	defer func() { _ = errors.Join(said.Close(), os.Remove(said.Name())) }()
 	cmd.Stdout, cmd.Stderr = said, said
 	if err := cmd.Run(); err != nil {
-		text, _ := os.ReadFile(said.Name()) // what there is of the reason
+		text, _ := os.ReadFile(said.Name()) // best effort, for the error message
 		return fmt.Errorf("run %q: %w: %s", line, err, strings.TrimSpace(string(text)))
 	}
 	return nil
 }
 
-// Hold has a guard make a step, and keeps it until heal is called. command is
-// the program that calls Guard.
+// Hold starts a guard process that injects s, and renews the lease until heal is
+// called. command is the command line of a program that calls Guard.
 func Hold(ctx context.Context, command []string, s Step) (heal func(context.Context) error, err error) {
-	guard := exec.Command(command[0], command[1:]...) //nolint:noctx,gosec // it outlives the caller, whose own program it is
+	guard := exec.Command(command[0], command[1:]...) //nolint:noctx,gosec // this is our own binary, and it must outlive the caller
 	guard.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	to, err := guard.StdinPipe()
 	if err != nil {
@@ -139,14 +139,14 @@ func Hold(ctx context.Context, command []string, s Step) (heal func(context.Cont
 		err = h.await(ctx, saidMade)
 	}
 	if err != nil {
-		_ = to.Close() // the guard heals what it made
+		_ = to.Close() // makes the guard heal the fault
 		return nil, err
 	}
 	h.work.Go(h.live)
 	return h.heal, nil
 }
 
-// held is a guard at work.
+// held is a handle to a running guard process.
 type held struct {
 	to    io.WriteCloser
 	words <-chan string
@@ -168,7 +168,7 @@ func (h *held) await(ctx context.Context, word string) error {
 	}
 }
 
-// live tells the guard that the caller lives.
+// live sends heartbeats to the guard to renew the lease.
 func (h *held) live() {
 	tick := time.NewTicker(Lease / 5)
 	defer tick.Stop()
@@ -177,7 +177,7 @@ func (h *held) live() {
 		case <-h.stop:
 			return
 		case <-tick.C:
-			_, _ = io.WriteString(h.to, "\n") // a guard that is gone is told of by heal
+			_, _ = io.WriteString(h.to, "\n") // heal reports a guard that has exited
 		}
 	}
 }

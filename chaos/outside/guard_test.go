@@ -103,9 +103,9 @@ func TestLocal_Step(t *testing.T) {
 		{"a", Pause, "kill -STOP ", "kill -CONT ", ""},
 		{"a", Kill, "kill -KILL ", " 'echo up; sleep 60; : $0' node >>", ""},
 		{"a", Stop, "kill -TERM ", " node >>", ""},
-		{"a", BlackHole, "", "", "cannot be made from outside"},
-		{"b", Kill, "", "", "is no node"},
-		{"c", Kill, "", "", "names no process"},
+		{"a", BlackHole, "", "", "cannot be injected in this environment"},
+		{"b", Kill, "", "", "is not a node"},
+		{"c", Kill, "", "", "has no process ID"},
 	} {
 		s, err := local.Step(t.Context(), tc.node, tc.fault)
 		if (err == nil) != (tc.err == "") || err != nil && !strings.Contains(err.Error(), tc.err) ||

@@ -5,14 +5,15 @@ import (
 	"fmt"
 )
 
-// Kubernetes reaches nodes that are pods of a StatefulSet, each named like its
-// node, by kubectl.
+// Kubernetes is an Adapter that uses kubectl. The nodes must be pods of a StatefulSet,
+// each named after its node.
 type Kubernetes struct{ Namespace string }
 
 var _ Adapter = Kubernetes{}
 
-// Step deletes pods, which their controller starts again, and denies them all
-// traffic by a policy, where the cluster's network knows policies.
+// Step implements Kill and Stop by deleting the pod, which its controller then
+// recreates. It implements BlackHole with a NetworkPolicy that denies all traffic, so
+// the cluster's network plugin must enforce policies.
 func (k Kubernetes) Step(_ context.Context, node, fault string) (Step, error) {
 	kubectl := "kubectl -n " + quote(k.Namespace)
 	pod := quote(node)
@@ -30,5 +31,5 @@ func (k Kubernetes) Step(_ context.Context, node, fault string) (Step, error) {
 			Heal: fmt.Sprintf("%s delete networkpolicy %s --ignore-not-found", kubectl, name),
 		}, nil
 	}
-	return Step{}, fmt.Errorf("%s: %w: only %s, %s and %s are, by kubectl", fault, ErrCannot, BlackHole, Kill, Stop)
+	return Step{}, fmt.Errorf("%s: %w: only %s, %s and %s are supported with kubectl", fault, ErrCannot, BlackHole, Kill, Stop)
 }

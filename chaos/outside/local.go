@@ -9,55 +9,56 @@ import (
 	"strings"
 )
 
-// Local reaches nodes that are processes of this machine.
+// Local is an Adapter for nodes that are processes on this machine.
 type Local struct {
-	// PID gives the process of a node as things are now, 0 for none.
+	// PID returns the node's current process ID, or 0 if it has none.
 	PID func(node string) (int, error)
 }
 
 var _ Adapter = Local{}
 
-// Step uses signals. What ended is started again as it was, unless its
-// supervisor was faster: then the second start finds the folder in use and ends.
+// Step injects faults with signals. Healing restarts a terminated node with its
+// original command. If a supervisor has already restarted the node, the second process
+// finds the data directory locked and exits.
 func (l Local) Step(_ context.Context, node, fault string) (Step, error) {
 	pid, err := l.PID(node)
 	if err != nil {
 		return Step{}, err
 	}
 	if pid <= 0 {
-		return Step{}, fmt.Errorf("the cluster file names no process of %s: let it run here, or name the pods' namespace with --kubernetes", node)
+		return Step{}, fmt.Errorf("the cluster file has no process ID for %s; run the node on this machine, or pass the pods' namespace with --kubernetes", node)
 	}
 	line, err := commandLine(pid)
 	if err != nil {
-		return Step{}, fmt.Errorf("look at %s, process %d: %w", node, pid, err)
+		return Step{}, fmt.Errorf("inspect %s, process %d: %w", node, pid, err)
 	}
 	if !slices.Contains(line, "node") {
-		return Step{}, fmt.Errorf("process %d is no node but %q: the cluster file is old", pid, strings.Join(line, " "))
+		return Step{}, fmt.Errorf("process %d is not a node but %q; the cluster file is out of date", pid, strings.Join(line, " "))
 	}
 	switch fault {
 	case Pause:
 		return Step{Make: fmt.Sprintf("kill -STOP %d", pid), Heal: fmt.Sprintf("kill -CONT %d", pid)}, nil
 	case Kill, Stop:
 		signal := map[string]string{Kill: "KILL", Stop: "TERM"}[fault]
-		return again(pid, line, Step{Make: fmt.Sprintf("kill -%s %d", signal, pid)})
+		return withRestart(pid, line, Step{Make: fmt.Sprintf("kill -%s %d", signal, pid)})
 	}
-	return Step{}, fmt.Errorf("%s: %w: only %s, %s and %s are, without root", fault, ErrCannot, Kill, Pause, Stop)
+	return Step{}, fmt.Errorf("%s: %w: only %s, %s and %s are supported without root", fault, ErrCannot, Kill, Pause, Stop)
 }
 
-// again adds how a process is started once more: with its own arguments, folder,
-// environment and log.
-func again(pid int, line []string, s Step) (Step, error) {
+// withRestart sets s.Heal to a command that restarts the process with the same
+// arguments, working directory, environment and log file.
+func withRestart(pid int, line []string, s Step) (Step, error) {
 	proc := filepath.Join("/proc", fmt.Sprint(pid))
 	environ, err := os.ReadFile(filepath.Join(proc, "environ"))
 	if err != nil {
-		return s, fmt.Errorf("read how process %d was started: %w", pid, err)
+		return s, fmt.Errorf("read the environment of process %d: %w", pid, err)
 	}
 	if s.Dir, err = os.Readlink(filepath.Join(proc, "cwd")); err != nil {
-		return s, fmt.Errorf("read where process %d was started: %w", pid, err)
+		return s, fmt.Errorf("read the working directory of process %d: %w", pid, err)
 	}
 	program, err := os.Readlink(filepath.Join(proc, "exe"))
 	if err != nil {
-		return s, fmt.Errorf("read what process %d is: %w", pid, err)
+		return s, fmt.Errorf("read the executable path of process %d: %w", pid, err)
 	}
 	log, err := os.Readlink(filepath.Join(proc, "fd", "1"))
 	if err != nil || !filepath.IsAbs(log) {
@@ -80,7 +81,7 @@ func commandLine(pid int) ([]string, error) {
 	return strings.Split(strings.TrimSuffix(string(b), "\x00"), "\x00"), nil
 }
 
-// quote makes one word of a shell.
+// quote quotes word as a single shell argument.
 func quote(word string) string {
 	if word != "" && !strings.ContainsFunc(word, func(r rune) bool {
 		return !strings.ContainsRune("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-=:,@%+", r)

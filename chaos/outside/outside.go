@@ -1,15 +1,14 @@
-// Package outside makes faults of nodes that somebody else runs: processes of
-// this machine, or pods of Kubernetes.
+// Package outside injects faults into nodes that the runner did not start: local
+// processes or Kubernetes pods.
 //
-// It promises that a fault is made and healed by lines a person could type,
-// which can be shown before anything is done; and that it heals by itself: a
-// guard, a process of its own, makes it and heals it as soon as the caller is
-// gone or has been silent for the time of a lease.
+// Each fault is injected and healed by shell commands, which can be shown in a dry
+// run. A separate guard process runs them. It heals the fault as soon as the caller
+// exits or has been silent for the duration of [Lease].
 //
 // # Concurrency
 //
-// Everything is safe for concurrent use. Hold starts a guard and a goroutine,
-// which its heal ends.
+// The package is safe for concurrent use. Hold starts a guard and a goroutine, which
+// run until the returned heal function is called.
 package outside
 
 import (
@@ -18,10 +17,10 @@ import (
 	"time"
 )
 
-// Lease is how long a fault lasts without a sign of life from its caller.
+// Lease is how long a fault lasts without a heartbeat from the caller.
 const Lease = 10 * time.Second
 
-// Faults that can be made from outside.
+// Faults that need no support from the node.
 const (
 	Kill      = "kill"
 	Stop      = "stop"
@@ -29,22 +28,24 @@ const (
 	BlackHole = "black_hole"
 )
 
-// ErrCannot means that an adapter has no such fault.
-var ErrCannot = errors.New("cannot be made from outside here")
+// ErrCannot means that the adapter does not support the fault.
+var ErrCannot = errors.New("cannot be injected in this environment")
 
-// Step is one fault of one node: what a shell is told to make it and to heal it.
+// Step holds the shell commands that inject and heal one fault on one node.
 type Step struct {
 	Make string `json:"make"`
-	// Heal may be tried again; it is empty where somebody else heals.
+	// Heal may be retried. It is empty if something else, such as Kubernetes, heals
+	// the fault.
 	Heal string `json:"heal,omitempty"`
-	// Dir and Env are those of the shell; nil Env is the caller's.
+	// Dir and Env are the shell's working directory and environment. If Env is nil,
+	// the shell inherits the caller's.
 	Dir string   `json:"dir,omitempty"`
 	Env []string `json:"env,omitempty"`
 }
 
-// Adapter knows how the nodes of a cluster are run.
+// Adapter translates faults into commands for the platform that runs the nodes.
 type Adapter interface {
-	// Step says how a fault is made at a node as things are now. It changes
-	// nothing. ErrCannot for a fault that this adapter does not have.
+	// Step returns the commands for a fault, based on the node's current state,
+	// without running them. It returns ErrCannot if the fault is not supported.
 	Step(ctx context.Context, node, fault string) (Step, error)
 }

@@ -24,7 +24,8 @@ import (
 
 // Config describes a cluster.
 type Config struct {
-	// Name of the cluster; Dir its folder, which must be empty or missing.
+	// Name is the cluster's name. Dir is its directory, which must be empty or not
+	// exist.
 	Name, Dir string
 	// Executable is the node's binary.
 	Executable string
@@ -32,27 +33,28 @@ type Config struct {
 	Nodes      []int
 	Shards     int
 	Raft       config.Raft
-	// Faults lets the nodes be given faults, which only a build for it takes.
+	// Faults enables fault injection, which requires a binary built with -tags faults.
 	Faults bool
-	// RTPMargin is limits.rtp_margin of the nodes; "" leaves the key out, which older
-	// programs do not know.
+	// RTPMargin sets limits.rtp_margin. If it is empty, the key is omitted, because
+	// older binaries reject it.
 	RTPMargin string
-	// Apart gives each node wrapped keys of its own, and voters the authority, as cluster init
-	// does. The first release reads neither.
+	// Apart gives each node its own wrapped keys and gives the voters the CA key, as
+	// `cluster init` does. v0.1.0 supports neither.
 	Apart bool
 	// Spread gives each shard voters of its own, see scenario.Target.
 	Spread bool
-	// TCP lets players reach the nodes over TCP too. No rule of a link holds there.
+	// TCP lets players also connect over TCP. Link rules do not apply to TCP.
 	TCP bool
-	// Collector is the URL that every trace is sent to; "" is none.
+	// Collector is the URL that all traces are exported to. If empty, none are
+	// exported.
 	Collector string
-	// Rand decides the chances of links.
+	// Rand is the source of randomness for the link proxy.
 	Rand   *rand.Rand
 	Logger *slog.Logger
 }
 
-// Cluster is running nodes and the links between them. mu guards what is below
-// it.
+// Cluster is a set of node processes and the proxy between them. mu guards the fields
+// after it.
 type Cluster struct {
 	cfg     Config
 	members []*member
@@ -65,17 +67,18 @@ type Cluster struct {
 
 	mu    sync.Mutex
 	nodes map[string]*Process
-	// builds are the executables of nodes that are not of the cluster's.
+	// builds overrides cfg.Executable for individual nodes.
 	builds map[string]string
 }
 
-// New lays a cluster out and starts every node. Await says when it serves.
+// New writes the cluster's files and starts every node. Use Await to wait until the
+// nodes are ready.
 func New(cfg Config) (_ *Cluster, err error) {
 	if entries, err := os.ReadDir(cfg.Dir); err == nil && len(entries) > 0 {
-		return nil, fmt.Errorf("%s is not empty: name a new folder", cfg.Dir)
+		return nil, fmt.Errorf("%s is not empty: choose a new directory", cfg.Dir)
 	}
 	if cfg.Dir, err = filepath.Abs(cfg.Dir); err != nil {
-		return nil, fmt.Errorf("find the folder: %w", err)
+		return nil, fmt.Errorf("resolve the cluster directory: %w", err)
 	}
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
@@ -133,10 +136,10 @@ func (c *Cluster) Names() []string {
 	return names
 }
 
-// Links are the ways between the nodes, and to players.
+// Links returns the proxy that carries the traffic of nodes and players.
 func (c *Cluster) Links() *links.Links { return c.links }
 
-// ClientNodes are the nodes as clients reach them.
+// ClientNodes returns the nodes with the addresses that clients use.
 func (c *Cluster) ClientNodes() []client.Node {
 	var nodes []client.Node
 	for _, m := range c.members {
@@ -145,7 +148,7 @@ func (c *Cluster) ClientNodes() []client.Node {
 	return nodes
 }
 
-// OperatorToken is one that may do everything at the cluster's one operator.
+// OperatorToken issues a token with the given roles for the cluster's only operator.
 func (c *Cluster) OperatorToken(roles []string, life time.Duration) (string, error) {
 	text, err := c.issuer.Operator(operatorName, roles, life)
 	if err != nil {
@@ -163,7 +166,7 @@ func (c *Cluster) member(name string) (*member, error) {
 	return nil, fmt.Errorf("the cluster has no node %q", name)
 }
 
-// Dir is where a node keeps its data.
+// Dir returns a node's data directory.
 func (c *Cluster) Dir(name string) (string, error) {
 	m, err := c.member(name)
 	if err != nil {
@@ -172,7 +175,7 @@ func (c *Cluster) Dir(name string) (string, error) {
 	return filepath.Join(m.dir, "data"), nil
 }
 
-// NodeConfig reads a node's node.yaml, and gives the folder that it lies in.
+// NodeConfig returns the directory of a node's node.yaml and the parsed file.
 func (c *Cluster) NodeConfig(name string) (folder string, cfg config.Config, err error) {
 	m, err := c.member(name)
 	if err != nil {
@@ -182,7 +185,7 @@ func (c *Cluster) NodeConfig(name string) (folder string, cfg config.Config, err
 	return m.dir, cfg, err
 }
 
-// Admin is where a node's metrics, health and hooks are.
+// Admin returns the address of a node's metrics, health checks and fault API.
 func (c *Cluster) Admin(name string) (string, error) {
 	m, err := c.member(name)
 	if err != nil {
@@ -191,10 +194,10 @@ func (c *Cluster) Admin(name string) (string, error) {
 	return m.admin.String(), nil
 }
 
-// HTTP reaches the admin addresses.
+// HTTP returns a client for the admin addresses.
 func (c *Cluster) HTTP() *http.Client { return c.http }
 
-// Await returns when all running nodes say that they are ready, or ctx ends.
+// Await waits until all started nodes report that they are ready, or ctx is canceled.
 func (c *Cluster) Await(ctx context.Context) error {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
@@ -211,8 +214,8 @@ func (c *Cluster) Await(ctx context.Context) error {
 	}
 }
 
-// ready says which running node does not serve yet. One that should run and
-// ended is an error at once only for Await's caller: it may be restarted.
+// ready returns an error for each node that is not ready or has exited. Await keeps
+// polling in both cases, because the node may be restarted.
 func (c *Cluster) ready(ctx context.Context) error {
 	var waiting error
 	for _, m := range c.members {
@@ -231,7 +234,7 @@ func (c *Cluster) ready(ctx context.Context) error {
 	return waiting
 }
 
-// Ready says whether a node serves.
+// Ready reports whether a node passes its readiness check.
 func (c *Cluster) Ready(ctx context.Context, name string) bool {
 	m, err := c.member(name)
 	return err == nil && c.askReady(ctx, m)
@@ -256,7 +259,7 @@ func (c *Cluster) process(name string) *Process {
 	return c.nodes[name]
 }
 
-// Close ends every process and the links, and waits for them. The folder stays.
+// Close kills all nodes, stops the proxy and waits for both. It keeps the directory.
 func (c *Cluster) Close() error {
 	c.mu.Lock()
 	running := slices.Collect(maps.Values(c.nodes))

@@ -5,8 +5,8 @@ import (
 	"syscall"
 )
 
-// detach keeps the terminal's signals from the child and lets the kernel kill
-// it when this process dies in any way.
+// detach shields the child from terminal signals and makes the kernel kill it when
+// this process dies.
 func detach(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }

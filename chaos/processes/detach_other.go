@@ -7,6 +7,6 @@ import (
 	"syscall"
 )
 
-// detach keeps the terminal's signals from the child. Here no kernel ends it
-// with this process.
+// detach shields the child from terminal signals. On these systems the kernel cannot
+// kill the child when this process dies.
 func detach(cmd *exec.Cmd) { cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} }

@@ -1,14 +1,13 @@
-// Package processes runs a cluster of the ordinary binary on one machine, to be
-// broken on purpose: as many regions and nodes as asked for, real processes,
-// real files, real sockets, and between any two of them a link of package links.
+// Package processes runs a cluster of real node processes on one machine for fault
+// injection. The nodes use the ordinary binary, configuration files and sockets, and
+// communicate through the proxy in package links.
 //
-// It promises that a node is only what the binary makes of its configuration,
-// that Close leaves no process behind, and that the kernel ends the nodes when
-// this process dies in any way. It needs no root and sends signals only to
-// processes it has started.
+// Close leaves no process behind. On Linux, the kernel also kills the nodes if this
+// process dies. The package needs no root privileges and signals only the processes
+// that it started.
 //
 // # Concurrency
 //
-// A Cluster is safe for concurrent use. One goroutine per process waits for
-// its end.
+// A Cluster is safe for concurrent use. One goroutine per process waits for it to
+// exit.
 package processes

@@ -13,21 +13,21 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 )
 
-// operatorName is that of every cluster's one operator.
+// operatorName is the ID of the cluster's only operator.
 const operatorName = "house"
 
-// member is a node's place: what its configuration says.
+// member holds a node's name, addresses and directory.
 type member struct {
 	name, region string
-	// real is where it listens for nodes and players, front what they are
-	// told, admin its own HTTP address.
+	// real is the address that the node listens on, front is the proxy address
+	// advertised to peers and players, and admin is the node's admin HTTP address.
 	real, front, admin netip.AddrPort
 	dir                string
 }
 
 func (m *member) logFile() string { return filepath.Join(m.dir, "node.log") }
 
-// plan names the nodes and finds them ports.
+// plan assigns names and free ports to the nodes.
 func plan(cfg Config) ([]*member, error) {
 	if len(cfg.Regions) == 0 || len(cfg.Regions) != len(cfg.Nodes) {
 		return nil, errors.New("a cluster needs regions, and a number of nodes for each")
@@ -49,8 +49,8 @@ func plan(cfg Config) ([]*member, error) {
 	return members, nil
 }
 
-// files writes what operators write before a cluster starts. Others reach a node by its
-// front.
+// files writes the configuration, keys and certificates. Each node is advertised under
+// its proxy address.
 func (c *Cluster) files() error {
 	target := scenario.Target{Regions: c.cfg.Regions, Nodes: c.cfg.Nodes, Spread: c.cfg.Spread}
 	p := provision.Plan{Cluster: c.cfg.Name, Shards: c.cfg.Shards, Apart: c.cfg.Apart, Voters: func(shard int) []string {
@@ -84,8 +84,8 @@ func (c *Cluster) files() error {
 	return nil
 }
 
-// Certify gives a node a certificate that runs out after left, or one that lasts
-// when left is 0. The node takes it at its next start.
+// Certify issues a node certificate that expires after left, or after the default
+// lifetime if left is 0. The node loads it at its next start.
 func (c *Cluster) Certify(name string, left time.Duration) error {
 	if left == 0 {
 		left = provision.CertificateLife

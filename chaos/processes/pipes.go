@@ -8,8 +8,7 @@ import (
 	"sync"
 )
 
-// pipes carry TCP connections from one address to another. The mutex guards the fields
-// after it.
+// pipes is a TCP proxy. mu guards the fields after it.
 type pipes struct {
 	work sync.WaitGroup
 
@@ -18,7 +17,7 @@ type pipes struct {
 	closed  bool
 }
 
-// open lets whoever connects to from speak with to.
+// open listens on the address from and forwards each connection to the address to.
 func (p *pipes) open(from, to string) error {
 	listener, err := net.Listen("tcp", from) //nolint:noctx // binding a local address does not wait
 	if err != nil {
@@ -37,7 +36,8 @@ func (p *pipes) open(from, to string) error {
 	return nil
 }
 
-// keep has close end something too; false where that is over.
+// keep registers c to be closed with the proxy. If the proxy is already closed, keep
+// closes c and returns false.
 func (p *pipes) keep(c io.Closer) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -59,7 +59,7 @@ func (p *pipes) end(c io.Closer) {
 	_ = c.Close()
 }
 
-// carry copies both ways until one of them ends.
+// carry copies data in both directions until either side closes.
 func (p *pipes) carry(conn net.Conn, to string) {
 	defer p.end(conn)
 	if !p.keep(conn) {
@@ -67,7 +67,7 @@ func (p *pipes) carry(conn net.Conn, to string) {
 	}
 	other, err := net.Dial("tcp", to) //nolint:noctx // an address of this machine answers at once
 	if err != nil {
-		return // nobody listens there: the connection ends
+		return // the node is down, so drop the connection
 	}
 	defer p.end(other)
 	if !p.keep(other) {
@@ -80,7 +80,7 @@ func (p *pipes) carry(conn net.Conn, to string) {
 	_, _ = io.Copy(conn, other)
 }
 
-// close ends all connections and waits for those that carry them.
+// close closes all connections and waits for their goroutines.
 func (p *pipes) close() error {
 	p.mu.Lock()
 	p.closed = true

@@ -11,7 +11,7 @@ import (
 	"syscall"
 )
 
-// Process is one run of a node. The goroutine that waits for its end sets how
+// Process is one incarnation of a node. When it exits, the waiting goroutine sets how
 // and then closes ended.
 type Process struct {
 	cmd   *exec.Cmd
@@ -19,7 +19,7 @@ type Process struct {
 	how   string
 }
 
-// Start starts a node on the files it has. It must not be running.
+// Start starts a node with its existing files. The node must not be running.
 func (c *Cluster) Start(name string) error {
 	m, err := c.member(name)
 	if err != nil {
@@ -29,7 +29,7 @@ func (c *Cluster) Start(name string) error {
 	defer c.mu.Unlock()
 	if p := c.nodes[name]; p != nil {
 		if ended, _ := p.Ended(); !ended {
-			return fmt.Errorf("start %s: it runs already, as process %d", name, p.PID())
+			return fmt.Errorf("start %s: already running as process %d", name, p.PID())
 		}
 	}
 	err = c.links.Open(name)
@@ -44,7 +44,7 @@ func (c *Cluster) Start(name string) error {
 	return nil
 }
 
-// launch starts a process and waits for its end beside.
+// launch starts a node process and a goroutine that waits for it to exit.
 func (c *Cluster) launch(m *member) (*Process, error) {
 	out, err := os.OpenFile(m.logFile(), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -60,7 +60,8 @@ func (c *Cluster) launch(m *member) (*Process, error) {
 	p := &Process{cmd: cmd, ended: make(chan struct{})}
 	started := make(chan error)
 	c.exits.Go(func() {
-		// The kernel ties a child's life to the thread that started it.
+		// Pdeathsig fires when the thread that started the child exits, so keep it
+		// alive.
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 		defer func() { _ = out.Close() }()
@@ -71,7 +72,7 @@ func (c *Cluster) launch(m *member) (*Process, error) {
 		}
 		p.how = describe(cmd.Wait())
 		if err := c.links.Shut(m.name); err != nil {
-			c.cfg.Logger.Warn("the port of a node that ended stays open", "node", m.name, "error", err)
+			c.cfg.Logger.Warn("cannot close the proxy port of an exited node", "node", m.name, "error", err)
 		}
 		close(p.ended)
 	})
@@ -81,7 +82,8 @@ func (c *Cluster) launch(m *member) (*Process, error) {
 	return p, nil
 }
 
-// environment drops what would give all nodes one name, port or folder.
+// environment removes the EDGEREEL_ variables, which would give every node the same
+// name, port or directory.
 func environment(environ []string) []string {
 	var kept []string
 	for _, v := range environ {
@@ -106,7 +108,7 @@ func describe(err error) string {
 	return "ended: " + err.Error()
 }
 
-// Use lets nodes be of another build from their next start on.
+// Use sets the binary that the given nodes run from their next start.
 func (c *Cluster) Use(executable string, nodes ...string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -115,7 +117,7 @@ func (c *Cluster) Use(executable string, nodes ...string) {
 	}
 }
 
-// Node gives the present or last run of a node.
+// Node returns a node's current or most recent process.
 func (c *Cluster) Node(name string) (*Process, error) {
 	if p := c.process(name); p != nil {
 		return p, nil
@@ -123,10 +125,10 @@ func (c *Cluster) Node(name string) (*Process, error) {
 	return nil, fmt.Errorf("node %q was never started", name)
 }
 
-// PID is the number of the process.
+// PID returns the process ID.
 func (p *Process) PID() int { return p.cmd.Process.Pid }
 
-// Ended says whether the process has ended, and how.
+// Ended reports whether the process has exited, and describes how.
 func (p *Process) Ended() (bool, string) {
 	select {
 	case <-p.ended:
@@ -136,7 +138,7 @@ func (p *Process) Ended() (bool, string) {
 	}
 }
 
-// Wait returns when the process has ended or ctx ends.
+// Wait waits until the process exits or ctx is canceled.
 func (p *Process) Wait(ctx context.Context) error {
 	select {
 	case <-p.ended:
@@ -146,23 +148,23 @@ func (p *Process) Wait(ctx context.Context) error {
 	}
 }
 
-// signal reaches the process, or is nothing where it has ended: the number may
-// be another's then, but os.Process knows that it was waited for.
+// signal sends s, or does nothing if the process has exited. os.Process tracks that,
+// so a reused process ID is never signaled.
 func (p *Process) signal(s os.Signal) { _ = p.cmd.Process.Signal(s) }
 
-// Kill ends the process at once, without a chance to do anything.
+// Kill sends SIGKILL.
 func (p *Process) Kill() { p.signal(syscall.SIGKILL) }
 
-// Stop asks the process to end as planned.
+// Stop sends SIGTERM, which starts a graceful shutdown.
 func (p *Process) Stop() { p.signal(syscall.SIGTERM) }
 
-// Pause lets the process stand still, Resume go on.
+// Pause suspends the process with SIGSTOP.
 func (p *Process) Pause() { p.signal(syscall.SIGSTOP) }
 
-// Resume lets a paused process go on.
+// Resume continues a paused process with SIGCONT.
 func (p *Process) Resume() { p.signal(syscall.SIGCONT) }
 
-// LogFile is where a node's output of all its runs is.
+// LogFile returns the path of a node's log, which is appended to across restarts.
 func (c *Cluster) LogFile(name string) (string, error) {
 	m, err := c.member(name)
 	if err != nil {
@@ -171,7 +173,7 @@ func (c *Cluster) LogFile(name string) (string, error) {
 	return m.logFile(), nil
 }
 
-// LastLines gives the end of a node's log.
+// LastLines returns the last count lines of a node's log.
 func (c *Cluster) LastLines(name string, count int) string {
 	m, err := c.member(name)
 	if err != nil {

@@ -1,11 +1,9 @@
-// Package report turns the files of a run into one page that a manager can
-// read: the verdict in a sentence, how fast operations were acknowledged over
-// time with the faults as bands, who led, how long each recovery took, and
-// every invariant with its counter-example.
+// Package report renders the result of a run as an HTML page for non-specialists. The
+// page shows the verdict, throughput and latency over time with the faults marked,
+// leadership changes, recovery times, and counterexamples for violated invariants.
 //
-// It promises one self-contained file: no script, no font, no picture from
-// elsewhere. It decides nothing; every figure is one of result.json or follows
-// from the history and the timeline.
+// The page is self-contained and loads no scripts, fonts or images. Every number comes
+// from result.json, the history or the timeline.
 package report
 
 import (
@@ -31,12 +29,12 @@ var suitePage string
 //go:embed style.css
 var style string
 
-// Size of a chart in its own units.
+// Chart dimensions in SVG units.
 const (
 	chartWidth  = 960
 	chartHeight = 150
 	laneHeight  = 18
-	// mostBuckets bounds the points of a line; each is at least a second.
+	// mostBuckets limits the points per chart. Each point covers at least a second.
 	mostBuckets = 240
 )
 
@@ -45,7 +43,7 @@ func Write(out io.Writer, r *experiment.Result) error {
 	return fill(out, page, draw(r))
 }
 
-// fill writes a page with the style of all.
+// fill renders a page template with the shared style sheet.
 func fill(out io.Writer, page string, data any) error {
 	t, err := template.New("report").Funcs(template.FuncMap{
 		"style": func() template.CSS { return template.CSS(style) }, //nolint:gosec // it comes with the program
@@ -85,13 +83,13 @@ type chart struct {
 	Height      int
 }
 
-// band is a fault.
+// band marks the duration of a fault on the charts.
 type band struct {
 	X, Width float64
 	Label    string
 }
 
-// lane is one node's: when it led which shard.
+// lane shows when one node led which shards.
 type lane struct {
 	Node string
 	Y    int
@@ -124,19 +122,19 @@ func draw(r *experiment.Result) *view {
 	return v
 }
 
-// sentence is the verdict for somebody who reads nothing else.
+// sentence summarizes the verdict for the top of the page.
 func sentence(r *experiment.Result) string {
 	switch r.Verdict {
 	case experiment.Pass:
-		return fmt.Sprintf("%d operations were acknowledged while %d faults came; every one of them is in the ledger, as it was told, and no invariant was broken.", r.Acknowledged, len(r.Faults))
+		return fmt.Sprintf("%d operations were acknowledged during %d faults; every one of them is in the ledger as acknowledged, and no invariant was violated.", r.Acknowledged, len(r.Faults))
 	case experiment.MoneyBroken:
-		return "Money was broken. The table of invariants shows how; the history and the ledgers beside this page prove it."
+		return "A money invariant was violated. See the table of invariants; the history and the ledgers in this directory are the evidence."
 	case experiment.SLOMissed:
-		return "No money was lost, but the cluster took longer than it may."
+		return "No money was lost, but recovery took longer than the SLO allows."
 	case experiment.NoSteadyState:
-		return "The cluster was not in its steady state: the run shows nothing."
+		return "The cluster was not in its steady state, so the run is inconclusive."
 	case experiment.Aborted:
-		return "The run was ended early and everything was healed."
+		return "The run was aborted and all faults were healed."
 	}
 	return string(r.Verdict)
 }
@@ -160,7 +158,7 @@ func (v *view) bands(t experiment.Timeline, x func(int64) float64) {
 	}
 }
 
-// lanes follows who led each shard, from one change to the next.
+// lanes builds each node's lane from the leadership changes in the timeline.
 func (v *view) lanes(t experiment.Timeline, x func(int64) float64) {
 	type reign struct {
 		node  string
@@ -199,7 +197,7 @@ func (v *view) lanes(t experiment.Timeline, x func(int64) float64) {
 	v.LanesTop = len(nodes) * laneHeight
 }
 
-// charts puts the history into buckets of time.
+// charts builds the throughput and latency charts from the history.
 func (v *view) charts(result *experiment.Result, span time.Duration) {
 	width := max(time.Second, span/mostBuckets)
 	count := int(span/width) + 1
@@ -228,10 +226,10 @@ func (v *view) charts(result *experiment.Result, span time.Duration) {
 		}
 	}
 	v.Charts = []chart{
-		line("Acknowledged operations a second", "/s", acked),
+		line("Acknowledged operations per second", "/s", acked),
 		line("Median time to an acknowledgement", "ms", p50),
 		line("99th percentile", "ms", p99),
-		line("Refused or unknown operations a second", "/s", failed),
+		line("Refused or unknown operations per second", "/s", failed),
 	}
 }
 

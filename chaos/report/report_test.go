@@ -58,7 +58,7 @@ func TestWrite(t *testing.T) {
 		t.Fatal(err)
 	}
 	page := b.String()
-	for _, want := range []string{"kill-leader", "money_broken", "&lt;k&gt;", "One &lt;thing&gt;", "12.34", "broken 1 times", "<td class=\"n\">281 ms</td>", "2 returns kept"} {
+	for _, want := range []string{"kill-leader", "money_broken", "&lt;k&gt;", "One &lt;thing&gt;", "12.34", "broken 1 times", "<td class=\"n\">281 ms</td>", "2 returns delayed"} {
 		if !strings.Contains(page, want) {
 			t.Errorf("the page lacks %q", want)
 		}

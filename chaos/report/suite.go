@@ -25,7 +25,7 @@ type recoveryBar struct {
 
 const barWidth = 220
 
-// WriteSuite writes the page of a suite, which leads to those of its runs.
+// WriteSuite writes the summary page of a suite, which links to the pages of its runs.
 func WriteSuite(out io.Writer, r *suite.Result) error {
 	v := &suiteView{Result: r, Minutes: r.Seconds / 60}
 	longest := 1.0
@@ -42,10 +42,10 @@ func WriteSuite(out io.Writer, r *suite.Result) error {
 			bad++
 		}
 	}
-	v.Sentence = fmt.Sprintf("%d operations were acknowledged while the clusters were broken on purpose; every one of them is in the ledgers, as it was told.", r.Acknowledged)
+	v.Sentence = fmt.Sprintf("%d operations were acknowledged while faults were injected; every one of them is in the ledgers as acknowledged.", r.Acknowledged)
 	switch {
 	case r.Verdict == experiment.MoneyBroken:
-		v.Sentence = "Money was broken. The runs below show where; their folders prove it."
+		v.Sentence = "A money invariant was violated. The directories of the failed runs below contain the evidence."
 	case bad > 0:
 		v.Sentence += fmt.Sprintf(" %d of %d runs did not pass for another reason.", bad, len(r.Runs))
 	}

@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// bounds of a spawned cluster.
+// Limits on the size of a scenario.
 const (
 	maxNodes   = 15
 	maxPlayers = 10_000
 	maxRepeats = 10_000
 )
 
-// checker collects what is wrong.
+// checker collects the problems found while validating a scenario.
 type checker struct {
 	*Scenario
 	problems []Problem
@@ -25,8 +25,8 @@ func (c *checker) bad(line int, format string, args ...any) {
 	c.problems = append(c.problems, Problem{Line: line, Text: fmt.Sprintf(format, args...)})
 }
 
-// problems gives what keeps a scenario from being carried out, or from showing
-// anything.
+// problems returns the validation errors or, if there are none, the faults that would
+// have no effect.
 func (s *Scenario) problems() []Problem {
 	if wrong := s.check(); len(wrong) > 0 {
 		return wrong
@@ -34,14 +34,14 @@ func (s *Scenario) problems() []Problem {
 	return s.Idle()
 }
 
-// check gives everything that keeps a scenario from being carried out.
+// check returns every problem that prevents the scenario from running.
 func (s *Scenario) check() []Problem {
 	c := &checker{Scenario: s}
 	if s.Version != Version {
 		c.bad(0, "version %d: this build reads version %d", s.Version, Version)
 	}
 	if s.Name == "" || strings.ContainsAny(s.Name, "/\\ \t\n") {
-		c.bad(0, "name %q: a scenario has a name without spaces and slashes", s.Name)
+		c.bad(0, "name %q must be non-empty and contain no spaces or slashes", s.Name)
 	}
 	if strings.Count(s.Proves, ".") < 2 {
 		c.bad(0, "proves: say in two sentences what a pass shows")
@@ -54,7 +54,7 @@ func (s *Scenario) check() []Problem {
 	}
 	c.target()
 	if len(s.Method) == 0 {
-		c.bad(0, "method: nothing is to happen")
+		c.bad(0, "method: at least one step is required")
 	}
 	for i := range s.Method {
 		c.step(&s.Method[i])
@@ -68,7 +68,7 @@ func (s *Scenario) check() []Problem {
 func (c *checker) target() {
 	t := c.Target
 	if len(t.Nodes) != len(t.Regions) {
-		c.bad(0, "target: %d regions, but the nodes of %d", len(t.Regions), len(t.Nodes))
+		c.bad(0, "target: %d regions, but %d node counts", len(t.Regions), len(t.Nodes))
 		return
 	}
 	total := 0
@@ -82,7 +82,7 @@ func (c *checker) target() {
 		total += n
 	}
 	if r := c.Load.Region; r != "" && !slices.Contains(t.Regions, r) {
-		c.bad(0, "load.region %q is no region of the target", r)
+		c.bad(0, "load.region %q is not a region of the target", r)
 	}
 	if total > maxNodes {
 		c.bad(0, "target: %d nodes are more than %d", total, maxNodes)
@@ -90,7 +90,7 @@ func (c *checker) target() {
 	for _, pair := range slices.Sorted(maps.Keys(t.RTT)) {
 		a, b, ok := strings.Cut(pair, "/")
 		if !ok || a == b || !slices.Contains(t.Regions, a) || !slices.Contains(t.Regions, b) {
-			c.bad(0, "target.rtt: %q is no pair of two regions of the target like eu-west/us-east", pair)
+			c.bad(0, "target.rtt: %q is not a pair of the target's regions, such as eu-west/us-east", pair)
 		}
 	}
 }
@@ -98,7 +98,7 @@ func (c *checker) target() {
 func (c *checker) step(s *Step) {
 	fault := Faults()[s.Fault]
 	if fault == nil {
-		c.bad(s.line, "fault %q is not known; there are %s", s.Fault, strings.Join(FaultNames(), ", "))
+		c.bad(s.line, "fault %q is not known; valid names: %s", s.Fault, strings.Join(FaultNames(), ", "))
 		return
 	}
 	c.times(s, fault)
@@ -130,13 +130,13 @@ func (c *checker) step(s *Step) {
 func (c *checker) times(s *Step, fault *Fault) {
 	switch {
 	case fault.Lasts && s.For == 0:
-		c.bad(s.line, "fault %s lasts: say for how long", s.Fault)
+		c.bad(s.line, "fault %s needs a duration; set for", s.Fault)
 	case !fault.Lasts && s.For != 0:
-		c.bad(s.line, "fault %s is over at once: it takes no duration", s.Fault)
+		c.bad(s.line, "fault %s is instantaneous and takes no duration", s.Fault)
 	case s.Every != 0 && s.Until == 0:
-		c.bad(s.line, "every %s, but until when?", s.Every)
+		c.bad(s.line, "every %s also needs until", s.Every)
 	case s.Every == 0 && s.Until != 0:
-		c.bad(s.line, "until %s, but how often?", s.Until)
+		c.bad(s.line, "until %s also needs every", s.Until)
 	case s.Every != 0 && s.Until < s.At:
 		c.bad(s.line, "until %s is before at %s", s.Until, s.At)
 	case s.Every != 0 && s.Every <= s.For:
@@ -156,17 +156,17 @@ func (c *checker) selector(line int, s Selector) {
 		c.bad(line, "no shard %d in the target", s.Shard)
 	}
 	if s.Count > c.nodes(s.Region) {
-		c.bad(line, "count %d is more than the %d nodes there are", s.Count, c.nodes(s.Region))
+		c.bad(line, "count %d is more than the %d nodes available", s.Count, c.nodes(s.Region))
 	}
 	if s.Role == roleBusiest && s.Count > 1 {
 		c.bad(line, "count %d: there is one busiest leader", s.Count)
 	}
 	if s.Role == roleLeader && s.Count > c.Target.Shards {
-		c.bad(line, "%d leaders are asked for, there are %d shards", s.Count, c.Target.Shards)
+		c.bad(line, "the selector asks for %d leaders, but there are %d shards", s.Count, c.Target.Shards)
 	}
 }
 
-// nodes is how many the target has, in one region or in all.
+// nodes returns the number of nodes in a region, or in all regions if region is empty.
 func (c *checker) nodes(region string) (n int) {
 	for i, r := range c.Target.Regions {
 		if i < len(c.Target.Nodes) && (region == "" || region == r) {
@@ -176,7 +176,7 @@ func (c *checker) nodes(region string) (n int) {
 	return n
 }
 
-// most is how many nodes and regions a selector can hit at most.
+// most returns the maximum number of nodes and regions that s can select.
 func (c *checker) most(s Selector) (nodes, regions int) {
 	nodes, regions = c.nodes(s.Region), len(c.Target.Regions)
 	if s.Region != "" {
@@ -197,9 +197,9 @@ func (c *checker) most(s Selector) (nodes, regions int) {
 	return nodes, min(nodes, regions)
 }
 
-// radius holds faults that last at the same time against the blast radius and
-// against the majority of voters. Every node is taken for a voter of all
-// shards, as in a spawned cluster of up to five nodes.
+// radius checks that overlapping faults stay within the blast radius and leave a
+// quorum. It assumes that every node votes in every shard, as in a spawned cluster of
+// up to five nodes.
 func (c *checker) radius() {
 	type span struct {
 		from, to       time.Duration
@@ -229,10 +229,10 @@ func (c *checker) radius() {
 		switch {
 		case nodes > c.BlastRadius.Nodes && c.BlastRadius.Regions == 0, c.BlastRadius.Regions > 0 && regions > c.BlastRadius.Regions:
 			told[s.line] = true
-			c.bad(s.line, "up to %d nodes in %d regions would fail at once, the blast radius admits %d and %d", nodes, regions, c.BlastRadius.Nodes, c.BlastRadius.Regions)
+			c.bad(s.line, "up to %d nodes in %d regions would fail at once, but the blast radius allows %d and %d", nodes, regions, c.BlastRadius.Nodes, c.BlastRadius.Regions)
 		case nodes > (voters-1)/2 && !c.BlastRadius.AllowQuorumLoss:
 			told[s.line] = true
-			c.bad(s.line, "up to %d of %d voters would fail at once: without a majority nothing is acknowledged; say blast_radius.allow_quorum_loss if that is meant", nodes, voters)
+			c.bad(s.line, "up to %d of %d voters would fail at once, which leaves no quorum; set blast_radius.allow_quorum_loss if this is intended", nodes, voters)
 		}
 	}
 }

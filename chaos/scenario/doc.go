@@ -1,14 +1,16 @@
-// Package scenario reads the files that say how to break a cluster: whom, with
-// what, for how long, under which load, and what has to hold all the while.
+// Package scenario parses and validates scenario files. A scenario states which faults
+// to inject into which nodes, for how long, under what load, and which conditions must
+// hold.
 //
-// It promises that a scenario it returns can be carried out as written: every
-// key is known, every fault has the parameters it needs and no other, every
-// selector can match something, no time is negative, no fault outlives its
-// scenario, and no more nodes fail at once than the blast radius admits. What
-// is wrong is said with its line, all of it at once. It injects nothing and
-// knows no running cluster; who leads is asked when a fault is due.
+// A scenario that this package returns can run as written. All keys are known, each
+// fault has exactly its parameters, each selector can match a node, no duration is
+// negative, every fault ends within the scenario, and overlapping faults stay within
+// the blast radius. All problems are reported together, with line numbers.
 //
-// # File, version 1
+// The package never contacts a cluster. The runner resolves roles such as "leader"
+// when a fault is due.
 //
-// A file is YAML. FORMAT.md lists its keys.
+// # File format
+//
+// Scenario files are YAML. FORMAT.md lists the keys of version 1.
 package scenario

@@ -12,64 +12,66 @@ import (
 	"github.com/edgereel/edgereel/internal/faultcatalog"
 )
 
-// Level is a way to run a scenario.
+// Level is an environment in which a fault is available.
 type Level string
 
 // Levels.
 const (
-	// Sim is one bubble of virtual time.
+	// Sim means that at least one simulation accepts the fault in a plan file.
+	// Simulations do not run scenarios.
 	Sim Level = "sim"
-	// Run is a cluster of processes of its own.
+	// Run is a cluster of local processes that the runner starts.
 	Run Level = "run"
-	// Live is a cluster that is there.
+	// Live is an existing cluster.
 	Live Level = "live"
 )
 
-// Need is what a fault takes beyond a process to send signals to.
+// Need is a requirement that a fault places on the node binary.
 type Need string
 
 // Needs.
 const (
-	// NeedFaults: the node is a build with the tag faults.
+	// NeedFaults requires a node built with -tags faults.
 	NeedFaults Need = "faults"
 )
 
-// Fault is a sort of thing that goes wrong.
+// Fault describes a kind of fault that a scenario can inject.
 type Fault struct {
 	Name string
-	// Does is what happens, in a sentence.
+	// Does describes the fault in one sentence.
 	Does string
-	// Lasts says that it has a duration; a fault without one is over at once.
+	// Lasts is true if the fault has a duration, and false if it is instantaneous.
 	Lasts bool
-	// Link says that it hits what a node sends and hears, between Select and
-	// Peer or, without a peer, everybody.
+	// Link is true if the fault affects the traffic between a step's Select and Peer
+	// nodes. Without a Peer, it affects the traffic with all other nodes.
 	Link bool
-	// Players says that a fault of links is also on those to players.
+	// Players is true if a link fault also affects the players' traffic.
 	Players bool
-	// Downs says that a node it hits does not serve while it lasts.
+	// Downs is true if an affected node serves no requests during the fault.
 	Downs bool
-	// Refused says that a node it hits must refuse to serve, and is watched.
+	// Refused is true if an affected node must refuse to serve. The runner checks
+	// this.
 	Refused bool
-	// Params are what With takes, by name.
+	// Params are the parameters that Step.With accepts, by name.
 	Params map[string]Param
-	// Ahead names the parameter that says how long before its time a fault has
-	// to be prepared; "" where nothing is.
+	// Ahead names the parameter that sets how far in advance the fault is prepared. It
+	// is empty if the fault needs no preparation.
 	Ahead  string
 	Levels []Level
 	Needs  []Need
 }
 
-// Param is one parameter: its sort and the value taken where it is left out,
-// "" where it is required.
+// Param is the type and default value of a parameter. A parameter with an empty
+// Default is required.
 type Param struct {
 	Sort    Sort
 	Default string
 }
 
-// Sort is a form of values.
+// Sort is the type of a parameter's value.
 type Sort string
 
-// Sorts of parameters.
+// Parameter types.
 const (
 	SortDuration Sort = "duration" // above zero
 	SortSigned   Sort = "time"     // a duration, may be negative
@@ -80,22 +82,22 @@ const (
 	SortRejection Sort = "refuse|drop"
 )
 
-// check says what is wrong with a value.
+// check returns an error if v is not a valid value of type s.
 func (s Sort) check(v string) error {
 	switch s {
 	case SortDuration, SortSigned:
 		d, err := time.ParseDuration(v)
 		if err != nil || s == SortDuration && d <= 0 || d == 0 {
-			return fmt.Errorf("%q is no %s; write one like 200ms or 1m30s", v, s)
+			return fmt.Errorf("%q is not a valid %s; use a value such as 200ms or 1m30s", v, s)
 		}
 	case SortPercent:
 		f, err := strconv.ParseFloat(v, 64)
 		if err != nil || math.IsNaN(f) || f < 0 || f > 100 {
-			return fmt.Errorf("%q is no percentage from 0 to 100", v)
+			return fmt.Errorf("%q is not a percentage from 0 to 100", v)
 		}
 	case SortCount:
 		if n, err := strconv.ParseUint(v, 10, 31); err != nil || n == 0 {
-			return fmt.Errorf("%q is no whole number from 1", v)
+			return fmt.Errorf("%q is not a positive integer", v)
 		}
 	case SortRejection:
 		if v != "refuse" && v != "drop" {
@@ -103,7 +105,7 @@ func (s Sort) check(v string) error {
 		}
 	case SortWord:
 		if v == "" || strings.ContainsAny(v, " \t\n") {
-			return fmt.Errorf("%q is no word", v)
+			return fmt.Errorf("%q is not a single word", v)
 		}
 	}
 	return nil
@@ -138,7 +140,7 @@ func levelsOf(entry faultcatalog.Fault) []Level {
 	return levels
 }
 
-// FaultNames lists the catalogue in order.
+// FaultNames returns the sorted names of the faults that a scenario can use.
 func FaultNames() []string { return slices.Sorted(maps.Keys(Faults())) }
 
 func processFaults() []Fault {

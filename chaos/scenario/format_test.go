@@ -12,18 +12,18 @@ var update = flag.Bool("update", false, "write FORMAT.md anew")
 
 const formatPage = `# Scenario files, version 1
 
-One YAML document. Unknown keys are refused. A key that its neighbour's sentence explains has no item of its own. Times are written like ` + "`200ms` or `1m30s`" + `. This page is written from the code (` + "`go test ./chaos/scenario -update`" + `); ` + "`edgereel-chaos scenarios NAME`" + ` prints a ready file, and ` + "`edgereel-chaos faults`" + ` lists the faults with their parameters, the levels that have them and what they need (` + "`faults`" + `: a node built with that tag).
+A scenario is one YAML document. Unknown keys are rejected. Related keys are described together. Durations are written like ` + "`200ms` or `1m30s`" + `. This page is generated from the code (` + "`go test ./chaos/scenario -update`" + `); ` + "`edgereel-chaos scenarios NAME`" + ` prints a built-in scenario, and ` + "`edgereel-chaos faults`" + ` lists the faults with their parameters, the runners that support them and what they need (` + "`faults`" + `: a node built with that tag).
 
 `
 
 const formatRules = `
-Who leads is asked when a fault is due. A fault that could do nothing is refused: on the link from a node to itself, with a loss of 0 %, a delay below 1 ms.
+Leaders are looked up when a fault is due. A fault that would have no effect is rejected, such as one on the link from a node to itself, a loss of 0 % or a delay below 1 ms.
 
-Faults that hit more nodes at once than the blast radius admits, or a majority of the (at most five) voters without ` + "`allow_quorum_loss`" + `, are refused before anything is started: each selector counts with the most it could hit.
+Faults that hit more nodes at once than the blast radius allows, or a majority of the (at most five) voters without ` + "`allow_quorum_loss`" + `, are rejected before any node starts. Each selector counts as the maximum number of nodes that it could match.
 
-Some faults are prepared: a disk is copied ` + "`age`" + ` before it is put back, a release is checked up to ` + "`check`" + ` before it goes live. Such a step cannot come earlier than that, and whom it hits is asked when its preparation begins.
+Some faults need preparation: a disk is copied ` + "`age`" + ` before it is restored, and a release is checked up to ` + "`check`" + ` before it goes live. Such a step cannot be scheduled earlier than that. Its nodes are selected when its preparation begins.
 
-On a cluster that is there its own regions, nodes and shards take the place of ` + "`target`" + `, and the file is checked again against them.
+On an existing cluster, the cluster's regions, nodes and shards replace ` + "`target`" + `, and the file is checked again against them.
 `
 
 // TestFormat keeps FORMAT.md with the code.

@@ -7,26 +7,27 @@ import (
 	"time"
 )
 
-// What is shorter is over before anybody could notice it.
+// Faults and delays shorter than these have no observable effect.
 const (
 	leastFault  = 100 * time.Millisecond
 	leastEffect = time.Millisecond
 )
 
-// Idle lists the faults that could do nothing: a run with them shows nothing.
+// Idle lists the faults that would have no effect. A run with such faults proves
+// nothing.
 func (s *Scenario) Idle() []Problem {
 	c := &checker{Scenario: s}
 	for i := range s.Method {
 		step := &s.Method[i]
 		fault := Faults()[step.Fault]
 		if fault == nil {
-			continue // told by check
+			continue // reported by check
 		}
 		if fault.Lasts && time.Duration(step.For) < leastFault {
-			c.bad(step.line, "fault %s for %s is over before anybody notices: let it last %s or longer", step.Fault, step.For, leastFault)
+			c.bad(step.line, "fault %s for %s is too short to have an effect; use %s or longer", step.Fault, step.For, leastFault)
 		}
 		if fault.Link && !fault.Players && !step.Peer.IsZero() && c.sameNode(step.Select, step.Peer) {
-			c.bad(step.line, "fault %s is on no link: select and peer are the same node", step.Fault)
+			c.bad(step.line, "fault %s affects no link: select and peer are the same node", step.Fault)
 		}
 		for _, name := range slices.Sorted(maps.Keys(fault.Params)) {
 			if fault.idle(name, step.With[name]) {
@@ -37,7 +38,7 @@ func (s *Scenario) Idle() []Problem {
 	return c.problems
 }
 
-// sameNode says that two selectors can only ever choose one and the same node.
+// sameNode reports whether a and b always select the same single node.
 func (c *checker) sameNode(a, b Selector) bool {
 	if most, _ := c.most(a); a == b && most <= 1 {
 		return true
@@ -53,8 +54,9 @@ func (c *checker) sameNode(a, b Selector) bool {
 	return len(nodes) == 1
 }
 
-// idle says that a value of a parameter makes a fault of nothing. What a fault adds
-// is measured in percent, but for the share of time that is left to a process.
+// idle reports whether a parameter value leaves the fault without effect. For link
+// faults that is 0 percent of the packets. For starve it is a CPU share of 100
+// percent.
 func (f *Fault) idle(param, value string) bool {
 	switch f.Params[param].Sort { //nolint:exhaustive // every count and word does something
 	case SortDuration, SortSigned:

@@ -14,8 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Problem is one thing that is wrong with a file; Line is 0 where it is about
-// all of it.
+// Problem is one validation error. Line is 0 if it concerns the whole file.
 type Problem struct {
 	Line int
 	Text string
@@ -42,7 +41,7 @@ func (e *Error) Error() string {
 // Duration is a time span written like 1m30s. Negative ones are refused.
 type Duration time.Duration
 
-// maxDuration keeps sums of times far from overflow.
+// maxDuration ensures that sums of durations cannot overflow.
 const maxDuration = 1000 * time.Hour
 
 // UnmarshalYAML reads a duration from its text.
@@ -50,7 +49,7 @@ func (d *Duration) UnmarshalYAML(n *yaml.Node) error {
 	v, err := time.ParseDuration(n.Value)
 	switch {
 	case n.Kind != yaml.ScalarNode || err != nil:
-		return at(n, "%q is no duration; write one like 200ms or 1m30s", n.Value)
+		return at(n, "%q is not a valid duration; use a value such as 200ms or 1m30s", n.Value)
 	case v < 0:
 		return at(n, "duration %s is negative", n.Value)
 	case v > maxDuration:
@@ -65,12 +64,12 @@ func (d Duration) MarshalYAML() (any, error) { return time.Duration(d).String(),
 
 func (d Duration) String() string { return time.Duration(d).String() }
 
-// at is an error of a line, in the form the yaml package collects.
+// at returns an error for n's line, of the type that the yaml package accumulates.
 func at(n *yaml.Node, format string, args ...any) error {
 	return &yaml.TypeError{Errors: []string{fmt.Sprintf("line %d: ", n.Line) + fmt.Sprintf(format, args...)}}
 }
 
-// UnmarshalYAML reads a step and keeps its line.
+// UnmarshalYAML decodes a step and records its line number.
 func (s *Step) UnmarshalYAML(n *yaml.Node) error {
 	type plain Step
 	if err := known(n, "at", "every", "until", "fault", "with", "select", "peer", "for"); err != nil {
@@ -81,15 +80,15 @@ func (s *Step) UnmarshalYAML(n *yaml.Node) error {
 	return err //nolint:wrapcheck // names its line already
 }
 
-// known refuses other keys: a decoder that has one type's UnmarshalYAML forgets
-// to be strict below it.
+// known rejects any key of n that is not in keys. The decoder's KnownFields setting
+// does not apply inside a custom UnmarshalYAML.
 func known(n *yaml.Node, keys ...string) error {
 	if n.Kind != yaml.MappingNode {
 		return at(n, "a step is a mapping like {at: 5s, fault: kill, ...}")
 	}
 	for i := 0; i+1 < len(n.Content); i += 2 {
 		if key := n.Content[i]; !slices.Contains(keys, key.Value) {
-			return at(key, "key %q is not known in a step; there are %s", key.Value, strings.Join(keys, ", "))
+			return at(key, "key %q is not known in a step; valid keys: %s", key.Value, strings.Join(keys, ", "))
 		}
 	}
 	return nil
@@ -104,8 +103,9 @@ func Read(path string) (*Scenario, error) {
 	return Parse(path, b)
 }
 
-// ReadPlayed reads the file of a scenario that was carried out. What an earlier
-// build took though it could do nothing is for the verdict: see Idle.
+// ReadPlayed reads the scenario file of a finished run. Unlike Read, it accepts faults
+// that have no effect, because earlier builds ran them. The verdict reports them
+// instead; see [Scenario.Idle].
 func ReadPlayed(path string) (*Scenario, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
@@ -114,8 +114,8 @@ func ReadPlayed(path string) (*Scenario, error) {
 	return parse(path, b, (*Scenario).check)
 }
 
-// Parse reads and checks the text of a file; name is for its errors. They are
-// an *Error.
+// Parse decodes and validates a scenario. Errors are of type *Error and use name as
+// the file name.
 func Parse(name string, b []byte) (*Scenario, error) { return parse(name, b, (*Scenario).problems) }
 
 func parse(name string, b []byte, check func(*Scenario) []Problem) (*Scenario, error) {
@@ -135,7 +135,7 @@ func parse(name string, b []byte, check func(*Scenario) []Problem) (*Scenario, e
 	return s, nil
 }
 
-// problemsOf takes the yaml package's errors apart.
+// problemsOf converts an error of the yaml package into problems.
 func problemsOf(err error) []Problem {
 	if errors.Is(err, io.EOF) {
 		return []Problem{{Text: "the file is empty"}}
@@ -157,14 +157,14 @@ func problemsOf(err error) []Problem {
 	return problems
 }
 
-// Defaults of what a file may leave out.
+// Defaults for omitted keys.
 const (
 	defaultPlayers = 8
 	defaultThink   = 50 * time.Millisecond
 	defaultSteady  = 3 * time.Second
 	defaultHeal    = 20 * time.Second
 	defaultNoAck   = 60 * time.Second
-	// rest is how long the load plays on after the last fault is healed.
+	// rest is how long the load continues after the last fault is healed.
 	rest = 5 * time.Second
 )
 

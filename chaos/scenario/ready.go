@@ -8,15 +8,14 @@ import (
 	"strings"
 )
 
-// files are the scenarios that come with the program. An embedded file system
-// cannot change.
+// files holds the built-in scenarios. It is read-only.
 //
 //go:embed ready/*.yaml
 var files embed.FS
 
 const readySuffix = ".yaml"
 
-// ReadyNames lists the scenarios that come with the program, in order.
+// ReadyNames returns the sorted names of the built-in scenarios.
 func ReadyNames() []string {
 	entries, err := fs.ReadDir(files, "ready")
 	if err != nil {
@@ -30,11 +29,11 @@ func ReadyNames() []string {
 	return names
 }
 
-// Ready gives a scenario that comes with the program, and its file.
+// Ready returns a built-in scenario and the contents of its file.
 func Ready(name string) (*Scenario, []byte, error) {
 	b, err := files.ReadFile("ready/" + name + readySuffix)
 	if err != nil {
-		return nil, nil, fmt.Errorf("no ready scenario %q; there are %s", name, strings.Join(ReadyNames(), ", "))
+		return nil, nil, fmt.Errorf("no built-in scenario %q; valid names: %s", name, strings.Join(ReadyNames(), ", "))
 	}
 	s, err := Parse(name+readySuffix, b)
 	return s, b, err

@@ -2,120 +2,121 @@ package scenario
 
 import "time"
 
-// Version numbers the form of a file.
+// Version is the version of the scenario file format.
 const Version = 1
 
 // Scenario is one experiment.
 type Scenario struct {
 	Version int    `yaml:"version"` // 1
-	Name    string `yaml:"name"`    // a word; the folder of results is named after it
-	// Proves: what a pass shows, in two sentences.
+	Name    string `yaml:"name"`    // one word, used to name the results directory
+	// Proves describes what a pass shows, in two sentences.
 	Proves string `yaml:"proves"`
 
 	Target     Target     `yaml:"target"`
 	Load       Load       `yaml:"load"`
 	Hypothesis Hypothesis `yaml:"hypothesis"`
 	Method     []Step     `yaml:"method"`
-	// Length is how long the load plays in all; until 5 s after the last fault where it is
-	// left out.
+	// Length is the total duration of the load. By default it ends 5 s after the last
+	// fault.
 	Length      Duration    `yaml:"length"`
 	BlastRadius BlastRadius `yaml:"blast_radius"`
 	Abort       Abort       `yaml:"abort"`
 	Heal        Heal        `yaml:"heal"`
 	SLO         SLO         `yaml:"slo"`
-	Expect      Expect      `yaml:"expect"` // continues, or refused-then-resumes for a lost majority
+	Expect      Expect      `yaml:"expect"` // continues, or refused-then-resumes if the quorum is lost
 }
 
-// Target is the cluster a scenario is made for.
+// Target describes the cluster that a scenario runs on.
 type Target struct {
-	// Regions and Nodes lay a spawned cluster out, with one number of nodes for each region.
-	// Left out they are three regions with a node each.
+	// Regions and Nodes define the layout of a spawned cluster, with one node count
+	// per region. The default is three regions with one node each.
 	Regions []string `yaml:"regions,flow"`
 	Nodes   []int    `yaml:"nodes,flow"`
-	// Shards is how many wallet shards there are, their homes taken in turn.
+	// Shards is the number of wallet shards. Home regions are assigned round-robin.
 	Shards int `yaml:"shards"`
-	// Spread gives each shard voters of its own, one in each region, as far as there are
-	// nodes; without it all shards have the same.
+	// Spread gives each shard its own voter in each region, if there are enough nodes.
+	// By default all shards have the same voters.
 	Spread bool `yaml:"spread"`
-	// RTT is the round trip between two regions, "eu-west/us-east": 80ms.
+	// RTT is the round-trip time between two regions, such as "eu-west/us-east": 80ms.
 	RTT map[string]Duration `yaml:"rtt"`
 }
 
-// Load is what plays meanwhile, on house-funded synthetic wallets only.
+// Load is the workload during the run. It uses only house-funded test wallets.
 type Load struct {
-	Players int      `yaml:"players"` // 8 where it is left out
-	Think   Duration `yaml:"think"`   // time between two steps of a player, 50ms where it is left out
-	// Region is where they are: nodes of others are as far from them as rtt says.
-	// "" is beside every node.
+	Players int      `yaml:"players"` // default 8
+	Think   Duration `yaml:"think"`   // time between two steps of a player; default 50ms
+	// Region is the players' region. Their latency to other regions follows rtt. If
+	// empty, the players are close to every node.
 	Region string `yaml:"region"`
-	// Game is what they bet on; "" leaves it to the runner.
+	// Game is the game to play. If empty, the runner chooses.
 	Game string `yaml:"game"`
 }
 
 // Hypothesis is the steady state. It has to hold before the first fault and again after
 // the last.
 type Hypothesis struct {
-	// AckedPerSecond is the least rate of acknowledged operations.
+	// AckedPerSecond is the minimum rate of acknowledged operations.
 	AckedPerSecond float64  `yaml:"acked_per_second"`
-	P99            Duration `yaml:"p99"` // longest p99 of an acknowledgement; any where it is left out
-	For            Duration `yaml:"for"` // 3s where it is left out
+	P99            Duration `yaml:"p99"` // maximum p99 latency; unlimited by default
+	For            Duration `yaml:"for"` // default 3s
 }
 
-// Step injects a fault once, or again and again.
+// Step injects a fault once or repeatedly.
 type Step struct {
-	// At is when, counted from the start of the load. With Every it is repeated
-	// until Until.
+	// At is the time of the injection, from the start of the load. If Every is set,
+	// the fault repeats at that interval up to Until.
 	At    Duration `yaml:"at"`
 	Every Duration `yaml:"every"`
 	Until Duration `yaml:"until"`
-	// Fault names it; With are its parameters.
+	// Fault is the name of the fault, and With holds its parameters.
 	Fault string            `yaml:"fault"`
 	With  map[string]string `yaml:"with"`
-	// Select says whom it hits, terms joined by "&": region=, node=, shard=, count= and
-	// role=, which is leader, follower or busiest, the one leader that answered most in the
-	// last two seconds. Without it every node is hit; Peer is the other side of a fault of
-	// links, everybody where it is left out.
+	// Select chooses the affected nodes, by default all. Its terms are joined by "&":
+	// region=, node=, shard=, count= and role=. A role is leader, follower or busiest
+	// (the leader that acknowledged the most operations in the last two seconds).
 	Select Selector `yaml:"select"`
-	Peer   Selector `yaml:"peer"`
-	// For is how long it lasts before it is healed, at least 100ms.
+	// Peer chooses the other end of a link fault, by default all other nodes.
+	Peer Selector `yaml:"peer"`
+	// For is how long the fault lasts before it is healed, at least 100ms.
 	For Duration `yaml:"for"`
 
 	// line is where the step begins in its file.
 	line int
 }
 
-// BlastRadius bounds how much fails at once.
+// BlastRadius limits how many nodes may fail at once.
 type BlastRadius struct {
-	Nodes   int `yaml:"nodes"`   // 1 where it is left out
-	Regions int `yaml:"regions"` // a region counts whole
-	// AllowQuorumLoss admits faults that leave a shard without a majority.
+	Nodes   int `yaml:"nodes"`   // default 1
+	Regions int `yaml:"regions"` // number of regions in which any number of nodes may fail
+	// AllowQuorumLoss permits faults that leave a shard without a quorum.
 	AllowQuorumLoss bool `yaml:"allow_quorum_loss"`
-	// AwaitReturn makes the faults one after the other: the timetable stands still
-	// until the nodes that the last one hit serve again.
+	// AwaitReturn injects one fault at a time. The schedule pauses until the nodes
+	// affected by the previous fault serve requests again.
 	AwaitReturn bool `yaml:"await_return"`
 }
 
 // Abort ends a run early: everything is healed and the run counts as aborted.
 type Abort struct {
-	// NoAckFor is the longest time without any acknowledged operation, 60s where it is left
-	// out.
+	// NoAckFor is the longest allowed time without an acknowledged operation. The
+	// default is 60s.
 	NoAckFor Duration `yaml:"no_ack_for"`
 }
 
-// Heal says when the steady state has to be back after the last fault.
+// Heal sets how soon the steady state must return after the last fault.
 type Heal struct {
-	Within Duration `yaml:"within"` // 20s where it is left out
+	Within Duration `yaml:"within"` // default 20s
 }
 
-// SLO is what the run is held to beside the invariants. The RPO is always none.
+// SLO holds the objectives that a run must meet in addition to the invariants. The RPO
+// is always zero.
 type SLO struct {
-	RTOP99 Duration `yaml:"rto_p99"` // recovery times; not held to any where they are left out
+	RTOP99 Duration `yaml:"rto_p99"` // limits on recovery time; unlimited by default
 	RTOMax Duration `yaml:"rto_max"`
-	// Leaderless is the longest time that a shard may be without a leader, by what
-	// the nodes say.
+	// Leaderless is the longest time that a shard may have no leader, as reported by
+	// the nodes.
 	Leaderless Duration `yaml:"leaderless"`
-	// OthersP99 is how many times longer than before the faults the 99th percentile may
-	// become for players whose shard keeps its majority.
+	// OthersP99 is the factor by which p99 latency may grow during the faults for
+	// players whose shard keeps its quorum.
 	OthersP99 float64 `yaml:"others_p99"`
 }
 
@@ -124,14 +125,14 @@ type Expect string
 
 // Expectations.
 const (
-	// Continues: operations are acknowledged again while the faults last.
+	// Continues means that operations are acknowledged again while the faults last.
 	Continues Expect = "continues"
-	// RefusedThenResumes: without a majority nothing is acknowledged; the
-	// cluster goes on by itself once the faults are healed.
+	// RefusedThenResumes means that nothing is acknowledged without a quorum, and that
+	// the cluster resumes by itself once the faults are healed.
 	RefusedThenResumes Expect = "refused-then-resumes"
 )
 
-// Injection is one fault at its time.
+// Injection is one scheduled occurrence of a fault.
 type Injection struct {
 	At    time.Duration
 	For   time.Duration
@@ -142,8 +143,8 @@ type Injection struct {
 	Line  int
 }
 
-// At is the scenario on a cluster that is there, checked against it: its
-// regions, nodes and shards take the place of the target's.
+// At returns a copy of the scenario for the existing cluster t and validates it. The
+// regions, nodes and shards of t replace the scenario's own target.
 func (s *Scenario) At(t Target) (*Scenario, error) {
 	moved := *s
 	t.RTT = nil
@@ -154,16 +155,16 @@ func (s *Scenario) At(t Target) (*Scenario, error) {
 	return &moved, nil
 }
 
-// Ahead is how long before its time a fault is prepared.
+// Ahead returns how far in advance the fault must be prepared.
 func (i Injection) Ahead() time.Duration {
 	ahead, err := time.ParseDuration(i.With[i.Fault.Ahead])
 	if err != nil {
-		return 0 // nothing to prepare: what is written is checked
+		return 0 // the fault has no such parameter; invalid values were rejected earlier
 	}
 	return ahead
 }
 
-// Plan lists every injection in order of time.
+// Plan returns every injection in chronological order.
 func (s *Scenario) Plan() []Injection {
 	var plan []Injection
 	for _, step := range s.Method {

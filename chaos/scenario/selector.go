@@ -9,15 +9,14 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Selector says which nodes a fault hits: terms joined by "&", each
-// key=value. Keys are region, node, role (leader, follower, busiest), shard and
-// count.
-// Without a count it hits every node that matches.
+// Selector chooses the nodes that a fault affects. Its text form is key=value terms
+// joined by "&". The keys are region, node, role (leader, follower, busiest), shard
+// and count. Without a count, it selects every matching node.
 type Selector struct {
 	Region string
 	Node   string
-	// Role is that in the shard, or in any where no shard is named. The busiest is
-	// one leader: the one that answered most lately.
+	// Role is the node's role in Shard, or in any shard if Shard is 0. "busiest"
+	// selects the leader that recently acknowledged the most operations.
 	Role  string
 	Shard uint32
 	Count int
@@ -27,9 +26,9 @@ type Selector struct {
 type Member struct {
 	Node   string
 	Region string
-	// Leads are the shards it leads now, Votes those it votes in.
+	// Leads lists the shards that the node leads, and Votes those in which it votes.
 	Leads, Votes []uint32
-	// Answered counts the operations that it acknowledged lately.
+	// Answered counts the operations that the node recently acknowledged.
 	Answered int
 }
 
@@ -92,7 +91,7 @@ func (s *Selector) set(key, value string) error {
 		s.Count = n
 		return err
 	default:
-		return fmt.Errorf("selector key %q is not known; there are region, node, role, shard and count", key)
+		return fmt.Errorf("selector key %q is not known; valid keys: region, node, role, shard and count", key)
 	}
 	return nil
 }
@@ -111,10 +110,10 @@ func (s *Selector) UnmarshalYAML(n *yaml.Node) error {
 	return nil
 }
 
-// IsZero says that the selector matches every node.
+// IsZero reports whether s is empty and so matches every node.
 func (s Selector) IsZero() bool { return s == Selector{} }
 
-// Leads says that it chooses among leaders.
+// Leads reports whether s selects only leaders.
 func (s Selector) Leads() bool { return s.Role == roleLeader || s.Role == roleBusiest }
 
 func (s Selector) String() string {
@@ -132,7 +131,7 @@ func (s Selector) String() string {
 	return strings.Join(terms, " & ")
 }
 
-// Choose gives the members it hits, in the order they came.
+// Choose returns the selected members in their original order.
 func (s Selector) Choose(members []Member) []Member {
 	var chosen []Member
 	for _, m := range members {
@@ -149,7 +148,7 @@ func (s Selector) Choose(members []Member) []Member {
 	return chosen
 }
 
-// busier compares leaders by what they answer, then by how much they lead.
+// busier compares leaders by acknowledged operations, then by number of shards led.
 func busier(a, b Member) int {
 	return cmp.Or(cmp.Compare(a.Answered, b.Answered), cmp.Compare(len(a.Leads), len(b.Leads)))
 }

@@ -2,10 +2,11 @@ package scenario
 
 import "fmt"
 
-// maxVoters is how many nodes vote in each shard of a spawned cluster: 2+2+1.
+// maxVoters is the maximum number of voters per shard in a spawned cluster (2+2+1 in
+// three regions).
 const maxVoters = 5
 
-// NodeName is what a node of a spawned cluster is called; numbers begin at 1.
+// NodeName returns the name of a node in a spawned cluster. Numbers start at 1.
 func NodeName(region string, number int) string { return fmt.Sprintf("%s-%d", region, number) }
 
 // Members are the nodes of a spawned cluster.
@@ -19,7 +20,7 @@ func (t Target) Members() []Member {
 	return members
 }
 
-// ShardVoters are the voters of one shard, which are numbered from 1.
+// ShardVoters returns the voters of a shard. Shards are numbered from 1.
 func (t Target) ShardVoters(shard int) []string {
 	if !t.Spread {
 		return t.Voters()
@@ -31,8 +32,7 @@ func (t Target) ShardVoters(shard int) []string {
 	return voters[:len(voters)-1+len(voters)%2]
 }
 
-// Voters are those that vote in its shards: the first nodes of each region in turn,
-// an odd number of them.
+// Voters returns an odd number of voters, picked from the regions round-robin.
 func (t Target) Voters() []string {
 	var voters []string
 	for turn := 0; len(voters) < min(len(t.Members()), maxVoters); turn++ {

@@ -9,8 +9,9 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Times gives a scenario and its file with other ends for the steps that repeat:
-// in all they come that many times, whichever is due first.
+// Times rewrites the "until" of each repeating step so that these steps inject a total
+// of times faults, taken in chronological order. It returns the new scenario and its
+// file.
 func Times(name string, text []byte, times int) (*Scenario, []byte, error) {
 	s, err := Parse(name, text)
 	if err != nil {
@@ -30,7 +31,7 @@ func Times(name string, text []byte, times int) (*Scenario, []byte, error) {
 			value(step, "until").SetString(at.String())
 		}
 	}
-	// A length that was written is that of another number.
+	// An explicit length was chosen for the original number of faults, so remove it.
 	if at := slices.IndexFunc(root.Content, func(n *yaml.Node) bool { return n.Value == "length" }); at >= 0 {
 		root.Content = slices.Delete(root.Content, at, at+2)
 	}
@@ -44,7 +45,7 @@ func Times(name string, text []byte, times int) (*Scenario, []byte, error) {
 	return s, changed.Bytes(), err
 }
 
-// ends says until when each repeated step, by its number, comes.
+// ends returns the time of the last injection of each repeating step, by step index.
 func (s *Scenario) ends(times int) (map[int]time.Duration, error) {
 	next := map[int]time.Duration{}
 	for i, step := range s.Method {
@@ -53,7 +54,7 @@ func (s *Scenario) ends(times int) (map[int]time.Duration, error) {
 		}
 	}
 	if len(next) == 0 || times < len(next) || times > maxRepeats {
-		return nil, fmt.Errorf("%d of its steps repeat: they cannot come %d times in all", len(next), times)
+		return nil, fmt.Errorf("the scenario has %d repeating steps, which cannot run %d times in total", len(next), times)
 	}
 	until := map[int]time.Duration{}
 	for range times {
@@ -67,17 +68,17 @@ func (s *Scenario) ends(times int) (map[int]time.Duration, error) {
 		next[first] += time.Duration(s.Method[first].Every)
 	}
 	if len(until) < len(next) {
-		return nil, fmt.Errorf("%d times end before each of its %d repeated steps has come", times, len(next))
+		return nil, fmt.Errorf("%d times is too few for each of the %d repeating steps to run once", times, len(next))
 	}
 	return until, nil
 }
 
-// value is that of a key of a mapping.
+// value returns the value of key in a YAML mapping.
 func value(mapping *yaml.Node, key string) *yaml.Node {
 	for i := 0; i+1 < len(mapping.Content); i += 2 {
 		if mapping.Content[i].Value == key {
 			return mapping.Content[i+1]
 		}
 	}
-	return &yaml.Node{} // a file that was read has it
+	return &yaml.Node{} // not reached for a validated file
 }

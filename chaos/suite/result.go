@@ -10,14 +10,14 @@ import (
 	"github.com/edgereel/edgereel/chaos/scenario"
 )
 
-// Result is what all runs came to.
+// Result summarizes all runs of a suite.
 type Result struct {
 	Schema int `json:"schema"`
 	// Verdict is the worst of all runs.
 	Verdict  experiment.Verdict `json:"verdict"`
 	ExitCode int                `json:"exit_code"`
 	Seconds  float64            `json:"seconds"`
-	// Interrupted says that it was ended before its time.
+	// Interrupted is true if the suite was stopped early.
 	Interrupted bool `json:"interrupted"`
 
 	Acknowledged int            `json:"acknowledged"`
@@ -29,7 +29,7 @@ type Result struct {
 	Runs       []Run      `json:"runs"`
 }
 
-// Run is one scenario carried out once.
+// Run is one execution of a scenario.
 type Run struct {
 	Scenario  string             `json:"scenario"`
 	Folder    string             `json:"folder"`
@@ -37,7 +37,7 @@ type Run struct {
 	Seconds   float64            `json:"seconds"`
 	Verdict   experiment.Verdict `json:"verdict"`
 	Reasons   []string           `json:"reasons"`
-	// Error is why there is no verdict of its own.
+	// Error is set if the run failed before it reached a verdict.
 	Error string `json:"error,omitempty"`
 
 	Acknowledged int               `json:"acknowledged"`
@@ -50,11 +50,12 @@ type Run struct {
 	faults []experiment.Outage
 }
 
-// Recovery is how long players waited after one sort of fault, over all runs.
+// Recovery summarizes how long players waited after one kind of fault, across all
+// runs.
 type Recovery struct {
 	Fault string `json:"fault"`
-	// Hits is "node", "region" for all nodes of one that has several, or a number
-	// of nodes.
+	// Hits is the extent of the fault: "node", "region" (all nodes of a region that
+	// has several) or a number of nodes.
 	Hits string `json:"hits"`
 	// RTTMS is the longest round trip between two regions, 0 for a LAN.
 	RTTMS  float64           `json:"rtt_ms"`
@@ -101,7 +102,8 @@ func (r *Result) sum() {
 	})
 }
 
-// hits says what a fault took: nodes of a spawned cluster are called REGION-N.
+// hits returns the value of Recovery.Hits for the affected nodes. It relies on spawned
+// nodes being named REGION-N.
 func hits(t scenario.Target, nodes []string) string {
 	if len(nodes) == 1 {
 		return "node"

@@ -1,10 +1,9 @@
-// Package suite carries scenarios out one after the other and sums up what all
-// of them came to: the operations that were held against the ledgers, what was
-// lost, and how long players waited after each sort of fault.
+// Package suite runs scenarios in sequence and summarizes them: how many operations
+// were verified against the ledgers, how many were lost, and how long players waited
+// after each kind of fault.
 //
-// It promises that one scenario's failure does not keep the others from their
-// turn, and that the sum follows from the folders of the runs alone, by the very
-// function that Verify calls.
+// A failed scenario does not prevent the others from running. The summary depends only
+// on the runs' directories, so Verify can recompute it.
 package suite
 
 import (
@@ -22,7 +21,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/scenario"
 )
 
-// Schema numbers the form of suite.json.
+// Schema is the format version of suite.json.
 const Schema = 1
 
 const resultFile = "suite.json"
@@ -30,29 +29,29 @@ const resultFile = "suite.json"
 // verifiersAtOnce bounds how many runs are in memory at a time.
 const verifiersAtOnce = 2
 
-// Config says what is carried out.
+// Config configures a suite.
 type Config struct {
-	// Dir is the folder of results, which must be new or empty. Each run has a
-	// folder of its own in it.
+	// Dir is the results directory, which must be new or empty. Each run gets a
+	// subdirectory.
 	Dir string
-	// Scenarios are carried out in this order, and again from the first until
-	// Least has passed; each at least once.
+	// Scenarios run in this order, each at least once. The list repeats until Least
+	// has elapsed.
 	Scenarios []string
 	Least     time.Duration
-	// Run carries one out. An error means that there is no verdict.
+	// Run runs one scenario. An error means that the run has no verdict.
 	Run func(ctx context.Context, scenario, dir string) (*experiment.Result, error)
-	// Progress is told what happens, in words.
+	// Progress receives human-readable progress messages.
 	Progress func(text string)
 }
 
-// Carry carries the scenarios out. When ctx ends, what was done until then is
-// summed up and the suite counts as aborted.
+// Carry runs the scenarios. If ctx is canceled, it summarizes the runs so far and
+// marks the suite as aborted.
 func Carry(ctx context.Context, cfg Config) (*Result, error) {
 	if entries, err := os.ReadDir(cfg.Dir); err == nil && len(entries) > 0 {
-		return nil, fmt.Errorf("%s is not empty: name a new folder for the results", cfg.Dir)
+		return nil, fmt.Errorf("%s is not empty: choose a new directory for the results", cfg.Dir)
 	}
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
-		return nil, fmt.Errorf("make the folder of results: %w", err)
+		return nil, fmt.Errorf("create the results directory: %w", err)
 	}
 	began := time.Now()
 	all := &Result{}
@@ -68,7 +67,8 @@ func Carry(ctx context.Context, cfg Config) (*Result, error) {
 		}
 		cfg.Progress(fmt.Sprintf("%s: %s, %d acknowledged", run.Folder, run.Verdict, run.Acknowledged))
 		all.Runs = append(all.Runs, run)
-		// Written after each: what ends the program does not take the sum with it.
+		// Write the summary after each run, so that it survives if this process is
+		// killed.
 		all.Seconds, all.Interrupted = time.Since(began).Seconds(), ctx.Err() != nil
 		all.sum()
 		if err := all.write(cfg.Dir); err != nil || all.Interrupted {
@@ -78,14 +78,14 @@ func Carry(ctx context.Context, cfg Config) (*Result, error) {
 	return all, nil
 }
 
-// Is tells whether a folder holds the results of a suite.
+// Is reports whether dir holds the results of a suite.
 func Is(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, resultFile))
 	return err == nil
 }
 
-// Verify draws the verdict of every run anew from its files, and the sum from
-// them. Runs that never came to a verdict stay without one.
+// Verify recomputes the verdict of every run from its files, and then the summary. It
+// skips runs that never reached a verdict.
 func Verify(ctx context.Context, dir string) (*Result, error) {
 	b, err := os.ReadFile(filepath.Join(dir, resultFile))
 	all := &Result{}
@@ -98,7 +98,8 @@ func Verify(ctx context.Context, dir string) (*Result, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", resultFile, err)
 	}
-	// Several at a time: each has moments in which only one processor has work.
+	// Verify several runs at once, because parts of each verification use only one
+	// CPU.
 	errs, next := make([]error, len(all.Runs)), make(chan int)
 	var verifiers sync.WaitGroup
 	for range verifiersAtOnce {
@@ -120,7 +121,7 @@ func Verify(ctx context.Context, dir string) (*Result, error) {
 	return all, all.write(dir)
 }
 
-// verify draws a run's verdict anew.
+// verify recomputes a run's verdict.
 func (run *Run) verify(ctx context.Context, dir string) error {
 	if run.Error != "" {
 		return nil
@@ -132,7 +133,7 @@ func (run *Run) verify(ctx context.Context, dir string) error {
 	return run.take(dir, r)
 }
 
-// take notes what a run came to.
+// take copies an experiment's result into run.
 func (run *Run) take(dir string, r *experiment.Result) error {
 	s, err := experiment.Played(filepath.Join(dir, run.Folder))
 	if err != nil {
@@ -142,7 +143,7 @@ func (run *Run) take(dir string, r *experiment.Result) error {
 	run.Acknowledged, run.Unknown, run.Refused = r.Acknowledged, r.Unknown, r.Refused
 	run.RPO, run.RTO = r.RPO, r.RTO
 	run.target, run.faults = s.Target, nil
-	if s.Expect != scenario.RefusedThenResumes { // there players wait for the majority, not for a failover
+	if s.Expect != scenario.RefusedThenResumes { // after quorum loss, waiting times do not measure failover
 		run.faults = r.Faults
 	}
 	return nil

@@ -1,7 +1,6 @@
-// Package swap brings the next build of a reference game into a cluster, by the
-// calls of its studio and of those who release it, and takes it live and back
-// while people play. The next build is the same game under another version, so
-// that every round must come out the same whichever build it began on.
+// Package swap releases a new version of a reference game through the studio API and
+// rolls it back while players are playing. The new build differs only in its version
+// string, so a round must have the same outcome on either build.
 package swap
 
 import (
@@ -22,11 +21,11 @@ import (
 const (
 	thisVersion = "1.0.0"
 	nextVersion = "1.0.1"
-	// who does it: nobody may approve what they pushed.
+	// Two identities are needed, because nobody may approve their own push.
 	pusher, releaser = "chaos", "second"
 )
 
-// wide is a text as AssemblyScript keeps it in a module.
+// wide encodes ASCII text as UTF-16LE, as AssemblyScript stores strings.
 func wide(text string) []byte {
 	var b []byte
 	for _, c := range []byte(text) {
@@ -42,22 +41,23 @@ func Next(game string) (module, sheet []byte, err error) {
 			return bytes.Replace(g.Wasm, wide(thisVersion), wide(nextVersion), 1), bytes.ReplaceAll(g.Par, []byte(`"`+thisVersion+`"`), []byte(`"`+nextVersion+`"`)), nil
 		}
 	}
-	return nil, nil, fmt.Errorf("there is no next version of %s: let it be a reference game in AssemblyScript", game)
+	return nil, nil, fmt.Errorf("cannot build a next version of %s; use a reference game written in AssemblyScript", game)
 }
 
-// Swap is a next build on its way. It belongs to one goroutine, as its Studio.
+// Swap manages the release of the new build. Like its Studio, it is not safe for
+// concurrent use.
 type Swap struct {
-	// Studio speaks for a holder of the role admin.
+	// Studio is a client whose token has the admin role.
 	Studio *client.Studio
 	Game   string
 	// Reason is written into the registry with every step.
 	Reason string
-	// Rounds are simulated in each mode by the cluster's check.
+	// Rounds is how many rounds per mode the cluster's release check simulates.
 	Rounds uint64
 }
 
-// Push signs the next build, has the cluster check it and lets a second person
-// agree. What it leaves is one step from live.
+// Push signs and uploads the new build, waits for the cluster's check and approves the
+// release. Call Live to activate it.
 func (s *Swap) Push(ctx context.Context) error {
 	module, sheet, err := Next(s.Game)
 	if err != nil {
@@ -73,7 +73,7 @@ func (s *Swap) Push(ctx context.Context) error {
 	owner := list.GetReleases()[0].GetStudio()
 	public, private, err := ed25519.GenerateKey(nil)
 	if err != nil {
-		return fmt.Errorf("make a studio's key: %w", err)
+		return fmt.Errorf("generate a studio key: %w", err)
 	}
 	if _, err := s.Studio.AddKey(ctx, &edgereelv1.AddStudioKeyRequest{Studio: owner, PublicKey: public, Person: pusher, Reason: s.Reason}); err != nil {
 		return fmt.Errorf("add a studio's key: %w", err)
@@ -94,19 +94,19 @@ func (s *Swap) Push(ctx context.Context) error {
 	return s.Approve(ctx)
 }
 
-// Approve lets a second person agree, also to a build that was taken back.
+// Approve approves the release as a second approver. It also works after a rollback.
 func (s *Swap) Approve(ctx context.Context) error { return s.move(ctx, "approved") }
 
-// Live makes the next build the one that new rounds begin on.
+// Live makes new rounds use the new build.
 func (s *Swap) Live(ctx context.Context) error { return s.move(ctx, "live") }
 
-// Back takes it out of play again.
+// Back rolls the release back.
 func (s *Swap) Back(ctx context.Context) error { return s.move(ctx, "rolled_back") }
 
 func (s *Swap) move(ctx context.Context, to string) error {
 	_, err := s.Studio.Move(ctx, &edgereelv1.MoveReleaseRequest{Game: s.Game, Version: nextVersion, To: to, Person: releaser, Reason: s.Reason})
 	if err != nil {
-		return fmt.Errorf("make %s %s %s: %w", s.Game, nextVersion, to, err)
+		return fmt.Errorf("move %s %s to %s: %w", s.Game, nextVersion, to, err)
 	}
 	return nil
 }

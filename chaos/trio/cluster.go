@@ -22,21 +22,21 @@ import (
 
 // ClusterConfig describes three nodes.
 type ClusterConfig struct {
-	// Parent is the folder in which a temporary one is made; empty is the
-	// system's. Close removes it.
+	// Parent is where the cluster's temporary directory is created. The default is the
+	// system's temporary directory. Close removes the cluster's directory.
 	Parent string
 	Shards int
-	// Store is the kind of log, config.LogBolt or config.LogSegments; empty is
-	// what a new node gets.
+	// Store is the log implementation, config.LogBolt or config.LogSegments. If it is
+	// empty, the default for new nodes is used.
 	Store string
-	// RTT is the round trip between any two nodes; 0 is the machine's own.
+	// RTT is the emulated round-trip time between nodes. 0 adds no delay.
 	RTT time.Duration
-	// Log takes the nodes' JSON lines; nil drops them.
+	// Log receives the nodes' JSON logs. If it is nil, they are discarded.
 	Log io.Writer
 }
 
-// Cluster is three running nodes. Its fields are set by New, nodes by Stop and
-// Start.
+// Cluster is three nodes in this process. New sets all fields, and only Stop and Start
+// modify nodes.
 type Cluster struct {
 	cfg     ClusterConfig
 	dir     string
@@ -44,14 +44,14 @@ type Cluster struct {
 	nodes   []*running
 }
 
-// running is a node that runs.
+// running is a started node with its telemetry and journals.
 type running struct {
 	*node.Node
 	telemetry *telemetry.Telemetry
 	journals  map[uint32]*storage.Journal
 }
 
-// New starts three nodes and waits until every shard has a leader that answers.
+// New starts three nodes and waits until every shard has a responsive leader.
 func New(ctx context.Context, cfg ClusterConfig) (_ *Cluster, err error) {
 	if cfg.Shards < 1 {
 		return nil, errors.New("a cluster needs at least one shard")
@@ -61,7 +61,7 @@ func New(ctx context.Context, cfg ClusterConfig) (_ *Cluster, err error) {
 	}
 	c := &Cluster{cfg: cfg, nodes: make([]*running, len(regions))}
 	if c.dir, err = os.MkdirTemp(cfg.Parent, "edgereel-bench-*"); err != nil {
-		return nil, fmt.Errorf("make a place for the nodes: %w", err)
+		return nil, fmt.Errorf("create a directory for the nodes: %w", err)
 	}
 	defer func() {
 		if err != nil {
@@ -103,7 +103,7 @@ func closeAll(sockets []net.PacketConn) error {
 	return err
 }
 
-// Store names the kind of log the nodes have.
+// Store returns the name of the nodes' log implementation.
 func (c *Cluster) Store() string {
 	if c.cfg.Store == "" {
 		return config.DefaultLog
@@ -111,7 +111,7 @@ func (c *Cluster) Store() string {
 	return c.cfg.Store
 }
 
-// start starts a node on its socket, which it takes over.
+// start starts node i, which takes ownership of socket.
 func (c *Cluster) start(ctx context.Context, i int, socket net.PacketConn) error {
 	m := &c.members[i]
 	socket, err := node.Emulate(m.config, socket)
@@ -136,7 +136,7 @@ func (c *Cluster) start(ctx context.Context, i int, socket net.PacketConn) error
 	return nil
 }
 
-// Start starts a stopped node on the files and the address it had.
+// Start restarts a stopped node with its previous files and address.
 func (c *Cluster) Start(ctx context.Context, i int) error {
 	socket, err := transport.ListenUDP(c.members[i].address)
 	if err != nil {
@@ -145,7 +145,7 @@ func (c *Cluster) Start(ctx context.Context, i int) error {
 	return c.start(ctx, i, socket)
 }
 
-// Stop ends a node without handing anything over.
+// Stop closes a node without transferring leadership.
 func (c *Cluster) Stop(i int) error {
 	r := c.nodes[i]
 	c.nodes[i] = nil
@@ -158,7 +158,7 @@ func (c *Cluster) Stop(i int) error {
 	return nil
 }
 
-// Close ends all nodes and removes their files.
+// Close stops all nodes and removes their files.
 func (c *Cluster) Close() error {
 	errs := make([]error, len(c.nodes), len(c.nodes)+1)
 	var ends sync.WaitGroup
@@ -169,8 +169,8 @@ func (c *Cluster) Close() error {
 	return errors.Join(append(errs, os.RemoveAll(c.dir))...)
 }
 
-// Group is the replica that leads a shard, or any other while nobody does; nil
-// when no node runs. Nodes must not be stopped or started meanwhile.
+// Group returns the shard's leader, or any replica if there is no leader, or nil if no
+// node is running. It must not be called concurrently with Stop or Start.
 func (c *Cluster) Group(shard uint32) *consensus.Group {
 	var any *consensus.Group
 	for _, r := range c.nodes {
@@ -184,10 +184,10 @@ func (c *Cluster) Group(shard uint32) *consensus.Group {
 	return any
 }
 
-// leaderWait bounds how long a shard may be without a leader that answers.
+// leaderWait is the timeout of awaitLeader.
 const leaderWait = 30 * time.Second
 
-// awaitLeader waits until a shard answers a read through its log.
+// awaitLeader waits until a shard serves a linearizable read.
 func (c *Cluster) awaitLeader(ctx context.Context, shard uint32) error {
 	ctx, cancel := context.WithTimeout(ctx, leaderWait)
 	defer cancel()
@@ -201,7 +201,7 @@ func (c *Cluster) awaitLeader(ctx context.Context, shard uint32) error {
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("shard %d has no leader that answers: %w", shard, err)
+			return fmt.Errorf("shard %d has no responsive leader: %w", shard, err)
 		case <-c.Failed():
 			return fmt.Errorf("shard %d: %w", shard, c.Err())
 		case <-tick.C:
@@ -209,8 +209,8 @@ func (c *Cluster) awaitLeader(ctx context.Context, shard uint32) error {
 	}
 }
 
-// Failed is closed when a node had to stop by itself; it is the first node's
-// that runs, because one failure ends a run.
+// Failed returns the channel that is closed when the first running node fails. A
+// single failure ends a run.
 func (c *Cluster) Failed() <-chan struct{} {
 	for _, r := range c.nodes {
 		if r != nil {
@@ -220,7 +220,7 @@ func (c *Cluster) Failed() <-chan struct{} {
 	return nil
 }
 
-// Err tells why nodes had to stop, nil while all of them run.
+// Err returns the fatal errors of the nodes, or nil if none has failed.
 func (c *Cluster) Err() error {
 	var errs []error
 	for i, r := range c.nodes {
@@ -231,7 +231,7 @@ func (c *Cluster) Err() error {
 	return errors.Join(errs...)
 }
 
-// Fsyncs is how often the nodes' logs were synced so far, all together.
+// Fsyncs returns the total number of log fsyncs on all running nodes.
 func (c *Cluster) Fsyncs() (uint64, error) {
 	var n uint64
 	for _, r := range c.nodes {

@@ -14,21 +14,21 @@ import (
 // ConsensusConfig says what to measure.
 type ConsensusConfig struct {
 	ClusterConfig
-	// Clients work at once, each with a wallet of its own, each one operation at
-	// a time; they are spread over the shards.
+	// Clients is the number of concurrent clients, spread over the shards. Each has
+	// its own wallet and one operation in flight.
 	Clients  int
 	Duration time.Duration
-	// WarmUp is played before anything counts; 0 is a quarter of a second.
+	// WarmUp is how long the load runs before the measurement. The default is 250 ms.
 	WarmUp time.Duration
-	// CPU is the processor time of this process so far; 0 where it is not known.
+	// CPU returns the CPU time that this process has used, or 0 if it is unknown.
 	CPU func() time.Duration
 	// Now is the clock; nil means time.Now.
 	Now func() time.Time
-	// Progress is told what happens; nil tells nobody.
+	// Progress, if not nil, receives progress messages.
 	Progress func(string)
 }
 
-// ConsensusReport is what durable operations cost.
+// ConsensusReport holds the throughput, latency and cost of durable operations.
 type ConsensusReport struct {
 	Schema  int     `json:"schema"`
 	Store   string  `json:"store"`
@@ -39,21 +39,21 @@ type ConsensusReport struct {
 
 	Operations uint64  `json:"operations"` // acknowledged in that time
 	OpsPerS    float64 `json:"ops_per_s"`
-	P50MS      float64 `json:"p50_ms"` // repeats included
+	P50MS      float64 `json:"p50_ms"` // including retries
 	P99MS      float64 `json:"p99_ms"`
-	// CPUUSPerOp is of everything: clients and all replicas.
+	// CPUUSPerOp includes the clients and all replicas.
 	CPUUSPerOp float64 `json:"cpu_us_per_op"`
 	FsyncsPerS float64 `json:"fsyncs_per_s"` // of all three logs
-	// Retries counts attempts that were refused for now or stayed unknown.
+	// Retries counts attempts with a retryable error or an unknown outcome.
 	Retries uint64 `json:"retries"`
-	// Verified counts the acknowledged operations found again at the end, those
-	// outside of the measured time included.
+	// Verified counts the acknowledged operations found in the ledger at the end,
+	// including those outside the measured interval.
 	Verified uint64 `json:"verified"`
 }
 
 func (cfg *ConsensusConfig) setDefaults() error {
 	if cfg.Clients < 1 || cfg.Duration <= 0 {
-		return errors.New("a measurement needs at least one client and some time")
+		return errors.New("a measurement needs at least one client and a positive duration")
 	}
 	cfg.WarmUp = cmp.Or(cfg.WarmUp, 250*time.Millisecond)
 	if cfg.CPU == nil {
@@ -80,7 +80,7 @@ func Consensus(ctx context.Context, cfg ConsensusConfig) (_ *ConsensusReport, er
 	}
 	defer func() { err = errors.Join(err, c.Close()) }()
 	cfg.Progress(fmt.Sprintf("opening %d wallets", cfg.Clients))
-	seats, err := c.seats(ctx, cfg.Clients)
+	seats, err := c.openClients(ctx, cfg.Clients)
 	if err != nil {
 		return nil, err
 	}
@@ -101,15 +101,15 @@ func Consensus(ctx context.Context, cfg ConsensusConfig) (_ *ConsensusReport, er
 	return report, c.Err()
 }
 
-// measure lets all seats work and reads the counters around the measured time.
-// Where ctx ends, what was measured so far counts.
-func (c *Cluster) measure(ctx context.Context, cfg *ConsensusConfig, seats []*seat, report *ConsensusReport) error {
+// measure runs all clients and reads the counters before and after the measured
+// interval. It returns an error if ctx is canceled.
+func (c *Cluster) measure(ctx context.Context, cfg *ConsensusConfig, seats []*benchClient, report *ConsensusReport) error {
 	var p phase
 	var work sync.WaitGroup
 	var failed error
 	work.Go(func() {
-		// Operations are not cut short: each ends with a known effect.
-		failed = each(seats, func(s *seat) error { return s.play(context.WithoutCancel(ctx), &p, cfg.Now) })
+		// Operations are never canceled, so that each has a known outcome.
+		failed = each(seats, func(s *benchClient) error { return s.play(context.WithoutCancel(ctx), &p, cfg.Now) })
 	})
 	defer func() {
 		p.over.Store(true)
@@ -150,5 +150,5 @@ func (c *Cluster) measure(ctx context.Context, cfg *ConsensusConfig, seats []*se
 	return nil
 }
 
-// Milliseconds gives a time as a figure.
+// Milliseconds converts d to fractional milliseconds.
 func Milliseconds(d time.Duration) float64 { return float64(d.Nanoseconds()) / 1e6 }

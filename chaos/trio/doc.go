@@ -1,16 +1,18 @@
-// Package trio runs three whole nodes in one process and measures what money
-// costs on them: durable wallet operations, and a shard with very many wallets.
+// Package trio is a benchmark harness that runs three complete nodes in one process.
+// It measures durable wallet operations and the cost of a shard with very many
+// wallets.
 //
-// What it promises: the nodes are the product's, with everything it switches on
-// (mutual TLS over QUIC between real sockets, real files with every sync, gossip,
-// journal, chain, metrics); what is left out is the way from a player to the
-// leader, because operations are handed to the shard's leader by call. A run ends
-// in a verdict: every acknowledged operation is in its wallet's balance, the
-// books sum to zero and all replicas end in the same chain. A run whose ledger is
-// wrong is an error, not a figure.
+// The nodes run as in production, with mutual TLS over QUIC on real sockets, real
+// files with every fsync, gossip, the journal, the hash chain and metrics. Only the
+// path from the player to the leader is omitted: operations are submitted to the
+// leader by function call.
+//
+// Each run ends by checking that the balances reflect every acknowledged operation,
+// that all accounts sum to zero and that all replicas have the same chain. If a check
+// fails, the run returns an error instead of measurements.
 //
 // # Concurrency
 //
-// A Cluster belongs to one goroutine; Group and the groups it gives may be used
-// by any. The measurements start one goroutine per client and wait for all.
+// A Cluster is not safe for concurrent use, except for Group and the groups that it
+// returns. A benchmark starts one goroutine per client and waits for all of them.
 package trio

@@ -7,14 +7,14 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 )
 
-// Names of a cluster.
+// Identifiers used in the benchmark cluster.
 const (
 	clusterName  = "bench"
 	operatorName = "bench"
 	currency     = "EUR"
 )
 
-// member is one place for a node: its port, and the node's configuration.
+// member holds a node's address and configuration, which persist across restarts.
 type member struct {
 	name, region string
 	address      string
@@ -23,12 +23,13 @@ type member struct {
 
 var regions = [...]string{"eu-west", "us-east", "ap-south"}
 
-// layout writes what operators write before a cluster starts.
+// layout writes the nodes' configuration, keys and certificates.
 func (c *Cluster) layout() error {
 	p := provision.Plan{Cluster: clusterName, Shards: c.cfg.Shards}
 	for _, m := range c.members {
 		cfg := config.Config{
-			// Nobody asks the admin address: the sockets are handed to the node.
+			// The admin address is never used, because the sockets are passed to the
+			// node.
 			Addresses: config.Addresses{Public: m.address, Admin: provision.Loopback + ":9"},
 			Limits:    config.Limits{RTPMargin: "0.1"}, // a push is checked in seconds
 			Operators: []config.Operator{{ID: operatorName, Jurisdiction: "demo"}},

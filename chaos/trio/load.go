@@ -18,22 +18,23 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// depositMinor and withdrawMinor take turns, so that a wallet's balance says
-// how many operations reached it.
+// Clients alternate between depositMinor and withdrawMinor, so a wallet's balance
+// reveals how many operations were applied.
 const (
 	depositMinor  = 700
 	withdrawMinor = 300
 )
 
-// An operation gets so many attempts, each of attemptTime to twice that, with growing
-// pauses between them: a minute at least.
+// An operation is tried up to attempts times with increasing pauses, which takes at
+// least a minute. Each attempt times out after one to two times attemptTime.
 const (
 	attempts            = 1300
 	attemptTime         = 5 * time.Second
 	longestPauseBetween = 50 * time.Millisecond
 )
 
-// walletID is the id of a wallet by its number. Ids are spread as drawn ones are.
+// walletID returns the ID of a numbered wallet. The IDs are distributed like random
+// ones.
 func walletID(shard uint32, number uint64) wallet.ID {
 	var id wallet.ID
 	binary.BigEndian.PutUint64(id[:8], (number+1)*0x9e3779b97f4a7c15)
@@ -42,33 +43,33 @@ func walletID(shard uint32, number uint64) wallet.ID {
 	return id
 }
 
-// seat is one client with its wallet. It belongs to its goroutine; what it was
-// acknowledged is read after its end.
-type seat struct {
+// benchClient is one client with its wallet. Only its goroutine uses it, and its
+// results are read after that goroutine exits.
+type benchClient struct {
 	cluster *Cluster
 	shard   uint32
 	id      wallet.ID
 	number  uint64
 
-	// began is when the present operation did, where its time is taken.
+	// began is the start of the current operation, if its latency is measured.
 	began        time.Time
 	operations   uint64
 	balanceMinor int64
 	times        []time.Duration
 	retries      uint64
-	last         error // why it was repeated last
+	last         error // the error that caused the last retry
 
-	// patience is the context of the present attempts under parent, to be renewed
-	// once a while: a deadline for each operation would be work that the clients of
-	// nobody else do here.
-	patience context.Context
-	parent   context.Context
-	renew    time.Time
-	done     context.CancelFunc
+	// attemptCtx is a timeout context derived from parent. Attempts share it until
+	// renew, because a timer per operation would add overhead that the clients of the
+	// compared systems do not have.
+	attemptCtx context.Context
+	parent     context.Context
+	renew      time.Time
+	done       context.CancelFunc
 }
 
-// attempt gives the context of one attempt.
-func (s *seat) attempt(ctx context.Context, first bool) context.Context {
+// attempt returns the context for one attempt.
+func (s *benchClient) attempt(ctx context.Context, first bool) context.Context {
 	now := s.began
 	if !first || now.IsZero() {
 		now = time.Now()
@@ -76,22 +77,22 @@ func (s *seat) attempt(ctx context.Context, first bool) context.Context {
 	if s.parent != ctx || now.After(s.renew) {
 		s.rest()
 		s.parent, s.renew = ctx, now.Add(attemptTime)
-		s.patience, s.done = context.WithTimeout(ctx, 2*attemptTime)
+		s.attemptCtx, s.done = context.WithTimeout(ctx, 2*attemptTime)
 	}
-	return s.patience
+	return s.attemptCtx
 }
 
-// rest lets go of what attempts shared.
-func (s *seat) rest() {
+// rest cancels the shared attempt context.
+func (s *benchClient) rest() {
 	if s.done != nil {
 		s.done()
 	}
-	s.parent, s.patience, s.done = nil, nil, nil
+	s.parent, s.attemptCtx, s.done = nil, nil, nil
 }
 
-// commit brings an operation through the log. An attempt whose effect is
-// unknown is repeated under its key, as a client would.
-func (s *seat) commit(ctx context.Context, op wallet.Op) error {
+// commit commits an operation. Like a real client, it retries an unknown outcome with
+// the same idempotency key.
+func (s *benchClient) commit(ctx context.Context, op wallet.Op) error {
 	task := consensus.Task{Wallet: s.id, Prepare: func(_ context.Context, view func(func(*wallet.Shard))) (_ wallet.Op, res *wallet.Result, err error) {
 		view(func(sh *wallet.Shard) { res, err = sh.DecidedCash(op) })
 		return op, res, err
@@ -105,26 +106,26 @@ func (s *seat) commit(ctx context.Context, op wallet.Op) error {
 		case errors.As(err, &refused) && refused.Effect != wallet.NotAppliedRetryable:
 			return fmt.Errorf("an operation that cannot fail was refused: %w", err)
 		case ctx.Err() != nil:
-			return fmt.Errorf("shard %d did not decide in time: %w", s.shard, err)
+			return fmt.Errorf("shard %d did not commit the operation in time: %w", s.shard, err)
 		}
 		s.retries, s.last = s.retries+1, err
 		wait.For(ctx, min(time.Duration(tries+1)*time.Millisecond, longestPauseBetween))
 	}
-	return fmt.Errorf("shard %d did not decide: %w", s.shard, s.last)
+	return fmt.Errorf("shard %d did not commit the operation: %w", s.shard, s.last)
 }
 
-// open makes the seat's wallet.
-func (s *seat) open(ctx context.Context) error {
+// open opens the client's wallet.
+func (s *benchClient) open(ctx context.Context) error {
 	defer s.rest()
 	return s.commit(ctx, &wallet.OpenWallet{Meta: s.meta(), Operator: operatorName, Currency: currency, Wallet: s.id})
 }
 
-func (s *seat) meta() wallet.Meta {
+func (s *benchClient) meta() wallet.Meta {
 	return wallet.Meta{Actor: "operator:" + operatorName, Reason: "bench"}
 }
 
-// next makes one deposit or withdrawal, in turns, and waits for it.
-func (s *seat) next(ctx context.Context) error {
+// next commits the next deposit or withdrawal.
+func (s *benchClient) next(ctx context.Context) error {
 	var key [16]byte
 	copy(key[:8], s.id[:8])
 	binary.BigEndian.PutUint64(key[8:], s.operations)
@@ -147,37 +148,38 @@ func (s *seat) next(ctx context.Context) error {
 	return nil
 }
 
-// seats spreads clients over the shards and opens their wallets.
-func (c *Cluster) seats(ctx context.Context, clients int) ([]*seat, error) {
-	all := make([]*seat, clients)
+// openClients spreads clients over the shards and opens their wallets.
+func (c *Cluster) openClients(ctx context.Context, clients int) ([]*benchClient, error) {
+	all := make([]*benchClient, clients)
 	for i := range all {
 		shard := uint32(i%c.cfg.Shards + 1)
-		all[i] = &seat{cluster: c, shard: shard, number: uint64(i), id: walletID(shard, uint64(i))}
+		all[i] = &benchClient{cluster: c, shard: shard, number: uint64(i), id: walletID(shard, uint64(i))}
 	}
-	return all, each(all, func(s *seat) error { return s.open(ctx) })
+	return all, each(all, func(s *benchClient) error { return s.open(ctx) })
 }
 
-// each runs fn for every seat in a goroutine of its own and waits for all.
-func each(seats []*seat, fn func(*seat) error) error {
+// each runs fn for every client concurrently and waits for all of them.
+func each(seats []*benchClient, fn func(*benchClient) error) error {
 	errs := make([]error, len(seats))
 	var work sync.WaitGroup
 	for i, s := range seats {
 		work.Go(func() { errs[i] = fn(s) })
 	}
 	work.Wait()
-	// One reason is enough: a thousand clients fail for the same.
+	// Return one error, since all clients usually fail for the same reason.
 	return cmp.Or(errs...)
 }
 
-// phase says what clients do with what they measure.
+// phase tells the clients whether to record latencies (counts) and when to stop
+// (over).
 type phase struct {
 	counts atomic.Bool
 	over   atomic.Bool
 }
 
-// play lets a seat work until the phase is over. What is acknowledged while the
-// phase counts is measured.
-func (s *seat) play(ctx context.Context, p *phase, now func() time.Time) error {
+// play runs operations until p.over is set, and records latencies while p.counts is
+// set.
+func (s *benchClient) play(ctx context.Context, p *phase, now func() time.Time) error {
 	defer s.rest()
 	s.began = now()
 	for !p.over.Load() {
@@ -193,12 +195,12 @@ func (s *seat) play(ctx context.Context, p *phase, now func() time.Time) error {
 	return nil
 }
 
-// Quantile is the smallest of sorted times that percent of all are not above.
+// Quantile returns the nearest-rank percentile of sorted, or 0 if sorted is empty.
 func Quantile(sorted []time.Duration, percent int) time.Duration {
 	return stats.Quantile(sorted, percent)
 }
 
-func sortedTimes(seats []*seat) []time.Duration {
+func sortedTimes(seats []*benchClient) []time.Duration {
 	var all []time.Duration
 	for _, s := range seats {
 		all = append(all, s.times...)

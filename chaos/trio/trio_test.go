@@ -56,27 +56,27 @@ func TestVerify_FindsWhatIsWrong(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	seats, err := c.seats(t.Context(), 3)
+	seats, err := c.openClients(t.Context(), 3)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for range 4 {
-		if err := each(seats, func(s *seat) error { return s.next(t.Context()) }); err != nil {
+		if err := each(seats, func(s *benchClient) error { return s.next(t.Context()) }); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if err := c.verify(t.Context(), seats); err != nil {
 		t.Fatal(err)
 	}
-	for name, plant := range map[string]func(*seat){
-		"acknowledged and lost": func(s *seat) { s.balanceMinor += depositMinor },
-		"a cent too many":       func(s *seat) { s.balanceMinor-- },
-		"an operation too few":  func(s *seat) { s.operations += 2 },
-		"no such wallet":        func(s *seat) { s.id = walletID(1, 99) },
+	for name, plant := range map[string]func(*benchClient){
+		"acknowledged and lost": func(s *benchClient) { s.balanceMinor += depositMinor },
+		"a cent too many":       func(s *benchClient) { s.balanceMinor-- },
+		"an operation too few":  func(s *benchClient) { s.operations += 2 },
+		"no such wallet":        func(s *benchClient) { s.id = walletID(1, 99) },
 	} {
 		wrong := *seats[1]
 		plant(&wrong)
-		if err := c.verify(t.Context(), []*seat{seats[0], &wrong}); !errors.Is(err, ErrLedger) {
+		if err := c.verify(t.Context(), []*benchClient{seats[0], &wrong}); !errors.Is(err, ErrLedger) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -92,7 +92,7 @@ func TestSeat_RepeatsUnderItsKey(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	seats, err := c.seats(t.Context(), 1)
+	seats, err := c.openClients(t.Context(), 1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +119,7 @@ func TestStart_AfterStop(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	seats, err := c.seats(t.Context(), 2)
+	seats, err := c.openClients(t.Context(), 2)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,16 +9,16 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// ErrLedger means that the ledger is not what was acknowledged.
+// ErrLedger means that the ledger does not match the acknowledged operations.
 var ErrLedger = errors.New("the ledger is wrong")
 
 // catchUp bounds how long replicas may need to reach the same sequence.
 const catchUp = 30 * time.Second
 
-// verify asks every replica of every shard: the same chain, books that sum to
-// zero, a journal that ends where the state does, and in each wallet exactly
-// what its client was told.
-func (c *Cluster) verify(ctx context.Context, seats []*seat) error {
+// verify checks every replica of every shard. The chains must be equal, the accounts
+// must sum to zero, the journal must match the state, and each balance must match the
+// acknowledged operations.
+func (c *Cluster) verify(ctx context.Context, seats []*benchClient) error {
 	for shard := uint32(1); shard <= uint32(c.cfg.Shards); shard++ {
 		if err := c.sameChain(ctx, shard); err != nil {
 			return err
@@ -34,8 +34,8 @@ func (c *Cluster) verify(ctx context.Context, seats []*seat) error {
 	return nil
 }
 
-// judge compares one replica with what clients were told.
-func judge(sh *wallet.Shard, shard uint32, seats []*seat) error {
+// judge compares one replica with the clients' acknowledged operations.
+func judge(sh *wallet.Shard, shard uint32, seats []*benchClient) error {
 	sums, err := sh.Sums()
 	if err != nil {
 		return err
@@ -58,8 +58,9 @@ func judge(sh *wallet.Shard, shard uint32, seats []*seat) error {
 	return nil
 }
 
-// sameChain waits until all replicas of a shard and their journals, which are
-// written a moment after the state, are equally far, and compares their chains.
+// sameChain waits until all replicas of a shard and their journals reach the same
+// sequence, and then compares their hashes. Journals are written slightly after the
+// state.
 func (c *Cluster) sameChain(ctx context.Context, shard uint32) error {
 	ctx, cancel := context.WithTimeout(ctx, catchUp)
 	defer cancel()
@@ -85,7 +86,7 @@ func (c *Cluster) sameChain(ctx context.Context, shard uint32) error {
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("replicas of shard %d did not come level, journals at %v: %w", shard, journaled, ctx.Err())
+			return fmt.Errorf("replicas of shard %d did not converge, journals at %v: %w", shard, journaled, ctx.Err())
 		case <-tick.C:
 		}
 	}

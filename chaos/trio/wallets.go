@@ -18,42 +18,43 @@ import (
 // WalletsConfig says what to measure.
 type WalletsConfig struct {
 	ConsensusConfig
-	// Wallets is how many the shard gets in the end. FewWallets is how many it
-	// has when it is measured first, for comparison; 0 is 100,000 or a tenth of
-	// Wallets, whichever is less.
+	// Wallets is the final number of wallets in the shard. FewWallets is the number
+	// for the baseline measurement. It defaults to 100,000 or a tenth of Wallets,
+	// whichever is less.
 	Wallets, FewWallets int
 }
 
-// WalletsReport is what very many wallets cost.
+// WalletsReport holds the measurements for a shard with very many wallets.
 type WalletsReport struct {
 	Schema  int    `json:"schema"`
 	Store   string `json:"store"`
 	Wallets int    `json:"wallets"`
 	Clients int    `json:"clients"`
 
-	// BytesPerWallet is what each further wallet adds to the collected heap of
-	// one node, index and all.
+	// BytesPerWallet is the live heap that each additional wallet uses on one node,
+	// including indexes.
 	BytesPerWallet float64 `json:"bytes_per_wallet"`
-	// RestartMS is from starting a stopped node until it has applied everything
-	// that was committed by then.
+	// RestartMS is the time from starting a stopped node until it has applied
+	// everything that was committed before the start.
 	RestartMS float64 `json:"restart_ms"`
-	// SnapshotStallMS is the longest time in which the leader applied nothing
-	// while it took a snapshot under load, the median of several; SteadyPauseMS
-	// the same for as long without a snapshot.
+	// SnapshotStallMS is the leader's longest pause in applying entries during a
+	// snapshot under load, as the median of several snapshots. SteadyPauseMS is the
+	// same measurement over an equal interval without a snapshot.
 	SnapshotStallMS float64 `json:"snapshot_stall_ms"`
 	SteadyPauseMS   float64 `json:"steady_pause_ms"`
-	SnapshotMS      float64 `json:"snapshot_ms"` // taking one, beside the load
+	SnapshotMS      float64 `json:"snapshot_ms"` // duration of a snapshot under load
 
 	OpsPerS float64 `json:"ops_per_s"`
-	// FewWallets and FewOpsPerS are the same load in the same run on few wallets.
+	// FewWallets and FewOpsPerS are the baseline: the same load in the same run with
+	// fewer wallets.
 	FewWallets int     `json:"few_wallets"`
 	FewOpsPerS float64 `json:"few_ops_per_s"`
 	Ratio      float64 `json:"ratio"`      // ops_per_s over few_ops_per_s
-	FillPerS   float64 `json:"fill_per_s"` // wallets opened a second
+	FillPerS   float64 `json:"fill_per_s"` // wallets opened per second
 	Verified   uint64  `json:"verified"`   // acknowledged operations found in the ledger at the end
 }
 
-// openers fill the shard; each opens one wallet at a time.
+// openers is the number of goroutines that open wallets, one at a time each.
 const openers = 4096
 
 // snapshots is how often the stall is measured.
@@ -68,7 +69,7 @@ func Wallets(ctx context.Context, cfg WalletsConfig) (_ *WalletsReport, err erro
 		cfg.FewWallets = min(100_000, cfg.Wallets/10)
 	}
 	if cfg.FewWallets < cfg.Clients || cfg.Wallets <= cfg.FewWallets {
-		return nil, errors.New("measure more wallets than clients, with some to compare with")
+		return nil, errors.New("too few wallets: the baseline needs one per client and must be smaller than the total")
 	}
 	cfg.Shards = 1
 	cfg.Progress("starting three nodes")
@@ -88,8 +89,8 @@ func (c *Cluster) measureWallets(ctx context.Context, cfg *WalletsConfig, r *Wal
 	if _, err := c.fill(ctx, cfg, 0, cfg.FewWallets); err != nil {
 		return err
 	}
-	crowd := newCrowd(c, cfg)
-	few, err := crowd.load(ctx, cfg, cfg.FewWallets)
+	workload := newWorkload(c, cfg)
+	few, err := workload.load(ctx, cfg, cfg.FewWallets)
 	if err != nil {
 		return err
 	}
@@ -99,32 +100,32 @@ func (c *Cluster) measureWallets(ctx context.Context, cfg *WalletsConfig, r *Wal
 	}
 	added := float64(collectedHeap()) - float64(before)
 	r.BytesPerWallet = added / float64(len(c.nodes)*(cfg.Wallets-cfg.FewWallets))
-	many, err := crowd.load(ctx, cfg, cfg.Wallets)
+	many, err := workload.load(ctx, cfg, cfg.Wallets)
 	if err != nil {
 		return err
 	}
 	r.FewOpsPerS, r.OpsPerS, r.Ratio = few, many, many/few
-	if err := crowd.stalls(ctx, cfg, r); err != nil {
+	if err := workload.stalls(ctx, cfg, r); err != nil {
 		return err
 	}
 	if r.RestartMS, err = c.restart(ctx, cfg); err != nil {
 		return err
 	}
 	cfg.Progress("verifying the ledger")
-	r.Verified = crowd.operations()
-	return c.verifyCrowd(ctx, crowd)
+	r.Verified = workload.operations()
+	return c.verifyWorkload(ctx, workload)
 }
 
-// collectedHeap is what is reachable, in bytes.
+// collectedHeap returns the size of the live heap in bytes.
 func collectedHeap() uint64 {
 	runtime.GC()
-	runtime.GC() // what finalizers and pools let go of in the first
+	runtime.GC() // frees what finalizers and pools released in the first cycle
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return m.HeapAlloc
 }
 
-// fill opens the wallets of a range of numbers and tells how many a second.
+// fill opens the wallets numbered in [from, to) and returns the rate per second.
 func (c *Cluster) fill(ctx context.Context, cfg *WalletsConfig, from, to int) (perS float64, err error) {
 	var next atomic.Int64
 	next.Store(int64(from))
@@ -139,7 +140,7 @@ func (c *Cluster) fill(ctx context.Context, cfg *WalletsConfig, from, to int) (p
 				if n >= int64(to) {
 					return
 				}
-				s := &seat{cluster: c, shard: 1, id: walletID(1, uint64(n))}
+				s := &benchClient{cluster: c, shard: 1, id: walletID(1, uint64(n))}
 				if err := s.open(ctx); err != nil {
 					cancel(err)
 				}
@@ -156,66 +157,66 @@ func (c *Cluster) fill(ctx context.Context, cfg *WalletsConfig, from, to int) (p
 	return float64(to-from) / cfg.Now().Sub(began).Seconds(), nil
 }
 
-// crowd is clients that go from wallet to wallet, so that a load touches all of
-// them. The wallets of a client are its own: those whose number leaves its own
-// number when divided by how many clients there are.
-type crowd struct {
+// workload is a set of clients that deposit into random wallets, so that the load
+// touches all wallets. Of n clients, client i uses the wallets whose number is i
+// modulo n.
+type workload struct {
 	cluster *Cluster
-	clients []*wanderer
+	clients []*depositor
 }
 
-// wanderer is one client. It belongs to its goroutine.
-type wanderer struct {
-	seat  seat
-	rand  *rand.Rand
-	stays map[uint64]int64 // what it was told of each wallet it went to
-	keys  uint64
+// depositor is one client of a workload. Only its goroutine uses it.
+type depositor struct {
+	benchClient benchClient
+	rand        *rand.Rand
+	balances    map[uint64]int64 // expected balance by wallet number
+	keys        uint64
 }
 
-func newCrowd(c *Cluster, cfg *WalletsConfig) *crowd {
-	w := &crowd{cluster: c}
+func newWorkload(c *Cluster, cfg *WalletsConfig) *workload {
+	w := &workload{cluster: c}
 	for i := range cfg.Clients {
-		w.clients = append(w.clients, &wanderer{
-			seat:  seat{cluster: c, shard: 1, number: uint64(i)},
-			rand:  rand.New(rand.NewPCG(1, uint64(i))), //nolint:gosec // a load
-			stays: map[uint64]int64{},
+		w.clients = append(w.clients, &depositor{
+			benchClient: benchClient{cluster: c, shard: 1, number: uint64(i)},
+			rand:        rand.New(rand.NewPCG(1, uint64(i))), //nolint:gosec // not security-sensitive
+			balances:    map[uint64]int64{},
 		})
 	}
 	return w
 }
 
-// next pays into one of its wallets.
-func (w *wanderer) next(ctx context.Context, clients, wallets int) error {
-	mine := (wallets - int(w.seat.number) + clients - 1) / clients
-	number := w.seat.number + uint64(w.rand.IntN(mine))*uint64(clients)
-	w.seat.id = walletID(1, number)
+// next deposits into a random one of the client's wallets.
+func (w *depositor) next(ctx context.Context, clients, wallets int) error {
+	mine := (wallets - int(w.benchClient.number) + clients - 1) / clients
+	number := w.benchClient.number + uint64(w.rand.IntN(mine))*uint64(clients)
+	w.benchClient.id = walletID(1, number)
 	w.keys++
 	op := &wallet.Deposit{Cash: wallet.Cash{
-		Meta: w.seat.meta(), Operator: operatorName, Wallet: w.seat.id, Currency: currency, AmountMinor: depositMinor,
-		TransactionID: fmt.Sprintf("%016x%016x", w.seat.number, w.keys),
+		Meta: w.benchClient.meta(), Operator: operatorName, Wallet: w.benchClient.id, Currency: currency, AmountMinor: depositMinor,
+		TransactionID: fmt.Sprintf("%016x%016x", w.benchClient.number, w.keys),
 	}}
-	if err := w.seat.commit(ctx, op); err != nil {
+	if err := w.benchClient.commit(ctx, op); err != nil {
 		return err
 	}
-	w.stays[number] += depositMinor
+	w.balances[number] += depositMinor
 	return nil
 }
 
-func (w *crowd) operations() (n uint64) {
+func (w *workload) operations() (n uint64) {
 	for _, client := range w.clients {
 		n += client.keys
 	}
 	return n
 }
 
-// run lets all clients work until stop is called; done counts.
-func (w *crowd) run(ctx context.Context, wallets int, done *atomic.Uint64) (stop func() error) {
+// run runs all clients until stop is called, and counts their operations in done.
+func (w *workload) run(ctx context.Context, wallets int, done *atomic.Uint64) (stop func() error) {
 	var over atomic.Bool
 	errs := make([]error, len(w.clients))
 	var work sync.WaitGroup
 	for i, client := range w.clients {
 		work.Go(func() {
-			defer client.seat.rest()
+			defer client.benchClient.rest()
 			ctx := context.WithoutCancel(ctx)
 			for !over.Load() {
 				if errs[i] = client.next(ctx, len(w.clients), wallets); errs[i] != nil {
@@ -232,8 +233,8 @@ func (w *crowd) run(ctx context.Context, wallets int, done *atomic.Uint64) (stop
 	}
 }
 
-// load measures operations a second.
-func (w *crowd) load(ctx context.Context, cfg *WalletsConfig, wallets int) (float64, error) {
+// load measures operations per second.
+func (w *workload) load(ctx context.Context, cfg *WalletsConfig, wallets int) (float64, error) {
 	cfg.Progress(fmt.Sprintf("measuring %d wallets for %s", wallets, cfg.Duration))
 	var done atomic.Uint64
 	stop := w.run(ctx, wallets, &done)
@@ -250,8 +251,8 @@ func (w *crowd) load(ctx context.Context, cfg *WalletsConfig, wallets int) (floa
 	return rate, nil
 }
 
-// stalls takes snapshots of the leader under load.
-func (w *crowd) stalls(ctx context.Context, cfg *WalletsConfig, r *WalletsReport) (err error) {
+// stalls measures how long the leader pauses while it takes snapshots under load.
+func (w *workload) stalls(ctx context.Context, cfg *WalletsConfig, r *WalletsReport) (err error) {
 	cfg.Progress("taking snapshots under load")
 	var done atomic.Uint64
 	stop := w.run(ctx, cfg.Wallets, &done)
@@ -277,7 +278,8 @@ func (w *crowd) stalls(ctx context.Context, cfg *WalletsConfig, r *WalletsReport
 	return nil
 }
 
-// longestPause runs fn and watches how long a number stood still meanwhile.
+// longestPause runs fn and returns the longest time during which number did not
+// change.
 func longestPause(ctx context.Context, now func() time.Time, number func() uint64, fn func() error) (time.Duration, error) {
 	over := make(chan error, 1)
 	go func() { over <- fn() }()
@@ -305,7 +307,7 @@ func middle(times []time.Duration) float64 {
 	return Milliseconds(sorted(times)[len(times)/2])
 }
 
-// restart stops a node that does not lead and starts it again.
+// restart restarts a follower and returns how many milliseconds it took to catch up.
 func (c *Cluster) restart(ctx context.Context, cfg *WalletsConfig) (float64, error) {
 	cfg.Progress("restarting a node")
 	leader := c.Group(1)
@@ -337,12 +339,12 @@ func (c *Cluster) restart(ctx context.Context, cfg *WalletsConfig) (float64, err
 	return Milliseconds(cfg.Now().Sub(began)), nil
 }
 
-// verifyCrowd compares every wallet that was paid into, on every replica.
-func (c *Cluster) verifyCrowd(ctx context.Context, w *crowd) error {
-	var seats []*seat
+// verifyWorkload checks every wallet that received a deposit, on every replica.
+func (c *Cluster) verifyWorkload(ctx context.Context, w *workload) error {
+	var seats []*benchClient
 	for _, client := range w.clients {
-		for number, balance := range client.stays {
-			seats = append(seats, &seat{shard: 1, id: walletID(1, number), balanceMinor: balance, operations: uint64(balance / depositMinor)})
+		for number, balance := range client.balances {
+			seats = append(seats, &benchClient{shard: 1, id: walletID(1, number), balanceMinor: balance, operations: uint64(balance / depositMinor)})
 		}
 	}
 	return c.verify(ctx, seats)

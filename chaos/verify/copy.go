@@ -15,8 +15,8 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// copySchema numbers the form of a copy: NODE.json says where the node's shards
-// stand and names the parts of their journals, in order.
+// copySchema is the format version of a ledger copy. In a copy, NODE.json holds the
+// node's shard heads and the ordered list of each journal's parts.
 const copySchema = 2
 
 const copySuffix = ".json"
@@ -31,9 +31,9 @@ type copyHead struct {
 	Journals map[uint32][]string `json:"journals"`
 }
 
-// Copy writes down all that a node says of its ledger, so that a verdict on it
-// can be recomputed without the node. Copies of one cluster belong into one
-// folder: what is the same in them lies there once.
+// Copy saves a node's shard heads and journals in dir, so that they can be verified
+// offline. Use one directory for all nodes of a cluster, because identical parts are
+// stored only once.
 func Copy(ctx context.Context, dir string, node Node) error {
 	if err := copyNode(ctx, dir, node); err != nil {
 		return fmt.Errorf("copy the ledger of %s: %w", node.Name(), err)
@@ -99,8 +99,8 @@ type copied struct {
 	parts    parts
 }
 
-// OpenCopies opens all copies in a folder. That their parts are whole shows when
-// they are read: a verdict reads all of them.
+// OpenCopies opens all ledger copies in dir. The integrity of each part is checked
+// when it is read, and verification reads them all.
 func OpenCopies(dir string) ([]Node, error) {
 	files, err := filepath.Glob(filepath.Join(dir, "*"+copySuffix))
 	if err != nil {
@@ -144,7 +144,7 @@ func (c *copied) GetShards(context.Context) (*edgereelv1.GetShardsResponse, erro
 	return c.shards, nil
 }
 
-// ReadJournal gives entries that share the memory of their part.
+// ReadJournal implements Node. The entries share memory with their part.
 func (c *copied) ReadJournal(ctx context.Context, shard uint32, fromSeq, toSeq uint64, visit func(*edgereelv1.JournalEntry) error) error {
 	for _, name := range c.journals[shard] {
 		content, err := c.parts.get(name)
@@ -170,12 +170,12 @@ func (c *copied) ReadJournal(ctx context.Context, shard uint32, fromSeq, toSeq u
 	return nil
 }
 
-// same says whether two copies hold the same journal of a shard, byte for byte.
+// same reports whether two copies hold byte-identical journals of a shard.
 func (c *copied) same(other *copied, shard uint32) bool {
 	return c.parts == other.parts && slices.Equal(c.journals[shard], other.journals[shard])
 }
 
-// Replay leaves sealed seeds sealed.
+// Replay always returns ErrNoReplay, because a copy cannot unseal seeds.
 func (c *copied) Replay(context.Context, uint32, uint64, uint64) (*edgereelv1.ReplayResponse, error) {
 	return nil, ErrNoReplay
 }

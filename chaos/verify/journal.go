@@ -12,14 +12,14 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// journal is one replica's, read and recomputed.
+// journal is the result of reading and checking one replica's journal.
 type journal struct {
 	facts  []*check.Fact
-	games  []recorded // what concerns game sessions, in order
+	games  []recorded // the operations of game sessions, in order
 	seeds  seedOrder
-	swaps  []check.Problem   // sessions with another seed than was committed
+	swaps  []check.Problem   // sessions whose seed does not match their commitment
 	hashes map[uint64]string // the chain hash at each checkpoint that was reached
-	broken error             // what is wrong with it
+	broken error             // the violation found in the journal
 	err    error             // why it could not be read
 	gone   bool              // the node stopped responding
 }
@@ -60,7 +60,7 @@ func scanJournal(ctx context.Context, shard uint32, r *replica, checkpoints []ui
 	last := head.GetShardSeq()
 	j.err = r.node.ReadJournal(ctx, shard, 1, last, func(entry *edgereelv1.JournalEntry) error {
 		if j.broken != nil {
-			return nil //nolint:nilerr // what follows a fault proves nothing
+			return nil //nolint:nilerr // entries after a violation cannot be trusted
 		}
 		var fact *check.Fact
 		if fact, j.broken = readEntry(chain, entry); j.broken != nil {

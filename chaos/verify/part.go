@@ -15,10 +15,10 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// A part holds the operations of a shard whose sequences, divided by partEntries,
-// come to the same number, as one node told them. It is named by the SHA-256 of
-// its content, so that replicas which say the same share it. Content, before it
-// is packed by zstd, is one operation after the other:
+// A part holds one node's journal entries for an aligned range of partEntries
+// sequences of a shard. Its name is the SHA-256 of its content, so identical replicas
+// share it. The content is compressed with zstd and consists of entries in this layout
+// (sizes in bytes):
 //
 //	epoch 4, sequence 8, previous hash 32, leaf 32, salt 32,
 //	length 4 and input, length 4 and result; numbers are big-endian
@@ -27,12 +27,12 @@ const (
 	partsDir    = "parts"
 	partSuffix  = ".zst"
 	digestBytes = 32
-	// maxPartBytes bounds what a part unpacks to.
+	// maxPartBytes limits the decompressed size of a part.
 	maxPartBytes = 1 << 30
 )
 
-// ErrBadCopy means that files are no whole copy of a node's ledger.
-var ErrBadCopy = errors.New("not a whole copy of a ledger")
+// ErrBadCopy means that a ledger copy is incomplete or corrupt.
+var ErrBadCopy = errors.New("incomplete or corrupt ledger copy")
 
 func appendEntry(b []byte, e *edgereelv1.JournalEntry) ([]byte, error) {
 	b = binary.BigEndian.AppendUint32(b, e.GetEpoch())
@@ -49,7 +49,8 @@ func appendEntry(b []byte, e *edgereelv1.JournalEntry) ([]byte, error) {
 	return b, nil
 }
 
-// cutEntry takes the next operation off a part. It shares the part's memory.
+// cutEntry decodes the first entry in b and returns the rest. The entry shares memory
+// with b.
 func cutEntry(b []byte) (*edgereelv1.JournalEntry, []byte, error) {
 	const head = 4 + 8 + 3*digestBytes
 	if len(b) < head {
@@ -70,12 +71,12 @@ func cutEntry(b []byte) (*edgereelv1.JournalEntry, []byte, error) {
 	return e, b, nil
 }
 
-// parts is the folder they lie in.
+// parts is the directory that holds the parts.
 type parts string
 
 func (p parts) path(name string) string { return filepath.Join(string(p), name+partSuffix) }
 
-// put keeps a part, unless another replica brought it, and gives its name.
+// put stores a part unless it already exists, and returns its name.
 func (p parts) put(content []byte) (name string, err error) {
 	sum := sha256.Sum256(content)
 	name = hex.EncodeToString(sum[:])
@@ -86,7 +87,7 @@ func (p parts) put(content []byte) (name string, err error) {
 	if err != nil {
 		return name, err
 	}
-	defer func() { _ = packer.Close() }() // it writes nowhere
+	defer func() { _ = packer.Close() }() // there is no underlying writer to flush
 	unfinished := p.path(name) + ".new"
 	if err := os.WriteFile(unfinished, packer.EncodeAll(content, nil), 0o600); err != nil {
 		return name, err
@@ -94,7 +95,7 @@ func (p parts) put(content []byte) (name string, err error) {
 	return name, os.Rename(unfinished, p.path(name))
 }
 
-// get reads a part and refuses one that is not what its name says.
+// get reads a part and verifies its hash.
 func (p parts) get(name string) ([]byte, error) {
 	packed, err := os.ReadFile(p.path(name))
 	if err != nil {
@@ -110,7 +111,7 @@ func (p parts) get(name string) ([]byte, error) {
 		return nil, fmt.Errorf("%s: %w: %w", p.path(name), ErrBadCopy, err)
 	}
 	if sum := sha256.Sum256(content); hex.EncodeToString(sum[:]) != name {
-		return nil, fmt.Errorf("%s: %w: its content is another", p.path(name), ErrBadCopy)
+		return nil, fmt.Errorf("%s: %w: the content does not match its hash", p.path(name), ErrBadCopy)
 	}
 	return content, nil
 }

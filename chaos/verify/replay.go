@@ -15,31 +15,31 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// evaluator replays game steps here, from nothing but the journal: once a
-// session is closed its seed is public, and no node has to be believed. It
-// knows the reference games; steps of other modules are left to the nodes. It
-// belongs to one goroutine.
+// evaluator replays game steps locally from the journal. A closed session's seed is
+// public, so this does not require trusting any node. Steps of modules that the
+// evaluator does not have are left to the nodes. It is not safe for concurrent use.
 type evaluator struct {
 	host *gamelogic.Host
-	// games are the modules it knows, loaded those that were needed so far.
+	// games holds the available modules by digest. loaded caches those in use.
 	games    map[wallet.Hash][]byte
 	loaded   map[wallet.Hash]gamelogic.Game
 	failed   error
-	sessions map[wallet.Ref]*sitting
-	// resolved are the rounds that two persons ended.
+	sessions map[wallet.Ref]*pendingSession
+	// resolved holds the rounds that were resolved by dual approval.
 	resolved map[wallet.Ref]bool
-	// fault is told of a step that came out otherwise.
+	// fault is called for each step whose replay differs from the journal.
 	fault func(seq uint64, detail string)
-	// from is the first sequence that is evaluated; kept counts the steps from
-	// there on, done those that were evaluated.
+	// from is the first sequence to replay. kept counts the steps from that sequence
+	// on, and done counts those that were replayed.
 	from       uint64
 	kept, done int
-	// strange counts the steps of games that it does not know, though their seeds are public.
-	strange int
+	// unknownModuleSteps counts the steps whose seed is public but whose module is
+	// unavailable.
+	unknownModuleSteps int
 }
 
-// sitting is a session whose seed may be revealed later.
-type sitting struct {
+// pendingSession collects a session's steps until its seed is revealed.
+type pendingSession struct {
 	opened *wallet.OpenSession
 	steps  []recorded
 }
@@ -48,18 +48,18 @@ type sitting struct {
 type recorded struct {
 	seq uint64
 	op  wallet.Op
-	// resolved says that it ended a round by the word of two persons.
+	// resolved is true if the operation resolved a round by dual approval.
 	resolved bool
 }
 
-// newEvaluator knows the reference games and others.
+// newEvaluator returns an evaluator for the reference games and the modules in others.
 func newEvaluator(ctx context.Context, others [][]byte) (*evaluator, error) {
 	all := slices.Clone(others) // shared by the shards
 	for _, game := range games.All() {
 		all = append(all, game.Wasm)
 	}
 	e := &evaluator{
-		games: map[wallet.Hash][]byte{}, loaded: map[wallet.Hash]gamelogic.Game{}, sessions: map[wallet.Ref]*sitting{},
+		games: map[wallet.Hash][]byte{}, loaded: map[wallet.Hash]gamelogic.Game{}, sessions: map[wallet.Ref]*pendingSession{},
 		resolved: map[wallet.Ref]bool{},
 	}
 	cfg := gamelogic.HostConfig{}
@@ -75,8 +75,8 @@ func newEvaluator(ctx context.Context, others [][]byte) (*evaluator, error) {
 	return e, nil
 }
 
-// module loads a game when its first step comes. It is nil for one that is not
-// known, and when failed says why it could not be loaded.
+// module returns the game with the given digest and loads it on first use. It returns
+// nil if the game is unknown, or if loading failed, in which case e.failed is set.
 func (e *evaluator) module(ctx context.Context, digest wallet.Hash) gamelogic.Game {
 	if module := e.loaded[digest]; module != nil || e.games[digest] == nil || e.failed != nil {
 		return module
@@ -98,11 +98,11 @@ func (e *evaluator) module(ctx context.Context, digest wallet.Hash) gamelogic.Ga
 
 func (e *evaluator) close() error { return e.host.Close() }
 
-// next takes the next operation of a shard's journal.
+// next processes the next operation of a shard's journal.
 func (e *evaluator) next(ctx context.Context, r recorded) error {
 	switch o := r.op.(type) {
 	case *wallet.OpenSession:
-		e.sessions[wallet.Ref{Wallet: o.Wallet, Number: o.Session}] = &sitting{opened: o}
+		e.sessions[wallet.Ref{Wallet: o.Wallet, Number: o.Session}] = &pendingSession{opened: o}
 	case *wallet.Play:
 		e.keep(wallet.Ref{Wallet: o.Wallet, Number: o.Session}, r)
 	case *wallet.Incident:
@@ -132,13 +132,14 @@ func (e *evaluator) keep(ref wallet.Ref, r recorded) {
 }
 
 // replay evaluates all steps of a session whose seed is revealed.
-func (e *evaluator) replay(ctx context.Context, s *sitting, seed [32]byte, seq uint64) {
+func (e *evaluator) replay(ctx context.Context, s *pendingSession, seed [32]byte, seq uint64) {
 	if wallet.SeedCommitment(seed) != s.opened.Commitment {
 		e.fault(seq, "the revealed seed is not the one the session committed to")
 		return
 	}
 	round, offered, last := gamelogic.Step{}, uint32(0), wallet.Ref{}
-	// A round begins where the one before is over: by its module, or by two persons.
+	// A new round begins if the module closed the previous one or approvers resolved
+	// it.
 	enter := func(req *wallet.PlayRequest, number uint64) {
 		if len(round.State) == 0 || number != last.Number && e.resolved[last] {
 			round = gamelogic.Step{Mode: req.Mode, StakeMinor: req.StakeMinor}
@@ -165,8 +166,8 @@ func (e *evaluator) replay(ctx context.Context, s *sitting, seed [32]byte, seq u
 	}
 }
 
-// step evaluates one step and has judge look at what came out.
-func (e *evaluator) step(ctx context.Context, s *sitting, seq uint64, round gamelogic.Step, offered uint32, req wallet.PlayRequest, basis wallet.Basis,
+// step replays one step and passes the outcome to judge, which describes any mismatch.
+func (e *evaluator) step(ctx context.Context, s *pendingSession, seq uint64, round gamelogic.Step, offered uint32, req wallet.PlayRequest, basis wallet.Basis,
 	seed [32]byte, judge func(gamelogic.Outcome, error) string,
 ) {
 	if seq < e.from {
@@ -174,7 +175,7 @@ func (e *evaluator) step(ctx context.Context, s *sitting, seq uint64, round game
 	}
 	module := e.module(ctx, basis.Digest)
 	if module == nil {
-		e.strange++
+		e.unknownModuleSteps++
 		return
 	}
 	if s.opened.Algorithm > math.MaxUint16 {
@@ -191,7 +192,7 @@ func (e *evaluator) step(ctx context.Context, s *sitting, seq uint64, round game
 	}
 	round.Draws, round.Choice = draws, req.Choice
 	for i, action := range module.Manifest().Actions {
-		// Action 0 opens a round with the action every round begins with.
+		// At the start of a round, action 0 means the manifest's first action.
 		if action.ID == req.Action || i == 0 && req.Action == 0 && len(round.State) == 0 {
 			round.Action = action.Name
 			break
@@ -209,7 +210,8 @@ func (e *evaluator) step(ctx context.Context, s *sitting, seq uint64, round game
 	}
 }
 
-// compare names the first thing that came out otherwise.
+// compare describes the first difference between a replayed outcome and the journal,
+// or returns "".
 func compare(m *gamelogic.Manifest, op *wallet.Play, out gamelogic.Outcome, err error) string {
 	var offered uint32
 	for _, name := range out.NextActions {
@@ -219,7 +221,7 @@ func compare(m *gamelogic.Manifest, op *wallet.Play, out gamelogic.Outcome, err 
 	}
 	switch {
 	case err != nil:
-		return "the step does not evaluate again: " + err.Error()
+		return "the step fails on replay: " + err.Error()
 	case out.DrawsDigest != op.DrawsDigest:
 		return "the draws differ"
 	case out.WinMinor != op.WinMinor:

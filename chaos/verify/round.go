@@ -14,14 +14,14 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// ErrNoRound means that no journal that was read knows the round.
+// ErrNoRound means that none of the journals that were read contains the round.
 var ErrNoRound = errors.New("no such round")
 
-// Round reads a round out of the journals, each shard's at the node that is
-// furthest among those that answer, as a record that replays offline. Its seed
-// is empty as long as the session is open. It reads whole journals: this is for
-// one disputed round, not for many. ErrNoRound, ErrNoNode, or the error of a
-// reference that is none.
+// Round extracts a round from the journals as a record that can be replayed offline.
+// It reads each shard from the most advanced replica that responds. The record's seed
+// is empty while the session is open. Round scans entire journals, so it suits a
+// single disputed round, not bulk export. Errors include ErrNoRound, ErrNoNode and an
+// invalid ref.
 func Round(ctx context.Context, cfg Config, ref string) (*record.Round, error) {
 	want, err := wallet.ParseRef(ref)
 	if err != nil {
@@ -49,7 +49,8 @@ func Round(ctx context.Context, cfg Config, ref string) (*record.Round, error) {
 	return nil, fmt.Errorf("%w: %s is in no journal of %d nodes", ErrNoRound, ref, len(replicas))
 }
 
-// meetAll asks all nodes at once; one that answers is enough.
+// meetAll fetches the shard heads of all nodes concurrently. It fails only if none
+// responds.
 func meetAll(ctx context.Context, cfg Config) ([]*replica, error) {
 	nodes, err := cfg.nodes()
 	if err != nil {
@@ -73,13 +74,13 @@ func meetAll(ctx context.Context, cfg Config) ([]*replica, error) {
 	return replicas, nil
 }
 
-// extract follows a journal and keeps what belongs to one round.
+// extract scans a journal and collects the steps of one round.
 type extract struct {
 	want     wallet.Ref
-	sessions map[uint64]*wallet.OpenSession // of the wallet, by number
+	sessions map[uint64]*wallet.OpenSession // the wallet's sessions, by number
 	seeds    seedOrder
-	openings map[uint64]*opening // beside sessions
-	known    map[string]uint64   // where the journal first has a client seed of the wallet
+	openings map[uint64]*opening // indexed like sessions
+	known    map[string]uint64   // the sequence at which each of the wallet's client seeds first appears
 	session  uint64
 	round    record.Round
 }
@@ -139,7 +140,7 @@ func (x *extract) play(seq uint64, o *wallet.Play) {
 	x.round.Closed = o.Closed
 }
 
-// step adds a step; the first one tells whose round it is.
+// step appends a step. The first step also fills in the round's header.
 func (x *extract) step(seq uint64, req wallet.PlayRequest, basis wallet.Basis, s record.Step) {
 	if len(x.round.Steps) == 0 {
 		x.session = req.Session

@@ -8,11 +8,11 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// seedOrder follows a shard's journal and tells of each session whether its seed was
-// committed before the player's part was known.
+// seedOrder scans a shard's journal and determines for each session whether its server
+// seed was committed before the client seed was known.
 type seedOrder struct {
 	version uint8
-	// next are the committed seeds that no session has taken yet.
+	// next holds each wallet's committed seed that no session has used yet.
 	next map[wallet.ID]committed
 
 	first, late, unshown int
@@ -25,17 +25,18 @@ type committed struct {
 	commitment   wallet.Hash
 }
 
-// opening is what the ledger shows of a session's two seeds.
+// opening records when a session's server seed and client seed entered the ledger.
 type opening struct {
 	version uint8
-	// committed and opened are sequences; committed is 0 where the seed was drawn when
-	// the player's was known.
+	// committed and opened are shard sequences. committed is 0 if the server seed was
+	// drawn after the client seed was known.
 	committed, opened uint64
-	// fault says that the session took another seed than the one committed for it.
+	// fault is set if the session used a different seed from the committed one.
 	fault string
 }
 
-// follow takes the next record; it gives an opening for each session that opens.
+// follow processes the next record. It returns an opening if the record opens a
+// session.
 func (s *seedOrder) follow(seq uint64, op wallet.Op, result []byte) (*opening, error) {
 	switch o := op.(type) {
 	case *wallet.Activate:
@@ -70,7 +71,7 @@ func (s *seedOrder) open(seq uint64, o *wallet.OpenSession, nowMS int64) opening
 	switch age := nowMS - next.atMS; {
 	case standing && next.commitment == o.Commitment:
 		found.committed = next.seq
-	case standing && age >= 0 && age < (24*time.Hour).Milliseconds(): // an older one holds for nothing any more
+	case standing && age >= 0 && age < (24*time.Hour).Milliseconds(): // older commitments have expired
 		found.fault = fmt.Sprintf("the session took another seed than the one committed for it at %d", next.seq)
 	}
 	switch {

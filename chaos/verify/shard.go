@@ -13,27 +13,28 @@ import (
 	"github.com/edgereel/edgereel/chaos/check"
 )
 
-// inspection is what one shard came to. It belongs to one goroutine at a time.
+// inspection holds the verification state of one shard. It is not safe for concurrent
+// use.
 type inspection struct {
 	cfg    Config
 	result Shard
-	// since is the first sequence the history speaks of, 0 for none.
+	// since is the lowest sequence that appears in the history, or 0.
 	since uint64
 	// goal is the highest head that was known when the verification began.
 	goal uint64
-	// holders are the replicas that were read, the most advanced first, and first
-	// its journal: acknowledged operations are looked for there.
+	// holders lists the replicas that were read, the most advanced first. first is
+	// that replica's journal, in which acknowledged operations are looked up.
 	holders  []*replica
 	first    journal
 	gone     []string
 	empty    []string // nodes whose replica has no operation yet
 	problems []check.Problem
 
-	replayed, revealed, unrevealed, strange int
+	replayed, revealed, unrevealed, unknownModuleSteps int
 }
 
-// inspect reads all shards at all replicas, at the same time. A node that goes
-// away meanwhile is left out and named.
+// inspect reads all replicas of all shards concurrently. A node that stops responding
+// is skipped and reported as unreachable.
 func inspect(ctx context.Context, cfg Config, replicas []*replica, goal map[uint32]uint64) ([]*inspection, error) {
 	shards := slices.Sorted(maps.Keys(goal))
 	all, errs := make([]*inspection, len(shards)), make([]error, len(shards))
@@ -168,7 +169,7 @@ func (x *inspection) compareStates(replicas []*replica) {
 		head := r.heads[shard]
 		for _, currency := range slices.Sorted(maps.Keys(firstMoved)) {
 			if firstMoved[currency] <= x.seq(r) && !slices.ContainsFunc(head.GetSums(), func(s *edgereelv1.CurrencySum) bool { return s.GetCurrency() == currency }) {
-				x.fault(check.Untold, head.GetShardSeq(), fmt.Sprintf("node %s tells no sum of its accounts in %s", r.node.Name(), currency))
+				x.fault(check.Untold, head.GetShardSeq(), fmt.Sprintf("node %s reports no sum of its accounts in %s", r.node.Name(), currency))
 			}
 		}
 		if peer == nil || x.seq(peer) != x.seq(r) {
@@ -181,8 +182,8 @@ func (x *inspection) compareStates(replicas []*replica) {
 	}
 }
 
-// worstSum is the sum furthest from zero; sums are never added to each other,
-// so that two faults cannot hide one another.
+// worstSum returns the first non-zero account sum of any replica and currency, or 0.
+// The sums are never added together, so two errors cannot cancel out.
 func worstSum(shard uint32, holders []*replica) int64 {
 	var worst int64
 	for _, r := range holders {
@@ -195,8 +196,8 @@ func worstSum(shard uint32, holders []*replica) int64 {
 	return worst
 }
 
-// copies says that a replica's files tell the same as another's, byte for byte:
-// what is read in one holds for both.
+// copies reports whether both replicas are byte-identical offline copies of the shard,
+// so that only one has to be read.
 func (r *replica) copies(other *replica, shard uint32) bool {
 	a, isCopy := r.node.(*copied)
 	b, alsoCopy := other.node.(*copied)
@@ -209,8 +210,8 @@ func (x *inspection) fault(kind string, seq uint64, detail string) {
 	x.problems = append(x.problems, check.Problem{Check: kind, Shard: x.result.Shard, Seq: seq, Detail: detail})
 }
 
-// replay has the outcomes evaluated again, here where their seeds are public by now,
-// and by a replica that holds all of them, another one for each shard.
+// replay re-evaluates the game steps. Steps with revealed seeds are replayed locally.
+// An up-to-date replica, chosen by shard number, also replays all steps.
 func (x *inspection) replay(ctx context.Context) error {
 	if len(x.holders) == 0 {
 		return nil
@@ -244,7 +245,8 @@ func (x *inspection) replay(ctx context.Context) error {
 	return nil
 }
 
-// evaluate replays here what is revealed by now, and counts what is not.
+// evaluate replays the steps whose seeds are revealed and returns the number of other
+// steps.
 func (x *inspection) evaluate(ctx context.Context, from uint64) (sealed int, err error) {
 	if len(x.first.games) == 0 {
 		return 0, nil
@@ -260,6 +262,6 @@ func (x *inspection) evaluate(ctx context.Context, from uint64) (sealed int, err
 			break
 		}
 	}
-	x.revealed, x.strange = e.done, e.strange
+	x.revealed, x.unknownModuleSteps = e.done, e.unknownModuleSteps
 	return e.kept - e.done, errors.Join(err, e.close())
 }

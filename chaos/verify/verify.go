@@ -1,16 +1,17 @@
-// Package verify asks the nodes of a running cluster whether the ledger is what
-// it should be: every replica a prefix of the most advanced one, every entry part of
-// the chain, the books balanced, the outcomes reproducible, and everything a
-// client was told still there.
+// Package verify checks the ledger of a running cluster or of offline copies. Every
+// replica must be a prefix of the most advanced one, the hash chain must be intact,
+// all accounts must sum to zero, outcomes must replay, and every acknowledged
+// operation must be present.
 //
 // Report.OK is true only if no check found anything and every shard was read up to the
-// highest head known when the verification began. A node that cannot be reached is listed
-// and does not change the verdict. A node that responds but cannot read its journal is a
-// finding. It is an error if no node responds. Verification changes nothing.
+// highest head known when the verification began. A node that cannot be reached is
+// listed and does not change the verdict. A node that responds but cannot read its
+// journal is a finding. It is an error if no node responds. Verification changes
+// nothing.
 //
 // # Concurrency
 //
-// Ledger asks the nodes at the same time and returns when all are done.
+// Ledger queries the nodes concurrently and waits for all of them.
 package verify
 
 import (
@@ -27,22 +28,21 @@ import (
 	"github.com/edgereel/edgereel/client"
 )
 
-// Node is what one node says of its replicas: a running one, or a copy of what
-// it said.
+// Node provides access to one node's replicas, either live or from an offline copy.
 type Node interface {
 	Name() string
 	GetShards(ctx context.Context) (*edgereelv1.GetShardsResponse, error)
-	// ReadJournal hands every operation of a range to visit, in order.
+	// ReadJournal calls visit for each operation in the range, in order.
 	ReadJournal(ctx context.Context, shard uint32, fromSeq, toSeq uint64, visit func(*edgereelv1.JournalEntry) error) error
-	// Replay evaluates the recorded steps of a range again; ErrNoReplay where
-	// only the keys of a running node could open their seeds.
+	// Replay re-evaluates the recorded steps in the range. It returns ErrNoReplay for
+	// a copy, because only a running node has the keys to unseal seeds.
 	Replay(ctx context.Context, shard uint32, fromSeq, toSeq uint64) (*edgereelv1.ReplayResponse, error)
 }
 
 var _ Node = (*client.NodeCaller)(nil)
 
-// ErrNoReplay means that sealed seeds stay sealed.
-var ErrNoReplay = errors.New("a copy evaluates nothing")
+// ErrNoReplay means that a Node cannot replay steps because it cannot unseal seeds.
+var ErrNoReplay = errors.New("an offline copy cannot replay steps")
 
 // Config says what to verify.
 type Config struct {
@@ -56,21 +56,21 @@ type Config struct {
 	// Heads lists shards that must be verified, each at least up to the given sequence.
 	// Without it, a shard is known only if one of its replicas responds.
 	Heads map[uint32]uint64
-	// Token is an operator's.
+	// Token is an operator token.
 	Token string
-	// History is compared with the journal; nil compares nothing.
+	// History, if not nil, is compared with the journal.
 	History []history.Record
 	// Complete claims that nobody else used the wallets of the history.
 	Complete bool
-	// Opened claims that the history's wallets were opened for it: whatever happened
-	// on them has a record. Alone claims that the cluster has no other wallets.
+	// Opened asserts that the wallets were opened for this history, so every operation
+	// on them has a record. Alone asserts that the cluster has no other wallets.
 	Opened, Alone bool
-	// CatchUp is how long nodes that are behind get to reach the others before
-	// they are compared where they are; 0 is 10 s.
+	// CatchUp is how long to wait for lagging replicas before comparing them at their
+	// current heads. The default is 10 s.
 	CatchUp time.Duration
-	// SkipReplay leaves the outcomes out.
+	// SkipReplay disables the replay of game outcomes.
 	SkipReplay bool
-	// Modules are evaluated here beside the reference games.
+	// Modules are replayed locally, in addition to the reference games.
 	Modules [][]byte
 }
 
@@ -97,33 +97,34 @@ type Report struct {
 	Shards   []Shard   `json:"shards"`
 	Replicas []Replica `json:"replicas"` // those that were read or are empty; in each shard the most advanced first
 
-	Acknowledged int `json:"acknowledged"` // operations that the history says were, each key once
+	Acknowledged int `json:"acknowledged"` // acknowledged operations in the history, counting each idempotency key once
 	Missing      int `json:"missing"`      // of those, how many are not in the journal
 	Duplicated   int `json:"duplicated"`   // keys that are in the journal more than once
-	// Mismatched: acknowledged with another result than the journal's, or refused and yet there.
+	// Mismatched counts operations that were acknowledged with a different result from
+	// the journal's, or were rejected but journaled.
 	Mismatched         int `json:"mismatched"`
-	ReplayMismatch     int `json:"replay_mismatch"`     // outcomes that did not come out the same again
+	ReplayMismatch     int `json:"replay_mismatch"`     // outcomes that differed on replay
 	ConflictingResults int `json:"conflicting_results"` // keys acknowledged with different results
 	Unrevealed         int `json:"unrevealed"`          // steps whose seed is still sealed: only the nodes can replay them
 
-	// Replayed counts the game steps nodes evaluated again, Revealed those
-	// evaluated here, from a seed that is public by now.
+	// Replayed counts the game steps that nodes replayed. Revealed counts those
+	// replayed locally from a revealed seed.
 	Replayed     int `json:"replayed"`
 	Revealed     int `json:"revealed"`
-	OtherModules int `json:"other_modules"` // steps that only nodes evaluated: their module was not given
-	// CommittedFirst counts the sessions whose seed was committed before the player's part
-	// was known, DrawnAtOpening those whose client asked for no commitment, and NotShown
-	// those of ledger versions that committed none ahead.
+	OtherModules int `json:"other_modules"` // steps that only nodes replayed, because their module was not provided
+	// CommittedFirst counts the sessions whose server seed was committed before the
+	// client seed was known. DrawnAtOpening counts those whose client requested no
+	// commitment, and NotShown those from ledger versions without advance commitments.
 	CommittedFirst int `json:"committed_first"`
 	DrawnAtOpening int `json:"drawn_at_opening"`
 	NotShown       int `json:"not_shown"`
-	// Other counts the faults of every other check: chains, arithmetic, order,
-	// linearizability, and with --exclusive operations that nobody asked for.
+	// Other counts the violations of all other checks: chains, arithmetic, order,
+	// linearizability and, with --exclusive, operations that no client requested.
 	Other       int             `json:"other"`
 	Nodes       []string        `json:"nodes"`
 	Unreachable []string        `json:"unreachable"`
-	Problems    []check.Problem `json:"problems"` // the first hundred faults
-	// Found are all problems, of which Problems lists the first.
+	Problems    []check.Problem `json:"problems"` // the first hundred violations
+	// Found lists all problems, without the limit that applies to Problems.
 	Found []check.Problem `json:"-"`
 	// Compared are the names of the nodes whose replicas were compared, by shard.
 	Compared map[uint32][]string `json:"-"`
@@ -142,7 +143,8 @@ type Shard struct {
 	// ShardSeq is the sequence up to which all compared replicas reach.
 	ShardSeq  uint64 `json:"shard_seq"`
 	HashEqual bool   `json:"hash_equal"` // whether all replicas have the same chain
-	// SumMinor is the worst sum over all accounts of a currency at any node.
+	// SumMinor is the sum of all accounts of a currency. It is non-zero if any
+	// replica's sum is.
 	SumMinor int64 `json:"sum_minor"`
 	// Replicas is how many nodes were compared. An empty replica does not count.
 	Replicas int `json:"replicas"`
@@ -151,7 +153,7 @@ type Shard struct {
 // maxProblems bounds what a report lists; the counts are complete.
 const maxProblems = 100
 
-// ErrNoNode means that no node could be asked.
+// ErrNoNode means that no node responded.
 var ErrNoNode = errors.New("no node answered")
 
 // Ledger verifies the ledger of a cluster.
@@ -196,7 +198,7 @@ func Ledger(ctx context.Context, cfg Config) (*Report, error) {
 		}
 		s.first.facts = nil
 	}
-	// The outcomes are evaluated beside the search for an order.
+	// Replay the outcomes concurrently with the linearizability search.
 	var work sync.WaitGroup
 	errs := make([]error, len(shards))
 	if !cfg.SkipReplay {
@@ -226,8 +228,8 @@ func withoutShard(records []history.Record, shard uint32) []history.Record {
 	return slices.DeleteFunc(slices.Clone(records), func(r history.Record) bool { return wallets[r.Wallet] })
 }
 
-// judge holds the history against the ledger. The checks read both, and run at the
-// same time.
+// judge checks the history against the ledger. The checks only read, so they run
+// concurrently.
 func judge(e *check.Evidence, ledger *check.Ledger, cfg *Config) []check.Problem {
 	checks := []func() []check.Problem{
 		ledger.Problems,
@@ -256,7 +258,7 @@ func judge(e *check.Evidence, ledger *check.Ledger, cfg *Config) []check.Problem
 	return slices.Concat(found...)
 }
 
-// conclude sums up what was found.
+// conclude fills in the report from the findings.
 func (r *Report) conclude(shards []*inspection, problems []check.Problem) {
 	if len(shards) == 0 {
 		problems = append(problems, check.Problem{Check: check.Untold, Detail: "no node that responded holds a replica"})
@@ -272,7 +274,7 @@ func (r *Report) conclude(shards []*inspection, problems []check.Problem) {
 		}
 		r.Unreachable = append(r.Unreachable, s.gone...)
 		r.Replayed, r.Revealed, r.Unrevealed = r.Replayed+s.replayed, r.Revealed+s.revealed, r.Unrevealed+s.unrevealed
-		r.OtherModules += s.strange
+		r.OtherModules += s.unknownModuleSteps
 		seeds := &s.first.seeds
 		r.CommittedFirst, r.DrawnAtOpening, r.NotShown = r.CommittedFirst+seeds.first, r.DrawnAtOpening+seeds.late, r.NotShown+seeds.unshown
 		problems = append(problems, slices.Concat(s.first.swaps, s.problems)...)

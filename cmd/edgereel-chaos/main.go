@@ -1,5 +1,5 @@
-// Command edgereel-chaos breaks Edgereel clusters on purpose and proves that no
-// cent moved.
+// Command edgereel-chaos injects faults into Edgereel clusters and verifies that no
+// money was lost or created.
 package main
 
 import (

@@ -1,8 +1,8 @@
 version: 1
 name: all-down
 proves: >-
-  Every node dies at once and comes back one after the other.
-  Nothing is acknowledged without a majority, and the cluster goes on by itself.
+  The cluster resumes by itself after all nodes die at once and restart one by one.
+  Nothing is acknowledged without a quorum.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: bad-network
 proves: >-
-  Packets that are lost, doubled, late and out of order change no result.
-  A spin settles once however often it is sent.
+  Lost, duplicated, delayed and reordered packets change no result.
+  A spin settles once, however often it is sent.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

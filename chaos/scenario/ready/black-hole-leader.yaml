@@ -1,8 +1,8 @@
 version: 1
 name: black-hole-leader
 proves: >-
-  A leader cut off from everybody acknowledges nothing that does not last.
-  It follows again by itself when it is back.
+  A completely isolated leader acknowledges nothing that is later lost.
+  It rejoins as a follower when the network returns.
 target: {nodes: [1, 1, 1], rtt: {eu-west/us-east: 100ms}}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: blocked-udp
 proves: >-
-  A firewall begins to drop the players' UDP packets while they play. They go on over TCP.
-  While it lasts they play at most twice as slowly as before.
+  Players fall back to TCP when a firewall starts dropping their UDP packets.
+  Their latency at most doubles.
 target: {nodes: [1, 1, 1], shards: 3}
 load: {players: 12, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

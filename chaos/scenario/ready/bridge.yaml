@@ -1,8 +1,8 @@
 version: 1
 name: bridge
 proves: >-
-  Two regions that cannot see each other but both see the third never both lead a shard.
-  The bridge keeps the majority together.
+  Two regions that are cut off from each other but both reach a third never both lead a shard.
+  The third region preserves the quorum.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

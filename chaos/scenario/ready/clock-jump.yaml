@@ -1,8 +1,8 @@
 version: 1
 name: clock-jump
 proves: >-
-  An hour's jump of one node's clock moves no limit, no session and no key.
-  A leader whose clock is off gives leadership away.
+  A one-hour jump of a node's clock affects no limit, session or idempotency key.
+  A leader with a wrong clock transfers leadership.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: crash-loop
 proves: >-
-  A node that dies as soon as it runs disturbs nobody.
-  When it stays up it has everything within seconds.
+  A node that crashes after every start does not disturb the cluster.
+  Once it stays up, it catches up within seconds.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: double-submit
 proves: >-
-  An operation that reaches two nodes at the same moment is settled once, and both say the same of it.
-  That holds while the leader is killed, too.
+  An operation sent to two nodes at once settles once, and both return the same result.
+  This also holds while the leader is killed.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

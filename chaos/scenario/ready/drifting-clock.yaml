@@ -1,8 +1,8 @@
 version: 1
 name: drifting-clock
 proves: >-
-  A clock that runs away is noticed before it moves a limit, a session or a key.
-  Players notice nothing.
+  Clock drift is detected before it affects a limit, session or idempotency key.
+  Players are unaffected.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: expired-certificate
 proves: >-
-  A node whose certificate has run out is no longer spoken to, whatever connections it had.
-  The others go on, and with a new certificate it is back.
+  Peers reject a node whose certificate has expired, even on existing connections.
+  The others keep serving, and the node rejoins with a new certificate.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: failed-fsync
 proves: >-
-  After a failed fsync nobody knows what the disk holds: the node stops and never tries again as if nothing had been.
-  What it reads back at its next start agrees with what the others hold.
+  A node stops after a failed fsync instead of retrying, because the disk contents are unknown.
+  After a restart, its data agrees with the other replicas.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: filling-disks
 proves: >-
-  Disks fill on one node, on two and on all three: a node without room hands its shards over, and none ends.
-  Where no node has room, new work is refused, and it goes on as soon as one of them has some again.
+  As one, two and then all three disks fill up, the affected nodes transfer their shards and keep running.
+  If all disks are full, new work is rejected until one has space again.
 target: {nodes: [1, 1, 1], shards: 3}
 load: {players: 12, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

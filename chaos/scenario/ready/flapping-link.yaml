@@ -1,8 +1,8 @@
 version: 1
 name: flapping-link
 proves: >-
-  A link that comes and goes several times a second costs time, never money.
-  Leadership does not follow each flap.
+  A link that fails several times a second adds latency but loses no money.
+  Leadership does not move with each flap.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

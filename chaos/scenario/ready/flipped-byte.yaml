@@ -1,8 +1,8 @@
 version: 1
 name: flipped-byte
 proves: >-
-  A node never serves from a file of which one byte has changed: it refuses to start, or does not read that byte.
-  The replicas' chains stay equal.
+  A node never serves data from a corrupt byte: it refuses to start or does not read that byte.
+  The replicas' hash chains stay equal.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: freeze-distant-leader
 proves: >-
-  A leader that falls silent is replaced by timers alone, also where regions are 100 ms apart.
-  When it wakes it gives no old answer.
+  Timeouts alone replace an unresponsive leader, even if regions are 100 ms apart.
+  The old leader serves no stale response when it resumes.
 target: {nodes: [2, 2, 1], rtt: {eu-west/us-east: 80ms, eu-west/ap-south: 100ms, us-east/ap-south: 100ms}}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: freeze-leader
 proves: >-
-  A leader that stands still for longer than its lease gives no old answer when it wakes.
-  The others take over by their timers alone.
+  A leader that is suspended for longer than its lease serves no stale response when it resumes.
+  The other nodes take over through timeouts alone.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

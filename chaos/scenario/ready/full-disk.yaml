@@ -1,8 +1,8 @@
 version: 1
 name: full-disk
 proves: >-
-  A node without room on its disk stops at the first write that fails, and comes back when there is room.
-  No operation it acknowledged is lost.
+  A node with a full disk stops at the first failed write and recovers once there is space.
+  No operation that it acknowledged is lost.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: join-token-twice
 proves: >-
-  A join token admits one host: a second one that has the token is refused.
-  The first gets the votes of the lost node under play.
+  A join token admits one host, and a second host with the same token is rejected.
+  The first host replaces the lost voter under load.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: key-service-down
 proves: >-
-  Every node is upgraded in turn while the key service is down.
-  Each starts by its second provider, and players go on.
+  A rolling upgrade succeeds while the key service is down.
+  Each node starts with its second key provider, and play continues.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: kill-beside-return
 proves: >-
-  A node comes back under load, and another one is lost before the first has caught up.
-  The shards go on with what is left as if the first had never been away.
+  The shards stay available if a node is lost while a restarted node is still catching up under load.
+  The restarted node counts toward the quorum as usual.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 2ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: kill-busiest-leader
 proves: >-
-  Killing the busiest leader again and again costs players a moment each, also where it stood still before; its return costs nothing.
-  No shard is without a leader for two seconds, every node is taken back with its own disk, and no operation is lost or doubled.
+  Repeatedly killing the busiest leader delays players only briefly, even if it stalled first, and its return does not delay them.
+  No shard is leaderless for two seconds, every node rejoins with its own disk, and no operation is lost or duplicated.
 target: {nodes: [1, 1, 1], shards: 3}
 load: {players: 12, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

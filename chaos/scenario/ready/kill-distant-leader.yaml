@@ -1,8 +1,8 @@
 version: 1
 name: kill-distant-leader
 proves: >-
-  Killing the node that leads costs a moment also where regions are 100 ms apart.
-  Two seconds later everybody plays on, without an operator's hand.
+  Killing the leader causes only a short outage, even if regions are 100 ms apart.
+  All players resume within two seconds, without manual intervention.
 target: {nodes: [2, 2, 1], rtt: {eu-west/us-east: 80ms, eu-west/ap-south: 100ms, us-east/ap-south: 100ms}}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

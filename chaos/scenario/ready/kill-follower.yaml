@@ -1,8 +1,8 @@
 version: 1
 name: kill-follower
 proves: >-
-  A follower that dies costs nobody a refusal.
-  What it missed it has after its return.
+  No request is rejected when a follower dies.
+  The follower catches up after its restart.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: kill-leader
 proves: >-
-  Killing the node that leads never loses an acknowledged operation.
-  Players go on within a second on a LAN, without an operator's hand.
+  Killing the leader never loses an acknowledged operation.
+  On a LAN, players resume within a second, without manual intervention.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: lost-disk
 proves: >-
-  A node that comes back with an empty disk is refused, because it forgot what it had acknowledged.
-  The others go on without it.
+  A node that restarts with an empty disk is rejected, because it has lost acknowledged writes.
+  The other nodes continue without it.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: narrow-link
 proves: >-
-  A region behind a link of two megabit a second is served by it.
-  What queues there delays nobody elsewhere.
+  A region behind a 2 Mbit/s link is still served.
+  Queueing on that link does not delay other regions.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

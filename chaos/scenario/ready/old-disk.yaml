@@ -1,8 +1,8 @@
 version: 1
 name: old-disk
 proves: >-
-  A node that comes back with yesterday's folder is refused, because it would vote again in a term it voted in.
-  No acknowledged operation depends on it.
+  A node that restarts with an old data directory is rejected, because it could vote twice in a term.
+  No acknowledged operation depends on that node.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: one-way-cuts
 proves: >-
-  A node that hears but is not heard, or the reverse, neither stops a shard nor splits it.
-  Its word counts for nothing until both ways are open.
+  A node that can only send or only receive neither stalls a shard nor causes split brain.
+  It does not count toward the quorum until both directions work.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: overload
 proves: >-
-  Ten times the players are refused at once instead of waiting for ever.
-  When they leave, the latency is what it was.
+  Under ten times the load, excess requests are rejected at once instead of queueing indefinitely.
+  Latency returns to normal when the load drops.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: planned-moves
 proves: >-
-  Leadership that is moved on purpose, again and again, refuses nobody anything.
-  A roll is a series of such moves.
+  Repeated leadership transfers cause no rejected requests.
+  A rolling restart is a series of such transfers.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: power-loss
 proves: >-
-  A node that loses all it had not synced has lost nothing it acknowledged.
-  It comes back, catches up and votes again.
+  A node that loses its unsynced writes loses nothing that it acknowledged.
+  It restarts, catches up and votes again.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

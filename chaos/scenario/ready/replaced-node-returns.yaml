@@ -1,8 +1,8 @@
 version: 1
 name: replaced-node-returns
 proves: >-
-  A node that returns after another host took its place is refused, and disturbs nobody.
-  The new host then gets its votes under play.
+  A node that returns after another host replaced it is rejected and does not disturb the cluster.
+  The new host then becomes a voter under load.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

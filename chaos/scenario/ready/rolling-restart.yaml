@@ -1,8 +1,8 @@
 version: 1
 name: rolling-restart
 proves: >-
-  Every node is stopped as planned and started again, the leader last.
-  No operation is refused on the way.
+  Every node is shut down gracefully and restarted, the leader last.
+  No operation is rejected meanwhile.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: rolling-upgrade
 proves: >-
-  Every node is replaced by another build in turn, the leader last, and the next leader is killed.
-  No operation is lost while the ledger takes up the version that all of them know.
+  Every node is upgraded in turn, the leader last, and then the new leader is killed.
+  No operation is lost while the ledger activates the version that all nodes support.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: shard-without-quorum
 proves: >-
-  One of two shards loses two of its three voters. Its players wait until they are back, and lose nothing.
-  The players of the other shard play at most twice as slowly as before.
+  If one of two shards loses its quorum, its players wait for the voters to return and lose nothing.
+  Latency on the other shard at most doubles.
 target: {nodes: [2, 2, 2], shards: 2, spread: true}
 load: {players: 12, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

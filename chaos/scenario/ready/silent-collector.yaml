@@ -1,8 +1,8 @@
 version: 1
 name: silent-collector
 proves: >-
-  A collector of traces that answers nobody holds up no round.
-  Nodes drop traces before they drop players.
+  An unresponsive trace collector delays no round.
+  Nodes drop traces instead of blocking requests.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: silent-region
 proves: >-
-  A region that nobody hears any more is given up although no port says that it is gone.
-  What its own leaders took meanwhile was never acknowledged, and it comes back by itself.
+  The cluster fails over from a region that goes silent without rejecting any packets.
+  The region acknowledges nothing while it is isolated, and rejoins by itself.
 target: {nodes: [2, 2, 1], rtt: {eu-west/us-east: 80ms, eu-west/ap-south: 100ms, us-east/ap-south: 100ms}}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

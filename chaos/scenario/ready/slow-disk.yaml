@@ -1,8 +1,8 @@
 version: 1
 name: slow-disk
 proves: >-
-  A leader whose disk is slow gives leadership away instead of making every player wait for it.
-  Nothing is acknowledged before it is on a majority's disks, however long that takes.
+  A leader with a slow disk transfers leadership instead of delaying every player.
+  Nothing is acknowledged before it is durable on a quorum, however long that takes.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,8 +1,8 @@
 version: 1
 name: slow-region
 proves: >-
-  A region whose links are twenty times as long slows its own players only.
-  The others keep their majority.
+  A region with twenty times the usual latency slows only its own players.
+  The other regions keep their quorum.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

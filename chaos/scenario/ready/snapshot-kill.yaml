@@ -1,8 +1,8 @@
 version: 1
 name: snapshot-kill
 proves: >-
-  A node that is killed while it writes a snapshot finds its state in the one before and the log.
-  Snapshots under load delay no player for long.
+  A node that is killed while writing a snapshot recovers from the previous snapshot and its log.
+  Snapshots under load delay players only briefly.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

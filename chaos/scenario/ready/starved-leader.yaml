@@ -1,8 +1,8 @@
 version: 1
 name: starved-leader
 proves: >-
-  A leader that gets a fifth of the processor costs its players time, or its office.
-  It never acknowledges what a majority does not hold.
+  A leader with a fifth of its CPU time responds slowly or loses leadership.
+  It never acknowledges an operation that a quorum has not stored.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

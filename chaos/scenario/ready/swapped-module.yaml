@@ -1,8 +1,8 @@
 version: 1
 name: swapped-module
 proves: >-
-  A round that is open when its game gets another build ends on the build it began with.
-  Every outcome of both builds comes out the same again.
+  A round that is open during a release finishes on the build that it started on.
+  All outcomes of both builds replay identically.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms, game: ember-vault}
 hypothesis: {acked_per_second: 20, p99: 1s}

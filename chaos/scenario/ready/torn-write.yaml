@@ -1,8 +1,8 @@
 version: 1
 name: torn-write
 proves: >-
-  A write that ended half way is cut off at the next start, because nobody was told that it was done.
-  Nothing before it is touched.
+  A torn write is truncated at the next start, which is safe because it was never acknowledged.
+  Earlier data is untouched.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

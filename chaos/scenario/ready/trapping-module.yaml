@@ -1,8 +1,8 @@
 version: 1
 name: trapping-module
 proves: >-
-  A module that traps on a big win ends in an incident that is on record, and is taken out of play.
-  Its players pay nothing for the round, and those of other games notice nothing.
+  A module that traps on a big win causes a recorded incident and is disabled.
+  Its players are not charged for the round, and other games are unaffected.
 target: {nodes: [1, 1, 1]}
 load: {players: 24, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

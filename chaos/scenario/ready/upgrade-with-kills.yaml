@@ -1,8 +1,8 @@
 version: 1
 name: upgrade-with-kills
 proves: >-
-  Every node is replaced by another build in turn, and between two of them the busiest leader dies, whichever build it is.
-  Builds that are mixed lose, double and refuse nothing, and the ledger takes up the version that all of them know at last.
+  During a rolling upgrade, the busiest leader is killed between steps, whichever build it runs.
+  The mixed cluster loses, duplicates and rejects nothing, and finally activates the ledger version that all nodes support.
 target: {nodes: [1, 1, 1], shards: 3}
 load: {players: 12, think: 40ms}
 hypothesis: {acked_per_second: 20, p99: 1s}

@@ -1,3 +1,3 @@
-// Package e2e types the commands of the game day's guide on real processes. It has
-// no code to import.
+// Package e2e runs the commands of the chaos guide against real processes. It contains
+// only tests.
 package e2e

@@ -1,10 +1,9 @@
-// Package cli is the command line of edgereel-chaos: which verbs there are, what
-// they print and how they end.
+// Package cli implements the commands of edgereel-chaos.
 //
-// It promises that what a script reads stands alone on standard output, that
-// every error says what to do next, and that exit codes mean the same for every
-// verb: 0 pass, 1 could not be done, 2 usage, 10 money broken, 11 a recovery
-// took too long, 12 no steady state, 13 aborted.
+// Standard output carries only results, so that scripts can parse it. Errors say what
+// to do next. All commands use the same exit codes: 0 pass, 1 the command failed, 2
+// usage error, 10 an invariant was violated, 11 recovery took too long, 12 no steady
+// state, 13 aborted.
 package cli
 
 import (
@@ -16,32 +15,33 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// Exit codes beside those of a verdict.
+// Exit codes other than those of an experiment.Verdict.
 const (
 	exitOK     = 0
 	exitFailed = 1
 	exitUsage  = 2
 )
 
-// streams are what a verb writes to.
+// streams holds a command's standard output and standard error.
 type streams struct{ out, err io.Writer }
 
-// commands is the tree of verbs.
+// commands is the command tree that kong parses.
 type commands struct {
-	Run       runCommand       `cmd:"" help:"Carry a scenario out on a cluster of processes of its own."`
-	Suite     suiteCommand     `cmd:"" help:"Carry many scenarios out, one after the other, and sum them up."`
+	Run       runCommand       `cmd:"" help:"Run a scenario on a new cluster of local processes."`
+	Suite     suiteCommand     `cmd:"" help:"Run several scenarios in sequence and summarize the results."`
 	Sim       simCommand       `cmd:"" help:"Simulate clusters in virtual time, with faults drawn from a seed."`
-	Live      liveCommand      `cmd:"" help:"Carry a scenario out on a cluster that is there; without --confirm say what would be done."`
-	Token     tokenCommand     `cmd:"" help:"Issue a token for live, which runs out by itself."`
+	Live      liveCommand      `cmd:"" help:"Run a scenario on an existing cluster. Without --confirm, this is a dry run."`
+	Token     tokenCommand     `cmd:"" help:"Issue a short-lived token for the live command."`
 	Verify    verifyCommand    `cmd:"" help:"Recompute the verdict of a run from its files alone."`
-	Scenarios scenariosCommand `cmd:"" help:"List the scenarios that come with the program, or show one."`
-	Check     checkCommand     `cmd:"" help:"Say what is wrong with scenario files; nothing is started."`
-	Mutants   mutantsCommand   `cmd:"" help:"Show that the suite finds seeded faults: builds the product with each and hunts it."`
-	Faults    faultsCommand    `cmd:"" help:"List the faults a scenario may name."`
-	Guard     guardCommand     `cmd:"" hidden:"" help:"Make a fault and heal it; live starts it."`
+	Scenarios scenariosCommand `cmd:"" help:"List the built-in scenarios, or print one."`
+	Check     checkCommand     `cmd:"" help:"Validate scenario files without running them."`
+	Mutants   mutantsCommand   `cmd:"" help:"Build the product with deliberate bugs and check that the simulations detect each one."`
+	Faults    faultsCommand    `cmd:"" help:"List all faults and the runners that support them."`
+	Guard     guardCommand     `cmd:"" hidden:"" help:"Inject a fault and heal it. Started by the live command."`
 }
 
-// failure is an error with its exit code; an error that is nil was told already.
+// failure is an error with an exit code. err is nil if the command has already
+// reported the problem.
 type failure struct {
 	code int
 	err  error
@@ -49,7 +49,7 @@ type failure struct {
 
 func (f *failure) Error() string {
 	if f.err == nil {
-		return "told already"
+		return "already reported"
 	}
 	return f.err.Error()
 }
@@ -58,14 +58,15 @@ func (f *failure) Unwrap() error { return f.err }
 
 func usage(err error) error { return &failure{exitUsage, err} }
 
-// leave carries an exit code out of kong, which ends a program for --help.
-type leave int
+// exitRequest is a panic value that carries an exit code out of kong, which would
+// otherwise exit the process after --help.
+type exitRequest int
 
 // Main runs one command line and returns its exit code.
 func Main(ctx context.Context, args []string, stdout, stderr io.Writer) (code int) {
 	defer func() {
 		if at := recover(); at != nil {
-			asked, ok := at.(leave)
+			asked, ok := at.(exitRequest)
 			if !ok {
 				panic(at)
 			}
@@ -74,26 +75,26 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) (code in
 	}()
 	parser, err := kong.New(&commands{},
 		kong.Name("edgereel-chaos"),
-		kong.Description("Breaks a cluster in the ways that happen in production and gives a verdict that anyone can recompute."+"\n\n"+
+		kong.Description("Injects realistic faults into a cluster and reports a verdict that can be recomputed from the run's files."+"\n\n"+
 			"Start with `edgereel-chaos run kill-leader --out first-run`."),
 		kong.Writers(stdout, stderr),
-		kong.Exit(func(code int) { panic(leave(code)) }),
+		kong.Exit(func(code int) { panic(exitRequest(code)) }),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true}),
 		kong.ShortUsageOnError(),
 		kong.BindTo(ctx, (*context.Context)(nil)),
 		kong.Bind(&streams{stdout, stderr}),
 	)
 	if err != nil {
-		panic(err) // the tree above is wrong
+		panic(err) // the struct tags of commands are invalid
 	}
 	parsed, err := parser.Parse(args)
 	if err != nil {
-		return tell(stderr, usage(fmt.Errorf("%w\nSee `edgereel-chaos --help`", err)))
+		return reportError(stderr, usage(fmt.Errorf("%w\nSee `edgereel-chaos --help`", err)))
 	}
-	return tell(stderr, parsed.Run())
+	return reportError(stderr, parsed.Run())
 }
 
-func tell(stderr io.Writer, err error) int {
+func reportError(stderr io.Writer, err error) int {
 	if err == nil {
 		return exitOK
 	}

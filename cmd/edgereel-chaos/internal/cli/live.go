@@ -18,27 +18,27 @@ import (
 )
 
 type liveCommand struct {
-	Scenario   string `arg:"" help:"A scenario file, or the name of one that comes with the program."`
-	Cluster    string `help:"The cluster's file; without it $$EDGEREEL_CLUSTER, or the last dev's." placeholder:"FILE"`
-	Token      string `required:"" env:"EDGEREEL_CHAOS_TOKEN_FILE" help:"File of a token with the role chaos; see edgereel-chaos token." placeholder:"FILE"`
-	Kubernetes string `help:"The nodes are pods of this namespace, each named like its node; without it they are processes of this machine." placeholder:"NAMESPACE"`
-	Confirm    string `help:"Do it, on the cluster of that name. Without it nothing is done." placeholder:"CLUSTER"`
-	Out        string `placeholder:"DIR" help:"Folder of the results; it must be new or empty."`
-	Seed       uint64 `help:"Decides every chance; 0 draws one." default:"0"`
-	Game       string `help:"What the players bet on." default:"comet-spins"`
-	Stake      int64  `help:"What they stake, in minor units." default:"100"`
+	Scenario   string `arg:"" help:"A scenario file, or the name of a built-in scenario."`
+	Cluster    string `help:"The cluster file. Defaults to $$EDGEREEL_CLUSTER, then to the most recent dev cluster." placeholder:"FILE"`
+	Token      string `required:"" env:"EDGEREEL_CHAOS_TOKEN_FILE" help:"File containing a token with the chaos role; see edgereel-chaos token." placeholder:"FILE"`
+	Kubernetes string `help:"Namespace of the nodes' pods, which must be named after the nodes. By default the nodes are local processes." placeholder:"NAMESPACE"`
+	Confirm    string `help:"Name of the cluster, to confirm the run. Without it, no fault is injected." placeholder:"CLUSTER"`
+	Out        string `placeholder:"DIR" help:"Directory for the results; it must be new or empty."`
+	Seed       uint64 `help:"Seed for all random choices; 0 picks a random seed." default:"0"`
+	Game       string `help:"The game that the test players play." default:"comet-spins"`
+	Stake      int64  `help:"The stake per round, in minor units." default:"100"`
 	JSON       bool   `name:"json" help:"Print JSON instead of a table."`
 }
 
-// Help is kong's.
+// Help implements kong.HelpProvider.
 func (*liveCommand) Help() string {
-	return `Breaks a cluster that somebody else runs. Without --confirm it prints what would be
-done to whom, and does nothing. Players with wallets of their own, which the
-experiment opens and funds, play meanwhile; nobody else's wallet is touched.
+	return `Injects faults into an existing cluster. Without --confirm, it only prints the planned
+actions and the affected nodes. The experiment opens and funds wallets for its own
+test players and touches no other wallet.
 
-Every fault is leased: when this program dies or hangs, it heals within 10 s. Ctrl-C
-heals everything and ends the run. The results, the verdict and the exit codes are
-those of ` + "`edgereel-chaos run`" + `.
+Every fault is leased: if this process dies or hangs, the fault heals within 10 s.
+Ctrl-C heals all faults and aborts the run. The results, the verdict and the exit
+codes are the same as for the run command.
 
 Examples:
 
@@ -53,14 +53,14 @@ func (c *liveCommand) Run(ctx context.Context, std *streams) error {
 		return usage(err)
 	}
 	if c.Confirm != "" && c.Out == "" {
-		return usage(errors.New("name the folder of the results with --out"))
+		return usage(errors.New("specify a directory for the results with --out"))
 	}
 	e, err := c.existing()
 	if err != nil {
 		return usage(err)
 	}
 	if c.Seed == 0 {
-		c.Seed = 1 + uint64(rand.Uint32()) //nolint:gosec // no secret
+		c.Seed = 1 + uint64(rand.Uint32()) //nolint:gosec // not security-sensitive
 	}
 	cfg := experiment.Config{
 		Scenario: s, Text: text, Dir: c.Out, Seed: c.Seed,
@@ -75,14 +75,14 @@ func (c *liveCommand) Run(ctx context.Context, std *streams) error {
 	r, err := experiment.Live(ctx, cfg, e, c.Confirm)
 	switch {
 	case errors.Is(err, context.Canceled):
-		return &failure{experiment.Aborted.ExitCode(), errors.New("the run was ended early; every fault is healed")}
+		return &failure{experiment.Aborted.ExitCode(), errors.New("the run was interrupted; all faults have been healed")}
 	case err != nil:
 		return err
 	}
 	return conclude(std, c.Out, r, c.JSON)
 }
 
-// existing reads what the cluster file and the flags say of the cluster.
+// existing describes the target cluster, based on the cluster file and the flags.
 func (c *liveCommand) existing() (experiment.Existing, error) {
 	e := experiment.Existing{Admins: map[string]string{}}
 	file, err := clusterfile.Open(c.Cluster)
@@ -109,7 +109,8 @@ func (c *liveCommand) existing() (experiment.Existing, error) {
 	return e, err
 }
 
-// pidOf reads the file anew: a restarted node has another process.
+// pidOf returns a node's process ID. It rereads the cluster file because the ID
+// changes when the node restarts.
 func pidOf(path, node string) (int, error) {
 	file, err := clusterfile.Read(path)
 	if err != nil {
@@ -123,7 +124,7 @@ func pidOf(path, node string) (int, error) {
 	return 0, fmt.Errorf("the cluster file has no node %s", node)
 }
 
-// rehearse prints what would be done.
+// rehearse performs a dry run and prints the planned actions.
 func (c *liveCommand) rehearse(ctx context.Context, std *streams, cfg experiment.Config, e experiment.Existing) error {
 	r, err := experiment.Rehearse(ctx, cfg, e)
 	if err != nil {
@@ -133,7 +134,7 @@ func (c *liveCommand) rehearse(ctx context.Context, std *streams, cfg experiment
 		return json.NewEncoder(std.out).Encode(r)
 	}
 	w := tabwriter.NewWriter(std.out, 0, 4, 2, ' ', 0)
-	fmt.Fprintln(w, "AT\tFOR\tFAULT\tNODES\tWHAT WOULD BE DONE, AS THINGS ARE NOW")
+	fmt.Fprintln(w, "AT\tFOR\tFAULT\tNODES\tPLANNED ACTION")
 	for _, f := range r.Faults {
 		for i, line := range f.Does {
 			if i > 0 {
@@ -148,7 +149,7 @@ func (c *liveCommand) rehearse(ctx context.Context, std *streams, cfg experiment
 	return nil
 }
 
-// guardCommand is what live starts to make a fault and to heal it.
+// guardCommand is the subprocess that live starts to inject a fault and heal it.
 type guardCommand struct{}
 
 func (*guardCommand) Run() error { return outside.Guard(os.Stdin, os.Stdout, outside.Lease) }

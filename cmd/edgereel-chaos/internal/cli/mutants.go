@@ -19,22 +19,22 @@ import (
 )
 
 type mutantsCommand struct {
-	Names    []string `arg:"" optional:"" name:"mutant" help:"Hunt only these."`
+	Names    []string `arg:"" optional:"" name:"mutant" help:"Test only these mutants."`
 	Source   string   `default:"." placeholder:"DIR" help:"A checkout of Edgereel, to build the mutants from."`
-	List     bool     `help:"Say which mutants there are; nothing is built."`
-	Parallel int      `placeholder:"N" help:"Simulations at once; without it one per processor."`
+	List     bool     `help:"List the mutants without building them."`
+	Parallel int      `placeholder:"N" help:"Number of concurrent simulations. Defaults to the number of CPUs."`
 	JSON     bool     `name:"json" help:"Print one line of JSON instead of a table."`
 
-	Piece string `hidden:"" help:"Be the process of one simulation, with this mutant."`
+	Piece string `hidden:"" help:"Run as a simulation subprocess with this mutant enabled."`
 }
 
-// Help is kong's.
+// Help implements kong.HelpProvider.
 func (*mutantsCommand) Help() string {
-	return `Shows that the suite sees: builds the product with seeded faults, one switched on at
-a time, and simulates until an invariant breaks. Each has a budget of processor
-time. What found a mutant is repeated without it and must pass. The exit code is
-0 when all were found, 10 when one was not or the product itself broke something.
-It needs Go and a checkout of the source.
+	return `Tests the simulations themselves. It builds the product with deliberate bugs (mutants),
+enables one at a time, and simulates until an invariant is violated or the mutant's
+CPU time budget is spent. Each simulation is then repeated without the mutant as a
+control. The exit code is 0 if all mutants were found, and 10 if one was missed or a
+control failed. The command needs Go and a checkout of the source.
 
 Examples:
 
@@ -57,7 +57,7 @@ func (c *mutantsCommand) Run(ctx context.Context, std *streams) error {
 	defer stop()
 	dir, err := os.MkdirTemp("", "edgereel-mutants-")
 	if err != nil {
-		return fmt.Errorf("make a folder for the mutants: %w", err)
+		return fmt.Errorf("create a directory for the mutants: %w", err)
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	fmt.Fprintln(std.err, "building the mutants")
@@ -69,18 +69,18 @@ func (c *mutantsCommand) Run(ctx context.Context, std *streams) error {
 		c.Parallel = runtime.NumCPU()
 	}
 	report, err := mutants.Hunt(ctx, mutants.Config{
-		Mutants: chosen, Parallel: c.Parallel, Done: func(found *mutants.Catch) { tellCatch(std, found) },
+		Mutants: chosen, Parallel: c.Parallel, Done: func(found *mutants.Catch) { printCatch(std, found) },
 		Command: func(ctx context.Context, mutant string) *exec.Cmd {
 			return exec.CommandContext(ctx, binary, "mutants", "--piece", mutant)
 		},
 	})
 	if err != nil {
-		return &failure{experiment.Aborted.ExitCode(), errors.New("the hunt was ended early")}
+		return &failure{experiment.Aborted.ExitCode(), errors.New("the mutation test was interrupted")}
 	}
 	return c.conclude(std, report)
 }
 
-// serve is the process of one simulation.
+// serve runs a simulation subprocess.
 func (c *mutantsCommand) serve(std *streams) error {
 	if c.Piece != mutants.None {
 		if err := mutants.Switch(c.Piece); err != nil {
@@ -100,8 +100,8 @@ func listMutants(std *streams, all []mutants.Mutant) error {
 	return w.Flush()
 }
 
-// tellCatch is the progress of a hunt.
-func tellCatch(std *streams, c *mutants.Catch) {
+// printCatch prints a progress line for one mutant or control run.
+func printCatch(std *streams, c *mutants.Catch) {
 	said := "found"
 	switch {
 	case c.Mutant.Name == mutants.None && c.Found:
@@ -111,7 +111,7 @@ func tellCatch(std *streams, c *mutants.Catch) {
 	case !c.Found:
 		said = "NOT FOUND " + c.Example
 	}
-	fmt.Fprintf(std.err, "%s, %s seed %d: %s; %s virtual, %.1f s of processor time\n",
+	fmt.Fprintf(std.err, "%s, %s seed %d: %s; %s virtual, %.1f s of CPU time\n",
 		c.Mutant.Name, c.Piece.Stack, c.Piece.Seed, said, c.Virtual.Round(time.Second), c.Processor.Seconds())
 }
 
@@ -123,14 +123,14 @@ type huntReport struct {
 	Controls []caught `json:"controls"` // the same simulations without a mutant
 }
 
-// caught is a mutant or a control in JSON.
+// caught is the JSON form of the result for one mutant or control run.
 type caught struct {
 	Mutant         string  `json:"mutant,omitempty"`
-	Does           string  `json:"does,omitempty"` // what the fault is
+	Does           string  `json:"does,omitempty"` // description of the bug
 	Found          *bool   `json:"found,omitempty"`
-	Passed         *bool   `json:"passed,omitempty"`    // of a control
-	Invariant      string  `json:"invariant,omitempty"` // the one that was broken
-	Example        string  `json:"example,omitempty"`   // a violation of it
+	Passed         *bool   `json:"passed,omitempty"`    // set only for a control run
+	Invariant      string  `json:"invariant,omitempty"` // the violated invariant
+	Example        string  `json:"example,omitempty"`   // one of its violations
 	Stack          string  `json:"stack"`
 	Seed           uint64  `json:"seed"`
 	VirtualSeconds float64 `json:"virtual_s"`
@@ -151,7 +151,7 @@ func caughtOf(c *mutants.Catch) caught {
 	return j
 }
 
-// conclude prints what was found and gives the exit code.
+// conclude prints the report and returns an error that carries the exit code.
 func (c *mutantsCommand) conclude(std *streams, r *mutants.Report) error {
 	if c.JSON {
 		out := huntReport{Schema: 1, OK: r.OK()}
@@ -162,13 +162,13 @@ func (c *mutantsCommand) conclude(std *streams, r *mutants.Report) error {
 			out.Controls = append(out.Controls, caughtOf(control))
 		}
 		if err := json.NewEncoder(std.out).Encode(out); err != nil {
-			return fmt.Errorf("print the hunt: %w", err)
+			return fmt.Errorf("print the report: %w", err)
 		}
 	} else if err := tabulate(std, r); err != nil {
 		return err
 	}
 	if !r.OK() {
-		return &failure{experiment.MoneyBroken.ExitCode(), errors.New("the suite is blind to a mutant, or the product itself broke something; see above")}
+		return &failure{experiment.MoneyBroken.ExitCode(), errors.New("a mutant was not detected, or a control run without mutants failed; see above")}
 	}
 	return nil
 }

@@ -25,27 +25,27 @@ import (
 const reportFile = "report.html"
 
 type runCommand struct {
-	Scenario string `arg:"" help:"A scenario file, or the name of one that comes with the program."`
-	Out      string `required:"" placeholder:"DIR" help:"Folder of the results; it must be new or empty."`
-	Binary   string `placeholder:"FILE" help:"The edgereel program to run; without it the one beside this program, or in the path."`
-	Other    string `placeholder:"FILE" help:"Another build, which upgrades go to; without it the same."`
-	Seed     uint64 `help:"Decides every chance; 0 draws one." default:"0"`
-	Times    int    `placeholder:"N" help:"How often the repeated faults come, all together; without it as the scenario says."`
-	Game     string `help:"What the players bet on." default:"comet-spins"`
-	Stake    int64  `help:"What they stake, in minor units." default:"100"`
+	Scenario string `arg:"" help:"A scenario file, or the name of a built-in scenario."`
+	Out      string `required:"" placeholder:"DIR" help:"Directory for the results; it must be new or empty."`
+	Binary   string `placeholder:"FILE" help:"The edgereel binary to run. Defaults to the one next to this binary, or in PATH."`
+	Other    string `placeholder:"FILE" help:"The binary that upgrade faults switch to. Defaults to --binary."`
+	Seed     uint64 `help:"Seed for all random choices; 0 picks a random seed." default:"0"`
+	Times    int    `placeholder:"N" help:"Total number of injections of the repeating faults. Overrides the scenario."`
+	Game     string `help:"The game that the test players play." default:"comet-spins"`
+	Stake    int64  `help:"The stake per round, in minor units." default:"100"`
 	JSON     bool   `name:"json" help:"Print result.json instead of a table."`
 }
 
-// Help is kong's.
+// Help implements kong.HelpProvider.
 func (*runCommand) Help() string {
-	return `The cluster is laid out as the scenario's target says, from the ordinary program:
-real processes, files and sockets, with a proxy between any two nodes, on
-loopback, without root. Players with synthetic wallets play meanwhile. Nothing is
-injected before the steady state holds; a fault that cannot be made here is
-refused before anything is started. Ctrl-C heals everything and ends the run.
+	return `Starts the cluster that the scenario's target describes, as real processes on loopback
+with a proxy between the nodes. It needs no root privileges. Test players play
+throughout the run. Faults are injected only once the steady state holds, and
+unsupported faults are rejected before any node starts. Ctrl-C heals all faults and
+aborts the run.
 
-Scenarios that need it (see the column RUN of ` + "`edgereel-chaos scenarios`" + `) run a build
-that takes faults, found as edgereel-faults or named with --binary:
+Some scenarios need a build with fault injection; see the RUN column of the scenarios
+command. Name that binary edgereel-faults, or pass it with --binary:
 
     go build -tags faults -o edgereel-faults ./cmd/edgereel
 
@@ -66,14 +66,14 @@ func (c *runCommand) Run(ctx context.Context, std *streams) error {
 	r, err := experiment.Run(ctx, cfg)
 	switch {
 	case errors.Is(err, context.Canceled):
-		return &failure{experiment.Aborted.ExitCode(), errors.New("the run was ended early; every process of it has ended")}
+		return &failure{experiment.Aborted.ExitCode(), errors.New("the run was interrupted; all of its processes have exited")}
 	case err != nil:
 		return err
 	}
 	return conclude(std, c.Out, r, c.JSON)
 }
 
-// prepare refuses what cannot be done, before anything is started.
+// prepare validates the scenario and finds the binaries before any node is started.
 func (c *runCommand) prepare(ctx context.Context, std *streams) (experiment.Config, error) {
 	var none experiment.Config
 	s, text, err := readScenario(c.Scenario)
@@ -90,7 +90,7 @@ func (c *runCommand) prepare(ctx context.Context, std *streams) (experiment.Conf
 	}
 	program := ordinary
 	if experiment.NeedsFaults(s) {
-		program = trial
+		program = faultsBuild
 	}
 	if err := program.find(&c.Binary); err != nil {
 		return none, err
@@ -101,11 +101,11 @@ func (c *runCommand) prepare(ctx context.Context, std *streams) (experiment.Conf
 		}
 	}
 	build := buildOf(ctx, c.Binary)
-	if program == trial && !strings.Contains(build, faultsMark) {
-		return none, fmt.Errorf("%s needs nodes that take faults, %s is %q; %s", s.Name, c.Binary, build, trial.advice())
+	if program == faultsBuild && !strings.Contains(build, faultsMark) {
+		return none, fmt.Errorf("%s needs a build with fault injection, but %s is %q; %s", s.Name, c.Binary, build, faultsBuild.advice())
 	}
 	if c.Seed == 0 {
-		c.Seed = 1 + uint64(rand.Uint32()) //nolint:gosec // no secret
+		c.Seed = 1 + uint64(rand.Uint32()) //nolint:gosec // not security-sensitive
 	}
 	return experiment.Config{
 		Scenario: s, Text: text, Dir: c.Out, Executable: c.Binary, OtherBuild: c.Other, Seed: c.Seed, Build: build,
@@ -114,14 +114,14 @@ func (c *runCommand) prepare(ctx context.Context, std *streams) (experiment.Conf
 	}, nil
 }
 
-// readScenario reads a file, or what comes with the program under a name.
+// readScenario reads a scenario file, or the built-in scenario of that name.
 func readScenario(name string) (*scenario.Scenario, []byte, error) {
 	if !strings.ContainsAny(name, "./\\") {
 		return scenario.Ready(name)
 	}
 	text, err := os.ReadFile(name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil, fmt.Errorf("no scenario file %s; `edgereel-chaos scenarios` lists the ready ones", name)
+		return nil, nil, fmt.Errorf("no scenario file %s; `edgereel-chaos scenarios` lists the built-in scenarios", name)
 	}
 	if err != nil {
 		return nil, nil, fmt.Errorf("read scenario: %w", err)
@@ -130,16 +130,18 @@ func readScenario(name string) (*scenario.Scenario, []byte, error) {
 	return s, text, err
 }
 
-// conclude writes the report, prints the verdict and gives its exit code.
+// conclude writes the report, prints the verdict and returns an error that carries the
+// exit code.
 func conclude(std *streams, dir string, r *experiment.Result, asJSON bool) error {
 	if err := writeReport(dir, r); err != nil {
 		return err
 	}
-	return tellResult(std, r, r.ExitCode, asJSON, func() { printResult(std.out, dir, r) })
+	return outputResult(std, r, r.ExitCode, asJSON, func() { printResult(std.out, dir, r) })
 }
 
-// tellResult prints a result as JSON or as its table, and ends with its exit code.
-func tellResult(std *streams, result any, exitCode int, asJSON bool, table func()) error {
+// outputResult prints a result as JSON or as a table. It returns a failure if exitCode
+// is not 0.
+func outputResult(std *streams, result any, exitCode int, asJSON bool, table func()) error {
 	if asJSON {
 		b, err := json.Marshal(result)
 		if err != nil {
@@ -171,7 +173,7 @@ func printResult(out io.Writer, dir string, r *experiment.Result) {
 		fmt.Fprintf(w, "%s\t%s\t%.1f s\t%.1f s\t%.0f ms\t%.0f ms\t%.0f ms\n", f.Fault, strings.Join(f.Nodes, ","), f.AtSeconds, f.Seconds, f.RTO.P50MS, f.RTO.P99MS, f.RTO.MaxMS)
 	}
 	if left := len(r.Faults) - len(slowest); left > 0 {
-		fmt.Fprintf(w, "and %d faults after which players waited less\n", left)
+		fmt.Fprintf(w, "and %d faults with shorter recovery times\n", left)
 	}
 	fmt.Fprintln(w)
 	printGaps(w, &r.Gaps)
@@ -183,7 +185,7 @@ func printResult(out io.Writer, dir string, r *experiment.Result) {
 	fmt.Fprintf(out, "\n%d acknowledged (%.1f %%), %d unknown, %d refused; lost %d operations; recovery p99 %.0f ms.\n",
 		r.Acknowledged, r.AckedPercent, r.Unknown, r.Refused, r.RPO.Operations, r.RTO.P99MS)
 	if r.BusyPercent >= busyPercent {
-		fmt.Fprintf(out, "During %.0f %% of the run something waited for a processor: how long players waited says as much of this machine as of the cluster.\n", r.BusyPercent)
+		fmt.Fprintf(out, "Tasks waited for a CPU during %.0f %% of the run, so the recovery times reflect this machine's load as well as the cluster.\n", r.BusyPercent)
 	}
 	for _, reason := range r.Reasons {
 		fmt.Fprintln(out, reason)
@@ -191,20 +193,21 @@ func printResult(out io.Writer, dir string, r *experiment.Result) {
 	fmt.Fprintf(out, "%s. The report is %s.\n", r.Verdict, filepath.Join(dir, reportFile))
 }
 
-// busyPercent is when a machine is too busy for its times to be the cluster's.
+// busyPercent is the CPU pressure at which timings are reported as unreliable.
 const busyPercent = 50
 
-// mostFaults is how many a table lists; the report has all.
-const mostFaults = 20
+// maxListedFaults limits the rows of the table. The HTML report lists every fault.
+const maxListedFaults = 20
 
-// slowestFaults are those after which players waited longest, in order of time.
+// slowestFaults returns the faults with the longest recovery times, in chronological
+// order.
 func slowestFaults(all []experiment.Outage) []experiment.Outage {
-	if len(all) <= mostFaults {
+	if len(all) <= maxListedFaults {
 		return all
 	}
 	slowest := slices.Clone(all)
 	slices.SortStableFunc(slowest, func(a, b experiment.Outage) int { return cmp.Compare(b.RTO.MaxMS, a.RTO.MaxMS) })
-	slowest = slowest[:mostFaults]
+	slowest = slowest[:maxListedFaults]
 	slices.SortStableFunc(slowest, func(a, b experiment.Outage) int { return cmp.Compare(a.AtSeconds, b.AtSeconds) })
 	return slowest
 }
@@ -217,9 +220,9 @@ func printGaps(w io.Writer, g *experiment.Gaps) {
 	row := func(name string, s experiment.Spread, by string) {
 		fmt.Fprintf(w, "%s\t%d\t%.0f ms\t%.0f ms\t%.0f ms\t%s\n", name, s.Count, s.P50MS, s.P99MS, s.MaxMS, by)
 	}
-	row("at the fault", g.Fault, "players: the longest time between two answers of one of them")
-	row("at the return", g.Return, fmt.Sprintf("players; %d returns kept one waiting 0.1 s longer than usual", g.Noticed))
-	row("without a fault", g.Usual, "players: their usual time between two answers")
-	row("without a leader", g.Leaderless, "nodes: none said that it leads")
+	row("at the fault", g.Fault, "players: the longest time between two responses to one player")
+	row("at the return", g.Return, fmt.Sprintf("players; %d returns delayed a player by at least 0.1 s more than usual", g.Noticed))
+	row("without a fault", g.Usual, "players: the usual time between two responses")
+	row("without a leader", g.Leaderless, "nodes: none reported itself as leader")
 	fmt.Fprintln(w)
 }

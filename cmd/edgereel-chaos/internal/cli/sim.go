@@ -18,28 +18,28 @@ import (
 )
 
 type simCommand struct {
-	Seed     uint64        `help:"Decides faults, people and the shape of the clusters; 0 draws one." default:"0"`
+	Seed     uint64        `help:"Seed for the faults, the workload and the cluster layouts; 0 picks a random seed." default:"0"`
 	Virtual  time.Duration `help:"How much virtual time to simulate." default:"40m"`
-	Runs     int           `placeholder:"N" help:"Do that N times, each with a seed of its own." default:"1"`
-	Stack    string        `enum:"whole,shards" default:"whole" help:"whole: nodes with all they have; shards: consensus groups alone."`
-	Faults   string        `placeholder:"FILE" help:"Make the faults of this plan instead of drawn ones; it also says stack, seed and time."`
-	Minimize bool          `help:"Find the fewest faults that still break something, and write them as a plan."`
-	Tries    int           `help:"How often --minimize tries each choice of faults." default:"3"`
-	Out      string        `placeholder:"DIR" help:"Keep plans and histories here, and what the nodes said where something was broken."`
-	Parallel int           `placeholder:"N" help:"Simulations at once; without it one per processor."`
-	JSON     bool          `name:"json" help:"Print a line of JSON per piece, and one for all."`
+	Runs     int           `placeholder:"N" help:"Repeat the simulation N times, with a different seed each time." default:"1"`
+	Stack    string        `enum:"whole,shards" default:"whole" help:"whole: complete nodes; shards: only the Raft groups and their ledgers."`
+	Faults   string        `placeholder:"FILE" help:"Inject the faults of this plan file. The plan also sets the stack, seed and duration."`
+	Minimize bool          `help:"Reduce a failing run to the fewest faults that still fail, and write them as a plan."`
+	Tries    int           `help:"How many times --minimize runs each subset of the faults." default:"3"`
+	Out      string        `placeholder:"DIR" help:"Directory for plans and histories, and for the node logs of failed runs."`
+	Parallel int           `placeholder:"N" help:"Number of concurrent simulations. Defaults to the number of CPUs."`
+	JSON     bool          `name:"json" help:"Print one line of JSON per piece, then one with the totals."`
 
-	Piece bool `hidden:"" help:"Be the process of one piece."`
+	Piece bool `hidden:"" help:"Run as a simulation subprocess."`
 }
 
-// Help is kong's.
+// Help implements kong.HelpProvider.
 func (*simCommand) Help() string {
-	return `Runs clusters in virtual time, with people at work and faults drawn from the seed,
-and holds what people were told against the ledgers. A long time is cut into
-pieces, each with a cluster, a seed and a process of its own; a piece that breaks
-something is named with the line that repeats it. The same seed gives the same
-faults and people, but not the same schedule: repeat a line a few times. In shards
-of less than a minute Raft's calls overtake each other most of the time.
+	return `Runs clusters in virtual time, with a workload and faults drawn from the seed, and checks
+the clients' history against the ledgers. A long simulation is split into pieces, each
+with its own cluster, seed and process. For a piece that fails, the command that
+repeats it is printed. A seed fixes the faults and the workload but not the goroutine
+schedule, so a failure may take several attempts to reproduce. With --stack shards and
+less than a minute of virtual time, Raft RPCs are reordered for most of the run.
 
 Examples:
 
@@ -60,11 +60,11 @@ func (c *simCommand) Run(ctx context.Context, std *streams) error {
 	}
 	self, err := os.Executable()
 	if err != nil {
-		return fmt.Errorf("find this program, which also runs the pieces: %w", err)
+		return fmt.Errorf("locate this executable to start subprocesses: %w", err)
 	}
 	if c.Out != "" {
 		if err := os.MkdirAll(c.Out, 0o750); err != nil {
-			return fmt.Errorf("make the folder of the results: %w", err)
+			return fmt.Errorf("create the results directory: %w", err)
 		}
 	}
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
@@ -83,20 +83,21 @@ func (c *simCommand) Run(ctx context.Context, std *streams) error {
 	cfg.Done = show.done
 	total, err := campaign.Run(ctx, cfg)
 	if err != nil {
-		return ended(err)
+		return abortIfCanceled(err)
 	}
 	return show.conclude(total)
 }
 
-// ended tells the end a person asked for from one that happened.
-func ended(err error) error {
+// abortIfCanceled maps an interruption by the user to the exit code for an aborted
+// run. It returns other errors unchanged.
+func abortIfCanceled(err error) error {
 	if errors.Is(err, context.Canceled) {
-		return &failure{experiment.Aborted.ExitCode(), errors.New("the simulation was ended early")}
+		return &failure{experiment.Aborted.ExitCode(), errors.New("the simulation was interrupted")}
 	}
 	return err
 }
 
-// pieces are what the command line asks for.
+// pieces validates the flags and returns the simulations to run.
 func (c *simCommand) pieces() ([]campaign.Piece, error) {
 	if c.Faults != "" {
 		file, err := plan.Read(c.Faults)
@@ -111,10 +112,10 @@ func (c *simCommand) pieces() ([]campaign.Piece, error) {
 		return []campaign.Piece{piece}, nil
 	}
 	if c.Virtual <= 0 {
-		return nil, fmt.Errorf("--virtual %s: it must be above 0, such as 2h", c.Virtual)
+		return nil, fmt.Errorf("--virtual %s must be positive, such as 2h", c.Virtual)
 	}
 	if c.Seed == 0 {
-		c.Seed = 1 + uint64(rand.Uint32()) //nolint:gosec // no secret
+		c.Seed = 1 + uint64(rand.Uint32()) //nolint:gosec // not security-sensitive
 	}
 	if c.Runs < 1 {
 		return nil, fmt.Errorf("--runs %d: it must be 1 or more", c.Runs)

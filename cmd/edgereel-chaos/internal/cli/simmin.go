@@ -13,14 +13,15 @@ import (
 // smallestFile is the plan that --minimize writes.
 const smallestFile = "smallest-plan.json"
 
-// minimize shrinks the faults of one piece and says how to make them again.
+// minimize reduces the faults of one failing piece and prints the command that replays
+// them.
 func (c *simCommand) minimize(ctx context.Context, std *streams, cfg campaign.Config) error {
 	if len(cfg.Pieces) != 1 {
-		return usage(fmt.Errorf("--minimize takes one piece, %s of --stack %s make %d: run them first and take the line of the one that failed",
+		return usage(fmt.Errorf("--minimize takes one piece, but %s of --stack %s is %d pieces; run them first, then add --minimize to the command printed for a failing piece",
 			c.Virtual, c.Stack, len(cfg.Pieces)))
 	}
 	p := cfg.Pieces[0]
-	fmt.Fprintf(std.err, "each choice of faults gets %d tries\n", c.Tries)
+	fmt.Fprintf(std.err, "each subset of the faults is tried %d times\n", c.Tries)
 	smallest, err := campaign.Minimize(ctx, cfg, p, c.Tries, func(faults int, breaks bool) {
 		said := "holds"
 		if breaks {
@@ -32,7 +33,7 @@ func (c *simCommand) minimize(ctx context.Context, std *streams, cfg campaign.Co
 		return fmt.Errorf("%w; more tries may find another schedule: --tries %d", err, 4*c.Tries)
 	}
 	if err != nil {
-		return ended(err)
+		return abortIfCanceled(err)
 	}
 	path := filepath.Join(c.Out, smallestFile)
 	if err := smallest.Write(path); err != nil {

@@ -15,13 +15,15 @@ import (
 	"github.com/edgereel/edgereel/chaos/plan"
 )
 
-// shownViolations is how many of a piece's a terminal gets; JSON gets all.
+// shownViolations limits the violations printed per piece. JSON output has all of
+// them.
 const shownViolations = 10
 
-// manyPieces are too many for a line of progress each.
+// manyPieces is the number of pieces from which progress is no longer printed for
+// each.
 const manyPieces = 500
 
-// simProgress tells how a campaign goes on and what it came to.
+// simProgress prints the progress and the totals of a campaign.
 type simProgress struct {
 	std    *streams
 	pieces int
@@ -29,7 +31,7 @@ type simProgress struct {
 	asJSON bool
 }
 
-// simPiece is the line of JSON of one piece.
+// simPiece is the JSON line for one piece.
 type simPiece struct {
 	Stack        string            `json:"stack"`
 	Seed         uint64            `json:"seed"`
@@ -40,34 +42,34 @@ type simPiece struct {
 	Unknown      int               `json:"unknown"`
 	Reads        int               `json:"reads"`
 	Violations   []string          `json:"violations"`
-	Error        string            `json:"error,omitempty"` // why a piece could not be made
+	Error        string            `json:"error,omitempty"` // why the piece could not run
 	Trace        string            `json:"trace"`
 	CPUSeconds   float64           `json:"cpu_s"`
 	Build        string            `json:"build"`
 	Again        string            `json:"again"` // the command line that repeats it
 }
 
-// simTotal is the last line.
+// simTotal is the final JSON line, with the totals of all pieces.
 type simTotal struct {
-	Seed         uint64  `json:"seed"` // decides every piece; the first has this very seed
+	Seed         uint64  `json:"seed"` // the seed of the first piece, from which the others are derived
 	VirtualHours float64 `json:"virtual_hours"`
 	Faults       int     `json:"faults"`
 	FaultKinds   int     `json:"fault_kinds"`
 	Acknowledged int     `json:"acknowledged"`
 	Unknown      int     `json:"unknown"`
-	Violations   int     `json:"violations"`    // what may not happen; 0 is a pass
-	LeaderlessMS int64   `json:"leaderless_ms"` // of shards: the longest time without a leader while a majority was connected
-	CaughtUpMS   int64   `json:"caught_up_ms"`  // of shards: the longest time until all replicas were equal after a fault
+	Violations   int     `json:"violations"`    // number of invariant violations; 0 is a pass
+	LeaderlessMS int64   `json:"leaderless_ms"` // shards stack only: the longest time without a leader while a quorum was connected
+	CaughtUpMS   int64   `json:"caught_up_ms"`  // shards stack only: the longest time until all replicas converged after a fault
 	Trace        string  `json:"trace"`         // hash of every message and chain; only a deterministic build repeats it
 	CPUSeconds   float64 `json:"cpu_s"`
 }
 
-// done tells of a piece, and how to repeat one that failed.
+// done reports a finished piece and, if it failed, the command that repeats it.
 func (s *simProgress) done(r *campaign.Result) {
 	s.ended++
-	// Of very many a terminal gets every hundredth, and each that failed.
+	// In a large campaign, print only every hundredth piece and the failures.
 	if s.pieces < manyPieces || s.ended%100 == 0 || !r.OK() {
-		fmt.Fprintf(s.std.err, "%d/%d  %s seed %d: %.2f virtual hours, %d faults, %d acknowledged, %d unknown, %d violations, %.0f s of processor time\n",
+		fmt.Fprintf(s.std.err, "%d/%d  %s seed %d: %.2f virtual hours, %d faults, %d acknowledged, %d unknown, %d violations, %.0f s of CPU time\n",
 			s.ended, s.pieces, r.Piece.Stack, r.Piece.Seed, r.Virtual.Hours(), len(r.Made), r.Acknowledged, r.Unknown, len(r.Violations), r.Processor.Seconds())
 	}
 	if s.asJSON {
@@ -96,12 +98,12 @@ func (s *simProgress) failed(r *campaign.Result) {
 		fmt.Fprintf(s.std.err, "  VIOLATION %s\n", v)
 	}
 	if r.Error != "" {
-		fmt.Fprintf(s.std.err, "  could not be made: %s\n", r.Error)
+		fmt.Fprintf(s.std.err, "  could not run: %s\n", r.Error)
 	}
-	fmt.Fprintf(s.std.err, "  seed %d, build %s; again with:\n    %s\n", r.Piece.Seed, build(), r.Piece.Again())
+	fmt.Fprintf(s.std.err, "  seed %d, build %s; repeat with:\n    %s\n", r.Piece.Seed, build(), r.Piece.Again())
 }
 
-// conclude prints the sum and gives the exit code.
+// conclude prints the totals and returns an error that carries the exit code.
 func (s *simProgress) conclude(t *campaign.Total) error {
 	if s.asJSON {
 		s.line(simTotal{
@@ -113,11 +115,11 @@ func (s *simProgress) conclude(t *campaign.Total) error {
 		for _, kind := range slices.Sorted(maps.Keys(t.Kinds)) {
 			kinds = append(kinds, fmt.Sprintf("%s %d", kind, t.Kinds[kind]))
 		}
-		fmt.Fprintf(s.std.out, "seed %d: %.2f virtual hours in %.0f s of processor time\n%d faults: %s\n%d operations acknowledged, %d refused, %d unknown; %d reads\n%d violations\n",
+		fmt.Fprintf(s.std.out, "seed %d: %.2f virtual hours in %.0f s of CPU time\n%d faults: %s\n%d operations acknowledged, %d refused, %d unknown; %d reads\n%d violations\n",
 			t.Seed, t.Virtual.Hours(), t.Processor.Seconds(), t.Faults, strings.Join(kinds, ", "),
 			t.Acknowledged, t.Refused, t.Unknown, t.Reads, t.Violations)
 		if t.CaughtUp > 0 {
-			fmt.Fprintf(s.std.out, "with a majority connected no shard was without a leader for longer than %s; all replicas had caught up %s after a fault\n",
+			fmt.Fprintf(s.std.out, "longest time without a leader while a quorum was connected: %s; longest catch-up after a fault: %s\n",
 				t.Leaderless.Round(time.Millisecond), t.CaughtUp.Round(time.Millisecond))
 		}
 	}
@@ -125,7 +127,7 @@ func (s *simProgress) conclude(t *campaign.Total) error {
 	case t.Violations > 0:
 		return &failure{experiment.MoneyBroken.ExitCode(), nil}
 	case t.Errors > 0:
-		return &failure{exitFailed, errors.New("a part of the simulation could not be made; see above")}
+		return &failure{exitFailed, errors.New("part of the simulation could not run; see above")}
 	}
 	return nil
 }
@@ -133,12 +135,12 @@ func (s *simProgress) conclude(t *campaign.Total) error {
 func (s *simProgress) line(v any) {
 	b, err := json.Marshal(v)
 	if err != nil {
-		panic(err) // nothing in these types can fail
+		panic(err) // these types always marshal
 	}
 	fmt.Fprintf(s.std.out, "%s\n", b)
 }
 
-// build names the source this program was made of.
+// build returns the source revision and Go version of this binary.
 func build() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {

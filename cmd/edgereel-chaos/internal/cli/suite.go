@@ -19,19 +19,20 @@ import (
 )
 
 type suiteCommand struct {
-	Scenarios []string      `arg:"" optional:"" help:"Scenario files, or names of ready ones; without any all ready ones."`
-	Out       string        `required:"" placeholder:"DIR" help:"Folder of the results; it must be new or empty."`
-	Least     time.Duration `name:"for" placeholder:"TIME" help:"Begin again with the first scenario until this time has passed, 1h; without it each is carried out once."`
+	Scenarios []string      `arg:"" optional:"" help:"Scenario files or names of built-in scenarios. Defaults to all built-in scenarios."`
+	Out       string        `required:"" placeholder:"DIR" help:"Directory for the results; it must be new or empty."`
+	Least     time.Duration `name:"for" placeholder:"TIME" help:"Cycle through the scenarios for this long, such as 1h. By default each runs once."`
 	JSON      bool          `name:"json" help:"Print suite.json instead of tables."`
 }
 
-// Help is kong's.
+// Help implements kong.HelpProvider.
 func (*suiteCommand) Help() string {
-	return `Each scenario gets a cluster of its own, as with run, and a folder with its report.
-One that fails does not keep the others from their turn; the exit code is that of
-the worst. Players of all runs are counted together: how long they waited after a
-fault, by its sort, by what it took and by how far apart the regions are.
-All programs must be there before the first run begins, see run.
+	return `Runs each scenario on its own cluster, as the run command does, and writes its report to
+a subdirectory. The suite continues after a failure and exits with the code of the
+worst verdict. The summary groups the players' recovery times by fault, by the number
+of affected nodes and by the round-trip time between regions.
+
+All required binaries must exist before the first run starts; see run --help.
 
 Examples:
 
@@ -78,7 +79,8 @@ func (c *suiteCommand) Run(ctx context.Context, std *streams) error {
 	return concludeSuite(std, c.Out, r, c.JSON)
 }
 
-// concludeSuite prints the sum and gives its exit code.
+// concludeSuite writes the report, prints the totals and returns an error that carries
+// the exit code.
 func concludeSuite(std *streams, dir string, r *suite.Result, asJSON bool) error {
 	file, err := os.Create(filepath.Join(dir, reportFile))
 	if err != nil {
@@ -87,7 +89,7 @@ func concludeSuite(std *streams, dir string, r *suite.Result, asJSON bool) error
 	if err := errors.Join(report.WriteSuite(file, r), file.Close()); err != nil {
 		return err
 	}
-	return tellResult(std, r, r.ExitCode, asJSON, func() { printSuite(std.out, dir, r) })
+	return outputResult(std, r, r.ExitCode, asJSON, func() { printSuite(std.out, dir, r) })
 }
 
 func printSuite(out io.Writer, dir string, r *suite.Result) {

@@ -14,20 +14,20 @@ import (
 	"github.com/edgereel/edgereel/node/seeds"
 )
 
-// longestToken bounds what may be issued.
+// longestToken is the maximum lifetime of a chaos token.
 const longestToken = 24 * time.Hour
 
 type tokenCommand struct {
-	Keys    string        `required:"" help:"The cluster's token keys, as its nodes have them." placeholder:"FILE"`
-	Cluster string        `help:"The cluster's file; without it $$EDGEREEL_CLUSTER, or the last dev's." placeholder:"FILE"`
-	For     time.Duration `help:"How long it is good for, at most 24h." default:"1h"`
+	Keys    string        `required:"" help:"The token key file that the cluster's nodes use." placeholder:"FILE"`
+	Cluster string        `help:"The cluster file. Defaults to $$EDGEREEL_CLUSTER, then to the most recent dev cluster." placeholder:"FILE"`
+	For     time.Duration `help:"How long the token is valid, at most 24h." default:"1h"`
 }
 
-// Help is kong's.
+// Help implements kong.HelpProvider.
 func (*tokenCommand) Help() string {
-	return `Prints a token that lets its holder break the cluster for a while, in the name of the
-cluster file's operator. No other token has the role chaos, and none can be made
-without the keys. Keep it in a file that only you can read.
+	return `Prints a short-lived token that allows fault injection, issued for the operator in the
+cluster file. Only these tokens have the chaos role, and issuing one requires the
+token keys. Store it in a file that only you can read.
 
 Example:
 
@@ -48,7 +48,7 @@ func (c *tokenCommand) Run(ctx context.Context, std *streams) error {
 	}
 	holder, err := token.Peek(file.OperatorToken)
 	if err != nil {
-		return usage(fmt.Errorf("%s names no operator: %w", file.Path, err))
+		return usage(fmt.Errorf("%s has no valid operator token: %w", file.Path, err))
 	}
 	name, err := clusterName(ctx, file)
 	if err != nil {
@@ -66,7 +66,7 @@ func (c *tokenCommand) Run(ctx context.Context, std *streams) error {
 	return err
 }
 
-// clusterName asks the first node that answers.
+// clusterName returns the cluster name reported by the first node that responds.
 func clusterName(ctx context.Context, file *clusterfile.File) (string, error) {
 	cfg, err := file.ClientConfig()
 	if err != nil {
@@ -89,5 +89,5 @@ func clusterName(ctx context.Context, file *clusterfile.File) (string, error) {
 		}
 		errs = append(errs, err)
 	}
-	return "", fmt.Errorf("no node says which cluster it is of: %w", errors.Join(errs...))
+	return "", fmt.Errorf("no node reported the cluster's name: %w", errors.Join(errs...))
 }

@@ -9,17 +9,19 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// errTurnedAway ends the faults: with one node less the next could take a majority.
+// errTurnedAway stops further injections. With one node missing, the next fault could
+// break the quorum.
 var errTurnedAway = errors.New("a node did not come back")
 
-// How a node that is back is told: as often as this it is asked, and so many entries
-// it may be behind.
+// A healed node is polled every returnPollInterval. It has recovered once at most
+// maxUnappliedEntries of its log remain to be applied.
 const (
-	backEvery  = 50 * time.Millisecond
-	mostBehind = 100
+	returnPollInterval  = 50 * time.Millisecond
+	maxUnappliedEntries = 100
 )
 
-// back waits until healed nodes serve again, and writes down which do not.
+// back waits until the healed nodes serve again and records the outcome in the
+// timeline.
 func (r *run) back(ctx context.Context, id int, nodes []string) error {
 	limited, cancel := context.WithTimeout(ctx, time.Duration(r.cfg.Scenario.Heal.Within))
 	defer cancel()
@@ -42,8 +44,8 @@ func (r *run) back(ctx context.Context, id int, nodes []string) error {
 	return nil
 }
 
-// awaitNode says why a node does not serve by the end of ctx, or that its process
-// ended, "" as soon as it serves.
+// awaitNode waits until a node serves and returns "". If the node exits or ctx is
+// canceled first, it returns the reason.
 func (r *run) awaitNode(ctx context.Context, name string) string {
 	for {
 		why := r.missing(ctx, name)
@@ -53,13 +55,13 @@ func (r *run) awaitNode(ctx context.Context, name string) string {
 		if how, ended := r.stage.ended()[name]; ended {
 			return how
 		}
-		if !wait.For(ctx, backEvery) {
+		if !wait.For(ctx, returnPollInterval) {
 			return why
 		}
 	}
 }
 
-// missing says what a node lacks to do its part, "" where it lacks nothing.
+// missing returns the reason why a node has not recovered, or "" if it has.
 func (r *run) missing(ctx context.Context, name string) string {
 	status, err := r.status(ctx, name)
 	if err != nil {
@@ -71,7 +73,7 @@ func (r *run) missing(ctx context.Context, name string) string {
 			return s.GetTrouble()
 		case s.GetLeader() == "":
 			return fmt.Sprintf("it knows no leader of shard %d", s.GetShard())
-		case s.GetLastIndex() > s.GetAppliedIndex()+mostBehind: // its log is not applied yet
+		case s.GetLastIndex() > s.GetAppliedIndex()+maxUnappliedEntries: // its log is not applied yet
 			return fmt.Sprintf("it is %d entries behind in shard %d", s.GetLastIndex()-s.GetAppliedIndex(), s.GetShard())
 		}
 	}

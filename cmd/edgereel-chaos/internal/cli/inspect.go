@@ -16,16 +16,16 @@ import (
 )
 
 type verifyCommand struct {
-	Dir  string `arg:"" help:"Folder of a run."`
+	Dir  string `arg:"" help:"The results directory of a run or a suite."`
 	JSON bool   `name:"json" help:"Print result.json instead of a table."`
 }
 
-// Help is kong's.
+// Help implements kong.HelpProvider.
 func (*verifyCommand) Help() string {
-	return `Reads the history, the timeline and the copies of the ledgers, asks nobody, and
-gives the verdict anew; result.json, junit.xml and report.html are written again.
+	return `Recomputes the verdict from the saved history, timeline and ledger copies, without
+contacting any node. It rewrites result.json, junit.xml and report.html.
 
-The folder of a suite is verified run by run.
+If the directory holds a suite, each of its runs is verified.
 
 Example:
 
@@ -33,8 +33,8 @@ Example:
 }
 
 func (c *verifyCommand) Run(ctx context.Context, std *streams) error {
-	// Nearly all that is read stays until the verdict: collecting more often finds
-	// nothing.
+	// Almost everything that is read stays live until the verdict, so frequent garbage
+	// collection would free little.
 	debug.SetGCPercent(400)
 	if suite.Is(c.Dir) {
 		r, err := suite.Verify(ctx, c.Dir)
@@ -51,7 +51,7 @@ func (c *verifyCommand) Run(ctx context.Context, std *streams) error {
 }
 
 type scenariosCommand struct {
-	Name string `arg:"" optional:"" help:"Show this one's file."`
+	Name string `arg:"" optional:"" help:"Print the file of this scenario."`
 }
 
 func (c *scenariosCommand) Run(std *streams) error {

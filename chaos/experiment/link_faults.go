@@ -6,15 +6,16 @@ import (
 	"github.com/edgereel/edgereel/chaos/links"
 )
 
-// ways keeps which rules hold on which ways, so that faults that overlap are
-// healed one by one. The mutex guards everything.
-type ways struct {
+// linkFaults tracks the active rules of each link, so that overlapping faults can be
+// healed independently. mu guards all fields.
+type linkFaults struct {
 	links *links.Links
 
 	mu     sync.Mutex
 	next   int
 	active map[int]set
-	// base is what holds without any fault: the round trips of the target.
+	// base holds the rules without any fault, which emulate the target's round-trip
+	// times.
 	base map[[2]string]links.Rule
 }
 
@@ -23,12 +24,12 @@ type set struct {
 	pairs [][2]string
 }
 
-func newWays(l *links.Links) *ways {
-	return &ways{links: l, active: map[int]set{}, base: map[[2]string]links.Rule{}}
+func newLinkFaults(l *links.Links) *linkFaults {
+	return &linkFaults{links: l, active: map[int]set{}, base: map[[2]string]links.Rule{}}
 }
 
-// set lets a rule hold on ways until unset.
-func (w *ways) set(rule links.Rule, pairs [][2]string) (id int) {
+// set applies a rule to the given links until unset is called with the returned ID.
+func (w *linkFaults) set(rule links.Rule, pairs [][2]string) (id int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.next++
@@ -37,7 +38,7 @@ func (w *ways) set(rule links.Rule, pairs [][2]string) (id int) {
 	return w.next
 }
 
-func (w *ways) unset(id int) {
+func (w *linkFaults) unset(id int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	pairs := w.active[id].pairs
@@ -45,16 +46,16 @@ func (w *ways) unset(id int) {
 	w.apply(pairs)
 }
 
-// changed counts the packets on ways that rules did not let pass as they were.
-func (w *ways) changed(pairs [][2]string) (n uint64) {
+// changed returns how many packets on the given links were affected by a rule.
+func (w *linkFaults) changed(pairs [][2]string) (n uint64) {
 	for _, pair := range pairs {
 		n += w.links.Changed(pair[0], pair[1])
 	}
 	return n
 }
 
-// apply sets what all active rules come to together.
-func (w *ways) apply(pairs [][2]string) {
+// apply sets each link to the combination of its base rule and all active rules.
+func (w *linkFaults) apply(pairs [][2]string) {
 	for _, pair := range pairs {
 		rule := w.base[pair]
 		for _, s := range w.active {
@@ -68,7 +69,7 @@ func (w *ways) apply(pairs [][2]string) {
 	}
 }
 
-// worse is a way with both rules on it.
+// worse combines the effects of two rules.
 func worse(a, b links.Rule) links.Rule {
 	either := func(p, q float64) float64 { return 1 - (1-p)*(1-q) }
 	r := links.Rule{

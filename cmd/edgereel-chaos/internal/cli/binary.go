@@ -9,23 +9,24 @@ import (
 	"strings"
 )
 
-// program is a build of the nodes' program.
+// program is a variant of the node binary, with the flags that build it.
 type program struct{ name, flags string }
 
-// What a scenario may need.
+// The binaries that scenarios run.
 var (
-	ordinary = program{"edgereel", ""}
-	trial    = program{"edgereel-faults", "-tags faults "}
+	ordinary    = program{"edgereel", ""}
+	faultsBuild = program{"edgereel-faults", "-tags faults "}
 )
 
-// faultsMark is in the version of a build that takes faults.
+// faultsMark appears in the version string of a build that supports fault injection.
 const faultsMark = "+faults"
 
 func (p program) advice() string {
-	return fmt.Sprintf("build one with `go build %s-o %s ./cmd/edgereel` and name it with --binary", p.flags, p.name)
+	return fmt.Sprintf("build one with `go build %s-o %s ./cmd/edgereel` and pass it with --binary", p.flags, p.name)
 }
 
-// find makes a program's path absolute, or finds the usual one.
+// find makes *path absolute. If *path is empty, find looks for the binary next to this
+// executable and then in PATH.
 func (p program) find(path *string) error {
 	if *path == "" {
 		self, err := os.Executable()
@@ -37,12 +38,12 @@ func (p program) find(path *string) error {
 		}
 		found, err := exec.LookPath(p.name)
 		if err != nil {
-			return fmt.Errorf("no program %s beside this one or in the path; %s", p.name, p.advice())
+			return fmt.Errorf("cannot find %s next to this binary or in PATH; %s", p.name, p.advice())
 		}
 		*path = found
 	}
 	if !isFile(*path) {
-		return fmt.Errorf("%s is no program; %s", *path, p.advice())
+		return fmt.Errorf("%s is not a regular file; %s", *path, p.advice())
 	}
 	full, err := filepath.Abs(*path)
 	*path = full
@@ -54,7 +55,7 @@ func isFile(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// buildOf asks the program what it is.
+// buildOf returns the output of the binary's version command.
 func buildOf(ctx context.Context, binary string) string {
 	out, err := exec.CommandContext(ctx, binary, "version").Output()
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// faults makes all faults at their times, heals each when its time is over, or
-// all of them when the run is aborted.
+// faults injects each fault on schedule and heals it after its duration. If the run is
+// aborted, all faults are healed immediately.
 func (r *run) faults(ctx context.Context) {
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
@@ -36,8 +36,8 @@ func (r *run) faults(ctx context.Context) {
 	work.Wait()
 }
 
-// inTurn makes the faults one after the other. The timetable stands still until the
-// nodes of each serve again, and inTurn says for how long it did in all.
+// inTurn injects one fault at a time and pauses the schedule until the affected nodes
+// serve again. It returns the total delay.
 func (r *run) inTurn(ctx context.Context, abort context.CancelCauseFunc, began time.Time) (late time.Duration) {
 	for id, i := range r.cfg.Scenario.Plan() {
 		at := began.Add(i.At + late)
@@ -60,7 +60,7 @@ func (r *run) inTurn(ctx context.Context, abort context.CancelCauseFunc, began t
 // guard aborts a run in which nothing is acknowledged for too long.
 func (r *run) guard(ctx context.Context, abort context.CancelCauseFunc, began time.Time) {
 	limit := time.Duration(r.cfg.Scenario.Abort.NoAckFor)
-	for wait.For(ctx, lookEvery) {
+	for wait.For(ctx, pollInterval) {
 		if silent := min(r.meter.silent(), time.Since(began)); silent > limit {
 			err := fmt.Errorf("nothing was acknowledged for %s", silent.Round(time.Second))
 			r.event(Event{Kind: EventAbort, Text: err.Error()})
@@ -69,8 +69,8 @@ func (r *run) guard(ctx context.Context, abort context.CancelCauseFunc, began ti
 	}
 }
 
-// fault makes one fault at its time, lets it last and heals it. Whom it hits is
-// asked when it is due, or when its preparation is.
+// fault injects one fault at the given time, holds it and heals it. It returns the
+// affected nodes, which are selected when the fault or its preparation is due.
 func (r *run) fault(ctx context.Context, id int, i scenario.Injection, at time.Time) (nodes []string) {
 	for _, m := range i.Whom.Choose(r.members()) {
 		nodes = append(nodes, m.Node)
@@ -120,7 +120,7 @@ func (r *run) fault(ctx context.Context, id int, i scenario.Injection, at time.T
 	return nodes
 }
 
-// hold lets a fault last and watches what must not be meanwhile.
+// hold waits for the fault's duration and polls made.watch for violations.
 func (r *run) hold(ctx context.Context, i scenario.Injection, made effect, event Event) {
 	if made.watch == nil {
 		wait.For(ctx, i.For)
@@ -133,7 +133,7 @@ func (r *run) hold(ctx context.Context, i scenario.Injection, made effect, event
 			r.event(event)
 			return
 		}
-		if !wait.For(ctx, lookEvery) {
+		if !wait.For(ctx, pollInterval) {
 			return
 		}
 	}

@@ -14,16 +14,16 @@ import (
 	"github.com/edgereel/edgereel/games/trials"
 )
 
-// game is what the players bet on.
+// game returns the game that the test players play.
 func (r *run) game() string { return cmp.Or(r.cfg.Scenario.Load.Game, r.cfg.Game) }
 
-// guests lets more people play until it is healed.
-func (r *run) guests(ctx context.Context, count int, game string, play playing) effect {
+// guests adds count test players, who play until the effect is healed.
+func (r *run) guests(ctx context.Context, count int, game string, play workloadFunc) effect {
 	return effect{heal: untilHealed(ctx, func(ctx context.Context) error { return r.crowd(ctx, count, game, play) })}
 }
 
-// makeOverload lets more people play.
-func makeOverload(in *spawned, ctx context.Context, i scenario.Injection, _ []string) (effect, error) {
+// injectOverload adds test players.
+func injectOverload(in *spawned, ctx context.Context, i scenario.Injection, _ []string) (effect, error) {
 	count, err := strconv.Atoi(i.With["players"])
 	if err != nil {
 		return effect{}, err
@@ -31,8 +31,8 @@ func makeOverload(in *spawned, ctx context.Context, i scenario.Injection, _ []st
 	return in.run.guests(ctx, count, in.run.game(), usual), nil
 }
 
-// makeDouble lets people play who send everything twice.
-func makeDouble(in *spawned, ctx context.Context, i scenario.Injection, _ []string) (effect, error) {
+// injectDouble adds test players who send every step twice.
+func injectDouble(in *spawned, ctx context.Context, i scenario.Injection, _ []string) (effect, error) {
 	count, err := strconv.Atoi(i.With["players"])
 	if err != nil {
 		return effect{}, err
@@ -40,15 +40,15 @@ func makeDouble(in *spawned, ctx context.Context, i scenario.Injection, _ []stri
 	return in.run.guests(ctx, count, in.run.game(), load.Double), nil
 }
 
-// badGamePlayers are enough to meet a big win soon.
+// badGamePlayers is enough players to hit a big win quickly.
 const badGamePlayers = 4
 
-// errNoIncident means that a game that fails did not.
-var errNoIncident = errors.New("no round met the fault of the module")
+// errNoIncident means that the faulty game never failed, so the fault had no effect.
+var errNoIncident = errors.New("no round triggered the module's failure")
 
-// makeBadGame lets people play a game that fails on a big win. They may be
-// refused afterwards: a module that failed is taken out of play.
-func makeBadGame(in *spawned, ctx context.Context, i scenario.Injection, _ []string) (effect, error) {
+// injectBadGame adds players of a game that fails on a big win. Their later requests
+// may be rejected, because the cluster withdraws a failing module.
+func injectBadGame(in *spawned, ctx context.Context, i scenario.Injection, _ []string) (effect, error) {
 	game := trials.Traps
 	if i.Fault.Name == "module_runaway" {
 		game = trials.Runaway

@@ -23,8 +23,8 @@ func (in *spawned) admins(nodes []string) ([]string, error) {
 	return admins, nil
 }
 
-// makeHooked has the nodes make a fault themselves, and renews it.
-func makeHooked(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
+// injectHooked injects a fault through the nodes' fault API and renews its lease.
+func injectHooked(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	admins, err := in.admins(nodes)
 	if err != nil {
 		return effect{}, err
@@ -40,12 +40,12 @@ func makeHooked(in *spawned, ctx context.Context, i scenario.Injection, nodes []
 	return effect{}, err
 }
 
-// endLimit is how long a node may go on with a disk that it must not trust.
+// endLimit is how long a node may keep running after its disk has failed.
 const endLimit = 10 * time.Second
 
-// makeFatal makes a fault that a node must not survive, and waits for its end. A
-// node that goes on is a fault of its own.
-func makeFatal(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
+// injectFatal injects a fault that must make the nodes exit, and waits until they
+// have. It is an error if a node keeps running.
+func injectFatal(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	admins, err := in.admins(nodes)
 	if err != nil {
 		return effect{}, err
@@ -73,7 +73,8 @@ func makeFatal(in *spawned, ctx context.Context, i scenario.Injection, nodes []s
 			return made, err
 		}
 		err = in.hooks.Put(ctx, admins[n], faults.Fault{Name: i.Fault.Name, With: i.With})
-		// A node may die of the fault before it answers, and its end is known a moment later.
+		// The node may exit before it responds, and its exit is observed slightly
+		// later.
 		_, silent := errors.AsType[*url.Error](err)
 		if err != nil && (!silent || p.Wait(ctx) != nil) {
 			return made, err
@@ -85,7 +86,7 @@ func makeFatal(in *spawned, ctx context.Context, i scenario.Injection, nodes []s
 			err = p.Wait(ctx)
 		}
 		if err != nil {
-			return made, fmt.Errorf("%s goes on with a disk it must not trust: %w", name, err)
+			return made, fmt.Errorf("%s is still running after its disk failed: %w", name, err)
 		}
 	}
 	return made, nil
