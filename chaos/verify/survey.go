@@ -13,21 +13,21 @@ import (
 	"github.com/edgereel/edgereel/client"
 )
 
-// meetTime is what a node has for its first answer: one that is frozen is named
-// as unreachable soon.
+// meetTime is the timeout for a node's first response, so that a frozen node is
+// quickly reported as unreachable.
 const meetTime = 5 * time.Second
 
-// replica is what one node told of its replicas. It is written by one
-// goroutine at a time.
+// replica holds the shard heads that one node reported. Only one goroutine at a time
+// writes it.
 type replica struct {
 	node  Node
 	heads map[uint32]*edgereelv1.ShardHead
 }
 
-// barrier reads one wallet of each shard the history speaks of through the
-// shard's log. Everything acknowledged before stands below the sequences it
-// returns. Without it, a replica that has not heard yet what a dead leader
-// committed would look as if it had lost it.
+// barrier performs a linearizable read in each shard that appears in the history. The
+// returned sequences cover everything acknowledged earlier. Without the barrier, a
+// replica that has not yet learned of a dead leader's last commits would appear to
+// have lost them.
 //
 // An auditor's token cannot read wallets. The highest acknowledged sequence then serves
 // as the barrier, so a lost tail makes the verification fail without a verdict.
@@ -51,7 +51,7 @@ func barrier(ctx context.Context, cfg Config) (map[uint32]uint64, error) {
 			continue
 		}
 		if err != nil {
-			return nil, fmt.Errorf("read shard %d through its log, without which nobody can tell what it holds: %w", r.Shard, err)
+			return nil, fmt.Errorf("read shard %d through its log to find its latest committed sequence: %w", r.Shard, err)
 		}
 		goal[r.Shard] = found.GetPosition().GetShardSeq()
 	}
@@ -67,8 +67,8 @@ func lastAcknowledged(records []history.Record, shard uint32) (seq uint64) {
 	return seq
 }
 
-// reached makes sure that at least one replica of every shard holds all that
-// the barrier covers.
+// reached checks that at least one replica of each shard has reached its goal
+// sequence.
 func reached(goal map[uint32]uint64, replicas []*replica) error {
 	for shard, seq := range goal {
 		if !slices.ContainsFunc(replicas, func(r *replica) bool { return r.heads[shard].GetShardSeq() >= seq }) {
@@ -78,8 +78,8 @@ func reached(goal map[uint32]uint64, replicas []*replica) error {
 	return nil
 }
 
-// survey asks every node where it stands, until those that are behind have
-// reached the goal and what the first answers named, or CatchUp is over.
+// survey fetches every node's shard heads and raises goal to the highest head of each
+// shard. It then waits up to cfg.CatchUp for lagging replicas to reach the goal.
 func survey(ctx context.Context, cfg Config, nodes []Node, goal map[uint32]uint64, report *Report) ([]*replica, error) {
 	replicas := make([]*replica, len(nodes))
 	errs := make([]error, len(nodes))
@@ -109,7 +109,7 @@ func survey(ctx context.Context, cfg Config, nodes []Node, goal map[uint32]uint6
 		}
 	}
 	if cfg.Copies != nil {
-		return replicas, nil // they stay where they are
+		return replicas, nil // offline copies cannot catch up
 	}
 	for _, r := range replicas {
 		asking.Go(func() { r.catchUp(ctx, goal, cfg.CatchUp) })
@@ -138,8 +138,8 @@ func (r *replica) refresh(ctx context.Context) error {
 	return nil
 }
 
-// catchUp waits for a replica to reach the goal. One that does not is compared
-// where it stands: being behind is no fault of the ledger.
+// catchUp waits up to limit for r to reach the goal. A replica that still lags is
+// compared at its own head, because lag does not make the ledger wrong.
 func (r *replica) catchUp(ctx context.Context, goal map[uint32]uint64, limit time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -178,7 +178,8 @@ func shardsOf(replicas []*replica) []uint32 {
 	return slices.Compact(shards)
 }
 
-// since is the first sequence of each shard that a history speaks of.
+// since returns the lowest sequence of each shard among the history's acknowledged
+// writes.
 func since(records []history.Record) map[uint32]uint64 {
 	first := map[uint32]uint64{}
 	for i := range records {
