@@ -1,29 +1,29 @@
-// Package node is one regional node: its sockets, its stores, its replicas of
-// the wallet shards, the games it runs and the services it offers, put together
-// and taken apart in the right order.
+// Package node runs one Edgereel node. It starts the node's components, connects them
+// to each other and stops them in the right order. The logic itself is in wallet,
+// consensus and the packages below node; docs/ARCHITECTURE.md lists them.
 //
-// It promises that a node that runs answers for itself alone: it serves what it
-// can, refuses what it cannot, and stops as a whole when a replica may not go
-// on. It adds no rule of its own; the rules are in wallet, consensus and the
-// packages below node.
+// [New] starts a node, and [Node.Close] stops it and waits for its goroutines.
+// [Node.Run] serves until its context is done, and then drains and closes the node. A
+// fatal error in a replica or on the disk stops the whole node. [Recover], [Remains]
+// and [KeepCopy] work on the data directory of a stopped node.
 //
-// # A spin's way through this folder
+// # The path of a spin
 //
-// gateway (token, limits) → router (slot, shard, leader; over the mesh when it
-// is elsewhere) → leader (key, checks, evaluation on the proposer) → consensus
-// (entry, quorum, apply) → leader (answer).
+//  1. Package gateway verifies the token and applies rate limits.
+//  2. Package router finds the wallet's shard and calls its leader, over the mesh if
+//     that is another node.
+//  3. Package leader checks the idempotency key and the limits, and runs the game.
+//  4. Package consensus commits the operation on a quorum and applies it.
+//  5. Package leader builds the response.
 //
-// # A release's way
+// # The path of a game release
 //
-// push (upload, signature, check in a process of its own) → registry (draft,
-// verdict, moves by persons; a Raft group of its own, learned by nodes without
-// a vote) → releases (blobs fetched over the mesh, verified, loaded; shards this
-// node leads are ordered to follow) → wallet (the shard's catalogue decides) →
-// canary (watches, takes back).
-//
-// # Concurrency
-//
-// New starts everything, Close ends and awaits everything. Run is New's
-// counterpart for a process: it serves until its context ends, drains and
-// closes.
+//  1. Package push receives the module, verifies its signature and checks it in a
+//     child process.
+//  2. Package registry records the release, the result of the check and each approval
+//     in its own Raft group. Nodes that do not vote there fetch its state.
+//  3. Package releases downloads, verifies and loads the module on each node. Each
+//     shard's leader then updates the shard's game catalogue.
+//  4. Package wallet uses that catalogue to choose the build for each round.
+//  5. Package canary monitors a canary release and rolls it back if it misbehaves.
 package node

@@ -43,15 +43,15 @@ import (
 // methodForward is the mesh call of a forwarded request.
 const methodForward = router.Method
 
-// Times of stopping.
+// Timeouts of the shutdown steps.
 const (
 	drainTimeout    = 5 * time.Second
 	leaveTimeout    = 2 * time.Second
 	shutdownTimeout = 3 * time.Second
 )
 
-// Node is one running node. It starts its parts and hands each what it needs.
-// Its fields are set by New.
+// Node is a running node. It owns the node's components and connects them to each
+// other. New sets all fields.
 type Node struct {
 	opts Options
 	cfg  config.Config
@@ -75,22 +75,22 @@ type Node struct {
 	store        *storage.Store
 	manager      *replica.Manager
 	incarnation  consensus.Life
-	// recovered is the cluster this folder was recovered from, "" for none.
+	// recovered is the ID of the cluster from which the data was recovered, or empty.
 	recovered string
 	games     catalog.Games
-	// times are those of this node's evaluations.
+	// times records how long game modules take to run on this node.
 	times       *leader.Times
 	blobs       *blobs.Store
 	registry    *registry.Service
 	registryLog *plain.Group
-	// registryAtStart is the state of the registry's replica at the start.
+	// registryAtStart is the state that the registry's replica was opened with.
 	registryAtStart replica.State
 	releases        *releases.Service
 	keys            *keystore.Store
 	trust           *trust.Service
 	router          *router.Router
 	replicas        replica.Set
-	// groups are those of replicas, once all are open.
+	// groups lists the shards' Raft groups. It is nil until all replicas are open.
 	groups    atomic.Pointer[[]*consensus.Group]
 	timing    *peers.Timing
 	gateway   *gateway.Gateway
@@ -100,10 +100,11 @@ type Node struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 	wg     sync.WaitGroup
-	// restart closes restarting, which has Run return ErrRenews.
+	// restart closes restarting, which makes Run return ErrRenews.
 	restart    func()
 	restarting chan struct{}
-	// cleanup lists what Close ends, in the order it was started.
+	// cleanup lists the components that Close stops, in the order in which they
+	// started.
 	cleanup []cleanup
 
 	closing  sync.Once
@@ -115,9 +116,9 @@ type cleanup struct {
 	close func() error
 }
 
-// New starts a node. It has replayed nothing and leads nothing when New
-// returns; health says when it is ready. On an error everything that was
-// started, the sockets included, is closed again.
+// New starts a node. It does not wait for log replay or elections; the readiness probe
+// reports when the node can serve. If New fails, it closes everything that it started,
+// and the sockets.
 func New(ctx context.Context, opts Options) (*Node, error) {
 	if opts.Now == nil {
 		opts.Now = time.Now
@@ -149,7 +150,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	} {
 		if err := start(); err != nil {
 			if n.ctx.Err() != nil {
-				// What failed then is that this node must stop.
+				// A fatal error interrupted the step, so report that as the cause.
 				err = n.Err()
 			}
 			// A socket that no component took over is closed here; closing one
@@ -165,25 +166,26 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	return n, nil
 }
 
-// onClose registers what Close has to end.
+// onClose registers a function for Close to call.
 func (n *Node) onClose(name string, fn func() error) {
 	n.cleanup = append(n.cleanup, cleanup{name, fn})
 }
 
-// fatal ends the node: a replica or the disk may not go on (PROTOCOL 26).
+// fatal stops the node after a replica or the disk has failed (PROTOCOL 26).
 func (n *Node) fatal(err error) {
 	n.log.Error("the node must stop", "error", err)
 	n.cancel(fmt.Errorf("the node must stop: %w", err))
 }
 
-// Failed is closed when the node must stop by itself; Err tells why.
+// Failed returns a channel that is closed when the node has a fatal error or is
+// closed. Err returns the cause.
 func (n *Node) Failed() <-chan struct{} { return n.ctx.Done() }
 
-// Err tells why a node stopped by itself, nil while it runs.
+// Err returns the reason why the node stopped, or nil while it runs.
 func (n *Node) Err() error { return context.Cause(n.ctx) }
 
-// Group is this node's replica of a shard, nil where it has none. It is for a
-// benchmark that runs nodes in its own process.
+// Group returns this node's replica of a shard, or nil if it has none. It is meant for
+// benchmarks and simulations that run nodes in their own process.
 func (n *Node) Group(shard uint32) *consensus.Group {
 	if r := n.replicas[shard]; r != nil {
 		return r.Group
@@ -191,36 +193,39 @@ func (n *Node) Group(shard uint32) *consensus.Group {
 	return nil
 }
 
-// Status tells what this node knows of the cluster.
+// Status returns this node's view of the cluster.
 func (n *Node) Status(ctx context.Context, req *edgereelv1.StatusRequest) (*edgereelv1.StatusResponse, error) {
 	return n.cluster.Status(ctx, req)
 }
 
-// AddVoter brings a node one step nearer to voting.
+// AddVoter adds a node to a group as a non-voter, and promotes it once it has caught
+// up. The caller repeats the call until the response reports a voter.
 func (n *Node) AddVoter(ctx context.Context, req *edgereelv1.AddVoterRequest) (*edgereelv1.AddVoterResponse, error) {
 	return n.cluster.AddVoter(ctx, req)
 }
 
-// RemoveVoter takes a node out of a group.
+// RemoveVoter removes a node from a group.
 func (n *Node) RemoveVoter(ctx context.Context, req *edgereelv1.RemoveVoterRequest) (*edgereelv1.RemoveVoterResponse, error) {
 	return n.cluster.RemoveVoter(ctx, req)
 }
 
-// Drain prepares a planned stop: no new players, leadership given away, the
-// others told. It returns when that is done or ctx ends.
+// Drain prepares for a planned shutdown. The node stops accepting new players,
+// transfers its leaderships and leaves the gossip cluster. ctx limits the transfers.
 func (n *Node) Drain(ctx context.Context) error {
 	err := n.drainNode(ctx)
 	return errors.Join(err, n.gossip.Leave(leaveTimeout))
 }
 
-// drainNode has this node give its leaderships away. It goes on serving and voting, so
-// that nothing is lost if it is not stopped after all.
+// drainNode transfers this node's leaderships. The node continues to serve and vote,
+// so it is safe to leave it running.
 func (n *Node) drainNode(ctx context.Context) error {
 	n.tel.Health.Draining()
-	// Players of a stream leave first: what they still sent is answered.
+	// Ask players on streams to move first. Their pending requests still get
+	// responses.
 	n.streams.Drain()
 	err := n.gossip.UpdateMeta(func(s *membership.Status) { s.Draining = true })
-	// All shards at once: one that finds no heir must not hold up the others.
+	// Drain the groups in parallel, so that one without a transfer target does not
+	// delay the others.
 	drained := make(chan error, len(n.replicas)+1)
 	n.wg.Go(func() { drained <- n.resignRegistry(ctx) })
 	for _, r := range n.replicas {
@@ -232,7 +237,7 @@ func (n *Node) drainNode(ctx context.Context) error {
 	return err
 }
 
-// Close ends everything and waits for it, newest first. It is idempotent.
+// Close stops all components in reverse order and waits for them. It is idempotent.
 func (n *Node) Close() error {
 	n.closing.Do(func() {
 		for _, c := range slices.Backward(n.cleanup) {
@@ -240,16 +245,16 @@ func (n *Node) Close() error {
 				n.closeErr = errors.Join(n.closeErr, fmt.Errorf("close %s: %w", c.name, err))
 			}
 		}
-		// Only now: the endpoints run under this context, and what ends before
-		// them still has calls to answer.
+		// Cancel last. The endpoints run under this context, and the other components
+		// need them to finish their calls.
 		n.cancel(nil)
 		n.wg.Wait()
 	})
 	return n.closeErr
 }
 
-// Run serves until ctx ends, then drains and closes. It returns an error when
-// the node had to stop by itself, or ErrRenews.
+// Run serves until ctx is done, and then drains and closes the node. It returns early
+// with the node's fatal error, or with ErrRenews if the node needs a restart.
 func (n *Node) Run(ctx context.Context) error {
 	var why error
 	select {
@@ -267,8 +272,8 @@ func (n *Node) Run(ctx context.Context) error {
 	return cmp.Or(n.Close(), why)
 }
 
-// runUntilClose runs work, and has Close end it and wait for it in its turn: before all that
-// was started earlier.
+// runUntilClose runs work in a goroutine. Close cancels it and waits for it before
+// closing any component that started earlier.
 func (n *Node) runUntilClose(name string, work func(context.Context)) {
 	ctx, cancel := context.WithCancel(n.ctx)
 	var running sync.WaitGroup
@@ -286,7 +291,8 @@ type httpServer interface {
 	Close() error
 }
 
-// shutDown lets a server's requests end, for a while.
+// shutDown waits up to shutdownTimeout for active requests, and then closes the
+// server.
 func shutDown(server httpServer) error {
 	ctx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
 	defer cancel()

@@ -8,23 +8,23 @@ import (
 	"github.com/edgereel/edgereel/node/internal/repair"
 )
 
-// GroupRemains is what a folder still knows of one group; Shard 0 is the
-// registry of releases. LastIndex 0 says that it has nothing of a group in which
-// the node votes.
+// GroupRemains describes what a data directory contains of one Raft group. Shard 0 is
+// the registry. LastIndex is 0 if the node is a voter of the group but has no data for
+// it.
 type GroupRemains struct {
 	Shard                     uint32
 	LastIndex, LastTerm, Term uint64
-	// Written is when the last entry was made, by its leader's clock.
+	// Written is the time of the last entry, by the clock of the leader that wrote it.
 	Written time.Time
 	Voters  []string
-	// ShardSeq is the last sequence that is applied and journaled here; the log
-	// may hold more.
+	// ShardSeq is the last sequence number in the journal. The log may have later
+	// entries.
 	ShardSeq uint64
-	// Outvoted says that a majority was found to hold something else than this copy.
+	// Outvoted is set if the replica has diverged from a majority of the voters.
 	Outvoted bool
 }
 
-// LastIndex is how far the longest log in a stopped node's data folder reaches.
+// LastIndex returns the highest Raft log index in a stopped node's data directory.
 func LastIndex(cfg config.Config) (last uint64, err error) {
 	remains, err := Remains(cfg, 0)
 	for _, r := range remains {

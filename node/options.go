@@ -21,8 +21,8 @@ import (
 // injection adds a suffix to it.
 const Version = "0.3.0-dev" + config.BuildMark
 
-// Build is what a node calls its program in logs, metrics and status: the number of its
-// release, or Version where it is none.
+// Build returns the version that a node reports in logs, metrics and status. It is the
+// release number, or Version for a build from source.
 func Build() string {
 	if stamp.Release == "" {
 		return Version
@@ -30,22 +30,23 @@ func Build() string {
 	return stamp.Release + config.BuildMark
 }
 
-// Sockets are what a node listens on. New takes them over and closes them.
+// Sockets holds the sockets that a node listens on. New takes ownership of them.
 type Sockets struct {
-	// Mesh carries the protocols between nodes; Public players and operators.
-	// Public is nil where both share one socket.
+	// Mesh carries traffic between nodes. Public serves players and operators, and is
+	// nil if they use the mesh socket.
 	Mesh   net.PacketConn
 	Public net.PacketConn
 	// PublicTCP serves HTTPS/2 and may be nil; Admin serves metrics and health
 	// and may be nil.
 	PublicTCP net.Listener
 	Admin     net.Listener
-	// Browser and BrowserTCP are those of browser.address, nil without one.
+	// Browser and BrowserTCP listen on browser.address. They are nil if it is not set.
 	Browser    net.PacketConn
 	BrowserTCP net.Listener
 }
 
-// OpenSockets listens on the configured addresses. An address in use is named.
+// OpenSockets listens on the configured addresses. An error names the setting whose
+// address failed.
 func OpenSockets(cfg config.Config) (Sockets, error) {
 	var s Sockets
 	var err error
@@ -78,8 +79,8 @@ func OpenSockets(cfg config.Config) (Sockets, error) {
 	return s, nil
 }
 
-// Emulate puts the network that a configuration emulates behind a mesh socket,
-// which it gives back as it is where there is nothing to emulate.
+// Emulate wraps a mesh socket with the network delays in cfg.Emulation. It returns the
+// socket unchanged if there are none.
 func Emulate(cfg config.Config, mesh net.PacketConn) (net.PacketConn, error) {
 	if len(cfg.Emulation.Delays) == 0 {
 		return mesh, nil
@@ -104,7 +105,7 @@ func inUse(key, addr string, err error) error {
 	return fmt.Errorf("listen on %s %s (stop the program that uses it, or choose another port): %w", key, addr, err)
 }
 
-// Close frees them where no node took them over.
+// Close closes the sockets. It is needed only if they were not passed to New.
 func (s *Sockets) Close() error {
 	var err error
 	for _, c := range []io.Closer{s.Mesh, s.Public, s.PublicTCP, s.Admin, s.Browser, s.BrowserTCP} {
@@ -115,40 +116,41 @@ func (s *Sockets) Close() error {
 	return err
 }
 
-// Options are everything a node takes from outside.
+// Options holds a node's configuration and external dependencies.
 type Options struct {
 	Config    config.Config
 	Telemetry *telemetry.Telemetry
 	Sockets   Sockets
-	// Now is the wall clock; nil is the system's. Rand gives salts, seeds and
-	// wallet ids; nil is the operating system's entropy.
+	// Now is the wall clock, time.Now by default. Rand is the source of salts, seeds
+	// and wallet IDs, crypto/rand by default.
 	Now  func() time.Time
 	Rand io.Reader
-	// SegmentRecords of a journal segment; 0 is storage's default. It must be
-	// the same on all nodes, for ever.
+	// SegmentRecords is the number of records in a journal segment, or 0 for the
+	// default. It must be the same on all nodes and must never change.
 	SegmentRecords uint32
-	// MeshIdle is how long a silent node keeps its connections in the mesh; it is
-	// asked for a sign of life four times as often. 0 is 2 s. A simulation of
-	// many hours has more patience.
+	// MeshIdle is the idle timeout of mesh connections, 2 s by default. Keep-alives
+	// are sent four times per timeout. Long simulations use a higher value.
 	MeshIdle time.Duration
-	// RenewAfter is how long a replica that differs from the majority stays stopped at
-	// least, before Run returns ErrRenews; one that is found right does not wait for it.
-	// 0 leaves both restarts to a person.
+	// RenewAfter is the minimum time that a diverged replica stays stopped before Run
+	// returns ErrRenews. There is no delay if the majority turns out to agree with the
+	// replica. If RenewAfter is 0, an administrator must restart the node in both
+	// cases.
 	RenewAfter time.Duration
-	// Games come with the program; nil are the reference games.
+	// Games are the built-in games. If nil, the reference games are used.
 	Games []games.Game
-	// Gate checks pushed modules; nil checks each in a process of its own, this
-	// program with the verb gate-child.
+	// Gate checks pushed modules. If nil, each check runs this binary's gate-child
+	// command in a child process.
 	Gate push.Gate
-	// Storage changes how the data folder is opened: a simulation's disk and
-	// faults. Nil changes nothing.
+	// Storage, if set, edits the store's configuration before it is opened.
+	// Simulations use it to inject disks and faults.
 	Storage func(*storage.Config)
-	// Logs wraps what each group keeps its log and its votes in, for a simulation
-	// that outlives the node. Nil changes nothing.
+	// Logs, if set, wraps each group's Raft log and vote storage, for a simulation
+	// that keeps running after the node has failed.
 	Logs func(storage.GroupLog) storage.GroupLog
-	// FreeBytes tells the free room and the size of the disk of the data folder; nil
-	// asks the system.
+	// FreeBytes returns the free space and total size of the disk that holds dir. If
+	// nil, the operating system is asked.
 	FreeBytes func(dir string) (free, size uint64, err error)
-	// OnStore hands the opened stores to a simulation that has to crash them.
+	// OnStore, if set, receives the open store and journals, so that a simulation can
+	// crash them.
 	OnStore func(*storage.Store, map[uint32]*storage.Journal)
 }

@@ -58,14 +58,14 @@ func TestPlacement_IsKept(t *testing.T) {
 		must(t, err)
 		must(t, n.Close())
 	}
-	refuses(added, "shards: the ids are [1 2], but the data folder began with [1]")
+	refuses(added, "shards: the ids are [1 2], but the data directory was created with [1]")
 	refuses(renamed, "shards: the ids are [7]")
-	refuses(rekeyed, "keys.directory: the data folder began with another key")
+	refuses(rekeyed, "keys.directory: the data directory was created with another key")
 	starts(l.cfg)
 
 	must(t, os.Remove(file))
 	starts(rekeyed)
-	refuses(l.cfg, "keys.directory: the data folder began with another key")
+	refuses(l.cfg, "keys.directory: the data directory was created with another key")
 	rewrite(t, file, func(b []byte) []byte { return []byte(strings.Replace(string(b), "[1]", "[3]", 1)) })
 	starts(l.cfg) // damage is no reason to refuse
 

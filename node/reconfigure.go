@@ -2,7 +2,8 @@ package node
 
 import "github.com/edgereel/edgereel/node/config"
 
-// Reconfigure takes the keys of a checked configuration that can change live.
+// Reconfigure applies the settings that can change without a restart: the log level,
+// the rate limits and the allowed origins. next must be a validated configuration.
 func (n *Node) Reconfigure(next config.Config) error {
 	if err := n.tel.SetLogLevel(next.Telemetry.LogLevel); err != nil {
 		return err
@@ -12,7 +13,8 @@ func (n *Node) Reconfigure(next config.Config) error {
 	return nil
 }
 
-// Reload takes the certificate, its key and the trusted authorities from their files
-// again. New connections use them at once; open ones whose peer is no longer trusted
-// end. The certificate for browsers is taken too. Of one that fails, the node keeps what it had.
+// Reload reads the node's certificate, key and trusted CAs, and the certificate for
+// browsers, from their files. New connections use them immediately, and connections to
+// peers that are no longer trusted are closed. If a certificate fails to load, the
+// previous one stays in use.
 func (n *Node) Reload() error { return n.certificates.Reload() }

@@ -192,7 +192,7 @@ func TestRecover_ShardIsNotHere(t *testing.T) {
 	if len(remains) != 3 || remains[1].Shard != 2 || remains[1].LastIndex != 0 {
 		t.Errorf("remains %+v", remains)
 	}
-	if _, _, err := node.Recover(l.cfg, "test-2", 0); err == nil || !strings.Contains(err.Error(), "nothing of shard 2") {
+	if _, _, err := node.Recover(l.cfg, "test-2", 0); err == nil || !strings.Contains(err.Error(), "no data for shard 2") {
 		t.Errorf("recovered without shard 2: %v", err)
 	}
 	// Where the person says so, the others are taken over.

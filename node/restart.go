@@ -10,12 +10,13 @@ import (
 // restartPoll is how often a pending restart checks whether the other voters have a quorum.
 const restartPoll = 500 * time.Millisecond
 
-// ErrRenews is what Run returns when the node has stopped as planned because a replica
-// stopped for a difference. The caller opens the node again, which takes a fresh copy
-// or, where the replica was found right, goes on with it.
-var ErrRenews = errors.New("the node starts again to bring a stopped replica back")
+// ErrRenews is returned by Run after the node has shut down cleanly to recover from a
+// divergence. The caller should call New again. That replaces the stopped replica, or
+// resumes it if the majority agreed with it.
+var ErrRenews = errors.New("the node is restarting to recover a stopped replica")
 
-// scheduleRestart ends Run once a time has passed and no group needs this node.
+// scheduleRestart makes Run return ErrRenews once the delay has passed and every group
+// has a quorum without this node.
 func (n *Node) scheduleRestart(after time.Duration) {
 	n.wg.Go(func() {
 		for pause := after; wait.For(n.ctx, pause); pause = restartPoll {

@@ -29,8 +29,8 @@ const (
 	registryTrailingEntries = 256
 )
 
-// startRegistry opens this node's part of the registry, and its replica where
-// it is a voter.
+// startRegistry starts the registry service. On a voter of the registry it also opens
+// the replica.
 func (n *Node) startRegistry() error {
 	machine := registry.NewMachine()
 	cfg := registry.Config{
@@ -50,7 +50,8 @@ func (n *Node) startRegistry() error {
 	return nil
 }
 
-// registryHeartbeat is the shortest of the registry's group.
+// registryHeartbeat is the registry's minimum heartbeat timeout. The registry rarely
+// changes, so it can fail over more slowly than a shard.
 const registryHeartbeat = 300 * time.Millisecond
 
 func (n *Node) openRegistryLog(machine *registry.Machine) (err error) {
@@ -76,7 +77,7 @@ func (n *Node) presumedVoters() []string {
 	return members.PresumedVoters(&n.cfg, n.gossip.Members(), n.keys.View().Out)
 }
 
-// resignRegistry gives leadership of the registry away before a planned stop.
+// resignRegistry transfers leadership of the registry, if this node has it.
 func (n *Node) resignRegistry(ctx context.Context) error {
 	if n.registryLog == nil {
 		return nil
@@ -87,12 +88,12 @@ func (n *Node) resignRegistry(ctx context.Context) error {
 	case err := <-resigned:
 		return err
 	case <-ctx.Done():
-		return fmt.Errorf("give leadership of the registry away: %w", ctx.Err())
+		return fmt.Errorf("transfer leadership of the registry: %w", ctx.Err())
 	}
 }
 
-// startGames opens the store of blobs, serves it to other nodes and loads the
-// games that came with the program.
+// startGames opens the blob store, serves it to other nodes and loads the built-in
+// games.
 func (n *Node) startGames() error {
 	var err error
 	n.blobs, err = blobs.Open(blobs.Config{
@@ -100,7 +101,7 @@ func (n *Node) startGames() error {
 		MaxPartials: n.cfg.Limits.MaxUploads, MaxPartialBytes: n.cfg.Limits.MaxUploadBytes, Now: n.now, Logger: n.log,
 	})
 	if err != nil {
-		return fmt.Errorf("open the store of blobs: %w", err)
+		return fmt.Errorf("open the blob store: %w", err)
 	}
 	n.onClose("blobs", n.blobs.Close)
 	compiled := catalog.OpenCompileCache(filepath.Join(n.cfg.Data, datadir.CompiledDir), n.log)
@@ -110,7 +111,7 @@ func (n *Node) startGames() error {
 	}
 	writeChecksums := func() error {
 		if err := compiled.WriteChecksums(); err != nil {
-			n.log.Warn("the next start compiles modules anew", "error", err)
+			n.log.Warn("could not update the compile cache; the next start will recompile modules", "error", err)
 		}
 		return nil
 	}
@@ -129,28 +130,31 @@ func (n *Node) startGames() error {
 		Builtin: builtin, MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Stakes: catalog.StakeLimits(n.cfg.Limits), Now: n.now, Metrics: n.tel.Metrics, Logger: n.log,
 	})
 	if err != nil {
-		return fmt.Errorf("load the games of the program: %w", err)
+		return fmt.Errorf("load the built-in games: %w", err)
 	}
 	n.onClose("releases", n.releases.Close)
-	_ = writeChecksums() // a crash must not cost the program's own games
+	_ = writeChecksums() // keeps the built-in games cached if the node crashes
 	n.games = catalog.Games{
 		Config: &n.cfg, Replicas: n.replicas, Registry: n.registry, Releases: n.releases, Blobs: n.blobs, Modules: n.releases.Builtins(),
 	}
 	return nil
 }
 
-// startReleases begins to install and to keep the shards at the registry's word.
+// startReleases starts installing modules and applying the registry's releases to the
+// shards.
 func (n *Node) startReleases() {
 	var shards []releases.Shard
 	for _, s := range n.cfg.Votes() {
 		shards = append(shards, n.replicas[s.ID].Group)
 	}
 	n.releases.Start(shards)
-	// The reconcilers end before the replicas they write to.
+	// Register Close again, so that the reconcilers stop before the replicas that they
+	// write to.
 	n.onClose("releases of the shards", n.releases.Close)
 }
 
-// startCanary begins to watch canaries, on whichever node leads the registry.
+// startCanary starts the canary watcher, which is active while this node leads the
+// registry.
 func (n *Node) startCanary() error {
 	if n.registryLog == nil {
 		return nil

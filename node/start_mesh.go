@@ -22,8 +22,8 @@ import (
 	"github.com/edgereel/edgereel/transport/trunk"
 )
 
-// startTransport opens the endpoints: one for everything, or one for the mesh
-// and one for players.
+// startTransport opens the QUIC endpoints and the mesh. The mesh and the public API
+// share an endpoint if they share a socket.
 func (n *Node) startTransport() error {
 	n.certificates = &identity.Certificates{Config: &n.cfg, Keys: n.keys, SetCredentials: n.endpoints.setCredentials, Metrics: n.tel.Metrics, Log: n.log}
 	before := n.certificates.ReadFiles()
@@ -99,7 +99,7 @@ func (n *Node) startEndpoint(name string, cfg transport.EndpointConfig) (*transp
 	return e, nil
 }
 
-// runEndpoints begins to accept connections, once all handlers are in place.
+// runEndpoints starts accepting connections. The mesh handlers must be ready by then.
 func (n *Node) runEndpoints() {
 	n.runEndpoint(n.endpoints.mesh)
 	if n.endpoints.public != n.endpoints.mesh {
@@ -115,12 +115,13 @@ func (n *Node) runEndpoint(e *transport.Endpoint) {
 	})
 }
 
-// meshIdle is how long a silent peer keeps its connections: longer than a busy
-// machine's scheduler may pause a node, because nothing waits for it (elections
-// and calls have times of their own).
+// meshIdle is the default idle timeout of mesh connections. It is longer than a
+// scheduling pause on a busy machine. It does not delay failover, because elections
+// and calls have their own timeouts.
 const meshIdle = 2 * time.Second
 
-// suspect tells the groups that a node's process has ended. They are nil until all are open.
+// suspect notifies the groups that a node's process has exited. groups is nil during
+// startup.
 func suspect(groups *[]*consensus.Group, node string) {
 	if groups != nil {
 		for _, g := range *groups {
@@ -164,7 +165,7 @@ func (n *Node) memberChanged(e membership.Event) {
 	n.log.Info("member changed", "change", e.Kind, "member", e.Member.Node, "member_region", e.Member.Region, "state", e.Member.State)
 }
 
-var errNoAddress = errors.New("it is in no address book and not alive")
+var errNoAddress = errors.New("it is not listed in peers and not known from gossip")
 
 // resolve finds the mesh address of a node.
 func (n *Node) resolve(node string) (string, error) {
@@ -179,20 +180,20 @@ func (n *Node) resolve(node string) (string, error) {
 	return "", fmt.Errorf("find node %q: %w", node, errNoAddress)
 }
 
-// servePeer answers the calls of other nodes.
+// servePeer dispatches a mesh call from another node.
 func (n *Node) servePeer(ctx context.Context, peer transport.Identity, method string, body []byte) (_ []byte, err error) {
 	defer func() {
-		// One call's fault must not take this node's replicas down, nor be sent
-		// on to bring down the next node.
+		// A request that causes a panic must not crash this node, and then the next
+		// node on which it is retried.
 		if cause := recover(); cause != nil {
-			n.log.ErrorContext(ctx, "a call of a peer panicked", "peer", peer.Node, "method", method, "cause", cause, "stack", string(debug.Stack()))
+			n.log.ErrorContext(ctx, "a mesh call panicked", "peer", peer.Node, "method", method, "cause", cause, "stack", string(debug.Stack()))
 			err = errors.New("the call panicked")
 		}
 	}()
-	// The transport lets operators' certificates call too. These methods trust
-	// what the caller says of principals and persons, so they are for nodes.
+	// The transport also accepts operator certificates. These methods trust the
+	// principals and approvers named in the request, so only nodes may call them.
 	if peer.Role != transport.RoleNode {
-		return nil, &transport.CodeError{Code: transport.CodeNoHandler, Err: fmt.Errorf("method %q is not for a %s", method, peer.Role)}
+		return nil, &transport.CodeError{Code: transport.CodeNoHandler, Err: fmt.Errorf("method %q is not allowed for role %s", method, peer.Role)}
 	}
 	switch method {
 	case methodForward:

@@ -41,7 +41,7 @@ func (n *Node) startPublic() error {
 		cfg.Directory = n.keys
 	}
 	if n.keys.Issuer() == nil {
-		n.log.Info("this node verifies tokens and issues none")
+		n.log.Info("this node can verify tokens but cannot issue them")
 	}
 	g := gateway.New(cfg)
 	n.gateway = g
@@ -67,7 +67,7 @@ func (n *Node) readableReplica(shard uint32) gateway.Replica {
 	return nil
 }
 
-// startStreams serves the play streams, beside HTTP on the same port and to browsers.
+// startStreams serves play streams on the public port and to browsers.
 func (n *Node) startStreams(g *gateway.Gateway, calls http.Handler) error {
 	var err error
 	n.streams, err = play.NewServer(play.ServerConfig{
@@ -77,10 +77,10 @@ func (n *Node) startStreams(g *gateway.Gateway, calls http.Handler) error {
 	if err != nil {
 		return err
 	}
-	err = n.startBrowsers(g, calls) // it closes after the streams, which say their goaway over it
+	err = n.startBrowsers(g, calls) // must close after the streams, which send their goaway through it
 	n.onClose("play streams", func() error {
 		n.streams.Drain()
-		g.EndWatches() // or every address would wait for them, and then cut them off
+		g.EndWatches() // otherwise each server would wait for open watches until its timeout
 		ctx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
 		defer cancel()
 		if err := n.streams.Shutdown(ctx); err != nil && !errors.Is(err, context.DeadlineExceeded) {
@@ -91,7 +91,8 @@ func (n *Node) startStreams(g *gateway.Gateway, calls http.Handler) error {
 	return err
 }
 
-// startBrowsers serves pages, API and play streams on the address of browsers, if there is one.
+// startBrowsers serves the pages, the API and play streams on browser.address, if it
+// is set.
 func (n *Node) startBrowsers(g *gateway.Gateway, calls http.Handler) error {
 	if n.endpoints.browser == nil {
 		return nil
@@ -108,12 +109,12 @@ func (n *Node) startBrowsers(g *gateway.Gateway, calls http.Handler) error {
 	if err != nil {
 		return err
 	}
-	n.onClose("address of browsers", func() error { return shutDown(server) })
+	n.onClose("browser address", func() error { return shutDown(server) })
 	n.runEndpoint(n.endpoints.browser)
 	return nil
 }
 
-// regionMap lists the nodes that browsers reach, this one first.
+// regionMap lists the nodes that have a browser URL, starting with this node.
 func regionMap(cfg *config.Config) pages.RegionMap {
 	m := pages.RegionMap{Cluster: cfg.Cluster}
 	for _, p := range cfg.Peers {
@@ -129,7 +130,8 @@ func regionMap(cfg *config.Config) pages.RegionMap {
 	return m
 }
 
-// allowedOrigins are the configured ones and those of the nodes' own pages.
+// allowedOrigins returns the configured CORS origins and the browser URLs of all
+// nodes.
 func allowedOrigins(cfg *config.Config) []string {
 	origins := slices.Clone(cfg.CORS.AllowedOrigins)
 	for _, node := range regionMap(cfg).Nodes {

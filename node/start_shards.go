@@ -174,7 +174,7 @@ func (n *Node) startTiming() {
 	n.groups.Store(&groups)
 	if len(groups) > 0 {
 		n.wg.Go(func() { n.timing.Run(n.ctx) })
-		n.runUntilClose("disk watchdog", func(ctx context.Context) { // it ends before the shards are closed
+		n.runUntilClose("disk watchdog", func(ctx context.Context) { // stops before the shards are closed
 			consensus.Watch(ctx, consensus.WatchdogConfig{Lag: n.store.Lag, Groups: groups, Logger: n.log, OnFatal: n.fatal})
 		})
 	}
@@ -184,7 +184,7 @@ func (n *Node) raftTransport(group uint32) *raftnet.Transport {
 	return raftnet.New(raftnet.Config{Stream: n.mesh.RaftLayer(group), Timeout: raftTimeout, MaxInFlight: 4})
 }
 
-// raftTimeout bounds one exchange between voters.
+// raftTimeout limits one Raft RPC.
 const raftTimeout = 2 * time.Second
 
 func (n *Node) startEligibility() error {
@@ -204,7 +204,7 @@ func (n *Node) startEligibility() error {
 	return nil
 }
 
-// observer turns a group's events into metrics, routing and gossip.
+// observer passes a group's events to the metrics, the router and gossip.
 type observer struct {
 	node    string
 	metrics *telemetry.Metrics

@@ -16,7 +16,7 @@ import (
 func (n *Node) startStore() error {
 	kind, err := storage.ParseLogKind(cmp.Or(n.cfg.Storage.Log, config.DefaultLog))
 	if err != nil {
-		return fmt.Errorf("open data folder: %w", err)
+		return fmt.Errorf("open data directory: %w", err)
 	}
 	cfg := storage.Config{
 		Dir: n.cfg.Data, Cluster: n.cfg.Cluster, Node: n.cfg.Node, Log: kind,
@@ -26,10 +26,10 @@ func (n *Node) startStore() error {
 		n.opts.Storage(&cfg)
 	}
 	if n.store, err = repair.OpenStore(&n.cfg, cfg, datadir.PlacementOf(n.cfg.Shards, n.keys.View().Directory), n.log); err != nil {
-		return fmt.Errorf("open data folder: %w", err)
+		return fmt.Errorf("open data directory: %w", err)
 	}
 	if got := n.store.LogKind(); got != kind {
-		n.log.Info("data folder keeps the kind of log it was made with", "kind", got.String(), "configured", kind.String())
+		n.log.Info("storage.log is ignored: the data directory keeps the log format that it was created with", "kind", got.String(), "configured", kind.String())
 	}
 	n.onClose("store", n.store.Close)
 	if n.incarnation, err = replica.ReadIncarnation(n.store, n.opts.Rand); err != nil {
@@ -39,13 +39,14 @@ func (n *Node) startStore() error {
 	return err
 }
 
-// fsyncs turns the store's commits into metrics.
+// fsyncs records the store's fsync durations as metrics.
 type fsyncs struct{ metrics *telemetry.Metrics }
 
 func (f fsyncs) FsyncDone(d time.Duration, _, _ int) { f.metrics.Fsynced(d) }
 
-// startPlacement comes before the node tells anybody of itself, and after what a first
-// start usually fails at.
+// startPlacement checks and stores the placement. It must run before the node joins
+// gossip. It runs after the steps at which a first start usually fails, so that a
+// misconfigured attempt does not store a wrong placement.
 func (n *Node) startPlacement() error {
 	return datadir.EnsurePlacement(n.cfg.Data, datadir.PlacementOf(n.cfg.Shards, n.keys.View().Directory), n.log)
 }

@@ -373,7 +373,7 @@ func TestStart_EdgeWithoutSecrets(t *testing.T) {
 	must(t, err)
 	must(t, n.Close())
 	lone.free(t)
-	if !strings.Contains(log.String(), "verifies tokens and issues none") {
+	if !strings.Contains(log.String(), "can verify tokens but cannot issue them") {
 		t.Errorf("the log does not tell that tokens are not issued:\n%s", log)
 	}
 }

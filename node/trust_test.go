@@ -80,7 +80,7 @@ func TestUnwrapsAreLogged(t *testing.T) {
 	must(t, err)
 	defer func() { must(t, n.Close()) }()
 	eventually(t, "the canary", func(context.Context) (any, error) {
-		if !strings.Contains(log.String(), "a key provider unwraps") {
+		if !strings.Contains(log.String(), "a key provider is available") {
 			return nil, fmt.Errorf("the log has %s", log)
 		}
 		return nil, nil

@@ -56,7 +56,7 @@ func newOutvotedCluster(t *testing.T) *cluster {
 	t.Helper()
 	c, deposit := newBentCluster(t)
 	deposit("as-committed")
-	c.awaitTrouble(t, bentNode, "takes a fresh copy")
+	c.awaitTrouble(t, bentNode, "replaces the replica")
 	return c
 }
 
@@ -94,8 +94,8 @@ func TestKeepCopy(t *testing.T) {
 	c, deposit := newBentCluster(t)
 	must(t, c.nodes[0].Close())
 	want := deposit("as-committed").GetBalanceMinor()
-	c.awaitTrouble(t, bentLeader, "This replica led")
-	c.awaitTrouble(t, bentNode, "This replica followed")
+	c.awaitTrouble(t, bentLeader, "This replica was the leader")
+	c.awaitTrouble(t, bentNode, "This replica was a follower")
 
 	c.disk = nil
 	must(t, c.nodes[bentNode].Close())
@@ -116,7 +116,7 @@ func TestKeepCopy(t *testing.T) {
 	if got := deposit("as-committed").GetBalanceMinor(); got != want {
 		t.Errorf("the repeat of a deposit leaves %d, want %d", got, want)
 	}
-	c.awaitTrouble(t, bentNode, "takes a fresh copy")
+	c.awaitTrouble(t, bentNode, "replaces the replica")
 }
 
 // A replica that stopped without a majority goes on with its own copy once the others agree.
@@ -129,7 +129,7 @@ func TestUndecided_FoundRight(t *testing.T) {
 	must(t, c.nodes[0].RememberDifference(bentShard, consensus.Difference{Epoch: head.Epoch, Seq: head.Seq, Own: head.Hash}))
 	must(t, c.nodes[0].Close())
 	c.start(0)
-	c.awaitTrouble(t, 0, "stopped, but right")
+	c.awaitTrouble(t, 0, "stopped, but correct")
 	c.startsAgain(t, 0)
 	deposit("second")
 	eventually(t, "it follows again", func(ctx context.Context) (*edgereelv1.ShardStatus, error) {
@@ -139,7 +139,7 @@ func TestUndecided_FoundRight(t *testing.T) {
 		}
 		return s, err
 	})
-	if strings.Contains(c.logs[0].String(), "takes a fresh one") {
+	if strings.Contains(c.logs[0].String(), "replacing a ") {
 		t.Error("the copy that was right is replaced")
 	}
 }
@@ -161,11 +161,11 @@ func TestRejoin_DiffersAgain(t *testing.T) {
 	t.Parallel()
 	c := newOutvotedCluster(t)
 	c.startsAgain(t, bentNode)
-	c.awaitTrouble(t, bentNode, "takes a fresh copy")
+	c.awaitTrouble(t, bentNode, "replaces the replica")
 	c.disk = nil
 	c.startsAgain(t, bentNode)
-	c.awaitBentLog(t, "it takes a fresh one")
-	c.awaitBentLog(t, "the fresh copy of a shard votes")
+	c.awaitBentLog(t, "replacing a diverged replica")
+	c.awaitBentLog(t, "the new replica is now a voter")
 }
 
 // A node that was taken out of its shard does not let itself in again. An operator can.
@@ -179,14 +179,14 @@ func TestRejoin_Decommissioned(t *testing.T) {
 	})
 	c.disk = nil
 	c.startsAgain(t, bentNode)
-	c.awaitBentLog(t, "was taken out of the group")
+	c.awaitBentLog(t, "was removed from the group")
 	if voters := c.nodes[0].Group(bentShard).Voters(); slices.Contains(voters, name) {
 		t.Fatalf("it votes again: %v", voters)
 	}
 	eventually(t, "add it", func(ctx context.Context) (*edgereelv1.AddVoterResponse, error) {
 		return c.nodes[0].AddVoter(ctx, &edgereelv1.AddVoterRequest{Shard: bentShard, Node: name})
 	})
-	c.awaitBentLog(t, "the fresh copy of a shard votes")
+	c.awaitBentLog(t, "the new replica is now a voter")
 }
 
 // Nor does one whose fresh copy was taken out before it had its vote.
@@ -214,7 +214,7 @@ func TestRejoin_RemovedWhileCatchingUp(t *testing.T) {
 	// A step of the node that is under way may add it once more.
 	eventually(t, "it stays out", func(ctx context.Context) (struct{}, error) {
 		_, err := c.nodes[0].RemoveVoter(ctx, &edgereelv1.RemoveVoterRequest{Shard: bentShard, Node: name})
-		if err == nil && !strings.Contains(c.logs[bentNode].String(), "was taken out of the group") {
+		if err == nil && !strings.Contains(c.logs[bentNode].String(), "was removed from the group") {
 			err = errors.New("it has not noticed")
 		}
 		return struct{}{}, err

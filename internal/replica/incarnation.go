@@ -9,23 +9,23 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// directoryKey is the mark that names the incarnation of the data folder.
+// directoryKey is the metadata key of the data directory's random ID.
 const directoryKey = "folder"
 
-// ReadIncarnation finds out which run of which data folder this node is. A folder gets
-// its name at its first start; one of an older build gets it now, which is in
-// time because nobody remembers anything of it yet.
+// ReadIncarnation returns the IDs of the data directory and of this process. A
+// directory gets its ID at the first start. A directory from a release without IDs
+// gets one now, which is safe because no other node has stored a watermark for it yet.
 func ReadIncarnation(store *storage.Store, random io.Reader) (consensus.Life, error) {
 	draw := make([]byte, 16)
 	if _, err := io.ReadFull(random, draw); err != nil {
-		return consensus.Life{}, fmt.Errorf("draw the name of this run: %w", err)
+		return consensus.Life{}, fmt.Errorf("generate an ID for this process: %w", err)
 	}
-	folder, named := store.Mark(directoryKey)
+	dirID, named := store.Mark(directoryKey)
 	if !named {
-		folder = []byte(hex.EncodeToString(draw[8:]))
-		if err := store.SetMark(directoryKey, folder); err != nil {
-			return consensus.Life{}, fmt.Errorf("name the data folder: %w", err)
+		dirID = []byte(hex.EncodeToString(draw[8:]))
+		if err := store.SetMark(directoryKey, dirID); err != nil {
+			return consensus.Life{}, fmt.Errorf("store the data directory's ID: %w", err)
 		}
 	}
-	return consensus.Life{Folder: string(folder), Boot: store.Boot(), Run: hex.EncodeToString(draw[:8])}, nil
+	return consensus.Life{Folder: string(dirID), Boot: store.Boot(), Run: hex.EncodeToString(draw[:8])}, nil
 }

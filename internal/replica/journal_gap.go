@@ -13,23 +13,25 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// repairJournalGap cuts off what an earlier build journaled behind entries that it left out while
-// it stopped; the log, which stays, writes the right records. It looks only where the run
-// before this one left no word that it makes no gaps.
+// repairJournalGap repairs the effect of a bug in an earlier release, which could skip
+// log entries during shutdown and still journal the later ones. It truncates the
+// journal at the gap, so that replaying the Raft log writes the correct records. The
+// check is skipped if the previous process recorded that it does not have the bug.
 func (m *Manager) repairJournalGap(r *Replica, logs raft.LogStore, snapshots *storage.Snapshots) error {
 	mark, boot := fmt.Sprintf("gapless/%08x", r.Shard), m.Store.Boot()
 	if before, _ := m.Store.Mark(mark); string(before) != fmt.Sprint(boot-1) {
 		wrong, err := consensus.BehindGap(logs, snapshots, r.Journal)
 		if err != nil {
-			// The replica meets the same, and mends it or stops.
-			m.Log.Warn("the log does not confirm the journal's end, which stays as it is", "shard", r.Shard, "error", err)
+			// The replica will hit the same error when it opens, and either recover or
+			// stop.
+			m.Log.Warn("could not verify the end of the journal against the Raft log; the journal is unchanged", "shard", r.Shard, "error", err)
 		}
 		if len(wrong) > 0 {
 			kept := filepath.Join(m.DataDir, fmt.Sprintf("cut-%08x-%d.json", r.Shard, boot))
 			if err := truncateJournal(r.Journal, wrong, kept); err != nil {
-				return fmt.Errorf("cut the journal before sequence %d: %w", wrong[0].Seq, err)
+				return fmt.Errorf("truncate the journal before sequence %d: %w", wrong[0].Seq, err)
 			}
-			m.Log.Warn("an earlier build left entries out while it stopped: the journal's end is written again from the log",
+			m.Log.Warn("an earlier release skipped entries during shutdown; rewriting the end of the journal from the Raft log",
 				"shard", r.Shard, "shard_seq", wrong[0].Seq, "records", len(wrong), "kept", kept)
 		}
 	}

@@ -47,7 +47,8 @@ func NewManager(cfg Config) *Manager {
 	return &Manager{Config: cfg, turn: make(chan struct{}, 1)}
 }
 
-// Update edits the stored state of a copy that is open, unless a later copy has begun.
+// Update edits the stored state of the replica with the given copy number. It does
+// nothing if that replica has been superseded.
 func (m *Manager) Update(group, number uint32, edit func(*State)) error {
 	m.turn <- struct{}{}
 	defer func() { <-m.turn }()
@@ -59,7 +60,8 @@ func (m *Manager) Update(group, number uint32, edit func(*State)) error {
 	return st.Save(m.Store, group)
 }
 
-// RecordDifference stores why a replica is out or in doubt, and with nil that it is neither.
+// RecordDifference stores a confirmed or suspected divergence of a replica. If d is
+// nil, it clears the record.
 func (m *Manager) RecordDifference(r *Replica, d *consensus.Difference) error {
 	err := m.Update(r.Shard, r.AtStart.Copy, func(st *State) {
 		if st.Differs, st.AtMS = d, 0; d != nil {
@@ -67,13 +69,13 @@ func (m *Manager) RecordDifference(r *Replica, d *consensus.Difference) error {
 		}
 	})
 	if err != nil {
-		m.Log.Error("a restart forgets what the comparison of replicas found", "shard", r.Shard, "error", err)
+		m.Log.Error("could not store the result of the replica comparison; it will be lost on restart", "shard", r.Shard, "error", err)
 	}
 	return err
 }
 
-// stateToOpen gives the copy of a shard to open: the last one, or a fresh one where that
-// differs from what the others hold.
+// stateToOpen returns the state of a shard's current replica. If that replica has
+// diverged from the majority, it stores and returns the state of a new one.
 func (m *Manager) stateToOpen(shard uint32) (State, error) {
 	st, err := ReadState(m.Store, shard)
 	if err != nil {
@@ -81,9 +83,9 @@ func (m *Manager) stateToOpen(shard uint32) (State, error) {
 	}
 	if st.Outvoted() {
 		if st.Copy == MaxCopy {
-			return st, fmt.Errorf("shard %d has had %d copies here: %w", shard, MaxCopy+1, st.Differs)
+			return st, fmt.Errorf("shard %d has reached the limit of %d replicas in this data directory: %w", shard, MaxCopy+1, st.Differs)
 		}
-		m.Log.Warn("this node's copy of a shard differs from the others': it takes a fresh one and keeps the old files", "shard", shard,
+		m.Log.Warn("replacing a diverged replica; its files are kept", "shard", shard,
 			"error", st.Differs, "journal", m.Store.JournalDir(st.StoreID(shard)), "snapshots", m.Store.SnapshotDir(st.StoreID(shard)))
 		st = st.next()
 		if err := st.Save(m.Store, shard); err != nil {
@@ -93,41 +95,46 @@ func (m *Manager) stateToOpen(shard uint32) (State, error) {
 	return st, nil
 }
 
-// fatalHandler gives what a replica's end does to the node. A fresh copy may have got a journal that
-// holds other records than the voters', because the damaged store had said so: the next
-// start begins one without it.
+// fatalHandler returns the function that stops the node after a replica's fatal error.
+//
+// A new replica may have inherited a journal that disagrees with the other voters,
+// because the journal was written from a corrupt store. In that case the handler
+// arranges for the next start to create another replica without that journal.
 func (m *Manager) fatalHandler(shard uint32, st State) func(error) {
 	return func(err error) {
 		var diverged *storage.DivergenceError
 		if st.Joins && st.Copy < MaxCopy && errors.As(err, &diverged) {
-			err = errors.Join(fmt.Errorf("%w; the next start takes a fresh copy and keeps %s", err, m.Store.JournalDir(st.StoreID(shard))), m.Update(shard, st.Copy, func(now *State) { *now = st.next() }))
+			err = errors.Join(fmt.Errorf("%w; the next start creates a new replica and keeps %s", err, m.Store.JournalDir(st.StoreID(shard))), m.Update(shard, st.Copy, func(now *State) { *now = st.next() }))
 		} else if errors.As(err, &diverged) {
-			err = fmt.Errorf("%w; this build may apply entries differently from the one that wrote %s: keep the data folder, upgrade no further node, and start that build again. "+
-				"If it stops too and a majority runs without this node, let this one rejoin as a new member with an empty folder", err, m.Store.JournalDir(st.StoreID(shard)))
+			err = fmt.Errorf("%w; this build may apply entries differently from the one that wrote %s: keep the data directory, do not upgrade any other node, and start that build again. "+
+				"If that build also stops and the other voters have a quorum, rejoin this node as a new member with an empty data directory", err, m.Store.JournalDir(st.StoreID(shard)))
 		}
 		m.Fatal(err)
 	}
 }
 
-// replace notes that a group begins another copy, which gets the journal of the one
-// before: its segments are known by their digests.
+// replace stores and returns the state of a new replica for a group. The new replica
+// inherits the old journal, which is safe because segments are verified by digest.
 func (m *Manager) replace(group uint32, st State, cause error) (State, error) {
 	if st.Copy == MaxCopy {
-		return st, fmt.Errorf("it has had %d copies here: %w", MaxCopy+1, cause)
+		return st, fmt.Errorf("the limit of %d replicas in this data directory is reached: %w", MaxCopy+1, cause)
 	}
 	next := st.next()
-	m.Log.Error("this node's copy of a group is damaged: it takes a fresh one from the others", "group", group, "error", cause,
+	m.Log.Error("replacing a corrupt replica with data from the other voters", "group", group, "error", cause,
 		"snapshots", m.Store.SnapshotDir(st.StoreID(group)))
 	from, to := m.Store.JournalDir(st.StoreID(group)), m.Store.JournalDir(next.StoreID(group))
 	err := os.Rename(from, to)
 	if err == nil {
 		err = storage.SyncDir(filepath.Dir(to))
 	}
-	// Where a crash came before the note the new copy has the journal already.
+	// If an earlier attempt crashed before it saved the state, the journal has already
+	// been moved.
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrExist) {
-		return st, fmt.Errorf("take over the journal: %w", err)
+		return st, fmt.Errorf("move the journal: %w", err)
 	}
 	return next, next.Save(m.Store, group)
 }
 
+// Replaceable reports whether a group is expected to have a quorum without this node, either
+// because the node joined later or because the group has at least three initial voters.
 func Replaceable(joins bool, voters []string) bool { return joins || len(voters) >= 3 }

@@ -167,18 +167,19 @@ func closeTransport(t raft.Transport) error {
 	return nil
 }
 
-// errNoState says that a copy has lost the state that its log continues.
-var errNoState = errors.New("its snapshots are damaged, and its log does not go on from an earlier one")
+// errNoState means that a replica has lost the snapshot that its log starts from.
+var errNoState = errors.New("its snapshots are corrupt, and its log does not reach back to an intact one")
 
-// checkState refuses a copy without a snapshot that had one. Raft would take it for new.
+// checkState returns errNoState if all snapshots are corrupt and the log does not
+// start at index 1. Raft would mistake such a replica for a new one.
 func checkState(logs raft.LogStore, snapshots *storage.Snapshots) error {
 	first, err := logs.FirstIndex()
 	if err != nil {
-		return fmt.Errorf("find the log's begin: %w", err)
+		return fmt.Errorf("read the log's first index: %w", err)
 	}
 	whole, err := snapshots.List()
 	if err != nil {
-		return fmt.Errorf("look for snapshots: %w", err)
+		return fmt.Errorf("list snapshots: %w", err)
 	}
 	if len(whole) == 0 && first != 1 && snapshots.Damaged() {
 		return errNoState
@@ -186,7 +187,7 @@ func checkState(logs raft.LogStore, snapshots *storage.Snapshots) error {
 	return nil
 }
 
-// explainOpenError adds that a copy did not open for want of a whole snapshot.
+// explainOpenError adds errNoState to err if a snapshot was found to be corrupt.
 func explainOpenError(err error, snapshots *storage.Snapshots) error {
 	if snapshots.Damaged() {
 		return fmt.Errorf("%w: %w", errNoState, err)

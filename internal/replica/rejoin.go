@@ -27,25 +27,26 @@ type Rejoiner struct {
 	Cluster Cluster
 }
 
-// rejoinEvery is the pause between two steps of a fresh copy's way back.
+// rejoinEvery is the pause between two steps of a rejoin.
 const rejoinEvery = 500 * time.Millisecond
 
 var (
-	errLeads    = errors.New("this replica leads already")
-	errNoMember = errors.New("this node was taken out of the group: `edgereel cluster join` lets it in again")
+	errLeads    = errors.New("this replica is already the leader")
+	errNoMember = errors.New("this node was removed from the group: run `edgereel cluster join` to add it again")
 )
 
-// Run has the others forget the old copy and let the fresh one vote. Each
-// step may be repeated; a restart goes on where this ended.
+// Run removes this node from the group and adds it again. It returns once the new
+// replica votes, the replica is superseded, or ctx is done. Each step is idempotent
+// and its result is stored, so Run resumes after a restart.
 func (r Rejoiner) Run(ctx context.Context, group uint32, st State) {
 	warned, warnedRemoved := time.Now(), false
 	for st.Joins {
 		now, err := ReadState(r.Manager.Store, group)
 		if err == nil && (now.Copy != st.Copy || now.Outvoted()) {
-			return // the next start begins another copy
+			return // the next start replaces this replica too
 		}
 		next := st
-		if err == nil && now.Differs == nil { // a copy in doubt asks for no vote
+		if err == nil && now.Differs == nil { // a replica that may have diverged must not become a voter
 			next, err = r.step(ctx, group, st)
 		}
 		if err == nil && next != st {
@@ -56,13 +57,13 @@ func (r Rejoiner) Run(ctx context.Context, group uint32, st State) {
 			st = next
 		case time.Since(warned) > time.Minute || removed && !warnedRemoved:
 			warned, warnedRemoved = time.Now(), removed
-			r.Manager.Log.Warn("the fresh copy of a shard does not vote yet", "shard", group, "error", err)
+			r.Manager.Log.Warn("the new replica is not a voter yet", "shard", group, "error", err)
 		}
 		if !wait.For(ctx, rejoinEvery) {
 			return
 		}
 	}
-	r.Manager.Log.Info("the fresh copy of a shard votes", "shard", group)
+	r.Manager.Log.Info("the new replica is now a voter", "shard", group)
 }
 
 // step makes the next membership change and returns the new state. It tries each possible

@@ -8,73 +8,80 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// RegistryGroup is the Raft group of the registry, beyond the numbers of shards.
+// RegistryGroup is the ID of the registry's Raft group. It is above all shard IDs.
 const RegistryGroup = 0xFFFF_FF00
 
-// State is what this node remembers of its replica of a group. One that differs
-// from the majority is never opened again: its files stay, and the next start takes a
-// fresh copy from the others under another number. One whose difference is not decided
-// opens stopped.
+// State is the stored metadata of this node's replica of a group.
+//
+// A replica that has diverged from the majority is never opened again. Its files are
+// kept, and the next start creates a new replica with the next copy number. If the
+// voters have not yet decided who diverged, the replica is opened in the stopped
+// state.
 type State struct {
 	Version int `json:"v"`
-	// Copy numbers the copies this node had, from 0.
+	// Copy counts how often this node's replica has been replaced.
 	Copy uint32 `json:"copy"`
-	// Renews says that the others have yet to forget the copy before, Joins that they
-	// have yet to let this one vote.
+	// Renews is set until the previous replica has been removed from the group. Joins
+	// is set until this replica is a voter.
 	Renews bool `json:"renews,omitempty"`
 	Joins  bool `json:"joins,omitempty"`
-	// Member says that the group is known to have had this node: as the old copy while
-	// Renews is set, as the fresh one afterwards.
+	// Member is set once the leader has confirmed that this node is a member. It
+	// refers to the previous replica while Renews is set, and to this replica
+	// afterwards.
 	Member bool `json:"member,omitempty"`
-	// Differs is why this copy is out or in doubt, AtMS when that was last stored.
+	// Differs is a confirmed or suspected divergence. AtMS is when it was last stored.
 	Differs *consensus.Difference `json:"differs,omitempty"`
 	AtMS    int64                 `json:"at_ms,omitempty"`
 }
 
 const (
 	stateVersion = 1
-	// copyBits are left of a group's number in the store by those of shards; the
-	// registry's has all of them, and its copies are counted in the last eight.
+	// A shard's store ID has the shard ID in the low copyBits bits and the copy number
+	// above them. The registry's store ID has the copy number in the low eight bits.
 	copyBits = 24
-	MaxCopy  = 0xFE
+	// MaxCopy is the highest copy number.
+	MaxCopy = 0xFE
 )
 
 func stateKey(shard uint32) string { return fmt.Sprintf("replica/%08x", shard) }
 
+// ReadState returns the stored state of a group's replica, or the initial state if there is none.
 func ReadState(store *storage.Store, shard uint32) (st State, err error) {
 	b, ok := store.Mark(stateKey(shard))
 	if !ok {
 		return State{Version: stateVersion}, nil
 	}
 	if err := json.Unmarshal(b, &st); err != nil {
-		return st, fmt.Errorf("read how the replica of shard %d stands: %w", shard, err)
+		return st, fmt.Errorf("read the replica state of shard %d: %w", shard, err)
 	}
 	if st.Version != stateVersion {
-		return st, fmt.Errorf("read how the replica of shard %d stands: version %d needs a newer build", shard, st.Version)
+		return st, fmt.Errorf("read the replica state of shard %d: version %d needs a newer build", shard, st.Version)
 	}
 	return st, nil
 }
 
+// Save durably stores the state. For an open replica, use [Manager.Update].
 func (st State) Save(store *storage.Store, shard uint32) error {
 	b, err := json.Marshal(st)
 	if err == nil {
 		err = store.SetMark(stateKey(shard), b)
 	}
 	if err != nil {
-		return fmt.Errorf("remember how the replica of shard %d stands: %w", shard, err)
+		return fmt.Errorf("store the replica state of shard %d: %w", shard, err)
 	}
 	return nil
 }
 
-// next is the state of the fresh copy that follows this one.
+// next returns the state of the replica that replaces this one.
 func (st State) next() State {
 	return Rejoining(st.Copy + 1)
 }
 
-// Outvoted says whether a majority was found to hold something else than this copy.
+// Outvoted reports whether the replica has diverged from a majority of the voters.
 func (st State) Outvoted() bool { return st.Differs != nil && st.Differs.Decided() }
 
-// StoreID is the number under which the store has a copy of a group.
+// StoreID returns the ID under which the replica's log, snapshots and journal are
+// stored.
 func (st State) StoreID(group uint32) uint32 {
 	if group == RegistryGroup {
 		return group + st.Copy

@@ -12,7 +12,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// CanaryReleases is the registry as the watcher needs it.
+// CanaryReleases gives the canary watcher access to the registry.
 type CanaryReleases struct {
 	Registry *registry.Service
 	Blobs    *blobs.Store
@@ -45,7 +45,7 @@ func (r CanaryReleases) Live() []canary.Canary {
 		if d.Live == nil || !d.Enabled {
 			continue
 		}
-		// What came with the program has no report here.
+		// Built-in games have no report.
 		if release := state.Release(d.Game, d.Live.Version); release != nil && !release.Report.IsZero() {
 			list = append(list, canary.Canary{Game: d.Game, Version: d.Live.Version, Module: wallet.Hash(d.Live.Digest)})
 		}
@@ -53,8 +53,8 @@ func (r CanaryReleases) Live() []canary.Canary {
 	return list
 }
 
-// Report reads the stored report of a canary's check. Every node that holds the
-// registry's blobs has it, or soon will.
+// Report returns the gate report of a release. Every node that stores the registry's
+// blobs has the report or is about to download it.
 func (r CanaryReleases) Report(_ context.Context, c canary.Canary) ([]byte, error) {
 	release := r.Registry.State().Release(c.Game, c.Version)
 	if release == nil || release.Report.IsZero() {
@@ -76,16 +76,17 @@ func (r CanaryReleases) Rollback(ctx context.Context, c canary.Canary, reason st
 	var refusal *registry.Refusal
 	if errors.As(err, &refusal) {
 		if now := r.Registry.State().Release(c.Game, c.Version); now == nil || now.Phase != registry.Canary {
-			return nil // somebody else was quicker
+			return nil // the release has already left the canary phase
 		}
 	}
 	return err
 }
 
-// maxReasonBytes is what the registry keeps of a reason.
+// maxReasonBytes is the length limit of a reason in the registry.
 const maxReasonBytes = 512
 
-// shorten cuts between two characters: the registry refuses a reason that is not UTF-8.
+// shorten truncates text to at most the given number of bytes. It drops a partial
+// character, because the registry rejects invalid UTF-8.
 func shorten(text string, most int) string {
 	return strings.ToValidUTF8(text[:min(len(text), most)], "")
 }

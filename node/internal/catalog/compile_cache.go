@@ -16,15 +16,15 @@ import (
 	"github.com/edgereel/edgereel/internal/durable"
 )
 
-// CompileCache is the folder of compiled modules. It only saves time at a start, and what lies
-// in it runs as native code: so a file counts only while it is as this node has listed it,
-// and a folder that cannot be used is set aside.
+// CompileCache is the directory of compiled modules, which speeds up startup. Its
+// files run as native code, so a file is used only if it matches the checksum that
+// this node recorded. An unusable directory is renamed and created again.
 type CompileCache struct {
-	Dir string // "" where nothing is kept
+	Dir string // empty if the cache is disabled
 	log *slog.Logger
 }
 
-// Names beside the modules' files.
+// The name of the checksum file, and the suffix for an unusable directory.
 const (
 	compiledSums  = "SHA256SUMS"
 	compiledAside = ".aside"
@@ -35,21 +35,23 @@ func OpenCompileCache(dir string, log *slog.Logger) CompileCache {
 	c := CompileCache{Dir: dir, log: log}
 	err := c.prepare()
 	if err != nil {
-		log.Warn("the folder of compiled modules cannot be used and is set aside", "folder", dir, "aside", dir+compiledAside, "error", err)
-		// What was set aside before may be another user's, too; then both stay.
+		log.Warn("the compile cache is unusable; moving it aside", "folder", dir, "aside", dir+compiledAside, "error", err)
+		// If the directory moved aside earlier belongs to another user, it cannot be
+		// removed and the rename fails too.
 		_ = os.RemoveAll(dir + compiledAside)
 		if err = os.Rename(dir, dir+compiledAside); err == nil {
 			err = c.prepare()
 		}
 	}
 	if err != nil {
-		log.Warn("compiled modules are not kept: each start takes longer", "folder", dir, "error", err)
+		log.Warn("the compile cache is disabled, so each start takes longer", "folder", dir, "error", err)
 		return CompileCache{log: log}
 	}
 	return c
 }
 
-// prepare makes the folder, tries to write in it and in each one below, and sifts it.
+// prepare creates the directory, checks that it and its subdirectories are writable,
+// and removes unverified files.
 func (c CompileCache) prepare() error {
 	if err := os.MkdirAll(c.Dir, 0o700); err != nil {
 		return err
@@ -62,7 +64,7 @@ func (c CompileCache) prepare() error {
 		if err != nil {
 			return err
 		}
-		return errors.Join(probe.Close(), os.Remove(probe.Name())) //nolint:gosec // the folder is the node's own
+		return errors.Join(probe.Close(), os.Remove(probe.Name())) //nolint:gosec // the directory belongs to the node
 	})
 	if err != nil {
 		return err
@@ -70,8 +72,8 @@ func (c CompileCache) prepare() error {
 	return c.removeUnverified()
 }
 
-// removeUnverified removes the files that are not as listed. One that is not listed is another
-// program's, or was written shortly before a crash.
+// removeUnverified removes files with a wrong or missing checksum. A file without a
+// checksum was written by another program or shortly before a crash.
 func (c CompileCache) removeUnverified() error {
 	listed := map[string]string{}
 	if content, err := os.ReadFile(filepath.Join(c.Dir, compiledSums)); err == nil {
@@ -87,19 +89,19 @@ func (c CompileCache) removeUnverified() error {
 		case !known:
 			unlisted++
 		case want != sum:
-			c.log.Warn("a compiled module is damaged and is compiled anew", "file", filepath.Join(c.Dir, name))
+			c.log.Warn("a compiled module is corrupt and will be recompiled", "file", filepath.Join(c.Dir, name))
 		default:
 			return
 		}
 		removeErr = errors.Join(removeErr, os.Remove(filepath.Join(c.Dir, name)))
 	})
 	if unlisted > 0 {
-		c.log.Warn("files that this node has not listed are removed from the folder of compiled modules", "folder", c.Dir, "count", unlisted)
+		c.log.Warn("removed files without a checksum from the compile cache", "folder", c.Dir, "count", unlisted)
 	}
 	return errors.Join(err, removeErr)
 }
 
-// WriteChecksums notes the files as they are now.
+// WriteChecksums records the checksums of the files that are in the cache now.
 func (c CompileCache) WriteChecksums() error {
 	if c.Dir == "" {
 		return nil
@@ -112,8 +114,8 @@ func (c CompileCache) WriteChecksums() error {
 	return durable.WriteFile(path, sums.Bytes(), 0o600)
 }
 
-// each visits the files by their names below the folder. A file that cannot be read has no
-// sum.
+// each calls visit with the relative path and checksum of each file. The checksum is
+// empty if the file cannot be read.
 func (c CompileCache) each(visit func(name, sum string)) error {
 	return filepath.WalkDir(c.Dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || strings.HasPrefix(entry.Name(), compiledSums) {
@@ -124,7 +126,7 @@ func (c CompileCache) each(visit func(name, sum string)) error {
 			return err
 		}
 		sum := ""
-		if content, err := os.ReadFile(path); err == nil { //nolint:gosec // the folder is the node's own
+		if content, err := os.ReadFile(path); err == nil { //nolint:gosec // the directory belongs to the node
 			digest := sha256.Sum256(content)
 			sum = hex.EncodeToString(digest[:])
 		}

@@ -16,14 +16,14 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Times of looking whether a module has spread.
+// Timeouts and poll interval for awaitModule.
 const (
 	distributionTimeout     = 5 * time.Second
 	distributionPoll        = 250 * time.Millisecond
 	distributionCallTimeout = time.Second
 )
 
-// Distribution finds out whether enough nodes can play a module.
+// Distribution checks that enough nodes can run a module.
 type Distribution struct {
 	Config   *config.Config
 	Replicas replica.Set
@@ -33,8 +33,8 @@ type Distribution struct {
 	Now      func() time.Time
 }
 
-// awaitModule waits until a majority of the registry's voters can play a release. One that
-// only a single node has would be gone for everybody with that node.
+// awaitModule waits until a majority of the registry's voters can run a release. If
+// only one node had the module, losing that node would make the game unplayable.
 func (d Distribution) awaitModule(ctx context.Context, r *registry.Release) error {
 	voters := d.Roster.RegistryVoters()
 	lack := leader.Lack{Module: wallet.Hash(r.Module), MeterVersion: r.MeterVersion, FuelPerStep: r.FuelPerStep}
@@ -45,14 +45,14 @@ func (d Distribution) awaitModule(ctx context.Context, r *registry.Release) erro
 			return nil
 		}
 		if !d.Now().Before(until) || ctx.Err() != nil {
-			return api.Refuse("module_not_spread", "%d of %d nodes have the module of %s %s, and a majority has to", has, len(voters), r.Game, r.Version)
+			return api.Refuse("module_not_spread", "%d of %d nodes have the module of %s %s, but a majority is required", has, len(voters), r.Game, r.Version)
 		}
 		wait.For(ctx, distributionPoll)
 	}
 }
 
-// playableAt counts the voters that have a module. One of a build that does not know
-// the question may have it.
+// playableAt counts the voters that have a module. A voter whose release is too old to
+// implement the call is assumed to have it.
 func (d Distribution) playableAt(ctx context.Context, voters []string, lack leader.Lack) int {
 	ctx, cancel := context.WithTimeout(ctx, distributionCallTimeout)
 	defer cancel()

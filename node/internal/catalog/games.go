@@ -15,7 +15,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Games joins what the releases say with whether the shards take rounds.
+// Games provides the games that this node offers, both released and built-in.
 type Games struct {
 	Config   *config.Config
 	Replicas replica.Set
@@ -28,7 +28,8 @@ type Games struct {
 // List returns the released and built-in games, and whether the shards accept rounds of each.
 func (c Games) List() []gateway.Game {
 	enabled := map[string]bool{}
-	// A node without a replica cannot tell; the shard decides at every round.
+	// A node without replicas does not know which games are enabled. The shard checks
+	// that on every round anyway.
 	unknown := len(c.Replicas) == 0
 	for _, s := range c.Config.Votes() {
 		c.Replicas[s.ID].Group.View(func(sh *wallet.Shard) {
@@ -75,7 +76,8 @@ func listedModes(modes []registry.Mode) (list []gateway.Mode) {
 	return list
 }
 
-// StakeLimits gives the greatest stakes by currency and brand as the ledger has them.
+// StakeLimits converts the configured maximum stakes per currency and brand to the
+// ledger's type.
 func StakeLimits(configured config.Limits) []wallet.StakeLimit {
 	var limits []wallet.StakeLimit
 	for _, s := range configured.StakeLimits() {
@@ -84,8 +86,9 @@ func StakeLimits(configured config.Limits) []wallet.StakeLimit {
 	return limits
 }
 
-// Bootstrap lists the operators and games a shard lacks. What is there already
-// is never changed by a restart: later changes are operators' entries.
+// Bootstrap returns the operations that add missing operators and built-in games to a
+// shard. It never changes existing ones, so a restart cannot undo an operator's
+// changes.
 func (c Games) Bootstrap(s *wallet.Shard) []wallet.Op {
 	meta := wallet.Meta{Actor: c.Config.Node, Reason: "bootstrap"}
 	var ops []wallet.Op
@@ -110,7 +113,8 @@ func (c Games) Bootstrap(s *wallet.Shard) []wallet.Op {
 	return ops
 }
 
-// OpenModule reads a module that players may have.
+// OpenModule returns the module with the given digest, if browser.open_games allows
+// players to download it.
 func (c Games) OpenModule(text string) ([]byte, error) {
 	digest, err := blobs.ParseDigest(text)
 	if err != nil {

@@ -13,14 +13,16 @@ import (
 )
 
 const (
-	// meterLedger is the version of the ledger that came with the newest meter: a voter
-	// whose build knows the one knows the other.
+	// meterLedgerVersion is the ledger version that was released together with the
+	// newest fuel meter. A node that supports this ledger version also supports that
+	// meter.
 	meterLedgerVersion = 5
 	meterCallTimeout   = time.Second
 )
 
-// AwaitMeter refuses a module that not every voter of a shard can charge: players whose
-// shard such a voter leads would be refused. All builds know the oldest meter.
+// AwaitMeter returns an error unless all voters of all shards support a fuel meter
+// version. A leader without it would reject every spin of a module that needs it. All
+// releases support the oldest version.
 func (d Distribution) AwaitMeter(ctx context.Context, version uint16) error {
 	if version <= meter.Oldest {
 		return nil
@@ -30,7 +32,7 @@ func (d Distribution) AwaitMeter(ctx context.Context, version uint16) error {
 		if r := d.Replicas[s.ID]; r != nil && !d.Roster.IsStopped(s.ID) {
 			known := false
 			r.Group.View(func(sh *wallet.Shard) { known = sh.Head().Version >= meterLedgerVersion })
-			if known { // the shard goes there once all its voters do, and never back
+			if known { // a shard activates a version only once all its voters support it
 				continue
 			}
 		}
@@ -41,10 +43,11 @@ func (d Distribution) AwaitMeter(ctx context.Context, version uint16) error {
 	if len(old) == 0 {
 		return nil
 	}
-	return api.Refuse("older_nodes", "the module needs version %d of the meter, and no word came from %s that it is known there", version, strings.Join(old, ", "))
+	return api.Refuse("older_nodes", "the module needs version %d of the meter, but %s did not confirm support for it", version, strings.Join(old, ", "))
 }
 
-// nodesBelowVersion lists the nodes that do not say that their build knows a version of the ledger.
+// nodesBelowVersion returns the nodes that report a lower ledger version or do not
+// respond.
 func nodesBelowVersion(ctx context.Context, version uint8, nodes []string, ask func(context.Context, string) (uint8, error)) []string {
 	ctx, cancel := context.WithTimeout(ctx, meterCallTimeout)
 	defer cancel()

@@ -21,10 +21,10 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// StudioService answers StudioService on this node, whichever it is: operations
-// go to the registry's leader, blobs come from whoever has them.
+// StudioService implements the studio API on any node. It forwards changes to the
+// registry's leader and downloads missing blobs from other nodes.
 type StudioService struct {
-	*push.Service // takes modules in
+	*push.Service // handles module uploads
 
 	Registry     *registry.Service
 	Releases     *releases.Service
@@ -36,19 +36,19 @@ type StudioService struct {
 
 var _ edgereelv1connect.StudioServiceHandler = (*StudioService)(nil)
 
-// blobChunkBytes is what one answer carries of a document.
+// blobChunkBytes is the maximum amount of data in one GetBlob response.
 const blobChunkBytes = 512 << 10
 
 // Push checks an uploaded module and records it as a release.
 func (s *StudioService) Push(ctx context.Context, req *edgereelv1.PushRequest, stream edgereelv1connect.StudioServicePushServerStream) error {
-	s.Registry.CatchUp(ctx) // a key that was just added signs
+	s.Registry.CatchUp(ctx) // the signing key may have just been added
 	return s.Service.Push(ctx, req, stream)
 }
 
-// submit has the registry decide and gives its answer the form of the API.
+// submit commits an operation to the registry and converts a failure to an API error.
 func (s *StudioService) submit(ctx context.Context, op registry.Op) error {
 	if registry.OfMachine(op.Person) {
-		return api.RefuseWithHint("invalid", "Name the person who asks for it.", "%q is a name that only the cluster itself acts under", op.Person)
+		return api.RefuseWithHint("invalid", "Use the name of the person making the request.", "%q is reserved for the cluster's own actions", op.Person)
 	}
 	_, err := s.Registry.Submit(ctx, op)
 	var refusal *registry.Refusal
@@ -61,11 +61,11 @@ func (s *StudioService) submit(ctx context.Context, op registry.Op) error {
 	case refusal != nil:
 		return api.RefuseByRegistry(string(refusal.Code), refusal.Hint, refusal.Text)
 	case errors.As(err, &undecided) && undecided.Effect == wallet.NotAppliedRetryable:
-		s.Log.WarnContext(ctx, "registry operation not decided", "error", err)
+		s.Log.WarnContext(ctx, "registry operation was not applied", "error", err)
 		return api.Refuse("registry_unavailable", "the registry has no leader that this node can reach")
 	}
-	s.Log.WarnContext(ctx, "registry operation undecided", "error", err)
-	return api.Refuse("registry_undecided", "the registry did not say what became of the request")
+	s.Log.WarnContext(ctx, "the outcome of a registry operation is unknown", "error", err)
+	return api.Refuse("registry_undecided", "the registry did not confirm whether the request was applied")
 }
 
 // AddStudioKey registers a studio's signing key.
@@ -90,7 +90,7 @@ func (s *StudioService) RevokeStudioKey(ctx context.Context, req *edgereelv1.Rev
 	return &edgereelv1.RevokeStudioKeyResponse{Studio: studioMessage(s.Registry.State().Studio(req.GetStudio()))}, nil
 }
 
-// latest is the registry with all that was acknowledged before.
+// latest returns the registry's state after catching up with all acknowledged changes.
 func (s *StudioService) latest(ctx context.Context) *registry.State {
 	s.Registry.CatchUp(ctx)
 	return s.Registry.State()
@@ -143,7 +143,7 @@ func unknownRelease(game, version string) error {
 	return api.RefuseWithHint(string(code), "List the releases.", "%s", what)
 }
 
-// GetRelease tells of one release, and what each shard runs of its game.
+// GetRelease returns a release, and the versions of its game that each shard runs.
 func (s *StudioService) GetRelease(ctx context.Context, req *edgereelv1.GetReleaseRequest) (*edgereelv1.GetReleaseResponse, error) {
 	state := s.latest(ctx)
 	r := state.Release(req.GetGame(), req.GetVersion())
@@ -154,9 +154,9 @@ func (s *StudioService) GetRelease(ctx context.Context, req *edgereelv1.GetRelea
 	return &edgereelv1.GetReleaseResponse{Release: push.Message(r, state.Seq()), Shards: shards, SilentShards: silent}, nil
 }
 
-// releasesIn lists what each shard runs. Once any shard has the game, one whose leader
-// answers without it is listed as running nothing, so that `promote --wait` waits for it.
-// A shard for which nobody answers is silent.
+// releasesIn returns the versions of a game that each shard runs. Once any shard has
+// the game, a shard that lacks it gets an empty entry, so that `promote --wait` waits
+// for that shard. Shards whose leader did not respond are returned in silent.
 func releasesIn(replies []*edgereelv1.TalliesReply, game string, shards []config.Shard) (list []*edgereelv1.ShardRelease, silent []uint32) {
 	newest := tally.Newest{}
 	var answered []uint32
@@ -181,8 +181,8 @@ func releasesIn(replies []*edgereelv1.TalliesReply, game string, shards []config
 	return list, silent
 }
 
-// GetBlob reads a document of a recorded release. Modules are their studios'
-// own and are not given out.
+// GetBlob returns a chunk of a release's envelope, PAR sheet or gate report. It does
+// not serve modules, which are the studio's property.
 func (s *StudioService) GetBlob(ctx context.Context, req *edgereelv1.GetBlobRequest) (*edgereelv1.GetBlobResponse, error) {
 	digest, err := blobs.ParseDigest(req.GetDigest())
 	if err != nil {
@@ -192,7 +192,7 @@ func (s *StudioService) GetBlob(ctx context.Context, req *edgereelv1.GetBlobRequ
 		return nil, api.Refuse("unknown_blob", "no release has a document %s", digest)
 	}
 	if err := s.Releases.Ensure(ctx, digest); err != nil {
-		s.Log.WarnContext(ctx, "a document is not here", "digest", digest.String(), "error", err)
+		s.Log.WarnContext(ctx, "could not fetch a release document", "digest", digest.String(), "error", err)
 		return nil, api.Refuse("blob_unavailable", "no node that is up has the document %s", digest)
 	}
 	data, size, err := readChunk(s.Blobs, digest, req.GetOffset())
@@ -214,7 +214,7 @@ func readChunk(store *blobs.Store, digest blobs.Digest, offset uint64) (data []b
 	}
 	size = info.Size()
 	if offset > uint64(size) {
-		return nil, 0, api.RefuseWithHint("invalid", "Begin at 0.", "offset %d lies behind the %d bytes of the document", offset, size)
+		return nil, 0, api.RefuseWithHint("invalid", "Start at offset 0.", "offset %d is beyond the %d bytes of the document", offset, size)
 	}
 	data, err = io.ReadAll(io.NewSectionReader(f, int64(offset), blobChunkBytes))
 	if err != nil {
@@ -229,7 +229,7 @@ func isDocument(state *registry.State, d registry.Digest) bool {
 	})
 }
 
-// MoveRelease takes a release one step on, or back.
+// MoveRelease moves a release to another phase.
 func (s *StudioService) MoveRelease(ctx context.Context, req *edgereelv1.MoveReleaseRequest) (*edgereelv1.MoveReleaseResponse, error) {
 	to := registry.Phase(req.GetTo())
 	if r := s.latest(ctx).Release(req.GetGame(), req.GetVersion()); r != nil && r.Phase == registry.Approved && (to == registry.Canary || to == registry.Live) {

@@ -23,10 +23,11 @@ import (
 // MethodTallies is the mesh call that returns the game statistics of the shards a node leads.
 const MethodTallies = "tallies"
 
-// talliesTimeout bounds asking the other nodes for what their shards count.
+// talliesTimeout limits how long Tallies waits for other nodes.
 const talliesTimeout = 3 * time.Second
 
-// Tallies collects what shards have counted of a game, for the canary's watch and for studios.
+// Tallies collects each shard's round statistics for the canary watcher and for
+// studios.
 type Tallies struct {
 	Config   *config.Config
 	Replicas replica.Set
@@ -37,8 +38,8 @@ type Tallies struct {
 	Log      *slog.Logger
 }
 
-// Tallies gives the answers of this node and of all others that are alive, as far as
-// they come in time, in the order of the nodes' names.
+// Tallies returns the statistics of this node and of every live node that responds in
+// time, sorted by node name.
 func (ta *Tallies) Tallies(ctx context.Context, game string) []*edgereelv1.TalliesReply {
 	ctx, cancel := context.WithTimeout(ctx, talliesTimeout)
 	defer cancel()
@@ -49,7 +50,7 @@ func (ta *Tallies) Tallies(ctx context.Context, game string) []*edgereelv1.Talli
 		calls.Go(func() {
 			reply := &edgereelv1.TalliesReply{}
 			if err := meshcall.Ask(ctx, ta.Mesh, node, MethodTallies, &edgereelv1.TalliesRequest{Version: peers.WireVersion, Game: game}, reply); err != nil {
-				ta.Log.DebugContext(ctx, "tallies not told", "peer", node, "error", err)
+				ta.Log.DebugContext(ctx, "could not fetch tallies", "peer", node, "error", err)
 				return
 			}
 			replies[i] = reply
@@ -62,16 +63,16 @@ func (ta *Tallies) Tallies(ctx context.Context, game string) []*edgereelv1.Talli
 	return replies
 }
 
-// Serve tells what the shards that this node leads counted, and how long
-// its evaluations take. A leader of the past may answer too: counts only grow,
-// so the asker takes the answer with the greatest sequence.
+// Serve returns the statistics of the shards that this node leads, and its module
+// evaluation times. A deposed leader may also report a shard. Counts only grow, so the
+// caller uses the response with the highest sequence number.
 func (ta *Tallies) Serve(body []byte) ([]byte, error) {
 	var req edgereelv1.TalliesRequest
 	if err := proto.Unmarshal(body, &req); err != nil {
 		return nil, fmt.Errorf("read tallies request: %w", err)
 	}
 	if v := req.GetVersion(); v != peers.WireVersion {
-		return nil, fmt.Errorf("tallies request of version %d", v)
+		return nil, fmt.Errorf("unsupported tallies request version %d", v)
 	}
 	reply, err := proto.Marshal(ta.local(req.GetGame(), req.GetShards()))
 	if err != nil {
@@ -80,8 +81,8 @@ func (ta *Tallies) Serve(body []byte) ([]byte, error) {
 	return reply, nil
 }
 
-// local collects one game, or all of them, of the named shards or of all that
-// this node leads.
+// local returns the statistics of the shards that this node leads. If game or shards
+// is not empty, it limits the result to them.
 func (ta *Tallies) local(game string, shards []uint32) *edgereelv1.TalliesReply {
 	reply := &edgereelv1.TalliesReply{Version: peers.WireVersion, Node: ta.Config.Node}
 	for _, s := range ta.Config.Votes() {
@@ -121,7 +122,7 @@ func shardTallies(head wallet.Head, b *wallet.GameBuilds) *edgereelv1.ShardTalli
 	return m
 }
 
-// shardRelease is what a shard runs under a game's name, for people.
+// shardRelease describes a shard's builds of a game by version instead of by digest.
 func shardRelease(shard uint32, b *wallet.GameBuilds) *edgereelv1.ShardRelease {
 	m := &edgereelv1.ShardRelease{
 		Shard: shard, LiveVersion: b.Live.Version, CanaryShareX10000: b.CanaryShareX10000,

@@ -17,19 +17,22 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// PlacementFile has the placement that the data folder first started with. It is a file of
-// its own so that it outlives a damaged node.db, and so that a person can remove a wrong one.
+// PlacementFile stores the placement that the data directory was first used with. It
+// is a separate file so that it survives a corrupt node.db, and so that an
+// administrator can delete a wrong one.
 const PlacementFile = "placement.json"
 
 const placementVersion = 1
 
-// Placement is what decides where a player's wallet is found. With another one a node would
-// miss the wallets, and open their players empty ones (PROTOCOL 1).
+// Placement holds the settings that determine which shard has a player's wallet. If
+// they changed, the node would miss existing wallets and create empty ones (PROTOCOL
+// 1).
 type Placement struct {
 	Version int `json:"v"`
-	// Shards are the ids of all shards, rising. The slot map follows from them.
+	// Shards lists all shard IDs in ascending order. They determine the slot map.
 	Shards []uint32 `json:"shards"`
-	// Directory is a fingerprint of the directory's lookup key, empty without one.
+	// Directory is a fingerprint of the player directory's lookup key, or empty if the
+	// node has no such key.
 	Directory string `json:"directory"`
 	CRC       uint32 `json:"crc"`
 }
@@ -52,31 +55,33 @@ func (p Placement) checksum() uint32 {
 	return crc32.Checksum(fmt.Appendf(nil, "%d %d %s", p.Version, p.Shards, p.Directory), crc32.MakeTable(crc32.Castagnoli))
 }
 
-// CheckPlacement refuses another placement than the one that the data folder has. It says
-// whether the folder lacks this one, or a part of it.
+// CheckPlacement returns an error if the configured placement conflicts with the
+// stored one. Otherwise it reports whether the stored placement is missing or
+// incomplete.
 func CheckPlacement(data string, configured Placement, log *slog.Logger) (lacks bool, err error) {
 	path := filepath.Join(data, PlacementFile)
 	stored, err := readPlacement(path, log)
 	if err != nil {
 		return false, err
 	}
-	hint := "If the first start was the wrong one, remove " + path
+	hint := "If the first start used the wrong configuration, remove " + path
 	switch {
 	case stored == nil:
 	case !slices.Equal(stored.Shards, configured.Shards):
 		return false, &config.Problem{Key: "shards", Text: fmt.Sprintf(
-			"the ids are %d, but the data folder began with %d: put that list back, because wallets cannot move between shards. %s", configured.Shards, stored.Shards, hint)}
+			"the ids are %d, but the data directory was created with %d: restore that list, because wallets cannot move between shards. %s", configured.Shards, stored.Shards, hint)}
 	case stored.Directory == configured.Directory || configured.Directory == "":
 		return false, nil
 	case stored.Directory != "":
 		return false, &config.Problem{
-			Key: "keys.directory", Text: "the data folder began with another key: put that file back, because no other one finds the players' wallets. " + hint,
+			Key: "keys.directory", Text: "the data directory was created with another key: restore that key file, because players' wallets cannot be found without it. " + hint,
 		}
 	}
 	return true, nil
 }
 
-// EnsurePlacement is checkPlacement, and a folder without a placement takes this one.
+// EnsurePlacement calls CheckPlacement, and stores the configured placement if the
+// stored one is missing or incomplete.
 func EnsurePlacement(data string, configured Placement, log *slog.Logger) error {
 	if lacks, err := CheckPlacement(data, configured, log); err != nil || !lacks {
 		return err
@@ -93,19 +98,19 @@ func EnsurePlacement(data string, configured Placement, log *slog.Logger) error 
 	return nil
 }
 
-// readPlacement gives nil where the file is missing or damaged.
+// readPlacement returns nil if the file is missing or corrupt.
 func readPlacement(path string, log *slog.Logger) (*Placement, error) {
 	b, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil //nolint:nilnil // there is none
+		return nil, nil //nolint:nilnil // a missing file is not an error
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read which shards the data folder began with: %w", err)
+		return nil, fmt.Errorf("read the data directory's placement: %w", err)
 	}
 	var p Placement
 	if json.Unmarshal(b, &p) != nil || p.CRC != p.checksum() {
-		log.Warn("a damaged file is written anew from the configuration", "file", path)
-		return nil, nil //nolint:nilnil,nilerr // a damaged one counts as none
+		log.Warn("rewriting a corrupt file from the configuration", "file", path)
+		return nil, nil //nolint:nilnil,nilerr // a corrupt file is treated as missing
 	}
 	if p.Version != placementVersion {
 		return nil, fmt.Errorf("read %s: version %d needs a newer build", path, p.Version)

@@ -19,10 +19,10 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// reloadEvery is how often a node looks for new certificates and authorities.
+// reloadEvery is how often the certificate and CA files are checked for changes.
 const reloadEvery = 10 * time.Second
 
-// Certificates keeps the endpoints at the certificate and the authorities that their files hold.
+// Certificates keeps the node's endpoints in sync with its certificate and CA files.
 type Certificates struct {
 	Config *config.Config
 	// SetCredentials installs new credentials in the node's endpoints.
@@ -35,8 +35,8 @@ type Certificates struct {
 	reloading   sync.Mutex // one reload at a time
 }
 
-// Apply gives the endpoints the credentials of the present view. Of two callers at once,
-// the later one leaves the newest.
+// Apply installs the key store's current credentials. It repeats if they change in the
+// meantime, so concurrent calls always leave the newest ones installed.
 func (c *Certificates) Apply() {
 	for applied := (*keystore.View)(nil); applied != c.Keys.View(); {
 		applied = c.Keys.View()
@@ -48,7 +48,8 @@ func (c *Certificates) Apply() {
 	}
 }
 
-// updateExpiryMetrics sets the gauges of what nobody renews but a person.
+// updateExpiryMetrics exports when the CA and the staff tokens expire. Neither is
+// renewed automatically.
 func (c *Certificates) updateExpiryMetrics() {
 	if end, known := c.Keys.View().AuthorityEnd(); known {
 		c.Metrics.AuthorityExpires(end)
@@ -59,7 +60,7 @@ func (c *Certificates) updateExpiryMetrics() {
 	}
 }
 
-// LoadForBrowsers takes the certificate that browsers see from its files.
+// LoadForBrowsers loads the certificate for browser.address, if that address is set.
 func (c *Certificates) LoadForBrowsers() error {
 	if b := c.Config.Browser; b.Address != "" {
 		pair, err := loadPair(b.Cert, b.Key)
@@ -88,24 +89,27 @@ func (c *Certificates) BrowserCertificate() *tls.Certificate { return c.forBrows
 func (c *Certificates) Reload() error {
 	c.reloading.Lock()
 	defer c.reloading.Unlock()
-	// Neither waits for the other: they have different issuers (PROTOCOL 27).
+	// The two certificates have different issuers, so an error in one must not block
+	// the other (PROTOCOL 27).
 	return errors.Join(c.reloadOwn(), c.LoadForBrowsers())
 }
 
 func (c *Certificates) reloadOwn() error {
 	if err := c.Keys.ReadIdentity(); err != nil {
-		return fmt.Errorf("take new certificates: %w", err)
+		return fmt.Errorf("reload certificates: %w", err)
 	}
 	c.Apply()
-	c.Log.Info("certificate and authorities taken from their files")
+	c.Log.Info("reloaded the certificate and CAs")
 	return nil
 }
 
-// Files are the contents of the files. They are compared as a whole, because
-// files that are mounted or linked change in many ways.
+// Files holds the contents of the certificate, key and CA files. Watch compares
+// contents because metadata does not reliably show a change to a mounted or linked
+// file.
 type Files [nodeFiles + 2]string
 
-// nodeFiles come first; the others are those for browsers.
+// nodeFiles is the number of leading entries in Files that belong to the node's own
+// identity. The others are for browsers.
 const nodeFiles = 3
 
 // ReadFiles returns the zero value if one of the node's own files cannot be read.
@@ -116,15 +120,16 @@ func (c *Certificates) ReadFiles() (files Files) {
 		}
 		content, err := os.ReadFile(path)
 		if err != nil && k < nodeFiles {
-			return Files{} // it is being replaced, perhaps
+			return Files{} // the file may be in the middle of being replaced
 		}
 		files[k] = string(content)
 	}
 	return files
 }
 
-// Watch reloads when the files have changed. They are written one after the other,
-// so that a look in between finds what does not belong together: the next one corrects it.
+// Watch reloads the certificates whenever the files differ from those last used, until
+// ctx is done. The files are not replaced together, so a reload may find a mismatched
+// pair. It is then retried at the next check.
 func (c *Certificates) Watch(ctx context.Context, used Files) {
 	tick := time.NewTicker(reloadEvery)
 	defer tick.Stop()
@@ -134,13 +139,13 @@ func (c *Certificates) Watch(ctx context.Context, used Files) {
 			return
 		case <-tick.C:
 		}
-		c.updateExpiryMetrics() // a token that has ended is forgotten by time alone
+		c.updateExpiryMetrics() // expired tokens drop out without any file changing
 		files := c.ReadFiles()
 		if files == used || files == (Files{}) {
 			continue
 		}
 		if err := c.Reload(); err != nil {
-			c.Log.Warn("new certificates are not used", "error", err)
+			c.Log.Warn("could not load the new certificates", "error", err)
 			continue
 		}
 		used = files

@@ -15,7 +15,7 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 )
 
-// keyProvidersEvery is how often a node has each provider unwrap its keys.
+// keyProvidersEvery is how often each key provider is tested.
 const keyProvidersEvery = time.Minute
 
 // KeyProviderGauge exports the state of the key providers as metrics.
@@ -24,8 +24,10 @@ type KeyProviderGauge interface {
 	KeyProviderGone(name string)
 }
 
-// WatchKeyProviders tells of a provider that is down before the next start finds out. The
-// node itself needs none while it runs. Plain files have no providers, and nothing is told.
+// WatchKeyProviders periodically tests that the key providers can unwrap the listed
+// files, until ctx is done. A running node does not need them, so an outage would
+// otherwise go unnoticed until the next start. Nothing is reported for plaintext
+// files.
 func WatchKeyProviders(ctx context.Context, list func() ([]string, error), gauge KeyProviderGauge, log *slog.Logger) {
 	tick := time.NewTicker(keyProvidersEvery)
 	defer tick.Stop()
@@ -38,15 +40,15 @@ func WatchKeyProviders(ctx context.Context, list func() ([]string, error), gauge
 		for name, err := range now {
 			gauge.KeyProvider(name, err == nil)
 			if was, known := before[name]; err != nil && was == nil {
-				log.Warn("a key provider does not unwrap", "provider", name, "error", err)
+				log.Warn("a key provider cannot unwrap keys", "provider", name, "error", err)
 			} else if err == nil && (was != nil || !known) {
-				log.Info("a key provider unwraps", "provider", name)
+				log.Info("a key provider is available", "provider", name)
 			}
 		}
 		for name := range before {
 			if _, still := now[name]; !still {
 				gauge.KeyProviderGone(name)
-				log.Info("a key provider wraps no key any more", "provider", name)
+				log.Info("a key provider is no longer in use", "provider", name)
 			}
 		}
 		before = now
@@ -58,21 +60,22 @@ func WatchKeyProviders(ctx context.Context, list func() ([]string, error), gauge
 	}
 }
 
-// probeKeyProviders gives each provider's failure, or nil. The files are looked at anew, since
-// they may be rewrapped while the node runs.
+// probeKeyProviders returns each provider's error, which is nil if it works. It reads
+// the files each time, because they may be rewrapped while the node runs.
 func probeKeyProviders(ctx context.Context, list func() ([]string, error), before map[string]error) map[string]error {
 	paths, readErr := list()
 	files := secretfile.Probe(ctx, paths)
-	// One file that stays locked is enough to stop a start, so no provider counts as up then.
+	// If no provider can unwrap some file, the node could not start, so all providers
+	// are reported as down.
 	var locked error
 	for _, f := range files {
 		readErr = errors.Join(readErr, f.Err)
 		if f.Locked() {
-			locked = fmt.Errorf("%w %s: `edgereel node wrap` says why", secretfile.ErrLocked, f.Path)
+			locked = fmt.Errorf("%w %s: run `edgereel node wrap` for details", secretfile.ErrLocked, f.Path)
 		}
 	}
 	now := map[string]error{}
-	if readErr != nil { // no provider unwraps what cannot be read
+	if readErr != nil { // an unreadable file counts against every provider
 		for name := range before {
 			now[name] = readErr
 		}
@@ -83,8 +86,8 @@ func probeKeyProviders(ctx context.Context, list func() ([]string, error), befor
 	return now
 }
 
-// LogUnwraps writes a line for each of the node's secret files that is unwrapped, until stop
-// is called. Other nodes may run in the same process, so it goes by the names of the files.
+// LogUnwraps logs each unwrapping of one of the node's secret files, until stop is
+// called. It filters by path, because other nodes may run in the same process.
 func LogUnwraps(cfg *config.Config, log *slog.Logger) (stop func() error) {
 	named := []string{cfg.Identity.Key, cfg.Keys.Seeds, cfg.Keys.Tokens, cfg.Keys.Directory, cfg.Keys.Authority, cfg.Browser.Key}
 	rotated := filepath.Join(cfg.Data, keystore.Folder)

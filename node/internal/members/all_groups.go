@@ -10,10 +10,12 @@ import (
 	"github.com/edgereel/edgereel/node/membership"
 )
 
-// AllGroups treats all shards and the registry as one membership.
+// AllGroups lets TrustService change the members of all shards and the registry
+// together.
 type AllGroups struct{ Service *Service }
 
-// groups has the registry last, as shard 0: its leader is the one that admits nodes.
+// groups returns all groups with their voters. The registry (shard 0) is last, because
+// its leader coordinates the admission of nodes.
 func (g AllGroups) groups() (all []config.Shard) {
 	ro := g.Service.Roster
 	for _, s := range ro.Config.Shards {

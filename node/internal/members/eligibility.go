@@ -14,7 +14,8 @@ import (
 // Eligibility keeps this node from leading a group while a majority of the group's voters
 // cannot reach its advertised address (PROTOCOL 32). Raft does not notice that, because a leader
 // only uses connections that it dialed. Requiring a majority means that the node only steps
-// back when the others can elect a leader without it. The monitor's goroutine owns it.
+// back when the others can elect a leader without it. Only the reachability
+// monitor's goroutine uses it.
 type Eligibility struct {
 	Node   string
 	Groups []*Candidacy

@@ -6,7 +6,8 @@ import (
 	"github.com/edgereel/edgereel/node/membership"
 )
 
-// QuorumWithoutSelf says whether each group in which this node votes has a majority without it.
+// QuorumWithoutSelf reports whether every group in which this node votes would still
+// have a quorum if the node stopped.
 func (ro *Roster) QuorumWithoutSelf() bool {
 	voters := map[uint32][]string{}
 	if ro.RegistryLog != nil {
@@ -18,8 +19,8 @@ func (ro *Roster) QuorumWithoutSelf() bool {
 	return othersHaveQuorum(voters, ro.Gossip.Members())
 }
 
-// othersHaveQuorum says whether the other members make a majority of each group's voters.
-// Group 0 is the registry.
+// othersHaveQuorum reports whether the other healthy nodes are a majority of each
+// group's voters. Group 0 is the registry.
 func othersHaveQuorum(voters map[uint32][]string, members []membership.Member) bool {
 	for group, names := range voters {
 		healthy := 0

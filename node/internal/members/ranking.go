@@ -9,9 +9,8 @@ import (
 	"github.com/edgereel/edgereel/node/membership"
 )
 
-// healthiestFirst orders nodes by how soon each is likely to answer, as gossip has measured
-// it. Nodes that drain follow the others, and those that are not alive come last. It sorts
-// in place.
+// healthiestFirst sorts nodes in place by expected response time, based on gossip.
+// Draining nodes come after serving ones, and nodes that are not alive come last.
 func healthiestFirst(nodes []string, members []membership.Member) []string {
 	type health struct {
 		class int
@@ -35,8 +34,8 @@ func healthiestFirst(nodes []string, members []membership.Member) []string {
 	return nodes
 }
 
-// expectedWait is the round trip, stretched as a queue stretches it: twice at half load, a
-// hundred times at full load.
+// expectedWait scales the round-trip time by an estimate of queueing delay. The factor
+// is 2 at half load and 100 at full load.
 func expectedWait(m membership.Member) time.Duration {
 	if m.RTT == 0 {
 		return math.MaxInt64 // not measured yet

@@ -13,14 +13,15 @@ import (
 	"github.com/edgereel/edgereel/node/internal/meshcall"
 )
 
-// MethodMember is the mesh call by which a node asks a group's leader whether it belongs
-// to the group. The question is the shard's number, the answer one byte, 1 for yes.
+// MethodMember is the mesh call that asks a group's leader whether the caller is a
+// member. The request is a four-byte shard ID. The response is one byte, which is 1
+// for a member.
 const MethodMember = "member"
 
-// ServeMember tells a node whether it belongs to a group that this one leads.
+// ServeMember handles MethodMember.
 func (ro *Roster) ServeMember(peer string, body []byte) ([]byte, error) {
 	if len(body) < 4 {
-		return nil, errors.New("the question is cut off")
+		return nil, errors.New("the request is truncated")
 	}
 	members, _, err := ro.membersOf(binary.BigEndian.Uint32(body))
 	if err != nil {
@@ -35,10 +36,10 @@ func (ro *Roster) ServeMember(peer string, body []byte) ([]byte, error) {
 var _ replica.Cluster = (*Service)(nil)
 
 // IsMember asks the leader whether this node is a member of the group.
-func (c *Service) IsMember(ctx context.Context, leader string, group uint32) (bool, error) {
+func (s *Service) IsMember(ctx context.Context, leader string, group uint32) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, operateTimeout)
 	defer cancel()
-	reply, err := c.Mesh.Call(ctx, leader, MethodMember, binary.BigEndian.AppendUint32(nil, group))
+	reply, err := s.Mesh.Call(ctx, leader, MethodMember, binary.BigEndian.AppendUint32(nil, group))
 	switch {
 	case meshcall.OlderBuild(err):
 		return true, nil // an older release does not implement the check
@@ -51,18 +52,18 @@ func (c *Service) IsMember(ctx context.Context, leader string, group uint32) (bo
 // Leaders returns the nodes that may be the group's leader. An empty replica hears from no
 // leader until its predecessor has been removed. Gossip names the leaders of shards but not
 // that of the registry, so for the registry Leaders falls back to all other voters.
-func (c *Service) Leaders(group uint32) []string {
-	if leader := c.Roster.LeaderOf(group); leader != "" {
+func (s *Service) Leaders(group uint32) []string {
+	if leader := s.Roster.LeaderOf(group); leader != "" {
 		return []string{leader}
 	}
 	if group != voters.Registry {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(c.Roster.Registry.Presumed()), func(node string) bool { return node == c.Config.Node })
+	return slices.DeleteFunc(slices.Clone(s.Roster.Registry.Presumed()), func(node string) bool { return node == s.Config.Node })
 }
 
 // At returns a client that sends membership changes to the given node.
-func (c *Service) At(leader string) voters.Cluster { return leaderClient{c, leader} }
+func (s *Service) At(leader string) voters.Cluster { return leaderClient{s, leader} }
 
 type leaderClient struct {
 	service *Service

@@ -20,7 +20,7 @@ type RosterConfig struct {
 	Gossip      *membership.Membership
 	Replicas    replica.Set
 	Registry    *registry.Service
-	RegistryLog *plain.Group // nil without a vote there
+	RegistryLog *plain.Group // nil if this node has no replica of the registry
 	Log         *slog.Logger
 }
 
@@ -32,8 +32,8 @@ type Roster struct {
 
 	mu  sync.Mutex
 	led map[uint32]bool
-	// stopped are the shards whose replica here was found to differ, troubles what
-	// operators should know of the replicas.
+	// stopped marks the shards whose local replica has diverged. troubles holds each
+	// replica's problem description for the cluster status.
 	stopped  map[uint32]bool
 	troubles map[uint32]string
 }
@@ -43,7 +43,7 @@ func NewRoster(cfg RosterConfig) *Roster {
 	return &Roster{RosterConfig: cfg, led: map[uint32]bool{}, stopped: map[uint32]bool{}, troubles: map[uint32]string{}}
 }
 
-// LeaderOf is the node that leads a group as far as this one knows, "" for none.
+// LeaderOf returns the leader of a group, or "" if this node knows none.
 func (ro *Roster) LeaderOf(shard uint32) string {
 	if shard == 0 {
 		return ro.Registry.Leader()
@@ -56,7 +56,8 @@ func (ro *Roster) LeaderOf(shard uint32) string {
 	return ro.GossipedLeader(shard)
 }
 
-// GossipedLeader is a hint where this node has no replica.
+// GossipedLeader returns a live node that claims in gossip to lead a shard, or "". The
+// claim may be out of date.
 func (ro *Roster) GossipedLeader(shard uint32) string {
 	for _, m := range ro.Gossip.Members() {
 		if m.State == membership.StateAlive && slices.Contains(m.Leads, shard) {
@@ -66,8 +67,9 @@ func (ro *Roster) GossipedLeader(shard uint32) string {
 	return ""
 }
 
-// VotersOf lists who votes in a shard: by this node's replica, or else the nodes
-// that say they keep one, the healthiest first, or else those of the configuration.
+// VotersOf returns the voters of a shard according to the local replica. Without a
+// usable replica, it returns the live nodes that gossip that they have one, healthiest
+// first. If there are none, it returns configured.
 func (ro *Roster) VotersOf(shard uint32, configured []string) []string {
 	if r := ro.Replicas[shard]; r != nil && !ro.IsStopped(shard) {
 		if voters := r.Group.Voters(); len(voters) > 0 {
@@ -87,7 +89,7 @@ func (ro *Roster) VotersOf(shard uint32, configured []string) []string {
 	return configured
 }
 
-// RegistryVoters lists who votes in the registry as far as this node knows.
+// RegistryVoters returns the registry's voters as far as this node knows them.
 func (ro *Roster) RegistryVoters() []string {
 	if ro.RegistryLog != nil {
 		if voters := ro.RegistryLog.Voters(); len(voters) > 0 {
@@ -119,8 +121,9 @@ func (ro *Roster) AlivePeers() []string {
 	return healthiestFirst(alive, members)
 }
 
-// HomeOf picks the voter that is to lead a shard: one in its home region, this
-// node before others, so that leadership does not move within the region.
+// HomeOf returns a function that picks a shard's preferred leader from its voters in
+// the home region. It prefers this node, so that leadership does not move within the
+// region.
 func (ro *Roster) HomeOf(region string) func(voters []string) string {
 	return func(voters []string) string {
 		home := ""
@@ -137,7 +140,7 @@ func (ro *Roster) HomeOf(region string) func(voters []string) string {
 	}
 }
 
-// regionOf is a node's region by the address book, or as gossip tells it.
+// regionOf returns a node's region from the configuration, or else from gossip.
 func (ro *Roster) regionOf(node string) string {
 	if p, ok := ro.Config.Peer(node); ok {
 		return p.Region
@@ -146,7 +149,7 @@ func (ro *Roster) regionOf(node string) string {
 	return m.Region
 }
 
-// SetLeading keeps the gossiped list of led shards up to date.
+// SetLeading records whether this node leads a shard, and gossips the new list.
 func (ro *Roster) SetLeading(shard uint32, leads bool) {
 	ro.mu.Lock()
 	ro.led[shard] = leads
@@ -159,11 +162,11 @@ func (ro *Roster) SetLeading(shard uint32, leads bool) {
 	ro.mu.Unlock()
 	slices.Sort(led)
 	if err := ro.Gossip.UpdateMeta(func(s *membership.Status) { s.Leads = led }); err != nil {
-		ro.Log.Warn("led shards not gossiped", "error", err)
+		ro.Log.Warn("could not gossip which shards this node leads", "error", err)
 	}
 }
 
-// healthyShards lists the shards that this node has a sound replica of.
+// healthyShards returns the shards whose local replica has not diverged.
 func (ro *Roster) healthyShards() (shards []uint32) {
 	for _, s := range ro.Config.Votes() {
 		if !ro.IsStopped(s.ID) {
@@ -181,37 +184,40 @@ func (ro *Roster) SetTrouble(shard uint32, text string) {
 	ro.troubles[shard] = text
 }
 
-// Trouble is what keeps this node's replica of a shard from doing its part, "" for
-// nothing.
+// Trouble describes why this node's replica of a shard is not working. It returns ""
+// for a healthy replica.
 func (ro *Roster) Trouble(shard uint32) string {
 	ro.mu.Lock()
 	defer ro.mu.Unlock()
 	return ro.troubles[shard]
 }
 
-// IsStopped says whether this node's replica of a shard was found to differ.
+// IsStopped reports whether this node's replica of a shard has stopped because of a
+// divergence.
 func (ro *Roster) IsStopped(shard uint32) bool {
 	ro.mu.Lock()
 	defer ro.mu.Unlock()
 	return ro.stopped[shard]
 }
 
-// MarkStopped notes that this node's replica of a shard differs.
+// MarkStopped records that this node's replica of a shard has stopped because of a
+// divergence.
 func (ro *Roster) MarkStopped(shard uint32) {
 	ro.mu.Lock()
 	defer ro.mu.Unlock()
 	ro.stopped[shard] = true
 }
 
-// GossipReplicas gossips which shards this node has a sound replica of.
+// GossipReplicas announces the shards of which this node has a healthy replica.
 func (ro *Roster) GossipReplicas() {
 	if err := ro.Gossip.UpdateMeta(func(s *membership.Status) { s.Keeps = ro.healthyShards() }); err != nil {
-		ro.Log.Warn("kept shards not gossiped", "error", err)
+		ro.Log.Warn("could not gossip which shards this node stores", "error", err)
 	}
 }
 
-// PresumedVoters are the registry's as far as a node can tell without its log: the founders
-// and the live voters that came later, but none that was revoked. The healthiest is first.
+// PresumedVoters estimates the registry's voters for a node without the registry's
+// log. It returns the initial voters and the live voter nodes that joined later,
+// healthiest first, and omits revoked nodes.
 func PresumedVoters(cfg *config.Config, members []membership.Member, revoked func(node string) bool) []string {
 	voters := slices.Clone(cfg.Registry.Voters)
 	for _, m := range members {

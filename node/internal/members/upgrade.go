@@ -16,23 +16,26 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// holdFile is there, in the data folder, from `cluster upgrade` to `cluster activate`.
+// holdFile exists in the data directory from `cluster upgrade` until `cluster
+// activate`.
 const holdFile = "upgrade.held"
 
-// Hold keeps this node's groups at their version, which the previous release can still
-// run. A group goes on once all its voters name a newer one (PROTOCOL 3).
+// Hold keeps this node's groups at their current ledger version during an upgrade, so
+// that a rollback to the previous release remains possible. A group activates a newer
+// version only once all its voters report it (PROTOCOL 3).
 type Hold struct {
 	DataDir string
 	Groups  *atomic.Pointer[[]*consensus.Group]
 }
 
-// held is true also where the disk cannot tell: an activation cannot be taken back.
+// held reports whether the hold is set. It also returns true after a disk error,
+// because an activation cannot be undone.
 func (h Hold) held() bool {
 	_, err := os.Stat(filepath.Join(h.DataDir, holdFile))
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// MaxVersion is the newest version of the ledger that this node agrees to.
+// MaxVersion returns the highest ledger version that this node agrees to.
 func (h Hold) MaxVersion() uint8 {
 	if !h.held() {
 		return wallet.Version
@@ -53,7 +56,7 @@ func (h Hold) set(held bool) error {
 	return errors.Join(os.RemoveAll(filepath.Join(h.DataDir, holdFile)), storage.SyncDir(h.DataDir))
 }
 
-// UpgradeService answers UpgradeService.
+// UpgradeService implements the API behind `cluster upgrade` and `cluster activate`.
 type UpgradeService struct {
 	Versions Hold
 	Roster   *Roster
@@ -64,7 +67,7 @@ type UpgradeService struct {
 func (u UpgradeService) Hold(ctx context.Context, req *edgereelv1.HoldRequest) (*edgereelv1.HoldResponse, error) {
 	before := u.Versions.held()
 	if err := u.Versions.set(req.GetHeld()); err != nil {
-		return nil, api.Refuse("unavailable", "note the hold: %s", err)
+		return nil, api.Refuse("unavailable", "store the upgrade hold: %s", err)
 	}
 	if before != req.GetHeld() {
 		u.Log.InfoContext(ctx, "the hold on new versions changed", "holds", req.GetHeld())

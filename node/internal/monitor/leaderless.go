@@ -6,22 +6,23 @@ import (
 	"time"
 )
 
-// leaderlessEvery is how often a node repeats that shards have no leader.
+// leaderlessEvery is how often the message about leaderless shards is repeated.
 const leaderlessEvery = 10 * time.Second
 
-// leaderlessLog tells the log which shards have no leader that this node knows: once when it
-// begins, now and then while it lasts, and when it is over. Raft itself would say so
-// several times a second. It belongs to one goroutine.
+// leaderlessLog logs the shards that have no known leader. It writes one line when an
+// outage starts, one every leaderlessEvery, and one when it ends. Raft's own messages
+// would repeat several times a second. It is not safe for concurrent use.
 type leaderlessLog struct {
 	log *slog.Logger
-	// since is when each of them was first seen without one.
+	// since records when each shard was first seen without a leader.
 	since map[uint32]time.Time
-	// logged is when the log was told last, zero while nothing is wrong.
+	// logged is the time of the last message, or zero if there is no outage. began is
+	// the start of the outage.
 	logged, began time.Time
 }
 
-// observe takes in what a look at all shards found. A shard that was without a leader for one
-// look only had an election.
+// observe takes the shards that have no leader now. A shard is logged only if it also
+// had none at the previous check, so that ordinary elections are ignored.
 func (l *leaderlessLog) observe(now time.Time, without []uint32) {
 	since := make(map[uint32]time.Time, len(without))
 	var lasting []uint32
@@ -43,7 +44,7 @@ func (l *leaderlessLog) observe(now time.Time, without []uint32) {
 		}
 		l.logged = now
 		slices.Sort(lasting)
-		l.log.Error("shards have no leader: what their wallets ask for waits until a majority of the voters is connected",
+		l.log.Error("shards have no leader: requests for their wallets wait until a quorum of voters is connected",
 			"shards", lasting, "for_ms", now.Sub(l.began).Milliseconds())
 	case len(without) == 0 && !l.logged.IsZero():
 		l.log.Info("every shard has a leader again", "after_ms", now.Sub(l.began).Milliseconds())

@@ -27,11 +27,11 @@ type Disk interface {
 	Low() bool
 }
 
-// watchEvery is how often a node looks at itself for metrics and gossip.
+// watchEvery is how often the monitor updates metrics and gossip.
 const watchEvery = 2 * time.Second
 
-// Monitor keeps what others see of this node up to date: where its replicas
-// stand, how much waits in them, who is a member, how loaded the node is.
+// Monitor publishes the node's replica positions, queue lengths, member counts, load
+// and free disk space.
 type Monitor struct {
 	Replicas replica.Set
 	Roster   Roster
@@ -60,7 +60,7 @@ func (m *Monitor) Run(ctx context.Context) {
 		load, noLeader := m.UpdateMetrics()
 		leaders.observe(m.Now(), noLeader)
 		m.checkDisk(ctx)
-		// Gossip only news: every announcement travels to all members.
+		// Gossip only changes, because each update is sent to all members.
 		if load != gossiped && m.gossipLoad(load) {
 			gossiped = load
 		}
@@ -72,8 +72,8 @@ func (m *Monitor) Run(ctx context.Context) {
 	}
 }
 
-// UpdateMetrics updates the metrics. It returns the node's load in percent, which is how full the
-// fullest queue is and what a client would feel, and the shards without a leader.
+// UpdateMetrics refreshes the gauges. It returns the node's load, which is the
+// utilization of its fullest proposal queue, and the shards that have no leader.
 func (m *Monitor) UpdateMetrics() (loadPercent uint32, noLeader []uint32) {
 	load := 0
 	for id, r := range m.Replicas {
@@ -94,12 +94,12 @@ func (m *Monitor) UpdateMetrics() (loadPercent uint32, noLeader []uint32) {
 func (m *Monitor) gossipLoad(load uint32) bool {
 	err := m.Gossip.UpdateMeta(func(s *membership.Status) { s.LoadPercent = load })
 	if err != nil {
-		m.Log.Warn("load not gossiped", "error", err)
+		m.Log.Warn("could not gossip this node's load", "error", err)
 	}
 	return err == nil
 }
 
-// checkDisk tells what is free, and resigns where that is little.
+// checkDisk publishes the free disk space, and transfers leadership if it is low.
 func (m *Monitor) checkDisk(ctx context.Context) {
 	free, changed := m.Disk.Check()
 	m.Metrics.Disk(free)
@@ -109,14 +109,15 @@ func (m *Monitor) checkDisk(ctx context.Context) {
 	short := m.Disk.Low()
 	if changed {
 		if err := m.Gossip.UpdateMeta(func(s *membership.Status) { s.Short = short }); err != nil {
-			m.Log.Warn("short disk not gossiped", "error", err)
+			m.Log.Warn("could not gossip this node's disk state", "error", err)
 		}
 	}
 	if !short || time.Since(m.lastTransfer) < peers.TransferRetryInterval {
 		return
 	}
 	for _, r := range m.Replicas {
-		// Between nodes without room shards would only go round.
+		// Skip nodes that are also low on space, which would only pass leadership on
+		// again.
 		targets := m.TransferTargets(r.Group.Voters())
 		if r.Group.Leads() && len(targets) > 0 {
 			m.lastTransfer = time.Now()
@@ -124,7 +125,7 @@ func (m *Monitor) checkDisk(ctx context.Context) {
 				ctx, cancel := context.WithTimeout(ctx, peers.TransferTimeout)
 				defer cancel()
 				if err := r.Group.GiveTo(ctx, targets...); err != nil {
-					m.Log.Warn("a shard is still led by a node with little room", "shard", r.Shard, "error", err)
+					m.Log.Warn("disk space is low, but leadership could not be transferred", "shard", r.Shard, "error", err)
 				}
 			})
 		}

@@ -17,15 +17,15 @@ func Ready(r *replica.Replica, roster Roster) error {
 	return checkReplica(r.Group.Status())
 }
 
-// checkReplica says what keeps a replica from serving. It measures by the end of the log:
-// after a start nobody has said yet how much of it is committed, and a replica that has
-// to apply it all gives no vote meanwhile.
+// checkReplica returns the reason why a replica is not ready, or nil. It measures lag
+// against the last log index, because the commit index is unknown after a restart. A
+// replica does not vote while it replays such a backlog.
 func checkReplica(st consensus.Status) error {
 	switch {
 	case st.Leader == "":
 		return errors.New("no leader is known")
 	case st.Head.Epoch == 0:
-		return errors.New("the shard is not founded yet")
+		return errors.New("the shard is not initialized yet")
 	case st.LastIndex > st.AppliedIndex+maxReadyLag:
 		return fmt.Errorf("%d entries behind", st.LastIndex-st.AppliedIndex)
 	}

@@ -13,9 +13,9 @@ import (
 	"github.com/edgereel/edgereel/node/membership"
 )
 
-// AdvertisedAddress gives the address at which gossip tells others to find this node: an IP, also
-// where the address book has a name. Many hosts know their own name as a loopback address,
-// which would lead each of the others to itself.
+// AdvertisedAddress resolves this node's mesh address to the IP address that gossip
+// announces. It skips loopback results unless the name is localhost. Many hosts
+// resolve their own name to loopback, which would make every other node dial itself.
 func AdvertisedAddress(ctx context.Context, mesh string, lookup func(ctx context.Context, network, host string) ([]netip.Addr, error)) (string, error) {
 	host, port, err := net.SplitHostPort(mesh)
 	if err != nil {
@@ -30,7 +30,7 @@ func AdvertisedAddress(ctx context.Context, mesh string, lookup func(ctx context
 	}
 	i := slices.IndexFunc(found, func(ip netip.Addr) bool { return host == "localhost" || !ip.IsLoopback() })
 	if i < 0 {
-		return "", fmt.Errorf("peers lists this node at %s, which is %v on this host, and no other node reaches it there: take the name out of /etc/hosts, or write its IP", mesh, found)
+		return "", fmt.Errorf("peers lists this node at %s, which resolves to %v on this host and is unreachable for other nodes: remove the name from /etc/hosts, or use the IP address", mesh, found)
 	}
 	number, err := strconv.ParseUint(port, 10, 16)
 	if err != nil {
@@ -39,8 +39,9 @@ func AdvertisedAddress(ctx context.Context, mesh string, lookup func(ctx context
 	return netip.AddrPortFrom(found[i].Unmap(), uint16(number)).String(), nil
 }
 
-// MeshAddress is where gossip sees a node alive, because it may have moved since the
-// address book was written; then that of the book, then the last one known.
+// MeshAddress returns the address at which to dial a node. It prefers the gossiped
+// address of a live node, which may have moved. Otherwise it uses the configured
+// address, or else the last gossiped one.
 func MeshAddress(seen membership.Member, listed config.Peer) string {
 	if seen.State == membership.StateAlive && seen.Mesh != "" {
 		return seen.Mesh

@@ -22,7 +22,7 @@ const WireVersion = 1
 // MethodClock is the mesh call that returns a node's wall clock and ledger version.
 const MethodClock = reach.MethodClock
 
-// Client asks other nodes what a replica needs of them outside of Raft.
+// Client makes the calls to other nodes that replicas need besides Raft.
 type Client struct {
 	Node   string
 	RPC    *transport.RPC
@@ -34,7 +34,8 @@ type Client struct {
 
 var _ consensus.Peers = (*Client)(nil)
 
-// Clocks reads the wall clocks of a majority of the voters, this node's first.
+// Clocks returns the wall clocks of a majority of the voters in Unix milliseconds. The
+// first one is this node's.
 func (p *Client) Clocks(ctx context.Context, voters []string) ([]int64, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var calls sync.WaitGroup
@@ -65,7 +66,7 @@ func (p *Client) Clocks(ctx context.Context, voters []string) ([]int64, error) {
 		}
 	}
 	if len(readings) <= len(voters)/2 {
-		return nil, fmt.Errorf("only %d of %d voters told their clock", len(readings), len(voters))
+		return nil, fmt.Errorf("only %d of %d voters reported their clock", len(readings), len(voters))
 	}
 	return readings, nil
 }
@@ -78,19 +79,19 @@ func (p *Client) clock(ctx context.Context, node string) (int64, error) {
 	return reply.GetUnixMs(), nil
 }
 
-// LedgerVersion asks a node for the newest version of the ledger that both it and this
+// LedgerVersion returns the highest ledger version that both this node and the given
 // node agree to.
 func (p *Client) LedgerVersion(ctx context.Context, node string) (uint8, error) {
 	var reply edgereelv1.ClockReply
 	if err := meshcall.Ask(ctx, p.RPC, node, MethodClock, &edgereelv1.ClockRequest{Version: WireVersion}, &reply); err != nil {
 		return 0, err
 	}
-	// A build that does not say knows the first one.
+	// A release that reports no version supports version 1.
 	return uint8(min(max(reply.GetLedgerVersion(), 1), uint32(p.MaxVersion()))), nil
 }
 
-// Healthy tells for how long a node has been alive without a break, 0 where others should
-// lead.
+// Healthy returns how long a node has been continuously alive. It returns 0 if the
+// node should not lead because it is down, draining or low on disk space.
 func (p *Client) Healthy(node string) time.Duration {
 	m, ok := p.Gossip.Member(node)
 	if !ok || m.Short || !p.Up(node) {
@@ -99,7 +100,8 @@ func (p *Client) Healthy(node string) time.Duration {
 	return p.Now().Sub(m.Since)
 }
 
-// Up says whether a node is there to stay: it votes then, whatever room its disk has.
+// Up reports whether a node is alive and not draining. Such a node counts toward a
+// quorum even if its disk is full.
 func (p *Client) Up(node string) bool {
 	m, ok := p.Gossip.Member(node)
 	return ok && m.State == membership.StateAlive && !m.Draining

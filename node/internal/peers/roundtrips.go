@@ -8,39 +8,41 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 )
 
-// Marks of the farthest round trips measured, for the next start's timers.
+// Metadata keys for the round-trip times from which the next start derives its
+// timeouts.
 const (
-	// roundTripMark is the last one: 8 bytes of nanoseconds.
+	// roundTripMark stores the latest measurement as 8 bytes of nanoseconds.
 	roundTripMark = "round-trip"
-	// worstTripMark is the worst of a day: the day's start in Unix nanoseconds, the
-	// worst since then and the worst of the day before, 8 bytes each.
+	// worstTripMark stores three 8-byte values: the start of the current day in Unix
+	// nanoseconds, that day's highest measurement, and the previous day's.
 	worstTripMark = "round-trip-worst"
 )
 
 const (
 	day = 24 * time.Hour
-	// longestStall bounds what a bad moment does to a lease: beyond it a round trip
-	// counts only while it lasts, or one frozen machine would make every later
-	// failover slow for a day.
+	// longestStall caps the effect of a past measurement on the lease. Without the
+	// cap, one frozen machine would slow down every failover for a day.
 	longestStall = 250 * time.Millisecond
 )
 
-// roundTrips is what a node remembers of the way to the farthest voter it needs. A
-// machine that is busy for an hour a day needs that hour's lease all day long.
+// roundTrips is the history of round-trip times to the farthest voter that this node
+// needs. It includes daily peaks, because the lease is fixed at startup and must also
+// fit the busiest hour.
 type roundTrips struct {
 	last time.Duration
-	// worst is that of the present day, before that of the day before.
+	// worst is the peak of the day that started at since, and before is the previous
+	// day's peak.
 	since         time.Time
 	worst, before time.Duration
 }
 
-// lease is the round trip that a lease has to fit.
+// lease returns the round-trip time that the leader lease must allow for.
 func (r roundTrips) lease() time.Duration {
 	return max(r.last, min(max(r.worst, r.before), longestStall))
 }
 
-// orEmulated takes the delays of an emulated network for the round trip where none was
-// measured yet. The first lease then fits them, with no restart.
+// orEmulated uses the delays of an emulated network if nothing has been measured yet,
+// so that the lease is long enough from the first start.
 func (r roundTrips) orEmulated(delays []config.Delay) roundTrips {
 	if r.last == 0 {
 		for _, d := range delays {
@@ -50,7 +52,7 @@ func (r roundTrips) orEmulated(delays []config.Delay) roundTrips {
 	return r
 }
 
-// observe takes a measurement in.
+// observe returns the history with a measurement added.
 func (r roundTrips) observe(trip time.Duration, now time.Time) roundTrips {
 	r.last = trip
 	switch age := now.Sub(r.since); {
@@ -64,13 +66,14 @@ func (r roundTrips) observe(trip time.Duration, now time.Time) roundTrips {
 	return r
 }
 
-// sameTimers says whether a next start would do the same with both.
+// sameTimers reports whether r and o cover the same day and result in the same
+// timeouts.
 func (r roundTrips) sameTimers(o roundTrips) bool {
 	return r.since.Equal(o.since) && consensus.FitLease(r.last) == consensus.FitLease(o.last) &&
 		consensus.FitLease(r.lease()) == consensus.FitLease(o.lease())
 }
 
-// marks are what is stored.
+// marks encodes the history as store metadata.
 func (r roundTrips) marks() map[string][]byte {
 	worst := binary.BigEndian.AppendUint64(nil, uint64(r.since.UnixNano()))
 	worst = binary.BigEndian.AppendUint64(worst, uint64(r.worst))
@@ -80,7 +83,7 @@ func (r roundTrips) marks() map[string][]byte {
 	}
 }
 
-// readRoundTrips reads them; what is missing or unknown is 0.
+// readRoundTrips decodes the stored history. Missing or malformed values are zero.
 func readRoundTrips(mark func(key string) ([]byte, bool)) (r roundTrips) {
 	if b, ok := mark(roundTripMark); ok && len(b) == 8 {
 		r.last = time.Duration(binary.BigEndian.Uint64(b))

@@ -82,8 +82,8 @@ func ServeSegment(replicas replica.Set, body []byte) ([]byte, error) {
 		return nil, fmt.Errorf("no sealed segment from sequence %d", req.GetFirstSeq())
 	}
 	if req.GetOffset() == 0 {
-		// Nobody may have read it for long. The caller then asks another voter, and
-		// this node mends its copy.
+		// The segment may have become corrupt since it was last read. If so, the
+		// caller tries another voter and this node repairs its own copy.
 		if err := r.Journal.VerifySegment(ref); err != nil {
 			return nil, err
 		}

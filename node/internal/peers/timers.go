@@ -8,8 +8,8 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// Timers are the configured ones, and where there are none those that the round trips
-// of the last runs ask for; the heartbeat follows the present ones later.
+// Timers returns the Raft timeouts to start with. Those that are not configured are
+// derived from the stored round-trip times. [Timing] adjusts the heartbeat later.
 func Timers(cfg *config.Config, store *storage.Store) consensus.Timers {
 	r := cfg.Raft
 	t := consensus.Timers{
@@ -23,12 +23,13 @@ func Timers(cfg *config.Config, store *storage.Store) consensus.Timers {
 	return t.Fit(trips.last, trips.lease(), acrossRegions(cfg))
 }
 
-// idleCommit is how soon followers hear of the last commit where no further
-// entry tells them. Nothing waits for it: leaders answer from their own
-// state, and a new one commits an entry first.
+// idleCommit is how soon an idle leader sends its commit index to the followers. No
+// request waits for this, because a leader responds from its own state and a new
+// leader commits an entry first.
 const idleCommit = 500 * time.Millisecond
 
-// acrossRegions tells whether voters of this node's shards are in several regions.
+// acrossRegions reports whether this node shares a shard with a voter in another
+// region.
 func acrossRegions(cfg *config.Config) bool {
 	for _, s := range cfg.Votes() {
 		for _, v := range s.Voters {

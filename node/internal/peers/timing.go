@@ -17,24 +17,25 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// MethodTiming is the mesh call by which voters keep their timers (PROTOCOL 21).
+// MethodTiming is the mesh call with which voters exchange round-trip times and
+// heartbeat timeouts (PROTOCOL 21).
 const MethodTiming = "timing"
 
-// Times of measuring round trips.
+// Settings for measuring and exchanging round-trip times.
 const (
 	sampleEvery     = time.Second
 	exchangeEvery   = 5 * time.Second
 	exchangeTimeout = 2 * time.Second
-	// rttSamples are those of five minutes: timers that forget a busy moment sooner
-	// lose the leader in the next one.
+	// rttSamples covers five minutes. With a shorter window, timeouts would shrink
+	// between load spikes, and the next spike would cause an election.
 	rttSamples    = 300
 	minRTTSamples = 10
 	reportTTL     = time.Minute
 	timingFormat  = 1
 )
 
-// timingReport is what one voter tells the others: the p99 round trip to each of them,
-// and its present heartbeat timeout in each shard.
+// timingReport is the message of MethodTiming. It holds the sender's p99 round-trip
+// time to each other voter and its current heartbeat timeout in each shard.
 type timingReport struct {
 	Version     int              `json:"version"`
 	RTTMicros   map[string]int64 `json:"rtt_us"`
@@ -89,7 +90,7 @@ func (t *Timing) Run(ctx context.Context) {
 	}
 }
 
-// otherVoters are the voters this node shares a shard with.
+// otherVoters returns the nodes that share a shard with this node.
 func (t *Timing) otherVoters() []string {
 	var all []string
 	for _, r := range t.Replicas {
@@ -99,7 +100,7 @@ func (t *Timing) otherVoters() []string {
 	return slices.DeleteFunc(slices.Compact(all), func(v string) bool { return v == t.Config.Node })
 }
 
-// sample takes the connections' own figures.
+// sample records the transport's current round-trip estimate for each voter.
 func (t *Timing) sample() {
 	for _, v := range t.otherVoters() {
 		rtt, ok := t.Mesh.RTT(v)
@@ -115,12 +116,12 @@ func (t *Timing) sample() {
 	}
 }
 
-// localReport is this node's row.
+// localReport returns this node's report.
 func (t *Timing) localReport() timingReport {
 	r := timingReport{Version: timingFormat, RTTMicros: map[string]int64{}, HeartbeatUS: map[uint32]int64{}, at: time.Now()}
 	t.mu.Lock()
 	for v, samples := range t.samples {
-		// The first of a connection are those of its handshake.
+		// Wait for enough samples, because the first ones only reflect the handshake.
 		if len(samples) >= minRTTSamples {
 			sorted := slices.Sorted(slices.Values(samples))
 			r.RTTMicros[v] = sorted[len(sorted)*99/100].Microseconds()
@@ -133,12 +134,13 @@ func (t *Timing) localReport() timingReport {
 	return r
 }
 
-// exchange tells the other voters this node's row and learns theirs. It also
-// keeps the connections open that an election needs at once.
+// exchange sends this node's report to the other voters and stores theirs. It also
+// keeps the Raft connections open, so that an election does not have to wait for a
+// handshake.
 func (t *Timing) exchange(ctx context.Context) {
 	message, err := json.Marshal(t.localReport())
 	if err != nil {
-		t.Log.Error("round trips not told", "error", err)
+		t.Log.Error("could not encode round-trip times", "error", err)
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
@@ -154,7 +156,7 @@ func (t *Timing) exchange(ctx context.Context) {
 				err = t.receive(v, answer)
 			}
 			if err != nil {
-				t.Log.Debug("round trips not exchanged", "peer", v, "error", err)
+				t.Log.Debug("could not exchange round-trip times", "peer", v, "error", err)
 			}
 		})
 	}
@@ -167,7 +169,7 @@ func (t *Timing) receive(node string, message []byte) error {
 		return fmt.Errorf("read the round trips of %s: %w", node, err)
 	}
 	if r.Version != timingFormat {
-		return fmt.Errorf("the round trips of %s have version %d, this build knows %d", node, r.Version, timingFormat)
+		return fmt.Errorf("the round trips of %s have version %d, but this build supports %d", node, r.Version, timingFormat)
 	}
 	r.at = time.Now()
 	t.mu.Lock()
@@ -176,7 +178,7 @@ func (t *Timing) receive(node string, message []byte) error {
 	return nil
 }
 
-// recentReports gives the rows that are not too old, this node's among them.
+// recentReports returns the reports that have not expired, including this node's.
 func (t *Timing) recentReports() map[string]timingReport {
 	own := t.localReport()
 	t.mu.Lock()
@@ -187,11 +189,12 @@ func (t *Timing) recentReports() map[string]timingReport {
 	return reports
 }
 
-// apply gives every shard the timers that its voters' round trips ask for.
+// apply adjusts each shard's heartbeat timeout to the round-trip times between its
+// voters.
 func (t *Timing) apply() {
 	reports := t.recentReports()
 	rtt := func(a, b string) (time.Duration, bool) {
-		// Either end may have measured it, at worse moments of its own.
+		// Both ends measure the link, at different moments. Use the higher value.
 		micros := max(reports[a].RTTMicros[b], reports[b].RTTMicros[a])
 		return time.Duration(micros) * time.Microsecond, micros > 0
 	}
@@ -219,8 +222,8 @@ func (t *Timing) apply() {
 	t.persist(farthest)
 }
 
-// timingOf collects the other voters' timeouts. One that told none may have just
-// started with the shortest.
+// timingOf returns the range of the other voters' heartbeat timeouts. A voter without
+// a report counts as 0, because it may have just started with the shortest timeout.
 func timingOf(shard uint32, needed time.Duration, voters []consensus.Place, self string, reports map[string]timingReport) consensus.Timing {
 	timing := consensus.Timing{Needed: needed, Shortest: needed, Longest: 0}
 	for _, v := range voters {
@@ -241,7 +244,7 @@ func (t *Timing) Serve(peer string, message []byte) ([]byte, error) {
 	return json.Marshal(t.localReport())
 }
 
-// persist stores a round trip that matters for the next start.
+// persist stores a round-trip time if it would affect the timeouts of the next start.
 func (t *Timing) persist(trip time.Duration) {
 	if trip <= 0 {
 		return
@@ -251,7 +254,7 @@ func (t *Timing) persist(trip time.Duration) {
 		return
 	}
 	if err := t.Store.SetMarks(seen.marks()); err != nil {
-		t.Log.Error("round trip not kept for the next start", "error", err)
+		t.Log.Error("could not store the round-trip time for the next start", "error", err)
 		return
 	}
 	t.stored = seen

@@ -19,19 +19,18 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// MethodHas is the mesh call by which a leader finds a voter that has what it
-// lacks itself.
+// MethodHas is the mesh call that asks whether a node has a game module or seed key.
 const MethodHas = "has"
 
-// TransferTimeout bounds looking for another leader, since requests wait.
+// TransferTimeout limits a leadership transfer. It is short because requests wait
+// meanwhile.
 const TransferTimeout = 2 * time.Second
 
-// TransferRetryInterval is how often a node with little room tries again to have its shards led by
-// one that has more.
+// TransferRetryInterval is the pause between transfer attempts by a node that should
+// not lead.
 const TransferRetryInterval = 5 * time.Second
 
-// TransferTargets lists the other voters that are well and have not said that their disk is
-// nearly full.
+// TransferTargets returns the other voters that are healthy and not low on disk space.
 func (p *Client) TransferTargets(voters []string) (targets []string) {
 	for _, v := range voters {
 		if v != p.Node && p.Healthy(v) > 0 {
@@ -41,8 +40,9 @@ func (p *Client) TransferTargets(voters []string) (targets []string) {
 	return targets
 }
 
-// TransferIfMissing gives leadership of a shard to a voter that has what this one lacks. If
-// none has it, this node leads on, and only what needs it is refused.
+// TransferIfMissing transfers leadership of a shard to a voter that has a module or
+// seed key that this node lacks. If no voter has it, this node remains the leader and
+// rejects only the calls that need it.
 func (p *Client) TransferIfMissing(ctx context.Context, r *replica.Replica, missing []leader.Lack, log *slog.Logger) {
 	ctx, cancel := context.WithTimeout(ctx, TransferTimeout)
 	defer cancel()
@@ -50,20 +50,21 @@ func (p *Client) TransferIfMissing(ctx context.Context, r *replica.Replica, miss
 		log := log.With("shard", r.Shard, "module", lack.Module.String(), "seed_key", lack.SeedKey)
 		targets := p.votersWith(ctx, r.Group.Voters(), lack)
 		if len(targets) == 0 {
-			log.Error("no voter has what a player needs: the shard leads on without it")
+			log.Error("no voter has a module or seed key that a player needs; this node remains the leader")
 			continue
 		}
 		err := r.Group.GiveTo(ctx, targets...)
-		log.Warn("leadership goes to a voter that has what this one lacks", "voters", targets, "error", err)
+		log.Warn("transferring leadership to a voter that has a missing module or seed key", "voters", targets, "error", err)
 		return
 	}
 }
 
-// votersWith asks the other voters at once. One of a build that does not know the
-// question counts only where no other has the thing: it may have it.
+// votersWith asks the other voters in parallel and returns those that have the module
+// or key. If none does, it returns the voters whose release does not implement the
+// call, since they might have it.
 func (p *Client) votersWith(ctx context.Context, voters []string, lack leader.Lack) []string {
 	var sure, perhaps []string
-	var mu sync.Mutex // guards both
+	var mu sync.Mutex // guards sure and perhaps
 	var asking sync.WaitGroup
 	for _, v := range voters {
 		if v == p.Node {
@@ -87,6 +88,7 @@ func (p *Client) votersWith(ctx context.Context, voters []string, lack leader.La
 	return sure
 }
 
+// Has asks a node whether it has a module or seed key.
 func (p *Client) Has(ctx context.Context, node string, lack leader.Lack) (bool, error) {
 	req := &edgereelv1.HasRequest{Version: WireVersion, SeedKey: lack.SeedKey}
 	if !lack.Module.IsZero() {
@@ -97,11 +99,11 @@ func (p *Client) Has(ctx context.Context, node string, lack leader.Lack) (bool, 
 	return reply.GetHas(), err
 }
 
-// ServeHas tells another node what this one has.
+// ServeHas handles MethodHas. ring is nil on a node without seed keys.
 func ServeHas(modules rounds.Modules, ring *seeds.Ring, body []byte) ([]byte, error) {
 	var req edgereelv1.HasRequest
 	if err := proto.Unmarshal(body, &req); err != nil {
-		return nil, fmt.Errorf("read the question: %w", err)
+		return nil, fmt.Errorf("read the request: %w", err)
 	}
 	has := true
 	if digest := req.GetModuleDigest(); len(digest) > 0 {

@@ -17,7 +17,7 @@ import (
 // positions that they remember of each voter (PROTOCOL 22).
 const MethodHello = "marks"
 
-// Hello brings a replica's hello to another node.
+// Hello sends a replica's watermarks to another node and returns that node's.
 func (p *Client) Hello(ctx context.Context, node string, group uint32, hello consensus.Hello) (consensus.Hello, error) {
 	req := &edgereelv1.MarkRequest{
 		Version: WireVersion, Node: hello.Node, Group: group, Boot: hello.Life.Boot, Folder: hello.Life.Folder, Run: hello.Life.Run,
@@ -27,7 +27,8 @@ func (p *Client) Hello(ctx context.Context, node string, group uint32, hello con
 	err := meshcall.Ask(ctx, p.RPC, node, MethodHello, req, &reply)
 	switch {
 	case meshcall.OlderBuild(err):
-		// An older build remembers nothing; a rolling upgrade has to go on.
+		// An older release stores no watermarks. Accept that, so that a rolling
+		// upgrade can proceed.
 		return consensus.Hello{Node: node}, nil
 	case err != nil:
 		return consensus.Hello{}, err
@@ -38,11 +39,12 @@ func (p *Client) Hello(ctx context.Context, node string, group uint32, hello con
 	}, nil
 }
 
-// ServeHello answers another replica. Who asks is what its certificate says.
+// ServeHello handles MethodHello. It identifies the caller by peer, the name in its
+// certificate, and ignores the name in the request.
 func ServeHello(replicas replica.Set, registryLog *plain.Group, peer string, body []byte) ([]byte, error) {
 	var req edgereelv1.MarkRequest
 	if err := proto.Unmarshal(body, &req); err != nil {
-		return nil, fmt.Errorf("read marks: %w", err)
+		return nil, fmt.Errorf("read watermarks: %w", err)
 	}
 	from := consensus.Hello{
 		Node: peer, Life: consensus.Life{Folder: req.GetFolder(), Boot: req.GetBoot(), Run: req.GetRun()},

@@ -10,11 +10,11 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// MethodTestify is the mesh call by which voters find out that a leader's process has
-// ended (PROTOCOL 25).
+// MethodTestify is the mesh call with which voters confirm that a leader's process has
+// exited (PROTOCOL 25).
 const MethodTestify = "testify"
 
-// Witness is what this node's replicas know of other nodes' processes.
+// Witness lets replicas find out whether another node's process has exited.
 type Witness struct {
 	Mesh *transport.Mesh
 	RPC  *transport.RPC

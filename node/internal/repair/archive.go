@@ -13,11 +13,12 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// archiveEvery is how often a node looks for segments that are old enough.
+// archiveEvery is how often the archiver checks for old segments.
 const archiveEvery = time.Minute
 
-// ArchiveDir is the folder of a shard in the archive, "" for none. It names no cluster: one
-// that is recovered reads on where the old one has written, and digests tell them apart.
+// ArchiveDir returns a shard's directory in the archive, or "" if there is no archive.
+// The path omits the cluster ID, so that a recovered cluster can read its
+// predecessor's segments. Digests distinguish the segments of the two.
 func ArchiveDir(dir string, shard uint32) string {
 	if dir != "" {
 		return filepath.Join(dir, fmt.Sprintf("%08x", shard))
@@ -25,7 +26,8 @@ func ArchiveDir(dir string, shard uint32) string {
 	return ""
 }
 
-// Archiver moves the segments of a journal away whose last operation is older than after.
+// Archiver moves a journal segment to the archive once its last operation is older
+// than After.
 type Archiver struct {
 	Journal *storage.Journal
 	After   time.Duration
@@ -43,7 +45,7 @@ func (a Archiver) Run(ctx context.Context) {
 		}
 		if err != nil && time.Since(logged) > time.Hour {
 			logged = time.Now()
-			a.Log.Error("old journal segments stay in the data folder", "error", err)
+			a.Log.Error("could not archive old journal segments; they remain in the data directory", "error", err)
 		}
 		if !wait.For(ctx, min(archiveEvery, max(a.After, time.Second))) {
 			return
@@ -59,17 +61,17 @@ func (a Archiver) archiveOld(ctx context.Context) error {
 		}
 		last, err := a.Journal.Get(ref.Last)
 		if err != nil {
-			return fmt.Errorf("read its age: %w", err)
+			return fmt.Errorf("read the segment's age: %w", err)
 		}
 		result, err := wallet.DecodeResult(last.Result)
 		if err != nil {
-			return fmt.Errorf("read its age: %w", err)
+			return fmt.Errorf("read the segment's age: %w", err)
 		}
 		if a.Now().Sub(time.UnixMilli(result.TimeMS)) < a.After {
 			return nil
 		}
 		if err := a.Journal.Archive(ref); err != nil {
-			return fmt.Errorf("archive it: %w", err)
+			return fmt.Errorf("archive the segment: %w", err)
 		}
 	}
 	return nil

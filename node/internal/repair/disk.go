@@ -12,10 +12,13 @@ import (
 	"github.com/edgereel/edgereel/node/leader"
 )
 
-// Below the first mark a node leads nothing that another one can lead; below the second
-// it takes no new work and writes no snapshot, so that what is under way can end. Below the
-// third it also refuses reads and payouts, which write to the log too. On a small disk each
-// mark is a share of its size.
+// Thresholds of free disk space. Each is the smaller of a number of bytes and the
+// disk's size divided by a divisor.
+//
+//   - Below low, the node transfers leadership if another voter can take it.
+//   - Below reserve, it accepts no new work and writes no snapshots, which leaves
+//     space to finish open rounds.
+//   - Below critical, it also rejects reads and payouts, which write to the log too.
 const (
 	lowBytes        = 1 << 30
 	reserveBytes    = 256 << 20
@@ -25,8 +28,8 @@ const (
 	criticalDivisor = 200
 )
 
-// Disk knows how much of the data folder's disk is free. The watcher's goroutine looks;
-// the rest reads what it found.
+// Disk tracks the free space in the data directory. One goroutine calls Check, and the
+// other methods are safe for concurrent use.
 type Disk struct {
 	Dir       string
 	FreeBytes func(dir string) (free, size uint64, err error)
@@ -35,30 +38,31 @@ type Disk struct {
 	low, full, critical atomic.Bool
 }
 
-// Check reads the free room again; changed says that it crossed the first mark.
+// Check measures the free space, and reports whether the result of Low has changed.
 func (d *Disk) Check() (free uint64, changed bool) {
 	free, size, err := d.FreeBytes(d.Dir)
 	if errors.Is(err, errors.ErrUnsupported) {
 		return math.MaxInt64, false
 	}
 	if err != nil {
-		d.Log.Warn("free room of the data folder not known", "error", err)
+		d.Log.Warn("could not measure the free space in the data directory", "error", err)
 		return 0, false
 	}
 	changed = updateBelow(&d.low, free, min(lowBytes, size/lowDivisor))
 	if changed && d.low.Load() {
-		d.Log.Error("the disk of the data folder is nearly full: this node leads no shard that another can lead", "free_bytes", free, "disk_bytes", size)
+		d.Log.Error("the disk is nearly full: this node transfers leadership of every shard that another node can lead", "free_bytes", free, "disk_bytes", size)
 	}
 	if updateBelow(&d.full, free, min(reserveBytes, size/reserveDivisor)) && d.full.Load() {
-		d.Log.Error("the disk of the data folder is full but for a reserve: shards led here take no new work", "free_bytes", free, "disk_bytes", size)
+		d.Log.Error("only the disk's reserve is left: shards led by this node accept no new work", "free_bytes", free, "disk_bytes", size)
 	}
 	if updateBelow(&d.critical, free, min(criticalBytes, size/criticalDivisor)) && d.critical.Load() {
-		d.Log.Error("the reserve of the data folder's disk is nearly used up: shards led here only end rounds and sessions", "free_bytes", free, "disk_bytes", size)
+		d.Log.Error("the disk's reserve is nearly used up: shards led by this node only finish rounds and sessions", "free_bytes", free, "disk_bytes", size)
 	}
 	return free, changed
 }
 
-// updateBelow sets below where free is under a mark, and clears it a quarter above it.
+// updateBelow sets below if free is under the threshold. To avoid flapping, it clears
+// below only once free is 25% above the threshold.
 func updateBelow(below *atomic.Bool, free, threshold uint64) (changed bool) {
 	was := below.Load()
 	now := free < threshold || was && free < threshold+threshold/4
@@ -66,16 +70,17 @@ func updateBelow(below *atomic.Bool, free, threshold uint64) (changed bool) {
 	return was != now
 }
 
-// AllowSnapshot keeps the reserve from snapshots.
+// AllowSnapshot returns an error if only the reserve is left.
 func (d *Disk) AllowSnapshot() error {
 	if d.full.Load() {
-		return fmt.Errorf("no snapshot now: the room that is left in %s is for the ledger", d.Dir)
+		return fmt.Errorf("snapshot skipped: the remaining disk space in %s is reserved for the ledger", d.Dir)
 	}
 	return nil
 }
 
-// AllowSegment keeps downloaded journal segments out of the reserve. It measures the disk
-// itself, because a download can fill the reserve between two checks by the watcher.
+// AllowSegment returns an error if a downloaded journal segment would use the reserve.
+// It measures the disk itself, because downloads can fill the reserve between two
+// calls of Check.
 func (d *Disk) AllowSegment(sizeBytes int64) error {
 	free, size, err := d.FreeBytes(d.Dir)
 	if err == nil && free < uint64(sizeBytes)+min(reserveBytes, size/reserveDivisor) {

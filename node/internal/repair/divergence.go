@@ -14,7 +14,7 @@ import (
 	"github.com/edgereel/edgereel/node/telemetry"
 )
 
-// MethodCompare is the mesh call by which replicas prove that they hold the same.
+// MethodCompare is the mesh call with which replicas compare their ledger hashes.
 const MethodCompare = "compare"
 
 // Comparer handles the results of comparing one replica with those of the other voters
@@ -39,7 +39,8 @@ type Comparer struct {
 	undecided chan consensus.Difference
 }
 
-// Init has a replica's group compare itself with the others.
+// Init prepares the comparer and returns the configuration for the replica's Raft
+// group. It must be called once, before the other methods.
 func (c *Comparer) Init() *consensus.CompareConfig {
 	c.undecided = make(chan consensus.Difference, 1)
 	r, shard := c.Replica, c.Replica.Shard
@@ -50,17 +51,17 @@ func (c *Comparer) Init() *consensus.CompareConfig {
 			return c.Mesh.Call(ctx, node, MethodCompare, append(binary.BigEndian.AppendUint32(nil, shard), question...))
 		},
 		OnDiffers: c.Diverged,
-		OnDoubt:   func(d *consensus.Difference) { _ = c.Manager.RecordDifference(r, d) }, // it is logged
+		OnDoubt:   func(d *consensus.Difference) { _ = c.Manager.RecordDifference(r, d) }, // RecordDifference logs its error
 		Undecided: r.AtStart.Differs,
 		OnStill: func(behind uint64) {
 			c.Metrics.StandsStill(shard, behind)
 			if behind == 0 {
-				c.Log.Info("a replica moves again", "shard", shard)
+				c.Log.Info("a stalled replica is making progress again", "shard", shard)
 				c.SetTrouble(shard, "")
 				return
 			}
-			c.Log.Error("a replica stands still while its leader commits", "shard", shard, "behind", behind)
-			c.SetTrouble(shard, fmt.Sprintf("stands still although its leader commits, %d operations behind: look at this node's disk and log; if it lasts, restart the node", behind))
+			c.Log.Error("a replica is stalled while its leader commits", "shard", shard, "behind", behind)
+			c.SetTrouble(shard, fmt.Sprintf("stalled while its leader commits, %d operations behind: check this node's disk and log, and restart the node if this continues", behind))
 		},
 	}
 }
@@ -74,8 +75,9 @@ func ServeCompare(replicas replica.Set, body []byte) ([]byte, error) {
 	return r.Group.Compare(question)
 }
 
-// Diverged takes a replica out that holds something else than the others: nothing is
-// asked of it any more, and everybody can see why.
+// Diverged records a divergence, takes the replica out of service, and reports the
+// cause in the log, the metrics and the cluster status. If a majority disagrees with
+// the replica, Diverged also schedules the restart that replaces it.
 func (c *Comparer) Diverged(d consensus.Difference) {
 	r := c.Replica
 	shard, st := r.Shard, r.AtStart
@@ -84,29 +86,31 @@ func (c *Comparer) Diverged(d consensus.Difference) {
 	if d.Decided() {
 		next := "Restart this node"
 		if err == nil && c.RestartAfter > 0 && st.Copy < replica.MaxCopy {
-			next = fmt.Sprintf("After %s this node starts again by itself, as soon as no other shard needs its vote", c.RestartAfter)
+			next = fmt.Sprintf("After %s this node restarts automatically, as soon as no other shard needs its vote", c.RestartAfter)
 			defer c.Restart(c.RestartAfter)
 		}
-		trouble = fmt.Sprintf("stopped: from sequence %d of epoch %d on, or a little earlier, it differs from what %s hold. %s: it takes a fresh copy from them and keeps the files of this one, %s and %s",
+		trouble = fmt.Sprintf("stopped: at or shortly before sequence %d of epoch %d, it diverged from %s. %s. It then replaces the replica with their data and keeps the old files in %s and %s",
 			d.Seq, d.Epoch, strings.Join(d.Agree, " and "), next, c.Manager.Store.JournalDir(st.StoreID(shard)), c.Manager.Store.SnapshotDir(st.StoreID(shard)))
 	} else {
-		role := "This replica followed when that was found"
+		role := "This replica was a follower at the time"
 		if d.Led {
-			role = "This replica led when that was found: unless it had only just been elected, players were told what it holds"
+			role = "This replica was the leader at the time, so players received its results unless it had just been elected"
 		}
-		trouble = fmt.Sprintf("stopped: the replicas differ at sequence %d of epoch %d and no majority of the voters agrees, so that none may go on. %s. Start all voters of the shard: they compare again. "+
-			"If it stays stopped, stop the one node whose copy is right, run `edgereel cluster keep-copy --config FILE --shard %d` there, and start it. "+
-			"That needs voters that have not stopped to make a majority with it; without them run `edgereel cluster recover` there", d.Seq, d.Epoch, role, shard)
+		trouble = fmt.Sprintf("stopped: the replicas diverged at sequence %d of epoch %d and no majority of the voters agrees, so none may continue. %s. Start all voters of the shard, so that they compare again. "+
+			"If the shard stays stopped, stop the one node whose replica is correct, run `edgereel cluster keep-copy --config FILE --shard %d` there, and start it. "+
+			"That node must form a quorum with voters whose replicas have not stopped; otherwise run `edgereel cluster recover` there", d.Seq, d.Epoch, role, shard)
 		defer func() { c.undecided <- d }()
 	}
-	c.Log.Error("a replica differs", "shard", shard, "epoch", d.Epoch, "shard_seq", d.Seq, "own_hash", d.Own.String(),
+	c.Log.Error("a replica has diverged", "shard", shard, "epoch", d.Epoch, "shard_seq", d.Seq, "own_hash", d.Own.String(),
 		"majority_hash", d.Majority.String(), "agree", d.Agree, "what_to_do", trouble)
 	c.Metrics.Differs(shard, true)
 	c.SetTrouble(shard, trouble)
 	c.StopServing(shard)
 }
 
-// AwaitVerdict waits for a difference that is not decided, and then for the voters' word on it.
+// AwaitVerdict waits for a divergence on which no majority agrees, and then until a
+// majority does. Depending on the verdict, the next start resumes or replaces the
+// replica. AwaitVerdict returns early if ctx is done.
 func (c *Comparer) AwaitVerdict(ctx context.Context) {
 	r := c.Replica
 	var d consensus.Difference
@@ -117,19 +121,19 @@ func (c *Comparer) AwaitVerdict(ctx context.Context) {
 	}
 	d, right, err := r.Group.AwaitVerdict(ctx, d)
 	if err != nil {
-		return // the node ends
+		return // the node is shutting down
 	}
 	if !right {
 		c.Diverged(d)
 		return
 	}
-	_ = c.Manager.RecordDifference(r, nil) // the next run would find it right again
+	_ = c.Manager.RecordDifference(r, nil) // if this fails, the next start reaches the same verdict
 	next := "Restart this node"
 	if c.RestartAfter > 0 {
-		next = "This node starts again by itself, as soon as no other shard needs its vote"
+		next = "This node restarts automatically, as soon as no other shard needs its vote"
 		defer c.Restart(0)
 	}
-	trouble := fmt.Sprintf("stopped, but right: %s agree at sequence %d of epoch %d. %s: the replica goes on with what it holds", strings.Join(d.Agree, " and "), d.Seq, d.Epoch, next)
-	c.Log.Warn("a stopped replica holds what the majority holds", "shard", r.Shard, "agree", d.Agree, "what_to_do", trouble)
+	trouble := fmt.Sprintf("stopped, but correct: %s agree at sequence %d of epoch %d. %s. The replica then continues with its data", strings.Join(d.Agree, " and "), d.Seq, d.Epoch, next)
+	c.Log.Warn("a stopped replica agrees with the majority", "shard", r.Shard, "agree", d.Agree, "what_to_do", trouble)
 	c.SetTrouble(r.Shard, trouble)
 }

@@ -10,9 +10,9 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// KeepCopy lets a stopped node's copy of a shard take part again although it was found to
-// differ, and gives that difference (PROTOCOL 31). A copy that a majority has outvoted is
-// refused unless outvoted is set.
+// KeepCopy clears and returns the divergence recorded for a stopped node's replica of
+// a shard (PROTOCOL 31). If a majority disagreed with the replica, it fails unless
+// outvoted is set.
 func KeepCopy(cfg config.Config, shard uint32, outvoted bool) (consensus.Difference, error) {
 	store, err := openExisting(cfg)
 	if err != nil {
@@ -28,11 +28,11 @@ func keepCopy(store *storage.Store, shard uint32, outvoted bool) (consensus.Diff
 		return consensus.Difference{}, err
 	}
 	if st.Differs == nil {
-		return consensus.Difference{}, fmt.Errorf("this node's copy of shard %d is not stopped for a difference: `edgereel cluster status` names those that are", shard)
+		return consensus.Difference{}, fmt.Errorf("this node's replica of shard %d is not stopped by a divergence: `edgereel cluster status` lists the replicas that are", shard)
 	}
 	d := *st.Differs
 	if d.Decided() && !outvoted {
-		return d, fmt.Errorf("%w: start the node, and it takes a fresh copy. Add --outvoted only where every other copy is lost", d)
+		return d, fmt.Errorf("%w: start the node, and it replaces the replica. Add --outvoted only if all other replicas are lost", d)
 	}
 	st.Differs, st.AtMS = nil, 0
 	return d, st.Save(store, shard)

@@ -22,11 +22,11 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// recoveredMark is the mark of a folder that was made of another cluster's
-// remains.
+// recoveredMark is the metadata key that names the cluster from which a data directory
+// was recovered.
 const recoveredMark = "recovered"
 
-// recoveredVersion numbers the layout of that mark.
+// recoveredVersion is the format version of recoveredFrom.
 const recoveredVersion = 1
 
 type recoveredFrom struct {
@@ -34,7 +34,8 @@ type recoveredFrom struct {
 	Cluster string `json:"cluster"`
 }
 
-// ReadRecovered gives the cluster this folder was recovered from, "" for none.
+// ReadRecovered returns the ID of the cluster from which the store was recovered, or
+// "".
 func ReadRecovered(store *storage.Store) (string, error) {
 	stored, ok := store.Mark(recoveredMark)
 	if !ok {
@@ -42,32 +43,32 @@ func ReadRecovered(store *storage.Store) (string, error) {
 	}
 	var from recoveredFrom
 	if err := json.Unmarshal(stored, &from); err != nil {
-		return "", fmt.Errorf("read what the folder was recovered from: %w", err)
+		return "", fmt.Errorf("read the recovery record: %w", err)
 	}
 	if from.Version != recoveredVersion {
-		return "", fmt.Errorf("read what the folder was recovered from: version %d needs a newer build", from.Version)
+		return "", fmt.Errorf("read the recovery record: version %d needs a newer build", from.Version)
 	}
 	return from.Cluster, nil
 }
 
-// GroupRemains is what a folder still knows of one group; Shard 0 is the
-// registry of releases. LastIndex 0 says that it has nothing of a group in which
-// the node votes.
+// GroupRemains describes what a data directory contains of one Raft group. Shard 0 is
+// the registry. LastIndex is 0 if the node is a voter of the group but has no data for
+// it.
 type GroupRemains struct {
 	Shard                     uint32
 	LastIndex, LastTerm, Term uint64
-	// Written is when the last entry was made, by its leader's clock.
+	// Written is the time of the last entry, by the clock of the leader that wrote it.
 	Written time.Time
 	Voters  []string
-	// ShardSeq is the last sequence that is applied and journaled here; the log
-	// may hold more.
+	// ShardSeq is the last sequence number in the journal. The log may have later
+	// entries.
 	ShardSeq uint64
-	// Outvoted says that a majority was found to hold something else than this copy.
+	// Outvoted is set if the replica has diverged from a majority of the voters.
 	Outvoted bool
 }
 
-// Remains looks at the data folder of a stopped node. segmentRecords is that of
-// Options.
+// Remains inspects the data directory of a stopped node. segmentRecords is the
+// journal's segment size, or 0 for the default.
 func Remains(cfg config.Config, segmentRecords uint32) ([]GroupRemains, error) {
 	store, err := openExisting(cfg)
 	if err != nil {
@@ -77,12 +78,13 @@ func Remains(cfg config.Config, segmentRecords uint32) ([]GroupRemains, error) {
 	return remains, errors.Join(err, store.Close())
 }
 
-// errNoDataDir keeps a wrong path from becoming an empty folder.
-var errNoDataDir = errors.New("there is no data folder of a node")
+// errNoDataDir is returned for a wrong path, where opening a store would create an
+// empty one.
+var errNoDataDir = errors.New("no such data directory")
 
 func openExisting(cfg config.Config) (*storage.Store, error) {
 	if info, err := os.Stat(cfg.Data); err != nil || !info.IsDir() {
-		return nil, fmt.Errorf("open data folder %s: %w", cfg.Data, errNoDataDir)
+		return nil, fmt.Errorf("open data directory %s: %w", cfg.Data, errNoDataDir)
 	}
 	return openStopped(cfg, cfg.Data, cfg.Cluster)
 }
@@ -90,17 +92,17 @@ func openExisting(cfg config.Config) (*storage.Store, error) {
 func openStopped(cfg config.Config, dir, cluster string) (*storage.Store, error) {
 	kind, err := storage.ParseLogKind(cmp.Or(cfg.Storage.Log, config.DefaultLog))
 	if err != nil {
-		return nil, fmt.Errorf("open data folder: %w", err)
+		return nil, fmt.Errorf("open data directory: %w", err)
 	}
 	store, err := storage.Open(storage.Config{Dir: dir, Cluster: cluster, Node: cfg.Node, Log: kind})
 	if err != nil {
-		return nil, fmt.Errorf("open data folder: %w", err)
+		return nil, fmt.Errorf("open data directory: %w", err)
 	}
 	return store, nil
 }
 
-// groupIDs lists the groups that the node votes in, and then those that the folder
-// knows of beside them, by the number they have in its store.
+// groupIDs returns the groups in which the node is configured to vote, followed by any
+// others in the store. votes is the number of the former.
 func groupIDs(cfg config.Config, store *storage.Store) (ids []uint32, votes int, err error) {
 	for _, s := range cfg.Votes() {
 		ids = append(ids, s.ID)
@@ -122,12 +124,12 @@ func groupIDs(cfg config.Config, store *storage.Store) (ids []uint32, votes int,
 func remainsOf(cfg config.Config, store *storage.Store, segmentRecords uint32) (all []GroupRemains, err error) {
 	ids, votes, err := groupIDs(cfg, store)
 	if err != nil {
-		return nil, fmt.Errorf("look for groups: %w", err)
+		return nil, fmt.Errorf("list groups: %w", err)
 	}
 	for i, id := range ids {
 		one, err := groupRemains(store, id, segmentRecords)
 		if err != nil {
-			return nil, fmt.Errorf("look at %s: %w", groupName(id), err)
+			return nil, fmt.Errorf("inspect %s: %w", groupName(id), err)
 		}
 		if one.LastIndex > 0 || i < votes {
 			all = append(all, one)
@@ -157,14 +159,14 @@ func groupRemains(store *storage.Store, id, segmentRecords uint32) (one GroupRem
 	}
 	one.ShardSeq, err = lastSequence(store, id, kept, segmentRecords)
 	if err == nil && one.LastIndex == 0 && one.ShardSeq > 0 {
-		err = fmt.Errorf("its journal reaches %d, but neither log nor snapshot is here: recover another node", one.ShardSeq)
+		err = fmt.Errorf("its journal reaches %d, but it has neither log nor snapshot: recover another node", one.ShardSeq)
 	}
 	return one, err
 }
 
 func groupName(id uint32) string {
 	if id == replica.RegistryGroup {
-		return "the registry of releases"
+		return "the release registry"
 	}
 	return fmt.Sprintf("shard %d", id)
 }
@@ -179,7 +181,8 @@ func snapshotsOf(store *storage.Store, id uint32) (raft.SnapshotStore, error) {
 }
 
 func lastSequence(store *storage.Store, shard, kept, segmentRecords uint32) (uint64, error) {
-	// As a node opens it: damage in old history is no reason to give up the balances.
+	// Verify only recent segments, as a node does. Corruption in old history must not
+	// prevent the recovery of balances.
 	journal, err := storage.OpenJournal(storage.JournalConfig{
 		Dir: store.JournalDir(kept), Shard: shard, SegmentRecords: segmentRecords, VerifySegments: replica.VerifiedSegments, OnFatal: func(error) {},
 	})
@@ -190,11 +193,10 @@ func lastSequence(store *storage.Store, shard, kept, segmentRecords uint32) (uin
 	return seq, journal.Close()
 }
 
-// Recover makes a new cluster of what a stopped node still has, after a majority
-// of the old one was lost for good (PROTOCOL 22): a new data folder under the
-// new cluster's id, in which this node votes alone. It gives what it took over,
-// and where the old folder lies now, which is kept. Until the last step nothing
-// of the old folder is changed, and repeating it begins anew.
+// Recover replaces a stopped node's data directory with one for a new cluster in which
+// the node is the only voter (PROTOCOL 22). It returns the recovered groups and the
+// new path of the old directory. The directories are swapped last, so an interrupted
+// call can be repeated.
 func Recover(cfg config.Config, cluster string, segmentRecords uint32) (taken []GroupRemains, kept string, err error) {
 	if cluster == "" || cluster == cfg.Cluster {
 		return nil, "", errors.New("a recovered cluster needs an id of its own")
@@ -205,7 +207,7 @@ func Recover(cfg config.Config, cluster string, segmentRecords uint32) (taken []
 	}
 	fresh := cfg.Data + ".recovering"
 	if err := os.RemoveAll(fresh); err != nil {
-		return nil, "", errors.Join(fmt.Errorf("remove what an earlier attempt left: %w", err), old.Close())
+		return nil, "", errors.Join(fmt.Errorf("remove the files of an earlier attempt: %w", err), old.Close())
 	}
 	taken, err = rebuild(cfg, old, fresh, cluster, segmentRecords)
 	if err = errors.Join(err, old.Close()); err != nil {
@@ -213,18 +215,18 @@ func Recover(cfg config.Config, cluster string, segmentRecords uint32) (taken []
 	}
 	kept = fmt.Sprintf("%s.of-%s", cfg.Data, cfg.Cluster)
 	if _, err := os.Stat(kept); err == nil {
-		return nil, "", fmt.Errorf("%s is there already: move it away", kept)
+		return nil, "", fmt.Errorf("%s already exists: move it away", kept)
 	}
 	if err := os.Rename(cfg.Data, kept); err != nil {
-		return nil, "", fmt.Errorf("keep the old folder: %w", err)
+		return nil, "", fmt.Errorf("rename the old data directory: %w", err)
 	}
 	if err := os.Rename(fresh, cfg.Data); err != nil {
-		return nil, "", fmt.Errorf("the new folder %s is complete, rename it to %s (the old one is %s): %w", fresh, cfg.Data, kept, err)
+		return nil, "", fmt.Errorf("the new data directory %s is complete; rename it to %s (the old one is %s): %w", fresh, cfg.Data, kept, err)
 	}
 	return taken, kept, storage.SyncDir(filepath.Dir(cfg.Data))
 }
 
-// rebuild makes the new folder complete and durable.
+// rebuild writes and syncs the new data directory.
 func rebuild(cfg config.Config, old *storage.Store, dir, cluster string, segmentRecords uint32) ([]GroupRemains, error) {
 	taken, err := remainsOf(cfg, old, segmentRecords)
 	if err != nil {
@@ -232,15 +234,15 @@ func rebuild(cfg config.Config, old *storage.Store, dir, cluster string, segment
 	}
 	for _, r := range taken {
 		if r.Outvoted {
-			return nil, fmt.Errorf("this node's copy of shard %d differs from what a majority held: recover another node. Where no other is left, run `edgereel cluster keep-copy --config FILE --shard %[1]d --outvoted` first", r.Shard)
+			return nil, fmt.Errorf("this node's replica of shard %d has diverged from the majority: recover another node. If no other node is left, run `edgereel cluster keep-copy --config FILE --shard %[1]d --outvoted` first", r.Shard)
 		}
 		if r.LastIndex == 0 && r.Shard != 0 {
-			return nil, fmt.Errorf("the data folder has nothing of shard %d: recover a node that has it. Where none has, take it out of \"shards\" in the configuration for this step alone; all its wallets are lost then, and it begins empty", r.Shard)
+			return nil, fmt.Errorf("the data directory has no data for shard %d: recover a node that does. If there is none, remove the shard from \"shards\" in the configuration for this step only; the shard then starts empty and all its wallets are lost", r.Shard)
 		}
 	}
 	taken = slices.DeleteFunc(taken, func(r GroupRemains) bool { return r.LastIndex == 0 })
 	if len(taken) == 0 {
-		return nil, errors.New("the data folder holds no shard: recover the node that has most")
+		return nil, errors.New("the data directory holds no shard: recover the node with the most data")
 	}
 	next, err := openStopped(cfg, dir, cluster)
 	if err != nil {
@@ -262,7 +264,8 @@ func rebuild(cfg config.Config, old *storage.Store, dir, cluster string, segment
 	return taken, storage.SyncDir(dir)
 }
 
-// copyGroups copies the groups.
+// copyGroups copies each group's log, snapshots and journal, and makes this node its
+// only voter.
 func copyGroups(cfg config.Config, old, next *storage.Store, taken []GroupRemains) error {
 	for _, r := range taken {
 		id := r.Shard
@@ -279,7 +282,7 @@ func copyGroups(cfg config.Config, old, next *storage.Store, taken []GroupRemain
 			return err
 		}
 		if _, err := consensus.Alone(cfg.Node, old.Group(kept), next.Group(id), snaps); err != nil {
-			return fmt.Errorf("take over group %d: %w", id, err)
+			return fmt.Errorf("recover group %d: %w", id, err)
 		}
 		if err := copyTree(old.SnapshotDir(kept), next.SnapshotDir(id)); err != nil {
 			return err
@@ -291,7 +294,8 @@ func copyGroups(cfg config.Config, old, next *storage.Store, taken []GroupRemain
 	return nil
 }
 
-// copyTree copies a folder durably; one that is not there is nothing to copy.
+// copyTree copies and syncs a file or directory. It does nothing if the source does
+// not exist.
 func copyTree(from, to string) error {
 	if _, err := os.Stat(from); errors.Is(err, fs.ErrNotExist) {
 		return nil

@@ -21,20 +21,20 @@ type SegmentSource interface {
 	Segment(ctx context.Context, shard uint32, voters []string, ref storage.SegmentRef) (io.ReadCloser, error)
 }
 
-// A damaged segment is asked for until a voter delivers it, at first soon and then
-// about once a minute.
+// A failed download is retried with exponential backoff until it succeeds.
 const (
 	minRepairBackoff = time.Second
 	maxRepairBackoff = time.Minute
 	fetchTimeout     = 30 * time.Second
 )
 
-// SegmentRepairer fetches damaged segments of a journal from the other voters. Their copies are
-// equal to the byte, so a digest names the right one.
+// SegmentRepairer replaces corrupt journal segments with copies from other voters.
+// Segments are byte-identical on all replicas, so a download is verified by its
+// digest.
 type SegmentRepairer struct {
 	source SegmentSource
 	log    *slog.Logger
-	count  func() // counts a damaged segment
+	count  func() // increments the metric of corrupt segments
 	wake   chan struct{}
 }
 
@@ -43,21 +43,22 @@ func NewSegmentRepairer(source SegmentSource, log *slog.Logger, count func()) *S
 	return &SegmentRepairer{source: source, log: log, count: count, wake: make(chan struct{}, 1)}
 }
 
-// OnDamage wakes the mender; the journal calls it.
-func (m *SegmentRepairer) OnDamage(storage.SegmentRef) {
-	m.count()
+// OnDamage wakes Run. The journal calls it when it finds a corrupt segment.
+func (s *SegmentRepairer) OnDamage(storage.SegmentRef) {
+	s.count()
 	select {
-	case m.wake <- struct{}{}:
+	case s.wake <- struct{}{}:
 	default:
 	}
 }
 
-// Run verifies the journal once and mends whatever is found damaged, then or later.
-func (m *SegmentRepairer) Run(ctx context.Context, r *replica.Replica) {
+// Run verifies the whole journal once. Until ctx is done, it repairs every segment
+// that this check or a later read finds corrupt.
+func (s *SegmentRepairer) Run(ctx context.Context, r *replica.Replica) {
 	verified := make(chan struct{})
 	go func() {
 		defer close(verified)
-		_ = r.Journal.Verify(ctx, func(ctx context.Context) error { // what it finds is told by damaged
+		_ = r.Journal.Verify(ctx, func(ctx context.Context) error { // corruption is reported through OnDamage
 			wait.For(ctx, verifyPause)
 			return ctx.Err()
 		})
@@ -67,9 +68,9 @@ func (m *SegmentRepairer) Run(ctx context.Context, r *replica.Replica) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-m.wake:
+		case <-s.wake:
 		}
-		for pause := minRepairBackoff; !m.repairAll(ctx, r); pause = min(2*pause, maxRepairBackoff) {
+		for pause := minRepairBackoff; !s.repairAll(ctx, r); pause = min(2*pause, maxRepairBackoff) {
 			if !wait.For(ctx, pause) {
 				return
 			}
@@ -77,48 +78,50 @@ func (m *SegmentRepairer) Run(ctx context.Context, r *replica.Replica) {
 	}
 }
 
-// repairAll tries each damaged segment once and says whether none is left.
-func (m *SegmentRepairer) repairAll(ctx context.Context, r *replica.Replica) bool {
+// repairAll tries once to repair each corrupt segment, and reports whether all are
+// intact now.
+func (s *SegmentRepairer) repairAll(ctx context.Context, r *replica.Replica) bool {
 	intact := true
 	for _, ref := range r.Journal.Damaged() {
 		if r.Journal.VerifySegment(ref) == nil {
-			m.log.Info("journal segment can be read again", "shard", r.Shard, "first_seq", ref.First)
+			s.log.Info("journal segment can be read again", "shard", r.Shard, "first_seq", ref.First)
 			continue
 		}
-		err := m.fetch(ctx, r, ref)
+		err := s.fetch(ctx, r, ref)
 		switch {
 		case err == nil:
-			m.log.Info("damaged journal segment replaced by a peer's copy", "shard", r.Shard, "first_seq", ref.First)
+			s.log.Info("corrupt journal segment replaced by a peer's copy", "shard", r.Shard, "first_seq", ref.First)
 		case errors.Is(err, storage.ErrClosed), errors.Is(err, storage.ErrFailed), ctx.Err() != nil:
 			return false
 		default:
-			m.log.Error("damaged journal segment not replaced yet", "shard", r.Shard, "first_seq", ref.First, "error", err)
+			s.log.Error("could not replace a corrupt journal segment; will retry", "shard", r.Shard, "first_seq", ref.First, "error", err)
 			intact = false
 		}
 	}
 	return intact
 }
 
-// DescribeDamage says what of a journal cannot be read, "" for nothing.
+// DescribeDamage describes a journal's unreadable segments for the cluster status. It
+// returns "" if there are none.
 func DescribeDamage(journal *storage.Journal) string {
 	bad := journal.Damaged()
 	if len(bad) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%d segments of its journal cannot be read, the first from sequence %d on, and no voter has delivered a good copy yet: look at this node's disk, archive and log",
+	return fmt.Sprintf("%d segments of its journal cannot be read, the first from sequence %d on, and no voter has delivered an intact copy yet: check this node's disk, archive and log",
 		len(bad), bad[0].First)
 }
 
-func (m *SegmentRepairer) fetch(ctx context.Context, r *replica.Replica, ref storage.SegmentRef) error {
+func (s *SegmentRepairer) fetch(ctx context.Context, r *replica.Replica, ref storage.SegmentRef) error {
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
-	body, err := m.source.Segment(ctx, r.Shard, r.Group.Voters(), ref)
+	body, err := s.source.Segment(ctx, r.Shard, r.Group.Voters(), ref)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = body.Close() }()
 	if err := r.Journal.InstallSegment(ref, body); err != nil {
-		return fmt.Errorf("mend journal: %w", err)
+		return fmt.Errorf("repair journal: %w", err)
 	}
 	return nil
 }

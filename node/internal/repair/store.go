@@ -11,15 +11,16 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// OpenStore opens the data folder's store. Where it is damaged and the others can do
-// without this node, the node comes back as a new member of its groups.
+// OpenStore opens the store in the data directory. If the store is corrupt and every
+// group can form a quorum without this node, OpenStore moves the corrupt files aside
+// and creates a new store. The node then rejoins its groups as a new member.
 func OpenStore(node *config.Config, cfg storage.Config, placement datadir.Placement, log *slog.Logger) (*storage.Store, error) {
 	if !storage.BegunAnew(cfg.Dir) {
 		store, err := storage.Open(cfg)
 		if !storage.IsDamage(err) || !nodeReplaceable(node) || cfg.LogFS != nil {
 			return store, err
 		}
-		log.Error("the data folder is damaged: this node takes what it had from the others", "error", err)
+		log.Error("the data directory is corrupt: this node will restore its data from the other voters", "error", err)
 	}
 	// The new store is prepared for the configured shards, so those must be the right ones.
 	if _, err := datadir.CheckPlacement(cfg.Dir, placement, log); err != nil {
@@ -27,12 +28,13 @@ func OpenStore(node *config.Config, cfg storage.Config, placement datadir.Placem
 	}
 	store, kept, err := storage.OpenAnew(cfg, func(store *storage.Store) error { return markForRejoin(node, store) })
 	if err == nil && kept != "" {
-		log.Warn("the damaged files are kept: remove them once this node votes again", "folder", kept)
+		log.Warn("the corrupt files are kept: remove them once this node votes again", "folder", kept)
 	}
 	return store, err
 }
 
-// nodeReplaceable says whether each group of a node has a majority without it.
+// nodeReplaceable reports whether each of the node's groups can form a quorum without
+// it.
 func nodeReplaceable(cfg *config.Config) bool {
 	for _, s := range cfg.Votes() {
 		if !replica.Replaceable(s.Join, s.Voters) {
@@ -43,8 +45,9 @@ func nodeReplaceable(cfg *config.Config) bool {
 	return !slices.Contains(r.Voters, cfg.Node) || replica.Replaceable(r.Join, r.Voters)
 }
 
-// markForRejoin writes into a new store that the others have yet to forget this node. Its
-// journals are whatever copy the old store had last.
+// markForRejoin records in a new store that all replicas must rejoin their groups.
+// Each shard gets the highest copy number for which a journal exists, so that it
+// reuses that journal.
 func markForRejoin(cfg *config.Config, store *storage.Store) error {
 	st := replica.Rejoining(0)
 	for _, s := range cfg.Votes() {

@@ -116,7 +116,7 @@ func TestNode_JournalBehindGap(t *testing.T) {
 			}
 			if tc.stops {
 				eventually(t, "the node stops and says what to do", func(context.Context) (struct{}, error) {
-					if said := fmt.Sprint(c.nodes[2].Err()); !strings.Contains(said, "upgrade no further node") {
+					if said := fmt.Sprint(c.nodes[2].Err()); !strings.Contains(said, "do not upgrade any other node") {
 						return struct{}{}, errors.New(said)
 					}
 					return struct{}{}, nil

@@ -54,12 +54,12 @@ func TestLong_GiveWay(t *testing.T) {
 		if _, err := c.plays(2, ann).Play(ctx, step); err == nil {
 			t.Fatal("a step is played without its seed")
 		}
-		if !logged("no voter has what a player needs") {
+		if !logged("no voter has a module or seed key that a player needs") {
 			return struct{}{}, errors.New("it has not asked yet")
 		}
 		return struct{}{}, nil
 	})
-	if logged("leadership goes to a voter that has") {
+	if logged("transferring leadership to a voter that has") {
 		t.Error("the leader gives way although nobody has the key")
 	}
 	c.newPlayerAt(t, 2, "ben", "ap-south", 100)

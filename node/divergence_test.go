@@ -106,7 +106,7 @@ func replicaDiffers(t *testing.T, damaged bool) {
 	deposit("after")
 	eventually(t, "the replica that differs has stopped", func(ctx context.Context) (struct{}, error) {
 		s, err := c.standsAt(ctx, differing, shard)
-		if err == nil && !strings.Contains(s.GetTrouble(), "starts again by itself") {
+		if err == nil && !strings.Contains(s.GetTrouble(), "restarts automatically") {
 			err = fmt.Errorf("trouble %q", s.GetTrouble())
 		}
 		return struct{}{}, err
@@ -193,13 +193,13 @@ func TestReplicaStandsStill(t *testing.T) {
 		eventually(t, logged, func(ctx context.Context) (*edgereelv1.ShardStatus, error) {
 			s, err := c.standsAt(ctx, still, shard)
 			behind := c.scrape(t, still)[`edgereel_replica_still_operations{shard="1"}`]
-			if err == nil && (strings.Contains(s.GetTrouble(), "stands still") != stands || (behind > 0) != stands || !strings.Contains(c.logs[still].String(), logged)) {
+			if err == nil && (strings.Contains(s.GetTrouble(), "stalled") != stands || (behind > 0) != stands || !strings.Contains(c.logs[still].String(), logged)) {
 				err = fmt.Errorf("trouble %q, %v operations behind", s.GetTrouble(), behind)
 			}
 			return s, err
 		})
 	}
-	await(true, "a replica stands still while its leader commits")
+	await(true, "a replica is stalled while its leader commits")
 	free()
-	await(false, "a replica moves again")
+	await(false, "a stalled replica is making progress again")
 }
