@@ -201,7 +201,7 @@ func (n *Node) servePeer(ctx context.Context, peer transport.Identity, method st
 	case peers.MethodClock:
 		return n.peers.ServeClock()
 	case reach.Method:
-		return reach.Serve(ctx, n.mesh, peer.Node, n.now)
+		return n.callBack(ctx, peer.Node)
 	case trust.Method:
 		return n.trust.Serve(ctx, peer.Node, body)
 	case members.MethodOperate:
@@ -228,4 +228,14 @@ func (n *Node) servePeer(ctx context.Context, peer transport.Identity, method st
 		return peers.ServeSegment(n.replicas, body)
 	}
 	return nil, &transport.CodeError{Code: transport.CodeNoHandler, Err: fmt.Errorf("no method %q", method)}
+}
+
+// callBack dials a node's advertised address at its request. Failures are counted here,
+// because doctor cannot read the metrics of a node that is unreachable.
+func (n *Node) callBack(ctx context.Context, node string) ([]byte, error) {
+	response, err := reach.Serve(ctx, n.mesh, node, n.now)
+	if err != nil && ctx.Err() == nil {
+		n.tel.Metrics.PeerAddressFailed(node)
+	}
+	return response, err
 }

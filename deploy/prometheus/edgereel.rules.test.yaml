@@ -392,3 +392,17 @@ tests:
       - eval_time: 15m
         expr: 'ALERTS{alertname="EdgereelGameMissing"}'
         exp_samples: [{labels: 'ALERTS{alertname="EdgereelGameMissing", alertstate="firing", node="b", state="missing", severity="ticket"}', value: 1}]
+
+  - name: one voter's load balancer dies, and another voter is unreachable only during its restart
+    interval: 1m
+    input_series:
+      - {series: 'edgereel_peer_address_failures_total{cluster="prod", node="eu", peer="ap"}', values: '1+40x10 401x10'}
+      - {series: 'edgereel_peer_address_failures_total{cluster="prod", node="us", peer="ap"}', values: '1+40x10 401x10'}
+      - {series: 'edgereel_peer_address_failures_total{cluster="prod", node="eu", peer="us"}', values: '1 3x20'}
+    promql_expr_test:
+      - {eval_time: 4m, expr: 'ALERTS{alertname="EdgereelNodeUnreachable", alertstate="firing"}'}
+      - eval_time: 8m
+        expr: 'ALERTS{alertname="EdgereelNodeUnreachable", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelNodeUnreachable", alertstate="firing", cluster="prod", peer="ap", severity="ticket"}', value: 1}
+      - {eval_time: 15m, expr: 'ALERTS{alertname="EdgereelNodeUnreachable", alertstate="firing"}'}

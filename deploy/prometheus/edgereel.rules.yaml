@@ -117,6 +117,15 @@ groups:
           summary: "Node {{ $labels.node }} ({{ $labels.instance }}) is not responding."
           action: "Read the end of the node's log, and start the node. If it is permanently lost, run `edgereel cluster decommission NODE`."
 
+      - alert: EdgereelNodeUnreachable
+        # Such a voter is ready, replicates and is scraped, so no other alert fires.
+        expr: count by (cluster, peer) (rate(edgereel_peer_address_failures_total[2m]) > 0)
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Node {{ $labels.peer }} of cluster {{ $labels.cluster }} is running, but {{ $value }} voters cannot reach its address."
+          action: "Check the load balancer, firewall and DNS name in front of the node, for both UDP and TCP. It still votes, but does not lead while a majority cannot reach it."
+
       - alert: EdgereelNodeRestarts
         expr: changes(process_start_time_seconds[1h]) > 3 and on (job, instance) edgereel_build_info
         labels: {severity: ticket}

@@ -17,6 +17,7 @@ type Metrics struct {
 	rounds, steps, incidents *prometheus.CounterVec
 	stakes, wins             *prometheus.CounterVec
 	refusals                 *prometheus.CounterVec
+	addressFailures          *prometheus.CounterVec
 	leaderChanges            *prometheus.CounterVec
 	evaluate, commit         *prometheus.HistogramVec
 	batch                    *prometheus.HistogramVec
@@ -61,6 +62,8 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 		still:         gauge("replica_still_operations", "Lag in operations of a replica that has stalled while its leader keeps committing; 0 if it is not stalled.", "shard"),
 		modules:       gauge("modules", "Games by whether this node has them loaded.", "state"),
 
+		addressFailures: counter("peer_address_failures_total", "Failed attempts to dial a running peer at its advertised address. A voter requests them while it receives nothing there.", "peer"),
+
 		keyProviders: gauge("key_provider_up", "1 if the provider unwrapped this node's keys at the last check, which runs every minute; absent if the keys are not wrapped.", "provider"),
 
 		authorityEnd: gauge("authority_expiry_seconds", "Expiry of the CA that signed this node's certificate, in Unix seconds."),
@@ -87,7 +90,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 	build := gauge("build_info", "Constant 1, labelled with the node's build and identity.", "build", "cluster", "node", "region")
 	all := append(runtimeCollectors(), m.rounds, m.steps, m.incidents, m.stakes, m.wins, m.refusals, m.leaderChanges,
 		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, damaged, segments, free, m.journal, trust, clock, build,
-		m.canaryRounds, m.canaryReturn, m.canaryRollbacks, m.liveAlarms, m.keyProviders, m.authorityEnd, m.browserEnd, m.browserLife, m.tokenEnds)
+		m.canaryRounds, m.canaryReturn, m.canaryRollbacks, m.liveAlarms, m.keyProviders, m.authorityEnd, m.browserEnd, m.browserLife, m.tokenEnds, m.addressFailures)
 	for _, collector := range all {
 		if err := registry.Register(collector); err != nil {
 			return nil, fmt.Errorf("register metric: %w", err)
@@ -189,6 +192,9 @@ func (m *Metrics) Shard(shard uint32, sequence, lagEntries uint64) {
 	m.sequence.WithLabelValues(label(shard)).Set(float64(sequence))
 	m.lag.WithLabelValues(label(shard)).Set(float64(lagEntries))
 }
+
+// PeerAddressFailed counts a failed attempt to dial a running peer at its advertised address.
+func (m *Metrics) PeerAddressFailed(peer string) { m.addressFailures.WithLabelValues(peer).Inc() }
 
 // Differs sets whether this node's replica of a shard has diverged.
 func (m *Metrics) Differs(shard uint32, differs bool) {

@@ -35,7 +35,7 @@ func Diagnose(nodes []Node, revoked []string) []finding.Finding {
 		}
 	}
 	for _, look := range []func(){
-		c.access, c.silence, c.unseenShards, c.certificates, c.keyProviders, c.clocks, c.disks, c.links, c.leaders, c.replicas,
+		c.access, c.silence, c.addresses, c.unseenShards, c.certificates, c.keyProviders, c.clocks, c.disks, c.links, c.leaders, c.replicas,
 		c.voterCounts, c.drained, c.modules, c.games, c.builds, c.refusals, c.unchecked,
 	} {
 		look()
@@ -98,7 +98,7 @@ func (c *cluster) stoppedBy(node string) (stopped []uint32) {
 func (c *cluster) majority(voters []string) bool {
 	answer := 0
 	for _, v := range voters {
-		if !c.silent[v] {
+		if !c.silent[v] || len(c.blockedPeers(v)) > 0 {
 			answer++
 		}
 	}

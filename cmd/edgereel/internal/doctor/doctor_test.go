@@ -54,7 +54,7 @@ func metrics(t *testing.T, later map[string]float64) *Metrics {
 	}
 	read := func() (m *Metrics) {
 		var text strings.Builder
-		for _, kind := range []string{"edgereel_refusals_total counter", "edgereel_incidents_total counter", "edgereel_fsync_seconds histogram"} {
+		for _, kind := range []string{"edgereel_refusals_total counter", "edgereel_incidents_total counter", "edgereel_peer_address_failures_total counter", "edgereel_fsync_seconds histogram"} {
 			fmt.Fprintf(&text, "# TYPE %s\n", kind)
 		}
 		for _, name := range []string{"edgereel_certificate_expiry_seconds", "edgereel_clock_seconds", "edgereel_disk_free_bytes", "edgereel_key_provider_up"} {
@@ -220,5 +220,22 @@ func TestWhySilent(t *testing.T) {
 	}
 	if got := whySilent(t.Context(), "", nil, &client.Error{Effect: client.NotApplied, Code: "unauthenticated"}); !got.Ours {
 		t.Errorf("a refused token: %+v", got)
+	}
+}
+
+// A voter behind a dead load balancer needs no restart, and still completes the quorum.
+func TestDiagnose_UnreachableVoter(t *testing.T) {
+	nodes := healthy(t)
+	nodes[0].Metrics = metrics(t, map[string]float64{`edgereel_peer_address_failures_total{peer="ap"}`: 2})
+	if found := Diagnose(nodes, nil); len(found) != 1 || !strings.Contains(found[0].Says, "eu cannot reach its address") {
+		t.Errorf("with only UDP blocked: %+v", found)
+	}
+	silent(&nodes[2])
+	if found := Diagnose(nodes, nil); len(found) != 1 || finding.OK(found) || found[0].Check != "node ap" || !strings.Contains(found[0].Do, "load balancer") {
+		t.Errorf("with TCP blocked too: %+v", found)
+	}
+	silent(&nodes[1])
+	if found := Diagnose(nodes, nil); len(found) != 2 || strings.Contains(fmt.Sprint(found), "no quorum") {
+		t.Errorf("with another voter down: %+v", found)
 	}
 }

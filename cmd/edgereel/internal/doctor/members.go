@@ -16,7 +16,7 @@ const updateFile = "`edgereel cluster login` updates the cluster file"
 // for an edge node that the cluster file lists. For other nodes it is a warning.
 func (c *cluster) silence() {
 	for _, n := range c.nodes {
-		if n.Status != nil || n.Silence.Ours {
+		if n.Status != nil || n.Silence.Ours || len(c.blockedPeers(n.Name)) > 0 {
 			continue
 		}
 		check, says, member := "node "+n.Name, n.Silence.Says, c.view.Member(n.Name)
