@@ -68,9 +68,10 @@ func VersionOf(op Op) uint8 {
 	return since
 }
 
-func versionIf(used bool, version uint8) uint8 {
+// versionFairIf returns versionFair if a field of that version is used, and 0 otherwise.
+func versionFairIf(used bool) uint8 {
 	if used {
-		return version
+		return versionFair
 	}
 	return 0
 }

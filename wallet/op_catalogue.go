@@ -39,7 +39,7 @@ func (o *Catalogue) decode(r *reader) {
 	o.StakeLimits = decodeStakeLimits(r)
 }
 
-func (o *Catalogue) fieldsVersion() uint8 { return versionIf(len(o.StakeLimits) != 0, versionFair) }
+func (o *Catalogue) fieldsVersion() uint8 { return versionFairIf(len(o.StakeLimits) != 0) }
 
 // apply configures the game. If the registry manages the game, it keeps the builds and
 // only halts or resumes the game.

@@ -43,7 +43,7 @@ func (o *Claim) decode(r *reader) {
 	}
 }
 
-func (o *Claim) fieldsVersion() uint8 { return versionIf(!o.Person.IsZero(), versionFair) }
+func (o *Claim) fieldsVersion() uint8 { return versionFairIf(!o.Person.IsZero()) }
 
 func (o *Claim) redacted() Op {
 	c := *o

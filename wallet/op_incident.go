@@ -34,7 +34,7 @@ func (o *Incident) decode(r *reader) {
 }
 
 func (o *Incident) fieldsVersion() uint8 {
-	return versionIf(o.Meter != 0 || o.Fuel != 0 || o.Person != "", versionFair)
+	return versionFairIf(o.Meter != 0 || o.Fuel != 0 || o.Person != "")
 }
 
 // apply commits the step, consumes its nonce and quarantines the module in this shard.

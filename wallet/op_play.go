@@ -42,7 +42,7 @@ func (o *Play) decode(r *reader) {
 }
 
 func (o *Play) fieldsVersion() uint8 {
-	return versionIf(o.Meter != 0 || o.Fuel != 0 || o.Person != "", versionFair)
+	return versionFairIf(o.Meter != 0 || o.Fuel != 0 || o.Person != "")
 }
 
 // apply settles one evaluated step.

@@ -58,7 +58,7 @@ func (o *Release) decodeBase(r *reader) {
 	o.CanaryShareX10000, o.MinStakeMinor, o.MaxStakeMinor = r.uint32(), r.int(), r.int()
 }
 
-func (o *Release) fieldsVersion() uint8 { return versionIf(len(o.StakeLimits) != 0, versionFair) }
+func (o *Release) fieldsVersion() uint8 { return versionFairIf(len(o.StakeLimits) != 0) }
 
 // apply installs the release. It does not lift a quarantine or resume a halted game,
 // and open rounds continue on the build they started with.

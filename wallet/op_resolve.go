@@ -48,7 +48,7 @@ func (o *Resolve) decode(r *reader) {
 	o.Wallet, o.Round, o.Approver, o.Resolution = r.id(), r.uint(), r.string(), Resolution(r.byte())
 }
 
-func (o *Resolve) fieldsVersion() uint8 { return versionIf(o.Resolution == Freeze, versionFair) }
+func (o *Resolve) fieldsVersion() uint8 { return versionFairIf(o.Resolution == Freeze) }
 
 // apply ends a round once two approvers have asked for the same resolution. The round
 // must be frozen, be abandoned, or belong to a blocked player. The first approval
