@@ -109,7 +109,7 @@ func room(free, size uint64) finding.Finding {
 	const check = "disk room"
 	says := fmt.Sprintf("%.1f of %.1f GB are free", float64(free)/1e9, float64(size)/1e9)
 	if free < leastFree {
-		return finding.Fail(check, says, "free up disk space: a node with less than 1 GiB cannot lead shards")
+		return finding.Fail(check, says, "free up disk space: a node with less than 1 GiB, or 5% of a small disk, cannot lead shards")
 	}
 	return finding.Good(check, says)
 }
