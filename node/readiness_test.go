@@ -75,7 +75,7 @@ func TestReadiness_EdgeNeedsALeader(t *testing.T) {
 		if code, body := p.probe(edge); code != http.StatusServiceUnavailable {
 			t.Fatalf("an edge that has just started: %d %s", code, body)
 		}
-		p.await(t, edge, http.StatusServiceUnavailable, "nothing answers there")
+		p.await(t, edge, http.StatusServiceUnavailable, "no response from that address")
 		if !strings.Contains(p.logs[edge].String(), "is not ready") {
 			t.Errorf("no warning in the log:\n%s", p.logs[edge])
 		}

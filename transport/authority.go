@@ -22,7 +22,7 @@ import (
 	"github.com/edgereel/edgereel/internal/secretfile"
 )
 
-// File names inside a folder of certificates.
+// File names in a certificate directory.
 const (
 	CAFile    = "ca.pem"
 	CAKeyFile = "ca-key.pem"
@@ -38,7 +38,7 @@ type Authority struct {
 	key     *ecdsa.PrivateKey
 }
 
-// AuthorityConfig describes a new authority.
+// AuthorityConfig describes a new CA.
 type AuthorityConfig struct {
 	Cluster             string
 	NotBefore, NotAfter time.Time
@@ -63,7 +63,8 @@ func NewAuthority(cfg AuthorityConfig) (*Authority, error) {
 	}
 	template.IsCA = true
 	template.BasicConstraintsValid = true
-	// Verifiers tell an authority from the one that cross-signs it by name.
+	// The serial number makes the subject unique. Verifiers need that to distinguish a
+	// CA from the CA that cross-signs it.
 	template.Subject.SerialNumber = template.SerialNumber.Text(16)
 	template.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageCRLSign
 	template.URIs = []*url.URL{&domain}
@@ -74,17 +75,18 @@ func NewAuthority(cfg AuthorityConfig) (*Authority, error) {
 	return &Authority{cluster: cfg.Cluster, cert: cert, key: key}, nil
 }
 
-// Cluster is the name of the cluster the authority issues for.
+// Cluster returns the name of the cluster that the CA issues certificates for.
 func (a *Authority) Cluster() string { return a.cluster }
 
-// CertPEM is the authority's certificate.
+// CertPEM returns the CA certificate.
 func (a *Authority) CertPEM() []byte { return encodeCert(a.cert.Raw) }
 
 // Save writes ca.pem (0644) and ca-key.pem (0600) into dir, which it creates
-// (0700). It does not overwrite an existing authority.
+// (0700). It does not overwrite an existing CA.
 func (a *Authority) Save(dir string) error { return a.SaveLike(dir, "") }
 
-// SaveLike is Save with the key wrapped as the key file like is.
+// SaveLike is like Save, but wraps the key in the same way as the key file at the path
+// like.
 func (a *Authority) SaveLike(dir, like string) error {
 	keyPEM, err := encodeKey(a.key)
 	if err != nil {
@@ -123,26 +125,27 @@ func LoadAuthority(dir string) (*Authority, error) {
 	return a, nil
 }
 
-// IssueConfig describes one certificate. The cluster of the identity is the
-// authority's; leave it empty or give the same.
+// IssueConfig describes one certificate. Identity.Cluster must be empty or equal to
+// the CA's cluster.
 type IssueConfig struct {
 	Identity            Identity
 	NotBefore, NotAfter time.Time
-	// DNSNames and IPs are the public names of a node, added to localhost,
-	// 127.0.0.1 and ::1. Only a node gets any: other roles serve nothing.
+	// DNSNames and IPs are a node's public names, in addition to localhost, 127.0.0.1
+	// and ::1. They are ignored for other roles, which never act as servers.
 	DNSNames []string
 	IPs      []net.IP
-	// Generation counts a name's certificates for LoadConfig.Revoked.
+	// Generation numbers the certificates of one name. LoadConfig.Revoked revokes by
+	// generation.
 	Generation uint64
 }
 
-// Issued is a certificate with its key, in PEM, and the authority's certificate.
+// Issued is a certificate with its key, in PEM, and the CA's certificate.
 type Issued struct {
 	CAPEM, CertPEM, KeyPEM []byte
 }
 
-// Issue signs a certificate for a new key. A node's serves and dials; any other
-// role's only dials.
+// Issue generates a key and signs a certificate for it. A node's certificate is valid
+// for server and client authentication. Other roles get a client certificate.
 func (a *Authority) Issue(cfg IssueConfig) (*Issued, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -159,14 +162,15 @@ func (a *Authority) Issue(cfg IssueConfig) (*Issued, error) {
 	return &Issued{CAPEM: a.CertPEM(), CertPEM: certPEM, KeyPEM: keyPEM}, nil
 }
 
-// Sign is Issue for a key that stays with its owner. It gives the certificate in PEM.
+// Sign is like Issue, but certifies an existing public key. It returns the certificate
+// in PEM.
 func (a *Authority) Sign(cfg IssueConfig, public crypto.PublicKey) ([]byte, error) {
 	id := cfg.Identity
 	if id.Cluster == "" {
 		id.Cluster = a.cluster
 	}
 	if id.Cluster != a.cluster {
-		return nil, fmt.Errorf("issue certificate: identity is of cluster %q, authority of %q", id.Cluster, a.cluster)
+		return nil, fmt.Errorf("issue certificate: the identity belongs to cluster %q, but the CA to %q", id.Cluster, a.cluster)
 	}
 	uri, err := id.URI()
 	if err != nil {
@@ -203,7 +207,8 @@ func (i *Issued) Save(dir string) error {
 	return i.SaveAs(filepath.Join(dir, CAFile), filepath.Join(dir, CertFile), filepath.Join(dir, KeyFile))
 }
 
-// SaveAs is Save for files with names of their own. A wrapped key file stays wrapped.
+// SaveAs is like Save, but takes the path of each file. If the existing key file is
+// wrapped, the new one is wrapped too.
 func (i *Issued) SaveAs(ca, cert, key string) error {
 	if err := secretfile.Write(key, i.KeyPEM, key); err != nil {
 		return fmt.Errorf("save key: %w", err)
@@ -250,7 +255,7 @@ func encodeKey(key crypto.PrivateKey) ([]byte, error) {
 	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), nil
 }
 
-// ParseCertificates reads all certificates of a PEM text; there must be one.
+// ParseCertificates parses all certificates in PEM data. It fails if there are none.
 func ParseCertificates(data []byte) ([]*x509.Certificate, error) {
 	var certs []*x509.Certificate
 	for {

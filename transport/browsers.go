@@ -17,21 +17,24 @@ import (
 // WebTransportPath is where a browser opens its session.
 const WebTransportPath = "/play"
 
-// BrowserConfig describes the address of browsers: HTTPS on TCP, WebTransport on UDP.
+// BrowserConfig configures the address that browsers connect to. It serves HTTPS on
+// TCP and WebTransport on UDP.
 type BrowserConfig struct {
 	// The Endpoint of Public must have a BrowserCertificate.
 	Public PublicConfig
-	// AllowsOrigin says whether the page that sent a request may open a session.
+	// AllowsOrigin reports whether the page that sent a request may open a session.
 	AllowsOrigin func(*http.Request) bool
-	// Serve has a session until it returns; ctx ends when the session does.
+	// Serve handles a session, which is closed when Serve returns. ctx is canceled
+	// when the session ends.
 	Serve func(ctx context.Context, session *WebSession)
 }
 
 type webSessionKey struct{}
 
-// ServeBrowsers starts serving. It cannot share the public address: a WebTransport server
-// sends no GOAWAY, which HTTP/3 clients need when a node drains. It announces no HTTP/3,
-// so that a browser's requests stay on TCP when UDP fails.
+// ServeBrowsers starts the server for browsers. It cannot share the public address,
+// because a WebTransport server sends no GOAWAY, which HTTP/3 clients need when a node
+// drains. It does not advertise HTTP/3, so a browser's ordinary requests stay on TCP
+// and keep working if UDP fails.
 func ServeBrowsers(cfg BrowserConfig) (*Public, error) {
 	if cfg.Public.Endpoint == nil || cfg.Public.Handler == nil || cfg.AllowsOrigin == nil || cfg.Serve == nil {
 		return nil, errors.New("serve browsers: Endpoint, Handler, AllowsOrigin and Serve are required")
@@ -39,10 +42,11 @@ func ServeBrowsers(cfg BrowserConfig) (*Public, error) {
 	p := newPublic(cfg.Public)
 	server := &webtransport.Server{
 		H3: p.h3, CheckOrigin: cfg.AllowsOrigin,
-		// Safari refuses a server that leaves one of them out (webtransport-go 355).
+		// Safari rejects a server that omits any of these limits (webtransport-go
+		// issue 355).
 		Config: &webtransport.Config{MaxIncomingStreams: 4, MaxIncomingUniStreams: 1, MaxIncomingData: 1 << 20},
 	}
-	p.h3.IdleTimeout = p.cfg.HeaderTimeout // a connection without a session has no use
+	p.h3.IdleTimeout = p.cfg.HeaderTimeout // close connections that open no session
 	b := &browsers{public: p, server: server, serve: cfg.Serve}
 	p.h3.Handler = b
 	p.h3.ConnContext = func(ctx context.Context, conn *quic.Conn) context.Context {
@@ -53,7 +57,7 @@ func ServeBrowsers(cfg BrowserConfig) (*Public, error) {
 	return p, nil
 }
 
-// browsers is the UDP side of their address.
+// browsers serves the UDP side of the browser address.
 type browsers struct {
 	public   *Public
 	server   *webtransport.Server
@@ -90,14 +94,15 @@ func (b *browsers) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusForbidden)
 		return
 	}
-	// On a new goroutine an idle session keeps neither the request nor this deep stack.
+	// Use a new goroutine, so that an idle session retains neither the request nor
+	// this deep stack.
 	s.served.Go(func() {
 		defer s.Close(codeDone, "")
 		b.serve(s.session.Context(), s)
 	})
 }
 
-// WebSession is a WebTransport session. It has its connection to itself.
+// WebSession is a WebTransport session. Each session has its own connection.
 type WebSession struct {
 	session *webtransport.Session
 	conn    *quic.Conn
@@ -117,8 +122,8 @@ func (s *WebSession) AcceptStream(ctx context.Context) (*WebStream, error) {
 // RemoteAddr is where the browser's packets come from.
 func (s *WebSession) RemoteAddr() net.Addr { return s.conn.RemoteAddr() }
 
-// Close ends the connection without waiting for the browser. HTTP/3 has its own codes, so
-// only the reason is told.
+// Close closes the connection without waiting for the browser. It sends the reason but
+// ignores the code, because HTTP/3 defines its own codes.
 func (s *WebSession) Close(_ uint64, reason string) {
 	_ = s.conn.CloseWithError(quic.ApplicationErrorCode(http3.ErrCodeNoError), reason)
 }
@@ -129,7 +134,7 @@ type WebStream struct{ webStream }
 // webStream keeps the library's type out of the exported fields.
 type webStream = *webtransport.Stream
 
-// CloseWrite ends the send side. No Write may be under way.
+// CloseWrite closes the send side. It must not be called concurrently with Write.
 func (s *WebStream) CloseWrite() error { return s.Close() }
 
 // Abort ends both directions at once.

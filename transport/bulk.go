@@ -13,19 +13,19 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// Bulk moves blobs between nodes, in ranges striped over several connections:
-// each has a congestion window of its own, so that a lost packet slows down one
-// stripe and not the transfer, and none of it stands before Raft or gossip.
+// Bulk transfers blobs between nodes in ranges that are striped over several
+// connections. Each connection has its own congestion window, so a lost packet slows
+// only one stripe, and Raft and gossip never queue behind a transfer.
 //
-// It checks lengths only. Whoever takes the bytes verifies them by their digest.
+// Bulk checks only lengths. The caller must verify the data against its digest.
 
-// ErrNoBlob says that the asked node does not have the blob.
+// ErrNoBlob is returned if the remote node does not have the blob.
 var ErrNoBlob = errors.New("the node does not have the blob")
 
 // BulkSource opens blobs to be served. It is called from several goroutines.
 type BulkSource interface {
-	// OpenBulk gives a blob and its size in bytes; any error means that it is
-	// not here.
+	// OpenBulk returns a blob and its size in bytes. Any error is treated as "not
+	// found".
 	OpenBulk(digest [32]byte) (blob BulkBlob, size int64, err error)
 }
 
@@ -35,31 +35,31 @@ type BulkBlob interface {
 	io.Closer
 }
 
-// BulkConfig says how blobs travel. 0 stands for the default.
+// BulkConfig configures blob transfers. Zero values select the defaults.
 type BulkConfig struct {
 	Mesh *Mesh
-	// Source is what this node serves; nil serves nothing.
+	// Source provides the blobs that this node serves. If nil, it serves none.
 	Source BulkSource
-	// Connections of one fetch; the default is 4.
+	// Connections is the number of connections per fetch. The default is 4.
 	Connections int
-	// RangeBytes is what one stream carries; the default is 512 KiB. A fetch
-	// holds at most 16 ranges in memory.
+	// RangeBytes is the size of the range that one stream carries. The default is 512
+	// KiB. A fetch holds at most 16 ranges in memory.
 	RangeBytes int
-	// MaxServing bounds the ranges served at once, to all peers; the default
-	// is 64. Past it a stream waits.
+	// MaxServing limits the ranges served concurrently to all peers. Further streams
+	// wait. The default is 64.
 	MaxServing int
 	Logger     *slog.Logger
 }
 
 const (
 	bulkVersion = 1
-	// bulkStreams is how many ranges of one fetch are under way, bulkWindow
-	// how many may wait for an earlier one.
+	// bulkStreams is the number of ranges that one fetch requests concurrently.
+	// bulkWindow limits the ranges that are requested but not yet delivered.
 	bulkStreams = 8
 	bulkWindow  = 16
 	// maxRangeBytes is the most a peer may ask for at once.
 	maxRangeBytes = 4 << 20
-	bulkTries     = 4 // of one range
+	bulkTries     = 4 // attempts per range
 	bulkTimeout   = 30 * time.Second
 	bulkRetry     = 100 * time.Millisecond
 
@@ -86,7 +86,7 @@ func NewBulk(cfg BulkConfig) (*Bulk, error) {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	if cfg.Connections < 1 || cfg.RangeBytes < 1 || cfg.RangeBytes > maxRangeBytes || cfg.MaxServing < 1 {
-		return nil, fmt.Errorf("open bulk transport: %d connections, ranges of %d bytes and %d served at once are not possible",
+		return nil, fmt.Errorf("open bulk transport: invalid limits: Connections %d, RangeBytes %d, MaxServing %d",
 			cfg.Connections, cfg.RangeBytes, cfg.MaxServing)
 	}
 	b := &Bulk{cfg: cfg, slots: make(chan struct{}, cfg.MaxServing)}
@@ -105,7 +105,7 @@ func (b *Bulk) serve(ctx context.Context, conn *Conn) {
 			return
 		}
 		if err := b.serveRange(stream); err != nil {
-			b.cfg.Logger.Debug("range of a blob not served", "peer", conn.Peer().Node, "error", err)
+			b.cfg.Logger.Debug("failed to serve a blob range", "peer", conn.Peer().Node, "error", err)
 			stream.Abort(codeDone)
 			return
 		}
@@ -133,17 +133,18 @@ func readBulkRequest(in io.Reader) (bulkRequest, error) {
 		return bulkRequest{}, fmt.Errorf("read request: %w", err)
 	}
 	if raw[0] != bulkVersion {
-		return bulkRequest{}, fmt.Errorf("request of version %d", raw[0])
+		return bulkRequest{}, fmt.Errorf("unsupported request version %d", raw[0])
 	}
 	r := bulkRequest{offset: int64(binary.BigEndian.Uint64(raw[33:])), length: int(binary.BigEndian.Uint32(raw[41:]))}
 	copy(r.digest[:], raw[1:])
 	if r.offset < 0 || r.length > maxRangeBytes {
-		return bulkRequest{}, fmt.Errorf("a range of %d bytes at %d", r.length, r.offset)
+		return bulkRequest{}, fmt.Errorf("invalid range of %d bytes at offset %d", r.length, r.offset)
 	}
 	return r, nil
 }
 
-// serveRange answers with status, size of the blob and length of what follows.
+// serveRange responds with a status, the blob's size, the range's length and then the
+// data.
 func (b *Bulk) serveRange(stream *Stream) error {
 	_ = stream.SetDeadline(time.Now().Add(bulkTimeout))
 	req, err := readBulkRequest(stream)
@@ -182,7 +183,7 @@ func readBulkReply(in io.Reader, want int) (size int64, err error) {
 	length := binary.BigEndian.Uint32(raw[10:])
 	switch {
 	case raw[0] != bulkVersion:
-		return 0, fmt.Errorf("reply of version %d", raw[0])
+		return 0, fmt.Errorf("unsupported reply version %d", raw[0])
 	case raw[1] == bulkNone:
 		return 0, ErrNoBlob
 	case raw[1] != bulkOK:
@@ -193,7 +194,8 @@ func readBulkReply(in io.Reader, want int) (size int64, err error) {
 	return size, nil
 }
 
-// Stat asks a node for the size of a blob. ErrNoBlob where it has none.
+// Stat asks a node for the size of a blob. It returns ErrNoBlob if the node does not
+// have it.
 func (b *Bulk) Stat(ctx context.Context, node string, digest [32]byte) (int64, error) {
 	l := &bulkLane{bulk: b, node: node}
 	defer l.close()
@@ -204,10 +206,10 @@ func (b *Bulk) Stat(ctx context.Context, node string, digest [32]byte) (int64, e
 	return size, nil
 }
 
-// Fetch brings a blob from a node, from offset to its end. take gets its pieces
-// in order, one call after another; what it was given counts as delivered, so a
-// fetch that broke goes on at the next offset, from another node too. An error
-// of take ends the fetch. ErrNoBlob where the node does not have the blob.
+// Fetch downloads a blob from a node, starting at offset. It calls take sequentially
+// with the pieces in order, so a failed fetch can be resumed after the last piece,
+// even from another node. If take returns an error, the fetch stops. Fetch returns
+// ErrNoBlob if the node does not have the blob.
 func (b *Bulk) Fetch(ctx context.Context, node string, digest [32]byte, offset int64, take func(size, offset int64, data []byte) error) error {
 	if err := b.fetch(ctx, node, digest, offset, take); err != nil {
 		return fmt.Errorf("fetch blob from %s: %w", node, err)
@@ -243,8 +245,9 @@ func (b *Bulk) fetch(ctx context.Context, node string, digest [32]byte, offset i
 	return f.deliver(ctx, take)
 }
 
-// bulkFetch is one transfer: plan hands out ranges, workers bring them, deliver
-// puts them in order. room bounds what lies between plan and deliver.
+// bulkFetch is one transfer. plan produces ranges, the workers download them, and
+// deliver puts them in order. The semaphore room limits the ranges that are planned
+// but not yet delivered.
 type bulkFetch struct {
 	bulk         *Bulk
 	digest       [32]byte
@@ -280,7 +283,7 @@ func (f *bulkFetch) plan(ctx context.Context) {
 
 func (f *bulkFetch) work(ctx context.Context, lane *bulkLane) {
 	for r := range f.todo {
-		data, size, err := lane.patiently(ctx, r)
+		data, size, err := lane.fetchWithRetry(ctx, r)
 		if err == nil && size != f.size {
 			err = fmt.Errorf("the blob has %d bytes, and had %d before", size, f.size)
 		}
@@ -299,8 +302,8 @@ func (f *bulkFetch) work(ctx context.Context, lane *bulkLane) {
 func (f *bulkFetch) deliver(ctx context.Context, take func(size, offset int64, data []byte) error) error {
 	early := map[int64][]byte{}
 	for next := f.offset; next < f.size; {
-		// Asked here, too: with all ranges at hand the select below would end
-		// a fetch whose caller has left only by chance.
+		// Check ctx here too. If all ranges are ready, the select below would notice a
+		// cancellation only by chance.
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
@@ -324,9 +327,9 @@ func (f *bulkFetch) deliver(ctx context.Context, take func(size, offset int64, d
 	return nil
 }
 
-// bulkLane is one connection of a fetch, dialed when it is needed and anew
-// after it broke. mu guards conn; dialing holds the token instead, so that one
-// of the lane's workers dials and the others wait.
+// bulkLane is one connection of a fetch. It is dialed on demand, and again after a
+// failure. mu guards conn. A worker holds token instead of mu while it dials, so that
+// only one worker dials and the others wait.
 type bulkLane struct {
 	bulk *Bulk
 	node string
@@ -337,9 +340,8 @@ type bulkLane struct {
 	conn  *Conn
 }
 
-// patiently asks again where a connection broke; what the node refuses is
-// final.
-func (l *bulkLane) patiently(ctx context.Context, r bulkRequest) ([]byte, int64, error) {
+// fetchWithRetry calls fetch up to bulkTries times. It does not retry after ErrNoBlob.
+func (l *bulkLane) fetchWithRetry(ctx context.Context, r bulkRequest) ([]byte, int64, error) {
 	var err error
 	for range bulkTries {
 		var data []byte
@@ -368,8 +370,8 @@ func (l *bulkLane) fetch(ctx context.Context, r bulkRequest) ([]byte, int64, err
 	if _, err := stream.Write(r.encode()); err != nil {
 		return nil, 0, errors.Join(ctx.Err(), fmt.Errorf("ask for a range: %w", err))
 	}
-	// A quick node has answered and ended the stream by now, which is an error to close. What
-	// can be read tells whether it has.
+	// CloseWrite fails if a fast node has already responded and closed the stream.
+	// Ignore the error: the read below shows whether there is a response.
 	_ = stream.CloseWrite()
 	size, err := readBulkReply(stream, r.length)
 	if err != nil {
@@ -382,7 +384,7 @@ func (l *bulkLane) fetch(ctx context.Context, r bulkRequest) ([]byte, int64, err
 	return data, size, nil
 }
 
-// dial gives the lane's connection.
+// dial returns the lane's connection.
 func (l *bulkLane) dial(ctx context.Context) (*Conn, error) {
 	l.once.Do(func() { l.token = make(chan struct{}, 1) })
 	select {

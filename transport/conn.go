@@ -12,13 +12,13 @@ import (
 	"github.com/quic-go/quic-go"
 )
 
-// Codes a connection or stream is closed with, seen by the peer.
+// Error codes sent to the peer when a connection or stream is closed.
 const (
 	codeDone      = 0 // nothing wrong
 	codeClosing   = 1 // endpoint is shutting down
 	codeNoHandler = 2 // protocol or raft group not served here
 	codeUntrusted = 3 // certificate no longer trusted
-	codeExpired   = 4 // certificate ran out
+	codeExpired   = 4 // certificate expired
 	codeOverload  = 5 // a queue is full
 	codeRevoked   = 6 // certificate is revoked
 )
@@ -26,12 +26,12 @@ const (
 // meshVersion is the byte a server sends once it has accepted a peer.
 const meshVersion = 1
 
-// MaxDatagramBytes is what a datagram can carry on any path QUIC works on. quic-go may
-// drop a larger one without an error (upstream 4983).
+// MaxDatagramBytes is the largest datagram payload that fits every path that supports
+// QUIC. quic-go may silently drop a larger one (quic-go issue 4983).
 const MaxDatagramBytes = 1150
 
-// Conn is one connection to a verified peer. Streams are opened by the side
-// that dialed. Read-only after its creation, except for what QUIC keeps.
+// Conn is a connection to a verified peer. Only the side that dialed opens streams.
+// Its fields do not change after creation.
 type Conn struct {
 	endpoint  *Endpoint
 	quic      *quic.Conn
@@ -39,12 +39,12 @@ type Conn struct {
 	peer      Identity
 	peerCerts []*x509.Certificate
 	usage     x509.ExtKeyUsage
-	expiry    *time.Timer // closes the connection with the peer's certificate
+	expiry    *time.Timer // closes the connection when the peer's certificate expires
 	closeOnce sync.Once
 }
 
-// newConn registers a connection whose handshake is complete; it errs when the
-// endpoint is closing or the peer's certificate is not readable.
+// newConn registers a connection whose handshake is complete. It fails if the endpoint
+// is closing or the peer's certificate does not verify.
 func (e *Endpoint) newConn(qc *quic.Conn, usage x509.ExtKeyUsage) (*Conn, error) {
 	state := qc.ConnectionState().TLS
 	c := &Conn{
@@ -66,7 +66,8 @@ func (e *Endpoint) newConn(qc *quic.Conn, usage x509.ExtKeyUsage) (*Conn, error)
 	if e.closed {
 		return nil, ErrClosed
 	}
-	// SetCredentials looks at the booked connections after it has set the new trust.
+	// SetCredentials rechecks only registered connections. If it ran since the check
+	// above, it missed this one, so verify again.
 	if now := e.credentials.Load(); now != creds {
 		creds = now
 		if err := verify(); err != nil {
@@ -80,7 +81,7 @@ func (e *Endpoint) newConn(qc *quic.Conn, usage x509.ExtKeyUsage) (*Conn, error)
 	if len(c.peerCerts) > 0 {
 		c.expiry = time.AfterFunc(c.lifeLeft(), c.expire)
 	}
-	// A connection that dies by itself leaves the books too.
+	// Unregister the connection even if it ends without a call to Close.
 	context.AfterFunc(qc.Context(), func() { c.forget() })
 	return c, nil
 }
@@ -122,8 +123,8 @@ func (c *Conn) sayAccepted() error {
 	if _, err := stream.Write([]byte{meshVersion}); err != nil {
 		return fmt.Errorf("accept connection of %s: %w", c.peer, err)
 	}
-	// The dialer gives the stream up as soon as it has the byte, which can make
-	// Close fail; only the byte matters.
+	// The dialer cancels the stream as soon as it has read the byte, so Close may fail
+	// harmlessly.
 	_ = stream.Close()
 	return nil
 }
@@ -147,7 +148,8 @@ func awaitAccepted(ctx context.Context, qc *quic.Conn) error {
 	return nil
 }
 
-// OpenStream opens a stream to the peer, waiting while it has too many.
+// OpenStream opens a stream to the peer. It blocks while the peer's stream limit is
+// reached.
 func (c *Conn) OpenStream(ctx context.Context) (*Stream, error) {
 	stream, err := c.quic.OpenStreamSync(ctx)
 	if err != nil {
@@ -165,8 +167,8 @@ func (c *Conn) AcceptStream(ctx context.Context) (*Stream, error) {
 	return newStream(c, stream), nil
 }
 
-// serveStreams hands each stream of the peer to serve, in a goroutine of its own. It returns
-// when the connection or ctx has ended and all are served.
+// serveStreams calls serve in a new goroutine for each stream that the peer opens. It
+// returns once the connection or ctx has ended and all those calls have returned.
 func (c *Conn) serveStreams(ctx context.Context, serve func(*Stream)) {
 	var work sync.WaitGroup
 	defer work.Wait()
@@ -179,8 +181,9 @@ func (c *Conn) serveStreams(ctx context.Context, serve func(*Stream)) {
 	}
 }
 
-// SendDatagram sends at most MaxDatagramBytes, unreliably. It may wait for the
-// congestion window, until the connection ends: it takes no context (upstream 4505).
+// SendDatagram sends up to MaxDatagramBytes unreliably. It may block on the congestion
+// window until the connection ends, because quic-go takes no context here (quic-go
+// issue 4505).
 func (c *Conn) SendDatagram(data []byte) error {
 	if err := c.quic.SendDatagram(data); err != nil {
 		return fmt.Errorf("send datagram to %s: %w", c.peer, err)
@@ -197,31 +200,31 @@ func (c *Conn) ReceiveDatagram(ctx context.Context) ([]byte, error) {
 	return data, nil
 }
 
-// Peer is the verified other side; zero for a player.
+// Peer returns the peer's verified identity, which is zero for a player.
 func (c *Conn) Peer() Identity { return c.peer }
 
-// ALPN is the protocol of the connection.
+// ALPN returns the protocol of the connection.
 func (c *Conn) ALPN() string { return c.alpn }
 
 // RemoteAddr is where the peer's packets come from.
 func (c *Conn) RemoteAddr() net.Addr { return c.quic.RemoteAddr() }
 
-// RTT is the round-trip time: the smoothed one, or the last where that was shorter.
-// A peer that stood still for seconds answers late once, and the mean would say so
-// for many answers after it.
+// RTT returns the smaller of the smoothed and the latest round-trip time. After a peer
+// has stalled for seconds, one late acknowledgement would otherwise inflate the result
+// for a long time.
 func (c *Conn) RTT() time.Duration {
 	s := c.quic.ConnectionStats()
 	return min(s.SmoothedRTT, s.LatestRTT)
 }
 
-// ConnStats are a connection's path figures since its start.
+// ConnStats holds the statistics of a connection since it was opened.
 type ConnStats struct {
 	MinRTT, SmoothedRTT      time.Duration
 	PacketsSent, PacketsLost uint64
 	BytesSent, BytesReceived uint64
 }
 
-// Stats reads the path figures.
+// Stats returns the connection's statistics.
 func (c *Conn) Stats() ConnStats {
 	s := c.quic.ConnectionStats()
 	return ConnStats{
@@ -234,10 +237,10 @@ func (c *Conn) Stats() ConnStats {
 // Done is closed when the connection is over, for whatever reason.
 func (c *Conn) Done() <-chan struct{} { return c.quic.Context().Done() }
 
-// Err is why the connection is over, nil while it is not.
+// Err returns the reason why the connection closed, or nil while it is open.
 func (c *Conn) Err() error { return context.Cause(c.quic.Context()) }
 
-// Close ends the connection and tells the peer code and reason.
+// Close closes the connection and sends code and reason to the peer.
 func (c *Conn) Close(code uint64, reason string) {
 	c.closeOnce.Do(func() {
 		_ = c.quic.CloseWithError(quic.ApplicationErrorCode(code), reason)

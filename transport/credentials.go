@@ -16,8 +16,8 @@ import (
 	"github.com/edgereel/edgereel/internal/secretfile"
 )
 
-// Credentials are what a process proves its identity with, and whom it trusts.
-// They are immutable; rotation replaces them (Endpoint.SetCredentials).
+// Credentials holds the certificate and key of a process, and the CAs that it trusts.
+// It is immutable. To rotate credentials, call Endpoint.SetCredentials.
 type Credentials struct {
 	identity Identity
 	leaf     tls.Certificate
@@ -27,22 +27,23 @@ type Credentials struct {
 	resetKey [32]byte
 }
 
-// LoadConfig names the files of the credentials and what they must be.
+// LoadConfig names the credential files and the requirements that they must meet.
 type LoadConfig struct {
-	// Dir holds ca.pem, node.pem and node-key.pem; the three paths below
-	// replace one each when not empty.
+	// Dir contains ca.pem, node.pem and node-key.pem. CAFile, CertFile and KeyFile, if
+	// set, override the individual paths.
 	Dir                       string
 	CAFile, CertFile, KeyFile string
 	// Cluster and Role, when not empty, must be those of the certificate.
 	Cluster string
 	Role    Role
-	// Revoked has, by name, the first generation whose certificates are still good. It
-	// must not be changed afterwards.
+	// Revoked maps a name to its lowest certificate generation that is still valid.
+	// The caller must not modify the map afterwards.
 	Revoked map[string]uint64
-	// Renewed has, by name, the newest certificate in PEM. It keeps connections open that
-	// were made with an earlier one for the same key. It must not be changed either.
+	// Renewed maps a name to its newest certificate in PEM. A connection that was made
+	// with an earlier certificate for the same key stays open past that certificate's
+	// expiry. The caller must not modify the map afterwards.
 	Renewed map[string][]byte
-	// Now is the clock; nil is time.Now.
+	// Now is the clock. If nil, time.Now is used.
 	Now func() time.Time
 }
 
@@ -62,7 +63,7 @@ func (cfg LoadConfig) paths() [3]string {
 	}
 }
 
-// Read is the first half of LoadCredentials: it checks nothing.
+// Read reads the credential files without validating them. See Check.
 func (cfg LoadConfig) Read() (*Issued, error) {
 	paths := cfg.paths()
 	var contents [3][]byte
@@ -83,7 +84,7 @@ func (cfg LoadConfig) Read() (*Issued, error) {
 	return &Issued{CAPEM: contents[0], CertPEM: contents[1], KeyPEM: contents[2]}, nil
 }
 
-// Check is the second half of LoadCredentials: it reads no file.
+// Check validates credentials like LoadCredentials, but reads no files.
 func (cfg LoadConfig) Check(i *Issued) (*Credentials, error) {
 	creds, err := newCredentials(cfg.paths(), [3][]byte{i.CAPEM, i.CertPEM, i.KeyPEM}, cfg)
 	if err != nil {
@@ -92,7 +93,8 @@ func (cfg LoadConfig) Check(i *Issued) (*Credentials, error) {
 	return creds, nil
 }
 
-// Credentials checks what an authority issued, without files.
+// Credentials validates the issued certificate and key in memory and returns them as
+// Credentials.
 func (i *Issued) Credentials(now func() time.Time) (*Credentials, error) {
 	return newCredentials([3]string{CAFile, CertFile, KeyFile},
 		[3][]byte{i.CAPEM, i.CertPEM, i.KeyPEM}, LoadConfig{Now: now})
@@ -116,7 +118,7 @@ func newCredentials(paths [3]string, contents [3][]byte, cfg LoadConfig) (*Crede
 		c.roots.AddCert(ca)
 	}
 	if c.identity, err = certificateIdentity(leaf.Leaf); err != nil {
-		return nil, fmt.Errorf("%s is no Edgereel certificate, issue one with `edgereel cluster certificate`: %w", paths[1], err)
+		return nil, fmt.Errorf("%s is not an Edgereel certificate; issue one with `edgereel cluster certificate`: %w", paths[1], err)
 	}
 	if GenerationOf(leaf.Leaf) < c.revoked[c.identity.Node] {
 		return nil, fmt.Errorf("%s: %w", paths[1], ErrRevoked)
@@ -125,13 +127,13 @@ func newCredentials(paths [3]string, contents [3][]byte, cfg LoadConfig) (*Crede
 		return nil, err
 	}
 	if cfg.Cluster != "" && c.identity.Cluster != cfg.Cluster {
-		return nil, fmt.Errorf("%s is of cluster %q, this process of %q: give it a certificate of its own cluster", paths[1], c.identity.Cluster, cfg.Cluster)
+		return nil, fmt.Errorf("%s belongs to cluster %q, but this process to %q: give it a certificate of its own cluster", paths[1], c.identity.Cluster, cfg.Cluster)
 	}
 	if cfg.Role != "" && c.identity.Role != cfg.Role {
 		return nil, fmt.Errorf("%s has role %q, this process needs %q: issue one with that role", paths[1], c.identity.Role, cfg.Role)
 	}
-	// Peers notice a restart at once when the reset key outlives the process,
-	// so it comes from the one secret that does.
+	// Derive the stateless reset key from the private key, so that it survives a
+	// restart. Peers then notice the restart immediately.
 	mac := hmac.New(sha256.New, contents[2])
 	mac.Write([]byte("edgereel stateless reset 1"))
 	mac.Sum(c.resetKey[:0])
@@ -147,22 +149,21 @@ func checkLeaf(paths [3]string, leaf *x509.Certificate, roots *x509.CertPool, no
 	}
 	_, err := leaf.Verify(x509.VerifyOptions{Roots: roots, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
 	if err != nil {
-		return fmt.Errorf("%s is not signed by %s: use the certificate and the authority of the same cluster: %w", paths[1], paths[0], err)
+		return fmt.Errorf("%s is not signed by %s: use the certificate and the CA of the same cluster: %w", paths[1], paths[0], err)
 	}
 	return nil
 }
 
-// Identity is the holder's own.
+// Identity returns the identity in the certificate.
 func (c *Credentials) Identity() Identity { return c.identity }
 
-// NotAfter is when the certificate expires.
+// NotAfter returns when the certificate expires.
 func (c *Credentials) NotAfter() time.Time { return c.leaf.Leaf.NotAfter }
 
-// Roots is a copy of the trusted authorities, as a client of the public
-// address needs them.
+// Roots returns a copy of the trusted CAs, for use by a client of the public address.
 func (c *Credentials) Roots() *x509.CertPool { return c.roots.Clone() }
 
-// verify checks a peer's chain with this side's trust and returns who it is.
+// verify checks a peer's certificate chain and returns the peer's identity.
 func (c *Credentials) verify(certs []*x509.Certificate, usage x509.ExtKeyUsage, now time.Time) (Identity, error) {
 	if len(certs) == 0 {
 		return Identity{}, errNoCertificate
@@ -183,7 +184,7 @@ func (c *Credentials) verify(certs []*x509.Certificate, usage x509.ExtKeyUsage, 
 		return id, fmt.Errorf("verify chain: %w", err)
 	}
 	if id.Cluster != c.identity.Cluster {
-		return id, fmt.Errorf("peer is of cluster %q, this is %q", id.Cluster, c.identity.Cluster)
+		return id, fmt.Errorf("peer belongs to cluster %q, not %q", id.Cluster, c.identity.Cluster)
 	}
 	if GenerationOf(certs[0]) < c.revoked[id.Node] {
 		return id, ErrRevoked

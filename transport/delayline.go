@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// delayLine sends packets a fixed time after it got them, in order. One
-// goroutine sends; it sleeps until the oldest packet is due and takes all that
-// are due then, so that a packet costs two copies under a lock and no timer.
+// delayLine sends packets in order after a fixed delay. A single goroutine sleeps
+// until the oldest packet is due and then sends all due packets, so no packet needs
+// its own timer.
 type delayLine struct {
 	late  time.Duration
 	limit int
-	sleep func(time.Duration) // waits for less than exactWithin; nil uses timers
+	sleep func(time.Duration) // used for waits up to exactWithin; if nil, timers are used
 	send  func(*delayed)
 	wake  chan struct{} // one slot: there is something to send
 	ended chan struct{}
@@ -21,7 +21,7 @@ type delayLine struct {
 
 	// mu guards the rest and is never held while packets are sent.
 	mu    sync.Mutex
-	queue []*delayed // in order of due
+	queue []*delayed // ordered by due time
 	bytes int
 	spare []*delayed
 }
@@ -33,8 +33,8 @@ type delayed struct {
 	addr      *net.UDPAddr
 }
 
-// exactWithin is the end of a wait for which the runtime's timers are too
-// coarse: they may be a millisecond late on an idle machine.
+// exactWithin is the final part of a wait, for which the runtime's timers are too
+// coarse. They can fire a millisecond late on an idle machine.
 const exactWithin = 1500 * time.Microsecond
 
 // maxSpare bounds the packets kept for reuse.
@@ -53,8 +53,8 @@ func newDelayLine(late time.Duration, limit int, sleep func(time.Duration), send
 	return l
 }
 
-// put copies a packet into the line; false where the line is full and the
-// packet lost.
+// put queues a copy of a packet. If the queue is full, it drops the packet and returns
+// false.
 func (l *delayLine) put(data, oob []byte, addr *net.UDPAddr) bool {
 	due := time.Now().Add(l.late)
 	l.mu.Lock()
@@ -68,7 +68,7 @@ func (l *delayLine) put(data, oob []byte, addr *net.UDPAddr) bool {
 	} else {
 		p = &delayed{}
 	}
-	// Two senders may have read the clock in the other order.
+	// Keep the queue sorted even if concurrent senders read the clock out of order.
 	if n := len(l.queue); n > 0 && due.Before(l.queue[n-1].due) {
 		due = l.queue[n-1].due
 	}
@@ -109,7 +109,7 @@ func (l *delayLine) run() {
 	}
 }
 
-// next tells how long the oldest packet has to wait.
+// next returns how long the oldest packet has to wait.
 func (l *delayLine) next() (wait time.Duration, any bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -119,7 +119,7 @@ func (l *delayLine) next() (wait time.Duration, any bool) {
 	return time.Until(l.queue[0].due), true
 }
 
-// pause waits; false when the line is closed.
+// pause sleeps for up to d. It returns false if the line is closed.
 func (l *delayLine) pause(d time.Duration) bool {
 	if l.sleep != nil {
 		if d <= exactWithin {

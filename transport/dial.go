@@ -12,13 +12,15 @@ import (
 	"github.com/quic-go/quic-go"
 )
 
-// Dial connects to a node at host:port for one mesh protocol, and returns once
-// that node has accepted this process: with TLS 1.3 a client's handshake ends
-// before the server has looked at the client's certificate. A silent address
-// fails after HandshakeTimeout. want says which node it must be.
+// Dial connects to the node at host:port for one mesh protocol. want checks the node's
+// identity. If the address does not respond, Dial fails after HandshakeTimeout.
+//
+// Dial returns only after the node has accepted this process. That takes an extra
+// step, because in TLS 1.3 the client's handshake completes before the server has
+// checked the client's certificate.
 func (e *Endpoint) Dial(ctx context.Context, addr, alpn string, want Want) (*Conn, error) {
 	if !isMesh(alpn) {
-		return nil, fmt.Errorf("dial %s: %s is no mesh protocol, use HTTPClient", addr, alpn)
+		return nil, fmt.Errorf("dial %s: %s is not a mesh protocol; use HTTPClient", addr, alpn)
 	}
 	udp, err := resolveUDP(ctx, e.cfg.LookupHost, addr)
 	if err != nil {
@@ -28,8 +30,8 @@ func (e *Endpoint) Dial(ctx context.Context, addr, alpn string, want Want) (*Con
 		return nil, fmt.Errorf("dial %s: %w", addr, ErrClosed)
 	}
 	defer e.work.Done()
-	// Both steps together get twice the silence a handshake may have, so that
-	// a peer that stalls between them is given up too.
+	// One timeout covers the handshake and the wait for acceptance, so the dial also
+	// fails if the peer stalls between the two.
 	ctx, cancel := context.WithTimeout(ctx, 2*e.cfg.HandshakeTimeout)
 	defer cancel()
 	defer context.AfterFunc(e.ctx, cancel)()
@@ -54,7 +56,7 @@ func (e *Endpoint) Dial(ctx context.Context, addr, alpn string, want Want) (*Con
 	return conn, nil
 }
 
-// resolveUDP accepts ip:port without a look-up and host:port with one.
+// resolveUDP resolves host:port. It skips the lookup if host is an IP address.
 func resolveUDP(ctx context.Context, lookup func(context.Context, string) (netip.Addr, error), addr string) (*net.UDPAddr, error) {
 	if ap, err := netip.ParseAddrPort(addr); err == nil {
 		return net.UDPAddrFromAddrPort(ap), nil
@@ -65,7 +67,7 @@ func resolveUDP(ctx context.Context, lookup func(context.Context, string) (netip
 	}
 	port, err := strconv.ParseUint(portText, 10, 16)
 	if err != nil {
-		return nil, fmt.Errorf("port %q is no number: %w", portText, err)
+		return nil, fmt.Errorf("port %q is not a number: %w", portText, err)
 	}
 	ip, err := lookup(ctx, host)
 	if err != nil {
@@ -74,14 +76,14 @@ func resolveUDP(ctx context.Context, lookup func(context.Context, string) (netip
 	return net.UDPAddrFromAddrPort(netip.AddrPortFrom(ip, uint16(port))), nil
 }
 
-// explain adds to quic-go's errors what they mean here.
+// explain wraps a quic-go error with its likely cause.
 func explain(err error) error {
 	var idle *quic.IdleTimeoutError
 	var handshake *quic.HandshakeTimeoutError
 	var alert *quic.TransportError
 	switch {
 	case errors.As(err, &idle), errors.As(err, &handshake), errors.Is(err, context.DeadlineExceeded):
-		return fmt.Errorf("nothing answers there: %w", err)
+		return fmt.Errorf("no response from that address: %w", err)
 	case errors.As(err, &alert) && alert.ErrorCode.IsCryptoError():
 		if alert.Remote {
 			return fmt.Errorf("peer refused this process's certificate or protocol: %w", err)

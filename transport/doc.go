@@ -1,32 +1,33 @@
-// Package transport carries everything a node says over the network: QUIC
-// connections told apart by ALPN, with TLS 1.3 and a certificate on both sides
-// of the mesh. It promises that a mesh peer is who its certificate says (chain,
-// cluster, role and, where asked, node name), that a connection handed out was
-// accepted by the other side, and that a failed call says whether its request
-// surely never left.
+// Package transport carries a node's network traffic over QUIC. Protocols are selected
+// by ALPN. The mesh, which is the set of connections between nodes, uses mutual TLS
+// 1.3. The package guarantees that:
+//   - a mesh peer's certificate chain, cluster, role and, on request, node name have
+//     been verified;
+//   - a connection is returned only after the peer has accepted it;
+//   - a failed call reports whether its request was definitely not sent.
 //
-// It does not retry, does not know what it carries, and does not hide that a
-// network loses messages: a call that failed after its first byte was written
-// may have been executed. It knows no wallet. quic-go stays inside: no type of
-// that library is exported, because its API changes almost monthly.
+// The package does not interpret payloads or retry calls. A call that fails after its
+// first byte was written may have been executed. No quic-go type is exported, because
+// that library's API changes often.
 //
 // # Layers
 //
-// [Authority] issues and [Credentials] holds a process's identity. An [Endpoint]
-// owns one UDP socket. A [Mesh] keeps one connection per peer node and protocol
-// and carries Raft ([Mesh.RaftLayer]), gossip ([NewGossip]) and calls ([NewRPC]).
-// [ServePublic] serves players over HTTP/3 and HTTP/2; [HTTPClient] is its
-// counterpart. Package simnet replaces the socket in simulations.
+// An [Authority] is the CA that issues identities, and [Credentials] holds the
+// identity of one process. An [Endpoint] owns one UDP socket. A [Mesh] keeps one
+// connection per peer and protocol. Raft ([Mesh.RaftLayer]), gossip ([NewGossip]) and
+// calls ([NewRPC]) run on top of these. [ServePublic] serves players over HTTP/3 and
+// HTTP/2, and [HTTPClient] is the matching client. Package simnet replaces the socket
+// in simulations.
 //
 // # Concurrency
 //
-// All exported types are safe for concurrent use. Every Close is idempotent and
-// waits for the goroutines it started. Nothing blocks while holding a mutex, so
-// everything runs inside a testing/synctest bubble.
+// All exported types are safe for concurrent use. Every Close is idempotent and waits
+// for the goroutines that its type started. Nothing blocks while holding a mutex, so
+// everything can run inside a testing/synctest bubble.
 //
 // # Errors
 //
-// Identity failures are [*IdentityError] on the side that noticed; the other
-// side sees a TLS alert. [*CallError] and [*HTTPError] say whether the request
-// was surely not sent.
+// The side that rejects an identity gets an [*IdentityError], and the other side sees
+// a TLS alert. [*CallError] and [*HTTPError] report whether the request may have been
+// sent.
 package transport

@@ -22,43 +22,47 @@ import (
 	"github.com/edgereel/edgereel/transport/opened"
 )
 
-// ErrClosed is returned by calls on what is closed.
+// ErrClosed is returned by methods that are called after Close.
 var ErrClosed = errors.New("transport is closed")
 
 // EndpointConfig describes one UDP socket and what it accepts.
 type EndpointConfig struct {
 	// PacketConn is the socket (see ListenUDP); the endpoint closes it.
 	PacketConn net.PacketConn
-	// Credentials prove this process to others.
+	// Credentials authenticate this process to its peers.
 	Credentials *Credentials
-	// BrowserCertificate makes this the endpoint of ServeBrowsers, and gives the
-	// certificate that it shows. Accept must then be ALPNH3 alone.
+	// BrowserCertificate returns the certificate to present to browsers. Set it only
+	// on the endpoint for ServeBrowsers, whose Accept must list only ALPNH3.
 	BrowserCertificate func() *tls.Certificate
-	// Accept lists the ALPNs served; nil is all, empty none (dials only). Mesh
-	// and public addresses may thus be one endpoint or two.
+	// Accept lists the ALPN protocols to serve. Nil means all, and an empty list means
+	// that the endpoint only dials. The mesh and the public address can thus share one
+	// endpoint or use two.
 	Accept []string
-	// Roles says which roles may dial an ALPN, replacing the default's entry.
+	// Roles maps an ALPN protocol to the roles that may dial it. Each entry overrides
+	// the default for that protocol.
 	Roles map[string][]Role
-	// MeshIdleTimeout ends a mesh connection that heard nothing; 0 is 1 s. It
-	// should be at least six round trips. MeshKeepAlive is 250 ms by default.
+	// MeshIdleTimeout closes a mesh connection that has received nothing for this
+	// long. It should be at least six round trips. The default is 1 s, and that of
+	// MeshKeepAlive is 250 ms.
 	MeshIdleTimeout, MeshKeepAlive time.Duration
-	// HandshakeTimeout bounds dialing a silent address; 0 is 1 s.
+	// HandshakeTimeout bounds dialing a silent address. The default is 1 s.
 	HandshakeTimeout time.Duration
-	// PublicIdleTimeout ends a player's silent connection; 0 is 1 min.
+	// PublicIdleTimeout ends a player's silent connection. The default is 1 min.
 	PublicIdleTimeout time.Duration
-	// MaxStreams a peer may have open on one connection; 0 is 4096 where a
-	// mesh protocol is accepted, 128 otherwise.
+	// MaxStreams limits the streams that a peer may have open on one connection. The
+	// default is 128. If a mesh protocol is accepted, the limit is at least 4096.
 	MaxStreams int64
-	// HandshakesPerSecond above which new peers must first prove their
-	// address (Retry, one more round trip); 0 is 1000.
+	// HandshakesPerSecond is the rate above which new peers must first validate their
+	// address with a QUIC Retry, which costs one more round trip. The default is 1000.
 	HandshakesPerSecond int
-	// OnRevoked hears that a trusted peer has refused this process as revoked. It may be nil.
+	// OnRevoked, if not nil, is called when a trusted peer rejects this process's
+	// certificate as revoked.
 	OnRevoked func()
-	// LookupHost resolves host names; nil is the system's resolver.
+	// LookupHost resolves host names. If nil, the system's resolver is used.
 	LookupHost func(ctx context.Context, host string) (netip.Addr, error)
-	// Now is the clock certificates are judged by; nil is time.Now.
+	// Now is the clock for checking certificate validity. If nil, time.Now is used.
 	Now func() time.Time
-	// Logger; nil is silent.
+	// Logger is optional. If nil, nothing is logged.
 	Logger *slog.Logger
 }
 
@@ -104,7 +108,8 @@ type Endpoint struct {
 	quic        *quic.Transport
 	listener    *quic.Listener // nil when nothing is accepted
 	credentials atomic.Pointer[Credentials]
-	// onRefused hears where no process listens; the mesh sets it.
+	// onRefused is called with an address that reported "port unreachable". The mesh
+	// sets it.
 	onRefused atomic.Pointer[func(netip.AddrPort)]
 
 	lostSends, accepted, dialed, refusedPeers atomic.Uint64
@@ -112,11 +117,11 @@ type Endpoint struct {
 	mu       sync.Mutex
 	handlers map[string]func(context.Context, *Conn)
 	conns    opened.Set[*Conn]
-	inbound  opened.Set[*Conn] // those of conns that other nodes dialed
+	inbound  opened.Set[*Conn] // the subset of conns that other nodes dialed
 	closed   bool
 
 	work sync.WaitGroup // accept loop and handlers; Add only while not closed
-	// waiting are goroutines for connections to come; Add only while the listener runs.
+	// waiting counts the goroutines in await. Add to it only while the listener runs.
 	waiting sync.WaitGroup
 	running chan struct{} // closed when Run has begun
 	run     sync.Once
@@ -149,15 +154,15 @@ func NewEndpoint(cfg EndpointConfig) (*Endpoint, error) {
 	e.ctx, e.cancel = context.WithCancel(context.Background())
 	e.socket = tolerant(cfg.PacketConn, &e.lostSends)
 	if len(cfg.Accept) == 0 || slices.ContainsFunc(cfg.Accept, isMesh) {
-		if err := tellRefusals(e.socket, e.refused); err != nil {
+		if err := reportRefusals(e.socket, e.refused); err != nil {
 			e.cancel()
-			return nil, fmt.Errorf("open endpoint on %s: ask for the fate of packets: %w", cfg.PacketConn.LocalAddr(), err)
+			return nil, fmt.Errorf("open endpoint on %s: enable ICMP error reporting: %w", cfg.PacketConn.LocalAddr(), err)
 		}
 	}
 	limiter := rate.NewLimiter(rate.Limit(cfg.HandshakesPerSecond), cfg.HandshakesPerSecond)
 	resetKey := quic.StatelessResetKey(cfg.Credentials.resetKey)
 	if cfg.BrowserCertificate != nil {
-		resetKey = sha256.Sum256(resetKey[:]) // or it would tell the reset tokens of the other ports
+		resetKey = sha256.Sum256(resetKey[:]) // a shared key would reveal the reset tokens of the other ports
 	}
 	e.quic = &quic.Transport{
 		Conn: e.socket, ConnectionIDLength: 8, StatelessResetKey: &resetKey,
@@ -178,16 +183,16 @@ func NewEndpoint(cfg EndpointConfig) (*Endpoint, error) {
 	return e, nil
 }
 
-// refused hears from the socket of the mesh where no process listens.
+// refused is called by the socket when an address reports "port unreachable".
 func (e *Endpoint) refused(to netip.AddrPort) {
 	if tell := e.onRefused.Load(); tell != nil {
 		(*tell)(to)
 	}
 }
 
-// listenConfig holds for every protocol: at this point of the handshake QUIC
-// does not know the ALPN yet. A mesh dialer's shorter idle timeout wins,
-// because both sides use the smaller one.
+// listenConfig returns one configuration for all protocols, because QUIC needs it
+// before ALPN is negotiated. A mesh dialer's shorter idle timeout still applies, since
+// both sides use the smaller value.
 func (e *Endpoint) listenConfig() *quic.Config {
 	idle := e.cfg.MeshIdleTimeout
 	if slices.ContainsFunc(e.cfg.Accept, func(alpn string) bool { return !isMesh(alpn) }) {
@@ -213,10 +218,10 @@ func (e *Endpoint) dialConfig() *quic.Config {
 	}
 }
 
-// Addr is the local address of the socket.
+// Addr returns the local address of the socket.
 func (e *Endpoint) Addr() net.Addr { return e.socket.LocalAddr() }
 
-// Identity is this process's own.
+// Identity returns the identity of this process.
 func (e *Endpoint) Identity() Identity { return e.credentials.Load().Identity() }
 
 // Stats reads the counters.
@@ -230,16 +235,16 @@ func (e *Endpoint) Stats() EndpointStats {
 	}
 }
 
-// Handle sets what serves the accepted connections of a protocol. The
-// connection is closed when handler returns; ctx ends when the connection does.
+// Handle registers the handler for accepted connections of a protocol. The connection
+// is closed when handler returns, and ctx is canceled when the connection closes.
 func (e *Endpoint) Handle(alpn string, handler func(ctx context.Context, conn *Conn)) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.handlers[alpn] = handler
 }
 
-// Run accepts connections until ctx ends, then closes the endpoint. It returns
-// nil after ctx or Close, otherwise why accepting stopped.
+// Run accepts connections until ctx is done and then closes the endpoint. It returns
+// nil if ctx or Close stopped it, and otherwise the accept error.
 func (e *Endpoint) Run(ctx context.Context) error {
 	if !e.start() {
 		return nil
@@ -272,16 +277,18 @@ func (e *Endpoint) accept(ctx context.Context) error {
 	}
 }
 
-// await takes one connection over, its own or another one, and gives up when its own
-// ends. QUIC refuses a connection that nobody waits for, but for a few, so each brings
-// somebody along: where thousands come at once, one loop is late.
+// await accepts and handles one connection. Every incoming handshake starts an await,
+// because quic-go refuses connections when its small accept queue is full, and a
+// single accept loop falls behind if thousands arrive at once. own is the context of
+// that handshake. await may accept a different connection, and stops waiting when own
+// is done.
 func (e *Endpoint) await(own context.Context) {
 	if qc := e.next(own); qc != nil {
 		e.handle(qc)
 	}
 }
 
-// next is nil when own ends first.
+// next accepts a connection. It returns nil if own is done first.
 func (e *Endpoint) next(own context.Context) *quic.Conn {
 	select {
 	case <-e.running:
@@ -306,7 +313,7 @@ func (e *Endpoint) handle(qc *quic.Conn) {
 	e.serve(qc)
 }
 
-// start counts one more piece of work, unless the endpoint is closing.
+// start adds one to e.work. It returns false instead if the endpoint is closing.
 func (e *Endpoint) start() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -326,9 +333,9 @@ func (e *Endpoint) serve(qc *quic.Conn) {
 	handler(qc.Context(), conn)
 }
 
-// admit verifies who connected and finds who serves him; it closes the connection where
-// there is none. It is a function of its own because idle connections are many: what it
-// needs of the stack would double that of each.
+// admit verifies the peer and looks up the protocol's handler. If either fails, it
+// closes the connection and returns nil. It is separate from serve because its stack
+// frame would double the stack of every idle connection.
 func (e *Endpoint) admit(qc *quic.Conn) (*Conn, func(context.Context, *Conn)) {
 	alpn := qc.ConnectionState().TLS.NegotiatedProtocol
 	e.mu.Lock()
@@ -358,9 +365,9 @@ func (e *Endpoint) admit(qc *quic.Conn) (*Conn, func(context.Context, *Conn)) {
 	return conn, handler
 }
 
-// SetCredentials replaces certificate and trust. Connections whose peer the
-// new trust does not cover are closed. Roll a change of authority out in this
-// order: new trust everywhere, then new certificates, then without the old trust.
+// SetCredentials replaces the certificate and the trusted CAs, and closes connections
+// to peers that are no longer trusted. To change the CA, first trust the new CA on all
+// nodes, then replace the certificates, and finally remove the old CA.
 func (e *Endpoint) SetCredentials(creds *Credentials) {
 	e.credentials.Store(creds)
 	e.mu.Lock()
@@ -377,8 +384,8 @@ func (e *Endpoint) SetCredentials(creds *Credentials) {
 	}
 }
 
-// Close tells every peer (CONNECTION_CLOSE), waits for all handlers and closes
-// the socket.
+// Close sends CONNECTION_CLOSE to every peer, waits for all handlers and closes the
+// socket.
 func (e *Endpoint) Close() error {
 	e.mu.Lock()
 	if e.closed {

@@ -16,16 +16,19 @@ import (
 
 // GossipConfig describes a node's gossip transport.
 type GossipConfig struct {
-	// Endpoint carries it. Its owner closes it, after the gossip.
+	// Endpoint carries the gossip. The caller closes it after shutting down the
+	// Gossip.
 	Endpoint *Endpoint
 	// Advertise is this node's mesh address as peers reach it, ip:port.
 	Advertise string
-	// QueuePackets may wait for one peer while it is dialed; 0 is 64. Further
-	// ones are dropped: gossip repeats itself.
+	// QueuePackets limits the packets queued for one peer while it is dialed. Further
+	// packets are dropped, which is safe because gossip retransmits. The default is
+	// 64.
 	QueuePackets int
-	// PeerIdle ends the sender of a peer that nothing was sent to; 0 is 60 s.
+	// PeerIdle is how long a peer's sender goroutine may be idle before it exits. The
+	// default is 60 s.
 	PeerIdle time.Duration
-	// Logger; nil is silent.
+	// Logger is optional. If nil, nothing is logged.
 	Logger *slog.Logger
 }
 
@@ -36,7 +39,7 @@ type GossipConfig struct {
 type Gossip struct {
 	cfg       GossipConfig
 	advertise netip.AddrPort
-	cache     *connCache // by mesh address: a seed has no name yet
+	cache     *connCache // keyed by mesh address, because a seed's name is not known yet
 	packets   chan *memberlist.Packet
 	streams   chan net.Conn
 	dropped   atomic.Uint64
@@ -90,8 +93,8 @@ func NewGossip(cfg GossipConfig) (*Gossip, error) {
 	return g, nil
 }
 
-// Configure sets what this transport demands of a memberlist configuration:
-// itself, its address and its packet size.
+// Configure sets the transport, the addresses and the packet size in a memberlist
+// configuration.
 func (g *Gossip) Configure(cfg *memberlist.Config) {
 	cfg.Transport = g
 	cfg.UDPBufferSize = MaxDatagramBytes
@@ -101,10 +104,11 @@ func (g *Gossip) Configure(cfg *memberlist.Config) {
 	cfg.BindPort = cfg.AdvertisePort
 }
 
-// Dropped counts packets given up before they were sent or read.
+// Dropped returns the number of packets dropped before they were sent or read.
 func (g *Gossip) Dropped() uint64 { return g.dropped.Load() }
 
-// Heard is when the last packet or stream of a node came, the zero time before the first.
+// Heard returns when the last packet or stream arrived from a node, or the zero time
+// if none has.
 func (g *Gossip) Heard(node string) time.Time {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -119,14 +123,14 @@ func (g *Gossip) noteHeard(node string) time.Time {
 	return now
 }
 
-// FinalAdvertiseAddr is the configured address unless memberlist was given another.
+// FinalAdvertiseAddr returns the configured address unless memberlist was given another.
 func (g *Gossip) FinalAdvertiseAddr(ip string, port int) (net.IP, int, error) {
 	if ip == "" {
 		return g.advertise.Addr().AsSlice(), int(g.advertise.Port()), nil
 	}
 	parsed := net.ParseIP(ip)
 	if parsed == nil {
-		return nil, 0, fmt.Errorf("advertise address %q is no IP", ip)
+		return nil, 0, fmt.Errorf("advertise address %q is not an IP address", ip)
 	}
 	return parsed, port, nil
 }
@@ -160,7 +164,7 @@ func (g *Gossip) WriteToAddress(b []byte, addr memberlist.Address) (time.Time, e
 	return now, nil
 }
 
-// send works off one peer's queue until it has been idle for long.
+// send sends one peer's queued packets. It returns after being idle for PeerIdle.
 func (g *Gossip) send(sender *gossipSender) {
 	idle := time.NewTimer(g.cfg.PeerIdle)
 	defer idle.Stop()
@@ -201,7 +205,7 @@ func (g *Gossip) sendOne(sender *gossipSender, packet gossipPacket) {
 	}
 	g.dropped.Add(1)
 	g.cfg.Logger.Debug("dropped a gossip packet", "addr", sender.addr, "error", err)
-	// What queued up while the dial failed is as old as the dial was long.
+	// Drop the packets that were queued during the failed dial. They are stale by now.
 	for {
 		select {
 		case <-sender.queue:
@@ -212,7 +216,8 @@ func (g *Gossip) sendOne(sender *gossipSender, packet gossipPacket) {
 	}
 }
 
-// conn is the connection to an address, whose peer must be node if that is known.
+// conn returns the connection to addr. If node is not empty, the peer must have that
+// name.
 func (g *Gossip) conn(ctx context.Context, addr, node string) (*Conn, error) {
 	conn, err := g.cache.get(ctx, connKey{peer: addr, alpn: ALPNGossip})
 	if err != nil {

@@ -10,26 +10,28 @@ import (
 	"github.com/quic-go/quic-go/http3"
 )
 
-// maxRunning is how many requests a connection takes before another one is dialed. Nodes
-// allow 128; one more would wait for any of them, perhaps for a shard without a leader.
+// maxRunning is the number of concurrent requests on a connection at which the client
+// dials another one. Nodes allow 128. A request over that limit would wait for an
+// earlier one, which might be stuck on a shard without a leader.
 const maxRunning = 100
 
-// relievedFor is how long a connection waits for another request after a link took over.
+// relievedFor is how long an idle HTTP/3 connection stays open after a Link has taken
+// over its traffic.
 const relievedFor = time.Second
 
-// publicHost is what the client knows of one host:port.
+// publicHost is the client's state for one host:port.
 type publicHost struct {
 	slot *h3Slot // newest dial, nil before the first
-	// full are connections that had as many requests as they take.
+	// full holds the connections that have reached maxRunning.
 	full []*h3Slot
-	// spare is a probe's connection for a link, until one takes it; linkless is a node that
-	// does not serve links.
+	// spare is a connection that a probe opened and that the next Link can reuse.
+	// linkless is true if the node does not serve the link protocol.
 	spare    *h3Slot
 	linkless bool
-	// greeted is when a probe's handshake succeeded last.
+	// greeted is the time of the last successful probe handshake.
 	greeted time.Time
-	// tcpUntil is zero unless TCP answered where QUIC did not; then it is when QUIC is
-	// tried again.
+	// tcpUntil is set while the host is in TCP fallback, and is the time at which to
+	// try QUIC again.
 	tcpUntil time.Time
 }
 
@@ -42,14 +44,17 @@ type h3Slot struct {
 	err     error
 	running int
 	unused  *time.Timer
-	// relieved says that a link to its host has taken over since its last request began.
+	// relieved is true if a Link to the host has taken over since the last request
+	// began.
 	relieved bool
-	// forLink is a dial for a link, begun then; linked says that one has taken it.
+	// forLink is true if the connection was dialed for a Link, at the time began.
+	// linked is true once a Link has taken it.
 	forLink, linked bool
 	began           time.Time
 }
 
-// host gives what is known of a host:port, perhaps nothing yet; called with the mutex held.
+// host returns the state for a host:port, creating it if needed. The caller must hold
+// the mutex.
 func (c *HTTPClient) host(addr string) *publicHost {
 	if c.hosts[addr] == nil {
 		c.hosts[addr] = &publicHost{}
@@ -57,10 +62,12 @@ func (c *HTTPClient) host(addr string) *publicHost {
 	return c.hosts[addr]
 }
 
-// slot gives a request its place on the host's live or running QUIC connection, to be
-// given back by release; a new dial if there is none, or always when fresh: then without a
-// place. It is nil while the host is one for TCP: no request waits for a dial
-// that may get nowhere again.
+// slot reserves capacity for a request on the host's QUIC connection, and starts a
+// dial if none is open or in progress. The caller must call release. slot returns nil
+// while the host is in TCP fallback, so that no request waits for a dial that is
+// likely to fail.
+//
+// If fresh is true, slot always starts a new dial and reserves nothing.
 func (c *HTTPClient) slot(host string, fresh bool) (*h3Slot, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -95,8 +102,8 @@ func (c *HTTPClient) slot(host string, fresh bool) (*h3Slot, error) {
 	return slot, nil
 }
 
-// refill puts a connection aside that has as many requests as it takes, and goes on with
-// one that has room again.
+// refill sets the current connection aside if it has reached maxRunning, and switches
+// to an earlier connection that has capacity again, if there is one.
 func (h *publicHost) refill() {
 	if !h.slot.usable() || h.slot.running < maxRunning {
 		return
@@ -108,7 +115,8 @@ func (h *publicHost) refill() {
 	}
 }
 
-// least gives a place on the open connection with the fewest requests, nil without one.
+// least reserves capacity on the open connection with the fewest requests. It returns
+// nil if none is open.
 func (c *HTTPClient) least(host string) *h3Slot {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -127,7 +135,7 @@ func (c *HTTPClient) least(host string) *h3Slot {
 
 func (h *publicHost) holds(slot *h3Slot) bool { return h.slot == slot || slices.Contains(h.full, slot) }
 
-// take books a request.
+// take counts one more running request.
 func (s *h3Slot) take() {
 	s.relieved = false
 	if s.running++; s.unused != nil {
@@ -135,7 +143,7 @@ func (s *h3Slot) take() {
 	}
 }
 
-// open is true while the slot's connection lives.
+// open reports whether the connection is established and still open.
 func (s *h3Slot) open() bool {
 	if s == nil {
 		return false
@@ -148,7 +156,7 @@ func (s *h3Slot) open() bool {
 	}
 }
 
-// usable is true while the dial runs and while its connection lives.
+// usable reports whether the dial is in progress or the connection is open.
 func (s *h3Slot) usable() bool {
 	if s == nil {
 		return false
@@ -188,7 +196,8 @@ func (c *HTTPClient) await(ctx context.Context, slot *h3Slot) error {
 	}
 }
 
-// release gives a request's place back, and starts the connection's time unused.
+// release ends a request's reservation. After the last one it starts the connection's
+// idle timer.
 func (c *HTTPClient) release(slot *h3Slot) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -197,8 +206,9 @@ func (c *HTTPClient) release(slot *h3Slot) {
 	}
 }
 
-// relieve has the connection that carried a host's requests while a link opened end soon,
-// unless more of them come: it sends a hundred keep-alives for each one of the link.
+// relieve shortens the idle timeout of the HTTP/3 connection that carried a host's
+// requests while a Link was opening. That connection sends a hundred times as many
+// keep-alives as the Link. A new request restores the normal timeout.
 func (c *HTTPClient) relieve(host string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -213,7 +223,7 @@ func (c *HTTPClient) relieve(host string) {
 	}
 }
 
-// unusedFor is how long a connection stays open without requests; called with the mutex held.
+// unusedFor returns how long a connection stays open without requests. The caller must hold the mutex.
 func (c *HTTPClient) unusedFor(slot *h3Slot) time.Duration {
 	if slot.relieved {
 		return min(relievedFor, c.cfg.UnusedTimeout)
@@ -230,7 +240,7 @@ func (c *HTTPClient) closeUnused(slot *h3Slot) {
 	}
 }
 
-// discard forgets a connection that takes no more requests; those it has go on.
+// discard stops using a connection for new requests. Its running requests continue.
 func (c *HTTPClient) discard(host string, slot *h3Slot) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -21,26 +21,28 @@ import (
 
 // HTTPConfig describes a client of nodes' public addresses.
 type HTTPConfig struct {
-	// Roots verify the nodes; nil is the system's.
+	// Roots are the CAs that verify the nodes. If nil, the system roots are used.
 	Roots *x509.CertPool
-	// PacketConn opens the one UDP socket; nil opens any port.
+	// PacketConn opens the client's UDP socket. If nil, an ephemeral port is used.
 	PacketConn func() (net.PacketConn, error)
-	// DialTCP for the fallback; nil is the net package's.
+	// DialTCP dials for the TCP fallback. If nil, a net.Dialer is used.
 	DialTCP func(ctx context.Context, network, addr string) (net.Conn, error)
-	// LookupHost resolves host names; nil is the system's resolver.
+	// LookupHost resolves host names. If nil, the system's resolver is used.
 	LookupHost func(ctx context.Context, host string) (netip.Addr, error)
 	// QUICWait is how long a request waits for a QUIC handshake before it goes
-	// over TCP; 0 is 300 ms.
+	// over TCP. The default is 300 ms.
 	QUICWait time.Duration
-	// TCPFor is how long a host stays on TCP once that answered and QUIC did not;
-	// then QUIC is tried again, beside the requests. 0 is 10 min.
+	// TCPFor is how long the client uses TCP for a host that responded over TCP but
+	// not over QUIC. After that it tries QUIC again in the background. The default is
+	// 10 min.
 	TCPFor time.Duration
-	// IdleTimeout after which a silent server is given up, with its requests;
-	// 0 is 1 s. KeepAlive asks it before; 0 is a quarter.
+	// IdleTimeout is how long a server may be silent before its connection and
+	// requests fail. The default is 1 s. KeepAlive is the ping interval, and defaults
+	// to a quarter of IdleTimeout.
 	IdleTimeout, KeepAlive time.Duration
-	// UnusedTimeout closes connections without requests; 0 is 30 s. See also Link.Relieve.
+	// UnusedTimeout closes connections without requests. The default is 30 s. See also Link.Relieve.
 	UnusedTimeout time.Duration
-	// Now is the clock; nil is time.Now.
+	// Now is the clock. If nil, time.Now is used.
 	Now func() time.Time
 }
 
@@ -66,8 +68,8 @@ func (cfg *HTTPConfig) setDefaults() {
 
 // HTTPError is a request that got no response.
 type HTTPError struct {
-	// Sent is false when no part of the request left: the server surely did
-	// not see it. True means that the outcome is unknown.
+	// Sent is false if no part of the request was sent, so the server cannot have seen
+	// it. If Sent is true, the outcome is unknown.
 	Sent bool
 	Err  error
 }
@@ -87,10 +89,10 @@ func (e *HTTPError) Unwrap() error { return e.Err }
 type HTTPClient struct {
 	cfg  HTTPConfig
 	quic *quic.Transport
-	h3   *http3.Transport // makes HTTP/3 connections; has no pool here
+	h3   *http3.Transport // creates HTTP/3 connections; its pool is not used
 	tcp  *http.Transport
-	gone *gone
-	// onGone hears of hosts whose process may have ended.
+	gone *exitEvidence
+	// onGone is the callback set by OnGone.
 	onGone atomic.Pointer[func(host string)]
 
 	ctx    context.Context
@@ -99,7 +101,7 @@ type HTTPClient struct {
 
 	mu    sync.Mutex
 	hosts map[string]*publicHost
-	// linkALPN is the protocol that probes connect for; "" is HTTP/3.
+	// linkALPN is the protocol that probes negotiate. If empty, they use HTTP/3.
 	linkALPN string
 	closed   bool
 }
@@ -117,34 +119,34 @@ func NewHTTPClient(cfg HTTPConfig) (*HTTPClient, error) {
 		quic: &quic.Transport{Conn: conn, ConnectionIDLength: 8},
 		h3:   &http3.Transport{DisableCompression: true, MaxResponseHeaderBytes: 64 << 10},
 	}
-	c.gone = newGone(func(host string) {
+	c.gone = newExitEvidence(func(host string) {
 		if tell := c.onGone.Load(); tell != nil {
 			(*tell)(host)
 		}
 	})
-	// A system that cannot tell leaves it to the timeouts.
-	_ = tellRefusals(conn, c.gone.refused)
+	// If the OS cannot report ICMP errors, timeouts still detect a dead node.
+	_ = reportRefusals(conn, c.gone.refused)
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	c.tcp = &http.Transport{
 		DialContext: c.dialTCP, ForceAttemptHTTP2: true, DisableCompression: true,
 		TLSClientConfig:     &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: cfg.Roots, Time: cfg.Now},
 		TLSHandshakeTimeout: cfg.IdleTimeout, IdleConnTimeout: cfg.UnusedTimeout,
 		MaxResponseHeaderBytes: 64 << 10,
-		// No MaxConnsPerHost: with HTTP/2 it bounds nothing, and requests have waited for
-		// ever because of it (golang/go#34941).
-		// The pings find a dead server as QUIC's keep-alive does.
+		// MaxConnsPerHost is not set: it has no useful effect with HTTP/2 and can make
+		// requests hang (golang/go#34941). The pings detect a dead server, like QUIC's
+		// keep-alives.
 		HTTP2: &http.HTTP2Config{SendPingTimeout: cfg.IdleTimeout / 2, PingTimeout: cfg.IdleTimeout / 2},
 	}
 	return c, nil
 }
 
-// OnGone sets who hears, at once and more than once, that a packet to a host:port
-// found no process there. That can be forged: it is a reason to ask somebody else as
-// well, not to give up on an answer. fn returns at once.
+// OnGone registers fn to be called whenever a packet to a host:port causes an ICMP
+// "port unreachable". ICMP can be forged, so the caller should try another node as
+// well, but keep waiting for pending responses. fn must not block.
 func (c *HTTPClient) OnGone(fn func(host string)) { c.onGone.Store(&fn) }
 
-// RoundTrip sends one request and returns the response's head. It retries only
-// what surely was not sent.
+// RoundTrip implements http.RoundTripper. It retries a request only if it was
+// definitely not sent.
 func (c *HTTPClient) RoundTrip(req *http.Request) (*http.Response, error) {
 	if req.URL.Scheme != "https" {
 		closeBody(req)
@@ -159,12 +161,13 @@ func (c *HTTPClient) RoundTrip(req *http.Request) (*http.Response, error) {
 			closeBody(req)
 			return nil, &HTTPError{Err: err}
 		}
-		if slot == nil { // the host is remembered as one for TCP
+		if slot == nil { // the host is in TCP fallback
 			break
 		}
 		if quicErr = c.await(req.Context(), slot); quicErr != nil {
 			c.release(slot)
-			// A busy machine is late with a further connection: the others still live.
+			// On a busy machine an additional dial can time out while the existing
+			// connections still work.
 			if slot = c.least(host); slot == nil {
 				break
 			}
@@ -187,8 +190,9 @@ func (c *HTTPClient) RoundTrip(req *http.Request) (*http.Response, error) {
 	return c.overTCP(req, host, quicErr)
 }
 
-// overQUIC gives the place on the slot back when the response is read, and reports
-// whether any of the request may have left. When none has, its body is untouched.
+// overQUIC sends a request over HTTP/3 and releases the slot when the response body is
+// closed. started reports whether any part of the request may have been sent. If not,
+// the request body is still unread.
 func (c *HTTPClient) overQUIC(req *http.Request, slot *h3Slot) (_ *http.Response, started bool, _ error) {
 	var wrote atomic.Bool
 	trace := &httptrace.ClientTrace{WroteHeaderField: func(string, []string) { wrote.Store(true) }}
@@ -196,8 +200,8 @@ func (c *HTTPClient) overQUIC(req *http.Request, slot *h3Slot) (_ *http.Response
 	resp, err := slot.client.RoundTrip(req.WithContext(httptrace.WithClientTrace(ctx, trace)))
 	heard()
 	if err != nil {
-		if errors.Is(context.Cause(ctx), errMute) {
-			err = errors.Join(errMute, err)
+		if errors.Is(context.Cause(ctx), errUDPSilent) {
+			err = errors.Join(errUDPSilent, err)
 			c.muted(hostPort(req), slot)
 		}
 		end()
@@ -212,7 +216,7 @@ func (c *HTTPClient) overQUIC(req *http.Request, slot *h3Slot) (_ *http.Response
 	return resp, true, nil
 }
 
-// rejected is the server's word that it did not begin with a request.
+// rejected reports whether the server rejected the request without processing it.
 func rejected(err error) bool {
 	var h3 *http3.Error
 	return errors.As(err, &h3) && h3.Remote && h3.ErrorCode == http3.ErrCodeRequestRejected
@@ -233,8 +237,8 @@ func (c *HTTPClient) overTCP(req *http.Request, host string, quicErr error) (*ht
 	return resp, nil
 }
 
-// dialTCP gives a connection that ends with the client. The library's dials may outlive the
-// requests that they were for, and the client too.
+// dialTCP returns a connection that is closed when the client is. Dials by net/http
+// can outlive both their request and the client.
 func (c *HTTPClient) dialTCP(ctx context.Context, network, addr string) (net.Conn, error) {
 	conn, err := c.cfg.DialTCP(ctx, network, addr)
 	if err != nil {
@@ -285,7 +289,7 @@ func (c *HTTPClient) Close() error {
 	return nil
 }
 
-// trackedBody tells once that a response's body is done with.
+// trackedBody calls done once when the response body is closed.
 type trackedBody struct {
 	io.ReadCloser
 	once sync.Once

@@ -34,9 +34,10 @@ type Identity struct {
 	Role    Role
 }
 
-// URI is the SPIFFE id spiffe://<cluster>.edgereel/region/<r>/node/<n>/role/<role>.
-// It errs when a part is empty or has a character that SPIFFE forbids
-// (cluster: a-z 0-9 . - _, the others also A-Z).
+// URI returns the SPIFFE ID
+// spiffe://<cluster>.edgereel/region/<r>/node/<n>/role/<role>. It fails if a part is
+// empty or contains a character that SPIFFE forbids. The cluster may contain a-z, 0-9,
+// dot, dash and underscore, and the other parts also A-Z.
 func (id Identity) URI() (*url.URL, error) {
 	domain, err := spiffeid.TrustDomainFromString(id.Cluster + trustDomainSuffix)
 	if err != nil || id.Cluster == "" {
@@ -50,7 +51,7 @@ func (id Identity) URI() (*url.URL, error) {
 	return sid.URL(), nil
 }
 
-// String is the SPIFFE id, or a readable form of an identity that has none.
+// String returns the SPIFFE id, or a readable form of an identity that has none.
 func (id Identity) String() string {
 	if id == (Identity{}) {
 		return "anonymous"
@@ -86,8 +87,8 @@ func certificateIdentity(cert *x509.Certificate) (Identity, error) {
 	return ParseIdentity(cert.URIs[0].String())
 }
 
-// IdentityError is a peer refused for who it is. Peer is zero when the
-// certificate did not even say.
+// IdentityError reports that a peer was rejected because of its identity. Peer is zero
+// if the certificate contained no valid identity.
 type IdentityError struct {
 	Peer   Identity
 	ALPN   string
@@ -105,8 +106,8 @@ func (e *IdentityError) Error() string {
 
 func (e *IdentityError) Unwrap() error { return e.Err }
 
-// Want decides whether an identity is the peer a dialer is looking for. It
-// returns nil or why not.
+// Want checks that an identity is the peer that the dialer expects, and returns an
+// error if it is not.
 type Want func(Identity) error
 
 // WantNode accepts only the node of that name.

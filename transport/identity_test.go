@@ -75,7 +75,7 @@ func TestLoadCredentials(t *testing.T) {
 		{"expired", "expired at", LoadConfig{Dir: dir, Now: at(48 * time.Hour)}},
 		{"not yet valid", "valid only from", LoadConfig{Dir: dir, Now: at(-48 * time.Hour)}},
 		{"wrong role", `has role "node", this process needs "operator"`, LoadConfig{Dir: dir, Role: RoleOperator}},
-		{"wrong cluster", `is of cluster "test", this process of "prod"`, LoadConfig{Dir: dir, Cluster: "prod"}},
+		{"wrong cluster", `belongs to cluster "test", but this process to "prod"`, LoadConfig{Dir: dir, Cluster: "prod"}},
 		{"other key", "do not belong together", LoadConfig{Dir: dir, KeyFile: filepath.Join(otherDir, KeyFile)}},
 		{"no certificate", "no PEM certificate", LoadConfig{Dir: dir, CAFile: filepath.Join(dir, KeyFile)}},
 	} {
@@ -295,7 +295,7 @@ func TestEndpoint_DialSilence(t *testing.T) {
 	client := endpoint(t, EndpointConfig{Credentials: ca.credentials("n", RoleNode), HandshakeTimeout: time.Second})
 	ctx := testContext(t)
 	_, err := client.Dial(ctx, silent.LocalAddr().String(), ALPNRPC, AnyNode())
-	if err == nil || ctx.Err() != nil || !strings.Contains(err.Error(), "nothing answers there") {
+	if err == nil || ctx.Err() != nil || !strings.Contains(err.Error(), "no response from that address") {
 		t.Errorf("dial of a silent port: %v (%v)", err, ctx.Err())
 	}
 }

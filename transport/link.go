@@ -17,8 +17,8 @@ var ErrNotServed = errors.New("the node does not serve this protocol")
 // alertNoApplicationProtocol is TLS's alert for an ALPN nobody serves (RFC 7301).
 const alertNoApplicationProtocol = 0x100 + 120
 
-// Link is one connection of its own to a node's public address with one stream
-// on it. Close may be called beside Read and Write and ends both.
+// Link is a dedicated connection to a node's public address, with a single stream.
+// Close may be called concurrently with Read and Write, and unblocks both.
 type Link struct {
 	conn   *quic.Conn
 	stream *quic.Stream
@@ -26,9 +26,9 @@ type Link struct {
 	addr   string
 }
 
-// DialLink connects to host:port for a public protocol over the client's
-// socket, verified like a request, and opens a stream. ErrNotServed tells a
-// node that is there and lacks the protocol from one that is not.
+// DialLink connects to host:port for a public protocol and opens a stream. It uses the
+// same socket and certificate checks as a request. It returns ErrNotServed if the node
+// is reachable but does not serve the protocol.
 func (c *HTTPClient) DialLink(ctx context.Context, addr, alpn string) (*Link, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -60,9 +60,10 @@ func (c *HTTPClient) linkConn(ctx context.Context, addr, alpn string) (*quic.Con
 	return c.dialQUIC(ctx, addr, alpn, linkConfig())
 }
 
-// linkConfig is for connections that are open for hours and mostly idle. Their users find
-// a dead node by the time of their requests, and a restarted one resets the connection.
-// A handshake that is given up early is begun anew, and costs a busy node twice.
+// linkConfig returns the settings for connections that stay open for hours and are
+// mostly idle. The idle timeout can be long, because request timeouts detect a dead
+// node and a restarted node resets the connection. The handshake timeout is long
+// because a retried handshake doubles the work of a busy node.
 func linkConfig() *quic.Config {
 	return &quic.Config{
 		HandshakeIdleTimeout: 8 * time.Second, MaxIdleTimeout: time.Minute, KeepAlivePeriod: 25 * time.Second, MaxIncomingStreams: -1,
@@ -78,7 +79,7 @@ func (c *HTTPClient) dialQUIC(ctx context.Context, host, alpn string, cfg *quic.
 	if err != nil {
 		return nil, fmt.Errorf("connect to %s: %w", host, err)
 	}
-	c.gone.name(udp.AddrPort(), host) // before the dial: it may be what finds out
+	c.gone.name(udp.AddrPort(), host) // before the dial, which may itself cause the ICMP error
 	conn, err := c.quic.Dial(ctx, udp,
 		&tls.Config{MinVersion: tls.VersionTLS13, NextProtos: []string{alpn}, ServerName: name, RootCAs: c.cfg.Roots, Time: c.cfg.Now},
 		cfg)
@@ -96,14 +97,14 @@ func (c *HTTPClient) dialQUIC(ctx context.Context, host, alpn string, cfg *quic.
 func (l *Link) Read(p []byte) (int, error)  { return l.stream.Read(p) }
 func (l *Link) Write(p []byte) (int, error) { return l.stream.Write(p) }
 
-// SetReadDeadline bounds Read, also one under way.
+// SetReadDeadline sets the deadline for pending and future Read calls.
 func (l *Link) SetReadDeadline(t time.Time) error { return l.stream.SetReadDeadline(t) }
 
-// SetWriteDeadline bounds Write, also one under way.
+// SetWriteDeadline sets the deadline for pending and future Write calls.
 func (l *Link) SetWriteDeadline(t time.Time) error { return l.stream.SetWriteDeadline(t) }
 
-// CloseWrite ends the send side after what was written. It must not be called
-// beside a Write.
+// CloseWrite closes the send side after the data already written. It must not be
+// called concurrently with Write.
 func (l *Link) CloseWrite() error { return l.stream.Close() }
 
 // Close ends the connection and tells the node.
@@ -111,13 +112,14 @@ func (l *Link) Close(code uint64, reason string) {
 	_ = l.conn.CloseWithError(quic.ApplicationErrorCode(code), reason)
 }
 
-// Relieve says that the link carries the calls now. The HTTP/3 connection to its node ends a
-// second after its last answer, unless another request comes.
+// Relieve tells the client that this link now carries the calls to its node. The
+// HTTP/3 connection to that node closes one second after its last response, unless
+// another request uses it.
 func (l *Link) Relieve() { l.client.relieve(l.addr) }
 
-// Received counts the packets that came, those without data included: a node that is
-// there acknowledges what it is sent even where it has no answer yet.
+// Received returns the number of packets received, including bare acknowledgements. It
+// therefore grows even while a live node is still working on a response.
 func (l *Link) Received() uint64 { return l.conn.ConnectionStats().PacketsReceived }
 
-// RTT is the smoothed round-trip time.
+// RTT returns the smoothed round-trip time.
 func (l *Link) RTT() time.Duration { return l.conn.ConnectionStats().SmoothedRTT }

@@ -12,29 +12,29 @@ import (
 
 // MeshConfig describes a node's connections to its peers.
 type MeshConfig struct {
-	// Endpoint carries them. Its owner closes it, after the mesh.
+	// Endpoint carries the connections. The caller closes it after closing the Mesh.
 	Endpoint *Endpoint
-	// Resolve gives the mesh address (host:port) of a node by name. It must not
-	// block: it is asked on every dial.
+	// Resolve returns the mesh address (host:port) of a node. It is called on every
+	// dial and must not block.
 	Resolve func(node string) (addr string, err error)
-	// OnDown, when set, hears that an accepted connection to a node ended, and
-	// why. It must return soon; it is called from a goroutine of the mesh.
+	// OnDown, if not nil, is called when an established connection to a node ends. It
+	// runs on a goroutine of the mesh and must return quickly.
 	OnDown func(node, alpn string, cause error)
-	// OnGone, when set, hears that there is new evidence of the end of a node's
-	// process (see Gone). It must return at once.
+	// OnGone, if not nil, is called when there is new evidence that a node's process
+	// has exited (see Gone). It must not block.
 	OnGone func(node string)
 	// UseReturnPath retries a failed dial at the address that the node's own connections
 	// come from. That reaches a node whose load balancer has failed.
 	UseReturnPath bool
 }
 
-// Mesh keeps one connection per peer node and protocol: dialed on demand, by
-// one dial at a time, dropped when it dies. The peer's certificate must name
-// the node asked for. The mutex guards groups and raftServed.
+// Mesh keeps one connection per peer and protocol. Connections are dialed on demand
+// and dropped when they fail, and concurrent callers share one dial. The peer's
+// certificate must name the requested node. The mutex guards groups and raftServed.
 type Mesh struct {
 	cfg   MeshConfig
 	cache *connCache
-	gone  *gone
+	gone  *exitEvidence
 
 	mu         sync.Mutex
 	groups     map[uint32]*raftLayer
@@ -46,7 +46,7 @@ func NewMesh(cfg MeshConfig) (*Mesh, error) {
 	if cfg.Endpoint == nil || cfg.Resolve == nil {
 		return nil, errors.New("open mesh: Endpoint and Resolve are required")
 	}
-	m := &Mesh{cfg: cfg, gone: newGone(cfg.OnGone), groups: map[uint32]*raftLayer{}}
+	m := &Mesh{cfg: cfg, gone: newExitEvidence(cfg.OnGone), groups: map[uint32]*raftLayer{}}
 	m.cache = newConnCache(m.dial, func(node, alpn string, cause error) {
 		m.gone.ended(node, cause)
 		if cfg.OnDown != nil {
@@ -58,15 +58,15 @@ func NewMesh(cfg MeshConfig) (*Mesh, error) {
 	return m, nil
 }
 
-// Conn is the connection to a node for a protocol, dialed if there is none.
-// ctx bounds the wait, not the dial: others may be waiting for the same one.
+// Conn returns the connection to a node for a protocol, dialing it if necessary.
+// Canceling ctx ends the wait but not the dial, which other callers may share.
 func (m *Mesh) Conn(ctx context.Context, node, alpn string) (*Conn, error) {
 	return m.cache.get(ctx, connKey{peer: node, alpn: alpn})
 }
 
-// RTT is the round-trip time to a node: the smallest of its live connections',
-// since a connection that is seldom used remembers how busy the
-// machine was at its handshake. False when there is none.
+// RTT returns the smallest round-trip time among the open connections to a node. It
+// uses the smallest because a rarely used connection still reflects the load at the
+// time of its handshake. ok is false if no connection is open.
 func (m *Mesh) RTT(node string) (rtt time.Duration, ok bool) {
 	for _, alpn := range MeshALPNs() {
 		if conn := m.cache.live(connKey{peer: node, alpn: alpn}); conn != nil {
@@ -112,7 +112,7 @@ func (m *Mesh) resolve(ctx context.Context, node string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("resolve node %s: %w", node, err)
 	}
-	// Named before the dial: it may be what finds out that nobody listens.
+	// Record the name first, because the dial itself may cause the ICMP error.
 	m.gone.name(udp.AddrPort(), node)
 	return udp.String(), nil
 }
@@ -134,8 +134,8 @@ type connCache struct {
 	closed bool
 }
 
-// connSlot is one dial and what came of it; conn and err are set before ready
-// is closed and never after.
+// connSlot holds the result of one dial. conn and err do not change after ready is
+// closed.
 type connSlot struct {
 	ready chan struct{}
 	conn  *Conn
@@ -161,7 +161,7 @@ func (c *connCache) get(ctx context.Context, key connKey) (*Conn, error) {
 	}
 }
 
-// live is the connection of key if it is up now.
+// live returns the open connection for key, or nil.
 func (c *connCache) live(key connKey) *Conn {
 	c.mu.Lock()
 	slot := c.slots[key]
@@ -192,7 +192,7 @@ func (c *connCache) slot(key connKey) (*connSlot, error) {
 	return slot, nil
 }
 
-// usable is true while the dial runs and while its connection lives.
+// usable reports whether the dial is in progress or the connection is open.
 func (s *connSlot) usable() bool {
 	select {
 	case <-s.ready:
@@ -210,7 +210,7 @@ func (s *connSlot) usable() bool {
 	}
 }
 
-// fill dials, then stays until the connection ends, to forget it.
+// fill dials, waits for the connection to end, and then removes it from the cache.
 func (c *connCache) fill(key connKey, slot *connSlot) {
 	slot.conn, slot.err = c.dial(c.ctx, key)
 	close(slot.ready)

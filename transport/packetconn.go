@@ -22,19 +22,20 @@ func ListenUDP(addr string) (net.PacketConn, error) {
 	return conn, nil
 }
 
-// Refuser is a packet socket of another kind than *net.UDPConn that knows when
-// a host had no socket for a packet, as ICMP's "port unreachable" says.
+// Refuser is implemented by packet sockets other than *net.UDPConn that can report the
+// equivalent of ICMP "port unreachable".
 type Refuser interface {
-	// OnRefused sets who hears of it; fn returns at once.
+	// OnRefused registers fn to be called with each unreachable address. fn must not
+	// block.
 	OnRefused(fn func(to netip.AddrPort))
 }
 
-// tolerant wraps a socket so that a refused send is a lost packet. quic-go
-// would end the connection on it, and a firewall rule or a full queue would
-// look like a dead peer at once instead of after the idle timeout.
+// tolerant wraps a socket so that a send that the kernel rejects counts as a lost
+// packet. Otherwise quic-go would close the connection, and a firewall rule or a full
+// queue would make the peer look dead immediately instead of after the idle timeout.
 //
-// A *net.UDPConn keeps its out-of-band methods, on which segmentation offload,
-// ECN and batched reads depend.
+// A *net.UDPConn keeps its out-of-band methods, which segmentation offload, ECN and
+// batched reads need.
 func tolerant(conn net.PacketConn, lost *atomic.Uint64) net.PacketConn {
 	switch conn := conn.(type) {
 	case *WAN:
@@ -47,10 +48,9 @@ func tolerant(conn net.PacketConn, lost *atomic.Uint64) net.PacketConn {
 	}
 }
 
-// tellRefusals makes a socket made by tolerant tell of addresses where no
-// process listens, where the system or the socket knows. It is called before
-// the socket is used.
-func tellRefusals(conn net.PacketConn, refused func(netip.AddrPort)) error {
+// reportRefusals makes a socket returned by tolerant call refused for each "port
+// unreachable" error, if the platform supports that. Call it before using the socket.
+func reportRefusals(conn net.PacketConn, refused func(netip.AddrPort)) error {
 	switch c := conn.(type) {
 	case *WAN:
 		c.refused = refused
@@ -73,7 +73,8 @@ type tolerantUDP struct {
 	refused func(netip.AddrPort)
 }
 
-// sendAttempts bounds repeating a send that failed for another packet's sake.
+// sendAttempts limits the attempts at a send that fails with an earlier packet's ICMP
+// error.
 const sendAttempts = 4
 
 func (c *tolerantUDP) WriteMsgUDP(b, oob []byte, addr *net.UDPAddr) (n, oobn int, err error) {
@@ -121,7 +122,7 @@ func (c *tolerantConn) WriteTo(b []byte, addr net.Addr) (int, error) {
 func (c *tolerantConn) SetReadBuffer(int) error  { return nil }
 func (c *tolerantConn) SetWriteBuffer(int) error { return nil }
 
-// isLostPacket says whether a send error concerns this packet alone.
+// isLostPacket reports whether a send error concerns this packet alone.
 // EMSGSIZE and EIO are not among them: quic-go needs both, for path MTU
 // discovery and to switch segmentation offload off.
 func isLostPacket(err error) bool {

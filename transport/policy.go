@@ -23,16 +23,16 @@ const (
 	ALPNPlay = "edgereel-play/1"
 )
 
-// MeshALPNs are the protocols between nodes, all with certificates on both sides.
+// MeshALPNs returns the protocols between nodes, all with certificates on both sides.
 func MeshALPNs() []string { return []string{ALPNRaft, ALPNGossip, ALPNRPC, ALPNTrunk, ALPNBulk} }
 
-// PublicALPNs are the protocols of players and operators, who have no
+// PublicALPNs returns the protocols of players and operators, who have no
 // certificates.
 func PublicALPNs() []string { return []string{ALPNH3, ALPNPlay} }
 
 func isMesh(alpn string) bool { return alpn != ALPNH3 && alpn != ALPNPlay }
 
-// defaultRoles says who may dial a protocol. What is not in it is refused.
+// defaultRoles returns the roles that may dial each protocol. All others are rejected.
 func defaultRoles() map[string][]Role {
 	return map[string][]Role{
 		ALPNRaft:   {RoleNode},
@@ -43,9 +43,9 @@ func defaultRoles() map[string][]Role {
 	}
 }
 
-// serverTLS chooses the policy from what the client offers: one mesh protocol
-// among the offers and the mesh policy holds, so that offering h3 beside it
-// does not get a peer in without a certificate.
+// serverTLS selects the TLS policy from the protocols that the client offers. If any
+// of them is a mesh protocol, the mesh policy applies, so a peer cannot avoid client
+// authentication by also offering h3.
 func (e *Endpoint) serverTLS() *tls.Config {
 	mesh, public := e.meshServerTLS(), e.publicTLS()
 	return &tls.Config{
@@ -68,7 +68,7 @@ func (e *Endpoint) meshServerTLS() *tls.Config {
 		MinVersion:             tls.VersionTLS13,
 		NextProtos:             orNone(protocols),
 		ClientAuth:             tls.RequireAnyClientCert,
-		SessionTicketsDisabled: true, // no resumption: every connection proves itself anew
+		SessionTicketsDisabled: true, // no resumption: every connection presents its certificate
 		Time:                   e.cfg.Now,
 		GetCertificate:         e.certificate,
 		VerifyConnection: func(state tls.ConnectionState) error {
@@ -78,7 +78,7 @@ func (e *Endpoint) meshServerTLS() *tls.Config {
 				e.cfg.Logger.Warn("refused a mesh peer", "error", err)
 			}
 			if errors.Is(err, ErrRevoked) {
-				return nil // admit refuses it, and can tell it why; a TLS alert cannot
+				return nil // admit rejects the peer with a reason, which a TLS alert cannot carry
 			}
 			return err
 		},
@@ -118,7 +118,7 @@ func (e *Endpoint) clientTLS(alpn string, want Want) *tls.Config {
 			return &e.credentials.Load().leaf, nil
 		},
 		VerifyConnection: func(state tls.ConnectionState) error {
-			// Only a node serves the mesh, whoever may dial it.
+			// Other roles may dial the mesh, but the server must be a node.
 			id, err := e.verifyPeer(state, x509.ExtKeyUsageServerAuth, []Role{RoleNode})
 			if err != nil {
 				return err

@@ -13,14 +13,14 @@ import (
 	"github.com/quic-go/quic-go/http3"
 )
 
-// greetedFor is how long a handshake vouches for its node. Further probes within it go
-// over the open connection: a handshake costs the node more than ten requests.
+// greetedFor is how long after a successful handshake further probes reuse the open
+// connection. A handshake costs the node more than ten requests do.
 const greetedFor = 2 * time.Second
 
-// Probe measures the round trip to a node's public address (host:port) by a new
-// handshake, verified like a request: over QUIC, and over TCP where that does not get
-// through. A QUIC connection is kept for requests if there is none yet, or for the first
-// link (ProbeFor). Probes in a row share a handshake.
+// Probe measures the round-trip time to a node's public address (host:port) with a
+// new, verified handshake. It tries QUIC and falls back to TCP. The QUIC connection is
+// kept for later requests if there is none yet, or for the first Link (see ProbeFor).
+// Probes in quick succession share one handshake.
 func (c *HTTPClient) Probe(ctx context.Context, addr string) (time.Duration, error) {
 	if rtt := c.spareTrip(addr); rtt > 0 {
 		return rtt, nil
@@ -69,21 +69,22 @@ func (c *HTTPClient) Probe(ctx context.Context, addr string) (time.Duration, err
 		}
 		if !asked {
 			asked, late = true, nil
-			stop = c.probeBesides(addr, slot, overTCP)
+			stop = c.startTCPProbe(addr, slot, overTCP)
 		}
 	}
 	return 0, fmt.Errorf("probe %s: %w", addr, failed)
 }
 
-// trip is what a probe over TCP came to.
+// trip is the result of a TCP probe.
 type trip struct {
 	rtt time.Duration
 	err error
 }
 
-// probeBesides asks over TCP until stop is called, while a QUIC handshake is late. Requests
-// go where it gets through, even where that took longer than its probe had time.
-func (c *HTTPClient) probeBesides(addr string, slot *h3Slot, found chan<- trip) (stop func()) {
+// startTCPProbe probes over TCP in the background while a QUIC handshake is overdue.
+// Calling stop cancels it. If only TCP succeeds, the host switches to TCP, even if
+// Probe has already timed out.
+func (c *HTTPClient) startTCPProbe(addr string, slot *h3Slot, found chan<- trip) (stop func()) {
 	ctx, cancel := context.WithTimeout(c.ctx, 2*c.cfg.IdleTimeout)
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -102,8 +103,8 @@ func (c *HTTPClient) probeBesides(addr string, slot *h3Slot, found chan<- trip) 
 	return cancel
 }
 
-// greeted gives a place on the open connection to a node that has just greeted this
-// client, nil without one.
+// greeted reserves capacity on the open connection to a node whose last handshake was
+// within greetedFor. It returns nil if there is no such connection.
 func (c *HTTPClient) greeted(addr string) *h3Slot {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -115,7 +116,7 @@ func (c *HTTPClient) greeted(addr string) *h3Slot {
 	return known.slot
 }
 
-// probeOpen measures a request that any answer satisfies.
+// probeOpen times a HEAD request on an open connection. Any response status counts.
 func (c *HTTPClient) probeOpen(ctx context.Context, addr string, slot *h3Slot) (time.Duration, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodHead, "https://"+addr+"/", nil)
 	if err != nil {
@@ -127,7 +128,7 @@ func (c *HTTPClient) probeOpen(ctx context.Context, addr string, slot *h3Slot) (
 	if err != nil {
 		return 0, fmt.Errorf("probe %s: %w", addr, err)
 	}
-	_ = response.Body.Close() // its head is the answer
+	_ = response.Body.Close() // only the header matters
 	return max(time.Since(start), 1), nil
 }
 
@@ -147,8 +148,8 @@ func (c *HTTPClient) measured(addr string, slot *h3Slot, start time.Time) time.D
 	return rtt
 }
 
-// probeTCP takes the shorter one of TCP's handshake, which may include a name's look-up,
-// and TLS's, which includes some computing.
+// probeTCP returns the duration of the TCP or the TLS handshake, whichever was
+// shorter. The former may include a DNS lookup, and the latter includes CPU time.
 func (c *HTTPClient) probeTCP(ctx context.Context, addr string) (time.Duration, error) {
 	name, _, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -159,7 +160,7 @@ func (c *HTTPClient) probeTCP(ctx context.Context, addr string) (time.Duration, 
 	if err != nil {
 		return 0, fmt.Errorf("probe %s over TCP: %w", addr, err)
 	}
-	defer func() { _ = raw.Close() }() // what it was for is known by then
+	defer func() { _ = raw.Close() }() // the measurement is complete by then
 	connected := time.Now()
 	cfg := &tls.Config{MinVersion: tls.VersionTLS13, NextProtos: []string{"h2"}, ServerName: name, RootCAs: c.cfg.Roots, Time: c.cfg.Now}
 	if err := tls.Client(raw, cfg).HandshakeContext(ctx); err != nil {
@@ -175,7 +176,7 @@ func (c *HTTPClient) isOverTCP(host string) bool {
 	return known != nil && !known.tcpUntil.IsZero()
 }
 
-// answeredOverTCP makes a host one for TCP, because QUIC did not get there.
+// answeredOverTCP switches a host to TCP for TCPFor, unless a QUIC connection is open.
 func (c *HTTPClient) answeredOverTCP(host string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -184,8 +185,8 @@ func (c *HTTPClient) answeredOverTCP(host string) {
 	}
 }
 
-// failedOverTCP has QUIC tried again beside the next request: the client may have moved
-// to another network.
+// failedOverTCP makes the next request retry QUIC in the background, because the
+// client may have moved to another network.
 func (c *HTTPClient) failedOverTCP(host string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -17,7 +17,7 @@ import (
 	"github.com/edgereel/edgereel/transport/opened"
 )
 
-// PublicConfig describes what players and operators reach.
+// PublicConfig configures the server for players and operators.
 type PublicConfig struct {
 	// Endpoint serves HTTP/3; it must accept ALPNH3. Its owner closes it.
 	Endpoint *Endpoint
@@ -25,20 +25,22 @@ type PublicConfig struct {
 	// where possible; nil serves HTTP/3 alone. Shutdown closes it.
 	Listener net.Listener
 	Handler  http.Handler
-	// MaxBodyBytes of a request; 0 is 1 MiB. Reading past it fails with
-	// *http.MaxBytesError.
+	// MaxBodyBytes limits the size of a request body. Reading past it fails with
+	// *http.MaxBytesError. The default is 1 MiB.
 	MaxBodyBytes int64
-	// MaxHeaderBytes of a request; 0 is 32 KiB.
+	// MaxHeaderBytes limits the size of a request header. The default is 32 KiB.
 	MaxHeaderBytes int
-	// HeaderTimeout for a request's head; 0 is 5 s.
+	// HeaderTimeout limits the time to read a request header. The default is 5 s.
 	HeaderTimeout time.Duration
-	// BodyTimeout for reading a request's body; 0 is 30 s, negative none.
+	// BodyTimeout limits the time to read a request body. The default is 30 s, and a
+	// negative value disables it.
 	BodyTimeout time.Duration
-	// IdleTimeout of a connection without requests; 0 is 2 min.
+	// IdleTimeout closes a connection without requests. The default is 2 min.
 	IdleTimeout time.Duration
-	// AltSvcPort announced on TCP for HTTP/3; 0 is the endpoint's own.
+	// AltSvcPort is the HTTP/3 port advertised to TCP clients. The default is the
+	// endpoint's port.
 	AltSvcPort int
-	// Logger; nil is silent.
+	// Logger is optional. If nil, nothing is logged.
 	Logger *slog.Logger
 }
 
@@ -67,7 +69,8 @@ type Public struct {
 	mu      sync.Mutex
 	conns   opened.Set[*Conn]
 	closing bool
-	// web counts the connections of WebTransport: h3 neither refuses nor awaits them.
+	// web counts WebTransport connections, which h3.Shutdown neither rejects nor waits
+	// for.
 	web sync.WaitGroup
 }
 
@@ -126,8 +129,8 @@ func (p *Public) serveH3(conn *Conn, serve func(*quic.Conn) error) {
 	}()
 	err := serve(conn.quic)
 	if errors.Is(err, http.ErrServerClosed) {
-		// Nothing on this connection was read: say so, or a client that sent
-		// at once could not know.
+		// No request on this connection was read. The error code tells the client that
+		// it can safely retry anything it has sent.
 		conn.Close(uint64(http3.ErrCodeRequestRejected), "server is closing")
 		return
 	}
@@ -150,14 +153,14 @@ func (p *Public) admitWeb() bool {
 func (p *Public) limit(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.ContentLength != 0 && p.cfg.BodyTimeout > 0 {
-			// A server that cannot set it keeps its other timeouts.
+			// If deadlines are not supported, the server's other timeouts still apply.
 			_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(p.cfg.BodyTimeout))
 		}
 		http.MaxBytesHandler(next, p.cfg.MaxBodyBytes).ServeHTTP(w, r)
 	})
 }
 
-// announce tells TCP clients that the same is served over HTTP/3.
+// announce adds an Alt-Svc header that advertises HTTP/3.
 func (p *Public) announce(next http.Handler) http.Handler {
 	value := fmt.Sprintf(`h3=":%d"; ma=86400`, p.cfg.AltSvcPort)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -166,8 +169,8 @@ func (p *Public) announce(next http.Handler) http.Handler {
 	})
 }
 
-// Shutdown takes no new requests, lets those running end until ctx does, then
-// ends them. HTTP/3 clients are told by GOAWAY.
+// Shutdown stops accepting requests and waits for running ones, which it aborts when
+// ctx is done. HTTP/3 clients receive a GOAWAY.
 func (p *Public) Shutdown(ctx context.Context) error {
 	p.mu.Lock()
 	p.closing = true
@@ -194,7 +197,7 @@ func (p *Public) Shutdown(ctx context.Context) error {
 	return nil
 }
 
-// Close ends everything at once.
+// Close closes all connections immediately.
 func (p *Public) Close() error {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()

@@ -16,18 +16,18 @@ import (
 )
 
 const (
-	// groupHeaderTimeout bounds how long a new stream may be silent about its group.
+	// groupHeaderTimeout limits the wait for the group number at the start of a
+	// stream.
 	groupHeaderTimeout = 2 * time.Second
 	// raftBacklog is how many streams may wait for a group's Accept.
 	raftBacklog = 64
 )
 
-// RaftLayer is the stream layer of one Raft group. Addresses are node names.
-// All groups share one QUIC connection per peer; a stream starts with the
-// group's number, 4 bytes big-endian, and a stream for a group that is not open
-// is reset. Closing the layer resets its streams and leaves the connection to
-// the others. A group can be open once: a second layer for it fails every call
-// with an error that says so.
+// RaftLayer returns the stream layer for one Raft group. Addresses are node names. All
+// groups share one QUIC connection per peer. Each stream starts with the group number
+// (4 bytes, big-endian), and is reset if that group is not open. Closing the layer
+// resets its streams but leaves the connection open. If the group is already open, the
+// returned layer fails every Accept and Dial.
 func (m *Mesh) RaftLayer(group uint32) raft.StreamLayer {
 	layer := &raftLayer{
 		mesh: m, group: group,
@@ -137,7 +137,8 @@ func (l *raftLayer) sendHeader(ctx context.Context, stream *Stream) error {
 	return stream.SetWriteDeadline(time.Time{})
 }
 
-// track books a stream, so that Close can end it; false when already closed.
+// track registers a stream for Close to reset. It returns false if the layer is
+// closed.
 func (l *raftLayer) track(stream *Stream) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -173,7 +174,7 @@ func (l *raftLayer) Close() error {
 	return nil
 }
 
-// Addr is this node's name, which is its Raft address.
+// Addr returns this node's name, which is its Raft address.
 func (l *raftLayer) Addr() net.Addr {
 	return nodeAddr(l.mesh.cfg.Endpoint.Identity().Node)
 }

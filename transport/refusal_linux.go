@@ -12,12 +12,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// watchRefusals asks the kernel to queue the ICMP errors that this socket's
-// packets caused. An unconnected socket is told of none otherwise.
+// watchRefusals asks the kernel to queue the ICMP errors caused by this socket's
+// packets. An unconnected socket does not receive them by default.
 //
-// The kernel then also fails the next call on the socket with the error, which
-// says nothing about that call: ReadBatch and the sends below take it out of
-// quic-go's sight, which would close the socket's transport over it.
+// The kernel then also returns each such error from the next, unrelated call on the
+// socket. ReadBatch and the send methods hide these errors from quic-go, which would
+// otherwise close the transport.
 func (c *tolerantUDP) watchRefusals() error {
 	raw, err := c.UDPConn.SyscallConn()
 	if err != nil {
@@ -37,8 +37,8 @@ func (c *tolerantUDP) watchRefusals() error {
 	return nil
 }
 
-// ReadBatch is how quic-go reads. It returns packets and errors of the socket
-// itself, never what an earlier packet met on its way.
+// ReadBatch is the method that quic-go reads with. It filters out the ICMP errors
+// caused by earlier packets.
 func (c *tolerantUDP) ReadBatch(ms []ipv4.Message, flags int) (int, error) {
 	if c.batch == nil {
 		c.batch = ipv4.NewPacketConn(c.UDPConn)
@@ -52,9 +52,9 @@ func (c *tolerantUDP) ReadBatch(ms []ipv4.Message, flags int) (int, error) {
 		case isICMP(err):
 			c.drainRefusals()
 		case strings.Contains(err.Error(), "not pollable"):
-			// The runtime's poller saw nothing but the error, which happens
-			// while the send buffer is full too. It looks again at the next
-			// event, which may be a moment away.
+			// The runtime's poller saw only an error event, which happens if the send
+			// buffer is also full. That state clears at the next event, so wait
+			// briefly.
 			c.drainRefusals()
 			<-time.After(time.Millisecond)
 		default:
@@ -63,8 +63,8 @@ func (c *tolerantUDP) ReadBatch(ms []ipv4.Message, flags int) (int, error) {
 	}
 }
 
-// pendingICMP says whether a send failed because of an earlier packet's fate,
-// so that it is worth repeating at once.
+// pendingICMP reports whether a send failed with an earlier packet's ICMP error and
+// should be retried immediately.
 func (c *tolerantUDP) pendingICMP(err error) bool {
 	if c.raw == nil || !isICMP(err) {
 		return false
@@ -73,7 +73,7 @@ func (c *tolerantUDP) pendingICMP(err error) bool {
 	return true
 }
 
-// isICMP lists what the kernel makes of ICMP errors.
+// isICMP reports whether err is an errno that the kernel uses for ICMP errors.
 func isICMP(err error) bool {
 	for _, errno := range []syscall.Errno{
 		syscall.ECONNREFUSED, syscall.EHOSTUNREACH, syscall.ENETUNREACH, syscall.EMSGSIZE, syscall.EHOSTDOWN,
@@ -109,8 +109,8 @@ func (c *tolerantUDP) drainRefusals() {
 	}
 }
 
-// refusal gives the address of a packet that the host it was sent to had no
-// socket for. What a router says on the way is no word of that host.
+// refusal returns the destination of a packet that caused "port unreachable". It
+// accepts the error only from the destination host, not from a router on the path.
 func refusal(oob []byte, from syscall.Sockaddr) (netip.AddrPort, bool) {
 	to, ok := addrPortOf(from)
 	if !ok {
@@ -121,7 +121,8 @@ func refusal(oob []byte, from syscall.Sockaddr) (netip.AddrPort, bool) {
 		return netip.AddrPort{}, false
 	}
 	for _, m := range messages {
-		// struct sock_extended_err, then the sockaddr of who reported it.
+		// The data is a struct sock_extended_err followed by the reporting host's
+		// sockaddr.
 		if len(m.Data) < 16 {
 			continue
 		}
@@ -163,8 +164,8 @@ func addrPortOf(sa syscall.Sockaddr) (netip.AddrPort, bool) {
 	return netip.AddrPort{}, false
 }
 
-// linuxUDP is what tolerantUDP keeps to read the error queue: raw is set before
-// the socket is used, batch belongs to the one reader.
+// linuxUDP holds the state for reading the error queue. raw is set before the socket
+// is used, and only the reader goroutine uses batch.
 type linuxUDP struct {
 	raw   syscall.RawConn
 	batch *ipv4.PacketConn

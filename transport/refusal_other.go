@@ -2,8 +2,8 @@
 
 package transport
 
-// linuxUDP is empty here: other systems tell an unconnected socket nothing of
-// its packets' fate that could be had without disturbing quic-go.
+// linuxUDP is empty on other systems, where an unconnected socket cannot receive ICMP
+// errors without disturbing quic-go.
 type linuxUDP struct{}
 
 func (c *tolerantUDP) watchRefusals() error { return nil }

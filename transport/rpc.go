@@ -11,21 +11,20 @@ import (
 	"go.opentelemetry.io/otel/propagation"
 )
 
-// Handler answers one call of a verified peer. ctx ends with the caller's
-// deadline, when the caller gives up and when the connection ends; it carries
-// the caller's trace. An error reaches the caller as its text, with a code when
-// it is a *CodeError.
+// Handler handles one call from a verified peer. ctx carries the caller's trace and
+// deadline, and is canceled if the caller cancels or the connection closes. The caller
+// receives an error's text, and also its code if it is a *CodeError.
 type Handler func(ctx context.Context, peer Identity, method string, body []byte) ([]byte, error)
 
-// Codes of calls refused before their handler was started (CodeTooLarge also of
-// a response that was too large), and of handlers' errors without a code.
+// Error codes set by the transport. The first four mean that the handler was not
+// started, except that CodeTooLarge is also used for an oversized response.
 const (
 	CodeOverloaded = "overloaded"
 	CodeTooLarge   = "too_large"
 	CodeMalformed  = "malformed"
 	CodeNoHandler  = "no_handler"
-	// CodeDeadline is a handler's end by the caller's deadline or hang-up; like
-	// a lost answer it leaves the outcome unknown.
+	// CodeDeadline means that the caller's deadline or cancellation stopped the
+	// handler. The outcome is unknown.
 	CodeDeadline = "deadline"
 	// CodeInternal is the code of a handler's error that has none.
 	CodeInternal = "internal"
@@ -40,13 +39,13 @@ type CodeError struct {
 func (e *CodeError) Error() string { return e.Code + ": " + e.Err.Error() }
 func (e *CodeError) Unwrap() error { return e.Err }
 
-// CallError is a call that brought no result.
+// CallError describes a failed call.
 type CallError struct {
 	Node, Method string
-	// Sent is false when no byte of the request was written: the peer surely
-	// did not get it.
+	// Sent is false if no byte of the request was written, so the peer cannot have
+	// received it.
 	Sent bool
-	// Answered is true when the peer replied; Code and Text are its answer.
+	// Answered is true when the peer replied; Code and Text are its response.
 	Answered bool
 	// Refused is true when the peer replied that its handler was not started.
 	Refused    bool
@@ -68,8 +67,9 @@ func (e *CallError) Error() string {
 
 func (e *CallError) Unwrap() error { return e.Err }
 
-// NotExecuted is true when the peer's handler surely did not run. Otherwise,
-// without an answer or with CodeDeadline, the outcome is unknown.
+// NotExecuted reports whether the peer's handler definitely did not run. If it returns
+// false and there was no response, or the code is CodeDeadline, the outcome is
+// unknown.
 func (e *CallError) NotExecuted() bool { return !e.Sent || e.Refused }
 
 // RPCConfig describes one side of the calls between nodes.
@@ -77,14 +77,15 @@ type RPCConfig struct {
 	Mesh *Mesh
 	// Handler serves peers' calls; nil refuses them.
 	Handler Handler
-	// MaxBodyBytes of a request or response; 0 is 4 MiB.
+	// MaxBodyBytes limits the size of a request or response body. The default is 4
+	// MiB.
 	MaxBodyBytes int
-	// MaxInFlight calls served at once, over all peers; 0 is 4096. Above it
-	// calls are refused.
+	// MaxInFlight limits the calls served concurrently for all peers. Further calls
+	// are rejected. The default is 4096.
 	MaxInFlight int
-	// MaxCallTime serves calls that carry no deadline; 0 is 30 s.
+	// MaxCallTime is the timeout for calls without a deadline. The default is 30 s.
 	MaxCallTime time.Duration
-	// Logger; nil is silent.
+	// Logger is optional. If nil, nothing is logged.
 	Logger *slog.Logger
 }
 
@@ -113,8 +114,8 @@ func NewRPC(cfg RPCConfig) (*RPC, error) {
 	return r, nil
 }
 
-// Call asks a node and waits for its answer until ctx ends. Every error is a
-// *CallError.
+// Call sends a request to a node and waits for the response until ctx is done. Every
+// error is a *CallError.
 func (r *RPC) Call(ctx context.Context, node, method string, body []byte) ([]byte, error) {
 	fail := func(sent bool, err error) ([]byte, error) {
 		return nil, &CallError{Node: node, Method: method, Sent: sent, Err: err}
@@ -136,7 +137,7 @@ func (r *RPC) Call(ctx context.Context, node, method string, body []byte) ([]byt
 	// An abandoned call resets its stream, which ends the handler's context.
 	defer context.AfterFunc(ctx, func() { stream.Abort(codeDone) })()
 	if deadline, ok := ctx.Deadline(); ok {
-		// A relative time survives clocks that disagree.
+		// Send a relative timeout, which clock skew does not affect.
 		req.timeout = max(time.Millisecond, time.Until(deadline))
 	}
 	message, err := req.encode()
@@ -156,8 +157,8 @@ func (r *RPC) Call(ctx context.Context, node, method string, body []byte) ([]byt
 	return resp.body, nil
 }
 
-// exchange writes and reads; a peer that refuses early resets the send side,
-// so a failed write still looks for the answer.
+// exchange writes a request and reads the response. It reads even if the write fails,
+// because a peer that rejects a call early resets the send side.
 func exchange(stream *Stream, message []byte, maxBody int) (*rpcResponse, error) {
 	_, writeErr := stream.Write(message)
 	if writeErr == nil {
@@ -215,7 +216,7 @@ func (r *RPC) run(stream *Stream, req *rpcRequest) *rpcResponse {
 	return failed(err)
 }
 
-// failed is what a caller is told of a handler's error.
+// failed converts a handler's error to a response.
 func failed(err error) *rpcResponse {
 	resp := &rpcResponse{status: statusFailed, code: CodeInternal, text: err.Error()}
 	var coded *CodeError
@@ -228,23 +229,23 @@ func failed(err error) *rpcResponse {
 	return resp
 }
 
-// failure is what a caller makes of it.
+// failure converts an error response to a CallError.
 func (r *rpcResponse) failure(node, method string) *CallError {
 	return &CallError{
 		Node: node, Method: method, Sent: true, Answered: true, Refused: r.status == statusRefused, Code: r.code, Text: r.text,
 	}
 }
 
-// EncodeFailure and EncodeRefusal are the answers of calls that another carrier
-// brings (package trunk), in the form that calls have; ReadFailure reads them.
+// EncodeFailure encodes a handler's error as an RPC response, for calls that package
+// trunk carries. ReadFailure decodes it.
 func EncodeFailure(err error) []byte { return failed(err).encode() }
 
-// EncodeRefusal says that the handler was not started.
+// EncodeRefusal encodes the response to a call whose handler was not started.
 func EncodeRefusal(code, text string) []byte {
 	return (&rpcResponse{status: statusRefused, code: code, text: text}).encode()
 }
 
-// ReadFailure gives the caller's error.
+// ReadFailure decodes the output of EncodeFailure or EncodeRefusal.
 func ReadFailure(node, method string, answer []byte) *CallError {
 	resp, err := readResponse(bytes.NewReader(answer), 0)
 	if err != nil {
@@ -256,6 +257,6 @@ func ReadFailure(node, method string, answer []byte) *CallError {
 func (r *RPC) reply(stream *Stream, resp *rpcResponse) {
 	_ = stream.SetWriteDeadline(time.Now().Add(r.cfg.MaxCallTime))
 	if _, err := stream.Write(resp.encode()); err != nil {
-		r.cfg.Logger.Debug("reply to a call", "peer", stream.Peer().Node, "error", err)
+		r.cfg.Logger.Debug("failed to send an RPC response", "peer", stream.Peer().Node, "error", err)
 	}
 }

@@ -177,7 +177,7 @@ func readFrame(r io.Reader, limit int) ([]byte, error) {
 	if uint64(n) > uint64(limit) {
 		return nil, fmt.Errorf("%d bytes, at most %d: %w", n, limit, errFrameTooLarge)
 	}
-	// Memory follows what arrives, not what a length promises.
+	// Grow the buffer as data arrives instead of trusting the announced length.
 	var buf bytes.Buffer
 	if _, err := io.CopyN(&buf, r, int64(n)); err != nil {
 		return nil, noEOF(err)
@@ -185,7 +185,7 @@ func readFrame(r io.Reader, limit int) ([]byte, error) {
 	return buf.Bytes(), nil
 }
 
-// noEOF tells a truncated message from a clean end.
+// noEOF converts io.EOF to io.ErrUnexpectedEOF, since the message is truncated.
 func noEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF

@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// preciseSleep waits for a moment to some tens of microseconds.
+// preciseSleep sleeps for d with a precision of tens of microseconds.
 func preciseSleep(d time.Duration) {
 	ts := unix.NsecToTimespec(d.Nanoseconds())
-	_ = unix.Nanosleep(&ts, nil) // a signal ends it early; the caller looks again
+	_ = unix.Nanosleep(&ts, nil) // a signal may end the sleep early; the caller rechecks the time
 }

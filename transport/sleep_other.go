@@ -4,5 +4,5 @@ package transport
 
 import "time"
 
-// preciseSleep is as good as the runtime's timers here.
+// preciseSleep falls back to the runtime's timers on this platform.
 func preciseSleep(d time.Duration) { <-time.After(d) }

@@ -15,7 +15,7 @@ import (
 type Stream struct {
 	conn   *Conn
 	quic   *quic.Stream
-	writer chan struct{} // holds one token; owner may write or finish the send side
+	writer chan struct{} // a lock: holding its token permits writing or closing the send side
 
 	closeOnce sync.Once
 	onClose   func() // set before the stream is shared, may be nil
@@ -44,8 +44,8 @@ func (s *Stream) CloseWrite() error {
 		defer func() { s.writer <- struct{}{} }()
 		return s.quic.Close()
 	default:
-		// quic-go forbids Close beside a Write, and its Write may wait for a
-		// dead peer; a reset is what is left.
+		// quic-go forbids Close during a Write, and that Write may be blocked on a
+		// dead peer, so reset the stream instead.
 		s.quic.CancelWrite(codeDone)
 		return nil
 	}
@@ -77,13 +77,14 @@ func (s *Stream) closed() {
 	}
 }
 
-// Context ends when the peer gives up the stream, or the connection ends.
+// Context returns a context that is canceled when the peer cancels the stream or the
+// connection closes.
 func (s *Stream) Context() context.Context { return s.quic.Context() }
 
-// Peer is the verified other side.
+// Peer returns the peer's verified identity.
 func (s *Stream) Peer() Identity { return s.conn.peer }
 
-// LocalAddr is the endpoint's address.
+// LocalAddr returns the endpoint's address.
 func (s *Stream) LocalAddr() net.Addr { return s.conn.endpoint.Addr() }
 
 // RemoteAddr is where the peer's packets come from.
@@ -92,8 +93,8 @@ func (s *Stream) RemoteAddr() net.Addr { return s.conn.RemoteAddr() }
 // SetDeadline sets both deadlines.
 func (s *Stream) SetDeadline(t time.Time) error { return s.quic.SetDeadline(t) }
 
-// SetReadDeadline bounds Read, also one under way.
+// SetReadDeadline sets the deadline for pending and future Read calls.
 func (s *Stream) SetReadDeadline(t time.Time) error { return s.quic.SetReadDeadline(t) }
 
-// SetWriteDeadline bounds Write, also one under way.
+// SetWriteDeadline sets the deadline for pending and future Write calls.
 func (s *Stream) SetWriteDeadline(t time.Time) error { return s.quic.SetWriteDeadline(t) }

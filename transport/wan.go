@@ -10,29 +10,29 @@ import (
 	"time"
 )
 
-// WANConfig describes the network between this node and others, for trials on
-// one machine.
+// WANConfig describes simulated wide-area latency, for running a cluster on one
+// machine.
 type WANConfig struct {
-	// OneWay is how much later packets to an address arrive; the way back is
-	// the other side's. Packets to other addresses go as they are.
+	// OneWay is the delay added to packets sent to each address. The peer delays the
+	// opposite direction. Packets to other addresses are not delayed.
 	OneWay map[netip.AddrPort]time.Duration
-	// MaxBytes bounds what is on its way to one address; more is lost, as in a
-	// router's full queue. 0 is 32 MiB.
+	// MaxBytes limits the data queued for one address. Further packets are dropped, as
+	// by a router with a full queue. The default is 32 MiB.
 	MaxBytes int
 }
 
-// WAN is a socket whose packets to chosen addresses arrive later, in their
-// order. It changes what is sent, never what is received: reads
-// go to the kernel in batches. A batch of segments is late or lost as one.
+// WAN is a socket that delays outgoing packets to selected addresses and preserves
+// their order. Reads are unaffected and still use the kernel's batching. A batch of
+// segments is delayed or dropped as a whole.
 //
-// The lines to the addresses own their queues; lost belongs to the endpoint.
+// Each delayLine owns its queue. The lost counter belongs to the endpoint.
 type WAN struct {
 	*tolerantUDP
 	lines map[netip.AddrPort]*delayLine
 }
 
-// NewWAN takes over a UDP socket. Close ends its goroutines, one per delayed
-// address; what is on its way then is lost.
+// NewWAN takes ownership of a UDP socket and starts one goroutine per delayed address.
+// Close stops them and drops the queued packets.
 func NewWAN(conn net.PacketConn, cfg WANConfig) (*WAN, error) {
 	udp, ok := conn.(*net.UDPConn)
 	if !ok {
@@ -42,12 +42,13 @@ func NewWAN(conn net.PacketConn, cfg WANConfig) (*WAN, error) {
 	w := &WAN{tolerantUDP: &tolerantUDP{UDPConn: udp, lost: new(atomic.Uint64)}, lines: map[netip.AddrPort]*delayLine{}}
 	for addr, late := range cfg.OneWay {
 		if late <= 0 {
-			return nil, fmt.Errorf("delay packets to %s: %s is no delay", addr, late)
+			return nil, fmt.Errorf("delay packets to %s: %s is not a positive delay", addr, late)
 		}
 	}
 	for addr, late := range cfg.OneWay {
 		w.lines[unmap(addr)] = newDelayLine(late, cfg.MaxBytes, preciseSleep, func(p *delayed) {
-			// Whoever sent it is told nothing, so every error is a loss.
+			// The sender's call has already returned, so count any error as a lost
+			// packet.
 			if _, _, err := w.tolerantUDP.WriteMsgUDP(p.data, p.oob, p.addr); err != nil {
 				w.lost.Add(1)
 			}
@@ -60,7 +61,8 @@ func unmap(addr netip.AddrPort) netip.AddrPort {
 	return netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())
 }
 
-// takes says whether a packet is dealt with here: late or lost.
+// takes reports whether the packet's address has a delay. If so, it queues or drops
+// the packet.
 func (w *WAN) takes(b, oob []byte, udp *net.UDPAddr) bool {
 	line := w.lines[unmap(udp.AddrPort())]
 	if line == nil {

@@ -1,7 +1,7 @@
-// Package opened keeps what is open, so that its owner can close all of it.
+// Package opened tracks open resources so that their owner can close them all.
 //
-// It promises the order of opening: a node that closes takes the same course each
-// time, which a map of pointers would not give.
+// Unlike a map, it lists them in the order in which they were added, which keeps a
+// node's shutdown deterministic.
 package opened
 
 import (
@@ -10,13 +10,14 @@ import (
 	"slices"
 )
 
-// Set holds what is open. The zero Set is empty. Its owner guards it.
+// Set is an insertion-ordered set. The zero Set is empty. It is not safe for
+// concurrent use.
 type Set[T comparable] struct {
 	next    uint64
 	numbers map[T]uint64
 }
 
-// Add books one; twice is once.
+// Add adds an element unless it is already present.
 func (s *Set[T]) Add(one T) {
 	if s.numbers == nil {
 		s.numbers = map[T]uint64{}
@@ -27,13 +28,13 @@ func (s *Set[T]) Add(one T) {
 	}
 }
 
-// Remove forgets one, also one that is not there.
+// Remove removes an element if it is present.
 func (s *Set[T]) Remove(one T) { delete(s.numbers, one) }
 
-// Len is how many are open.
+// Len returns the number of elements.
 func (s *Set[T]) Len() int { return len(s.numbers) }
 
-// All lists them in the order they were added.
+// All returns the elements in the order in which they were added.
 func (s *Set[T]) All() []T {
 	return slices.SortedFunc(maps.Keys(s.numbers), func(a, b T) int { return cmp.Compare(s.numbers[a], s.numbers[b]) })
 }

@@ -9,13 +9,13 @@ import (
 	"time"
 )
 
-// Link is what a client's stream runs on; *transport.Link is one.
+// Link is the byte stream that a Client runs on. *transport.Link implements it.
 type Link interface {
 	io.Reader
 	sink
 	// SetReadDeadline bounds Read.
 	SetReadDeadline(t time.Time) error
-	// CloseWrite ends the send side; it is not called beside a Write.
+	// CloseWrite closes the send side. It is never called concurrently with Write.
 	CloseWrite() error
 	// Close ends the connection at once.
 	Close(code uint64, reason string)
@@ -23,46 +23,47 @@ type Link interface {
 
 // ClientConfig describes a client; zero values are defaults.
 type ClientConfig struct {
-	// Token is credential 0, said in the hello.
+	// Token is sent in the hello frame and becomes credential 0.
 	Token string
-	// MaxAnswerBytes of an answer's body; 0 is 16 MiB.
+	// MaxAnswerBytes limits the size of a response body. The default is 16 MiB.
 	MaxAnswerBytes int
-	// HelloTimeout for the node's welcome; 0 is 3 s.
+	// HelloTimeout limits the wait for the node's welcome frame. The default is 3 s.
 	HelloTimeout time.Duration
-	// WriteTimeout after which a node that does not read is given up; 0 is 1 s.
+	// WriteTimeout is how long a write may block before the stream is closed. The
+	// default is 1 s.
 	WriteTimeout time.Duration
-	// Crowd is told of a request that finds as many in flight as the node takes; nil is
-	// nobody.
+	// Crowd, if not nil, is notified when a request finds the stream at the node's
+	// in-flight limit.
 	Crowd Crowd
-	// FullWait bounds how long a request waits for a place then, before it fails with
-	// ErrFull; 0 is as long as its context.
+	// FullWait limits how long a request waits on a full stream before it fails with
+	// ErrFull. If zero, it waits until its context is done.
 	FullWait time.Duration
 }
 
-// Crowd learns that a stream is full. Full returns at once, and may end requests that
-// are not worth their place.
+// Crowd is notified when a stream is full. Full must not block. It may cancel less
+// important requests to free capacity.
 type Crowd interface{ Full() }
 
-// ErrAway is returned for a request that was not sent because the node asked
-// to go elsewhere, or has gone.
+// ErrAway is returned for a request that was not sent because the node sent a goaway
+// frame or the stream has closed.
 var ErrAway = errors.New("the node takes no more requests on this stream")
 
-// ErrFull is returned for a request that was not sent because the node has as many of
-// this stream's as it takes.
-var ErrFull = errors.New("the stream has no place for another request")
+// ErrFull is returned for a request that was not sent because the stream is at the
+// node's in-flight limit.
+var ErrFull = errors.New("the stream has too many requests in flight")
 
-// ErrTooLarge is returned for a request that the node would not read.
-var ErrTooLarge = errors.New("the request is larger than the node reads")
+// ErrTooLarge is returned for a request that exceeds the node's size limit.
+var ErrTooLarge = errors.New("the request exceeds the node's size limit")
 
-// AwayError is a goaway in place of a welcome.
+// AwayError is returned by Open if the node responds to the hello with a goaway frame.
 type AwayError struct{ Reason Reason }
 
-func (e *AwayError) Error() string { return "the node offers no stream: " + e.Reason.String() }
+func (e *AwayError) Error() string { return "the node refused the stream: " + e.Reason.String() }
 
-// Error is a request without an answer.
+// Error describes a request that got no response.
 type Error struct {
-	// Sent is false when no byte of the request was handed to the network: the
-	// node surely did not get it.
+	// Sent is false if no byte of the request was written, so the node cannot have
+	// received it.
 	Sent bool
 	Err  error
 }
@@ -76,21 +77,21 @@ func (e *Error) Error() string {
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// Client is one play stream to one node, shared by any number of callers. The
-// outbox's mutex guards what is below it.
+// Client is one play stream to one node, shared by any number of callers. out.mu
+// guards pending and the fields after it.
 type Client struct {
 	link Link
 	in   *reader
 	out  *outbox
-	// limits are the node's, as it welcomed.
+	// limits holds the limits from the node's welcome frame.
 	limits welcomeFrame
-	// slots holds one token for each request in flight. crowd and fullWait are the
-	// configuration's.
+	// slots holds one token for each request in flight. crowd and fullWait come from
+	// ClientConfig.
 	slots    chan struct{}
 	crowd    Crowd
 	fullWait time.Duration
-	// free keeps the memory of finished requests. It is this client's own: a
-	// channel must not leave the bubble it was made in.
+	// free pools finished requests. The pool is per client because a channel must not
+	// leave the synctest bubble that created it.
 	free sync.Pool
 
 	away   chan struct{} // closed when no more requests are taken
@@ -99,8 +100,8 @@ type Client struct {
 
 	pending map[uint64]*pending
 	lastID  uint64
-	// credentials numbers the tokens named so far; byNumber is its reverse, and
-	// turn the number that is bound anew when all are taken.
+	// credentials maps each bound token to its number, and byNumber is the reverse.
+	// turn is the next number to reuse once all are taken.
 	credentials map[string]uint32
 	byNumber    []string
 	turn        int
@@ -111,17 +112,18 @@ type Client struct {
 	cause       error // why the stream is over
 }
 
-// pending is a request that waits for its answer; it is pooled. The goroutine
-// that takes it out of Client.pending writes it and then signals.
+// pending is a pooled request that awaits its response. The goroutine that removes it
+// from Client.pending fills in the result and then signals.
 type pending struct {
 	signal chan struct{} // holds one token
 	status Status
 	body   []byte
 	err    error
-	sent   uint64 // the outbox's count where its frame begins
+	sent   uint64 // offset of the request's frame in the outbox's byte count
 }
 
-// Open says hello on a link and waits for the welcome. It takes the link over.
+// Open sends the hello frame and waits for the welcome frame. It takes ownership of
+// link.
 func Open(ctx context.Context, link Link, cfg ClientConfig) (*Client, error) {
 	setDefault(&cfg.MaxAnswerBytes, 16<<20)
 	setDefault(&cfg.HelloTimeout, 3*time.Second)
@@ -152,7 +154,7 @@ func (c *Client) hello(cfg ClientConfig) error {
 		return err
 	}
 	if _, err := c.link.Write(appendHello(nil, Version, cfg.Token)); err != nil {
-		return fmt.Errorf("say hello: %w", err)
+		return fmt.Errorf("send hello: %w", err)
 	}
 	for {
 		kind, payload, err := c.in.next()
@@ -173,15 +175,15 @@ func (c *Client) hello(cfg ClientConfig) error {
 	}
 }
 
-// Away is closed when the node asked to go elsewhere and when the stream is
-// over: it takes no more requests.
+// Away returns a channel that is closed once the stream accepts no more requests, for
+// example after a goaway frame.
 func (c *Client) Away() <-chan struct{} { return c.away }
 
-// Busy says whether half of the places for requests are taken.
+// Busy reports whether more than half of the in-flight limit is in use.
 func (c *Client) Busy() bool { return len(c.slots) > cap(c.slots)/2 }
 
-// Retire has the stream take no more requests, unless one is under way, and says whether it
-// does. It stays open until it is closed.
+// Retire makes an idle stream reject further requests, without closing it. If a
+// request is in flight, it does nothing and returns false.
 func (c *Client) Retire() bool {
 	c.out.mu.Lock()
 	defer c.out.mu.Unlock()
@@ -192,19 +194,19 @@ func (c *Client) Retire() bool {
 	return true
 }
 
-// Draining says whether the stream is away because the node stops.
+// Draining reports whether the node sent a goaway frame because it is shutting down.
 func (c *Client) Draining() bool {
 	c.out.mu.Lock()
 	defer c.out.mu.Unlock()
 	return c.toldToLeave && c.reason == ReasonDraining
 }
 
-// MaxRequestBytes is the largest body the node reads.
+// MaxRequestBytes returns the largest body the node reads.
 func (c *Client) MaxRequestBytes() int { return int(c.limits.maxRequest) }
 
-// Do sends one request under a token and waits for its answer, whose body it
-// appends to into. Every error is an *Error; after ctx the node is told that
-// nobody waits any more.
+// Do sends one request authorized by token, waits for the response and appends its
+// body to into. Every error is an *Error. If ctx is done first, Do sends a cancel
+// frame to the node.
 func (c *Client) Do(ctx context.Context, method uint32, token string, trace Trace, body, into []byte) (Status, []byte, error) {
 	if len(body) > int(c.limits.maxRequest) || len(token) > maxTokenBytes {
 		return 0, nil, &Error{Err: ErrTooLarge}
@@ -228,7 +230,7 @@ func (c *Client) Do(ctx context.Context, method uint32, token string, trace Trac
 	case <-ctx.Done():
 		if c.abandon(id) {
 			c.free.Put(p)
-			// Its frame may leave even now.
+			// The request's frame may still be sent.
 			return 0, nil, &Error{Sent: true, Err: ctx.Err()}
 		}
 		<-p.signal // the answer was being delivered
@@ -242,7 +244,7 @@ func (c *Client) Do(ctx context.Context, method uint32, token string, trace Trac
 	return status, answer, err
 }
 
-// await waits for a place on a stream that is full.
+// await waits for a free slot on a full stream.
 func (c *Client) await(ctx context.Context) error {
 	if c.crowd != nil {
 		c.crowd.Full()
@@ -265,11 +267,12 @@ func (c *Client) await(ctx context.Context) error {
 	}
 }
 
-// post queues the request's frame, after its token's where that is new here.
+// post queues the request frame, preceded by an auth frame if the token is not bound
+// yet.
 func (c *Client) post(ctx context.Context, p *pending, method uint32, token string, trace Trace, body []byte) (uint64, error) {
 	var budget uint32
 	if deadline, ok := ctx.Deadline(); ok {
-		// A relative time survives clocks that disagree.
+		// Send a relative timeout, which clock skew does not affect.
 		left := time.Until(deadline)
 		if left <= 0 {
 			return 0, context.DeadlineExceeded
@@ -300,8 +303,8 @@ func (c *Client) post(ctx context.Context, p *pending, method uint32, token stri
 	return id, nil
 }
 
-// bind gives a token a number: the next one, or in turn one that is in use.
-// Frames keep their order, so requests under the old token are not touched.
+// bind assigns a number to a token. Once all numbers are taken, it reuses them
+// round-robin. Frames stay in order, so earlier requests still use the old token.
 func (c *Client) bind(token string) uint32 {
 	number := len(c.byNumber)
 	if number < int(c.limits.maxCredentials) {
@@ -316,8 +319,8 @@ func (c *Client) bind(token string) uint32 {
 	return uint32(number)
 }
 
-// abandon gives up a request; false when its answer is already on the way to
-// the caller.
+// abandon cancels a request. It returns false if the response is already being
+// delivered.
 func (c *Client) abandon(id uint64) bool {
 	c.out.mu.Lock()
 	if c.pending[id] == nil {
@@ -327,20 +330,19 @@ func (c *Client) abandon(id uint64) bool {
 	c.settle(id)
 	before := len(c.out.buf)
 	c.out.buf = appendCancel(c.out.buf, id)
-	c.out.addedAside(len(c.out.buf) - before)
+	c.out.addedAsync(len(c.out.buf) - before)
 	return true
 }
 
-// settle takes a request off the books, with the mutex held, and frees its
-// slot.
+// settle removes a pending request and frees its slot. The caller must hold the mutex.
 func (c *Client) settle(id uint64) {
 	delete(c.pending, id)
 	<-c.slots // never waits: the request holds one
 	c.leave()
 }
 
-// leave ends the send side once the node asked for it and everything is
-// answered; called with the mutex held.
+// leave closes the send side once the stream accepts no more requests and none is
+// pending. The caller must hold the mutex.
 func (c *Client) leave() {
 	if !c.isAway || c.finished || len(c.pending) > 0 || c.cause != nil {
 		return
@@ -385,7 +387,7 @@ func (c *Client) answer(payload []byte) error {
 		known := id <= c.lastID
 		c.out.mu.Unlock()
 		if !known {
-			return fmt.Errorf("answer to request %d of %d: %w", id, c.lastID, errMalformed)
+			return fmt.Errorf("response to request %d, but the last request is %d: %w", id, c.lastID, errMalformed)
 		}
 		return nil // its caller has given up
 	}
@@ -416,7 +418,7 @@ func (c *Client) setAway() {
 	}
 }
 
-// end fails whatever still waits.
+// end fails all pending requests and closes the link.
 func (c *Client) end(cause error) {
 	c.out.stop(fmt.Errorf("play stream: %w", cause))
 	c.out.mu.Lock()

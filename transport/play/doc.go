@@ -1,31 +1,31 @@
-// Package play is the fast path of players and operators: one long-lived QUIC
-// stream that carries the unary API's messages as frames, many requests at
-// once, answered in any order. Browsers send the same frames over WebTransport.
+// Package play is the fast path for players and operators. It carries the messages of
+// the unary API as frames on one long-lived QUIC stream. Many requests can be in
+// flight, and responses arrive in any order. Browsers send the same frames over
+// WebTransport.
 //
-// It promises that an answer belongs to the request it names, that a request
-// whose bytes were never handed to the network is reported as not sent, and
-// that a node can stop without refusing one: after a goaway the client sends no
-// more, and everything sent is answered. It does not retry, and what a body
-// means is for the two sides above it: the [Handler] of a node, the caller of a
-// [Client].
+// Each response is matched to its request by ID. A request that was never written to
+// the network is reported as not sent. A node can shut down without rejecting a
+// request: after a goaway frame the client sends no more, and the node responds to all
+// that were sent. The package does not retry. Bodies are opaque to it, and only the
+// node's [Handler] and the caller of a [Client] interpret them.
 //
-// # Bounds
+// # Limits
 //
-// A node bounds the size of a frame, the requests in flight of a stream and of
-// all streams, the streams of a connection, the connections of an address and
-// in all, the time until the hello, the time without a request, what waits for
-// a slow reader, and how long that may be slow. What is over a bound is refused
-// or closed at once, never queued.
+// A node limits the frame size, the requests in flight per stream and in total, the
+// streams per connection, and the connections per address and in total. It also limits
+// the time until the hello frame, the idle time, the data buffered for a slow reader,
+// and how long a write may block. Anything over a limit is rejected or closed
+// immediately instead of being queued.
 //
 // # Tokens
 //
-// A stream names tokens once, the first in its hello, and requests name them by
-// number: many players of one back end share a stream, and a token is verified
-// once and not per request. Whether it has expired is judged at every request
-// by the node. A number can be bound again, to renew a token.
+// A client sends each token once, the first one in its hello frame, and requests refer
+// to tokens by number. Many players of one backend can thus share a stream, and a
+// token is verified only once. The node still checks its expiry on every request. To
+// renew a token, the client can rebind its number.
 //
 // # Concurrency
 //
-// [Server] and [Client] are safe for concurrent use. Their Close ends every
-// goroutine they started. Nothing blocks while holding a mutex.
+// [Server] and [Client] are safe for concurrent use. Close stops every goroutine that
+// they started. Nothing blocks while holding a mutex.
 package play

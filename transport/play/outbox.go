@@ -7,11 +7,11 @@ import (
 )
 
 const (
-	// maxQueuedBytes is how much may wait behind a write before those who add
-	// more have to wait too.
+	// maxQueuedBytes is how much data may be buffered during a write before callers
+	// block.
 	maxQueuedBytes = 1 << 20
-	// turns is how many batches one caller writes for the others, before a
-	// goroutine of its own takes over.
+	// turns is the number of batches that one caller writes on behalf of others before
+	// a background goroutine takes over.
 	turns = 4
 )
 
@@ -21,17 +21,17 @@ type sink interface {
 	SetWriteDeadline(t time.Time) error
 }
 
-// outbox gathers frames and writes them in batches: whoever adds a frame while
-// nobody writes becomes the writer, and what others add meanwhile goes out in
-// its next write. So frames are coalesced exactly while the network is busy,
-// without a timer and without a goroutine to hand them to.
+// outbox collects frames and writes them in batches. A caller that adds a frame while
+// no write is in progress becomes the writer, and its next write includes the frames
+// that others added meanwhile. Frames are thus coalesced only while the network is
+// busy, without a timer or a dedicated goroutine.
 //
-// The mutex guards everything below it, and is held by users of the box for
-// state of theirs that has to agree with the order of frames.
+// The mutex guards the fields below it. Users of the outbox also hold it for any state
+// of their own that must be consistent with the order of frames.
 type outbox struct {
 	to      sink
 	timeout time.Duration
-	// failed is told once, in the writer's goroutine, that writing failed.
+	// failed is called once, on the writer's goroutine, if a write fails.
 	failed func(error)
 	work   sync.WaitGroup
 
@@ -40,7 +40,7 @@ type outbox struct {
 	buf, spare []byte
 	writing    bool
 	err        error
-	// queued counts bytes added, handed those given to a write.
+	// queued counts the bytes added, and handed counts the bytes passed to Write.
 	queued, handed uint64
 	deadline       time.Time
 }
@@ -51,8 +51,8 @@ func newOutbox(to sink, timeout time.Duration, failed func(error)) *outbox {
 	return o
 }
 
-// wait lets a slow peer's backlog shrink; called with the mutex held. It ends
-// with the error that ended writing.
+// wait blocks until the buffer is below maxQueuedBytes, and returns the write error,
+// if any. The caller must hold the mutex.
 func (o *outbox) wait() error {
 	for len(o.buf) >= maxQueuedBytes && o.err == nil {
 		o.room.Wait()
@@ -60,8 +60,8 @@ func (o *outbox) wait() error {
 	return o.err
 }
 
-// added counts what the caller appended to buf, with the mutex held, and
-// releases the mutex. It writes unless somebody does already.
+// added accounts for n bytes that the caller appended to buf, and writes them unless a
+// write is in progress. The caller must hold the mutex, which added releases.
 func (o *outbox) added(n int) {
 	o.queued += uint64(n)
 	if o.writing || o.err != nil {
@@ -72,8 +72,9 @@ func (o *outbox) added(n int) {
 	o.flush(turns)
 }
 
-// addedAside is added for callers that must not wait for the network.
-func (o *outbox) addedAside(n int) {
+// addedAsync is like added, but writes in the background and never blocks on the
+// network.
+func (o *outbox) addedAsync(n int) {
 	o.queued += uint64(n)
 	if !o.writing && o.err == nil {
 		o.writing = true
@@ -89,9 +90,9 @@ func (o *outbox) handOver() {
 	})
 }
 
-// flush writes until nothing waits, at most so many batches if that is not
-// negative. It is called with the mutex held and writing set, and releases the
-// mutex.
+// flush writes until the buffer is empty. If batches is not negative, it hands over to
+// a background goroutine after that many writes. The caller must have set writing and
+// must hold the mutex, which flush releases.
 func (o *outbox) flush(batches int) {
 	var failure error
 	for ; len(o.buf) > 0 && o.err == nil; batches-- {
@@ -110,7 +111,7 @@ func (o *outbox) flush(batches int) {
 		}
 		o.mu.Unlock()
 		if renew {
-			_ = o.to.SetWriteDeadline(late) // a stream that is over fails the write
+			_ = o.to.SetWriteDeadline(late) // if the stream is closed, Write reports it
 		}
 		_, err := o.to.Write(batch)
 		o.mu.Lock()
@@ -130,7 +131,7 @@ func (o *outbox) flush(batches int) {
 	}
 }
 
-// stop makes every later frame fail and wakes who waits for room.
+// stop makes all later frames fail and wakes the callers blocked in wait.
 func (o *outbox) stop(err error) {
 	o.mu.Lock()
 	if o.err == nil {

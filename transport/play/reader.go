@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// restingBytes is the buffer of a stream whose frames come one by one, busyBytes the
-	// least one of a stream on which more waits than it holds.
+	// restingBytes is the initial buffer size, which is enough while frames arrive one
+	// at a time. A buffer that keeps filling up grows to at least busyBytes.
 	restingBytes = 512
 	busyBytes    = 4 << 10
 	// keptBytes is the largest buffer that is kept for the next frame.
@@ -21,10 +21,10 @@ var errTooLarge = errors.New("frame is larger than the limit")
 // reader takes frames out of a byte stream. It belongs to one goroutine.
 type reader struct {
 	src io.Reader
-	// limit of a frame's type and payload together.
+	// limit is the maximum size of a frame's type and payload.
 	limit int
 	buf   []byte
-	// buf[from:to] was read and not given out yet.
+	// buf[from:to] has been read but not yet returned.
 	from, to int
 }
 
@@ -41,15 +41,15 @@ func (r *reader) buffered() bool {
 // partial reports whether a frame has begun to arrive and is not whole.
 func (r *reader) partial() bool { return r.to > r.from }
 
-// next gives the next frame; its payload is good until the next call. A clean
-// end between two frames is io.EOF.
+// next returns the next frame. The payload is valid until the next call. If the stream
+// ends between two frames, next returns io.EOF.
 func (r *reader) next() (kind byte, payload []byte, err error) {
 	if err := r.fill(lengthBytes); err != nil {
 		return 0, nil, err
 	}
 	length := binary.BigEndian.Uint32(r.buf[r.from:])
 	if length == 0 || uint64(length) > uint64(r.limit) {
-		return 0, nil, r.wrong(length)
+		return 0, nil, r.lengthError(length)
 	}
 	if err := r.fill(lengthBytes + int(length)); err != nil {
 		if errors.Is(err, io.EOF) {
@@ -62,16 +62,16 @@ func (r *reader) next() (kind byte, payload []byte, err error) {
 	return frame[0], frame[1:], nil
 }
 
-// wrong says why a frame of a length is not read.
-func (r *reader) wrong(length uint32) error {
+// lengthError returns the error for an invalid frame length.
+func (r *reader) lengthError(length uint32) error {
 	if length == 0 {
 		return fmt.Errorf("read frame without a type: %w", errMalformed)
 	}
 	return fmt.Errorf("read frame of %d bytes, at most %d: %w", length, r.limit, errTooLarge)
 }
 
-// fill reads until n bytes wait. Memory follows what arrives, not what a length
-// promises: the buffer doubles only when it is full.
+// fill reads until n bytes are buffered. The buffer doubles only when it is full, so a
+// peer cannot cause a large allocation merely by announcing a large frame.
 func (r *reader) fill(n int) error {
 	for r.to-r.from < n {
 		if r.to == len(r.buf) {
@@ -95,8 +95,8 @@ func (r *reader) fill(n int) error {
 	return nil
 }
 
-// makeRoom takes a buffer that is full. What was given out of it makes room, but where the
-// buffer is small, too much comes for it.
+// makeRoom frees space in a full buffer by discarding the consumed bytes. It doubles
+// the buffer if nothing was consumed or the buffer is smaller than busyBytes.
 func (r *reader) makeRoom() {
 	into := r.buf
 	if r.from == 0 || len(r.buf) < busyBytes {

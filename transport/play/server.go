@@ -24,7 +24,8 @@ const (
 	codeMalformed = 6
 )
 
-// Refusal is why a request was answered without its handler's word.
+// Refusal is the reason why the server, instead of the handler, responded to a
+// request.
 type Refusal int
 
 // Refusals. Only after RefusedPanicked may the request have had an effect.
@@ -36,59 +37,64 @@ const (
 
 // Handler answers the requests of all streams.
 type Handler interface {
-	// Credential takes a token in when a stream names it. What it returns is
-	// handed to Serve with every request under it. It must not block.
+	// Credential is called when a stream binds a token. Its result is passed to Serve
+	// with every request that uses the token. It must not block.
 	Credential(token string) any
-	// Serve answers one request on a goroutine of its own, and may block until
-	// ctx ends: with the budget, when the caller gives up, with the stream. The
-	// body may use the memory of request.Out; it is the server's afterwards.
+	// Serve handles one request on its own goroutine, and may block until ctx is done.
+	// ctx is canceled when the request times out, the caller cancels it or the stream
+	// closes. The returned body may use request.Out as its buffer, and the server
+	// takes ownership of it.
 	Serve(ctx context.Context, request *Request) (Status, []byte)
-	// Refuse is the body of an error of this server's own.
+	// Refuse returns the response body for an error that the server itself raises.
 	Refuse(why Refusal) []byte
 }
 
-// Request is one request. It and its memory are the handler's until Serve
+// Request is one request. The handler must not use it or its buffers after Serve
 // returns.
 type Request struct {
 	Method     uint32
 	Credential any
 	Trace      Trace
 	Body       []byte
-	// Out is empty memory for the answer.
+	// Out is an empty buffer for the response.
 	Out []byte
-	// Peer is where the request came from, From who proved to have sent it: a
-	// node, or nobody on a public protocol.
+	// Peer is the sender's address. From is the sending node's verified identity, and
+	// is zero on a public protocol.
 	Peer net.Addr
 	From transport.Identity
 }
 
-// ServerConfig describes what a node offers; zero values are defaults.
+// ServerConfig configures a Server. Zero values select the defaults.
 type ServerConfig struct {
 	// Endpoint accepts the connections; its owner closes it, after the server.
 	Endpoint *transport.Endpoint
 	Handler  Handler
-	// ALPN is the protocol the connections have; "" is the players'.
+	// ALPN is the protocol to serve. The default is transport.ALPNPlay.
 	ALPN string
-	// MaxRequestBytes of a request's body; 0 is 64 KiB.
+	// MaxRequestBytes limits the size of a request body. The default is 64 KiB.
 	MaxRequestBytes int
-	// MaxInFlight requests of one stream; 0 is 4096, for an operator's server has one
-	// for all its players. MaxInFlightTotal of all; 0 is 16384.
+	// MaxInFlight limits the concurrent requests per stream. The default is 4096,
+	// because an operator's backend uses one stream for all its players.
+	// MaxInFlightTotal is the limit across all streams, 16384 by default.
 	MaxInFlight, MaxInFlightTotal int
-	// MaxCredentials of one stream; 0 is 4096.
+	// MaxCredentials limits the tokens bound on one stream. The default is 4096.
 	MaxCredentials int
-	// MaxStreams of one connection; 0 is 4.
+	// MaxStreams limits the streams per connection. The default is 4.
 	MaxStreams int
-	// MaxConnsPerPeer from one address; 0 is 1024. MaxConns in all; 0 is 16384.
+	// MaxConnsPerPeer limits the connections from one IP address (default 1024), and
+	// MaxConns limits the total (default 16384).
 	MaxConnsPerPeer, MaxConns int
-	// HelloTimeout until a connection has said its hello; 0 is 3 s. A stream
-	// without a success within NewcomerTimeout, 0 is 10 s, and one without a
-	// request for IdleTimeout, 0 is 2 min, is told to go away.
+	// HelloTimeout limits the wait for the hello frame (default 3 s). A stream is sent
+	// a goaway frame after IdleTimeout without a request (default 2 min). Until one of
+	// its requests has succeeded, NewcomerTimeout applies instead (default 10 s).
 	HelloTimeout, NewcomerTimeout, IdleTimeout time.Duration
-	// WriteTimeout after which a peer that does not read is given up; 0 is 5 s.
+	// WriteTimeout is how long a write may block before the stream is aborted. The
+	// default is 5 s.
 	WriteTimeout time.Duration
-	// MaxCallTime bounds requests whose budget is longer, or none; 0 is 30 s.
+	// MaxCallTime caps a request's timeout, and applies if it has none. The default is
+	// 30 s.
 	MaxCallTime time.Duration
-	// Logger; nil is silent.
+	// Logger is optional. If nil, nothing is logged.
 	Logger *slog.Logger
 }
 
@@ -130,7 +136,7 @@ type Server struct {
 	parked   atomic.Int64
 	inFlight atomic.Int64
 	workers  sync.WaitGroup
-	free     sync.Pool // of *call, memory alone
+	free     sync.Pool // reusable *call values
 
 	mu       sync.Mutex
 	conns    opened.Set[connection]
@@ -157,7 +163,8 @@ func NewServer(cfg ServerConfig) (*Server, error) {
 	return s, nil
 }
 
-// admit books a connection and says whose it is, false when it is one too many.
+// admit registers a connection and returns its IP address. ok is false if a connection
+// limit is reached or the server is closed.
 func (s *Server) admit(conn connection) (peer netip.Addr, ok bool) {
 	if udp, ok := conn.RemoteAddr().(*net.UDPAddr); ok {
 		peer = udp.AddrPort().Addr().Unmap()
@@ -183,7 +190,7 @@ func (s *Server) leave(conn connection, peer netip.Addr) {
 	s.work.Done()
 }
 
-// connection is one of QUIC or a session of WebTransport.
+// connection is a QUIC connection or a WebTransport session.
 type connection interface {
 	RemoteAddr() net.Addr
 	Close(code uint64, reason string)
@@ -232,7 +239,7 @@ func (s *Server) serve(conn connection, accept func() (byteStream, error)) {
 	}
 }
 
-// idleTimer runs while nothing is used. The mutex guards used.
+// idleTimer is a timer that runs only while used is zero. The mutex guards used.
 type idleTimer struct {
 	after time.Duration
 	timer *time.Timer
@@ -277,7 +284,8 @@ func (s *Server) worker(c *call) {
 	}
 }
 
-// answer contains what the handler does not: one panic must not end the node.
+// answer calls the handler and recovers from a panic, so that one request cannot crash
+// the node.
 func (s *Server) answer(c *call) (status Status, body []byte) {
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -288,7 +296,7 @@ func (s *Server) answer(c *call) (status Status, body []byte) {
 	return s.cfg.Handler.Serve(c.ctx, &c.request)
 }
 
-// join books a stream and says whether the node is draining.
+// join registers a stream and reports whether the node is draining.
 func (s *Server) join(st *stream) (draining bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -302,8 +310,8 @@ func (s *Server) quit(st *stream) {
 	s.streams.Remove(st)
 }
 
-// Drain tells every client, also those that come later, to go elsewhere.
-// Requests that are under way, or that cross the news, are served.
+// Drain sends a goaway frame to all current and future clients. Requests that a client
+// sent before it received the frame are still served.
 func (s *Server) Drain() {
 	s.mu.Lock()
 	s.draining = true
@@ -314,8 +322,8 @@ func (s *Server) Drain() {
 	}
 }
 
-// Shutdown drains, waits until the clients have their answers and have left, or
-// until ctx ends, and then ends what is left.
+// Shutdown calls Drain and waits for the clients to receive their responses and
+// disconnect. If ctx is done first, it closes the remaining connections.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.Drain()
 	s.mu.Lock()
@@ -350,7 +358,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	return err
 }
 
-// Close ends everything at once.
+// Close closes all connections immediately.
 func (s *Server) Close() error {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
@@ -360,13 +368,13 @@ func (s *Server) Close() error {
 	return nil
 }
 
-// ServerStats are what is open now.
+// ServerStats counts the open connections, streams and requests.
 type ServerStats struct {
 	Conns, Streams int
 	InFlight       int64
 }
 
-// Stats reads the figures.
+// Stats returns the current counts.
 func (s *Server) Stats() ServerStats {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -23,9 +23,8 @@ type byteStream interface {
 	Abort(code uint64)
 }
 
-// stream is one play stream as the node sees it. The reader's goroutine owns
-// in, credentials, lastID, and proven's reading; out's mutex guards calls,
-// ended, leaving and proven.
+// stream is the server side of one play stream. The reader goroutine owns in,
+// credentials and lastID. out.mu guards calls, ended, leaving and proven.
 type stream struct {
 	server *Server
 	link   byteStream
@@ -38,25 +37,26 @@ type stream struct {
 
 	credentials []any
 	lastID      uint64
-	deadline    time.Time // of reading, as last set
-	quiet       time.Time // when the last frames had been served
+	deadline    time.Time // the current read deadline
+	quiet       time.Time // start of the current idle period
 
 	calls map[uint64]*call
-	// ended are those of calls that the client has given up. They take no place: its next
-	// request may come right behind.
+	// ended counts the entries of calls that the client has canceled. They do not
+	// count toward MaxInFlight, because the client may send its next request right
+	// after the cancel frame.
 	ended   int
 	leaving bool
 	proven  bool // a request has succeeded
 	work    sync.WaitGroup
 }
 
-// call is one request from its frame to its answer; it is pooled.
+// call is one request from its frame to its response; it is pooled.
 type call struct {
 	stream  *stream
 	id      uint64
 	ctx     context.Context
 	cancel  context.CancelFunc
-	ended   bool // the client has given it up
+	ended   bool // canceled by the client
 	request Request
 }
 
@@ -68,22 +68,23 @@ func newStream(s *Server, link byteStream, peer net.Addr) *stream {
 	if proved, ok := link.(*transport.Stream); ok {
 		st.from = proved.Peer()
 	}
-	// A peer that does not read ends the stream.
+	// Abort the stream if the peer stops reading.
 	st.out = newOutbox(link, s.cfg.WriteTimeout, func(error) { link.Abort(codeOverload) })
-	// The stream's own context ends when its send side does, which outlives
-	// the wish to answer; this one ends with the reader.
+	// The link's context lasts as long as its send side, which is too long for
+	// handlers. This context is also canceled when the reader finishes.
 	st.ctx, st.cancel = context.WithCancel(link.Context())
 	return st
 }
 
-// run serves the stream to its end. It waits in read nearly all the time, with thousands of
-// others, so it has little on the stack.
+// run serves the stream until it ends. Thousands of these goroutines block in read
+// nearly all the time, so run keeps its stack small.
 func (st *stream) run() { st.end(st.read()) }
 
-// end finishes the stream after reading did.
+// end cleans up the stream after read has returned err.
 func (st *stream) end(err error) {
 	if errors.Is(err, io.EOF) || errors.Is(err, errOver) {
-		// The client sends no more, or nothing we read, and still listens.
+		// No more requests will be read, but the client is still waiting for
+		// responses.
 		st.work.Wait()
 		if err = st.out.drained(); err == nil {
 			_ = st.link.CloseWrite() // the answers are on their way
@@ -186,7 +187,7 @@ func (st *stream) frame(kind byte, payload []byte) error {
 	return unknownFrame(kind)
 }
 
-// unknownFrame skips what may be ignored.
+// unknownFrame returns an error unless the frame type may be ignored.
 func unknownFrame(kind byte) error {
 	if kind >= firstIgnorable && kind <= lastIgnorable {
 		return nil
@@ -199,7 +200,7 @@ func (st *stream) auth(payload []byte) error {
 	if err != nil {
 		return err
 	}
-	// Numbers are given out one after the other, so that a table is enough.
+	// Clients assign numbers sequentially, so a slice is enough.
 	if int(number) > len(st.credentials) || int(number) >= st.server.cfg.MaxCredentials {
 		return fmt.Errorf("credential %d of %d: %w", number, len(st.credentials), errMalformed)
 	}
@@ -256,8 +257,8 @@ func (st *stream) request(payload []byte) error {
 	return nil
 }
 
-// refuse answers from the reader's goroutine; waiting there for a peer that
-// does not read is what slows it down.
+// refuse sends an error response from the reader goroutine. Blocking here applies
+// backpressure to a peer that does not read.
 func (st *stream) refuse(id uint64, why Refusal) error {
 	body := st.server.cfg.Handler.Refuse(why)
 	return st.send(func(b []byte) []byte { return appendAnswer(b, id, StatusError, body) })
@@ -275,7 +276,7 @@ func (st *stream) send(frame func([]byte) []byte) error {
 	return nil
 }
 
-// finish sends a request's answer and gives its memory back.
+// finish sends the response and returns the call to the pool.
 func (c *call) finish(status Status, body []byte) {
 	st := c.stream
 	c.cancel()
@@ -302,7 +303,7 @@ func (c *call) finish(status Status, body []byte) {
 	st.server.free.Put(c)
 }
 
-// goAway tells the client to send no more; once is enough.
+// goAway sends a goaway frame unless one was sent already.
 func (st *stream) goAway(reason Reason) {
 	st.out.mu.Lock()
 	if st.leaving {
@@ -312,11 +313,11 @@ func (st *stream) goAway(reason Reason) {
 	st.leaving = true
 	before := len(st.out.buf)
 	st.out.buf = appendGoaway(st.out.buf, reason)
-	st.out.addedAside(len(st.out.buf) - before)
+	st.out.addedAsync(len(st.out.buf) - before)
 }
 
-// patience is how long the stream may be without a frame.
-func (st *stream) patience() time.Duration {
+// idleTimeout returns how long the stream may go without a frame.
+func (st *stream) idleTimeout() time.Duration {
 	st.out.mu.Lock()
 	defer st.out.mu.Unlock()
 	switch {
@@ -328,37 +329,37 @@ func (st *stream) patience() time.Duration {
 	return st.server.cfg.IdleTimeout
 }
 
-// renew moves the read deadline on, but not at every frame.
+// renew extends the read deadline. It skips the update while more than three quarters
+// of the timeout remain.
 func (st *stream) renew() {
-	patience := st.patience()
+	timeout := st.idleTimeout()
 	now := time.Now()
 	st.quiet = now
-	if left := st.deadline.Sub(now); left > patience*3/4 && left <= patience {
+	if left := st.deadline.Sub(now); left > timeout*3/4 && left <= timeout {
 		return
 	}
-	st.deadline = now.Add(patience)
+	st.deadline = now.Add(timeout)
 	_ = st.link.SetReadDeadline(st.deadline) // an ended stream fails the read
 }
 
 var (
 	errUnused = errors.New("no request for too long")
-	// errOver ends a stream that was told why.
+	// errOver ends a stream after a goaway frame has told the client the reason.
 	errOver = errors.New("the stream is over")
 )
 
-// idle decides about a stream whose client was silent for too long: one with
-// requests in flight is kept, another is told to go, and one that was told so
-// before is ended.
+// idle handles a read timeout. A stream with requests in flight stays open. Otherwise
+// it is sent a goaway frame, or is closed if it has already been sent one.
 func (st *stream) idle() error {
-	// Patience may have grown since the deadline was set.
-	late := st.quiet.Add(st.patience())
+	// The timeout may have grown since the deadline was set.
+	late := st.quiet.Add(st.idleTimeout())
 	st.out.mu.Lock()
 	busy, leaving := len(st.calls) > 0, st.leaving
 	st.out.mu.Unlock()
 	now := time.Now()
 	switch {
 	case st.in.partial():
-		return fmt.Errorf("read a frame that does not end: %w", errUnused)
+		return fmt.Errorf("timed out in the middle of a frame: %w", errUnused)
 	case now.Before(late):
 	case busy:
 		late = now.Add(st.server.cfg.HelloTimeout)

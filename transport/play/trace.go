@@ -6,14 +6,14 @@ import (
 	"go.opentelemetry.io/otel/trace"
 )
 
-// Trace is the caller's trace context; zero is none.
+// Trace is the caller's trace context. The zero value means no trace.
 type Trace struct {
 	TraceID [16]byte
 	SpanID  [8]byte
 	Flags   byte
 }
 
-// TraceOf is the trace that ctx is part of.
+// TraceOf returns the trace context of ctx.
 func TraceOf(ctx context.Context) Trace {
 	span := trace.SpanContextFromContext(ctx)
 	if !span.IsValid() {
@@ -22,7 +22,7 @@ func TraceOf(ctx context.Context) Trace {
 	return Trace{TraceID: span.TraceID(), SpanID: span.SpanID(), Flags: byte(span.TraceFlags())}
 }
 
-// In makes ctx a part of the caller's trace.
+// In returns a copy of ctx with t as its remote span context.
 func (t Trace) In(ctx context.Context) context.Context {
 	if t == (Trace{}) {
 		return ctx

@@ -6,7 +6,8 @@ import (
 	"fmt"
 )
 
-// Version is the version of the stream's frames, beside the one in the ALPN.
+// Version is the version of the frame format. It is separate from the version in the
+// ALPN name.
 const Version = 1
 
 // A stream is a sequence of frames in both directions:
@@ -14,7 +15,7 @@ const Version = 1
 //	frame: length(4, big-endian, of what follows) type(1) payload
 //
 // Numbers in payloads are uvarints in their shortest form, flags are bytes, and
-// what is called "rest" reaches to the frame's end.
+// a field marked "rest" extends to the end of the frame.
 //
 //	client to node
 //	0x01 hello    version(1) token(rest)                  first frame, token of credential 0
@@ -26,13 +27,13 @@ const Version = 1
 //	0x12 answer   id status(1) body(rest)
 //	0x13 goaway   reason(1)                               send no more requests
 //
-// Ids of requests increase. A budget of 0 is none; flag 1 says that trace
+// Request IDs increase. A budgetMS of 0 means no timeout. Flag 1 means that trace
 // follows: trace id (16), span id (8), flags (1) of W3C's trace context.
 //
-// Types 0x40 to 0x5f are kept for what a node pushes unasked, 0x60 to 0x7f for
+// Types 0x40 to 0x5f are reserved for server push, and 0x60 to 0x7f for
 // additions either side may ignore: a receiver skips a type of both ranges that
 // it does not know. Any other unknown type ends the stream, as does every frame
-// that is not exactly of its form.
+// that is malformed.
 const (
 	typeHello   = 0x01
 	typeAuth    = 0x02
@@ -51,16 +52,16 @@ const (
 
 	lengthBytes = 4
 	traceBytes  = 25
-	// headBytes bounds what a request or an answer holds beside its body.
+	// headBytes is the maximum size of a request or response frame without its body.
 	headBytes = 1 + 4*binary.MaxVarintLen64 + 1 + traceBytes
 	// maxTokenBytes bounds a token on the wire.
 	maxTokenBytes = 4 << 10
 )
 
-// Status says what an answer's body is.
+// Status indicates whether a response body is a result or an error.
 type Status byte
 
-// The statuses of an answer.
+// The statuses of a response.
 const (
 	// StatusOK has the response message as its body.
 	StatusOK Status = 0
@@ -68,7 +69,7 @@ const (
 	StatusError Status = 1
 )
 
-// Reason of a goaway.
+// Reason is the reason in a goaway frame.
 type Reason byte
 
 // The reasons of a goaway.
@@ -97,7 +98,7 @@ func (r Reason) String() string {
 	return fmt.Sprintf("reason %d", byte(r))
 }
 
-// errMalformed is a frame that is not of its form.
+// errMalformed is returned for a frame that violates the format.
 var errMalformed = errors.New("malformed frame")
 
 type requestFrame struct {
@@ -114,7 +115,8 @@ type welcomeFrame struct {
 	maxRequest, maxInFlight, maxCredentials uint32
 }
 
-// begin appends the place of a frame's length and its type; end fills it in.
+// begin appends a placeholder for the frame length, and the type. end fills in the
+// length.
 func begin(b []byte, kind byte) []byte { return append(b, 0, 0, 0, 0, kind) }
 
 func end(b []byte, start int) []byte {
@@ -198,8 +200,7 @@ func (f *fields) octet() byte {
 
 func (f *fields) number() uint64 {
 	value, n := binary.Uvarint(f.rest)
-	// One number has one form: a longer one would let two frames differ that
-	// mean the same.
+	// Reject non-minimal varints, so that every frame has exactly one encoding.
 	if f.bad || n <= 0 || n > 1 && f.rest[n-1] == 0 {
 		f.bad = true
 		return 0
@@ -216,8 +217,8 @@ func (f *fields) small() uint32 {
 	return uint32(value)
 }
 
-// done is the verdict on a frame whose fields are all read; rest says whether
-// it may end in bytes of any length.
+// done returns an error if any field was invalid. rest specifies whether trailing
+// bytes are allowed.
 func (f *fields) done(kind string, rest bool) error {
 	if f.bad || !rest && len(f.rest) > 0 {
 		return fmt.Errorf("read %s: %w", kind, errMalformed)
@@ -243,7 +244,7 @@ func parseAuth(payload []byte) (credential uint32, token string, err error) {
 	return credential, string(f.rest), f.done("auth", true)
 }
 
-// parseRequest gives a request whose body is a part of payload.
+// parseRequest parses a request frame. The body aliases payload.
 func parseRequest(payload []byte) (r requestFrame, err error) {
 	f := fields{rest: payload}
 	r = requestFrame{id: f.number(), method: f.small(), credential: f.small(), budgetMS: f.small()}
@@ -276,7 +277,7 @@ func parseWelcome(payload []byte) (w welcomeFrame, err error) {
 	return w, f.done("welcome", false)
 }
 
-// parseAnswer gives an answer whose body is a part of payload.
+// parseAnswer parses a response frame. The body aliases payload.
 func parseAnswer(payload []byte) (id uint64, status Status, body []byte, err error) {
 	f := fields{rest: payload}
 	id, status = f.number(), Status(f.octet())

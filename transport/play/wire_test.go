@@ -206,7 +206,7 @@ func TestOutbox_Coalesces(t *testing.T) {
 	o := newOutbox(s, 0, nil)
 	o.mu.Lock()
 	o.buf = appendCancel(o.buf, 1)
-	o.addedAside(len(o.buf))
+	o.addedAsync(len(o.buf))
 	<-s.entered
 	want := [][]byte{appendCancel(nil, 1), nil}
 	for id := range uint64(50) {

@@ -1,28 +1,26 @@
-// Package raftnet carries the Raft library's calls over streams.
+// Package raftnet carries the RPCs of hashicorp/raft over streams.
 //
-// It takes the place of the library's own NetworkTransport for two reasons. Its
-// messages are a plain binary form whose entries lie in the frame they came in,
-// so that an entry is copied once on each side instead of four times. And the
-// serving side reads ahead: while one AppendEntries waits for its answer, for
-// the follower's disk above all, the next are handed on already, so that a
-// pipeline of them shares one fsync.
+// It replaces the library's NetworkTransport for two reasons. First, decoded entries
+// alias the frame in which they arrived, so an entry is copied once on each side
+// instead of four times. Second, the server reads ahead: while one AppendEntries waits
+// for the follower's disk, the following ones are already delivered, so pipelined
+// requests can share an fsync.
 //
-// It promises that requests of one stream reach the consumer in the order they
-// were sent, that answers of one stream come back in that order, and that a
-// failure of any kind ends the stream: nothing is answered twice or for another
-// request. It interprets no request but to tell heartbeats.
+// The requests on a stream reach the consumer in order, and the responses return in
+// the same order. Any failure closes the stream, so a response is never duplicated or
+// matched to the wrong request. The package inspects requests only to recognize
+// heartbeats.
 //
-// # Wire, version 1
+// # Wire format, version 1
 //
-// A stream begins with the bytes 0xE7 and the version. Then come frames: length
-// of what follows (uint32, big-endian), kind (1 byte), body. Requests go one
-// way, answers the other way in the same order. Integers in bodies are
-// uvarints; byte strings have their length before them. After an
-// InstallSnapshot request its snapshot follows as raw bytes, as many as the
-// request says.
+// A stream begins with the byte 0xE7 and the version. Each frame consists of the
+// length of the rest (uint32, big-endian), the kind (1 byte) and the body. Requests
+// flow in one direction and responses in the other. Integers in bodies are uvarints,
+// and byte strings are length-prefixed. An InstallSnapshot request is followed by the
+// raw snapshot, whose size is in the request.
 //
 // # Concurrency
 //
-// A Transport is safe for concurrent use. Close ends every stream and waits for
-// all goroutines.
+// A Transport is safe for concurrent use. Close closes every stream and waits for all
+// goroutines.
 package raftnet

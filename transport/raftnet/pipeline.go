@@ -46,8 +46,8 @@ func (t *Transport) AppendEntriesPipeline(_ raft.ServerID, target raft.ServerAdd
 	_ = s.conn.SetDeadline(time.Time{})
 	p := &pipeline{
 		transport: t, stream: s, closed: make(chan struct{}),
-		// One request is with the receiver beside those in the channel, and one
-		// is sent before it waits for room there.
+		// Two requests in flight are outside the channel: the one that receive is
+		// handling, and the one that was sent and is waiting to be queued.
 		sent: make(chan *future, t.cfg.MaxInFlight-2), done: make(chan raft.AppendFuture, t.cfg.MaxInFlight-2),
 	}
 	if !t.start(p.receive) {
@@ -57,7 +57,8 @@ func (t *Transport) AppendEntriesPipeline(_ raft.ServerID, target raft.ServerAdd
 	return p, nil
 }
 
-// start runs a goroutine that Close waits for; false once that has begun.
+// start runs fn in a goroutine that Close waits for. It returns false if Close has
+// been called.
 func (t *Transport) start(fn func()) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -68,7 +69,7 @@ func (t *Transport) start(fn func()) bool {
 	return true
 }
 
-// receive reads the answers in the order of their requests.
+// receive reads the responses in the order of their requests.
 func (p *pipeline) receive() {
 	for {
 		select {
@@ -95,8 +96,8 @@ func (p *pipeline) receive() {
 	}
 }
 
-// AppendEntries sends one more request, or waits while as many as are allowed
-// are unanswered.
+// AppendEntries sends a request. It blocks while MaxInFlight requests await their
+// responses.
 func (p *pipeline) AppendEntries(q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	f := &future{start: time.Now(), request: q, response: a, answered: make(chan struct{})}
 	p.transport.setDeadline(p.stream.conn.SetWriteDeadline, p.transport.cfg.Timeout)
@@ -113,10 +114,10 @@ func (p *pipeline) AppendEntries(q *raft.AppendEntriesRequest, a *raft.AppendEnt
 	}
 }
 
-// Consumer gives the answered requests in order.
+// Consumer returns the answered requests in order.
 func (p *pipeline) Consumer() <-chan raft.AppendFuture { return p.done }
 
-// Close ends the pipeline; requests without an answer get none.
+// Close closes the pipeline and abandons the requests in flight.
 func (p *pipeline) Close() error {
 	p.closing.Do(func() {
 		close(p.closed)

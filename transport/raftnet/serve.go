@@ -28,7 +28,7 @@ func (t *Transport) accept() {
 				return
 			default:
 			}
-			t.cfg.Logger.Warn("stream of a replica not accepted", "error", err)
+			t.cfg.Logger.Warn("failed to accept a Raft stream", "error", err)
 			timer := time.NewTimer(pause)
 			select {
 			case <-t.closed:
@@ -46,15 +46,15 @@ func (t *Transport) accept() {
 	}
 }
 
-// serving is one accepted stream. Its reader hands requests on; beside it the
-// writer sends what comes of them.
+// serving is one accepted stream. Its reader goroutine delivers requests, and its
+// writer goroutine sends the responses.
 type serving struct {
 	t    *Transport
 	conn net.Conn
-	// answers are the requests read so far that have no answer yet, in order.
+	// answers holds the response channels of the pending requests, in order.
 	answers chan chan raft.RPCResponse
-	// ended is closed when the reader is done: answers from then on have nobody
-	// to go to. broken is closed when the writer is done.
+	// ended is closed when the reader exits, after which responses are dropped. broken
+	// is closed when the writer exits.
 	ended, broken chan struct{}
 }
 
@@ -74,7 +74,7 @@ func (t *Transport) serve(conn net.Conn) {
 	t.drop(conn)
 	<-s.broken
 	if !errors.Is(err, io.EOF) && !errors.Is(err, ErrClosed) {
-		t.cfg.Logger.Debug("stream of a replica ended", "remote", conn.RemoteAddr(), "error", err)
+		t.cfg.Logger.Debug("Raft stream closed", "remote", conn.RemoteAddr(), "error", err)
 	}
 }
 
@@ -82,10 +82,10 @@ func (s *serving) read() error {
 	r := bufio.NewReaderSize(s.conn, readBuffer)
 	var preface [2]byte
 	if _, err := io.ReadFull(r, preface[:]); err != nil {
-		return fmt.Errorf("begin of a stream: %w", err)
+		return fmt.Errorf("read stream preface: %w", err)
 	}
 	if preface != [2]byte{prefaceMagic, wireVersion} {
-		return fmt.Errorf("begin of a stream: %x is not version %d of this protocol", preface, wireVersion)
+		return fmt.Errorf("read stream preface: %x is not version %d of this protocol", preface, wireVersion)
 	}
 	for {
 		kind, b, err := readFrame(r)
@@ -102,8 +102,8 @@ func (s *serving) read() error {
 	}
 }
 
-// handle hands one request on. A snapshot is read by its consumer from the
-// same stream, so the next request comes after its answer.
+// handle delivers one request. For InstallSnapshot it also waits for the response,
+// because the consumer reads the snapshot from the same stream.
 func (s *serving) handle(r io.Reader, request any) error {
 	t := s.t
 	answer := make(chan raft.RPCResponse, 1)
@@ -147,8 +147,8 @@ func (t *Transport) heartbeatFn() func(raft.RPC) {
 	return t.heartbeat
 }
 
-// write sends the answers in the order of the requests, those that are there
-// already in one write.
+// write sends the responses in request order. Responses that are ready together share
+// one write.
 func (s *serving) write() error {
 	w := bufio.NewWriter(s.conn)
 	var frame []byte
@@ -179,7 +179,7 @@ func (s *serving) write() error {
 			return err
 		}
 		if _, err := w.Write(frame); err != nil {
-			return fmt.Errorf("send answer: %w", err)
+			return fmt.Errorf("send response: %w", err)
 		}
 		if len(s.answers) == 0 {
 			if err := s.flush(w); err != nil {
@@ -195,7 +195,7 @@ func (s *serving) flush(w *bufio.Writer) error {
 	}
 	s.t.setDeadline(s.conn.SetWriteDeadline, s.t.cfg.Timeout)
 	if err := w.Flush(); err != nil {
-		return fmt.Errorf("send answer: %w", err)
+		return fmt.Errorf("send response: %w", err)
 	}
 	return nil
 }

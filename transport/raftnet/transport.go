@@ -16,12 +16,13 @@ import (
 	"github.com/edgereel/edgereel/transport/opened"
 )
 
-// Config is what a transport is made of.
+// Config configures a Transport.
 type Config struct {
 	// Stream dials the group's other replicas and accepts them; Transport
 	// closes it.
 	Stream raft.StreamLayer
-	// Timeout bounds one exchange; a snapshot gets more by its size.
+	// Timeout limits one request and its response. Snapshots get more time in
+	// proportion to their size.
 	Timeout time.Duration
 	// MaxInFlight is how many AppendEntries a pipeline may have unanswered, at
 	// least 2, and how many requests the serving side reads ahead.
@@ -31,7 +32,7 @@ type Config struct {
 
 const (
 	readBuffer = 64 << 10
-	// spareStreams are kept per replica for the next exchange.
+	// spareStreams is the number of idle streams kept per replica for reuse.
 	spareStreams = 3
 	// keptFrame is the largest buffer a stream keeps between two messages.
 	keptFrame = 1 << 20
@@ -78,7 +79,7 @@ func New(cfg Config) *Transport {
 	return t
 }
 
-// Consumer gives the requests of other replicas.
+// Consumer returns the requests of other replicas.
 func (t *Transport) Consumer() <-chan raft.RPC { return t.consumer }
 
 // Inject hands this replica a request as if another one had sent it.
@@ -93,18 +94,19 @@ func (t *Transport) Inject(ctx context.Context, rpc raft.RPC) error {
 	}
 }
 
-// LocalAddr is this replica's address.
+// LocalAddr returns this replica's address.
 func (t *Transport) LocalAddr() raft.ServerAddress {
 	return raft.ServerAddress(t.cfg.Stream.Addr().String())
 }
 
-// EncodePeer gives the form of an address inside messages.
+// EncodePeer encodes an address for use in messages.
 func (t *Transport) EncodePeer(_ raft.ServerID, addr raft.ServerAddress) []byte { return []byte(addr) }
 
-// DecodePeer reads what EncodePeer gave.
+// DecodePeer is the inverse of EncodePeer.
 func (t *Transport) DecodePeer(b []byte) raft.ServerAddress { return raft.ServerAddress(b) }
 
-// SetHeartbeatHandler takes heartbeats past the consumer.
+// SetHeartbeatHandler sets a handler for heartbeats, which then bypass the Consumer
+// channel.
 func (t *Transport) SetHeartbeatHandler(fn func(raft.RPC)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -132,7 +134,8 @@ func (t *Transport) Close() error {
 	return err //nolint:wrapcheck // the stream layer's own error
 }
 
-// own books a stream, so that Close ends it; false once that has begun.
+// own registers a stream for Close to close. It returns false if Close has been
+// called.
 func (t *Transport) own(c net.Conn) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -155,10 +158,10 @@ func (t *Transport) drop(c net.Conn) {
 type stream struct {
 	conn net.Conn
 	r    *bufio.Reader
-	buf  []byte // of the writer, reused
+	buf  []byte // reused by the writer
 }
 
-// spare gives an idle stream to a replica, nil where there is none.
+// spare returns an idle stream to a replica, or nil.
 func (t *Transport) spare(target raft.ServerAddress) *stream {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -170,7 +173,7 @@ func (t *Transport) spare(target raft.ServerAddress) *stream {
 	return spares[len(spares)-1]
 }
 
-// dial gives a new stream to a replica.
+// dial returns a new stream to a replica.
 func (t *Transport) dial(target raft.ServerAddress) (*stream, error) {
 	conn, err := t.cfg.Stream.Dial(target, t.cfg.Timeout)
 	if err != nil {
@@ -189,7 +192,7 @@ func (t *Transport) dial(target raft.ServerAddress) (*stream, error) {
 	return s, nil
 }
 
-// keep makes a stream, which is idle, a spare.
+// keep returns an idle stream to the pool, or closes it if the pool is full.
 func (t *Transport) keep(target raft.ServerAddress, s *stream) {
 	t.mu.Lock()
 	if !t.isClosed && len(t.spares[target]) < spareStreams {
@@ -222,15 +225,15 @@ func (s *stream) send(request any) error {
 	return nil
 }
 
-// receive reads the answer to the oldest request. failed means that the stream
-// is of no more use.
+// receive reads the response to the oldest request. failed reports that the stream is
+// no longer usable.
 func (s *stream) receive(answer any) (failed bool, err error) {
 	kind, b, err := readFrame(s.r)
 	switch {
 	case err != nil:
-		return true, fmt.Errorf("receive answer: %w", err)
+		return true, fmt.Errorf("receive response: %w", err)
 	case kind != kindAnswer:
-		return true, fmt.Errorf("receive answer: message of kind %d", kind)
+		return true, fmt.Errorf("receive response: unexpected message kind %d", kind)
 	}
 	remote, err := decodeAnswer(b, answer)
 	if err != nil {
@@ -239,9 +242,9 @@ func (s *stream) receive(answer any) (failed bool, err error) {
 	return false, remote
 }
 
-// begin sends a request on a stream of its own. A spare one may have ended while
-// nobody used it, with its replica's process or for silence: a vote that was lost
-// for that would cost another election, so the next stream is taken.
+// begin sends a request on a pooled or new stream. A pooled stream may have been
+// closed by a restart of the peer or an idle timeout. In that case begin tries the
+// next stream, because a lost vote request would cost another election.
 func (t *Transport) begin(target raft.ServerAddress, request any) (*stream, error) {
 	for {
 		s := t.spare(target)
@@ -264,7 +267,7 @@ func (t *Transport) begin(target raft.ServerAddress, request any) (*stream, erro
 	}
 }
 
-// call is one exchange on a stream of its own.
+// call sends a request on an exclusive stream and waits for the response.
 func (t *Transport) call(target raft.ServerAddress, request, answer any) error {
 	s, err := t.begin(target, request)
 	if err != nil {
@@ -279,7 +282,7 @@ func (t *Transport) call(target raft.ServerAddress, request, answer any) error {
 	return err
 }
 
-// AppendEntries sends one request and waits for its answer.
+// AppendEntries sends one request and waits for its response.
 func (t *Transport) AppendEntries(_ raft.ServerID, target raft.ServerAddress, q *raft.AppendEntriesRequest, a *raft.AppendEntriesResponse) error {
 	return t.call(target, q, a)
 }
@@ -294,22 +297,22 @@ func (t *Transport) RequestPreVote(_ raft.ServerID, target raft.ServerAddress, q
 	return t.call(target, q, a)
 }
 
-// TimeoutNow makes a replica stand for election.
+// TimeoutNow makes a replica start an election.
 func (t *Transport) TimeoutNow(_ raft.ServerID, target raft.ServerAddress, q *raft.TimeoutNowRequest, a *raft.TimeoutNowResponse) error {
 	return t.call(target, q, a)
 }
 
-// Pace of a snapshot.
+// Sizes that determine the timeouts of a snapshot transfer.
 const (
 	snapshotChunk = 256 << 10
-	// snapshotBytesPerTimeout is how much a replica takes in within one timeout
-	// once it has received it, at the least.
+	// snapshotBytesPerTimeout is the minimum amount of a received snapshot that a
+	// replica is expected to restore per Timeout.
 	snapshotBytesPerTimeout = 4 << 20
 )
 
-// InstallSnapshot sends a request and the snapshot behind it. Every chunk has
-// to be taken within the timeout; the answer has more, because the replica
-// reads the snapshot into its state first.
+// InstallSnapshot sends a request followed by the snapshot. Each chunk must be written
+// within Timeout. The response may take longer, because the replica first restores the
+// snapshot.
 func (t *Transport) InstallSnapshot(_ raft.ServerID, target raft.ServerAddress, q *raft.InstallSnapshotRequest, a *raft.InstallSnapshotResponse, data io.Reader) error {
 	s, err := t.begin(target, q)
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// prefaceMagic is no kind of call in the library's own transport, so that
-	// an older build ends the stream instead of misreading it.
+	// prefaceMagic is not a valid RPC type in the library's own transport, so an older
+	// build closes the stream instead of misreading it.
 	prefaceMagic = 0xE7
 	wireVersion  = 1
 	frameHead    = 5
@@ -32,7 +32,7 @@ const (
 
 var (
 	errShort   = errors.New("message is too short")
-	errTrailer = errors.New("bytes behind the message's end")
+	errTrailer = errors.New("trailing bytes after the message")
 )
 
 // message builds one frame; finish fills in its head.
@@ -72,7 +72,7 @@ func (m *message) finish() ([]byte, error) {
 	return m.b, nil
 }
 
-// body reads a frame's body. What it gives out aliases the frame.
+// body decodes a frame body. The slices that it returns alias the frame.
 type body struct {
 	b   []byte
 	err error
@@ -95,7 +95,7 @@ func (r *body) fail(err error) {
 	r.b = nil
 }
 
-// bytes gives nil for an empty string, as the library's own codec does.
+// bytes returns nil for an empty string, as the library's own codec does.
 func (r *body) bytes() []byte {
 	n := r.uint()
 	if r.err != nil || n > uint64(len(r.b)) {
@@ -131,9 +131,9 @@ func (r *body) done() error {
 	return r.err
 }
 
-// encodeRequest puts a request into a frame built in b. Fields that the library
-// keeps only for builds before its protocol 3 are left out: it fills in the
-// header instead.
+// encodeRequest encodes a request as a frame, reusing b. It omits the fields that the
+// library needs only before its protocol version 3, because the header carries the
+// same information.
 func encodeRequest(b []byte, request any) ([]byte, error) {
 	var m *message
 	switch q := request.(type) {
@@ -167,7 +167,7 @@ func encodeRequest(b []byte, request any) ([]byte, error) {
 		m = newMessage(b, kindTimeout)
 		m.header(q.RPCHeader)
 	default:
-		return nil, fmt.Errorf("no message for a %T", request)
+		return nil, fmt.Errorf("cannot encode a %T", request)
 	}
 	return m.finish()
 }
@@ -226,7 +226,7 @@ func decodeRequest(kind byte, b []byte) (any, error) {
 	return request, nil
 }
 
-// leastEntry is the fewest bytes an entry takes.
+// leastEntry is the minimum encoded size of an entry.
 const leastEntry = 6
 
 func (r *body) append() *raft.AppendEntriesRequest {
@@ -260,8 +260,7 @@ func (r *body) append() *raft.AppendEntriesRequest {
 	return q
 }
 
-// encodeAnswer puts an answer into a frame built in b. An error of the library
-// travels as its text.
+// encodeAnswer encodes a response as a frame, reusing b. An error is sent as its text.
 func encodeAnswer(b []byte, answer raft.RPCResponse) ([]byte, error) {
 	m := newMessage(b, kindAnswer)
 	text := ""
@@ -301,13 +300,13 @@ func encodeAnswer(b []byte, answer raft.RPCResponse) ([]byte, error) {
 		m.b = append(m.b, kindTimeout)
 		m.header(a.RPCHeader)
 	default:
-		return nil, fmt.Errorf("no message for a %T", answer.Response)
+		return nil, fmt.Errorf("cannot encode a %T", answer.Response)
 	}
 	return m.finish()
 }
 
-// decodeAnswer fills in the answer to a request. remote is the error the other
-// side answered with; err says that the bytes are no answer to this request.
+// decodeAnswer decodes a response into answer. remote is the error that the peer
+// returned. err is set if b is not a valid response of the expected type.
 func decodeAnswer(b []byte, answer any) (remote, err error) {
 	r := &body{b: b}
 	if text := r.bytes(); len(text) > 0 {
@@ -351,7 +350,8 @@ func decodeAnswer(b []byte, answer any) (remote, err error) {
 	return remote, nil
 }
 
-// readFrame reads one frame into memory of its own, because entries stay in it.
+// readFrame reads one frame into a new buffer, because decoded entries keep referring
+// to it.
 func readFrame(r io.Reader) (kind byte, b []byte, err error) {
 	var head [frameHead]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -368,7 +368,7 @@ func readFrame(r io.Reader) (kind byte, b []byte, err error) {
 	return head[4], b, nil
 }
 
-// isHeartbeat tells heartbeats by the same signs as the library.
+// isHeartbeat recognizes a heartbeat by the same criteria as the library.
 func isHeartbeat(request any) bool {
 	q, ok := request.(*raft.AppendEntriesRequest)
 	return ok && q.Term != 0 && q.PrevLogEntry == 0 && q.PrevLogTerm == 0 && len(q.Entries) == 0 && q.LeaderCommitIndex == 0

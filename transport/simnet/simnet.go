@@ -1,18 +1,18 @@
-// Package simnet is a packet network in memory: named hosts, and between each
-// pair of them a one-way delay, jitter, loss and cuts that a test may change
-// while packets fly. It promises that, in a testing/synctest bubble and with a
-// seeded source of randomness, only virtual time passes.
+// Package simnet is an in-memory packet network of named hosts. Each direction between
+// two hosts has a delay, jitter and loss rate, and can be cut. A test may change these
+// while packets are in flight. In a testing/synctest bubble the network uses only
+// virtual time, and all randomness comes from Config.Rand.
 //
-// A host that is up answers a packet that no socket takes with a refusal, as ICMP's
-// "port unreachable"; sockets tell those who ask (OnRefused).
+// If a packet reaches a host that is up but has no socket on that port, the host sends
+// the equivalent of ICMP "port unreachable". Sockets report it through OnRefused.
 //
-// It does not model bandwidth, fragmentation or reordering by itself (jitter
-// reorders), and packets above 1500 bytes are dropped.
+// Bandwidth and fragmentation are not modeled, and only jitter reorders packets.
+// Packets over 1500 bytes are dropped.
 //
 // # Concurrency
 //
-// One goroutine delivers all packets in order of their due time. All methods
-// are safe for concurrent use and none blocks, except a socket's ReadFrom.
+// One goroutine delivers all packets in order of their due time. All methods are safe
+// for concurrent use, and only a socket's ReadFrom blocks.
 package simnet
 
 import (
@@ -39,7 +39,7 @@ type Path struct {
 	Jitter time.Duration // added to Delay, uniform in [0, Jitter)
 	Loss   float64       // probability in [0, 1]
 	Repeat float64       // probability that a packet arrives a second time, later
-	Damage float64       // probability that a bit of it is another one
+	Damage float64       // probability that one bit of a packet is flipped
 	Cut    bool          // nothing arrives, packets in flight included
 }
 
@@ -49,14 +49,14 @@ type Config struct {
 	Rand *rand.Rand
 	// Default is the path between hosts that have none of their own.
 	Default Path
-	// Arrived hears of every packet that a socket takes, in their order; nil is
-	// nobody. It must not block, call the network or keep data.
+	// Arrived, if not nil, is called in order for every packet delivered to a socket.
+	// It must not block, call the Network or retain data.
 	Arrived func(at time.Time, from, to string, data []byte)
 }
 
 // Network is the simulated network. The mutex guards all fields below it.
 type Network struct {
-	wake chan struct{} // one token: the delivery goroutine must look again
+	wake chan struct{} // signals the delivery goroutine to recheck the queue
 	stop chan struct{}
 	done chan struct{}
 
@@ -190,7 +190,7 @@ func (n *Network) setAround(name string, cut bool) {
 	}
 }
 
-// Down stops everything a host sends or would receive; Up ends that.
+// Down drops all packets to and from a host until Up is called.
 func (n *Network) Down(name string) { n.setDown(name, true) }
 func (n *Network) Up(name string)   { n.setDown(name, false) }
 
@@ -229,7 +229,7 @@ func (n *Network) Close() error {
 	return nil
 }
 
-// path needs the mutex.
+// path returns the path between two hosts. The caller must hold the mutex.
 func (n *Network) path(from, to string) Path {
 	if path, ok := n.paths[[2]string{from, to}]; ok {
 		return path
@@ -252,8 +252,8 @@ func (n *Network) send(from, to netip.AddrPort, data []byte) {
 	if src == dst {
 		path = Path{}
 	}
-	// All draws are made whatever happens, so that a change of one path does not
-	// shift the randomness of all others.
+	// Always draw all the random numbers, so that changing one path does not shift the
+	// random sequence for the others.
 	lost, jitter, repeat, damage, bit := n.cfg.Rand.Float64(), n.cfg.Rand.Float64(), n.cfg.Rand.Float64(), n.cfg.Rand.Float64(), n.cfg.Rand.Int()
 	if lost < path.Loss || path.Cut {
 		n.lost++
@@ -279,14 +279,14 @@ func (n *Network) send(from, to netip.AddrPort, data []byte) {
 	}
 }
 
-// launch needs the mutex.
+// launch schedules a packet for delivery. The caller must hold the mutex.
 func (n *Network) launch(f flight) {
 	n.sent++
 	f.order = n.sent
 	heap.Push(&n.flights, f)
 }
 
-// deliver is the one goroutine that ends flights.
+// deliver is the goroutine that delivers packets when they are due.
 func (n *Network) deliver() {
 	defer close(n.done)
 	timer := time.NewTimer(time.Hour)
@@ -306,8 +306,8 @@ func (n *Network) deliver() {
 	}
 }
 
-// land delivers all packets due and returns how long until the next one, and
-// the refusals that arrived, to be told without the mutex.
+// land delivers all packets that are due. It returns the time until the next one, and
+// the OnRefused callbacks, which must run without the mutex.
 func (n *Network) land(now time.Time) (wait time.Duration, refused []func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -338,9 +338,9 @@ func (n *Network) land(now time.Time) (wait time.Duration, refused []func()) {
 	return time.Hour, refused
 }
 
-// refuse lets a host say that it has no socket for a packet, as ICMP does. It
-// needs the mutex. The way back has its delay, without jitter or loss: these
-// would shift the randomness of all other packets.
+// refuse sends "port unreachable" for a packet. The reply is delayed but has no jitter
+// or loss, which would shift the random sequence for other packets. The caller must
+// hold the mutex.
 func (n *Network) refuse(f flight, now time.Time) {
 	var delay time.Duration
 	if f.src != f.dst {
@@ -355,7 +355,7 @@ type flight struct {
 	from, to netip.AddrPort
 	src, dst *host
 	data     []byte
-	// refusal is no packet, but word that from has no socket.
+	// refusal marks a "port unreachable" notice about the address from.
 	refusal bool
 	// reply belongs to a flow that dst started, so it bypasses dst's forwarder.
 	reply bool

@@ -16,7 +16,7 @@ type socket struct {
 	inbox   chan flight
 	closed  chan struct{}
 
-	// refused hears where no socket was; the network's mutex guards it.
+	// refused is the callback set by OnRefused. The network's mutex guards it.
 	refused func(netip.AddrPort)
 
 	closeOnce sync.Once
@@ -32,7 +32,8 @@ func newSocket(n *Network, addr netip.AddrPort) *socket {
 	}
 }
 
-// offer never blocks: a full inbox loses the packet, as a kernel's does.
+// offer queues a packet without blocking. Like a kernel, it drops the packet if the
+// inbox is full.
 func (s *socket) offer(f flight) bool {
 	select {
 	case s.inbox <- f:
@@ -83,7 +84,7 @@ func (s *socket) WriteTo(p []byte, to net.Addr) (int, error) {
 	return len(p), nil
 }
 
-// OnRefused sets who hears of hosts that had no socket for a packet.
+// OnRefused implements transport.Refuser.
 func (s *socket) OnRefused(fn func(to netip.AddrPort)) {
 	s.network.mu.Lock()
 	defer s.network.mu.Unlock()

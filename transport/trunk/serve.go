@@ -8,7 +8,7 @@ import (
 	"github.com/edgereel/edgereel/transport/play"
 )
 
-// serving answers the frames of all lines.
+// serving adapts a transport.Handler to play.Handler.
 type serving struct {
 	handler transport.Handler
 	methods []string
@@ -16,7 +16,7 @@ type serving struct {
 
 var _ play.Handler = serving{}
 
-// Credential knows nobody: a node proved who it is by its certificate.
+// Credential ignores tokens, because nodes authenticate with their certificates.
 func (serving) Credential(string) any { return nil }
 
 func (s serving) Serve(ctx context.Context, r *play.Request) (play.Status, []byte) {

@@ -1,20 +1,18 @@
-// Package trunk carries the many small calls between two nodes, those of
-// forwarded players first of all, over one long-lived stream each way.
+// Package trunk multiplexes small calls between two nodes, mainly forwarded player
+// requests, over one long-lived stream in each direction.
 //
-// A call of its own ([transport.RPC]) is a QUIC stream: opened, accepted, ended
-// and forgotten by both sides, for some hundred bytes. On a trunk it is a frame
-// of package play, and frames that meet on their way share packets. It promises
-// what [transport.RPC] does: whether a call was sent, and whether it was
-// answered.
+// [transport.RPC] opens and closes a QUIC stream for every call, which is expensive
+// for a few hundred bytes. On a trunk a call is a frame of package play, and
+// concurrent frames share packets. As with [transport.RPC], an error reports whether
+// the call was sent and whether the peer responded.
 //
-// A trunk is never waited for. While there is none to a node (it is being
-// opened, the node is of an older build, the line broke), and for what would
-// hold up others by its size, calls take the other way.
+// A call never waits for a trunk to open. It falls back to [transport.RPC] if the
+// trunk is still opening or has failed, if the peer runs an older build, or if the
+// call is so large that it would delay others.
 //
 // # Concurrency
 //
-// A [Trunk] is safe for concurrent use. Its Close ends every goroutine it
-// started.
+// A [Trunk] is safe for concurrent use. Close stops every goroutine that it started.
 package trunk
 
 import (
@@ -31,35 +29,35 @@ import (
 )
 
 const (
-	// maxCallBytes is from which size on a call takes the other way.
+	// maxCallBytes is the largest body sent on a trunk. Larger calls use Config.Calls.
 	maxCallBytes = 64 << 10
 	// maxInFlight bounds the calls of one node that are served at once.
 	maxInFlight = 4096
-	// openTimeout bounds the opening of a line, redialAfter is the time after a
-	// failed one.
+	// openTimeout limits the time to open a trunk. redialAfter is the backoff after a
+	// failed attempt.
 	openTimeout = 5 * time.Second
 	redialAfter = 5 * time.Second
 )
 
-// Config describes one side of the trunks; all but Logger is required.
+// Config configures a Trunk. All fields except Logger are required.
 type Config struct {
-	// Endpoint is served, Mesh dials.
+	// Endpoint accepts incoming trunks, and Mesh dials outgoing ones.
 	Endpoint *transport.Endpoint
 	Mesh     *transport.Mesh
-	// Calls take what has no line.
+	// Calls is the fallback for calls that cannot use a trunk.
 	Calls *transport.RPC
-	// Handler serves peers' calls. A body is good until it returns; what it
-	// returns is the trunk's.
+	// Handler serves calls from peers. The request body is valid only until it
+	// returns, and the trunk takes ownership of the response.
 	Handler transport.Handler
-	// Methods are those a trunk carries. A frame names one by its place: it never
-	// changes, new ones are added at the end.
+	// Methods lists the methods that a trunk carries. Frames identify a method by its
+	// index, so only append to this list.
 	Methods []string
-	// Logger; nil is silent.
+	// Logger is optional. If nil, nothing is logged.
 	Logger *slog.Logger
 }
 
-// Trunk is a node's lines to and from the others. The mutex guards lines and
-// what they point to, and closed.
+// Trunk manages a node's trunk streams to and from its peers. The mutex guards closed,
+// lines and the values in lines.
 type Trunk struct {
 	cfg    Config
 	server *play.Server
@@ -72,14 +70,14 @@ type Trunk struct {
 	closed bool
 }
 
-// line is the way to one node.
+// line is the outgoing trunk to one node.
 type line struct {
 	client  *play.Client // nil while there is none
 	opening bool
 	failed  time.Time // when opening it failed last
 }
 
-// New makes the endpoint serve trunks. It is closed before the mesh.
+// New starts serving trunks on the endpoint. Close the Trunk before the mesh.
 func New(cfg Config) (*Trunk, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
@@ -97,8 +95,8 @@ func New(cfg Config) (*Trunk, error) {
 	return t, nil
 }
 
-// Call asks a node and waits for its answer until ctx ends. Every error is a
-// *transport.CallError.
+// Call sends a request to a node and waits for the response until ctx is done. Every
+// error is a *transport.CallError.
 func (t *Trunk) Call(ctx context.Context, node, method string, body []byte) ([]byte, error) {
 	number := slices.Index(t.cfg.Methods, method)
 	if number < 0 || len(body) > maxCallBytes {
@@ -109,10 +107,10 @@ func (t *Trunk) Call(ctx context.Context, node, method string, body []byte) ([]b
 		return t.cfg.Calls.Call(ctx, node, method, body)
 	}
 	status, answer, err := client.Do(ctx, uint32(number), "", play.TraceOf(ctx), body, nil)
-	var lost *play.Error // what every error of Do is
+	var lost *play.Error // every error from Do has this type
 	switch {
 	case errors.As(err, &lost) && !lost.Sent && ctx.Err() == nil:
-		// The line is gone, and the node surely has not got the call.
+		// The trunk closed before the call was sent, so falling back is safe.
 		return t.cfg.Calls.Call(ctx, node, method, body)
 	case err != nil:
 		return nil, &transport.CallError{Node: node, Method: method, Sent: lost.Sent, Err: lost.Err}
@@ -122,7 +120,8 @@ func (t *Trunk) Call(ctx context.Context, node, method string, body []byte) ([]b
 	return answer, nil
 }
 
-// to gives the line to a node, nil where there is none now; it is opened then.
+// to returns the trunk to a node. If none is open, it starts opening one in the
+// background and returns nil.
 func (t *Trunk) to(node string) *play.Client {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -134,7 +133,7 @@ func (t *Trunk) to(node string) *play.Client {
 	if l.client != nil {
 		select {
 		case <-l.client.Away():
-			l.client = nil // what is under way there is answered there
+			l.client = nil // calls in flight still complete on the old stream
 		default:
 			return l.client
 		}
@@ -146,7 +145,7 @@ func (t *Trunk) to(node string) *play.Client {
 	return nil
 }
 
-// keep opens a line and stays until it is over.
+// keep opens a trunk, waits until it ends and closes it.
 func (t *Trunk) keep(node string, l *line) {
 	client, err := t.open(node)
 	t.mu.Lock()
@@ -158,7 +157,7 @@ func (t *Trunk) keep(node string, l *line) {
 	}
 	t.mu.Unlock()
 	if err != nil {
-		t.cfg.Logger.Debug("no trunk to a node, its calls go one by one", "peer", node, "error", err)
+		t.cfg.Logger.Debug("failed to open a trunk; using one stream per call", "peer", node, "error", err)
 		return
 	}
 	select {
@@ -182,12 +181,12 @@ func (t *Trunk) open(node string) (*play.Client, error) {
 	return play.Open(ctx, link{stream}, play.ClientConfig{})
 }
 
-// link is a mesh stream as a play client wants it. The connection stays.
+// link adapts a mesh stream to play.Link. Its Close leaves the connection open.
 type link struct{ *transport.Stream }
 
 func (l link) Close(code uint64, _ string) { l.Abort(code) }
 
-// Close ends all lines at once; calls under way end with their outcome unknown.
+// Close closes all trunks immediately. Calls in flight fail with an unknown outcome.
 func (t *Trunk) Close() error {
 	t.mu.Lock()
 	t.closed = true

@@ -271,7 +271,7 @@ func TestTolerant_PendingErrorsAreNobodys(t *testing.T) {
 	defer to.Close()
 	var lost, told atomic.Uint64
 	c := tolerant(from, &lost)
-	if err := tellRefusals(c, func(netip.AddrPort) { told.Add(1) }); err != nil {
+	if err := reportRefusals(c, func(netip.AddrPort) { told.Add(1) }); err != nil {
 		t.Fatal(err)
 	}
 	nobody := loopback(t)

@@ -6,19 +6,18 @@ import (
 	"time"
 )
 
-// errMute ends a request on a connection on which nothing is heard any more.
-var errMute = errors.New("nothing is heard of the node over UDP, not even an acknowledgement")
+// errUDPSilent cancels a request whose connection has stopped receiving packets.
+var errUDPSilent = errors.New("no packet received from the node over UDP, not even an acknowledgement")
 
-// watch ends a request's context when nothing has come on its connection for QUICWait and
-// four round trips more: QUIC acknowledges a request within 25 ms of its arrival. The
-// caller ends the watch with the first function when there is a response, and the context
-// with the second when that is read.
+// watch returns a context that is canceled if the connection receives no packet within
+// QUICWait plus four round trips. A live server acknowledges a request within 25 ms of
+// its arrival. Call heard when the response arrives, and end after reading its body.
 func (c *HTTPClient) watch(ctx context.Context, slot *h3Slot) (_ context.Context, heard func() bool, end context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	before := slot.conn.ConnectionStats()
 	timer := time.AfterFunc(c.cfg.QUICWait+4*before.SmoothedRTT, func() {
 		if slot.conn.ConnectionStats().PacketsReceived == before.PacketsReceived {
-			cancel(errMute)
+			cancel(errUDPSilent)
 		}
 	})
 	return ctx, timer.Stop, func() {
@@ -27,14 +26,15 @@ func (c *HTTPClient) watch(ctx context.Context, slot *h3Slot) (_ context.Context
 	}
 }
 
-// muted has the next requests to a host go over TCP at once, while QUIC is tried beside
-// them: a firewall may have begun to drop UDP.
+// muted discards a silent connection and switches the host to TCP, because a firewall
+// may have started to drop UDP. QUIC is retried in the background.
 func (c *HTTPClient) muted(host string, slot *h3Slot) {
 	c.discard(host, slot)
 	c.Muted(host)
 }
 
-// throughUDP takes in that a handshake got to a host, for whatever protocol.
+// throughUDP ends a host's TCP fallback after a successful QUIC handshake for any
+// protocol.
 func (c *HTTPClient) throughUDP(host string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -43,7 +43,8 @@ func (c *HTTPClient) throughUDP(host string) {
 	}
 }
 
-// Muted is told of a host (host:port) of which nothing is heard on a link.
+// Muted tells the client that a Link to host (host:port) has gone silent. Unless an
+// HTTP/3 connection is open, the next requests use TCP.
 func (c *HTTPClient) Muted(host string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

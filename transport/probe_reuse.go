@@ -5,16 +5,17 @@ import (
 	"time"
 )
 
-// ProbeFor has probes connect for the protocol of links, as DialLink does: the first link
-// to a node takes the connection of its probe. For thousands who come at once that halves
-// what they cost the node. Call it before the first probe.
+// ProbeFor makes probes negotiate the link protocol alpn, so that the first DialLink
+// to a node can reuse the probe's connection. This halves the handshakes when
+// thousands of clients connect at once. Call it before the first probe.
 func (c *HTTPClient) ProbeFor(alpn string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.linkALPN = alpn
 }
 
-// Linked says whether DialLink finds a probe's connection, open or about to be.
+// Linked reports whether DialLink can reuse a probe's connection that is open or being
+// dialed.
 func (c *HTTPClient) Linked(addr string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -22,9 +23,9 @@ func (c *HTTPClient) Linked(addr string) bool {
 	return known != nil && known.tcpUntil.IsZero() && c.fresh(addr, known)
 }
 
-// fresh says whether a host has a spare connection that the node still waits on: it
-// closes those without a stream. A dial that found no process there is none, for it asks
-// again ever more rarely.
+// fresh reports whether a host's spare connection can be reused. An open connection
+// must be recent, because the node closes connections without a stream. A pending dial
+// does not count after a "port unreachable", because its retransmissions back off.
 func (c *HTTPClient) fresh(addr string, known *publicHost) bool {
 	switch {
 	case !known.spare.usable():
@@ -35,7 +36,7 @@ func (c *HTTPClient) fresh(addr string, known *publicHost) bool {
 	return !c.gone.since(addr, known.spare.began)
 }
 
-// greet begins a probe's handshake, or joins one under way for a link.
+// greet starts a probe's handshake, or joins a link handshake that is in progress.
 func (c *HTTPClient) greet(addr string) (*h3Slot, error) {
 	c.mu.Lock()
 	known := c.hosts[addr]
@@ -64,14 +65,15 @@ func (c *HTTPClient) greet(addr string) (*h3Slot, error) {
 	return spare, nil
 }
 
-// withoutLinks notes a node that does not serve them.
+// withoutLinks records that a node does not serve the link protocol.
 func (c *HTTPClient) withoutLinks(addr string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.hosts[addr].linkless, c.hosts[addr].spare = true, nil
 }
 
-// spareTrip is the round trip of a spare connection that was just made, 0 without one.
+// spareTrip returns the round-trip time of a recently opened spare connection, or 0 if
+// there is none.
 func (c *HTTPClient) spareTrip(addr string) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -82,8 +84,9 @@ func (c *HTTPClient) spareTrip(addr string) time.Duration {
 	return known.spare.conn.ConnectionStats().MinRTT
 }
 
-// takeSpare gives a link the connection of a probe once its handshake has ended, nil where
-// there is none. It stays the host's spare until link has used it: who asks meanwhile joins.
+// takeSpare waits for a probe's handshake and claims its connection for a Link. It
+// returns nil if there is none. The connection remains the host's spare during the
+// wait, so concurrent probes can share the handshake.
 func (c *HTTPClient) takeSpare(ctx context.Context, addr, alpn string) *h3Slot {
 	c.mu.Lock()
 	known := c.hosts[addr]

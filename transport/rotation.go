@@ -14,10 +14,10 @@ import (
 	"time"
 )
 
-// ErrRevoked is why a certificate of an ended generation is refused.
-var ErrRevoked = errors.New("the certificate is revoked: its node was taken out or replaced, and `edgereel cluster invite` lets it in again")
+// ErrRevoked is returned for a certificate whose generation has been revoked.
+var ErrRevoked = errors.New("the certificate is revoked: its node was removed or replaced; run `edgereel cluster invite` to let it rejoin")
 
-// GenerationOf is the IssueConfig.Generation of a certificate.
+// GenerationOf returns the IssueConfig.Generation of a certificate.
 func GenerationOf(cert *x509.Certificate) uint64 {
 	generation, err := strconv.ParseUint(cert.Subject.SerialNumber, 10, 64)
 	if err != nil {
@@ -26,7 +26,7 @@ func GenerationOf(cert *x509.Certificate) uint64 {
 	return generation
 }
 
-// ParseAuthority finds the authority of a private key among certificates, both in PEM.
+// ParseAuthority returns the CA in certsPEM whose private key is keyPEM.
 func ParseAuthority(certsPEM, keyPEM []byte) (*Authority, error) {
 	certs, err := ParseCertificates(certsPEM)
 	if err != nil {
@@ -39,7 +39,7 @@ func ParseAuthority(certsPEM, keyPEM []byte) (*Authority, error) {
 	at := slices.IndexFunc(certs, func(c *x509.Certificate) bool { return key.PublicKey.Equal(c.PublicKey) })
 	cert := certs[max(at, 0)]
 	if !cert.IsCA || len(cert.URIs) != 1 {
-		return nil, fmt.Errorf("%s is no certificate authority of Edgereel", CAFile)
+		return nil, fmt.Errorf("%s is not an Edgereel CA certificate", CAFile)
 	}
 	if at < 0 {
 		return nil, fmt.Errorf("%s does not belong to %s", CAKeyFile, CAFile)
@@ -51,11 +51,11 @@ func ParseAuthority(certsPEM, keyPEM []byte) (*Authority, error) {
 	return &Authority{cluster: cluster, cert: cert, key: key}, nil
 }
 
-// KeyPEM is the authority's private key.
+// KeyPEM returns the CA's private key.
 func (a *Authority) KeyPEM() ([]byte, error) { return encodeKey(a.key) }
 
-// CrossSign vouches for the next authority. A node shows the result behind its own
-// certificate, so that clients that know only this authority still trust it.
+// CrossSign signs the certificate of the next CA with this one. A node appends the
+// result to its chain, so that clients that know only this CA still trust the node.
 func (a *Authority) CrossSign(next *Authority) ([]byte, error) {
 	template := *next.cert
 	cert, err := sign(&template, a.cert, &next.key.PublicKey, a.key)
@@ -74,7 +74,8 @@ func NewKeyPEM() ([]byte, error) {
 	return encodeKey(key)
 }
 
-// CertificateRequest proves that its maker has a private key (PKCS #10, DER).
+// CertificateRequest returns a certificate signing request (PKCS #10, DER), which
+// proves possession of the private key.
 func CertificateRequest(keyPEM []byte) ([]byte, error) {
 	key, err := decodeKey(keyPEM)
 	if err != nil {
@@ -83,16 +84,17 @@ func CertificateRequest(keyPEM []byte) ([]byte, error) {
 	return x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, key)
 }
 
-// Leaf is the holder's own certificate. It must not be changed.
+// Leaf returns the leaf certificate. The caller must not modify it.
 func (c *Credentials) Leaf() *x509.Certificate { return c.leaf.Leaf }
 
-// Verify tells whose a certificate is, if the mesh would accept it.
+// Verify checks a certificate as the mesh would, and returns its identity.
 func (c *Credentials) Verify(cert *x509.Certificate, now time.Time) (Identity, error) {
 	return c.verify([]*x509.Certificate{cert}, x509.ExtKeyUsageClientAuth, now)
 }
 
-// current gives what an open connection is judged by: the renewal of the certificate that
-// its peer has shown, or else that certificate. The handshake has proved the key of both.
+// current returns the chain against which to check an open connection. That is the
+// renewal of the certificate that the peer presented, if there is one, and otherwise
+// shown. Both have the same key, whose possession the handshake proved.
 func (c *Credentials) current(shown []*x509.Certificate) []*x509.Certificate {
 	if len(shown) == 0 {
 		return nil

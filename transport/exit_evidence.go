@@ -1,0 +1,80 @@
+package transport
+
+import (
+	"errors"
+	"net/netip"
+	"sync"
+	"time"
+
+	"github.com/quic-go/quic-go"
+)
+
+// exitEvidence records signs that a node's process has exited: an ICMP "port
+// unreachable" from its address, a connection that it closed while shutting down, or a
+// QUIC stateless reset.
+//
+// None of these is proof. ICMP can be forged, and the process may have restarted
+// already, so callers must probe the node again before they act. The mutex guards the
+// maps.
+type exitEvidence struct {
+	tell func(node string)
+
+	mu    sync.Mutex
+	names map[netip.AddrPort]string // the node last dialed at each address
+	at    map[string]time.Time
+}
+
+func newExitEvidence(tell func(node string)) *exitEvidence {
+	return &exitEvidence{tell: tell, names: map[netip.AddrPort]string{}, at: map[string]time.Time{}}
+}
+
+// Gone returns the time of the latest evidence that a node's process has exited, or
+// the zero time if there has been none.
+func (m *Mesh) Gone(node string) time.Time {
+	m.gone.mu.Lock()
+	defer m.gone.mu.Unlock()
+	return m.gone.at[node]
+}
+
+// since reports whether evidence about node was recorded after t.
+func (g *exitEvidence) since(node string, t time.Time) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.at[node].After(t)
+}
+
+// name records that addr belongs to node.
+func (g *exitEvidence) name(addr netip.AddrPort, node string) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.names[unmap(addr)] = node
+}
+
+// refused is called by the socket when addr reports "port unreachable".
+func (g *exitEvidence) refused(addr netip.AddrPort) {
+	g.mu.Lock()
+	node, known := g.names[unmap(addr)]
+	g.mu.Unlock()
+	if known {
+		g.note(node)
+	}
+}
+
+// ended records evidence if a connection ended with a stateless reset or a shutdown of
+// the peer.
+func (g *exitEvidence) ended(node string, cause error) {
+	var reset *quic.StatelessResetError
+	var closed *quic.ApplicationError
+	if errors.As(cause, &reset) || errors.As(cause, &closed) && closed.Remote && closed.ErrorCode == codeClosing {
+		g.note(node)
+	}
+}
+
+func (g *exitEvidence) note(node string) {
+	g.mu.Lock()
+	g.at[node] = time.Now()
+	g.mu.Unlock()
+	if g.tell != nil {
+		g.tell(node)
+	}
+}
