@@ -12,16 +12,18 @@ import (
 )
 
 const (
-	// minTrailing entries stay in the log whatever they weigh.
+	// minTrailing is the minimum number of entries kept after a snapshot, whatever
+	// their size.
 	minTrailing = 64
-	// replayEntries are worth a snapshot however thin they are: each takes its time to replay.
+	// replayEntries is the number of entries that triggers a snapshot even if they are
+	// small, because each one takes time to replay.
 	replayEntries = 16_384
-	// snapshotPause is how long a snapshot that failed is not tried again.
+	// snapshotPause is the backoff after a failed snapshot.
 	snapshotPause = 5 * time.Second
 )
 
-// compact takes a snapshot as soon as the log has become long to replay. Raft takes its own
-// by a timer, which a node that restarts often never reaches.
+// compact takes a snapshot as soon as the log would be slow to replay. Raft's own
+// snapshots run on a timer, which never fires on a node that restarts often.
 func (g *Group) compact(ctx context.Context) {
 	for {
 		select {
@@ -29,26 +31,28 @@ func (g *Group) compact(ctx context.Context) {
 			return
 		case <-g.machine.full:
 		}
-		g.trail()
+		g.tuneTrailingLogs()
 		err := g.raft.Snapshot().Error()
 		if err == nil || errors.Is(err, raft.ErrNothingNewToSnapshot) {
-			// Entries that the snapshot holds have asked again. A later one asks anew.
+			// Discard any signal from entries that this snapshot already covers. A
+			// later entry signals again if needed.
 			select {
 			case <-g.machine.full:
 			default:
 			}
 			continue
 		}
-		g.cfg.Logger.Warn("no snapshot taken", "shard", g.cfg.Shard, "error", err)
+		g.cfg.Logger.Warn("snapshot failed", "shard", g.cfg.Shard, "error", err)
 		if !wait.For(ctx, snapshotPause) {
 			return
 		}
 	}
 }
 
-// trail has as many entries stay in the log as weigh what triggers a snapshot,
-// by the present weight of one: entries are as fat as the load.
-func (g *Group) trail() {
+// tuneTrailingLogs sets Raft's TrailingLogs so that about SnapshotBytes of entries
+// remain after a snapshot. It uses the current average entry size, which grows with
+// the load.
+func (g *Group) tuneTrailingLogs() {
 	bytes, entries := g.machine.taken.Load(), g.machine.takenEntries.Load()
 	if entries == 0 {
 		return
@@ -60,12 +64,14 @@ func (g *Group) trail() {
 	rc := g.raft.ReloadableConfig()
 	rc.TrailingLogs = keep
 	if err := g.raft.ReloadConfig(rc); err != nil {
-		g.cfg.Logger.Error("trailing entries stay", "shard", g.cfg.Shard, "error", err)
+		g.cfg.Logger.Error("failed to set the number of trailing log entries", "shard", g.cfg.Shard, "error", err)
 	}
 }
 
-// Sums adds up all accounts per currency, and tells where the shard stood then.
+// Sums returns the total of all accounts per currency, and the shard's head at that
+// moment.
 func (g *Group) Sums() (wallet.Head, []wallet.Sum, error) { return g.machine.sums() }
 
-// Freeze gives the present state, to be read beside what is applied and then released.
+// Freeze returns an immutable view of the current state, which can be read while
+// entries are applied. The caller must release it.
 func (g *Group) Freeze() *wallet.Frozen { return g.machine.freeze() }

@@ -13,46 +13,51 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// CompareConfig is what replicas need to prove to each other that they hold the same.
-// Ask, OnDiffers and OnStill are required.
+// CompareConfig configures divergence detection, in which replicas compare their
+// ledger hashes. Ask, OnDiffers and OnStill are required.
 type CompareConfig struct {
-	// Ask brings a question to the replica of another node, whose Group.Compare
-	// answers it. A build that knows no such question gives an error. Called from
-	// several goroutines.
+	// Ask sends a query to Group.Compare on another node. It returns an error if that
+	// node's build does not support the query. It is called concurrently.
 	Ask func(ctx context.Context, node string, question []byte) ([]byte, error)
-	// OnDiffers is told once that this replica holds something else than the others.
-	// It answers nothing any more by then, and leads and votes for a second at most.
-	// Its files stay as they are. It must not wait for Close.
+	// OnDiffers is called once if this replica has diverged. By then the replica
+	// serves no requests, and it stops leading and voting within a second. Its files
+	// are left untouched. OnDiffers must not wait for Close.
 	OnDiffers func(Difference)
-	// OnStill is told that this replica has not moved for a while although its leader
-	// commits, by how many sequences it is behind, and with 0 that it moves again.
+	// OnStill is called if this replica has applied nothing for a while although its
+	// leader commits. behind is the lag in sequence numbers. It is called with 0 once
+	// the replica makes progress again.
 	OnStill func(behind uint64)
-	// OnDoubt is given a difference before the voters are asked about it, and nil once a
-	// majority agrees with this replica. It stores that, as Undecided of the next run.
+	// OnDoubt is called with a suspected divergence before the voters are polled, and
+	// with nil once a majority agrees with this replica. It should persist the value,
+	// to be passed as Undecided after a restart.
 	OnDoubt func(*Difference)
-	// Undecided is a difference that an earlier run stopped with and that nobody has
-	// decided. Open then gives a stopped replica, which only answers comparisons:
-	// if it led again, it would make its own copy the majority's. See Group.AwaitVerdict.
+	// Undecided is a divergence that was still unresolved when the previous run
+	// stopped. If it is set, Open returns a stopped replica that only responds to
+	// comparisons. If that replica led again, it could spread its own state to a
+	// majority. See Group.AwaitVerdict.
 	Undecided *Difference
 }
 
-// Difference is where a replica was found to hold something else than the others.
+// Difference describes the ledger position at which replicas were found to have
+// diverged.
 type Difference struct {
 	Epoch uint32 `json:"epoch"`
 	Seq   uint64 `json:"seq"`
-	// Own is this replica's hash of the chain there; zero where no entry ended there.
+	// Own is this replica's chain hash at that position, or zero if none of its
+	// entries ended there.
 	Own wallet.Hash `json:"own"`
-	// Majority is the one that a majority of the voters has, and Agree are they. Both
-	// are empty where no majority agrees or can be asked: nobody knows who is right.
+	// Majority is the hash that a majority of the voters has, and Agree lists those
+	// voters. Both are empty if no majority agrees or can be reached, in which case
+	// the correct state is unknown.
 	Majority wallet.Hash `json:"majority"`
 	Agree    []string    `json:"agree,omitempty"`
-	// Led says that this replica led when the difference was found.
+	// Led is true if this replica was the leader when the divergence was found.
 	Led bool `json:"led,omitempty"`
 }
 
 func (d Difference) point() point { return point{d.Epoch, d.Seq, d.Own} }
 
-// Decided says whether it is known that the others are right.
+// Decided reports whether a majority of the voters agrees on a hash.
 func (d Difference) Decided() bool { return len(d.Agree) > 0 }
 
 func (d Difference) Error() string {
@@ -62,64 +67,69 @@ func (d Difference) Error() string {
 	return fmt.Sprintf("this replica differs at sequence %d of epoch %d from what %v hold", d.Seq, d.Epoch, d.Agree)
 }
 
-// Times of comparing.
+// Intervals and timeouts for comparing replicas.
 const (
 	compareEvery = 200 * time.Millisecond
-	// quietCompare is the pause where nothing was applied since the last agreement.
+	// quietCompare is the interval if nothing has been applied since the last match.
 	quietCompare   = time.Second
 	compareTimeout = time.Second
-	// decideTime is how long voters are asked for the majority's word.
+	// decideTime is how long to keep polling the voters for a majority.
 	decideTime = 2 * time.Second
-	// stillAfter is how long a replica stands still before it is told.
+	// stillAfter is how long a replica may make no progress before OnStill is called.
 	stillAfter = 10 * time.Second
-	// leaveTime is what a differing leader has to give its office away.
+	// leaveTime is how long a diverged leader has to transfer leadership.
 	leaveTime = time.Second
 )
 
-// comparison holds a replica to its leader's chain. run's goroutine owns the fields
-// after the channel.
+// comparison periodically checks a replica's hash chain against its leader's. The run
+// goroutine owns the fields after doubted.
 type comparison struct {
-	group *Group
-	cfg   CompareConfig
-	trail *trail
-	// doubted has room for a place at which another replica has another hash.
+	group  *Group
+	cfg    CompareConfig
+	hashes *hashHistory
+	// doubted receives this replica's point when a peer reports a different hash for
+	// it.
 	doubted chan point
 
-	// expected is a point of the leader that is not reached yet, or zero.
+	// expected is a point reported by the leader that this replica has not reached
+	// yet, or zero.
 	expected point
 	agreed   point
 	asked    time.Time
-	// moved is when this replica last applied something; still is told already.
-	stands point
-	moved  time.Time
-	still  bool
+	// head is the newest point seen, and moved is when it last changed. still is true
+	// while a stall is being reported.
+	head  point
+	moved time.Time
+	still bool
 }
 
-// compareMessage is a question and its answer. A question with a zero place asks for
-// the newest point; any other asks for the one at that place and shows the asker's.
+// compareMessage is both the query and the response. A query with a zero position asks
+// for the newest point. Any other query carries the sender's hash and asks for the
+// receiver's hash at the same position.
 type compareMessage struct {
 	Version int `json:"v"`
 	point
-	// Known says that the answering replica knows its point there.
+	// Known is true if the responding replica knows its hash at that position.
 	Known bool `json:"known,omitempty"`
-	// Stopped says that the asker has stopped already, so its hash is no reason for doubt.
+	// Stopped is true if the sender has already stopped, so a mismatch need not be
+	// investigated.
 	Stopped bool `json:"stopped,omitempty"`
 }
 
 const compareVersion = 1
 
 func newComparison(g *Group, cfg CompareConfig) *comparison {
-	return &comparison{group: g, cfg: cfg, trail: &g.machine.trail, doubted: make(chan point, 1), moved: time.Now()}
+	return &comparison{group: g, cfg: cfg, hashes: &g.machine.hashes, doubted: make(chan point, 1), moved: time.Now()}
 }
 
-// Compare answers another replica's question.
+// Compare responds to a query that another replica sent through CompareConfig.Ask.
 func (g *Group) Compare(question []byte) ([]byte, error) {
 	var q compareMessage
 	if err := json.Unmarshal(question, &q); err != nil {
 		return nil, fmt.Errorf("read a comparison: %w", err)
 	}
 	if q.Version != compareVersion || g.comparison == nil {
-		return nil, fmt.Errorf("this replica knows no comparison of version %d", q.Version)
+		return nil, fmt.Errorf("this replica does not support comparison version %d", q.Version)
 	}
 	answer := compareMessage{Version: compareVersion}
 	if q.Stopped || g.comparison.cfg.Undecided != nil {
@@ -127,10 +137,10 @@ func (g *Group) Compare(question []byte) ([]byte, error) {
 		return json.Marshal(answer)
 	}
 	if q.Seq == 0 {
-		answer.point, answer.Known = g.machine.trail.newest()
+		answer.point, answer.Known = g.machine.hashes.newest()
 		return json.Marshal(answer)
 	}
-	own, reached := g.machine.trail.at(q.point)
+	own, reached := g.machine.hashes.at(q.point)
 	if reached == known {
 		answer.point, answer.Known = own, true
 		if own != q.point {
@@ -140,7 +150,7 @@ func (g *Group) Compare(question []byte) ([]byte, error) {
 	return json.Marshal(answer)
 }
 
-// doubt has this replica find out who is right at a place.
+// doubt asks the run goroutine to poll the voters about a mismatch at own.
 func (c *comparison) doubt(own point) {
 	select {
 	case c.doubted <- own:
@@ -164,26 +174,27 @@ func (c *comparison) run(ctx context.Context) {
 			}
 		}
 		if differs != nil {
-			c.group.part(ctx, *differs)
+			c.group.stopDiverged(ctx, *differs)
 			return
 		}
 	}
 }
 
-// look compares this replica with its leader and gives its own point where they differ.
+// look compares this replica with its leader. On a mismatch it returns the local point
+// and true.
 func (c *comparison) look(ctx context.Context) (own point, doubtful bool) {
-	stands, _ := c.trail.newest()
+	head, _ := c.hashes.newest()
 	leader := c.group.Leader()
-	if stands != c.stands || leader == "" || leader == c.group.cfg.Node {
-		c.stands, c.moved = stands, time.Now()
+	if head != c.head || leader == "" || leader == c.group.cfg.Node {
+		c.head, c.moved = head, time.Now()
 	}
 	if leader == "" || leader == c.group.cfg.Node {
 		c.expected = point{}
-		c.tellStill()
+		c.reportStall()
 		return point{}, false
 	}
 	if c.expected.Seq == 0 {
-		if stands == c.agreed && time.Since(c.asked) < quietCompare {
+		if head == c.agreed && time.Since(c.asked) < quietCompare {
 			return point{}, false
 		}
 		c.asked = time.Now()
@@ -191,11 +202,11 @@ func (c *comparison) look(ctx context.Context) (own point, doubtful bool) {
 		if err != nil || !answer.Known {
 			return point{}, false
 		}
-		c.expected, c.moved = answer.point, c.asked // what was quiet before did not stand still
+		c.expected, c.moved = answer.point, c.asked // earlier idle time does not count as a stall
 	}
-	own, reached := c.trail.at(c.expected)
+	own, reached := c.hashes.at(c.expected)
 	if reached == notYet {
-		c.tellStill()
+		c.reportStall()
 		return point{}, false
 	}
 	doubtful = reached == known && own != c.expected
@@ -203,14 +214,14 @@ func (c *comparison) look(ctx context.Context) (own point, doubtful bool) {
 		c.agreed = own
 	}
 	c.expected = point{}
-	c.tellStill()
+	c.reportStall()
 	return own, doubtful
 }
 
-// tellStill tells once when this replica stands still although its leader went on, and
-// once when that is over. It is not stopped: taking in a snapshot looks the same, and its
-// vote is honest.
-func (c *comparison) tellStill() {
+// reportStall calls OnStill when this replica stalls behind its leader, and again when
+// it recovers. A stalled replica is not stopped, because installing a snapshot looks
+// the same and its vote is still valid.
+func (c *comparison) reportStall() {
 	still := c.expected.Seq != 0 && time.Since(c.moved) > stillAfter
 	if still == c.still {
 		return
@@ -219,8 +230,8 @@ func (c *comparison) tellStill() {
 	behind := uint64(0)
 	if still {
 		behind = 1
-		if c.expected.Epoch == c.stands.Epoch {
-			behind = c.expected.Seq - c.stands.Seq
+		if c.expected.Epoch == c.head.Epoch {
+			behind = c.expected.Seq - c.head.Seq
 		}
 	}
 	c.cfg.OnStill(behind)
@@ -242,14 +253,14 @@ func (c *comparison) ask(ctx context.Context, node string, q compareMessage) (an
 		return answer, fmt.Errorf("compare with %s: %w", node, err)
 	}
 	if answer.Version != compareVersion {
-		return answer, errors.New("the answer is of a newer build")
+		return answer, errors.New("the response is from a newer build")
 	}
 	return answer, nil
 }
 
-// decide asks the voters what they have at a place where two replicas differ. A
-// replica judges itself alone: nil says that the others have to go, or that this one
-// stops before it is known.
+// decide polls the voters for their hash at a position where two replicas disagree.
+// Each replica decides only whether to stop itself. decide returns nil if the majority
+// agrees with this replica, or if ctx is done before the result is known.
 func (c *comparison) decide(ctx context.Context, own point) *Difference {
 	d := Difference{Epoch: own.Epoch, Seq: own.Seq, Own: own.Hash, Led: c.group.Leads()}
 	c.remember(new(d))
@@ -263,7 +274,7 @@ func (c *comparison) decide(ctx context.Context, own point) *Difference {
 			}
 			return &d
 		}
-		// One that is a little behind will know in a moment.
+		// Retry while some voters have not reported. They may be only slightly behind.
 		if votes.silent == 0 || time.Now().After(end) {
 			return &d
 		}
@@ -273,22 +284,24 @@ func (c *comparison) decide(ctx context.Context, own point) *Difference {
 	}
 }
 
-// remember keeps a stop or a crash from ending a doubt.
+// remember persists a suspected divergence, so that a restart cannot clear it.
 func (c *comparison) remember(d *Difference) {
 	if c.cfg.OnDoubt != nil {
 		c.cfg.OnDoubt(d)
 	}
 }
 
-// pollResult is what the voters say of one place.
+// pollResult holds the voters' hashes at one position.
 type pollResult struct {
 	voters int
-	// hashes has who holds which; silent counts those that do not say.
+	// hashes maps each hash to the voters that have it. silent counts the voters that
+	// reported none.
 	hashes map[wallet.Hash][]string
 	silent int
 }
 
-// majority is the hash that most voters hold and who they are, nil where there is none.
+// majority returns the hash that a majority has, and those voters. The list is nil if
+// there is no majority.
 func (r pollResult) majority() (wallet.Hash, []string) {
 	for hash, agree := range r.hashes {
 		if 2*len(agree) > r.voters {
@@ -298,7 +311,8 @@ func (r pollResult) majority() (wallet.Hash, []string) {
 	return wallet.Hash{}, nil
 }
 
-// poll asks all voters for their hash at the place of a question, which shows this replica's.
+// poll asks all voters for their hash at the position in q. This replica's own hash is
+// taken from q.
 func (c *comparison) poll(ctx context.Context, q compareMessage) pollResult {
 	voters := c.group.Voters()
 	r := pollResult{voters: len(voters), hashes: map[wallet.Hash][]string{}}
@@ -323,9 +337,10 @@ func (c *comparison) poll(ctx context.Context, q compareMessage) pollResult {
 	return r
 }
 
-// part ends this replica's part in its group: it answers nothing from now on, gives
-// leadership away and stops. Its files stay as they are.
-func (g *Group) part(ctx context.Context, d Difference) {
+// stopDiverged stops a diverged replica. It rejects requests immediately, waits
+// briefly for leadership to be transferred, and closes the group. The files are left
+// untouched.
+func (g *Group) stopDiverged(ctx context.Context, d Difference) {
 	g.machine.fuse.blow(d)
 	g.cfg.Logger.Error("replica stops", "shard", g.cfg.Shard, "error", d)
 	g.cfg.Compare.OnDiffers(d)
@@ -334,6 +349,6 @@ func (g *Group) part(ctx context.Context, d Difference) {
 			return
 		}
 	}
-	// Close waits for the goroutine that is here.
+	// Close waits for the current goroutine, so call it from another one.
 	go func() { _ = g.Close() }()
 }

@@ -300,7 +300,7 @@ func TestTrail_HalfAnEntry(t *testing.T) {
 	m, fatal := testMachine(t)
 	close(m.complete)
 	m.history(3, testShard, 1)
-	before, _ := m.trail.newest()
+	before, _ := m.hashes.newest()
 	e := wallet.Entry{Version: 1, Proposer: "a", Salt: wallet.Hash{2}, Ops: []wallet.Op{
 		&wallet.Clock{ReadingsMS: []int64{2000}}, &wallet.Activate{Version: wallet.Version + 1},
 	}}
@@ -308,7 +308,7 @@ func TestTrail_HalfAnEntry(t *testing.T) {
 	if *fatal == nil {
 		t.Fatal("it goes on")
 	}
-	if after, _ := m.trail.newest(); before.Seq != 3 || after != before {
+	if after, _ := m.hashes.newest(); before.Seq != 3 || after != before {
 		t.Errorf("it stood at %+v and says %+v", before, after)
 	}
 }

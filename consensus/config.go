@@ -16,29 +16,29 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Timers are the times of one group. Lease ≤ Heartbeat ≤ Election; the lease
-// is at least 1.5 times the p99 round trip to the farthest voter that is
-// needed after losing any one region.
+// Timers holds a group's timeouts and snapshot thresholds. They must satisfy Lease ≤
+// Heartbeat ≤ Election. Lease should be at least 1.5 times the p99 round trip to the
+// farthest voter that a quorum needs after any one region is lost.
 type Timers struct {
 	Heartbeat time.Duration
 	Election  time.Duration
 	Lease     time.Duration
 	Commit    time.Duration
-	// A snapshot is taken after SnapshotBytes of entries, 64 MiB by default, or after
-	// 16,384 entries; a great state waits longer. One is also taken when
-	// SnapshotEvery finds SnapshotEntries.
-	// At most TrailingEntries stay in the log for followers that lag, and no more
-	// than weigh SnapshotBytes.
+	// A snapshot is taken after SnapshotBytes of entries (64 MiB by default) or after
+	// 16,384 entries, and later if the state is large. Raft also checks every
+	// SnapshotEvery whether SnapshotEntries have accumulated. After a snapshot, the
+	// log keeps up to TrailingEntries for lagging followers, limited to about
+	// SnapshotBytes.
 	SnapshotBytes   uint64
 	SnapshotEntries uint64
 	SnapshotEvery   time.Duration
 	TrailingEntries uint64
 }
 
-// defaultSnapshotBytes are replayed in about a second.
+// defaultSnapshotBytes is the amount of log that takes about a second to replay.
 const defaultSnapshotBytes = 64 << 20
 
-// LAN are the timers for round trips of a few milliseconds on shared machines.
+// LAN returns the timers for round trips of a few milliseconds on shared machines.
 func LAN() Timers {
 	return Timers{
 		Heartbeat: 300 * time.Millisecond, Election: 300 * time.Millisecond, Lease: 200 * time.Millisecond,
@@ -46,44 +46,42 @@ func LAN() Timers {
 	}
 }
 
-// Peers is what a group asks the other voters outside of Raft. Its methods are
-// called from several goroutines.
+// Peers is how a group queries the other voters outside Raft. Its methods are called
+// concurrently.
 type Peers interface {
-	// Clocks gives wall-clock readings in milliseconds, this node's first and
-	// then those of as many peers as make a majority of voters with it, at most
-	// one per voter, or an error. It should return with the first majority
-	// instead of waiting for the rest: a new leader waits for it.
+	// Clocks returns wall-clock readings in milliseconds from a majority of voters, at
+	// most one each, with this node's first. It should return as soon as it has a
+	// majority, because a new leader is waiting for it.
 	Clocks(ctx context.Context, voters []string) ([]int64, error)
-	// Segment fetches a sealed journal segment from any voter that has it; ctx
-	// bounds reading it too. After a failure it is asked again and should try
-	// another voter.
+	// Segment fetches a sealed journal segment from any voter that has it. ctx also
+	// applies to reading the result. After a failure Segment is called again and
+	// should try another voter.
 	Segment(ctx context.Context, shard uint32, voters []string, ref storage.SegmentRef) (io.ReadCloser, error)
-	// Healthy reports for how long a node has been seen alive without a break;
-	// 0 where it is not.
+	// Healthy returns how long a node has been continuously healthy, or 0 if it is not
+	// healthy.
 	Healthy(node string) time.Duration
 }
 
-// Observer sees what metrics need; its methods return at once.
+// Observer receives events for metrics. Its methods must not block.
 type Observer interface {
 	Committed(shard uint32, ops int, took time.Duration)
 	LeaderChanged(shard uint32, leader string)
 }
 
-// Config is everything a group is made of. All fields but Join, Home,
-// HomeOf, Up, RecoveredFrom, Guard, Compare, Bootstrap, LedgerVersion and Observer are required.
+// Config configures a Group. All fields except Join, Home, HomeOf, Up, RecoveredFrom,
+// Guard, Compare, Bootstrap, LedgerVersion, Witness and Observer are required.
 type Config struct {
 	Cluster string
 	Shard   uint32
 	Node    string
-	// Voters found the shard at its first start; from then on Raft's
-	// configuration counts, see Group.Voters.
+	// Voters are the initial voters, used to bootstrap the shard. After that, Raft's
+	// configuration is authoritative (see Group.Voters).
 	Voters []string
-	// Join opens a replica of a shard that was founded without it: empty, it
-	// waits until a leader adds it. Where there is a log already it changes
-	// nothing.
+	// Join starts an empty replica of an existing shard, which waits for the leader to
+	// add it. Join has no effect if the replica already has a log.
 	Join bool
-	// Home is the voter that leads when it is healthy. HomeOf, where it is set,
-	// picks it among the present voters instead, "" for none.
+	// Home is the preferred leader. If HomeOf is set, it chooses the preferred leader
+	// from the current voters instead, and may return "" for none.
 	Home   string
 	HomeOf func(voters []string) string
 	Timers Timers
@@ -95,49 +93,50 @@ type Config struct {
 	Transport raft.Transport
 	Journal   *storage.Journal
 	Peers     Peers
-	// Up tells a node that is up, for changes of members, where some that Peers does not
-	// call healthy are: a full disk should not lead, but it votes. nil goes by Peers.
+	// Up reports whether a node counts toward the quorum during a membership change. A
+	// node with a full disk is up but not healthy: it votes, but should not lead. If
+	// Up is nil, Peers.Healthy is used.
 	Up func(node string) bool
 
-	// Bootstrap lists what a leader must add to a shard before it takes
-	// requests: operator profiles and catalogue entries that are missing.
+	// Bootstrap returns the operations that a new leader must commit before it serves
+	// requests, namely missing operator profiles and catalogue entries.
 	Bootstrap func(*wallet.Shard) []wallet.Op
 
-	// RecoveredFrom is the cluster whose majority was lost and of whose remains
-	// this one was made, "" for none. Its state is taken over and ends in a new
-	// epoch before the first request.
+	// RecoveredFrom names the cluster from whose surviving replica this cluster was
+	// recovered after a loss of quorum, or is empty. The shard adopts that cluster's
+	// state and starts a new epoch before the first request.
 	RecoveredFrom string
 
-	// Guard keeps this node out where it lost what it promised (PROTOCOL 22); nil
-	// trusts every disk.
+	// Guard keeps this replica out of the group if it has lost votes or entries that
+	// it acknowledged (PROTOCOL 22). If nil, the check is disabled.
 	Guard *GuardConfig
 
-	// Compare holds this replica to what the others hold; nil trusts it.
+	// Compare enables divergence detection. If nil, the check is disabled.
 	Compare *CompareConfig
 
-	// LedgerVersion asks another voter for the newest wallet.Version its build
-	// knows. Once all voters know a newer one than the shard follows, the leader
-	// activates it; nil leaves that to others. Called from several goroutines.
+	// LedgerVersion asks another voter for the newest wallet.Version that its build
+	// supports. The leader activates a new version once all voters support it. If
+	// LedgerVersion is nil, this replica activates none. It is called concurrently.
 	LedgerVersion func(ctx context.Context, voter string) (uint8, error)
 
-	// Witness finds out that a leader's process has ended; nil leaves that to the
-	// timers.
+	// Witness enables fast detection of a failed leader. If nil, only timeouts detect
+	// one.
 	Witness Witness
 
-	// Now is the wall clock. Spans of time are measured on the monotonic clock
-	// instead, so that a step of this one moves no limit.
+	// Now is the wall clock. Durations are measured on the monotonic clock instead, so
+	// a clock step does not affect timeouts.
 	Now func() time.Time
-	// Rand draws the entries' salts; one goroutine of the group reads it.
+	// Rand is the source of entry salts. Only one goroutine reads it.
 	Rand   io.Reader
 	Logger *slog.Logger
-	// RaftLogger takes the library's own messages.
+	// RaftLogger receives the Raft library's log messages.
 	RaftLogger hclog.Logger
 	Observer   Observer
-	// OnFatal is told once when this replica must stop; the process should end.
-	// Until it does, the replica gives leadership away and answers nothing. It
-	// is called from a goroutine of the group and must not wait for Close.
+	// OnFatal is called once if this replica must stop, and should make the process
+	// exit. Until then the replica transfers leadership and rejects requests. OnFatal
+	// runs on a goroutine of the group and must not wait for Close.
 	OnFatal func(error)
-	// QueueSize bounds the requests that wait; the default is 4096.
+	// QueueSize limits the number of queued requests. The default is 4096.
 	QueueSize int
 }
 
@@ -177,7 +176,7 @@ func (cfg *Config) validate() error {
 	return nil
 }
 
-// raftConfig turns the group's times into the library's settings.
+// raftConfig converts the configuration to the Raft library's settings.
 func (cfg *Config) raftConfig() *raft.Config {
 	rc := raft.DefaultConfig()
 	rc.LocalID = raft.ServerID(cfg.Node)
@@ -189,8 +188,8 @@ func (cfg *Config) raftConfig() *raft.Config {
 	rc.SnapshotInterval = cfg.Timers.SnapshotEvery
 	rc.TrailingLogs = cfg.Timers.TrailingEntries
 	rc.MaxAppendEntries = strictraft.MessageEntries
-	// The pace makes entries full, so there is nothing to batch; and an entry that a
-	// shutdown finds in the buffer is never answered.
+	// The proposer already batches operations. Also, the library never completes the
+	// future of an entry that is still in this buffer at shutdown.
 	rc.BatchApplyCh = false
 	rc.ShutdownOnRemove = false
 	rc.NoLegacyTelemetry = true
@@ -201,8 +200,8 @@ func (cfg *Config) raftConfig() *raft.Config {
 	return rc
 }
 
-// strict is what the transport around the library is made of; log is Logs where answers
-// wait for its disk.
+// strict returns the configuration for strictraft.New. log is the asynchronous log
+// whose fsync responses must wait for, or nil.
 func (cfg *Config) strict(log *strictraft.Log) strictraft.Config {
 	return strictraft.Config{
 		Node: cfg.Node, Voters: cfg.Voters, Join: cfg.Join, Transport: cfg.Transport, Logs: cfg.Logs, Log: log, Guard: cfg.Guard,

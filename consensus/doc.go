@@ -1,29 +1,33 @@
-// Package consensus keeps the replicas of a wallet shard equal. It runs one
-// hashicorp/raft group around the pure wallet core of package wallet: a proposer puts
-// many requests into one log entry, and a snapshot is complete only with the journal
-// segments that it names. DESIGN.md shows the way of a request, what happens when a
-// leader dies, and which file decides what.
+// Package consensus replicates a wallet shard. It runs one hashicorp/raft group around
+// the deterministic state machine of package wallet. A proposer batches many requests
+// into one log entry, and a snapshot is complete only together with the journal
+// segments that it references. DESIGN.md explains the request path and failover, and
+// lists the files.
 //
-// It promises that an answered operation is committed by a majority and
-// applied, that an operation is prepared on exactly the state of its wallet that
-// it will be applied to, that refusals and reads are linearizable, and that every error
-// says whether the operation can still take effect. It does not authenticate, route
-// or evaluate games; those are handed in as a [Task].
+// The package guarantees that:
+//   - an acknowledged operation has been committed by a quorum and applied;
+//   - an operation is prepared on exactly the wallet state that it will be applied to;
+//   - rejections and reads are linearizable;
+//   - every error states whether the operation can still take effect.
+//
+// It does not authenticate or route requests, or evaluate games. Callers pass their
+// logic in as a [Task].
 //
 // # Concurrency
 //
-// One proposer goroutine per replica prepares and proposes. Several entries may be in
-// flight, but only one operation of a wallet. Raft's goroutines apply. Readers copy out
-// of the state under a read lock between two entries ([Group.View]).
+// Each replica has one proposer goroutine, which prepares and proposes operations.
+// Several entries may be in flight, but only one operation per wallet. Raft's
+// goroutines apply the entries. Readers copy from the state under a read lock, between
+// two entries ([Group.View]).
 //
 // # Durability
 //
-// An entry is acknowledged after a majority of voters wrote and synced it. The
-// journal follows the log: it is synced before a snapshot lets the log be cut,
-// and anything younger is written again from the log after a crash.
+// An entry is acknowledged after a majority of the voters has written and synced it.
+// The journal is derived from the log. It is synced before a snapshot allows the log
+// to be truncated, and after a crash any newer records are rewritten from the log.
 //
 // # Errors
 //
-// *wallet.Refusal for a decided refusal, *Error for everything about the group; its
-// codes say what each one means.
+// A *wallet.Refusal means that the ledger rejected the operation. An [*Error] reports
+// a problem with the group, such as a lost leader.
 package consensus

@@ -11,42 +11,44 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Codes of errors that come from a shard's group rather than from its ledger. All but
-// CodeUnresolved, and CodeDeadline after the proposer has taken the request, mean that
-// nothing was applied and that a repeat may succeed.
+// Codes of errors that come from a shard's Raft group instead of its ledger. In
+// general nothing was applied and a retry may succeed. The exceptions are
+// CodeUnresolved, and CodeDeadline after the proposer has taken the request.
 const (
 	// CodeNotLeader: another node leads, or this one stopped leading before the request
 	// was in the log.
 	CodeNotLeader wallet.Code = "not_leader"
-	// CodeOverloaded: too many requests wait, of the shard or of this wallet.
+	// CodeOverloaded: too many requests are queued for the shard or for this wallet.
 	CodeOverloaded wallet.Code = "overloaded"
-	// CodeDraining: the replica closes, or gives leadership away.
+	// CodeDraining: the replica is shutting down or transferring leadership.
 	CodeDraining wallet.Code = "draining"
-	// CodeNotReady: a new leader has not opened its term yet.
+	// CodeNotReady: a new leader has not yet committed the opening entries of its
+	// term.
 	CodeNotReady wallet.Code = "not_ready"
 	// CodeUnresolved: the request was in the log when leadership, the disk or this
 	// replica was lost. Its effect is unknown.
 	CodeUnresolved wallet.Code = "unresolved"
-	// CodeDeadline: the caller's time ended. Nothing was applied while the request still
-	// waited; its effect is unknown once the proposer had taken it.
+	// CodeDeadline: the caller's context ended. If the request was still queued,
+	// nothing was applied. If the proposer had taken it, its effect is unknown.
 	CodeDeadline wallet.Code = "deadline"
 	// CodeUnavailable: this replica has stopped; ask another.
 	CodeUnavailable wallet.Code = "unavailable"
-	// CodeNoMajority: the change would leave the group without a majority that
-	// is up.
+	// CodeNoMajority: the membership change would leave the group without a live
+	// quorum.
 	CodeNoMajority wallet.Code = "no_majority"
-	// CodeInternal: preparing the request met a fault of this program.
+	// CodeInternal: an internal error occurred while the request was prepared.
 	CodeInternal wallet.Code = "internal"
 )
 
-// Error is why a group did not answer with a result. Its Effect is exact: only
-// an entry that surely never reached the log is "not applied".
+// Error reports why a group returned no result. Effect is "not applied" only if the
+// entry definitely never reached the log.
 type Error struct {
 	Effect wallet.Effect
 	Code   wallet.Code
-	// Leader is the node to ask instead, where this one knows it.
+	// Leader is the node to retry on, if known.
 	Leader string
-	// RetryAfter is when to ask again where the shard had no room, else 0.
+	// RetryAfter is the suggested backoff if the shard was overloaded, and otherwise
+	// 0.
 	RetryAfter time.Duration
 	Err        error
 }
@@ -60,11 +62,11 @@ func (e *Error) Error() string {
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// proposalError sorts the errors of raft's Apply by their effect. Whatever may
-// have been appended to a log somewhere is unknown. Three are exact in raft
-// v1.8.0: ErrNotLeader and ErrLeadershipTransferInProgress are answered instead
-// of appending, ErrEnqueueTimeout by Apply itself before it handed the entry
-// over. ErrRaftShutdown is not: it also answers entries that are committed.
+// proposalError classifies an error from Raft's Apply. The effect is unknown if the
+// entry may have been appended to any log. In raft v1.8.0 three errors rule that out:
+// ErrNotLeader and ErrLeadershipTransferInProgress are returned instead of appending,
+// and ErrEnqueueTimeout before the entry is handed over. ErrRaftShutdown does not,
+// because it is also returned for committed entries.
 func proposalError(err error, leader string) *Error {
 	e := &Error{Effect: wallet.Unknown, Code: CodeUnresolved, Leader: leader, Err: err}
 	switch {
@@ -78,7 +80,8 @@ func proposalError(err error, leader string) *Error {
 	return e
 }
 
-// attemptError gives an error of Prepare its effect: nothing was proposed.
+// attemptError marks an error from Task.Prepare as not applied, since nothing was
+// proposed.
 func attemptError(err error) error {
 	var refusal *wallet.Refusal
 	var own *Error
@@ -92,9 +95,10 @@ func attemptError(err error) error {
 	return &Error{Effect: wallet.NotAppliedRetryable, Code: code, Err: err}
 }
 
-// worthAgain says whether newer state may turn a refusal around: shard time
-// stands still between entries, and an operation may meet another of its entry.
-func worthAgain(err error) bool {
+// mayPassOnRetry reports whether a rejected operation might succeed on newer state.
+// That can happen because shard time advances only with entries, and because
+// operations in the same entry can conflict.
+func mayPassOnRetry(err error) bool {
 	var refusal *wallet.Refusal
 	return errors.As(err, &refusal) && refusal.Effect == wallet.NotAppliedRetryable
 }

@@ -15,15 +15,15 @@ import (
 // maxInFlight bounds the entries of a shard that are in flight.
 const maxInFlight = 8
 
-// flight is an entry on its way: sent by the proposer, watched by the completer,
-// decided upon by the proposer.
+// flight is a log entry that has been proposed but not yet resolved. The complete
+// goroutine waits for its outcome and hands it back to the proposer.
 type flight struct {
 	waiting []waiting
-	// term is the term that was open when its tasks were prepared, ops how many
-	// operations it has.
+	// term is the term in which the tasks were prepared. ops is the number of
+	// operations.
 	term uint64
 	ops  int
-	// alone is set where it concerns the whole shard.
+	// alone is true if the entry holds a shard-wide operation.
 	alone    bool
 	proposed time.Time
 	start    time.Time
@@ -34,11 +34,11 @@ type flight struct {
 	committed time.Time
 }
 
-// waiting is a task with its place in an entry; a task that was refused
-// while it was prepared waits for the entry's commit too.
+// waiting is a task and its position in an entry. A task that was rejected during
+// preparation also waits for the entry to commit.
 //
-// told is set once the task was answered before its entry was decided; it is its
-// Submit's again then, and only the queue of its wallet stays taken.
+// told is set if the task was completed before the entry's outcome was known. Submit
+// then owns the task again, but its wallet's queue stays blocked.
 type waiting struct {
 	task     *pending
 	wallet   wallet.ID
@@ -48,8 +48,8 @@ type waiting struct {
 	told     bool
 }
 
-// hand gives an entry to raft. anchored is the monotonic time since the last
-// clock anchor that this node proposed.
+// hand submits an entry to Raft. anchored is the monotonic time since this node's last
+// clock anchor.
 func (p *proposer) hand(draft *wallet.Draft, anchored time.Duration) (raft.ApplyFuture, error) {
 	header := wallet.Header{
 		Version: p.version(), Proposer: p.cfg.Node, StampMS: p.cfg.Now().UnixMilli(), SinceAnchorMS: anchored.Milliseconds(),
@@ -60,7 +60,7 @@ func (p *proposer) hand(draft *wallet.Draft, anchored time.Duration) (raft.Apply
 	return p.group.raft.Apply(draft.Encode(header), proposeTimeout), nil
 }
 
-// outcome waits for an entry. Its error says what became of it.
+// outcome waits for an entry to be applied. An error states the entry's effect.
 func (g *Group) outcome(future raft.ApplyFuture) (*applied, error) {
 	if err := future.Error(); err != nil {
 		return nil, proposalError(err, g.Leader())
@@ -75,7 +75,7 @@ func (g *Group) outcome(future raft.ApplyFuture) (*applied, error) {
 	return a, nil
 }
 
-// send puts what the draft holds in flight.
+// send proposes the current draft and records it as in flight.
 func (p *proposer) send(f *flight) {
 	f.ops, f.proposed, f.start = p.draft.Ops(), p.cfg.Now(), time.Now()
 	future, err := p.hand(&p.draft, time.Since(p.term.anchoredAt))
@@ -91,8 +91,8 @@ func (p *proposer) send(f *flight) {
 	p.sent <- f
 }
 
-// complete waits for the entries in flight, in order. Raft answers each of them
-// at the latest when its lease ends.
+// complete waits for the entries in flight, in order. Raft resolves each one no later
+// than when the leader's lease expires.
 func (p *proposer) complete() {
 	for f := range p.sent {
 		f.outcome, f.err = p.group.outcome(f.future)
@@ -108,7 +108,7 @@ func (p *proposer) settle() {
 	}
 }
 
-// settleWithin is settle for as long as ctx lasts.
+// settleWithin is like settle, but fails when ctx is done.
 func (p *proposer) settleWithin(ctx context.Context) error {
 	for len(p.flying) > 0 {
 		select {
@@ -121,7 +121,7 @@ func (p *proposer) settleWithin(ctx context.Context) error {
 	return nil
 }
 
-// land answers the tasks of an entry and opens their queues.
+// land completes the tasks of a resolved entry and unblocks their wallets' queues.
 func (p *proposer) land(f *flight) {
 	p.flying = slices.Delete(p.flying, 0, 1)
 	if f.err != nil {
@@ -143,9 +143,10 @@ func (p *proposer) land(f *flight) {
 	}
 }
 
-// finish answers a task of a committed entry, or says that it is due for its
-// second chance. A refusal that was found before the entry counts only where
-// the same term committed it: otherwise another leader may have come between.
+// finish completes a task of a committed entry. It returns false if the task should be
+// prepared once more instead. A rejection from Prepare is valid only if the entry
+// committed in the same term, because otherwise another leader may have changed the
+// state in between.
 func (p *proposer) finish(f *flight, w waiting) bool {
 	err := w.refused
 	if err != nil && f.outcome.term != f.term {
@@ -159,13 +160,13 @@ func (p *proposer) finish(f *flight, w waiting) bool {
 		}
 	}
 	switch {
-	case err != nil && worthAgain(err) && !w.task.again:
+	case err != nil && mayPassOnRetry(err) && !w.task.again:
 		w.task.again = true
 		return false
 	case err != nil:
 		w.task.fail(err)
 	default:
-		a := &w.task.reply.answer // in place: a result is a large thing to copy
+		a := &w.task.reply.answer // fill in place, because a result is large
 		a.Result, a.Queued, a.Prepared, a.Proposed = *res, w.task.queued, w.prepared, f.proposed
 		a.Applying, a.Applied, a.Committed = f.outcome.start, f.outcome.end, f.committed
 		w.task.answered()
@@ -173,9 +174,9 @@ func (p *proposer) finish(f *flight, w waiting) bool {
 	return true
 }
 
-// failFlight answers the tasks of an entry that failed. Those that were refused
-// before it have nothing in it. Entries behind it fail by themselves: what they
-// carry does not rest on this one.
+// failFlight fails the tasks of a failed entry. Tasks that Prepare rejected have no
+// operation in it, so they can be retried. Later entries do not depend on this one and
+// are resolved separately.
 func (p *proposer) failFlight(f *flight, err error) {
 	for _, w := range f.waiting {
 		if !w.told {
@@ -192,9 +193,9 @@ func (p *proposer) failWaiting(w waiting, err error) {
 	w.task.fail(err)
 }
 
-// release answers the tasks of entries that are in flight although this replica
-// does not lead any more. Raft decides them as soon as it has written the new
-// term down, which takes a slow disk seconds; the next leader may know already.
+// release fails the tasks in flight once this replica is no longer the leader. Raft
+// resolves them only after persisting the new term, which can take seconds on a slow
+// disk, while the new leader may already know their outcome.
 func (p *proposer) release() {
 	if len(p.flying) == 0 || p.group.isRaftLeader() {
 		return
@@ -210,9 +211,9 @@ func (p *proposer) release() {
 	}
 }
 
-// propose commits one entry beside those of requests and returns what it came
-// to. It waits until nothing else is in flight, so what concerns the whole shard
-// meets no operation that was prepared before it.
+// propose commits one internal entry and returns its outcome. It first waits until
+// nothing is in flight, so that a shard-wide change cannot invalidate an operation
+// that was prepared earlier.
 func (p *proposer) propose(ops []wallet.Op, anchored time.Duration) (*applied, error) {
 	p.settle()
 	start := time.Now()

@@ -19,7 +19,7 @@ func TestFound_OnlyInTheFirstTerm(t *testing.T) {
 		cfg := Config{Node: "a", Voters: []string{"a", "b", "c"}, Logs: store, Stable: store, Snapshots: raft.NewInmemSnapshotStore()}
 		rc := raft.DefaultConfig()
 		rc.LocalID = "a"
-		err := found(rc, &cfg)
+		err := bootstrapRaft(rc, &cfg)
 		last, lerr := store.LastIndex()
 		if lerr != nil || (err == nil) != founds || (last == 1) != founds {
 			t.Errorf("in term %d: %v, the log ends at %d, %v", term, err, last, lerr)

@@ -16,7 +16,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// applied is what the state machine answers for one entry.
+// applied is the state machine's result for one entry.
 type applied struct {
 	results    []wallet.Result
 	term       uint64
@@ -24,15 +24,14 @@ type applied struct {
 	err        error
 }
 
-// fuse remembers the first reason why this replica may not go on. err is set
-// before blown is closed.
+// fuse latches the first fatal error of a replica. err is set before blown is closed.
 type fuse struct {
 	once  sync.Once
 	blown chan struct{}
 	err   error
 }
 
-// blow gives the reason and reports whether it is the first.
+// blow records err if it is the first fatal error, and reports whether it was.
 func (f *fuse) blow(err error) (first bool) {
 	f.once.Do(func() {
 		f.err, first = err, true
@@ -50,44 +49,47 @@ func (f *fuse) isBlown() bool {
 	}
 }
 
-// machine adapts the wallet core to raft's FSM. Raft calls ApplyBatch, Snapshot
-// and Restore from one goroutine of its own, which therefore owns the shard;
-// mu lets readers copy out of it between two entries and guards the fields of
-// the start.
+// machine adapts wallet.Shard to raft.FSM. Raft calls ApplyBatch, Snapshot and Restore
+// from one goroutine, which therefore owns the shard. mu lets readers copy from the
+// shard between entries, and also guards booting and boot.
 type machine struct {
 	cfg  *Config
 	stop context.Context
 	fuse fuse
 
-	// raft tells the present voters; unset while it starts.
+	// raft is used to look up the current voters. It is nil during startup.
 	raft  atomic.Pointer[raft.Raft]
-	guard *strictraft.Guard // hears of committed configurations; nil where there is none
-	// log is the log where its writes return before they are on disk, else nil.
+	guard *strictraft.Guard // notified of committed configurations; may be nil
+	// log is set only if log writes return before they are durable.
 	log *strictraft.Log
 
-	// memory and records hold what the batch being applied came to; raft's
-	// goroutine owns them.
+	// memory and records hold the output of the batch being applied. Raft's goroutine
+	// owns them.
 	memory  wallet.Memory
 	records []storage.Record
 
 	mu    sync.RWMutex
 	shard *wallet.Shard
-	// trail is where the chain stood, for the other replicas.
-	trail trail
+	// hashes holds recent chain hashes for comparison with other replicas.
+	hashes hashHistory
 
-	// booting is true until Open has raft; boot is the snapshot that restored.
+	// booting is true until Open has started Raft. boot is the snapshot restored
+	// during startup.
 	booting bool
 	boot    *image
-	// complete is closed once the journal of that snapshot is here.
+	// complete is closed once the journal that boot references is complete on this
+	// node.
 	complete chan struct{}
-	// gaveUp is why that was not waited for; raft's goroutine owns it.
+	// gaveUp is set if a shutdown interrupted the wait for complete. Raft's goroutine
+	// owns it.
 	gaveUp error
 
-	// taken and takenEntries are what was applied since the last snapshot,
-	// imageBytes is its size; full has room for the sign that it is time for one.
+	// taken and takenEntries count the bytes and entries applied since the last
+	// snapshot, and imageBytes is that snapshot's size. full signals that another
+	// snapshot is due.
 	taken, takenEntries, imageBytes atomic.Uint64
 	full                            chan struct{}
-	// appliedIndex is that of the last entry that this run applied.
+	// appliedIndex is the index of the last entry applied since startup.
 	appliedIndex atomic.Uint64
 
 	// applying times Raft's goroutine and preparing times the proposer; see Group.Stalled.
@@ -115,11 +117,11 @@ func (m *machine) view(fn func(*wallet.Shard)) {
 	fn(m.shard)
 }
 
-// Apply serves raft where it does not batch.
+// Apply implements raft.FSM.
 func (m *machine) Apply(l *raft.Log) any { return m.ApplyBatch([]*raft.Log{l})[0] }
 
-// ApplyBatch applies committed entries in order, then journals what they did,
-// and only then lets their proposers answer.
+// ApplyBatch applies committed entries in order and journals their records before it
+// returns the results.
 func (m *machine) ApplyBatch(logs []*raft.Log) []any {
 	answers := make([]any, len(logs))
 	err := m.awaitBoot()
@@ -136,13 +138,13 @@ func (m *machine) ApplyBatch(logs []*raft.Log) []any {
 	if len(m.records) == 0 {
 		return answers
 	}
-	// The journal keeps nothing of what it is given.
+	// The journal does not retain the records, so their memory can be reused.
 	defer func() {
 		clear(m.records)
 		m.records = m.records[:0]
 		m.memory.Reset()
 	}()
-	// What was applied before an entry that must not be is journaled too.
+	// If an entry failed, still journal the entries before it.
 	if jerr := m.cfg.Journal.Append(m.records); jerr != nil {
 		jerr = m.die(fmt.Errorf("journal shard %d: %w", m.cfg.Shard, jerr))
 		for i := range answers {
@@ -152,9 +154,10 @@ func (m *machine) ApplyBatch(logs []*raft.Log) []any {
 	return answers
 }
 
-// awaitBoot returns nil once entries may be applied. Raft goes on handing them to a replica
-// that stops, and none may be applied behind one that was left out. So a stop ends only
-// the wait, and then for good.
+// awaitBoot returns nil once entries may be applied. Raft keeps delivering entries
+// during shutdown, and applying one after a skipped one would corrupt the state. A
+// shutdown therefore causes an error only while the boot is incomplete, and that error
+// is permanent.
 func (m *machine) awaitBoot() error {
 	if m.gaveUp != nil {
 		return m.gaveUp
@@ -190,8 +193,8 @@ func (m *machine) applyOne(l *raft.Log) *applied {
 	}
 	m.mu.Lock()
 	out, err := m.shard.ApplyIn(&m.memory, l.Data)
-	if compares && err == nil { // one that failed half-way ends where no other replica does
-		m.trail.note(m.shard)
+	if compares && err == nil { // a partly applied entry leaves a hash that no other replica has
+		m.hashes.note(m.shard)
 	}
 	m.mu.Unlock()
 	if err != nil {
@@ -208,8 +211,8 @@ func (m *machine) applyOne(l *raft.Log) *applied {
 	return a
 }
 
-// die stops this replica, because going on could diverge, and returns why: the
-// first reason counts.
+// die stops this replica, because it could diverge if it continued. It returns the
+// first fatal error.
 func (m *machine) die(err error) error {
 	if m.fuse.blow(err) {
 		m.cfg.Logger.Error("replica stops", "shard", m.cfg.Shard, "error", err)
@@ -224,14 +227,14 @@ func journalRecord(r wallet.Record) storage.Record {
 	}
 }
 
-// WalletRecord gives the ledger's form of a journal record.
+// WalletRecord converts a journal record to a wallet.Record.
 func WalletRecord(r storage.Record) wallet.Record {
 	return wallet.Record{
 		Epoch: r.Epoch, Seq: r.Seq, Prev: r.Prev, Leaf: r.Leaf, Salt: r.Salt, Input: r.Input, Result: r.Result,
 	}
 }
 
-// StoreConfiguration hears of a committed configuration.
+// StoreConfiguration passes a committed configuration to the guard.
 func (m *machine) StoreConfiguration(index uint64, conf raft.Configuration) {
 	if m.guard != nil {
 		m.guard.Configured(index, conf.Servers)
@@ -254,14 +257,16 @@ func (m *machine) Snapshot() (raft.FSMSnapshot, error) {
 	return snap, nil
 }
 
-// freeze gives the present state. It changes the shard, as an entry does.
+// freeze returns an immutable view of the state. It takes the write lock because
+// freezing modifies the shard.
 func (m *machine) freeze() *wallet.Frozen {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.shard.Freeze()
 }
 
-// sums adds up all accounts. Where freezing costs nothing it holds up no entry.
+// sums adds up all accounts. From ledger version 3 on, freezing is cheap, so sums
+// reads a frozen view and does not block entries.
 func (m *machine) sums() (head wallet.Head, sums []wallet.Sum, err error) {
 	old := false
 	m.view(func(s *wallet.Shard) {
@@ -279,9 +284,10 @@ func (m *machine) sums() (head wallet.Head, sums []wallet.Sum, err error) {
 	return f.Head(), sums, err
 }
 
-// count keeps how much was applied since the last snapshot, and says so once it is worth
-// one: SnapshotBytes or replayEntries, whichever comes first. A great state waits for a
-// quarter of its own size, because writing it costs more than replaying its share.
+// count adds an entry to the totals since the last snapshot, and signals full at
+// SnapshotBytes or replayEntries, whichever comes first. It also waits for the log to
+// reach a quarter of the last snapshot's size, because below that, writing a large
+// state costs more than replaying the log.
 func (m *machine) count(entryBytes int) {
 	entries, taken := m.takenEntries.Add(1), m.taken.Add(uint64(entryBytes))
 	long := taken >= m.cfg.Timers.SnapshotBytes || entries >= replayEntries

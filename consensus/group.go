@@ -17,28 +17,28 @@ import (
 
 // Group is one replica of a wallet shard.
 //
-// The proposer goroutine owns everything about leading: the queue's far end,
-// the entries in flight, the clock anchor, moves of leadership. Raft's own
-// goroutines own the machine.
+// The proposer goroutine owns all leader state: the queued tasks, the entries in
+// flight, the clock anchor and leadership transfers. Raft's goroutines own the state
+// machine.
 type Group struct {
-	cfg       Config
-	raft      *raft.Raft
-	transport *strictraft.Transport // around cfg.Transport
-	members   *Members
-	machine   *machine
-	lookout   *lookout
-	// comparison is nil where cfg.Compare is.
+	cfg           Config
+	raft          *raft.Raft
+	transport     *strictraft.Transport // wraps cfg.Transport
+	members       *Members
+	machine       *machine
+	leaderMonitor *leaderMonitor
+	// comparison is nil if cfg.Compare is nil.
 	comparison *comparison
-	// slowAt is when the disk was slow last; its watchdog sets it.
+	// slowAt is when the watchdog last found the disk slow.
 	slowAt atomic.Pointer[time.Time]
 	inbox  *inbox
 	moves  chan move
-	// confirms are words that the voters' clocks are right.
+	// confirms carries ConfirmClocks requests to the proposer.
 	confirms chan confirm
-	// spare are pendings that were answered; typical is the time of a commit.
+	// spare pools completed *pending values. typical is the average commit latency.
 	spare   sync.Pool
 	typical atomic.Int64
-	// stopped is closed when the proposer has answered all it ever took.
+	// stopped is closed once the proposer has completed all its tasks and exited.
 	stopped chan struct{}
 
 	cancel context.CancelFunc
@@ -49,27 +49,27 @@ type Group struct {
 	draining chan struct{}
 	// reloading is held while raft's settings are read and changed.
 	reloading sync.Mutex
-	// usual is raft's usual heartbeat timeout in nanoseconds while the lookout has
-	// given it a longer one, else 0.
+	// usual holds the normal heartbeat timeout in nanoseconds while the leader monitor
+	// has extended it, and is 0 otherwise.
 	usual     atomic.Int64
 	drainOnce sync.Once
 }
 
-// move asks the proposer to give leadership away.
+// move asks the proposer to transfer leadership.
 type move struct {
 	ctx context.Context
-	// to are the voters that may take over, none for any.
+	// to lists the allowed targets. If it is empty, any voter may take over.
 	to   []string
 	done chan error
 }
 
-// Open starts a replica. The first start of a shard founds its group with
-// exactly the configured voters; later starts read it from the log. The group
-// closes cfg.Transport with itself; where Open fails it stays the caller's.
+// Open starts a replica. The first start bootstraps the group with the configured
+// voters, and later starts read the membership from the log. If Open succeeds, the
+// group takes ownership of cfg.Transport.
 //
-// Open waits for no other node: a snapshot whose journal segments are not all
-// here is completed from the peers while the replica already follows, but
-// nothing newer is applied before that is done.
+// Open does not wait for other nodes. If the snapshot references missing journal
+// segments, they are fetched in the background. The replica follows the leader
+// meanwhile, but applies nothing until the journal is complete.
 func Open(cfg Config) (*Group, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, fmt.Errorf("open shard %d: %w", cfg.Shard, err)
@@ -90,7 +90,7 @@ func Open(cfg Config) (*Group, error) {
 		g.comparison = newComparison(g, *cfg.Compare)
 	}
 	rc := cfg.raftConfig()
-	if err := found(rc, &cfg); err != nil {
+	if err := bootstrapRaft(rc, &cfg); err != nil {
 		cancel()
 		return nil, fmt.Errorf("open shard %d: %w", cfg.Shard, err)
 	}
@@ -118,8 +118,8 @@ func Open(cfg Config) (*Group, error) {
 		t.Guard.StayShut()
 	}
 	t.Start(r, cfg.Snapshots)
-	g.lookout = newLookout(g, cfg.Transport)
-	g.wg.Go(func() { g.lookout.run(ctx) })
+	g.leaderMonitor = newLeaderMonitor(g, cfg.Transport)
+	g.wg.Go(func() { g.leaderMonitor.run(ctx) })
 	if g.comparison != nil {
 		g.wg.Go(func() { g.comparison.run(ctx) })
 	}
@@ -142,25 +142,26 @@ func Open(cfg Config) (*Group, error) {
 	return g, nil
 }
 
-// newRaft is NewRaft, which panics where the log does not begin right after the
-// snapshot it could use, before it starts anything.
+// newRaft calls raft.NewRaft and converts its panic to an error. The library panics,
+// before starting any goroutine, if there is a gap between the usable snapshot and the
+// log.
 func newRaft(rc *raft.Config, m raft.FSM, cfg *Config, t *strictraft.Transport) (r *raft.Raft, err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
-			r, err = nil, fmt.Errorf("snapshot and log do not join, this replica has to rejoin as a new member: %v", cause)
+			r, err = nil, fmt.Errorf("there is a gap between the snapshot and the log, so this replica has to rejoin as a new member: %v", cause)
 		}
 	}()
 	if err = strictraft.CutTail(cfg.Logs, cfg.Snapshots); err != nil {
-		return nil, fmt.Errorf("join snapshot and log: %w", err)
+		return nil, fmt.Errorf("reconcile the log with the snapshot: %w", err)
 	}
 	return raft.NewRaft(rc, strictraft.Ordered(m), spanning(cfg.Logs, cfg.Snapshots), &strictraft.Votes{StableStore: cfg.Stable}, cfg.Snapshots, t)
 }
 
-// found writes the first configuration where there is no log at all. It is the
-// same entry on every voter, so a replica may write it again where a crash came
-// between raft's first term and this entry. A replica that joins waits for the
-// leader's word instead.
-func found(rc *raft.Config, cfg *Config) error {
+// bootstrapRaft writes the initial configuration if there is no log. That entry is
+// identical on every voter, so it is safe to write it after a crash that stored the
+// first term but not the entry. A joining replica gets its configuration from the
+// leader instead.
+func bootstrapRaft(rc *raft.Config, cfg *Config) error {
 	if cfg.Join {
 		return nil
 	}
@@ -175,7 +176,7 @@ func found(rc *raft.Config, cfg *Config) error {
 	if !exists {
 		err = raft.BootstrapCluster(rc, cfg.Logs, cfg.Stable, cfg.Snapshots, cfg.Transport, servers)
 		if err != nil {
-			return fmt.Errorf("found the group: %w", err)
+			return fmt.Errorf("bootstrap the group: %w", err)
 		}
 		return nil
 	}
@@ -197,32 +198,32 @@ func found(rc *raft.Config, cfg *Config) error {
 	}
 	first := &raft.Log{Index: 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(servers)}
 	if err := cfg.Logs.StoreLog(first); err != nil {
-		return fmt.Errorf("found the group: %w", err)
+		return fmt.Errorf("bootstrap the group: %w", err)
 	}
 	return nil
 }
 
-// Shard is the number of the group's shard.
+// Shard returns the number of the group's shard.
 func (g *Group) Shard() uint32 { return g.cfg.Shard }
 
 // View lets fn read this replica's present state. fn must not keep what it is
 // given, wait, or do I/O.
 func (g *Group) View(fn func(*wallet.Shard)) { g.machine.view(fn) }
 
-// Leader gives the leader this replica knows, "" for none.
+// Leader returns the leader known to this replica, or "" if there is none.
 func (g *Group) Leader() string {
 	_, id := g.raft.LeaderWithID()
 	return string(id)
 }
 
-// Leads reports whether this replica believes it leads and can answer. Belief
-// is not proof: only a committed entry is.
+// Leads reports whether this replica believes that it is the leader and can serve
+// requests. The result may be stale. Only a committed entry proves leadership.
 func (g *Group) Leads() bool { return g.isRaftLeader() && !g.machine.fuse.isBlown() }
 
-// isRaftLeader is Leads without regard to whether the machine still works.
+// isRaftLeader is like Leads, but ignores whether the state machine has failed.
 func (g *Group) isRaftLeader() bool { return g.raft.State() == raft.Leader }
 
-// Status is what operators see of a replica.
+// Status describes a replica's Raft and ledger state.
 type Status struct {
 	Shard        uint32
 	Home         string
@@ -235,14 +236,15 @@ type Status struct {
 	Head         wallet.Head
 }
 
-// Status tells where this replica stands.
+// Status returns this replica's current state.
 func (g *Group) Status() Status {
 	st := Status{
 		Shard: g.cfg.Shard, Home: g.home(), Leader: g.Leader(), Term: g.raft.CurrentTerm(),
 		LastIndex: g.raft.LastIndex(), CommitIndex: g.raft.CommitIndex(), AppliedIndex: g.raft.AppliedIndex(),
 		Voters: g.Voters(),
 	}
-	// Raft's count is the better one at rest: the machine never sees a new leader's empty entry.
+	// Prefer Raft's index unless the state machine is far behind, because the state
+	// machine never sees a new leader's no-op entry.
 	if done := g.applied(); done+strictraft.NearEntries < st.AppliedIndex {
 		st.AppliedIndex = done
 	}
@@ -250,7 +252,7 @@ func (g *Group) Status() Status {
 	return st
 }
 
-// Waiting is how many requests wait for the proposer.
+// Waiting returns the number of requests queued for the proposer.
 func (g *Group) Waiting() int { return g.inbox.waiting() }
 
 // Snapshot takes a snapshot now, whatever the thresholds say.
@@ -261,20 +263,22 @@ func (g *Group) Snapshot() error {
 	return nil
 }
 
-// Drain refuses new requests from now on and gives leadership away with nothing
-// in flight, so that a planned stop costs one transfer instead of an election and
-// leaves no request unknown. It tries until ctx ends.
+// Drain rejects new requests and transfers leadership once nothing is in flight. A
+// planned shutdown thus needs no election timeout and leaves no request with an
+// unknown outcome. Drain retries until ctx is done.
 func (g *Group) Drain(ctx context.Context) error {
 	g.drainOnce.Do(func() { close(g.draining) })
 	return g.GiveAway(ctx)
 }
 
-// GiveAway makes another voter lead with nothing in flight, trying until ctx ends;
-// between two attempts this replica leads as before. It is done at once where this
-// replica does not lead, or nobody else could.
+// GiveAway transfers leadership to another voter once nothing is in flight. It retries
+// until ctx is done, and the replica serves requests between attempts. It returns nil
+// without a transfer if this replica is not the leader, is the only voter, or all
+// other voters are leaving.
 func (g *Group) GiveAway(ctx context.Context) error { return g.GiveTo(ctx) }
 
-// GiveTo is GiveAway to one of some voters; none are any.
+// GiveTo is like GiveAway, but transfers only to one of the given voters. An empty
+// list allows any.
 func (g *Group) GiveTo(ctx context.Context, voters ...string) error {
 	for {
 		err := g.tryGive(ctx, voters)
@@ -282,12 +286,12 @@ func (g *Group) GiveTo(ctx context.Context, voters ...string) error {
 			return nil
 		}
 		if !wait.For(ctx, moveRetry) {
-			return fmt.Errorf("give leadership of shard %d away: %w", g.cfg.Shard, errors.Join(ctx.Err(), err))
+			return fmt.Errorf("transfer leadership of shard %d: %w", g.cfg.Shard, errors.Join(ctx.Err(), err))
 		}
 	}
 }
 
-// tryGive asks the proposer to give leadership away now.
+// tryGive asks the proposer to make one attempt at a transfer.
 func (g *Group) tryGive(ctx context.Context, voters []string) error {
 	m := move{ctx: ctx, to: voters, done: make(chan error, 1)}
 	select {
@@ -300,20 +304,18 @@ func (g *Group) tryGive(ctx context.Context, voters []string) error {
 	}
 }
 
-// Close stops the replica and waits for everything it started. The entries in
-// flight are still answered, waiting requests are refused. cfg.OnFatal must not
-// call it.
+// Close stops the replica and waits for its goroutines. Entries in flight are still
+// resolved, and queued requests are rejected. cfg.OnFatal must not call Close.
 func (g *Group) Close() error {
 	g.closing.Do(func() {
 		g.drainOnce.Do(func() { close(g.draining) })
 		g.cancel()
 		if !g.isRaftLeader() {
-			g.transport.Stop() // raft answers nobody while it takes in a snapshot
+			g.transport.Stop() // abort any snapshot installation, which would block Raft
 		}
-		// Raft must outlive what waits for its futures: a shutdown leaves those
-		// it has queued unanswered for ever. While it runs it answers each of
-		// them, at the latest when its lease ends. Its shutdown closes the
-		// transport too.
+		// Shut Raft down last, because it never resolves futures that are queued at
+		// shutdown. While it runs, it resolves each one by the time its lease expires.
+		// Its shutdown also closes the transport.
 		g.wg.Wait()
 		g.members.close()
 		g.transport.Stop()

@@ -2,18 +2,21 @@ package consensus
 
 import "github.com/edgereel/edgereel/consensus/internal/strictraft"
 
-// What a node needs to keep replicas out that lost what they promised (PROTOCOL 22).
+// Types for keeping a replica out of its group if it has lost votes or entries that it
+// acknowledged (PROTOCOL 22).
 type (
-	// Life says which run of which data folder a replica is.
+	// Life identifies a replica's incarnation: its data directory and the current run.
 	Life = strictraft.Life
-	// Mark is what one node remembers of another voter's promises.
+	// Mark is the latest incarnation, term and log position that a node has seen from
+	// a voter.
 	Mark = strictraft.Mark
-	// MarkStore keeps marks. A store of the node serves all its groups.
+	// MarkStore persists marks. All groups on a node share one store.
 	MarkStore = strictraft.MarkStore
-	// Hello is what two replicas of a group tell each other.
+	// Hello is the message in which two replicas exchange their incarnations and
+	// marks.
 	Hello = strictraft.Hello
-	// GuardConfig is what a group needs for it.
+	// GuardConfig configures the check for lost state.
 	GuardConfig = strictraft.GuardConfig
-	// Tickets tell what of a log is on disk, where its writes return before that.
+	// Tickets tracks the durability of a log whose writes return before fsync.
 	Tickets = strictraft.Tickets
 )

@@ -2,30 +2,29 @@ package consensus
 
 import "sync"
 
-// inbox takes tasks from any number of Submit calls to the one proposer. It
-// bounds what waits for the proposer in all: what lies here and what it took
-// but has not decided upon yet.
+// inbox passes tasks from concurrent Submit calls to the proposer. Its limit covers
+// both the tasks in the inbox and those in the proposer's queues.
 //
-// mu guards the fields and is held for a few instructions only.
+// mu guards the fields and is held only briefly.
 type inbox struct {
 	limit int
-	// wake has room for one sign that the proposer should look.
+	// wake signals the proposer to check the inbox.
 	wake chan struct{}
 
 	mu    sync.Mutex
 	tasks []*pending
-	// taken counts the tasks that the proposer keeps; quorum is how many must
-	// lie here before it wants to be woken.
+	// taken counts the tasks in the proposer's queues. wakeAt is the number of tasks
+	// in the inbox at which to wake the proposer.
 	taken  int
-	quorum int
+	wakeAt int
 	closed bool
 }
 
 func newInbox(limit int) *inbox {
-	return &inbox{limit: limit, quorum: 1, wake: make(chan struct{}, 1)}
+	return &inbox{limit: limit, wakeAt: 1, wake: make(chan struct{}, 1)}
 }
 
-// put hands a task over, or says that the inbox is full or closed for good.
+// put adds a task, or reports that the inbox is full or closed.
 func (q *inbox) put(t *pending) (full, closed bool) {
 	q.mu.Lock()
 	if q.closed || len(q.tasks)+q.taken >= q.limit {
@@ -34,7 +33,7 @@ func (q *inbox) put(t *pending) (full, closed bool) {
 		return !closed, closed
 	}
 	q.tasks = append(q.tasks, t)
-	wake := len(q.tasks) == q.quorum
+	wake := len(q.tasks) == q.wakeAt
 	q.mu.Unlock()
 	if wake {
 		select {
@@ -45,8 +44,8 @@ func (q *inbox) put(t *pending) (full, closed bool) {
 	return false, false
 }
 
-// take gives everything that waits and lends its own slice from then on.
-// kept is how many tasks the proposer keeps beside these.
+// take returns all waiting tasks and reuses lend as the new buffer. kept is the number
+// of tasks that the proposer already holds.
 func (q *inbox) take(lend []*pending, kept int) []*pending {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -55,23 +54,23 @@ func (q *inbox) take(lend []*pending, kept int) []*pending {
 	return tasks
 }
 
-// rest tells how many tasks the proposer keeps before it goes to sleep, and
-// from how many on it wants to be woken. It is false where as many wait already.
-func (q *inbox) rest(kept, quorum int) bool {
+// rest is called before the proposer sleeps. It records how many tasks the proposer
+// holds and when to wake it. It returns false if wakeAt tasks are already waiting.
+func (q *inbox) rest(kept, wakeAt int) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.taken, q.quorum = kept, max(quorum, 1)
-	return len(q.tasks) < q.quorum
+	q.taken, q.wakeAt = kept, max(wakeAt, 1)
+	return len(q.tasks) < q.wakeAt
 }
 
-// close refuses whatever comes later.
+// close makes all later calls to put fail.
 func (q *inbox) close() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.closed = true
 }
 
-// waiting is how many tasks wait for the proposer.
+// waiting returns how many tasks wait for the proposer.
 func (q *inbox) waiting() int {
 	q.mu.Lock()
 	defer q.mu.Unlock()

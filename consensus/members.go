@@ -15,30 +15,31 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// changeTimeout bounds handing a change of members to raft, not its commit.
+// changeTimeout limits the time to enqueue a membership change, not to commit it.
 const changeTimeout = 2 * time.Second
 
-// VotersOf lists the voters of raft's latest configuration, which may not be
-// committed yet: raft itself counts majorities by it.
+// VotersOf returns the voters in Raft's latest configuration. That configuration may
+// be uncommitted, but Raft already uses it to compute quorums.
 func VotersOf(r *raft.Raft) []string { return strictraft.VotersOf(r) }
 
-// Members changes who belongs to a Raft group, one node at a time. Its methods
-// work on the leader alone; each call takes at most one step, and may be
-// repeated, on whichever node leads then, until the change is made.
+// Members changes a Raft group's membership, one node at a time. Its methods work only
+// on the leader. Each call takes at most one step, so callers repeat it on the current
+// leader until the change is complete.
 //
-// mu guards closed; a change under way is waited for by close. Whoever holds the token of
-// turn makes a change, and owns decided.
+// mu guards closed, and close waits for a change in progress. The turn channel is a
+// lock that serializes changes and guards decided.
 type Members struct {
 	raft      *raft.Raft
 	transport *strictraft.Transport
 	node      string
 	election  time.Duration
-	// up tells a node that is up, giveAway makes another voter lead.
+	// up reports whether a node is up. giveAway transfers leadership.
 	up       func(node string) bool
 	giveAway func(ctx context.Context) error
 
 	turn chan struct{}
-	// decided is closed once raft has answered the latest change; nil before the first.
+	// decided is closed once Raft has resolved the latest change. It is nil before the
+	// first.
 	decided chan struct{}
 
 	mu     sync.Mutex
@@ -51,18 +52,18 @@ type Members struct {
 // already leads continues until its leadership is transferred.
 func (m *Members) SetEligible(eligible bool) { m.transport.SetEligible(eligible) }
 
-// Progress is how far a node is that was or is to be added.
+// Progress describes how far a joining node has caught up.
 type Progress struct {
-	// Voter says that it votes, by a committed configuration.
+	// Voter is true if the node is a voter in a committed configuration.
 	Voter bool
-	// AckedIndex is how far it has acknowledged the log, LastIndex how far the
-	// leader's log reaches.
+	// AckedIndex is the last index that the node has acknowledged, and LastIndex is
+	// the leader's last index.
 	AckedIndex, LastIndex uint64
 }
 
-// Admit brings a node one step nearer to voting: it receives the log first, and
-// votes once it keeps up with the leader. A node that votes too early would
-// make the majority wait for it.
+// Admit takes one step toward making a node a voter. It first adds the node as a
+// non-voter, and promotes it once it has caught up. An earlier promotion could make
+// the quorum wait for it.
 func (m *Members) Admit(ctx context.Context, node string) (Progress, error) {
 	if err := m.begin(ctx); err != nil {
 		return Progress{}, err
@@ -72,7 +73,8 @@ func (m *Members) Admit(ctx context.Context, node string) (Progress, error) {
 	suffrage, member := m.suffrage(id)
 	switch {
 	case member && suffrage == raft.Voter:
-		// What is configured may not be committed: this entry comes behind it.
+		// The configuration may be uncommitted. A barrier after it waits for the
+		// commit.
 		if err := m.changed(ctx, m.raft.Barrier(changeTimeout)); err != nil {
 			return Progress{}, err
 		}
@@ -92,7 +94,7 @@ func (m *Members) Admit(ctx context.Context, node string) (Progress, error) {
 	return m.progress(node, true), nil
 }
 
-// keepsUp says whether a node acknowledges within an election timeout what the
+// keepsUp reports whether a node acknowledges within an election timeout what the
 // log holds now.
 func (m *Members) keepsUp(ctx context.Context, node string) bool {
 	target := m.raft.LastIndex()
@@ -108,14 +110,15 @@ func (m *Members) progress(node string, voter bool) Progress {
 	return Progress{Voter: voter, LastIndex: m.raft.LastIndex(), AckedIndex: m.acknowledged(node)}
 }
 
-// acknowledged is how far a node's log is known to be on its disk.
+// acknowledged returns how far a node's log is known to be on its disk.
 func (m *Members) acknowledged(node string) uint64 {
 	return m.transport.Acknowledged(raft.ServerID(node), m.raft.CurrentTerm())
 }
 
-// Expel takes a node out of the group. A leader gives leadership away first, and
-// the next leader is to be asked. It refuses what would leave the group without
-// a majority that is up: nothing could be committed then, the way back included.
+// Expel removes a node from the group. If the node is the leader, it transfers
+// leadership, and the caller must retry on the new leader. Expel rejects a removal
+// that would leave no live quorum, because the group could then not even commit a
+// change that undoes it.
 func (m *Members) Expel(ctx context.Context, node string) error {
 	if err := m.begin(ctx); err != nil {
 		return err
@@ -143,7 +146,7 @@ func (m *Members) Expel(ctx context.Context, node string) error {
 	return nil
 }
 
-// survives says whether the voters without a node have a majority that is up.
+// survives returns an error unless a majority of the voters other than node is up.
 func (m *Members) survives(node string) error {
 	left := slices.DeleteFunc(VotersOf(m.raft), func(v string) bool { return v == node })
 	up := 0
@@ -158,8 +161,8 @@ func (m *Members) survives(node string) error {
 	return nil
 }
 
-// Has says whether a node belongs to the group, with a vote or not yet. Like a change, it
-// is for the leader.
+// Has reports whether a node is a voting or non-voting member. It works only on the
+// leader.
 func (m *Members) Has(node string) (bool, error) {
 	if m.raft.State() != raft.Leader {
 		return false, m.notLeader()
@@ -177,9 +180,9 @@ func (m *Members) suffrage(id raft.ServerID) (raft.ServerSuffrage, bool) {
 	return 0, false
 }
 
-// begin waits for the change before, which may still be under way though its caller has
-// gone: each is judged by the members that the one before leaves. It refuses where this
-// replica does not lead, or closes.
+// begin waits for the previous change, which may still be running after its caller
+// gave up, so that each change is checked against the resulting membership. It fails
+// if this replica is not the leader or is closing.
 func (m *Members) begin(ctx context.Context) error {
 	if m.raft.State() != raft.Leader {
 		return m.notLeader()
@@ -191,7 +194,7 @@ func (m *Members) begin(ctx context.Context) error {
 	}
 	m.mu.Unlock()
 	if closed {
-		return &Error{Effect: wallet.NotAppliedRetryable, Code: CodeDraining, Err: errors.New("the replica closes")}
+		return &Error{Effect: wallet.NotAppliedRetryable, Code: CodeDraining, Err: errors.New("the replica is shutting down")}
 	}
 	select {
 	case m.turn <- struct{}{}:
@@ -218,7 +221,7 @@ func (m *Members) end() {
 }
 
 func (m *Members) busy(ctx context.Context) error {
-	return &Error{Effect: wallet.NotAppliedRetryable, Code: CodeDeadline, Err: fmt.Errorf("another change of members is under way: %w", ctx.Err())}
+	return &Error{Effect: wallet.NotAppliedRetryable, Code: CodeDeadline, Err: fmt.Errorf("another membership change is in progress: %w", ctx.Err())}
 }
 
 func (m *Members) notLeader() error {
@@ -226,8 +229,8 @@ func (m *Members) notLeader() error {
 	return &Error{Effect: wallet.NotAppliedRetryable, Code: CodeNotLeader, Leader: string(leader)}
 }
 
-// changed waits for a change. Its effect is unknown where that fails, and a
-// repeat finds out; raft answers at the latest when the lease ends.
+// changed waits for a change to commit. After an error the effect may be unknown, and
+// a retry resolves it. Raft completes the future no later than when the lease expires.
 func (m *Members) changed(ctx context.Context, change raft.Future) error {
 	done, decided := make(chan error, 1), make(chan struct{})
 	m.decided = decided
@@ -257,11 +260,11 @@ func (m *Members) close() {
 	m.work.Wait()
 }
 
-// Voters lists who votes in the shard now, by raft's latest configuration; none
-// while a replica that joins has not heard of its shard.
+// Voters returns the voters in Raft's latest configuration. It is empty while a
+// joining replica has not received one.
 func (g *Group) Voters() []string { return VotersOf(g.raft) }
 
-// home is the voter that leads when it is healthy, "" for none.
+// home returns the preferred leader, or "" if there is none.
 func (g *Group) home() string {
 	if g.cfg.HomeOf == nil {
 		return g.cfg.Home
@@ -269,19 +272,19 @@ func (g *Group) home() string {
 	return g.cfg.HomeOf(g.Voters())
 }
 
-// Members changes who belongs to the shard.
+// Members returns the handle for changing the shard's membership.
 func (g *Group) Members() *Members { return g.members }
 
-// TakesPart says whether this replica may vote and acknowledge: a majority has
-// told what it remembers of it.
+// TakesPart reports whether this replica has verified its state with a majority, and
+// so may vote and acknowledge entries.
 func (g *Group) TakesPart() bool { return g.transport.Guard.Open() }
 
-// Hello answers another replica of the shard; a group without a guard knows
-// nothing.
+// Hello responds to another replica's Hello. Without a guard it returns the zero
+// value.
 func (g *Group) Hello(from Hello) Hello { return g.transport.Guard.Hello(from) }
 
-// voters are those to ask for what this replica lacks: the present ones, or the
-// configured ones while the present ones are not known.
+// voters returns the nodes from which to fetch missing data. These are the current
+// voters, or the configured ones until the current ones are known.
 func (m *machine) voters() []string {
 	if r := m.raft.Load(); r != nil {
 		if voters := VotersOf(r); len(voters) > 0 {

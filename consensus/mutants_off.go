@@ -4,8 +4,8 @@ package consensus
 
 import "github.com/edgereel/edgereel/wallet"
 
-// Seeded faults, as those of package wallet: constants here, switches in a build
-// with the tag mutants.
+// Deliberate bugs for mutation testing, as in package wallet. They are variables only
+// in builds with the tag mutants.
 const (
 	mutantStaleRead           = false
 	mutantRestoreWithoutEpoch = false

@@ -18,7 +18,7 @@ var (
 	mutantHalfLease           bool
 )
 
-// Mutants are the seeded faults of this package by their names.
+// Mutants returns the switches for this package's deliberate bugs, by name.
 func Mutants() map[string]*bool {
 	return map[string]*bool{
 		"early-acknowledgement": &strictraft.EarlyAcknowledgement,

@@ -2,27 +2,28 @@ package consensus
 
 import "time"
 
-// Rules of the pace.
+// Parameters for pacing entries.
 const (
-	// fillOps is from how many operations on an entry goes while others are in
-	// flight: below it, waiting makes entries fuller at no loss of throughput.
+	// fillOps is the number of ready operations at which an entry is sent without
+	// waiting for the pacing interval. Below it, waiting makes batches larger and
+	// costs no throughput.
 	fillOps = 192
 	// minPace is the shortest time between two entries that are not full.
 	minPace = 500 * time.Microsecond
-	// idleCheck is after how long the proposer looks though nothing happened.
+	// idleCheck is how long the proposer sleeps if it has no deadline.
 	idleCheck = time.Hour
 )
 
-// pace says when an entry may go beside others. An idle shard sends at once.
-// With entries in flight the next one goes when it is worth its cost, or when
-// its share of a commit's time has passed since the last: so a slow quorum is
-// filled with entries evenly, and a quick one carries few and full ones.
+// pace decides when to send the next entry. An idle shard sends immediately. While
+// entries are in flight, the next one is sent when fillOps operations are ready, or
+// after 1/maxInFlight of the typical commit latency. A slow quorum thus gets evenly
+// spaced entries, and a fast one gets few, large ones.
 type pace struct {
 	sent    time.Time
 	typical time.Duration
 }
 
-// learn takes the time from an entry's sending to its answer.
+// learn adds one commit latency to the moving average.
 func (c *pace) learn(took time.Duration) {
 	if c.typical == 0 {
 		c.typical = took
@@ -33,7 +34,7 @@ func (c *pace) learn(took time.Duration) {
 
 func (c *pace) gap() time.Duration { return max(c.typical/maxInFlight, minPace) }
 
-// mayGo says whether the next entry may be made now.
+// mayGo reports whether the next entry may be made now.
 func (p *proposer) mayGo() bool {
 	next := p.queues.peek()
 	switch {
@@ -49,25 +50,26 @@ func (p *proposer) mayGo() bool {
 	return time.Since(p.pace.sent) >= p.pace.gap()
 }
 
-// patience is for how long nothing needs to be done unless something happens,
-// and how many tasks it takes in the inbox to be something.
-func (p *proposer) patience() (wait time.Duration, quorum int) {
+// nextWake returns how long the proposer may sleep, and the number of tasks in the
+// inbox that should wake it earlier.
+func (p *proposer) nextWake() (wait time.Duration, wakeAt int) {
 	next, missing := p.queues.peek(), fillOps-p.queues.readyCount()
 	switch {
 	case len(p.flying) == 0:
 		return idleCheck, 1
 	case p.blocked():
-		// Only a landing changes anything; a full inbox is emptied all the same.
+		// Nothing can be sent until an entry completes. Wake only to empty a full
+		// inbox.
 		return idleCheck, p.cfg.QueueSize
 	case next == nil:
-		// The first task that comes sets the clock.
+		// The first task to arrive starts the pacing timer.
 		return idleCheck, 1
 	}
 	return max(p.pace.gap()-time.Since(p.pace.sent), 0), missing
 }
 
-// blocked says that only a landing lets the next entry go: there is no room, or
-// what concerns the whole shard is in flight or next.
+// blocked reports whether an entry must complete before the next can be sent. That is
+// so if the pipeline is full, or if a shard-wide task is in flight or next.
 func (p *proposer) blocked() bool {
 	next := p.queues.peek()
 	return len(p.flying) == maxInFlight || len(p.flying) > 0 && (p.alone || next != nil && next.shardWide())

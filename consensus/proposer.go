@@ -12,42 +12,44 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Limits of one entry, and of what one wallet may have waiting behind it.
+// Limits on the size of an entry and on the tasks queued for one wallet.
 const (
 	maxEntryOps      = 1024
 	maxEntryBytes    = 256 << 10
 	maxHeldPerWallet = 64
 )
 
-// prepareSpan is for how long tasks are prepared for one entry: evaluations go
-// on while what is ready already travels.
+// prepareSpan limits the time spent preparing one entry, so that finished operations
+// replicate while further ones are evaluated.
 const prepareSpan = 2 * time.Millisecond
 
-// proposeTimeout bounds handing an entry to raft, not its commit.
+// proposeTimeout limits the time to enqueue an entry, not to commit it.
 const proposeTimeout = 2 * time.Second
 
-// proposer is the one goroutine of a replica that proposes. Several entries may
-// be in flight, but only one operation of a wallet, so the state a task is
-// prepared on is exactly the state of its wallet that its operation meets, and
-// an error leaves nothing speculative behind (PROTOCOL 15). What concerns the
-// whole shard goes alone. Every field but the channels is its own.
+// proposer is the only goroutine of a replica that proposes operations. Several
+// entries may be in flight, but only one operation per wallet. A task is therefore
+// prepared on exactly the wallet state that its operation will be applied to, and a
+// failure leaves no speculative state to roll back (PROTOCOL 15). Shard-wide
+// operations run with nothing else in flight. The goroutine owns all fields except the
+// channels.
 type proposer struct {
 	group        *Group
 	cfg          *Config
 	observations chan raft.Observation
 
 	term term
-	// told is the leader last reported, moved when leadership was last sent home.
+	// told is the leader last reported to the observer. moved is the time of the last
+	// transfer to the home voter.
 	told  string
 	moved time.Time
-	// queues are the tasks that wait; lent is the inbox's next slice.
+	// queues holds the waiting tasks. lent is the buffer that the inbox gets next.
 	queues walletQueues
 	lent   []*pending
-	// draft is empty but while an entry is prepared.
+	// draft is the entry being prepared, and is empty at other times.
 	draft wallet.Draft
 
-	// sent carries the entries in flight to the completer, landed brings them
-	// back in order. Both have room for all of them.
+	// sent passes entries in flight to the complete goroutine, and landed returns them
+	// in order. Both have a capacity of maxInFlight.
 	sent   chan *flight
 	landed chan *flight
 	// flying are the entries in flight, the oldest first.
@@ -77,7 +79,7 @@ func (p *proposer) run(ctx context.Context) {
 	hurry := time.NewTimer(time.Hour)
 	defer hurry.Stop()
 	for ctx.Err() == nil {
-		wait := p.propel(ctx)
+		wait := p.dispatch(ctx)
 		hurry.Reset(wait)
 		select {
 		case <-ctx.Done():
@@ -105,16 +107,16 @@ func (p *proposer) run(ctx context.Context) {
 	}
 }
 
-// propel takes what waits and sends what may go now. It gives the time after
-// which to look again even where nothing happens.
-func (p *proposer) propel(ctx context.Context) time.Duration {
+// dispatch drains the inbox and sends every entry that pacing allows. It returns how
+// long the proposer may sleep.
+func (p *proposer) dispatch(ctx context.Context) time.Duration {
 	for {
 		p.admit()
 		for p.mayGo() {
 			p.batch(ctx)
 		}
-		wait, quorum := p.patience()
-		if p.group.inbox.rest(p.queues.count, quorum) {
+		wait, wakeAt := p.nextWake()
+		if p.group.inbox.rest(p.queues.count, wakeAt) {
 			return wait
 		}
 	}
@@ -139,7 +141,7 @@ func (p *proposer) batch(ctx context.Context) {
 		return
 	}
 	if err := p.open(ctx); err != nil {
-		// Opening a term proposes no request.
+		// None of the queued tasks has been proposed, so they can be retried.
 		failAll(p.queues.clear(), p.group.retryable(CodeNotReady, err))
 		return
 	}
@@ -149,8 +151,8 @@ func (p *proposer) batch(ctx context.Context) {
 	}
 }
 
-// prepare evaluates the tasks that are next. Results decided before are
-// answered at once: they are committed facts.
+// prepare evaluates the next tasks into the draft. A retry of a committed request gets
+// its stored result immediately.
 func (p *proposer) prepare() *flight {
 	p.group.machine.preparing.Start(p.cfg.Now())
 	defer p.group.machine.preparing.Stop()
@@ -169,8 +171,8 @@ func (p *proposer) prepare() *flight {
 		}
 	}
 	if p.draft.Ops() == 0 && len(f.waiting) > 0 {
-		// Nothing to commit but refusals to give: an entry without effect
-		// shows that this node still leads.
+		// All tasks were rejected. Commit a no-op entry to prove that this node is
+		// still the leader before returning the rejections.
 		if err := p.draft.Add(&wallet.Read{}); err != nil {
 			p.failFlight(f, err)
 		}
@@ -178,8 +180,8 @@ func (p *proposer) prepare() *flight {
 	return f
 }
 
-// prepareOne puts a task's operation into the draft, or answers the task. Once
-// answered it is its Submit's again.
+// prepareOne adds a task's operation to the draft, or completes the task. A completed
+// task belongs to Submit again and must not be touched.
 func (p *proposer) prepareOne(f *flight, t *pending, active uint8) {
 	id := t.task.Wallet
 	if t.ctx.Err() != nil || !t.again && !t.claim() {
@@ -191,7 +193,8 @@ func (p *proposer) prepareOne(f *flight, t *pending, active uint8) {
 	if mutantStaleRead && repeat == nil {
 		repeat = mutantRead(p.group, op)
 	}
-	// A repeat waits for no entry (PROTOCOL 20): what is applied stays true, whoever leads.
+	// A retry needs no new entry (PROTOCOL 20), because an applied result stays valid
+	// under any leader.
 	if err == nil && repeat != nil {
 		t.reply.answer = Answer{Result: *repeat, Queued: t.queued}
 		t.answered()
@@ -212,15 +215,16 @@ func (p *proposer) prepareOne(f *flight, t *pending, active uint8) {
 	f.waiting = append(f.waiting, waiting{task: t, wallet: id, position: position, prepared: p.cfg.Now()})
 }
 
-// expire drops a task that nobody waits for any more, before its evaluation.
+// expire drops a task whose caller has given up, without evaluating it.
 func (p *proposer) expire(t *pending) {
 	if t.again || t.claim() {
 		t.fail(p.group.retryable(CodeDeadline, t.ctx.Err()))
 	}
 }
 
-// ask runs Prepare. A panic in it has proposed nothing and is one request's
-// fault: going down with it would hand it on to the next leader.
+// ask calls Task.Prepare and converts a panic to an error. Nothing has been proposed
+// yet, and if the panic crashed this node, the retried request would crash the next
+// leader too.
 func (p *proposer) ask(t *pending) (op wallet.Op, repeat *wallet.Result, err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -231,12 +235,12 @@ func (p *proposer) ask(t *pending) (op wallet.Op, repeat *wallet.Result, err err
 	return t.task.Prepare(t.ctx, p.group.View)
 }
 
-// check keeps operations out of the log that would stop every replica of an
-// older build while the shard follows a version it knows. What any replica
-// would stop at is refused when the operation is drafted.
+// check rejects an operation that needs a newer ledger version than the active one,
+// because it would stop replicas that run an older build. Draft.Add rejects the
+// operations that would stop any replica.
 func check(op wallet.Op, active uint8) error {
 	if op == nil {
-		return errors.New("prepare gave neither an operation nor a result")
+		return errors.New("prepare returned neither an operation nor a result")
 	}
 	if needs := wallet.VersionOf(op); needs > active {
 		return &wallet.Refusal{
@@ -247,7 +251,7 @@ func check(op wallet.Op, active uint8) error {
 	return nil
 }
 
-// refuseAll answers what never left the queue, once what did is decided.
+// refuseAll waits for the entries in flight and then rejects all queued tasks.
 func (p *proposer) refuseAll() {
 	p.settle()
 	close(p.sent)
@@ -264,7 +268,8 @@ func (p *proposer) refuseAll() {
 	}
 }
 
-// failAll answers tasks of which nothing was proposed, but those given up.
+// failAll fails tasks that were not proposed. It skips those that Submit has
+// abandoned.
 func failAll(tasks []*pending, err error) {
 	for _, t := range tasks {
 		if t.again || t.claim() {

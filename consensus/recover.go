@@ -19,23 +19,23 @@ type GroupStore interface {
 	Tickets
 }
 
-// Remains is what one replica of a group still knows.
+// Remains describes the state that survives on one stopped replica.
 type Remains struct {
-	// LastIndex and LastTerm are of its last entry, Written the time its leader
-	// made it; Term is the highest the replica has seen.
+	// LastIndex and LastTerm identify the last entry, and Written is when the leader
+	// appended it. Term is the highest term that the replica has seen.
 	LastIndex, LastTerm, Term uint64
 	Written                   time.Time
-	// Voters are those of its last configuration.
+	// Voters lists the voters in the replica's last configuration.
 	Voters []string
 }
 
-// Raft's own keys of stable values.
+// keyCurrentTerm is the key under which Raft stores its term.
 const keyCurrentTerm = "CurrentTerm"
 
 // copyEntries is how many entries are copied at once.
 const copyEntries = 64
 
-// LookAt tells what a stopped replica still knows.
+// LookAt inspects the stores of a stopped replica.
 func LookAt(store GroupStore, snaps raft.SnapshotStore) (Remains, error) {
 	var r Remains
 	term, err := store.GetUint64([]byte(keyCurrentTerm))
@@ -50,17 +50,17 @@ func LookAt(store GroupStore, snaps raft.SnapshotStore) (Remains, error) {
 	r.LastIndex, r.LastTerm, r.Voters = state.Index, state.Term, namesOf(state.Configuration)
 	first, err := store.FirstIndex()
 	if err != nil {
-		return r, fmt.Errorf("find the log's begin: %w", err)
+		return r, fmt.Errorf("read the first log index: %w", err)
 	}
 	if first > state.Index+1 {
-		return r, fmt.Errorf("the log begins at entry %d and the newest snapshot that is whole ends at %d: what lies between is lost here, recover another node", first, state.Index)
+		return r, fmt.Errorf("the log begins at entry %d and the newest intact snapshot ends at %d: the entries in between are missing, so recover another node", first, state.Index)
 	}
 	end, last, err := strictraft.LogEnd(store, snaps)
 	if err != nil {
-		return r, fmt.Errorf("join snapshot and log: %w", err)
+		return r, fmt.Errorf("reconcile the log with the snapshot: %w", err)
 	}
 	if end < last && state.Index <= end {
-		return r, fmt.Errorf("the newest snapshot is damaged, and the log is not the one it belongs to from entry %d on: recover another node", end+1)
+		return r, fmt.Errorf("the newest snapshot is corrupt, and the log conflicts with it from entry %d on: recover another node", end+1)
 	}
 	err = eachEntry(store, end, func(logs []*raft.Log) error {
 		for _, l := range logs {
@@ -80,8 +80,8 @@ func LookAt(store GroupStore, snaps raft.SnapshotStore) (Remains, error) {
 	return r, err
 }
 
-// wholeSnapshot gives the newest snapshot that can be read to its end, the zero one
-// where there is none. One that cannot is no state to start from.
+// wholeSnapshot returns the newest snapshot that can be read completely. It returns
+// the zero value if there are no snapshots, and an error if all are unreadable.
 func wholeSnapshot(snaps raft.SnapshotStore) (raft.SnapshotMeta, error) {
 	list, err := snaps.List()
 	if err != nil {
@@ -115,7 +115,7 @@ func namesOf(c raft.Configuration) (voters []string) {
 func eachEntry(store raft.LogStore, last uint64, visit func([]*raft.Log) error) error {
 	first, err := store.FirstIndex()
 	if err != nil {
-		return fmt.Errorf("find the log's begin: %w", err)
+		return fmt.Errorf("read the first log index: %w", err)
 	}
 	for at := first; first > 0 && at <= last; {
 		var logs []*raft.Log
@@ -134,12 +134,12 @@ func eachEntry(store raft.LogStore, last uint64, visit func([]*raft.Log) error) 
 }
 
 // Alone copies a stopped replica's log and term into the store of a new data
-// folder, and ends the copy with a configuration in which this node votes alone
-// (PROTOCOL 22). Everything in the log counts as committed from then on: what
-// was acknowledged is kept as far as it is here. snaps are the replica's own.
+// directory, and appends a configuration with node as the only voter (PROTOCOL 22).
+// The whole log then counts as committed, which preserves every acknowledged entry
+// that this replica has. snaps is the replica's snapshot store.
 //
-// It is safe only in the folder of a new cluster: the others of the old one
-// could still make a majority.
+// This is safe only if the new directory belongs to a new cluster, because the other
+// voters of the old one could still form a quorum.
 func Alone(node string, from, to GroupStore, snaps raft.SnapshotStore) (Remains, error) {
 	r, err := LookAt(from, snaps)
 	if err != nil {
@@ -171,14 +171,14 @@ func Alone(node string, from, to GroupStore, snaps raft.SnapshotStore) (Remains,
 	return r, nil
 }
 
-// recovered says whether a state is of the cluster that this one was recovered
-// from, so that its next leader owes it a new epoch.
+// recovered reports whether a state still belongs to the cluster in
+// Config.RecoveredFrom. If so, the next leader must start a new epoch.
 func (m *machine) recovered(h wallet.Head) bool {
 	return h.Epoch != 0 && m.cfg.RecoveredFrom != "" && h.Cluster == m.cfg.RecoveredFrom && h.Shard == m.cfg.Shard
 }
 
-// sealEpoch takes a snapshot once a term of a recovered cluster is open, because
-// those who join could not use one of the old cluster.
+// sealEpoch takes a snapshot after a recovered cluster has opened a term, because
+// joining nodes cannot use a snapshot of the old cluster.
 func (p *proposer) sealEpoch() {
 	if p.cfg.RecoveredFrom == "" {
 		return

@@ -18,21 +18,22 @@ import (
 const (
 	// segmentTimeout bounds one attempt to fetch a segment.
 	segmentTimeout = 30 * time.Second
-	// completeTries is how often a journal is completed whose archive comes and goes.
+	// completeTries limits the attempts to complete a journal if its archive is only
+	// intermittently available.
 	completeTries = 5
 )
 
-// Restore replaces the state by a snapshot. One that the leader sent counts as
-// installed only when the journal it names is complete on this node, however
-// often that has to be asked for. One found at the start is completed beside
-// raft, before the first entry is applied.
+// Restore replaces the state with a snapshot. For a snapshot from the leader, it
+// blocks until the referenced journal is complete on this node, retrying as needed.
+// For the snapshot found at startup, completeBoot does that in the background before
+// the first entry is applied.
 func (m *machine) Restore(rc io.ReadCloser) error {
 	img, shard, err := m.read(rc)
 	m.mu.Lock()
 	booting := m.booting
 	if booting && err == nil {
 		m.shard, m.boot = shard, &img
-		m.trail.begin(shard)
+		m.hashes.begin(shard)
 	}
 	m.mu.Unlock()
 	if booting {
@@ -50,12 +51,12 @@ func (m *machine) Restore(rc io.ReadCloser) error {
 	case m.stop.Err() != nil:
 		return err
 	default:
-		// The leader would send the same again for ever.
+		// Stop, because the leader would resend the same snapshot forever.
 		return m.die(err)
 	}
 	m.mu.Lock()
 	m.shard = shard
-	m.trail.begin(shard)
+	m.hashes.begin(shard)
 	m.mu.Unlock()
 	if m.guard != nil {
 		m.guard.ConfiguredBySnapshot(m.cfg.Snapshots)
@@ -63,11 +64,11 @@ func (m *machine) Restore(rc io.ReadCloser) error {
 	return nil
 }
 
-// read decodes a snapshot, checks that it is of this shard, and keeps its size.
+// read decodes a snapshot, checks that it belongs to this shard, and records its size.
 func (m *machine) read(rc io.ReadCloser) (image, *wallet.Shard, error) {
 	defer rc.Close()
 	var shard *wallet.Shard
-	in := &io.LimitedReader{R: rc, N: math.MaxInt64} // it counts down what is read
+	in := &io.LimitedReader{R: rc, N: math.MaxInt64} // used only to count the bytes read
 	img, err := readImage(in, func(r io.Reader) (err error) {
 		shard, err = wallet.RestoreFrom(r)
 		return err //nolint:wrapcheck // wrapped below
@@ -82,8 +83,8 @@ func (m *machine) read(rc io.ReadCloser) (image, *wallet.Shard, error) {
 	return img, shard, nil
 }
 
-// ours refuses the state of another cluster or shard, but for the cluster that
-// this one was recovered from.
+// ours returns an error if a state belongs to another cluster or shard. It accepts the
+// cluster in Config.RecoveredFrom.
 func (m *machine) ours(h wallet.Head) error {
 	if h.Epoch != 0 && (h.Cluster != m.cfg.Cluster || h.Shard != m.cfg.Shard) && !m.recovered(h) {
 		return fmt.Errorf("the state belongs to shard %d of cluster %s", h.Shard, h.Cluster)
@@ -91,8 +92,8 @@ func (m *machine) ours(h wallet.Head) error {
 	return nil
 }
 
-// completeBoot brings the journal of the snapshot that raft started from up to
-// it. Until then entries wait.
+// completeBoot completes the journal for the snapshot that Raft started from, and then
+// allows entries to be applied.
 func (m *machine) completeBoot() {
 	m.mu.Lock()
 	boot, seq := m.boot, m.shard.Head().Seq
@@ -109,9 +110,9 @@ func (m *machine) completeBoot() {
 	close(m.complete)
 }
 
-// completeJournal makes the journal hold what the snapshot names. A journal
-// that reaches further already keeps its records: they are of committed
-// entries, and the replay of the log compares them.
+// completeJournal ensures that the journal contains all the records that a snapshot
+// references. A journal that already extends further keeps its extra records. They
+// come from committed entries, and log replay verifies them.
 func (m *machine) completeJournal(img image, seq uint64) error {
 	if m.covered(img, seq) {
 		return nil
@@ -128,7 +129,7 @@ func (m *machine) completeJournal(img image, seq uint64) error {
 		}
 		err = m.cfg.Journal.ResetTo(img.segments, img.tail)
 		if errors.Is(err, storage.ErrNotFound) && try < completeTries {
-			continue // the archive that had some is away now
+			continue // the archive that held some segments has become unavailable
 		}
 		if err != nil {
 			return fmt.Errorf("complete journal of shard %d: %w", m.cfg.Shard, err)
@@ -137,7 +138,7 @@ func (m *machine) completeJournal(img image, seq uint64) error {
 	}
 }
 
-// covered says whether the journal holds exactly what the snapshot names, and
+// covered reports whether the journal holds exactly what the snapshot names, and
 // possibly more.
 func (m *machine) covered(img image, seq uint64) bool {
 	if last, _ := m.cfg.Journal.Last(); last < seq {
@@ -150,12 +151,12 @@ func (m *machine) covered(img image, seq uint64) bool {
 	return err == nil && slices.Equal(segments, img.segments) && bytes.Equal(tail, img.tail)
 }
 
-// fetchSegment asks until some voter delivers the segment or the node stops. Each try
-// begins with another voter: the copy of the one before may be damaged.
+// fetchSegment retries until a voter delivers the segment or the node stops. Each
+// attempt starts with a different voter, in case the previous one's copy is corrupt.
 func (m *machine) fetchSegment(ref storage.SegmentRef) error {
 	pause := 50 * time.Millisecond
 	for try := 0; ; try++ {
-		err := m.fetchOnce(ref, turned(m.voters(), try))
+		err := m.fetchOnce(ref, rotated(m.voters(), try))
 		var diverged *storage.DivergenceError
 		switch {
 		case err == nil:
@@ -171,8 +172,8 @@ func (m *machine) fetchSegment(ref storage.SegmentRef) error {
 	}
 }
 
-// turned gives a list that begins by places later.
-func turned(list []string, by int) []string {
+// rotated returns list rotated left by the given number of positions.
+func rotated(list []string, by int) []string {
 	if len(list) == 0 {
 		return list
 	}

@@ -15,22 +15,24 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// snapshot is a frozen state. It runs beside new entries: the journal's records
-// up to seq never change, so they are collected only when it is written.
+// snapshot is a frozen state that is written while new entries are applied. The
+// journal records up to its sequence never change, so they are not collected until
+// Persist.
 type snapshot struct {
 	journal *storage.Journal
 	frozen  *wallet.Frozen
-	// log, where it returns before the disk, holds what was applied by ticket.
+	// log is set if log writes are asynchronous. ticket covers all entries in the
+	// snapshot.
 	log    *strictraft.Log
 	ticket uint64
-	// size is where the bytes of a finished one are kept.
+	// size receives the size of the finished snapshot.
 	size *atomic.Uint64
-	// stop ends it before its time, so that nobody who stops waits for it.
+	// stop aborts the write, so that a shutdown does not wait for it.
 	stop context.Context
 }
 
-// Persist makes the journal durable first: once the snapshot stands, raft cuts
-// the log entries from which the journal could be written again.
+// Persist writes the snapshot. It syncs the journal first, because Raft then deletes
+// the log entries from which the journal could be rebuilt.
 func (s *snapshot) Persist(sink raft.SnapshotSink) error {
 	out := &counted{w: sink, stop: s.stop}
 	if err := s.write(out); err != nil {
@@ -45,7 +47,7 @@ func (s *snapshot) Persist(sink raft.SnapshotSink) error {
 
 func (s *snapshot) write(w io.Writer) error {
 	if s.log != nil {
-		// A snapshot must not stand for entries that this log may yet lose.
+		// A snapshot must not cover entries that are not yet durable in the log.
 		if err := s.log.Await(s.ticket); err != nil {
 			return err
 		}
@@ -71,10 +73,10 @@ func (s *snapshot) write(w io.Writer) error {
 	return nil
 }
 
-// Release gives the frozen state back.
+// Release releases the frozen state.
 func (s *snapshot) Release() { s.frozen.Release() }
 
-// counted counts what is written until it is stopped.
+// counted is a writer that counts bytes, and fails once stop is done.
 type counted struct {
 	w    io.Writer
 	stop context.Context
@@ -83,7 +85,7 @@ type counted struct {
 
 func (c *counted) Write(b []byte) (int, error) {
 	if err := c.stop.Err(); err != nil {
-		return 0, fmt.Errorf("the replica stops: %w", err)
+		return 0, fmt.Errorf("the replica is shutting down: %w", err)
 	}
 	n, err := c.w.Write(b)
 	c.n += uint64(n)

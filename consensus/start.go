@@ -12,7 +12,7 @@ import (
 	"github.com/edgereel/edgereel/consensus/internal/strictraft"
 )
 
-// RaftConfig is what a Raft group of a node needs that is no wallet shard.
+// RaftConfig configures a Raft group that is not a wallet shard.
 type RaftConfig struct {
 	Node   string
 	Voters []string
@@ -24,13 +24,13 @@ type RaftConfig struct {
 	// Transport addresses voters by name.
 	Transport  raft.Transport
 	RaftLogger hclog.Logger
-	// Join is that of Config.
+	// Join has the same meaning as in Config.
 	Join bool
-	// Guard keeps a node out that lost what it promised; nil trusts every disk.
-	// OnRefused is told once why this replica may not take part.
+	// Guard has the same meaning as in Config. OnRefused is called once if the guard
+	// excludes this replica.
 	Guard     *GuardConfig
 	OnRefused func(error)
-	// Healthy tells a node that is up, for changes of members.
+	// Healthy reports whether a node is up. Membership changes use it.
 	Healthy func(node string) bool
 }
 
@@ -42,9 +42,9 @@ type Replica struct {
 	transport *strictraft.Transport
 }
 
-// GiveAway makes another voter lead that has the whole log. It is done at once where this
-// replica does not lead or is the only voter; after an error it leads as before. An entry
-// proposed meanwhile has an unknown end.
+// GiveAway transfers leadership to a voter that has the whole log. It does nothing if
+// this replica is not the leader or is the only voter. After an error this replica
+// still leads. An entry proposed during the transfer has an unknown outcome.
 func (r *Replica) GiveAway(ctx context.Context) error {
 	var errs error
 	for _, v := range r.transport.Nearest(VotersOf(r.Raft), r.node) {
@@ -60,14 +60,15 @@ func (r *Replica) GiveAway(ctx context.Context) error {
 	return errs
 }
 
-// Stop ends changes of members and lets calls that wait go on; raft may be shut
-// down after it.
+// Stop waits for membership changes and aborts blocked requests. Call it before
+// shutting down Raft.
 func (r *Replica) Stop() {
 	r.Members.close()
 	r.transport.Stop()
 }
 
-// Hello answers another replica of the group; without a guard it knows nothing.
+// Hello responds to another replica's Hello. Without a guard it returns the zero
+// value.
 func (r *Replica) Hello(from Hello) Hello {
 	if r.transport.Guard == nil {
 		return Hello{}
@@ -75,7 +76,7 @@ func (r *Replica) Hello(from Hello) Hello {
 	return r.transport.Guard.Hello(from)
 }
 
-// configured tells the guard of committed configurations.
+// configured wraps an FSM to pass committed configurations to the guard.
 type configured struct {
 	raft.FSM
 	guard *strictraft.Guard
@@ -94,22 +95,21 @@ func (c configured) Restore(snapshot io.ReadCloser) error {
 	return nil
 }
 
-// StartRaft runs the library around a state machine that takes one entry at a
-// time as the shards run it: the same timers, the same founding, the same
-// patience with silent voters, the same guard. The caller stops the replica
-// before it shuts raft down, which closes the transport; where StartRaft fails
-// the transport stays the caller's.
+// StartRaft starts Raft for a non-batching state machine, with the same timers,
+// bootstrap, workarounds and guard as a shard. The caller must call Replica.Stop
+// before shutting down Raft, which closes the transport. If StartRaft fails, the
+// caller still owns the transport.
 func StartRaft(cfg RaftConfig, fsm raft.FSM) (*Replica, error) {
 	c := Config{
 		Node: cfg.Node, Voters: cfg.Voters, Join: cfg.Join, Timers: cfg.Timers, Guard: cfg.Guard,
 		Logs: cfg.Logs, Stable: cfg.Stable, Snapshots: cfg.Snapshots, Transport: cfg.Transport, RaftLogger: cfg.RaftLogger,
 	}
 	rc := c.raftConfig()
-	// Nothing is held here: every write waits for the disk.
+	// The transport does not get this Log, so all its writes are synchronous.
 	if tickets, ok := c.Logs.(Tickets); ok {
 		c.Logs = strictraft.NewLog(c.Logs, tickets)
 	}
-	if err := found(rc, &c); err != nil {
+	if err := bootstrapRaft(rc, &c); err != nil {
 		return nil, err
 	}
 	t, err := strictraft.New(c.strict(nil), cfg.OnRefused)
@@ -132,6 +132,6 @@ func StartRaft(cfg RaftConfig, fsm raft.FSM) (*Replica, error) {
 	return replica, nil
 }
 
-// ProposalError sorts an error of raft's Apply by what it says about the effect
-// of the entry.
+// ProposalError classifies an error from Raft's Apply by whether the entry can still
+// take effect.
 func ProposalError(err error, leader string) *Error { return proposalError(err, leader) }

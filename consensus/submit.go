@@ -8,38 +8,39 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Bounds of what an overloaded shard asks a caller to wait.
+// Bounds on Error.RetryAfter for an overloaded shard.
 const (
 	minRetryAfter = 20 * time.Millisecond
 	maxRetryAfter = time.Second
 )
 
-// Task turns a request into an operation on the very state the operation will
-// be applied to.
+// Task builds an operation from a request, using exactly the state that the operation
+// will be applied to.
 type Task struct {
-	// Wallet keeps tasks of one wallet apart, because the later one is prepared
-	// on the state the earlier one leaves behind. The zero wallet stands for
-	// shard-wide tasks: they go alone, with nothing else in flight.
+	// Wallet is the wallet that the task affects. Tasks of one wallet run in sequence,
+	// each prepared on the result of the previous one. The zero ID marks a shard-wide
+	// task, which runs with nothing else in flight.
 	Wallet wallet.ID
-	// Prepare runs on the leader's proposer goroutine while no operation of its
-	// wallet is in flight; of a shard-wide task, while none at all is. It reads
-	// the state through view and returns the operation to propose, or a result
-	// that was decided before, or a *wallet.Refusal. It
-	// may compute (a module evaluates here) but must not wait or do I/O. It may
-	// run twice: where it was refused for now, or its operation turned out stale
-	// when it was applied, it is asked once more on the newer state.
+	// Prepare runs on the leader's proposer goroutine while no operation of its wallet
+	// is in flight, or none at all for a shard-wide task. It reads the state through
+	// view. It returns the operation to propose, the stored result of an earlier
+	// identical request, or a *wallet.Refusal.
+	//
+	// Prepare may use CPU, for example to evaluate a game module, but must not block
+	// or do I/O. After a retryable rejection, or if its operation was stale when
+	// applied, it is called once more on the newer state.
 	Prepare func(ctx context.Context, view func(func(*wallet.Shard))) (wallet.Op, *wallet.Result, error)
 }
 
-// Propose is the Task of an operation that needs no evaluation.
+// Propose returns the Task of an operation that needs no evaluation.
 func Propose(id wallet.ID, op wallet.Op) Task {
 	return Task{Wallet: id, Prepare: func(context.Context, func(func(*wallet.Shard))) (wallet.Op, *wallet.Result, error) {
 		return op, nil, nil
 	}}
 }
 
-// Answer is a result with the times of its way through the group, all from
-// this node's clock; they are zero for a result that was decided before.
+// Answer is a result with the time of each processing stage on this node's clock. For
+// the stored result of an earlier request, only Queued is set.
 type Answer struct {
 	wallet.Result
 	Queued    time.Time
@@ -50,19 +51,19 @@ type Answer struct {
 	Committed time.Time
 }
 
-// pending is a task on its way. Whoever claims it first decides: the proposer,
-// which then answers it once, or its own Submit, which gives it up. An answered
-// one is used again by its Submit alone.
+// pending is a submitted task. Either the proposer claims it and completes it exactly
+// once, or Submit claims it first to abandon it. Only Submit returns a completed task
+// to the pool.
 type pending struct {
 	ctx     context.Context
 	task    Task
 	queued  time.Time
 	claimed atomic.Bool
-	// done has room for the sign that reply is there.
+	// done signals that reply is set.
 	done  chan struct{}
 	reply reply
-	// again is set once Prepare gets its second and last chance. The proposer
-	// owns it.
+	// again is set when the task is queued for its second and last Prepare. The
+	// proposer owns it.
 	again bool
 }
 
@@ -71,14 +72,15 @@ type reply struct {
 	err    error
 }
 
-// Submit brings a task through the log and returns what it came to: a result,
-// a *wallet.Refusal, or an *Error. A refusal is linearizable: it is given only
-// after an entry behind it has been committed by this leader in the same term.
+// Submit prepares and commits a task, and returns its result, a *wallet.Refusal or an
+// *Error. A refusal is linearizable, because it is returned only after this leader has
+// committed a later entry in the same term.
 //
-// Where ctx ends while the task still waits, it is dropped and not applied;
-// after that its effect is unknown.
+// If ctx ends while the task is still queued, it is not applied. If ctx ends later,
+// the effect is unknown.
 func (g *Group) Submit(ctx context.Context, task Task) (Answer, error) {
-	// One look at one channel takes no lock, one at two does.
+	// Poll each channel separately. Unlike a select on two channels, that takes no
+	// lock.
 	select {
 	case <-g.draining:
 		return Answer{}, g.retryable(CodeDraining, nil)
@@ -112,7 +114,7 @@ func (g *Group) Submit(ctx context.Context, task Task) (Answer, error) {
 	return Answer{}, &Error{Effect: wallet.Unknown, Code: CodeDeadline, Err: ctx.Err()}
 }
 
-// pending gives a task its way through the proposer.
+// pending wraps a task in a pooled *pending.
 func (g *Group) pending(ctx context.Context, task Task) *pending {
 	p, ok := g.spare.Get().(*pending)
 	if !ok {
@@ -122,8 +124,7 @@ func (g *Group) pending(ctx context.Context, task Task) *pending {
 	return p
 }
 
-// done takes the answer out and keeps the rest for another task: the proposer
-// has let go of it.
+// done returns a completed task's result and puts p back into the pool.
 func (g *Group) done(p *pending) (answer Answer, err error) {
 	answer, err = p.reply.answer, p.reply.err
 	p.ctx, p.task, p.reply, p.again = nil, Task{}, reply{}, false
@@ -132,13 +133,13 @@ func (g *Group) done(p *pending) (answer Answer, err error) {
 	return answer, err
 }
 
-// retryable is the error of a task that surely never left the queue.
+// retryable returns the error for a task that was definitely not applied.
 func (g *Group) retryable(code wallet.Code, cause error) *Error {
 	return &Error{Effect: wallet.NotAppliedRetryable, Code: code, Leader: g.Leader(), Err: cause}
 }
 
-// overloaded refuses what finds the queue full. Two commits later there should
-// be room.
+// overloaded returns the error for a full queue. It suggests retrying after two
+// commits.
 func (g *Group) overloaded() *Error {
 	e := g.retryable(CodeOverloaded, nil)
 	e.RetryAfter = min(max(2*time.Duration(g.typical.Load()), minRetryAfter), maxRetryAfter)
@@ -154,5 +155,5 @@ func (p *pending) fail(err error) {
 	p.answered()
 }
 
-// answered says that reply is there. It never blocks: done has room for the sign.
+// answered signals that reply is set. It never blocks, because done is buffered.
 func (p *pending) answered() { p.done <- struct{}{} }

@@ -9,39 +9,39 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Times of clock anchors.
+// Parameters for clock anchors. An anchor is a committed set of the voters' clock
+// readings, which bounds the timestamps of later entries.
 const (
 	anchorEvery   = time.Minute
 	clockSlackMS  = 2_000
 	clocksTimeout = 400 * time.Millisecond
 )
 
-// term is what a leader knows about its term.
+// term is the leader's state for its current term.
 type term struct {
-	// number is the term whose opening work is done, 0 for none, and begun when it
-	// was.
+	// number is the term that open has completed, or 0. begun is when it completed.
 	number uint64
 	begun  time.Time
-	// anchoredAt is when the readings of this node's last anchor arrived, on
-	// the monotonic clock; askedAt when the next ones were asked for.
+	// anchoredAt is the monotonic time at which the readings for this node's last
+	// anchor arrived. askedAt is when new readings were last requested.
 	anchoredAt time.Time
 	askedAt    time.Time
 	readings   chan readings
-	// buildsAskedAt is when the voters' builds were asked for, builds what they
-	// all know.
+	// buildsAskedAt is when the voters were last asked for their ledger versions.
+	// builds receives the newest version that they all support.
 	buildsAskedAt time.Time
 	builds        chan uint8
 }
 
-// readings are the voters' clocks and when they were known here.
+// readings holds the voters' clock readings and the time at which they arrived.
 type readings struct {
 	ms  []int64
 	at  time.Time
 	err error
 }
 
-// tell passes a change of leader on. Raft's observations come at once but can
-// be lost, and there is none for a leader that steps down.
+// tell reports a change of leader to the observer and the log. It polls, because
+// Raft's observations can be dropped and there is none when a leader steps down.
 func (p *proposer) tell() {
 	leader := p.group.Leader()
 	if leader == p.told {
@@ -54,9 +54,10 @@ func (p *proposer) tell() {
 	p.cfg.Logger.Info("leader changed", "shard", p.cfg.Shard, "leader", leader, "term", p.group.raft.CurrentTerm())
 }
 
-// tend tells who leads and does what leading demands beside requests: give
-// leadership away where this replica must not have it, open a new term without
-// waiting for a request, renew an anchor that grew old.
+// tend reports leader changes and does the leader's periodic work. It transfers
+// leadership if this replica is draining or has failed. Otherwise it opens a new term
+// without waiting for a request, renews an old clock anchor and checks for a ledger
+// upgrade.
 func (p *proposer) tend(ctx context.Context) {
 	p.tell()
 	if ctx.Err() != nil || !p.group.isRaftLeader() {
@@ -77,16 +78,17 @@ func (p *proposer) tend(ctx context.Context) {
 	}
 }
 
-// open does what a leader owes its shard before requests: everything before it
-// applied, shard time anchored in the voters' clocks, bootstrap in place.
+// open prepares a new leader to serve requests. It waits for all earlier entries to be
+// applied, anchors shard time to the voters' clocks, and commits the bootstrap
+// operations.
 //
-// It is safe against losing leadership at any point: what it proposes is
-// decided again when it is applied, and the term counts as open only when the
-// term that committed its entry is the one it was begun in.
+// Leadership may be lost at any point. That is safe because the operations are
+// validated again when applied, and the term counts as open only if they committed in
+// that same term.
 //
-// A shard that lives needs no barrier: its anchor goes into the log behind all
-// that is still to be applied, and once it is applied so is that. An older
-// version than the shard follows by then is one it knows.
+// An initialized shard needs no barrier, because the anchor is applied after all
+// earlier entries. If those entries raise the ledger version, the shard still accepts
+// the anchor's older version.
 func (p *proposer) open(ctx context.Context) error {
 	number := p.group.raft.CurrentTerm()
 	if p.term.number == number {
@@ -96,8 +98,8 @@ func (p *proposer) open(ctx context.Context) error {
 	p.term.number = 0
 	asked := make(chan readings, 1)
 	p.group.wg.Go(func() { asked <- p.askClocks(ctx) })
-	lives := p.lives()
-	if !lives {
+	initialized := p.initialized()
+	if !initialized {
 		if err := p.group.raft.Barrier(proposeTimeout).Error(); err != nil {
 			return fmt.Errorf("apply what came before term %d: %w", number, err)
 		}
@@ -107,7 +109,7 @@ func (p *proposer) open(ctx context.Context) error {
 		p.cfg.Logger.Warn("leader not ready", "shard", p.cfg.Shard, "term", number, "error", err)
 		return err
 	}
-	if lives {
+	if initialized {
 		anchor := &wallet.Clock{Meta: wallet.Meta{Actor: p.cfg.Node}, ReadingsMS: r.ms}
 		if err := p.enter(number, []wallet.Op{anchor}, 1); err != nil {
 			return err
@@ -117,8 +119,8 @@ func (p *proposer) open(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if lives {
-		// What is owed was the anchor, and that stands.
+	if initialized {
+		// The only required operation is the anchor, which was committed above.
 		ops, owed = ops[owed:], 0
 	}
 	if err := p.enter(number, ops, owed); err != nil {
@@ -130,9 +132,9 @@ func (p *proposer) open(ctx context.Context) error {
 	return nil
 }
 
-// lives says whether this replica's state shows a shard of this cluster that
-// was founded: one that nothing in the log can make other.
-func (p *proposer) lives() (yes bool) {
+// initialized reports whether the shard has already been created in this cluster. No
+// unapplied entry can change that.
+func (p *proposer) initialized() (yes bool) {
 	p.group.View(func(s *wallet.Shard) {
 		head := s.Head()
 		yes = p.cfg.RecoveredFrom == "" && head.Epoch != 0 && p.group.machine.ours(head) == nil
@@ -140,7 +142,8 @@ func (p *proposer) lives() (yes bool) {
 	return yes
 }
 
-// enter commits operations of a term's opening in that term.
+// enter commits a term's opening operations, and fails if they commit in a different
+// term.
 func (p *proposer) enter(number uint64, ops []wallet.Op, owed int) error {
 	if len(ops) == 0 {
 		return nil
@@ -150,7 +153,7 @@ func (p *proposer) enter(number uint64, ops []wallet.Op, owed int) error {
 		return fmt.Errorf("open term %d: %w", number, err)
 	}
 	if a.term != number {
-		return fmt.Errorf("open term %d: leadership changed on the way", number)
+		return fmt.Errorf("open term %d: leadership changed before the commit", number)
 	}
 	if err := p.checkOpening(a.results, owed); err != nil {
 		return fmt.Errorf("open term %d: %w", number, err)
@@ -158,8 +161,8 @@ func (p *proposer) enter(number uint64, ops []wallet.Op, owed int) error {
 	return nil
 }
 
-// opening collects the operations of a term's first entry; the first owed of
-// them have to be applied.
+// opening returns the operations for a term's first entry. ops[:owed] are required,
+// and the rest may be rejected.
 func (p *proposer) opening(clocksMS []int64) (ops []wallet.Op, owed int, err error) {
 	meta := wallet.Meta{Actor: p.cfg.Node}
 	var extra []wallet.Op
@@ -198,8 +201,9 @@ func (p *proposer) opening(clocksMS []int64) (ops []wallet.Op, owed int, err err
 	return ops, owed, nil
 }
 
-// checkOpening lets a refused bootstrap operation pass with an alarm: one wrong
-// catalogue entry must not keep a shard closed.
+// checkOpening fails if a required operation was rejected. It only logs a rejected
+// bootstrap operation, so that one bad catalogue entry cannot keep the shard
+// unavailable.
 func (p *proposer) checkOpening(results []wallet.Result, owed int) error {
 	p.alarmJump(results)
 	for i, res := range results {
@@ -215,8 +219,7 @@ func (p *proposer) checkOpening(results []wallet.Result, owed int) error {
 	return nil
 }
 
-// renew asks for the voters' clocks beside the proposer, so that requests do
-// not wait for the answer.
+// renew reads the voters' clocks in the background if the anchor is due for renewal.
 func (p *proposer) renew(ctx context.Context) {
 	if time.Since(p.term.anchoredAt) < anchorEvery || time.Since(p.term.askedAt) < anchorEvery/4 {
 		return
@@ -231,8 +234,8 @@ func (p *proposer) renew(ctx context.Context) {
 	})
 }
 
-// anchor commits new readings. A leader that cannot get them goes on with the
-// last ones: they bound its stamps as before.
+// anchor commits new clock readings. If they could not be read, the leader continues
+// with the previous anchor, which still bounds its timestamps.
 func (p *proposer) anchor(r readings) {
 	if !p.group.Leads() || p.term.number == 0 || p.term.number != p.group.raft.CurrentTerm() {
 		return
@@ -245,20 +248,20 @@ func (p *proposer) anchor(r readings) {
 		p.term.number = 0
 		return
 	}
-	_, _ = p.commitClocks(r, wallet.Meta{Actor: p.cfg.Node}) // a term that lost its anchor begins again
+	_, _ = p.commitClocks(r, wallet.Meta{Actor: p.cfg.Node}) // on failure the term is opened again
 }
 
-// commitClocks has the shard take readings as its time.
+// commitClocks commits readings as the shard's new clock anchor.
 func (p *proposer) commitClocks(r readings, meta wallet.Meta) (wallet.Result, error) {
 	a, err := p.propose([]wallet.Op{&wallet.Clock{Meta: meta, ReadingsMS: r.ms}}, time.Since(p.term.anchoredAt))
 	if err == nil && a.term != p.term.number {
-		err = errors.New("leadership changed on the way")
+		err = errors.New("leadership changed before the commit")
 	}
 	if err == nil && a.results[0].Refusal() != nil {
 		err = a.results[0].Refusal()
 	}
 	if err != nil {
-		// Which anchor counts is not known here: begin again.
+		// It is unknown which anchor is in effect, so open the term again.
 		p.term.number = 0
 		return wallet.Result{}, err
 	}
@@ -267,8 +270,8 @@ func (p *proposer) commitClocks(r readings, meta wallet.Meta) (wallet.Result, er
 	return a.results[0], nil
 }
 
-// alarmJump says that the shard did not believe the voters' clocks: its time goes on as
-// it did, until they are right again.
+// alarmJump logs an error if the shard rejected a jump in the voters' clocks. Shard
+// time continues from its previous value until the clocks are corrected.
 func (p *proposer) alarmJump(results []wallet.Result) {
 	for _, res := range results {
 		if res.Incident == wallet.ClockJump {
@@ -277,9 +280,9 @@ func (p *proposer) alarmJump(results []wallet.Result) {
 	}
 }
 
-// askClocks compares clocks with the first majority that answers. Where that
-// does not agree, the others decide: a quick peer with a wrong clock must not
-// unseat a leader with a right one.
+// askClocks reads the clocks of the first majority that responds. If they disagree
+// with this node's, it asks all voters, so that one fast peer with a wrong clock
+// cannot depose a correct leader.
 func (p *proposer) askClocks(ctx context.Context) readings {
 	asked, cancel := context.WithTimeout(ctx, clocksTimeout)
 	defer cancel()
@@ -321,8 +324,8 @@ func (p *proposer) askEach(ctx context.Context) []int64 {
 	return all
 }
 
-// agree says whether a majority of the voters' clocks, its own among them, is
-// near this node's.
+// agree reports whether a majority of the voters' clocks, including this node's, is
+// within clockSlackMS of this node's.
 func (p *proposer) agree(clocksMS []int64) bool {
 	own := p.cfg.Now().UnixMilli()
 	near := 0
@@ -334,7 +337,8 @@ func (p *proposer) agree(clocksMS []int64) bool {
 	return 2*near > len(p.group.Voters())
 }
 
-// checkClocks gives leadership away where this node's clock is off.
+// checkClocks validates readings, and transfers leadership if this node's clock
+// disagrees with the majority.
 func (p *proposer) checkClocks(r readings) error {
 	switch {
 	case r.err != nil:

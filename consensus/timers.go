@@ -7,33 +7,34 @@ import (
 
 // Bounds of the timers that are derived from round trips (PROTOCOL 21).
 const (
-	// minHeartbeat is what a loaded machine of two cores bears without moving
-	// leaders that are well.
+	// minHeartbeat is the shortest timeout at which a loaded two-core machine keeps
+	// its healthy leaders.
 	minHeartbeat = 150 * time.Millisecond
-	// stall is how long a scheduler or a collector may hold a process up.
+	// stall is the allowance for scheduler and garbage collector pauses.
 	stall = 50 * time.Millisecond
-	// leastSpreadLease is that of shards over several regions; it fits 150 ms.
+	// leastSpreadLease is the minimum lease for a multi-region shard. It suits round
+	// trips of up to 150 ms.
 	leastSpreadLease = 300 * time.Millisecond
-	// leaseFactor times the p99 round trip is the shortest lease that fits one.
+	// leaseFactor is the minimum ratio of the lease to the p99 round trip.
 	leaseFactor = 1.5
 )
 
-// FitHeartbeat is the heartbeat timeout for a round trip to the farthest voter
-// needed.
+// FitHeartbeat returns the heartbeat timeout for rtt, the round trip to the farthest
+// voter that a quorum needs.
 func FitHeartbeat(rtt time.Duration) time.Duration {
 	return max(minHeartbeat, roundUp(4*rtt+stall))
 }
 
-// FitLease is the lease for it: longer than PROTOCOL 21 asks for, because the
-// next heartbeat leaves only some time after the last one was answered.
+// FitLease returns the leader lease for rtt. It is longer than PROTOCOL 21 requires,
+// because the leader pauses between a heartbeat's response and the next heartbeat.
 func FitLease(rtt time.Duration) time.Duration {
 	return max(minHeartbeat, roundUp(2*rtt))
 }
 
-// Fit fills in the times that nobody configured, for the last round trip that a node
-// remembers at its start and for the worst one. A node that comes back never has a shorter
-// lease than at its first start: the round trips of quiet hours say nothing of a busy one,
-// and a lease cannot be changed while it runs.
+// Fit fills in the timeouts that are not configured, from the last and the worst round
+// trip that the node has stored. spread is true for a multi-region shard. A restarted
+// node never gets a shorter lease than at its first start, because quiet periods do
+// not predict the round trips under load, and the lease cannot change at run time.
 func (t Timers) Fit(last, worst time.Duration, spread bool) Timers {
 	if mutantHalfLease && last > 0 {
 		worst, spread = last, false
@@ -51,7 +52,7 @@ func (t Timers) Fit(last, worst time.Duration, spread bool) Timers {
 	return t
 }
 
-// FitsLease says whether a lease is long enough for a round trip.
+// FitsLease reports whether a lease is long enough for a round trip.
 func FitsLease(lease, rtt time.Duration) bool {
 	return float64(lease) >= leaseFactor*float64(rtt)
 }
@@ -62,14 +63,13 @@ func roundUp(d time.Duration) time.Duration {
 	return (d + step - 1) / step * step
 }
 
-// Place is a voter and the region it is lost with.
+// Place is a voter and its region.
 type Place struct{ Node, Region string }
 
-// FarthestNeeded is the longest round trip that any leader of these voters may
-// have to wait for after any one region is lost: to the farthest of the nearest
-// voters that make a majority with it. Losses that leave no majority do not
-// count; where every region is one, the loss of any one voter is looked at
-// instead. It is false where too few round trips are known.
+// FarthestNeeded returns the longest round trip that any leader would need to reach a
+// quorum after any one region is lost. It ignores losses that leave no quorum. If that
+// applies to every region, it considers the loss of a single voter instead. It returns
+// false if too few round trips are known.
 func FarthestNeeded(voters []Place, rtt func(a, b string) (time.Duration, bool)) (time.Duration, bool) {
 	majority := len(voters)/2 + 1
 	var farthest time.Duration
@@ -96,7 +96,7 @@ func FarthestNeeded(voters []Place, rtt func(a, b string) (time.Duration, bool))
 	return farthest, known && looked
 }
 
-// nearest is the round trip from a leader to the n-th nearest of the others.
+// nearest returns the round trip from a leader to the n-th nearest of the others.
 func nearest(leader Place, others []Place, n int, rtt func(a, b string) (time.Duration, bool)) (time.Duration, bool) {
 	var trips []time.Duration
 	for _, o := range others {
@@ -117,47 +117,48 @@ func nearest(leader Place, others []Place, n int, rtt func(a, b string) (time.Du
 	return trips[n-1], true
 }
 
-// Heartbeat is this replica's present heartbeat timeout.
+// Heartbeat returns this replica's present heartbeat timeout.
 func (g *Group) Heartbeat() time.Duration { return g.heartbeat() }
 
-// Timing is what a replica's heartbeat timeout follows.
+// Timing holds the inputs from which a replica derives its heartbeat timeout.
 type Timing struct {
-	// Needed is the timeout that the round trips ask for.
+	// Needed is the timeout that the measured round trips require.
 	Needed time.Duration
-	// Shortest and Longest are the other voters' present timeouts, as they told
-	// them; a voter that told none counts as one of the shortest possible.
+	// Shortest and Longest are the extremes of the timeouts that the other voters
+	// report. A voter that reports none is assumed to have the shortest possible
+	// timeout.
 	Shortest, Longest time.Duration
 }
 
-// Retime tells this replica what to follow from now on; it returns at once.
+// Retime updates the inputs for this replica's heartbeat timeout. It does not block.
 //
-// A leader sends its heartbeats by its own timeout and followers judge by
-// theirs, so no leader goes far above the shortest and no follower far below
-// the longest: a longer timeout is taken by followers first, a shorter one by
-// the leader first, in steps where they are far apart. Nothing goes below the
-// lease, and small changes are left alone.
+// A leader derives its heartbeat interval from its own timeout, while followers time
+// out by theirs, so the two must stay close. Followers therefore adopt a longer
+// timeout first, and the leader adopts a shorter one first. Large changes happen in
+// steps, small ones are ignored, and the timeout never drops below the lease.
 func (g *Group) Retime(t Timing) {
 	select {
-	case <-g.lookout.times:
+	case <-g.leaderMonitor.times:
 	default:
 	}
 	select {
-	case g.lookout.times <- t:
+	case g.leaderMonitor.times <- t:
 	default:
 	}
 }
 
-// timingRatio is how far apart leader and follower may be: heartbeats come at
-// least every fifth of the leader's timeout, and two of them must fit.
+// timingRatio is the largest allowed ratio of the leader's timeout to a follower's.
+// Two heartbeat intervals, each up to a fifth of the leader's timeout, must fit into
+// the follower's.
 const timingRatio = 2
 
-// leaseRatio bounds the timeout by the lease, which is fixed when the group opens:
-// a heartbeat leaves up to a fifth of the timeout after the answer to the last one,
-// and has to be answered before the lease ends. A leader that beats more slowly
-// steps down although all is well.
+// leaseRatio is the largest allowed ratio of the timeout to the lease, which is fixed
+// when the group opens. A heartbeat is sent up to a fifth of the timeout after the
+// previous response, and must be acknowledged before the lease expires. With a longer
+// timeout a healthy leader would step down.
 const leaseRatio = 3
 
-// wanted is the timeout that a replica of a role should have.
+// wanted returns the timeout that a replica of a role should have.
 func (t Timing) wanted(leads bool, lease time.Duration) time.Duration {
 	wanted := max(t.Needed, t.Longest/timingRatio)
 	if leads {
@@ -166,9 +167,9 @@ func (t Timing) wanted(leads bool, lease time.Duration) time.Duration {
 	return min(max(wanted, lease), leaseRatio*lease)
 }
 
-// follow changes raft's timeouts of heartbeats and elections to what its role
-// and the last measurement ask for.
-func (l *lookout) follow() {
+// follow adjusts Raft's heartbeat and election timeouts to this replica's role and the
+// latest Timing.
+func (l *leaderMonitor) follow() {
 	if l.timing.Needed == 0 || l.group.usual.Load() != 0 {
 		return
 	}
@@ -182,7 +183,7 @@ func (l *lookout) follow() {
 	}
 	rc.HeartbeatTimeout, rc.ElectionTimeout = wanted, wanted
 	if err := l.group.raft.ReloadConfig(rc); err != nil {
-		l.group.cfg.Logger.Error("raft's timers stay", "shard", l.group.cfg.Shard, "error", err)
+		l.group.cfg.Logger.Error("failed to change the Raft timeouts", "shard", l.group.cfg.Shard, "error", err)
 		return
 	}
 	l.group.cfg.Logger.Info("timers follow the round trip", "shard", l.group.cfg.Shard,

@@ -7,21 +7,20 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// A shard's behaviour changes only at a committed Activate (PROTOCOL 3). The
-// leader proposes one when every present voter has just said that its build
-// knows the version: a voter that does not answer, or is an older build, holds
-// the change up. Safety does not rest on that answer. A voter that goes back to
-// an older build afterwards meets an entry or a snapshot of the newer version
-// and stops.
+// A shard's behaviour changes only at a committed Activate operation (PROTOCOL 3). The
+// leader proposes one after every current voter has reported that its build supports
+// the version, so an unreachable or older voter delays the upgrade. Safety does not
+// depend on those reports. A voter that is downgraded afterwards stops at the first
+// entry or snapshot of the newer version.
 
-// Times of the question for the voters' builds.
+// Interval and timeout for polling the voters' ledger versions.
 const (
 	buildsEvery   = 3 * time.Second
 	buildsTimeout = 2 * time.Second
 )
 
-// upgrade asks the voters beside the proposer for the versions they know, as
-// long as this build knows a newer one than the shard follows.
+// upgrade polls the voters' ledger versions in the background, if this build supports
+// a newer version than the active one.
 func (p *proposer) upgrade(ctx context.Context) {
 	if p.cfg.LedgerVersion == nil || p.version() >= wallet.Version || time.Since(p.term.buildsAskedAt) < buildsEvery {
 		return
@@ -35,8 +34,8 @@ func (p *proposer) upgrade(ctx context.Context) {
 	})
 }
 
-// askBuilds gives the newest version that all voters know, 0 where one of them
-// does not say.
+// askBuilds returns the newest version that all voters support, or 0 if any of them
+// does not respond.
 func (p *proposer) askBuilds(ctx context.Context) uint8 {
 	ctx, cancel := context.WithTimeout(ctx, buildsTimeout)
 	defer cancel()
@@ -63,7 +62,7 @@ func (p *proposer) askBuilds(ctx context.Context) uint8 {
 	return known
 }
 
-// activate raises the version the shard follows to one that all voters know.
+// activate raises the shard's active ledger version.
 func (p *proposer) activate(version uint8) {
 	before := p.version()
 	if version <= before || !p.group.Leads() || p.term.number == 0 || p.term.number != p.group.raft.CurrentTerm() {
@@ -83,8 +82,8 @@ func (p *proposer) activate(version uint8) {
 	p.cfg.Logger.Info("ledger version activated", "shard", p.cfg.Shard, "ledger_version", version, "before", before)
 }
 
-// version is the one the shard follows. Only this goroutine's entries raise it
-// while this replica leads.
+// version returns the active ledger version. While this replica leads, only the
+// proposer's own entries can raise it.
 func (p *proposer) version() (version uint8) {
 	p.group.View(func(s *wallet.Shard) { version = s.Head().Version })
 	return version

@@ -2,29 +2,28 @@ package consensus
 
 import "github.com/edgereel/edgereel/wallet"
 
-// walletQueues puts the tasks that the proposer keeps in order: by arrival, and one
-// after the other within a wallet. A wallet's queue is taken from the moment a
-// task of it is ready until that task is decided, which is when the entry that
-// carries it has been applied; what comes meanwhile waits behind.
+// walletQueues orders the proposer's tasks by arrival and serializes them per wallet.
+// A wallet is busy from the moment one of its tasks is ready until the entry with that
+// task has been applied. Its later tasks wait until then.
 //
-// So no task is ready while another one of its wallet is ready or in flight.
-// The zero wallet has a queue like any other. The proposer owns it.
+// At most one task per wallet is therefore ready or in flight. The zero wallet is
+// treated like any other. The proposer owns the queues.
 type walletQueues struct {
-	// first are tasks that get their second chance; they go before ready.
+	// first holds the tasks that are being retried. They go before ready.
 	first []*pending
 	ready []*pending
-	// head is the place of the first task in ready that is still there.
+	// head is the index of the next task in ready.
 	head int
-	// behind holds the taken queues.
+	// behind maps each busy wallet to its waiting tasks.
 	behind map[wallet.ID][]*pending
-	// count is how many tasks are here.
+	// count is the total number of queued tasks.
 	count int
 }
 
 func newWalletQueues() walletQueues { return walletQueues{behind: map[wallet.ID][]*pending{}} }
 
-// add takes a task in. It is false where too many of its wallet wait already,
-// so that one wallet cannot fill the queue of all.
+// add queues a task. It returns false if too many tasks of that wallet are waiting, so
+// that one wallet cannot fill the shard's queue.
 func (q *walletQueues) add(t *pending) bool {
 	id := t.task.Wallet
 	waiting, taken := q.behind[id]
@@ -48,7 +47,7 @@ func (q *walletQueues) push(t *pending) {
 	q.ready = append(q.ready, t)
 }
 
-// peek gives the task that is next, nil for none.
+// peek returns the next task, or nil.
 func (q *walletQueues) peek() *pending {
 	switch {
 	case len(q.first) > 0:
@@ -59,7 +58,7 @@ func (q *walletQueues) peek() *pending {
 	return nil
 }
 
-// pop removes the next task. Its queue stays taken.
+// pop removes the next task. Its wallet stays busy.
 func (q *walletQueues) pop() {
 	q.count--
 	if len(q.first) > 0 {
@@ -68,7 +67,7 @@ func (q *walletQueues) pop() {
 	}
 	q.ready[q.head] = nil
 	q.head++
-	// The front is given back once it is most of the slice.
+	// Compact the slice once most of it has been consumed.
 	if q.head > 1024 && 2*q.head > len(q.ready) {
 		n := copy(q.ready, q.ready[q.head:])
 		clear(q.ready[n:])
@@ -76,8 +75,7 @@ func (q *walletQueues) pop() {
 	}
 }
 
-// free opens the queue of a wallet whose task was decided: the next one of it is
-// ready.
+// free is called when a wallet's task has completed, and makes its next task ready.
 func (q *walletQueues) free(id wallet.ID) {
 	waiting := q.behind[id]
 	if len(waiting) == 0 {
@@ -91,17 +89,17 @@ func (q *walletQueues) free(id wallet.ID) {
 	q.behind[id] = waiting
 }
 
-// again puts a task back whose queue it still holds.
+// again requeues a task for a retry. Its wallet must still be busy.
 func (q *walletQueues) again(t *pending) {
 	q.first = append(q.first, t)
 	q.count++
 }
 
-// readyCount is how many tasks could go into an entry now.
+// readyCount returns how many tasks could go into an entry now.
 func (q *walletQueues) readyCount() int { return len(q.first) + len(q.ready) - q.head }
 
-// clear removes all tasks and gives them, in order within a wallet. The queues of
-// what is in flight stay taken.
+// clear removes and returns all tasks, in order within each wallet. Wallets with a
+// task in flight stay busy.
 func (q *walletQueues) clear() []*pending {
 	all := append(q.first, q.ready[q.head:]...)
 	for _, t := range all {

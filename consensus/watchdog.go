@@ -11,51 +11,53 @@ import (
 	"github.com/edgereel/edgereel/consensus/internal/strictraft"
 )
 
-// Limits of a disk (PROTOCOL 24). Heartbeats do not notice that it hangs: a
-// leader would keep its office and commit nothing (upstream 503, 614 and 666).
+// Disk latency limits (PROTOCOL 24). Heartbeats do not touch the disk, so without a
+// watchdog a leader with a hung disk would stay the leader and commit nothing
+// (hashicorp/raft issues 503, 614 and 666).
 const (
-	// diskSlow holds for every disk: whether that is normal here is for the others' disks
-	// to say, which are asked before leadership goes anywhere.
+	// diskSlow is the same for all hardware. Leadership moves only to a voter whose
+	// disk is faster than this, so uniformly slow disks cause no transfers.
 	diskSlow  = 250 * time.Millisecond
 	diskDead  = 2 * time.Second
 	lookEvery = 100 * time.Millisecond
-	// stoodStill is a look that comes so late that the process was stopped, not
-	// the disk: nothing of what was under way had a chance to end.
-	stoodStill = 5 * lookEvery
-	// ledFor keeps leadership from going round where all disks are slow at once,
-	// as those of one machine are.
+	// processPaused is the gap between two checks that shows that the process was
+	// paused. That time does not count against the disk.
+	processPaused = 5 * lookEvery
+	// ledFor is how long a replica must lead before it steps aside. It keeps
+	// leadership from circulating if all disks are slow at once, for example on one
+	// machine.
 	ledFor = 2 * time.Second
-	// slowFor is how long a slow moment is held against a disk.
+	// slowFor is how long a disk counts as slow after a slow write.
 	slowFor = 5 * time.Second
 )
 
-// WatchdogConfig is what a watchdog needs; all fields are required.
+// WatchdogConfig configures Watch. All fields are required.
 type WatchdogConfig struct {
-	// Lag gives the age of the oldest request not yet on disk and the time that
-	// nearly all take.
+	// Lag returns the age of the oldest pending write, and the latency within which
+	// nearly all writes complete.
 	Lag func() (oldest, normal time.Duration)
-	// Groups are those whose log is on that disk. None is closed before Watch
-	// returns.
+	// Groups are the groups whose logs are on the disk. They must stay open until
+	// Watch returns.
 	Groups []*Group
 	Logger *slog.Logger
-	// OnFatal is told once when the disk does not answer any more; the process
-	// must end then.
+	// OnFatal is called once if the disk hangs. The process must then exit.
 	OnFatal func(error)
 }
 
-// office is how long a replica has led, or has not tried to give its office away.
-type office struct {
+// tenure records when a replica became the leader of a term, or last tried to step
+// aside.
+type tenure struct {
 	term  uint64
 	since time.Time
 }
 
-// Watch looks after a node's disk until ctx ends. Where it is slow, leadership
-// goes to others; where it hangs, the process ends: its promises are on a disk
-// that nobody can read.
+// Watch monitors a node's disk until ctx is done. If the disk is slow, it transfers
+// leadership to other nodes. If the disk hangs, it calls OnFatal, because the node's
+// votes and acknowledged entries are no longer accessible.
 func Watch(ctx context.Context, cfg WatchdogConfig) {
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()
-	offices := make([]office, len(cfg.Groups))
+	tenures := make([]tenure, len(cfg.Groups))
 	last := time.Now()
 	awake := last.Add(-diskDead)
 	for {
@@ -65,11 +67,11 @@ func Watch(ctx context.Context, cfg WatchdogConfig) {
 		case <-tick.C:
 		}
 		oldest, normal := cfg.Lag()
-		if time.Since(last) > stoodStill {
+		if time.Since(last) > processPaused {
 			awake = time.Now()
 		}
 		last = time.Now()
-		// The disk is judged by what it did while this process could see it.
+		// Count only the time during which this process was running.
 		oldest = min(oldest, time.Since(awake))
 		if oldest > diskDead {
 			cfg.OnFatal(fmt.Errorf("the disk has not answered for %s", oldest.Round(time.Millisecond)))
@@ -77,22 +79,22 @@ func Watch(ctx context.Context, cfg WatchdogConfig) {
 		}
 		slow := oldest > diskSlow
 		for i, g := range cfg.Groups {
-			o := &offices[i]
+			o := &tenures[i]
 			if slow {
 				now := time.Now()
 				g.slowAt.Store(&now)
 			}
 			if !g.isRaftLeader() {
-				*o = office{}
+				*o = tenure{}
 				continue
 			}
 			if term := g.raft.CurrentTerm(); o.term != term {
-				*o = office{term: term, since: time.Now()}
+				*o = tenure{term: term, since: time.Now()}
 			}
 			if !slow || time.Since(o.since) < ledFor {
 				continue
 			}
-			o.since = time.Now() // where nobody takes over it is tried again
+			o.since = time.Now() // retry after ledFor if no voter takes over
 			cfg.Logger.Warn("the disk is slow, this node should not lead", "shard", g.cfg.Shard,
 				"oldest_ms", oldest.Milliseconds(), "normal_ms", normal.Milliseconds())
 			g.wg.Go(g.stepAside)
@@ -100,40 +102,39 @@ func Watch(ctx context.Context, cfg WatchdogConfig) {
 	}
 }
 
-// slow says whether the disk below this replica was slow lately.
+// slow reports whether the disk below this replica was slow lately.
 func (g *Group) slow() bool {
 	at := g.slowAt.Load()
 	return at != nil && time.Since(*at) < slowFor
 }
 
-// diskProbe is a key of the stable store that only shows whether it writes.
+// diskProbe is a key in the stable store that is written only to measure latency.
 const diskProbe = "edgereel-disk-probe"
 
-// writes tries this replica's disk and says whether it is quick. Whoever asked
-// does not wait for one that is not.
+// writes makes a test write and reports whether it was fast. It may block on a slow
+// disk, in which case the remote caller times out.
 func (g *Group) writes() bool {
 	start := time.Now()
 	err := g.cfg.Stable.SetUint64([]byte(diskProbe), g.raft.CurrentTerm())
 	return err == nil && time.Since(start) < diskSlow
 }
 
-// stepAside tells the voter that has acknowledged most to stand for election,
-// of those that have the log and whose own disks are well: where all are slow, as
-// those of one machine or one storage are, the next leader would do no better
-// and an election costs them more. It is no transfer, which would wait for this
-// disk: the old leader learns of its end like any other that was deposed.
+// stepAside asks the most up-to-date voter with a healthy disk to start an election.
+// If all disks are slow, for example on shared storage, it does nothing, because an
+// election would only add load. It does not use a normal transfer, which would wait
+// for the local disk. This leader steps down when it sees the new term.
 func (g *Group) stepAside() {
-	heir, ok := g.heir()
+	target, ok := g.stepAsideTarget()
 	if !ok {
 		g.cfg.Logger.Warn("no voter with a better disk", "shard", g.cfg.Shard)
 		return
 	}
-	err := g.transport.TimeoutNow(raft.ServerID(heir), raft.ServerAddress(heir), strictraft.StandNow(g.cfg.Node), &raft.TimeoutNowResponse{})
-	g.cfg.Logger.Warn("leadership goes to a voter with a better disk", "shard", g.cfg.Shard, "peer", heir, "error", err)
+	err := g.transport.TimeoutNow(raft.ServerID(target), raft.ServerAddress(target), strictraft.StandNow(g.cfg.Node), &raft.TimeoutNowResponse{})
+	g.cfg.Logger.Warn("leadership goes to a voter with a better disk", "shard", g.cfg.Shard, "peer", target, "error", err)
 }
 
-// heir finds the voter that takes over from this leader.
-func (g *Group) heir() (string, bool) {
+// stepAsideTarget returns the voter that should take over from this leader.
+func (g *Group) stepAsideTarget() (string, bool) {
 	if g.cfg.Witness == nil {
 		return "", false
 	}

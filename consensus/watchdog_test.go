@@ -260,11 +260,11 @@ func TestWatch_HeirHasTheLog(t *testing.T) {
 		}
 		third := c.other(leader.name, behind.name)
 		c.isolate(third.name)
-		if heir, ok := leader.group.heir(); ok {
+		if heir, ok := leader.group.stepAsideTarget(); ok {
 			t.Errorf("%s, which lacks half of the log, is told to stand", heir)
 		}
 		c.rejoin(third.name)
-		eventually(t, "the one that has the log is asked", 5*time.Second, func() bool { heir, _ := leader.group.heir(); return heir == third.name })
+		eventually(t, "the one that has the log is asked", 5*time.Second, func() bool { heir, _ := leader.group.stepAsideTarget(); return heir == third.name })
 		close(free)
 		c.agree()
 	})

@@ -31,7 +31,7 @@ const (
 // signs are what the violations of an invariant say.
 var signs = map[Invariant][]string{
 	Once:     {"duplicated ", "invented ", "conflicting_results ", "was reversed before it arrived and is applied"},
-	Durable:  {"missing ", "mismatched ", "than this data folder holds", "but later batches follow", "no valid batch here, but batch"},
+	Durable:  {"missing ", "mismatched ", "than this data directory holds", "but later batches follow", "no valid batch here, but batch"},
 	Linear:   {"order ", "not_linearizable "},
 	Equal:    {"is another than that of", "diverges at sequence", "the state was"},
 	Rounds:   {"round wallet ", "re-rolled: "},

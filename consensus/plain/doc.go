@@ -1,27 +1,25 @@
-// Package plain keeps the replicas of any small state machine equal: one
-// hashicorp/raft group, one command per entry, no batching and nothing
-// evaluated before the log. It is for what changes a few times an hour and has
-// to be right, such as the module registry; a wallet shard is a
-// consensus.Group.
+// Package plain replicates a small state machine with one hashicorp/raft group. Each
+// command is one log entry, with no batching and no preparation step. It suits data
+// that changes a few times an hour and must be consistent, such as the module
+// registry. Wallet shards use consensus.Group instead.
 //
-// It promises that an answered command is committed by a majority and applied
-// on the answering replica, that a refusal is an answer of the machine and
-// stands in the log like any other, and that every error says whether the
-// command can still take effect. It does not order reads: whoever needs to
-// read its own write waits for the index of its answer.
+// An acknowledged command has been committed by a quorum and applied on the responding
+// replica. A command that the machine rejects is logged like any other. Every error
+// states whether the command can still take effect. Reads are not linearizable. To
+// read its own write, a caller waits for the index in the response.
 //
 // # Concurrency
 //
-// Submit is safe for concurrent use. Raft applies on a goroutine of its own,
-// which owns the machine: its methods are never called at the same time.
+// Submit is safe for concurrent use. Raft calls the machine from a single goroutine.
 //
 // # Durability
 //
-// As in package consensus: an entry is acknowledged after a majority of voters
-// wrote and synced it. Snapshots carry a checksum and the name of their group.
+// As in package consensus, an entry is acknowledged after a majority of the voters has
+// written and synced it. Snapshots contain a checksum and the name of their group.
 //
 // # Errors
 //
-// *consensus.Error. A machine that fails to apply stops its replica for good
-// (OnFatal), because going on could diverge.
+// Submit returns a *consensus.Error. If the machine fails to apply a command, the
+// replica stops permanently and calls OnFatal, because it could diverge if it
+// continued.
 package plain

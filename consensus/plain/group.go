@@ -16,19 +16,19 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Machine is what the group replicates. Its methods are deterministic and are
-// called one after the other.
+// Machine is the replicated state machine. Its methods must be deterministic and are
+// never called concurrently.
 type Machine interface {
-	// Apply applies a committed command and gives its answer, which a refusal
-	// is too. An error stops this replica.
+	// Apply applies a committed command and returns the response. A rejection must be
+	// encoded in the response, because an error stops this replica.
 	Apply(command []byte) (answer []byte, err error)
 	// Snapshot encodes the state, Restore replaces it by an encoded one.
 	Snapshot() ([]byte, error)
 	Restore(snapshot []byte) error
 }
 
-// Config is everything a group is made of. All fields but Join, Guard, Healthy,
-// RaftLogger and InFlight are required.
+// Config configures a Group. All fields except Join, Guard, Healthy, RaftLogger and
+// InFlight are required.
 type Config struct {
 	// Name of the machine, in errors, logs and snapshots.
 	Name   string
@@ -42,19 +42,19 @@ type Config struct {
 	// Transport addresses voters by name. The group closes it.
 	Transport raft.Transport
 	Machine   Machine
-	// Join and Guard are those of consensus.Config.
+	// Join and Guard have the same meaning as in consensus.Config.
 	Join  bool
 	Guard *consensus.GuardConfig
-	// Healthy tells a node that is up, for changes of members; required only
-	// there.
+	// Healthy reports whether a node is up. It is required only for membership
+	// changes.
 	Healthy func(node string) bool
 
 	Logger     *slog.Logger
 	RaftLogger hclog.Logger
-	// OnFatal is told once when this replica must stop; the process should end.
-	// It is called from a goroutine of the group and must not wait for Close.
+	// OnFatal is called once if this replica must stop, and should make the process
+	// exit. It runs on a goroutine of the group and must not wait for Close.
 	OnFatal func(error)
-	// InFlight bounds the commands under way; the default is 64.
+	// InFlight limits the number of concurrent commands. The default is 64.
 	InFlight int
 }
 
@@ -83,10 +83,10 @@ const enqueueTimeout = 2 * time.Second
 type Group struct {
 	cfg     Config
 	replica *consensus.Replica
-	raft    *raft.Raft // the replica's
+	raft    *raft.Raft // same as replica.Raft
 	machine *machine
 	slots   chan struct{}
-	// resigning is held by the one that takes all slots.
+	// resigning serializes calls to Resign, which acquires all slots.
 	resigning sync.Mutex
 
 	mu     sync.Mutex
@@ -97,9 +97,9 @@ type Group struct {
 	closeErr error
 }
 
-// Open starts a replica. The first start founds the group with exactly the
-// configured voters. It waits for no other node. The group closes
-// cfg.Transport with itself; where Open fails it stays the caller's.
+// Open starts a replica without waiting for other nodes. The first start bootstraps
+// the group with the configured voters. If Open succeeds, the group takes ownership of
+// cfg.Transport.
 func Open(cfg Config) (*Group, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, fmt.Errorf("open %s: %w", cfg.Name, err)
@@ -119,7 +119,7 @@ func Open(cfg Config) (*Group, error) {
 	return g, nil
 }
 
-// Leader gives the leader this replica knows, "" for none.
+// Leader returns the leader known to this replica, or "" if there is none.
 func (g *Group) Leader() string {
 	_, id := g.raft.LeaderWithID()
 	return string(id)
@@ -128,15 +128,14 @@ func (g *Group) Leader() string {
 // Leads reports whether this replica believes it leads and can answer.
 func (g *Group) Leads() bool { return g.raft.State() == raft.Leader && g.machine.failure() == nil }
 
-// Submit commits one command and gives the machine's answer. The error is a
-// *consensus.Error; a deadline that ends while the command is under way leaves
-// its effect unknown.
+// Submit commits one command and returns the machine's response. Every error is a
+// *consensus.Error. If ctx ends after the command was proposed, its effect is unknown.
 func (g *Group) Submit(ctx context.Context, command []byte) ([]byte, error) {
 	if err := g.machine.failure(); err != nil {
 		return nil, &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeUnavailable, Err: err}
 	}
 	if !g.Leads() {
-		// Said before the command is handed over: nothing was proposed.
+		// Nothing has been proposed yet, so the command was not applied.
 		return nil, &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeNotLeader, Leader: g.Leader()}
 	}
 	select {
@@ -146,7 +145,7 @@ func (g *Group) Submit(ctx context.Context, command []byte) ([]byte, error) {
 	}
 	if !g.begin() {
 		<-g.slots
-		return nil, &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeDraining, Err: errors.New("the replica closes")}
+		return nil, &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeDraining, Err: errors.New("the replica is shutting down")}
 	}
 	answers := make(chan answer, 1)
 	go func() {
@@ -162,7 +161,7 @@ func (g *Group) Submit(ctx context.Context, command []byte) ([]byte, error) {
 	}
 }
 
-// answer is what became of one command.
+// answer is the outcome of one command.
 type answer struct {
 	data []byte
 	err  error
@@ -178,8 +177,8 @@ func (g *Group) begin() bool {
 	return true
 }
 
-// propose waits for raft's answer, however long that takes: at the latest it
-// comes when the lease ends.
+// propose submits a command and waits for its outcome. Raft resolves it no later than
+// when the lease expires.
 func (g *Group) propose(command []byte) answer {
 	future := g.raft.Apply(command, enqueueTimeout)
 	if err := future.Error(); err != nil {
@@ -192,16 +191,18 @@ func (g *Group) propose(command []byte) answer {
 	return *a
 }
 
-// Members changes who belongs to the group.
+// Members returns the handle for changing the group's membership.
 func (g *Group) Members() *consensus.Members { return g.replica.Members }
 
-// Voters lists who votes now; none while a replica that joins waits.
+// Voters returns the current voters. It is empty while a joining replica waits to be
+// added.
 func (g *Group) Voters() []string { return consensus.VotersOf(g.raft) }
 
-// Hello answers another replica of the group; without a guard it knows nothing.
+// Hello responds to another replica's Hello. Without a guard it returns the zero
+// value.
 func (g *Group) Hello(from consensus.Hello) consensus.Hello { return g.replica.Hello(from) }
 
-// Status is what operators see of a replica.
+// Status describes a replica's Raft state.
 type Status struct {
 	Leader       string
 	Term         uint64
@@ -209,7 +210,7 @@ type Status struct {
 	AppliedIndex uint64
 }
 
-// Status tells where this replica stands.
+// Status returns this replica's current state.
 func (g *Group) Status() Status {
 	return Status{Leader: g.Leader(), Term: g.raft.CurrentTerm(), CommitIndex: g.raft.CommitIndex(), AppliedIndex: g.raft.AppliedIndex()}
 }
@@ -222,9 +223,9 @@ func (g *Group) Snapshot() error {
 	return nil
 }
 
-// Resign gives leadership away before a planned stop; nothing happens where
-// this replica does not lead or is the only voter. Commands wait meanwhile, so that none
-// is left unknown.
+// Resign transfers leadership before a planned shutdown. It does nothing if this
+// replica is not the leader or is the only voter. New commands wait during the
+// transfer, so that none ends with an unknown outcome.
 func (g *Group) Resign() error {
 	if g.raft.State() != raft.Leader {
 		return nil
@@ -232,7 +233,7 @@ func (g *Group) Resign() error {
 	g.resigning.Lock()
 	defer g.resigning.Unlock()
 	for range cap(g.slots) {
-		g.slots <- struct{}{} // raft answers every command under way
+		g.slots <- struct{}{} // waits for the commands in flight, which Raft always resolves
 	}
 	defer func() {
 		for range cap(g.slots) {
@@ -240,20 +241,20 @@ func (g *Group) Resign() error {
 		}
 	}()
 	if err := g.replica.GiveAway(context.Background()); err != nil {
-		return fmt.Errorf("give leadership of %s away: %w", g.cfg.Name, err)
+		return fmt.Errorf("transfer leadership of %s: %w", g.cfg.Name, err)
 	}
 	return nil
 }
 
-// Close stops the replica and waits for everything it started. Commands under
-// way are still answered. cfg.OnFatal must not call it.
+// Close stops the replica and waits for its goroutines. Commands in flight are still
+// resolved. cfg.OnFatal must not call Close.
 func (g *Group) Close() error {
 	g.closing.Do(func() {
 		g.mu.Lock()
 		g.closed = true
 		g.mu.Unlock()
-		// Raft answers every command while it runs and may forget some when it
-		// is shut down.
+		// Wait first, because Raft may never resolve a command that is pending at
+		// shutdown.
 		g.work.Wait()
 		g.replica.Stop()
 		if err := g.raft.Shutdown().Error(); err != nil {

@@ -25,8 +25,8 @@ type machine struct {
 	once  sync.Once
 	blown chan struct{}
 	err   error
-	// began is set by the first call of raft after its start: until then a
-	// snapshot that cannot be read makes raft try the one before it.
+	// began is set once Raft has restored, applied or snapshotted anything. Until then
+	// an unreadable snapshot is not fatal, because Raft tries the previous one.
 	began bool
 	// applying times the current command; see Group.Stalled.
 	applying busy.Timer
@@ -34,7 +34,7 @@ type machine struct {
 
 var _ raft.FSM = (*machine)(nil)
 
-// failure is why this replica may not go on, nil while it may.
+// failure returns this replica's fatal error, or nil.
 func (m *machine) failure() error {
 	select {
 	case <-m.blown:
@@ -44,7 +44,7 @@ func (m *machine) failure() error {
 	}
 }
 
-// die stops this replica; the first reason counts.
+// die stops this replica and returns the first fatal error.
 func (m *machine) die(err error) error {
 	m.once.Do(func() {
 		m.err = err
@@ -68,7 +68,7 @@ func (m *machine) Apply(l *raft.Log) any {
 		}
 		err = m.die(fmt.Errorf("apply entry %d of %s: %w", l.Index, m.cfg.Name, err))
 	}
-	// It is committed: whoever goes on from the log will apply it.
+	// The entry is committed, so other replicas or a restart may still apply it.
 	return &answer{err: &consensus.Error{Effect: wallet.Unknown, Code: consensus.CodeUnresolved, Err: err}}
 }
 
@@ -77,7 +77,7 @@ func (g *Group) Stalled() error {
 	return g.machine.applying.Check("apply loop", time.Now(), busy.Limit)
 }
 
-// Snapshot copies the state; it is written beside new entries.
+// Snapshot copies the state, so that it can be written while new entries are applied.
 func (m *machine) Snapshot() (raft.FSMSnapshot, error) {
 	m.began = true
 	if err := m.failure(); err != nil {
@@ -90,8 +90,8 @@ func (m *machine) Snapshot() (raft.FSMSnapshot, error) {
 	return image(encodeImage(m.cfg.Name, state)), nil
 }
 
-// Restore replaces the state. One that the leader sent and that cannot be read
-// would be sent again for ever, so this replica stops.
+// Restore replaces the state. An unreadable snapshot from the leader stops this
+// replica, because the leader would resend it forever.
 func (m *machine) Restore(rc io.ReadCloser) error {
 	defer func() { _ = rc.Close() }()
 	data, err := io.ReadAll(rc)
@@ -121,7 +121,7 @@ const (
 	imageVersion = 1
 )
 
-var errImage = errors.New("snapshot is damaged")
+var errImage = errors.New("snapshot is corrupt")
 
 func encodeImage(name string, state []byte) []byte {
 	b := make([]byte, 0, len(imageMagic)+len(name)+len(state)+16)
@@ -143,7 +143,7 @@ func decodeImage(name string, b []byte) ([]byte, error) {
 	}
 	body, sum := b[:len(b)-4], binary.BigEndian.Uint32(b[len(b)-4:])
 	if crc32.Checksum(body, crc32.MakeTable(crc32.Castagnoli)) != sum {
-		return nil, fmt.Errorf("checksum differs: %w", errImage)
+		return nil, fmt.Errorf("checksum mismatch: %w", errImage)
 	}
 	n := int(body[head-1])
 	body = body[head:]
@@ -151,7 +151,7 @@ func decodeImage(name string, b []byte) ([]byte, error) {
 		return nil, fmt.Errorf("truncated: %w", errImage)
 	}
 	if got := string(body[:n]); got != name {
-		return nil, fmt.Errorf("the snapshot is of %q", got)
+		return nil, fmt.Errorf("the snapshot belongs to %q", got)
 	}
 	size, body := binary.BigEndian.Uint64(body[n:]), body[n+8:]
 	if size != uint64(len(body)) {
@@ -163,7 +163,7 @@ func decodeImage(name string, b []byte) ([]byte, error) {
 // image is an encoded snapshot.
 type image []byte
 
-// Persist writes it.
+// Persist writes the snapshot to sink.
 func (i image) Persist(sink raft.SnapshotSink) error {
 	if _, err := sink.Write(i); err != nil {
 		return errors.Join(fmt.Errorf("write snapshot: %w", err), sink.Cancel())
@@ -174,5 +174,5 @@ func (i image) Persist(sink raft.SnapshotSink) error {
 	return nil
 }
 
-// Release has nothing to give back: a snapshot is a copy.
+// Release does nothing, because the snapshot is a copy.
 func (image) Release() {}

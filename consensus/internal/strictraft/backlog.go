@@ -7,34 +7,36 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Size of what a follower that is behind gets with one call.
+// Batch sizes for replicating to a lagging follower.
 const (
-	// MessageEntries is how many entries the library puts into a call.
+	// MessageEntries is the most entries that the library puts into one AppendEntries
+	// request.
 	MessageEntries = 16
-	// fullEntries and fullBytes are what such a call is filled up to: a follower has
-	// to get and apply it within one timeout of the transport, over a slow path too.
+	// fullEntries and fullBytes limit how far fill extends a request. The follower
+	// must receive and process it within one transport timeout, even on a slow link.
 	fullEntries = 1024
 	fullBytes   = 1 << 20
-	// NearEntries is how far behind a follower may be to get entries as they are made.
+	// NearEntries is the largest lag at which a follower counts as caught up and gets
+	// pipelined replication.
 	NearEntries = 4 * MessageEntries
 )
 
-// backlog is what the leader has for followers that are behind.
+// backlog speeds up replication to lagging followers.
 //
-// The library sends a follower MessageEntries at a time: one call after the other
-// until it has what there was when that began, from then on with every new entry, or
-// after Timers.Commit where there is none. A shard that can commit nothing without that
-// follower makes none. It stood still for seconds, after a node had come back and
-// another one was lost before the first had caught up. So calls are filled, and a
-// follower gets entries as they are made only when it is near.
+// The library sends MessageEntries per request. It sends requests back to back only
+// until the follower reaches the index that was last when catch-up began. After that
+// it sends one per new entry, or one per Timers.Commit. If the quorum depends on that
+// follower, there are no new entries, and the shard stalls for seconds. To avoid this,
+// requests are extended with more entries, and pipelining starts only once the
+// follower has nearly caught up.
 type backlog struct {
 	logs raft.LogStore
-	// last is the index up to which the library would send.
+	// last returns the index up to which the library would send.
 	last func() uint64
 }
 
-// fill adds to a call what comes next. The library takes from the call itself how far
-// it went.
+// fill appends further log entries to a full request. This works because the library
+// derives the follower's progress from the request itself.
 func (b *backlog) fill(args *raft.AppendEntriesRequest) {
 	if len(args.Entries) < MessageEntries {
 		return
@@ -47,7 +49,7 @@ func (b *backlog) fill(args *raft.AppendEntriesRequest) {
 	for next := args.Entries[len(args.Entries)-1].Index + 1; next <= last && len(args.Entries) < fullEntries; next++ {
 		entry := new(raft.Log)
 		if b.logs.GetLog(next, entry) != nil {
-			return // the library will ask for it, and knows what to do
+			return // the library will hit the same error and handle it
 		}
 		if size += len(entry.Data); size > fullBytes {
 			return
@@ -56,7 +58,7 @@ func (b *backlog) fill(args *raft.AppendEntriesRequest) {
 	}
 }
 
-// Nearest lists the voters other than one, that with the most of the log first.
+// Nearest returns all voters except but, with the most up-to-date one first.
 func (t *Transport) Nearest(voters []string, but string) []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -68,7 +70,7 @@ func (t *Transport) Nearest(voters []string, but string) []string {
 	return others
 }
 
-// near says whether a follower has about all there is.
+// near reports whether a follower is within NearEntries of the end of the log.
 func (t *Transport) near(id raft.ServerID) bool {
 	b := t.backlog.Load()
 	if b == nil {

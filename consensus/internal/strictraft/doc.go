@@ -1,10 +1,13 @@
-// Package strictraft holds hashicorp/raft v1.8.0 to the rules of Raft.
+// Package strictraft works around safety and liveness bugs in hashicorp/raft v1.8.0,
+// which the comments call "the library".
 //
-// Transport lies between the library and the transport to the other replicas, Log and
-// Votes between it and its stores. Each file that mends the library opens with the fault,
-// and may go once its test passes without it.
+// Transport wraps the library's network transport, and Log and Votes wrap its stores.
+// Each workaround has its own file, which starts by describing the bug and can be
+// deleted once its test passes without it. "Upstream n" refers to issue n of
+// hashicorp/raft.
 //
-// The package adds two rules of its own. Replies wait until the log is on disk (held.go).
-// A replica may not vote or acknowledge if another one remembers a later start, term or
-// log entry of it than its data folder has (guard.go, hear.go, progress.go).
+// The package also adds two rules. Responses wait until the log is durable
+// (async_log.go). A replica may not vote or acknowledge entries if a peer has seen a
+// later start, term or log entry from it than its data directory contains (guard.go,
+// guard_poll.go, progress.go).
 package strictraft

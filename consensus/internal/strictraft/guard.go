@@ -14,65 +14,67 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// The library (v1.8.0) trusts every disk. A voter that lost its own, or got an older copy
-// back, votes and acknowledges once more, and differently. This may go once
-// TestGuard_LostAcknowledgement and TestGuard_DoubleVote pass without it.
+// The library (v1.8.0) assumes that stable storage is never lost. A voter whose disk
+// was wiped or restored from a backup can vote twice in a term or forget entries that
+// it acknowledged. The guard can be deleted once TestGuard_LostAcknowledgement and
+// TestGuard_DoubleVote pass without it.
 
-// MarkStore keeps marks. A store of the node serves all its groups.
+// MarkStore persists marks. All groups on a node share one store.
 type MarkStore interface {
-	// Mark gives the value last stored durably under a key.
+	// Mark returns the value last stored durably under a key.
 	Mark(key string) ([]byte, bool)
 	// SetMarks stores all values or none and returns when they are durable.
 	SetMarks(values map[string][]byte) error
 }
 
-// Hello is what two replicas of a group tell each other: who they are, and what
-// they remember of the members.
+// Hello is the message in which a replica sends its incarnation and its marks for all
+// members.
 type Hello struct {
 	Node string
 	Life Life
-	// Founded says that the replica's log holds more than the founding.
+	// Founded is true if the replica's log has entries after the initial
+	// configuration.
 	Founded bool
 	Marks   map[string]Mark
-	// Voters are those of the newest configuration that the replica knows to be
-	// committed, Config is the index of it; 0 for none, or an older build.
+	// Voters and Config are the voters and the index of the newest configuration that
+	// the replica knows to be committed. Config is 0 if there is none or the sender is
+	// an older build.
 	Voters []string
 	Config uint64
 }
 
-// GuardConfig is what a group needs to keep PROTOCOL 22. All fields are
-// required but Logger.
+// GuardConfig configures the Guard, which enforces PROTOCOL 22. All fields except
+// Logger are required.
 type GuardConfig struct {
 	Life  Life
 	Store MarkStore
-	// Key is the group's own in the store.
+	// Key is the group's key in Store.
 	Key string
-	// Ask brings this replica's hello to the replica of another node, whose
-	// Group.Hello answers it. Of a node whose build knows no marks it gives an
-	// empty answer and no error. Called from several goroutines.
+	// Ask sends hello to Group.Hello on another node and returns the response. If that
+	// node's build does not support marks, Ask returns an empty Hello and no error. It
+	// is called concurrently.
 	Ask    func(ctx context.Context, node string, hello Hello) (Hello, error)
 	Logger *slog.Logger
 }
 
-// Guard lets a replica take part only after a majority of the voters has told
-// what it remembers of it, and keeps it out for good where anyone remembers
-// more than it has: it voted or acknowledged something that is gone, and could
-// do so again differently.
+// Guard keeps a replica that has lost durable state out of its group. A starting
+// replica may participate only after a majority of the voters has reported their marks
+// for it. If any mark is ahead of the local state, the replica has forgotten a vote or
+// an acknowledgement and could contradict it, so it is excluded permanently.
 //
-// The transport asks it about every call. Until it opens, those of others are
-// refused and no vote is asked for; a leader takes the replica for one that is
-// down. It keeps the marks of the others, exact in memory, from what the transport
-// tells it.
+// Until the guard opens, the transport rejects all incoming requests and asks for no
+// votes, so the leader sees the replica as down. The guard also updates its in-memory
+// marks for the other members from the traffic that the transport reports.
 //
-// A nil guard lets every replica take part and knows nothing.
+// A nil *Guard is always open and has no marks.
 //
-// The goroutine of run owns heard, evidence and founded. mu guards progress, dirty, greeters
-// and told.
+// The run goroutine owns heard, evidence and founded. mu guards progress, dirty,
+// greeters and told.
 type Guard struct {
 	cfg  GuardConfig
 	node string
-	// founders are the configured voters; joins says that this replica was not
-	// founded with them.
+	// founders are the configured voters. joins is true if this replica joins an
+	// existing group.
 	founders []string
 	joins    bool
 	log      *slog.Logger
@@ -80,11 +82,11 @@ type Guard struct {
 
 	raft   atomic.Pointer[raft.Raft]
 	opened atomic.Bool
-	// wake asks run to store the marks now: a term changed.
+	// wake asks run to persist the marks immediately because a term has changed.
 	wake chan struct{}
 	// staysShut is set before start.
 	staysShut bool
-	// greeted tells a guard that waits to ask again that there are greeters.
+	// greeted interrupts the retry backoff when a node is added to greeters.
 	greeted chan struct{}
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -93,9 +95,10 @@ type Guard struct {
 	mu       sync.Mutex
 	progress progressTable
 	dirty    bool
-	// greeters have said hello since a shut guard last looked.
+	// greeters lists the nodes that have sent a Hello since the closed guard last
+	// checked.
 	greeters []string
-	// told is the newest configuration that another replica named.
+	// told is the newest configuration reported by another replica.
 	told struct {
 		config uint64
 		voters []string
@@ -106,11 +109,11 @@ type Guard struct {
 	founded  bool
 }
 
-// newGuard reads what this node remembers. refuse is called at most once, from a
-// goroutine of the guard, with why this replica may not take part.
+// newGuard loads the stored marks. If this replica must not participate, refuse is
+// called once with the reason, from a goroutine of the guard.
 func newGuard(cfg GuardConfig, c *Config, refuse func(error)) (*Guard, error) {
 	if cfg.Life.Folder == "" || cfg.Store == nil || cfg.Key == "" || cfg.Ask == nil {
-		return nil, errors.New("a guard needs a life, a store, a key and a way to ask")
+		return nil, errors.New("a guard needs Life, Store, Key and Ask")
 	}
 	stored, _ := cfg.Store.Mark(cfg.Key)
 	t, err := decodeTable(stored)
@@ -129,8 +132,8 @@ func newGuard(cfg GuardConfig, c *Config, refuse func(error)) (*Guard, error) {
 	return g, nil
 }
 
-// start begins once raft runs. Raft says nothing of the configuration that a
-// snapshot brings.
+// start is called once Raft is running. It reads the snapshot's configuration itself,
+// because Raft does not report it.
 func (g *Guard) start(r *raft.Raft, snaps raft.SnapshotStore) {
 	g.raft.Store(r)
 	g.ConfiguredBySnapshot(snaps)
@@ -139,17 +142,18 @@ func (g *Guard) start(r *raft.Raft, snaps raft.SnapshotStore) {
 	}
 }
 
-// StayShut keeps this replica from ever taking part. It is called before the transport starts.
+// StayShut prevents the guard from ever opening. Call it before Transport.Start.
 func (g *Guard) StayShut() {
 	if g != nil {
 		g.staysShut = true
 	}
 }
 
-// Open says whether this replica takes part: a majority has told what it remembers of it.
+// Open reports whether this replica has passed the check and may participate.
 func (g *Guard) Open() bool { return g == nil || g.opened.Load() }
 
-// admit says whether a call of another reaches raft. Where not, it is answered.
+// admit reports whether an incoming request may reach Raft. If not, it responds with
+// an error.
 func (g *Guard) admit(rpc raft.RPC) bool {
 	if !g.opened.Load() {
 		g.turnAway(rpc)
@@ -159,7 +163,7 @@ func (g *Guard) admit(rpc raft.RPC) bool {
 	return true
 }
 
-// turnAway refuses a call; the bytes of a snapshot have to be read first.
+// turnAway rejects a request, after draining its snapshot data if it has any.
 func (g *Guard) turnAway(rpc raft.RPC) {
 	if rpc.Reader == nil {
 		rpc.Respond(nil, errShut)
@@ -171,8 +175,8 @@ func (g *Guard) turnAway(rpc raft.RPC) {
 	})
 }
 
-// overhear records what a caller shows of itself. A leader has, durable, what it
-// calls committed; a candidate has its term.
+// overhear updates the sender's mark from an incoming request. A leader has persisted
+// the entries that it reports as committed, and a candidate has persisted its term.
 func (g *Guard) overhear(rpc raft.RPC) {
 	header, ok := rpc.Command.(raft.WithRPCHeader)
 	if !ok {
@@ -189,7 +193,7 @@ func (g *Guard) overhear(rpc raft.RPC) {
 	}
 }
 
-// committed is the furthest entry that a request both names and calls committed.
+// committed returns the last committed entry whose term and index appear in a request.
 func committed(c *raft.AppendEntriesRequest) logPosition {
 	best := logPosition{}
 	if c.PrevLogEntry <= c.LeaderCommitIndex {
@@ -217,8 +221,9 @@ func (g *Guard) recordProgress(name string, term uint64, last logPosition) {
 	}
 }
 
-// answered records what a voter's answer to entries proves: an empty request may
-// be answered before what came earlier is durable.
+// answered updates a voter's mark from its AppendEntries response. A response to an
+// empty request proves no log position, because it does not wait for earlier entries
+// to be durable.
 func (g *Guard) answered(id raft.ServerID, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) {
 	last := logPosition{}
 	if n := len(args.Entries); n > 0 && resp.Success {
@@ -227,7 +232,7 @@ func (g *Guard) answered(id raft.ServerID, args *raft.AppendEntriesRequest, resp
 	g.recordProgress(string(id), resp.Term, last)
 }
 
-// Configured takes in a committed configuration.
+// Configured records a committed configuration.
 func (g *Guard) Configured(index uint64, servers []raft.Server) {
 	if g == nil {
 		return
@@ -246,7 +251,7 @@ func (g *Guard) ConfiguredBySnapshot(snaps raft.SnapshotStore) {
 	}
 }
 
-// Hello answers another replica's: what is remembered of it, and who this is.
+// Hello merges another replica's Hello and returns this replica's own.
 func (g *Guard) Hello(from Hello) Hello {
 	if g == nil {
 		return Hello{}
@@ -273,8 +278,8 @@ func (g *Guard) helloLocked() Hello {
 	}
 }
 
-// learnLocked takes in another replica's hello. What it says of this one is
-// judged elsewhere; here only the membership counts.
+// learnLocked merges the marks in another replica's Hello. From the mark for this
+// replica it takes only Since. judge checks the rest.
 func (g *Guard) learnLocked(from Hello) {
 	if len(from.Voters) > 0 && from.Config > g.told.config {
 		g.told.config, g.told.voters = from.Config, from.Voters
@@ -293,8 +298,9 @@ func (g *Guard) learnLocked(from Hello) {
 // founding is the index of a group's first configuration.
 const founding = 1
 
-// own is how far this replica is: its term and the end of its log, or that of its
-// snapshot after an installation, when the library may still count the log it removed.
+// own returns this replica's term and last log position. It uses the snapshot's
+// position if that is later, because after an installation the library may still
+// report the log that it deleted.
 func (g *Guard) own() (term uint64, last logPosition) {
 	stats := g.raft.Load().Stats()
 	last = logPosition{number(stats, "last_log_term"), number(stats, "last_log_index")}
@@ -310,7 +316,7 @@ func number(stats map[string]string, key string) uint64 {
 	return n
 }
 
-// others lists the voters to hear, and says whether this replica is one.
+// others returns the other voters, and reports whether this replica is a voter.
 func (g *Guard) others() (others []string, votes bool) {
 	voters := VotersOf(g.raft.Load())
 	if len(voters) == 0 {
@@ -321,8 +327,9 @@ func (g *Guard) others() (others []string, votes bool) {
 	return slices.DeleteFunc(slices.Clone(voters), func(v string) bool { return v == g.node }), votes
 }
 
-// presumed are the voters while raft knows none, which is so where a replica joins. Of the
-// founders some may have left for good, so it goes by what the others say.
+// presumed returns the voters to poll while a joining replica has no Raft
+// configuration. It prefers the list reported by peers, because some configured voters
+// may have been removed.
 func (g *Guard) presumed() []string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -332,8 +339,8 @@ func (g *Guard) presumed() []string {
 	return g.founders
 }
 
-// VotersOf lists the voters of raft's latest configuration, which may not be
-// committed yet: raft itself counts majorities by it.
+// VotersOf returns the voters in Raft's latest configuration. That configuration may
+// be uncommitted, but Raft already uses it to compute quorums.
 func VotersOf(r *raft.Raft) []string {
 	var voters []string
 	for _, s := range r.GetConfiguration().Configuration().Servers {

@@ -6,19 +6,19 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// The library (v1.8.0, upstream 695) has a fast path for heartbeats beside the loop that
-// owns term, vote and leader. A heartbeat of a newer term changed the term there while
-// the loop wrote entries in it, so that two replicas held other content under one index
-// and term; one that was late gave a candidate its dead leader back, or took the stored
-// term back. That path stays unused: every heartbeat reaches raft through its loop.
-// So none writes to a store that was closed behind raft's shutdown either (upstream 717).
+// The library (v1.8.0, upstream 695) handles heartbeats on a fast path that races with
+// its main loop, which owns the term, the vote and the leader. A heartbeat could raise
+// the term while the loop was appending entries, so that two replicas stored different
+// entries with the same index and term. A late heartbeat could restore a candidate's
+// dead leader or lower the stored term. The fast path is therefore disabled, and
+// heartbeats reach Raft only through the main loop. This also prevents writes to a
+// closed store after shutdown (upstream 717).
 //
-// The loop waits for the disk, though, and for snapshots, and a leader that is well must
-// not lose its office meanwhile. So a heartbeat that can change nothing, from the leader
-// that this replica follows in this very term, is answered here, and told to the loop
-// once it has time.
+// However, the main loop blocks on the disk and on snapshots, and that must not cost a
+// healthy leader its lease. A heartbeat from the current leader in the current term
+// changes no state, so it is acknowledged here and forwarded when the loop is free.
 
-// heartbeat is one that was answered.
+// heartbeat records a heartbeat that was acknowledged outside the main loop.
 type heartbeat struct {
 	leader string
 	term   uint64
@@ -32,7 +32,7 @@ func (t *Transport) SetHeartbeatHandler(fast func(raft.RPC)) {
 	}
 }
 
-// beat takes in a heartbeat, on a goroutine of the transport.
+// beat handles a heartbeat on a goroutine of the underlying transport.
 func (t *Transport) beat(rpc raft.RPC) {
 	if !t.admit(rpc) {
 		return
@@ -46,13 +46,13 @@ func (t *Transport) beat(rpc raft.RPC) {
 	rpc.Respond(&raft.AppendEntriesResponse{RPCHeader: t.header, Term: request.Term, LastLog: t.raft.Load().LastIndex(), Success: true}, nil)
 	select {
 	case t.beats <- unanswered(request):
-	default: // one that says the same waits already
+	default: // an equivalent heartbeat is already queued
 	}
 }
 
-// tell tells raft's loop of the heartbeats that were answered beside it; false once this
-// transport ends. To the loop a call is as young as the moment it comes, so it is not told
-// of a leader that has been silent for a whole timeout by then: it would keep that one.
+// tell forwards an acknowledged heartbeat to Raft's main loop. The loop treats it as
+// fresh contact, so tell drops it once the leader has been silent for a full timeout.
+// It returns false if the transport is closed.
 func (t *Transport) tell(rpc raft.RPC) bool {
 	for {
 		left := t.raft.Load().ReloadableConfig().HeartbeatTimeout - time.Since(t.heard.Load().at)
@@ -72,13 +72,13 @@ func (t *Transport) tell(rpc raft.RPC) bool {
 	}
 }
 
-// follows says whether a call comes from the leader that a replica follows in its term.
+// follows reports whether a call comes from the leader that a replica follows in its term.
 func follows(r *raft.Raft, request *raft.AppendEntriesRequest) bool {
 	_, leader := r.LeaderWithID()
 	return leader != "" && string(leader) == string(request.ID) && r.State() == raft.Follower && r.CurrentTerm() == request.Term
 }
 
-// Contact is when a leader was last heard in a term.
+// Contact returns the time of the last contact with leader in term.
 func (t *Transport) Contact(leader string, term uint64) time.Time {
 	last := t.raft.Load().LastContact()
 	if h := t.heard.Load(); h != nil && h.leader == leader && h.term == term && h.at.After(last) {

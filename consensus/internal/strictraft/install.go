@@ -7,17 +7,18 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A leader whose call for an installation got no answer sends the snapshot again,
-// and the network may bring one twice. The library (v1.8.0) installs what it gets,
-// also when its log has long gone on behind it, and then removes that whole log:
-// it loses entries that it acknowledged, and panics when it is told to apply them.
-// Raft's own rule is to keep a log that holds the snapshot's last entry.
+// A snapshot can arrive twice, because the leader resends it after a lost response or
+// the network duplicates it. The library (v1.8.0) installs it even if the log has
+// advanced past it, and then deletes the whole log. It thus loses acknowledged entries
+// and panics when it has to apply them. The Raft algorithm requires keeping a log that
+// contains the snapshot's last entry.
 
-// errHeld ends an installation of what is here already.
-var errHeld = errors.New("the log holds what the snapshot has")
+// errHeld aborts the installation of a snapshot that the log already covers.
+var errHeld = errors.New("the log already covers the snapshot")
 
-// installation is a snapshot on its way to raft. The library reads it on the one
-// goroutine that also changes the log, so the first read is the moment to look.
+// installation wraps the data of an incoming snapshot. The library reads it on the
+// goroutine that also modifies the log, so the first Read can check the log without a
+// race.
 type installation struct {
 	from   io.Reader
 	here   func() bool
@@ -35,8 +36,9 @@ func (i *installation) Read(p []byte) (int, error) {
 	return i.from.Read(p) //nolint:wrapcheck // the transport's own error
 }
 
-// install lets raft answer for a snapshot, unless all of it is here: then the
-// leader is told so, and goes on behind it.
+// install wraps an InstallSnapshot request. If the log already covers the snapshot,
+// the installation is skipped and the leader gets a success, so that it continues with
+// the next entry.
 func (t *Transport) install(rpc raft.RPC, req *raft.InstallSnapshotRequest) raft.RPC {
 	last := logPosition{req.LastLogTerm, req.LastLogIndex}
 	i := &installation{from: rpc.Reader, here: func() bool { return t.holds(last) }}
@@ -45,7 +47,7 @@ func (t *Transport) install(rpc raft.RPC, req *raft.InstallSnapshotRequest) raft
 	t.wg.Go(func() {
 		select {
 		case a := <-answered:
-			_, _ = io.Copy(io.Discard, i.from) // raft has stopped reading; the stream goes on behind it
+			_, _ = io.Copy(io.Discard, i.from) // drain unread data so that the stream stays usable
 			if resp, ok := a.Response.(*raft.InstallSnapshotResponse); ok && errors.Is(a.Error, errHeld) {
 				a = t.held(resp.Term)
 			} else if log, own := t.logs.(*Log); ok && resp.Success && own && !GhostTail {
@@ -62,8 +64,8 @@ func (t *Transport) install(rpc raft.RPC, req *raft.InstallSnapshotRequest) raft
 	return rpc
 }
 
-// held says that the snapshot is here, once the log that stands for it is on disk:
-// the others remember it as acknowledged.
+// held returns the success response for a skipped snapshot. It first waits for the log
+// to be durable, because peers record the response as an acknowledgement.
 func (t *Transport) held(term uint64) raft.RPCResponse {
 	if log, ok := t.logs.(*Log); ok {
 		if err := log.Await(log.Ticket()); err != nil {
@@ -73,8 +75,8 @@ func (t *Transport) held(term uint64) raft.RPCResponse {
 	return raft.RPCResponse{Response: &raft.InstallSnapshotResponse{Term: term, Success: true}}
 }
 
-// holds says whether this replica's log, or what it applied, contains an entry and
-// with it all before it.
+// holds reports whether this replica has stored or applied the entry at p, and thus
+// all earlier ones.
 func (t *Transport) holds(p logPosition) bool {
 	r := t.raft.Load()
 	if p.index <= r.AppliedIndex() {

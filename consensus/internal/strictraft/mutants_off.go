@@ -2,7 +2,8 @@
 
 package strictraft
 
-// Seeded faults: constants here, switches in a build with the tag mutants.
+// Deliberate bugs for mutation testing. They are variables only in builds with the tag
+// mutants.
 const (
 	EarlyAcknowledgement = false
 	MixedCall            = false

@@ -3,17 +3,18 @@
 package strictraft
 
 var (
-	// EarlyAcknowledgement lets answers leave before the disk has what they stand for.
+	// EarlyAcknowledgement acknowledges entries before they are durable.
 	EarlyAcknowledgement bool
-	// MixedCall fills a call that waited from the next leader's log.
+	// MixedCall lets a blocked request be extended with entries from the next leader.
 	MixedCall bool
-	// BesideLoop gives heartbeats to the library's fast path, beside the loop that owns
-	// the term.
+	// BesideLoop enables the library's heartbeat fast path, which races with the main
+	// loop.
 	BesideLoop bool
-	// KeptLeader lets a candidate keep a leader it has given up.
+	// KeptLeader lets a candidate keep rejecting votes because of its former leader.
 	KeptLeader bool
 	// GhostTail lets raft look for entries that an installation removed.
 	GhostTail bool
-	// DeafPipeline goes on sending after an answer that ended the library's reader.
+	// DeafPipeline keeps a pipeline open after the library has stopped reading its
+	// responses.
 	DeafPipeline bool
 )

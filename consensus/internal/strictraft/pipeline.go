@@ -6,15 +6,16 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// pipeline delivers the answers of a pipeline in order, each success once this log is as
-// far as it was when its call left, and ends with the first that is no success.
+// pipeline wraps a raft.AppendPipeline. It delivers each successful response once the
+// local log is durable up to the point at which the request was sent, and closes after
+// the first failed response.
 //
-// The library's reader of answers ends with such a one, its sender (v1.8.0, upstream 611
-// and 612) may wait at that moment until an answer makes room for one more call. Nobody
-// reads answers any more then: the follower gets heartbeats and never an entry again, and
-// the leader's stop waits for its sender for ever.
+// Closing avoids a deadlock in the library (v1.8.0, upstream 611 and 612). Its
+// response reader exits on a failure, while its sender may be blocked on a full
+// pipeline. The follower would then get only heartbeats, and the leader's shutdown
+// would hang.
 //
-// mu guards tickets, the calls' in their order.
+// mu guards tickets, which has one element per pending request, in order.
 type pipeline struct {
 	raft.AppendPipeline
 	transport *Transport
@@ -27,9 +28,9 @@ type pipeline struct {
 	tickets []uint64
 }
 
-// AppendEntriesPipeline sends entries as they are made, to a follower that is near.
-// Where it is not, the library goes on with single calls at once: there are new
-// entries, of which it was told while it made the last one.
+// AppendEntriesPipeline opens a pipeline only if the follower has nearly caught up.
+// Otherwise the library falls back to single requests. It sends the next one
+// immediately, because new entries arrived during the last one.
 func (t *Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
 	if !t.near(id) {
 		return nil, raft.ErrPipelineReplicationNotSupported
@@ -54,7 +55,7 @@ func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 	return p.AppendPipeline.AppendEntries(args, resp) //nolint:wrapcheck // the library's own error goes back to it
 }
 
-// next is the ticket of the oldest call without an answer.
+// next returns the ticket of the oldest call without a response.
 func (p *pipeline) next() uint64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -63,7 +64,7 @@ func (p *pipeline) next() uint64 {
 	return ticket
 }
 
-// deliver hands answers on until the first that is no success.
+// deliver forwards responses up to and including the first failure.
 func (p *pipeline) deliver() {
 	for {
 		var f raft.AppendFuture
@@ -85,13 +86,13 @@ func (p *pipeline) deliver() {
 			return
 		}
 		if (!f.Response().Success || f.Response().Term > f.Request().Term) && !DeafPipeline {
-			_ = p.AppendPipeline.Close() // the sender hears of it with its next call, or the one that waits
+			_ = p.AppendPipeline.Close() // fails the sender's blocked or next request
 			return
 		}
 	}
 }
 
-// Consumer gives the answered calls in order.
+// Consumer returns the answered calls in order.
 func (p *pipeline) Consumer() <-chan raft.AppendFuture { return p.out }
 
 // Close ends the pipeline.

@@ -8,28 +8,29 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Life says which run of which data folder a replica is.
+// Life identifies a replica's incarnation: its data directory and the current run.
 type Life struct {
-	// Folder names the incarnation of the data folder: a new disk has a new one.
+	// Folder is the ID of the data directory. A new or emptied directory gets a new
+	// ID.
 	Folder string `json:"folder"`
-	// Boot counts the starts on that folder; Run is drawn at each start, so that
-	// two copies of a folder are told apart though both count to the same boot.
+	// Boot counts the starts with this directory. Run is random for each start, and
+	// distinguishes two copies of a directory that have the same boot count.
 	Boot uint64 `json:"boot"`
 	Run  string `json:"run"`
 }
 
-// Mark is what one node remembers of another voter's promises (PROTOCOL 22):
-// facts the voter had made durable when it gave them away, so that each stays
-// true as long as its folder is neither lost nor put back.
+// Mark is the latest incarnation, term and log position that a node has seen from a
+// voter (PROTOCOL 22). The voter persisted each of these before revealing it, so it
+// can fall behind its mark only if its data directory is lost or rolled back.
 type Mark struct {
-	// Since is the index of the configuration that brought the voter in, 0 for a
-	// founder or where the observer does not know. A higher one is of a later
-	// membership of the same name and replaces the mark.
+	// Since is the index of the configuration that added the voter, or 0 for an
+	// initial voter or if unknown. A mark with a higher value belongs to a later
+	// membership of the same name and replaces this one.
 	Since uint64 `json:"since,omitempty"`
 	Life
-	// Term is the highest one the voter had taken note of.
+	// Term is the highest term that the voter is known to have persisted.
 	Term uint64 `json:"term,omitempty"`
-	// LogTerm and Index are of the furthest entry it had acknowledged.
+	// LogTerm and Index identify the last entry that the voter acknowledged.
 	LogTerm uint64 `json:"log_term,omitempty"`
 	Index   uint64 `json:"index,omitempty"`
 }
@@ -41,15 +42,16 @@ func (p logPosition) before(o logPosition) bool {
 	return p.term < o.term || p.term == o.term && p.index < o.index
 }
 
-// errLost and its like say in what way a node has less than is remembered.
+// Errors that describe how a node's state is behind its mark.
 var (
-	ErrLostDisk  = errors.New("its data folder is another one than before: the disk was lost or the folder emptied")
-	ErrOlderCopy = errors.New("its data folder counts fewer starts than before, or others: an older copy was put back")
-	ErrLostTerm  = errors.New("its data folder is older than its last vote: an older copy was put back")
-	ErrLostLog   = errors.New("its log ends before what it acknowledged: it was cut off, or an older copy was put back")
+	ErrLostDisk  = errors.New("its data directory has been replaced: the disk was lost or the directory was emptied")
+	ErrOlderCopy = errors.New("its data directory does not record its latest start: an older copy was restored")
+	ErrLostTerm  = errors.New("its data directory is older than its last vote: an older copy was restored")
+	ErrLostLog   = errors.New("its log ends before what it acknowledged: the log was truncated, or an older copy was restored")
 )
 
-// contradicts says why a life cannot be the one the mark is of, nil if it can.
+// contradicts returns an error unless l is the incarnation in the mark or a later run
+// with the same directory.
 func (m Mark) contradicts(l Life) error {
 	switch {
 	case m.Folder == "":
@@ -62,7 +64,8 @@ func (m Mark) contradicts(l Life) error {
 	return nil
 }
 
-// exceeds says in what way the mark knows more of a node than the node has.
+// exceeds returns an error if the mark is ahead of the given incarnation, term or log
+// position.
 func (m Mark) exceeds(l Life, term uint64, last logPosition) error {
 	if err := m.contradicts(l); err != nil {
 		return err
@@ -85,8 +88,8 @@ func (m Mark) merge(o Mark) Mark {
 		return m
 	}
 	if m.Folder != "" && o.Folder != "" && m.Folder != o.Folder {
-		// One of two disks under one name is an impostor: the one that did more is
-		// the one whose promises count.
+		// Two directories claim the same name. Keep the mark that is further ahead,
+		// because those are the acknowledgements to protect.
 		if m.less(o) {
 			return o
 		}
@@ -96,13 +99,13 @@ func (m Mark) merge(o Mark) Mark {
 	return m.advancedTo(o.Term, logPosition{o.LogTerm, o.Index})
 }
 
-// less orders marks by what their voters have done.
+// less orders marks by log position and then by term.
 func (m Mark) less(o Mark) bool {
 	mine, other := logPosition{m.LogTerm, m.Index}, logPosition{o.LogTerm, o.Index}
 	return mine.before(other) || mine == other && m.Term < o.Term
 }
 
-// withLife records the voter's folder and run, unless they contradict the known ones.
+// withLife records the voter's directory and run, unless they contradict the known ones.
 func (m Mark) withLife(l Life) Mark {
 	if l.Folder != "" && m.contradicts(l) == nil {
 		m.Life = l
@@ -119,10 +122,9 @@ func (m Mark) advancedTo(term uint64, last logPosition) Mark {
 	return m
 }
 
-// progressTable has the highest known term and log position of each member of a
-// group, this replica included. Its members are those of the newest committed
-// configuration it has seen: what is remembered of a removed one is forgotten,
-// so that its name can come back with a new disk.
+// progressTable holds the mark of each member of a group, including this replica. Its
+// members are those of the newest committed configuration that it has seen. A removed
+// member's mark is dropped, so that the name can rejoin with a new disk.
 type progressTable struct {
 	// Config is the index of that configuration, 0 for none yet. Voters are its
 	// voters; a table of an older build has none.
@@ -163,9 +165,9 @@ func decodeTable(b []byte) (progressTable, error) {
 	return stored.progressTable, nil
 }
 
-// configure takes in a committed configuration and reports whether it was news.
-// The first one a table ever sees names founders as far as it can know; whoever
-// saw the others come in says so, and its word replaces this one's.
+// configure records a committed configuration and reports whether the table changed.
+// The members of the first configuration that a table sees get a Since of 0. A peer
+// that saw them join has a higher value, which replaces it in merge.
 func (t *progressTable) configure(index uint64, servers []raft.Server) bool {
 	if index < t.Config || index == t.Config && len(t.Voters) > 0 {
 		return false
@@ -186,8 +188,8 @@ func (t *progressTable) configure(index uint64, servers []raft.Server) bool {
 	return true
 }
 
-// learn merges what another replica remembers, of members alone. A replica that
-// has seen no configuration yet keeps everything until it does.
+// learn merges another replica's marks and reports whether the table changed. It
+// ignores non-members, unless no configuration is known yet.
 func (t *progressTable) learn(marks map[string]Mark) (news bool) {
 	for name, o := range marks {
 		m, known := t.Marks[name]
@@ -201,7 +203,7 @@ func (t *progressTable) learn(marks map[string]Mark) (news bool) {
 	return news
 }
 
-// change applies fn to a member's mark and reports whether that was news.
+// change applies fn to a member's mark and reports whether the mark changed.
 func (t *progressTable) change(name string, fn func(Mark) Mark) (before, after Mark, news bool) {
 	before, known := t.Marks[name]
 	if !known && t.Config > 0 {

@@ -11,28 +11,29 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// The library's own transfer of leadership (v1.8.0, upstream 696) refuses every entry
-// while it waits for a follower, for longer than it says: one that takes in a snapshot
-// kept a shard from answering for minutes. Here only a voter that has the whole log is
-// told to stand, and this leader goes on working whatever becomes of it.
+// The library's leadership transfer (v1.8.0, upstream 696) rejects all new entries
+// while it waits for the target, and can exceed its own timeout. A target that is
+// installing a snapshot can block the shard for minutes. Transfer instead sends
+// TimeoutNow only to a voter that has the whole log, and the leader keeps working if
+// that fails.
 
-// Errors of a transfer. This replica leads as before.
+// Errors from Transfer. This replica is still the leader after them.
 var (
 	errBehind   = errors.New("it has not acknowledged the whole log")
-	errNotTaken = errors.New("it was told to stand for election and did not take over in time")
+	errNotTaken = errors.New("it was asked to start an election but did not take over in time")
 )
 
-// transferLook is how often a transfer looks how far it is.
+// transferLook is the polling interval during a transfer.
 const transferLook = time.Millisecond
 
-// StandNow tells a replica to stand for election at once. The others give it their votes
-// although they know a leader.
+// StandNow returns a request that makes a replica start an election immediately. The
+// other voters may vote for it even though they have a leader.
 func StandNow(from string) *raft.TimeoutNowRequest {
 	return &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(from), Addr: []byte(from)}}
 }
 
-// Transfer makes a voter lead instead of this replica, within an election timeout or not
-// at all. The caller proposes nothing meanwhile.
+// Transfer transfers leadership to a voter, or fails after one election timeout. The
+// caller must not propose entries meanwhile.
 func (t *Transport) Transfer(ctx context.Context, r *raft.Raft, from, to string) error {
 	ctx, cancel := context.WithTimeout(ctx, r.ReloadableConfig().ElectionTimeout)
 	defer cancel()
@@ -50,7 +51,7 @@ func (t *Transport) Transfer(ctx context.Context, r *raft.Raft, from, to string)
 		select {
 		case err := <-told:
 			if err != nil {
-				return fmt.Errorf("tell it to stand for election: %w", err)
+				return fmt.Errorf("ask it to start an election: %w", err)
 			}
 		default:
 		}

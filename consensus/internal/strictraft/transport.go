@@ -11,38 +11,35 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Transport lies between the library and the transport to the other replicas.
+// Transport wraps a raft.Transport with this package's workarounds. It also delays
+// responses until the log is durable (async_log.go), and keeps a replica out of the
+// group until its Guard has opened (guard.go).
 //
-// The library (v1.8.0) breaks some of Raft's promises. Each file that mends one opens
-// with the fault, and may go once the library passes that file's test without it:
-// heartbeat, candidate, rival, vote, shown, portion, install, overtaken, tail, pipeline, call,
-// transfer. Transport also delays replies until the log is on disk (held.go), and keeps
-// a replica out of the group until its Guard has opened (guard.go).
-//
-// mu guards silent and acked; feeding is the goroutine of receive, wg all others.
+// mu guards silent and acked. feeding tracks the receive goroutine, and wg tracks all
+// others.
 type Transport struct {
 	raft.Transport
 	preVote raft.WithPreVote
-	// Guard is nil where every disk is trusted.
+	// Guard is nil if the check for lost state is disabled.
 	Guard  *Guard
 	logs   raft.LogStore
-	log    *Log // whose disk answers wait for; nil where every write waits itself
+	log    *Log // responses wait for its fsync; nil if writes are synchronous
 	header raft.RPCHeader
 
-	// These are set once the library runs. leads says whether this replica leads in a
-	// term; without a backlog calls stay as they are.
+	// Start sets these fields. leads reports whether this replica leads in a term.
+	// While backlog is nil, requests are not extended.
 	raft    atomic.Pointer[raft.Raft]
 	leads   atomic.Pointer[func(term uint64) bool]
 	backlog atomic.Pointer[backlog]
 
-	// heard is the last heartbeat that was answered here, beats the one that raft's loop
-	// has not been told of.
+	// heard is the last heartbeat acknowledged here. beats holds a heartbeat that has
+	// yet to be forwarded to Raft's main loop.
 	heard atomic.Pointer[heartbeat]
 	beats chan raft.RPC
 	rpcs  chan raft.RPC
 
 	portions portions
-	// campaign is this replica's last one; nil before the first.
+	// campaign is the latest pre-vote round, or nil.
 	campaign atomic.Pointer[campaign]
 	// ineligible blocks campaigns (eligible.go).
 	ineligible atomic.Bool
@@ -56,34 +53,34 @@ type Transport struct {
 	endErr      error
 
 	mu sync.Mutex
-	// silent are the voters whose last call failed, each with a channel that is closed
-	// when one is answered.
+	// silent maps each voter whose last request failed to a channel that is closed on
+	// the next success.
 	silent map[raft.ServerID]chan struct{}
 	acked  map[raft.ServerID]acknowledgement
 }
 
-// acknowledgement is how far a follower's log is known to be on its disk, by a leader in
-// a term of its own.
+// acknowledgement is the last index that a follower has acknowledged as durable, with
+// the leader's term at that time.
 type acknowledgement struct{ term, index uint64 }
 
-// Config is what a transport is made of.
+// Config configures a Transport.
 type Config struct {
 	Node string
-	// Voters are the configured ones; Join says that this replica was not founded with
-	// them.
+	// Voters are the configured voters. Join is true if this replica joins an existing
+	// group.
 	Voters []string
 	Join   bool
-	// Transport is the one to the other replicas.
+	// Transport is the underlying network transport.
 	Transport raft.Transport
 	Logs      raft.LogStore
-	// Log is Logs where answers wait for its disk, nil where every write does itself.
+	// Log is the same store as Logs if its writes are asynchronous, and nil otherwise.
 	Log *Log
-	// Guard keeps a node out that lost what it promised; nil trusts every disk.
+	// Guard configures the check for lost state. If nil, the check is disabled.
 	Guard *GuardConfig
 }
 
-// New wraps the transport of a group. refuse is told once why this replica may not take
-// part.
+// New wraps a group's transport. refuse is called once if the guard excludes this
+// replica.
 func New(c Config, refuse func(error)) (*Transport, error) {
 	preVote, ok := c.Transport.(raft.WithPreVote)
 	if !ok {
@@ -108,10 +105,11 @@ func New(c Config, refuse func(error)) (*Transport, error) {
 	return t, nil
 }
 
-// Start begins once the library runs.
+// Start begins delivering requests. Call it once Raft is running.
 func (t *Transport) Start(r *raft.Raft, snaps raft.SnapshotStore) {
 	t.raft.Store(r)
-	// In this order: one that led, and whose term is still that one, led in it.
+	// Check the state first. If the term is unchanged afterwards, the replica led in
+	// that term.
 	leads := func(term uint64) bool { return r.State() == raft.Leader && r.CurrentTerm() == term }
 	t.leads.Store(&leads)
 	t.backlog.Store(&backlog{t.logs, r.LastIndex})
@@ -127,10 +125,11 @@ func (t *Transport) Start(r *raft.Raft, snaps raft.SnapshotStore) {
 	t.feeding.Go(t.receive)
 }
 
-// Consumer gives raft the calls of others.
+// Consumer returns the channel on which Raft receives requests.
 func (t *Transport) Consumer() <-chan raft.RPC { return t.rpcs }
 
-// receive brings the calls of others to raft, in order.
+// receive applies the workarounds to incoming requests and passes them to Raft in
+// order.
 func (t *Transport) receive() {
 	for {
 		var rpc raft.RPC
@@ -152,7 +151,7 @@ func (t *Transport) receive() {
 		}
 		switch req := rpc.Command.(type) {
 		case *raft.AppendEntriesRequest:
-			rpc.Command = t.behindSnapshot(t.portion(shown(req)))
+			rpc.Command = t.afterSnapshot(t.portion(capCommitIndex(req)))
 			rpc = t.intercept(rpc, req)
 		case *raft.InstallSnapshotRequest:
 			rpc = t.install(rpc, req)
@@ -173,15 +172,15 @@ func (t *Transport) receive() {
 	}
 }
 
-// unanswered is a call to raft whose answer nobody waits for.
+// unanswered wraps a request whose response is discarded.
 func unanswered(command *raft.AppendEntriesRequest) raft.RPC {
 	return raft.RPC{Command: command, RespChan: make(chan raft.RPCResponse, 1)}
 }
 
-// admit says whether a call may reach raft; where not, it is answered.
+// admit reports whether a request may reach Raft. If not, it responds with an error.
 func (t *Transport) admit(rpc raft.RPC) bool { return t.Guard == nil || t.Guard.admit(rpc) }
 
-// pass hands raft a call; false once this transport ends.
+// pass delivers a request to Raft. It returns false if the transport is closed.
 func (t *Transport) pass(rpc raft.RPC) bool {
 	select {
 	case t.rpcs <- rpc:
@@ -195,7 +194,7 @@ func (t *Transport) pass(rpc raft.RPC) bool {
 func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	beat := IsHeartbeat(args)
 	if beat {
-		t.keepTime()
+		t.alignHeartbeat()
 	} else if err := t.prepare(id, args); err != nil {
 		return err
 	}
@@ -208,7 +207,8 @@ func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 	return t.answered(id, args, resp, ticket)
 }
 
-// answered takes in a voter's answer, and returns once the library may have it.
+// answered records a voter's response. If that acknowledges entries, it waits until
+// the local log is durable up to ticket.
 func (t *Transport) answered(id raft.ServerID, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse, ticket uint64) error {
 	if t.Guard != nil {
 		t.Guard.answered(id, args, resp)
@@ -223,7 +223,7 @@ func (t *Transport) answered(id raft.ServerID, args *raft.AppendEntriesRequest, 
 	return t.log.Await(ticket)
 }
 
-// ticket is that of this replica's log at the moment.
+// ticket returns the local log's current ticket, or 0 if writes are synchronous.
 func (t *Transport) ticket() uint64 {
 	if t.log == nil {
 		return 0
@@ -231,9 +231,10 @@ func (t *Transport) ticket() uint64 {
 	return t.log.Ticket()
 }
 
-// acknowledge keeps how far a follower is. A late answer takes nothing back: on an idle shard
-// no later one would come. A node that joins again acknowledges the entry that adds it, which
-// lies behind all that it had before.
+// acknowledge records a follower's progress. A late response never lowers it, because
+// on an idle shard no further response would correct that. This also works for a node
+// that rejoins, since the entry that adds it comes after all that it acknowledged
+// before.
 func (t *Transport) acknowledge(id raft.ServerID, a acknowledgement) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -242,8 +243,8 @@ func (t *Transport) acknowledge(id raft.ServerID, a acknowledgement) {
 	}
 }
 
-// Acknowledged is how far a follower said in a term that its log is on its disk, whatever
-// this leader's own disk does; 0 for none.
+// Acknowledged returns the last index that a follower acknowledged in term, or 0. It
+// does not wait for the leader's own disk.
 func (t *Transport) Acknowledged(id raft.ServerID, term uint64) uint64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -269,7 +270,7 @@ func (t *Transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress,
 	return err //nolint:wrapcheck // the library's own error goes back to it
 }
 
-var errShut = errors.New("this replica has not heard yet what a majority remembers of it")
+var errShut = errors.New("this replica has not yet verified its state with a majority of the voters")
 
 // RequestVote asks a voter for its vote.
 func (t *Transport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
@@ -280,8 +281,9 @@ func (t *Transport) RequestVote(id raft.ServerID, target raft.ServerAddress, arg
 	return err //nolint:wrapcheck // the library's own error goes back to it
 }
 
-// RequestPreVote asks a voter whether it would give its vote. Nobody stands for election
-// before that but on another's word (TimeoutNow), which a shut guard refuses.
+// RequestPreVote sends a pre-vote request. Blocking it is enough to prevent an
+// election, because the only other trigger is TimeoutNow, which a closed guard
+// rejects.
 func (t *Transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	if t.Guard != nil && !t.Guard.opened.Load() {
 		return errShut
@@ -297,9 +299,9 @@ func (t *Transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, 
 	return err //nolint:wrapcheck // the library's own error goes back to it
 }
 
-// Stop ends all calls, those that wait for a silent voter too. The library (v1.8.0,
-// upstream 585) is to be shut down next: it waits for a snapshot that is on its way to or
-// from this replica, however long that takes, and closes its transport only behind that.
+// Stop aborts all requests, including those blocked on an unreachable voter. Call it
+// before shutting down Raft. The library (v1.8.0, upstream 585) waits indefinitely for
+// a snapshot transfer before it closes the transport.
 func (t *Transport) Stop() {
 	t.stopping.Do(func() {
 		close(t.stopped)
@@ -307,7 +309,7 @@ func (t *Transport) Stop() {
 	})
 }
 
-// end closes the transport below, where it can be closed.
+// end closes the underlying transport if it supports closing.
 func (t *Transport) end() error {
 	t.ending.Do(func() {
 		if inner, ok := t.Transport.(raft.WithClose); ok {
@@ -317,11 +319,11 @@ func (t *Transport) end() error {
 	return t.endErr
 }
 
-// Close ends the transport below and waits for what was started.
+// Close closes the underlying transport and waits for all goroutines.
 func (t *Transport) Close() error {
 	t.Stop()
 	t.cancel()
-	t.feeding.Wait() // nobody asks the guard any more
+	t.feeding.Wait() // receive no longer calls the guard after this
 	if t.Guard != nil {
 		t.Guard.cancel()
 	}

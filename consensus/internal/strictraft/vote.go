@@ -6,28 +6,28 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// The library's own keys of a vote.
+// The keys under which the library stores its vote.
 const (
 	keyVoteTerm      = "LastVoteTerm"
 	keyVoteCandidate = "LastVoteCand"
 )
 
-// Votes is the stable store that raft gets: it stores the candidate of a vote before its term.
+// Votes wraps a stable store so that a vote's candidate is persisted before its term.
 //
-// The library (v1.8.0, upstream 661) stores the term first. A crash between the two left
-// the new term beside the candidate of an older vote, and after the next start a call of
-// that one in the new term passed for a repeated one, which is granted without a look at
-// its log: a leader that lacks what was acknowledged. The other way round the term is
-// still the old one, and the vote, which nobody has heard of, is free.
+// The library (v1.8.0, upstream 661) stores the term first. A crash between the two
+// writes pairs the new term with the previous candidate. After a restart, a request
+// from that candidate looks like a duplicate and is granted without a log check, which
+// can elect a leader that lacks acknowledged entries. In the reverse order a crash
+// leaves the old term, and the vote, which was never sent, can be cast again.
 //
-// Raft's loop alone votes, so pending needs no lock.
+// Only Raft's main loop votes, so pending needs no lock.
 type Votes struct {
 	raft.StableStore
 
 	pending uint64
 }
 
-// SetUint64 keeps the term of a vote until its candidate comes.
+// SetUint64 stores a value, but defers a vote's term until Set receives the candidate.
 func (v *Votes) SetUint64(key []byte, value uint64) error {
 	if string(key) == keyVoteTerm {
 		v.pending = value
@@ -36,7 +36,7 @@ func (v *Votes) SetUint64(key []byte, value uint64) error {
 	return v.StableStore.SetUint64(key, value) //nolint:wrapcheck // the store's own error
 }
 
-// Set stores a candidate and the term behind it.
+// Set stores a value. After a vote's candidate it also stores the deferred term.
 func (v *Votes) Set(key, value []byte) error {
 	if err := v.StableStore.Set(key, value); err != nil || string(key) != keyVoteCandidate {
 		return err //nolint:wrapcheck // the store's own error

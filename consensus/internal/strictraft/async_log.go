@@ -9,37 +9,38 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Tickets tell what of a log is on disk, where its writes return before that.
-// storage.GroupLog has them.
+// Tickets tracks the durability of a log whose writes return before fsync.
+// storage.GroupLog implements it.
 type Tickets interface {
-	// Ticket numbers what was handed to the log so far. It never goes back,
-	// whatever is truncated.
+	// Ticket returns a number that covers all writes so far. It never decreases, even
+	// if the log is truncated.
 	Ticket() uint64
-	// Await returns nil once everything up to a ticket is on disk, or the error
-	// that keeps it from getting there.
+	// Await blocks until all writes up to ticket are durable, or returns the write
+	// error.
 	Await(ticket uint64) error
 }
 
-// A leader writes its log while the followers write theirs, without anything being
-// called committed that is not on disks (PROTOCOL 24). The library (v1.8.0, upstream 578)
-// does one after the other; this may go once TestHeld_Overlaps passes without it. Here the
-// log returns before its bytes are down; what waits instead are answers:
+// This file lets the leader write its log in parallel with the followers, while still
+// committing only durable entries (PROTOCOL 24). The library (v1.8.0, upstream 578)
+// does these steps in sequence. The file can be deleted once TestHeld_Overlaps passes
+// without it. Log writes return before fsync, and responses wait instead:
 //
-//   - a follower's to entries leaves when everything its log holds by then is on
-//     disk, entries it had before and truncations included;
-//   - a leader hears of one when its own log is on disk as far as it was when
-//     the request left.
+//   - A follower acknowledges entries only after its whole log is durable, including
+//     earlier entries and truncations.
+//   - The leader sees an acknowledgement only after its own log is durable up to the
+//     point at which it sent the request.
 //
-// The library counts a leader's own log at once. That is sound: every further
-// match it needs is an answer that was held, so what it commits is on the
-// leader's disk and on those of a majority. A batch with a change of the
-// configuration, and every batch of a group with one voter, where no answer is
-// needed, returns only when it is on disk. Heartbeats are never held.
+// The library counts the leader's own log toward the quorum immediately. That is safe
+// because a commit also needs a delayed acknowledgement, so a committed entry is
+// durable on the leader and on a majority. Writes are synchronous if they contain a
+// configuration change, or if the group has one voter and needs no acknowledgement.
+// Heartbeats are never delayed.
 //
-// What cannot get to disk fails the call, and this replica takes in no more: a
-// leader steps down with its next entry, which it is given at once.
+// A failed write fails the request, and the replica accepts no more entries. A leader
+// is immediately given another entry, which makes it step down.
 
-// intercept gives a call a place for its answer where that has to be held.
+// intercept replaces the response channel of a request with entries, so that the
+// response waits for the disk.
 func (t *Transport) intercept(rpc raft.RPC, req *raft.AppendEntriesRequest) raft.RPC {
 	if t.log == nil || len(req.Entries) == 0 {
 		return rpc
@@ -61,7 +62,7 @@ func (t *Transport) intercept(rpc raft.RPC, req *raft.AppendEntriesRequest) raft
 	return rpc
 }
 
-// hold returns a follower's answer once it may leave.
+// hold delays a follower's successful response until its log is durable.
 func (t *Transport) hold(res raft.RPCResponse) raft.RPCResponse {
 	if a, ok := res.Response.(*raft.AppendEntriesResponse); !ok || !a.Success {
 		return res
@@ -75,18 +76,18 @@ func (t *Transport) hold(res raft.RPCResponse) raft.RPCResponse {
 // barrierTimeout bounds handing a barrier to raft.
 const barrierTimeout = 2 * time.Second
 
-// Log is a log whose writes return before they are on disk, where that is
-// sound. The library's own goroutines call it.
+// Log is a raft.LogStore whose writes return before fsync whenever that is safe. The
+// library's goroutines call it.
 type Log struct {
 	raft.LogStore
 	tickets Tickets
 	// raft is set once the library runs; before that every write waits.
 	raft atomic.Pointer[raft.Raft]
-	// failed is why nothing more gets to disk; onFail, set before raft is, hears
-	// of it once.
+	// failed holds the first write error. onFail is called once with it, and is set
+	// before raft.
 	failed atomic.Pointer[error]
 	onFail func(error)
-	// tail is nil but between an installation and the first entry behind it.
+	// tail is set only between a snapshot installation and the next stored entry.
 	tail atomic.Pointer[tail]
 }
 
@@ -94,14 +95,14 @@ type Log struct {
 // Log is started.
 func NewLog(logs raft.LogStore, tickets Tickets) *Log { return &Log{LogStore: logs, tickets: tickets} }
 
-// Ticket is that of the log below.
+// Ticket returns the underlying log's current ticket.
 func (l *Log) Ticket() uint64 { return l.tickets.Ticket() }
 
-// start begins once the library runs.
+// start enables asynchronous writes once Raft is running.
 func (l *Log) start(r *raft.Raft, wg *sync.WaitGroup) {
 	l.onFail = func(error) {
-		// Its entry cannot be stored, so a leader steps down at once instead of
-		// waiting for answers that will not come.
+		// Storing the barrier fails, which makes a leader step down immediately
+		// instead of waiting for acknowledgements.
 		wg.Go(func() { r.Barrier(barrierTimeout) })
 	}
 	l.raft.Store(r)
@@ -124,7 +125,7 @@ func (l *Log) store(logs []*raft.Log) error {
 // StoreLog is StoreLogs with one entry.
 func (l *Log) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.Log{log}) }
 
-// mayReturn says whether answers stand for these entries.
+// mayReturn reports whether the write of these entries may return before fsync.
 func (l *Log) mayReturn(logs []*raft.Log) bool {
 	r := l.raft.Load()
 	if r == nil {
@@ -160,7 +161,8 @@ func (l *Log) Await(ticket uint64) error {
 	return err
 }
 
-// IsMonotonic is true whatever the store can bear: the library then removes the whole old
-// log when it installs a snapshot. Of any other it keeps the end, with entries that the
-// snapshot contradicts, refuses what comes behind it, and could send them as a leader.
+// IsMonotonic always returns true, so that the library deletes the whole log when it
+// installs a snapshot. Otherwise it would keep trailing entries that may conflict with
+// the snapshot, reject the entries that follow it, and could replicate the stale ones
+// as a leader.
 func (l *Log) IsMonotonic() bool { return true }

@@ -145,7 +145,7 @@ func TestVerdict_ShardHasGoneOn(t *testing.T) {
 		}
 		settle(3 * time.Second)
 		for _, n := range []*simNode{right, away} {
-			n.group.View(n.group.machine.trail.begin) // as after a snapshot
+			n.group.View(n.group.machine.hashes.begin) // as after a snapshot
 		}
 		if d, isRight, err := wrong.verdict(); err != nil || isRight || len(d.Agree) != 2 {
 			t.Errorf("the replica that was left behind hears %+v, right %v, %v", d, isRight, err)

@@ -17,35 +17,35 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// Witness is what a replica needs to find out that its leader's process has
-// ended, faster than by waiting. Its methods are called from several goroutines.
+// Witness lets a replica detect that its leader's process has exited without waiting
+// for a timeout. Its methods are called concurrently.
 type Witness interface {
-	// Gone is when this node last had evidence, from the connections between
-	// voters alone, that another node's process had ended; zero for never.
+	// Gone returns the time of the latest evidence that a node's process has exited,
+	// or the zero time. Only connections between voters may supply evidence.
 	Gone(node string) time.Time
-	// Testify brings a question to a node's replica of the shard and returns
-	// what Group.Testify answers there.
+	// Testify sends a query to a node's replica of the shard and returns the result of
+	// Group.Testify on that node.
 	Testify(ctx context.Context, node string, shard uint32, question []byte) ([]byte, error)
 }
 
-// injector is a transport that hands its own replica a request as if it had
-// come from another one. A transport without it gives no hints.
+// injector is a transport that can deliver a request to its own replica as if a peer
+// had sent it. Without one, a replica cannot start an early election.
 type injector interface {
 	Inject(ctx context.Context, rpc raft.RPC) error
 }
 
-// testimonyVersion is that of questions and testimonies.
+// testimonyVersion is the wire version of question and testimony.
 const testimonyVersion = 1
 
 // Kinds of questions.
 const (
-	// askEnd asks the leader itself whether it leads, another voter what it
-	// knows of the leader's end.
+	// askEnd asks the leader whether it still leads, or asks another voter whether it
+	// has evidence that the leader has exited.
 	askEnd = 1
-	// askDisk is a leader's question whether another voter could take over.
+	// askDisk is sent by a leader to ask whether another voter could take over.
 	askDisk = 2
-	// askSilence asks another voter whether it, too, has heard nothing of the
-	// leader for a whole timeout.
+	// askSilence asks another voter whether it has also heard nothing from the leader
+	// for a full timeout.
 	askSilence = 3
 )
 
@@ -56,19 +56,21 @@ type question struct {
 	term   uint64
 }
 
-// testimony is a replica's answer.
+// testimony is a replica's response to a question.
 type testimony struct {
 	term    uint64
 	leading bool
-	// gone says that this replica too has evidence of the leader's end.
+	// gone is true if the replica has its own evidence that the leader has exited.
 	gone bool
-	// slow says that its disk was slow lately, or that it is replaying.
+	// slow is true if the replica's disk was slow recently, or if it is replaying.
 	slow bool
-	// replaying says that it has much of its log to apply before it could answer anybody.
+	// replaying is true if the replica must apply a long backlog before it could serve
+	// requests.
 	replaying bool
-	// leaving says that it is about to stop, or is not eligible to lead.
+	// leaving is true if the replica is shutting down or is not eligible to lead.
 	leaving bool
-	// silent says that it has heard nothing of the leader for a whole timeout.
+	// silent is true if the replica has heard nothing from the leader for a full
+	// timeout.
 	silent              bool
 	lastTerm, lastIndex uint64
 }
@@ -129,35 +131,36 @@ func decodeTestimony(b []byte) (t testimony, err error) {
 	}, nil
 }
 
-// sight is what a follower sees of its leader at one moment.
-type sight struct {
+// leaderView is a follower's view of its leader at one moment.
+type leaderView struct {
 	leader  string
 	term    uint64
 	contact time.Time
 }
 
-// sees gives what this replica sees of its leader, false where it follows none.
-func (g *Group) sees() (sight, bool) {
-	s := sight{leader: g.Leader(), term: g.raft.CurrentTerm()}
+// viewLeader returns the current view, and whether this replica is following a leader.
+func (g *Group) viewLeader() (leaderView, bool) {
+	s := leaderView{leader: g.Leader(), term: g.raft.CurrentTerm()}
 	s.contact = g.transport.Contact(s.leader, s.term)
 	return s, g.raft.State() == raft.Follower && s.leader != "" && s.leader != g.cfg.Node
 }
 
-// still says that nothing was heard of the leader since, and nothing changed.
-func (g *Group) still(s sight) bool {
-	now, follows := g.sees()
+// viewUnchanged reports whether the leader, the term and the last contact are still as
+// in s.
+func (g *Group) viewUnchanged(s leaderView) bool {
+	now, follows := g.viewLeader()
 	return follows && now.leader == s.leader && now.term == s.term && now.contact.Equal(s.contact)
 }
 
-// Testify answers another replica's question, asked through Witness. Whoever is
-// asked about a leader that it too follows looks for evidence of its own first:
-// nobody repeats what others say.
+// Testify responds to a query that another replica sent through Witness. If the query
+// concerns this replica's own leader, it probes that leader itself. It never repeats
+// another replica's claim.
 func (g *Group) Testify(ctx context.Context, asked []byte) ([]byte, error) {
 	q, err := decodeQuestion(asked)
 	if err != nil {
 		return nil, fmt.Errorf("shard %d: %w", g.cfg.Shard, err)
 	}
-	s, follows := g.sees()
+	s, follows := g.viewLeader()
 	t := testimony{term: s.term, leading: g.isRaftLeader(), slow: g.slow(), leaving: g.isDraining() || !g.transport.Eligible()}
 	same := follows && s.leader == q.leader && s.term == q.term
 	switch {
@@ -165,14 +168,15 @@ func (g *Group) Testify(ctx context.Context, asked []byte) ([]byte, error) {
 		t.replaying = g.applied()+strictraft.NearEntries < g.raft.LastIndex()
 		t.slow = t.slow || !g.writes() || t.replaying
 	case q.kind == askSilence:
-		// One that looks for a leader itself has given this one up.
-		t.silent = same && g.outwaits(ctx, s) || !t.leading && s.leader == "" && s.term == q.term
+		// A replica without a leader in this term has already timed out on that
+		// leader.
+		t.silent = same && g.staysSilent(ctx, s) || !t.leading && s.leader == "" && s.term == q.term
 	case same:
-		// The questioner may not be the one to stand.
+		// This replica may be the better candidate, so wake its own monitor too.
 		g.Suspect(q.leader)
 		ctx, cancel := context.WithTimeout(ctx, g.heartbeat())
 		defer cancel()
-		t.gone = g.ended(ctx, s) && g.still(s)
+		t.gone = g.ended(ctx, s) && g.viewUnchanged(s)
 	}
 	t.lastTerm, t.lastIndex = g.lastEntry()
 	return t.encode(), nil
@@ -187,15 +191,15 @@ func (g *Group) isDraining() bool {
 	}
 }
 
-// applied is the index that the state has reached. Raft's own counts entries that still wait
-// for the machine.
+// applied returns the index that the state machine has reached. Raft's AppliedIndex
+// also counts entries that are still queued for it.
 func (g *Group) applied() uint64 {
 	var snapshot uint64
 	_, _ = fmt.Sscan(g.raft.Stats()["last_snapshot_index"], &snapshot)
 	return max(snapshot, g.machine.appliedIndex.Load())
 }
 
-// lastEntry tells the term and index of the end of the log.
+// lastEntry returns the term and index of the last log entry.
 func (g *Group) lastEntry() (term, index uint64) {
 	index = g.raft.LastIndex()
 	var l raft.Log
@@ -207,18 +211,17 @@ func (g *Group) lastEntry() (term, index uint64) {
 	return term, index
 }
 
-// evidenceEvery is how often a probe under way looks for evidence.
+// evidenceEvery is how often a running probe checks for evidence.
 const evidenceEvery = 2 * time.Millisecond
 
-// ended asks a leader whether it leads, and returns true where the question
-// met evidence that its process has ended, or the answer that it leads no more:
-// a leader of a term that has stopped leading never leads that term again. An
-// answer that it leads, or none, is no evidence.
+// ended probes the leader. It returns true if the probe produces evidence that the
+// leader's process has exited, or if the leader responds that it has stepped down,
+// which is final for that term. A timeout alone is not evidence.
 //
-// What others say of it, ICMP above all, can be forged, and then it is there
-// before the answer. So it counts only once the leader has been silent for
-// longer than one that is well ever is, and still has not answered.
-func (g *Group) ended(ctx context.Context, s sight) bool {
+// Evidence from the network, especially ICMP, can be forged and can arrive before the
+// real response. It therefore counts only if the leader has been silent for longer
+// than a healthy leader ever is, and still has not responded.
+func (g *Group) ended(ctx context.Context, s leaderView) bool {
 	if g.cfg.Witness == nil {
 		return false
 	}
@@ -228,7 +231,7 @@ func (g *Group) ended(ctx context.Context, s sight) bool {
 	defer cancel()
 	asked := time.Now()
 	found := func() bool {
-		return g.cfg.Witness.Gone(s.leader).After(asked) && time.Since(s.contact) >= g.patience()
+		return g.cfg.Witness.Gone(s.leader).After(asked) && time.Since(s.contact) >= g.maxHealthySilence()
 	}
 	answers := make(chan *testimony, 1)
 	ask := func() { answers <- g.ask(ctx, s.leader, askEnd, s) }
@@ -244,7 +247,7 @@ func (g *Group) ended(ctx context.Context, s sight) bool {
 			if found() {
 				return true
 			}
-			// The connection broke. What comes after it knows more.
+			// The connection failed. Retry, because a new dial may produce evidence.
 			if !wait.For(ctx, evidenceEvery) {
 				return false
 			}
@@ -259,8 +262,8 @@ func (g *Group) ended(ctx context.Context, s sight) bool {
 	}
 }
 
-// ask puts the question to one node; nil where it gave no answer that counts.
-func (g *Group) ask(ctx context.Context, node string, kind byte, s sight) *testimony {
+// ask sends a question to one node. It returns nil if there is no valid response.
+func (g *Group) ask(ctx context.Context, node string, kind byte, s leaderView) *testimony {
 	answer, err := g.cfg.Witness.Testify(ctx, node, g.cfg.Shard, question{kind: kind, leader: s.leader, term: s.term}.encode())
 	if err != nil {
 		return nil
@@ -286,9 +289,9 @@ func CheckLeader(ctx context.Context, w Witness, node string, shard uint32) erro
 	return err
 }
 
-// askAll puts a question to several voters. Once enough have answered, the others
-// have as long again: a lost region answers nothing.
-func (g *Group) askAll(ctx context.Context, voters []string, kind byte, s sight, enough int) []*testimony {
+// askAll sends a question to several voters. Once enough of them have responded, it
+// waits only about as long again for the rest, which may be in a lost region.
+func (g *Group) askAll(ctx context.Context, voters []string, kind byte, s leaderView, enough int) []*testimony {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	type answer struct {
@@ -313,36 +316,38 @@ func (g *Group) askAll(ctx context.Context, voters []string, kind byte, s sight,
 	return testimonies
 }
 
-// standAfterDeath starts an election at once where its leader's
-// process has surely ended (PROTOCOL 25): it has evidence itself, every other
-// voter that answers has its own, together they are a majority, and none of
-// them has a longer log, or the same and a greater name. The vote itself is
-// raft's, so that the worst a wrong hint can do is an election.
-func (g *Group) standAfterDeath(ctx context.Context, s sight, raftInput injector) bool {
-	return g.ended(ctx, s) && g.standUp(ctx, s, raftInput, askEnd, func(t *testimony) bool { return t.gone })
+// campaignAfterExit starts an election immediately if the leader's process has exited
+// (PROTOCOL 25). This replica and every voter that responds must have their own
+// evidence, and together form a majority. None of them may have a newer log, or an
+// equal log and a greater name. Raft still runs the vote, so false evidence can at
+// worst cause an unnecessary election.
+func (g *Group) campaignAfterExit(ctx context.Context, s leaderView, raftInput injector) bool {
+	return g.ended(ctx, s) && g.campaignIfAgreed(ctx, s, raftInput, askEnd, func(t *testimony) bool { return t.gone })
 }
 
-// standAfterSilence starts an election where its leader may live but has
-// been silent for a whole timeout to it and to every other voter that answers,
-// together a majority: what raft's own timers come to, without a majority of
-// candidates first. Who stands is chosen as in standAfterDeath.
-func (g *Group) standAfterSilence(ctx context.Context, s sight, raftInput injector) bool {
-	return g.standUp(ctx, s, raftInput, askSilence, func(t *testimony) bool { return t.silent })
+// campaignAfterSilence starts an election if the leader, which may still be alive, has
+// been silent for a full timeout. This replica and every voter that responds must
+// agree, and together form a majority. Raft's timers would reach the same result, but
+// only after a majority had become candidates. The candidate is chosen as in
+// campaignAfterExit.
+func (g *Group) campaignAfterSilence(ctx context.Context, s leaderView, raftInput injector) bool {
+	return g.campaignIfAgreed(ctx, s, raftInput, askSilence, func(t *testimony) bool { return t.silent })
 }
 
-// outwaits tells whether a leader stays silent until a whole timeout is over. One
-// that was heard lately is not waited for.
-func (g *Group) outwaits(ctx context.Context, s sight) bool {
+// staysSilent waits for the rest of the heartbeat timeout and reports whether the
+// leader stayed silent. It returns false immediately if more than a quarter of the
+// timeout remains.
+func (g *Group) staysSilent(ctx context.Context, s leaderView) bool {
 	left := g.heartbeat() - time.Since(s.contact)
 	if left > g.heartbeat()/4 {
 		return false
 	}
-	return (left <= 0 || wait.For(ctx, left)) && g.still(s)
+	return (left <= 0 || wait.For(ctx, left)) && g.viewUnchanged(s)
 }
 
-// standUp asks the other voters and stands where all who answer agree, a majority
-// with this one, and none of them would be the better leader.
-func (g *Group) standUp(ctx context.Context, s sight, raftInput injector, kind byte, agrees func(*testimony) bool) bool {
+// campaignIfAgreed polls the other voters. It starts an election if all that respond
+// agree, they form a majority with this replica, and none is a better candidate.
+func (g *Group) campaignIfAgreed(ctx context.Context, s leaderView, raftInput injector, kind byte, agrees func(*testimony) bool) bool {
 	voters := g.Voters()
 	if !slices.Contains(voters, g.cfg.Node) || !g.transport.Eligible() {
 		return false
@@ -362,10 +367,10 @@ func (g *Group) standUp(ctx context.Context, s sight, raftInput injector, kind b
 		}
 		agree++
 	}
-	if 2*agree <= len(voters) || !g.still(s) {
+	if 2*agree <= len(voters) || !g.viewUnchanged(s) {
 		return false
 	}
-	g.cfg.Logger.Info("the leader is given up, standing for election", "shard", g.cfg.Shard, "ended", kind == askEnd,
+	g.cfg.Logger.Info("leader lost, starting an election", "shard", g.cfg.Shard, "ended", kind == askEnd,
 		"leader", s.leader, "term", s.term, "silent_ms", time.Since(s.contact).Milliseconds())
 	err := raftInput.Inject(ctx, raft.RPC{
 		Command: strictraft.StandNow(g.cfg.Node), RespChan: make(chan raft.RPCResponse, 1),

@@ -13,12 +13,12 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// How a guard hears what the others remember. It goes with guard.go.
+// This file contains the part of Guard that polls the other voters for their marks.
 
-// Times of the guard.
+// Timeouts and intervals of the guard.
 const (
-	// askTimeout is how long one round of questions waits for all answers; a
-	// node that is down makes a start that much slower.
+	// askTimeout limits one round of polling. A node that is down delays startup by
+	// this much.
 	askTimeout   = 750 * time.Millisecond
 	firstAsk     = 50 * time.Millisecond
 	longestAsk   = time.Second
@@ -26,9 +26,9 @@ const (
 	waitingNoted = 10 * time.Second
 )
 
-// run hears the voters, opens the guard, and then keeps the marks: about once a
-// second what is new is stored, and a leader, which alone hears everybody's
-// acknowledgements, tells the others.
+// run polls the voters until the guard can open. After that it persists changed marks
+// about once a second. A leader also sends its marks to the other members, because
+// only the leader sees all acknowledgements.
 func (g *Guard) run() {
 	began, noted := time.Now(), time.Now()
 	for pause := firstAsk; !g.opened.Load(); {
@@ -69,8 +69,8 @@ func (g *Guard) run() {
 	}
 }
 
-// waitToAsk returns after a while, or soon after a voter that has not answered yet said
-// hello, and gives the next while; 0 where the guard ends.
+// waitToAsk sleeps for pause, or for less if a voter that has not responded yet sends
+// a Hello. It returns the next pause, or 0 if the guard is stopping.
 func (g *Guard) waitToAsk(pause time.Duration) (next time.Duration) {
 	timer := time.NewTimer(pause)
 	defer timer.Stop()
@@ -81,7 +81,7 @@ func (g *Guard) waitToAsk(pause time.Duration) (next time.Duration) {
 		case <-timer.C:
 			return min(2*pause, longestAsk)
 		case <-g.greeted:
-			if !g.somebodyCame() {
+			if !g.newPeerGreeted() {
 				continue
 			}
 			if !wait.For(g.ctx, firstAsk) {
@@ -92,8 +92,9 @@ func (g *Guard) waitToAsk(pause time.Duration) (next time.Duration) {
 	}
 }
 
-// somebodyCame says whether one of the greeters has not answered yet, and forgets them.
-func (g *Guard) somebodyCame() bool {
+// newPeerGreeted reports whether greeters contains a node that has not responded to a
+// poll yet. It clears the list.
+func (g *Guard) newPeerGreeted() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	came := slices.ContainsFunc(g.greeters, func(node string) bool { return !g.heard[node] })
@@ -101,15 +102,15 @@ func (g *Guard) somebodyCame() bool {
 	return came
 }
 
-// refusedError is a contradiction between this replica and what is remembered.
+// refusedError means that a peer's mark contradicts this replica's state.
 type refusedError struct{ err error }
 
 func (e *refusedError) Error() string { return e.err.Error() }
 func (e *refusedError) Unwrap() error { return e.err }
 
-// final tells a contradiction that lasts from one that time resolves: a replica
-// that joins under a name that was removed may meet voters which have not heard
-// of the removal yet, and harms nobody while it waits.
+// final reports whether err excludes this replica permanently. An empty replica that
+// joins under a removed name keeps waiting instead, which is safe, because some voters
+// may not have seen the removal yet.
 func (g *Guard) final(err error) bool {
 	var refused *refusedError
 	if !errors.As(err, &refused) {
@@ -119,8 +120,9 @@ func (g *Guard) final(err error) bool {
 	return !g.joins || last.index > 0
 }
 
-// hear says hello to those not heard yet, a leader to all, and judges what is
-// known then; nil when this replica may take part. all asks each voter.
+// hear polls the voters and returns nil if this replica may participate. It skips
+// voters that have already responded, unless all is true or this replica is the
+// leader.
 func (g *Guard) hear(all bool) error {
 	others, votes := g.others()
 	leads := g.raft.Load().State() == raft.Leader
@@ -146,7 +148,7 @@ func (g *Guard) hear(all bool) error {
 	return g.enough(heard, len(others), votes)
 }
 
-// learners are the members that do not vote.
+// learners returns the members that do not vote.
 func (g *Guard) learners() (names []string) {
 	for _, s := range g.raft.Load().GetConfiguration().Configuration().Servers {
 		if s.Suffrage != raft.Voter && string(s.ID) != g.node {
@@ -156,10 +158,10 @@ func (g *Guard) learners() (names []string) {
 	return names
 }
 
-// enough says whether a majority was heard. A group is founded by all of its
-// voters: several that lost their disks at once look just as new, and without
-// the others nobody would remember. Where a voter with a log remembers this
-// very folder, the group has been founded with it.
+// enough returns an error unless a majority has responded. A new group needs all its
+// voters, because several replicas that lost their disks together would look like a
+// new group, and only the others could reveal the loss. The group is not new if a
+// voter with a log has a mark for this data directory.
 func (g *Guard) enough(heard, others int, votes bool) error {
 	_, last := g.own()
 	self := 0
@@ -168,14 +170,15 @@ func (g *Guard) enough(heard, others int, votes bool) error {
 	}
 	switch {
 	case !g.joins && !g.founded && last.index <= founding && heard < others:
-		return fmt.Errorf("a group is founded by all of its %d voters, %d answered: start the others", others+1, heard+1)
+		return fmt.Errorf("a new group needs all of its %d voters, but only %d responded: start the others", others+1, heard+1)
 	case 2*(heard+self) <= others+self:
 		return fmt.Errorf("%d of %d voters answered: start the others", heard+self, others+self)
 	}
 	return nil
 }
 
-// askEach says hello to all at once; nil stands for no answer.
+// askEach sends a Hello to all nodes concurrently. The result is nil for each node
+// that did not respond.
 func (g *Guard) askEach(nodes []string) []*Hello {
 	ctx, cancel := context.WithTimeout(g.ctx, askTimeout)
 	defer cancel()
@@ -196,8 +199,8 @@ func (g *Guard) askEach(nodes []string) []*Hello {
 	return answers
 }
 
-// takeAll notes the answers of nodes; nil stands for none. What each remembers is known
-// before any is judged: of two voters one may have lost its disk, and the other tells.
+// takeAll records the non-nil responses. It merges all marks before it validates any
+// response, because one voter's marks may reveal that another has lost its disk.
 func (g *Guard) takeAll(nodes []string, answers []*Hello) {
 	g.mu.Lock()
 	for _, answer := range answers {
@@ -213,14 +216,14 @@ func (g *Guard) takeAll(nodes []string, answers []*Hello) {
 	}
 }
 
-// take judges an answer. One of a voter of which more is remembered than it has does not
-// count: that voter will be refused itself.
+// take records one response. It ignores a voter whose incarnation contradicts its
+// mark, because that voter will itself be excluded.
 func (g *Guard) take(node string, answer *Hello) {
 	g.mu.Lock()
 	known := g.progress.Marks[node]
 	g.mu.Unlock()
 	if err := known.contradicts(answer.Life); err != nil {
-		g.log.Warn("a voter is not the one it was: its answer does not count", "voter", node, "error", err)
+		g.log.Warn("ignoring a voter whose data directory was replaced or rolled back", "voter", node, "error", err)
 		delete(g.heard, node)
 		return
 	}
@@ -232,8 +235,8 @@ func (g *Guard) take(node string, answer *Hello) {
 	}
 }
 
-// judge compares this replica with what the voters said of it. Of several
-// memberships under this name the last one counts.
+// judge compares this replica's state with the voters' marks for it. If the name was
+// removed and added again, only marks from the latest membership count.
 func (g *Guard) judge(term uint64, last logPosition) error {
 	g.mu.Lock()
 	since := g.progress.Marks[g.node].Since
@@ -248,11 +251,11 @@ func (g *Guard) judge(term uint64, last logPosition) error {
 		err := m.exceeds(g.cfg.Life, term, last)
 		if err != nil && g.joins && last.index == 0 {
 			return &refusedError{fmt.Errorf("%s still remembers the replica that node %s had before: %w. It waits until that one has left the group; "+
-				"where the node does not see to it itself, use `edgereel cluster decommission %s`", node, g.node, err, g.node)}
+				"if that does not happen automatically, run `edgereel cluster decommission %s`", node, g.node, err, g.node)}
 		}
 		if err != nil {
-			return &refusedError{fmt.Errorf("%s remembers more of node %s (start %d, term %d, log to %d of term %d) than this data folder holds "+
-				"(start %d, term %d, log to %d of term %d): %w. It must not vote: remove it with `edgereel cluster decommission %s`, empty its data folder, "+
+			return &refusedError{fmt.Errorf("%s remembers more of node %s (start %d, term %d, log to %d of term %d) than this data directory holds "+
+				"(start %d, term %d, log to %d of term %d): %w. It must not vote: remove it with `edgereel cluster decommission %s`, empty its data directory, "+
 				"and bring it back as a new member with `edgereel cluster join`",
 				node, g.node, m.Boot, m.Term, m.Index, m.LogTerm, g.cfg.Life.Boot, term, last.index, last.term, err, g.node)}
 		}
@@ -260,8 +263,8 @@ func (g *Guard) judge(term uint64, last logPosition) error {
 	return nil
 }
 
-// store writes what is new. A failure shows in the store itself, which takes no
-// more writes then.
+// store persists the marks if they have changed. It only logs a failure, because the
+// store then rejects all further writes anyway.
 func (g *Guard) store() {
 	g.mu.Lock()
 	dirty := g.dirty
@@ -275,6 +278,6 @@ func (g *Guard) store() {
 		err = g.cfg.Store.SetMarks(map[string][]byte{g.cfg.Key: value})
 	}
 	if err != nil && g.ctx.Err() == nil {
-		g.log.Warn("marks are not stored", "error", err)
+		g.log.Warn("failed to store the voters' progress", "error", err)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// confirm is a person's word, on its way to the proposer.
+// confirm is a ConfirmClocks request for the proposer goroutine.
 type confirm struct {
 	ctx    context.Context
 	reason string
@@ -19,12 +19,13 @@ type confirmed struct {
 	err error
 }
 
-// ConfirmClocks has the shard take the voters' clocks as its time, however far they jumped:
-// somebody has put them right, and says why. Repeating it is harmless. Only the leader can,
-// and only with a majority's clocks near its own.
+// ConfirmClocks makes the shard adopt the voters' clocks, however far they have
+// jumped. An administrator calls it after correcting the clocks, and must give a
+// reason. It is idempotent. It works only on the leader, and only if a majority of the
+// clocks is close to the leader's.
 func (g *Group) ConfirmClocks(ctx context.Context, reason string) (wallet.Result, error) {
 	if reason == "" {
-		return wallet.Result{}, &wallet.Refusal{Effect: wallet.NotApplied, Code: wallet.CodeInvalid, Detail: "clocks are confirmed for a reason"}
+		return wallet.Result{}, &wallet.Refusal{Effect: wallet.NotApplied, Code: wallet.CodeInvalid, Detail: "a reason is required to confirm the clocks"}
 	}
 	c := confirm{ctx: ctx, reason: reason, done: make(chan confirmed, 1)}
 	select {

@@ -14,25 +14,25 @@ import (
 	"github.com/edgereel/edgereel/consensus/internal/strictraft"
 )
 
-// Times of moves of leadership.
+// Intervals for leadership transfers.
 const (
 	homeCheckEvery = 5 * time.Second
 	homeHealthyFor = 15 * time.Second
 	homeMoveEvery  = time.Minute
-	// homeNotBefore is how old a term has to be. The home may be whose death began
-	// it, and passes for healthy until that has got about.
+	// homeNotBefore is the minimum age of a term before leadership returns to the home
+	// voter. That voter's failure may have started the term, and it still looks
+	// healthy until gossip detects the failure.
 	homeNotBefore = 10 * time.Second
 	moveRetry     = 100 * time.Millisecond
 )
 
-// A move happens on the proposer's goroutine with nothing in flight, so that it
-// leaves nothing unknown; requests wait in the queue meanwhile and are then
-// pointed to the new leader. One attempt takes a heartbeat timeout for questions and
-// an election timeout for each voter that could take over; between two attempts
-// requests are answered.
+// A transfer runs on the proposer goroutine with nothing in flight, so it leaves no
+// request with an unknown outcome. Requests queue meanwhile and are then redirected to
+// the new leader. One attempt takes up to a heartbeat timeout to poll the voters, plus
+// an election timeout per target. Requests are served between attempts.
 
-// goHome gives leadership to the home voter once it has been healthy for a
-// while and has applied the log, at most once a minute.
+// goHome transfers leadership to the home voter once that voter has been healthy for a
+// while and has applied the log. It tries at most once a minute.
 func (p *proposer) goHome() {
 	home := p.group.home()
 	if home == "" || home == p.cfg.Node || !p.group.Leads() || !slices.Contains(p.group.Voters(), home) {
@@ -52,8 +52,8 @@ func (p *proposer) goHome() {
 	p.cfg.Logger.Info("leadership goes home", "shard", p.cfg.Shard, "home", home, "error", err)
 }
 
-// giveAway tries once to make another voter lead. It is done where this node does
-// not lead, or nobody else could.
+// giveAway makes one attempt to transfer leadership. It also returns nil if this node
+// is not the leader, is the only voter, or all other voters are leaving.
 func (p *proposer) giveAway(ctx context.Context, to []string) error {
 	if err := p.settleWithin(ctx); err != nil {
 		return err
@@ -65,21 +65,21 @@ func (p *proposer) giveAway(ctx context.Context, to []string) error {
 	return err
 }
 
-// errNobodyStays ends a planned move where every other voter is leaving too:
-// leadership would only go round between them.
+// errNobodyStays cancels a planned transfer if all other voters are shutting down too,
+// because they would only pass leadership around.
 var errNobodyStays = errors.New("every other voter is leaving")
 
-// handOver tries the other voters that could lead once each, or those of them that are
-// named.
+// handOver tries to transfer leadership to each suitable voter in turn. If to is not
+// empty, it considers only those voters.
 func (p *proposer) handOver(to ...string) error {
 	if !p.group.isRaftLeader() {
 		return nil
 	}
-	heirs := p.heirs()
+	targets := p.transferTargets()
 	if len(to) > 0 {
-		heirs = slices.DeleteFunc(heirs, func(v string) bool { return !slices.Contains(to, v) })
+		targets = slices.DeleteFunc(targets, func(v string) bool { return !slices.Contains(to, v) })
 	}
-	fit, errs := p.group.willing(heirs)
+	fit, errs := p.group.willing(targets)
 	if errors.Is(errs, errNobodyStays) {
 		return errs
 	}
@@ -102,14 +102,14 @@ func (p *proposer) handOver(to ...string) error {
 	return errors.Join(errors.New("no voter took over"), errs)
 }
 
-// heirs lists the other voters: the home first if it is alive, then those that
-// have been alive longest.
-func (p *proposer) heirs() []string {
-	type heir struct {
+// transferTargets returns the other voters in order of preference: the home voter if
+// it is healthy, and then those that have been healthy longest.
+func (p *proposer) transferTargets() []string {
+	type target struct {
 		name string
 		rank time.Duration
 	}
-	var heirs []heir
+	var targets []target
 	home := p.group.home()
 	for _, v := range p.group.Voters() {
 		if v == p.cfg.Node {
@@ -119,44 +119,44 @@ func (p *proposer) heirs() []string {
 		if v == home && rank > 0 {
 			rank = 1<<63 - 1
 		}
-		heirs = append(heirs, heir{v, rank})
+		targets = append(targets, target{v, rank})
 	}
-	slices.SortStableFunc(heirs, func(a, b heir) int { return cmp.Compare(b.rank, a.rank) })
-	names := make([]string, len(heirs))
-	for i, h := range heirs {
+	slices.SortStableFunc(targets, func(a, b target) int { return cmp.Compare(b.rank, a.rank) })
+	names := make([]string, len(targets))
+	for i, h := range targets {
 		names[i] = h.name
 	}
 	return names
 }
 
-// fitness sorts the voters that could take over. Players wait for one that is replaying, so
-// it leads only where this replica must not.
+// fitness classifies the possible transfer targets. A replaying voter would keep
+// players waiting, so it is used only if this replica has to stop leading.
 type fitness struct{ well, slow, replaying []string }
 
-// willing leaves out the voters that are leaving themselves, that do not answer or that
-// would have to get the log first, and says why.
-func (g *Group) willing(heirs []string) (fit fitness, unfit error) {
+// willing polls the targets and classifies them. It omits those that are leaving, do
+// not respond or lag behind the log. unfit explains the omissions.
+func (g *Group) willing(targets []string) (fit fitness, unfit error) {
 	if g.cfg.Witness == nil || mutantBlindTransfer {
-		return fitness{well: heirs}, nil
+		return fitness{well: targets}, nil
 	}
 	ctx, cancel := context.WithTimeout(g.machine.stop, g.heartbeat())
 	defer cancel()
-	s := sight{leader: g.cfg.Node, term: g.raft.CurrentTerm()}
-	said := make([]*testimony, len(heirs))
+	s := leaderView{leader: g.cfg.Node, term: g.raft.CurrentTerm()}
+	said := make([]*testimony, len(targets))
 	var questions sync.WaitGroup
-	for i, v := range heirs {
+	for i, v := range targets {
 		questions.Go(func() { said[i] = g.ask(ctx, v, askDisk, s) })
 	}
 	questions.Wait()
 	leaving, last := 0, g.raft.LastIndex()
-	for i, v := range heirs {
+	for i, v := range targets {
 		switch t := said[i]; {
 		case t == nil:
 			unfit = errors.Join(unfit, fmt.Errorf("%s does not answer", v))
 		case t.leaving:
 			leaving++
 		case t.term != s.term || t.lastIndex+strictraft.NearEntries < last:
-			unfit = errors.Join(unfit, fmt.Errorf("%s has the log to %d of %d", v, t.lastIndex, last))
+			unfit = errors.Join(unfit, fmt.Errorf("%s has the log only up to index %d of %d", v, t.lastIndex, last))
 		case t.replaying:
 			fit.replaying = append(fit.replaying, v)
 		case t.slow:
@@ -165,7 +165,7 @@ func (g *Group) willing(heirs []string) (fit fitness, unfit error) {
 			fit.well = append(fit.well, v)
 		}
 	}
-	if leaving > 0 && leaving == len(heirs) {
+	if leaving > 0 && leaving == len(targets) {
 		return fitness{}, errNobodyStays
 	}
 	return fit, unfit

@@ -11,21 +11,25 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// stopSpanMS is how much older than the journal's last entry one may be that a stop left out.
+// stopSpanMS is the longest plausible time between an entry skipped during a shutdown
+// and the last entry in the journal.
 const stopSpanMS = 5000
 
-// BehindGap finds the records that an earlier build journaled while it stopped, behind
-// entries that it left out. The log has those entries, so a journal that is cut before
-// these records is written again as after a loss of power.
+// BehindGap returns the invalid records at the end of a journal. An earlier build
+// could skip entries during shutdown and still journal later ones. The skipped entries
+// are in the log, so the caller can truncate the journal before these records and let
+// replay rewrite it, as after a power loss.
 //
-// It names them only where the gap explains everything: this build gives the same chain up
-// to it, and without the entries left out the same chain to the journal's end, which is
-// a moment later. Any other difference, and whatever cannot be read, is an error. A journal
-// that follows its log gives neither.
+// Records are returned only if such a gap fully explains the mismatch. Replay must
+// reproduce the chain up to the gap, replay without the skipped entries must reproduce
+// the rest, and the journal must end within five seconds of the gap. Any other
+// mismatch or read failure is an error. If the journal matches the log, BehindGap
+// returns nil, nil.
 //
-// The replica must not be open. It takes as long as a start, twice that where they differ.
+// The replica must not be open. The check takes as long as a startup, or twice as long
+// if there is a mismatch.
 func BehindGap(logs raft.LogStore, snapshots raft.SnapshotStore, journal *storage.Journal) ([]storage.Record, error) {
-	r := rehearsal{logs, snapshots, journal}
+	r := dryReplay{logs, snapshots, journal}
 	if last, _ := journal.Last(); last == 0 {
 		return nil, nil
 	}
@@ -49,7 +53,7 @@ func BehindGap(logs raft.LogStore, snapshots raft.SnapshotStore, journal *storag
 		err = fmt.Errorf("so does entry %d", other.Index)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("entry %d gives other records than the journal has, and no gap explains it: %w", gap.Index, err)
+		return nil, fmt.Errorf("entry %d produces records that differ from the journal, and no gap explains it: %w", gap.Index, err)
 	}
 	var wrong []storage.Record
 	for last, _ := journal.Last(); from <= last; from++ {
@@ -62,16 +66,17 @@ func BehindGap(logs raft.LogStore, snapshots raft.SnapshotStore, journal *storag
 	return wrong, nil
 }
 
-// rehearsal applies a closed replica's log to a state of its own.
-type rehearsal struct {
+// dryReplay applies a closed replica's log to a temporary state.
+type dryReplay struct {
 	logs      raft.LogStore
 	snapshots raft.SnapshotStore
 	journal   *storage.Journal
 }
 
-// run goes from the newest snapshot to the journal's end, and gives the first entry that
-// leaves the journal's chain, or nil. takes chooses the entries; next is the sequence to come.
-func (r rehearsal) run(takes func(l *raft.Log, next uint64) (bool, error)) (*raft.Log, error) {
+// run replays from the newest snapshot to the end of the journal, and returns the
+// first entry whose records do not match, or nil. takes selects the entries to apply,
+// given the next sequence number.
+func (r dryReplay) run(takes func(l *raft.Log, next uint64) (bool, error)) (*raft.Log, error) {
 	shard, index, err := r.begin()
 	if err != nil {
 		return nil, fmt.Errorf("read the newest snapshot: %w", err)
@@ -98,7 +103,8 @@ func (r rehearsal) run(takes func(l *raft.Log, next uint64) (bool, error)) (*raf
 		if len(out.Records) == 0 {
 			continue
 		}
-		// The chain vouches for the records before this one.
+		// Comparing the last record is enough, because its hash covers all earlier
+		// ones.
 		made := journalRecord(out.Records[min(shard.Head().Seq, last)-next])
 		stored, err := r.journal.Get(made.Seq)
 		if err != nil {
@@ -111,10 +117,10 @@ func (r rehearsal) run(takes func(l *raft.Log, next uint64) (bool, error)) (*raf
 	return nil, nil //nolint:nilnil // no entry differs
 }
 
-// begin gives the state of the newest snapshot and the index of its last entry.
+// begin returns the state of the newest snapshot and the index of its last entry.
 //
 //nolint:wrapcheck // run says what failed
-func (r rehearsal) begin() (shard *wallet.Shard, index uint64, err error) {
+func (r dryReplay) begin() (shard *wallet.Shard, index uint64, err error) {
 	all, err := r.snapshots.List()
 	if err != nil || len(all) == 0 {
 		return wallet.New(), 0, err
@@ -131,14 +137,14 @@ func (r rehearsal) begin() (shard *wallet.Shard, index uint64, err error) {
 	return shard, meta.Index, err
 }
 
-// journaled says whether a record is of an entry, which its salt tells.
-func (r rehearsal) journaled(l *raft.Log, seq uint64, untilMS int64) (bool, error) {
+// journaled reports whether the record at seq came from entry l, by comparing salts.
+func (r dryReplay) journaled(l *raft.Log, seq uint64, untilMS int64) (bool, error) {
 	entry, err := wallet.DecodeEntry(l.Data)
 	if err != nil {
 		return false, fmt.Errorf("read entry %d: %w", l.Index, err)
 	}
 	if entry.StampMS > untilMS {
-		return false, errors.New("the journal goes on for longer than a stop takes")
+		return false, errors.New("the journal continues for longer than a shutdown takes")
 	}
 	stored, err := r.journal.Get(seq)
 	if err != nil {

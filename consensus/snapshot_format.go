@@ -12,8 +12,8 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// Versions of the layout of a group's snapshot. A shard writes the second once
-// it follows version 3 of the ledger, which all voters then know.
+// Versions of the snapshot format. A shard writes format 2 once ledger version 3 is
+// active, because all voters can then read it.
 const (
 	imageVersion1 = 1
 	imageVersion  = 2
@@ -24,30 +24,34 @@ const (
 const imageMagic = "ERGROUP"
 
 const (
-	// chunkBytes is the size of a chunk of the shard, maxChunk what is read.
+	// chunkBytes is the usual size of a written chunk. maxChunk is the largest size
+	// that a reader accepts.
 	chunkBytes = 128 << 10
 	maxChunk   = 1 << 20
 )
 
-// image is what a snapshot holds beside the shard: the sealed journal segments
-// by reference and the journal's unsealed tail by value.
+// image is the journal's part of a snapshot: references to the sealed segments and a
+// copy of the unsealed tail.
 //
-// Layout: magic, version byte, number of segments (uint32), per segment first,
-// last, bytes (uint64 each) and digest. In version 1 then shard and tail, each
-// with a uint64 length; in version 2 the tail with a uint64 length and the shard
-// in chunks of a uint32 length each, the last of which is empty. Then CRC-32C of
-// all before it. Integers are big-endian.
+// A snapshot consists of the following, with big-endian integers:
+//   - the magic, a version byte and the number of segments (uint32);
+//   - for each segment, its first and last sequence and size (uint64 each), and its
+//     digest;
+//   - in version 1, the shard and then the tail, each with a uint64 length;
+//   - in version 2, the tail with a uint64 length, and then the shard in chunks with a
+//     uint32 length each, ending with an empty chunk;
+//   - the CRC-32C of all preceding bytes.
 type image struct {
 	segments []storage.SegmentRef
 	tail     []byte
 }
 
 var (
-	errImage   = errors.New("group snapshot is damaged")
+	errImage   = errors.New("group snapshot is corrupt")
 	castagnoli = crc32.MakeTable(crc32.Castagnoli)
 )
 
-// imageVersionFor is the layout that every voter of a shard can read.
+// imageVersionFor returns the layout that every voter of a shard can read.
 func imageVersionFor(ledger uint8) byte {
 	if ledger < imageLedger {
 		return imageVersion1
@@ -55,7 +59,7 @@ func imageVersionFor(ledger uint8) byte {
 	return imageVersion
 }
 
-// write streams the image with a shard.
+// write writes a snapshot that consists of img and shard.
 func (img *image) write(w io.Writer, version byte, shard io.WriterTo) error {
 	out := &summed{w: w}
 	b := append([]byte(imageMagic), version)
@@ -100,7 +104,7 @@ func writeChunks(w io.Writer, shard io.WriterTo) error {
 	return err //nolint:wrapcheck // the writer's own error
 }
 
-// chunks gives every write its length before it.
+// chunks is a writer that prefixes each write with its length.
 type chunks struct{ w io.Writer }
 
 func (c chunks) Write(b []byte) (int, error) {
@@ -117,7 +121,7 @@ func (c chunks) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// summed keeps the checksum of what passes.
+// summed computes the checksum of the bytes that are read or written through it.
 type summed struct {
 	w   io.Writer
 	r   io.Reader
@@ -136,8 +140,8 @@ func (s *summed) Read(b []byte) (int, error) {
 	return n, err //nolint:wrapcheck // the reader's own error
 }
 
-// readImage reads an image and lets shard read the bytes of the shard. What
-// either of them saw counts only where the error is nil: the checksum comes last.
+// readImage reads a snapshot and passes the encoded state to shard. The checksum comes
+// last, so the caller must discard that state if readImage fails.
 func readImage(r io.Reader, shard func(io.Reader) error) (image, error) {
 	raw := bufio.NewReaderSize(r, chunkBytes)
 	in := &summed{r: raw}
@@ -154,9 +158,9 @@ func readImage(r io.Reader, shard func(io.Reader) error) (image, error) {
 	case n < 4:
 		return image{}, fmt.Errorf("truncated: %w", errImage)
 	case n > 4:
-		return image{}, fmt.Errorf("bytes behind the end: %w", errImage)
+		return image{}, fmt.Errorf("trailing bytes: %w", errImage)
 	case binary.BigEndian.Uint32(trailer[:]) != want:
-		return image{}, fmt.Errorf("checksum differs: %w", errImage)
+		return image{}, fmt.Errorf("checksum mismatch: %w", errImage)
 	}
 	return img, nil
 }
@@ -212,7 +216,7 @@ func readBody(in io.Reader, shard func(io.Reader) error) (image, error) {
 	return img, nil
 }
 
-// readShard lets shard read all of r.
+// readShard calls shard and checks that it consumed all of r.
 func readShard(r io.Reader, shard func(io.Reader) error) error {
 	if err := shard(r); err != nil {
 		return err
@@ -222,7 +226,7 @@ func readShard(r io.Reader, shard func(io.Reader) error) error {
 		return fmt.Errorf("read group snapshot: %w", err)
 	}
 	if n > 0 {
-		return fmt.Errorf("%d bytes behind the shard: %w", n, errImage)
+		return fmt.Errorf("%d trailing bytes after the shard: %w", n, errImage)
 	}
 	if l, ok := r.(*io.LimitedReader); ok && l.N > 0 {
 		return fmt.Errorf("truncated: %w", errImage)
@@ -253,7 +257,7 @@ func fill(in io.Reader, b []byte) error {
 	return nil
 }
 
-// chunkReader gives the bytes of chunks up to the empty one.
+// chunkReader reads length-prefixed chunks up to the empty one.
 type chunkReader struct {
 	r     io.Reader
 	left  int

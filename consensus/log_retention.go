@@ -6,35 +6,36 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// spanningLog keeps the log back to the snapshot before the newest one. A replica
-// whose newest snapshot turns out to be damaged starts from the one before and has
-// what came after it; without these entries that snapshot would be of no use.
+// spanningLog retains the log back to the second-newest snapshot. If the newest
+// snapshot is corrupt, the replica can then start from the previous one and replay the
+// log.
 type spanningLog struct {
 	raft.LogStore
 	snaps raft.SnapshotStore
 }
 
-// spanning puts the rule between raft and its log.
+// spanning wraps logs in a spanningLog.
 func spanning(logs raft.LogStore, snaps raft.SnapshotStore) raft.LogStore {
 	return &spanningLog{LogStore: logs, snaps: snaps}
 }
 
-// IsMonotonic is that of the log below.
+// IsMonotonic forwards to the underlying log.
 func (l *spanningLog) IsMonotonic() bool {
 	below, ok := l.LogStore.(raft.MonotonicLogStore)
 	return ok && below.IsMonotonic()
 }
 
-// DeleteRange cuts less from the front than raft asks for where the snapshot
-// before the newest one needs it. A log that goes whole, or loses its end, does.
+// DeleteRange limits a deletion from the front so that the entries after the
+// second-newest snapshot remain. Deletions of the whole log or of its end are passed
+// through.
 func (l *spanningLog) DeleteRange(first, last uint64) error {
 	begin, err := l.FirstIndex()
 	if err != nil {
-		return fmt.Errorf("find the log's begin: %w", err)
+		return fmt.Errorf("read the first log index: %w", err)
 	}
 	end, err := l.LastIndex()
 	if err != nil {
-		return fmt.Errorf("find the log's end: %w", err)
+		return fmt.Errorf("read the last log index: %w", err)
 	}
 	if first > begin || last >= end {
 		return l.LogStore.DeleteRange(first, last) //nolint:wrapcheck // the store's own error

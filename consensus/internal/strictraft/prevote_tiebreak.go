@@ -7,15 +7,16 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Two voters that give their leader up at the same moment ask for each other's pre-vote, and
-// the library (v1.8.0) has both grant it. Then each has voted for itself before it hears the
-// other. Where no third voter is up nobody wins, and both wait for their next turn, which may
-// coincide as well. So one of two with equal logs refuses the other's pre-vote: that with the
-// greater name. It does so only shortly after it asked itself. If its own calls do not arrive,
-// it keeps nobody from being elected for long. Nor does it refuse one that has not granted
-// its own pre-vote, say because that one still had its leader: then neither would stand.
+// If two voters time out at the same moment, the library (v1.8.0) lets each grant the
+// other's pre-vote. Both then vote for themselves. Without a third live voter the vote
+// is split, and the next attempt may collide too.
+//
+// To break the tie between equal logs, the voter with the greater name rejects the
+// other's pre-vote. It does so only shortly after sending its own, so it cannot block
+// elections for long if its requests are lost. It never rejects a voter that has
+// denied its own pre-vote, because then neither would start an election.
 
-// campaign is what a replica asked the others for last.
+// campaign records this replica's latest round of pre-vote requests.
 type campaign struct {
 	at                              time.Time
 	term, lastLogTerm, lastLogIndex uint64
@@ -23,8 +24,8 @@ type campaign struct {
 	lost sync.Map
 }
 
-// campaigns notes that this replica asks for pre-votes. Each voter is asked by a goroutine of
-// its own.
+// campaigns returns the current pre-vote round, starting a new one if needed. It is
+// called concurrently, once per voter.
 func (t *Transport) campaigns(args *raft.RequestPreVoteRequest) *campaign {
 	if c := t.campaign.Load(); c == nil || c.term != args.Term || c.age() > t.rivalTime() {
 		t.campaign.CompareAndSwap(c, &campaign{at: time.Now(), term: args.Term, lastLogTerm: args.LastLogTerm, lastLogIndex: args.LastLogIndex})
@@ -34,7 +35,8 @@ func (t *Transport) campaigns(args *raft.RequestPreVoteRequest) *campaign {
 
 func (c *campaign) age() time.Duration { return time.Since(c.at) }
 
-// rivalTime is far more than a call takes, and less than lies between two campaigns.
+// rivalTime returns how long the tie-break applies. That is much longer than a request
+// takes, and shorter than the interval between campaigns.
 func (t *Transport) rivalTime() time.Duration {
 	r := t.raft.Load()
 	if r == nil {
@@ -43,8 +45,8 @@ func (t *Transport) rivalTime() time.Duration {
 	return r.ReloadableConfig().HeartbeatTimeout / 2
 }
 
-// outranks says whether this replica asks for the same office as a rival, and is the one to
-// get it.
+// outranks reports whether this replica is campaigning for the same term as rival and
+// wins the tie-break.
 func (t *Transport) outranks(rival *raft.RequestPreVoteRequest) bool {
 	c := t.campaign.Load()
 	if c == nil {
@@ -55,7 +57,7 @@ func (t *Transport) outranks(rival *raft.RequestPreVoteRequest) bool {
 		string(t.header.ID) > string(rival.ID) && c.age() < t.rivalTime()
 }
 
-// refusePreVote answers a rival. The library may not be asked: it would grant.
+// refusePreVote rejects a pre-vote directly, because the library would grant it.
 func (t *Transport) refusePreVote(rpc raft.RPC, rival *raft.RequestPreVoteRequest) {
 	rpc.Respond(&raft.RequestPreVoteResponse{RPCHeader: t.header, Term: rival.Term - 1}, nil)
 }

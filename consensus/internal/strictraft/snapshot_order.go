@@ -8,26 +8,28 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// The library (v1.8.0, upstream 248) writes a replica's own snapshot beside its loop. Where
-// a newer one of the leader is installed meanwhile, the older one passes for the newest as
-// soon as it is written. The replica then refuses all that comes behind the leader's
-// snapshot, gets that one again, and has it already, until its own next one.
+// The library (v1.8.0, upstream 248) writes a local snapshot concurrently with its
+// main loop. If a newer snapshot from the leader is installed meanwhile, the older
+// local one is recorded as the latest when it finishes. The replica then rejects all
+// entries after the leader's snapshot and is sent that snapshot repeatedly, until it
+// takes its next local one.
 //
-// So an installation ends a snapshot that is still being written, and waits for one that
-// stands to be taken note of.
+// An installation therefore aborts a local snapshot that is still being written, or
+// waits until the library has recorded a finished one.
 
-// errOvertaken ends a snapshot of this replica's own.
+// errOvertaken aborts a local snapshot.
 var errOvertaken = errors.New("a newer snapshot of the leader is installed")
 
-// States of a snapshot of this replica's own.
+// States of a local snapshot.
 const (
 	writing int32 = iota
 	overtaken
-	stands
+	finalized
 )
 
-// machine is a state machine whose own snapshots are over before one of the leader is
-// restored. The library calls its methods from one goroutine, which owns own.
+// machine wraps an FSM so that a local snapshot ends before a leader's snapshot is
+// restored. The library calls its methods from one goroutine, so the own field needs
+// no lock.
 type machine struct {
 	raft.FSM
 
@@ -41,7 +43,8 @@ type batching struct {
 	inner raft.BatchingFSM
 }
 
-// Ordered keeps a state machine's own snapshots and those of its leader in their order.
+// Ordered wraps fsm so that a local snapshot cannot supersede a newer one from the
+// leader.
 func Ordered(fsm raft.FSM) raft.FSM {
 	m := &machine{FSM: fsm}
 	if inner, ok := fsm.(raft.BatchingFSM); ok {
@@ -53,14 +56,15 @@ func Ordered(fsm raft.FSM) raft.FSM {
 // ApplyBatch applies entries.
 func (b batching) ApplyBatch(logs []*raft.Log) []any { return b.inner.ApplyBatch(logs) }
 
-// StoreConfiguration tells a state machine that wants to know of a committed configuration.
+// StoreConfiguration forwards a committed configuration if the FSM implements
+// raft.ConfigurationStore.
 func (m *machine) StoreConfiguration(index uint64, conf raft.Configuration) {
 	if store, ok := m.FSM.(raft.ConfigurationStore); ok {
 		store.StoreConfiguration(index, conf)
 	}
 }
 
-// Snapshot begins a snapshot of this replica's own.
+// Snapshot starts a local snapshot.
 func (m *machine) Snapshot() (raft.FSMSnapshot, error) {
 	inner, err := m.FSM.Snapshot()
 	if err != nil {
@@ -70,15 +74,16 @@ func (m *machine) Snapshot() (raft.FSMSnapshot, error) {
 	return m.own, nil
 }
 
-// Restore takes in a snapshot of the leader.
+// Restore aborts or waits for any local snapshot, and then restores the given one.
 func (m *machine) Restore(snapshot io.ReadCloser) error {
-	if m.own != nil && !m.own.state.CompareAndSwap(writing, overtaken) && m.own.state.Load() == stands {
+	if m.own != nil && !m.own.state.CompareAndSwap(writing, overtaken) && m.own.state.Load() == finalized {
 		<-m.own.released
 	}
 	return m.FSM.Restore(snapshot) //nolint:wrapcheck // the state machine's own error
 }
 
-// ownSnapshot is released once the library has taken note of it, or given it up.
+// ownSnapshot is a local snapshot. released is closed once the library has recorded or
+// abandoned it.
 type ownSnapshot struct {
 	raft.FSMSnapshot
 
@@ -91,13 +96,14 @@ func (s *ownSnapshot) Persist(sink raft.SnapshotSink) error {
 	return s.FSMSnapshot.Persist(ownSink{sink, s}) //nolint:wrapcheck // the state machine's own error
 }
 
-// Release ends it.
+// Release releases the snapshot and unblocks Restore.
 func (s *ownSnapshot) Release() {
 	s.FSMSnapshot.Release()
 	close(s.released)
 }
 
-// ownSink is where a snapshot is written that may be overtaken. The library cancels it then.
+// ownSink is a sink that fails once its snapshot has been overtaken, which makes the
+// library cancel it.
 type ownSink struct {
 	raft.SnapshotSink
 
@@ -112,9 +118,9 @@ func (k ownSink) Write(b []byte) (int, error) {
 	return k.SnapshotSink.Write(b) //nolint:wrapcheck // the store's own error
 }
 
-// Close makes it stand.
+// Close finalizes the snapshot unless it has been overtaken.
 func (k ownSink) Close() error {
-	if !k.of.state.CompareAndSwap(writing, stands) && k.of.state.Load() == overtaken {
+	if !k.of.state.CompareAndSwap(writing, finalized) && k.of.state.Load() == overtaken {
 		return errOvertaken
 	}
 	return k.SnapshotSink.Close() //nolint:wrapcheck // the store's own error

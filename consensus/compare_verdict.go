@@ -10,9 +10,10 @@ import (
 // verdictEvery is the pause between two polls of a stopped replica.
 const verdictEvery = time.Second
 
-// AwaitVerdict asks the voters about a difference that was not decided, until a majority of them
-// agrees or ctx ends. It works on the replica that stopped with it. right says that the
-// majority holds what this replica does; otherwise verdict is the decided difference.
+// AwaitVerdict polls the voters about an unresolved divergence until a majority agrees
+// or ctx is done. Call it on the replica that stopped because of d. right is true if
+// the majority has this replica's hash. Otherwise verdict describes the confirmed
+// divergence.
 func (g *Group) AwaitVerdict(ctx context.Context, d Difference) (verdict Difference, right bool, err error) {
 	question := compareMessage{point: d.point(), Stopped: true}
 	for wait.For(ctx, verdictEvery) {
@@ -24,13 +25,13 @@ func (g *Group) AwaitVerdict(ctx context.Context, d Difference) (verdict Differe
 	return d, false, ctx.Err() //nolint:wrapcheck // the caller's own context
 }
 
-// recall gives this replica's point at a place that may be long past. The trail is lost
-// with a restart and soon overwritten; the journal keeps every place.
+// recall returns this replica's point at a position that may be old. The in-memory
+// history is short and is lost on restart, so recall falls back to the journal.
 func (c *comparison) recall(at point) (point, bool) {
 	if d := c.cfg.Undecided; d != nil && d.point().samePlace(at) {
 		return d.point(), true
 	}
-	if own, reached := c.trail.at(at); reached == known {
+	if own, reached := c.hashes.at(at); reached == known {
 		return own, true
 	}
 	record, err := c.group.cfg.Journal.Get(at.Seq)

@@ -1,0 +1,201 @@
+package consensus
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// leaderMonitor is the goroutine that reacts to a silent leader. No other goroutine
+// changes Raft's timeouts. It owns all its fields except the channels.
+//
+// A Raft follower checks for silence at random times, so it needs one to three
+// heartbeat timeouts to notice, and denies votes until then. The monitor instead
+// triggers that check on schedule, staggered across the voters. Each voter then finds
+// that the earlier ones have already dropped the leader, and does not compete with
+// them.
+type leaderMonitor struct {
+	group     *Group
+	raftInput injector // nil disables early elections
+	nudge     chan struct{}
+	times     chan Timing
+
+	// looked is the last-contact time for which Raft's check has already been
+	// triggered.
+	looked time.Time
+	timing Timing
+	// election saves the normal election timeout while it is extended.
+	election time.Duration
+}
+
+func newLeaderMonitor(g *Group, transport raft.Transport) *leaderMonitor {
+	l := &leaderMonitor{group: g, nudge: make(chan struct{}, 1), times: make(chan Timing, 1)}
+	if input, ok := transport.(injector); ok && g.cfg.Witness != nil {
+		l.raftInput = input
+	}
+	return l
+}
+
+// Suspect signals that there may be new evidence that a node's process has exited. It
+// does not block.
+func (g *Group) Suspect(node string) {
+	if node == g.Leader() {
+		select {
+		case g.leaderMonitor.nudge <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// heartbeat returns the current heartbeat timeout, ignoring any temporary extension by
+// the monitor.
+func (g *Group) heartbeat() time.Duration {
+	if usual := g.usual.Load(); usual != 0 {
+		return time.Duration(usual)
+	}
+	return g.raft.ReloadableConfig().HeartbeatTimeout
+}
+
+// maxHealthySilence returns the longest silence expected from a healthy leader, which
+// is two heartbeat intervals. An interval is a tenth to a fifth of the timeout.
+func (g *Group) maxHealthySilence() time.Duration { return 2 * g.heartbeat() / 5 }
+
+// turnOf returns the stagger between two voters' timeouts. It covers the earlier
+// voter's vote request, which takes half a round trip (a round trip is up to a quarter
+// of the timeout), plus up to a tenth of the timeout between their last heartbeats.
+func turnOf(timeout time.Duration) time.Duration { return 3 * timeout / 10 }
+
+// agreeing returns the time allowed for a coordinated election before the staggered
+// timeouts begin: one round trip to agree and one to vote.
+func agreeing(timeout time.Duration) time.Duration { return stall + timeout/2 }
+
+func (l *leaderMonitor) run(ctx context.Context) {
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-timer.C:
+		case <-l.nudge:
+		case l.timing = <-l.times:
+		}
+		l.follow()
+		timer.Reset(l.look(ctx))
+	}
+}
+
+// look acts on how long the leader has been silent, and returns the delay until the
+// next check.
+func (l *leaderMonitor) look(ctx context.Context) time.Duration {
+	g, timeout := l.group, l.group.heartbeat()
+	s, follows := g.viewLeader()
+	if !follows {
+		l.restoreTimeout()
+		return timeout / 2
+	}
+	patience := g.maxHealthySilence()
+	due := timeout + time.Duration(l.rank(s.leader))*turnOf(timeout)
+	silent := time.Since(s.contact)
+	if l.raftInput != nil {
+		due += agreeing(timeout)
+		if silent >= patience && silent < due {
+			l.extendTimeout(due)
+		}
+		if l.agree(ctx, s, timeout, due) {
+			return timeout / 5
+		}
+		silent = time.Since(s.contact)
+	}
+	switch {
+	case silent < patience:
+		l.restoreTimeout()
+		return patience - silent
+	case silent < due:
+		l.extendTimeout(due)
+		return min(due-silent, timeout/10)
+	case !l.looked.Equal(s.contact):
+		l.looked = s.contact
+		l.triggerCheck(timeout)
+	}
+	return timeout / 5
+}
+
+// agree polls the other voters about a silent leader. It first asks for evidence that
+// the process has exited. After a full timeout it asks whether the leader is silent to
+// them too. It returns true if s is obsolete, because this replica started an election
+// or the view has changed.
+func (l *leaderMonitor) agree(ctx context.Context, s leaderView, timeout, due time.Duration) bool {
+	g, given := l.group, max(timeout, minHeartbeat+stall)
+	silent := time.Since(s.contact)
+	if silent >= g.maxHealthySilence() && silent < 4*timeout || g.cfg.Witness.Gone(s.leader).After(s.contact) {
+		// Limit the probe so that it cannot delay the later steps.
+		asking, cancel := context.WithTimeout(ctx, max(given-silent, timeout/10))
+		stands := g.campaignAfterExit(asking, s, l.raftInput)
+		cancel()
+		if stands || !g.viewUnchanged(s) {
+			return true
+		}
+	}
+	if silent = time.Since(s.contact); silent < given || silent >= due {
+		return false
+	}
+	asking, cancel := context.WithTimeout(ctx, due-silent)
+	defer cancel()
+	return g.campaignAfterSilence(asking, s, l.raftInput) || !g.viewUnchanged(s)
+}
+
+// rank returns this voter's index among the non-leaders, sorted by name.
+func (l *leaderMonitor) rank(leader string) int {
+	voters := slices.DeleteFunc(l.group.Voters(), func(v string) bool { return v == leader })
+	slices.Sort(voters)
+	return max(slices.Index(voters, l.group.cfg.Node), 0)
+}
+
+// triggerCheck makes the Raft follower check its heartbeat timeout now. The library
+// does that whenever the timeout is shortened, and decides by itself whether it has
+// expired.
+func (l *leaderMonitor) triggerCheck(timeout time.Duration) {
+	l.extendTimeout(timeout + time.Millisecond)
+	l.restoreTimeout()
+}
+
+// extendTimeout temporarily raises Raft's timeouts. Otherwise one of its randomly
+// timed checks could fire out of turn, and two candidates would split the vote.
+func (l *leaderMonitor) extendTimeout(timeout time.Duration) {
+	if l.group.usual.Load() != 0 {
+		return
+	}
+	l.group.reloading.Lock()
+	defer l.group.reloading.Unlock()
+	rc := l.group.raft.ReloadableConfig()
+	if timeout <= rc.HeartbeatTimeout {
+		return
+	}
+	l.election = rc.ElectionTimeout
+	l.group.usual.Store(int64(rc.HeartbeatTimeout))
+	rc.HeartbeatTimeout, rc.ElectionTimeout = timeout, max(timeout, rc.ElectionTimeout)
+	l.reload(rc)
+}
+
+// restoreTimeout undoes extendTimeout.
+func (l *leaderMonitor) restoreTimeout() {
+	usual := time.Duration(l.group.usual.Load())
+	if usual == 0 {
+		return
+	}
+	l.group.reloading.Lock()
+	defer l.group.reloading.Unlock()
+	rc := l.group.raft.ReloadableConfig()
+	rc.HeartbeatTimeout, rc.ElectionTimeout = usual, l.election
+	l.reload(rc)
+	l.group.usual.Store(0)
+}
+
+func (l *leaderMonitor) reload(rc raft.ReloadableConfig) {
+	if err := l.group.raft.ReloadConfig(rc); err != nil {
+		l.group.cfg.Logger.Error("failed to change the Raft timeouts", "shard", l.group.cfg.Shard, "error", err)
+	}
+}
