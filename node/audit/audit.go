@@ -1,9 +1,8 @@
-// Package audit answers what anybody may want to check of this node's own
-// replicas: where they stand, what their journals hold, and whether recorded
-// outcomes come out the same when they are evaluated again.
+// Package audit serves the audit API for this node's replicas. It reports each shard's
+// head, streams its journal, and replays recorded game steps to check their outcomes.
 //
-// It promises to answer from this node alone, so that replicas can be compared;
-// it never asks a leader and repairs nothing.
+// All responses come from local data, so that an auditor can compare replicas. The
+// package never contacts a leader and repairs nothing.
 package audit
 
 import (
@@ -22,7 +21,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Limits of one answer.
+// Limits on one ReadJournal message.
 const (
 	batchEntries = 256
 	batchBytes   = 1 << 20
@@ -31,7 +30,7 @@ const (
 // State reads a replica's present state.
 type State interface {
 	View(fn func(*wallet.Shard))
-	// Sums adds up all accounts without holding up what is applied.
+	// Sums adds up all accounts without blocking the state machine.
 	Sums() (wallet.Head, []wallet.Sum, error)
 }
 
@@ -54,7 +53,7 @@ type Seeds interface {
 	Open(sealed []byte, keyID string, wallet [16]byte, session uint64, epoch uint32) ([32]byte, error)
 }
 
-// Service answers AuditService for this node's replicas.
+// Service implements AuditService for this node's replicas.
 type Service struct {
 	Node     string
 	Replicas []Replica
@@ -72,7 +71,7 @@ func (s *Service) replica(shard uint32) (Replica, error) {
 	return s.Replicas[i], nil
 }
 
-// GetShards tells where this node's replicas stand.
+// GetShards returns the head and the account totals of each local replica.
 func (s *Service) GetShards(context.Context, *edgereelv1.GetShardsRequest) (*edgereelv1.GetShardsResponse, error) {
 	res := &edgereelv1.GetShardsResponse{Node: s.Node}
 	for _, r := range s.Replicas {
@@ -95,7 +94,7 @@ func (s *Service) GetShards(context.Context, *edgereelv1.GetShardsRequest) (*edg
 	return res, nil
 }
 
-// HashAt gives the chain hash after a sequence.
+// HashAt returns the chain hash after a sequence.
 func (s *Service) HashAt(_ context.Context, req *edgereelv1.HashAtRequest) (*edgereelv1.HashAtResponse, error) {
 	r, err := s.replica(req.GetShard())
 	if err != nil {
@@ -157,7 +156,7 @@ func scan(j Journal, from, to uint64, visit func(storage.Record) error) error {
 	return readError(next, err)
 }
 
-// readError gives an error code to a failure to read the record at seq. The gateway hides
+// readError adds an error code to a failure to read the record at seq. The gateway hides
 // the text of an error that has no code.
 func readError(seq uint64, err error) error {
 	switch {
@@ -169,7 +168,7 @@ func readError(seq uint64, err error) error {
 	return err
 }
 
-// bounds cuts a range to what the journal holds; to 0 means its end.
+// bounds clamps a range to the journal. A to of 0 means the end of the journal.
 func bounds(j Journal, from, to uint64) (uint64, uint64) {
 	last, _ := j.Last()
 	if to == 0 || to > last {

@@ -141,9 +141,9 @@ func TestReplay_FindsWhatWasTampered(t *testing.T) {
 		"round":            {says: "the draws differ", change: play(func(p *wallet.Play) { p.Round++ })},
 		"nonce":            {says: "the draws differ", change: play(func(p *wallet.Play) { p.Nonce++ })},
 		"state it was on":  {says: "not the one the step was evaluated on", open: true, change: play(func(p *wallet.Play) { p.StateHash[0] ^= 1 })},
-		"module":           {says: "does not evaluate again", change: play(func(p *wallet.Play) { p.Digest[0] ^= 1 })},
+		"module":           {says: "cannot re-evaluate the step", change: play(func(p *wallet.Play) { p.Digest[0] ^= 1 })},
 		"number of draws":  {says: "the draws differ", change: play(func(p *wallet.Play) { p.Draws++ })},
-		"stake, not legal": {says: "does not evaluate again", change: play(func(p *wallet.Play) { p.StakeMinor = 7 })},
+		"stake, not legal": {says: "cannot re-evaluate the step", change: play(func(p *wallet.Play) { p.StakeMinor = 7 })},
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
@@ -172,7 +172,7 @@ func TestReplay_AnotherSeed(t *testing.T) {
 	}
 	p.audit.Seeds = other
 	res := p.replay(t, 0, 0)
-	if len(res.GetMismatches()) != 12 || !strings.Contains(res.GetMismatches()[0].GetDetail(), "seed does not open") {
+	if len(res.GetMismatches()) != 12 || !strings.Contains(res.GetMismatches()[0].GetDetail(), "cannot unseal the session's seed") {
 		t.Errorf("found %v", res)
 	}
 }

@@ -42,14 +42,14 @@ func (s *Service) Replay(ctx context.Context, req *edgereelv1.ReplayRequest) (*e
 	return res, nil
 }
 
-// Replayer follows a journal from its first record and can evaluate every game
-// step on it again. It belongs to one goroutine.
+// Replayer reads a journal from its first record and can re-evaluate every game step.
+// It is not safe for concurrent use.
 type Replayer struct {
 	modules  rounds.Modules
 	seeds    Seeds
 	sessions map[wallet.Ref]*session
-	// budgets are what releases hold modules to. From version 5 of the ledger on the
-	// first step of a round says it itself.
+	// budgets holds the meter version and fuel limit of each released module. From
+	// ledger version 5 on, the first step of a round records its own budget.
 	budgets map[wallet.Hash]budget
 }
 
@@ -58,7 +58,7 @@ type budget struct {
 	fuel  uint64
 }
 
-// session is what replaying needs of a game session.
+// session is the state of a game session that replay needs.
 type session struct {
 	clientSeed string
 	sealed     []byte
@@ -84,7 +84,8 @@ func NewReplayer(modules rounds.Modules, seeds Seeds) *Replayer {
 	return &Replayer{modules: modules, seeds: seeds, sessions: map[wallet.Ref]*session{}, budgets: map[wallet.Hash]budget{}}
 }
 
-// Unrevealed counts the game steps from a sequence on whose seed is sealed.
+// Unrevealed counts the game steps at or after from whose session seed has not been
+// revealed.
 func (p *Replayer) Unrevealed(from uint64) uint64 {
 	var n uint64
 	for _, s := range p.sessions {
@@ -97,8 +98,9 @@ func (p *Replayer) Unrevealed(from uint64) uint64 {
 	return n
 }
 
-// Next takes the next record. For a game step it returns how to check it: a
-// function that gives the difference found, "" for none.
+// Next consumes the next record. For a game step it returns a function that
+// re-evaluates the step and describes any mismatch, or returns "" if there is none.
+// For other records it returns nil.
 func (p *Replayer) Next(seq uint64, input, result []byte) (func(context.Context) string, error) {
 	op, err := wallet.DecodeOp(input)
 	if err != nil {
@@ -134,7 +136,7 @@ func (p *Replayer) Next(seq uint64, input, result []byte) (func(context.Context)
 	return nil, nil
 }
 
-// step prepares the check of one game step and moves the round on.
+// step returns the check for one game step and advances the round's state.
 func (p *Replayer) step(seq uint64, req wallet.PlayRequest, basis wallet.Basis, recorded wallet.Op, play *wallet.Play) (func(context.Context) string, error) {
 	ref := wallet.Ref{Wallet: req.Wallet, Number: req.Session}
 	s := p.sessions[ref]
@@ -177,7 +179,7 @@ func (p *Replayer) check(ctx context.Context, epoch uint32, req wallet.PlayReque
 	}
 	seed, err := p.seeds.Open(ev.Sealed, ev.KeyID, req.Wallet, req.Session, epoch)
 	if err != nil {
-		return "the session's seed does not open: " + err.Error()
+		return "cannot unseal the session's seed: " + err.Error()
 	}
 	var meta wallet.Meta
 	switch o := recorded.(type) {
@@ -188,7 +190,7 @@ func (p *Replayer) check(ctx context.Context, epoch uint32, req wallet.PlayReque
 	}
 	again, err := rounds.Again(ctx, p.modules, meta, req, ev, seed)
 	if err != nil {
-		return "the step does not evaluate again: " + err.Error()
+		return "cannot re-evaluate the step: " + err.Error()
 	}
 	if !bytes.Equal(wallet.EncodeOp(again), wallet.EncodeOp(recorded)) {
 		return difference(recorded, again)
@@ -196,7 +198,7 @@ func (p *Replayer) check(ctx context.Context, epoch uint32, req wallet.PlayReque
 	return ""
 }
 
-// difference names the first thing that came out otherwise.
+// difference describes the first mismatch between a recorded and a replayed operation.
 func difference(recorded, again wallet.Op) string {
 	a, okA := recorded.(*wallet.Play)
 	b, okB := again.(*wallet.Play)

@@ -15,7 +15,7 @@ import (
 	"github.com/edgereel/edgereel/node/leader"
 )
 
-// Roles of tokens beside a player's; package token says what each one may do.
+// Token roles other than the player's. Package token documents their permissions.
 const (
 	RoleOperator = token.RoleOperator
 	RoleAuditor  = token.RoleAuditor
@@ -23,15 +23,16 @@ const (
 	RoleStudio   = token.RoleStudio
 )
 
-// AllRoles is what the one operator of a cluster of its own holds.
+// AllRoles returns every non-player role, for an operator that runs its own cluster.
 func AllRoles() []string { return []string{RoleOperator, RoleAuditor, RoleAdmin, RoleStudio} }
 
 // Keys verify and issue tokens.
 type Keys interface {
 	Verify(text string) (token.Claims, error)
-	// Revoked is asked at every request, also on a stream that verified its token before.
+	// Revoked is called for every request, even on a stream that has already verified
+	// the token.
 	Revoked(claims *token.Claims) bool
-	// Issuer is nil on a node that only verifies.
+	// Issuer returns nil on a node that cannot sign tokens.
 	Issuer() *token.Issuer
 }
 
@@ -44,10 +45,10 @@ type fixedKeys struct {
 func (fixedKeys) Revoked(*token.Claims) bool { return false }
 func (k fixedKeys) Issuer() *token.Issuer    { return k.issuer }
 
-// ClaimsOf gives a handler what the token of its call says.
+// ClaimsOf returns the token claims of the call that ctx belongs to.
 func ClaimsOf(ctx context.Context) token.Claims { return admitted(ctx).caller.claims }
 
-// caller is what a request's token said.
+// caller is the result of verifying a request's token.
 type caller struct {
 	claims token.Claims
 	err    error
@@ -68,8 +69,8 @@ func (g *Gateway) authenticate(next http.Handler) http.Handler {
 	})
 }
 
-// admission is the stream of one call. It judges the caller when the request has been
-// read, which is before any handler runs.
+// admission wraps the stream of one call. It authorizes the caller after the request
+// has been read and before the handler runs.
 type admission struct {
 	connect.ServerStream
 
@@ -77,21 +78,21 @@ type admission struct {
 	procedure *api.Procedure
 	gateway   *Gateway
 
-	// principal is who calls. unlessDecided is the code of what stands against a keyed
-	// call: the shard refuses with it only where the key is undecided.
+	// principal identifies the caller. unlessDecided, if set, is the code with which
+	// the shard rejects the call unless its idempotency key is already committed.
 	principal     *edgereelv1.Principal
 	unlessDecided string
 }
 
 type admissionKey struct{}
 
-// admitted gives a handler the admission of its call.
+// admitted returns the admission of the call that ctx belongs to.
 func admitted(ctx context.Context) *admission {
 	return ctx.Value(admissionKey{}).(*admission) // authorize is in front of every handler
 }
 
-// authorize holds every call to its row in [api.Procedures]. Nobody may call a
-// procedure without a row.
+// authorize checks every call against its row in [api.Procedures], and rejects
+// procedures that have no row.
 func (g *Gateway) authorize() connect.ServerInterceptor {
 	byPath := map[string]*api.Procedure{}
 	for _, p := range api.Procedures() {
@@ -121,8 +122,9 @@ func (a *admission) Receive(request any) error {
 	return a.admit(request)
 }
 
-// admit checks token, role, wallet and rate. An expired token and an exhausted rate do
-// not end a keyed call here: its key is looked up first (PROTOCOL 9).
+// admit checks the token, role, wallet and rate limit. A call with an idempotency key
+// is not rejected here for an expired token or the rate limit, because the shard must
+// look up the key first (PROTOCOL 9).
 func (a *admission) admit(request any) error {
 	claims, roles := &a.caller.claims, a.procedure.Roles
 	switch err := a.caller.err; {
@@ -138,8 +140,8 @@ func (a *admission) admit(request any) error {
 	if role < 0 {
 		return api.Refuse("wrong_role", "the token has no role %s", roles[0])
 	}
-	// An expired token is held to its rate too: the rate's refusal is the
-	// cheaper one, and it is the one a repeat may turn around.
+	// The rate limit takes precedence over an expired token, because that rejection is
+	// cheaper and is retryable.
 	if !a.gateway.rates.allow(claims.Operator + "\x00" + claims.Player) {
 		a.unlessDecided = string(leader.CodeRateLimited)
 	}
@@ -161,8 +163,8 @@ func (a *admission) admit(request any) error {
 func tokenError(err error) error {
 	switch {
 	case errors.Is(err, token.ErrNotYetValid):
-		// This node's clock may be behind: another node, or a moment, helps. To
-		// sign in again would not.
+		// This node's clock may be behind. The client should retry later or on another
+		// node. A new token would not help.
 		return api.Refuse("token_not_yet_valid", "%s", err)
 	case errors.Is(err, token.ErrMissing):
 		return api.Refuse("token_missing", "%s", err)

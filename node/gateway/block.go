@@ -13,7 +13,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// BlockPlayer keeps a player from his wallets.
+// BlockPlayer blocks a player in all their wallets.
 func (o *operators) BlockPlayer(ctx context.Context, req *edgereelv1.BlockPlayerRequest) (*edgereelv1.BlockPlayerResponse, error) {
 	wallets, err := o.order(ctx, req.GetPlayer(), &edgereelv1.PlayerOrder{
 		Key: req.GetKey(), Person: req.GetPerson(), Reason: req.GetReason(),
@@ -22,22 +22,23 @@ func (o *operators) BlockPlayer(ctx context.Context, req *edgereelv1.BlockPlayer
 	return &edgereelv1.BlockPlayerResponse{Wallets: wallets}, err
 }
 
-// UnblockPlayer lets him back.
+// UnblockPlayer lifts a player's block.
 func (o *operators) UnblockPlayer(ctx context.Context, req *edgereelv1.UnblockPlayerRequest) (*edgereelv1.UnblockPlayerResponse, error) {
 	wallets, err := o.order(ctx, req.GetPlayer(), &edgereelv1.PlayerOrder{Key: req.GetKey(), Person: req.GetPerson(), Reason: req.GetReason()})
 	return &edgereelv1.UnblockPlayerResponse{Wallets: wallets}, err
 }
 
-// order has every directory note an order about a player, and carries it out in all wallets
-// they gave him. What cannot be reached now is left for a repeat; the rest does not wait.
+// order records a block or unblock order in every shard's player directory, and then
+// applies it to all the player's wallets. It proceeds on the reachable shards. If
+// others are unreachable, it returns an error so that the caller retries.
 func (o *operators) order(ctx context.Context, player string, order *edgereelv1.PlayerOrder) ([]*edgereelv1.BlockedWallet, error) {
 	err := checkPlayer(player)
 	if err != nil {
 		return nil, err
 	}
-	// An order about nobody would look carried out.
+	// Reject an unknown player, or the order would appear to succeed.
 	found, shards, errs := eachShard[edgereelv1.FindPlayerResponse](ctx, o, &edgereelv1.FindPlayerRequest{Player: player})
-	if err := switchedInPart("", shards, errs); err == nil && len(walletsOf(found, errs)) == 0 {
+	if err := partialFailure("", shards, errs); err == nil && len(walletsOf(found, errs)) == 0 {
 		return nil, leader.APIError(&wallet.Refusal{
 			Effect: wallet.NotApplied, Code: leader.CodeUnknownPlayer, Detail: "player " + strconv.Quote(player) + " has no wallet",
 		})
@@ -48,7 +49,7 @@ func (o *operators) order(ctx context.Context, player string, order *edgereelv1.
 	}
 	found, shards, errs = eachShard[edgereelv1.FindPlayerResponse](ctx, o, &edgereelv1.FindPlayerRequest{Player: player, Order: order})
 	list := walletsOf(found, errs)
-	left := switchedInPart(what, shards, errs)
+	left := partialFailure(what, shards, errs)
 	if len(list) == 0 {
 		return nil, left
 	}
@@ -61,26 +62,26 @@ func (o *operators) order(ctx context.Context, player string, order *edgereelv1.
 		})
 	}
 	work.Wait()
-	if err := switchedInPart(what, at, failed); err != nil {
+	if err := partialFailure(what, at, failed); err != nil {
 		return nil, err
 	}
 	return blocked, left
 }
 
-// number has one directory, always the same for a player, give an order its place among those
-// about him. So one that reaches a wallet late does not undo a later one. Any directory that
-// was found says which it is.
+// number assigns an order its sequence number, so that a delayed order cannot undo a
+// later one. All orders for one player are numbered by the same shard, which any
+// successful response in found identifies.
 func (o *operators) number(ctx context.Context, found []*edgereelv1.FindPlayerResponse, shards []router.Shard, errs []error, ask *edgereelv1.FindPlayerRequest) (uint64, error) {
 	k := slices.Index(errs, nil)
 	if k < 0 {
-		return 0, switchedInPart("", shards, errs)
+		return 0, partialFailure("", shards, errs)
 	}
 	noted := &edgereelv1.FindPlayerResponse{}
 	err := o.routeTo(ctx, o.cfg.Router.Slots().Of(int(found[k].GetSlot())), ask, noted)
 	return noted.GetNumber(), err
 }
 
-// claimed is a wallet that a directory gave out.
+// claimed is a wallet ID that the player directory has assigned.
 type claimed struct{ id, currency string }
 
 func walletsOf(found []*edgereelv1.FindPlayerResponse, errs []error) (list []claimed) {
@@ -95,8 +96,8 @@ func walletsOf(found []*edgereelv1.FindPlayerResponse, errs []error) (list []cla
 	return list
 }
 
-// orderWallet carries an order out in one wallet. One that was given out and not opened yet
-// is opened, or it would be after the order.
+// orderWallet applies an order to one wallet. If the wallet is claimed but not open
+// yet, it opens it first, so that it cannot be opened later without the block.
 func (o *operators) orderWallet(ctx context.Context, w claimed, order *edgereelv1.PlayerOrder) (router.Shard, *edgereelv1.BlockedWallet, error) {
 	id, err := wallet.ParseID(w.id)
 	if err != nil {

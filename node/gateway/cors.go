@@ -7,9 +7,9 @@ import (
 	"github.com/rs/cors"
 )
 
-// SetOrigins lets the scripts of pages from these origins call. Tokens travel in
-// a header and never as a cookie, so a browser is told to bring no credentials of its
-// own, and a page can do no more than its script was given a token for.
+// SetOrigins sets the origins that CORS allows. Tokens are sent in a header and never
+// in a cookie, so credentialed requests are not allowed, and a page can do only what
+// its token permits.
 func (g *Gateway) SetOrigins(origins []string) {
 	if len(origins) == 0 {
 		g.origins.Store(nil)
@@ -20,7 +20,7 @@ func (g *Gateway) SetOrigins(origins []string) {
 		AllowedMethods: connectcors.AllowedMethods(),
 		AllowedHeaders: append(connectcors.AllowedHeaders(), "Authorization", "Traceparent", "Tracestate"),
 		ExposedHeaders: append(connectcors.ExposedHeaders(), "Www-Authenticate"),
-		MaxAge:         7200, // seconds; no browser keeps an answer for longer
+		MaxAge:         7200, // seconds for which a preflight response may be cached
 	}))
 }
 
@@ -34,8 +34,9 @@ func (g *Gateway) crossOrigin(next http.Handler) http.Handler {
 	})
 }
 
-// AllowsOrigin holds a request to the same list where a browser does not ask first, as
-// with WebTransport. A request without an origin comes from no page.
+// AllowsOrigin checks the allowed origins for requests without a CORS preflight, such
+// as WebTransport. A request without an Origin header is not from a web page, and is
+// allowed.
 func (g *Gateway) AllowsOrigin(r *http.Request) bool {
 	origins := g.origins.Load()
 	return r.Header.Get("Origin") == "" || origins != nil && origins.OriginAllowed(r)

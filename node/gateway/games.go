@@ -14,8 +14,9 @@ import (
 	"github.com/edgereel/edgereel/node/router"
 )
 
-// SetGame switches a game in every shard, in all at once: a game that pays wrongly has to
-// stop wherever it can. It repeats harmlessly where some shards did not answer.
+// SetGame enables or disables a game. It calls all shards concurrently, so that a game
+// that pays incorrectly stops on every reachable shard. If some shards fail, the call
+// can safely be retried.
 func (o *operators) SetGame(ctx context.Context, req *edgereelv1.SetGameRequest) (*edgereelv1.SetGameResponse, error) {
 	answers, err := everywhere[edgereelv1.SetGameResponse](ctx, o, "game "+strconv.Quote(req.GetGame()), req)
 	if err != nil {
@@ -41,10 +42,10 @@ func (o *operators) SetOperator(ctx context.Context, req *edgereelv1.SetOperator
 	return all, nil
 }
 
-// ConfirmClocks has every shard take the voters' clocks for right.
+// ConfirmClocks makes every shard accept the voters' clocks.
 func (o *operators) ConfirmClocks(ctx context.Context, req *edgereelv1.ConfirmClocksRequest) (*edgereelv1.ConfirmClocksResponse, error) {
 	if req.GetReason() == "" || len(req.GetReason()) > 256 {
-		return nil, invalid("the reason has 1 to 256 bytes")
+		return nil, invalid("the reason must have 1 to 256 bytes")
 	}
 	answers, err := everywhere[edgereelv1.ConfirmClocksResponse](ctx, o, "the time", req)
 	if err != nil {
@@ -57,17 +58,18 @@ func (o *operators) ConfirmClocks(ctx context.Context, req *edgereelv1.ConfirmCl
 	return all, nil
 }
 
-// everywhere brings an admin's call to all shards at once. What is changed by it is for
-// the error where some shards are left.
+// everywhere sends an administrative call to all shards concurrently. what names the
+// subject of the change, for the error after a partial failure.
 func everywhere[T any, R interface {
 	*T
 	proto.Message
 }](ctx context.Context, o *operators, what string, req proto.Message) ([]R, error) {
 	answers, shards, errs := eachShard[T, R](ctx, o, req)
-	return answers, switchedInPart(what, shards, errs)
+	return answers, partialFailure(what, shards, errs)
 }
 
-// eachShard brings a call to all shards at once and gives what each one said.
+// eachShard sends a call to all shards concurrently and returns each shard's response
+// and error.
 func eachShard[T any, R interface {
 	*T
 	proto.Message
@@ -85,9 +87,10 @@ func eachShard[T any, R interface {
 	return answers, shards, errs
 }
 
-// switchedInPart is the error of a switch that not every shard has made. Where none has,
-// or can have, it is the mildest of the shards' own: one that may be repeated.
-func switchedInPart(what string, shards []router.Shard, errs []error) error {
+// partialFailure combines the per-shard errors of a cluster-wide change. It returns
+// shards_left if some shards failed and any shard may have applied the change. If none
+// can have, it returns one shard's error, preferring a retryable one.
+func partialFailure(what string, shards []router.Shard, errs []error) error {
 	var done, left []string
 	var refused error
 	effect := edgereelv1.Effect_EFFECT_NOT_APPLIED

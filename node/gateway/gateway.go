@@ -1,10 +1,10 @@
-// Package gateway is the public face of a node: it verifies tokens, holds
-// limits, and routes each call to the leader of its shard.
+// Package gateway serves a node's public API. It verifies tokens, enforces limits and
+// routes each call to the leader of its shard.
 //
-// It promises that nothing but a verified token of the right owner and role
-// reaches a shard, and that every error says its effect. It decides nothing
-// about money: a limit that could refuse a retry is passed on, so that the key
-// is looked up first.
+// A call reaches a shard only with a verified token that has the right owner and role,
+// and every error states its effect. The gateway makes no decisions about money. If a
+// limit could reject the retry of a committed request, the gateway passes it to the
+// shard, which looks up the idempotency key first.
 //
 // # Concurrency
 //
@@ -33,31 +33,31 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Router brings calls to the leaders of their shards.
+// Router sends calls to the leaders of their shards.
 type Router interface {
 	// Call fills res with the leader's answer; its errors carry their effect.
 	Call(ctx context.Context, shard router.Shard, procedure string, call leader.Call, res proto.Message) error
-	// Slots is the map wallets are routed by.
+	// Slots returns the map wallets are routed by.
 	Slots() *router.SlotMap
 }
 
-// Replica is this node's copy of a shard, for labelled stale reads.
+// Replica is this node's replica of a shard. It serves reads that are marked as stale.
 type Replica interface {
 	View(fn func(*wallet.Shard))
 }
 
-// Directory gives the keyed digest a player's wallet is found by.
+// Directory computes the keyed digest under which a player's wallet is looked up.
 type Directory interface {
 	Lookup(operator, player, currency string) [32]byte
 }
 
-// Metrics counts what callers are told.
+// Metrics counts the errors returned to callers.
 type Metrics interface {
-	// Refused is told of every call that ends in an error.
+	// Refused is called for every call that fails.
 	Refused(code, effect string)
 }
 
-// Config is what a gateway is made of.
+// Config configures a Gateway.
 type Config struct {
 	Node   string
 	Router Router
@@ -66,26 +66,26 @@ type Config struct {
 	// then issues no tokens and opens no wallets.
 	Issuer    *token.Issuer
 	Directory Directory
-	// Keys replace Tokens and Issuer where keys change while the node runs.
+	// Keys, if set, replaces Tokens and Issuer and allows keys to rotate at run time.
 	Keys Keys
 	// Upgrade and Trust may be nil.
 	Upgrade edgereelv1connect.UpgradeServiceHandler
 	Trust   edgereelv1connect.TrustServiceHandler
-	// Games describes what the modules of this node offer.
+	// Games lists the games that this node offers.
 	Games func() []Game
-	// Replica gives this node's copy of a shard, nil where it has none.
+	// Replica returns this node's replica of a shard, or nil.
 	Replica func(shard uint32) Replica
-	// Audit and Cluster answer what concerns this node itself.
+	// Audit and Cluster handle the calls about this node itself.
 	Audit   edgereelv1connect.AuditServiceHandler
 	Cluster edgereelv1connect.ClusterServiceHandler
-	// Studio takes modules in and releases them; nil answers that this node
-	// does not serve it.
+	// Studio handles module uploads and releases. If nil, the service is not
+	// registered.
 	Studio edgereelv1connect.StudioServiceHandler
-	// Telemetry answers the console, and OpenModule reads a module that players may
-	// have. Both may be nil.
+	// Telemetry serves the console. OpenModule reads a module that players may
+	// download. Both may be nil.
 	Telemetry  edgereelv1connect.TelemetryServiceHandler
 	OpenModule func(digest string) ([]byte, error)
-	// AllowedOrigins are those of the web pages that may call the services over HTTP.
+	// AllowedOrigins lists the origins of the web pages that may call the API.
 	AllowedOrigins []string
 	RatePerSecond  float64
 	Burst          int
@@ -95,15 +95,15 @@ type Config struct {
 	Logger         *slog.Logger
 }
 
-// Gateway answers players and operators.
+// Gateway serves players and operators.
 type Gateway struct {
 	cfg     Config
 	rates   *rates
 	watches *watches
-	// origins is nil where no page may call.
+	// origins is nil if no cross-origin calls are allowed.
 	origins atomic.Pointer[cors.Cors]
-	// server has every procedure with its interceptors, however a call came
-	// here; handler is the way over HTTP.
+	// server dispatches all procedures through the interceptors, for both HTTP and
+	// play streams. handler is its HTTP entry point.
 	server  *connect.Server
 	handler http.Handler
 }
@@ -125,7 +125,7 @@ func (g *Gateway) Handler() http.Handler { return g.handler }
 
 // serve registers the public services.
 func (g *Gateway) serve() *connect.Server {
-	server := connect.NewServer(g.count, api.Effects(), g.survive, g.authorize())
+	server := connect.NewServer(g.count, api.Effects(), g.recoverPanic, g.authorize())
 	edgereelv1connect.RegisterPlayerServiceHandler(server, &players{g})
 	edgereelv1connect.RegisterOperatorServiceHandler(server, &operators{g})
 	edgereelv1connect.RegisterAuditServiceHandler(server, g.cfg.Audit)
@@ -146,7 +146,7 @@ func (g *Gateway) serve() *connect.Server {
 	return server
 }
 
-// count tells the metrics of every call that ends in an error.
+// count records every failed call in the metrics.
 func (g *Gateway) count(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
 		err := next(ctx, spec, stream)
@@ -158,9 +158,8 @@ func (g *Gateway) count(next connect.ServerFunc) connect.ServerFunc {
 	}
 }
 
-// survive answers a call whose handler panicked: its effect is unknown, and the
-// node goes on.
-func (g *Gateway) survive(next connect.ServerFunc) connect.ServerFunc {
+// recoverPanic converts a handler's panic to an error with an unknown effect.
+func (g *Gateway) recoverPanic(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) (err error) {
 		defer func() {
 			if cause := recover(); cause != nil {
@@ -172,7 +171,8 @@ func (g *Gateway) survive(next connect.ServerFunc) connect.ServerFunc {
 	}
 }
 
-// absent is for what this node has no keys for and another node may do.
+// absent returns the error for a call that needs a key that this node lacks. Another
+// node may be able to serve it.
 func absent(what string) error {
 	return api.Refuse("not_here", "this node holds no key to %s", what)
 }
@@ -183,7 +183,7 @@ type walletRequest interface {
 	GetWallet() string
 }
 
-// route brings a call on a wallet to its shard's leader.
+// route sends a call about a wallet to the leader of the wallet's shard.
 func (g *Gateway) route(ctx context.Context, req walletRequest, res proto.Message) error {
 	id, err := wallet.ParseID(req.GetWallet())
 	if err != nil {

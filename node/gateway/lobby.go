@@ -14,19 +14,19 @@ import (
 )
 
 const (
-	// watchTime is how long a watch waits, which is less than proxies do.
+	// watchTime is how long a watch waits. It is shorter than common proxy timeouts.
 	watchTime = 20 * time.Second
-	// watchEvery is the pause between two looks at this node's replica. It also bounds how
-	// often a busy wallet's watch asks the leader.
+	// watchEvery is the interval for polling the local replica. It also limits how
+	// often the watch of a busy wallet calls the leader.
 	watchEvery = time.Second
 	// watchFarEvery is the pause on a node without a replica, which has to ask the leader.
 	watchFarEvery = 5 * time.Second
-	// A watch that waits holds one of the play streams' 16,384 places for requests. Half of
-	// them stay free for play, and one player gets only a few.
+	// A waiting watch occupies one of the 16,384 request slots of the play streams.
+	// These limits keep half of them free for play, and allow each wallet only a few.
 	mostWatches, mostWatchesOfWallet = 8192, 16
 )
 
-// watches counts those that wait. The mutex guards all and byWallet.
+// watches counts the waiting watches. The mutex guards all and byWallet.
 type watches struct {
 	end   func() // closes ended
 	ended chan struct{}
@@ -41,11 +41,12 @@ func newWatches() *watches {
 	return &watches{end: sync.OnceFunc(func() { close(ended) }), ended: ended, byWallet: map[string]int{}}
 }
 
-// enter takes a place to wait in, or says why there is none.
+// enter reserves a slot for a waiting watch. It fails if a limit is reached or the
+// node is draining.
 func (w *watches) enter(wallet string) error {
 	select {
 	case <-w.ended:
-		return api.Refuse("draining", "this node stops") // an empty answer would bring the page back at once
+		return api.Refuse("draining", "this node is shutting down") // after an empty response the page would retry immediately
 	default:
 	}
 	w.mu.Lock()
@@ -67,18 +68,19 @@ func (w *watches) leave(wallet string) {
 	}
 }
 
-// EndWatches answers the watches that wait, and lets no other one wait. It is for a node that stops.
+// EndWatches completes all waiting watches and keeps new ones from waiting. Call it
+// during shutdown.
 func (g *Gateway) EndWatches() { g.watches.end() }
 
-// lobby answers LobbyService.
+// lobby implements LobbyService.
 type lobby struct{ *Gateway }
 
 func (l *lobby) WatchWallet(ctx context.Context, req *edgereelv1.WatchWalletRequest) (*edgereelv1.WatchWalletResponse, error) {
-	trace.SpanFromContext(ctx).SetName("watch") // its waiting is no latency of the gateway
+	trace.SpanFromContext(ctx).SetName("watch") // keeps the wait out of the gateway's latency
 	if req.GetAfterSeq() > math.MaxInt64 {
-		return nil, invalid("after_seq is no sequence of a wallet")
+		return nil, invalid("after_seq is not a valid wallet sequence")
 	}
-	// A watch without a place still gets the changes that are there.
+	// A watch without a slot cannot wait, but still returns existing changes.
 	noPlace := l.watches.enter(req.GetWallet())
 	if noPlace == nil {
 		defer l.watches.leave(req.GetWallet())
@@ -101,13 +103,14 @@ func (l *lobby) WatchWallet(ctx context.Context, req *edgereelv1.WatchWalletRequ
 		case <-time.After(pause):
 		case <-l.watches.ended:
 			return &edgereelv1.WatchWalletResponse{}, nil
-		case <-ctx.Done(): // a page that closes is no refusal
+		case <-ctx.Done(): // a closed page is not an error
 		}
 	}
 	return &edgereelv1.WatchWalletResponse{}, nil
 }
 
-// changes reads a page of the statement, without what operators note for themselves.
+// changes reads a page of the wallet's statement and omits the fields meant for
+// operators.
 func (l *lobby) changes(ctx context.Context, req *edgereelv1.WatchWalletRequest) (*edgereelv1.WatchWalletResponse, error) {
 	ask := &edgereelv1.GetStatementRequest{Wallet: req.GetWallet(), Limit: usualLines, Cursor: strconv.FormatUint(req.GetAfterSeq()+1, 10)}
 	page, res := &edgereelv1.GetStatementResponse{}, &edgereelv1.WatchWalletResponse{}
@@ -115,7 +118,8 @@ func (l *lobby) changes(ctx context.Context, req *edgereelv1.WatchWalletRequest)
 		return nil, err
 	}
 	if len(page.GetLines()) == 0 && page.GetPosition().GetWalletSeq() > req.GetAfterSeq()+usualLines {
-		// The whole page is older than the ledger's statements: go on where they begin.
+		// The requested page predates statement support, so continue from the first
+		// available line.
 		if err := l.route(ctx, &edgereelv1.GetStatementRequest{Wallet: req.GetWallet(), Limit: usualLines}, page); err != nil {
 			return nil, err
 		}

@@ -15,7 +15,8 @@ const (
 	mostAgeSeconds = 100 * 365 * 24 * 3600
 )
 
-// ListOpenRounds asks every shard; a list that lacks one would look complete.
+// ListOpenRounds merges the open rounds of all shards. It fails if any shard does,
+// because a partial list would look complete.
 func (o *operators) ListOpenRounds(ctx context.Context, req *edgereelv1.ListOpenRoundsRequest) (*edgereelv1.ListOpenRoundsResponse, error) {
 	limit := cmp.Or(req.GetLimit(), usualRounds)
 	switch {

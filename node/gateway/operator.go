@@ -15,10 +15,10 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// maxTokenTTL bounds how long a player's token is good for.
+// maxTokenTTL is the maximum lifetime of a player token.
 const maxTokenTTL = 24 * time.Hour
 
-// operators answers OperatorService.
+// operators implements OperatorService.
 type operators struct{ *Gateway }
 
 var _ edgereelv1connect.OperatorServiceHandler = (*operators)(nil)
@@ -27,9 +27,9 @@ func invalid(format string, args ...any) error {
 	return api.Refuse("invalid", format, args...)
 }
 
-// OpenWallet claims a surrogate for the player in its directory shard, then
-// opens that wallet at home. Both steps are idempotent, so a call that ends in
-// between is finished by its repeat.
+// OpenWallet claims a random wallet ID for the player in their directory shard, and
+// then opens that wallet in its home shard. Both steps are idempotent, so a retry
+// completes an interrupted call.
 func (o *operators) OpenWallet(ctx context.Context, req *edgereelv1.OpenWalletRequest) (*edgereelv1.OpenWalletResponse, error) {
 	if o.cfg.Directory == nil {
 		return nil, absent("the directory of players")
@@ -66,21 +66,22 @@ func (o *operators) OpenWallet(ctx context.Context, req *edgereelv1.OpenWalletRe
 
 func checkPlayer(player string) error {
 	if player == "" || len(player) > 128 {
-		return invalid("a player id has 1 to 128 bytes")
+		return invalid("a player id must have 1 to 128 bytes")
 	}
 	return nil
 }
 
-// surrogate draws a wallet id whose slot is at home in the region.
+// surrogate generates a random wallet ID in one of the given slots, which belong to
+// region.
 func (o *operators) surrogate(slots []int, region string) (wallet.ID, error) {
 	if len(slots) == 0 {
-		return wallet.ID{}, api.Refuse("unknown_region", "no shard is at home in %q", region)
+		return wallet.ID{}, api.Refuse("unknown_region", "no shard has the home region %q", region)
 	}
 	var id wallet.ID
 	if _, err := io.ReadFull(o.cfg.Rand, id[:]); err != nil {
 		return wallet.ID{}, fmt.Errorf("draw a wallet id: %w", err)
 	}
-	// The bias of a 128-bit number modulo at most 256 slots is beyond notice.
+	// The modulo bias of a 128-bit number over at most 256 slots is negligible.
 	pick := new(big.Int).Mod(new(big.Int).SetBytes(id[:]), big.NewInt(int64(len(slots))))
 	id[0] = byte(slots[pick.Int64()])
 	return id, nil
@@ -120,7 +121,7 @@ func (o *operators) IssuePlayerToken(ctx context.Context, req *edgereelv1.IssueP
 	case req.GetTtlSeconds() <= 0 || req.GetTtlSeconds() > int64(maxTokenTTL/time.Second):
 		return nil, invalid("ttl_seconds is %d; it must be 1 to %d", req.GetTtlSeconds(), int64(maxTokenTTL/time.Second))
 	case req.GetPlayer() == "":
-		return nil, invalid("a token names its player")
+		return nil, invalid("player is required")
 	}
 	// Reading the wallet proves that it exists and is the operator's.
 	read, found := &edgereelv1.OperatorGetWalletRequest{Wallet: req.GetWallet()}, &edgereelv1.OperatorGetWalletResponse{}
@@ -141,8 +142,9 @@ func (o *operators) IssuePlayerToken(ctx context.Context, req *edgereelv1.IssueP
 	return &edgereelv1.IssuePlayerTokenResponse{Token: text, ExpiresAtMs: o.cfg.Now().Add(ttl).UnixMilli()}, nil
 }
 
-// belongs refuses a player for whom the wallet was not opened. Only the shards know who
-// that was, and only nodes that vote know which shard: any of them says.
+// belongs returns an error unless the wallet was opened for player. The player's
+// directory shard knows that. Only voting nodes have the key to locate that shard, so
+// other nodes ask any shard and are redirected.
 func (o *operators) belongs(ctx context.Context, held *edgereelv1.Wallet, player string) error {
 	ask := &edgereelv1.ClaimRequest{Player: player, Currency: held.GetCurrency()}
 	slots := o.cfg.Router.Slots()
@@ -151,11 +153,11 @@ func (o *operators) belongs(ctx context.Context, held *edgereelv1.Wallet, player
 		lookup := o.cfg.Directory.Lookup(admitted(ctx).principal.GetOperator(), player, held.GetCurrency())
 		shard = slots.Of(int(lookup[0]))
 	}
-	for range 2 { // the first one may only know where
+	for range 2 { // the first shard may only redirect
 		claimed := &edgereelv1.ClaimResponse{}
 		err := o.routeTo(ctx, shard, ask, claimed)
 		if api.DetailOf(err).GetCode() == string(wallet.CodeInvalid) {
-			return nil // a leader of the first release answers no questions, and asked none
+			return nil // a v0.1.0 leader does not support this lookup, and that release did not check
 		}
 		if err != nil {
 			return err

@@ -10,7 +10,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// players answers PlayerService.
+// players implements PlayerService.
 type players struct{ *Gateway }
 
 var _ edgereelv1connect.PlayerServiceHandler = (*players)(nil)
@@ -42,7 +42,8 @@ func (p *players) GetWallet(ctx context.Context, req *edgereelv1.GetWalletReques
 	return res, p.route(ctx, req, res)
 }
 
-// stale reads this node's replica, labelled with where it stands.
+// stale reads a wallet from the local replica and returns it with the replica's
+// position. It returns nil if the call has to go to the leader instead.
 func (g *Gateway) stale(by *edgereelv1.Principal, text string) (*edgereelv1.Wallet, *edgereelv1.Position) {
 	id, err := wallet.ParseID(text)
 	if err != nil {

@@ -8,7 +8,8 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// rates bounds the calls of each token's owner. The mutex guards all but now.
+// rates limits the request rate per token owner. The mutex guards all fields except
+// now.
 type rates struct {
 	perSecond rate.Limit
 	burst     int
@@ -24,8 +25,8 @@ type bucket struct {
 	used    time.Time
 }
 
-// idleBucket is how long an owner who does not call is remembered; after that
-// its bucket would be full again anyway.
+// idleBucket is how long an idle owner's bucket is kept. By then it would have
+// refilled anyway.
 const idleBucket = time.Minute
 
 func newRates(perSecond float64, burst int, now func() time.Time) *rates {
@@ -49,7 +50,7 @@ func (r *rates) allow(owner string) bool {
 	return b.limiter.AllowN(now, 1)
 }
 
-// SetRate changes what each token's owner may ask for. All begin with a full burst.
+// SetRate changes the rate limit per token owner and refills all buckets.
 func (g *Gateway) SetRate(perSecond float64, burst int) {
 	r := g.rates
 	r.mu.Lock()

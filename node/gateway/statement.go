@@ -14,23 +14,23 @@ const (
 	mostKeyBytes = 64
 )
 
-// LookUpTransaction tells what became of a transaction id.
+// LookUpTransaction returns the status of a transaction ID.
 func (o *operators) LookUpTransaction(ctx context.Context, req *edgereelv1.LookUpTransactionRequest) (*edgereelv1.LookUpTransactionResponse, error) {
 	res := &edgereelv1.LookUpTransactionResponse{}
 	if n := len(req.GetTransactionId()); n == 0 || n > mostKeyBytes {
-		return nil, invalid("a transaction id has 1 to %d bytes", mostKeyBytes)
+		return nil, invalid("a transaction id must have 1 to %d bytes", mostKeyBytes)
 	}
 	return res, o.route(ctx, req, res)
 }
 
-// GetStatement gives a page of a wallet's operations.
+// GetStatement returns a page of a wallet's operations.
 func (o *operators) GetStatement(ctx context.Context, req *edgereelv1.GetStatementRequest) (*edgereelv1.GetStatementResponse, error) {
 	limit := cmp.Or(req.GetLimit(), usualLines)
 	switch {
 	case limit > mostLines:
 		return nil, invalid("limit is %d; it must be 1 to %d", limit, mostLines)
 	case req.GetFromMs() < 0 || req.GetToMs() < 0 || req.GetToMs() != 0 && req.GetToMs() <= req.GetFromMs():
-		return nil, invalid("to_ms must lie behind from_ms, and neither is negative")
+		return nil, invalid("to_ms must be greater than from_ms, and neither may be negative")
 	}
 	res := &edgereelv1.GetStatementResponse{}
 	ask := &edgereelv1.GetStatementRequest{

@@ -13,15 +13,15 @@ import (
 	"github.com/edgereel/edgereel/transport/play"
 )
 
-// Streams answers the requests of play streams by the very procedures, tokens,
-// rates and refusals that HTTP meets. It is immutable.
+// Streams serves play stream requests with the same procedures, authorization and rate
+// limits as HTTP. It is immutable.
 type Streams struct {
 	g        *Gateway
 	tracer   trace.Tracer
 	refusals map[play.Refusal]refused
 }
 
-// refused is a refusal in its form on the wire and as the metrics count it.
+// refused is an encoded error with its metric labels.
 type refused struct {
 	body         []byte
 	code, effect string
@@ -29,8 +29,8 @@ type refused struct {
 
 var _ play.Handler = (*Streams)(nil)
 
-// Streams makes the handler of play streams; tracer makes a span of each
-// request, as the handler around [Gateway.Handler] does.
+// Streams returns the handler for play streams. tracer creates a span per request,
+// like the middleware around [Gateway.Handler].
 func (g *Gateway) Streams(tracer trace.Tracer) *Streams {
 	s := &Streams{g: g, tracer: tracer, refusals: map[play.Refusal]refused{}}
 	for why, err := range refusals() {
@@ -40,36 +40,37 @@ func (g *Gateway) Streams(tracer trace.Tracer) *Streams {
 	return s
 }
 
-// refusals are the errors a stream gives itself.
+// refusals returns the errors that the stream server raises without calling a
+// procedure.
 func refusals() map[play.Refusal]error {
 	return map[play.Refusal]error{
 		play.RefusedOverload: api.RefuseFor(50*time.Millisecond, "overloaded", "too many requests at once"),
-		play.RefusedTooLarge: api.Refuse("request_too_large", "the request is larger than this node reads"),
-		play.RefusedPanicked: api.Refuse("internal", "the node could not say what became of the request"),
+		play.RefusedTooLarge: api.Refuse("request_too_large", "the request exceeds this node's size limit"),
+		play.RefusedPanicked: api.Refuse("internal", "the outcome of the request is unknown"),
 	}
 }
 
-// credential is a token named on a stream. It is verified once, by the first
-// request under it; whether it is still valid is asked at every request.
+// credential is a token bound on a stream. The first request that uses it verifies it,
+// and every request checks its expiry.
 type credential struct {
 	text string
 	once sync.Once
 	said caller
-	// expired is what the token says after its time.
+	// expired is the result to use once the token has expired.
 	expired caller
 }
 
-// Credential takes a token in; verifying it waits for the first request.
+// Credential stores a token. Verification is deferred to the first request.
 func (s *Streams) Credential(text string) any { return &credential{text: text} }
 
-// now is what the token says at this moment.
+// now returns the token's verification result at the current time.
 func (c *credential) now(g *Gateway) *caller {
 	c.once.Do(func() {
 		c.said.claims, c.said.err = g.cfg.Keys.Verify(c.text)
 		c.expired = caller{claims: c.said.claims, err: token.ErrExpired}
 	})
 	switch {
-	case errors.Is(c.said.err, token.ErrNotYetValid), errors.Is(c.said.err, token.ErrForged): // its time or its key may come
+	case errors.Is(c.said.err, token.ErrNotYetValid), errors.Is(c.said.err, token.ErrForged): // it may become valid, or its key may arrive
 		claims, err := g.cfg.Keys.Verify(c.text)
 		return &caller{claims: claims, err: err}
 	case c.said.err == nil && !g.cfg.Now().Before(c.said.claims.Expires):
@@ -82,7 +83,7 @@ func (c *credential) now(g *Gateway) *caller {
 func (s *Streams) Serve(ctx context.Context, r *play.Request) (play.Status, []byte) {
 	held, ok := r.Credential.(*credential)
 	if !ok {
-		return play.StatusError, append(r.Out, s.Refuse(play.RefusedPanicked)...) // no stream hands over another type
+		return play.StatusError, append(r.Out, s.Refuse(play.RefusedPanicked)...) // unreachable: Credential returns no other type
 	}
 	ctx, span := s.tracer.Start(r.Trace.In(ctx), "gateway", trace.WithSpanKind(trace.SpanKindServer))
 	defer span.End()
@@ -94,7 +95,7 @@ func (s *Streams) Serve(ctx context.Context, r *play.Request) (play.Status, []by
 	return play.StatusOK, body
 }
 
-// Refuse is the body of a refusal of the stream's own.
+// Refuse counts an error raised by the stream server and returns its encoding.
 func (s *Streams) Refuse(why play.Refusal) []byte {
 	r := s.refusals[why]
 	s.g.cfg.Metrics.Refused(r.code, r.effect)

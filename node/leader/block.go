@@ -9,7 +9,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// order gives an operation what an operator ordered about a player.
+// order converts an operator's block or unblock order to a ledger operation.
 func order(call *Call, o *edgereelv1.PlayerOrder) *wallet.Block {
 	b := &wallet.Block{Meta: meta(call, o.GetReason()), Key: o.GetKey(), Person: o.GetPerson(), Number: o.GetNumber()}
 	for bit, set := range map[wallet.Blocked]bool{
@@ -22,9 +22,9 @@ func order(call *Call, o *edgereelv1.PlayerOrder) *wallet.Block {
 	return b
 }
 
-// findPlayer lists the wallets that this shard's directory gave to a player, in all
-// currencies. An order about the player is committed first: who asks for a new wallet then
-// meets it, so the list has all there will be.
+// findPlayer lists a player's wallets in this shard's directory, for all currencies.
+// If the request has an order, that is committed first. Later claims then see the
+// order, so no wallet can escape it.
 func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.FindPlayerRequest) (proto.Message, error) {
 	operator := call.Principal.GetOperator()
 	var op wallet.Op = &wallet.Read{}
@@ -34,7 +34,7 @@ func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.Fi
 		b.Lookup, op = person, b
 	}
 	noted, err := s.commit(ctx, call, wallet.ID(person[:16]), undecided, func() (wallet.Op, error) { return op, nil })
-	if err != nil && (req.GetOrder() != nil || !isCode(err, wallet.CodeUnknownWallet)) { // a read of no wallet is refused, in its place
+	if err != nil && (req.GetOrder() != nil || !isCode(err, wallet.CodeUnknownWallet)) { // the empty read is only a barrier, and always fails with this code
 		return nil, err
 	}
 	res := &edgereelv1.FindPlayerResponse{Slot: uint32(person[0])}
@@ -51,7 +51,8 @@ func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.Fi
 	return res, nil
 }
 
-// blockWallet carries an order out in one wallet and ends the sessions that can end.
+// blockWallet applies an order to one wallet and closes a blocked player's idle
+// sessions.
 func (s *Service) blockWallet(ctx context.Context, call *Call, req *edgereelv1.BlockWalletRequest) (proto.Message, error) {
 	id, err := wallet.ParseID(req.GetWallet())
 	if err != nil {
@@ -75,9 +76,9 @@ func (s *Service) blockWallet(ctx context.Context, call *Call, req *edgereelv1.B
 	return &edgereelv1.BlockedWallet{Wallet: WalletMessage(res.View), Position: s.position(res), Block: block, SessionsEnded: ended}, err
 }
 
-// endSessions closes a blocked player's sessions without an open round, as he would: their
-// seeds are revealed. So is that of the session in which a round was played in his place, 0
-// for none.
+// endSessions closes a blocked player's sessions that have no open round, which
+// reveals their seeds. played, if not 0, is a session whose round was finished on the
+// player's behalf. It is closed even if the player is not blocked.
 func (s *Service) endSessions(ctx context.Context, call *Call, id wallet.ID, played uint64) (ended uint32, err error) {
 	var v wallet.View
 	s.cfg.Group.View(func(sh *wallet.Shard) { v, _ = sh.View(id) })
@@ -94,7 +95,8 @@ func (s *Service) endSessions(ctx context.Context, call *Call, id wallet.ID, pla
 	return ended, nil
 }
 
-// playerBlock tells what a player is kept from, and who said so; nil for nothing.
+// playerBlock returns the wallet's current block and who ordered it, or nil if there
+// is none.
 func (s *Service) playerBlock(ctx context.Context, v *wallet.View) (*edgereelv1.PlayerBlock, error) {
 	if v.Blocked == 0 {
 		return nil, nil //nolint:nilnil // most players are not blocked
@@ -109,10 +111,10 @@ func (s *Service) playerBlock(ctx context.Context, v *wallet.View) (*edgereelv1.
 	}, nil
 }
 
-// confirmClocks has the shard believe the voters' clocks after a jump.
+// confirmClocks makes the shard accept the voters' clocks after a jump.
 func (s *Service) confirmClocks(ctx context.Context, _ *Call, req *edgereelv1.ConfirmClocksRequest) (proto.Message, error) {
 	if s.cfg.ConfirmClocks == nil {
-		return nil, refuse("unknown_procedure", "this shard takes no word about clocks")
+		return nil, refuse("unknown_procedure", "this shard does not support confirming clocks")
 	}
 	res, err := s.cfg.ConfirmClocks(ctx, req.GetReason())
 	if err != nil {

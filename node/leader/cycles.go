@@ -8,13 +8,13 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// cycles remembers until when wallets wait for their next round, in this node's
-// own time, so that skew of the shard's time can only delay it (PROTOCOL 2). It
-// holds about as many wallets as play within one cycle. The mutex guards all.
+// cycles records the earliest start of each wallet's next round. It uses this node's
+// clock, so skew in shard time can only delay a round (PROTOCOL 2). It holds roughly
+// the wallets that played within the last cycle. The mutex guards all fields.
 type cycles struct {
 	mu    sync.Mutex
 	until map[wallet.ID]time.Time
-	// sweepAt is the size at which the past is dropped next.
+	// sweepAt is the map size at which expired entries are next removed.
 	sweepAt int
 }
 

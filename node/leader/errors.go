@@ -12,35 +12,36 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Codes of calls that are only answered where their key is decided.
+// Codes that reject a call unless its idempotency key is already committed.
 const (
 	CodeTokenExpired wallet.Code = "token_expired"
 	CodeRateLimited  wallet.Code = "rate_limited"
 	// CodeTokenRevoked is for a token that was issued before its player was blocked.
 	CodeTokenRevoked wallet.Code = "token_revoked"
-	// CodeDiskFull refuses new work where the leader's disk has only its reserve left.
+	// CodeDiskFull rejects new work if only the reserved space is left on the leader's
+	// disk.
 	CodeDiskFull wallet.Code = "disk_full"
 )
 
-// CodeCommitmentChanged is for an opening that names a commitment which the next
-// session does not take.
+// CodeCommitmentChanged rejects an OpenSession request whose seed commitment is not
+// the one that the next session would use.
 const CodeCommitmentChanged wallet.Code = "commitment_changed"
 
-// CodeUnknownPlayer is for an order about a player who has no wallet.
+// CodeUnknownPlayer rejects a block or unblock order for a player without a wallet.
 const CodeUnknownPlayer wallet.Code = "unknown_player"
 
-// isCode says whether an error is a refusal with a code.
+// isCode reports whether an error is a refusal with a code.
 func isCode(err error, code wallet.Code) bool {
 	refusal, ok := errors.AsType[*wallet.Refusal](err)
 	return ok && refusal.Code == code
 }
 
-// refuse builds a final refusal outside the ledger.
+// refuse returns a non-retryable refusal that does not come from the ledger.
 func refuse(code wallet.Code, format string, args ...any) *wallet.Refusal {
 	return &wallet.Refusal{Effect: wallet.NotApplied, Code: code, Detail: fmt.Sprintf(format, args...)}
 }
 
-// APIError gives any error of this package its form on the wire.
+// APIError converts an error from this package to an API error.
 func APIError(err error) error {
 	var refusal *wallet.Refusal
 	var group *consensus.Error
@@ -66,8 +67,8 @@ func APIError(err error) error {
 		err := code.WaitErrorf(wait, "the shard did not answer: %w", reason(group))
 		return &forward.Refusal{Err: err, Leader: group.Leader}
 	}
-	// Package api gives an error that nobody wrote for a caller its effect,
-	// unknown, and keeps its text on this side.
+	// Package api reports any other error with an unknown effect and hides its text
+	// from the caller.
 	return err
 }
 
@@ -78,7 +79,7 @@ func reason(e *consensus.Error) error {
 	return e.Err
 }
 
-// Leader gives the leader an error points to, "" for none.
+// Leader returns the leader that an error redirects to, or "".
 func Leader(err error) string { return forward.Leader(err) }
 
 func effect(e wallet.Effect) edgereelv1.Effect {

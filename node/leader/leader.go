@@ -1,16 +1,15 @@
-// Package leader is what the leader of a wallet shard does with a call: it
-// checks the owner, looks the key up, evaluates, submits one operation and
-// turns what it came to into the answer.
+// Package leader handles calls on the leader of a wallet shard. For each call it
+// checks the wallet's owner, looks up the idempotency key, evaluates the request,
+// submits an operation and builds the response.
 //
-// It promises that one key is executed at most once and always answers the
-// same, and that every error says its effect. It trusts its caller, the
-// gateway of this or another node, to have verified the token; it does not
-// choose the shard.
+// An idempotency key is executed at most once and always returns the same result, and
+// every error states its effect. The package trusts the gateway, on this or another
+// node, to have verified the token and chosen the shard.
 //
 // # Concurrency
 //
-// A Service is safe for concurrent use. Evaluation happens on the group's
-// proposer goroutine.
+// A Service is safe for concurrent use. Evaluation runs on the group's proposer
+// goroutine.
 package leader
 
 import (
@@ -29,25 +28,26 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Group is the replica of the shard this service speaks for.
+// Group is the local replica of the service's shard.
 type Group interface {
-	// Submit brings a task through the log; see consensus.Group.
+	// Submit prepares and commits a task. See consensus.Group.
 	Submit(ctx context.Context, task consensus.Task) (consensus.Answer, error)
 	// View reads this replica's present state.
 	View(fn func(*wallet.Shard))
 }
 
-// Seeds seals and opens session seeds and the identities behind wallets.
+// Seeds encrypts and decrypts session seeds.
 type Seeds interface {
-	// Seal binds a seed to its session; the key id tells what opens it again.
+	// Seal encrypts a seed and binds it to its session. keyID identifies the key that
+	// Open needs.
 	Seal(seed [32]byte, wallet [16]byte, session uint64, epoch uint32) (sealed []byte, keyID string, err error)
-	// Open gives the seed back, or an error where this node lacks the key.
+	// Open decrypts a seed. It fails if this node lacks the key.
 	Open(sealed []byte, keyID string, wallet [16]byte, session uint64, epoch uint32) ([32]byte, error)
 }
 
-// Directory hides who a wallet belongs to.
+// Directory pseudonymizes players, so that the ledger holds no plaintext player IDs.
 type Directory interface {
-	// Lookup is a keyed digest of a player's place at an operator.
+	// Lookup returns a keyed digest of the operator, player and currency.
 	Lookup(operator, player, currency string) [32]byte
 	// SealIdentity encrypts a player's id under a fresh key of its own.
 	SealIdentity(wallet [16]byte, player string) (identity, wrappedKey []byte, err error)
@@ -55,25 +55,24 @@ type Directory interface {
 
 // Journal reads the shard's operations.
 type Journal interface {
-	// Get gives one record; storage.ErrNotFound where it is not there.
+	// Get returns one record, or storage.ErrNotFound.
 	Get(seq uint64) (storage.Record, error)
 	// Scan calls fn for the records of a range in order.
 	Scan(from, to uint64, fn func(storage.Record) error) error
-	// Last gives the last sequence and the chain hash after it.
+	// Last returns the last sequence and the chain hash after it.
 	Last() (seq uint64, hash [32]byte)
 }
 
-// Metrics counts what a leader decides.
+// Metrics receives the leader's game metrics.
 type Metrics interface {
-	// Step is told of every settled step, Incident of every failed one, and
-	// Evaluated of the time a step spent in its module.
+	// Step is called for every settled step and Incident for every failed one.
+	// Evaluated receives the time that a step spent in its module.
 	Step(game, mode, currency string, opened bool, stakeMinor, winMinor int64)
 	Incident(game string)
 	Evaluated(game string, took time.Duration)
 }
 
-// Config is what a service is made of; all fields but the last five are
-// required.
+// Config configures a Service. Fetch and the fields after it are optional.
 type Config struct {
 	Node      string
 	Shard     uint32
@@ -88,21 +87,23 @@ type Config struct {
 	Logger    *slog.Logger
 	// MaxStakeMinor bounds the stakes of games enabled here.
 	MaxStakeMinor int64
-	// Fetch asks for a module that a round needs and this node lacks. GiveAway is
-	// called where something is missing for longer than ModuleWait, 0 for 5 s, and
-	// less often the longer it lasts: Overdue tells what another leader should
-	// have. Both return at once, and are called from the proposer's goroutine.
+	// Fetch requests a module that a round needs and this node lacks. GiveAway
+	// requests a leadership transfer if a module or key has been missing for
+	// ModuleWait (default 5 s), and is repeated with backoff. Service.Overdue lists
+	// the items that the new leader should have. Both functions run on the proposer
+	// goroutine and must not block.
 	Fetch      func(digest wallet.Hash)
 	GiveAway   func()
 	ModuleWait time.Duration
-	// Freeze gives the present state for reading all wallets; nil lists no open rounds.
+	// Freeze returns an immutable view of all wallets. If nil, ListOpenRounds is not
+	// supported.
 	Freeze func() *wallet.Frozen
-	// ConfirmClocks has the shard take the voters' clocks for right, for a reason; nil
-	// answers that this shard does not.
+	// ConfirmClocks makes the shard accept the voters' clocks. If nil, that call is
+	// not supported.
 	ConfirmClocks func(ctx context.Context, reason string) (wallet.Result, error)
-	// Times takes how long evaluations take, per module.
+	// Times records evaluation latency per module.
 	Times *Times
-	// Owns says whether the slot map gives a slot to this shard; nil gives it all.
+	// Owns reports whether a slot belongs to this shard. If nil, all slots do.
 	Owns func(slot int) bool
 	// Admit reports whether there is enough disk space for a request. If there is not, a
 	// retry of a committed operation still gets its stored result, and any other call fails
@@ -110,15 +111,16 @@ type Config struct {
 	Admit func(request proto.Message) bool
 }
 
-// Service answers the calls of one shard.
+// Service handles the calls for one shard.
 type Service struct {
 	cfg Config
 
-	// started counts as the last round of every wallet after a restart.
+	// started is assumed to be the time of each wallet's last round, until it plays
+	// one here.
 	started time.Time
 	cycles  cycles
 	lacking lacking
-	// searching is held by the one search of the journal that may run.
+	// searching is a lock that allows one expensive search at a time.
 	searching chan struct{}
 }
 
@@ -130,16 +132,17 @@ func New(cfg Config) *Service {
 	return &Service{cfg: cfg, started: cfg.Now(), cycles: cycles{until: map[wallet.ID]time.Time{}}, searching: make(chan struct{}, 1)}
 }
 
-// Call is an authenticated request. Principal says who asks.
+// Call is an authenticated request. Principal identifies the caller.
 type Call struct {
 	Principal *edgereelv1.Principal
 	Request   proto.Message
-	// UnlessDecided, when set, is the code to refuse with unless the key is
-	// decided already.
+	// UnlessDecided, if set, is the code with which to reject the call unless its
+	// idempotency key is already committed.
 	UnlessDecided string
 
-	// ended says that an operator's block ended the caller's token. As an expired one it
-	// refuses only what is not decided; decided says that the key is.
+	// ended is true if a block has revoked the caller's token. Like an expired token,
+	// it can still retrieve committed results. decided is true if the idempotency key
+	// is known to be committed.
 	ended, decided bool
 }
 
@@ -154,13 +157,13 @@ func (s *Service) Serve(ctx context.Context, call Call) (proto.Message, error) {
 	}
 	answer := APIError(err)
 	if code := api.DetailOf(answer).GetCode(); code == "" || code == string(consensus.CodeInternal) {
-		// The caller is not told the cause, which may hold anything.
+		// Log the cause. It is hidden from the caller because it may be sensitive.
 		s.cfg.Logger.ErrorContext(ctx, "a call failed", "shard", s.cfg.Shard, "request", call.Request.ProtoReflect().Descriptor().Name(), "error", err)
 	}
 	return nil, answer
 }
 
-// own checks that the caller may touch a wallet, on the state a task meets.
+// own checks that a wallet belongs to the caller's operator, and sets c.ended.
 func (c *Call) own(sh *wallet.Shard, id wallet.ID) error {
 	v, ok := sh.View(id)
 	if !ok {
@@ -173,23 +176,23 @@ func (c *Call) own(sh *wallet.Shard, id wallet.ID) error {
 	return nil
 }
 
-// Ended says whether a block has ended a player's token.
+// Ended reports whether a block has revoked a player's token.
 func Ended(p *edgereelv1.Principal, v *wallet.View) bool {
 	return p.GetWallet() != "" && p.GetTokenGeneration() < v.Tokens
 }
 
 func endedToken() error {
-	return refuse(CodeTokenRevoked, "the operator has ended this token")
+	return refuse(CodeTokenRevoked, "the operator has revoked this token")
 }
 
-// mayRepeat says that the call is gated by something that passes.
+// mayRepeat reports whether UnlessDecided is a temporary condition.
 func (c *Call) mayRepeat() bool {
 	return c.UnlessDecided == string(CodeRateLimited) || c.UnlessDecided == string(CodeDiskFull)
 }
 
-// gated is the refusal of a call whose key turned out to be undecided.
+// gated returns the refusal for a call with UnlessDecided whose key is not committed.
 func (c *Call) gated() error {
-	r := &wallet.Refusal{Effect: wallet.NotApplied, Code: wallet.Code(c.UnlessDecided), Detail: "the key of this call is not decided, and the call is not allowed"}
+	r := &wallet.Refusal{Effect: wallet.NotApplied, Code: wallet.Code(c.UnlessDecided), Detail: "the call is not allowed, and it is not a retry of a committed request"}
 	if c.mayRepeat() {
 		r.Effect = wallet.NotAppliedRetryable
 	}

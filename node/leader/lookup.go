@@ -14,14 +14,14 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Bounds of a search in the journal, in records: a record costs some
-// microseconds, and one player's question must not hold up a shard.
+// Limits of a journal search, in records. Each record takes a few microseconds, and
+// one player's lookup must not slow the shard.
 const (
 	firstWindow = 128
 	mostRead    = 1 << 18
 )
 
-// lookUpStep answers for a step that left the retained window.
+// lookUpStep returns the result of a step, even if it is too old to be in memory.
 func (s *Service) lookUpStep(ctx context.Context, call *Call, req *edgereelv1.LookUpStepRequest) (proto.Message, error) {
 	sess, err := session(req.GetWallet(), req.GetSession())
 	if err != nil {
@@ -38,8 +38,8 @@ func (s *Service) lookUpStep(ctx context.Context, call *Call, req *edgereelv1.Lo
 	return s.playResponse(res, shown), nil
 }
 
-// findStep gives what a step came to, from the state or the journal. The read before
-// makes sure that this replica knows everything acknowledged so far.
+// findStep returns a step's result from the state or the journal. It first does a
+// linearizable read, so that this replica has every acknowledged operation.
 func (s *Service) findStep(ctx context.Context, call *Call, sess wallet.Ref, step uint64) (*wallet.Result, error) {
 	if _, err := s.read(ctx, call, sess.Wallet.String()); err != nil {
 		return nil, err
@@ -59,16 +59,16 @@ func (s *Service) findStep(ctx context.Context, call *Call, sess wallet.Ref, ste
 	return &res, nil
 }
 
-// search finds a step's record between the two places that the state knows. A session's
-// steps stand in order, so each one that is met brings an end nearer. Two ways take turns,
-// with windows that grow:
+// search finds a step's journal record between two bounds taken from the state. A
+// session's steps are in order, so each one that it encounters narrows the range. It
+// alternates between two strategies, with growing windows:
 //
-//   - It follows the wallet's own records back from the later end. Other wallets cost
-//     nothing there, but records from before version 5 have no links.
-//   - It reads the shard's records near both ends, and where an even pace of play would
-//     have the step. That is the shorter way in a long session.
+//   - Follow the wallet's back links from the upper bound. This skips other wallets'
+//     records, but records from before ledger version 5 have no links.
+//   - Scan near both bounds and around the interpolated position of the step. This is
+//     faster in a long session.
 //
-// One search runs at a time.
+// Only one search runs at a time.
 func (s *Service) search(ctx context.Context, sess wallet.Ref, step uint64) (wallet.Place, error) {
 	f := &finder{ctx: ctx, service: s, sess: sess, step: step}
 	var err error
@@ -80,7 +80,7 @@ func (s *Service) search(ctx context.Context, sess wallet.Ref, step uint64) (wal
 	if err != nil || f.found() {
 		return f.Before, err
 	}
-	decided := f.After.Seq != 0 // the state knows the session, and that it made the step
+	decided := f.After.Seq != 0 // the state shows that the session played this step
 	select {
 	case s.searching <- struct{}{}:
 		defer func() { <-s.searching }()
@@ -126,17 +126,17 @@ type finder struct {
 	sess    wallet.Ref
 	step    uint64
 	wallet.StepSpan
-	// own is the next of the wallet's records to follow, 0 where the links have ended.
+	// own is the next record in the wallet's chain of back links, or 0 at its end.
 	own   uint64
 	count uint64 // records read in windows
 }
 
 func (f *finder) found() bool { return f.After == f.Before && f.After.Step == f.step }
 
-// open says whether any record is left between both ends.
+// open reports whether any record is left between both ends.
 func (f *finder) open() bool { return f.After.Seq+1 < f.Before.Seq }
 
-// narrow gives each way one turn.
+// narrow runs each search strategy once.
 func (f *finder) narrow(window uint64) error {
 	if err := f.follow(window); err != nil || !f.open() {
 		return err
@@ -151,7 +151,7 @@ func (f *finder) narrow(window uint64) error {
 		if err != nil || !f.open() {
 			return f.service.unreadable(f.ctx, max(from, f.After.Seq+1), err)
 		}
-		if f.count-before == left { // all that was between both ends
+		if f.count-before == left { // the whole remaining range was scanned
 			f.Before.Seq = f.After.Seq
 			break
 		}
@@ -159,7 +159,8 @@ func (f *finder) narrow(window uint64) error {
 	return nil
 }
 
-// follow reads up to n of the wallet's own records, and takes the later end along.
+// follow follows up to n of the wallet's back links and lowers the upper bound
+// accordingly.
 func (f *finder) follow(n uint64) error {
 	for ; n > 0 && f.own != 0 && f.open() && f.ctx.Err() == nil; n-- {
 		res, err := f.service.recorded(f.ctx, f.sess.Wallet, f.own)
@@ -176,7 +177,7 @@ func (f *finder) follow(n uint64) error {
 	return nil
 }
 
-// guess is where the step is if the steps between both ends came evenly.
+// guess interpolates the step's sequence, assuming evenly spaced steps.
 func (f *finder) guess() uint64 {
 	between := f.Before.Seq - f.After.Seq
 	if f.Before.Step == math.MaxUint64 {
@@ -186,7 +187,7 @@ func (f *finder) guess() uint64 {
 	return f.After.Seq + uint64(share*float64(between))
 }
 
-// read looks at a window of the records between both ends.
+// read scans a window of records within the bounds.
 func (f *finder) read(from, window uint64) error {
 	from = max(from, f.After.Seq+1)
 	to := min(from+window, f.Before.Seq) - 1
@@ -204,7 +205,7 @@ func (f *finder) read(from, window uint64) error {
 	})
 }
 
-// meet moves an end to a record, if it is one of the session.
+// meet narrows the bounds if a record belongs to the session.
 func (f *finder) meet(res *wallet.Result) {
 	if res.Wallet != f.sess.Wallet || res.Session != f.sess.Number {
 		return
@@ -215,7 +216,7 @@ func (f *finder) meet(res *wallet.Result) {
 		at.Step = math.MaxUint64
 	case wallet.KindOpenSession, wallet.KindPlay, wallet.KindIncident:
 	default:
-		return // a resolution says nothing of steps
+		return // a resolution has no step number
 	}
 	if at.Step <= f.step && at.Seq >= f.After.Seq {
 		f.After = at

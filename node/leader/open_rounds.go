@@ -11,17 +11,17 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// listOpenRounds reads all wallets of the shard as they stand now, beside what goes on.
-// One search runs at a time, because each holds memory and a processor.
+// listOpenRounds scans a frozen view of all wallets while the shard keeps running.
+// Only one search runs at a time, because each uses memory and a CPU core.
 func (s *Service) listOpenRounds(ctx context.Context, call *Call, req *edgereelv1.ListOpenRoundsRequest) (proto.Message, error) {
 	if s.cfg.Freeze == nil {
-		return nil, refuse("unknown_procedure", "this shard lists no rounds")
+		return nil, refuse("unknown_procedure", "this shard does not support listing rounds")
 	}
 	select {
 	case s.searching <- struct{}{}:
 		defer func() { <-s.searching }()
 	case <-ctx.Done():
-		return nil, &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeDeadline, Err: errors.New("another search took all the time")}
+		return nil, &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeDeadline, Err: errors.New("timed out waiting for another search")}
 	}
 	state := s.cfg.Freeze()
 	defer state.Release()

@@ -23,9 +23,10 @@ func (s *Service) operatorGetWallet(ctx context.Context, call *Call, req *edgere
 	}, err
 }
 
-// claim names the wallet of a player: this is the player's directory shard,
-// chosen by the keyed digest of who it is. The first claim wins. A player who has
-// a wallet under a name that is no longer taken keeps it.
+// claim assigns a wallet ID to a player, or returns the existing one. It runs on the
+// player's directory shard, which is chosen by a keyed digest of the player's
+// identity. The first claim wins. An existing wallet is returned even if checkPlayer
+// would now reject the name.
 func (s *Service) claim(ctx context.Context, call *Call, req *edgereelv1.ClaimRequest) (proto.Message, error) {
 	var candidate wallet.ID
 	if req.GetCandidate() != "" {
@@ -36,7 +37,8 @@ func (s *Service) claim(ctx context.Context, call *Call, req *edgereelv1.ClaimRe
 	}
 	operator := call.Principal.GetOperator()
 	lookup := wallet.Hash(s.cfg.Directory.Lookup(operator, req.GetPlayer(), req.GetCurrency()))
-	// A claim without a candidate is a question, and any shard says where to ask it.
+	// A claim without a candidate is only a lookup. Any shard may respond with the
+	// right slot.
 	if err := s.checkSlot(wallet.ID(lookup[:16])); err != nil && !candidate.IsZero() {
 		return nil, err
 	}
@@ -74,9 +76,9 @@ func (s *Service) claim(ctx context.Context, call *Call, req *edgereelv1.ClaimRe
 	return answer, nil
 }
 
-// checkSlot keeps a claim or a wallet from being made in the wrong shard, where it would be
-// a second, empty one. The router has refused senders with other shards, but it sees neither
-// another directory key nor the shards of the first release (PROTOCOL 1).
+// checkSlot prevents creating a claim or a wallet in the wrong shard, where it would
+// be an empty duplicate. The router rejects senders with a different shard list, but
+// it cannot detect a different directory key or check a v0.1.0 sender (PROTOCOL 1).
 func (s *Service) checkSlot(id wallet.ID) error {
 	if s.cfg.Owns == nil || s.cfg.Owns(id.Slot()) {
 		return nil
@@ -91,7 +93,7 @@ func (s *Service) checkSlot(id wallet.ID) error {
 // two players, with a wallet each.
 func checkPlayer(name string) error {
 	if strings.TrimSpace(name) != name || strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) }) {
-		return refuse(wallet.CodeInvalid, "the player %q has a blank at an end, or a character that cannot be seen", name)
+		return refuse(wallet.CodeInvalid, "the player %q has leading or trailing whitespace, or a non-printable character", name)
 	}
 	return nil
 }
@@ -143,7 +145,7 @@ func (s *Service) reverse(ctx context.Context, call *Call, req *edgereelv1.Rever
 	})
 }
 
-// cash brings one cash operation through the log.
+// cash commits a deposit, withdrawal or reversal.
 func (s *Service) cash(ctx context.Context, call *Call, text string, build func(wallet.ID) wallet.Op) (proto.Message, error) {
 	id, err := wallet.ParseID(text)
 	if err != nil {

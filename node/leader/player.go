@@ -24,7 +24,7 @@ func meta(call *Call, reason string) wallet.Meta {
 	return wallet.Meta{Actor: actor, Reason: reason}
 }
 
-// session reads a session and checks that it belongs to the wallet.
+// session parses a session reference and checks that it belongs to the wallet.
 func session(walletText, sessionText string) (wallet.Ref, error) {
 	id, err := wallet.ParseID(walletText)
 	if err != nil {
@@ -40,7 +40,7 @@ func session(walletText, sessionText string) (wallet.Ref, error) {
 	return r, nil
 }
 
-// play settles one step: look up, check, evaluate, commit, answer.
+// play evaluates and commits one step, or returns the stored result of a retry.
 func (s *Service) play(ctx context.Context, call *Call, req *edgereelv1.PlayRequest) (proto.Message, error) {
 	sess, err := session(req.GetWallet(), req.GetSession())
 	if err != nil {
@@ -96,10 +96,10 @@ func (p *spin) evaluate(ctx context.Context) (wallet.Op, error) {
 	return op, err
 }
 
-// playedLongAgo answers the repeat of a step that the state has forgotten, as it was
-// answered first.
+// playedLongAgo handles the retry of a step that is no longer in memory, by rebuilding
+// the original response from the journal.
 func (s *Service) playedLongAgo(ctx context.Context, call Call, step *wallet.PlayRequest) (proto.Message, error) {
-	if call.UnlessDecided != string(CodeRateLimited) { // to search costs more than a rate allows
+	if call.UnlessDecided != string(CodeRateLimited) { // searches are expensive, so the rate limit still applies
 		call.UnlessDecided = ""
 	}
 	ended := call.ended
@@ -132,7 +132,8 @@ func (s *Service) playedLongAgo(ctx context.Context, call Call, step *wallet.Pla
 	return s.playResponse(res, presentation), nil
 }
 
-// evaluate runs on the proposer goroutine, on the state the step will meet.
+// evaluate runs the game module on the proposer goroutine, using the state that the
+// step will be applied to.
 func (s *Service) evaluate(ctx context.Context, from wallet.Meta, step wallet.PlayRequest, ev wallet.Evaluation) (wallet.Op, error) {
 	if err := s.checkCycle(step.Wallet, ev.MinCycleMS); err != nil {
 		return nil, err
@@ -143,8 +144,8 @@ func (s *Service) evaluate(ctx context.Context, from wallet.Meta, step wallet.Pl
 	}
 	_, span := trace.SpanFromContext(ctx).TracerProvider().Tracer("edgereel/leader").Start(ctx, "evaluate")
 	defer span.End()
-	// A step is evaluated to its end: a caller that leaves must not decide
-	// whether an outcome it could have seen is recorded.
+	// Ignore cancellation, so that a caller cannot discard an outcome by
+	// disconnecting.
 	start := time.Now()
 	op, err := rounds.Evaluate(context.WithoutCancel(ctx), s.cfg.Modules, gamelogic.Game.Play, from, step, ev, seed)
 	if refusal := (*wallet.Refusal)(nil); err != nil && !errors.As(err, &refusal) {
@@ -162,8 +163,8 @@ func (s *Service) evaluate(ctx context.Context, from wallet.Meta, step wallet.Pl
 	return op, err
 }
 
-// openSeed opens a session's seed. A node without the key that sealed it can
-// neither play nor close the session, and gives way to one that has it.
+// openSeed decrypts a session's seed. A node without the key can neither play nor
+// close the session, so it eventually transfers leadership to a node that has it.
 func (s *Service) openSeed(sealed []byte, keyID string, id wallet.ID, session uint64, epoch uint32) ([32]byte, error) {
 	seed, err := s.cfg.Seeds.Open(sealed, keyID, id, session, epoch)
 	if err != nil {
@@ -176,16 +177,17 @@ func (s *Service) openSeed(sealed []byte, keyID string, id wallet.ID, session ui
 	return seed, nil
 }
 
-// notReady is for what this node cannot do now and another may.
+// notReady wraps err as a retryable error, for work that another node may be able to
+// do.
 func notReady(err error) error {
 	return &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeNotReady, Err: err}
 }
 
-// undecided is for operations without a key.
+// undecided is the lookup function for operations without an idempotency key.
 func undecided(*wallet.Shard) (*wallet.Result, error) { return nil, nil }
 
-// checkCycle holds the minimum game cycle against this node's own time, where
-// a restart counts as the last round; shard time is checked by the ledger.
+// checkCycle enforces the minimum time between rounds on this node's clock. A restart
+// counts as a round. The ledger enforces the same limit in shard time.
 func (s *Service) checkCycle(id wallet.ID, minMS int64) error {
 	if minMS == 0 {
 		return nil
@@ -214,8 +216,8 @@ func (s *Service) countStep(r *wallet.Result, mode string, minCycleMS int64) {
 	s.cfg.Metrics.Step(r.Game, mode, r.Currency, opened, r.CostMinor, r.WinMinor)
 }
 
-// presentation reads what a decided step showed from the journal, so that a
-// repeat is byte-equal to the first answer.
+// presentation reads a committed step's presentation from the journal, so that a retry
+// returns the same bytes as the first response.
 func (s *Service) presentation(ctx context.Context, seq uint64) ([]byte, error) {
 	op, err := s.decidedOp(ctx, seq)
 	if p, ok := op.(*wallet.Play); ok {

@@ -53,7 +53,7 @@ var procedures = byName(
 
 type handler[R proto.Message] = func(*Service, context.Context, *Call, R) (proto.Message, error)
 
-// answers makes the procedure of a handler's request type.
+// answers builds the procedure for a handler's request type.
 func answers[R proto.Message](handle handler[R], traits traits) procedure {
 	var request R
 	return procedure{request: request, traits: traits, serve: func(s *Service, ctx context.Context, call *Call) (proto.Message, error) {
@@ -73,13 +73,14 @@ func byName(list ...procedure) map[string]procedure {
 	return named
 }
 
-// ProcedureOf is the name under which nodes forward a request: that of its message
-// without "Request".
+// ProcedureOf returns the name under which a request is forwarded, which is its
+// message name without the suffix "Request".
 func ProcedureOf(request proto.Message) string {
 	return strings.TrimSuffix(string(proto.MessageName(request).Name()), "Request")
 }
 
-// NewRequest gives an empty request of a procedure that shards answer, nil for any other.
+// NewRequest returns an empty request for a procedure, or nil if shards do not serve
+// it.
 func NewRequest(procedure string) proto.Message {
 	if p, ok := procedures[procedure]; ok {
 		return p.request.ProtoReflect().New().Interface()
@@ -87,10 +88,11 @@ func NewRequest(procedure string) proto.Message {
 	return nil
 }
 
-// Searches says whether a procedure may read much of the journal.
+// Searches reports whether a procedure may read much of the journal.
 func Searches(procedure string) bool { return procedures[procedure].traits&searches != 0 }
 
-// BeginsWork says whether a request brings a shard new work. A step without a stake does not.
+// BeginsWork reports whether a request starts new work, such as a session or a round.
+// A step without a stake does not.
 func BeginsWork(request proto.Message) bool {
 	if play, ok := request.(*edgereelv1.PlayRequest); ok && play.GetStakeMinor() <= 0 {
 		return false
@@ -98,7 +100,7 @@ func BeginsWork(request proto.Message) bool {
 	return procedures[ProcedureOf(request)].traits&begins != 0
 }
 
-// EndsWork says whether a request can end a round or a session, or stop a player.
+// EndsWork reports whether a request can end a round or a session, or stop a player.
 func EndsWork(request proto.Message) bool { return procedures[ProcedureOf(request)].traits&ends != 0 }
 
 func (s *Service) serve(ctx context.Context, call *Call) (proto.Message, error) {

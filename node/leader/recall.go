@@ -10,14 +10,12 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// recall reads the first result of a decided key from the journal: of most keys
-// the state knows only the sequence. What is decided is applied before it is
-// journaled, so a key found in between has to wait for the journal: a read that
-// goes through the log is answered when all before it is there.
+// recall reads the original result of a committed idempotency key from the journal,
+// because the state keeps only the sequence for most keys.
 func (s *Service) recall(ctx context.Context, id wallet.ID, seq uint64) (wallet.Result, error) {
 	res, err := s.recorded(ctx, id, seq)
 	if err != nil {
-		return wallet.Result{}, fmt.Errorf("read the decided operation %d: %w", seq, err)
+		return wallet.Result{}, fmt.Errorf("read the committed operation %d: %w", seq, err)
 	}
 	return *res, nil
 }
@@ -30,7 +28,9 @@ func (s *Service) recorded(ctx context.Context, id wallet.ID, seq uint64) (*wall
 	return rec.Recalled()
 }
 
-// record reads a record that the state knows of.
+// record reads the journal record of an applied operation. Operations are applied
+// before they are journaled, so the record may be missing briefly. In that case record
+// commits an empty read as a barrier and tries again.
 func (s *Service) record(ctx context.Context, id wallet.ID, seq uint64) (*wallet.Record, error) {
 	rec, err := s.cfg.Journal.Get(seq)
 	if errors.Is(err, storage.ErrNotFound) {
@@ -40,9 +40,10 @@ func (s *Service) record(ctx context.Context, id wallet.ID, seq uint64) (*wallet
 				return &wallet.Read{}, nil, nil
 			},
 		})
-		// A read of no wallet is refused, at its place in the log.
+		// The empty read is always refused, but only after it has passed through the
+		// log.
 		if refusal := (*wallet.Refusal)(nil); err != nil && !errors.As(err, &refusal) {
-			// The operation is in the ledger, whatever the read came to.
+			// The original operation is committed, so do not report "not applied".
 			return nil, &consensus.Error{Effect: wallet.Unknown, Code: consensus.CodeUnresolved, Err: fmt.Errorf("wait for the journal: %w", err)}
 		}
 		rec, err = s.cfg.Journal.Get(seq)
@@ -54,25 +55,25 @@ func (s *Service) record(ctx context.Context, id wallet.ID, seq uint64) (*wallet
 	return &kept, nil
 }
 
-// decidedOp reads the operation that decided a key from the journal.
+// decidedOp reads a committed operation from the journal.
 func (s *Service) decidedOp(ctx context.Context, seq uint64) (wallet.Op, error) {
 	rec, err := s.cfg.Journal.Get(seq)
 	if err != nil {
-		return nil, fmt.Errorf("read the decided operation %d: %w", seq, s.unreadable(ctx, seq, err))
+		return nil, fmt.Errorf("read the committed operation %d: %w", seq, s.unreadable(ctx, seq, err))
 	}
 	op, err := wallet.DecodeOp(rec.Input)
 	if err != nil {
-		return nil, fmt.Errorf("read the decided operation %d: %w", seq, err)
+		return nil, fmt.Errorf("read the committed operation %d: %w", seq, err)
 	}
 	return op, nil
 }
 
-// unreadable is what a caller hears of an error of the journal. An archive that is away
-// leaves the call unresolved. Players need not know where it is, so only the log says it.
+// unreadable converts a journal error for the caller. If the archive is unavailable,
+// the call is unresolved. The archive's location is logged but not shown to players.
 func (s *Service) unreadable(ctx context.Context, seq uint64, err error) error {
 	if !errors.Is(err, storage.ErrArchived) {
 		return err
 	}
-	s.cfg.Logger.ErrorContext(ctx, "a decided operation cannot be answered", "shard", s.cfg.Shard, "shard_seq", seq, "error", err)
+	s.cfg.Logger.ErrorContext(ctx, "cannot read a committed operation from the archive", "shard", s.cfg.Shard, "shard_seq", seq, "error", err)
 	return &consensus.Error{Effect: wallet.Unknown, Code: consensus.CodeUnresolved, Err: storage.ErrArchived}
 }

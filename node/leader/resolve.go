@@ -11,7 +11,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// resolveRound takes one person's word about how a round shall end.
+// resolveRound records one approver's decision on how to settle a round.
 func (s *Service) resolveRound(ctx context.Context, call *Call, req *edgereelv1.ResolveRoundRequest) (proto.Message, error) {
 	r, err := session(req.GetWallet(), req.GetRound())
 	if err != nil {
@@ -26,7 +26,7 @@ func (s *Service) resolveRound(ctx context.Context, call *Call, req *edgereelv1.
 		res, err = s.playOn(ctx, call, r, meta(call, req.GetReason()), req.GetApprover())
 		res.Resolved, played = true, res.Session
 	} else {
-		res, err = s.speak(ctx, call, &wallet.Resolve{
+		res, err = s.commitResolution(ctx, call, &wallet.Resolve{
 			Meta: meta(call, req.GetReason()), Wallet: r.Wallet, Round: r.Number, Approver: req.GetApprover(),
 			Resolution: wallet.Resolution(req.GetResolution()),
 		})
@@ -42,13 +42,13 @@ func (s *Service) resolveRound(ctx context.Context, call *Call, req *edgereelv1.
 	return &edgereelv1.ResolveRoundResponse{Resolved: res.Resolved, BalanceMinor: res.BalanceMinor, Position: s.position(&res)}, nil
 }
 
-// freezeRound holds a round until two persons end it.
+// freezeRound suspends a round until two approvers resolve it.
 func (s *Service) freezeRound(ctx context.Context, call *Call, req *edgereelv1.FreezeRoundRequest) (proto.Message, error) {
 	r, err := session(req.GetWallet(), req.GetRound())
 	if err != nil {
 		return nil, err
 	}
-	res, err := s.speak(ctx, call, &wallet.Resolve{
+	res, err := s.commitResolution(ctx, call, &wallet.Resolve{
 		Meta: meta(call, req.GetReason()), Wallet: r.Wallet, Round: r.Number, Approver: req.GetPerson(), Resolution: wallet.Freeze,
 	})
 	if err != nil {
@@ -57,16 +57,16 @@ func (s *Service) freezeRound(ctx context.Context, call *Call, req *edgereelv1.F
 	return &edgereelv1.FreezeRoundResponse{HeldMinor: res.HeldMinor, Position: s.position(&res)}, nil
 }
 
-// speak brings a person's word about a round into the ledger.
-func (s *Service) speak(ctx context.Context, call *Call, op *wallet.Resolve) (wallet.Result, error) {
+// commitResolution commits an approver's decision about a round.
+func (s *Service) commitResolution(ctx context.Context, call *Call, op *wallet.Resolve) (wallet.Result, error) {
 	return s.commit(ctx, call, op.Wallet,
 		func(sh *wallet.Shard) (*wallet.Result, error) { return nil, call.own(sh, op.Wallet) },
 		func() (wallet.Op, error) { return op, nil })
 }
 
-// playOn has a game's declared strategy take the steps of a round that its player left, until
-// it is over. Each is committed like one of his, so whoever asks again, at this leader or the
-// next, goes on where the round stands.
+// playOn finishes an abandoned round using the game's declared strategy. Each step is
+// committed like a player's step, so a retry on any leader continues from the round's
+// current state.
 func (s *Service) playOn(ctx context.Context, call *Call, r wallet.Ref, from wallet.Meta, person string) (wallet.Result, error) {
 	for played := false; ; {
 		var step wallet.PlayRequest
@@ -90,8 +90,8 @@ func (s *Service) playOn(ctx context.Context, call *Call, r wallet.Ref, from wal
 	}
 }
 
-// cutShort is the error of a step for a call whose earlier steps are in the ledger: it may not
-// say that nothing changed (PROTOCOL 10).
+// cutShort changes the effect of a step's error to unknown. Earlier steps of the call
+// are committed, so it must not report "not applied" (PROTOCOL 10).
 func cutShort(err error) error {
 	var refusal *wallet.Refusal
 	var group *consensus.Error

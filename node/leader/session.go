@@ -26,13 +26,14 @@ func (s *Service) getWallet(ctx context.Context, call *Call, req *edgereelv1.Get
 	return &edgereelv1.GetWalletResponse{Wallet: WalletMessage(res.View), Position: s.position(res)}, nil
 }
 
-// read answers from the entry the read rides in: what was acknowledged before is in it.
+// read reads a wallet through the log, so the result includes every acknowledged
+// operation.
 func (s *Service) read(ctx context.Context, call *Call, text string) (*wallet.Result, error) {
 	return s.view(ctx, call, text, undecided, func(id wallet.ID) (wallet.Op, error) { return &wallet.Read{Wallet: id}, nil })
 }
 
-// commitNext reads a wallet and has the seed of its next session committed first,
-// in the same entry: the player's part of the randomness is not known here yet.
+// commitNext reads a wallet and, in the same entry, commits to the seed of its next
+// session. The server thus fixes its seed before it learns the player's.
 func (s *Service) commitNext(ctx context.Context, call *Call, text string) (*wallet.Result, error) {
 	var basis wallet.SessionBasis
 	present := true
@@ -61,7 +62,8 @@ func (s *Service) commitNext(ctx context.Context, call *Call, text string) (*wal
 	})
 }
 
-// view commits an operation that answers with a wallet.
+// view commits an operation that returns a wallet view, and checks the caller's
+// access.
 func (s *Service) view(ctx context.Context, call *Call, text string,
 	decide func(*wallet.Shard) (*wallet.Result, error), build func(wallet.ID) (wallet.Op, error),
 ) (*wallet.Result, error) {
@@ -92,7 +94,7 @@ func (s *Service) openSession(ctx context.Context, call *Call, req *edgereelv1.O
 			basis, repeat, err = sh.PrepareSession(id, req.GetKey(), req.GetGame())
 		}
 		if repeat == nil && err == nil {
-			err = shown(req.GetCommitment(), basis.Next)
+			err = checkCommitment(req.GetCommitment(), basis.Next)
 		}
 		return repeat, err
 	}, func() (wallet.Op, error) { return s.sealSession(call, id, req, basis) })
@@ -110,18 +112,19 @@ func (s *Service) openSession(ctx context.Context, call *Call, req *edgereelv1.O
 	return &edgereelv1.OpenSessionResponse{Session: session, Position: s.position(&res)}, nil
 }
 
-// shown refuses an opening that names another commitment than the one the session
-// would take: the player's seed is known now, so none may be drawn for it.
-func shown(named string, next *wallet.Committed) error {
+// checkCommitment rejects a request that names a different commitment than the session
+// would use. The server now knows the player's seed, so it must not generate a new
+// seed of its own.
+func checkCommitment(named string, next *wallet.Committed) error {
 	if named == "" || next != nil && next.Commitment.String() == named {
 		return nil
 	}
-	return refuse(CodeCommitmentChanged, "the next session does not take the seed committed to as %.64q", named)
+	return refuse(CodeCommitmentChanged, "the next session does not use the seed with commitment %.64q", named)
 }
 
-// reopened completes the answer to a key that opened a session before. One that
-// brings another client seed would take its seed for used, and one whose session is
-// closed would play on a session that takes no step.
+// reopened completes the response to a retried OpenSession. It rejects a different
+// client seed, which the client would otherwise assume to be in use. It also marks the
+// session if it has since been closed, so that the client does not try to play on it.
 func (s *Service) reopened(ctx context.Context, res *wallet.Result, req *edgereelv1.OpenSessionRequest, session *edgereelv1.Session) error {
 	op, err := s.decidedOp(ctx, res.Seq)
 	if err != nil {
@@ -143,15 +146,17 @@ func (s *Service) reopened(ctx context.Context, res *wallet.Result, req *edgeree
 	return nil
 }
 
-// sealSession takes the seed that was committed for the session. For a client that
-// did not ask for one it is drawn now, still before any wager.
+// sealSession builds an OpenSession operation with the seed that was committed in
+// advance. If the client requested no commitment, it generates the seed now, still
+// before any wager.
 func (s *Service) sealSession(call *Call, id wallet.ID, req *edgereelv1.OpenSessionRequest, basis wallet.SessionBasis) (wallet.Op, error) {
 	seed := basis.Next
 	var err error
 	if seed == nil {
 		seed, err = s.drawSeed(id, basis)
 	} else {
-		// A session whose seed nobody here can open could neither be played nor closed.
+		// Check that this node can decrypt the seed, or the session could be neither
+		// played nor closed.
 		_, err = s.openSeed(seed.Sealed, seed.KeyID, id, basis.Session, basis.Epoch)
 	}
 	if err != nil {
@@ -208,8 +213,8 @@ func (s *Service) closeSession(ctx context.Context, call *Call, req *edgereelv1.
 	}, nil
 }
 
-// closedLongAgo finds the end of a session that the state has forgotten: the player
-// still gets the seed to check the rounds with.
+// closedLongAgo searches the journal for the close of a session that is no longer in
+// memory, so that the player still gets the seed to verify their rounds.
 func (s *Service) closedLongAgo(ctx context.Context, sess wallet.Ref) (wallet.Result, error) {
 	at, err := s.search(ctx, sess, math.MaxUint64)
 	if isCode(err, wallet.CodeUnknownStep) {

@@ -13,9 +13,9 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// getStatement gives one page of a wallet's operations. The state knows the newest one's
-// record, and each record where those before it lie: a page costs what it shows, and a few
-// dozen reads to find its end.
+// getStatement returns one page of a wallet's operations. The state points to the
+// newest record, and each record links to earlier ones. A page costs one read per
+// line, plus a few dozen reads to locate it.
 func (s *Service) getStatement(ctx context.Context, call *Call, req *edgereelv1.GetStatementRequest) (proto.Message, error) {
 	found, err := s.read(ctx, call, req.GetWallet())
 	if err != nil {
@@ -69,13 +69,13 @@ func (p *pager) before(r *wallet.Result) (*wallet.Result, error) {
 	return p.read(r.Seq - r.Back)
 }
 
-// page completes an answer with its lines, and says where the next page begins.
+// page fills in the lines of res and the cursor for the next page.
 func (p *pager) page(res *edgereelv1.GetStatementResponse, req *edgereelv1.GetStatementRequest) error {
 	limit, first, last := int(req.GetLimit()), uint64(0), uint64(math.MaxUint64)
 	if req.GetCursor() != "" {
 		at, err := strconv.ParseUint(req.GetCursor(), 10, 64)
 		if err != nil || at == 0 {
-			return refuse(wallet.CodeInvalid, "the cursor is none that a page gave")
+			return refuse(wallet.CodeInvalid, "the cursor is invalid: use next_cursor from the previous page")
 		}
 		first, last = at, at
 	}
@@ -96,7 +96,7 @@ func (p *pager) page(res *edgereelv1.GetStatementResponse, req *edgereelv1.GetSt
 		}
 		return beyond
 	})
-	// One line more than the page has tells whether there is another page.
+	// Read one extra line to find out whether there is another page.
 	var lines []*wallet.Result
 	for err == nil && at != nil && len(lines) <= limit && at.TimeMS >= p.fromMS && (req.GetNewestFirst() || at.WalletSeq >= first) {
 		lines, oldest = append(lines, at), at
@@ -123,7 +123,7 @@ func (p *pager) page(res *edgereelv1.GetStatementResponse, req *edgereelv1.GetSt
 	return p.fill(res, lines, req.GetNewestFirst())
 }
 
-// begin gives the number of the first operation of the time that is asked for.
+// begin returns the wallet sequence of the first operation at or after fromMS.
 func (p *pager) begin() (uint64, error) {
 	oldest := p.newest
 	before, err := wallet.FindBack(p.newest, p.read, func(r *wallet.Result) bool {
@@ -139,7 +139,7 @@ func (p *pager) begin() (uint64, error) {
 	return oldest.WalletSeq, err
 }
 
-// fill puts lines, the newest of which comes first, into the answer.
+// fill adds lines, which are ordered newest first, to res.
 func (p *pager) fill(res *edgereelv1.GetStatementResponse, lines []*wallet.Result, newestFirst bool) error {
 	newest, oldest := lines[0], lines[len(lines)-1]
 	res.OpeningMinor, res.ClosingMinor = oldest.BalanceBeforeMinor, newest.BalanceMinor
@@ -171,7 +171,7 @@ func (s *Service) line(ctx context.Context, id wallet.ID, seq uint64) (*edgereel
 	return lineOf(rec)
 }
 
-// lineOf gives the record of a wallet's operation its form on the wire.
+// lineOf converts a journal record to a statement line.
 func lineOf(rec *wallet.Record) (*edgereelv1.StatementLine, error) {
 	r, err := rec.Recalled()
 	if err != nil {

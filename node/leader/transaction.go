@@ -10,8 +10,8 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// lookUpTransaction tells what became of a transaction id. The read before it makes sure
-// that this replica knows everything acknowledged so far: "never seen" is never stale.
+// lookUpTransaction returns the status of a transaction ID. It first does a
+// linearizable read, so "never seen" cannot be stale.
 func (s *Service) lookUpTransaction(ctx context.Context, call *Call, req *edgereelv1.LookUpTransactionRequest) (proto.Message, error) {
 	found, err := s.read(ctx, call, req.GetWallet())
 	if err != nil {
@@ -53,8 +53,9 @@ func (s *Service) lookUpTransaction(ctx context.Context, call *Call, req *edgere
 // mostSearched bounds the operations that are read for an id that is no longer kept.
 const mostSearched = 2000
 
-// searchTransaction looks for an old transaction among the wallet's newest operations of the
-// time from which on ids are no longer kept. It gives the sequence, 0 where it is not there.
+// searchTransaction searches the journal for a transaction whose ID is past the
+// retention period. It checks the wallet's newest mostSearched operations from before
+// that period, and returns the sequence, or 0 if there is no match.
 func (s *Service) searchTransaction(ctx context.Context, v *wallet.View, id string) (uint64, error) {
 	if v.LastSeq == 0 {
 		return 0, nil
@@ -79,7 +80,7 @@ func (s *Service) searchTransaction(ctx context.Context, v *wallet.View, id stri
 	return 0, err
 }
 
-// meaning says what a transaction's fate is to who asked.
+// meaning returns a transaction's API state and an explanation for the caller.
 func meaning(t wallet.Transaction) (edgereelv1.TransactionState, string) {
 	switch {
 	case t.Fate == wallet.Expired && t.Seq != 0:

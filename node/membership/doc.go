@@ -1,22 +1,21 @@
-// Package membership knows which nodes there are, where they are and how they
-// do, by gossip (hashicorp/memberlist) over the mesh.
+// Package membership tracks the cluster's nodes, their addresses and their health,
+// using gossip (hashicorp/memberlist) over the mesh.
 //
-// It promises that every node hears of a dead one within seconds, that a
-// node that lost touch keeps trying to come back, and that a lost node stays
-// listed for a while. What it knows is hearsay: it serves routing, screens and
-// hints, and nothing about money is ever decided by it.
+// Every node learns of a failure within seconds, a disconnected node keeps trying to
+// rejoin, and a lost node stays listed for a while. The information may be stale. It
+// is used for routing, dashboards and hints, but never for decisions about money.
 //
-// A member is suspect when it has not answered this node's own probes for
-// longer than it should; other nodes may see it otherwise. A member that
-// announced its planned stop is left, one that fell silent is dead.
+// A member is "suspect" if its response to this node's probes is overdue. Other nodes
+// may disagree. A member is "left" if it announced its shutdown, and "dead" if it
+// stopped responding.
 //
 // # Concurrency
 //
-// All methods are safe for concurrent use and none waits for the network,
-// except Leave and Close. The gossip library calls back while it holds its own
-// lock, so the callbacks only note what they hear; one goroutine tells OnChange.
+// All methods are safe for concurrent use, and only Leave and Close wait for the
+// network. memberlist holds its lock during callbacks, so the callbacks only queue
+// events, and a separate goroutine calls OnChange.
 //
 // # Errors
 //
-// A peer that cannot be reached is not an error but a member that is missing.
+// An unreachable peer causes no error. It shows up as a missing member.
 package membership

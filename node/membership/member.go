@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// State is what this node believes of a member.
+// State is a member's liveness as seen by this node.
 type State string
 
 const (
@@ -17,33 +17,33 @@ const (
 	StateLeft    State = "left"
 )
 
-// Status is what a node tells about itself while it runs.
+// Status is the part of a node's gossiped metadata that changes at run time.
 type Status struct {
-	// Leads are the shards it leads.
+	// Leads lists the shards that the node leads.
 	Leads []uint32
-	// Keeps are the shards it has a replica of.
+	// Keeps lists the shards of which the node has a replica.
 	Keeps []uint32
 	// LoadPercent is the share of its capacity in use.
 	LoadPercent uint32
-	// Draining says that it is about to stop and takes no new players.
+	// Draining is true if the node is shutting down and accepts no new players.
 	Draining bool
-	// Short says that its disk has little room left: others should lead.
+	// Short is true if the node is low on disk space and should not lead.
 	Short bool
 }
 
-// Member is a node as this one sees it. It is a copy.
+// Member is a snapshot of this node's information about a member.
 type Member struct {
 	Node, Region string
 	Roles        []string
 	State        State
-	// Since is when the member came to be alive, dead or left.
+	// Since is when the member entered the state alive, dead or left.
 	Since time.Time
 	// Mesh, Public and Admin are host:port.
 	Mesh, Public, Admin string
-	// Build is the version of its program.
+	// Build is the version of the node's binary.
 	Build string
 	Status
-	// RTT is that of the last answered probe; 0 when there was none.
+	// RTT is the round-trip time of the last successful probe, or 0.
 	RTT time.Duration
 	// Self marks this node.
 	Self bool
@@ -55,7 +55,7 @@ type Kind string
 const (
 	// Joined: it is alive, for the first time or again.
 	Joined Kind = "joined"
-	// Updated: what it tells about itself changed.
+	// Updated: the member's metadata changed.
 	Updated Kind = "updated"
 	// Lost: it fell silent.
 	Lost Kind = "lost"
@@ -69,8 +69,8 @@ type Event struct {
 	Member Member
 }
 
-// metaVersion is the newest form of the metadata this build writes. Readers
-// take what they know of a newer one: a rolling restart mixes builds, and
+// metaVersion is the metadata version that this build writes. Readers accept newer
+// versions and ignore unknown fields, because a rolling upgrade mixes builds and
 // gossip is only a hint.
 const metaVersion = 1
 

@@ -17,12 +17,11 @@ import (
 	"github.com/edgereel/edgereel/node/telemetry"
 )
 
-// Transport is what gossip travels over; *transport.Gossip is one. Close shuts
-// it down.
+// Transport carries the gossip. *transport.Gossip implements it. Membership.Close
+// shuts it down.
 type Transport interface {
 	memberlist.NodeAwareTransport
-	// Configure sets what the transport demands: itself, its address, its
-	// packet size.
+	// Configure sets the transport, the addresses and the packet size in cfg.
 	Configure(cfg *memberlist.Config)
 }
 
@@ -31,42 +30,42 @@ type hearer interface {
 	Heard(node string) time.Time
 }
 
-// Peer is a node to join by.
+// Peer is a seed node through which to join the cluster.
 type Peer struct {
 	Node string
 	// Mesh is its mesh address, host:port.
 	Mesh string
 }
 
-// Config describes this node and its way into the cluster.
+// Config describes this node and how it joins the cluster.
 type Config struct {
 	Node, Region        string
 	Roles               []string
 	Mesh, Public, Admin string
 	Build               string
 	Transport           Transport
-	// Join lists nodes of the address book; this node in it is skipped. One
-	// that is missing is asked again, for as long as this node runs.
+	// Join lists the seed nodes, and may include this node. Unreachable seeds are
+	// retried for as long as this node runs.
 	Join []Peer
-	// OnChange hears of every change in order, this node's own included, from
-	// one goroutine. It may take its time, but must not call Close.
+	// OnChange is called for every change, including this node's own, in order and
+	// from one goroutine. It may block, but must not call Close.
 	OnChange func(Event)
-	// ProbeInterval is the pause between probes; 0 is 500 ms, which makes a
-	// death known in 3 to 5 s. Members whose round trip is up to four fifths of
-	// it are alive.
+	// ProbeInterval is the time between probes. The default is 500 ms, which detects a
+	// failure in 3 to 5 s. It supports round trips of up to four fifths of the
+	// interval.
 	ProbeInterval time.Duration
-	// KeepGone is how long dead and left members stay listed; 0 is an hour.
+	// KeepGone is how long dead and left members stay listed. The default is one hour.
 	KeepGone time.Duration
-	// LookupHost resolves host names; nil is the system's resolver.
+	// LookupHost resolves host names. If nil, the system's resolver is used.
 	LookupHost func(ctx context.Context, host string) (netip.Addr, error)
-	// Now is the clock of Member.Since; nil is time.Now.
+	// Now is the clock for Member.Since. If nil, time.Now is used.
 	Now func() time.Time
-	// Logger; nil is silent.
+	// Logger is optional. If nil, nothing is logged.
 	Logger *slog.Logger
 }
 
-// Membership takes part in the gossip from New to Close. Goroutines: announce
-// owns the announcements, join the attempts to join, tell the calls of
+// Membership participates in gossip from New until Close. It runs three goroutines:
+// runAnnounce broadcasts metadata, runJoin contacts the seeds, and runTell calls
 // OnChange. The mutex guards own and left.
 type Membership struct {
 	cfg      Config
@@ -85,7 +84,7 @@ type Membership struct {
 	left bool
 }
 
-// farewell asks the announcer to say that this node stops.
+// farewell asks runAnnounce to broadcast that this node is leaving.
 type farewell struct {
 	timeout time.Duration
 	done    chan error
@@ -96,13 +95,12 @@ var errLeft = errors.New("this node has left the cluster")
 const (
 	firstRetry   = 200 * time.Millisecond
 	longestRetry = 5 * time.Second
-	// awareness is how far the library may stretch its probes when it finds
-	// that this node itself is slow.
+	// awareness is the largest factor by which memberlist may lengthen its probe
+	// interval when this node itself is slow.
 	awareness = 2
-	// settle is how long a node that has started, or that somebody still looks for
-	// at an earlier address, joins all peers again and again. Nobody takes a new
-	// address before the old one is known to be dead: the others' probes find that
-	// out within it.
+	// settle is how long a node keeps rejoining all seeds after it starts, or after it
+	// learns that a peer still has its old address. Peers accept a new address only
+	// once their probes have found the old one dead, which takes less than this.
 	settle = 6 * time.Second
 )
 
@@ -154,10 +152,11 @@ func New(cfg Config) (*Membership, error) {
 	return m, nil
 }
 
-// gossipConfig makes a silent node dead, in a cluster of three, one turn of
-// probes (1 s) and one suspicion (2 s) later; larger clusters wait at most
-// twice as long for others to confirm. A node that lies can have another one taken for
-// dead for half a minute (upstream 358); nobody without a node's certificate can.
+// gossipConfig returns the memberlist settings. In a cluster of three, a silent node
+// is declared dead after one round of probes (1 s) and a suspicion timeout (2 s).
+// Larger clusters wait up to twice as long for confirmation. A malicious node can make
+// another appear dead for half a minute (memberlist issue 358), but that requires a
+// node certificate.
 func (m *Membership) gossipConfig() *memberlist.Config {
 	c := memberlist.DefaultLANConfig()
 	m.cfg.Transport.Configure(c)
@@ -165,8 +164,8 @@ func (m *Membership) gossipConfig() *memberlist.Config {
 	c.Logger = telemetry.StdLog(m.cfg.Logger, "gossip")
 	c.LogOutput = nil
 	c.ProbeInterval = m.cfg.ProbeInterval
-	// The way alone may take most of it: members on other continents answer after
-	// 200 to 400 ms. The rest is for asking others about one near by.
+	// Give the direct probe most of the interval, because members on other continents
+	// take 200 to 400 ms. The rest is enough for an indirect probe of a nearby member.
 	c.ProbeTimeout = m.cfg.ProbeInterval * 9 / 10
 	if mutantNearProbe {
 		c.ProbeTimeout = m.cfg.ProbeInterval * 2 / 5
@@ -204,7 +203,7 @@ func (m *Membership) Member(node string) (Member, bool) {
 	return Member{}, false
 }
 
-// Counts gives the number of members in each state.
+// Counts returns the number of members in each state.
 func (m *Membership) Counts() map[string]int {
 	counts := map[string]int{}
 	for _, member := range m.table.list() {
@@ -213,10 +212,9 @@ func (m *Membership) Counts() map[string]int {
 	return counts
 }
 
-// UpdateMeta changes what this node tells about itself and returns at once; the
-// others hear of it in the background. It errs when it would be too long to
-// gossip, and then nothing changes. After Leave there is nothing more to tell,
-// and it does nothing.
+// UpdateMeta changes this node's status and broadcasts it in the background. If the
+// metadata would be too large to gossip, it returns an error and changes nothing.
+// After Leave it does nothing.
 func (m *Membership) UpdateMeta(change func(*Status)) error {
 	err := m.update(func(own *meta) {
 		s := Status{Leads: append([]uint32(nil), own.Leads...), Keeps: append([]uint32(nil), own.Keeps...), LoadPercent: own.Load, Draining: own.Draining, Short: own.Short}
@@ -259,8 +257,8 @@ func (m *Membership) runAnnounce() {
 		case <-m.announce:
 			m.announceOwn()
 		case f := <-m.farewell:
-			// The last announcement: the library drops one that a newer one of
-			// this node replaces, so nothing may come after it.
+			// This must be the last announcement, because memberlist would drop it in
+			// favor of a newer one.
 			f.done <- m.gossip.UpdateNode(f.timeout)
 			return
 		case <-m.ctx.Done():
@@ -269,8 +267,8 @@ func (m *Membership) runAnnounce() {
 	}
 }
 
-// announceOwn waits until the metadata was sent, or for long enough: the next
-// full exchange carries it anyway.
+// announceOwn broadcasts the metadata. A timeout is harmless, because the next full
+// state exchange carries it too.
 func (m *Membership) announceOwn() {
 	if err := m.gossip.UpdateNode(m.cfg.ProbeInterval); err != nil {
 		m.cfg.Logger.Debug("metadata is not announced yet", "error", err)
@@ -292,12 +290,13 @@ func (m *Membership) runTell() {
 	}
 }
 
-// runJoin asks every peer of the address book that is not alive, ever more
-// rarely. It never ends: after a long partition the library has forgotten the
-// other side and would not find it again by itself. While the others may not know
-// where this node is, it asks those that are alive too. After a restart of all nodes a
-// late word of the death of one may reach everybody but that one (upstream 311); such a
-// join tells it, and it takes the word back.
+// runJoin contacts every seed that is not alive, with backoff. It runs until Close,
+// because after a long partition memberlist forgets the other side and would never
+// reconnect.
+//
+// During the settle period it also contacts live seeds. After a restart of all nodes,
+// a late report of this node's death may reach every node but this one (memberlist
+// issue 311). A join reveals that report, so that this node can refute it.
 func (m *Membership) runJoin() {
 	retry := firstRetry
 	for {
@@ -342,8 +341,8 @@ func (m *Membership) join(all bool) (reached int) {
 	return reached
 }
 
-// joinBy resolves the address here: the library's own way asks name servers
-// for all records over TCP.
+// joinBy joins through one seed. It resolves the host name itself, because memberlist
+// would send an ANY query over TCP.
 func (m *Membership) joinBy(peer Peer) error {
 	host, port, err := net.SplitHostPort(peer.Mesh)
 	if err != nil {
@@ -359,9 +358,8 @@ func (m *Membership) joinBy(peer Peer) error {
 	return nil
 }
 
-// Leave tells the others that this node stops as planned, and waits until it
-// was said or timeout has passed. Call it once, before Close; a killed node
-// leaves nothing but silence.
+// Leave announces a planned shutdown and waits up to timeout for the broadcast. Call
+// it once, before Close.
 func (m *Membership) Leave(timeout time.Duration) error {
 	if m.closing.Load() {
 		return errLeft
@@ -370,7 +368,8 @@ func (m *Membership) Leave(timeout time.Duration) error {
 	if err != nil {
 		return err
 	}
-	// The announcement comes first: the library does not carry why a node left.
+	// Broadcast the metadata first, because memberlist does not report why a node
+	// left.
 	f := farewell{timeout: timeout / 2, done: make(chan error, 1)}
 	select {
 	case m.farewell <- f:
@@ -384,8 +383,8 @@ func (m *Membership) Leave(timeout time.Duration) error {
 	return nil
 }
 
-// Close ends the gossip, shuts the transport down and waits, about a probe
-// interval. Without Leave the others take it for a crash.
+// Close stops gossiping, shuts down the transport and waits for about one probe
+// interval. Without a prior Leave, the other nodes see a crash.
 func (m *Membership) Close() error {
 	if m.closing.Swap(true) {
 		<-m.closed

@@ -2,5 +2,6 @@
 
 package membership
 
-// mutantNearProbe is a seeded fault: a constant here, a switch in a build with the tag mutants.
+// mutantNearProbe is a deliberate bug for mutation testing. It is a variable only in
+// builds with the tag mutants.
 const mutantNearProbe = false

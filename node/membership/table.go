@@ -10,18 +10,17 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// table is what this node knows of all members. The gossip library writes it
-// through its delegates, under the library's lock, which therefore comes before
-// the mutex here: nothing below calls the library. The mutex guards all fields
-// after it and is never held for longer than it takes to copy a record.
+// table holds this node's view of all members. memberlist updates it through delegate
+// callbacks while holding its own lock, so to avoid deadlock no method here calls
+// memberlist. The mutex guards the fields after it and is held only briefly.
 type table struct {
 	now  func() time.Time
 	keep time.Duration
 	// probe is the pause between two of this node's own probes.
 	probe time.Duration
-	// transport tells more signs of life than answered probes; nil where it can't.
+	// transport, if not nil, reports traffic from a node other than probe responses.
 	transport hearer
-	// wake has a token when there are events to tell.
+	// wake signals that events are queued.
 	wake chan struct{}
 
 	mu      sync.Mutex
@@ -29,8 +28,8 @@ type table struct {
 	own     []byte
 	members map[string]*record
 	events  []Event
-	// unsettled is when this node started, or last heard that somebody looks for
-	// it at another address.
+	// unsettled is when this node started, or last learned that a peer has a different
+	// address for it.
 	unsettled time.Time
 }
 
@@ -48,8 +47,8 @@ var (
 	_ memberlist.ConflictDelegate = (*table)(nil)
 )
 
-// NotifyJoin notes a node that is alive. The table copies what it is told: the library's
-// own list points to members that go on changing (upstream 306).
+// NotifyJoin records a live node. It copies the data, because memberlist keeps
+// modifying its Node values (memberlist issue 306).
 func (t *table) NotifyJoin(n *memberlist.Node) { t.note(n, Joined) }
 
 // NotifyUpdate notes new metadata.
@@ -81,7 +80,7 @@ func (t *table) note(n *memberlist.Node, kind Kind) {
 		if r.leaving {
 			kind, r.member.State = Left, StateLeft
 		}
-		// Whoever leads now, it is not a node that is gone.
+		// A node that is gone cannot be a leader.
 		r.member.Leads = nil
 	default: // the metadata is all that changed
 	}
@@ -102,9 +101,9 @@ func (t *table) NotifyPingComplete(n *memberlist.Node, rtt time.Duration, _ []by
 	}
 }
 
-// NotifyConflict notes that a member has another address for a living node than
-// this one does. Where that node is this one, it came back before its death was
-// known, and has to be heard of again.
+// NotifyConflict is called if a peer has a different address for a live node. If that
+// node is this one, it restarted before its failure was detected, and must keep
+// announcing itself.
 func (t *table) NotifyConflict(known, _ *memberlist.Node) {
 	if known.Name != t.self {
 		return
@@ -115,7 +114,7 @@ func (t *table) NotifyConflict(known, _ *memberlist.Node) {
 	t.unsettled = now
 }
 
-// settling tells whether the others may not know yet where this node is.
+// settling reports whether the others may not know yet where this node is.
 func (t *table) settling() bool {
 	now := t.now()
 	t.mu.Lock()
@@ -123,18 +122,18 @@ func (t *table) settling() bool {
 	return now.Sub(t.unsettled) < settle
 }
 
-// AckPayload adds nothing to an answer.
+// AckPayload adds no payload to probe responses.
 func (t *table) AckPayload() []byte { return nil }
 
-// NodeMeta is this node's metadata.
+// NodeMeta returns this node's metadata.
 func (t *table) NodeMeta(int) []byte {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.own
 }
 
-// NotifyMsg, GetBroadcasts, LocalState and MergeRemoteState: no messages of
-// our own travel by gossip.
+// NotifyMsg, GetBroadcasts, LocalState and MergeRemoteState do nothing, because no
+// application messages use gossip.
 func (t *table) NotifyMsg([]byte)                {}
 func (t *table) GetBroadcasts(int, int) [][]byte { return nil }
 func (t *table) LocalState(bool) []byte          { return nil }
@@ -146,7 +145,8 @@ func (t *table) setOwn(b []byte) {
 	t.own = b
 }
 
-// list copies all members, by name, and forgets those gone for long.
+// list returns copies of all members, sorted by name. It drops members that have been
+// gone for longer than keep.
 func (t *table) list() []Member {
 	now := t.now()
 	t.mu.Lock()
@@ -156,11 +156,11 @@ func (t *table) list() []Member {
 			delete(t.members, name)
 		}
 	}
-	// This node probes the others in turn, one an interval, and shuffles them after each
-	// turn: who was first in one and is last in the next answers after almost two. Two more
-	// intervals are for a far member's answer, and for one that the library lets pass where
-	// this node itself stands at the end of a turn and at the begin of the next. A probe that
-	// had to wait for a first connection fails; what the member itself sent counts as well.
+	// memberlist probes one peer per interval and reshuffles after each round, so two
+	// probes of a peer can be almost two rounds apart. Allow two more intervals: one
+	// for a distant peer's response, and one that memberlist skips if this node is
+	// last in one round and first in the next. A probe fails if it has to wait for the
+	// first connection, so other traffic from the peer counts too.
 	overdue := time.Duration(2*len(t.members)-1) * t.probe
 	members := make([]Member, 0, len(t.members))
 	for _, name := range slices.Sorted(maps.Keys(t.members)) {
@@ -174,7 +174,7 @@ func (t *table) list() []Member {
 	return members
 }
 
-// silent is for how long nothing came from a node, as far as the transport knows.
+// silent returns the time since the transport last received anything from a node.
 func (t *table) silent(node string) time.Duration {
 	if t.transport == nil || mutantNearProbe {
 		return math.MaxInt64

@@ -4,8 +4,8 @@ package router
 
 import "github.com/edgereel/edgereel/node/leader"
 
-// mutantDoubleSettlement is a seeded fault: a constant here, a switch in a build
-// with the tag mutants, which shows that the chaos suite finds it.
+// mutantDoubleSettlement is a deliberate bug that the chaos suite must detect. It is a
+// variable only in builds with the tag mutants.
 const mutantDoubleSettlement = false
 
 func mutantAnew(call leader.Call) leader.Call { return call }

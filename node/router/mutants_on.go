@@ -13,12 +13,13 @@ import (
 // after that.
 var mutantDoubleSettlement bool
 
-// Mutants are the seeded faults of this package by their names.
+// Mutants returns the switches for this package's deliberate bugs, by name.
 func Mutants() map[string]*bool {
 	return map[string]*bool{"double-settlement": &mutantDoubleSettlement}
 }
 
-// mutantAnew gives a payment a key of its own, as if each attempt were one.
+// mutantAnew changes a payment's transaction ID, so that a retry looks like a new
+// payment.
 func mutantAnew(call leader.Call) leader.Call {
 	call.Request = proto.Clone(call.Request)
 	switch req := call.Request.(type) {

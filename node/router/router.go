@@ -1,15 +1,13 @@
-// Package router brings a call to the leader of its shard: on this node, or
-// over the mesh on another.
+// Package router delivers a call to the leader of its shard, either locally or over
+// the mesh. It does not interpret the call.
 //
-// It promises that a call is repeated with the same body while the shard has no
-// leader or changes it, until its time is up, and that an error's effect is
-// never better than what the attempts before it allow: once an attempt may have
-// taken effect, only an answer of the key itself is final. It does not know
-// what a call means.
+// While the shard has no leader or is changing leaders, the router retries the same
+// request until it times out. If any attempt may have taken effect, the call's effect
+// stays unknown until the shard returns a definite result for its idempotency key.
 //
 // # Concurrency
 //
-// A Router is safe for concurrent use; it starts no goroutine of its own.
+// A Router is safe for concurrent use and starts no goroutines.
 package router
 
 import (
@@ -33,7 +31,7 @@ import (
 // Method is the mesh call that carries a forwarded call.
 const Method = "forward"
 
-// Times of routing.
+// Backoff and timeouts for routing.
 const (
 	firstPause     = 10 * time.Millisecond
 	longestPause   = 100 * time.Millisecond
@@ -41,15 +39,16 @@ const (
 	callTimeout    = 5 * time.Second
 )
 
-// Local answers calls of shards this node has a replica of.
+// Local handles calls for a shard of which this node has a replica.
 type Local interface {
-	// Serve answers as the leader of the shard, or says who leads.
+	// Serve handles a call if this node is the leader, and otherwise returns an error
+	// that names the leader.
 	Serve(ctx context.Context, call leader.Call) (proto.Message, error)
 }
 
 // Replica knows who leads a shard.
 type Replica interface {
-	// Leader gives the leader this node knows, "" for none.
+	// Leader returns the leader known to this node, or "".
 	Leader() string
 }
 
@@ -59,7 +58,7 @@ type Caller interface {
 	Call(ctx context.Context, node, method string, body []byte) ([]byte, error)
 }
 
-// Config is what a router is made of.
+// Config configures a Router.
 type Config struct {
 	Node   string
 	Slots  *SlotMap
@@ -67,10 +66,10 @@ type Config struct {
 	Logger *slog.Logger
 	// Tracer makes the span of a forwarded call on the node that serves it.
 	Tracer trace.Tracer
-	// Hint gives the leader of a shard as gossip knows it, "" for none.
+	// Hint returns a shard's leader according to gossip, or "".
 	Hint func(shard uint32) string
-	// Voters lists who votes in a shard now, the healthiest first; nil leaves it at those
-	// configured.
+	// Voters returns a shard's current voters, healthiest first. If nil, the
+	// configured voters are used.
 	Voters func(shard uint32, configured []string) []string
 }
 
@@ -86,18 +85,19 @@ type Router struct {
 type state struct {
 	local   Local
 	replica Replica
-	// reign ends and is replaced when the leader changes, so that a call to the
-	// old one is given up at once. It is a context because attempts hang their
-	// own end on it: that costs no goroutine.
-	reign context.Context
-	end   context.CancelFunc
-	// answered is who answered last, where this node has no replica.
+	// leaderCtx is canceled and replaced when the leader changes, which aborts calls
+	// to the old leader. It is a context so that attempts can use context.AfterFunc,
+	// which needs no waiting goroutine.
+	leaderCtx context.Context
+	end       context.CancelFunc
+	// answered is the last node that responded as the leader. It is used only without
+	// a local replica.
 	answered finding
 }
 
 func newState() *state {
 	st := &state{}
-	st.reign, st.end = context.WithCancel(context.Background())
+	st.leaderCtx, st.end = context.WithCancel(context.Background())
 	return st
 }
 
@@ -110,10 +110,10 @@ func New(cfg Config) *Router {
 	return r
 }
 
-// Slots is the map wallets are routed by.
+// Slots returns the map wallets are routed by.
 func (r *Router) Slots() *SlotMap { return r.cfg.Slots }
 
-// Attach tells the router of this node's replica of a shard.
+// Attach registers this node's replica of a shard.
 func (r *Router) Attach(shard uint32, local Local, replica Replica) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -127,28 +127,29 @@ func (r *Router) LeaderChanged(shard uint32) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if st := r.shards[shard]; st != nil {
-		st.end() // attempts are told in goroutines of their own
-		st.reign, st.end = context.WithCancel(context.Background())
+		st.end() // the AfterFunc callbacks run in their own goroutines
+		st.leaderCtx, st.end = context.WithCancel(context.Background())
 	}
 }
 
-// target picks the node to ask. hint is whom the last attempt was told to ask.
-func (r *Router) target(shard Shard, hint string, s *search) (node string, local Local, reign context.Context) {
+// target picks the node for the next attempt. hint is the leader named by the previous
+// response.
+func (r *Router) target(shard Shard, hint string, s *search) (node string, local Local, leaderCtx context.Context) {
 	r.mu.Lock()
 	st := r.shards[shard.ID]
-	local, reign = st.local, st.reign
+	local, leaderCtx = st.local, st.leaderCtx
 	replica, answered := st.replica, st.answered
 	r.mu.Unlock()
 	switch {
 	case replica == nil:
-		return s.next(r.candidates(shard, hint, answered, s)), local, reign
+		return s.next(r.candidates(shard, hint, answered, s)), local, leaderCtx
 	case hint != "":
-		return hint, local, reign
+		return hint, local, leaderCtx
 	}
-	return replica.Leader(), local, reign
+	return replica.Leader(), local, leaderCtx
 }
 
-// Call brings a call to the leader of a shard and its answer back into res.
+// Call sends a call to the leader of a shard and stores the response in res.
 func (r *Router) Call(ctx context.Context, shard Shard, procedure string, call leader.Call, res proto.Message) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -156,8 +157,8 @@ func (r *Router) Call(ctx context.Context, shard Shard, procedure string, call l
 	var search search
 	hint, pause := "", firstPause
 	for {
-		node, local, reign := r.target(shard, hint, &search)
-		err := r.attempt(ctx, node, local, reign, shard, procedure, call, res)
+		node, local, leaderCtx := r.target(shard, hint, &search)
+		err := r.attempt(ctx, node, local, leaderCtx, shard, procedure, call, res)
 		if search.used() {
 			r.heard(shard.ID, node, err, &search)
 		}
@@ -184,26 +185,27 @@ func (r *Router) Call(ctx context.Context, shard Shard, procedure string, call l
 		select {
 		case <-ctx.Done():
 			return worst(err, unknown)
-		case <-reign.Done():
+		case <-leaderCtx.Done():
 		case <-time.After(pause):
 			pause = min(2*pause, longestPause)
 		}
 	}
 }
 
-// worst keeps an effect honest: a refusal after an attempt whose effect is
-// unknown does not settle that attempt.
+// worst chooses between the last error and an earlier one with an unknown effect. The
+// earlier one normally wins, because rejecting a retry does not prove that the first
+// attempt failed.
 func worst(err, unknown error) error {
 	if unknown == nil || errors.Is(err, unknown) {
 		return err
 	}
 	if d := api.DetailOf(err); api.Final(d.GetCode()) || api.Decided(d.GetCode()) && d.GetEffect() == edgereelv1.Effect_EFFECT_UNKNOWN {
-		return err // the key itself has answered
+		return err // this result is definite for the idempotency key
 	}
 	return unknown
 }
 
-func (r *Router) attempt(ctx context.Context, node string, local Local, reign context.Context, shard Shard, procedure string, call leader.Call, res proto.Message) error {
+func (r *Router) attempt(ctx context.Context, node string, local Local, leaderCtx context.Context, shard Shard, procedure string, call leader.Call, res proto.Message) error {
 	switch {
 	case node == "":
 		return unreachable("the shard has no leader now")
@@ -217,12 +219,12 @@ func (r *Router) attempt(ctx context.Context, node string, local Local, reign co
 	}
 	timeout := attemptTimeout
 	if leader.Searches(procedure) {
-		// Reading a journal takes as long as it is; asking again only begins anew.
+		// A journal search can be slow, and a retry would only restart it.
 		timeout = callTimeout
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	defer context.AfterFunc(reign, cancel)()
+	defer context.AfterFunc(leaderCtx, cancel)()
 	return r.forward(ctx, node, shard, procedure, call, res)
 }
 

@@ -9,35 +9,40 @@ import (
 	"github.com/edgereel/edgereel/node/internal/forward"
 )
 
-// search is how one call finds the leader of a shard that this node has no replica of.
-// Gossip needs seconds to tell that a leader died. The other voters know it sooner, so a
-// call asks each node once in a turn. Only a node that answers and is named as the leader is
-// asked again at once: it takes over or gives way, and the others may be regions away.
+// search finds a shard's leader for one call on a node without a replica. Gossip takes
+// seconds to report a dead leader and the voters know sooner, so the call tries each
+// candidate once per round. A node is retried immediately only if it responds and is
+// named as the leader. It is then in the middle of a handover, and the other nodes may
+// be regions away.
 type search struct {
-	// asked are the nodes of this turn, failed those of them that were of no help.
+	// asked lists the nodes tried in this round. failed lists those that gave no
+	// useful response.
 	asked, failed []string
-	// named is the leader by the last answer, gossiped by gossip before the last attempt.
+	// named is the leader according to the last response. gossiped is the leader
+	// according to gossip before the last attempt.
 	named, gossiped string
-	// patience is when this turn stops asking again: a node that hangs may name itself for ever.
-	patience time.Time
+	// retryUntil ends the retries of the named leader in this round, because a stuck
+	// node could name itself forever.
+	retryUntil time.Time
 }
 
-// finding is who answered as the leader, and whom gossip named then.
+// finding records the node that responded as the leader, and the leader according to
+// gossip at that time.
 type finding struct{ node, gossiped string }
 
 // next picks the node to ask.
 func (s *search) next(candidates []string) string {
 	if slices.Contains(s.asked, s.named) && !slices.Contains(s.failed, s.named) {
-		if s.patience.IsZero() {
-			s.patience = time.Now().Add(attemptTimeout)
+		if s.retryUntil.IsZero() {
+			s.retryUntil = time.Now().Add(attemptTimeout)
 		}
-		if time.Now().Before(s.patience) {
+		if time.Now().Before(s.retryUntil) {
 			return s.named
 		}
 	}
 	i := slices.IndexFunc(candidates, func(node string) bool { return !slices.Contains(s.asked, node) })
 	if i < 0 {
-		i, s.asked, s.failed, s.patience = 0, nil, nil, time.Time{}
+		i, s.asked, s.failed, s.retryUntil = 0, nil, nil, time.Time{}
 	}
 	s.asked = append(s.asked, candidates[i])
 	return candidates[i]
@@ -45,9 +50,9 @@ func (s *search) next(candidates []string) string {
 
 func (s *search) used() bool { return len(s.asked) > 0 }
 
-// candidates lists who may lead, the most likely first: whom a voter has just named, who
-// answered the last call unless gossip has had news since, whom gossip names, and the voters
-// by their health.
+// candidates lists the possible leaders, most likely first. These are the hint from
+// the last response, the node that served the last call (unless gossip has changed
+// since), the leader according to gossip, and the voters in order of health.
 func (r *Router) candidates(shard Shard, hint string, last finding, s *search) []string {
 	voters := shard.Voters
 	if r.cfg.Voters != nil {
@@ -62,8 +67,8 @@ func (r *Router) candidates(shard Shard, hint string, last finding, s *search) [
 	return slices.DeleteFunc(append([]string{hint, last.node, s.gossiped}, voters...), func(node string) bool { return node == "" })
 }
 
-// heard notes how an attempt ended, for this call and for those that follow. A leader shows
-// itself by a refusal as well as by a result.
+// heard records the outcome of an attempt for this and later calls. A definite
+// rejection identifies the leader just as a success does.
 func (r *Router) heard(shard uint32, node string, err error, s *search) {
 	s.named = forward.Leader(err)
 	detail := api.DetailOf(err)

@@ -12,26 +12,26 @@ import (
 	"github.com/edgereel/edgereel/node/leader"
 )
 
-// unreachable is for an attempt that surely had no effect.
+// unreachable returns the error for an attempt that definitely had no effect.
 func unreachable(text string) error {
 	return api.Refuse("unreachable", "%s", text)
 }
 
-// unresolved is for an attempt nobody can say the effect of. What the mesh says
-// of it (addresses, peers) is for the log, not for players.
+// unresolved returns the error for an attempt with an unknown effect. The cause
+// contains internal addresses, so it is logged but not returned.
 func (r *Router) unresolved(ctx context.Context, node string, err error) error {
 	r.cfg.Logger.DebugContext(ctx, "a forwarded call is unresolved", "leader", node, "error", err)
 	return api.Refuse("unresolved", "the shard's leader %s did not answer", node)
 }
 
-// NewRequest gives an empty request message of a procedure shards answer, nil
-// for any other.
+// NewRequest returns an empty request for a procedure, or nil if shards do not serve
+// it.
 func NewRequest(procedure string) proto.Message { return leader.NewRequest(procedure) }
 
-// ServeForwarded answers a call another node's gateway sent here.
+// ServeForwarded handles a call that another node's gateway has forwarded.
 func (r *Router) ServeForwarded(ctx context.Context, body []byte) ([]byte, error) {
-	// The mesh brought the caller's trace; a span of this node's own carries it
-	// on, so that what the leader does is recorded here.
+	// Continue the caller's trace in a local span, so that this node records the
+	// leader's work.
 	ctx, span := r.cfg.Tracer.Start(ctx, "forwarded", trace.WithSpanKind(trace.SpanKindServer))
 	defer span.End()
 	return forward.Server{NewRequest: NewRequest, Answer: r.answer}.Serve(ctx, body)
@@ -54,9 +54,10 @@ func (r *Router) answer(ctx context.Context, head *edgereelv1.Forwarded, req pro
 	return local.Serve(ctx, leader.Call{Principal: head.GetPrincipal(), Request: req, UnlessDecided: head.GetUnlessDecided()})
 }
 
-// otherShards refuses a sender that lists other shards. It may seek wallets in the wrong
-// shard, or leave a shard out where it asks all (PROTOCOL 1). The wrong list may also be
-// this node's, so a follower lets the sender go on to the leader.
+// otherShards rejects a sender whose shard list differs from this node's. Such a
+// sender could route wallets to the wrong shard, or miss a shard in a cluster-wide
+// call (PROTOCOL 1). This node's list may be the wrong one, so a follower only
+// redirects to the leader.
 func (r *Router) otherShards(leads string) error {
 	const text = "the node that was asked and node %s differ in the shards of their node.yaml"
 	if leads != r.cfg.Node {

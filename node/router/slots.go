@@ -9,7 +9,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// SlotMapVersion numbers the way slots are assigned to shards.
+// SlotMapVersion is the version of the algorithm that assigns slots to shards.
 const SlotMapVersion = 1
 
 // Shard is one wallet shard as routing knows it.
@@ -25,7 +25,7 @@ type Shard struct {
 type SlotMap struct {
 	shards []Shard
 	owner  [wallet.Slots]int
-	// checksum differs between maps of other shard ids, and is never 0.
+	// checksum is a nonzero checksum of the shard IDs.
 	checksum uint32
 }
 
@@ -49,11 +49,10 @@ func NewSlotMap(shards []Shard) (*SlotMap, error) {
 // Shards lists the shards in order of number.
 func (m *SlotMap) Shards() []Shard { return slices.Clone(m.shards) }
 
-// Of gives the shard of a slot.
+// Of returns the shard of a slot.
 func (m *SlotMap) Of(slot int) Shard { return m.shards[m.owner[slot%wallet.Slots]] }
 
-// Home gives the slots of the shards at home in a region, none for a region
-// without a shard.
+// Home returns the slots of all shards whose home is region.
 func (m *SlotMap) Home(region string) []int {
 	var slots []int
 	for slot, i := range m.owner {

@@ -10,20 +10,21 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Times of what this node lacks. After each time that leadership was offered in
-// vain the next offer waits eight times as long: what nobody has must not move the
-// shard about for the sake of one player's retries.
+// Timing for missing modules and keys. After each attempt to transfer leadership, the
+// next one waits eight times as long. Otherwise one player's retries could keep moving
+// the leader for something that no node has.
 const (
 	defaultModuleWait = 5 * time.Second
 	longestWait       = time.Hour
 	waitGrowth        = 8
 	fetchEvery        = time.Second
-	// mostLacked bounds what is followed at once.
+	// mostLacked limits the number of missing items that are tracked.
 	mostLacked = 4096
 )
 
-// Lack is one thing that a player's request needed and this node does not have: a
-// module held to a meter and fuel, or the key that sealed a session's seed.
+// Lack identifies something that a request needs and this node does not have. It is
+// either a module with its meter version and fuel limit, or the key that sealed a
+// session's seed.
 type Lack struct {
 	Module       wallet.Hash
 	MeterVersion uint16
@@ -31,24 +32,24 @@ type Lack struct {
 	SeedKey      string
 }
 
-// lacking follows what players asked for and this node cannot do: it asks for a
-// module, and where something does not arrive in time leadership is offered to a
-// node that has it. The mutex guards all.
+// lacking tracks missing modules and keys. It decides when to fetch a module, and when
+// to transfer leadership to a node that has an item that did not arrive in time. The
+// mutex guards all fields.
 type lacking struct {
 	mu    sync.Mutex
 	waits map[Lack]*wait
-	// overdue are those that leadership is offered for.
+	// overdue lists the items for which a transfer has been requested.
 	overdue []Lack
 }
 
-// wait is one thing's: since when it is missed, how long that may last, and when
-// it was last asked for.
+// wait tracks one missing item: when the current wait began, when the item was last
+// requested, and how long to wait before a transfer.
 type wait struct {
 	since, asked time.Time
 	patience     time.Duration
 }
 
-// lackedBy says what a failed evaluation or opening of a seed was short of.
+// lackedBy returns the missing item that caused err, if any.
 func lackedBy(err error, ev *wallet.Evaluation, keyID string) (Lack, bool) {
 	switch {
 	case errors.Is(err, rounds.ErrNoModule), errors.Is(err, rounds.ErrBudget):
@@ -59,13 +60,12 @@ func lackedBy(err error, ev *wallet.Evaluation, keyID string) (Lack, bool) {
 	return Lack{}, false
 }
 
-// missed takes note of something that failed here for want of it. It returns at
-// once.
+// missed records that a request failed because lack is missing. It does not block.
 func (s *Service) missed(lack Lack, err error) {
 	fetch, give := s.lacking.note(lack, s.cfg.Now(), s.cfg.ModuleWait)
 	if fetch {
 		s.cfg.Logger.Warn("this node lacks what a player needs", "shard", s.cfg.Shard, "module", lack.Module.String(), "seed_key", lack.SeedKey, "error", err)
-		// Another budget or a key is no matter of bytes.
+		// Fetching the module would not fix a budget mismatch or a missing key.
 		if s.cfg.Fetch != nil && errors.Is(err, rounds.ErrNoModule) {
 			s.cfg.Fetch(lack.Module)
 		}
@@ -75,8 +75,8 @@ func (s *Service) missed(lack Lack, err error) {
 	}
 }
 
-// Overdue gives what this node lacks for too long, each thing once for every call
-// of GiveAway. Leadership is worth giving only to a node that has it.
+// Overdue returns and clears the items that triggered Config.GiveAway. Leadership
+// should be transferred only to a node that has them.
 func (s *Service) Overdue() []Lack {
 	s.lacking.mu.Lock()
 	defer s.lacking.mu.Unlock()
@@ -85,7 +85,8 @@ func (s *Service) Overdue() []Lack {
 	return list
 }
 
-// note says whether to ask for a thing now, and whether it is overdue.
+// note records a miss, and reports whether to fetch the item now and whether to
+// transfer leadership.
 func (l *lacking) note(lack Lack, now time.Time, patience time.Duration) (fetch, give bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -110,7 +111,7 @@ func (l *lacking) note(lack Lack, now time.Time, patience time.Duration) (fetch,
 	return fetch, give
 }
 
-// found ends the wait for a thing.
+// found stops tracking an item that is now available.
 func (l *lacking) found(lack Lack) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -12,7 +12,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Position says where a result stands in the ledger.
+// position returns a result's position in the ledger.
 func (s *Service) position(r *wallet.Result) *edgereelv1.Position {
 	return &edgereelv1.Position{
 		Shard: s.cfg.Shard, Epoch: r.Epoch, ShardSeq: r.Seq, ShardHash: r.Hash.String(), WalletSeq: r.WalletSeq,
@@ -20,7 +20,7 @@ func (s *Service) position(r *wallet.Result) *edgereelv1.Position {
 	}
 }
 
-// WalletMessage gives a view its form on the wire.
+// WalletMessage converts a wallet view to its API message.
 func WalletMessage(v *wallet.View) *edgereelv1.Wallet {
 	w := &edgereelv1.Wallet{
 		Wallet: v.Wallet.String(), Currency: v.Currency.Code, Exponent: uint32(v.Currency.Exponent),
@@ -51,8 +51,8 @@ func roundMessage(id wallet.ID, r *wallet.RoundView) *edgereelv1.Round {
 
 func ref(id wallet.ID, number uint64) string { return wallet.Ref{Wallet: id, Number: number}.String() }
 
-// playResponse is the answer to a step, the same for its first execution and
-// every repeat.
+// playResponse builds the response to a step. It is identical for the first execution
+// and every retry.
 func (s *Service) playResponse(r *wallet.Result, presentation []byte) *edgereelv1.PlayResponse {
 	return &edgereelv1.PlayResponse{
 		WinMinor: r.WinMinor, CostMinor: r.CostMinor, BalanceMinor: r.BalanceMinor, Position: s.position(r),
@@ -62,8 +62,8 @@ func (s *Service) playResponse(r *wallet.Result, presentation []byte) *edgereelv
 	}
 }
 
-// record draws the spans of an operation's way through the group: from the
-// proposal to its commit, and inside it the time it was applied.
+// record adds two trace spans for an operation: "commit", from its proposal to its
+// commit, and the nested "apply".
 func record(ctx context.Context, a *consensus.Answer) {
 	span := trace.SpanFromContext(ctx)
 	if a.Proposed.IsZero() || !span.IsRecording() {

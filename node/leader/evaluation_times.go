@@ -14,15 +14,15 @@ import (
 const (
 	timesModules = 256
 	timesWindow  = 5 * time.Minute
-	// A class of time is an eighth of a power of two wide, so that a figure is
-	// at most 12.5 % too high.
+	// Each power of two is split into eight histogram buckets, so a quantile is at
+	// most 12.5% too high.
 	timesPerOctave = 8
 	timesClasses   = 64 * timesPerOctave
 )
 
-// Times keeps how long evaluations took, per module, over the last five to ten
-// minutes. It holds about 4 KiB for each of at most 256 modules; beyond that
-// the one that was evaluated longest ago is forgotten. The mutex guards all.
+// Times keeps a histogram of evaluation latency per module, covering the last five to
+// ten minutes. It uses about 4 KiB for each of up to 256 modules, and evicts the least
+// recently used. The mutex guards all fields.
 type Times struct {
 	mu      sync.Mutex
 	modules map[wallet.Hash]*moduleTimes
@@ -35,19 +35,19 @@ type moduleTimes struct {
 	counts [2][timesClasses]uint32
 }
 
-// EvaluationTimes are those of one module.
+// EvaluationTimes summarizes the evaluation latency of one module.
 type EvaluationTimes struct {
 	Digest wallet.Hash
-	// Steps were evaluated in the window; P50 and P99 are upper bounds of what
-	// half and 99 % of them took.
+	// Steps is the number of evaluations in the window. P50 and P99 are upper bounds
+	// on those percentiles.
 	Steps    uint64
 	P50, P99 time.Duration
 }
 
-// NewTimes keeps nothing yet.
+// NewTimes returns an empty Times.
 func NewTimes() *Times { return &Times{modules: map[wallet.Hash]*moduleTimes{}} }
 
-// Observe takes one evaluation that ended now.
+// Observe records an evaluation that finished at now.
 func (t *Times) Observe(digest wallet.Hash, took time.Duration, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -64,7 +64,7 @@ func (t *Times) Observe(digest wallet.Hash, took time.Duration, now time.Time) {
 	m.counts[0][timeClass(took)]++
 }
 
-// turn begins a new window where the present one is over.
+// turn starts a new window if the current one has ended.
 func (m *moduleTimes) turn(now time.Time) {
 	switch age := now.Sub(m.began); {
 	case age < timesWindow:
@@ -88,7 +88,7 @@ func (t *Times) forget() {
 	delete(t.modules, oldest)
 }
 
-// All gives what is kept, in order of digest.
+// All returns a summary for each module, sorted by digest.
 func (t *Times) All(now time.Time) []EvaluationTimes {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -120,7 +120,8 @@ func (m *moduleTimes) figures(digest wallet.Hash) EvaluationTimes {
 	return e
 }
 
-// timeClass numbers the classes in order of time. Below 8 ns a class is 1 ns.
+// timeClass returns the histogram bucket of a duration. Below 8 ns, buckets are 1 ns
+// wide.
 func timeClass(took time.Duration) int {
 	ns := uint64(max(took, 0))
 	if ns < timesPerOctave {
@@ -130,7 +131,7 @@ func timeClass(took time.Duration) int {
 	return octave*timesPerOctave + int(ns>>octave)
 }
 
-// classEnd is the greatest time of a class.
+// classEnd returns the largest duration in a bucket.
 func classEnd(class int) time.Duration {
 	if class < 2*timesPerOctave {
 		return time.Duration(class)
