@@ -13,21 +13,22 @@ import (
 )
 
 const (
-	// lastingLife is the shortest life of a token that somebody has to replace. Shorter ones
-	// are meant to run out.
+	// lastingLife is the shortest lifetime for which a token's expiry is monitored.
+	// Tokens with a shorter lifetime are meant to expire.
 	lastingLife = 30 * 24 * time.Hour
-	// missedFor is how long a token counts after its end: an alert must not clear at the
-	// moment of the lockout, and a holder who has left must not keep it up for ever.
+	// missedFor is how long an expired token is still reported. The alert must not
+	// clear at the moment of the lockout, but a holder who has left must not keep it
+	// firing forever.
 	missedFor = 7 * 24 * time.Hour
 )
 
-// AuthorityEnd is when the authority ends that signed this node's certificate. The
-// certificate is worth nothing after that, whatever it says itself.
+// AuthorityEnd returns the expiry of the CA that signed this node's certificate. The
+// certificate is invalid after that, regardless of its own expiry.
 func (v *View) AuthorityEnd() (end time.Time, known bool) {
 	if v.Credentials == nil {
 		return end, false
 	}
-	trusted, _ := transport.ParseCertificates(v.Authorities) // the credentials were made of them
+	trusted, _ := transport.ParseCertificates(v.Authorities) // already parsed successfully for v.Credentials
 	for _, a := range trusted {
 		if bytes.Equal(a.SubjectKeyId, v.Credentials.Leaf().AuthorityKeyId) && a.NotAfter.After(end) {
 			end, known = a.NotAfter, true
@@ -36,11 +37,13 @@ func (v *View) AuthorityEnd() (end time.Time, known bool) {
 	return end, known
 }
 
-// TokenEnds has, by role, when the first holder is left without a token of that role. A later
-// token replaces an earlier one only in the roles that it has: one for an operator's servers
-// does not let its administrators in.
+// TokenEnds returns, for each role, the earliest time at which some holder's last
+// token with that role expires. A newer token replaces an older one only for the roles
+// that it has. For example, a token for an operator's servers does not replace its
+// administrators' token.
 //
-// Tokens that were signed with a voter's files are in no log, and are not counted.
+// Tokens signed offline with a voter's key files are not in the audit log and are not
+// counted.
 func (s *Store) TokenEnds() map[string]time.Time {
 	type grant struct{ holder, role string }
 	v, now := s.View(), s.now()
@@ -68,25 +71,27 @@ func (s *Store) TokenEnds() map[string]time.Time {
 	return first
 }
 
-// issuedToken is what a node knows of a token that it has never seen.
+// issuedToken describes a token as reconstructed from the audit log.
 type issuedToken struct {
 	holder string
 	roles  []string
 	end    time.Time
 	number uint64
 	logged time.Time
-	// keyID names the key that signed, "" one of keys.tokens.
+	// keyID identifies the signing key. It is empty for a key from keys.tokens.
 	keyID string
 }
 
 func (t issuedToken) forgotten(now time.Time) bool { return now.Sub(t.end) > missedFor }
 
-// about is the text of the token's event. lastingToken reads it, also from stored records.
+// DescribeToken returns the audit log text for an issued token. The format must not
+// change, because lastingToken parses it from stored records.
 func DescribeToken(holder string, roles []string, expiry time.Time) string {
 	return holder + " as " + strings.Join(roles, ",") + " until " + expiry.UTC().Format(time.RFC3339)
 }
 
-// lastingToken reads from the end, since a holder's name may have any words.
+// lastingToken parses the event of an issued token, and reports whether the token is
+// long-lived. It parses from the end, because a holder's name may contain any words.
 func (e Event) lastingToken() (t issuedToken, is bool) {
 	as, until := strings.LastIndex(e.About, " as "), strings.LastIndex(e.About, " until ")
 	if e.Action != ActionIssued || as < 0 || until < as+len(" as ") {
@@ -95,18 +100,19 @@ func (e Event) lastingToken() (t issuedToken, is bool) {
 	end, err := time.Parse(time.RFC3339, e.About[until+len(" until "):])
 	t = issuedToken{holder: e.About[:as], roles: strings.Split(e.About[as+len(" as "):until], ","), end: end, number: e.Seq}
 	t.logged = time.UnixMilli(e.AtMS)
-	// The event is a moment younger than its token.
+	// Round, because the event is logged slightly after the token is signed.
 	return t, err == nil && end.Sub(t.logged).Round(time.Hour) >= lastingLife
 }
 
-// nextSigner names the key that signs tokens from this event on.
+// nextSigner returns the token signing key that this event activates, if any.
 func (e Event) nextSigner() (keyID string, is bool) {
 	keyID, is = strings.CutPrefix(e.About, KindTokens+" ")
 	return keyID, is && e.Action == "key "+Active
 }
 
-// leastNeeded is the index of the oldest event that TokenEnds does not need, or else of the
-// oldest token. A revoked token is not needed, so it never outlasts its revocation.
+// leastNeeded returns the index of the oldest event that TokenEnds does not need, or
+// else that of the oldest token. A revoked token is not needed, so its event is
+// dropped before the revocation's.
 func (r *Record) leastNeeded(events []Event, now time.Time) int {
 	oldestToken := -1
 	for i, e := range events {
@@ -136,16 +142,18 @@ func (r *Record) lastingTokens() (tokens []issuedToken) {
 	return tokens
 }
 
-// inherited tells the tokens of the cluster before a recovery, which no node takes. The log
-// does not name their cluster, but they are older than this one's first authority.
+// inherited returns a predicate for tokens issued before a cluster recovery, which are
+// no longer valid. The log does not name their cluster, but they predate this
+// cluster's first CA.
 func (v *View) inherited() func(issuedToken) bool {
 	a := v.firstAuthority()
 	return func(t issuedToken) bool { return a != nil && !a.MaxPathLenZero && t.logged.Before(a.NotBefore) }
 }
 
-// firstToken is the administrators' token of cluster.json, which is older than the log.
-// `cluster init` makes it for the first operator together with the first authority, and so
-// does a recovery by the manual. Clusters of the first release have none.
+// firstToken describes the administrator token in cluster.json, which predates the
+// audit log. `cluster init` issues it for the first operator when it creates the first
+// CA, as does the documented recovery procedure. Clusters created by v0.1.0 have no
+// such token.
 func (v *View) firstToken(holder string) []issuedToken {
 	a := v.firstAuthority()
 	if a == nil || a.MaxPathLenZero {
@@ -161,7 +169,8 @@ func (v *View) firstToken(holder string) []issuedToken {
 	return []issuedToken{t}
 }
 
-// firstAuthority looks into the record too: the file of a node that joined later lacks it.
+// firstAuthority returns the cluster's oldest CA. It also searches the trust record,
+// because the CA file of a node that joined later may not contain it.
 func (v *View) firstAuthority() *x509.Certificate {
 	text := slices.Clone(v.Authorities)
 	for _, k := range v.from.record.Keys {
@@ -176,7 +185,8 @@ func (v *View) firstAuthority() *x509.Certificate {
 	return slices.MinFunc(all, func(a, b *x509.Certificate) int { return a.NotBefore.Compare(b.NotBefore) })
 }
 
-// keyEnded takes "" for ended once all keys of keys.tokens are.
+// keyEnded reports whether a token key has been revoked. The empty ID counts as
+// revoked once all keys in keys.tokens are.
 func (v *View) keyEnded(id string) bool {
 	if id != "" {
 		return slices.Contains(v.endedKeys, id)

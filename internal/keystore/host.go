@@ -21,26 +21,30 @@ import (
 )
 
 const (
+	// ConfigFile is the name of a node's configuration file.
 	ConfigFile = "node.yaml"
-	// joinKeyFile keeps the private key until the join is complete, so that it can be repeated.
+	// joinKeyFile holds the private key until the join is complete, so that a retry
+	// uses the same key.
 	joinKeyFile = "join-key.pem"
 )
 
-// Host is the side of a join where the node will run.
+// Host performs the local part of a join, on the machine where the node will run.
 type Host struct {
-	// Folder gets the node's files. A node.yaml in it stays, and so does its data.
+	// Folder is the directory for the node's files. An existing node.yaml and its data
+	// are kept.
 	Folder        string
 	Cluster, Node string
-	// Listen and Admin replace the usual addresses in a new node.yaml.
+	// Listen and Admin override the default addresses in a new node.yaml.
 	Listen, Admin string
-	// LastIndex tells how far the longest log in the data folder reaches.
+	// LastIndex returns the highest last index of the Raft logs in the data directory.
 	LastIndex func(config.Config) (uint64, error)
 }
 
-// Config is the path of the node's configuration.
+// Config returns the path of the node's configuration.
 func (h Host) Config() string { return filepath.Join(h.Folder, ConfigFile) }
 
-// Join makes a private key, has redeem call the cluster, and writes the answer.
+// Join generates a private key, calls redeem to exchange the join token, and writes
+// the files from the response.
 func (h Host) Join(redeem func(*edgereelv1.JoinRequest) (*edgereelv1.JoinResponse, error)) (config.Config, error) {
 	before, err := h.before()
 	if err != nil {
@@ -68,23 +72,25 @@ func (h Host) Join(redeem func(*edgereelv1.JoinRequest) (*edgereelv1.JoinRespons
 	return cfg, os.Remove(filepath.Join(h.Folder, joinKeyFile))
 }
 
-// before is the configuration that the folder has. Without one only Data is set.
+// before returns the directory's existing configuration. If there is none, only Data
+// is set.
 func (h Host) before() (config.Config, error) {
 	if _, err := os.Stat(h.Config()); errors.Is(err, fs.ErrNotExist) {
 		return config.Config{Data: filepath.Join(h.Folder, "data")}, os.MkdirAll(h.Folder, 0o700)
 	}
 	cfg, err := config.Read(h.Config())
 	if err == nil && (cfg.Cluster != h.Cluster || cfg.Node != h.Node) {
-		err = fmt.Errorf("%s is for node %s of cluster %s, the token for %s of %s: name another folder", h.Config(), cfg.Node, cfg.Cluster, h.Node, h.Cluster)
+		err = fmt.Errorf("%s is for node %s of cluster %s, the token for %s of %s: choose another directory", h.Config(), cfg.Node, cfg.Cluster, h.Node, h.Cluster)
 	}
 	return cfg, err
 }
 
-// hasData goes by the logs, because one start on a new disk fills the folder too.
+// hasData reports whether the node has replicated data. It checks the Raft logs,
+// because a single start on an empty disk also creates files.
 func (h Host) hasData(cfg config.Config) (bool, error) {
 	entries, err := os.ReadDir(cfg.Data)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return false, fmt.Errorf("look into the data folder: %w", err)
+		return false, fmt.Errorf("read the data directory: %w", err)
 	}
 	if !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != Folder && e.Name() != "lost+found" }) {
 		return false, nil
@@ -95,17 +101,18 @@ func (h Host) hasData(cfg config.Config) (bool, error) {
 	cfg.Cluster, cfg.Node = h.Cluster, h.Node
 	last, err := h.LastIndex(cfg)
 	switch {
-	case storage.IsDamage(err): // the node mends that at its start
+	case storage.IsDamage(err): // the node repairs corruption at startup
 		return true, nil
 	case err != nil:
-		return false, fmt.Errorf("%w; stop the node if it runs, or join into an empty folder", err)
-	case last == 1: // only the founding, by which the node would take itself for a voter
-		return false, fmt.Errorf("%s holds no ledger, since the node was started on an empty disk: empty that folder and repeat the command", cfg.Data)
+		return false, fmt.Errorf("%w; stop the node if it runs, or join into an empty directory", err)
+	case last == 1: // only the bootstrap entry, which would make the node consider itself a voter
+		return false, fmt.Errorf("%s holds no ledger, since the node was started on an empty disk: empty that directory and repeat the command", cfg.Data)
 	}
 	return last > 0, nil
 }
 
-// key is wrapped like the node's earlier one, or else by an age identity of its own.
+// key returns the private key for the join, generating it if necessary. It is wrapped
+// like the node's earlier key, or with the node's own age identity if there is none.
 func (h Host) key(earlier string) ([]byte, error) {
 	path := filepath.Join(h.Folder, joinKeyFile)
 	if _, err := os.Stat(path); err == nil {
@@ -144,7 +151,7 @@ func (h Host) install(cfg config.Config, key []byte, res *edgereelv1.JoinRespons
 		cfg.Identity.Key: key, cfg.Keys.Seeds: files[sent.Keys.Seeds], cfg.Keys.Tokens: files[sent.Keys.Tokens],
 		cfg.Keys.Directory: files[sent.Keys.Directory], cfg.Keys.Authority: files[sent.Keys.Authority],
 	} {
-		// Shared keys that are there stay: other nodes may read the same files.
+		// Keep existing shared keys, because other nodes may use the same files.
 		if _, missing := os.Stat(path); path != "" && text != nil && (missing != nil || path == cfg.Identity.Key) {
 			err = errors.Join(err, secretfile.Write(path, text, filepath.Join(h.Folder, joinKeyFile)))
 		}
@@ -158,8 +165,8 @@ func (h Host) install(cfg config.Config, key []byte, res *edgereelv1.JoinRespons
 	return cfg, installTrust(&cfg, res)
 }
 
-// checkKept refuses files in the folder that are not this cluster's. The node would miss
-// wallets with them, or seal seeds that no other node opens (PROTOCOL 1).
+// checkKept rejects existing files that do not match the cluster. With them the node
+// would fail to find wallets, or seal seeds that no other node can open (PROTOCOL 1).
 func (h Host) checkKept(cfg, sent config.Config, files map[string][]byte) error {
 	var errs []error
 	if kept, ours := shardIDs(cfg), shardIDs(sent); !slices.Equal(kept, ours) {
@@ -201,7 +208,8 @@ func (h Host) writeConfig(cfg config.Config) (config.Config, error) {
 	return config.Read(h.Config())
 }
 
-// installTrust ends with what the node does at its start.
+// installTrust stores the trust record and the secrets, and then loads the identity as
+// the node will at startup.
 func installTrust(cfg *config.Config, res *edgereelv1.JoinResponse) error {
 	record, err := decodeRecord(res.GetRecord(), cfg.Cluster, FromCache)
 	if err == nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// Bounds of the record, which is sent whole.
+// The record's version and size limits. Every change replicates the whole record.
 const (
 	recordVersion  = 1
 	maxEvents      = 1000
@@ -28,7 +28,7 @@ const (
 	KindDirectory = "directory"
 )
 
-// States of a key, in their order.
+// States of a key, in lifecycle order.
 const (
 	Staged  = "staged" // nodes fetch and accept it
 	Active  = "active" // nodes sign or seal with it
@@ -36,19 +36,20 @@ const (
 	Retired = "ended"
 )
 
-// Record is what all nodes agree on. A record that was handed out is never changed.
+// Record is the cluster's replicated trust state. It must not be modified once it is
+// shared.
 type Record struct {
 	Version int    `json:"version"`
 	Seq     uint64 `json:"seq"`
 	Cluster string `json:"cluster"`
-	// Keys are in the order of their making. Those of the nodes' files are listed only
-	// once they can be ended.
+	// Keys lists keys in order of creation. The initial keys from the nodes' files are
+	// added only when a rotation makes them revocable.
 	Keys      []Key             `json:"keys"`
 	Rotations map[string]uint64 `json:"rotations"`
 	// RotatedSeq is the Seq of the last step of a rotation.
 	RotatedSeq uint64 `json:"rotated_seq"`
-	// Nodes and Holders have, by name, the lowest number of a certificate or token that
-	// is still good. Such a number is the Seq of the record that issued it.
+	// Nodes and Holders map a name to the lowest certificate or token number that is
+	// still valid. That number is the Seq of the record that issued it.
 	Nodes       map[string]uint64     `json:"nodes"`
 	Holders     map[string]uint64     `json:"holders"`
 	Invitations map[string]Invitation `json:"invitations"`
@@ -62,29 +63,33 @@ type Record struct {
 	Origin Origin `json:"-"`
 }
 
+// Key is the public description of a key in the trust record.
 type Key struct {
 	ID      string `json:"id"`
 	Kind    string `json:"kind"`
 	State   string `json:"state"`
 	SinceMS int64  `json:"since_ms"`
-	// Public is an authority's certificate or a token key's public half. CrossSigned is
-	// an authority's certificate as the one before it signed it.
+	// Public is a CA certificate or a public token key. CrossSigned is the CA
+	// certificate signed by the previous CA.
 	Public      []byte `json:"public,omitempty"`
 	CrossSigned []byte `json:"cross_signed,omitempty"`
 }
 
-// needed says whether voters must hold the secret. What was sealed stays in the journal
-// for ever; what was signed needs only the public half.
+// Needed reports whether voters must hold the key's secret. Former encryption keys are
+// needed forever, because the journal keeps sealed data. Verifying old signatures
+// needs only the public key.
 func (k Key) Needed() bool {
 	return k.State == Staged || k.State == Active || k.State == Former && (k.Kind == KindSeeds || k.Kind == KindDirectory)
 }
 
-// idOf names a secret, so that whoever fetches it can check it.
+// KeyID derives a key's ID from its secret, so that a node can verify a secret that it
+// fetches.
 func KeyID(secret []byte) string {
 	sum := sha256.Sum256(slices.Concat([]byte("edgereel-key-id "), secret))
 	return hex.EncodeToString(sum[:6])
 }
 
+// Event is an entry in the audit log.
 type Event struct {
 	Seq    uint64 `json:"seq"`
 	AtMS   int64  `json:"at_ms"`
@@ -96,12 +101,14 @@ type Event struct {
 }
 
 const (
+	// ActionRenewed and ActionIssued are stored values of Event.Action.
 	ActionRenewed = "certificate renewed"
 	ActionIssued  = "token issued"
 )
 
-// decodeRecord reads a record for a cluster. A recovered cluster has another name, another
-// authority and other tokens: it inherits only the keys and the log.
+// decodeRecord parses a record. A record with a different cluster name predates a
+// recovery. The recovered cluster has its own CA and tokens, so it inherits only the
+// other keys and the log.
 func decodeRecord(text []byte, cluster string, origin Origin) (*Record, error) {
 	r := &Record{Origin: origin}
 	if err := json.Unmarshal(text, r); err != nil {
@@ -117,7 +124,7 @@ func decodeRecord(text []byte, cluster string, origin Origin) (*Record, error) {
 	return r, nil
 }
 
-// next gives a copy to change.
+// Next returns a modifiable copy with the next sequence number.
 func (r *Record) Next() *Record {
 	return &Record{
 		Version: recordVersion, Seq: r.Seq + 1, RotatedSeq: r.RotatedSeq, Cluster: r.Cluster, Keys: slices.Clone(r.Keys), Log: slices.Clone(r.Log),
@@ -127,7 +134,7 @@ func (r *Record) Next() *Record {
 
 func copied[V any](m map[string]V) map[string]V { return maps.Collect(maps.All(m)) }
 
-// find gives the first key of a kind in a state, or nil.
+// Find returns the first key with the given kind and state, or nil.
 func (r *Record) Find(kind, state string) *Key {
 	if i := slices.IndexFunc(r.Keys, func(k Key) bool { return k.Kind == kind && k.State == state }); i >= 0 {
 		return &r.Keys[i]
@@ -135,8 +142,9 @@ func (r *Record) Find(kind, state string) *Key {
 	return nil
 }
 
-// note adds to the log and encodes the record. A full log forgets its oldest renewal, or
-// else its oldest event that no alert needs; the nodes' own logs keep all.
+// Note appends e to the audit log and returns the encoded record. If the log is full,
+// it drops the oldest renewal, or else the oldest event that no alert needs. The
+// nodes' own logs keep all events.
 func (r *Record) Note(e Event) ([]byte, error) {
 	r.Log = append(r.Log, e)
 	for {
@@ -153,12 +161,14 @@ func (r *Record) Note(e Event) ([]byte, error) {
 	}
 }
 
+// RevokeNode revokes a node's certificates and its pending invitation.
 func (r *Record) RevokeNode(node string) {
 	r.Nodes[node], r.Out[node] = r.Seq, true
 	delete(r.Invitations, node)
 }
 
-// noteRenewed keeps the first certificate of a chain, and forgets those that have ended.
+// NoteRenewed records the leaf certificate of a renewed chain and drops expired
+// certificates.
 func (r *Record) NoteRenewed(node string, chain []byte, now time.Time) {
 	_, rest := pem.Decode(chain)
 	r.Renewed[node] = chain[:len(chain)-len(rest)]

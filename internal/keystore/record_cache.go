@@ -20,20 +20,20 @@ var recordFiles = []string{"record.json", "record.copy.json"}
 // readable. Until the node fetches the record again, it does not know what is revoked.
 var ErrRecordCorrupt = errors.New("the cached trust record is corrupt; start the node while another voter runs, or copy trust/record.json from another node")
 
-// recordOrigin is where a node got a record from, ordered by reliability.
+// Origin is where a node got a record from, ordered by reliability.
 type Origin int
 
 const (
-	// fromUncheckedFile is a file without a checksum, as v0.2.0 wrote it. The node
+	// FromUncheckedFile is a file without a checksum, as v0.2.0 wrote it. The node
 	// uses such a record, but neither stores it again nor passes it on.
 	FromUncheckedFile Origin = iota
-	// fromCache is a file with a valid checksum, or another node.
+	// FromCache is a file with a valid checksum, or another node.
 	FromCache
-	// fromRegistry is the replicated state. Only such a record is the base of a change.
+	// FromRegistry is the replicated state. Only such a record is the base of a change.
 	FromRegistry
 )
 
-// outranks reports whether r should replace other.
+// Outranks reports whether r should replace other.
 func (r *Record) Outranks(other *Record) bool {
 	return r.Seq > other.Seq || r.Seq == other.Seq && r.Origin > other.Origin
 }

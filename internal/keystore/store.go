@@ -19,19 +19,20 @@ import (
 // Folder is the subdirectory of the data directory that a Store writes to.
 const Folder = "trust"
 
-// Store keeps a node's part of the trust on its disk, and the present View.
+// Store persists a node's keys, certificate and trust record, and holds the current
+// View.
 type Store struct {
 	cfg  *config.Config
 	now  func() time.Time
 	view atomic.Pointer[View]
 	// saved is the Seq of the record on the disk.
 	saved atomic.Uint64
-	// written is the record that saveRecord stored last. It starts as nil, so every
+	// written is the record that SaveRecord stored last. It starts as nil, so every
 	// start rewrites both copies and thereby repairs a corrupt one.
 	written *Record
 	// corrupt is the reason why no cached record could be read at the start, or nil.
 	corrupt error
-	// changed has a value when there is a view that the service has not looked at.
+	// changed signals the trust service that there is a new view.
 	changed chan struct{}
 }
 
@@ -77,7 +78,7 @@ func (s *Store) readKeys(random io.Reader) (from sources, err error) {
 	}
 	if keys.Authority != "" {
 		if from.authorityKey, err = secretfile.Read(keys.Authority); err != nil {
-			return from, fmt.Errorf("load the authority's key: %w", err)
+			return from, fmt.Errorf("load the CA key: %w", err)
 		}
 	}
 	if from.tokens, err = seeds.LoadTokens(keys.Tokens); err != nil {
@@ -86,7 +87,8 @@ func (s *Store) readKeys(random io.Reader) (from sources, err error) {
 	return from, nil
 }
 
-// readFolder leaves out a secret or a certificate that it cannot read: the node gets them again.
+// readFolder loads the trust directory. It skips an unreadable secret or certificate,
+// which the node then fetches again.
 func (s *Store) readFolder(from *sources) {
 	from.record, s.corrupt = s.readRecord()
 	from.secrets = map[string][]byte{}
@@ -108,6 +110,7 @@ func (s *Store) readSecret(id string) []byte {
 	return secret
 }
 
+// Path returns the path of a file in the trust directory.
 func (s *Store) Path(name string) string { return filepath.Join(s.cfg.Data, Folder, name) }
 
 func (s *Store) makeFolder() error {
@@ -117,7 +120,7 @@ func (s *Store) makeFolder() error {
 	return storage.SyncDir(s.cfg.Data)
 }
 
-// View is the present one.
+// View returns the current view.
 func (s *Store) View() *View { return s.view.Load() }
 
 // Config returns the node's configuration.
@@ -138,7 +141,8 @@ func (s *Store) Corruption() error { return s.corrupt }
 // Refresh rebuilds the view, which validates the certificate against the current time.
 func (s *Store) Refresh() { s.update(func(*sources) {}) }
 
-// with gives the view after a change, which replaces fields and changes none in place.
+// with returns a new view with change applied. change must replace fields instead of
+// modifying the values that they point to.
 func (s *Store) with(v *View, change func(*sources)) *View {
 	from := v.from
 	change(&from)
@@ -155,8 +159,8 @@ func (s *Store) update(change func(*sources)) {
 	}
 }
 
-// ReadIdentity takes certificate, key and authorities from their files, unless they give
-// the node no good certificate.
+// ReadIdentity reloads the certificate, private key and CAs from their files. If they
+// yield no valid certificate, it returns an error and changes nothing.
 func (s *Store) ReadIdentity() error {
 	files, err := loadConfig(s.cfg).Read()
 	if err != nil {
@@ -170,7 +174,8 @@ func (s *Store) ReadIdentity() error {
 	return nil
 }
 
-// takeRecord uses a newer record at once: a revocation does not wait for a disk.
+// UpdateRecord adopts a newer record in memory, so that a revocation does not wait for
+// the disk. SaveRecord persists it.
 func (s *Store) UpdateRecord(text []byte, origin Origin) error {
 	r, err := decodeRecord(text, s.cfg.Cluster, origin)
 	if err == nil {
@@ -183,7 +188,8 @@ func (s *Store) UpdateRecord(text []byte, origin Origin) error {
 	return err
 }
 
-// saveRecord is called by one goroutine. It removes the secrets that nobody needs any more.
+// SaveRecord writes the current record to disk and deletes secrets that are no longer
+// needed. It must not be called concurrently.
 func (s *Store) SaveRecord() error {
 	r := s.View().from.record
 	if r == s.written || r.Origin == FromUncheckedFile {
@@ -210,7 +216,7 @@ func (s *Store) write(name string, text []byte) error {
 	return storage.WriteFileAtomic(s.Path(name), text, 0o600)
 }
 
-// takeSecret stores a secret before anything can be sealed with it.
+// SaveSecret writes a secret to disk, and only then makes it available for use.
 func (s *Store) SaveSecret(secret []byte) error {
 	id, err := KeyID(secret), s.makeFolder()
 	if err == nil {
@@ -240,7 +246,7 @@ func (s *Store) useSecret(secret []byte) {
 	})
 }
 
-// takeCertificate stores a renewed certificate, if the node can use it.
+// SaveCertificate validates a renewed certificate, stores it and starts using it.
 func (s *Store) SaveCertificate(chain []byte) error {
 	v, load := s.View(), loadConfig(s.cfg)
 	load.Now, load.CertFile = s.now, "the renewed certificate"

@@ -16,12 +16,13 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// crossSignedShown is how many changes of the authority a client can miss.
+// crossSignedShown is the number of cross-signed CAs in a node's chain, and thus the
+// number of CA rotations that a client may miss.
 const crossSignedShown = 3
 
-// sources are what a node has read or received.
+// sources holds the inputs from which a View is built.
 type sources struct {
-	// From the files of node.yaml; all but tokens may be nil.
+	// These come from the files named in node.yaml. All except tokens may be nil.
 	ring         *seeds.Ring
 	directory    *seeds.Directory
 	tokens       *seeds.Tokens
@@ -33,15 +34,16 @@ type sources struct {
 	renewed []byte
 }
 
-// View is what a node signs, seals and verifies with at one moment.
+// View is an immutable snapshot of a node's keys and certificates.
 type View struct {
 	from sources
 
-	// Ring, Directory and Issuer are nil where the node lacks their keys.
+	// Ring, Directory and Issuer are nil if the node lacks the corresponding keys.
 	Ring      *seeds.Ring
 	Directory *seeds.Directory
 	Issuer    *token.Issuer
-	// Credentials are nil where Unfit says why the node has no good certificate.
+	// If the node has no valid certificate, Credentials is nil and Unfit is the
+	// reason.
 	Credentials *transport.Credentials
 	Unfit       error
 	// Authorities holds the trusted CA certificates, in PEM.
@@ -58,7 +60,8 @@ func newView(cfg *config.Config, from sources, now func() time.Time) *View {
 		add := seeds.Key{ID: k.ID, Secret: from.secrets[k.ID], Public: k.Public, Since: time.UnixMilli(k.SinceMS), Active: k.State == Active}
 		switch {
 		case k.Kind == KindTokens:
-			// An ended key still verifies, so that its tokens are called revoked, not forged.
+			// Keep verifying with a revoked key, so that its tokens are reported as
+			// revoked instead of forged.
 			tokens = tokens.With(add)
 			if k.State == Retired {
 				v.endedKeys = append(v.endedKeys, k.ID)
@@ -98,8 +101,9 @@ func loadConfig(cfg *config.Config) transport.LoadConfig {
 	return transport.LoadConfig{CAFile: cfg.Identity.CA, CertFile: cfg.Identity.Cert, KeyFile: cfg.Identity.Key, Cluster: cfg.Cluster, Role: transport.RoleNode}
 }
 
-// credentials prefers the renewed certificate. A person who brings a new certificate brings
-// a new key with it, which the renewed one does not fit.
+// credentials prefers the renewed certificate to the configured one. A manually
+// installed certificate still wins, because it comes with a new key that the renewed
+// one does not match.
 func (v *View) credentials(cfg *config.Config, now func() time.Time) (*transport.Credentials, error) {
 	load := loadConfig(cfg)
 	load.Now, load.Revoked, load.Renewed = now, v.from.record.Nodes, v.from.record.Renewed
@@ -127,11 +131,11 @@ func (v *View) credentials(cfg *config.Config, now func() time.Time) (*transport
 	return creds, nil
 }
 
-// trusted gives the authorities of a file and of the record, without the ended ones.
+// trusted returns the CA certificates in file and in the record, except retired ones.
 func (r *Record) trusted(file []byte) (all []byte) {
 	certs, err := transport.ParseCertificates(file)
 	if err != nil {
-		return file // the check of the credentials names the fault
+		return file // validating the credentials reports the error
 	}
 	for _, cert := range certs {
 		text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert.Raw})
@@ -147,30 +151,31 @@ func (r *Record) trusted(file []byte) (all []byte) {
 	return all
 }
 
-// Trusts says whether an authority's certificates would still be accepted.
+// Trusts reports whether certificates from a CA would still be accepted.
 func (v *View) Trusts(a *transport.Authority) bool {
 	return bytes.Contains(v.from.record.trusted(a.CertPEM()), a.CertPEM())
 }
 
-// NumberOf is the lowest number that a holder's token must have.
+// NumberOf returns the lowest token number that is still valid for a holder.
 func (v *View) NumberOf(holder string) uint64 { return v.from.record.Holders[holder] }
 
-// authority is the one that signs now.
+// Authority returns the active CA.
 func (v *View) Authority() (*transport.Authority, error) {
 	secret := v.from.authorityKey
 	if k := v.from.record.Find(KindAuthority, Active); k != nil {
 		if secret = v.from.secrets[k.ID]; secret == nil {
-			return nil, api.Refuse("not_here", "this node has not fetched the authority's key yet")
+			return nil, api.Refuse("not_here", "this node has not fetched the CA key yet")
 		}
 	}
 	a, err := transport.ParseAuthority(v.Authorities, secret)
 	if err != nil {
-		return nil, api.Refuse("no_authority", "this node has no key of an authority that it trusts")
+		return nil, api.Refuse("no_authority", "this node has no private key for a trusted CA")
 	}
 	return a, nil
 }
 
-// sign gives a certificate with the cross-signed ones behind it, the newest first.
+// Sign issues a certificate, and returns it followed by the cross-signed CA
+// certificates, newest first.
 func (v *View) Sign(issue transport.IssueConfig, public any) ([]byte, error) {
 	a, err := v.Authority()
 	if err != nil {
@@ -193,7 +198,7 @@ func (r *Record) crossSigned() (chain []byte) {
 	return chain
 }
 
-// outdated says whether a certificate is of another authority than the active one.
+// Outdated reports whether cert was signed by a CA other than the active one.
 func (v *View) Outdated(cert *x509.Certificate) bool {
 	k := v.from.record.Find(KindAuthority, Active)
 	if k == nil {
@@ -203,7 +208,7 @@ func (v *View) Outdated(cert *x509.Certificate) bool {
 	return err == nil && !bytes.Equal(cert.AuthorityKeyId, signer[0].SubjectKeyId)
 }
 
-// lacks lists the secrets that a voter has yet to fetch.
+// MissingSecrets returns the IDs of the secrets that this voter has yet to fetch.
 func (v *View) MissingSecrets() (ids []string) {
 	for _, k := range v.from.record.Keys {
 		if v.Ring != nil && k.Needed() && v.from.secrets[k.ID] == nil {
@@ -213,7 +218,8 @@ func (v *View) MissingSecrets() (ids []string) {
 	return ids
 }
 
-// needed gives the secrets that another voter must hold, as far as this one has them.
+// NeededSecrets returns the secrets that every voter must hold, omitting those that
+// this node lacks.
 func (v *View) NeededSecrets() map[string][]byte {
 	secrets := map[string][]byte{}
 	for _, k := range v.from.record.Keys {
@@ -224,7 +230,7 @@ func (v *View) NeededSecrets() map[string][]byte {
 	return secrets
 }
 
-// Out says whether a node was revoked and has not joined again.
+// Out reports whether a node was revoked and has not joined again.
 func (v *View) Out(node string) bool { return v.from.record.Out[node] }
 
 // RevokedNodes returns the sorted names of the nodes that are Out.
@@ -238,6 +244,7 @@ func (v *View) RevokedNodes() (names []string) {
 	return names
 }
 
+// IssueToken signs a numbered token. It fails on a node without a signing key.
 func (v *View) IssueToken(holder string, roles []string, number uint64, life time.Duration) (string, error) {
 	if v.Issuer == nil {
 		return "", api.Refuse("not_here", "this node holds no key to issue tokens")

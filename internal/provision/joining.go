@@ -13,16 +13,18 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// listenAt gives the usual addresses of a node that others reach at host:port.
+// listenAt returns the default listen addresses for a node that is advertised at
+// host:port.
 func listenAt(address string) (config.Addresses, error) {
 	host, port, err := net.SplitHostPort(address)
-	number, _ := strconv.Atoi(port) // 0 is refused as no port
+	number, _ := strconv.Atoi(port) // a parse error leaves 0, which is rejected below
 	ip, isName := netip.ParseAddr(host)
 	at := config.Addresses{Public: address, Admin: net.JoinHostPort(Loopback, strconv.Itoa(number+1))}
 	if err != nil || host == "" || number == 0 || ip.IsUnspecified() {
-		return at, fmt.Errorf("%q is no host:port at which players and the other nodes reach the node", address)
+		return at, fmt.Errorf("%q is not a host:port at which players and the other nodes can reach the node", address)
 	}
-	// A name may stand for an address that this host does not have itself.
+	// A host name may resolve to an address that is not local, so listen on all
+	// interfaces.
 	if isName != nil && host != "localhost" {
 		at.Public = "0.0.0.0:" + port
 	}
@@ -52,7 +54,8 @@ func Joining(member config.Config, alive []config.Peer, self config.Peer, votes 
 		cfg.Shards[i].Join = votes
 		founders = append(founders, cfg.Shards[i].Voters...)
 	}
-	// Of the nodes that are gone only founders stay, because the shards name them.
+	// Keep a peer that is not alive only if it is an initial voter, because the shard
+	// list refers to it.
 	stay := slices.DeleteFunc(slices.Clone(member.Peers), func(p config.Peer) bool { return !slices.Contains(founders, p.Node) })
 	for _, p := range slices.Concat([]config.Peer{self}, alive, stay) {
 		if _, listed := cfg.Peer(p.Node); listed {
@@ -69,7 +72,7 @@ func Joining(member config.Config, alive []config.Peer, self config.Peer, votes 
 	return cfg, complete.Complete()
 }
 
-// Keys are the secrets that a cluster was founded with. Authority may be nil.
+// Keys holds a cluster's initial secrets. Authority is the CA key and may be nil.
 type Keys struct {
 	Ring      *seeds.Ring
 	Tokens    *seeds.Tokens
@@ -77,8 +80,8 @@ type Keys struct {
 	Authority []byte
 }
 
-// FilesFor gives the key files of a node's own folder by name, and names them in its
-// configuration. An edge can verify tokens and find wallets, and nothing more.
+// FilesFor returns a node's key files by name, and sets cfg.Keys to refer to them. An
+// edge gets only the keys to verify tokens and look up wallets.
 func (k Keys) FilesFor(cfg *config.Config) (map[string][]byte, error) {
 	cfg.Keys = config.Keys{Tokens: "tokens.json", Directory: "directory.json"}
 	files := map[string][]byte{}

@@ -16,7 +16,7 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 )
 
-// planFile is a plan as people write it.
+// planFile is the YAML form of a Plan.
 type planFile struct {
 	Cluster   string            `yaml:"cluster"`
 	Operators []config.Operator `yaml:"operators"`
@@ -33,7 +33,8 @@ type planNode struct {
 	Admin   string `yaml:"admin"`
 }
 
-// ReadPlan reads a plan for hosts. What is wrong with it is a *config.Error.
+// ReadPlan reads the plan for a multi-host cluster. If the plan is invalid, it returns
+// a *config.Error.
 func ReadPlan(path string) (Plan, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -68,7 +69,7 @@ func syntaxProblems(err error) (problems []config.Problem) {
 	return problems
 }
 
-// plan completes a file, and says what stands against it.
+// plan applies defaults to the file and validates it.
 func (f planFile) plan() (p Plan, problems []config.Problem) {
 	wrong := func(key, format string, args ...any) {
 		problems = append(problems, config.Problem{Key: key, Text: fmt.Sprintf(format, args...)})
@@ -84,7 +85,7 @@ func (f planFile) plan() (p Plan, problems []config.Problem) {
 		case err != nil:
 			wrong(key, "%s", err)
 		case owner != "":
-			wrong(key, "%s is that of %s already; give each node its own", n.Address, owner)
+			wrong(key, "%s is already used by %s; give each node its own", n.Address, owner)
 		}
 		owners[n.Address] = n.Node
 		p.Nodes = append(p.Nodes, Node{
@@ -111,10 +112,11 @@ func (f planFile) plan() (p Plan, problems []config.Problem) {
 	return p, append(problems, p.zoneProblems(voters)...)
 }
 
-// zoneName is what Kubernetes takes as the value of a label.
+// zoneName matches a valid Kubernetes label value.
 var zoneName = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$`)
 
-// zoneProblems finds voters that would fail together. Zones of two regions may have one name.
+// zoneProblems reports voters that share a zone and so would fail together. Zone names
+// need to be unique only within a region.
 func (p Plan) zoneProblems(voters []string) (problems []config.Problem) {
 	type place struct{ region, zone string }
 	taken := map[place]string{}
@@ -136,7 +138,8 @@ func (p Plan) zoneProblems(voters []string) (problems []config.Problem) {
 	return problems
 }
 
-// configProblems are those of the configuration that a node would get, in the plan's words.
+// configProblems validates the configuration that a node would get, and reports
+// problems under the plan's key names.
 func (p Plan) configProblems(node int) (problems []config.Problem) {
 	cfg := p.config(p.Nodes[node])
 	joined, ok := cfg.Complete().(interface{ Unwrap() []error })
@@ -146,7 +149,8 @@ func (p Plan) configProblems(node int) (problems []config.Problem) {
 	here := fmt.Sprintf("nodes[%d].", node)
 	words := strings.NewReplacer("peers[", "nodes[", "addresses.public", here+"listen", "addresses.admin", here+"admin")
 	for _, err := range joined.Unwrap() {
-		// Its own name and region are said where it is a peer.
+		// Skip the node's name and region, whose problems its peer entry already
+		// reports.
 		if one := (*config.Problem)(nil); errors.As(err, &one) && one.Key != "node" && one.Key != "region" {
 			problems = append(problems, config.Problem{Key: words.Replace(one.Key), Text: words.Replace(one.Text)})
 		}
@@ -154,7 +158,8 @@ func (p Plan) configProblems(node int) (problems []config.Problem) {
 	return problems
 }
 
-// checkVoters says why voters could not lose a region, or are none.
+// checkVoters returns a problem if the voter list is invalid or would not survive the
+// loss of a region, and otherwise "".
 func (p Plan) checkVoters(voters []string) string {
 	in := map[string]int{}
 	for i, name := range voters {

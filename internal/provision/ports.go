@@ -11,15 +11,15 @@ import (
 // Loopback is the address of clusters on one machine.
 const Loopback = "127.0.0.1"
 
-// Ports are drawn below the range systems use for outgoing connections: any other
-// one could be taken by a client before the node binds it.
+// Ports are chosen below the ephemeral range, so that an outgoing connection cannot
+// take one before the node binds it.
 const (
 	lowestPort  = 10_000
 	highestPort = 32_000
 )
 
-// FreePorts finds ports in a row that nothing uses on loopback, and gives the first. It
-// draws them, so that two clusters that start at the same time do not choose the same.
+// FreePorts finds count consecutive free ports on loopback and returns the first. It
+// picks at random, so that clusters that start concurrently are unlikely to collide.
 func FreePorts(count int) (first int, err error) {
 	for range 50 {
 		first = lowestPort + rand.IntN(highestPort-lowestPort-count) //nolint:gosec // no secret
@@ -34,7 +34,8 @@ func FreePorts(count int) (first int, err error) {
 	return 0, fmt.Errorf("find %d free ports in a row: %w", count, err)
 }
 
-// TryPort says why a port of loopback cannot be used, on "udp" or "tcp".
+// TryPort returns an error if a loopback port cannot be bound. network is "udp" or
+// "tcp".
 func TryPort(network string, port int) error {
 	if port < 1 || port > 65535 {
 		return errors.New("not between 1 and 65535")

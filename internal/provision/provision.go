@@ -1,18 +1,17 @@
-// Package provision makes what a cluster is founded with: an authority, the keys that all
-// nodes share, and for each node a certificate and a node.yaml.
+// Package provision creates the files for a new cluster: a CA, the keys that all nodes
+// share, and a certificate and node.yaml for each node. It starts no processes.
 //
-// It promises that authority and keys stay once they are there, that certificates and
-// configurations follow the plan each time, and that secrets are readable by their owner
-// alone. It starts nothing.
+// An existing CA and existing keys are kept, while certificates and configurations are
+// regenerated from the plan on every run. Secrets are readable only by their owner.
 //
-// # Folder
+// # Directory layout
 //
-//	ca/            the authority and its key
-//	keys/          seeds, tokens, directory
-//	wrap-key.txt   with Apart: what unwraps the keys of these two
-//	nodes/NAME/    node.yaml, certificate and key of a node, later its data/
+//	ca/            the CA certificate and key
+//	keys/          the seed, token and directory keys
+//	wrap-key.txt   with Plan.Apart, the age identity that unwraps ca/ and keys/
+//	nodes/NAME/    a node's node.yaml, certificate and key, and later its data/
 //
-// Paths in a node.yaml are relative: the folder can be moved.
+// Paths in node.yaml are relative, so the directory can be moved.
 package provision
 
 import (
@@ -35,46 +34,50 @@ import (
 )
 
 const (
-	// CertificateLife is how long a certificate is good for where nobody says otherwise.
+	// CertificateLife is the default lifetime of a node certificate.
 	CertificateLife = 90 * 24 * time.Hour
 	authorityLife   = 10 * 365 * 24 * time.Hour
-	// Slack lets hosts whose clocks are behind use a new certificate.
+	// Slack is how far certificates are backdated, so that hosts with slow clocks
+	// accept them.
 	Slack = time.Hour
 )
 
-// Plan says of what a cluster consists.
+// Plan describes a cluster's nodes and shards.
 type Plan struct {
 	Cluster string
 	Nodes   []Node
-	// Shards is how many there are, at home in one region of their voters after the other.
+	// Shards is the number of shards. Home regions are assigned round-robin among the
+	// voters' regions.
 	Shards int
-	// Voters are the nodes that found a shard, and for 0 the registry; nil is all nodes.
+	// Voters returns the initial voters of a shard, or of the registry for shard 0. If
+	// nil, all nodes vote.
 	Voters func(shard int) []string
-	// Apart gives each node copies of the keys that it needs, for a host of its own, and
-	// wraps every private key.
+	// Apart prepares each node for its own host. The node gets copies of the keys that
+	// it needs, and every private key is wrapped.
 	Apart bool
 }
 
 // Node is one node of a plan.
 type Node struct {
-	// Peer says where the others reach it.
+	// Peer holds the node's name, region and advertised addresses.
 	config.Peer
-	// Zone is the part of its region in which it runs, or empty where nobody says.
+	// Zone is the node's availability zone, if specified.
 	Zone string
-	// Config has the addresses on which it listens, and all that a plan does not know.
+	// Config holds the listen addresses and any settings that the plan does not
+	// determine.
 	Config config.Config
 }
 
-// Folder is where the files of a cluster are.
+// Folder is the directory that holds a cluster's files.
 type Folder string
 
-// Authority is the folder of the authority, CA the file of its certificate.
+// Authority returns the CA's directory.
 func (f Folder) Authority() string { return filepath.Join(string(f), "ca") }
 
-// CA is what nodes and clients trust.
+// CA returns the path of the CA certificate.
 func (f Folder) CA() string { return filepath.Join(f.Authority(), transport.CAFile) }
 
-// Keys are the files of the secrets that all nodes share.
+// Keys returns the files of the secrets that all nodes share.
 func (f Folder) Keys() seeds.Files {
 	keys := filepath.Join(string(f), "keys")
 	return seeds.Files{
@@ -82,10 +85,10 @@ func (f Folder) Keys() seeds.Files {
 	}
 }
 
-// Node is the folder of a node.
+// Node returns the directory of a node.
 func (f Folder) Node(name string) string { return filepath.Join(string(f), "nodes", name) }
 
-// Config is the configuration of a node.
+// Config returns the path of a node's node.yaml.
 func (f Folder) Config(name string) string { return filepath.Join(f.Node(name), "node.yaml") }
 
 // Remove removes what Prepare made, and with it the nodes' data.
@@ -93,19 +96,19 @@ func (f Folder) Remove() error {
 	return errors.Join(os.RemoveAll(f.Authority()), os.RemoveAll(filepath.Dir(f.Keys().Seeds)), os.RemoveAll(filepath.Dir(f.Node("any"))), os.RemoveAll(f.Identity()))
 }
 
-// Cluster is a cluster whose folder is complete. It is immutable.
+// Cluster is a cluster whose files have been prepared. It is immutable.
 type Cluster struct {
 	Folder
 	plan      Plan
 	authority *transport.Authority
 }
 
-// Prepare makes a folder complete, so that its nodes can be started.
+// Prepare creates all the files in f that the plan's nodes need to start.
 func Prepare(f Folder, plan Plan, now time.Time) (*Cluster, error) {
 	c := &Cluster{Folder: f, plan: plan}
 	keys := f.Keys()
 	if err := os.MkdirAll(filepath.Dir(keys.Seeds), 0o700); err != nil {
-		return nil, fmt.Errorf("make a folder for keys: %w", err)
+		return nil, fmt.Errorf("create the key directory: %w", err)
 	}
 	if err := c.makeKeys(now); err != nil {
 		return nil, err
@@ -129,7 +132,7 @@ func Prepare(f Folder, plan Plan, now time.Time) (*Cluster, error) {
 	return c, nil
 }
 
-// copyKeys has a node keep the keys that it needs in its own folder.
+// copyKeys copies the keys that a node needs into its own directory.
 func (c *Cluster) copyKeys(cfg *config.Config) error {
 	var keys Keys
 	var errs [4]error
@@ -147,8 +150,8 @@ func (c *Cluster) copyKeys(cfg *config.Config) error {
 	return err
 }
 
-// OpenAuthority loads the authority of a folder, or makes it. The key of a new one is wrapped
-// as the key file like is, and plain for "".
+// OpenAuthority loads the CA in dir, or creates one. A new CA's key is wrapped in the
+// same way as the key file at the path like, or is not wrapped if like is empty.
 func OpenAuthority(dir, cluster string, now time.Time, like string) (*transport.Authority, error) {
 	if _, err := os.Stat(filepath.Join(dir, transport.CAFile)); !errors.Is(err, fs.ErrNotExist) {
 		return transport.LoadAuthority(dir)
@@ -160,12 +163,13 @@ func OpenAuthority(dir, cluster string, now time.Time, like string) (*transport.
 	return authority, err
 }
 
-// NewAuthority makes an authority for ten years.
+// NewAuthority creates a CA that is valid for ten years.
 func NewAuthority(cluster string, now time.Time) (*transport.Authority, error) {
 	return transport.NewAuthority(transport.AuthorityConfig{Cluster: cluster, NotBefore: now.Add(-Slack), NotAfter: now.Add(authorityLife)})
 }
 
-// Certify gives a node a new certificate, which it takes by itself if it runs.
+// Certify writes a new certificate for a node. A running node reloads it
+// automatically.
 func (c *Cluster) Certify(name string, now time.Time, life time.Duration) error {
 	i := slices.IndexFunc(c.plan.Nodes, func(n Node) bool { return n.Node == name })
 	if i < 0 {
@@ -181,14 +185,15 @@ func (c *Cluster) Certify(name string, now time.Time, life time.Duration) error 
 	return issued.Save(c.Node(name))
 }
 
-// Issue makes a certificate for the node of a configuration, under the name that players
-// know it by.
+// Issue issues a certificate for the node in cfg, valid for its public host name or IP
+// address.
 func Issue(authority *transport.Authority, cfg config.Config, now time.Time, life time.Duration) (*transport.Issued, error) {
 	issue, err := CertificateOf(cfg, now, life)
 	if err != nil {
 		return nil, err
 	}
-	// A node that has joined keeps its generation: lower ones are revoked.
+	// Keep the generation of the existing certificate, because lower generations are
+	// revoked.
 	if text, err := os.ReadFile(cfg.Identity.Cert); err == nil && filepath.IsAbs(cfg.Identity.Cert) {
 		if present, err := transport.ParseCertificates(text); err == nil {
 			issue.Generation = transport.GenerationOf(present[0])
@@ -197,7 +202,7 @@ func Issue(authority *transport.Authority, cfg config.Config, now time.Time, lif
 	return authority.Issue(issue)
 }
 
-// CertificateOf describes the certificate of the node of a configuration.
+// CertificateOf returns the certificate parameters for the node in cfg.
 func CertificateOf(cfg config.Config, now time.Time, life time.Duration) (transport.IssueConfig, error) {
 	issue := transport.IssueConfig{
 		Identity:  transport.Identity{Cluster: cfg.Cluster, Region: cfg.Region, Node: cfg.Node, Role: transport.RoleNode},
@@ -215,11 +220,11 @@ func CertificateOf(cfg config.Config, now time.Time, life time.Duration) (transp
 	return issue, nil
 }
 
-// Renew writes a new certificate for the node of a configuration into the files that are
-// named there. Authorities that it trusts besides stay trusted.
+// Renew issues a new certificate and writes it to the files named in cfg. If the CA
+// file already contains this CA, any other CAs in it are kept.
 func Renew(authority *transport.Authority, cfg config.Config, now time.Time, life time.Duration) error {
 	issued, err := Issue(authority, cfg, now, life)
-	if err == nil && missing(cfg.Identity.Key) { // the first key lies as the node's others do
+	if err == nil && missing(cfg.Identity.Key) { // wrap a first key like the node's other keys
 		err = secretfile.Write(cfg.Identity.Key, issued.KeyPEM, cfg.Keys.Tokens)
 	}
 	if err != nil {
@@ -228,13 +233,13 @@ func Renew(authority *transport.Authority, cfg config.Config, now time.Time, lif
 	if trusted, err := os.ReadFile(cfg.Identity.CA); err == nil && bytes.Contains(trusted, issued.CAPEM) {
 		issued.CAPEM = trusted
 	}
-	if path := cfg.Keys.Authority; path != "" { // a recovered cluster has a new authority
+	if path := cfg.Keys.Authority; path != "" { // a recovered cluster has a new CA
 		key, err := authority.KeyPEM()
 		if err == nil {
 			err = secretfile.Write(path, key, cfg.Identity.Key)
 		}
 		if err != nil {
-			return fmt.Errorf("save the authority's key: %w", err)
+			return fmt.Errorf("save the CA key: %w", err)
 		}
 	}
 	return issued.SaveAs(cfg.Identity.CA, cfg.Identity.Cert, cfg.Identity.Key)
@@ -274,7 +279,7 @@ func (p Plan) voters(shard int) (names []string) {
 	return names
 }
 
-// regions are those of the nodes named, in the order of the plan.
+// regions returns the regions of the named nodes, in plan order.
 func (p Plan) regions(names []string) (regions []string) {
 	for _, n := range p.Nodes {
 		if slices.Contains(names, n.Node) && !slices.Contains(regions, n.Region) {
@@ -284,14 +289,14 @@ func (p Plan) regions(names []string) (regions []string) {
 	return regions
 }
 
-// Roots are what clients trust.
+// Roots returns the CA pool for clients.
 func (c *Cluster) Roots() *x509.CertPool {
 	pool := x509.NewCertPool()
 	pool.AppendCertsFromPEM(c.authority.CertPEM())
 	return pool
 }
 
-// Tokens issues the tokens of operators and players.
+// Tokens returns an issuer for operator and player tokens.
 func (c *Cluster) Tokens() (token.Issuer, error) {
 	keys, err := seeds.LoadTokens(c.Keys().Tokens)
 	if err != nil {

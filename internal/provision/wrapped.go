@@ -14,10 +14,12 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// Identity unwraps the administrators' keys, in a folder that was made with Apart.
+// Identity returns the path of the age identity that unwraps the administrators' keys.
+// It exists only with Plan.Apart.
 func (f Folder) Identity() string { return filepath.Join(string(f), secretfile.IdentityFile) }
 
-// nodeKey is the private key of a node. Its other secrets are wrapped like this one.
+// nodeKey returns the path of a node's private key. The node's other secrets are
+// wrapped in the same way.
 func (f Folder) nodeKey(name string) string { return filepath.Join(f.Node(name), transport.KeyFile) }
 
 // makeKeys makes the shared keys that are not there yet.
@@ -35,8 +37,9 @@ func (c *Cluster) makeKeys(now time.Time) error {
 	return errors.Join(c.saveWrapped(keys.Seeds, ring.Save), c.saveWrapped(keys.Tokens, tokens.Save), c.saveWrapped(keys.Directory, directory.Save))
 }
 
-// saveWrapped saves a secret unless path is there. It is never plain on the disk, since it
-// replaces an empty wrapped file; that lies beside path, so that a crash leaves no empty key.
+// saveWrapped saves a secret unless path exists. save replaces an empty wrapped file
+// and inherits its wrapping, so the plaintext never reaches the disk. That file has a
+// temporary name, so a crash cannot leave an empty key at path.
 func (c *Cluster) saveWrapped(path string, save func(path string) error) error {
 	if !missing(path) {
 		return nil
@@ -55,13 +58,14 @@ func (c *Cluster) saveWrapped(path string, save func(path string) error) error {
 	return storage.SyncDir(filepath.Dir(path))
 }
 
-// wrapFirstKey gives a new node on a host of its own an identity of its own.
+// wrapFirstKey wraps a new node's private key with its own age identity, if Plan.Apart
+// is set.
 func (c *Cluster) wrapFirstKey(name string, key []byte) error {
 	if !c.plan.Apart || !missing(c.nodeKey(name)) {
 		return nil
 	}
 	if err := os.MkdirAll(c.Node(name), 0o700); err != nil {
-		return fmt.Errorf("make its folder: %w", err)
+		return fmt.Errorf("create the node's directory: %w", err)
 	}
 	return secretfile.WriteWrapped(c.nodeKey(name), key, filepath.Join(c.Node(name), secretfile.IdentityFile))
 }

@@ -15,10 +15,11 @@ import (
 	"github.com/edgereel/edgereel/internal/durable"
 )
 
-// IdentityFile is the name of the age identity in a node's folder, where nobody chose another.
+// IdentityFile is the default name of the age identity in a node's directory.
 const IdentityFile = "wrap-key.txt"
 
-// Age wraps by a file as age-keygen writes it. Its first identity wraps, any of them unwraps.
+// Age is a Provider that uses an identity file in the format of age-keygen. The first
+// identity in the file wraps keys, and any of them can unwrap.
 type Age struct {
 	Identity string `json:"identity"`
 }
@@ -41,13 +42,14 @@ func (a Age) identities() ([]age.Identity, error) {
 		return nil, err
 	}
 	identities, err := age.ParseIdentities(bytes.NewReader(text))
-	if err != nil { // which may quote the secret
-		return nil, errors.New("the file holds no age identity: use one as age-keygen writes it, without a passphrase")
+	if err != nil { // do not wrap err, which may quote the secret
+		return nil, errors.New("the file holds no age identity: use one created by age-keygen, without a passphrase")
 	}
 	return identities, nil
 }
 
-// makeMissing never replaces an identity, not even one that is made at the same moment.
+// makeMissing creates the identity file if it does not exist. It never overwrites one,
+// even one that is created concurrently.
 func (a Age) makeMissing() error {
 	if _, err := os.Lstat(a.Identity); err == nil {
 		return nil
@@ -57,7 +59,7 @@ func (a Age) makeMissing() error {
 		err = durable.CreateFile(a.Identity, fmt.Appendf(nil, "# public key: %s\n%s\n", identity.Recipient(), identity), 0o600)
 	}
 	if err != nil && !errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("make the identity: %w: choose a folder that this user can write to, or make it with age-keygen", err)
+		return fmt.Errorf("make the identity: %w: choose a directory that this user can write to, or make it with age-keygen", err)
 	}
 	return nil
 }
@@ -97,7 +99,7 @@ func (a Age) unwrap(_ context.Context, wrapped string) ([]byte, error) {
 	}
 	r, err := age.Decrypt(bytes.NewReader(raw), identities...)
 	if _, other := errors.AsType[*age.NoIdentityMatchError](err); other {
-		return nil, errors.New("the file was wrapped by another identity: put that one back, or take the file that was made for this folder")
+		return nil, errors.New("the file was wrapped by another identity: restore that identity, or use the file that was created for this directory")
 	}
 	if err != nil {
 		return nil, errDamaged

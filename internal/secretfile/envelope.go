@@ -16,20 +16,20 @@ const (
 	keySize = 32
 )
 
-var errDamaged = errors.New("the wrapped file is damaged: restore it from a copy")
+var errDamaged = errors.New("the wrapped file is corrupt: restore it from a backup")
 
 // envelope is a wrapped file. In memory its paths are absolute.
 type envelope struct {
 	Version int    `json:"edgereel_wrapped"`
 	Slots   []slot `json:"providers"`
-	// Ciphertext is AES-256-GCM: nonce, text, tag. It does not cover the providers'
-	// settings, so that a path or an address can be corrected with an editor.
+	// Ciphertext is the AES-256-GCM nonce, ciphertext and tag. The provider settings
+	// are not authenticated, so that a path or address can be corrected in an editor.
 	Ciphertext []byte `json:"ciphertext"`
 
 	path string
 }
 
-// slot is one provider, and the data key as that has wrapped it.
+// slot holds one provider's settings and the data key wrapped by that provider.
 type slot struct {
 	Age     *Age     `json:"age,omitempty"`
 	Transit *Transit `json:"transit,omitempty"`
@@ -43,7 +43,8 @@ func (s slot) provider() Provider {
 	return *s.Transit
 }
 
-// isWrapped does not parse, so that a file that was cut short does not pass for plain.
+// isWrapped looks for the marker instead of parsing JSON, so that a truncated file is
+// not mistaken for plaintext.
 func isWrapped(text []byte) bool { return bytes.Contains(text, []byte(`"edgereel_wrapped"`)) }
 
 func decode(path string, text []byte) (*envelope, error) {
@@ -64,7 +65,7 @@ func decode(path string, text []byte) (*envelope, error) {
 	return e, nil
 }
 
-// encode gives the text of a wrapped file that will lie at path.
+// encode returns the contents of a wrapped file to be stored at path.
 func encode(path string, data, key []byte, slots []slot) ([]byte, error) {
 	aead, err := newCipher(key)
 	if err != nil {
@@ -97,8 +98,9 @@ func newCipher(key []byte) (cipher.AEAD, error) {
 	return cipher.NewGCMWithRandomNonce(block)
 }
 
-// nameFor is how the wrapped file names a provider's file. What lies in its folder or in
-// one above moves together with it, and is named relative to it.
+// nameFor returns the path to store in a wrapped file for a provider's file. The path
+// is relative if that file is in the same directory or an ancestor, so that both can
+// be moved together.
 func nameFor(file, wrapped string) string {
 	folder := filepath.Dir(absolute(wrapped))
 	if down, err := filepath.Rel(filepath.Dir(file), folder); err == nil && filepath.IsLocal(down) {
@@ -109,7 +111,8 @@ func nameFor(file, wrapped string) string {
 	return file
 }
 
-// find undoes nameFor, also for a wrapped file that is reached through a link.
+// find resolves a path returned by nameFor, even if the wrapped file is reached
+// through a symbolic link.
 func find(name, wrapped string) string {
 	if filepath.IsAbs(name) {
 		return name
@@ -133,5 +136,5 @@ func absolute(path string) string {
 	if whole, err := filepath.Abs(path); err == nil {
 		return whole
 	}
-	return path // without a working folder, opening it says what is wrong
+	return path // no working directory; opening the file reports the error
 }

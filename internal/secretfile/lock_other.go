@@ -2,5 +2,5 @@
 
 package secretfile
 
-// lockFolder does nothing where folders have no locks.
+// lockFolder does nothing on platforms without directory locks.
 func lockFolder(string) (unlock func()) { return func() {} }

@@ -9,12 +9,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lockFolder has the writers in a file's folder take turns, so that Rewrap never puts an old
-// key over one that a running node has just written. A file system without locks goes without.
+// lockFolder locks the directory that contains path, so that Rewrap cannot overwrite a
+// key that a running node has just written. If the file system does not support locks,
+// it proceeds without one.
 func lockFolder(path string) (unlock func()) {
 	folder, err := os.Open(filepath.Dir(path))
 	if err != nil {
-		return func() {} // writing says what is wrong
+		return func() {} // the write will report the error
 	}
 	_ = unix.Flock(int(folder.Fd()), unix.LOCK_EX)
 	return func() { _ = folder.Close() }

@@ -4,5 +4,5 @@ package secretfile
 
 import "io/fs"
 
-// ownerOf has nothing to say where the modes of files are made up.
+// ownerOf reports no owner on platforms without Unix file permissions.
 func ownerOf(fs.FileInfo) (user int, known bool) { return 0, false }

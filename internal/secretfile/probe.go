@@ -7,29 +7,30 @@ import (
 	"sync"
 )
 
-// Answer is what a provider did when it was asked to unwrap.
+// Answer is the result of asking one provider to unwrap a key.
 type Answer struct {
 	Provider Provider
 	Err      error
 }
 
-// File is how a file lies on the disk.
+// File is the result of probing one file.
 type File struct {
 	Path string
-	// Answers has one for each of its providers: none if it is plain or missing.
+	// Answers has one element per provider. It is empty if the file is missing or not
+	// wrapped.
 	Answers []Answer
-	// Err says why its providers are not known.
+	// Err is set if the file could not be read or parsed.
 	Err error
 }
 
-// Locked tells a file that a process which starts now could not unwrap.
+// Locked reports whether a newly started process would fail to unwrap the file.
 func (f File) Locked() bool {
 	return f.Err != nil || len(f.Answers) > 0 && !slices.ContainsFunc(f.Answers, func(a Answer) bool { return a.Err == nil })
 }
 
-// Probe has every provider unwrap now, all at once and whatever this process remembers. The
-// canaries are the data keys of the files themselves: nothing else shows that a node would
-// start. One that several files share is asked for once.
+// Probe asks every provider to unwrap its data keys, concurrently and bypassing the
+// cache. It uses the files' real data keys, because only that proves that the node
+// could restart. A data key that several files share is requested once.
 func Probe(ctx context.Context, paths []string) []File {
 	files := make([]File, len(paths))
 	asks := map[string]func() ([]byte, error){}
@@ -60,7 +61,7 @@ func Probe(ctx context.Context, paths []string) []File {
 	return files
 }
 
-// ByProvider has one answer for each provider: its first failure, if it has any.
+// ByProvider returns one result per provider, with its first failure, if any.
 func ByProvider(files []File) (answers []Answer) {
 	for _, f := range files {
 		for _, a := range f.Answers {

@@ -6,26 +6,28 @@ import (
 	"time"
 )
 
-// patience is how long a provider may take for an answer.
-const patience = 5 * time.Second
+// providerTimeout limits one call to a provider.
+const providerTimeout = 5 * time.Second
 
-// Provider keeps the key that data keys are wrapped with: an Age or a Transit.
+// Provider holds a key-encryption key that wraps data keys. Age and Transit implement
+// it.
 type Provider interface {
 	// Name is "age" or "transit".
 	Name() string
-	// String says where it is. That is no secret.
+	// String returns the provider's path or URL, which is not secret.
 	String() string
 
 	wrap(ctx context.Context, key []byte) (string, error)
 	unwrap(ctx context.Context, wrapped string) ([]byte, error)
-	// slot is its entry in a wrapped file, with every path put through place.
+	// slot returns the provider's entry for a wrapped file, with place applied to
+	// every path.
 	slot(wrapped string, place func(string) string) slot
 }
 
-// inTime gives up on a call that takes too long, also on one that heeds no context, such
-// as reading from a mount that hangs.
-func inTime[T any](ctx context.Context, call func(context.Context) (T, error)) (T, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// withTimeout runs call with providerTimeout. It returns on time even if call ignores
+// its context, for example while reading from a hung mount.
+func withTimeout[T any](ctx context.Context, call func(context.Context) (T, error)) (T, error) {
+	ctx, cancel := context.WithTimeout(ctx, providerTimeout)
 	defer cancel()
 	var value, none T
 	done := make(chan error, 1)
@@ -38,6 +40,6 @@ func inTime[T any](ctx context.Context, call func(context.Context) (T, error)) (
 	case err := <-done:
 		return value, err
 	case <-ctx.Done():
-		return none, fmt.Errorf("no answer in time (%w): see whether it runs and is reached from this host", ctx.Err())
+		return none, fmt.Errorf("no response in time (%w): check that the provider is running and reachable from this host", ctx.Err())
 	}
 }

@@ -6,11 +6,12 @@ import (
 	"os"
 )
 
-// Rewrap wraps files by these providers and no others, with a new data key; without
-// providers it makes them plain. A missing age identity is made.
+// Rewrap encrypts files with a new data key, wrapped by exactly the given providers.
+// With no providers it stores them in plaintext. It creates a missing age identity.
 //
-// It replaces nothing before every file was read and every provider has unwrapped the new
-// key. If it fails after that, done files are replaced, and all can still be read.
+// No file is replaced until all have been read and every provider has unwrapped the
+// new key. After a later failure, the first done files have been replaced, and all
+// files remain readable.
 func Rewrap(ctx context.Context, paths []string, providers ...Provider) (done int, _ error) {
 	for _, path := range paths {
 		if err := replaceable(path); err != nil {
@@ -35,7 +36,8 @@ func Rewrap(ctx context.Context, paths []string, providers ...Provider) (done in
 	return len(paths), nil
 }
 
-// replace reads the file once more: a node may have written it while providers were asked.
+// replace rewrites one file. It reads the file again under the lock, because a node
+// may have changed it during the provider calls.
 func (w wrapping) replace(path string) error {
 	defer lockFolder(path)()
 	data, err := Read(path)
@@ -48,22 +50,23 @@ func (w wrapping) replace(path string) error {
 func replaceable(path string) error {
 	info, err := os.Lstat(path)
 	if err != nil {
-		return fmt.Errorf("%w: bring the file, or correct its path", err)
+		return fmt.Errorf("%w: restore the file, or correct its path", err)
 	}
 	if !info.Mode().IsRegular() {
-		return fmt.Errorf("%s is a link or a folder, and what it leads to would stay as it is: name the file itself", path)
+		return fmt.Errorf("%s is a link or a directory, and its target would not be rewrapped: name the file itself", path)
 	}
 	if owner, known := ownerOf(info); known && owner != os.Geteuid() {
 		return fmt.Errorf("%s belongs to user %d, who could not read it afterwards: give it to the node's user, and run this as that user", path, owner)
 	}
-	// Whoever may read a key by its group would be locked out as well.
+	// The new file has mode 0600, which would also lock out readers in the group.
 	if _, known := ownerOf(info); known && info.Mode().Perm()&0o040 != 0 {
 		return fmt.Errorf("the group of %s could not read it afterwards: give it to the node's user with chmod 600, and run this as that user", path)
 	}
 	return nil
 }
 
-// needed tells a file of one of the providers.
+// needed reports whether path is a file that one of the providers needs in order to
+// unwrap.
 func needed(path string, providers []Provider) (is bool) {
 	info, err := os.Stat(path)
 	for _, p := range providers {

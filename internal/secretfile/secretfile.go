@@ -1,13 +1,15 @@
-// Package secretfile reads and writes files that hold a private key of a node, and refuses
-// those that other people can read.
+// Package secretfile reads and writes a node's private key files, and rejects files
+// that other users can read.
 //
-// The rule is PostgreSQL's. A file of the node's own user is for that user alone, as ssh
-// has it: its group is often everybody. A file that belongs to somebody else, mostly root,
-// was made readable for the node's group on purpose: Kubernetes mounts secrets like this
-// for a pod with an fsGroup, and packages install keys like this.
+// The permission check follows PostgreSQL's. A file owned by the node's user must be
+// private to that user, as with ssh, because its group often contains all users. A
+// file owned by another user, usually root, may be readable by its group. Kubernetes
+// mounts secrets that way for a pod with an fsGroup, and OS packages install keys that
+// way.
 //
-// A file is plain, or wrapped: encrypted with a data key that each of its providers can
-// unwrap alone. It names them itself, so no reader needs settings (docs/wrapped-keys.md).
+// A file is either plaintext or wrapped. A wrapped file is encrypted with a data key
+// that any one of its providers can unwrap. The file lists its providers, so readers
+// need no configuration (docs/wrapped-keys.md).
 package secretfile
 
 import (
@@ -17,8 +19,8 @@ import (
 	"os"
 )
 
-// Read gives the content of the file, unwrapped if it is wrapped. The error is
-// fs.ErrNotExist only if this very file is missing, never for a file of a provider.
+// Read returns the contents of a file, unwrapping it if necessary. The error is
+// fs.ErrNotExist only if path itself is missing, not if a provider's file is.
 func Read(path string) ([]byte, error) {
 	text, err := readPrivate(path)
 	if err != nil || !isWrapped(text) {
@@ -39,7 +41,7 @@ func Read(path string) ([]byte, error) {
 	return secret, err
 }
 
-// readPrivate gives the bytes as they lie on the disk.
+// readPrivate checks a file's permissions and returns its raw contents.
 func readPrivate(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -60,17 +62,18 @@ func readPrivate(path string) ([]byte, error) {
 	return io.ReadAll(f) //nolint:wrapcheck // as above
 }
 
-// check refuses what more people can do than the file is for.
+// check returns an error if a key file's mode is too permissive.
 func check(path string, mode fs.FileMode, owner, user int) error {
-	allowed, cure := fs.FileMode(0o740), "640"
+	allowed, hint := fs.FileMode(0o740), "640"
 	if owner == user {
-		allowed, cure = 0o700, "600"
+		allowed, hint = 0o700, "600"
 	}
-	// In a pod that runs as root, a secret that was mounted for its group belongs to root.
+	// If a pod runs as root, a group-readable mounted secret is owned by the process's
+	// own user.
 	mounted := owner == 0 && mode == 0o440
 	if mounted || mode&^allowed == 0 {
 		return nil
 	}
 	return fmt.Errorf("others can read the private key %s (mode %04o): run chmod %s %s; for a secret that Kubernetes mounts set defaultMode: 0440",
-		path, mode, cure, path)
+		path, mode, hint, path)
 }

@@ -14,7 +14,7 @@ func TestCheck(t *testing.T) {
 	for _, c := range []struct {
 		mode        fs.FileMode
 		owner, user int
-		cure        string // "" is taken
+		hint        string // "" is taken
 	}{
 		{0o600, node, node, ""},
 		{0o400, node, node, ""},
@@ -31,8 +31,8 @@ func TestCheck(t *testing.T) {
 		{0o444, root, node, "defaultMode: 0440"},
 	} {
 		err := check("k", c.mode, c.owner, c.user)
-		if (err == nil) != (c.cure == "") || err != nil && !strings.Contains(err.Error(), c.cure) {
-			t.Errorf("mode %04o of user %d, read by %d: %v; want %q", c.mode, c.owner, c.user, err, c.cure)
+		if (err == nil) != (c.hint == "") || err != nil && !strings.Contains(err.Error(), c.hint) {
+			t.Errorf("mode %04o of user %d, read by %d: %v; want %q", c.mode, c.owner, c.user, err, c.hint)
 		}
 	}
 }

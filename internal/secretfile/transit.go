@@ -16,11 +16,11 @@ import (
 	"strings"
 )
 
-// Transit wraps by the transit engine of OpenBao or Vault. It has no defaults and takes
-// nothing from the environment: no address, token, proxy or authority.
+// Transit is a Provider that uses the transit engine of OpenBao or Vault. It has no
+// defaults, and reads no address, token, proxy or CA from the environment.
 //
-// The two calls are made here, since their library would add 17 modules to every program
-// that imports package client.
+// It makes its two HTTP calls directly, because the official client would add 17
+// modules to every program that imports package client.
 type Transit struct {
 	Address string `json:"address"`
 	Mount   string `json:"mount"`
@@ -58,12 +58,12 @@ func (t Transit) Check() error {
 	case u.Scheme == "http" && !net.ParseIP(u.Hostname()).IsLoopback():
 		return errors.New("over http the token and the keys would travel in the clear: use https, or an agent on 127.0.0.1")
 	case u.Scheme == "https" && t.CAFile == "":
-		return errors.New("give transit a CA file, with the authority of the server's certificate")
+		return errors.New("give transit a CA file, with the CA that signed the server's certificate")
 	}
 	return nil
 }
 
-// transitData is what both calls send and get.
+// transitData is the request and response payload of both calls.
 type transitData struct {
 	Plaintext  []byte `json:"plaintext,omitempty"`
 	Ciphertext string `json:"ciphertext,omitempty"`
@@ -84,10 +84,10 @@ func (t Transit) call(ctx context.Context, verb string, data transitData) (none 
 	if err != nil {
 		return none, err
 	}
-	defer wire.CloseIdleConnections() // this also ends a handshake that nobody waits for
+	defer wire.CloseIdleConnections() // also aborts an abandoned handshake
 	text, err := readPrivate(t.TokenFile)
 	if err != nil {
-		return none, fmt.Errorf("put a token into its file, for this user alone: %w", err)
+		return none, fmt.Errorf("put a token into the token file, readable only by this user: %w", err)
 	}
 	words := strings.Fields(string(text))
 	if len(words) != 1 {
@@ -103,10 +103,10 @@ func (t Transit) call(ctx context.Context, verb string, data transitData) (none 
 		return none, err
 	}
 	request.Header = http.Header{"Content-Type": {"application/json"}, "X-Vault-Token": {token}, "X-Vault-Request": {"true"}}
-	// Not by a client, which would follow a redirection and take the token along.
+	// Avoid http.Client, which would follow a redirect and forward the token.
 	response, err := wire.RoundTrip(request)
 	if err != nil {
-		return none, fmt.Errorf("%w: see whether it runs, is reached from this host and fits the CA file", err)
+		return none, fmt.Errorf("%w: check that the server is running, is reachable from this host and matches the CA file", err)
 	}
 	defer response.Body.Close()
 	var answer struct {
@@ -116,24 +116,25 @@ func (t Transit) call(ctx context.Context, verb string, data transitData) (none 
 	err = json.NewDecoder(io.LimitReader(response.Body, 1<<16)).Decode(&answer)
 	if err != nil || response.StatusCode != http.StatusOK {
 		said := strings.ReplaceAll(strings.Join(answer.Errors, " "), token, "TOKEN")
-		return none, fmt.Errorf("it answers %d %.200q: %s", response.StatusCode, strings.Join(strings.Fields(said), " "), t.cure(verb, response.StatusCode))
+		return none, fmt.Errorf("it answers %d %.200q: %s", response.StatusCode, strings.Join(strings.Fields(said), " "), t.hint(verb, response.StatusCode))
 	}
 	return answer.Data, nil
 }
 
-func (t Transit) cure(verb string, status int) string {
+func (t Transit) hint(verb string, status int) string {
 	switch {
 	case status == http.StatusForbidden:
-		return fmt.Sprintf("put a valid token into %s that may update %s/%s/%s, and see that this key exists", t.TokenFile, t.Mount, verb, t.Key)
+		return fmt.Sprintf("put a valid token into %s that may update %s/%s/%s, and check that this key exists", t.TokenFile, t.Mount, verb, t.Key)
 	case status == http.StatusBadRequest:
-		return "see that the key is the one that wrapped, and that its min_decryption_version allows the file's version"
+		return "check that this key wrapped the file, and that its min_decryption_version allows the file's version"
 	case status >= http.StatusInternalServerError:
 		return "unseal the server, or read its log"
 	}
-	return "see that the address is that of the active server, and the mount that of its transit engine"
+	return "check that the address is that of the active server, and the mount that of its transit engine"
 }
 
-// wire serves one call: they are a minute apart, and the CA file may have changed.
+// wire returns a new transport for each call. Calls are a minute apart, and the CA
+// file may have changed.
 func (t Transit) wire() (*http.Transport, error) {
 	if err := t.Check(); err != nil {
 		return nil, err
@@ -142,14 +143,14 @@ func (t Transit) wire() (*http.Transport, error) {
 	if t.CAFile != "" {
 		text, err := os.ReadFile(t.CAFile)
 		if err != nil {
-			return nil, fmt.Errorf("put the server's authority into the CA file: %w", err)
+			return nil, fmt.Errorf("put the server's CA certificate into the CA file: %w", err)
 		}
 		if !roots.AppendCertsFromPEM(text) {
-			return nil, fmt.Errorf("%s holds no certificate: put the server's authority there, in PEM", t.CAFile)
+			return nil, fmt.Errorf("%s holds no certificate: put the server's CA certificate there, in PEM", t.CAFile)
 		}
 	}
 	return &http.Transport{
-		DisableKeepAlives: true, TLSHandshakeTimeout: patience,
+		DisableKeepAlives: true, TLSHandshakeTimeout: providerTimeout,
 		TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
 	}, nil
 }

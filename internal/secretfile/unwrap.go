@@ -9,17 +9,18 @@ import (
 	"sync"
 )
 
-// ErrLocked means that a wrapped file is there, and none of its providers unwraps it.
+// ErrLocked means that a wrapped file exists but none of its providers can unwrap it.
 var ErrLocked = errors.New("no provider unwraps")
 
-// unwrapped has the data keys that this process has got, by slot.id. With them a running
-// node reads and replaces its files while every provider is down. It holds the secrets
-// themselves in memory anyway, and a data key is added only when somebody wraps anew.
+// unwrapped caches data keys by slot.id, so that a running node can read and replace
+// its files while all providers are down. The process holds the decrypted secrets in
+// memory anyway, and the cache grows only when files are rewrapped.
 var unwrapped sync.Map
 
 func (s slot) id() string { return fmt.Sprintf("%#v %s", s.provider(), s.DataKey) }
 
-// dataKey asks all providers at once, and takes the first key that fits.
+// dataKey returns the cached data key, or asks all providers concurrently and returns
+// the first key that decrypts the file.
 func (e *envelope) dataKey() ([]byte, Use, error) {
 	for _, s := range e.Slots {
 		known, _ := unwrapped.Load(s.id())
@@ -53,11 +54,13 @@ func (e *envelope) dataKey() ([]byte, Use, error) {
 		}
 	}
 	slices.Sort(reasons)
-	// As text: who took a missing token file for a missing key would make a new key.
+	// Do not wrap the causes. A caller could mistake a missing token file for a
+	// missing key, and generate a new key.
 	return nil, Use{}, fmt.Errorf("%w %s: %s", ErrLocked, e.path, strings.Join(reasons, "; "))
 }
 
-// ask has the provider of a slot unwrap the data key now, and tries that on the file.
+// ask unwraps the data key with a slot's provider, verifies it against the file and
+// caches it.
 func (e *envelope) ask(ctx context.Context, s slot) ([]byte, error) {
 	key, err := s.unwrap(ctx)
 	if err == nil {
@@ -71,5 +74,5 @@ func (e *envelope) ask(ctx context.Context, s slot) ([]byte, error) {
 }
 
 func (s slot) unwrap(ctx context.Context) ([]byte, error) {
-	return inTime(ctx, func(ctx context.Context) ([]byte, error) { return s.provider().unwrap(ctx, s.DataKey) })
+	return withTimeout(ctx, func(ctx context.Context) ([]byte, error) { return s.provider().unwrap(ctx, s.DataKey) })
 }

@@ -12,11 +12,13 @@ import (
 	"github.com/edgereel/edgereel/internal/durable"
 )
 
-// Write replaces the file at path whole or not at all, for its owner alone, and returns when
-// that is durable. It is wrapped for the same providers as the file like, which may be path
-// itself, and plain where like is plain or missing. The folder must exist.
+// Write atomically and durably replaces the file at path, with mode 0600. The
+// directory must exist. The file is wrapped for the same providers as the file at
+// like, which may equal path. If like is missing or not wrapped, Write stores
+// plaintext.
 //
-// It takes over the data key of like: so one provider is enough to write what all can read.
+// Write reuses the data key of like, so it needs only one reachable provider to write
+// a file that all of them can unwrap.
 func Write(path string, data []byte, like string) error {
 	defer lockFolder(path)()
 	w, err := wrappingOf(like)
@@ -26,8 +28,9 @@ func Write(path string, data []byte, like string) error {
 	return w.write(path, data)
 }
 
-// WriteWrapped is Write for a file that the age identity in identityFile wraps, which is
-// made if it is missing. Like path, a relative identityFile starts at the working folder.
+// WriteWrapped is like Write, but wraps the file with the age identity in
+// identityFile, which it creates if necessary. Relative paths are resolved against the
+// working directory.
 func WriteWrapped(path string, data []byte, identityFile string) error {
 	defer lockFolder(path)()
 	w, err := newWrapping(context.Background(), []Provider{Age{Identity: identityFile}})
@@ -37,7 +40,7 @@ func WriteWrapped(path string, data []byte, identityFile string) error {
 	return w.write(path, data)
 }
 
-// wrapping is a data key with its providers. Without any it writes plain files.
+// wrapping is a data key and its providers. With no providers it writes plaintext.
 type wrapping struct {
 	key   []byte
 	slots []slot
@@ -52,8 +55,9 @@ func wrappingOf(path string) (wrapping, error) {
 	return wrapping{key, e.Slots}, err
 }
 
-// load gives nil for a file that is plain or missing. A plain one may have any mode, since
-// nothing is taken from it; a wrapped one says where a token goes.
+// load parses a wrapped file. It returns nil if the file is missing or not wrapped. It
+// checks the permissions only of a wrapped file, which determines where a transit
+// token is sent.
 func load(path string) (*envelope, error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && !isWrapped(text) {
@@ -65,7 +69,8 @@ func load(path string) (*envelope, error) {
 	return decode(path, text)
 }
 
-// newWrapping makes a data key that each provider has wrapped, and unwrapped again.
+// newWrapping generates a data key and checks that each provider can wrap and unwrap
+// it.
 func newWrapping(ctx context.Context, providers []Provider) (wrapping, error) {
 	w := wrapping{key: make([]byte, keySize)}
 	_, _ = rand.Read(w.key) // it never fails
@@ -85,14 +90,14 @@ func newSlot(ctx context.Context, p Provider, key []byte) (slot, error) {
 			return slot{}, err
 		}
 	}
-	wrapped, err := inTime(ctx, func(ctx context.Context) (string, error) { return p.wrap(ctx, key) })
+	wrapped, err := withTimeout(ctx, func(ctx context.Context) (string, error) { return p.wrap(ctx, key) })
 	if err != nil {
 		return slot{}, err
 	}
 	s := p.slot(wrapped, absolute)
 	back, err := s.unwrap(ctx)
 	if err == nil && !bytes.Equal(back, key) {
-		err = errors.New("it does not give back what it wrapped: correct its settings")
+		err = errors.New("the provider unwrapped a different key than it wrapped: correct its settings")
 	}
 	return s, err
 }

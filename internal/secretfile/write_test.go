@@ -81,10 +81,10 @@ func TestWhatDoesNotUnwrapIsNeitherReadNorReplaced(t *testing.T) {
 		{func() error { return os.Rename("id2", "id") }, "another identity"},
 		{func() error { return os.Truncate("id", 100) }, "no age identity"},
 		{func() error { return os.Chmod("id", 0o644) }, "chmod 600"},
-		{func() error { return os.Truncate("key", 100) }, "damaged"},
-		{func() error { return edit(`"ciphertext": "`, `"ciphertext": "AAAA`) }, "damaged"},
-		{func() error { return edit(`"data_key": "`, `"data_key": "AAAA`) }, "damaged"},
-		{func() error { return edit(`"age"`, `"other"`) }, "damaged"},
+		{func() error { return os.Truncate("key", 100) }, "corrupt"},
+		{func() error { return edit(`"ciphertext": "`, `"ciphertext": "AAAA`) }, "corrupt"},
+		{func() error { return edit(`"data_key": "`, `"data_key": "AAAA`) }, "corrupt"},
+		{func() error { return edit(`"age"`, `"other"`) }, "corrupt"},
 		{func() error { return edit(": 1,", ": 2,") }, "newer program"},
 	} {
 		t.Chdir(t.TempDir())

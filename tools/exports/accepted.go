@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// judge refuses differences that the list does not have, and lines of the list
-// that nothing differs by any more. Lines with # are the reason of those below
-// them, up to an empty line; a * stands for anything.
+// judge fails if a difference is not in the accepted list, or if a line of the list
+// matches no difference. In the list, a # comment gives the reason for the lines below
+// it, up to the next blank line, and * is a wildcard.
 func judge(found []string, list string) error {
 	var problems []string
 	accepted, reason := map[string]bool{}, false
@@ -23,13 +23,13 @@ func judge(found []string, list string) error {
 			problems = append(problems, "accepted without a reason above it: "+line)
 		}
 		pattern := regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(line), `\*`, ".*") + "$")
-		stands := false
+		matched := false
 		for _, difference := range found {
 			if pattern.MatchString(difference) {
-				accepted[difference], stands = true, true
+				accepted[difference], matched = true, true
 			}
 		}
-		if !stands {
+		if !matched {
 			problems = append(problems, "accepted, and no difference any more: "+line)
 		}
 	}

@@ -9,18 +9,20 @@ import (
 	"strings"
 )
 
-// declarer writes declarations: of every exported name, and of the project's
-// types that these lead to, internal ones too. All go into one package, because a
-// type that moved to another package and left an alias is the same to a program.
+// declarer generates declarations for all exported names and for the project's types
+// that they refer to, including internal ones. It puts them all in one package, so
+// that moving a type and leaving an alias does not count as a change.
 type declarer struct {
 	declared map[string]string
 	queue    []types.Object
 	imports  map[string]string
-	// sealing are the unexported methods of interfaces: a type needs them.
+	// sealing holds the method names of exported interfaces. Such methods are declared
+	// even if unexported, because a type needs them to implement the interface.
 	sealing map[string]bool
 }
 
-// declare writes what programs can name in packages, as Go without bodies.
+// declare returns the exported API of the packages as Go source without function
+// bodies.
 func declare(open []*types.Package) string {
 	d := &declarer{declared: map[string]string{}, imports: map[string]string{}, sealing: map[string]bool{}}
 	for _, p := range open {
@@ -41,7 +43,7 @@ func declare(open []*types.Package) string {
 		o := d.queue[0]
 		d.queue = d.queue[1:]
 		if _, ok := d.declared[joined(o)]; !ok {
-			d.declared[joined(o)] = "" // it may name itself
+			d.declared[joined(o)] = "" // mark it first, because the type may be recursive
 			d.declared[joined(o)] = d.declaration(o)
 		}
 	}
@@ -57,8 +59,8 @@ func declare(open []*types.Package) string {
 	return text.String()
 }
 
-// joined is a name that says its package too: Wallet_Key, and wallet_key for one
-// that is not exported.
+// joined returns an object's name prefixed with its package, such as Wallet_Key, or
+// wallet_key if it is unexported.
 func joined(o types.Object) string {
 	var name strings.Builder
 	for part := range strings.SplitSeq(short(o.Pkg().Path()), "/") {
@@ -100,9 +102,9 @@ func literal(v constant.Value) string {
 	return v.ExactString()
 }
 
-// defined is a type with its fields and methods, also those that it has from an
-// embedded one: whether a program reaches them that way is the same to it, and the
-// embedded one may have moved.
+// defined declares a named type with its fields and methods. Promoted members are
+// flattened, because callers use them the same way and the embedded type may have
+// moved.
 func (d *declarer) defined(o *types.TypeName) string {
 	named, _ := o.Type().(*types.Named)
 	under := d.text(named.Underlying())
@@ -129,7 +131,8 @@ func (d *declarer) defined(o *types.TypeName) string {
 	return text.String()
 }
 
-// selectable are the exported fields that x.name reaches, in the order of the type.
+// selectable returns the exported fields of t, including promoted ones, in declaration
+// order.
 func selectable(t types.Type) []*types.Var {
 	var fields []*types.Var
 	seen := map[string]bool{}

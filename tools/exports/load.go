@@ -9,8 +9,7 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-// load reads the packages that other modules may import, of the project's module
-// and of the kit for games in Go.
+// load loads the importable packages of the main module and the Go game SDK.
 func load(root string) ([]*types.Package, error) {
 	var open []*types.Package
 	for _, folder := range []string{".", "sdk/go"} {
@@ -43,7 +42,7 @@ func loadTypes(folder string, patterns ...string) ([]*types.Package, error) {
 	return loaded, errors.Join(problems...)
 }
 
-// ours tells whether a package is one of the project's.
+// ours reports whether a package is one of the project's.
 func ours(p *types.Package) bool { return p != nil && short(p.Path()) != p.Path() }
 
 func short(path string) string { return strings.TrimPrefix(path, module+"/") }

@@ -79,8 +79,8 @@ func compare(root, dir, now string) error {
 	return judge(found, string(accepted))
 }
 
-// differences are the changes that keep a program of the old declarations from
-// compiling with the new ones.
+// differences returns the incompatible changes from the old declarations to the
+// current ones.
 func differences(root, old, now string) ([]string, error) {
 	read, err := read(root, old, now)
 	if err != nil {

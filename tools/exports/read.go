@@ -10,8 +10,8 @@ import (
 	"strconv"
 )
 
-// read checks declarations as a compiler would, each text as a package. What
-// they name of other projects is as it is in this checkout.
+// read type-checks each text as a package. Imports resolve to the dependency versions
+// of this checkout.
 func read(root string, texts ...string) ([]*types.Package, error) {
 	files := token.NewFileSet()
 	var parsed []*ast.File
@@ -29,7 +29,7 @@ func read(root string, texts ...string) ([]*types.Package, error) {
 	}
 	known, err := loadOthers(root, paths)
 	if err != nil {
-		return nil, fmt.Errorf("load what other projects give to names of this one: %w", err)
+		return nil, fmt.Errorf("load the imported packages: %w", err)
 	}
 	var checked []*types.Package
 	for _, file := range parsed {
@@ -43,7 +43,7 @@ func read(root string, texts ...string) ([]*types.Package, error) {
 	return checked, nil
 }
 
-// others are the packages of other projects by their paths.
+// others maps import paths to external packages.
 type others map[string]*types.Package
 
 func loadOthers(root string, paths []string) (others, error) {
@@ -59,7 +59,7 @@ func loadOthers(root string, paths []string) (others, error) {
 	return known, err
 }
 
-// Import is how the compiler's checks ask for them.
+// Import implements types.Importer.
 func (o others) Import(path string) (*types.Package, error) {
 	if p := o[path]; p != nil {
 		return p, nil

@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// text is a type in Go. What it names of the project is declared too.
+// text formats a type as Go source, and queues the project's types that it mentions
+// for declaration.
 func (d *declarer) text(t types.Type) string {
 	switch t := t.(type) {
 	case *types.Basic:
@@ -90,7 +91,7 @@ func (d *declarer) parameters(list *types.TypeParamList) string {
 	return "[" + strings.Join(parameters, ", ") + "]"
 }
 
-// names are parameters as a method's receiver has them.
+// names formats type parameters as they appear in a method receiver.
 func names(list *types.TypeParamList) string {
 	if list.Len() == 0 {
 		return ""
@@ -121,8 +122,8 @@ func (d *declarer) signature(s *types.Signature) string {
 	return text
 }
 
-// fields is a struct without what only its own package sees. It stays
-// comparable, or not, as it was.
+// fields formats a struct without its unexported fields, preserving whether it is
+// comparable.
 func (d *declarer) fields(s *types.Struct, fields []*types.Var) string {
 	var text strings.Builder
 	text.WriteString("struct {\n")

@@ -32,7 +32,7 @@ func TestJoinTokens(t *testing.T) {
 	replaced, word := h.invite("eu-e1", "edge"), h.invite("eu-e1", "edge")
 	h.refused(join(replaced, "eu-e1"), "invitation_ended")
 	h.refused(join(word[:len(word)/2], "eu-e1"), "is truncated")
-	h.refused(join(word, "eu-1"), "name another folder")
+	h.refused(join(word, "eu-1"), "choose another directory")
 	// A join that fails after the cluster has answered is repeated, but only by the same host.
 	h.refused(join(word, "eu-e1", "--admin", "nowhere"), "repeat the command")
 	h.refused(join(word, "other"), "invitation_ended")
@@ -120,7 +120,7 @@ func TestStaffTokens(t *testing.T) {
 
 	h.rotate("tokens")
 	keys := h.trusted().Keys
-	h.refused(h.run("cluster", "revoke", "token-key", keys[1].ID), "no former token key")
+	h.refused(h.run("cluster", "revoke", "token-key", keys[1].ID), "not a former token key")
 	h.refused(h.run("cluster", "revoke", "token-key", keys[0].ID), "the token of this call")
 	h.ok(h.runAny(append(renew, "--config", h.path("us-1", "node.yaml"))...))
 	h.ok(h.run("cluster", "revoke", "token-key", keys[0].ID))

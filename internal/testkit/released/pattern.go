@@ -9,14 +9,15 @@ import (
 	"strings"
 )
 
-// The places of values that change. The first stands for a hexadecimal number of a length.
+// Placeholders for values that vary. hexadecimal matches a hex string of the given
+// length.
 const (
 	hexadecimal = "<hex %d>"
 	digits      = "<digits>"
 	text        = "<text>"
 	number      = "<number>"
 	boolean     = "<bool>"
-	// each begins a list of any length whose elements all match its second one.
+	// The pattern [each, p] matches a list of any length whose elements all match p.
 	each = "<each>"
 )
 
@@ -26,8 +27,8 @@ var (
 	decimals = regexp.MustCompile(`[0-9]+`)
 )
 
-// Note makes a pattern of a first answer, decoded with json.Decoder.UseNumber. Of the
-// fields that move it keeps the types alone.
+// Note builds a pattern from a response that was decoded with json.Decoder.UseNumber.
+// For the fields named in moving it keeps only the type.
 func Note(answer any, moving ...string) any {
 	switch answer := answer.(type) {
 	case map[string]any:
@@ -50,13 +51,13 @@ func Note(answer any, moving ...string) any {
 		return longHex.ReplaceAllStringFunc(answer, func(hex string) string { return fmt.Sprintf(hexadecimal, len(hex)) })
 	case json.Number:
 		if strings.ContainsAny(string(answer), ".eE") {
-			return number // its last digits follow the order of a sum
+			return number // a float's last digits depend on the order of summation
 		}
 	}
 	return answer
 }
 
-// Shape is the pattern of all answers with the same fields and types.
+// Shape returns a pattern that matches any response with the same fields and types.
 func Shape(answer any) any {
 	switch answer := answer.(type) {
 	case map[string]any:
@@ -80,7 +81,8 @@ func Shape(answer any) any {
 	return answer
 }
 
-// Widen gives the pattern that another answer to the same question matches too.
+// Widen generalizes pattern so that it also matches another response to the same
+// request.
 func Widen(pattern, answer any) any {
 	switch pattern := pattern.(type) {
 	case map[string]any:
@@ -158,7 +160,7 @@ func widenText(pattern, answer string) string {
 	return text
 }
 
-// Differences says where an answer would not serve whoever read the pattern's.
+// Differences lists the places at which a response does not match pattern.
 func Differences(pattern, answer any) []string {
 	return differences("", pattern, answer)
 }
@@ -199,7 +201,7 @@ func differences(at string, pattern, answer any) []string {
 		_, isBool := answer.(bool)
 		return kind(pattern == number && isNumber || pattern == boolean && isBool)
 	}
-	return kind(pattern == nil || pattern == answer) // what was null may have any value
+	return kind(pattern == nil || pattern == answer) // a recorded null matches any value
 }
 
 func inList(at string, pattern, list []any) []string {

@@ -124,7 +124,7 @@ func (r Release) Run(t *testing.T, program string, args ...string) []byte {
 	return []byte(run(t, "go", append([]string{"-C", source, "run", path}, args...)...))
 }
 
-// Decode reads JSON as patterns want it.
+// Decode parses JSON into the form that patterns use.
 func Decode(t *testing.T, content []byte) any {
 	t.Helper()
 	d := json.NewDecoder(bytes.NewReader(content))
@@ -136,7 +136,7 @@ func Decode(t *testing.T, content []byte) any {
 	return value
 }
 
-// HelpOf asks a built program.
+// HelpOf returns a Help that runs the given binary with --help.
 func HelpOf(program string) Help {
 	return func(verb ...string) string {
 		out, _ := exec.Command(program, append(slices.Clone(verb), "--help")...).Output() //nolint:noctx // help ends at once
@@ -144,7 +144,8 @@ func HelpOf(program string) Help {
 	}
 }
 
-// Judge fails for each difference that has no reason, and for each reason without one.
+// Judge fails the test for each difference that has no entry in reasons, and for each
+// entry that matches no difference.
 func Judge(t *testing.T, found []string, reasons map[string]string) {
 	t.Helper()
 	for _, difference := range found {
@@ -154,7 +155,7 @@ func Judge(t *testing.T, found []string, reasons map[string]string) {
 	}
 	for difference := range reasons {
 		if !slices.Contains(found, difference) {
-			t.Errorf("has a reason, and is no difference any more: %s", difference)
+			t.Errorf("this accepted difference no longer occurs: %s", difference)
 		}
 	}
 }

@@ -7,18 +7,18 @@ import (
 	"strings"
 )
 
-// Verb is how a command is typed.
+// Verb describes the syntax of one command.
 type Verb struct {
 	Name string `json:"verb"`
-	// Arguments are all that it takes, Needed those that it cannot do without.
+	// Arguments counts the positional arguments, and Needed the required ones.
 	Arguments int `json:"arguments,omitempty"`
 	Needed    int `json:"needed,omitempty"`
-	// Flags have a = at their end where a value belongs to them.
+	// Flags lists the flag names. A flag that takes a value ends in "=".
 	Flags       []string `json:"flags"`
 	NeededFlags []string `json:"needed_flags,omitempty"`
 }
 
-// Help is what a program prints of itself, or of one of its verbs.
+// Help returns the help text of a binary, or of one of its commands.
 type Help func(verb ...string) string
 
 var (
@@ -78,7 +78,7 @@ func verbOf(name string, help Help) Verb {
 	return v
 }
 
-// VerbDifferences says which command lines of the noted verbs are refused now.
+// VerbDifferences lists the changes that break a recorded command line.
 func VerbDifferences(noted []Verb, help Help) []string {
 	var found []string
 	for _, then := range noted {

@@ -16,10 +16,10 @@ import (
 	"github.com/edgereel/edgereel/node/gateway"
 )
 
-// printable is the name of a holder or a node as the log can show it.
+// printable matches a holder or node name that is safe to show in the audit log.
 var printable = regexp.MustCompile(`^[^\pC]{1,128}$`)
 
-// signed is a request with a person and a reason.
+// signed is a request that names the responsible person and a reason.
 type signed interface {
 	GetPerson() string
 	GetReason() string
@@ -29,7 +29,7 @@ func eventOf(ctx context.Context, req signed) keystore.Event {
 	return keystore.Event{By: gateway.ClaimsOf(ctx).Operator, Person: strings.Join(strings.Fields(req.GetPerson()), " "), Reason: req.GetReason()}
 }
 
-// GetTrust answers with what this node knows, also without a quorum.
+// GetTrust returns the trust state known to this node. It works without a quorum.
 func (s *Service) GetTrust(ctx context.Context, _ *edgereelv1.GetTrustRequest) (*edgereelv1.GetTrustResponse, error) {
 	if err := s.Learn(ctx); err != nil {
 		return nil, err
@@ -77,14 +77,15 @@ func (s *Service) Login(ctx context.Context, _ *edgereelv1.LoginRequest) (*edger
 	return res, nil
 }
 
-// IssueToken numbers a token by the record that logs it.
+// IssueToken issues a staff token. Its number is the sequence of the record that logs
+// it.
 func (s *Service) IssueToken(ctx context.Context, req *edgereelv1.IssueTokenRequest) (*edgereelv1.IssueTokenResponse, error) {
 	holder, roles, life := req.GetHolder(), slices.Compact(slices.Sorted(slices.Values(req.GetRoles()))), time.Duration(req.GetTtlSeconds())*time.Second
 	switch {
 	case !printable.MatchString(holder) || life == 0:
 		return nil, api.Refuse("invalid", "a token needs a holder of 1 to 128 printable characters, and a time to live")
 	case len(roles) == 0 || slices.ContainsFunc(roles, func(r string) bool { return !slices.Contains(gateway.AllRoles(), r) }):
-		return nil, api.Refuse("invalid", "roles are some of %s", strings.Join(gateway.AllRoles(), ", "))
+		return nil, api.Refuse("invalid", "roles must be one or more of %s", strings.Join(gateway.AllRoles(), ", "))
 	case slices.Contains(roles, token.RoleOperator) && !slices.ContainsFunc(s.Store.Config().Operators, func(o config.Operator) bool { return o.ID == holder }):
 		return nil, api.Refuse("invalid", "there is no operator %q: correct the id, or add it to \"operators\" of every node", holder)
 	}
@@ -102,8 +103,9 @@ func (s *Service) IssueToken(ctx context.Context, req *edgereelv1.IssueTokenRequ
 	return res, nil
 }
 
-// changeAsked is change for an administrator. The gateway may have admitted the token by
-// an older record, and a token that is revoked must not make its own successor.
+// changeAsked is like change, but first rechecks the caller's token. The gateway may
+// have used an older record, and a revoked token must not be able to issue its own
+// replacement.
 func (s *Service) changeAsked(ctx context.Context, e keystore.Event, edit func(*keystore.View, *keystore.Record) error) error {
 	claims := gateway.ClaimsOf(ctx)
 	return s.change(ctx, e, func(v *keystore.View, next *keystore.Record) error {

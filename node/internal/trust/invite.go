@@ -26,7 +26,7 @@ import (
 func (s *Service) Invite(ctx context.Context, req *edgereelv1.InviteRequest) (*edgereelv1.InviteResponse, error) {
 	asked, life := req.GetInvitation(), time.Duration(req.GetTtlSeconds())*time.Second
 	if life == 0 || life > keystore.InvitationLife {
-		return nil, api.Refuse("invalid", "a join token lives 1 s to 15 minutes")
+		return nil, api.Refuse("invalid", "a join token must be valid for 1 s to 15 minutes")
 	}
 	node, i := asked.GetNode(), keystore.Invitation{
 		Region: asked.GetRegion(), Role: asked.GetRole(), Address: asked.GetAddress(), Replaces: asked.GetReplaces(), ExpiresAtMS: s.Store.Now().Add(life).UnixMilli(),
@@ -57,11 +57,11 @@ func (s *Service) checkInvitation(node string, i keystore.Invitation) error {
 	case !i.Votes() && i.Role != string(config.RoleEdge):
 		return api.Refuse("invalid", "role %.40q is not voter or edge", i.Role)
 	case i.Replaces != "" && (!i.Votes() || i.Replaces == node || !slices.Contains(voters, i.Replaces)):
-		return api.Refuse("invalid", "only a voter replaces, and only another one of %q", voters)
+		return api.Refuse("invalid", "only a voter can replace a node, which must be another voter from %q", voters)
 	case !i.Votes() && slices.Contains(voters, node):
 		return api.Refuse("invalid", "%s votes: give the edge another name", node)
 	case !printable.MatchString(i.Address):
-		return api.Refuse("invalid", "the address is no host:port")
+		return api.Refuse("invalid", "the address is not a host:port")
 	case s.alive(node):
 		return errRuns(node)
 	}
@@ -69,7 +69,8 @@ func (s *Service) checkInvitation(node string, i keystore.Invitation) error {
 	return err
 }
 
-// errRuns can pass: the others need some seconds to notice that a node has ended.
+// errRuns reports that a node with this name is alive. That may be temporary, because
+// gossip takes a few seconds to notice an exit.
 func errRuns(node string) error { return api.Refuse("node_runs", "a node %s is running", node) }
 
 func (s *Service) configOf(node string, i keystore.Invitation) (config.Config, error) {
@@ -80,8 +81,8 @@ func (s *Service) configOf(node string, i keystore.Invitation) (config.Config, e
 	return cfg, nil
 }
 
-// Join gives a host its certificate, configuration and keys. Earlier certificates of the
-// same name end.
+// Join redeems a join token and returns the node's certificate, configuration and
+// keys. It revokes earlier certificates for the same name.
 func (s *Service) Join(ctx context.Context, req *edgereelv1.JoinRequest) (res *edgereelv1.JoinResponse, err error) {
 	request, err := x509.ParseCertificateRequest(req.GetCertificateRequest())
 	if err == nil {
@@ -103,7 +104,8 @@ func (s *Service) Join(ctx context.Context, req *edgereelv1.JoinRequest) (res *e
 		case s.alive(node):
 			return errRuns(node)
 		}
-		// An empty disk must not vote under a name that has promised something (PROTOCOL 22).
+		// A node with an empty disk must not vote as a member that has already
+		// acknowledged entries (PROTOCOL 22).
 		if !req.GetHasData() {
 			if err := s.Members.Expel(ctx, node); err != nil {
 				return err
@@ -122,7 +124,8 @@ func (s *Service) Join(ctx context.Context, req *edgereelv1.JoinRequest) (res *e
 	return res, err
 }
 
-// welcome makes the files of a node's folder. An edge gets no key that seals or signs.
+// welcome builds the files for a joining node. An edge gets no encryption or signing
+// keys.
 func (s *Service) welcome(v *keystore.View, node string, i keystore.Invitation, public any) (*edgereelv1.JoinResponse, error) {
 	cfg, err := s.configOf(node, i)
 	if err != nil {
@@ -148,7 +151,8 @@ func (s *Service) welcome(v *keystore.View, node string, i keystore.Invitation, 
 	return res, err
 }
 
-// admit runs on the registry's leader. It gives the invited voters that run their votes.
+// admit completes the join of each invited node that is running, and adds voters to
+// their groups. It acts only on the registry's leader.
 func (s *Service) admit(ctx context.Context) (err error) {
 	if !s.Registry.Leads() {
 		return nil
@@ -165,7 +169,8 @@ func (s *Service) admit(ctx context.Context) (err error) {
 func (s *Service) admitOne(ctx context.Context, node string, i keystore.Invitation) error {
 	e := keystore.Event{By: "node " + s.Store.Config().Node, Action: "node admitted", About: node}
 	if i.Votes() {
-		// It may lead as soon as it votes (PROTOCOL 12).
+		// The node needs all keys first, because it may lead as soon as it votes
+		// (PROTOCOL 12).
 		all := s.askAll(ctx, []string{node, s.Store.Config().Node}, question{})
 		if waits := waitsFor(all, s.Store.View().Record().RotatedSeq); waits != "" {
 			return errors.New(waits)

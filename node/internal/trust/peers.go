@@ -17,16 +17,16 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// Method is the call between nodes. Its messages are JSON.
+// Method is the name of the mesh RPC for trust. Its messages are JSON.
 const Method = "trust"
 
-// question asks how far a node is, and for what its fields name.
+// question requests a node's trust status. Each field requests something in addition.
 type question struct {
-	// After asks for the record, where it is newer than this.
+	// After requests the record if its Seq is greater than this.
 	After *uint64 `json:"after,omitempty"`
 	// Proof asks for the secrets; see seeds.Ring.Proof.
 	Proof []byte `json:"proof,omitempty"`
-	// Renew asks for the successor of the caller's certificate, in DER.
+	// Renew is the caller's certificate in DER, and requests its renewal.
 	Renew []byte `json:"renew,omitempty"`
 }
 
@@ -35,7 +35,7 @@ type answer struct {
 	Saved uint64   `json:"saved"`
 	Votes bool     `json:"votes"`
 	Lacks []string `json:"lacks,omitempty"`
-	// Outdated is set while its certificate is not of the active authority.
+	// Outdated is true if the node's certificate is not from the active CA.
 	Outdated    bool  `json:"outdated,omitempty"`
 	ExpiresAtMS int64 `json:"expires_at_ms"`
 	NowMS       int64 `json:"now_ms"`
@@ -45,11 +45,11 @@ type answer struct {
 	Renewed []byte            `json:"renewed,omitempty"`
 }
 
-// Serve answers [Method].
+// Serve handles [Method].
 func (s *Service) Serve(ctx context.Context, peer string, body []byte) ([]byte, error) {
 	var q question
 	if err := json.Unmarshal(body, &q); err != nil {
-		return nil, fmt.Errorf("read a question about trust: %w", err)
+		return nil, fmt.Errorf("decode a trust request: %w", err)
 	}
 	a, err := s.answer(ctx, peer, q)
 	if err != nil {
@@ -59,7 +59,7 @@ func (s *Service) Serve(ctx context.Context, peer string, body []byte) ([]byte, 
 }
 
 func (s *Service) answer(ctx context.Context, peer string, q question) (a answer, err error) {
-	a.Saved = s.Store.SavedSeq() // before the view, which is then at least as new
+	a.Saved = s.Store.SavedSeq() // read before the view, so that the view is at least as new
 	v := s.Store.View()
 	if v.Unfit != nil {
 		return a, v.Unfit
@@ -96,7 +96,7 @@ func (s *Service) ask(ctx context.Context, node string, q question, limit time.D
 	return a, err
 }
 
-// nodeAnswer is a node's answer, or why it gave none.
+// nodeAnswer is a node's response, or the error from calling it.
 type nodeAnswer struct {
 	answer
 
@@ -118,7 +118,8 @@ func (s *Service) askAll(ctx context.Context, nodes []string, q question) []node
 	return all
 }
 
-// askLive asks every live node, and every voter: a dead one has to come back.
+// askLive queries all live nodes and all voters. It includes dead voters, because a
+// rotation must wait for them.
 func (s *Service) askLive(ctx context.Context) []nodeAnswer {
 	nodes := s.Members.Voters()
 	for _, p := range s.live() {
@@ -128,7 +129,8 @@ func (s *Service) askLive(ctx context.Context) []nodeAnswer {
 	return s.askAll(ctx, slices.Compact(nodes), question{})
 }
 
-// behind says what a node has yet to take of a record, "" for nothing.
+// behind describes why a node has not caught up with record seq, or returns "" if it
+// has.
 func (st nodeAnswer) behind(seq uint64) string {
 	switch {
 	case olderBuild(st.err):
@@ -140,13 +142,13 @@ func (st nodeAnswer) behind(seq uint64) string {
 	case len(st.Lacks) > 0:
 		return "has not stored key " + strings.Join(st.Lacks, ", ")
 	case st.Outdated:
-		return "has no certificate of the new authority"
+		return "has no certificate from the new CA"
 	}
 	return ""
 }
 
-// checkClock errs unless most voters that answered have about this node's time. The others
-// would refuse what it signs.
+// checkClock returns an error unless most responding voters have about the same time
+// as this node. With a wrong clock it would sign certificates that the others reject.
 func (s *Service) checkClock(all []nodeAnswer) error {
 	now, lead := s.Store.Now(), 0
 	for _, st := range all {
@@ -187,7 +189,8 @@ func (s *Service) Prepare(ctx context.Context) error {
 	return nil
 }
 
-// Learn asks all voters for the record, since one of them may be cut off from the others.
+// Learn fetches the newest record. It asks all voters, because any one of them may be
+// partitioned from the rest.
 func (s *Service) Learn(ctx context.Context) (err error) {
 	var known uint64
 	if r := s.Store.View().Record(); r.Origin != keystore.FromUncheckedFile {
@@ -208,7 +211,7 @@ func (s *Service) learn(ctx context.Context) error {
 	return s.Learn(ctx)
 }
 
-// keep brings the record and its secrets to the disk.
+// keep persists the record and fetches any missing secrets.
 func (s *Service) keep(ctx context.Context) error {
 	err := s.Store.SaveRecord()
 	s.Store.LoadMissingSecrets()

@@ -14,19 +14,20 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// shortestLife keeps renewals from following each other without a pause.
+// shortestLife is the minimum certificate lifetime. It prevents back-to-back renewals.
 const shortestLife = 10 * time.Second
 
-// restAfterUnused is the pause after a certificate that the node could not use or store.
+// restAfterUnused is the backoff after receiving a certificate that the node could not
+// use or store.
 const restAfterUnused = 30 * time.Second
 
-// lifeOf is how long a certificate was good for when it was issued.
+// lifeOf returns the lifetime with which a certificate was issued.
 func lifeOf(cert *x509.Certificate) time.Duration {
 	return max(cert.NotAfter.Sub(cert.NotBefore)-provision.Slack, shortestLife)
 }
 
-// renewal gives the job that renews this node's certificate at half its life, and after a
-// change of the authority.
+// renewal returns the job that renews this node's certificate halfway through its
+// lifetime, and after a CA rotation.
 func (s *Service) renewal() func(context.Context) error {
 	var failed error
 	var again, rested time.Time
@@ -50,11 +51,11 @@ func (s *Service) renewal() func(context.Context) error {
 		var chain []byte
 		if chain, failed = s.renew(ctx, cert); failed == nil {
 			if failed = s.Store.SaveCertificate(chain); failed != nil {
-				// Each such attempt has the whole record committed.
+				// Back off, because every attempt commits the whole record.
 				rested = time.Now().Add(min(left/100, restAfterUnused))
 			}
 		}
-		// A cluster without keys.authority refuses for weeks.
+		// Retry slowly. Without keys.authority, renewal can keep failing for weeks.
 		again = time.Now().Add(min(left/100, time.Hour))
 		return failed
 	}
@@ -76,7 +77,8 @@ func (s *Service) liveVoters() []string {
 	return slices.DeleteFunc(s.Members.Voters(), func(voter string) bool { return !s.alive(voter) })
 }
 
-// renewFor signs a certificate like a good one: same key, names, generation and life.
+// renewFor reissues a peer's valid certificate with the same key, names, generation
+// and lifetime.
 func (s *Service) renewFor(ctx context.Context, peer string, der []byte) (chain []byte, err error) {
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {
@@ -95,7 +97,7 @@ func (s *Service) renewFor(ctx context.Context, peer string, der []byte) (chain 
 			return err
 		}
 		if id.Node != peer {
-			return fmt.Errorf("the certificate is that of %s", id.Node)
+			return fmt.Errorf("the certificate belongs to %s", id.Node)
 		}
 		chain, err = v.Sign(transport.IssueConfig{
 			Identity: id, Generation: transport.GenerationOf(cert), NotBefore: now.Add(-provision.Slack), NotAfter: now.Add(lifeOf(cert)),

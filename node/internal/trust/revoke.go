@@ -12,7 +12,8 @@ import (
 	"github.com/edgereel/edgereel/node/gateway"
 )
 
-// Revoke ends one of three things. It never ends the caller's own token.
+// Revoke revokes a node, a holder's tokens or a token signing key. It refuses to
+// revoke the caller's own token.
 func (s *Service) Revoke(ctx context.Context, req *edgereelv1.RevokeRequest) (*edgereelv1.RevokeResponse, error) {
 	named := slices.DeleteFunc([]string{req.GetNode(), req.GetHolder(), req.GetTokenKey()}, func(name string) bool { return name == "" })
 	if len(named) != 1 || !printable.MatchString(named[0]) {
@@ -30,13 +31,14 @@ func (s *Service) Revoke(ctx context.Context, req *edgereelv1.RevokeRequest) (*e
 }
 
 func errOwnToken() error {
-	return api.Refuse("invalid", "that would end the token of this call: make another one with `edgereel cluster token`, and use it")
+	return api.Refuse("invalid", "that would revoke the token of this call: make another one with `edgereel cluster token`, and use it")
 }
 
-// revokeNode takes the node's votes first: a group refuses to lose its majority.
+// revokeNode first removes the node from its groups, which fails if a group would lose
+// its quorum, and then revokes its certificates.
 func (s *Service) revokeNode(ctx context.Context, e keystore.Event, node string) error {
 	if node == s.Store.Config().Node {
-		return api.Refuse("not_here", "a node does not revoke itself")
+		return api.Refuse("not_here", "a node cannot revoke itself")
 	}
 	v, err := s.latest(ctx)
 	if err != nil {
@@ -86,7 +88,7 @@ func (s *Service) revokeKey(ctx context.Context, e keystore.Event, id string) er
 		i := slices.IndexFunc(next.Keys, func(k keystore.Key) bool { return k.ID == id && k.Kind == keystore.KindTokens && !k.Needed() })
 		switch {
 		case i < 0:
-			return api.Refuse("invalid", "%s is no former token key: `edgereel cluster rotate tokens` comes first, and `edgereel cluster trust` lists the keys", id)
+			return api.Refuse("invalid", "%s is not a former token key: run `edgereel cluster rotate tokens` first; `edgereel cluster trust` lists the keys", id)
 		case gateway.ClaimsOf(ctx).KeyID == id:
 			return errOwnToken()
 		}

@@ -16,8 +16,9 @@ import (
 	"github.com/edgereel/edgereel/internal/provision"
 )
 
-// Rotate makes the next step once every node has taken the last one: stage a key, activate
-// it, and end the former authority.
+// Rotate advances a key rotation by one step, once every node has applied the previous
+// step. The steps are to stage a new key, to activate it and, for a CA, to retire the
+// old one.
 func (s *Service) Rotate(ctx context.Context, req *edgereelv1.RotateRequest) (*edgereelv1.RotateResponse, error) {
 	return s.rotate(ctx, eventOf(ctx, req), req)
 }
@@ -75,7 +76,8 @@ func (s *Service) rotationStep(ctx context.Context, v *keystore.View, e keystore
 	return &edgereelv1.RotateResponse{KeyId: k.ID, Progress: e.Action + ": " + e.About}, err
 }
 
-// waitsFor does not wait for a key that no voter has: a rotation is what replaces it.
+// waitsFor describes the nodes that have not caught up with record seq. It ignores
+// keys that no voter has, because only a rotation can replace those.
 func waitsFor(all []nodeAnswer, seq uint64) string {
 	var waits []string
 	for _, st := range all {
@@ -87,7 +89,8 @@ func waitsFor(all []nodeAnswer, seq uint64) string {
 	return strings.Join(waits, "; ")
 }
 
-// lostKey is the index of a staged key that went with its maker, or -1. Nothing has used it.
+// lostKey returns the index of a staged key whose secret was lost with the node that
+// generated it, or -1. A staged key has never been used, so it can be dropped.
 func lostKey(r *keystore.Record, all []nodeAnswer) int {
 	return slices.IndexFunc(r.Keys, func(k keystore.Key) bool { return k.State == keystore.Staged && nobodyHas(all, k.ID) })
 }
@@ -125,7 +128,8 @@ func (s *Service) advance(v *keystore.View, next *keystore.Record, kind string) 
 	return k, nil
 }
 
-// foundingKeys lists the signing keys of the nodes' files as former ones, so that they can be ended.
+// foundingKeys returns the initial signing keys from the node's files in the state
+// Former, so that they can be revoked.
 func (s *Service) foundingKeys(v *keystore.View, kind string) (keys []keystore.Key, err error) {
 	k := keystore.Key{Kind: kind, State: keystore.Former, SinceMS: s.Store.Now().UnixMilli()}
 	switch kind {

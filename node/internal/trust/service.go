@@ -20,39 +20,44 @@ import (
 const (
 	lookEvery = time.Second
 	warnEvery = time.Minute
-	// askTimeout bounds a question to another node, changeTimeout a change of the record.
+	// askTimeout limits a call to another node, and changeTimeout limits a change of
+	// the record.
 	askTimeout    = 1500 * time.Millisecond
 	changeTimeout = 4 * time.Second
 )
 
-// Members are the nodes of the cluster.
+// Members lists and changes the cluster's nodes.
 type Members interface {
-	// Voters vote in some group. Alive are the nodes that run, this one among them.
+	// Voters returns the nodes that vote in any group. Alive returns the running
+	// nodes, including this one.
 	Voters() []string
 	Alive() []config.Peer
-	// Admit makes a step towards a node voting in every group, in place of another or of "".
+	// Admit takes one step toward making node a voter in every group. replaces
+	// optionally names the voter that it replaces.
 	Admit(ctx context.Context, node, replaces string) (done bool, err error)
 	// Expel takes a node out of every group that it votes in.
 	Expel(ctx context.Context, node string) error
 }
 
-// Service keeps a node's Store up to date and answers TrustService. All fields are required.
+// Service keeps a node's Store up to date and implements TrustService. All fields are
+// required.
 type Service struct {
 	Store    *keystore.Store
 	Registry *registry.Service
-	// Follows says whether this node votes in the registry and knows its leader.
+	// Follows reports whether this node votes in the registry and knows its leader.
 	Follows func() bool
 	Members Members
 	Mesh    registry.Caller
-	// Apply has the node use the present view. Fatal stops a node that was revoked.
+	// Apply makes the node use the Store's current view. Fatal stops a node that has
+	// been revoked.
 	Apply  func()
 	Fatal  func(error)
 	Rand   io.Reader
 	Logger *slog.Logger
 }
 
-// Run works until ctx ends. Each job has a goroutine, so that a revocation waits for no
-// disk and no key service.
+// Run runs the background jobs until ctx is done. Each job has its own goroutine, so a
+// revocation never waits for the disk or a key service.
 func (s *Service) Run(ctx context.Context) {
 	var jobs sync.WaitGroup
 	defer jobs.Wait()
@@ -75,7 +80,8 @@ func (s *Service) Run(ctx context.Context) {
 	}
 }
 
-// apply also writes the events after logged into this node's log.
+// apply activates the current view, logs the events after sequence logged, and returns
+// the new sequence.
 func (s *Service) apply(logged uint64) uint64 {
 	v := s.Store.View()
 	for _, e := range v.Record().Log {
@@ -104,7 +110,7 @@ func (s *Service) repeat(ctx context.Context, name string, job func(context.Cont
 			fine = time.Now()
 		} else if time.Since(fine) > warnEvery {
 			fine = time.Now()
-			s.Logger.Warn("a job of the trust keeps failing", "job", name, "error", err)
+			s.Logger.Warn("a trust job keeps failing", "job", name, "error", err)
 		}
 	}
 }
@@ -116,7 +122,8 @@ func (s *Service) takeFrom(state *registry.State) error {
 	return nil
 }
 
-// latest gives a view to decide a change by.
+// latest catches up with the registry and returns a view on which a change can be
+// based.
 func (s *Service) latest(ctx context.Context) (*keystore.View, error) {
 	if !s.Follows() || s.Store.View().Ring == nil {
 		return nil, api.Refuse("not_here", "node %s does not vote, or knows no leader", s.Store.Config().Node)
@@ -136,8 +143,8 @@ func (s *Service) latest(ctx context.Context) (*keystore.View, error) {
 	return v, nil
 }
 
-// change commits what edit makes of the newest record. edit runs again where another change
-// came first, so what it decided by still holds at the commit.
+// change applies edit to the newest record and commits the result. If another change
+// commits first, it calls edit again, so the checks in edit still hold at the commit.
 func (s *Service) change(ctx context.Context, e keystore.Event, edit func(v *keystore.View, next *keystore.Record) error) error {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
@@ -188,7 +195,8 @@ func (s *Service) alive(node string) bool {
 	return slices.ContainsFunc(s.Members.Alive(), func(p config.Peer) bool { return p.Node == node })
 }
 
-// live leaves out revoked nodes, which gossip shows for some seconds more.
+// live returns the running nodes except revoked ones, which gossip keeps listing for a
+// few seconds.
 func (s *Service) live() []config.Peer {
 	out := s.Store.View().Record().Out
 	return slices.DeleteFunc(s.Members.Alive(), func(p config.Peer) bool { return out[p.Node] })
