@@ -117,6 +117,12 @@ func decodeRecord(text []byte, cluster string, origin Origin) (*Record, error) {
 	if r.Version != recordVersion {
 		return nil, fmt.Errorf("the trust record has version %d, this build reads %d: upgrade the program", r.Version, recordVersion)
 	}
+	// A sequence number that corruption has raised would outrank the registry. Every
+	// change logs an event with the same number, so this shows without a checksum.
+	suspect := origin == FromUncheckedFile || origin == FromCache && r.Seq > 0
+	if suspect && (len(r.Log) == 0 || r.Log[len(r.Log)-1].Seq != r.Seq) {
+		return nil, ErrSequenceMismatch
+	}
 	if r.Cluster != cluster {
 		r.Cluster, r.Nodes, r.Holders, r.Invitations, r.Renewed, r.Out = cluster, nil, nil, nil, nil, nil
 		r.Keys = slices.DeleteFunc(r.Keys, func(k Key) bool { return k.Kind == KindAuthority })

@@ -18,7 +18,11 @@ var recordFiles = []string{"record.json", "record.copy.json"}
 
 // ErrRecordCorrupt means that the node has cached a trust record and no copy of it is
 // readable. Until the node fetches the record again, it does not know what is revoked.
-var ErrRecordCorrupt = errors.New("the cached trust record is corrupt; start the node while another voter runs, or copy trust/record.json from another node")
+var ErrRecordCorrupt = errors.New("the cached trust record is corrupt; copy trust/record.json from another node, or, unless the CA was rotated, start the node while another voter runs")
+
+// ErrSequenceMismatch means that a record's sequence number is corrupt. v0.2.0 neither
+// detects that in its file nor avoids passing such a record on.
+var ErrSequenceMismatch = errors.New("the sequence number does not match the audit log")
 
 // Origin is where a node got a record from, ordered by reliability.
 type Origin int
@@ -93,14 +97,5 @@ func readRecordFile(path, cluster string) (*Record, error) {
 		}
 		origin = FromCache
 	}
-	r, err := decodeRecord(text, cluster, origin)
-	if err != nil {
-		return nil, err
-	}
-	// A sequence number that corruption has raised would outrank the registry. Every
-	// change logs an event with the same number, so this shows without a checksum.
-	if origin == FromUncheckedFile && (len(r.Log) == 0 || r.Log[len(r.Log)-1].Seq != r.Seq) {
-		return nil, errors.New("the sequence number does not match the audit log")
-	}
-	return r, nil
+	return decodeRecord(text, cluster, origin)
 }

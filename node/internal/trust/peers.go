@@ -183,8 +183,12 @@ func (s *Service) Prepare(ctx context.Context) error {
 	if err := s.Learn(ctx); err != nil {
 		return err
 	}
-	if s.Store.View().Record().Seq == 0 {
+	switch r := s.Store.View().Record(); {
+	case r.Seq == 0:
 		return s.Store.Corruption()
+	case r.Origin == keystore.FromUncheckedFile:
+		s.Logger.Warn("the cached trust record has no checksum and no voter confirmed it: " +
+			"if this node cannot connect to running voters, copy trust/record.json from one of them and restart it")
 	}
 	return nil
 }
@@ -197,8 +201,12 @@ func (s *Service) Learn(ctx context.Context) (err error) {
 		known = r.Seq
 	}
 	for _, st := range s.askAll(ctx, s.Members.Voters(), question{After: &known}) {
-		if st.Record != nil {
-			err = errors.Join(err, s.Store.UpdateRecord(st.Record, keystore.FromCache))
+		if st.Record == nil {
+			continue
+		}
+		// One voter's corrupt file must not keep this node from starting.
+		if failed := s.Store.UpdateRecord(st.Record, keystore.FromCache); !errors.Is(failed, keystore.ErrSequenceMismatch) {
+			err = errors.Join(err, failed)
 		}
 	}
 	return err

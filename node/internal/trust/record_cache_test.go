@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"log/slog"
 	"os"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -127,5 +129,51 @@ func TestRenewedCertificate_ComesFromTheRecordIfItsFileIsCorrupt(t *testing.T) {
 		if !c.view("a").Credentials.Leaf().Equal(want) {
 			t.Errorf("byte %d: the node uses another certificate", at)
 		}
+	}
+}
+
+// A v0.2.0 node passes on whatever its file holds. A record with a raised sequence number
+// would hide the registry's next changes from the node that receives it.
+func TestRecordCache_CorruptRecordOfAPeerNeverOutranksTheRegistry(t *testing.T) {
+	c := revokedTrio(t)
+	// Node b stands in for v0.2.0, which trusts its file as it trusts the registry.
+	corrupt := *c.view("b").Record()
+	corrupt.Seq ^= 8
+	text, err := json.Marshal(&corrupt)
+	c.must(err)
+	c.must(c.nodes["b"].Store.UpdateRecord(text, keystore.FromRegistry))
+
+	c.must(os.Remove(c.nodes["a"].Store.Path(recordFiles[1])))
+	text, err = json.Marshal(c.view("a").Record())
+	c.must(err)
+	c.must(os.WriteFile(c.nodes["a"].Store.Path(recordFiles[0]), text, 0o600))
+	c.start("a") // its first start after the upgrade
+	c.must(c.nodes["a"].Prepare(t.Context()))
+
+	c.must(c.nodes["c"].change(t.Context(), keystore.Event{Action: "tokens revoked"}, func(_ *keystore.View, next *keystore.Record) error {
+		next.Holders["later"] = next.Seq
+		return nil
+	}))
+	c.work()
+	if c.view("a").NumberOf("later") == 0 {
+		t.Error("the upgraded node ignores a revocation")
+	}
+}
+
+// A flipped bit can cost a node the rotated CA, and then it cannot ask anyone.
+func TestRecordCache_UnconfirmedFileIsReported(t *testing.T) {
+	c := revokedTrio(t)
+	for _, s := range c.nodes {
+		text, err := json.Marshal(s.Store.View().Record())
+		c.must(err)
+		c.must(os.WriteFile(s.Store.Path(recordFiles[0]), text, 0o600))
+		c.must(os.Remove(s.Store.Path(recordFiles[1])))
+	}
+	c.start(c.Voters()...)
+	var log strings.Builder
+	c.nodes["a"].Logger = slog.New(slog.NewTextHandler(&log, nil))
+	c.must(c.nodes["a"].Prepare(t.Context()))
+	if !strings.Contains(log.String(), "copy trust/record.json") {
+		t.Errorf("the log has no remedy: %q", log.String())
 	}
 }
