@@ -56,8 +56,8 @@ func (s *Service) propose(ctx context.Context, call *Call, id wallet.ID, p propo
 func (s *Service) submit(ctx context.Context, call *Call, id wallet.ID, p proposal) (wallet.Result, error) {
 	t := task{call, p}
 	if call.mayRepeat() {
-		if res, err := t.lookUp(s.cfg.Group.View); res == nil && err == nil {
-			return wallet.Result{}, call.gated()
+		if err := t.refuseEarly(s.cfg.Group.View); err != nil {
+			return wallet.Result{}, err
 		}
 	}
 	ans, err := s.cfg.Group.Submit(ctx, consensus.Task{Wallet: id, Prepare: t.prepare})
@@ -85,6 +85,29 @@ func (t task) lookUp(view func(func(*wallet.Shard))) (res *wallet.Result, err er
 	return res, err
 }
 
+// refuseEarly returns the refusal for a call that is over the rate limit or meets a full disk,
+// or nil if the call must go through the proposer.
+//
+// Over the rate limit, only the retry of a result that the state still holds may continue. Any
+// refusal from the proposer would cost a Raft entry (PROTOCOL 20), and the retry of an older
+// result would cost a journal search.
+func (t task) refuseEarly(view func(func(*wallet.Shard))) error {
+	res, err := t.lookUp(view)
+	switch {
+	case res != nil:
+		return nil
+	case err == nil:
+		return t.call.gated()
+	case t.call.UnlessDecided != string(CodeRateLimited):
+		return nil
+	case isCode(err, wallet.CodeKeyExpired):
+		// The caller must learn that the payment may have been made. A key stays expired
+		// forever, so this cannot be stale.
+		return err
+	}
+	return &wallet.Refusal{Effect: wallet.NotAppliedRetryable, Code: CodeRateLimited, Detail: "too many requests with this token"}
+}
+
 func (t task) prepare(ctx context.Context, view func(func(*wallet.Shard))) (wallet.Op, *wallet.Result, error) {
 	res, err := t.lookUp(view)
 	switch {
@@ -92,6 +115,9 @@ func (t task) prepare(ctx context.Context, view func(func(*wallet.Shard))) (wall
 		return nil, res, err
 	case t.call.UnlessDecided != "":
 		return nil, nil, t.call.gated()
+	}
+	if err := checkFieldSizes(t.call.Request); err != nil {
+		return nil, nil, err
 	}
 	op, err := t.proposal.evaluate(ctx)
 	return op, nil, err
