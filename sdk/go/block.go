@@ -2,8 +2,8 @@ package edgereel
 
 import "unsafe"
 
-// Bytes are the block as the host sees it: input at the front, output from
-// byte 16,384.
+// Bytes returns the memory that the module shares with the host. The input starts at
+// offset 0 and the output at offset 16,384.
 func (b *Block) Bytes() []byte {
 	return unsafe.Slice((*byte)(unsafe.Pointer(&b.words)), ioSize)
 }

@@ -1,19 +1,19 @@
-// Package edgereel is the guest kit for Go, ABI v1. It promises that a game
-// sees a checked header, that what it writes has the layout the host reads, and
-// that neither allocates. It has no dependencies, and its own go.mod: copy the
-// folder into your project. It builds with Go 1.24 and newer, and is written
-// for TinyGo too:
+// Package edgereel is the Go kit for game modules that implement ABI v1. It validates
+// the input header and encodes the output for the host, without allocating. It has no
+// dependencies and its own go.mod, so you can copy the directory into your project. It
+// builds with Go 1.24 and newer, and is also written for TinyGo:
 //
 //	GOOS=wasip1 GOARCH=wasm go build -buildmode=c-shared -ldflags="-s -w" -o game.wasm .
 //
-// A program exports its game once and has an empty main:
+// A module exports its game once and has an empty main function:
 //
 //	func init() { edgereel.Export(coin{}) }
 //	func main() {}
 //
-// Refuse before the first draw: after one, a refusal is an incident. Money is
-// in integers of minor units. What a game changes in its own variables is put
-// back after each step. The ABI itself is specified in docs/abi.md.
+// Validate the input before the first draw, because an error after a draw is an
+// incident. Amounts are integers in minor units. The host restores the module's memory
+// after every step, so changes to variables do not persist. The ABI is specified in
+// docs/abi.md.
 package edgereel
 
 import "encoding/binary"
@@ -30,81 +30,85 @@ const (
 	headerSize   = 32
 )
 
-// Game is one game module.
+// Game is the interface that a game module implements.
 type Game interface {
-	// Manifest is JSON, see docs/abi.md.
+	// Manifest returns the game's manifest as JSON. See docs/abi.md.
 	Manifest() string
-	// Play evaluates one step: a function of the input and the draws alone. It
-	// returns what Output.Close or Output.KeepOpen returned, or a refusal.
-	// Neither pointer is valid after it returns.
+	// Play evaluates one step. The outcome must depend only on the input and the
+	// draws. Play returns the result of Output.Close or Output.KeepOpen, or an error
+	// code. It must not retain in or out.
 	Play(in *Input, draws Draws, out *Output) Code
 }
 
-// Adviser is a Game whose player decides something, and the strategy its
-// figures hold for.
+// Adviser is a Game in which the player makes choices. It declares the strategy on
+// which the game's RTP and other statistics are based.
 type Adviser interface {
 	Game
-	// Advise says what the strategy does in an open round; the input's action
-	// is 0. It returns what Advice returned, or a refusal.
+	// Advise chooses the strategy's next move in an open round. in.Action is 0. It
+	// returns the result of Advice, or an error code.
 	Advise(in *Input) Code
 }
 
-// Advice is an action that is offered, and one of its choices.
+// Advice encodes an offered action and one of its choices as the result of Advise.
 func Advice(action, choice uint32) Code { return Code(choice<<5 | action) }
 
-// Draws supplies uniform values: the host's in a module, any other in a test.
+// Draws supplies uniformly distributed random values. In a module they come from the
+// host. A test can provide its own implementation.
 type Draws interface {
-	// Draw gives one value in [0, bound); bound is at least 1.
+	// Draw returns a value in [0, bound). bound must be at least 1.
 	Draw(bound uint32) uint32
-	// DrawMany replaces each bound by a value below it, in order, in one call.
+	// DrawMany replaces each bound, in order, with a value in [0, bound). It makes a
+	// single call to the host.
 	DrawMany(bounds []uint32)
 }
 
-// Code is what a step returns: the length of its answer, or a refusal.
+// Code is the result of a step. It is the length of the output, or a negative error
+// code.
 type Code int32
 
-// Refusals: the step is not played.
+// Error codes. If a game returns one, the step is not played.
 const (
-	BadInput      Code = -1 // stake, mode or choice make no sense to this game
-	BadState      Code = -3 // the state is not one that this game wrote
-	UnknownAction Code = -4 // there is no such action, or it is not offered now
-	Internal      Code = -5 // the game cannot go on: always an incident
+	BadInput      Code = -1 // the stake, mode or choice is invalid for this game
+	BadState      Code = -3 // this game cannot have written the state
+	UnknownAction Code = -4 // the action does not exist or is not currently offered
+	Internal      Code = -5 // the game cannot continue; this is always an incident
 )
 
-// Input is what the host asks for.
+// Input describes the step to evaluate.
 type Input struct {
 	Action     uint32
 	Mode       uint32
-	Choice     uint32 // for actions that pick something, else 0
-	StakeMinor int64  // base stake of the round, the same in each of its steps
-	State      []byte // what the previous step kept; empty opens a round
+	Choice     uint32 // the player's choice, or 0 if the action has no choices
+	StakeMinor int64  // the round's base stake, which is the same in every step
+	State      []byte // the state saved by the previous step; empty in a new round
 }
 
-// Output is the answer, written from front to back: first the state, if the
-// round goes on, then the presentation. What does not fit makes the step an
-// incident when it ends.
+// Output builds the result of a step. Write the state first, if the round continues,
+// and then the presentation. If either exceeds its limit, Close and KeepOpen return
+// Internal and the step becomes an incident.
 type Output struct {
 	bytes []byte
 	at    int
-	room  int // where the presentation must end
+	limit int // the offset that the presentation must not exceed
 	state int
 	full  bool
 }
 
-// State writes what the next step gets. Once, before any presentation.
+// State saves the state for the next step. Call it at most once, before writing the
+// presentation.
 func (o *Output) State(state []byte) {
 	if o.at != headerSize || len(state) > MaxState {
 		o.full = true
 		return
 	}
 	o.at += copy(o.bytes[headerSize:], state)
-	o.room = o.at + MaxPresentation
+	o.limit = o.at + MaxPresentation
 	o.state = len(state)
 }
 
 // Text appends text to the presentation.
 func (o *Output) Text(s string) {
-	if o.at+len(s) > o.room {
+	if o.at+len(s) > o.limit {
 		o.full = true
 		return
 	}
@@ -123,34 +127,35 @@ func (o *Output) Number(v uint64) {
 			break
 		}
 	}
-	if o.at+len(digits)-n > o.room {
+	if o.at+len(digits)-n > o.limit {
 		o.full = true
 		return
 	}
 	o.at += copy(o.bytes[o.at:], digits[n:])
 }
 
-// Quoted appends text in quotes; it must need no escape.
+// Quoted appends s in double quotes. It does not escape s.
 func (o *Output) Quoted(s string) {
 	o.Text(`"`)
 	o.Text(s)
 	o.Text(`"`)
 }
 
-// Amount appends an amount as JSON has it: a string of minor units.
+// Amount appends an amount in minor units as a JSON string.
 func (o *Output) Amount(minor int64) {
 	o.Text(`"`)
 	o.Number(uint64(minor))
 	o.Text(`"`)
 }
 
-// Close ends the round with what this step wins.
-func (o *Output) Close(winMinor int64) Code { return o.answer(winMinor, 1, 0) }
+// Close ends the round. winMinor is the win of this step alone.
+func (o *Output) Close(winMinor int64) Code { return o.finish(winMinor, 1, 0) }
 
-// KeepOpen goes on: bit i of actions offers the action with id i.
-func (o *Output) KeepOpen(winMinor int64, actions uint32) Code { return o.answer(winMinor, 0, actions) }
+// KeepOpen ends the step and leaves the round open. If bit i of actions is set, the
+// action with id i is offered next.
+func (o *Output) KeepOpen(winMinor int64, actions uint32) Code { return o.finish(winMinor, 0, actions) }
 
-func (o *Output) answer(winMinor int64, flags, actions uint32) Code {
+func (o *Output) finish(winMinor int64, flags, actions uint32) Code {
 	if o.full {
 		return Internal
 	}
@@ -164,26 +169,26 @@ func (o *Output) answer(winMinor int64, flags, actions uint32) Code {
 	return Code(o.at)
 }
 
-// Block is the 64 KiB that a module shares with its host, and what reads it. A
-// module has one of its own; a test makes one to play a game natively.
+// Block holds the 64 KiB of memory that a module shares with its host. The kit
+// provides one in a module. A test can create its own to run a game natively.
 type Block struct {
-	words [ioSize / 8]uint64 // for its alignment
-	in    Input              // here rather than in Play, so that a step allocates nothing
+	words [ioSize / 8]uint64 // uint64 for 8-byte alignment
+	in    Input              // a field rather than a local, so that a step does not allocate
 	out   Output
 }
 
-// PlayStep evaluates the step whose input of the given length lies in the
-// block, as edgereel_play does.
+// PlayStep implements edgereel_play. It evaluates the step whose input is in the first
+// length bytes of the block.
 func (b *Block) PlayStep(g Game, draws Draws, length int32) Code {
 	if !b.read(length) {
 		return BadInput
 	}
-	b.out = Output{bytes: b.Bytes()[outputOffset:], at: headerSize, room: headerSize + MaxPresentation}
+	b.out = Output{bytes: b.Bytes()[outputOffset:], at: headerSize, limit: headerSize + MaxPresentation}
 	return g.Play(&b.in, draws, &b.out)
 }
 
-// AskAdvice answers edgereel_advise for the input in the block. A game that is
-// no Adviser must not let its player decide anything: it answers Internal.
+// AskAdvice implements edgereel_advise for the input in the block. It returns Internal
+// if g is not an Adviser, so such a game must not offer the player a choice.
 func (b *Block) AskAdvice(g Game, length int32) Code {
 	if !b.read(length) {
 		return BadInput
@@ -194,7 +199,7 @@ func (b *Block) AskAdvice(g Game, length int32) Code {
 	return Internal
 }
 
-// read takes the header apart; false when it is not of this ABI.
+// read decodes the input header and reports whether it is valid in ABI v1.
 func (b *Block) read(length int32) bool {
 	if length < headerSize || length > outputOffset {
 		return false
@@ -204,11 +209,12 @@ func (b *Block) read(length int32) bool {
 		Action: le.Uint32(all[4:]), Mode: le.Uint32(all[8:]), Choice: le.Uint32(all[12:]),
 		StakeMinor: int64(le.Uint64(all[16:])), State: all[headerSize:length:length],
 	}
-	// Version 1 and no flags in one look.
+	// The first comparison checks both that the version is 1 and that no flag is set.
 	return le.Uint32(all) == 1 && le.Uint32(all[24:]) == uint32(length-headerSize)
 }
 
-// WriteManifest answers edgereel_manifest.
+// WriteManifest implements edgereel_manifest. It copies the manifest to the output
+// area and returns its length.
 func (b *Block) WriteManifest(g Game) int32 {
 	return int32(copy(b.Bytes()[outputOffset:], g.Manifest()))
 }

@@ -19,14 +19,15 @@ func (hostDraws) DrawMany(bounds []uint32) {
 	hostDrawMany(p, p, uint32(len(bounds)))
 }
 
-// A module is one game, so here they are: written while it starts, then only read.
+// A module contains a single game, so the kit keeps its state in package variables.
+// exported and draws do not change after initialisation.
 var (
 	block    Block
 	exported Game
 	draws    Draws = hostDraws{}
 )
 
-// Export makes the game the one of this module. Call it once, from init.
+// Export registers g as this module's game. Call it once, from init.
 func Export(g Game) { exported = g }
 
 //go:wasmexport edgereel_abi_1

@@ -2,5 +2,6 @@
 
 package edgereel
 
-// Export does nothing outside of a module, so that a game builds for its tests.
+// Export does nothing in a native build. It exists so that a game compiles for its
+// tests.
 func Export(Game) {}

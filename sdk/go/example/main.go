@@ -1,6 +1,6 @@
-// Lantern Pick: three reels, three rows, five lines with a wild. Three lanterns
-// open a choice of three ways to play free spins; the mode "buy" starts there.
-// The same game is written on every kit, see sdk/README.md.
+// Lantern Pick is an example game with three reels, three rows, five lines and a wild.
+// Three lanterns let the player choose among three kinds of free spins. The mode "buy"
+// always leads to that choice. Every kit implements the same game; see sdk/README.md.
 package main
 
 import edgereel "github.com/edgereel/edgereel/sdk/go"
@@ -18,7 +18,7 @@ const manifest = `{"manifest":1,"id":"lantern-pick","version":"1.0.0","name":"La
 const (
 	spin uint32 = 1 // actions
 	pick uint32 = 2
-	buy  uint32 = 1 // modes; the other is 0, base
+	buy  uint32 = 1 // the id of the mode "buy"; "base" is 0
 
 	reels, rows, stops = 3, 3, 12
 	stateSize          = 4
@@ -26,7 +26,7 @@ const (
 
 const (
 	lantern = iota // symbols
-	moon           // stands for every symbol but the lantern
+	moon           // the wild, which substitutes for every symbol except the lantern
 	fox
 	crane
 	fern
@@ -35,7 +35,7 @@ const (
 
 var (
 	names  = [...]string{"lantern", "moon", "fox", "crane", "fern", "pebble"}
-	pays   = [...]int64{0, 75, 24, 9, 5, 3} // line bets for three of a kind
+	pays   = [...]int64{0, 75, 24, 9, 5, 3} // the payout for three of a kind, in line bets
 	lines  = [...][reels]uint8{{1, 1, 1}, {0, 0, 0}, {2, 2, 2}, {0, 1, 2}, {2, 1, 0}}
 	strips = [reels][stops]uint8{
 		{fox, pebble, fern, lantern, crane, pebble, fern, fox, pebble, crane, moon, fern},
@@ -43,14 +43,15 @@ var (
 		{fern, fox, pebble, crane, fern, moon, pebble, lantern, fern, crane, pebble, fox},
 	}
 	lanternAt = [reels]uint32{3, 4, 7}
-	// The three ways to play the free spins: fewest spins, how many counts are
-	// drawn among, multiplier.
+	// ways lists the three kinds of free spins. The number of spins is drawn from
+	// [fewest, fewest+counts), and multiplier applies to every win.
 	ways = [...]struct{ fewest, counts, multiplier uint32 }{{4, 3, 2}, {8, 5, 1}, {2, 4, 3}}
 )
 
-const best = 2 // way: 3.5 spins × 3 against 5 × 2 and 10 × 1
+const best = 2 // the index of the best way: on average 3.5 spins × 3, against 5 × 2 and 10 × 1
 
-// State, version 1: version, phase, spins left, multiplier; a byte each.
+// The round state has four bytes: the version, the phase, the remaining spins and the
+// multiplier.
 const (
 	version = 1
 	picking = 0
@@ -96,7 +97,8 @@ func (lanternPick) Advise(in *edgereel.Input) edgereel.Code {
 	return edgereel.Advice(spin, 0)
 }
 
-// refusal is what can be refused whatever the player does; 0 when there is nothing.
+// refusal validates the mode, stake and state. It returns an error code, or 0 if they
+// are valid.
 func refusal(in *edgereel.Input) edgereel.Code {
 	switch {
 	case in.Mode > buy || in.StakeMinor <= 0 || in.StakeMinor%int64(len(lines)) != 0:
@@ -107,7 +109,7 @@ func refusal(in *edgereel.Input) edgereel.Code {
 	return 0
 }
 
-// stateOK accepts only what this game can have written.
+// stateOK reports whether this game could have written the state s.
 func stateOK(s []byte) bool {
 	if len(s) != stateSize || s[0] != version {
 		return false
@@ -129,7 +131,7 @@ func stateOK(s []byte) bool {
 
 func open(in *edgereel.Input, draws edgereel.Draws, out *edgereel.Output) edgereel.Code {
 	bounds.fill(stops)
-	if in.Mode == buy { // a screen that shows a lantern on each reel
+	if in.Mode == buy { // draw only among the stops that show a lantern
 		bounds.fill(rows)
 	}
 	draws.DrawMany(bounds[:])

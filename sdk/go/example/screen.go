@@ -2,7 +2,8 @@ package main
 
 import edgereel "github.com/edgereel/edgereel/sdk/go"
 
-// stopList is a bound, a value or a stop per reel.
+// stopList holds one number per reel: first the bound of its draw, then its stop
+// position.
 type stopList [reels]uint32
 
 func (s *stopList) fill(v uint32) {
@@ -11,17 +12,18 @@ func (s *stopList) fill(v uint32) {
 	}
 }
 
-// screen is three windows, reel by reel from the top.
+// screen holds the visible symbols of each reel, from top to bottom.
 type screen [reels][rows]uint8
 
-// What a step works on. They hold nothing from one step to the next; as
-// variables they spare the garbage collector work.
+// These are scratch space for a step, and carry nothing over to the next one. They are
+// package variables so that a step does not allocate.
 var (
 	bounds stopList
 	shown  screen
 )
 
-// at shows the windows of the strips and counts the lanterns.
+// at fills the screen from the given stop positions and returns the number of
+// lanterns.
 func (s *screen) at(from *stopList) (lanterns uint32) {
 	for r := range s {
 		for row := range s[r] {
@@ -35,7 +37,7 @@ func (s *screen) at(from *stopList) (lanterns uint32) {
 	return lanterns
 }
 
-// paid is the symbol that a line pays for, if it does.
+// paid returns the symbol for which a line pays, and reports whether it pays.
 func (s *screen) paid(line *[reels]uint8) (symbol uint8, ok bool) {
 	symbol = moon
 	for r, row := range line {
@@ -50,7 +52,7 @@ func (s *screen) paid(line *[reels]uint8) (symbol uint8, ok bool) {
 	return symbol, true
 }
 
-// write tells what is seen and returns what it wins.
+// write writes the screen to the presentation and returns its win.
 func (s *screen) write(in *edgereel.Input, out *edgereel.Output, lanterns, left, multiplier uint32) int64 {
 	lineBet := in.StakeMinor / int64(len(lines))
 	out.Text(`{"v":1,"grid":[`)
