@@ -32,7 +32,7 @@ func rounding(written string, size float64) float64 {
 func (c *checker) claimed(s *modeState, name, written string, exact float64) {
 	if written != "" && !rounded(written, exact) {
 		c.add(StageFigures, name, s.mode.Name, Fail, []Figure{{"written", written}, {"exact", fmt.Sprintf("%.9f", exact)}},
-			"mode %q: the PAR sheet says %s for %s, it is %.9f", s.mode.Name, written, name, exact)
+			"mode %q: the PAR sheet says %s for %s, but the computed value is %.9f", s.mode.Name, written, name, exact)
 	}
 }
 
@@ -64,7 +64,7 @@ func (c *checker) claims(s *modeState, r *Mode) {
 	if len(list) == 0 {
 		if p.TopWinOneIn != "" {
 			c.add(StageFigures, "par-top-win-one-in", s.mode.Name, Unproved, []Figure{{"written", p.TopWinOneIn}},
-				"the PAR sheet says that the top prize of mode %q comes once in %s rounds, and there is no distribution of wins to hold that to: give the sheet one", s.mode.Name, p.TopWinOneIn)
+				"the PAR sheet says that the top prize of mode %q comes once in %s rounds, but there is no win distribution to check that against: add one to the sheet", s.mode.Name, p.TopWinOneIn)
 		}
 		return
 	}
@@ -81,7 +81,7 @@ func (c *checker) claims(s *modeState, r *Mode) {
 		returned.Quo(returned, cost)
 		if whole && (!near(x.Probability, share) || x.RTPShare != "" && !near(x.RTPShare, returned)) {
 			c.add(StageFigures, "par-wins", s.mode.Name, Fail, []Figure{{"probability", show(share)}, {"rtp_share", show(returned)}},
-				"mode %q: wins[%d] of the PAR sheet, above %s up to %s stakes, has the probability %s and the share %q of the return, it is %s and %s",
+				"mode %q: wins[%d] of the PAR sheet, above %s up to %s stakes, has the probability %s and the share %q of the return, but the computed values are %s and %s",
 				s.mode.Name, i, x.From, x.To, x.Probability, x.RTPShare, show(share), show(returned))
 			return
 		}
@@ -158,12 +158,12 @@ func (c *checker) playerEdge(s *modeState) {
 	switch {
 	case s.exact == nil && c.m != nil && (s.tally == nil && c.offersChoice() || s.tally != nil && s.tally.choices):
 		c.add(StageFigures, "player-choices", name, Unproved, nil,
-			"a player may decide something in mode %q, which is too large to be counted: what the best choices return is not known", name)
+			"mode %q has player choices and is too large to enumerate, so the RTP of optimal play is unknown", name)
 	case s.exact == nil:
 		// A simulation long enough to prove the RTP would have encountered any choice
 		// that affects it.
 		if c.offersChoice() {
-			c.add(StageFigures, "player-choices", name, Pass, nil, "no player had anything to decide in %d rounds of mode %q", s.tally.res.Rounds, name)
+			c.add(StageFigures, "player-choices", name, Pass, nil, "no player choice occurred in %d rounds of mode %q", s.tally.res.Rounds, name)
 		}
 		if p != nil {
 			c.declaredReturn(s, "par-rtp-optimal", p.RTPOptimal)
@@ -175,10 +175,10 @@ func (c *checker) playerEdge(s *modeState) {
 		}
 	case s.exact.RTPOptimal.Cmp(big.NewRat(1, 1)) > 0:
 		c.add(StageFigures, "player-edge", name, Fail, []Figure{{"rtp_optimal", s.exact.RTPOptimal.String()}},
-			"a player who makes the best choices in mode %q gets back %s of what is staked: more than everything", name, show(s.exact.RTPOptimal))
+			"optimal play in mode %q has an RTP of %s, which is more than the player stakes", name, show(s.exact.RTPOptimal))
 	case p != nil && p.RTPWorst == "" && float(s.exact.RTP)-float(s.exact.RTPWorst) > c.margin:
 		c.add(StageFigures, "par-rtp-worst", name, Fail, []Figure{{"rtp", show(s.exact.RTP)}, {"rtp_worst", show(s.exact.RTPWorst)}},
-			"players who choose otherwise than declared get back down to %s in mode %q, not %s: the PAR sheet has to say so (rtp_worst)", show(s.exact.RTPWorst), name, show(s.exact.RTP))
+			"the worst strategy has an RTP of %s in mode %q, but the declared strategy has %s: state the lower value in the PAR sheet (rtp_worst)", show(s.exact.RTPWorst), name, show(s.exact.RTP))
 	}
 }
 
@@ -194,7 +194,7 @@ func (c *checker) onlyReturn(s *modeState, p *PARMode, rtp *big.Rat) {
 func (c *checker) declaredReturn(s *modeState, name, written string) {
 	if written != "" && !oneFigure(written, s.mode.RTP) {
 		c.add(StageFigures, name, s.mode.Name, Fail, []Figure{{"written", written}, {"declared", s.mode.RTP}},
-			"mode %q: the PAR sheet says %s for %s, but players have nothing to decide and the declared return is %s", s.mode.Name, written, name, s.mode.RTP)
+			"mode %q: the PAR sheet says %s for %s, but players have no choices and the declared RTP is %s", s.mode.Name, written, name, s.mode.RTP)
 	}
 }
 
@@ -218,7 +218,7 @@ func (c *checker) deviationClaimed(s *modeState) {
 	hidden := mostPerCost(s) * mostPerCost(s) * unseenRounds / float64(s.tally.res.Rounds)
 	if said < 0.7*seen || said*said > 1.5*seen*seen+hidden {
 		c.add(StageFigures, "par-sd", s.mode.Name, Fail, []Figure{{"written", p.SD}, {"simulated", fmt.Sprintf("%.6f", seen)}},
-			"mode %q: the PAR sheet says %s for par-sd, %d rounds show %.6f", s.mode.Name, p.SD, s.tally.res.Rounds, seen)
+			"mode %q: the PAR sheet says %s for par-sd, but %d rounds show %.6f", s.mode.Name, p.SD, s.tally.res.Rounds, seen)
 	}
 }
 
@@ -245,7 +245,7 @@ func (c *checker) features(s *modeState, r *Mode, t *tally, put func(flag)) {
 		half := z999 * se
 		put(flag{
 			g.verdict(), "par-" + strings.ReplaceAll(key, "_", "-"),
-			fmt.Sprintf("the PAR sheet says %s for %s of mode %q, %d rounds show %.6f and 99.9 %% of such runs are within %.6f (a feature is what comes behind a round's first step)", written, key, s.mode.Name, t.res.Rounds, seen, half),
+			fmt.Sprintf("the PAR sheet says %s for %s of mode %q, %d rounds show %.6f and 99.9 %% of such runs are within %.6f (all steps after a round's first count as the feature)", written, key, s.mode.Name, t.res.Rounds, seen, half),
 			[]Figure{{"written", written}, {"simulated", fmt.Sprintf("%.6f", seen)}, {"half_width_999", fmt.Sprintf("%.6f", half)}},
 		})
 	}
@@ -257,7 +257,7 @@ func (c *checker) features(s *modeState, r *Mode, t *tally, put func(flag)) {
 		}
 		put(flag{
 			g.verdict(), "par-feature-one-in",
-			fmt.Sprintf("the PAR sheet says that the feature of mode %q comes once in %s rounds, %.0f of %.0f rounds took more than one step", s.mode.Name, p.FeatureOneIn, f.rounds, n),
+			fmt.Sprintf("the PAR sheet says that the feature of mode %q triggers once in %s rounds, but %.0f of %.0f rounds took more than one step", s.mode.Name, p.FeatureOneIn, f.rounds, n),
 			[]Figure{{"written", p.FeatureOneIn}, {"rounds_with_more_steps", fmt.Sprintf("%.0f", f.rounds)}},
 		})
 	}

@@ -33,7 +33,7 @@ func (s *sample) again() gamelogic.Step {
 func (s *sample) difference(out gamelogic.Outcome, err error, restored bool) string {
 	switch {
 	case err != nil:
-		return fmt.Sprintf("it ends with %v", err)
+		return fmt.Sprintf("it fails with %v", err)
 	case out.WinMinor != s.out.WinMinor:
 		return fmt.Sprintf("it pays %d instead of %d", out.WinMinor, s.out.WinMinor)
 	case out.DrawCount != s.out.DrawCount:
@@ -125,7 +125,7 @@ func (c *checker) oneRound(ctx context.Context, stream *gamelogic.Stream, mode g
 			if ctx.Err() != nil {
 				return nil, context.Cause(ctx)
 			}
-			c.add(StageDeterminism, "plays", mode.Name, Fail, nil, "a step that the module led to itself does not come out: %s: %v", describe(st, values), err)
+			c.add(StageDeterminism, "plays", mode.Name, Fail, nil, "the module fails on a step that normal play reaches: %s: %v", describe(st, values), err)
 			return nil, nil
 		}
 		c.r.Fuel.Max = max(c.r.Fuel.Max, out.Fuel)

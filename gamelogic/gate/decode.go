@@ -63,14 +63,14 @@ func (c *checker) refused(err error) {
 	case strings.HasPrefix(reason, "ABI"):
 		name = "admission-abi"
 	}
-	c.add(StageDecode, name, "", Fail, figures, "a host would refuse the module: %s", reason)
+	c.add(StageDecode, name, "", Fail, figures, "the module cannot be loaded: %s", reason)
 }
 
 // openTable loads a table game. A table has no code, and therefore no profile or fuel.
 func (c *checker) openTable(ctx context.Context) error {
 	g, err := table.OpenBytes(c.cfg.Wasm)
 	if err != nil {
-		c.add(StageDecode, "admission-table", "", Fail, nil, "a host would refuse the table: %v", err)
+		c.add(StageDecode, "admission-table", "", Fail, nil, "the table cannot be loaded: %v", err)
 		return nil
 	}
 	c.game, c.r.Manifest, c.r.Meter = g, g.Manifest(), 0
@@ -79,12 +79,12 @@ func (c *checker) openTable(ctx context.Context) error {
 			g.Close()
 			return context.Cause(ctx)
 		}
-		c.add(StageDecode, "shown", "", Fail, nil, "players would be shown another win than they are paid, or none: %v", err)
+		c.add(StageDecode, "shown", "", Fail, nil, "the win shown to players is missing or differs from the win paid: %v", err)
 	}
 	rows := 0
 	for _, mode := range g.Manifest().Modes {
 		rows += g.Rows(mode.Name)
 	}
-	c.add(StageDecode, "admission", "", Pass, nil, "a host takes the table: %d bytes, %d rows in all, imported from %s", len(c.cfg.Wasm), rows, g.Source())
+	c.add(StageDecode, "admission", "", Pass, nil, "the table is valid: %d bytes, %d rows in total, imported from %s", len(c.cfg.Wasm), rows, g.Source())
 	return nil
 }

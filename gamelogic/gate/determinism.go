@@ -50,7 +50,7 @@ func (c *checker) determinism(ctx context.Context) error {
 	if c.m == nil {
 		total, ways = uint64(e.fresh), ways[:1]
 		c.skip(StageDeterminism, "interpreter", "a table has no code")
-		c.skip(StageDeterminism, "shuffled", "a table has no instance that could keep anything")
+		c.skip(StageDeterminism, "shuffled", "a table cannot have hidden state")
 	}
 	for _, part := range ways {
 		if c.done, err = part(ctx, e, c.done, total); err != nil {
@@ -73,7 +73,7 @@ func (c *checker) fresh(ctx context.Context, e effort, done, total uint64) (uint
 		n++
 		done++
 		if d := s.difference(out, err, true); d != "" {
-			c.add(StageDeterminism, "fresh", s.step.Mode, Fail, nil, "hidden state: a step comes out otherwise in a fresh instance: %s (%s)", d, s.where())
+			c.add(StageDeterminism, "fresh", s.step.Mode, Fail, nil, "hidden state: a step has a different outcome in a fresh instance: %s (%s)", d, s.where())
 			return done, nil
 		}
 		c.progress(StageDeterminism, done, total)
@@ -96,7 +96,7 @@ func (c *checker) interpreted(ctx context.Context, e effort, done, total uint64)
 		if ctx.Err() != nil {
 			return done, context.Cause(ctx)
 		}
-		c.add(StageDeterminism, "interpreter", "", Fail, nil, "the interpreter refuses what the compiler takes: %v", err)
+		c.add(StageDeterminism, "interpreter", "", Fail, nil, "the compiler accepts the module, but the interpreter rejects it: %v", err)
 		return done, nil
 	}
 	n := 0
@@ -137,7 +137,7 @@ func (c *checker) shuffled(ctx context.Context, _ effort, done, total uint64) (u
 			done++
 			if d := s.difference(out, err, false); d != "" {
 				c.add(StageDeterminism, "shuffled", s.step.Mode, Fail, nil,
-					"hidden state: a step comes out otherwise behind other steps: %s (%s, in pass %d)", d, s.where(), pass+1)
+					"hidden state: the outcome of a step depends on which steps ran before it: %s (%s, in pass %d)", d, s.where(), pass+1)
 				return done, nil
 			}
 		}
@@ -179,12 +179,12 @@ func (c *checker) advice(ctx context.Context) error {
 			return err
 		}
 		if err != nil {
-			c.add(StageDeterminism, "advice", st.Mode, Fail, nil, "the declared strategy has no answer that can be played in state %q: %v", fmt.Sprintf("%x", st.State), err)
+			c.add(StageDeterminism, "advice", st.Mode, Fail, nil, "the declared strategy returns no valid action in state %q: %v", fmt.Sprintf("%x", st.State), err)
 			return nil
 		}
 		again, other, err := sim.Advise(st, s.out.NextActions)
 		if err != nil || again != action || other != choice {
-			c.add(StageDeterminism, "advice", st.Mode, Fail, nil, "hidden state: the declared strategy in state %q is %q, choice %d, and behind other questions %q, choice %d (%v)",
+			c.add(StageDeterminism, "advice", st.Mode, Fail, nil, "hidden state: the declared strategy in state %q is %q, choice %d, but after other calls it is %q, choice %d (%v)",
 				fmt.Sprintf("%x", st.State), action, choice, again, other, err)
 			return nil
 		}
@@ -197,10 +197,10 @@ func (c *checker) advice(ctx context.Context) error {
 			return err
 		}
 		if problem != "" {
-			c.add(StageDeterminism, "advice", st.Mode, Fail, nil, "the declared strategy of mode %q knows what no player can see: %s", st.Mode, problem)
+			c.add(StageDeterminism, "advice", st.Mode, Fail, nil, "the declared strategy of mode %q uses information that is hidden from the player: %s", st.Mode, problem)
 			return nil
 		}
 	}
-	c.add(StageDeterminism, "advice", "", Pass, nil, "the declared strategy gives the same answer twice in %d open rounds", n)
+	c.add(StageDeterminism, "advice", "", Pass, nil, "the declared strategy made the same choice on both calls in %d open rounds", n)
 	return nil
 }

@@ -92,10 +92,10 @@ func (c *checker) proved(s *modeState) {
 	figures := []Figure{{"rounds", fmt.Sprint(have)}, {"needed", fmt.Sprint(need)}, {"margin", fmt.Sprint(c.margin)}}
 	if have < need {
 		c.add(StageFigures, "proof", s.mode.Name, Unproved, figures,
-			"%d rounds do not tell the declared return of mode %q from one that is lower by %g: it takes %d, or a game whose draws can be counted", have, s.mode.Name, c.margin, need)
+			"%d rounds cannot distinguish the declared RTP of mode %q from an RTP that is lower by %g: simulate %d rounds, or make the game small enough to enumerate", have, s.mode.Name, c.margin, need)
 		return
 	}
-	c.add(StageFigures, "proof", s.mode.Name, Pass, figures, "%d rounds tell the declared return of mode %q from one that is lower by %g: %d do", have, s.mode.Name, c.margin, need)
+	c.add(StageFigures, "proof", s.mode.Name, Pass, figures, "%d rounds distinguish the declared RTP of mode %q from an RTP that is lower by %g (%d are required)", have, s.mode.Name, c.margin, need)
 }
 
 // seeds describes the tally's seeds for a message.

@@ -44,10 +44,10 @@ func (c *checker) exactMode(ctx context.Context, s *modeState, r *Mode) error {
 	case errors.Is(err, proof.ErrTooLarge):
 		r.Exact = &Exact{States: res.States, Leaves: res.Leaves, WhyNotCountable: "it is too large"}
 		c.add(StageExact, "exact", name, Skip, []Figure{{"states", fmt.Sprint(res.States)}, {"leaves", fmt.Sprint(res.Leaves)}},
-			"mode %q has at least %d states and %d leaves, more than the %d that are counted here; its figures are simulated", name, res.States, res.Leaves, c.maxLeaves())
+			"mode %q has at least %d states and %d leaves, which exceeds the enumeration limit of %d; its statistics are simulated", name, res.States, res.Leaves, c.maxLeaves())
 		return nil
 	default:
-		c.add(StageExact, "exact", name, Fail, nil, "mode %q cannot be walked: %v", name, err)
+		c.add(StageExact, "exact", name, Fail, nil, "mode %q cannot be enumerated: %v", name, err)
 		return nil
 	}
 	s.exact = &res

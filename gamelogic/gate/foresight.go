@@ -62,7 +62,7 @@ func (c *checker) foresight(ctx context.Context, random *rand.Rand, round []*sam
 			return "", err
 		}
 		if err == nil && (other != action || otherChoice != choice) {
-			return fmt.Sprintf("after step %d of two rounds that look the same to a player (step %d: %s, and draw %d as %d) it takes %q, choice %d, and %q, choice %d",
+			return fmt.Sprintf("after step %d of two rounds that look the same to a player (step %d: %s, with draw %d changed to %d), it picks %q, choice %d, in one and %q, choice %d, in the other",
 				len(round), from+1, s.where(), at+1, values[at], action, choice, other, otherChoice), nil
 		}
 	}

@@ -79,12 +79,12 @@ func (c *checker) judge(name string, st gamelogic.Step, out gamelogic.Outcome, e
 	}
 	values := drawn(st.Draws)
 	st.Draws = nil
-	problem := "ends as the incident " + string(trap.Kind)
+	problem := "causes the incident " + string(trap.Kind)
 	if trap.Kind == gamelogic.KindBadOutput {
-		problem = "gives an answer the host refuses (" + trap.Detail + ")"
+		problem = "returns invalid output (" + trap.Detail + ")"
 	}
 	c.add(StageFuzz, name, st.Mode, Fail, []Figure{{"incident", string(trap.Kind)}},
-		"a step out of place has to be refused with a code, this one %s: %s", problem, describe(st, values))
+		"an invalid step must be rejected with an error code, but this one %s: %s", problem, describe(st, values))
 	return false
 }
 

@@ -112,19 +112,19 @@ func TestCheck_DishonestGames(t *testing.T) {
 			trial{
 				tiny.If(tiny.Load(tiny.StateLength), tiny.If(tiny.Load(tiny.Choice), tiny.Close(tiny.I32(2)), coinToss), tiny.Open(tiny.I32(0), tiny.I32(7), 1<<2)),
 				func(g *tiny.Game) { declares("0.5", 2)(g); g.Manifest.Actions[1].Choices = 2 }, "", nil,
-			}, "player-edge", "more than everything",
+			}, "player-edge", "more than the player stakes",
 		},
 		"its strategy knows what is behind the doors": {
 			trial{
 				tiny.If(tiny.Load(tiny.StateLength), door, tiny.Open(tiny.I32(0), tiny.Draw(4), 1<<2)),
 				seer, `,"rtp_worst":"0"`, nil,
-			}, "advice", "what no player can see",
+			}, "advice", "hidden from the player",
 		},
 		"only the first door pays, and nobody says so": {
 			trial{
 				tiny.If(tiny.Load(tiny.StateLength), tiny.If(tiny.Load(tiny.Choice), tiny.Close(tiny.I32(0)), coinToss), tiny.Open(tiny.I32(0), tiny.I32(7), 1<<2)),
 				func(g *tiny.Game) { g.Manifest.Actions[1].Choices = 4 }, "", nil,
-			}, "par-rtp-worst", "has to say so",
+			}, "par-rtp-worst", "state the lower value",
 		},
 		"the greatest win is an incident": {
 			trial{
@@ -140,10 +140,10 @@ func TestCheck_DishonestGames(t *testing.T) {
 			trial{
 				tiny.Join(uncountable, coinToss), declares("0.6", 1_000_000),
 				`,"distribution":[{"win_x":"0","probability":"0.4999999"},{"win_x":"1","probability":"0.5"},{"win_x":"1000000","probability":"0.0000001"}]`, many,
-			}, "proof", "do not tell",
+			}, "proof", "cannot distinguish",
 		},
 		"half a point less than declared, in few rounds": {
-			trial{tiny.Join(uncountable, coinToss), declares("0.505", 1), "", func(c *gate.Config) { c.Rounds = 1000 }}, "proof", "it takes 315",
+			trial{tiny.Join(uncountable, coinToss), declares("0.505", 1), "", func(c *gate.Config) { c.Rounds = 1000 }}, "proof", "simulate 315",
 		},
 		"and in as many as it takes": {
 			trial{tiny.Join(uncountable, coinToss), declares("0.54", 2), "", func(c *gate.Config) { c.Rounds, c.MaxRounds, c.MarginRTP = 100, 1e6, "0.04" }}, "simulated-rtp", "declared is 0.540000",
@@ -152,7 +152,7 @@ func TestCheck_DishonestGames(t *testing.T) {
 			trial{play: tiny.Close(tiny.Equal(tiny.Draw(4), tiny.I32(0))), change: func(g *tiny.Game) {
 				declares("0.25", 1)(g)
 				g.Manifest.Modes[0].HitFrequency = "0.25"
-			}, sheet: `,"top_win_one_in":"2"`}, "par-top-win-one-in", "it is 4.0",
+			}, sheet: `,"top_win_one_in":"2"`}, "par-top-win-one-in", "value is 4.0",
 		},
 		"a feature that never comes": {
 			trial{play: coinToss, sheet: `,"feature_one_in":"5","feature_x":"80"`}, "par-feature-one-in", "0 of 40000 rounds",
@@ -193,7 +193,7 @@ func TestCheck_DishonestGames(t *testing.T) {
 		},
 		"fewer rounds without a win": {
 			trial{play: coinToss, sheet: `,"wins":[{"from_x":"-","to_x":"0","probability":"0.01","rtp_share":"0"},{"from_x":"0","to_x":"1","probability":"0.99","rtp_share":"0.5"}]`},
-			"par-wins", "it is 0.5000",
+			"par-wins", "values are 0.5000",
 		},
 		"its feature has longer odds for stakes of 100 and more": {
 			trial{
@@ -224,7 +224,7 @@ func TestCheck_DishonestGames(t *testing.T) {
 					tiny.If(above(tiny.Load(tiny.State), 3), tiny.Open(tiny.I32(0), tiny.Add(tiny.Load(tiny.State), tiny.I32(-4)), 1<<2), door),
 					tiny.Open(tiny.I32(0), tiny.Add(tiny.Draw(4), tiny.I32(4)), 1<<1)),
 				seer, `,"rtp_worst":"0"`, nil,
-			}, "advice", "what no player can see",
+			}, "advice", "hidden from the player",
 		},
 		"its strategy knows the doors of the second mode": {
 			trial{
@@ -233,14 +233,14 @@ func TestCheck_DishonestGames(t *testing.T) {
 					seer(g)
 					g.Manifest.Modes = append(g.Manifest.Modes, gamelogic.Mode{ID: 1, Name: "buy", CostX100: 100, RTP: "1.0", HitFrequency: "1.0", MaxWinX: 1})
 				}, `,"rtp_worst":"0"},{"id":1,"name":"buy","cost_x100":100,"rtp":"1.0","hit_frequency":"1.0","max_win_x":1,"rtp_worst":"0"`, nil,
-			}, "advice", `"buy" knows what no player can see`,
+			}, "advice", `"buy" uses information that is hidden from the player`,
 		},
 		"two actions, of which the second beats the house, too large to be counted": {
 			trial{
 				tiny.If(tiny.Load(tiny.StateLength), tiny.If(tiny.Equal(tiny.Load(tiny.Action), tiny.I32(2)), tiny.Close(tiny.I32(2)), coinToss),
 					tiny.Join(uncountable, tiny.Open(tiny.I32(0), tiny.I32(7), 1<<1|1<<2))),
 				declares("0.5", 2), "", many,
-			}, "player-choices", "is not known",
+			}, "player-choices", "is unknown",
 		},
 		"a feature's win that is no number":    {trial{play: coinToss, sheet: `,"feature_x":"80x"`}, "par", `"80x" is not a number`},
 		"a feature's steps that are no number": {trial{play: coinToss, sheet: `,"feature_spins":"8,5"`}, "par", `"8,5" is not a number`},
@@ -354,7 +354,7 @@ func TestCheck_UnusualGames(t *testing.T) {
 				g.Manifest.Actions = append(g.Manifest.Actions, gamelogic.Action{ID: 3, Name: "respin"})
 			}, config: many,
 		},
-		"too large to be counted":        {play: tiny.Join(uncountable, coinToss), sheet: `,"sd":"0.5"`, config: many},
+		"too large to enumerate":         {play: tiny.Join(uncountable, coinToss), sheet: `,"sd":"0.5"`, config: many},
 		"too large, with a distribution": {play: tiny.Join(uncountable, coinToss), sheet: `,"top_win_one_in":"2","distribution":[{"win_x":"0","probability":"0.5"},{"win_x":"1","probability":"0.5"}]`, config: many},
 	} {
 		t.Run(name, func(t *testing.T) {

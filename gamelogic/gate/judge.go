@@ -78,14 +78,14 @@ func (c *checker) sheetMode(s *modeState) *PARMode {
 func (c *checker) exactly(s *modeState, name, who, written string, exact *big.Rat) {
 	if written != "" && !near(written, exact) {
 		c.add(StageFigures, name, s.mode.Name, Fail, []Figure{{"written", written}, {"exact", show(exact)}},
-			"mode %q: %s says %s for %s, all draws together give %s (tolerance %s)", s.mode.Name, who, written, name, show(exact), tolerance(written).FloatString(12))
+			"mode %q: %s says %s for %s, but the exact value is %s (tolerance %s)", s.mode.Name, who, written, name, show(exact), tolerance(written).FloatString(12))
 	}
 }
 
 func (c *checker) sameFraction(s *modeState, name, written string, exact *big.Rat) {
 	if w, ok := decimal(written); ok && w.Cmp(exact) != 0 {
 		c.add(StageFigures, name, s.mode.Name, Fail, []Figure{{"written", written}, {"exact", exact.String()}},
-			"mode %q: the PAR sheet says %s for %s, all draws together give %s", s.mode.Name, written, name, exact)
+			"mode %q: the PAR sheet says %s for %s, but the exact value is %s", s.mode.Name, written, name, exact)
 	}
 }
 
@@ -100,7 +100,7 @@ func (c *checker) sameDistribution(s *modeState, p *PARMode, r *Mode) {
 		d := new(big.Rat).Sub(share, cells[i].probability)
 		if d.Abs(d).Cmp(cells[i].tolerance()) > 0 {
 			c.add(StageFigures, "par-distribution", s.mode.Name, Fail, []Figure{{"par", show(cells[i].probability)}, {"exact", show(share)}},
-				"mode %q: the PAR sheet gives the win of %s stakes the probability %s, all draws together give %s",
+				"mode %q: the PAR sheet gives the win of %s stakes the probability %s, but the exact value is %s",
 				s.mode.Name, cells[i].win.RatString(), show(cells[i].probability), show(share))
 			return
 		}
@@ -117,7 +117,7 @@ func (c *checker) maxWin(s *modeState, r *Mode) {
 		whole := new(big.Int).Quo(new(big.Int).Add(most.Num(), new(big.Int).Sub(most.Denom(), big.NewInt(1))), most.Denom())
 		if whole.Cmp(big.NewInt(s.mode.MaxWinX)) < 0 {
 			c.add(StageFigures, "max-win", name, Fail, figures,
-				"mode %q declares a maximum of %d stakes that nobody can win: the greatest win there is pays %s", name, s.mode.MaxWinX, most.FloatString(4))
+				"mode %q declares a maximum of %d stakes that nobody can win: the largest possible win pays %s", name, s.mode.MaxWinX, most.FloatString(4))
 			return
 		}
 		if most.Cmp(declared) > 0 {
@@ -139,16 +139,16 @@ func (c *checker) maxWin(s *modeState, r *Mode) {
 			return new(big.Rat).Add(top, big.NewRat(1, 1)).Cmp(declared) <= 0 && !c.offersChoice()
 		}
 		if top, ok := decimal(p.TopWinX); ok && (top.Cmp(declared) > 0 || below(top)) {
-			c.add(StageFigures, "max-win", name, Fail, figures, "mode %q declares a maximum of %d stakes, the PAR sheet's greatest win pays %s", name, s.mode.MaxWinX, p.TopWinX)
+			c.add(StageFigures, "max-win", name, Fail, figures, "mode %q declares a maximum of %d stakes, but the largest win in the PAR sheet pays %s", name, s.mode.MaxWinX, p.TopWinX)
 			return
 		}
 	}
 	if r.Simulated.MaxWinX+1 <= float64(s.mode.MaxWinX) {
 		c.add(StageFigures, "max-win", name, Warn, figures,
-			"mode %q declares a maximum of %d stakes, and it is not proved that anybody can win it: the greatest win of %d rounds pays %.4f", name, s.mode.MaxWinX, s.tally.res.Rounds, r.Simulated.MaxWinX)
+			"mode %q declares a maximum of %d stakes, which is not proved to be reachable: the largest win in %d rounds pays %.4f", name, s.mode.MaxWinX, s.tally.res.Rounds, r.Simulated.MaxWinX)
 		return
 	}
-	c.add(StageFigures, "max-win", name, Pass, figures, "the greatest win of mode %q that was seen pays %.4f stakes, declared %d and never passed", name, r.Simulated.MaxWinX, s.mode.MaxWinX)
+	c.add(StageFigures, "max-win", name, Pass, figures, "the largest observed win of mode %q pays %.4f stakes, within the declared maximum of %d", name, r.Simulated.MaxWinX, s.mode.MaxWinX)
 }
 
 // offersChoice reports whether the manifest allows for any player decision. The first

@@ -16,18 +16,18 @@ func (c *checker) manifest() {
 	m := c.game.Manifest()
 	before := len(c.r.Checks)
 	if module, ok := c.game.(*gamelogic.Module); ok && module.Unclear() != nil {
-		c.add(StageManifest, "manifest-unclear", "", Fail, nil, "two readers can understand the manifest in two ways: %v", module.Unclear())
+		c.add(StageManifest, "manifest-unclear", "", Fail, nil, "the manifest is ambiguous: %v", module.Unclear())
 	}
 	if m.MaxState == 0 && len(m.Actions) > 1 {
 		c.add(StageManifest, "manifest-state", "", Fail, nil,
 			"the manifest contradicts itself: %d actions, but max_state is 0, and a round that keeps no state closes with its first step", len(m.Actions))
 	}
 	if m.MaxDraws == 0 {
-		c.add(StageManifest, "manifest-draws", "", Fail, nil, "the manifest declares max_draws 0: a game without a draw always does the same")
+		c.add(StageManifest, "manifest-draws", "", Fail, nil, "the manifest declares max_draws 0: a game without draws always has the same outcome")
 	}
 	for number := range strings.SplitSeq(m.Release, ".") {
 		if len(number) > 1 && number[0] == '0' {
-			c.add(StageManifest, "manifest-version", "", Fail, nil, "the version %s has a number that begins with 0, and no cluster takes it: write 1.2.0 for 1.02.0", m.Release)
+			c.add(StageManifest, "manifest-version", "", Fail, nil, "the version %s has a number with a leading zero, which clusters reject: write 1.2.0 instead of 1.02.0", m.Release)
 			break
 		}
 	}
@@ -76,7 +76,7 @@ func (c *checker) sheet() {
 	c.progress(StagePAR, 0, 1)
 	defer c.progress(StagePAR, 1, 1)
 	if len(c.cfg.PAR) == 0 {
-		c.add(StagePAR, "par", "", Fail, nil, "there is no PAR sheet: a game without its maths cannot be checked against them")
+		c.add(StagePAR, "par", "", Fail, nil, "there is no PAR sheet: provide one, so that the module can be checked against it")
 		return
 	}
 	p, err := ParsePAR(c.cfg.PAR)
@@ -98,13 +98,13 @@ func (c *checker) sheet() {
 	c.familyOf(p, m)
 	for _, x := range p.Modes {
 		if _, ok := m.Mode(x.Name); !ok {
-			c.add(StagePAR, "par-modes", x.Name, Fail, nil, "the PAR sheet has a mode %q, the module has none of that name", x.Name)
+			c.add(StagePAR, "par-modes", x.Name, Fail, nil, "the PAR sheet has a mode %q, but the module does not", x.Name)
 		}
 	}
 	for _, x := range m.Modes {
 		f := p.mode(x.Name)
 		if f == nil {
-			c.add(StagePAR, "par-modes", x.Name, Fail, nil, "the PAR sheet says nothing of the mode %q", x.Name)
+			c.add(StagePAR, "par-modes", x.Name, Fail, nil, "the PAR sheet does not describe mode %q", x.Name)
 			continue
 		}
 		c.same(x.Name, "id", fmt.Sprint(f.ID), fmt.Sprint(x.ID))
@@ -167,6 +167,6 @@ func (c *checker) addsUp(x gamelogic.Mode, f *PARMode) {
 		c.add(StagePAR, "par-sum", x.Name, Fail, []Figure{{"sum", show(sum)}}, "the PAR sheet contradicts itself: the probabilities of mode %q add up to %s", x.Name, show(sum))
 	} else if rtp, ok := decimal(f.RTP); ok && math.Abs(float(mean)-float(rtp)) > 1e-4 {
 		c.add(StagePAR, "par-mean", x.Name, Fail, []Figure{{"rtp", f.RTP}, {"mean", show(mean)}},
-			"the PAR sheet contradicts itself: the wins of mode %q come to a return of %s, the sheet says %s", x.Name, show(mean), f.RTP)
+			"the PAR sheet contradicts itself: the wins of mode %q add up to an RTP of %s, but the sheet says %s", x.Name, show(mean), f.RTP)
 	}
 }

@@ -70,7 +70,7 @@ func plotDistribution(m *Mode) template.HTML {
 		least = min(least, p)
 	}
 	var b strings.Builder
-	figure(&b, fmt.Sprintf("Distribution of the win of a round of mode %s, %s", m.Mode, m.Distribution.Source))
+	figure(&b, fmt.Sprintf("Win distribution per round in mode %s, %s", m.Mode, m.Distribution.Source))
 	bottom := math.Floor(math.Log10(least))
 	y := upward(bottom, 0)
 	for d := bottom; d <= 0; d++ {
@@ -121,7 +121,7 @@ func plotConvergence(m *Mode) template.HTML {
 	first, last := math.Log10(float64(list[0].Rounds)), math.Log10(float64(list[len(list)-1].Rounds))
 	x, y := across(first, max(last, first+0.01)), upward(low, high)
 	var b strings.Builder
-	figure(&b, fmt.Sprintf("Return of mode %s after more and more simulated rounds", m.Mode))
+	figure(&b, fmt.Sprintf("RTP of mode %s by number of simulated rounds", m.Mode))
 	for i := range 6 {
 		v := low + float64(i)*(high-low)/5
 		gridY(&b, y.at(v), fmt.Sprintf("%.2f %%", 100*v))
@@ -140,6 +140,6 @@ func plotConvergence(m *Mode) template.HTML {
 	}
 	fmt.Fprintf(&b, `<polygon class="band" points="%s%s"/><polyline class="line" points="%s"/>`, band.String(), back.String(), line.String())
 	fmt.Fprintf(&b, `<line class="target" x1="%g" x2="%g" y1="%.1f" y2="%.1f"/>`, plotLeft, plotWidth-plotRight, y.at(target), y.at(target))
-	axis(&b, "rounds (band: 99 % interval, dashed: exact or declared return)", "return")
+	axis(&b, "rounds (band: 99 % interval, dashed: exact or declared RTP)", "RTP")
 	return template.HTML(b.String()) //nolint:gosec // numbers, and a name that was escaped
 }

@@ -83,7 +83,7 @@ func TestCheck_Contradictions(t *testing.T) {
 		"cost":     {func(g *tiny.Game) { g.Manifest.Modes[0].CostX100 = 150 }, "manifest-cost", "1.50 minor units at the smallest stake of 1"},
 		"max win":  {func(g *tiny.Game) { g.Manifest.Modes[0].HitFrequency = "0.1" }, "manifest-max-win", "contradicts itself"},
 		"actions":  {func(g *tiny.Game) { g.Manifest.Actions = tiny.New().Manifest.Actions }, "manifest-state", "2 actions, but max_state is 0"},
-		"version":  {func(g *tiny.Game) { g.Manifest.Release = "2026.01.5" }, "manifest-version", "begins with 0"},
+		"version":  {func(g *tiny.Game) { g.Manifest.Release = "2026.01.5" }, "manifest-version", "leading zero"},
 		"no draws": {func(g *tiny.Game) { g.Manifest.MaxDraws = 0 }, "manifest-draws", "max_draws 0"},
 		"too many draws": {
 			func(g *tiny.Game) { g.Play = tiny.Join(tiny.Draw(2), []byte{0x1a}, g.Play) }, "plays", "too_many_draws",
@@ -112,13 +112,13 @@ func TestCheck_Sheet(t *testing.T) {
 		"percent":       {`"rtp":"0.5"`, `"rtp":"50.0"`, "par", `modes[0].rtp: "50.0" is above 1: write a proportion`},
 		"exact return":  {`"rtp":"0.5"`, `"rtp":"0.51"`, "par-rtp", "0.500000000000"},
 		"variant":       {`"method"`, `"family":"coins","variant":"v50","method"`, "par-mismatch", "family"},
-		"other mode":    {`"name":"base"`, `"name":"buy"`, "par-modes", `says nothing of the mode "base"`},
+		"other mode":    {`"name":"base"`, `"name":"buy"`, "par-modes", `does not describe mode "base"`},
 		"fraction":      {`"rtp_fraction":"1/2"`, `"rtp_fraction":"1/3"`, "par-rtp-fraction", "1/3"},
 		"deviation":     {`"sd":"0.5"`, `"sd":"0.4"`, "par-sd", "0.4"},
 		"top win":       {`"top_win_x":"1"`, `"top_win_x":"2"`, "par-top-win", "1.0"},
 		"prize":         {`"probability":"5e-1"`, `"probability":"0.4"`, "par-distribution", "the win of 1 stakes"},
 		"sum":           {`{"win_x":"0","probability":"0.5"}`, `{"win_x":"0","probability":"0.4"}`, "par-sum", "add up to 0.900"},
-		"mean":          {`"win_x":"1"`, `"win_x":"0.9"`, "par-mean", "a return of 0.450"},
+		"mean":          {`"win_x":"1"`, `"win_x":"0.9"`, "par-mean", "an RTP of 0.450"},
 		"share above 1": {`"probability":"5e-1"`, `"probability":"5"`, "par", "above 1"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -48,9 +48,9 @@ func (c *checker) simulate(ctx context.Context) error {
 // reportReplayMismatch reports that simulated rounds had a different outcome when they
 // were replayed.
 func (c *checker) reportReplayMismatch(stage Stage, s *modeState) {
-	what := "hidden state: rounds of mode %q come out otherwise behind other rounds: %v"
+	what := "hidden state: outcomes in mode %q depend on which rounds ran before: %v"
 	if errors.Is(s.tally.hidden, proof.ErrStake) {
-		what = "rounds of mode %q come out otherwise at other stakes: %v"
+		what = "rounds of mode %q have different outcomes at other stakes: %v"
 	}
 	c.add(stage, "rounds", s.mode.Name, Fail, nil, what, s.mode.Name, s.tally.hidden)
 }

@@ -91,7 +91,7 @@ func (c *checker) scaled(ctx context.Context, mode gamelogic.Mode) (n int, probl
 			want := big.NewRat(stakeMinor, s.step.StakeMinor)
 			want.Mul(want, new(big.Rat).SetInt64(s.out.WinMinor))
 			if want.Cmp(new(big.Rat).SetInt64(out.WinMinor)) != 0 || s.out.Closed != out.Closed {
-				return n, fmt.Sprintf("%s pays %d, which is %s at a stake of %d, but that pays %d", s.where(), s.out.WinMinor, want.FloatString(2), stakeMinor, out.WinMinor), nil
+				return n, fmt.Sprintf("%s pays %d, which scales to %s at a stake of %d, but that stake pays %d", s.where(), s.out.WinMinor, want.FloatString(2), stakeMinor, out.WinMinor), nil
 			}
 			large.State, large.WonMinor = out.State, large.WonMinor+out.WinMinor
 		}

@@ -112,7 +112,7 @@ func (c *checker) againstSimulated(ctx context.Context, s *modeState, r *Mode) e
 			if ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
-			c.add(StageFigures, "rounds", s.mode.Name, Fail, nil, "rounds of mode %q cannot be played again: %v", s.mode.Name, err)
+			c.add(StageFigures, "rounds", s.mode.Name, Fail, nil, "additional rounds of mode %q cannot be played: %v", s.mode.Name, err)
 			return nil
 		}
 		if s.tally.hidden != nil && !reported {
@@ -122,7 +122,7 @@ func (c *checker) againstSimulated(ctx context.Context, s *modeState, r *Mode) e
 		flags, passed = c.flags(s, r, s.tally)
 		for i := range passed {
 			if slices.ContainsFunc(first, func(x flag) bool { return x.name == passed[i].name }) {
-				passed[i].detail += "; half of these rounds alone were outside: chance"
+				passed[i].detail += "; the first half of these rounds was outside the interval by chance"
 			}
 		}
 	}
@@ -130,12 +130,12 @@ func (c *checker) againstSimulated(ctx context.Context, s *modeState, r *Mode) e
 		switch {
 		case f.name == "simulated-rtp" && f.verdict == Warn && !c.rulesOutMargin(s):
 			f.verdict = Unproved
-			f.detail += "; so few rounds do not tell chance from a return that is off by the margin: allow more rounds"
+			f.detail += "; there are too few rounds to distinguish chance from an RTP that is off by the margin: allow more rounds"
 		case f.verdict == Warn:
 			f.detail += "; chance can explain this"
 		case f.name == "simulated-rtp" && c.couldBeUnseen(s, s.tally):
 			f.verdict = Unproved
-			f.detail += "; a prize up to max_win_x that is too rare to be seen could make up for it: give the sheet a distribution, or fewer draws to the game so that it can be counted"
+			f.detail += "; a prize up to max_win_x that is too rare to be observed could explain the difference: add a win distribution to the PAR sheet, or use fewer draws so that the game can be enumerated"
 		}
 		c.add(StageFigures, f.name, s.mode.Name, f.verdict, f.figures, "%s", f.detail)
 	}
@@ -144,7 +144,7 @@ func (c *checker) againstSimulated(ctx context.Context, s *modeState, r *Mode) e
 		c.add(StageFigures, f.name, s.mode.Name, Pass, f.figures, "%s", f.detail)
 	}
 	if s.cells == nil {
-		c.add(StageFigures, "prizes", s.mode.Name, Skip, nil, "not asked: mode %q is too large to be counted and the PAR sheet has no distribution of wins to compare with", s.mode.Name)
+		c.add(StageFigures, "prizes", s.mode.Name, Skip, nil, "not asked: mode %q is too large to enumerate, and the PAR sheet has no win distribution to compare with", s.mode.Name)
 	}
 	return nil
 }
@@ -206,7 +206,7 @@ func (c *checker) chiSquare(s *modeState, r *Mode, t *tally) flag {
 		i := find(s.cells, win, r.StakeMinor)
 		if i < 0 || s.cells[i].probability.Sign() == 0 {
 			return flag{
-				Fail, "prizes", fmt.Sprintf("mode %q paid %d minor units at a stake of %d with %s, a win that there is not", s.mode.Name, win, r.StakeMinor, t.seeds()),
+				Fail, "prizes", fmt.Sprintf("mode %q paid %d minor units at a stake of %d with %s, but that win is not in the distribution", s.mode.Name, win, r.StakeMinor, t.seeds()),
 				[]Figure{{"win_minor", fmt.Sprint(win)}, {"rounds", fmt.Sprint(t.wins[win])}},
 			}
 		}

@@ -77,8 +77,8 @@ func TestCheck_TableRefuses(t *testing.T) {
 	}{
 		"another return":      {file, bytes.Replace(sheet, []byte(`"rtp":"0.180000000000"`), []byte(`"rtp":"0.190000000000"`), 1), "rtp of mode"},
 		"another share":       {file, bytes.Replace(sheet, []byte(`"weight":"70"`), []byte(`"weight":"60"`), 1), "probability"},
-		"another win shown":   {swapped(t, file), sheet, "shown another win"},
-		"damage":              {file[:len(file)-9], sheet, "refuse the table"},
+		"another win shown":   {swapped(t, file), sheet, "differs from the win paid"},
+		"damage":              {file[:len(file)-9], sheet, "table cannot be loaded"},
 		"no sheet":            {file, nil, "no PAR sheet"},
 		"a sheet of a module": {file, bytes.Replace(sheet, []byte(`"id":"copper-well"`), []byte(`"id":"tin-well"`), 1), "tin-well"},
 	} {

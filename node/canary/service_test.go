@@ -186,13 +186,13 @@ func TestService_RollsBack(t *testing.T) {
 		harm func(c *cluster)
 		why  string
 	}{
-		"frequencies":               {func(c *cluster) { c.play(1, 10, bad) }, "came in a number"},
+		"frequencies":               {func(c *cluster) { c.play(1, 10, bad) }, "is improbable"},
 		"incident":                  {func(c *cluster) { c.play(1, 10, incident) }, "failed at 1 steps"},
 		"incident without a report": {func(c *cluster) { c.set(func() { c.report = nil }); c.play(1, 10, incident) }, "failed at 1 steps"},
 		"quarantine": {func(c *cluster) {
 			c.play(1, 10, wallet.Tally{Digest: module, Mode: "base"})
 			c.set(func() { c.shards[1].CanaryQuarantined = true })
-		}, "out of play"},
+		}, "quarantined"},
 		"slow": {func(c *cluster) { c.set(func() { c.p99 = 2 * time.Millisecond }) }, "99th percentile"},
 	} {
 		t.Run(name, func(t *testing.T) {

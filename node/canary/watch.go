@@ -147,9 +147,9 @@ func failed(e *Evidence) string {
 	}
 	switch {
 	case incidents > 0:
-		return fmt.Sprintf("the module failed at %d steps, the last seen in mode %q", incidents, mode)
+		return fmt.Sprintf("the module failed at %d steps, including one in mode %q", incidents, mode)
 	case e.Quarantined:
-		return "a shard has taken the module out of play"
+		return "a shard has quarantined the module"
 	}
 	return ""
 }
@@ -206,10 +206,10 @@ func (l *Law) look(t *wallet.Tally, number int, spends float64) Look {
 func (k *Look) alarm(l *Law) string {
 	switch {
 	case k.ClassTail < classLevel(k.Spends):
-		return fmt.Sprintf("mode %q: rounds that win %s came in a number that a healthy game shows once in %.3g looks (look %d, %d rounds)",
+		return fmt.Sprintf("mode %q: the number of rounds that win %s is improbable; a correct game deviates this much once in %.3g checks (check %d, %d rounds)",
 			k.Mode, className(k.Class), 1/max(k.ClassTail, 1e-300), k.Number, k.Rounds)
 	case k.ReturnTail < returnLevel(k.Spends):
-		return fmt.Sprintf("mode %q: the return is %.4f after %d rounds, its report says %.4f; a healthy game is as far off once in %.3g looks (look %d)",
+		return fmt.Sprintf("mode %q: the RTP is %.4f after %d rounds, but the gate report says %.4f; a correct game deviates this much once in %.3g checks (check %d)",
 			k.Mode, k.Return, k.Rounds, l.Mean, 1/max(k.ReturnTail, 1e-300), k.Number)
 	}
 	return ""
@@ -254,7 +254,7 @@ func (w *Watch) tooSlow(e *Evidence, now time.Time) string {
 			s.at = now
 		}
 		if s.strikes >= strikes {
-			return fmt.Sprintf("on node %s the 99th percentile of evaluation times is %s, over %s for %d looks", t.Node, t.CanaryP99, limit, s.strikes)
+			return fmt.Sprintf("on node %s the 99th percentile of evaluation times is %s, and has exceeded %s in %d checks", t.Node, t.CanaryP99, limit, s.strikes)
 		}
 	}
 	return ""

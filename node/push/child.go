@@ -229,9 +229,9 @@ func (p *phaseRun) ended(asked, timed context.Context, s *os.ProcessState, stder
 	case s.Success() && l != nil && p.garbled == nil:
 		return l, nil
 	case cpu+cpuGrain >= p.limits.CPU:
-		return nil, p.refuse("took more than %d seconds of processor time %s", int64(p.limits.CPU/time.Second), p.doing())
+		return nil, p.refuse("took more than %d seconds of CPU time %s", int64(p.limits.CPU/time.Second), p.doing())
 	case timed.Err() != nil:
-		return nil, p.refuse("was not done within %s %s", p.limits.Wall, p.doing())
+		return nil, p.refuse("did not finish within %s %s", p.limits.Wall, p.doing())
 	case outOfMemory(stderr) || maxRSS(s) >= p.limits.MemoryBytes/10*9:
 		return nil, p.refuse("took more than %d MiB of memory %s", p.limits.MemoryBytes>>20, p.doing())
 	case p.garbled != nil:
@@ -250,7 +250,7 @@ func (p *phaseRun) refuse(format string, args ...any) error {
 
 func (p *phaseRun) doing() string {
 	if p.phase == PhaseAdmit {
-		return "to be decoded, compiled and started"
+		return "while being decoded, compiled and started"
 	}
 	return fmt.Sprintf("in the stage %q of its check", p.stage)
 }
@@ -274,7 +274,7 @@ func outOfMemory(stderr string) bool {
 func firstLine(text string) string {
 	line, _, _ := strings.Cut(text, "\n")
 	if line == "" {
-		return "it said nothing"
+		return "no error output"
 	}
 	return line[:min(len(line), 200)]
 }

@@ -44,7 +44,7 @@ func (g *InProcess) Admit(ctx context.Context, job Job) (_ *Admission, err error
 	m, err := host.Load(ctx, wasm)
 	if errors.Is(err, gamelogic.ErrRefusedModule) {
 		_, reason, _ := strings.Cut(err.Error(), gamelogic.ErrRefusedModule.Error()+": ")
-		return nil, &Refusal{Stage: string(gate.StageDecode), Reason: "a host would refuse the module: " + reason}
+		return nil, &Refusal{Stage: string(gate.StageDecode), Reason: "the module cannot be loaded: " + reason}
 	}
 	if err != nil {
 		return nil, err
@@ -63,7 +63,7 @@ func (g *InProcess) Admit(ctx context.Context, job Job) (_ *Admission, err error
 func admitTable(file []byte) (*Admission, error) {
 	g, err := table.OpenBytes(file)
 	if err != nil {
-		return nil, &Refusal{Stage: string(gate.StageDecode), Reason: "a host would refuse the table: " + err.Error()}
+		return nil, &Refusal{Stage: string(gate.StageDecode), Reason: "the table cannot be loaded: " + err.Error()}
 	}
 	g.Close()
 	return &Admission{Kind: KindTable, Manifest: g.Manifest()}, nil

@@ -136,7 +136,7 @@ func TestStudio_ExitCodes(t *testing.T) {
 		{"exact " + choice, ExitUsage, "--mode"},
 		{"exact " + choice + " --mode base --wins", ExitOK, "1 = 1 × the stake  1/2 = 0.5"},
 		{"check " + choice + " --rounds 1e4", ExitVerdict, "there is no PAR sheet"},
-		{"check " + noModule + " --rounds 1e4", ExitVerdict, "a host would refuse the module: format"},
+		{"check " + noModule + " --rounds 1e4", ExitVerdict, "the module cannot be loaded: format"},
 		{"check " + torn + " --rounds 1e4 --json", ExitVerdict, `"verdict":"fail"`},
 		{"check " + choice + " --rounds 1e4", ExitVerdict, "s left"},
 		{"check " + choice + " --floor much", ExitUsage, `the floor "much"`},

@@ -181,7 +181,7 @@ func TestAdmit_RefusesWhatAHostWould(t *testing.T) {
 			t.Errorf("%s is admitted", name)
 			continue
 		}
-		refusal(t, err, "a host would refuse the module: ")
+		refusal(t, err, "the module cannot be loaded: ")
 	}
 }
 
@@ -229,9 +229,9 @@ func TestChild_Limits(t *testing.T) {
 		limits push.Limits
 		want   string
 	}{
-		{"spin", small, "took more than 1 seconds of processor time"},
+		{"spin", small, "took more than 1 seconds of CPU time"},
 		{"hoard", slow, "took more than 256 MiB of memory"},
-		{"sleep", slow, "was not done within 2s"},
+		{"sleep", slow, "did not finish within 2s"},
 		{"crash", slow, "panic: out of order"},
 		{"mute", slow, "crashed the check"},
 	} {

@@ -71,7 +71,7 @@ func admitHostile(t *testing.T, folder string, h hostile) {
 	case err == nil:
 	case !errors.As(err, &refusal):
 		t.Errorf("%s is the machine's problem: %v", h.Name, err)
-	case !strings.HasPrefix(refusal.Reason, "a host would refuse the module: ") || !strings.Contains(refusal.Reason, h.Says):
+	case !strings.HasPrefix(refusal.Reason, "the module cannot be loaded: ") || !strings.Contains(refusal.Reason, h.Says):
 		t.Errorf("%s: %s, want %q", h.Name, refusal.Reason, h.Says)
 	case h.Refused == "":
 		t.Errorf("%s is refused: %s", h.Name, refusal.Reason)
