@@ -34,9 +34,11 @@ func newRates(perSecond float64, burst int, now func() time.Time) *rates {
 }
 
 func (r *rates) allow(owner string) bool {
-	now := r.now()
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	// Read the clock under the lock. A limiter that is given times out of order credits the
+	// interval between them twice.
+	now := r.now()
 	if now.Sub(r.swept) > idleBucket {
 		r.swept = now
 		maps.DeleteFunc(r.buckets, func(_ string, b *bucket) bool { return now.Sub(b.used) > idleBucket })

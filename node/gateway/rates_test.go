@@ -47,3 +47,31 @@ func TestRates_ForgetsTheIdle(t *testing.T) {
 		t.Error("an owner who keeps calling was forgotten")
 	}
 }
+
+// A call that is overtaken after it has read the clock must not earn its owner extra calls.
+func TestRates_OvertakenCall(t *testing.T) {
+	const burst, seconds = 10, 3
+	now, allowed := time.Unix(1000, 0), 0
+	clock := func() time.Time { return now }
+	r := newRates(1, burst, clock)
+	call := func() {
+		if r.allow("ann") {
+			allowed++
+		}
+	}
+	r.now = func() time.Time {
+		read := now
+		r.now, now = clock, now.Add(seconds*time.Second)
+		if r.mu.TryLock() { // another call can overtake this one
+			r.mu.Unlock()
+			call()
+		}
+		return read
+	}
+	for range 2 * burst {
+		call()
+	}
+	if want := 1 + burst; allowed != want {
+		t.Errorf("%d calls were allowed, want %d: one at first and a burst later", allowed, want)
+	}
+}
