@@ -107,8 +107,8 @@ type Heal struct {
 	Within Duration `yaml:"within"` // default 20s
 }
 
-// SLO holds the objectives that a run must meet in addition to the invariants. The RPO
-// is always zero.
+// SLO holds the objectives that a run must meet in addition to the invariants. There
+// is no setting for data loss (RPO), because no acknowledged operation may be lost.
 type SLO struct {
 	RTOP99 Duration `yaml:"rto_p99"` // limits on recovery time; unlimited by default
 	RTOMax Duration `yaml:"rto_max"`

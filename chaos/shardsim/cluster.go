@@ -242,7 +242,8 @@ func (c *Cluster) count(what *int) {
 	*what++
 }
 
-// reportExit notifies m's peers that its process has exited, whether or not it has.
+// reportExit tells m's reachable peers that m's process has exited. Some faults call
+// it while m is still running, to simulate a false report.
 func (c *Cluster) reportExit(m *member) {
 	c.mu.Lock()
 	m.gone = time.Now()

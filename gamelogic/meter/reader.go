@@ -101,7 +101,7 @@ func (r *reader) skipSigned(n int) {
 	r.fail(errLEB)
 }
 
-// count reads the length of a vector, at most limit.
+// count reads the length of a vector, and fails if the length exceeds limit.
 func (r *reader) count(limit int) int {
 	n := r.u32()
 	if uint64(n) > uint64(limit) {

@@ -90,9 +90,9 @@ func (f *function) repeats() bool {
 	return false
 }
 
-// paysInRounds reports whether a loop that is charged in advance contains a scope that
-// must be charged on every iteration. Folding the function would charge for that scope
-// only once.
+// paysInRounds reports whether a scope with its own charge lies inside one without,
+// such as a loop that is charged in advance. The inner scope may run many times per
+// call, so the function must not be folded (charged once, at its call site).
 func (f *function) paysInRounds() bool {
 	for _, s := range f.scopes[1:] {
 		if !s.gone && f.scopes[s.outer].gone {

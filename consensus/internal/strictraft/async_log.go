@@ -73,7 +73,7 @@ func (t *Transport) hold(res raft.RPCResponse) raft.RPCResponse {
 	return res
 }
 
-// barrierTimeout bounds handing a barrier to raft.
+// barrierTimeout limits how long a Barrier call waits for Raft to accept it.
 const barrierTimeout = 2 * time.Second
 
 // Log is a raft.LogStore whose writes return before fsync whenever that is safe. The
@@ -81,7 +81,7 @@ const barrierTimeout = 2 * time.Second
 type Log struct {
 	raft.LogStore
 	tickets Tickets
-	// raft is set once the library runs; before that every write waits.
+	// raft is set once Raft is running. Until then, every write waits for fsync.
 	raft atomic.Pointer[raft.Raft]
 	// failed holds the first write error. onFail is called once with it, and is set
 	// before raft.
@@ -91,11 +91,12 @@ type Log struct {
 	tail atomic.Pointer[tail]
 }
 
-// NewLog wraps a log; every write waits for the disk until a Transport that has it as its
-// Log is started.
+// NewLog wraps logs. Every write waits for fsync until the Transport that uses the
+// returned Log is started.
 func NewLog(logs raft.LogStore, tickets Tickets) *Log { return &Log{LogStore: logs, tickets: tickets} }
 
-// Ticket returns the underlying log's current ticket.
+// Ticket returns a number that identifies the writes made so far. Pass it to Await to
+// wait until they are durable.
 func (l *Log) Ticket() uint64 { return l.tickets.Ticket() }
 
 // start enables asynchronous writes once Raft is running.
@@ -108,7 +109,8 @@ func (l *Log) start(r *raft.Raft, wg *sync.WaitGroup) {
 	l.raft.Store(r)
 }
 
-// store hands entries to the log.
+// store writes entries to the underlying log. It waits for fsync unless mayReturn
+// reports true.
 func (l *Log) store(logs []*raft.Log) error {
 	if err := l.failed.Load(); err != nil {
 		return *err
@@ -145,7 +147,8 @@ func (l *Log) mayReturn(logs []*raft.Log) bool {
 	return voters > 1
 }
 
-// Await waits for the disk and remembers its failure.
+// Await blocks until all writes up to ticket are durable. It records the first error,
+// after which the log accepts no more entries.
 func (l *Log) Await(ticket uint64) error {
 	if EarlyAcknowledgement {
 		return nil
