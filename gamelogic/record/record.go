@@ -79,7 +79,7 @@ var (
 	// ErrSeed means the seed is not the one that the session committed to.
 	ErrSeed = errors.New("record: the seed does not match the commitment")
 	// ErrModule means the round was played with a different game.
-	ErrModule = errors.New("record: wrong module")
+	ErrModule = errors.New("record: another module")
 	// ErrMissing means a step is missing.
 	ErrMissing = errors.New("record: a step is missing")
 )

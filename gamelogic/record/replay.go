@@ -93,7 +93,7 @@ func (r *Round) open(g gamelogic.Game) (seed [32]byte, err error) {
 		return seed, err
 	}
 	if got := g.Digest(); got != module {
-		return seed, fmt.Errorf("%w: the round was played by %s, but this module is %x", ErrModule, r.ModuleDigest, got)
+		return seed, fmt.Errorf("%w: the round was played by %s, this is %x", ErrModule, r.ModuleDigest, got)
 	}
 	if r.Algorithm > math.MaxUint16 {
 		return seed, fmt.Errorf("%w: unknown draw algorithm %d", ErrRecord, r.Algorithm)
