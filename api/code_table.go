@@ -143,7 +143,7 @@ var codes = []Code{
 	{"module_mismatch", notApplied, connect.CodeFailedPrecondition, plain, signAgain},
 	{"sheet_mismatch", notApplied, connect.CodeFailedPrecondition, plain, signAgain},
 	{"manifest_mismatch", notApplied, connect.CodeFailedPrecondition, plain, "Sign a statement that matches the module's manifest; edgereel studio push does this for you."},
-	{"sheet_malformed", notApplied, connect.CodeFailedPrecondition, plain, "Correct the PAR sheet; docs/studio-guide.md describes the format."},
+	{"sheet_malformed", notApplied, connect.CodeFailedPrecondition, plain, "Correct the PAR sheet; games/README.md describes the format."},
 	{"module_too_large", notApplied, connect.CodeFailedPrecondition, plain, "Make the module smaller."},
 	{"module_refused", notApplied, connect.CodeFailedPrecondition, plain, "Check the module with edgereel studio inspect, correct it and push again."},
 	{"older_nodes", retryable, connect.CodeUnavailable, plain, "Upgrade every node, run edgereel cluster activate, then push again."},
