@@ -136,7 +136,7 @@ func TestStudio_Replay(t *testing.T) {
 		{"--module " + choice + " --record " + path, ExitOK, "the same, bit for bit: it pays 5"},
 		{"--module " + choice + " --record " + path, ExitOK, "draw 0    1 of 2"},
 		{"--module " + choice + " --record " + path + " --json", ExitOK, `"same":true,"problem":""`},
-		{"--module " + sizzling + " --record " + path, ExitVerdict, "wrong module"},
+		{"--module " + sizzling + " --record " + path, ExitVerdict, "another module"},
 		{"--module " + choice + " --record " + sealed, ExitVerdict, "still sealed"},
 		{"--module " + choice + " --record " + sealed + " --seed " + r.Seed, ExitOK, "the same"},
 		{"--module " + choice + " --record " + path + " --seed " + strings.Repeat("00", 32), ExitVerdict, "does not match the commitment"},
