@@ -77,8 +77,9 @@ func (s *Service) blockWallet(ctx context.Context, call *Call, req *edgereelv1.B
 }
 
 // endSessions closes a blocked player's sessions that have no open round, which
-// reveals their seeds. played, if not 0, is a session whose round was finished on the
-// player's behalf. It is closed even if the player is not blocked.
+// reveals their seeds. If played is not 0, it identifies a session whose round was
+// finished on the player's behalf. That session is closed even if the player is not
+// blocked.
 func (s *Service) endSessions(ctx context.Context, call *Call, id wallet.ID, played uint64) (ended uint32, err error) {
 	var v wallet.View
 	s.cfg.Group.View(func(sh *wallet.Shard) { v, _ = sh.View(id) })

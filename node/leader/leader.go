@@ -87,13 +87,14 @@ type Config struct {
 	Logger    *slog.Logger
 	// MaxStakeMinor bounds the stakes of games enabled here.
 	MaxStakeMinor int64
-	// Fetch requests a module that a round needs and this node lacks. GiveAway
-	// requests a leadership transfer if a module or key has been missing for
-	// ModuleWait (default 5 s), and is repeated with backoff. Service.Overdue lists
-	// the items that the new leader should have. Both functions run on the proposer
-	// goroutine and must not block.
-	Fetch      func(digest wallet.Hash)
-	GiveAway   func()
+	// Fetch requests a module that a round needs and this node lacks. It runs on the
+	// proposer goroutine and must not block.
+	Fetch func(digest wallet.Hash)
+	// GiveAway requests a leadership transfer to a node that has the modules or keys
+	// listed by Service.Overdue. It runs on the proposer goroutine and must not block.
+	GiveAway func()
+	// ModuleWait is how long a module or key may be missing before GiveAway is first
+	// called. Further calls back off. The default is 5 s.
 	ModuleWait time.Duration
 	// Freeze returns an immutable view of all wallets. If nil, ListOpenRounds is not
 	// supported.
@@ -115,8 +116,8 @@ type Config struct {
 type Service struct {
 	cfg Config
 
-	// started is assumed to be the time of each wallet's last round, until it plays
-	// one here.
+	// started is when the service was created. checkCycle uses it as the time of the
+	// last round for a wallet that has not played on this node.
 	started time.Time
 	cycles  cycles
 	lacking lacking

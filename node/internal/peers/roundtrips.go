@@ -25,8 +25,8 @@ const (
 	longestStall = 250 * time.Millisecond
 )
 
-// roundTrips is the history of round-trip times to the farthest voter that this node
-// needs. It includes daily peaks, because the lease is fixed at startup and must also
+// roundTrips is the history of round-trip times to the farthest voter needed for a
+// quorum. It includes daily peaks, because the lease is fixed at startup and must also
 // fit the busiest hour.
 type roundTrips struct {
 	last time.Duration

@@ -222,8 +222,10 @@ func (t *Timing) apply() {
 	t.persist(farthest)
 }
 
-// timingOf returns the range of the other voters' heartbeat timeouts. A voter without
-// a report counts as 0, because it may have just started with the shortest timeout.
+// timingOf returns the inputs for a shard's heartbeat timeout: the timeout that the
+// round trips require (needed), and the range of timeouts that the other voters
+// report. If a voter has not reported, Shortest is 0, because that voter may have just
+// started with the minimum timeout.
 func timingOf(shard uint32, needed time.Duration, voters []consensus.Place, self string, reports map[string]timingReport) consensus.Timing {
 	timing := consensus.Timing{Needed: needed, Shortest: needed, Longest: 0}
 	for _, v := range voters {
