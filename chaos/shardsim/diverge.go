@@ -57,12 +57,26 @@ func (c *Cluster) differ(f Fault, leader *member) error {
 	defer c.rebuilt.Store(false)
 	m.corruptShard.Store(f.Shard)
 	err := c.awaitDetection(f.Shard, m)
+	var found consensus.Difference
+	l := c.incarnationOf(m)
+	automatic := err == nil && f.Persisted && errors.As(l.fatals(), &found)
+	if automatic {
+		err = l.manager.RecordDifference(l.replicas[f.Shard], &found)
+	}
 	c.kill(m)
 	m.corruptShard.Store(0)
 	if err != nil {
 		return err
 	}
-	return c.replace(m)
+	if !automatic {
+		return c.replace(m)
+	}
+	m.mayReplace = true
+	defer func() { m.mayReplace = false }()
+	if err := c.start(m); err != nil {
+		return err
+	}
+	return c.awaitRejoin(m)
 }
 
 // awaitDetection waits until m's replica has detected that it has diverged.

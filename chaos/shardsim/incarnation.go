@@ -13,13 +13,11 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/storage/memfs"
 	"github.com/edgereel/edgereel/wallet"
 )
-
-// keptSnapshots is the number of snapshots that a node keeps per shard.
-const keptSnapshots = 2
 
 // incarnation is one run of a node's process, from its start to its exit.
 type incarnation struct {
@@ -29,7 +27,8 @@ type incarnation struct {
 	since  time.Time
 	dead   chan struct{} // closed when the process has exited
 
-	id       consensus.Life
+	manager  *replica.Manager
+	replicas replica.Set
 	store    *storage.Store
 	unwatch  func()
 	journals map[uint32]*storage.Journal
@@ -43,7 +42,7 @@ type incarnation struct {
 func (c *Cluster) start(m *member) error {
 	l := &incarnation{
 		c: c, member: m, since: time.Now(), dead: make(chan struct{}),
-		journals: map[uint32]*storage.Journal{}, groups: map[uint32]*consensus.Group{},
+		replicas: replica.Set{}, journals: map[uint32]*storage.Journal{}, groups: map[uint32]*consensus.Group{},
 	}
 	m.starts++
 	m.disk.replaced()
@@ -54,7 +53,7 @@ func (c *Cluster) start(m *member) error {
 	}
 	err := l.openStore(cfg)
 	if err == nil {
-		err = l.name()
+		err = l.newManager()
 	}
 	if err != nil {
 		return fmt.Errorf("start %s: %w", m.name, err)
@@ -89,17 +88,21 @@ func (l *incarnation) openStore(cfg storage.Config) (err error) {
 	return file.save(func() {})
 }
 
-// watch runs the disk watchdog until unwatch is called.
+// watch runs the disk watchdog and rejoins new replicas, until unwatch is called.
 func (l *incarnation) watch() {
 	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan struct{})
+	var tasks sync.WaitGroup
 	l.unwatch = func() {
 		cancel()
-		<-done
+		tasks.Wait()
 	}
 	var groups []*consensus.Group
 	for shard := range l.c.shards() {
 		groups = append(groups, l.group(shard))
+		if st := l.replicas[shard].AtStart; st.Joins {
+			rejoin := replica.Rejoiner{Node: l.member.name, Manager: l.manager, Cluster: rejoinCalls{l}}
+			tasks.Go(func() { rejoin.Run(ctx, shard, st) })
+		}
 	}
 	lag := func() (oldest, normal time.Duration) {
 		if l.gate.isShut() {
@@ -107,10 +110,9 @@ func (l *incarnation) watch() {
 		}
 		return l.store.Lag()
 	}
-	go func() {
-		defer close(done)
+	tasks.Go(func() {
 		consensus.Watch(ctx, consensus.WatchdogConfig{Lag: lag, Groups: groups, Logger: l.c.log, OnFatal: l.onFatal})
-	}()
+	})
 }
 
 // random returns a deterministic random source for this incarnation.
@@ -119,66 +121,71 @@ func (l *incarnation) random(part uint32) *bytesOf {
 	return &bytesOf{rand.New(rand.NewPCG(l.c.cfg.Seed, uint64(m.starts)<<32|uint64(part)<<16|uint64(m.number)))} //nolint:gosec // a simulation has no secrets
 }
 
-// folderMark is the metadata key that stores the ID of the data directory.
-const folderMark = "folder"
+// incarnationStream selects the random stream for the process and directory IDs. The store
+// uses stream 0, and each shard the stream with its ID.
+const incarnationStream = 0xFFFF
 
-// name assigns an ID to this incarnation, and to the data directory if it is new.
-func (l *incarnation) name() error {
-	draw := fmt.Sprintf("%s-%d-%d", l.member.name, l.c.cfg.Seed, l.member.starts)
-	l.id = consensus.Life{Boot: l.store.Boot(), Run: draw, Folder: draw}
-	if folder, ok := l.store.Mark(folderMark); ok {
-		l.id.Folder = string(folder)
-		return nil
+// newManager connects the replica manager of real nodes to the simulated disk and network.
+func (l *incarnation) newManager() error {
+	c, m := l.c, l.member
+	id, err := replica.ReadIncarnation(l.store, l.random(incarnationStream))
+	if err != nil {
+		return err
 	}
-	return l.store.SetMark(folderMark, []byte(draw))
+	l.manager = replica.NewManager(replica.Config{
+		Store: l.store, DataDir: m.dir, Incarnation: id, Hello: peers{l}.hello,
+		Now: time.Now, Log: c.log.With("node", m.name), Fatal: l.onFatal,
+		Files: func(storeID uint32) (storage.Tree, storage.FS) {
+			return of(storeID, m.files, journalFolder), of(storeID, m.files, snapshotFolder)
+		},
+		WrapLog: func(shard uint32, log storage.GroupLog) storage.GroupLog {
+			return c.cfg.Break.log(corruptingLog{&fence{GroupLog: log, dead: l.dead, tell: func(wrong string) {
+				c.addViolation("%s: %s in shard %d", m.name, wrong, shard)
+			}}, m, shard})
+		},
+	})
+	return nil
 }
 
 func (l *incarnation) openShard(shard uint32) error {
+	r, err := l.manager.OpenShard(replica.ShardConfig{
+		Shard: shard, Voters: l.c.founders(), Join: l.member.joins,
+		Journal: storage.JournalConfig{SegmentRecords: l.c.cfg.SegmentRecords}, Group: l.groupConfig,
+	})
+	if err != nil {
+		return err
+	}
+	l.replicas[shard], l.journals[shard] = r, r.Journal
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.groups[shard] = r.Group
+	// Automatic replacement must not hide data that an ordinary crash has destroyed.
+	if r.AtStart.Joins && !l.member.mayReplace {
+		return fmt.Errorf("the replica of shard %d was replaced, although no fault corrupted it", shard)
+	}
+	return nil
+}
+
+func (l *incarnation) groupConfig(r *replica.Replica) consensus.Config {
 	c, m := l.c, l.member
-	journal, err := storage.OpenJournal(storage.JournalConfig{
-		Dir: l.store.JournalDir(shard), Shard: shard, SegmentRecords: c.cfg.SegmentRecords, VerifySegments: 2, SetAside: len(c.founders()) > 1 || m.joins, OnFatal: l.onFatal, FS: of(shard, m.files, journalFolder),
-	})
-	if err != nil {
-		return fmt.Errorf("open journal: %w", err)
-	}
-	l.journals[shard] = journal
-	snapshots, err := storage.OpenSnapshots(storage.SnapshotConfig{
-		Dir: l.store.SnapshotDir(shard), Keep: keptSnapshots, OnFatal: l.onFatal, FS: of(shard, m.files, snapshotFolder),
-	})
-	if err != nil {
-		return fmt.Errorf("open snapshots: %w", err)
-	}
-	log := c.cfg.Break.log(corruptingLog{&fence{GroupLog: l.store.Group(shard), dead: l.dead, tell: func(wrong string) {
-		c.addViolation("%s: %s in shard %d", m.name, wrong, shard)
-	}}, m, shard})
 	cluster, before := c.names(m.name)
-	at := newPort(c.network, address{shard, m.name}, &l.gate)
-	group, err := consensus.Open(consensus.Config{
-		Cluster: cluster, RecoveredFrom: before, Shard: shard, Node: m.name, Voters: c.founders(), Join: m.joins, HomeOf: c.homeOf(shard), Timers: c.cfg.Timers,
-		Logs: log, Stable: log, Snapshots: snapshots, Transport: at, Journal: journal, Peers: peers{l}, Witness: peers{l},
-		Bootstrap: bootstrap, LedgerVersion: peers{l}.ledgerVersion, Now: m.now,
-		Rand: l.random(shard), Guard: &consensus.GuardConfig{
-			Life: l.id, Store: l.store, Key: fmt.Sprintf("marks/%d", shard), Logger: c.log.With("node", m.name),
-			Ask: func(ctx context.Context, node string, hello consensus.Hello) (consensus.Hello, error) {
-				return peers{l}.ask(ctx, shard, node, hello)
-			},
-		},
+	return consensus.Config{
+		Cluster: cluster, RecoveredFrom: before, Node: m.name, HomeOf: c.homeOf(r.Shard), Timers: c.cfg.Timers,
+		Transport: newPort(c.network, address{r.Shard, m.name}, &l.gate), Peers: peers{l}, Witness: peers{l},
+		Bootstrap: bootstrap, LedgerVersion: peers{l}.ledgerVersion, Now: m.now, Rand: l.random(r.Shard),
 		Compare: &consensus.CompareConfig{
 			Ask: func(ctx context.Context, node string, question []byte) ([]byte, error) {
-				return peers{l}.compare(ctx, shard, node, question)
+				return peers{l}.compare(ctx, r.Shard, node, question)
 			},
 			OnDiffers: func(d consensus.Difference) { l.onFatal(d) }, OnStill: func(uint64) {},
 		},
-		Logger: c.log.With("node", m.name), OnFatal: l.onFatal, Observer: watcher{l},
-		RaftLogger: l.libraryLog(),
-	})
-	if err != nil {
-		return errors.Join(fmt.Errorf("open group: %w", err), at.Close())
+		Logger: c.log.With("node", m.name), Observer: watcher{l}, RaftLogger: l.libraryLog(),
 	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.groups[shard] = group
-	return nil
+}
+
+// raftLog returns the log of the current replica of a shard.
+func (l *incarnation) raftLog(shard uint32) storage.GroupLog {
+	return l.store.Group(l.replicas[shard].AtStart.StoreID(shard))
 }
 
 // libraryLog returns the logger for the Raft library.
@@ -373,8 +380,8 @@ func (p peers) Healthy(node string) time.Duration {
 	return 0
 }
 
-// ask exchanges a Hello with another node.
-func (p peers) ask(ctx context.Context, shard uint32, node string, hello consensus.Hello) (consensus.Hello, error) {
+// hello exchanges watermarks with another node.
+func (p peers) hello(ctx context.Context, node string, shard uint32, hello consensus.Hello) (consensus.Hello, error) {
 	if !pause(2*p.l.c.cfg.Between.Delay, ctx.Done()) {
 		return consensus.Hello{}, ctx.Err()
 	}

@@ -24,6 +24,8 @@ type member struct {
 	corruptShard atomic.Uint32
 	// joins is true if the node was added after the cluster was bootstrapped.
 	joins bool
+	// mayReplace is set while a fault expects the node to replace one of its replicas.
+	mayReplace bool
 	// began, ahead and drift define the clock's error. Cluster.mu guards them, and
 	// also build, incarnation and gone.
 	began       time.Time
@@ -35,16 +37,16 @@ type member struct {
 	c           *Cluster
 }
 
-// A node's directories. Journals and snapshots have a subdirectory per shard.
+// A node's directories. Journals and snapshots have a subdirectory per replica.
 const (
 	logFolder      = "log"
 	journalFolder  = "journal"
 	snapshotFolder = "snapshots"
 )
 
-// of returns a shard's subdirectory of the directory kind.
-func of(shard uint32, files *memfs.FS, kind string) memfs.Folder {
-	return files.In(fmt.Sprintf("%s/%d", kind, shard))
+// of returns a replica's subdirectory of the directory kind.
+func of(storeID uint32, files *memfs.FS, kind string) memfs.Folder {
+	return files.In(fmt.Sprintf("%s/%d", kind, storeID))
 }
 
 func (m *member) nodeFile() nodeFile {

@@ -6,7 +6,10 @@ import (
 	"fmt"
 	"time"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/replica"
+	"github.com/edgereel/edgereel/internal/voters"
 	"github.com/edgereel/edgereel/storage/memfs"
 )
 
@@ -14,6 +17,7 @@ import (
 const (
 	refusedWithin = 10 * time.Second
 	changedWithin = time.Minute
+	stepTimeout   = 3 * time.Second
 )
 
 // oldFolder starts a node on files that lack acknowledged writes, checks that the
@@ -68,10 +72,8 @@ func (c *Cluster) refused(m *member, empty bool) error {
 // replace removes a stopped node from all shards, deletes its files and adds it again.
 func (c *Cluster) replace(m *member) error {
 	for shard := range c.shards() {
-		if err := c.change(shard, func(ctx context.Context, members *consensus.Members) (bool, error) {
-			return true, members.Expel(ctx, m.name)
-		}); err != nil {
-			return fmt.Errorf("expel it: %w", err)
+		if _, err := c.changer().Remove(context.Background(), shard, m.name); err != nil {
+			return fmt.Errorf("remove the voter: %w", err)
 		}
 	}
 	return c.admit(m)
@@ -84,35 +86,96 @@ func (c *Cluster) admit(m *member) error {
 		return err
 	}
 	for shard := range c.shards() {
-		if err := c.change(shard, func(ctx context.Context, members *consensus.Members) (bool, error) {
-			p, err := members.Admit(ctx, m.name)
-			return p.Voter, err
-		}); err != nil {
-			return fmt.Errorf("admit it: %w", err)
+		if _, err := c.changer().Add(context.Background(), shard, m.name, ""); err != nil {
+			return fmt.Errorf("add the voter: %w", err)
 		}
 	}
 	return nil
 }
 
-// change retries a step of a membership change on the current leader until it
-// completes.
-func (c *Cluster) change(shard uint32, step func(context.Context, *consensus.Members) (bool, error)) error {
-	err := errors.New("no leader")
-	for began := time.Now(); time.Since(began) < changedWithin; {
-		if err := c.wait(pollInterval); err != nil {
-			return err
+// changer returns a Changer that retries for changedWithin. Between attempts it checks the
+// invariants and restarts failed nodes.
+func (c *Cluster) changer() voters.Changer {
+	began := time.Now()
+	return voters.Changer{Cluster: leaderCalls{c}, Retry: func(_ context.Context, err error) error {
+		if time.Since(began) >= changedWithin {
+			return fmt.Errorf("not within %s: %w", changedWithin, err)
 		}
-		m := c.leader(shard)
-		if m == nil {
-			continue
-		}
-		ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
-		var done bool
-		done, err = step(ctx, c.incarnationOf(m).group(shard).Members())
-		cancel()
-		if done && err == nil {
-			return nil
+		return c.wait(pollInterval)
+	}}
+}
+
+// awaitRejoin waits until every replica that a node has replaced is a voter again.
+func (c *Cluster) awaitRejoin(m *member) error {
+	for shard := range c.shards() {
+		for began := time.Now(); ; {
+			st, err := replica.ReadState(c.incarnationOf(m).store, shard)
+			if err != nil {
+				return err
+			}
+			if !st.Joins {
+				break
+			}
+			if time.Since(began) >= changedWithin {
+				return fmt.Errorf("the new replica of shard %d is not a voter after %s", shard, changedWithin)
+			}
+			if err := c.wait(pollInterval); err != nil {
+				return err
+			}
 		}
 	}
-	return fmt.Errorf("not within %s: %w", changedWithin, err)
+	return nil
+}
+
+// leaderCalls implements [voters.Cluster] by calling each shard's current leader directly.
+type leaderCalls struct{ c *Cluster }
+
+func (lc leaderCalls) members(shard uint32) (*consensus.Members, error) {
+	if m := lc.c.leader(shard); m != nil {
+		if l := lc.c.incarnationOf(m); l != nil {
+			return l.group(shard).Members(), nil
+		}
+	}
+	return nil, errors.New("no leader")
+}
+
+func (lc leaderCalls) AddVoter(ctx context.Context, req *edgereelv1.AddVoterRequest) (*edgereelv1.AddVoterResponse, error) {
+	members, err := lc.members(req.GetShard())
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	p, err := members.Admit(ctx, req.GetNode())
+	return &edgereelv1.AddVoterResponse{Voter: p.Voter}, err
+}
+
+func (lc leaderCalls) RemoveVoter(ctx context.Context, req *edgereelv1.RemoveVoterRequest) (*edgereelv1.RemoveVoterResponse, error) {
+	members, err := lc.members(req.GetShard())
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
+	defer cancel()
+	return &edgereelv1.RemoveVoterResponse{}, members.Expel(ctx, req.GetNode())
+}
+
+// rejoinCalls implements [replica.Cluster] for one simulated process.
+type rejoinCalls struct{ l *incarnation }
+
+func (r rejoinCalls) Leaders(shard uint32) []string {
+	if m := r.l.c.leader(shard); m != nil && !r.l.isDead() {
+		return []string{m.name}
+	}
+	return nil
+}
+
+func (r rejoinCalls) At(string) voters.Cluster { return leaderCalls{r.l.c} }
+
+func (r rejoinCalls) IsMember(_ context.Context, _ string, shard uint32) (bool, error) {
+	members, err := leaderCalls{r.l.c}.members(shard)
+	if err != nil {
+		return false, err
+	}
+	return members.Has(r.l.member.name)
 }

@@ -2,6 +2,8 @@ package shardsim_test
 
 import (
 	"math/rand/v2"
+	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -54,4 +56,33 @@ func TestShards_Disks(t *testing.T) {
 		}
 		passes(t, shardsim.Config{Seed: seed, Faults: faults, Think: 300 * time.Millisecond, KeepMajority: seed%4 > 0})
 	}
+}
+
+// A node replaces a diverged replica by itself. The new replica survives a crash, and can be
+// replaced in turn.
+func TestShards_DivergedReplicaRejoins(t *testing.T) {
+	for _, seed := range seeds(t, 1, 1) {
+		differ := shardsim.Fault{Kind: shardsim.Differ, Shard: 1, Persisted: true, Pause: time.Second}
+		kill := shardsim.Fault{Kind: shardsim.Kill, Shard: 1, Follower: true, Pause: time.Second, Hold: time.Second}
+		rejoins := &lineCounter{text: "the new replica is now a voter"}
+		cfg := shardsim.Config{Seed: seed, Faults: []shardsim.Fault{differ, kill, differ}}
+		cfg.Cluster.Output = rejoins
+		passes(t, cfg)
+		if got := rejoins.count.Load(); got != 2 {
+			t.Errorf("seed %d: %d replicas rejoined, want 2", seed, got)
+		}
+	}
+}
+
+// lineCounter counts the log lines that contain text.
+type lineCounter struct {
+	text  string
+	count atomic.Int32
+}
+
+func (c *lineCounter) Write(line []byte) (int, error) {
+	if strings.Contains(string(line), c.text) {
+		c.count.Add(1)
+	}
+	return len(line), nil
 }

@@ -101,6 +101,7 @@ const (
 	Return Kind = "return"
 	// Differ makes a follower store altered entries. It must detect the divergence and
 	// stop, and is then replaced.
+	// With Persisted the node replaces the replica itself. Otherwise an administrator does.
 	Differ Kind = "differ"
 )
 

@@ -10,6 +10,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/check"
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/storage/memfs"
 	"github.com/edgereel/edgereel/wallet"
@@ -96,7 +97,7 @@ func (c *Cluster) restore(w *workload) error {
 // discards the hashes that other replicas had at those positions.
 func (c *Cluster) concede(survivor *incarnation) error {
 	for shard := range c.shards() {
-		st, log, leader := survivor.group(shard).Status(), survivor.store.Group(shard), c.leader(shard)
+		st, log, leader := survivor.group(shard).Status(), survivor.raftLog(shard), c.leader(shard)
 		places, differs := 0, false
 		for index := st.AppliedIndex + 1; index <= st.LastIndex; index++ {
 			var own, theirs raft.Log
@@ -104,7 +105,7 @@ func (c *Cluster) concede(survivor *incarnation) error {
 				return fmt.Errorf("entry %d of shard %d: %w", index, shard, err)
 			}
 			differs = differs || leader == nil ||
-				c.incarnationOf(leader).store.Group(shard).GetLog(index, &theirs) != nil || theirs.Term != own.Term
+				c.incarnationOf(leader).raftLog(shard).GetLog(index, &theirs) != nil || theirs.Term != own.Term
 			if own.Type != raft.LogCommand {
 				continue
 			}
@@ -157,17 +158,31 @@ func (c *Cluster) takeOver(m *member) error {
 		return errors.Join(err, old.Close())
 	}
 	for shard := range c.shards() {
-		snaps, serr := storage.OpenSnapshots(storage.SnapshotConfig{Dir: old.SnapshotDir(shard), Keep: keptSnapshots, FS: of(shard, taken, snapshotFolder)})
-		if serr == nil {
-			_, serr = consensus.Alone(m.name, old.Group(shard), next.Group(shard), snaps)
-		}
-		err = errors.Join(err, serr)
+		err = errors.Join(err, recoverShard(m.name, shard, old, next, taken))
 	}
 	if err = errors.Join(err, old.Close(), next.Close()); err != nil {
 		return err
 	}
 	m.dir, m.files, m.joins = dir, taken, false
 	return m.nodeFile().save(func() {})
+}
+
+// recoverShard copies a shard's log to the next store, with node as the only voter. The
+// replica keeps its copy number, so that its journal and snapshots need not move.
+func recoverShard(node string, shard uint32, old, next *storage.Store, files *memfs.FS) error {
+	st, err := replica.ReadState(old, shard)
+	if err != nil {
+		return err
+	}
+	id := st.StoreID(shard)
+	snaps, err := storage.OpenSnapshots(storage.SnapshotConfig{Dir: old.SnapshotDir(id), Keep: replica.KeptSnapshots, FS: of(id, files, snapshotFolder)})
+	if err != nil {
+		return err
+	}
+	if _, err := consensus.Alone(node, old.Group(id), next.Group(id), snaps); err != nil {
+		return err
+	}
+	return st.Save(next, shard)
 }
 
 // rejoin adds the other nodes to the restored cluster with empty disks.

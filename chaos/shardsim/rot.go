@@ -26,10 +26,14 @@ func (c *Cluster) rot(f Fault, m *member) error {
 	}
 	c.rebuilt.Store(true)
 	defer c.rebuilt.Store(false)
+	m.mayReplace = strings.HasPrefix(file, snapshotFolder)
+	defer func() { m.mayReplace = false }()
 	err := c.start(m)
 	switch {
 	case err == nil:
-		err = c.repairJournals(m)
+		if err = c.awaitRejoin(m); err == nil {
+			err = c.repairJournals(m)
+		}
 	case storage.IsDamage(err), strings.HasPrefix(file, snapshotFolder):
 		err = c.replace(m)
 	}

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/internal/voters"
 	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/storage/memfs"
 )
@@ -106,15 +106,12 @@ func (c *Cluster) refused(ctx context.Context, target int, empty bool) error {
 // group, empty its data directory, and add it again. Group 0 is the registry.
 func (c *Cluster) rejoin(ctx context.Context, target int) error {
 	m := c.members[target]
-	groups := []uint32{0}
+	groups := []uint32{voters.Registry}
 	for shard := range c.shards() {
 		groups = append(groups, shard)
 	}
 	for _, group := range groups {
-		if err := c.change(ctx, target, func(ctx context.Context, at *Member) (bool, error) {
-			_, err := at.Node.RemoveVoter(ctx, &edgereelv1.RemoveVoterRequest{Shard: group, Node: m.Name})
-			return true, err
-		}); err != nil {
+		if _, err := c.changer(target).Remove(ctx, group, m.Name); err != nil {
 			return fmt.Errorf("remove the node from group %d: %w", group, err)
 		}
 	}
@@ -129,31 +126,22 @@ func (c *Cluster) rejoin(ctx context.Context, target int) error {
 		return err
 	}
 	for _, group := range groups {
-		if err := c.change(ctx, target, func(ctx context.Context, at *Member) (bool, error) {
-			answer, err := at.Node.AddVoter(ctx, &edgereelv1.AddVoterRequest{Shard: group, Node: m.Name})
-			return answer.GetVoter(), err
-		}); err != nil {
+		if _, err := c.changer(target).Add(ctx, group, m.Name, ""); err != nil {
 			return fmt.Errorf("add it to group %d: %w", group, err)
 		}
 	}
 	return nil
 }
 
-// change retries a step of a membership change on another node until it completes.
-func (c *Cluster) change(ctx context.Context, target int, step func(context.Context, *Member) (bool, error)) error {
-	ctx, cancel := context.WithTimeout(ctx, changedWithin)
-	defer cancel()
-	at := c.members[(target+1)%len(c.members)]
-	for {
-		done, err := step(ctx, at)
-		if done && err == nil {
-			return nil
-		}
-		if ctx.Err() != nil {
+// changer returns a Changer that calls a node other than target and retries for changedWithin.
+func (c *Cluster) changer(target int) voters.Changer {
+	began, at := time.Now(), c.members[(target+1)%len(c.members)]
+	return voters.Changer{Cluster: at.Node, Retry: func(ctx context.Context, err error) error {
+		if time.Since(began) >= changedWithin || !wait.For(ctx, 4*look) {
 			return fmt.Errorf("not within %s: %w", changedWithin, err)
 		}
-		wait.For(ctx, 4*look)
-	}
+		return nil
+	}}
 }
 
 // rewind copies the files of all nodes while they are down, runs the cluster for

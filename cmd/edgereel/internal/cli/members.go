@@ -10,17 +10,16 @@ import (
 	"strings"
 	"time"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/voters"
 	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/config"
 )
 
 // stepEvery is the pause between two steps of a membership change.
 const stepEvery = 500 * time.Millisecond
-
-// optionalStepTimeout is the timeout of a step whose failure does not fail the command.
-const optionalStepTimeout = 5 * time.Second
 
 // progressStatusTimeout is the timeout of a status request that only feeds a progress message.
 const progressStatusTimeout = time.Second
@@ -150,45 +149,55 @@ func (h *changer) until(ctx context.Context, do func(n *client.NodeCaller) (done
 			done, err = do(n)
 			return err
 		})
-		var again *retry
-		switch {
-		case done && err == nil:
+		if done && err == nil {
 			return nil
-		case err != nil && !errors.As(err, &again):
-			return err
-		case err != nil:
-			h.tell("waiting: %v", err)
 		}
-		if !wait.For(ctx, stepEvery) {
-			return fmt.Errorf("timed out; run the command again to continue: %w", errors.Join(err, context.DeadlineExceeded))
+		if err := h.pause(ctx, err); err != nil {
+			return err
 		}
 	}
 }
 
-// admit calls AddVoter until node is a voter of the shard.
-func (h *changer) admit(ctx context.Context, shard uint32, node string) (voters []string, err error) {
-	err = h.until(ctx, func(n *client.NodeCaller) (bool, error) {
-		res, err := n.AddVoter(ctx, shard, node)
-		if err != nil {
-			return false, err
-		}
-		voters = res.GetVoters()
-		if !res.GetVoter() {
-			h.tell("%s: %s has replicated %d of %d entries", groupName(shard), node, res.GetAckedIndex(), res.GetLastIndex())
-		}
-		return res.GetVoter(), nil
-	})
-	return voters, err
+// pause waits before an unfinished step is repeated. It returns an error if the step's error
+// cannot be retried or ctx expires.
+func (h *changer) pause(ctx context.Context, err error) error {
+	var again *retry
+	switch {
+	case errors.Is(err, voters.ErrCatchingUp):
+		err = nil // AddVoter has printed the progress
+	case errors.As(err, &again):
+		h.tell("waiting: %v", err)
+	case err != nil:
+		return err
+	}
+	if !wait.For(ctx, stepEvery) {
+		return fmt.Errorf("timed out; run the command again to continue: %w", errors.Join(err, context.DeadlineExceeded))
+	}
+	return nil
 }
 
-// expel calls RemoveVoter until node is no longer a member of the shard.
-func (h *changer) expel(ctx context.Context, shard uint32, node string) (voters []string, err error) {
-	err = h.until(ctx, func(n *client.NodeCaller) (bool, error) {
-		var err error
-		voters, err = n.RemoveVoter(ctx, shard, node)
-		return err == nil, err
+// voters returns a Changer that sends its steps through h and retries them until ctx expires.
+func (h *changer) voters() voters.Changer { return voters.Changer{Cluster: h, Retry: h.pause} }
+
+// AddVoter implements [voters.Cluster], and prints the progress of a node that is catching up.
+func (h *changer) AddVoter(ctx context.Context, req *edgereelv1.AddVoterRequest) (res *edgereelv1.AddVoterResponse, err error) {
+	err = h.step(ctx, func(n *client.NodeCaller) (err error) {
+		res, err = n.AddVoter(ctx, req.GetShard(), req.GetNode())
+		return err
 	})
-	return voters, err
+	if err == nil && !res.GetVoter() {
+		h.tell("%s: %s has replicated %d of %d entries", groupName(req.GetShard()), req.GetNode(), res.GetAckedIndex(), res.GetLastIndex())
+	}
+	return res, err
+}
+
+// RemoveVoter implements [voters.Cluster].
+func (h *changer) RemoveVoter(ctx context.Context, req *edgereelv1.RemoveVoterRequest) (*edgereelv1.RemoveVoterResponse, error) {
+	res := &edgereelv1.RemoveVoterResponse{}
+	return res, h.step(ctx, func(n *client.NodeCaller) (err error) {
+		res.Voters, err = n.RemoveVoter(ctx, req.GetShard(), req.GetNode())
+		return err
+	})
 }
 
 // expelFromOthers removes node from the groups in which it does not vote. An abandoned
@@ -202,12 +211,7 @@ func (h *changer) expelFromOthers(ctx context.Context, status *statusReport, nod
 		}
 		err := errors.New("it has no leader")
 		if group.Leader != "" {
-			limited, cancel := context.WithTimeout(ctx, optionalStepTimeout)
-			err = h.step(limited, func(n *client.NodeCaller) error {
-				_, err := n.RemoveVoter(limited, group.Shard, node)
-				return err
-			})
-			cancel()
+			err = h.voters().RemoveNonVoter(ctx, group.Shard, node)
 		}
 		if err != nil {
 			h.tell("could not ask %s whether %s is a non-voting member: %v", groupName(group.Shard), node, err)
@@ -309,7 +313,7 @@ func (d *clusterDecommission) Run(ctx context.Context, std *streams) error {
 	report := &membersReport{Schema: 1, Node: d.Node, Groups: []votersReport{}}
 	groups := status.groupsOf(d.Node)
 	for _, shard := range groups {
-		voters, err := h.expel(ctx, shard, d.Node)
+		voters, err := h.voters().Remove(ctx, shard, d.Node)
 		if err != nil {
 			return fmt.Errorf("remove %s from %s: %w", d.Node, groupName(shard), err)
 		}
@@ -423,10 +427,7 @@ func (j *clusterJoin) Run(ctx context.Context, std *streams) error {
 	}
 	report := &membersReport{Schema: 1, Node: node, Replaced: j.Replace, Groups: []votersReport{}}
 	for _, shard := range groups {
-		voters, err := h.admit(ctx, shard, node)
-		if err == nil && j.Replace != "" {
-			voters, err = h.expel(ctx, shard, j.Replace)
-		}
+		voters, err := h.voters().Add(ctx, shard, node, j.Replace)
 		if err != nil {
 			return fmt.Errorf("add %s as a voter to %s: %w", node, groupName(shard), err)
 		}

@@ -110,7 +110,7 @@ func TestDrain_SaysWhatItWaitsFor(t *testing.T) {
 func TestDecommission_SaysWhatItWaitsFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		said := (&slowNode{elected: time.Now().Add(time.Minute)}).says(t, func(h *changer) error {
-			_, err := h.expel(t.Context(), 1, "c")
+			_, err := h.voters().Remove(t.Context(), 1, "c")
 			return err
 		})
 		if !strings.HasPrefix(said, "waiting: ") || strings.Count(said, "the group has no leader now") != 1 {
@@ -122,7 +122,7 @@ func TestDecommission_SaysWhatItWaitsFor(t *testing.T) {
 func TestReplace_SaysWhatItWaitsFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		said := (&slowNode{}).says(t, func(h *changer) error {
-			_, err := h.admit(t.Context(), 1, "d")
+			_, err := h.voters().Add(t.Context(), 1, "d", "")
 			return err
 		})
 		if said != "shard 1: d has replicated 0 of 20 entries\nshard 1: d has replicated 10 of 20 entries\n" {
