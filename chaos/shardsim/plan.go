@@ -19,6 +19,8 @@ type (
 )
 
 // Kinds of faults. A plan may also use the names that `edgereel-chaos faults` lists.
+// Some kinds have a second variant, which Fault.Persisted selects. Despite that
+// field's name, the variant need not involve storage.
 const (
 	// Kill simulates a crash or a power loss and restarts the node with the data that
 	// survived.
@@ -64,8 +66,9 @@ const (
 	// Truncate isolates the leader, lets the next leader truncate its log while its
 	// disk is slow, and kills all nodes at that moment.
 	Truncate Kind = "truncate"
-	// Slander falsely reports to the peers that the node has exited. With Persisted,
-	// the node is also isolated and keeps leading until its lease expires.
+	// Slander falsely reports to the peers that the node has exited. In the variant
+	// selected by Fault.Persisted, the node is also isolated and keeps leading until
+	// its lease expires.
 	Slander Kind = "slander"
 	// OldFolder starts the node on an older copy of its files or, with Persisted, on
 	// none. The cluster must reject the node, which is then removed and added as a new
