@@ -19,7 +19,8 @@ const (
 
 // term is the leader's state for its current term.
 type term struct {
-	// number is the term that open has completed, or 0. begun is when it completed.
+	// number is the last term for which proposer.open succeeded, or 0 if open must run
+	// again. begun is when open succeeded.
 	number uint64
 	begun  time.Time
 	// anchoredAt is the monotonic time at which the readings for this node's last
@@ -40,8 +41,9 @@ type readings struct {
 	err error
 }
 
-// tell reports a change of leader to the observer and the log. It polls, because
-// Raft's observations can be dropped and there is none when a leader steps down.
+// tell logs a change of leader and reports it to the observer. It polls for the
+// change, because the Raft library can drop notifications and does not send one when a
+// leader steps down.
 func (p *proposer) tell() {
 	leader := p.group.Leader()
 	if leader == p.told {
@@ -280,9 +282,9 @@ func (p *proposer) alarmJump(results []wallet.Result) {
 	}
 }
 
-// askClocks reads the clocks of the first majority that responds. If they disagree
-// with this node's, it asks all voters, so that one fast peer with a wrong clock
-// cannot depose a correct leader.
+// askClocks reads the clocks of the first majority that responds. If those clocks
+// disagree with this node's clock, it asks all voters. This prevents one peer that
+// responds quickly with the wrong time from deposing a correct leader.
 func (p *proposer) askClocks(ctx context.Context) readings {
 	asked, cancel := context.WithTimeout(ctx, clocksTimeout)
 	defer cancel()

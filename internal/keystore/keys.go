@@ -13,8 +13,8 @@ import (
 func (s *Store) Verify(text string) (token.Claims, error) { return s.View().verifier.Verify(text) }
 
 // Revoked reports whether a verified token or its signing key has been revoked. For
-// player and join tokens it checks only the key, because shards revoke the former and
-// invitations control the latter.
+// player and join tokens it checks only the key, because shards revoke player tokens
+// and invitations control join tokens.
 func (s *Store) Revoked(c *token.Claims) bool {
 	v := s.View()
 	return slices.Contains(v.endedKeys, c.KeyID) || c.Player == "" && !c.HasRole(token.RoleJoin) && c.Generation < v.NumberOf(c.Operator)

@@ -117,8 +117,9 @@ func decodeRecord(text []byte, cluster string, origin Origin) (*Record, error) {
 	if r.Version != recordVersion {
 		return nil, fmt.Errorf("the trust record has version %d, this build reads %d: upgrade the program", r.Version, recordVersion)
 	}
-	// A sequence number that corruption has raised would outrank the registry. Every
-	// change logs an event with the same number, so this shows without a checksum.
+	// If corruption raised Seq, this record would appear newer than the registry's.
+	// Every change logs an event with the record's new Seq, so comparing the two
+	// numbers detects such corruption without a checksum.
 	suspect := origin == FromUncheckedFile || origin == FromCache && r.Seq > 0
 	if suspect && (len(r.Log) == 0 || r.Log[len(r.Log)-1].Seq != r.Seq) {
 		return nil, ErrSequenceMismatch

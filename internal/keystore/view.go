@@ -16,8 +16,9 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// crossSignedShown is the number of cross-signed CAs in a node's chain, and thus the
-// number of CA rotations that a client may miss.
+// crossSignedShown is the maximum number of cross-signed CA certificates in a node's
+// chain. Each one links a CA to the previous CA, so a client can still verify the node
+// after missing this many CA rotations.
 const crossSignedShown = 3
 
 // sources holds the inputs from which a View is built.

@@ -10,9 +10,10 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Timing for missing modules and keys. After each attempt to transfer leadership, the
-// next one waits eight times as long. Otherwise one player's retries could keep moving
-// the leader for something that no node has.
+// A leader that lacks a module or key waits for it, and then tries to transfer
+// leadership to another node. The wait grows by a factor of waitGrowth after each
+// attempt. Without this backoff, one player's retries could cause constant leader
+// changes if no node has the item.
 const (
 	defaultModuleWait = 5 * time.Second
 	longestWait       = time.Hour
@@ -33,8 +34,8 @@ type Lack struct {
 }
 
 // lacking tracks missing modules and keys. It decides when to fetch a module, and when
-// to transfer leadership to a node that has an item that did not arrive in time. The
-// mutex guards all fields.
+// to stop waiting for an item and transfer leadership to a node that has it. The mutex
+// guards all fields.
 type lacking struct {
 	mu    sync.Mutex
 	waits map[Lack]*wait

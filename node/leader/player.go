@@ -186,8 +186,9 @@ func notReady(err error) error {
 // undecided is the lookup function for operations without an idempotency key.
 func undecided(*wallet.Shard) (*wallet.Result, error) { return nil, nil }
 
-// checkCycle enforces the minimum time between rounds on this node's clock. A restart
-// counts as a round. The ledger enforces the same limit in shard time.
+// checkCycle enforces the minimum time between rounds on this node's clock. If the
+// service has no record of the wallet's last round, as after a restart, it measures
+// from its own start. The ledger enforces the same limit in shard time.
 func (s *Service) checkCycle(id wallet.ID, minMS int64) error {
 	if minMS == 0 {
 		return nil
