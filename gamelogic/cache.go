@@ -13,8 +13,8 @@ import (
 
 // meteredCache stores instrumented modules next to the engine's compiled code, so that
 // they need not be validated and rewritten again after a restart. Entries are specific
-// to a meter version. The directory must be protected as well as the edgereel binary
-// itself.
+// to a meter version. Cached code is run without being checked again, so the directory
+// needs the same write protection as the edgereel binary.
 type meteredCache struct {
 	dir     string // empty disables the cache
 	version int    // meter version

@@ -118,9 +118,9 @@ func (d *Draws) take(bound uint32) (uint32, error) {
 }
 
 // takeMany is a batched version of take. It makes one draw per entry of bounds and
-// writes the results to values, stopping at a zero bound. It returns the unprocessed
-// rest of both slices. Batching matters because call overhead dominates the cost of
-// draws in a simulation.
+// writes the results to values, stopping at a zero bound. It returns the parts of both
+// slices that it did not process. Batching matters because call overhead dominates the
+// cost of draws in a simulation.
 func (d *Draws) takeMany(bounds, values []byte) (_, _ []byte) {
 	if d.stream == nil {
 		return bounds, values
@@ -207,7 +207,7 @@ func (s *Stream) Lead(words []uint32) {
 	copy(keyed.words[keyed.at:], words)
 }
 
-// stream is the keyed word stream of AlgorithmHMACChaCha20.
+// stream generates the random 32-bit words of AlgorithmHMACChaCha20 from one key.
 type stream struct {
 	keys  keystream
 	words [64]uint32

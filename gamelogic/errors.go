@@ -27,9 +27,11 @@ var (
 	ErrBadStake = errors.New("gamelogic: bad stake")
 	// ErrBadInput means the module refused the input before it drew anything.
 	ErrBadInput = errors.New("gamelogic: bad input")
-	// ErrBadState means the round state is too large or not one this module wrote.
+	// ErrBadState means the round state is too large or was not written by this
+	// module.
 	ErrBadState = errors.New("gamelogic: bad state")
-	// ErrBadDraws means the draws are missing, already used, or keyed for another module.
+	// ErrBadDraws means the draws are missing, already used, or were derived for
+	// another module.
 	ErrBadDraws = errors.New("gamelogic: bad draws")
 )
 

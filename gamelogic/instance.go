@@ -59,15 +59,15 @@ type instance struct {
 	offered []string
 }
 
-// instantiate creates an instance in the state of the pristine snapshot.
+// instantiate creates an instance in the module's initial state, m.pristine.
 func (m *Module) instantiate(ctx context.Context) (*instance, error) {
 	in, err := m.build(ctx)
 	if err != nil {
 		return nil, err
 	}
-	// A new instance of a pure module is already pristine. A WASI instance must copy
-	// the snapshot, which contains the effects of _initialize and the data segments
-	// that the meter detached.
+	// A new instance of a module without WASI is already in its initial state. A WASI
+	// instance is not: _initialize has not run, and package meter removed the data
+	// segments from the binary. Copying the snapshot makes up for both.
 	if m.profile == ProfileWASI && !in.adopt(&m.pristine) {
 		in.close(ctx)
 		return nil, refuse("the memory of a new instance cannot grow to its initialized size")
@@ -77,8 +77,8 @@ func (m *Module) instantiate(ctx context.Context) (*instance, error) {
 }
 
 // instanceConfig configures an anonymous instance with no start functions. It sets a
-// dummy random source, because the engine would otherwise seed a generator that is
-// never read for every instance.
+// dummy random source. Otherwise the engine would spend time seeding an unused
+// generator for every instance.
 func instanceConfig() wazero.ModuleConfig {
 	return wazero.NewModuleConfig().WithName("").WithStartFunctions().WithRandSource(noEntropy{})
 }
@@ -128,9 +128,9 @@ func (in *instance) ask(name string) (uint32, error) {
 	return uint32(res[0]), nil
 }
 
-// refuel sets the fuel and stack budgets, and must precede every call. A call that
-// returns normally has released all its stack slots, so the stack budget need not be
-// set again after it.
+// refuel sets the fuel and stack budgets, and must precede every call into the module.
+// It skips the stack budget if in.level shows that the budget is already full. A call
+// that returns normally leaves it full.
 func (in *instance) refuel(fuel int64) {
 	in.fuel.Set(uint64(fuel))
 	if !in.level {
@@ -139,8 +139,9 @@ func (in *instance) refuel(fuel int64) {
 	}
 }
 
-// spent classifies a trap by reading the meter's globals. The meter updates them
-// before it traps, so the result does not depend on how the engine reports the trap.
+// spent determines whether a trap was caused by running out of fuel or stack. It reads
+// the fuel and stack counters, which the metering code updates before it traps. The
+// result therefore does not depend on how the engine reports the trap.
 func (in *instance) spent() TrapKind {
 	switch {
 	case int64(in.fuel.Get()) < 0:

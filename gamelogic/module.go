@@ -97,9 +97,9 @@ func newModule(ctx context.Context, h *Host, digest [32]byte, wasm []byte, versi
 	return m, nil
 }
 
-// initialize starts a temporary instance and reads the ABI version and manifest from
-// it. Before those calls, it takes the pristine snapshot. All later instances start
-// from the snapshot, so they do not run _initialize.
+// initialize starts a temporary instance, saves its initial state in m.pristine, and
+// then reads the ABI version and manifest from it. All later instances start from the
+// saved state, so they do not run _initialize.
 func (m *Module) initialize(ctx context.Context) error {
 	in, err := m.build(ctx)
 	if err != nil {
@@ -204,8 +204,8 @@ func (m *Module) acquire(ctx context.Context) (*instance, error) {
 	return in, nil
 }
 
-// release restores an instance and returns it to the pool. If it cannot be reused,
-// release closes it and returns only the token.
+// release resets an instance and returns it to the pool. If the instance cannot be
+// reused, release closes it and frees its pool slot for a new instance.
 func (m *Module) release(ctx context.Context, in *instance, reusable bool) {
 	if !reusable || !in.restore(&m.pristine) {
 		in.close(ctx)
@@ -245,8 +245,8 @@ func (m *Module) evictIdle(ctx context.Context) {
 	}
 }
 
-// drain waits for running steps by taking every pool token, and frees the instances
-// and the compiled code.
+// drain waits for running steps by acquiring every slot of the pool, and frees the
+// instances and the compiled code.
 func (m *Module) drain(ctx context.Context) {
 	for i := range m.earlier {
 		if e := m.earlier[i].Load(); e != nil {

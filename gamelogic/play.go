@@ -23,7 +23,7 @@ const (
 	restoreBlock = 4 << 10
 )
 
-// Codes a module returns instead of a length.
+// Error codes that a module returns in place of the length of its output.
 const (
 	codeBadInput      = -1
 	codeBadState      = -3
@@ -278,8 +278,9 @@ func writeInput(b []byte, s *Step, p plan) {
 	copy(b[headerSize:], s.State)
 }
 
-// refusal converts a module's error code into an error. An error code after a draw is
-// an incident, because the module could otherwise use it to reject outcomes.
+// refusal converts a module's error code into an error. If the module has already
+// drawn, any error code counts as a module fault (*TrapError). Otherwise a module
+// could look at a draw and then cancel an outcome that it dislikes.
 func (m *Module) refusal(code int32, draws int) error {
 	var err error
 	switch code {

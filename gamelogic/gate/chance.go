@@ -2,9 +2,10 @@ package gate
 
 import "math"
 
-// zFail is the number of standard errors beyond which a statistic fails after two
-// runs. It corresponds to the width of the first run's confidence interval. A normally
-// distributed statistic is that far off 3 times in a million.
+// zFail is how many standard errors a statistic may be off after two runs before it
+// fails. Doubling the rounds shrinks the standard error by √2, so this is the same
+// distance as the 99.9% limit of one run. A normally distributed statistic is that far
+// off 3 times in a million.
 const zFail = z999 * math.Sqrt2
 
 // gap is the distance between a simulated mean and its expected value, together with
@@ -16,8 +17,9 @@ type gap struct {
 	// jump is how far a single round can move the mean in the observed direction. If
 	// it is 0, the mean is assumed to be normally distributed.
 	jump float64
-	// unseen is how much rounds that are too rare to have been sampled could add to
-	// the mean. It is needed if se was measured, because se then omits those rounds.
+	// unseen is how much the mean could be raised by prizes too rare to have occurred
+	// in the simulation. It is needed if se was estimated from the simulation, because
+	// se then does not reflect those prizes.
 	unseen float64
 }
 
@@ -50,8 +52,8 @@ func (g gap) fewRoundsExplain() bool {
 	return variance/(g.jump*g.jump)*((1+u)*math.Log1p(u)-u) <= zFail*zFail/2
 }
 
-// jump returns how far one of n values in [0, most] can move their mean from expected
-// towards seen.
+// jump returns the most that a single round can shift the mean of n rounds, in the
+// direction from expected to seen. Each round has a value between 0 and most.
 func jump(seen, expected, most, n float64) float64 {
 	if seen > expected {
 		return (most - expected) / n

@@ -8,8 +8,9 @@ import (
 	"strings"
 )
 
-// This file checks the PAR sheet's figures other than RTP and hit frequency. Each is
-// compared with the exact result or the simulation, or else is rejected.
+// This file checks the PAR sheet's figures other than RTP and hit frequency. Each
+// figure is compared with the exact result or the simulation. A figure that cannot be
+// checked in either way is rejected.
 
 // rounded reports whether written equals exact, rounded to the digits that were
 // written. It requires at least three significant digits.
@@ -70,8 +71,9 @@ func (c *checker) claims(s *modeState, r *Mode) {
 	}
 	top := list[len(list)-1]
 	oneIn, ok := decimal(p.TopWinOneIn)
-	// If the top cell is a range, the top prize is rarer than the range as a whole, so
-	// only a lower bound can be checked.
+	// If the last entry is a range of wins, the top prize is only part of it and may
+	// be rarer. In that case, check only that the sheet does not claim better odds
+	// than the whole range has.
 	if least := 1 / float(top.probability); top.single || ok && float(oneIn) < least {
 		c.claimed(s, "par-top-win-one-in", p.TopWinOneIn, least)
 	}
@@ -133,8 +135,9 @@ func (x *PARRange) cell() cell {
 	return in
 }
 
-// sum returns the probability of the range and its contribution to the expected win,
-// in stakes. whole is false if a cell straddles a boundary of the range.
+// sum adds up the entries of list that lie in this win range. It returns their
+// probability and their contribution to the expected win, as a multiple of the stake.
+// whole is false if an entry lies only partly in the range.
 func (x *PARRange) sum(list []cell) (share, returned *big.Rat, whole bool) {
 	in := x.cell()
 	share, returned, whole = new(big.Rat), new(big.Rat), true
@@ -160,8 +163,9 @@ func (c *checker) playerEdge(s *modeState) {
 		c.add(StageFigures, "player-choices", name, Unproved, nil,
 			"mode %q has player choices and is too large to enumerate, so the RTP of optimal play is unknown", name)
 	case s.exact == nil:
-		// A simulation long enough to prove the RTP would have encountered any choice
-		// that affects it.
+		// No simulated round offered the player a choice. If the simulation is long
+		// enough to prove the RTP, any choice that it missed is too rare to affect the
+		// RTP.
 		if c.offersChoice() {
 			c.add(StageFigures, "player-choices", name, Pass, nil, "no player choice occurred in %d rounds of mode %q", s.tally.res.Rounds, name)
 		}
@@ -189,8 +193,9 @@ func (c *checker) onlyReturn(s *modeState, p *PARMode, rtp *big.Rat) {
 	c.exactly(s, "par-rtp-worst", "the PAR sheet", p.RTPWorst, rtp)
 }
 
-// declaredReturn is like onlyReturn for one figure of a mode that was not enumerated.
-// It compares with the declared RTP, which is itself rounded.
+// declaredReturn checks that rtp_optimal or rtp_worst equals the declared RTP, up to
+// rounding. It is used for a mode that has no player choices and whose exact RTP is
+// unknown.
 func (c *checker) declaredReturn(s *modeState, name, written string) {
 	if written != "" && !oneFigure(written, s.mode.RTP) {
 		c.add(StageFigures, name, s.mode.Name, Fail, []Figure{{"written", written}, {"declared", s.mode.RTP}},
@@ -222,9 +227,9 @@ func (c *checker) deviationClaimed(s *modeState) {
 	}
 }
 
-// features checks the PAR sheet's feature statistics against the simulation. The gate
-// cannot see inside a module, so it counts any round with more than one step as a
-// feature.
+// features checks the PAR sheet's statistics for bonus features, such as free spins,
+// against the simulation. A module's internals are not visible, so any round with more
+// than one step counts as a feature.
 func (c *checker) features(s *modeState, r *Mode, t *tally, put func(flag)) {
 	p := c.sheetMode(s)
 	if p == nil || p.FeatureOneIn == "" && p.FeatureX == "" && p.FeatureSpins == "" {
@@ -274,16 +279,18 @@ func (c *checker) features(s *modeState, r *Mode, t *tally, put func(flag)) {
 	}
 	won, se := average(f.won, f.wonSquare)
 	most := float64(s.mode.MaxWinX)
-	// Make no allowance for rare prizes if the claimed features alone would exceed the
-	// mode's RTP.
+	// Rare prizes that the simulation missed can normally explain a high claim for the
+	// average feature win. Do not allow for them if the claim is impossible, because
+	// features alone would pay more than the mode's RTP.
 	rtp, _, _, _ := c.expected(s, t)
 	leastShare := (f.rounds - z999*math.Sqrt(f.rounds)) / n
 	if said, ok := decimal(p.FeatureX); ok && float(said)*leastShare > rtp*float64(r.CostMinor)/float64(r.StakeMinor) {
 		most = 0
 	}
 	compare("feature_x", p.FeatureX, won/float64(r.StakeMinor), se/float64(r.StakeMinor), most)
-	// The manifest does not limit the length of a feature. Twice the longest observed
-	// round allows for a retrigger.
+	// The comparison needs a maximum feature length, which the manifest does not give.
+	// Use twice the longest observed round, to allow for a feature that awards more
+	// spins.
 	steps, se := average(f.steps, f.stepsSquare)
 	compare("feature_spins", p.FeatureSpins, steps, se, 2*float64(t.steps))
 }

@@ -28,8 +28,8 @@ func (s *sample) again() gamelogic.Step {
 }
 
 // difference describes how a replay differs from the sample, or returns "" if they
-// match. It compares fuel only if the instance was restored, because the guest's
-// allocator may otherwise take a different path.
+// match. It compares fuel use only if the instance was reset before the step. Without
+// a reset, the module's memory allocator may do a different amount of work.
 func (s *sample) difference(out gamelogic.Outcome, err error, restored bool) string {
 	switch {
 	case err != nil:
@@ -63,7 +63,7 @@ func describe(st gamelogic.Step, values []uint32) string {
 	return text + fmt.Sprintf(", draws %v", values)
 }
 
-// random returns a generator for the gate's own random decisions, as opposed to the
+// random returns a generator for the checker's own random decisions, as opposed to the
 // game's draws. It is determined by the seed and the purpose.
 func (c *checker) random(purpose uint64) *rand.Rand {
 	return rand.New(rand.NewPCG(c.cfg.Seed, purpose)) //nolint:gosec // it picks test inputs and never affects a payout

@@ -118,8 +118,8 @@ func (c *checker) interpreted(ctx context.Context, e effort, done, total uint64)
 	return done, nil
 }
 
-// shuffled replays the samples in random order in one instance that is never restored,
-// which exposes state that leaks between steps.
+// shuffled replays the samples in random order in one instance whose memory is never
+// reset. This exposes state that leaks between steps.
 func (c *checker) shuffled(ctx context.Context, _ effort, done, total uint64) (uint64, error) {
 	sim, err := c.m.NewUnrestored(ctx)
 	if err != nil {
@@ -150,9 +150,10 @@ func (c *checker) shuffled(ctx context.Context, _ effort, done, total uint64) (u
 // adviceSteps is the number of open rounds in which the strategy is checked.
 const adviceSteps = 500
 
-// advice calls the declared strategy in open rounds, both in pooled instances and in
-// an unrestored one. The strategy must depend only on the state, return a playable
-// action, and use no information that is hidden from the player.
+// advice checks the module's declared player strategy in open rounds. It calls the
+// strategy in pooled instances and in an instance whose memory is never reset. The
+// strategy must depend only on the state, return a playable action, and use no
+// information that is hidden from the player.
 func (c *checker) advice(ctx context.Context) error {
 	if c.m == nil || !c.m.Advises() {
 		return nil

@@ -6,13 +6,13 @@ import (
 	"math/big"
 )
 
-// These constants determine how many rounds are needed to distinguish the declared RTP
-// from one that is lower by the margin. The calculation never trusts the PAR sheet's
-// sd field, because an inflated standard deviation would let any RTP pass.
+// These constants determine how many rounds are needed to detect that the true RTP is
+// Config.MarginRTP below the declared RTP. The calculation never trusts the PAR
+// sheet's sd field, because an inflated standard deviation would let any RTP pass.
 
 const (
 	// zPower is the one-sided 99% normal quantile. It gives a 99% chance of detecting
-	// an RTP that is lower by the margin.
+	// an RTP that is Config.MarginRTP too low.
 	zPower = 2.3263478740408408
 	// unseenRounds is ln(1000). A prize that is expected this many times in a
 	// simulation appears at least once with probability 99.9%.
@@ -24,14 +24,15 @@ func mostPerCost(s *modeState) float64 {
 	return 100 * float64(s.mode.MaxWinX) / float64(s.mode.CostX100)
 }
 
-// unseen returns the number of rounds after which a prize that has not appeared, even
-// the declared maximum, is too rare to change the RTP by the margin.
+// unseen returns how many rounds must be simulated before missed prizes can be
+// ignored. A prize that does not occur in that many rounds is too rare to add
+// Config.MarginRTP to the RTP, even if it pays the maximum win.
 func (c *checker) unseen(s *modeState) uint64 {
 	return rounds(unseenRounds * mostPerCost(s) / c.margin)
 }
 
-// needed returns the number of rounds required to distinguish the declared RTP from
-// one that is lower by the margin.
+// needed returns the number of rounds required to detect that the true RTP is
+// Config.MarginRTP below the declared RTP.
 func (c *checker) needed(s *modeState, t *tally) uint64 {
 	sd := c.deviation(s, t)
 	return max(c.unseen(s), rounds(math.Pow((z999+zPower)*sd/c.margin, 2)))
@@ -39,10 +40,10 @@ func (c *checker) needed(s *modeState, t *tally) uint64 {
 
 func rounds(n float64) uint64 { return uint64(math.Ceil(min(max(n, 1), 1e18))) }
 
-// deviation returns the effective standard deviation of a round's win per unit of
-// cost, for use in the RTP's confidence interval. It starts from the measured value
-// and adds any excess variance in the PAR sheet's distribution, which includes prizes
-// too rare to have been sampled.
+// deviation returns the standard deviation of win/cost to use for the RTP's confidence
+// interval. The simulated value can be too low, because a simulation misses very rare
+// prizes. If the PAR sheet's distribution has a higher variance, deviation therefore
+// adds the difference.
 func (c *checker) deviation(s *modeState, t *tally) float64 {
 	sd := t.res.SE * math.Sqrt(float64(t.res.Rounds))
 	if p := c.sheetMode(s); p != nil && len(p.Distribution) > 0 {
@@ -76,8 +77,8 @@ func (c *checker) couldBeUnseen(s *modeState, t *tally) bool {
 	return missing > 0 && missing <= unseenRounds*mostPerCost(s)/n
 }
 
-// rulesOutMargin reports whether enough rounds were simulated to fail an RTP that is
-// off by the margin. That may not be so if MaxRounds cut the first run short.
+// rulesOutMargin reports whether enough rounds were simulated to reject an RTP that is
+// off by Config.MarginRTP. There may be too few if MaxRounds cut the first run short.
 func (c *checker) rulesOutMargin(s *modeState) bool {
 	return s.exact != nil || (zFail+zPower)*c.deviation(s, s.tally) <= c.margin*math.Sqrt(float64(s.tally.res.Rounds))
 }

@@ -58,8 +58,8 @@ func (c *checker) exactMode(ctx context.Context, s *modeState, r *Mode) error {
 }
 
 // maxWalkFuel limits the total fuel of an enumeration to about 15 minutes of CPU time.
-// With only a limit on leaves, a module that uses its whole budget in every step would
-// take hours.
+// Limiting the number of draw sequences is not enough, because a module that uses all
+// its fuel in every step would still take hours.
 const maxWalkFuel = 1_000_000_000_000
 
 // maxLeaves returns Config.MaxLeaves, reduced if necessary to stay within maxWalkFuel.

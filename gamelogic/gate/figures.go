@@ -18,13 +18,14 @@ func decimal(s string) (*big.Rat, bool) {
 	return r, true
 }
 
-// Tolerances of a declared figure against an exact one.
+// Bounds on the tolerance used to compare a declared figure with its exact value.
 const (
 	finest   = 1e-9 // allows for floating-point error in the studio's own calculation
 	coarsest = 5e-5 // half of 0.01%; requires a precision of at least four decimal places
 )
 
-// tolerance returns half a unit in the last written digit, clamped to [finest,
+// tolerance returns the rounding error to allow for a decimal: half of its last
+// decimal place, such as 0.000005 for "0.96012". The result is clamped to [finest,
 // coarsest].
 func tolerance(written string) *big.Rat {
 	_, digits, _ := strings.Cut(written, ".")

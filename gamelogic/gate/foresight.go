@@ -11,9 +11,10 @@ import (
 )
 
 const (
-	// The foresight check examines up to foreseenSteps decisions per mode. For each
-	// decision it makes foreseenTries attempts per earlier draw, counting at most
-	// foreseenDraws draws.
+	// These limits apply to foresight, which checks that a strategy uses no hidden
+	// information. It examines up to foreseenSteps player decisions per mode. For each
+	// decision, it tries up to min(earlier draws, foreseenDraws) × foreseenTries
+	// changes to the round's draws.
 	foreseenSteps = 100
 	foreseenDraws = 16
 	foreseenTries = 4
@@ -69,9 +70,9 @@ func (c *checker) foresight(ctx context.Context, random *rand.Rand, round []*sam
 	return "", nil
 }
 
-// lookalike replays steps, using values as the draws of the first. It returns the
-// final state if that differs from the original while everything visible to the player
-// is the same. Otherwise it returns a nil state.
+// lookalike replays steps, with the first step's draws replaced by values. It returns
+// the final state if the change is hidden, meaning that the state differs from the
+// original but the player sees no difference. Otherwise it returns a nil state.
 func (c *checker) lookalike(ctx context.Context, steps []*sample, values []uint32) (state []byte, played int, err error) {
 	for i, s := range steps {
 		st := s.step

@@ -8,7 +8,7 @@ import (
 // ErrConfig means that the Config is invalid.
 var ErrConfig = errors.New("gate: bad configuration")
 
-// Stage is a part of the check, for progress and for grouping.
+// Stage names one phase of Check. It is used to report progress and to group results.
 type Stage string
 
 // Stages in their order.
@@ -28,8 +28,8 @@ func Stages() []Stage {
 	return []Stage{StageDecode, StageManifest, StagePAR, StageDeterminism, StageFuzz, StageExact, StageSimulate, StageFigures}
 }
 
-// DefaultMarginRTP is half a percentage point. A mode fails if its RTP is that much
-// lower than declared.
+// DefaultMarginRTP is half a percentage point. A mode fails if its RTP is that far
+// below the declared RTP.
 const DefaultMarginRTP = "0.005"
 
 // DefaultRounds is the default number of rounds simulated per mode.
@@ -46,9 +46,10 @@ type Config struct {
 	PAR  []byte // contents of par.json; the check fails if it is empty
 	// Rounds is the number of rounds to simulate per mode; 0 means DefaultRounds.
 	Rounds uint64
-	// MaxRounds applies to modes that are too large to enumerate. Their simulation
-	// continues beyond Rounds until the RTP is proved to within MarginRTP, up to this
-	// many rounds. If MaxRounds is 0 or less than Rounds, it is not extended.
+	// MaxRounds limits the simulation of a mode that is too large to enumerate. Such a
+	// simulation continues beyond Rounds until it proves the RTP to within MarginRTP
+	// or reaches MaxRounds. If MaxRounds is 0 or less than Rounds, the simulation is
+	// not extended.
 	MaxRounds uint64
 	// MarginRTP is the RTP shortfall that the simulation must be able to detect, as a
 	// decimal; empty means DefaultMarginRTP.

@@ -53,7 +53,8 @@ func (c *checker) manifestMode(m *gamelogic.Manifest, x gamelogic.Mode) {
 	if !okRTP || !okHit { // unreachable: the host has validated both
 		return
 	}
-	// A round pays at most max_win_x stakes, in hit_frequency of the rounds.
+	// The average win cannot exceed the chance of winning (hit_frequency) times the
+	// maximum win (max_win_x). Check that the declared RTP is within that bound.
 	returned := new(big.Rat).Mul(rtp, big.NewRat(x.CostX100, 100))
 	most := new(big.Rat).Mul(hit, new(big.Rat).SetInt64(x.MaxWinX))
 	if returned.Cmp(most) > 0 {

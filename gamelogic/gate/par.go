@@ -65,9 +65,9 @@ type PARMode struct {
 	Distribution      []PARPrize `json:"distribution,omitempty"`
 }
 
-// PARPrize is one entry of a distribution. It is either a single round win, in stakes,
-// or a range of wins with their average. It has either a probability or a weight
-// relative to DistributionTotal.
+// PARPrize is one entry of a distribution of wins, which are multiples of the stake.
+// It describes either a single win or a range of wins with their average. Its
+// likelihood is given either as a probability or as a weight out of DistributionTotal.
 type PARPrize struct {
 	WinX        string `json:"win_x"`
 	FromX       string `json:"from_x,omitempty"` // exclusive
@@ -158,7 +158,8 @@ func (p *PAR) numbers() error {
 	return nil
 }
 
-// cell is a set of wins and its probability, in stakes.
+// cell is one entry of a distribution: a single win or a range of wins, with its
+// probability. Wins are multiples of the stake.
 type cell struct {
 	from, to    *big.Rat // the range (from, to]; a nil from means no lower bound
 	win         *big.Rat // the single win, or the average of the range
@@ -167,9 +168,9 @@ type cell struct {
 	single      bool
 }
 
-// tolerance returns the allowed error of a written probability: half a unit in its
-// last digit or 1% of its value, whichever is larger, but at most 1e-9. This is tight
-// enough to check the odds of a one-in-millions prize.
+// tolerance returns the allowed error of the probability in the PAR sheet. It is the
+// rounding error of the written digits or 1% of the value, whichever is larger. It is
+// capped at 1e-9, which is tight enough to check the odds of a one-in-millions prize.
 func (x *cell) tolerance() *big.Rat {
 	most := new(big.Rat).Mul(x.probability, big.NewRat(1, 100))
 	if x.half != nil && x.half.Cmp(most) > 0 {

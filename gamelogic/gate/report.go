@@ -28,8 +28,8 @@ const (
 	Skip     Verdict = "skip" // not run; the detail gives the reason
 )
 
-// Report is everything the gate found out. It is deterministic for the same
-// Config, whatever Workers is.
+// Report holds the results of Check. The same Config always produces the same Report,
+// regardless of Config.Workers.
 type Report struct {
 	Schema       int      `json:"schema"`
 	Kind         string   `json:"kind"`    // edgereel.gate-report

@@ -10,12 +10,13 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/proof"
 )
 
-// alpha is the probability that one run of the chi-square test flags any mode of a
-// correct game. A game fails only after a second run.
+// alpha is the false-alarm rate of the chi-square test: the probability that one run
+// flags any mode of a correct game. A flagged game fails only if a second run confirms
+// the result.
 const alpha = 1e-6
 
-// leastExpected is the minimum expected count of a chi-square cell. Rarer wins are
-// pooled.
+// leastExpected is the minimum expected number of rounds in a category of the
+// chi-square test. Rarer wins are merged with their neighbours.
 const leastExpected = 5
 
 // cellsOf returns a PAR sheet's distribution as sorted cells, or its win ranges if it
@@ -44,7 +45,7 @@ func cellsOf(p *PARMode) []cell {
 	return cells
 }
 
-// holds reports whether a win in stakes belongs to a cell.
+// holds reports whether x covers a win, which is given as a multiple of the stake.
 func (x *cell) holds(stakes *big.Rat) bool {
 	if x.single {
 		return stakes.Cmp(x.win) == 0
@@ -98,9 +99,9 @@ type flag struct {
 	figures      []Figure
 }
 
-// againstSimulated checks the simulated statistics. If any is flagged, it doubles the
-// number of rounds and tests the combined result, which fails only if chance cannot
-// explain it.
+// againstSimulated compares the simulated statistics with their expected values. If
+// any is an outlier, it doubles the number of rounds and tests again. The check then
+// fails only if the difference is too large to be chance.
 func (c *checker) againstSimulated(ctx context.Context, s *modeState, r *Mode) error {
 	if s.tally == nil {
 		return nil

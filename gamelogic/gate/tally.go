@@ -23,9 +23,9 @@ type tally struct {
 	draws   uint32 // most draws in one step
 }
 
-// blockSum holds the totals of one part of a block, and provides a point in the
-// convergence plot. Parts are summed in order, so that the floating-point sums are
-// reproducible.
+// blockSum holds the totals of consecutive rounds that form one part of a simulation
+// block. It provides a point in the plot of RTP against rounds played. The parts are
+// summed in order, so that the floating-point sums are reproducible.
 type blockSum struct {
 	rounds uint64
 	won    float64

@@ -264,8 +264,10 @@ func (m *module) readExports(r *reader) error {
 	return nil
 }
 
-// readElements records which functions are in the table. If a segment is not in the
-// basic form, it sets m.escapes and leaves validation to the engine.
+// readElements records which functions are in the table, and can therefore be called
+// indirectly. It understands only active segments with a constant offset. For any
+// other segment, it sets m.escapes to show that the list is incomplete, and leaves
+// validation to the engine.
 func (m *module) readElements(r *reader) error {
 	if m.tables == 0 && r.more() && r.b[r.at] != 0 {
 		return refuse(RuleTable, "element segments without a table")
@@ -288,8 +290,9 @@ func (m *module) readElements(r *reader) error {
 	return nil //nolint:nilerr // the engine reports invalid segments
 }
 
-// readData records the active data segments. If a segment is not in the basic form,
-// all segments stay in the module for the engine to handle.
+// readData records the active data segments. It understands only active segments with
+// a constant offset. If it finds any other kind, all segments stay in the module for
+// the engine to handle.
 func (m *module) readData(r *reader) {
 	m.attached = m.attached || !m.limits.DetachData
 	for range r.count(m.limits.Bytes) {

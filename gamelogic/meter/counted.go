@@ -21,8 +21,9 @@ package meter
 // constant or the comparison is unsigned. Small loops of that kind are charged as part
 // of the enclosing scope.
 
-// countedLoop tracks a candidate counted loop while its body is scanned. If the loop
-// qualifies, it describes how to charge for it.
+// countedLoop tracks whether a loop has the form "while (i < n) { ...; i++ }" as its
+// body is scanned. The fuel for all iterations of such a loop can be charged before it
+// starts.
 type countedLoop struct {
 	at     int    // index of the loop in function.open
 	scope  int    // index of the loop's scope
@@ -45,8 +46,9 @@ type operand struct {
 	index uint32
 }
 
-// countTo matches the code after a loop's block type against the condition of a
-// counted loop. It takes r by value, so the caller's position does not advance.
+// countTo checks whether a loop starts with the condition "i < n". r must be
+// positioned after the loop's block type. It is passed by value, so the caller's
+// position does not advance.
 func countTo(r reader) (c countedLoop, ok bool) {
 	first, second, op := readOperand(&r), readOperand(&r), r.byte()
 	switch op {
@@ -73,9 +75,9 @@ func readOperand(r *reader) (o operand) {
 	return o
 }
 
-// count starts tracking the loop at the given offset if it looks like a counted loop.
-// It must be called after the block type is read, and before the loop's scope and
-// block are added.
+// count starts tracking the loop at the given offset if it begins with "i < n",
+// because its iteration count may then be known in advance. It must be called after
+// the block type is read, and before the loop is added to f.scopes and f.open.
 func (f *function) count(at int) {
 	c, ok := countTo(f.r)
 	if !ok {
@@ -116,7 +118,9 @@ func (f *function) startsAt(at int, local uint32) (value int32, ok bool) {
 	return 0, int(local) >= params(f.sig) && f.loops == 0 && !f.set[local]
 }
 
-// assigned updates the enclosing candidate loops for an instruction that sets a local.
+// assigned handles an instruction that sets a local. An enclosing "while (i < n)" loop
+// can no longer be charged in advance if the instruction sets n, or changes i other
+// than by a single increment.
 func (f *function) assigned(at int, local uint32) {
 	f.set[local] = true
 	for k := range f.counts {
@@ -142,8 +146,9 @@ func (f *function) addsOne(at int, local uint32) bool {
 	return from.local && from.index == local && !one.local && one.value == 1 && r.byte() == 0x6a && r.err == nil && r.at == at
 }
 
-// branched updates the enclosing candidate loops for a branch to label at the given
-// offset.
+// branched handles a branch to label at the given offset. For each enclosing "while (i
+// < n)" loop, it records whether the branch exits the loop or starts the next
+// iteration. A loop that repeats without incrementing i cannot be charged in advance.
 func (f *function) branched(at int, label uint32) {
 	for k := range f.counts {
 		c := &f.counts[k]
@@ -159,14 +164,16 @@ func (f *function) branched(at int, label uint32) {
 	}
 }
 
-// left records that a return may exit all enclosing candidate loops early.
+// left handles a return instruction. It records that every enclosing "while (i < n)"
+// loop may exit before i reaches n.
 func (f *function) left() {
 	for k := range f.counts {
 		f.counts[k].leaves = true
 	}
 }
 
-// otherwise handles an else. A loop whose condition has an else is not a counted loop.
+// otherwise handles an else instruction. If the else belongs to a loop's "if i < n",
+// that loop's fuel cannot be charged in advance.
 func (f *function) otherwise() {
 	for k := range f.counts {
 		c := &f.counts[k]
@@ -174,8 +181,9 @@ func (f *function) otherwise() {
 	}
 }
 
-// ended updates the candidate loops for the end of a block. The block must already
-// have been removed from f.open.
+// ended handles the end of a block, which must already have been removed from f.open.
+// If the block is a loop that has kept to the form "while (i < n) { ...; i++ }", ended
+// records that its fuel can be charged in advance.
 func (f *function) ended(at int) {
 	for k := range f.counts {
 		if c := &f.counts[k]; len(f.open) == c.at+1 && !c.closed {
@@ -194,8 +202,8 @@ func (f *function) ended(at int) {
 	}
 }
 
-// settleLoops decides how each counted loop is charged, innermost first. All weights
-// must be known.
+// settleLoops decides how to charge fuel for each loop whose iteration count is known
+// on entry, innermost first. The costs of all scopes must already be known.
 func (f *function) settleLoops() {
 	for i := len(f.scopes) - 1; i > 0; i-- {
 		s := &f.scopes[i]

@@ -9,7 +9,7 @@ import "encoding/binary"
 // are bit-exact everywhere and need no replacement, so bit patterns that a module
 // merely moves through floats are preserved.
 
-// Weights of floating-point instructions, including NaN canonicalization.
+// Fuel costs of floating-point instructions, including NaN canonicalization.
 const (
 	weightFloat      = 8
 	weightFloatSlow  = 24 // division and root
@@ -44,7 +44,7 @@ func isFloat(op byte) bool {
 }
 
 // float scans a floating-point instruction, schedules NaN canonicalization if it is
-// needed, and returns the instruction's weight.
+// needed, and returns the instruction's fuel cost.
 func (f *function) float(op byte) int64 {
 	r := &f.r
 	switch op {

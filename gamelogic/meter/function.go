@@ -68,8 +68,8 @@ const (
 	editDouble                     // canonicalize an f64 NaN
 )
 
-// edit describes code to insert before an offset in the body. The field what is the
-// scope index for a charge, or the callee's index for a call.
+// edit describes code to insert before an offset in the body. For a fuel charge,
+// edit.what is an index into function.scopes. For a call, it is the callee's index.
 type edit struct {
 	at   int
 	kind editKind
@@ -77,8 +77,8 @@ type edit struct {
 	open int // number of enclosing blocks, including the function body
 }
 
-// Weights of operations that cost more than one unit of fuel. A unit is about half a
-// nanosecond.
+// Fuel costs of the operations that cost more than one unit. A unit is about half a
+// nanosecond of CPU time.
 const (
 	weightEntry  = 4  // function entry, plus its locals, parameters and results
 	weightCall   = 4  // call, plus its parameters and results
@@ -135,7 +135,8 @@ func (f *function) scan() error {
 	return nil
 }
 
-// merges returns the number of locals and parameters times the number of blocks.
+// merges estimates how many values the compiler must reconcile where control flow
+// merges, as (locals + parameters) × blocks.
 func (f *function) merges() int { return (f.locals + params(f.sig)) * (f.blocks + 1) }
 
 // frame returns an upper bound on the function's native stack frame, in slots. It
@@ -266,8 +267,8 @@ func (f *function) block(at int, op byte) error {
 	f.m.deepest = max(f.m.deepest, len(f.open))
 	f.enter(op, sig)
 	f.meet()
-	// Charge for the moves that the compiler may emit where control flow merges. They
-	// can involve the block's operands and, at its start or end, any local.
+	// Where control flow merges, the compiler may emit instructions that copy the
+	// block's operands and any of the locals. Charge fuel for those copies.
 	merge := int64(f.locals+params(f.sig)) / localsPerUnit
 	f.charge(int64(len(sig)) + merge)
 	in, moved := f.open[len(f.open)-1], int64(results(sig))
@@ -283,7 +284,7 @@ func (f *function) block(at int, op byte) error {
 	return nil
 }
 
-// moves counts the values that a branch to a label moves.
+// moves returns the number of operands that a branch passes to label.
 func (f *function) moves(label uint32) int64 {
 	if uint64(label) >= uint64(len(f.moved)) {
 		return 0 // the engine rejects the invalid label later
@@ -301,8 +302,9 @@ func (f *function) branchTable(at int) (last uint32, err error) {
 	}
 	f.meet()
 	f.extra += effortTarget * int64(n)
-	// The compiler creates a separate edge for each target, and may move every live
-	// value on each edge. Ordinary programs stay below movesAllowed.
+	// For each target, the compiler may emit code that copies every live value. Add
+	// the copies beyond movesAllowed to the estimated compile time. Ordinary programs
+	// stay below that threshold.
 	if moved := int64(n) * int64(f.locals+params(f.sig)+f.high); moved > movesAllowed {
 		f.extra += (moved - movesAllowed) / effortMoves
 	}
@@ -342,7 +344,8 @@ func (f *function) callIndirect(at int) int64 {
 	return weightCall + int64(len(sig))
 }
 
-// length schedules a charge for the length operand on top of the stack.
+// length schedules a fuel charge for a bulk memory instruction or memory.grow. The
+// amount depends on the length operand, so it is computed at run time.
 func (f *function) length(e edit) {
 	f.lengths = true
 	f.meet()

@@ -46,11 +46,16 @@ func (m *module) measure() {
 	}
 }
 
-// fold finds functions with a small, constant cost and charges that cost at their call
-// sites instead. A function qualifies if none of its loops needs its own charge, it
-// calls only imports and other folded functions, and it can be reached only by direct
-// calls. A folded function accesses the fuel only for charges by length. fold must run
-// after measure.
+// fold finds functions with a small, constant fuel cost and makes their callers pay
+// that cost, which saves a fuel check per call. Such a function is called "folded". It
+// must meet three conditions:
+//
+//   - None of its loops needs its own fuel charge.
+//   - It calls only imports and other folded functions.
+//   - It can be reached only by direct calls.
+//
+// A folded function still pays for memory operations whose cost depends on a length
+// operand. fold must run after measure.
 func (m *module) fold() {
 	reached := make([]bool, len(m.bodies))
 	reach := func(function uint32) {

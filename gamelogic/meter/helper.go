@@ -2,14 +2,16 @@ package meter
 
 import "encoding/binary"
 
-// If a function has few bulk instructions, their length is charged inline. Otherwise
-// each one calls a helper function, appended to the module, that charges for the
-// length and returns it. Inlining every charge would make a long run of bulk
+// A bulk memory instruction costs fuel in proportion to its length operand. If a
+// function has few such instructions, the code that charges this fuel is inlined.
+// Otherwise it is in a helper function, appended to the module, that takes the length
+// and returns it unchanged. Inlining every charge would make a long run of bulk
 // instructions extremely expensive to compile.
 
 func (f *function) inline() bool { return f.bulks > 0 && f.bulks <= f.m.grain.bulks }
 
-// payLength emits an inline charge for the length on top of the stack.
+// payLength emits inline code that charges fuel for a bulk memory instruction, in
+// proportion to the byte count on top of the stack.
 func (c *coder) payLength(trap uint64) {
 	c.op(0x21, c.length)
 	c.left()
@@ -26,7 +28,7 @@ func (c *coder) weigh() {
 	c.out = append(c.out, 0x88) // i64.shr_u
 }
 
-// Bytes moved for one unit of fuel, as a power of two.
+// One unit of fuel pays for moving 1<<bulkShift bytes.
 const bulkShift = 4
 
 // helper returns the index of the helper function for editBulk or editGrow.
@@ -37,7 +39,8 @@ func (m *module) helper(kind editKind) uint64 {
 	return uint64(len(m.funcs))
 }
 
-// helped reports whether the module needs the helper functions.
+// helped reports whether the module needs the added functions that charge fuel for
+// bulk memory instructions and memory.grow.
 func (m *module) helped() bool {
 	for _, f := range m.bodies {
 		if f.lengths {

@@ -115,7 +115,8 @@ func (r *reader) count(limit int) int {
 
 func (r *reader) name() string { return string(r.bytes(r.count(1024))) }
 
-// limits reads a size with an optional maximum, which the engine clamps.
+// limits reads the size limits of a memory or table and returns the minimum. It skips
+// the optional maximum, because the engine clamps that value.
 func (r *reader) limits() (low uint32, flags byte) {
 	flags = r.byte()
 	low = r.u32()

@@ -57,8 +57,8 @@ func (m *module) report() Report {
 // globalName returns the export name through which the host accesses a mutable global.
 func globalName(index uint32) string { return fmt.Sprintf("%sglobal.%d", ReservedPrefix, index) }
 
-// encode writes the binary with the two globals, the reserved exports and the
-// metered code.
+// encode returns the rewritten binary, with the fuel and stack globals, the added
+// exports and the metered code.
 func (m *module) encode() []byte {
 	out := []byte(magic)
 	for _, id := range order {
@@ -168,9 +168,10 @@ func (c *coder) signed(op byte, v int64) {
 func (c *coder) fuelGlobal() uint64  { return uint64(c.m.globals) }
 func (c *coder) stackGlobal() uint64 { return uint64(c.m.globals) + 1 }
 
-// enter emits the charge at function entry. If the module's stack is metered, the same
-// comparison checks the stack budget, from which the caller has already subtracted its
-// frame.
+// enter emits code that charges fuel at function entry and traps if the fuel runs out.
+// If the module's stack is metered, the code also traps if the stack budget is
+// negative. The calling function has already subtracted its own frame from that
+// budget.
 func (c *coder) enter(weight int64) {
 	c.op(0x23, c.fuelGlobal())
 	c.i64(weight)
@@ -186,7 +187,7 @@ func (c *coder) enter(weight int64) {
 	c.out = append(c.out, 0x53, 0x04, 0x40, 0x00, 0x0b) // i64.lt_s if unreachable end
 }
 
-// pay emits a charge of a fixed weight.
+// pay emits code that charges a fixed amount of fuel.
 func (c *coder) pay(weight int64, trap uint64) {
 	c.left()
 	c.i64(weight)
@@ -202,9 +203,10 @@ func (c *coder) left() {
 	}
 }
 
-// settle emits code that pops a cost and the remaining fuel, stores the difference,
-// and traps if it is negative. A function with cached fuel branches to one shared trap
-// outside the hot path; trap is the relative label of that branch.
+// settle emits code that subtracts a cost from the remaining fuel, both taken from the
+// stack, stores the result, and traps if it is negative. A function that keeps its
+// fuel in a local shares one trap instruction, outside the hot path. The parameter
+// trap is the branch label that leads there.
 func (c *coder) settle(trap uint64) {
 	c.out = append(c.out, 0x7d) // i64.sub
 	c.op(0x22, c.fuel)
@@ -221,9 +223,10 @@ func (c *coder) settle(trap uint64) {
 	c.out = append(c.out, 0x04, 0x40, 0x00, 0x0b) // if unreachable end
 }
 
-// open wraps the body of a function with cached fuel in two blocks. The inner block
-// takes over the function's label index, so a branch that would have left the function
-// now reaches the code that writes back the fuel.
+// open wraps a function's body in two blocks. It is used if the function keeps its
+// fuel in a local, which must be written back to the global on exit. A branch that
+// would have left the function now leaves only the inner block, and so reaches the
+// code that does the write.
 func (c *coder) open(blockType byte) {
 	c.out = append(c.out, 0x02, 0x40, 0x02, blockType)
 }

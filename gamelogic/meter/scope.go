@@ -1,37 +1,42 @@
 package meter
 
-// scope is a region of code that is charged at a single point. Control passes that
-// point before each execution of any instruction in the scope.
+// scope is a region of code whose total fuel cost, its weight, is charged at a single
+// point. Control passes that point before each execution of any instruction in the
+// scope.
 type scope struct {
 	weight int64
 	loop   bool
-	// outer is the scope that was current where this one begins. If this scope is too
-	// small for its own charge, it is merged into outer.
+	// outer is the index of the scope that encloses or directly precedes this scope.
+	// If this scope costs too little to be worth a separate fuel charge, its cost is
+	// added to outer.
 	outer  int
 	merged int64        // total weight of the scopes merged into this one
 	gone   bool         // this scope is charged as part of outer
 	count  *countedLoop // set for a counted loop that is charged in advance
 }
 
-// grain holds the thresholds that set the granularity of charges. Changing one, like
-// changing a weight, requires a new meter version.
+// grain holds the thresholds that determine how much code one fuel charge covers. They
+// affect how much fuel a step uses, so changing any of them requires a new meter
+// version.
 type grain struct {
 	scope int64 // weight at which a scope is split after the end of a block
 	least int64 // minimum weight of a scope with its own charge
 	fold  int64 // maximum weight of a function that is charged to its callers
-	// bounded is the maximum weight, over all iterations, of a loop that is charged as
-	// part of the enclosing scope.
+	// bounded is the highest total fuel cost at which a loop needs no charge of its
+	// own. The cost of all its iterations is then added to the surrounding code.
 	bounded int64
 	left    int64 // maximum advance charge for a loop that may exit early
 	short   int64 // loops below this weight cache the fuel in a local
 	bulks   int   // maximum bulk instructions in a function that charges them inline
-	// second reproduces meter version 2, including its missing charges.
+	// second selects meter version 2, including its bug of not charging for some code
+	// inside loops.
 	second bool
 }
 
 // grainOf returns the thresholds for the given limits. A module with a language
-// runtime gets smaller scopes, because each of its functions is one large loop around
-// all the points at which a goroutine can resume.
+// runtime is charged in smaller pieces. Go compiles each function to one large loop
+// that jumps to where the goroutine resumes, so large pieces would charge for much
+// code that is skipped.
 func grainOf(limits *Limits) grain {
 	g := grain{scope: 256, least: 16, fold: 256, bounded: 1024, left: 4096, short: 28, bulks: 8}
 	if limits.Floats {
@@ -41,18 +46,18 @@ func grainOf(limits *Limits) grain {
 	return g
 }
 
-// begin starts a scope that is charged at the current offset. open is the number of
-// enclosing blocks.
+// begin starts a new scope, a region of code whose fuel is charged all at once, at the
+// current offset. open is the number of enclosing blocks.
 func (f *function) begin(s scope, open int) (index int) {
 	f.scopes = append(f.scopes, s)
 	f.edits = append(f.edits, edit{at: f.r.at, kind: editCharge, what: uint32(len(f.scopes) - 1), open: open})
 	return len(f.scopes) - 1
 }
 
-// rejoin is called after the end of a block, and starts a new scope if the current one
-// is already heavy. This is safe because the rest of the enclosing block can be
-// reached only from here. It limits how much is charged for code that a branch may
-// skip.
+// rejoin is called after the end of a block. If the current fuel charge is already
+// large, rejoin starts a new charge for the code that follows. That limits how much is
+// paid for code that a branch may skip. No branch can bypass the new charge, because
+// the rest of the enclosing block can be reached only from here.
 func (f *function) rejoin() {
 	if len(f.open) == 0 {
 		return
@@ -63,9 +68,9 @@ func (f *function) rejoin() {
 	}
 }
 
-// join merges small scopes into their outer scopes. It cannot merge into a loop whose
-// total weight has already been moved to the enclosing scope, because the added weight
-// would never be charged.
+// join reduces the number of fuel charges by adding the cost of each small scope to
+// its outer scope. It skips a scope if the outer scope is a loop whose cost has
+// already been moved elsewhere, because anything added now would never be charged.
 func (f *function) join() {
 	for i := len(f.scopes) - 1; i > 0; i-- {
 		s := &f.scopes[i]
@@ -80,7 +85,7 @@ func (f *function) join() {
 	}
 }
 
-// repeats reports whether any loop still needs its own charge.
+// repeats reports whether the function has a loop that needs its own fuel charge.
 func (f *function) repeats() bool {
 	for _, s := range f.scopes {
 		if s.loop && !s.gone {
@@ -90,9 +95,9 @@ func (f *function) repeats() bool {
 	return false
 }
 
-// paysInRounds reports whether a scope with its own charge lies inside one without,
-// such as a loop that is charged in advance. The inner scope may run many times per
-// call, so the function must not be folded (charged once, at its call site).
+// paysInRounds reports whether a fuel charge is nested in code that has no charge of
+// its own, such as a loop that is paid for in advance. The nested charge may run many
+// times per call, so callers cannot pay a fixed cost on the function's behalf.
 func (f *function) paysInRounds() bool {
 	for _, s := range f.scopes[1:] {
 		if !s.gone && f.scopes[s.outer].gone {
@@ -109,7 +114,7 @@ func (m *module) useVersion3() bool {
 	return !m.grain.second
 }
 
-// payments returns the number of charge points in the function.
+// payments returns the number of places at which the function charges fuel.
 func (f *function) payments() (n int) {
 	for _, s := range f.scopes {
 		if !s.gone && !f.folded {
@@ -119,7 +124,7 @@ func (f *function) payments() (n int) {
 	return n
 }
 
-// total returns the combined weight of the function's scopes.
+// total returns the combined fuel cost of the function's scopes.
 func (f *function) total() (weight int64) {
 	for _, s := range f.scopes {
 		weight += s.weight
@@ -127,10 +132,10 @@ func (f *function) total() (weight int64) {
 	return weight
 }
 
-// cached reports whether the function keeps the fuel in a local. That is only worth a
-// register if a short loop is charged on every iteration. Functions with several
-// results are excluded, because the body is wrapped in a block with at most one
-// result.
+// cached reports whether the function keeps the remaining fuel in a local instead of
+// the global. A local is faster but occupies a register, so it pays off only if a
+// short loop charges fuel on every iteration. A function with several results cannot
+// use it, because caching wraps the body in a block with at most one result.
 func (f *function) cached() bool {
 	if f.folded || results(f.sig) > 1 {
 		return false

@@ -30,7 +30,8 @@ type block struct {
 	hidden error // first replay mismatch; if set, the block is not checkpointed
 }
 
-// sum is an unsigned 128-bit total. It has room for 2⁴⁸ squared wins of 2⁴⁰.
+// sum is an unsigned 128-bit total. It can hold the sum of the squares of 2⁴⁸ wins
+// that are each below 2⁴⁰.
 type sum struct{ hi, lo uint64 }
 
 func (s *sum) add(hi, lo uint64) (ok bool) {
@@ -61,8 +62,8 @@ func (s *sum) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// block plays one block of rounds. Each block has its own draw key, so the result does
-// not depend on which worker plays it, or when.
+// block plays one block of rounds. Each block has its own random stream, so the result
+// does not depend on which worker plays it, or when.
 func (r *run) block(ctx context.Context, sim player, index int) (*block, error) {
 	b := &block{}
 	if r.cfg.Strata {

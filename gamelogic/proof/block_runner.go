@@ -15,11 +15,13 @@ const (
 	leakCheckRounds = 1 << 14
 	// longStretch is the number of rounds between checks for cancellation.
 	longStretch = 1024
-	// guessedStretch is the average number of rounds between full memory scans with
-	// optimistic restoring (Simulator.Guess).
+	// guessedStretch is the average number of rounds between full scans for leftover
+	// data. It applies if only part of the memory is reset between steps
+	// (Simulator.Guess).
 	guessedStretch = 32
-	// largeWin is a multiple of the round's cost. With optimistic restoring, a step
-	// that wins at least this much is replayed through the production path.
+	// A step that wins at least largeWin times the round's cost is confirmed by
+	// replaying it as production would. This applies only if the simulator resets just
+	// part of the memory between steps (Simulator.Guess).
 	largeWin = 10
 )
 
@@ -45,9 +47,10 @@ type blockRunner struct {
 	fuel        int64 // most fuel used by a step in the current batch
 }
 
-// stretch plays a batch of rounds, limited by most. On error it also returns the
-// rounds that completed. With optimistic restoring the batch size is random, so that a
-// module cannot predict the memory scan.
+// stretch plays a batch of rounds; most is the maximum batch size. On error it also
+// returns the rounds that completed. If only part of the memory is reset between
+// steps, each batch ends with a scan for leftover data. The batch size is then random,
+// so that a module cannot predict the scan.
 func (s *blockRunner) stretch(ctx context.Context, most uint64) ([]Round, error) {
 	n := min(most, longStretch)
 	if s.guesses {
@@ -150,7 +153,8 @@ func (s *blockRunner) decides(offered []string) bool {
 	return a.Choices > 1
 }
 
-// asAtOpening scales a win at stakeMinor to SimulateConfig.StakeMinor.
+// asAtOpening converts a win at stakeMinor to the equivalent win at
+// SimulateConfig.StakeMinor.
 func (s *blockRunner) asAtOpening(wonMinor, stakeMinor int64) (int64, error) {
 	if stakeMinor == s.opening.StakeMinor {
 		return wonMinor, nil

@@ -8,8 +8,9 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// branch is a part of an action's draw tree. It covers the paths that start with
-// prefix and whose next draw is in [from, below).
+// branch is a unit of work: a subset of the draw sequences that an action can produce.
+// It covers the sequences that start with prefix and whose next draw is in [from,
+// below).
 type branch struct {
 	a      *action
 	prefix []uint32
@@ -24,9 +25,9 @@ func (b *branch) end(log []gamelogic.Draw) uint32 {
 	return log[len(b.prefix)].Bound
 }
 
-// advance moves values to the next path, like an odometer: it increments the last draw
-// that has values left and resets the later ones. It returns false at the end of the
-// branch.
+// advance changes values to the next draw sequence, like an odometer: it increments
+// the last draw that is not at its maximum and resets the later draws. It returns
+// false if b has no more sequences.
 func (b *branch) advance(values []uint32, log []gamelogic.Draw) bool {
 	top := len(b.prefix)
 	for i := len(log) - 1; i >= top; i-- {
@@ -43,8 +44,9 @@ func (b *branch) advance(values []uint32, log []gamelogic.Draw) bool {
 	return false
 }
 
-// split carves off a new branch for another worker. It takes half of the remaining
-// values of the earliest draw that has any. The current path stays in b.
+// split moves part of b's remaining work to a new branch for another worker. It finds
+// the earliest draw that still has untried values and gives away half of those values.
+// The current draw sequence stays in b.
 func (b *branch) split(values []uint32, log []gamelogic.Draw) (branch, bool) {
 	for top := len(b.prefix); top < len(log); top++ {
 		end := b.end(log)

@@ -16,8 +16,8 @@ type Win struct {
 // Each takes about a microsecond.
 const DefaultMaxTerms = 5_000_000
 
-// shares maps each win to the numerator of its probability. All numerators have the
-// common denominator below, which saves a division per term.
+// shares is a distribution in which the probability of a win is above[win] / below.
+// Using one denominator for all wins saves a division per term.
 type shares struct {
 	below *big.Int
 	above map[int64]*big.Int
@@ -25,7 +25,7 @@ type shares struct {
 
 // distribution returns the distribution of a round's total win in ascending order, or
 // the reason why it cannot be computed. It works backwards from the end of the round,
-// so it cannot handle a cycle of positions.
+// so it fails if a round can return to an earlier state.
 func (w *walk) distribution(p policy) (wins []Win, why string) {
 	order, ok := w.topological(p)
 	if !ok {
@@ -58,8 +58,9 @@ func (w *walk) distribution(p policy) (wins []Win, why string) {
 	return wins, ""
 }
 
-// convolve combines the wins of one step with the distributions of the positions that
-// follow it.
+// convolve returns the distribution of the total win from one step to the end of the
+// round. edges holds the step's outcomes, and known holds the distributions for the
+// states that they lead to.
 func convolve(edges []edge, known []*shares) *shares {
 	below := big.NewInt(1)
 	for _, e := range edges {
@@ -99,8 +100,8 @@ func lcm(a, b *big.Int) *big.Int {
 	return g.Mul(new(big.Int).Quo(a, g), b)
 }
 
-// topological lists the positions that a strategy can reach from the start of a round,
-// each after all of its successors. It returns false if there is a cycle.
+// topological lists the round states that strategy p can reach, each after all of its
+// successors. It returns false if the states form a cycle.
 func (w *walk) topological(p policy) ([]int, bool) {
 	const (
 		unseen = iota

@@ -23,8 +23,8 @@ type ExactConfig struct {
 	StakeMinor int64
 	// MaxLeaves and MaxStates limit the size of the enumeration; 0 means the default.
 	MaxLeaves, MaxStates uint64
-	// Opening requests exact figures for the first step if the whole mode is too
-	// large.
+	// Opening requests exact figures for just the first step of a round if the whole
+	// mode is too large to enumerate.
 	Opening bool
 	// MaxTerms limits the work of computing the distribution of wins, which is omitted
 	// if it needs more terms; 0 means DefaultMaxTerms.
@@ -34,8 +34,8 @@ type ExactConfig struct {
 	// Survey, if not nil, is called once before the enumeration with a lower bound on
 	// the tree's size.
 	Survey func(Size)
-	// Progress, if not nil, is called with the numbers of leaves visited and known so
-	// far. Calls are serialized.
+	// Progress, if not nil, is called with the number of draw sequences played and the
+	// total known so far. Calls are serialized.
 	Progress func(done, known uint64)
 }
 
@@ -54,8 +54,9 @@ type ExactResult struct {
 	// These figures assume the declared strategy (gamelogic.Module.Advise). If there
 	// is none, they assume the first offered action with choice 0.
 	RTP, HitFrequency, Variance *big.Rat
-	// MaxWinX is the largest win per unit of cost. It is nil if a cycle of states
-	// pays, so that only the manifest's maximum limits the win.
+	// MaxWinX is the largest win per unit of cost. It is nil if a round can keep
+	// winning by repeating the same states, because then only the manifest's maximum
+	// limits the win.
 	MaxWinX *big.Rat
 	// MaxWinAnyX is like MaxWinX, but over all strategies.
 	MaxWinAnyX *big.Rat
@@ -108,8 +109,8 @@ func Exact(ctx context.Context, g gamelogic.Game, cfg ExactConfig) (ExactResult,
 	}
 	if err := w.all(ctx); err != nil {
 		if errors.Is(err, ErrTooLarge) {
-			// The survey and the walk overlap, so take the larger size instead of the
-			// sum.
+			// The initial estimate and the aborted enumeration counted some of the
+			// same states, so take the larger size instead of the sum.
 			known := w.size()
 			res.Size = Size{max(res.States, known.States), max(res.Leaves, known.Leaves)}
 			if cfg.Opening {

@@ -8,9 +8,9 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// leakChecker replays steps in an instance that is never restored, to show a studio
-// that its module keeps state between steps. It does not affect the figures, which
-// come from restored instances. It is not safe for concurrent use.
+// leakChecker detects a module that keeps state between steps, by replaying steps in
+// an instance whose memory is never reset. It does not affect the reported statistics,
+// which come from other instances. It is not safe for concurrent use.
 type leakChecker struct {
 	sim    *gamelogic.Simulator
 	script *gamelogic.Script
@@ -37,7 +37,8 @@ func (d *leakChecker) close() {
 }
 
 // again replays a step with its original draws and compares the outcome. It ignores
-// fuel, because the guest's allocator may take a different path.
+// fuel use: this instance is never reset, so the module's memory allocator may do a
+// different amount of work.
 func (d *leakChecker) again(st gamelogic.Step, want *gamelogic.Outcome) error {
 	if d == nil {
 		return nil

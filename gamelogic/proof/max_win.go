@@ -3,8 +3,9 @@ package proof
 import "math"
 
 // maxWin returns the largest win of a round under strategy p, or under any strategy if
-// p is nil. The result may exceed the declared maximum. It returns false if a cycle of
-// positions pays, so that only the declared maximum limits the win.
+// p is nil. The result may exceed the declared maximum. It returns false if a round
+// can keep winning by repeating the same states, because then only the declared
+// maximum limits the win.
 func (w *walk) maxWin(p policy) (int64, bool) {
 	taken := func(at int) []*action {
 		if q := w.positions[at]; p == nil {
@@ -37,7 +38,8 @@ func (w *walk) maxWin(p policy) (int64, bool) {
 	return best[len(best)-1], true
 }
 
-// frame is a position whose edges are being followed.
+// frame is an entry on the stack of a depth-first search. It holds a graph node and
+// the next outgoing edge to follow.
 type frame struct{ at, action, edge int }
 
 // next returns the target of the next edge.

@@ -39,7 +39,8 @@ func (p hostPlayer) PlayInto(st *gamelogic.Step, out *gamelogic.Outcome) (err er
 	return err
 }
 
-// Advise takes the first action: such games offer no choice.
+// Advise returns the first offered action, because a game that is not a module gives
+// the player no choice.
 func (p hostPlayer) Advise(_ gamelogic.Step, offered []string) (action string, choice uint32, err error) {
 	return offered[0], 0, nil
 }

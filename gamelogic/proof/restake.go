@@ -19,17 +19,19 @@ const (
 	restakeMost = 100
 )
 
-// restake replays rounds with the same draws at a different stake. It samples rounds
-// in proportion to their win, so the chance of detecting an underpayment at some
-// stakes depends on its effect on the RTP, however rare it is. With optimistic
-// restoring (Simulator.Guess), it also replays the sampled rounds through the
-// production path. It is not safe for concurrent use.
+// restake checks that wins are proportional to the stake, by replaying rounds with the
+// same draws at a different stake. The more a round wins, the more likely it is to be
+// replayed. The check therefore covers rare, large prizes as thoroughly as their share
+// of the RTP warrants.
+//
+// If only part of the memory is reset between steps (Simulator.Guess), restake also
+// replays those rounds as production would. It is not safe for concurrent use.
 type restake struct {
 	seed, block uint64
 	stakes      func(*rand.Rand) int64 // nil: all rounds have one stake
 	money       *hostPlayer            // production path; nil unless restoring is optimistic
-	// certainMinor is the win, at SimulateConfig.StakeMinor, at or above which a round
-	// is always replayed.
+	// A round that wins at least certainMinor is always replayed. The win is first
+	// scaled to SimulateConfig.StakeMinor.
 	certainMinor float64
 
 	source rand.PCG // backs random; reseeded for each round
@@ -106,9 +108,10 @@ func (x *restake) again(p player, opening *gamelogic.Step, number uint64, stakeM
 	return nil
 }
 
-// asPlayer replays the last round through the production path. A module could leave
-// data in memory, use it in a later step and erase it before the next scan. Only
-// replaying the whole round detects that.
+// asPlayer replays the last round as production would, with all memory reset between
+// steps. The simulator resets only part of the memory and scans the rest occasionally.
+// A module could hide data there, use it in a later step and erase it before the scan.
+// Only replaying the whole round detects that.
 func (x *restake) asPlayer(opening *gamelogic.Step, stakeMinor int64) error {
 	if x.money == nil {
 		return nil

@@ -16,8 +16,8 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// BlockRounds is the number of rounds that share a draw key. It must never change,
-// because the results for a given seed depend on it.
+// BlockRounds is the number of consecutive rounds that draw from one random stream. It
+// must never change, because the results for a given seed depend on it.
 const BlockRounds = 1 << 16
 
 const (
@@ -215,8 +215,9 @@ func (r *run) play(ctx context.Context) error {
 	return nil
 }
 
-// deal sends the unplayed blocks to the workers. It reads r.blocks before sending the
-// first, so it does not race with the writes of results.
+// deal sends the indexes of the unplayed blocks to the workers. It finishes reading
+// r.blocks before it sends any, so it does not race with the goroutine that stores
+// results there.
 func (r *run) deal(ctx context.Context, open chan<- int) {
 	defer close(open)
 	for _, i := range r.missing() {

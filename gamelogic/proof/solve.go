@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// policy is a strategy. It holds the index of the action to take at each position.
+// policy is a player strategy. For each state of a round, it holds the index of the
+// action to take.
 type policy []int
 
 // row is a linear equation that expresses one unknown as constant + Σ factor·unknown.
@@ -23,7 +24,7 @@ func (r *row) add(to int, v *big.Rat) {
 	r.factors[to] = new(big.Rat).Set(v)
 }
 
-// solve fills in a result from the walked graph.
+// solve computes the statistics in res from the enumerated graph of round states.
 func (w *walk) solve(res *ExactResult, costMinor int64) error {
 	cost := new(big.Rat).SetInt64(costMinor)
 	declared := make(policy, len(w.positions))
@@ -69,7 +70,8 @@ func (w *walk) solve(res *ExactResult, costMinor int64) error {
 	return nil
 }
 
-// value returns the expected remaining win at each position.
+// value returns, for each round state, the expected win from there to the end of the
+// round.
 func (w *walk) value(p policy) ([]*big.Rat, error) {
 	return w.system(p, nil, func(r *row, e edge) {
 		r.constant.Add(r.constant, times(e.weight, e.win))
@@ -79,8 +81,9 @@ func (w *walk) value(p policy) ([]*big.Rat, error) {
 	})
 }
 
-// squares returns the expected square of the remaining win at each position, using
-// E(x+Y)² = x² + 2x·EY + EY².
+// squares returns, for each round state, the expected square of the remaining win. It
+// uses E[(x+Y)²] = x² + 2x·E[Y] + E[Y²], where x is the next step's win and Y is the
+// win after that.
 func (w *walk) squares(p policy, value []*big.Rat) ([]*big.Rat, error) {
 	// Group the edges by target to save multiplications, because the values can be
 	// very long fractions.
@@ -108,8 +111,8 @@ func (w *walk) squares(p policy, value []*big.Rat) ([]*big.Rat, error) {
 	})
 }
 
-// nothing returns, for each position, the probability that the rest of the round pays
-// nothing.
+// nothing returns, for each round state, the probability that the rest of the round
+// pays nothing.
 func (w *walk) nothing(p policy) ([]*big.Rat, error) {
 	return w.system(p, nil, func(r *row, e edge) {
 		switch {

@@ -8,7 +8,8 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// ledDraws is the number of initial draws of each round that are stratified.
+// ledDraws is how many draws at the start of each round come from the evenly spread
+// Sobol sequence instead of the random stream.
 const ledDraws = 8
 
 // directions holds Joe and Kuo's Sobol parameters for each dimension after the first:
@@ -51,13 +52,13 @@ var steps = func() (steps [32][ledDraws]uint32) {
 	return steps
 }()
 
-// netRounds is the number of rounds in a net, which is a batch that covers the space
-// of draws evenly.
+// netRounds is the number of rounds in a net: a batch of rounds whose first draws are
+// spread evenly over their possible values.
 const netRounds = 1 << 12
 
 // spread supplies the first draws of each round from a scrambled Sobol sequence. Each
-// net covers the space of draws evenly, while the draws of any single round remain
-// uniform.
+// batch of netRounds rounds covers the possible values evenly, while the draws of any
+// single round remain uniformly random.
 type spread struct {
 	point, turn [ledDraws]uint32
 	number      uint32
@@ -91,8 +92,8 @@ func scramble(x, seed uint32) uint32 {
 	return bits.Reverse32(x)
 }
 
-// nets accumulates the total wins of complete nets. Their variance determines the
-// precision of the RTP estimate.
+// nets accumulates the total win of each complete batch of netRounds rounds. The
+// variance of those totals determines the precision of the RTP estimate.
 type nets struct {
 	Count   uint64 `json:"count"`
 	Won     sum    `json:"won_minor"`
@@ -125,12 +126,14 @@ func (s *nets) add(x *nets) error {
 	return nil
 }
 
-// fewNets is the minimum number of nets needed to estimate their variance.
+// fewNets is the minimum number of batches needed to estimate the variance between
+// batches.
 const fewNets = 64
 
-// deviation returns the effective standard deviation per unit of cost: the value at
-// which independent rounds would estimate the RTP equally precisely. It is at most sd.
-// Rounds outside a complete net count as independent.
+// deviation returns the standard deviation, per unit of cost, to use for the RTP's
+// standard error. Evenly spread draws estimate the RTP more precisely than independent
+// draws, so the result can be below sd, the ordinary standard deviation. It is never
+// above sd. Rounds in an incomplete batch count as independent.
 func (s *nets) deviation(rounds uint64, sd float64, costMinor int64) float64 {
 	if s.Count < fewNets {
 		return sd
@@ -142,7 +145,7 @@ func (s *nets) deviation(rounds uint64, sd float64, costMinor int64) float64 {
 	below := new(big.Int).Mul(n, new(big.Int).SetUint64(s.Count-1))
 	cost := big.NewInt(costMinor)
 	below.Mul(below, cost).Mul(below, cost).Mul(below, big.NewInt(netRounds))
-	// Inflate the variance, because an estimate from few nets may be too low.
+	// Inflate the variance, because an estimate from few batches may be too low.
 	doubt := 1 + 2*math.Sqrt(2/float64(s.Count-1))
 	even := min(sd*sd, doubt*ratio(above, below))
 	whole := float64(s.Count*netRounds) / float64(rounds)

@@ -10,11 +10,13 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// surveySteps is how many steps are played before a walk.
+// surveySteps is how many random steps are played to estimate the size of an
+// enumeration.
 const surveySteps = 50_000
 
-// survey estimates the tree's size before the walk. It plays random rounds to discover
-// positions, and probes their actions. A leakChecker replays the rounds.
+// survey estimates the size of the enumeration before it starts. It plays random
+// rounds to discover states, and estimates the number of draw sequences of each action
+// in them. It also checks that the module keeps no hidden state between steps.
 func (w *walk) survey(ctx context.Context) (Size, error) {
 	sim, err := w.m.NewSimulator(ctx)
 	if err != nil {
@@ -66,8 +68,8 @@ func (w *walk) survey(ctx context.Context) (Size, error) {
 	return w.size(), nil
 }
 
-// probe estimates an action's number of leaves by playing it with all draws zero and
-// multiplying their bounds.
+// probe estimates how many draw sequences an action has. It plays the action with
+// every draw set to zero and multiplies the draws' bounds.
 func (x *walker) probe(a *action) error {
 	clear(x.values)
 	st := x.step(a, x.w.positions[a.position].state)
@@ -86,8 +88,8 @@ func (x *walker) probe(a *action) error {
 	return nil
 }
 
-// width returns the number of leaves that the tree would have if every path had the
-// same bounds as log.
+// width returns the product of the bounds in log. That is the number of possible draw
+// sequences if every sequence has the same bounds.
 func width(log []gamelogic.Draw) uint64 {
 	leaves := uint64(1)
 	for _, d := range log {
@@ -100,14 +102,15 @@ func width(log []gamelogic.Draw) uint64 {
 	return leaves
 }
 
-// moreProbes is the number of random paths sampled per action. If all have a width
-// above n, nearly all of the probability is in leaves rarer than 1/n, so the tree has
-// about n leaves or more.
+// moreProbes is the number of random draw sequences sampled to estimate how many an
+// action has. If every sample has a probability below 1/n, then almost all sequences
+// played are that rare, so there must be about n of them or more.
 const moreProbes = 64
 
-// affordable returns ErrTooLarge if the walk is expected to exceed its limits. The
-// all-zero path may be unusually wide, so before giving up it refines the estimate
-// with random paths, widest actions first.
+// affordable returns ErrTooLarge if the enumeration is expected to exceed its limits.
+// The first estimate comes from setting every draw to zero, and may be far too high.
+// Before giving up, affordable therefore refines it with random draws, starting with
+// the largest actions.
 func (x *walker) affordable(list []*action) error {
 	known := x.w.size()
 	over := x.w.tooLarge(known)

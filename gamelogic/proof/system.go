@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// system builds one linear equation per position and solves the system. extra, if not
-// nil, holds an initial constant for each equation.
+// system builds one linear equation per round state and solves the system. extra, if
+// not nil, holds an initial constant for each equation.
 func (w *walk) system(p policy, extra []*big.Rat, put func(*row, edge)) ([]*big.Rat, error) {
 	order, err := w.order(p)
 	if err != nil {
@@ -27,9 +27,10 @@ func (w *walk) system(p policy, extra []*big.Rat, put func(*row, edge)) ([]*big.
 	return eliminate(rows, order), nil
 }
 
-// order lists the positions by their distance from the end of the round. Free spins
-// count down, so this order keeps the elimination sparse. It returns ErrEndless if a
-// position cannot reach the end.
+// order lists the round states by their distance from the end of the round. A state
+// usually leads to states closer to the end, as when free spins count down, so solving
+// in this order keeps the equations short. It returns ErrEndless if the round cannot
+// end from some state.
 func (w *walk) order(p policy) ([]int, error) {
 	before := make([][]int, len(w.positions))
 	seen := make([]bool, len(w.positions))
@@ -61,9 +62,9 @@ func (w *walk) order(p policy) ([]int, error) {
 	return order, nil
 }
 
-// eliminate solves x = constant + Σ factor·x by elimination in the given
-// order. Every position leads to the end with some probability, so no pivot is
-// zero.
+// eliminate solves x = constant + Σ factor·x by Gaussian elimination in the given
+// order. The round can end from every state, so an unknown's factor in its own
+// equation is below 1 and no pivot is zero.
 func eliminate(rows []*row, order []int) []*big.Rat {
 	users := make([]map[int]bool, len(rows)) // rows that mention an unknown
 	for i := range users {

@@ -12,7 +12,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// closed is the successor of a step that ends the round.
+// closed takes the place of the next state's index if a step ends the round.
 const closed = -1
 
 // position is a node in the graph of a round: a state and the actions offered in it.
@@ -20,7 +20,8 @@ type position struct {
 	state   []byte
 	offered []string
 	actions []*action
-	// declared is the index in actions of the declared strategy's pick.
+	// declared is the action that the module's own strategy picks here, as an index
+	// into actions.
 	declared int
 }
 
@@ -36,23 +37,25 @@ type action struct {
 	edges    []edge // in no particular order
 }
 
-// edge groups the leaves that have the same successor, win and probability.
+// edge is a transition between round states. It groups the draw sequences (leaves)
+// that have the same next state, win and probability.
 type edge struct {
 	to     int // position or closed
 	win    int64
 	weight *big.Rat // total probability of those leaves
 }
 
-// outcome identifies an edge while leaves are being counted. The probability of one
-// leaf is 1 over the product of its bounds, which is stored as hi·2⁶⁴ + lo.
+// outcome is the map key under which equivalent draw sequences are counted. hi and lo
+// hold the 128-bit product of a sequence's draw bounds. The sequence's probability is
+// 1 divided by that product.
 type outcome struct {
 	to     int
 	win    int64
 	hi, lo uint64
 }
 
-// walk holds the graph of positions during an enumeration. Workers modify only their
-// own branches, and look up positions under mu.
+// walk holds the graph of round states during an enumeration. Each worker modifies
+// only its own share of the work, and holds mu to look up a state.
 type walk struct {
 	m    *gamelogic.Module
 	cfg  ExactConfig
@@ -103,8 +106,8 @@ func choices(m *gamelogic.Module, action string) uint32 {
 	return max(1, a.Choices)
 }
 
-// size returns the known size of the tree, using estimates for actions that have not
-// been walked.
+// size returns the numbers of states and draw sequences known so far. It uses
+// estimates for actions that have not been enumerated.
 func (w *walk) size() Size {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -135,7 +138,7 @@ func (w *walk) stateOf(a *action) []byte {
 	return w.positions[a.position].state
 }
 
-// walked adds to the count of visited leaves and reports progress.
+// walked adds to the count of enumerated draw sequences and reports progress.
 func (w *walk) walked(leaves uint64) (done uint64) {
 	w.mu.Lock()
 	w.done += leaves
@@ -150,7 +153,8 @@ func (w *walk) walked(leaves uint64) (done uint64) {
 	return done
 }
 
-// collect merges the leaf counts of a finished branch into its action.
+// collect adds the outcome counts from a worker's finished unit of work to the
+// action's totals.
 func (w *walk) collect(a *action, counts map[outcome]uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -162,7 +166,8 @@ func (w *walk) collect(a *action, counts map[outcome]uint64) {
 	}
 }
 
-// all walks actions in batches until no new ones are discovered.
+// all enumerates the draws of every action, in batches, until it discovers no new
+// actions.
 func (w *walk) all(ctx context.Context) error {
 	workers, err := w.workers(ctx)
 	defer workers.close()
@@ -211,8 +216,8 @@ func (c crew) close() {
 	}
 }
 
-// settle removes the choices that the module rejected, and records the declared
-// strategy's pick at each position. It runs after the walk.
+// settle runs after the enumeration. It removes the choices that the module rejected,
+// and records which action the module's strategy picks in each state.
 func (w *walk) settle(ctx context.Context) error {
 	sim, err := w.m.NewSimulator(ctx)
 	if err != nil {
@@ -247,8 +252,8 @@ func refusedChoice(m *gamelogic.Module, st gamelogic.Step, err error) bool {
 	return errors.Is(err, gamelogic.ErrBadInput) && choices(m, st.Action) > 1
 }
 
-// actions walks the draw trees of a batch of actions. All workers share one queue of
-// branches.
+// actions enumerates all draw sequences of a batch of actions. The workers share one
+// work queue.
 func (w *walk) actions(ctx context.Context, workers crew, batch []*action) error {
 	var open []branch
 	for _, a := range slices.Backward(batch) { // the queue is last in, first out
@@ -292,7 +297,8 @@ func (w *walk) actions(ctx context.Context, workers crew, batch []*action) error
 	return w.tooLarge(w.size())
 }
 
-// settle converts an action's leaf counts into edges.
+// settle converts an action's outcome counts into graph edges with exact
+// probabilities.
 func (a *action) settle() error {
 	whole := new(big.Rat)
 	for k, n := range a.counts {

@@ -10,19 +10,22 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// walker enumerates branches on its own instance. It is not safe for concurrent use.
+// walker is a worker that enumerates draw sequences on its own module instance. It is
+// not safe for concurrent use.
 type walker struct {
 	w      *walk
 	sim    *gamelogic.Simulator
 	script *gamelogic.Script
-	// values is the current path, padded with zeros. Zero is valid for every bound, so
-	// the script never runs out, and the draw log reveals the actual bounds.
+	// values is the current draw sequence. The number of draws in a step is not known
+	// in advance, so it is padded with zeros, which are valid for every bound. The
+	// draw log then shows which draws were made.
 	values []uint32
 	out    gamelogic.Outcome
 	counts map[outcome]uint64 // leaf counts of the current branch
 	leaves uint64             // not reported yet
-	// Neighbouring leaves are usually alike. The fields last and run batch the updates
-	// of counts, and state, offered and to cache the last position lookup.
+	// Consecutive draw sequences usually have the same outcome, so these fields save
+	// map lookups. run counts the repeats of last that are not yet in counts. The
+	// other three fields cache the latest call of positionOf.
 	last    outcome
 	run     uint64
 	state   []byte
@@ -38,10 +41,11 @@ func (x *walker) step(a *action, state []byte) gamelogic.Step {
 	return gamelogic.Step{Mode: x.w.cfg.Mode, Action: a.name, Choice: a.choice, StakeMinor: x.w.cfg.StakeMinor, State: state}
 }
 
-// reportEvery is the number of leaves between progress reports and limit checks.
+// reportEvery is the number of draw sequences between progress reports and limit
+// checks.
 const reportEvery = 1 << 16
 
-// splitEvery is the number of leaves between checks for idle workers.
+// splitEvery is the number of draw sequences between checks for idle workers.
 const splitEvery = 64
 
 // branch enumerates b, and hands parts of it to idle workers.
@@ -116,8 +120,8 @@ func (x *walker) flush() {
 	x.run = 0
 }
 
-// report adds the visited leaves to the total and checks the limits again, because the
-// probes may have underestimated the tree.
+// report adds this worker's finished draw sequences to the total. It checks the limits
+// again, because the initial size estimate may have been too low.
 func (x *walker) report(ctx context.Context) error {
 	done := x.w.walked(x.leaves)
 	x.leaves = 0

@@ -31,7 +31,7 @@ func parseBook(line []byte) (*book, error) {
 // JSON envelope.
 const roomForEvents = gamelogic.MaxPresentation - 160
 
-// split divides a book, at event boundaries, into one presentation per step:
+// split divides a round, at event boundaries, into one presentation per step:
 //
 //	{"id":17,"part":1,"parts":2,"events":[…]}
 //	{"id":17,"part":2,"parts":2,"payoutMultiplier":1150,"events":[…]}

@@ -12,7 +12,7 @@ import (
 type Prize struct {
 	// PayoutX100 is the win in hundredths of the stake.
 	PayoutX100 uint64
-	// Weight over the mode's total is the probability.
+	// Weight divided by the mode's total weight is the probability of this win.
 	Weight uint64
 }
 
@@ -23,7 +23,7 @@ type Returns struct {
 	TotalWeight                 uint64
 	RTP, HitFrequency, Variance *big.Rat
 	MaxWinX                     *big.Rat
-	// Prizes lists the distinct wins in increasing order, the zero included.
+	// Prizes lists the distinct wins in increasing order, including a win of zero.
 	Prizes []Prize
 }
 

@@ -39,8 +39,9 @@ type Game struct {
 	last unpacked
 }
 
-// unpacked is a decompressed block. The whole descriptor is the cache key, because a
-// corrupt file may have two blocks at the same offset.
+// unpacked is a decompressed block. The cache compares all fields of the embedded
+// block, not just its offset, because a corrupt file may list two blocks at the same
+// offset.
 type unpacked struct {
 	block
 	plain []byte
@@ -151,8 +152,8 @@ func (g *Game) Play(_ context.Context, s gamelogic.Step) (gamelogic.Outcome, err
 		out.State, out.NextActions = encodeState(at, shown+1), []string{ActionNext}
 		return out, nil
 	}
-	// The division is exact, because Open checked all payouts at the minimum stake,
-	// and this stake is a multiple of it. check has ruled out overflow.
+	// The division is exact: Open verified that for all payouts at the minimum stake,
+	// and this stake is a multiple of the minimum. Game.check has ruled out overflow.
 	out.Closed, out.WinMinor = true, int64(drawn.payoutX100)*s.StakeMinor/100
 	return out, nil
 }

@@ -51,12 +51,13 @@ type ImportConfig struct {
 	ID, Release, Name string
 	// Family and Variant must be both set or both empty.
 	Family, Variant string
-	// Progress, if not nil, is called with the number of a mode's books read so far
-	// and their total.
+	// Progress, if not nil, is called with how many of a mode's precomputed rounds
+	// have been read, and their total.
 	Progress func(mode string, done, total uint64)
 }
 
-// maxBook is the maximum length of a line in a books file.
+// maxBook is the maximum length of a line in a books file, which holds one precomputed
+// round per line.
 const maxBook = 16 << 20
 
 // sourceStakeEngine is the Source of tables imported from Stake Engine.
@@ -127,8 +128,8 @@ func importTo(file *os.File, cfg ImportConfig) error {
 	return nil
 }
 
-// checkNames validates the release and mode names up front, because reading the books
-// can take minutes.
+// checkNames validates the release and mode names up front, because reading the
+// precomputed rounds can take minutes.
 func checkNames(manifest gamelogic.Manifest, index *engineIndex) error {
 	manifest.StakeMultipleMinor = 1
 	try := func(names ...string) error {
@@ -192,8 +193,8 @@ func readEngineIndex(content fs.FS) (*engineIndex, error) {
 	return &index, nil
 }
 
-// importMode reads a mode's weights, then streams its books and matches them to the
-// rows.
+// importMode reads a mode's weight table. It then streams the mode's precomputed
+// rounds (books) and matches each to its row in that table.
 func importMode(w *writer, cfg ImportConfig, id uint32, x engineMode) (gamelogic.Mode, []entry, error) {
 	mode := gamelogic.Mode{ID: id, Name: modeName(x.Name)}
 	cost, ok := new(big.Rat).SetString(x.Cost.String())
@@ -293,7 +294,8 @@ func openBooks(f io.Reader) (text io.Reader, done func(), err error) {
 	return unzip, unzip.Close, nil
 }
 
-// readBooks writes each book's presentations and links them to its row.
+// readBooks reads a mode's precomputed rounds (books), writes their presentations to
+// w, and records their locations in rows.
 func readBooks(w *writer, cfg ImportConfig, mode string, x engineMode, rows []entry) error {
 	f, err := cfg.Content.Open(x.Events)
 	if err != nil {
