@@ -11,7 +11,8 @@ import (
 // tumbleRows is the height of the screen of a cascade game.
 const tumbleRows = 4
 
-// maxTumbles limits the tumbles in a round. Walk rejects a design that needs more.
+// maxTumbles limits how often a round may remove winning symbols and refill the
+// screen. Walk rejects a design that needs more.
 const maxTumbles = 16
 
 // Cascade is the design of a game in which a symbol pays by how often it appears
@@ -122,7 +123,8 @@ func (d *Cascade) Fall(s *Tumbling, paying uint32) {
 	}
 }
 
-// step returns the multiplier of a tumble. Tumbles are numbered from 0.
+// step returns the win multiplier for a tumble, which is one cycle of paying, removing
+// and refilling symbols. Tumbles are numbered from 0.
 func (d *Cascade) step(mode, tumble int) int64 {
 	return d.Ladders[mode][min(tumble, len(d.Ladders[mode])-1)]
 }

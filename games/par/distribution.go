@@ -35,7 +35,8 @@ func (w *weights) add(units int64, weight *big.Int) {
 	w.wins[units] = new(big.Int).Set(weight)
 }
 
-// counted builds a distribution from the counts of a full cycle.
+// counted builds a distribution from the number of reel stop combinations that pay
+// each win.
 func counted(wins map[int64]uint64) *weights {
 	w := &weights{new(big.Int), map[int64]*big.Int{}}
 	for u, n := range wins {

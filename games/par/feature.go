@@ -27,9 +27,10 @@ func newKernel(wins map[int64]uint64, combinations uint64) kernel {
 	return k
 }
 
-// featureWins computes the distribution spin by spin over the states (spins awarded,
-// win so far). The two must be tracked together, because a retrigger is correlated
-// with the win of its spin.
+// featureWins computes the distribution of the free spins' total win, one spin at a
+// time. It tracks the spins awarded and the win so far together. They are not
+// independent, because the same screen determines a spin's win and whether it awards
+// more spins.
 func (d *Design) featureWins(free Cycle) featureWins {
 	f := d.Feature
 	size := int(d.capUnits()/f.Multiplier) + 2

@@ -117,8 +117,9 @@ func (s *Sheet) manifest(sh shape) string {
 	return b.String()
 }
 
-// guest renders the tables of the module's source. Strips are stored with their
-// first symbols again at the end, so that a window is read without wrapping.
+// guest generates the source code of the module's data tables. Each reel strip repeats
+// its first symbols at the end, so that the module can read the visible symbols
+// without wrapping around.
 func (s *Sheet) guest() []byte {
 	d := s.Design.Design
 	var b strings.Builder
@@ -202,8 +203,9 @@ func stripCells(reels [][]int) []int64 {
 	return cells
 }
 
-// windows writes the stops from which a feature buy draws. For a reel with scatters,
-// these are the stops that show one; for other reels, all stops.
+// windows writes the reel stops that can be drawn when a player buys the feature. The
+// screen must trigger the feature, so a reel with scatters is limited to the stops
+// that show a scatter. Other reels use all their stops.
 func (d *Design) windows(b *strings.Builder) {
 	var bounds, stops []int64
 	for _, strip := range d.Base {

@@ -12,9 +12,9 @@ import (
 const side = 3
 
 // Hold is the design of a three-reel hold-and-respin game. A locking symbol on every
-// reel triggers the feature, and the player picks a plan. Locked cells stay in place,
-// and each respin may lock one more, which resets the number of respins. A full screen
-// pays a bonus.
+// reel triggers the feature, and the player picks one of its variants (a Plan). Locked
+// cells stay in place while the others respin. Each respin may lock one more cell,
+// which resets the number of respins. A fully locked screen pays a bonus.
 type Hold struct {
 	Version       int     `json:"design"` // format of this document, 1
 	Kind          string  `json:"kind"`   // "hold"
