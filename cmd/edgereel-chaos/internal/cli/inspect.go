@@ -33,7 +33,7 @@ Example:
 }
 
 func (c *verifyCommand) Run(ctx context.Context, std *streams) error {
-	// Almost everything that is read stays live until the verdict, so frequent garbage
+	// Almost all of the data stays in use until verification ends, so frequent garbage
 	// collection would free little.
 	debug.SetGCPercent(400)
 	if suite.Is(c.Dir) {

@@ -102,7 +102,8 @@ func listMutants(std *streams, all []mutants.Mutant) error {
 	return w.Flush()
 }
 
-// printCatch prints a progress line for one mutant or control run.
+// printCatch prints a progress line for one run. The run tests either a mutant (the
+// product with a deliberate bug) or, as a control, the unmodified product.
 func printCatch(std *streams, c *mutants.Catch) {
 	said := "found"
 	switch {
@@ -125,7 +126,8 @@ type huntReport struct {
 	Controls []caught `json:"controls"` // the same simulations without a mutant
 }
 
-// caught is the JSON form of the result for one mutant or control run.
+// caught is the JSON form of one run's result. The run tests either a mutant (the
+// product with a deliberate bug) or, as a control, the unmodified product.
 type caught struct {
 	Mutant         string  `json:"mutant,omitempty"`
 	Does           string  `json:"does,omitempty"` // description of the bug

@@ -10,11 +10,12 @@ import (
 	"github.com/edgereel/edgereel/chaos/experiment"
 )
 
-// smallestFile is the plan that --minimize writes.
+// smallestFile is the name of the file to which --minimize writes the reduced list of
+// faults.
 const smallestFile = "smallest-plan.json"
 
-// minimize reduces the faults of one failing piece and prints the command that replays
-// them.
+// minimize removes faults from a failing simulation for as long as it still fails. It
+// then prints the command that replays the remaining faults.
 func (c *simCommand) minimize(ctx context.Context, std *streams, cfg campaign.Config) error {
 	if len(cfg.Pieces) != 1 {
 		return usage(fmt.Errorf("--minimize takes one piece, but %s of --stack %s is %d pieces; run them first, then add --minimize to the command printed for a failing piece",

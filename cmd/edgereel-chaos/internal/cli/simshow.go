@@ -15,7 +15,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/plan"
 )
 
-// shownViolations limits the violations printed per piece. JSON output has all of
+// shownViolations limits the violations printed per simulation. JSON output has all of
 // them.
 const shownViolations = 10
 
@@ -23,7 +23,7 @@ const shownViolations = 10
 // line for every simulation.
 const manyPieces = 500
 
-// simProgress prints the progress and the totals of a campaign.
+// simProgress prints the progress and the totals of a batch of simulations.
 type simProgress struct {
 	std    *streams
 	pieces int
@@ -31,7 +31,7 @@ type simProgress struct {
 	asJSON bool
 }
 
-// simPiece is the JSON line for one piece.
+// simPiece is the JSON line for one simulation.
 type simPiece struct {
 	Stack        string            `json:"stack"`
 	Seed         uint64            `json:"seed"`
@@ -49,7 +49,7 @@ type simPiece struct {
 	Again        string            `json:"again"` // the command line that repeats it
 }
 
-// simTotal is the final JSON line, with the totals of all pieces.
+// simTotal is the final JSON line, with the totals of all simulations.
 type simTotal struct {
 	Seed         uint64  `json:"seed"` // the seed of the first piece, from which the others are derived
 	VirtualHours float64 `json:"virtual_hours"`
@@ -64,10 +64,10 @@ type simTotal struct {
 	CPUSeconds   float64 `json:"cpu_s"`
 }
 
-// done reports a finished piece and, if it failed, the command that repeats it.
+// done reports a finished simulation and, if it failed, the command that repeats it.
 func (s *simProgress) done(r *campaign.Result) {
 	s.ended++
-	// In a large campaign, print only every hundredth piece and the failures.
+	// In a large batch, print only every hundredth simulation and the failures.
 	if s.pieces < manyPieces || s.ended%100 == 0 || !r.OK() {
 		fmt.Fprintf(s.std.err, "%d/%d  %s seed %d: %.2f virtual hours, %d faults, %d acknowledged, %d unknown, %d violations, %.0f s of CPU time\n",
 			s.ended, s.pieces, r.Piece.Stack, r.Piece.Seed, r.Virtual.Hours(), len(r.Made), r.Acknowledged, r.Unknown, len(r.Violations), r.Processor.Seconds())

@@ -11,8 +11,9 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/meter"
 )
 
-// bare runs a module's opening steps directly on wazero, with a trivial random
-// generator. Comparing two of them therefore measures only the module code.
+// bare plays the first step of a round directly on wazero, with a trivial random
+// generator. It has almost no host overhead, so its timings reflect the module's own
+// code.
 type bare struct {
 	runtime wazero.Runtime
 	play    api.Function
@@ -80,7 +81,7 @@ func (b *bare) refuel() {
 	}
 }
 
-// spin plays one opening step.
+// spin plays the first step of one round.
 func (b *bare) spin() error {
 	b.refuel()
 	b.stack[0] = 32
@@ -102,7 +103,7 @@ func (b *bare) empty() error {
 	return nil
 }
 
-// metered returns a pure module with fuel and stack metering added.
+// metered adds fuel and stack metering to a module that does not import WASI.
 func metered(wasm []byte) ([]byte, error) {
 	limits := meter.DefaultLimits()
 	limits.Imports = map[string]string{"edgereel.draw": "i>i", "edgereel.draw_many": "iii>"}

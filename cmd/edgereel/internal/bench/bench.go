@@ -16,8 +16,8 @@ import (
 
 // Config configures the Wasm benchmark.
 type Config struct {
-	// Duration is how long to measure after the modules are loaded. At least three
-	// turns are run, even if they take longer.
+	// Duration is how long to measure after the modules are loaded. Every workload is
+	// measured at least three times, even if that takes longer.
 	Duration time.Duration
 	// GoModule is the compiled example of the Go SDK. If it is nil, Go is not
 	// measured.
@@ -45,8 +45,8 @@ type Figure struct {
 	Met     *bool    `json:"met"`
 }
 
-// The duration of a long simulation is extrapolated to manyRounds on twoCores.
-// largeBytes is the module size for the load-time measurement.
+// The report estimates how long it takes to simulate manyRounds rounds on twoCores CPU
+// cores. largeBytes is the size of the module used to measure load time.
 const (
 	twoCores   = 2
 	manyRounds = 1e8
@@ -87,7 +87,8 @@ func (b *suite) add(s *side) *side {
 // goal returns a pointer for Figure.Goal.
 func goal(most float64) *float64 { return &most }
 
-// per adds a figure for the median time of s. nanoseconds is the length of one unit.
+// per adds the median time of workload s to the report, expressed in unit. nanoseconds
+// is the conversion factor, for example 1000 for microseconds.
 func (b *suite) per(name, subject string, s *side, unit string, nanoseconds float64, most *float64) {
 	b.figures = append(b.figures, func() Figure {
 		return judge(Figure{Name: name, Subject: subject, Value: median(s.times) / nanoseconds, Unit: unit, Goal: most})

@@ -14,7 +14,8 @@ import (
 // stakeMinor is the stake of the benchmarked steps.
 const stakeMinor = 20
 
-// runner plays steps. It is a module's simulator or the native Go twin.
+// runner plays steps. It is either a module's simulator or twin, the native Go version
+// of the same game.
 type runner interface {
 	PlayInto(s *gamelogic.Step, out *gamelogic.Outcome) error
 	Advise(s gamelogic.Step, offered []string) (action string, choice uint32, err error)
@@ -44,9 +45,9 @@ func steps(r runner, draws *gamelogic.Stream) func(n int) error {
 	}
 }
 
-// money returns a workload that plays opening steps as in real-money play. That
-// includes deriving keyed draws, taking and restoring a pooled instance, and hashing
-// the draws.
+// money returns a workload that plays the first step of a round as real-money play
+// does. That includes deriving the draws from a seed, taking and restoring a pooled
+// instance, and hashing the draws.
 func money(ctx context.Context, m *gamelogic.Module) func(n int) error {
 	round := uint64(0)
 	return func(n int) error {

@@ -46,7 +46,8 @@ type SpinsReport struct {
 // spinsWarmUp is how long the load runs before measurement starts.
 const spinsWarmUp = time.Second
 
-// Spins measures whole rounds: client, QUIC, evaluation, quorum, reply.
+// Spins measures complete rounds end to end, including the client, QUIC, game
+// evaluation and replication to a quorum.
 func Spins(ctx context.Context, cfg SpinsConfig) (_ *SpinsReport, err error) {
 	if cfg.Players < 1 || cfg.Duration <= 0 {
 		return nil, errors.New("a measurement needs at least one player and a positive duration")

@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// batchTime is about how long one side of a comparison runs at a time.
+// batchTime is about how long a workload runs before the benchmark switches to the
+// next workload.
 const batchTime = 4 * time.Millisecond
 
 // side is one workload. run performs its operation n times.
@@ -94,7 +95,8 @@ func median(values []float64) float64 {
 	return (v[(len(v)-1)/2] + v[len(v)/2]) / 2
 }
 
-// over returns the median ratio of s's time to base's time in the same turn.
+// over returns how many times slower s is than base. It compares batches from the same
+// pass over the workloads and takes the median ratio.
 func (s *side) over(base *side) float64 {
 	ratios := make([]float64, min(len(s.times), len(base.times)))
 	for i := range ratios {

@@ -230,7 +230,8 @@ func (t *twin) show(lineBet int64, lanterns int, left, times byte) (win int64) {
 	return win
 }
 
-// Advise is the declared strategy.
+// Advise returns the same action and choice as the example module's built-in player
+// strategy.
 func (t *twin) Advise(s gamelogic.Step, offered []string) (action string, choice uint32, err error) {
 	if offered[0] == actionPick {
 		return actionPick, 2, nil

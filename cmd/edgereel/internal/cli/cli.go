@@ -198,15 +198,16 @@ func report(stderr io.Writer, err error, help string, changed bool) int {
 	}
 	switch {
 	case isCall && changed && call.Effect != client.Unknown:
-		// The error's effect covers only this call, not the earlier change. Report
-		// "unknown", and drop the hint of a retryable error, which may claim that
-		// nothing changed.
+		// This call was not applied, but the command changed something earlier, so
+		// report the effect as "unknown". If the error is retryable, also drop its
+		// hint, which may claim that nothing changed.
 		text, hint = "unknown"+strings.TrimPrefix(withEffectFirst(text, call), string(call.Effect)), changedHint
 		if call.Effect == client.NotApplied && call.Hint != "" {
 			hint += " " + call.Hint
 		}
 	case isCall:
-		// The effect must come first even if the error was wrapped.
+		// The message must start with the effect (such as not_applied), even if the
+		// error was wrapped.
 		text = withEffectFirst(text, call)
 		if call.Hint != "" {
 			hint = call.Hint

@@ -66,7 +66,8 @@ func (c *clusterCertificate) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	// Skip this check if the node's keys cannot be read on this machine.
+	// Check that the node still trusts this CA. Skip the check if the node's keys
+	// cannot be read on this machine.
 	if keys, err := keystore.Open(&cfg, time.Now, nil); err == nil && !keys.View().Trusts(authority) {
 		return fmt.Errorf("the cluster has replaced the CA in %s: use `edgereel cluster invite` to get a certificate from the current CA", c.Authority)
 	}
@@ -97,8 +98,8 @@ func lifeOf(flag time.Duration) (time.Duration, error) {
 }
 
 // authority loads the cluster's CA. If the stored CA belongs to another cluster and
-// --new-authority is set, it creates a new CA and moves the old one to the directory
-// kept.
+// --new-authority is set, it creates a new CA and moves the old CA aside. The result
+// kept is the directory that then holds the old CA.
 func (c *clusterCertificate) authority(ctx context.Context, cluster string, now time.Time) (authority *transport.Authority, kept string, err error) {
 	authority, err = transport.LoadAuthority(c.Authority)
 	switch {

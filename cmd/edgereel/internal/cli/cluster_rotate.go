@@ -43,7 +43,7 @@ Examples:
   edgereel cluster rotate authority && edgereel cluster login`
 }
 
-// Run repeats steps until the key is replaced.
+// Run advances the key rotation step by step until the key is replaced.
 func (c *clusterRotate) Run(ctx context.Context, std *streams) error {
 	return c.with(ctx, std, func(ctx context.Context, h *changer) error {
 		req := &edgereelv1.RotateRequest{Kind: c.Kind, Person: c.Person, Reason: c.Reason}

@@ -89,8 +89,8 @@ func (c *clusterSeedKey) Run(ctx context.Context, std *streams) error {
 	return err
 }
 
-// copy writes the keys of the first file to the other files. Each file keeps its own
-// wrapping.
+// copy writes the keys of the first file to the other files. It does not change how
+// each file is encrypted.
 func (c *clusterSeedKey) copy(ctx context.Context, ring *seeds.Ring, std *streams) error {
 	for _, file := range c.Files[1:] {
 		if err := ring.Save(file); err != nil {

@@ -124,8 +124,9 @@ func (h *changer) step(ctx context.Context, do func(n *client.NodeCaller) error)
 		if ctx.Err() != nil {
 			return errors.Join(err, ctx.Err())
 		}
-		// Try this node last next time. Prefer an earlier node's error, which is more
-		// informative.
+		// If the node did not respond or cannot serve the request, try it last in
+		// future. Such an error says little, so keep the previous node's error if
+		// there is one.
 		if code := client.CodeOf(err); code == client.CodeNoAnswer || code == "not_here" {
 			h.silent = append(slices.DeleteFunc(h.silent, func(name string) bool { return name == node }), node)
 			err = cmp.Or(last, err)
@@ -200,9 +201,9 @@ func (h *changer) RemoveVoter(ctx context.Context, req *edgereelv1.RemoveVoterRe
 	})
 }
 
-// expelFromOthers removes node from the groups in which it does not vote. An abandoned
-// join leaves the node there as a non-voter, which the status does not show. If a
-// group does not respond, expelFromOthers only prints a warning.
+// expelFromOthers removes node from the Raft groups in which it is not a voter. An
+// abandoned join can leave it in those groups as a non-voter, and the status does not
+// show non-voters. If a group does not respond, expelFromOthers only prints a warning.
 func (h *changer) expelFromOthers(ctx context.Context, status *statusReport, node string) {
 	votes := status.groupsOf(node)
 	for _, group := range append([]shardReport{{Leader: status.Registry.Leader}}, status.Shards...) {
@@ -439,9 +440,9 @@ func (j *clusterJoin) Run(ctx context.Context, std *streams) error {
 	return report.print(std.out, "votes in")
 }
 
-// mark sets "join: true" in the node's configuration and returns the groups to join.
-// These include the release registry if the node is one of its initial voters or
-// replaces one of its current voters.
+// mark sets "join: true" in the node's configuration and returns the Raft groups to
+// join. The release registry is among them if the configuration lists the node as a
+// registry voter, or if the node replaces a registry voter.
 func (j *clusterJoin) mark(status *statusReport) (node string, groups []uint32, err error) {
 	before, err := config.Read(j.Config)
 	if err != nil {
@@ -451,8 +452,8 @@ func (j *clusterJoin) mark(status *statusReport) (node string, groups []uint32, 
 	if before.Cluster != status.Cluster {
 		return "", nil, fmt.Errorf("%s is for cluster %q, but the nodes belong to cluster %q", j.Config, before.Cluster, status.Cluster)
 	}
-	// The configuration may list more shards than the status, which omits a shard if
-	// none of its voters responded.
+	// Check that the configuration lists every running shard. The reverse cannot be
+	// checked, because the status omits a shard if none of its voters responded.
 	for _, s := range status.Shards {
 		// Ignore a shard that never ran. A node reports such a shard if its own
 		// configuration lists it by mistake.
@@ -461,7 +462,8 @@ func (j *clusterJoin) mark(status *statusReport) (node string, groups []uint32, 
 			return "", nil, fmt.Errorf("%s lacks shard %d: copy the list of shards from a running node", j.Config, s.Shard)
 		}
 	}
-	// Gossip takes a few seconds to notice that a node has exited.
+	// Also count an unreachable node as down, because gossip takes a few seconds to
+	// notice that a node has exited.
 	ended := !status.alive(node) || slices.Contains(status.Unreachable, node)
 	if votes := status.groupsOf(node); len(votes) > 0 && ended {
 		return "", nil, fmt.Errorf("%s still votes (%s) but is down: start it with its existing data, or run `edgereel cluster decommission %s` first",

@@ -220,9 +220,10 @@ func follows(s *edgereelv1.ShardRelease, asked *edgereelv1.MoveReleaseRequest) b
 	}
 }
 
-// neverPlayed reports whether a release was retired before it reached any shard. Only
-// then may await accept an empty list of shards, because v0.1.0 nodes also omit shards
-// that did not respond.
+// neverPlayed reports whether a release was retired without ever being a canary or
+// live. Only for such a release does an empty list of shards mean success. For other
+// releases the list may be empty because a v0.1.0 node omitted the shards that did not
+// respond.
 func neverPlayed(r *edgereelv1.Release) bool {
 	return r.GetState() == "retired" && !slices.ContainsFunc(r.GetHistory(), func(s *edgereelv1.ReleaseStep) bool {
 		return s.GetState() == "canary" || s.GetState() == "live"
@@ -234,9 +235,10 @@ type releaseReader interface {
 	Release(ctx context.Context, game, version string) (*edgereelv1.GetReleaseResponse, error)
 }
 
-// await polls until every shard has applied the change, and prints each shard as it
-// does. It fails if the release has moved to another state, unless that report comes
-// from a node that has not reached registry sequence seq yet.
+// await polls until every shard has applied the state change, and prints a line for
+// each shard. It fails if the release has meanwhile moved to another state. seq is the
+// registry sequence of the change; a state reported with a lower sequence is stale and
+// is ignored.
 func (m *moveFlags) await(ctx context.Context, std *streams, s releaseReader, asked *edgereelv1.MoveReleaseRequest, seq uint64, within time.Duration,
 ) ([]*edgereelv1.ShardRelease, error) {
 	ctx, cancel := context.WithTimeout(ctx, within)

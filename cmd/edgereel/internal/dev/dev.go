@@ -169,8 +169,8 @@ func (f *folder) makeTemporary(now time.Time) error {
 	return nil
 }
 
-// sweep removes temporary directories that no process has locked. It skips recent
-// ones, whose owner may not have taken the lock yet.
+// sweep removes temporary directories that no process has locked. It skips recently
+// created directories, because their owner may not have taken the lock yet.
 func sweep(base string, now time.Time) {
 	entries, err := os.ReadDir(base)
 	if err != nil {

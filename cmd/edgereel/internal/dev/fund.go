@@ -18,7 +18,8 @@ import (
 const (
 	// fundingMinor is what each demo player starts with: 1,000.00 EUR.
 	fundingMinor = 100_000
-	// tokenLife is longer than a typical run. Every start issues new tokens.
+	// tokenLife is the lifetime of the demo tokens. It only has to outlast a typical
+	// run, because every start issues new tokens.
 	tokenLife = 7 * 24 * time.Hour
 	// codeKeyExpired is returned for a transaction ID that is months old. Here it
 	// means that an earlier run funded the player.

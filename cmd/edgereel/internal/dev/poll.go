@@ -35,8 +35,8 @@ type nodePoll struct {
 func (c *cluster) pollLoop(ctx context.Context, looks chan<- pollResult) {
 	callers := make([]*client.NodeCaller, len(sites))
 	for i, s := range sites {
-		// On error the caller is nil, and only the other nodes are asked about
-		// leaders.
+		// If this fails, callers[i] stays nil, and leader information comes from the
+		// other nodes.
 		callers[i], _ = c.client.Node(s.node, c.file.OperatorToken)
 	}
 	tick := time.NewTicker(pollEvery)

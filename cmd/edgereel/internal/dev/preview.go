@@ -19,8 +19,8 @@ import (
 
 var previewSite = site{"preview-1", "local", "studio"}
 
-// Preview serves one game in the play page until ctx ends. One ordinary node runs in this
-// process, with play money and without the publish gate.
+// Preview serves one game in the play page until ctx ends. One ordinary node runs in
+// this process, with play money. The game does not have to pass the release checks.
 func Preview(ctx context.Context, game games.Game, webPort int, out, logs io.Writer) (err error) {
 	w, err := listenWeb(ctx, webPort)
 	if err != nil {

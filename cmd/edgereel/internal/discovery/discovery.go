@@ -50,8 +50,9 @@ type Cluster struct {
 	Roots *x509.CertPool
 }
 
-// Find asks the nodes of a cluster file for their status, and then the members that those
-// report. Each node has timeout to respond. It is not an error if none does.
+// Find fetches the status of the nodes in a cluster file, and then of any further
+// members that they report. timeout applies to each node. Find succeeds even if no
+// node responds.
 func Find(ctx context.Context, file *clusterfile.File, timeout time.Duration) (*Cluster, error) {
 	cfg, err := file.ClientConfig()
 	if err != nil {
@@ -123,10 +124,10 @@ func (c *Cluster) ask(ctx context.Context, timeout time.Duration) {
 	asking.Wait()
 }
 
-// checkNames handles responses from a node other than the expected one, and reports
-// whether it renamed an entry. An entry from the cluster file is renamed to the
-// responder, unless another entry has that name. In all other cases the response is
-// discarded.
+// checkNames handles the case that the node at an address has an unexpected name. If
+// the entry came from the cluster file and the new name is not in use, checkNames
+// renames the entry. Otherwise it discards the response. It reports whether it renamed
+// any entry.
 func (c *Cluster) checkNames() (renamed bool) {
 	for i := range c.Nodes {
 		n := &c.Nodes[i]

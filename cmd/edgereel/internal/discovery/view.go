@@ -87,7 +87,8 @@ func (v View) voters() []string {
 // Votes reports whether a node votes in a shard or in the registry.
 func (v View) Votes(node string) bool { return slices.Contains(v.voters(), node) }
 
-// revoked reports whether a node was revoked and has lost its votes.
+// revoked reports whether a node was revoked and is no longer a voter in any Raft
+// group.
 func (v View) revoked(node string) bool {
 	return slices.Contains(v.registrySource().GetRevokedNodes(), node) && !v.Votes(node)
 }
@@ -117,8 +118,9 @@ func (v View) Member(node string) (found *edgereelv1.Member) {
 	return found
 }
 
-// Draining reports whether a node is running and drained. Its own report outranks gossip.
-// known is false if no response covers it, as in a cluster of v0.2.0 nodes.
+// Draining reports whether a node is running and drained. It prefers the node's own
+// status to what other nodes learned by gossip. known is false if no response has this
+// information, as in a cluster of v0.2.0 nodes.
 func (v View) Draining(node string) (draining, known bool) {
 	for _, status := range v {
 		for _, m := range status.GetMembers() {

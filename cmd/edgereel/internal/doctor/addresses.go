@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// addresses reports the voters that run behind a dead load balancer or firewall.
+// addresses reports voters that are running but that their peers cannot reach, for
+// example because of a failed load balancer or a firewall.
 func (c *cluster) addresses() {
 	for _, n := range c.nodes {
 		if peers := c.blockedPeers(n.Name); len(peers) > 0 {
@@ -15,8 +16,9 @@ func (c *cluster) addresses() {
 	}
 }
 
-// blockedPeers returns the nodes that failed to call a node back between the two readings
-// of the metrics. They only try at its request, so any result proves that it is running.
+// blockedPeers returns the peers that failed to reach node's address between the two
+// readings of the metrics. Peers test that address only when node asks them to, so a
+// failed test also proves that node is running.
 func (c *cluster) blockedPeers(node string) (peers []string) {
 	for _, n := range c.nodes {
 		if n.Metrics.grown("edgereel_peer_address_failures_total", "peer")[node] > 0 {

@@ -69,9 +69,9 @@ func (c *cluster) warn(check, says, do string) {
 	c.found = append(c.found, finding.Warn(check, says, do))
 }
 
-// access reports a problem with the caller's token or CA, which says nothing about the
-// nodes' health. If only a minority rejects the token as expired or not yet valid, it
-// blames their clocks instead.
+// access reports a problem with the token or CA in the user's cluster file. If a node
+// rejects the token as expired or not yet valid while most nodes accept it, access
+// reports that node's clock instead.
 func (c *cluster) access() {
 	for _, n := range c.nodes {
 		if n.Silence.ByTime && len(c.silent) <= len(c.nodes)/2 {
@@ -194,7 +194,8 @@ func (c *cluster) leaders() {
 		}
 	}
 	for _, n := range c.nodes {
-		// A node without a vote learns the leader only when it next calls the registry.
+		// Check only registry voters. Other nodes learn the leader only when they call
+		// the registry, so it is normal for them not to know it.
 		if r := n.Status.GetRegistry(); slices.Contains(r.GetVoters(), n.Name) && r.GetLeader() == "" && c.majority(r.GetVoters()) {
 			c.warn("registry", n.Name+" knows no leader of the release registry: play continues, but no game can be released", "run doctor again in ten seconds; if this persists, check the nodes' logs")
 			return

@@ -23,9 +23,9 @@ type Silence struct {
 	ByTime bool
 }
 
-// whySilent explains a failed status call. If the error does not tell, it tries a TCP
-// connection and a TLS handshake to distinguish an unreachable host, a stopped process
-// and an invalid certificate.
+// whySilent explains a failed status call. If the error does not show the cause,
+// whySilent tries a TCP connection and a TLS handshake. That distinguishes an
+// unreachable host, a stopped process and an invalid certificate.
 func whySilent(ctx context.Context, address string, roots *x509.CertPool, failed error) Silence {
 	switch {
 	case errors.Is(failed, discovery.ErrNoAddress), errors.Is(failed, discovery.ErrDead):

@@ -10,7 +10,8 @@ import (
 
 const (
 	prSetNoNewPrivs = 38
-	// niceness gives the processes that serve players priority for the CPU.
+	// niceness lowers this process's CPU priority, so that checking a module does not
+	// slow down the node that serves players.
 	niceness = 10
 )
 

@@ -12,8 +12,9 @@ import (
 )
 
 const (
-	// The disk test stops after syncTime or after syncs fsync calls. Every commit
-	// waits for an fsync, so players notice a disk slower than slowSync.
+	// The disk test stops when it reaches the time limit (syncTime) or the limit on
+	// fsync calls (syncs). Every commit waits for an fsync, so players notice if an
+	// fsync takes longer than slowSync.
 	syncTime = 2 * time.Second
 	syncs    = 200
 	slowSync = 10 * time.Millisecond
@@ -70,8 +71,8 @@ func syncTimes(folder string) (took []time.Duration, err error) {
 	return took, nil
 }
 
-// round rounds d to three significant digits, but to no less than microseconds and no
-// more than seconds.
+// round rounds d to three significant digits. The rounding unit is at least a
+// microsecond and at most a second.
 func round(d time.Duration) time.Duration {
 	unit := time.Microsecond
 	for unit < time.Second && d >= 1000*unit {

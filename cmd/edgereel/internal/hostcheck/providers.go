@@ -40,8 +40,9 @@ func keyProviders(cfg config.Config) (found []finding.Finding) {
 	return found
 }
 
-// unlessWrapped returns the advice do, unless err was caused by an unavailable key
-// provider. In that case the key may be fine and should not be replaced.
+// unlessWrapped chooses the advice for a key that failed to load. It normally returns
+// do. If the provider that decrypts the key is unavailable, it returns different
+// advice, because the key itself may be fine and should not be replaced.
 func unlessWrapped(err error, do string) string {
 	if errors.Is(err, secretfile.ErrLocked) {
 		return "fix a key provider first"

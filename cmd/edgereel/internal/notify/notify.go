@@ -100,7 +100,8 @@ func (t *notifier) update(now time.Time) {
 	if status != t.said {
 		lines = append(lines, "STATUS="+status)
 	}
-	// Prefer pinging one tick early to one tick late.
+	// Send the watchdog ping up to half a polling interval early. Otherwise timer
+	// jitter could delay it by a whole interval.
 	beats := t.beat > 0 && now.Sub(t.beaten) > t.beat-interval/2 && t.Live() == ""
 	if beats {
 		lines = append(lines, "WATCHDOG=1")

@@ -14,7 +14,8 @@ import (
 
 const (
 	askTime = 3 * time.Second
-	// registry is the key of the registry in maps indexed by shard ID.
+	// registry is the pseudo shard ID that stands for the release registry in maps
+	// indexed by shard.
 	registry = 0
 )
 
@@ -33,9 +34,9 @@ func (n node) isDown() bool { return n.down != nil }
 
 type nodes []node
 
-// awaitHealthy waits until the cluster can tolerate a node restart. The serve check
-// must pass, and every replica must catch up to the highest sequence number seen when
-// it first passed.
+// awaitHealthy waits until the cluster can tolerate a node restart. It first waits
+// until serve returns nil, and notes each shard's highest sequence number. It then
+// waits for every replica to reach that number.
 func (r *Roll) awaitHealthy(ctx context.Context, w retryPolicy, serve func(nodes) error) (all nodes, err error) {
 	var heads map[uint32]uint64
 	err = w.until(ctx, func() (err error) {

@@ -60,7 +60,8 @@ func (r *Roll) Run(ctx context.Context) (restarted []string, err error) {
 	all, err := r.begin(ctx)
 	for err == nil && len(all.todo(r.To)) > 0 {
 		next := all.todo(r.To)[0]
-		// v0.1.0 does not support the upgrade hold. That is safe, because no new
+		// Keep the cluster from activating a new ledger version during the restarts.
+		// v0.1.0 nodes do not support this request. That is safe, because no new
 		// version activates while a voter runs v0.1.0.
 		if _, err := all.hold(ctx, true); err != nil {
 			return restarted, err
@@ -108,7 +109,8 @@ func (r *Roll) drain(ctx context.Context, name string) (nodes, error) {
 	return r.awaitHealthy(ctx, r.retry(), nodes.serve)
 }
 
-// begin waits until the roll can start safely and returns the state of the cluster.
+// begin waits until the restarts can start safely and returns the state of the
+// cluster.
 func (r *Roll) begin(ctx context.Context) (nodes, error) {
 	all, err := r.awaitHealthy(ctx, r.retry(), func(all nodes) error { return all.serveButOne(r.To) })
 	if err == nil {
@@ -120,8 +122,8 @@ func (r *Roll) begin(ctx context.Context) (nodes, error) {
 	return all, nil
 }
 
-// restartNode restarts one node, compares the cluster's health with before, and
-// returns the new state.
+// restartNode restarts one node and returns the cluster's new state. It checks for new
+// failures by comparing with the earlier state, passed as before.
 func (r *Roll) restartNode(ctx context.Context, name string, before nodes) (nodes, error) {
 	limited, cancel := context.WithTimeout(ctx, r.Within)
 	defer cancel()
@@ -142,8 +144,8 @@ func (r *Roll) restartNode(ctx context.Context, name string, before nodes) (node
 	return r.watch(ctx, name, after)
 }
 
-// Activate releases the upgrade hold on every node and waits until all groups use the
-// new version.
+// Activate allows every node to switch to the new ledger version, and waits until all
+// Raft groups use that version.
 func (r *Roll) Activate(ctx context.Context) (release string, err error) {
 	all, err := r.awaitHealthy(ctx, r.retry(), nodes.serve)
 	if err != nil {
@@ -166,8 +168,9 @@ func (r *Roll) Activate(ctx context.Context) (release string, err error) {
 	return release, nil
 }
 
-// hold sets or clears the upgrade hold on every node that is up. It returns the nodes
-// whose groups still use an older version.
+// hold sets or clears the upgrade hold on every node that is up. The hold keeps the
+// cluster from activating a newer ledger version. The result lists the nodes whose
+// Raft groups still use an older version.
 func (all nodes) hold(ctx context.Context, held bool) (pending []string, err error) {
 	for _, n := range all {
 		if n.down != nil {
@@ -226,9 +229,9 @@ func (w retryPolicy) until(ctx context.Context, look func() error) error {
 	}
 }
 
-// todo returns the nodes that are not on release: edges first, and the nodes that lead
-// the most shards last. A node that is down comes before all others, because no other
-// node can be restarted until it is back.
+// todo returns the nodes that do not run release, in restart order. A node that is
+// down comes first, because no other node can be restarted until it is back. Edge
+// nodes come next, and the nodes that lead the most shards come last.
 func (all nodes) todo(release string) nodes {
 	rest := slices.DeleteFunc(slices.Clone(all), func(n node) bool { return n.GetVersion() == release })
 	slices.SortStableFunc(rest, func(a, b node) int {

@@ -26,9 +26,10 @@ func (all nodes) serveButOne(release string) error {
 	return nil
 }
 
-// mayGoTo returns an error if it is too late to roll back to release. That is the case
-// if all voters run a later release and none has an upgrade hold, because their groups
-// have then activated the new version or are about to (PROTOCOL 3).
+// mayGoTo returns an error if it is too late to roll back to release. It is too late
+// if all voters run a later release and none of them is holding back the new ledger
+// version. Their Raft groups have then activated that version or are about to
+// (PROTOCOL 3).
 func (all nodes) mayGoTo(release string) error {
 	voters := slices.DeleteFunc(slices.Clone(all), func(n node) bool { return len(n.GetShards()) == 0 })
 	open := func(n node) bool { return n.GetHeld() || !precedes(release, n.GetVersion()) }

@@ -12,25 +12,26 @@ import (
 
 const (
 	watchEvery = time.Second
-	// troubleTime is how long the cluster may be unhealthy during a watch. It is
-	// longer than a planned leadership transfer and shorter than a client's retry
-	// budget.
+	// troubleTime is how long the cluster may be unhealthy while it is monitored after
+	// a restart. It is long enough for a planned leadership transfer, and shorter than
+	// the time for which a client retries.
 	troubleTime = 10 * time.Second
 )
 
 var (
-	// ownFaults are the error codes that callers, leadership transfers and restarts
-	// cannot cause.
+	// ownFaults are the error codes that always indicate a problem in the node itself.
+	// A bad request, a leadership transfer or a restart cannot cause them.
 	ownFaults = []string{"internal", "bad_seed", "disk_full"}
-	// steadyFaults are the error codes that must not occur while no node is stopping
-	// or starting.
+	// steadyFaults are the error codes that indicate a problem once a restart is
+	// complete. Some of them are normal while a node is stopping or starting.
 	steadyFaults = slices.Concat(ownFaults, []string{"no_leader", "unavailable"})
 )
 
-// watch polls the cluster for r.Pause after a restart and returns the last state.
-// Error counters cannot reveal a stalled shard, because a leader moving back to its
-// home region causes the same retryable errors. watch therefore also fails if the
-// cluster stays unhealthy for troubleTime.
+// watch polls the cluster for r.Pause after a restart and returns the last state. It
+// fails if a node counts new serious errors, or if the cluster stays unhealthy for
+// troubleTime. The second check detects a stalled shard. Error counters cannot do
+// that, because a stall causes the same retryable errors as a normal leadership
+// transfer.
 func (r *Roll) watch(ctx context.Context, restarted string, last nodes) (nodes, error) {
 	short := retryPolicy{troubleTime, func(string, ...any) {}}
 	for end := time.Now().Add(r.Pause); ; {
@@ -59,8 +60,9 @@ func (all nodes) forget(name string) nodes {
 	return rest
 }
 
-// failedSince returns an error if, since before, any node has restarted, had a game
-// incident or refused a call with one of the codes in faults.
+// failedSince compares the nodes with their earlier state, before. It returns an error
+// if a node has since restarted, had a game module fail, or rejected a call with one
+// of the codes in faults.
 func (all nodes) failedSince(before nodes, faults []string) error {
 	for i, n := range all {
 		if n.countersReset(before[i]) {

@@ -187,7 +187,8 @@ func (b *binary) value(t byte) {
 }
 
 // code counts the float instructions in a function body or a constant expression. It
-// stops at any instruction outside WebAssembly 1 with bulk memory.
+// stops at the first instruction that it does not know. It knows WebAssembly 1, bulk
+// memory and the saturating conversions.
 func (b *binary) code(d *decoder, constant bool) {
 	for len(d.b) > 0 && d.err == nil {
 		op := d.byte()

@@ -132,7 +132,7 @@ func Compile(ctx context.Context, dir, out string, log io.Writer) (Compiled, err
 	return Compiled{Language: p.language, Version: version}, nil
 }
 
-// project is a language and how it is built.
+// project describes how to recognize and build a project in one language.
 type project struct {
 	language string
 	marks    []string // glob patterns; any match identifies the language

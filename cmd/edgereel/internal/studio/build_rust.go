@@ -18,7 +18,8 @@ var rustTargets = []string{"wasm32v1-none", "wasm32-unknown-unknown"}
 // systemRustc lists where distributions install rustc, which rustup shadows in PATH.
 var systemRustc = []string{"/usr/bin/rustc", "/usr/local/bin/rustc"}
 
-// rustChain is a compiler with a library for one of the targets.
+// rustChain is a Rust toolchain that has the standard library for a WebAssembly
+// target.
 type rustChain struct{ cargo, rustc, target string }
 
 func (c *compilation) rust(ctx context.Context) (string, error) {

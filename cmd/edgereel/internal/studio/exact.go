@@ -20,7 +20,8 @@ type Exact struct {
 	JSON      bool   `help:"Print JSON, see docs/cli-json.md."`
 }
 
-// ExactReport is what --json prints. Figures are null when the tree is too large.
+// ExactReport is what --json prints. The statistics are null if the mode has too many
+// draw sequences to enumerate.
 type ExactReport struct {
 	Schema       int    `json:"schema"`
 	ModuleDigest string `json:"module_digest"`
@@ -50,7 +51,8 @@ type ExactReport struct {
 	States          uint64   `json:"states"`    // number of distinct round states
 	Leaves          uint64   `json:"leaves"`    // sequences of draws of one step, over all states, actions and choices
 	Countable       bool     `json:"countable"` // whether the whole tree was enumerated; if not, the figures are null and the counts are lower bounds
-	// Opening is the result for the first step alone, if the whole mode is too large.
+	// Opening holds the results for only the first step of a round. It is the fallback
+	// if whole rounds are too many to enumerate.
 	Opening *ExactOpening `json:"opening"`
 	// Wins is the distribution of a whole round's win, only with --wins.
 	Wins []ExactWin `json:"wins,omitempty"`

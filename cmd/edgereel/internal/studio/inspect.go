@@ -43,7 +43,7 @@ type InspectReport struct {
 	Manifest      *gamelogic.Manifest `json:"manifest"` // as in docs/abi.md; null when it is refused
 }
 
-// Finding is one rule of admission that a module breaks.
+// Finding is one reason why a node would refuse to load a module.
 type Finding struct {
 	Rule   string `json:"rule"` // stable
 	Detail string `json:"detail"`

@@ -40,7 +40,7 @@ Examples:
 // maxSheetWins is the maximum number of distinct wins that a sheet lists.
 const maxSheetWins = 2000
 
-// Do walks all modes and writes the sheet.
+// Do enumerates all modes and writes the PAR sheet.
 func (c *Par) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	m, host, err := load(ctx, c.Module)
 	if err != nil {

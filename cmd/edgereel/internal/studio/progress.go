@@ -28,7 +28,8 @@ func (p *Progress) begin(stage string) {
 	p.stage, p.begun, p.told, p.before, p.tenth = stage+" ", time.Time{}, time.Time{}, 0, 0
 }
 
-// short is the total below which unnamed work is not reported.
+// Work of fewer than short units shows no progress, unless begin has given it a stage
+// name.
 const short = 1 << 20
 
 // tell updates the progress, and prints it if an update is due.

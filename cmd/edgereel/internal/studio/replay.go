@@ -52,7 +52,8 @@ type ReplayStep struct {
 	Incident     string       `json:"incident,omitempty"`
 }
 
-// ReplayDraw is one draw: a value below a bound, and the words rejected for it.
+// ReplayDraw is one random draw: a value below a bound, and how many random words were
+// discarded to avoid bias.
 type ReplayDraw struct {
 	Bound   uint32 `json:"bound"`
 	Value   uint32 `json:"value"`

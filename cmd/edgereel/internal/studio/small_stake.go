@@ -9,8 +9,9 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/proof"
 )
 
-// smallStake returns a hint if the game's RTP is below the declared one and improves
-// at a larger stake. That means its integer divisions drop fractions of a minor unit.
+// smallStake returns a hint if the game's RTP is lower than declared but improves at a
+// larger stake. That pattern suggests that the game rounds wins down in an integer
+// division, which costs proportionally more at small stakes.
 func smallStake(ctx context.Context, g gamelogic.Game, mode string, stakeMinor int64, rtp float64) string {
 	x, _ := g.Manifest().Mode(mode)
 	if declared, err := strconv.ParseFloat(x.RTP, 64); err != nil || rtp >= declared {

@@ -192,7 +192,8 @@ func (c condition) round(wonMinor, stakeMinor int64, steps int) bool {
 	return false
 }
 
-// shown reports whether a presentation shows the feature.
+// shown reports whether a step's presentation mentions the feature that --until is
+// searching for.
 func (c condition) shown(presentation []byte) bool {
 	if c.feature == "" {
 		return false
