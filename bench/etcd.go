@@ -75,8 +75,8 @@ func members(dir string) ([]memberFlags, error) {
 	return all, nil
 }
 
-// freePorts returns n unused TCP ports. If another process takes one before it is
-// used, the turn fails.
+// freePorts returns n unused TCP ports. The ports are not reserved, so the measurement
+// fails if another process takes one of them first.
 func freePorts(n int) ([]int, error) {
 	var ports []int
 	for range n {

@@ -20,9 +20,10 @@ type Floor struct {
 	// by fdatasync.
 	SyncP50MS float64 `json:"sync_p50_ms"`
 	SyncP99MS float64 `json:"sync_p99_ms"`
-	// UDPP50US is the round-trip time of a 256-byte datagram on loopback. CallP50US is
-	// the same for a mesh call (QUIC with mutual TLS), and CallCPUUS is the CPU time
-	// of that call at both ends.
+	// UDPP50US is the median round-trip time of a 256-byte datagram on loopback.
+	// CallP50US is the median time of a call over the node-to-node transport (QUIC
+	// with mutual TLS). CallCPUUS is the CPU time that such a call uses in the caller
+	// and the server together.
 	UDPP50US  float64 `json:"udp_p50_us"`
 	CallP50US float64 `json:"call_p50_us"`
 	CallCPUUS float64 `json:"call_cpu_us"`
@@ -128,7 +129,7 @@ func udpTimes(ctx context.Context, d time.Duration) ([]time.Duration, error) {
 	})
 }
 
-// callTimes measures echo calls between two mesh endpoints.
+// callTimes measures the latency of echo calls over the node-to-node transport.
 func callTimes(ctx context.Context, d time.Duration) (_ []time.Duration, err error) {
 	now := time.Now()
 	ca, err := transport.NewAuthority(transport.AuthorityConfig{Cluster: "floor", NotBefore: now.Add(-time.Hour), NotAfter: now.Add(time.Hour)})

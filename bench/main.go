@@ -41,7 +41,8 @@ type options struct {
 }
 
 func main() {
-	// A turn may run this binary again as a child process.
+	// Some measurements run this binary again as a child process. The first argument
+	// then selects the child's entry point.
 	if len(os.Args) > 1 {
 		if run, ok := children[os.Args[1]]; ok {
 			if err := run(os.Args[2:]); err != nil {
@@ -108,7 +109,8 @@ func run(ctx context.Context, args []string, out, errs io.Writer) error {
 		return fmt.Errorf("create a temporary directory: %w", err)
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	// PostgreSQL runs as another user when this is root.
+	// If the benchmark runs as root, PostgreSQL runs as another user, who needs access
+	// to this directory.
 	if err := os.Chmod(dir, 0o755); err != nil { //nolint:gosec // nothing secret is in it
 		return fmt.Errorf("make the temporary directory accessible: %w", err)
 	}

@@ -19,8 +19,9 @@ import (
 )
 
 // postgres runs a primary and one synchronous replica, which are initialised once and
-// started for each turn. Clients share a connection pool, because a thousand server
-// processes would mostly measure the OS scheduler.
+// started for each measurement. Clients share a connection pool. PostgreSQL starts one
+// process per connection, so with a thousand connections the benchmark would mostly
+// measure the OS scheduler.
 type postgres struct {
 	bin           string
 	dir           string // holds both data directories and the Unix sockets

@@ -19,13 +19,15 @@ type Report struct {
 	Rounds  int     `json:"rounds"`
 	Seconds float64 `json:"seconds"`
 	CPUs    int     `json:"cpus"`
-	// Floor is measured before the first round and after the last.
+	// Floor holds the machine's raw disk and network latencies, measured once before
+	// the comparison and once after it.
 	Floor  []*Floor `json:"floor"`
 	Sides  []*Side  `json:"sides"`
 	Ratios []Ratio  `json:"ratios"`
 }
 
-// Side holds one system's samples. Each field of Median is computed separately.
+// Side holds the measurements of one system under test. Each field of Median is the
+// median of that field over all samples, so Median need not equal any one sample.
 type Side struct {
 	Name    string   `json:"name"`
 	What    string   `json:"what"`
@@ -35,8 +37,8 @@ type Side struct {
 	Absent string `json:"absent,omitempty"`
 }
 
-// Ratio holds Edgereel's results divided by a peer's. OpsPerS has one ratio per round,
-// and Median is their median.
+// Ratio holds Edgereel's results divided by those of another system. OpsPerS has one
+// throughput ratio per benchmark round, and Median is the median of these ratios.
 type Ratio struct {
 	Ours     string    `json:"ours"`
 	Peer     string    `json:"peer"`
@@ -102,7 +104,7 @@ func sideNamed(name string) side {
 	return nil
 }
 
-// endSides closes the systems that keep state between turns.
+// endSides closes the systems under test that keep state between measurements.
 func endSides(r *Report) {
 	for _, s := range r.Sides {
 		if c, ok := sideNamed(s.Name).(io.Closer); ok {

@@ -16,7 +16,8 @@ import (
 	"time"
 )
 
-// commandRounds compares whole rounds over the network.
+// commandRounds is the subcommand that compares Edgereel with slotopol by playing
+// complete game rounds over the network.
 const commandRounds = "rounds"
 
 // roundsOptions holds the flags of the rounds command. options.clients is the number
@@ -125,9 +126,9 @@ func (s spins) turn(ctx context.Context, o *options, dir string) (Sample, error)
 	}, nil
 }
 
-// peer returns a command that receives SIGTERM when ctx is done. It runs in its own
-// process group so that Ctrl-C does not also reach it, because a second signal would
-// make it exit without cleaning up.
+// peer returns a command that receives SIGTERM when ctx is done. The command runs in
+// its own process group. Otherwise Ctrl-C would signal it twice, through the terminal
+// and through ctx, and the second signal would make it exit without cleaning up.
 func peer(ctx context.Context, program string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

@@ -17,20 +17,22 @@ type RoundsReport struct {
 	CPUs    int     `json:"cpus"`
 	// Sides are Edgereel and slotopol.
 	Sides [2]RoundsSide `json:"sides"`
-	// Ratio is Edgereel's median throughput divided by slotopol's. RatioByRound is the
-	// same ratio for each pair of consecutive turns.
+	// Ratio is Edgereel's median throughput divided by slotopol's. The two systems are
+	// measured alternately, and RatioByRound holds the throughput ratio of each pair
+	// of measurements.
 	Ratio        float64   `json:"ratio"`
 	RatioByRound []float64 `json:"ratio_by_round"`
 }
 
-// RoundsSide holds one system's samples. Each field of Median is computed separately.
+// RoundsSide holds the measurements of one system under test. Each field of Median is
+// the median of that field over all samples.
 type RoundsSide struct {
 	Name    string         `json:"name"`
 	Samples []RoundsSample `json:"samples"`
 	Median  RoundsSample   `json:"median"`
 }
 
-// RoundsSample is the result of one turn. CPU times are per game round.
+// RoundsSample is one measurement of one system. CPU times are per game round.
 type RoundsSample struct {
 	RoundsPerS        float64 `json:"rounds_per_s"`
 	P50MS             float64 `json:"p50_ms"`

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// side is one system under test. Each turn starts, measures and stops it, so that its
-// background work does not affect the other systems.
+// side is one system under test. The system is started before each measurement and
+// stopped afterwards, so that its background work does not affect the other systems.
 type side interface {
 	// turn measures the system for o.seconds. If it returns errAbsent, the system is
 	// skipped for the rest of the run.
@@ -22,7 +22,7 @@ type side interface {
 // errAbsent means that the system is not available on this machine.
 var errAbsent = errors.New("not measured")
 
-// Sample is the result of one turn.
+// Sample is one measurement of one system.
 type Sample struct {
 	OpsPerS float64 `json:"ops_per_s"`
 	P50MS   float64 `json:"p50_ms"`

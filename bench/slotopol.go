@@ -88,8 +88,9 @@ func startSlotopol(ctx context.Context, program, dir string) (*slotopolServer, e
 	if err := s.ready(ctx); err != nil {
 		return nil, errors.Join(err, s.stop())
 	}
-	// If slotopol finds no settings, it falls back to in-memory storage and only logs
-	// that.
+	// Check that the database file exists. If slotopol finds no settings, it logs a
+	// message and continues with in-memory storage, which would distort the
+	// comparison.
 	if _, err := os.Stat(filepath.Join(dir, "slot-club.sqlite")); err != nil {
 		return nil, errors.Join(errors.New("slotopol runs without its settings: keep the binary next to its appdata directory"), s.stop())
 	}

@@ -27,8 +27,9 @@ const slotopolGame = "novomatic/sizzlinghot"
 const (
 	// slotopolPurse is the largest amount that slotopol lets a wallet receive at once.
 	slotopolPurse = 100_000
-	// slotopolBank is large enough that slotopol never redraws a win because the club
-	// cannot pay it.
+	// slotopolBank is the amount from which the club (slotopol's term for a casino)
+	// pays wins. It is large because slotopol redraws a spin whose win the club cannot
+	// pay.
 	slotopolBank = 1_000_000_000
 )
 
@@ -154,7 +155,8 @@ func (p *slotopolPlayer) spin() error {
 	}
 	before, last, stake := p.wallet, p.spinID, round.Game.Bet*round.Game.Sel
 	p.wallet, p.spinID = round.Wallet, round.SID
-	// Stakes and wins are whole coins, so the sum is exact.
+	// Stakes and wins are whole coins, so the floating-point sum has no rounding error
+	// and can be compared exactly.
 	if stake <= 0 || round.SID <= last || round.Wallet != before-stake+round.Game.Gain {
 		return &refusal{fmt.Sprintf("after spin %d with %g coins: %s", last, before, p.body.String())}
 	}
