@@ -15,10 +15,11 @@ import (
 // Main calls Each with a single simulation.
 func Main(settle time.Duration, f func(t *testing.T) int) { Each(settle, f) }
 
-// Each runs the simulations in sequence, each in its own bubble. It exits the process
-// with the first non-zero code that a simulation returns, or with 0. After each
-// simulation, its goroutines get settle of virtual time to exit. A deadlock or panic
-// exits the process with a non-zero code and prints the stacks to standard error.
+// Each runs the simulations in sequence, each in its own synctest bubble. It exits the
+// process with the first non-zero code that a simulation returns, or with 0. settle is
+// how long, in virtual time, Each waits after a simulation for the remaining
+// goroutines to exit. A deadlock or panic exits the process with a non-zero code and
+// prints the stacks to standard error.
 //
 // The process's arguments are hidden from package testing.
 func Each(settle time.Duration, simulations ...func(t *testing.T) int) {

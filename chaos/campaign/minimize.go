@@ -10,7 +10,8 @@ import (
 	"github.com/edgereel/edgereel/chaos/plan"
 )
 
-// ErrHolds means that the piece had no violation, so there is nothing to minimize.
+// ErrHolds means that the simulation violated no invariant, so there is nothing to
+// minimize.
 var ErrHolds = errors.New("no violation was found")
 
 // Minimize finds a small subset of p's faults that still causes one of p's violations.
@@ -59,8 +60,9 @@ func Minimize(ctx context.Context, cfg Config, p Piece, tries int, tried func(fa
 	return &plan.File{Version: plan.Version, Stack: p.Stack, Seed: p.Seed, Virtual: p.Virtual.String(), Faults: smallest}, nil
 }
 
-// shrink implements delta debugging. It removes smaller and smaller parts of list
-// while the remainder still fails. It assumes that the full list fails.
+// shrink uses delta debugging to find a small subset of list for which fails returns
+// true. It tries removing smaller and smaller parts, and keeps each removal after
+// which fails is still true. It assumes that fails(list) is true.
 func shrink[T any](list []T, fails func([]T) bool) []T {
 	for parts := 2; len(list) > 1; {
 		size := (len(list) + parts - 1) / parts

@@ -7,7 +7,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/plan"
 )
 
-// Stacks that can be simulated.
+// Values of Piece.Stack, which selects how much of a node is simulated.
 const (
 	// Whole simulates complete nodes (package sim). Shards simulates only the Raft
 	// groups (package shardsim).
@@ -15,13 +15,14 @@ const (
 	Shards = "shards"
 )
 
-// Piece is one simulation.
+// Piece is one of the short simulations into which a campaign (a long simulation) is
+// split.
 type Piece struct {
 	Stack   string        `json:"stack"`
 	Seed    uint64        `json:"seed"`
 	Virtual time.Duration `json:"virtual"`
-	// Faults are the faults to inject. If nil, they are drawn from the seed. Plan is
-	// the file that they were read from.
+	// Faults are the faults to inject. If Faults is nil, they are generated from the
+	// seed. Plan is the path of the file that Faults was read from, if any.
 	Faults []plan.Fault `json:"faults"`
 	Plan   string       `json:"plan"`
 	// Dir is the directory for the plan and the history. If empty, they are not saved.
@@ -48,8 +49,9 @@ func (p Piece) Again() string {
 	return fmt.Sprintf("edgereel-chaos sim --stack %s --seed %d --virtual %s", p.Stack, p.Seed, p.Virtual)
 }
 
-// length returns the maximum duration of a piece. It is short enough to repeat a
-// failure quickly and long enough that cluster start-up costs little.
+// length returns the maximum virtual duration of one simulation. The duration is short
+// enough to reproduce a failure quickly, and long enough that starting the cluster is
+// a small part of the cost.
 func length(stack string) time.Duration {
 	if stack == Shards {
 		return time.Hour
@@ -57,15 +59,17 @@ func length(stack string) time.Duration {
 	return 40 * time.Minute
 }
 
-// shortest is the minimum duration of a regular piece; see Piece.short.
+// shortest is the duration below which a shard simulation mostly reorders Raft RPCs
+// instead of injecting the usual faults; see Piece.short.
 const shortest = time.Minute
 
 // short reports whether p is a brief shard simulation, which reorders Raft RPCs most
 // of the time instead of injecting occasional faults.
 func (p Piece) short() bool { return p.Stack == Shards && p.Virtual < shortest }
 
-// Repeat returns the pieces of runs campaigns of equal length. The first campaign uses
-// seed, and the others use seeds derived from it.
+// Repeat splits several campaigns of equal length into pieces, as Cut does for one.
+// runs is the number of campaigns. The first campaign uses seed, and the others use
+// seeds derived from it.
 func Repeat(runs int, stack string, seed uint64, virtual time.Duration) []Piece {
 	var pieces []Piece
 	for n := range runs {
@@ -74,8 +78,9 @@ func Repeat(runs int, stack string, seed uint64, virtual time.Duration) []Piece 
 	return pieces
 }
 
-// Cut splits a campaign into pieces. The first piece uses the campaign's seed, so a
-// short campaign is identical to a single piece.
+// Cut splits a campaign (a long simulation) into shorter simulations. The first piece
+// uses the campaign's seed, so a campaign that needs no splitting runs with exactly
+// the given seed.
 func Cut(stack string, seed uint64, virtual time.Duration) []Piece {
 	var pieces []Piece
 	for n := uint64(0); virtual > 0; n++ {

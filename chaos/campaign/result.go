@@ -44,7 +44,8 @@ type Total struct {
 
 	Acknowledged, Refused, Unknown, Reads int
 
-	// Leaderless and CaughtUp are the longest of all pieces.
+	// Leaderless and CaughtUp are the maximums of the Result fields of the same names
+	// over all simulations.
 	Leaderless, CaughtUp time.Duration
 
 	Violations int
@@ -74,7 +75,8 @@ func (t *Total) add(r *Result) {
 	t.Processor += r.Processor
 }
 
-// Trace is the hash of the pieces' traces in their order.
+// Trace combines the execution hashes (Result.Trace) of all simulations, in order,
+// into one hash.
 func (t *Total) Trace() string {
 	sum := sha256.New()
 	for _, r := range t.Pieces {

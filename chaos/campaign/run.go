@@ -79,8 +79,8 @@ func Run(ctx context.Context, cfg Config) (*Total, error) {
 	return total, nil
 }
 
-// load groups the pieces by subprocess. Short pieces share one, because starting a
-// process takes as long as running such a piece.
+// load divides the simulations into batches, one per subprocess. Short simulations
+// share a subprocess, because starting a process takes as long as running one of them.
 func load(pieces []Piece) [][]Piece {
 	var loads [][]Piece
 	for _, p := range pieces {
@@ -94,7 +94,7 @@ func load(pieces []Piece) [][]Piece {
 	return loads
 }
 
-// shortPieces is how many short pieces one process simulates.
+// shortPieces is the maximum number of short simulations that share a subprocess.
 const shortPieces = 50
 
 // simulate runs pieces in one subprocess and returns their results. If the subprocess
@@ -162,9 +162,10 @@ func runSubprocess(cmd *exec.Cmd, pieces []Piece, fault func(Piece, string)) ([]
 	return results, errors.Join(err, cmd.Wait())
 }
 
-// scratchDir creates a temporary directory whose name has a fixed length. The length
-// of a path affects later allocations, and therefore the iteration order of maps with
-// pointer keys. The deterministic runs of tools/simdet depend on that order.
+// scratchDir creates a temporary directory whose name has a fixed length, which keeps
+// runs under tools/simdet reproducible. A path of another length would shift the
+// addresses of later allocations, and addresses determine the iteration order of maps
+// with pointer keys.
 func scratchDir() (string, error) {
 	within := memoryDir()
 	if within == "" {
@@ -191,7 +192,8 @@ func memoryDir() string {
 	return ""
 }
 
-// head keeps the first headBytes written to it, which include a panic's message.
+// head is a writer that keeps only the first headBytes bytes of a subprocess's output.
+// If the subprocess panics, the panic message is in that part.
 type head struct{ bytes.Buffer }
 
 const headBytes = 16 << 10

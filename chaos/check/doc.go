@@ -30,7 +30,9 @@ const (
 	Chain       = "chain"
 	Arithmetic  = "arithmetic"
 	Round       = "round"
-	// ReplayMismatch is found by package verify, which has the games.
+	// ReplayMismatch means that replaying a game step gave a different outcome from
+	// the journaled one. Package verify reports it, because this package runs no
+	// games.
 	ReplayMismatch = "replay_mismatch"
 	// Untold means that a replica did not provide the data that a check needs. It does
 	// not show that the ledger is wrong.

@@ -65,7 +65,8 @@ func sameBody(r *history.Record, f *Fact) bool {
 	return r.Code != "key_reused" && r.StakeMinor == f.StakeMinor && r.AmountMinor == f.AmountMinor
 }
 
-// differs describes the first difference between a record and its fact, or returns "".
+// differs compares what the client recorded (r) with what the journal holds (f). It
+// describes the first difference, or returns "".
 func differs(r *history.Record, f *Fact) string {
 	if r.Kind == history.KindOpenWallet {
 		return "" // a retry returns the wallet's current state
@@ -150,7 +151,8 @@ func textsDiffer(r *history.Record, f *Fact) string {
 	return ""
 }
 
-// matchesDigest reports whether text is digest in hex or, if none is set, is empty.
+// matchesDigest reports whether text is the hex encoding of digest. If the argument
+// none is true, no digest is expected and text must be empty.
 func matchesDigest(text string, digest wallet.Hash, none bool) bool {
 	if none {
 		return text == ""
@@ -189,9 +191,10 @@ func core(r *history.Record) history.Record {
 	return c
 }
 
-// NoInvention reports ledger operations that no client requested. It covers the
-// history's wallets from their first record on, and is valid only if nobody else used
-// them meanwhile.
+// NoInvention reports ledger operations that no client requested. It checks only the
+// wallets that appear in the history, and ignores operations before a wallet's first
+// history record. The result is valid only if no other client used these wallets while
+// the history was recorded.
 func (e *Evidence) NoInvention() []Problem {
 	since := map[string]uint64{}
 	for i := range e.records {
@@ -220,8 +223,8 @@ func (e *Evidence) NoInventionSinceOpening() []Problem {
 	return e.invented(func(f *Fact) bool { return f.Class != classWallet })
 }
 
-// invented reports each fact that has no history record and for which counts returns
-// true.
+// invented reports the journaled operations that have no history record. It skips
+// those for which counts returns false.
 func (e *Evidence) invented(counts func(*Fact) bool) []Problem {
 	var problems []Problem
 	for _, facts := range e.ledger.facts {

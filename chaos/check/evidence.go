@@ -2,14 +2,19 @@ package check
 
 import "github.com/edgereel/edgereel/chaos/history"
 
-// Evidence joins a history with its ledger. Each idempotency key is looked up only
-// once, because a one-hour run has a million. It is safe for concurrent reads.
+// Evidence matches the clients' history records with the ledger's operations by
+// idempotency key. All checks share this matching, because a one-hour run has a
+// million keys and looking them up repeatedly would be slow. It is safe for concurrent
+// reads.
 type Evidence struct {
 	records []history.Record
 	ledger  *Ledger
-	// Each distinct key has a number. present holds the numbers of the keys in the
-	// ledger, indexed by their first fact, and absent holds the rest. key[i] is the
-	// key number of record i, and facts[n] lists the ledger's facts for key number n.
+	// Each distinct idempotency key is assigned a number:
+	//   - present finds the number of a key that is in the ledger, given the first
+	//     journaled operation with that key;
+	//   - absent finds the number of a key that is not in the ledger;
+	//   - key[i] is the number of the key of records[i];
+	//   - facts[n] lists the journaled operations whose key has the number n.
 	present map[*Fact]int32
 	absent  map[key]int32
 	key     []int32
@@ -26,7 +31,8 @@ func Compare(records []history.Record, ledger *Ledger) *Evidence {
 	return e
 }
 
-// number returns the number of k, and assigns one if k is new.
+// number returns the index of the idempotency key k in e.facts, and assigns the next
+// index if k is new.
 func (e *Evidence) number(k key) int32 {
 	var facts []*Fact
 	if e.ledger != nil {
@@ -48,8 +54,8 @@ func (e *Evidence) number(k key) int32 {
 	return next
 }
 
-// mayHaveTakenEffect reports for each key number whether some attempt was acknowledged
-// or had an unknown outcome.
+// mayHaveTakenEffect reports for each idempotency key whether some attempt was
+// acknowledged or had an unknown outcome. The result is indexed like e.facts.
 func (e *Evidence) mayHaveTakenEffect() []bool {
 	keys := make([]bool, len(e.facts))
 	for i := range e.records {

@@ -55,7 +55,7 @@ var invariants = map[Invariant]struct {
 	WholeRounds:  {"every round has its own number, module, evaluation and price", []string{Round}},
 }
 
-// Invariants lists all but Unnamed, in order.
+// Invariants returns every invariant except the placeholder Unnamed, in numeric order.
 func Invariants() []Invariant { return slices.Sorted(maps.Keys(invariants)) }
 
 // String returns the invariant's name in reports, such as "I4".

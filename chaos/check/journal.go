@@ -14,7 +14,9 @@ type Fact struct {
 	Hash         wallet.Hash
 	Kind         wallet.Kind
 	Wallet       string
-	// Class and Key name the idempotency key; Operator scopes a cash key.
+	// Key is the idempotency key, and Class is its namespace, such as cash operations
+	// or game steps. For a cash operation, Operator is the operator that the key
+	// belongs to.
 	Class, Key, Operator string
 
 	StakeMinor, AmountMinor     int64
@@ -63,14 +65,17 @@ type ChainReader struct {
 	hash  wallet.Hash
 	known bool // whether hash holds the chain hash at sequence next-1
 	op    wallet.Op
-	// prices holds the mode prices seen in the journal so far.
+	// prices holds the cost of a round in each game mode, as set by the records read
+	// so far.
 	prices prices
-	// operatorWide is copied to the next fact. It is false if the ledger version is
-	// unknown.
+	// operatorWide is true while the shard's ledger version requires transaction IDs
+	// to be unique per operator rather than per wallet. It is false if the version is
+	// unknown because reading began after the first record.
 	operatorWide bool
 }
 
-// NewChainReader reads from the given sequence, which is 1 for a whole journal.
+// NewChainReader returns a reader that expects the record with sequence number fromSeq
+// first. Pass 1 to read a whole journal.
 func NewChainReader(shard uint32, fromSeq uint64) *ChainReader {
 	return &ChainReader{shard: shard, next: max(fromSeq, 1), prices: prices{}}
 }
@@ -144,8 +149,9 @@ func (c *ChainReader) checkEpoch(r *wallet.Record, op wallet.Op) error {
 	return nil
 }
 
-// checkOrigin checks that only the first record is a genesis, and that the chain
-// starts at the origin hash of its cluster, shard and epoch.
+// checkOrigin checks the start of the hash chain. The first record, and no other, must
+// be a Genesis operation. The chain must start from the hash that is derived from the
+// cluster, shard and epoch.
 func (c *ChainReader) checkOrigin(r *wallet.Record, op wallet.Op) error {
 	genesis, ok := op.(*wallet.Genesis)
 	switch {
@@ -192,7 +198,8 @@ func newFact(shard uint32, r *wallet.Record, op wallet.Op, res *wallet.Result, h
 
 func stepKey(session string, step uint64) string { return fmt.Sprintf("%s/%d", session, step) }
 
-// classOf returns the key class for a kind of history record.
+// classOf returns the namespace of idempotency keys that a kind of history record
+// uses.
 func classOf(kind string) string {
 	switch kind {
 	case history.KindOpenWallet:

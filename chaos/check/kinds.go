@@ -7,20 +7,23 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// A rule is what the checker knows about one kind of ledger operation. The zero rule is for
-// operations that move no money and are not part of a wallet's sequence.
+// A rule tells the checker how to interpret one kind of ledger operation. The zero
+// rule is for operations that move no money and do not advance a wallet's sequence
+// number.
 type rule struct {
-	// delta returns what the operation adds to the balance or takes off the debt.
+	// delta returns the amount by which the operation must change the wallet's balance
+	// minus its debt.
 	delta func(f *Fact) int64
-	// describe copies the idempotency key and the requested amounts into the fact. It is nil
-	// if there are none to check.
+	// describe copies the idempotency key and the requested amounts from op into f. It
+	// is nil if this kind of operation has no key or amounts to check.
 	describe func(f *Fact, op wallet.Op)
 	// history is the kind of the matching history record, if clients record one.
 	history string
 }
 
-// rules has a row for each kind that a journal may hold; any other kind fails the check. It is
-// deliberately not derived from package wallet, whose work it checks.
+// rules has an entry for each kind of operation that a journal may hold. Any other
+// kind fails the check. The rules are written independently of package wallet, so that
+// the checker does not inherit a bug from the code that it checks.
 var rules = map[wallet.Kind]rule{
 	wallet.KindGenesis:    {},
 	wallet.KindClock:      {},
@@ -93,7 +96,7 @@ var rules = map[wallet.Kind]rule{
 	wallet.KindBlock:   {delta: noMoney},
 }
 
-// inWallet reports whether the operation is part of a wallet's sequence.
+// inWallet reports whether this kind of operation advances a wallet's sequence number.
 func (r rule) inWallet() bool { return r.delta != nil }
 
 // from adapts a function on one type of operation to rule.describe.

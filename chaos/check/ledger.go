@@ -13,10 +13,12 @@ type key struct{ wallet, class, key string }
 
 func keyOf(r *history.Record) key { return key{r.Wallet, classOf(r.Kind), r.Key} }
 
-// Ledger collects the facts of all shards for comparison with a history. It checks
-// each wallet's arithmetic as facts are added. It is not safe for concurrent use.
+// Ledger collects the journaled operations of all shards for comparison with the
+// clients' history. It checks each wallet's arithmetic as operations are added. It is
+// not safe for concurrent use.
 type Ledger struct {
-	// Keep chooses the wallets whose facts are kept; nil keeps all.
+	// Keep reports whether to retain a wallet's operations. If Keep is nil, the
+	// operations of all wallets are retained.
 	Keep func(wallet string) bool
 
 	facts    map[key][]*Fact
@@ -24,7 +26,7 @@ type Ledger struct {
 	problems []Problem
 }
 
-// walletState is a wallet's state after its most recent fact.
+// walletState is a wallet's state after the last of its operations that was added.
 type walletState struct {
 	seq     uint64
 	balance int64
@@ -83,7 +85,8 @@ func (l *Ledger) follow(f *Fact) {
 		case f.BalanceBeforeMinor != before.balance:
 			report("balance before is %d, the operation before left %d", f.BalanceBeforeMinor, before.balance)
 		}
-		// A credit pays off any debt first.
+		// A credit pays off any debt before it raises the balance, so compare the
+		// balance minus the debt.
 		if want := before.balance - before.debt + rule.delta(f); f.BalanceMinor-f.DebtMinor != want {
 			report("%s leaves a balance of %d and a debt of %d, want %d together", f.Kind, f.BalanceMinor, f.DebtMinor, want)
 		}

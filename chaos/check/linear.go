@@ -135,8 +135,9 @@ func (a account) step(r *history.Record, complete bool) []account {
 }
 
 // solvent reports whether a wallet with a reported balance of zero is known to have no
-// debt. A reversal that exceeds the balance leaves a debt, which the next credit pays
-// off, and the recorded responses do not show it.
+// debt. A zero balance may hide a debt, because the recorded responses do not include
+// debts. A debt arises when a reversal exceeds the balance, and the next credit pays
+// it off.
 func (a account) solvent(r *history.Record) bool {
 	_, exact := delta(r)
 	return a.known && a.exact && (exact || !r.Mutating()) && r.WalletSeq <= a.seq+1

@@ -8,15 +8,16 @@ import (
 	"github.com/edgereel/edgereel/chaos/history"
 )
 
-// InOrder reports violations of real-time order. If an operation was called after
-// another one returned, it must not precede that one in its wallet. If both are
-// writes, it must also come later in its shard. records must come from
-// [Evidence.Settle].
+// InOrder reports violations of real-time order. If operation B was called after
+// operation A on the same wallet had returned, B must not have a lower wallet sequence
+// number than A. If A and B are writes to the same shard, B must have a higher shard
+// sequence number. records must come from [Evidence.Settle].
 func InOrder(records []*history.Record) []Problem {
 	var problems []Problem
 	byWallet, byShard := map[string][]*history.Record{}, map[uint32][]*history.Record{}
 	for _, r := range records {
-		// A retried open_wallet returns the shard's current state.
+		// Skip open_wallet, because a retry of it returns the shard's current sequence
+		// number instead of that of the original operation.
 		if r.Effect != history.Applied || r.Kind == history.KindOpenWallet {
 			continue
 		}
@@ -35,9 +36,9 @@ func InOrder(records []*history.Record) []Problem {
 	return problems
 }
 
-// sweep visits the calls in time order and tracks the highest sequence returned before
-// each one. An operation's sequence must not be lower, and must be higher if strict
-// returns true for it.
+// sweep compares each operation's sequence number with the highest one that had been
+// returned before the operation was called. A lower number is a violation. An equal
+// number is also a violation if strict returns true for the operation.
 func sweep(group []*history.Record, name string, seq func(*history.Record) uint64, strict func(*history.Record) bool) []Problem {
 	calls, returns := slices.Clone(group), slices.Clone(group)
 	slices.SortFunc(calls, func(a, b *history.Record) int { return cmp.Compare(a.CallNS, b.CallNS) })

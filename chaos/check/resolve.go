@@ -12,9 +12,9 @@ import (
 const never = int64(math.MaxInt64)
 
 // Settle merges the records of each idempotency key into one and drops rejected
-// operations. The ledger resolves unknown outcomes: either the operation took effect
-// as journaled, at some time after its call, or it is dropped. With a nil ledger they
-// stay unknown.
+// operations. It looks up each operation of unknown outcome in the ledger. If the
+// operation is there, it counts as applied at some time after its call. If not, it is
+// dropped. With a nil ledger, unknown outcomes stay unknown.
 //
 // The caller must not modify the returned records, because most point into the
 // history.

@@ -47,9 +47,10 @@ func (r *run) describe(ctx context.Context) *Cluster {
 	return c
 }
 
-// cluster returns the cluster of the run. Older timelines do not record it. A spawned
-// cluster is then derived from the scenario's target. For an existing cluster, the
-// nodes come from the ledger copies and the voters are unknown.
+// cluster returns the run's nodes and voters from the timeline. Timelines written by
+// older builds lack this information. In that case, a cluster that the runner started
+// is derived from the scenario's target. For any other cluster, the node names come
+// from the saved ledger copies and the voters are unknown.
 func (e *evidence) cluster() *Cluster {
 	if e.timeline.Cluster != nil {
 		return e.timeline.Cluster

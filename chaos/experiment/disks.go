@@ -59,9 +59,10 @@ func (in *spawned) replaceDisks(ctx context.Context, nodes []string, put func(no
 }
 
 // supervise waits until the nodes are ready and, like a process supervisor, restarts
-// any that exit. The peers remember the start on the replacement disk, so they may
-// reject the first start on the original disk as a stale copy. They accept the next
-// one.
+// any that exit. A restart may be needed after a node gets its original disk back. Its
+// peers remember that it has since run on another disk, so they may take the original
+// disk for a stale copy and reject the node once. They accept the node when it starts
+// again.
 func (in *spawned) supervise(ctx context.Context, nodes []string) error {
 	for _, name := range nodes {
 		for !in.cluster.Ready(ctx, name) {

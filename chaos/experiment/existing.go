@@ -17,14 +17,16 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// existing is the stage for a cluster that the runner did not start.
+// existing injects faults into a cluster that the runner did not start. It implements
+// stage.
 type existing struct {
 	Existing
 	cluster  string
 	builds   []string
 	progress func(string)
 
-	// These fields keep the cluster lock from begin until close.
+	// These fields are used to hold the lock that excludes other experiments on the
+	// cluster. The begin method sets them, and close stops renewing the lock.
 	ask  *client.Client
 	stop context.CancelFunc
 	work sync.WaitGroup
@@ -119,8 +121,9 @@ func (in *existing) describe(ctx context.Context, i scenario.Injection, node str
 
 func (in *existing) prepare(context.Context, scenario.Injection, []string) error { return nil }
 
-// make injects a fault into the nodes. If the runner dies, a guard process or the
-// node's own lease heals it.
+// make injects a fault into the nodes. The fault heals even if the runner dies: either
+// a separate process (see outside.Guard) undoes it, or the node removes it when the
+// runner stops renewing it.
 func (in *existing) make(ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	var heals []func(context.Context) error
 	made := effect{heal: func(ctx context.Context) error {
@@ -160,7 +163,8 @@ func (in *existing) one(ctx context.Context, i scenario.Injection, node string) 
 	if !i.Fault.Downs {
 		return in.caller().Hold(ctx, []string{in.Admins[node]}, f)
 	}
-	// This fault makes the node exit, so a guard has to restart it.
+	// This fault makes the node exit, so a separate process (see outside.Guard) has to
+	// restart the node.
 	step, err := in.Adapter.Step(ctx, node, outside.Kill)
 	if err != nil {
 		return nil, err

@@ -8,8 +8,9 @@ import (
 	"github.com/edgereel/edgereel/chaos/scenario"
 )
 
-// injectExpiry restarts the nodes with certificates that soon expire. After that, no
-// peer may communicate with them, even over existing connections.
+// injectExpiry restarts the nodes with certificates that soon expire. Once a node's
+// certificate has expired, no peer may communicate with the node, even over an
+// existing connection.
 func injectExpiry(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	left, err := time.ParseDuration(i.With["left"])
 	if err != nil {

@@ -46,8 +46,8 @@ type Timeline struct {
 	BeganNS int64   `json:"began_ns"`
 	EndedNS int64   `json:"ended_ns"`
 	Events  []Event `json:"events"`
-	// Records is the number of lines in the history, and Cluster describes the
-	// cluster. Early builds wrote neither.
+	// Records is the number of lines in the history file. Cluster lists the nodes and
+	// each shard's voters. Both are missing from files written by early builds.
 	Records int      `json:"records,omitempty"`
 	Cluster *Cluster `json:"cluster,omitempty"`
 	// BusyPercent is the share of the run during which some task on this machine
@@ -74,7 +74,8 @@ const (
 type Event struct {
 	AtNS int64  `json:"at_ns"`
 	Kind string `json:"kind"`
-	// ID ties a heal to its injection.
+	// ID identifies a fault. The events for injecting and healing a fault have the
+	// same ID.
 	ID    int      `json:"id,omitempty"`
 	Fault string   `json:"fault,omitempty"`
 	Nodes []string `json:"nodes,omitempty"`

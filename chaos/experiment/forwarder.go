@@ -8,8 +8,10 @@ import (
 	"github.com/edgereel/edgereel/chaos/scenario"
 )
 
-// injectDeadForwarder breaks the forwarders in front of nodes. A closed port cannot count
-// packets, so a status call before the repair shows that the fault was real.
+// injectDeadForwarder simulates the failure of a load balancer or port forwarder in
+// front of each node. Other network faults prove that they had an effect by counting
+// packets, but a closed port receives none. Instead, the heal function first checks
+// that a status call to the node fails.
 func injectDeadForwarder(in *spawned, _ context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	heal := func(ctx context.Context) error {
 		var errs []error

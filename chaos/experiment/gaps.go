@@ -15,9 +15,10 @@ type Gap struct {
 	Shard uint32 `json:"shard"`
 	// Led is true if the fault affected the shard's leader.
 	Led bool `json:"led"`
-	// FaultMS is the longest gap from the injection until the fault was healed, or
-	// until each player got a response if that was later. ReturnMS is the longest gap
-	// from then until the next fault.
+	// FaultMS is the longest time between two acknowledgements to a player during the
+	// fault. For this purpose, the fault lasts until it is healed and the player has
+	// had a new request acknowledged. ReturnMS is the same measurement from then until
+	// the next fault.
 	FaultMS  float64 `json:"fault_ms"`
 	ReturnMS float64 `json:"return_ms"`
 	// LeaderlessMS is the longest time before the next fault during which no node
@@ -25,12 +26,14 @@ type Gap struct {
 	LeaderlessMS float64 `json:"leaderless_ms"`
 }
 
-// Gaps is the summary of the gaps of a run. Each fault has one gap for each shard.
+// Gaps summarizes how long the faults of a run made players wait between two
+// acknowledgements. The longest wait is measured for each fault and shard (see Gap).
 type Gaps struct {
-	// Fault covers the shards whose leader was affected, or all shards if no leader
-	// was.
+	// Fault is the distribution of Gap.FaultMS. Each fault contributes the shards
+	// whose leader it affected, or all shards if it affected no leader.
 	Fault Spread `json:"fault"`
-	// Return covers all shards, after each fault was healed.
+	// Return is the distribution of Gap.ReturnMS, the longest wait after a fault was
+	// healed, over all faults and shards.
 	Return Spread `json:"return"`
 	// Noticed counts the healed faults after which a player waited over 100 ms longer
 	// than usual.
@@ -76,9 +79,9 @@ func acksByPlayer(records []history.Record) []playerAcks {
 	return all
 }
 
-// gap returns the player's longest gap caused by a fault, and by its healing. from is
-// the time of the injection, back that of the healing, and until that of the next
-// fault.
+// gap returns the player's longest wait between two acknowledgements, separately for
+// waits caused by a fault and waits caused by healing it. The arguments are the times
+// of the injection (from), the healing (back) and the next fault (until).
 func (s *playerAcks) gap(from, back, until int64) (atFault, atReturn time.Duration) {
 	again := false // whether a request sent after the injection has been acknowledged
 	first := sort.Search(len(s.acks), func(i int) bool { return s.acks[i].ret >= from })
@@ -112,7 +115,8 @@ func pace(all []playerAcks, from, until int64) Spread {
 	return spread(waits)
 }
 
-// gaps measures the gaps of every fault per shard and summarizes them.
+// gaps measures, for every fault and shard, the longest time that a player waited
+// between two acknowledgements, and summarizes the results in r.Gaps.
 func (r *Result) gaps() {
 	players := acksByPlayer(r.Records)
 	steady := r.Timeline.BeganNS
@@ -156,7 +160,8 @@ func (r *Result) gaps() {
 	r.Gaps.Fault, r.Gaps.Return, r.Gaps.Leaderless = spread(faults), spread(returns), spread(leaderless)
 }
 
-// gaps measures each shard's gaps between this fault and the next.
+// gaps measures, for each shard, the longest times that a player went without an
+// acknowledgement between this fault and the next.
 func (o *Outage) gaps(players []playerAcks, fault Event, until int64, leaders map[uint32]string) {
 	back := fault.AtNS + int64(o.Seconds*float64(time.Second))
 	byShard := map[uint32]*Gap{}

@@ -15,12 +15,14 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// ErrNotHere means that the process runner does not support a fault.
+// ErrNotHere means that a fault cannot be injected into a cluster of real processes.
 var ErrNotHere = errors.New("cannot be injected into processes")
 
-// effect is an injected fault. heal undoes it. watch, if not nil, is polled during the
-// fault and returns a description of any violation. packets returns how many packets a
-// link fault has affected. says holds details for the timeline.
+// effect is a handle to an injected fault:
+//   - says holds details to record in the timeline;
+//   - heal undoes the fault;
+//   - watch, if not nil, is polled during the fault and describes any violation;
+//   - packets returns how many packets a network fault has affected.
 type effect struct {
 	says    string
 	heal    func(ctx context.Context) error
@@ -40,8 +42,9 @@ func untilHealed(ctx context.Context, work func(context.Context) error) (heal fu
 	}
 }
 
-// injector injects one kind of fault into the given nodes. If it has terminated a
-// node, it returns a heal function even together with an error.
+// injector injects one kind of fault into the given nodes. If it fails after
+// terminating a node, it returns a heal function along with the error, so that the
+// caller can restart the node.
 type injector func(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error)
 
 // injectors returns the implementation of each fault, by name.
@@ -148,8 +151,9 @@ func (in *spawned) startAll(nodes []string) func(context.Context) error {
 	}
 }
 
-// restartAll heals a fault that failed while terminating nodes, so that some may still
-// be running.
+// restartAll returns a heal function that kills the nodes and then starts them. It is
+// used when terminating the nodes failed partway, which may have left some of them
+// running.
 func (in *spawned) restartAll(nodes []string) func(context.Context) error {
 	return func(ctx context.Context) error { return errors.Join(in.killAll(ctx, nodes), in.startAll(nodes)(ctx)) }
 }

@@ -16,7 +16,8 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// joinLimit is long enough for the cluster to notice that a node has exited.
+// joinLimit is the timeout for a step in replacing a node. It is long enough for the
+// cluster to notice that the old node has exited.
 const joinLimit = 30 * time.Second
 
 // successor is an empty host that joins the cluster in place of a node.

@@ -13,8 +13,10 @@ import (
 	"github.com/edgereel/edgereel/internal/secretfile"
 )
 
-// injectKeyServiceDown wraps the nodes' keys with both a key service and an age file,
-// shuts the service down permanently, and upgrades the nodes.
+// injectKeyServiceDown tests that nodes can restart without their key service. It
+// encrypts the nodes' keys so that either the service or a local identity file for the
+// age encryption tool can decrypt them. It then stops the nodes and the service.
+// Healing restarts only the nodes, with Config.OtherBuild if that is set.
 func injectKeyServiceDown(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	service := httptest.NewServer(http.HandlerFunc(standInTransit))
 	defer service.Close()
@@ -38,8 +40,9 @@ func injectKeyServiceDown(in *spawned, ctx context.Context, i scenario.Injection
 	return injectStop(in, ctx, i, nodes)
 }
 
-// standInTransit imitates a Vault transit engine without encrypting anything. It is
-// used only to wrap the keys and is down before a node calls it.
+// standInTransit imitates the API of a Vault transit engine without encrypting
+// anything. That is sufficient because only the fault's setup calls it. The server is
+// closed before any node tries to use it.
 func standInTransit(w http.ResponseWriter, r *http.Request) {
 	var asked map[string]string
 	err := json.NewDecoder(r.Body).Decode(&asked)

@@ -85,8 +85,9 @@ func Rehearse(ctx context.Context, cfg Config, e Existing) (*Rehearsal, error) {
 	return &Rehearsal{Schema: Schema, Cluster: in.cluster, Scenario: cfg.Scenario.Name, Faults: plan}, nil
 }
 
-// Live runs a scenario on an existing cluster, whose name must equal confirm. It
-// computes the verdict in the same way as Run.
+// Live runs a scenario on an existing cluster and computes the verdict in the same way
+// as Run. The confirm argument must be the cluster's name, as a protection against
+// injecting faults into the wrong cluster.
 func Live(ctx context.Context, cfg Config, e Existing, confirm string) (*Result, error) {
 	r, in, err := connectExisting(ctx, cfg, e)
 	if err != nil {

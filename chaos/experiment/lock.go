@@ -26,8 +26,8 @@ type clusterLock struct {
 	amount   int64
 }
 
-// lockSpan is the length of a span. It determines how long the lock outlives a killed
-// experiment.
+// lockSpan is the length of the time slots for which the cluster lock is claimed. It
+// determines how long the lock stays held after an experiment is killed.
 const lockSpan = 20 * time.Second
 
 func newClusterLock(ctx context.Context, c *client.Client, token, home string) (*clusterLock, error) {
@@ -39,8 +39,8 @@ func newClusterLock(ctx context.Context, c *client.Client, token, home string) (
 	return &clusterLock{operator: operator, wallet: opened.GetWallet().GetWallet(), amount: 1 + rand.Int64N(1_000_000)}, nil //nolint:gosec // not security-sensitive
 }
 
-// take claims the current span and the next. It returns ErrBusy if another experiment
-// holds either.
+// take claims the lock for the current time slot and the next. It returns ErrBusy if
+// another experiment holds either slot.
 func (t *clusterLock) take(ctx context.Context) error {
 	for _, at := range []time.Time{time.Now(), time.Now().Add(lockSpan)} {
 		_, err := t.operator.Deposit(ctx, &edgereelv1.DepositRequest{
@@ -56,8 +56,8 @@ func (t *clusterLock) take(ctx context.Context) error {
 	return nil
 }
 
-// await acquires the lock. It retries long enough for the spans of a finished
-// experiment to expire.
+// await acquires the lock. A finished experiment holds the lock until the time slots
+// that it claimed have passed, so await retries for that long.
 func (t *clusterLock) await(ctx context.Context, progress func(string)) error {
 	limited, cancel := context.WithTimeout(ctx, 5*lockSpan/2)
 	defer cancel()
@@ -75,8 +75,8 @@ func (t *clusterLock) await(ctx context.Context, progress func(string)) error {
 	}
 }
 
-// keep renews the lock until ctx is canceled. While the cluster is unavailable, no
-// other experiment can acquire it either.
+// keep renews the lock until ctx is canceled. Renewals may fail while the cluster is
+// unavailable, but during that time no other experiment can acquire the lock either.
 func (t *clusterLock) keep(ctx context.Context) {
 	for wait.For(ctx, lockSpan/2) {
 		_ = t.take(ctx) // retried after half a span

@@ -11,8 +11,9 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// leaderPollInterval is how often each node is asked which shards it leads. A shard
-// counts as leaderless if no node claims it for longer than silence.
+// leaderPollInterval is how often each node is asked which shards it leads. silence is
+// how long a shard may go without any node claiming to lead it before the shard counts
+// as leaderless.
 const (
 	leaderPollInterval = 50 * time.Millisecond
 	silence            = 5 * leaderPollInterval

@@ -74,8 +74,9 @@ func (m *meter) answered() map[string]int {
 	return counts
 }
 
-// unsteady returns the reason why the most recent h.For does not satisfy the
-// hypothesis, or "" if it does.
+// unsteady checks the acknowledgements of the most recent period, of length h.For,
+// against the steady-state conditions in h. It describes the condition that is not
+// met, or returns "".
 func (m *meter) unsteady(h scenario.Hypothesis) string {
 	span := time.Duration(h.For)
 	since := time.Now().Add(-span)

@@ -19,8 +19,9 @@ type doubt struct {
 	text    string
 }
 
-// method checks a timeline against the scenario's steps. A run proves nothing if a
-// fault was skipped or hit the wrong node. Aborted runs are reported elsewhere.
+// method checks that a run injected the faults that its scenario lists, by comparing
+// the timeline with the scenario's steps. A run proves nothing if a fault was skipped
+// or hit the wrong node. It is not this check's job to report that a run was aborted.
 type method struct {
 	timeline *Timeline
 	cluster  *Cluster

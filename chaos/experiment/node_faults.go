@@ -23,7 +23,8 @@ func (in *spawned) admins(nodes []string) ([]string, error) {
 	return admins, nil
 }
 
-// injectHooked injects a fault through the nodes' fault API and renews its lease.
+// injectHooked injects a fault through the nodes' fault API. Such a fault expires by
+// itself, so injectHooked keeps renewing it until it is healed.
 func injectHooked(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	admins, err := in.admins(nodes)
 	if err != nil {
@@ -73,8 +74,8 @@ func injectFatal(in *spawned, ctx context.Context, i scenario.Injection, nodes [
 			return made, err
 		}
 		err = in.hooks.Put(ctx, admins[n], faults.Fault{Name: i.Fault.Name, With: i.With})
-		// The node may exit before it responds, and its exit is observed slightly
-		// later.
+		// A connection error may mean that the fault worked: the node may have exited
+		// before responding, and the runner sees the exit only slightly later.
 		_, silent := errors.AsType[*url.Error](err)
 		if err != nil && (!silent || p.Wait(ctx) != nil) {
 			return made, err

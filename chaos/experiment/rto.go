@@ -16,18 +16,20 @@ type Outage struct {
 	Nodes     []string `json:"nodes"`
 	AtSeconds float64  `json:"at_s"`
 	Seconds   float64  `json:"seconds"`
-	// RTO is the time from the fault to the first acknowledgement of a request sent
-	// after it, across all players who were already playing.
+	// RTO is the distribution of the players' recovery times. A player's recovery time
+	// runs from the injection until the first acknowledgement of a request that was
+	// sent after the injection. Only players who were already playing count.
 	RTO Spread `json:"rto"`
-	// AckedDuring counts operations called a second after the fault or later
-	// and acknowledged before it was healed.
+	// AckedDuring counts the operations that were sent at least a second after the
+	// fault began and were acknowledged before the fault was healed.
 	AckedDuring int `json:"acked_during"`
 	// NeverAcked counts players who sent requests but got no acknowledgement after the
 	// fault.
 	NeverAcked int `json:"never_acked"`
 	// WaitsMS holds the individual times that RTO summarizes, in ascending order.
 	WaitsMS []float64 `json:"waits_ms"`
-	// Shards are the gaps that players of each shard saw.
+	// Shards holds, for each shard, the longest times that a player waited between two
+	// acknowledgements.
 	Shards []Gap `json:"shards"`
 }
 
@@ -39,8 +41,8 @@ type Spread struct {
 	MaxMS float64 `json:"max_ms"`
 }
 
-// settleTime is the grace period after an injection during which operations may still
-// be committed.
+// settleTime is how long a fault may need to take effect. Operations sent within this
+// time after the injection do not count toward Outage.AckedDuring.
 const settleTime = time.Second
 
 // outages measures every fault of a run. records must be sorted by return time.

@@ -52,12 +52,15 @@ const (
 	tokenSeconds = 24 * 60 * 60
 )
 
-// stage is the cluster that a run injects faults into, either spawned or existing.
+// stage injects faults into a cluster. There is one implementation for clusters that
+// the runner starts (spawned) and one for clusters that are already running
+// (existing).
 type stage interface {
 	// make injects a fault. After an error, the returned effect heals any partial
 	// injection.
 	make(ctx context.Context, i scenario.Injection, nodes []string) (effect, error)
-	// prepare performs a fault's setup. It is called i.Ahead() before the injection.
+	// prepare performs any setup that a fault needs in advance. i.Ahead returns how
+	// long before the injection prepare is called.
 	prepare(ctx context.Context, i scenario.Injection, nodes []string) error
 	// ended returns the nodes that are unexpectedly down, each with a description.
 	ended() map[string]string
@@ -110,7 +113,8 @@ func Run(ctx context.Context, cfg Config) (*Result, error) {
 		cfg.Progress = func(string) {}
 	}
 	t := cfg.Scenario.Target
-	// Only these regions are home to a shard.
+	// Shards are assigned to regions in order. With fewer shards than regions, the
+	// last regions have no shard and cannot be a wallet's home region.
 	r := &run{cfg: cfg, meter: &meter{}, leaders: map[uint32]leader{}, homes: t.Regions[:min(t.Shards, len(t.Regions))], name: "crowd", own: true}
 	if err := r.perform(ctx, r.spawn); err != nil {
 		return nil, err
@@ -227,7 +231,8 @@ func (r *run) play(ctx context.Context) error {
 	r.orphans()
 	r.ended()
 	if err != nil {
-		// The history shows that a player got stuck, but not why.
+		// Record the error in the timeline, because the history shows only that a
+		// player stopped, not why.
 		r.event(Event{Kind: EventTrouble, Text: fmt.Sprintf("a player gave up: %v", err)})
 	}
 	return ctx.Err()

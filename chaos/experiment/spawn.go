@@ -19,7 +19,8 @@ import (
 	"github.com/edgereel/edgereel/client"
 )
 
-// spawned is the stage for a cluster of processes that the runner starts.
+// spawned injects faults into a cluster of processes that the runner starts. It
+// implements stage.
 type spawned struct {
 	run        *run
 	cluster    *processes.Cluster

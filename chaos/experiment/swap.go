@@ -9,10 +9,12 @@ import (
 	"github.com/edgereel/edgereel/games/trials"
 )
 
-// swapRounds is enough rounds for the release check of a game that is known to pass.
+// swapRounds is how many rounds per mode the cluster simulates to check the new build
+// before its release. The number can be small because the game is known to pass.
 const swapRounds = 100_000
 
-// next returns a Swap for the next build of the game being played.
+// next returns a Swap that releases a new version of the game that the test players
+// play.
 func (in *spawned) next() *swap.Swap {
 	return &swap.Swap{Studio: in.run.client.Studio(in.run.token), Game: in.run.game(), Reason: "module_swap", Rounds: swapRounds}
 }

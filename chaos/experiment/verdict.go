@@ -62,8 +62,8 @@ type Result struct {
 	Gaps       Gaps        `json:"gaps"`
 	Others     Others      `json:"others"`
 	RPO        RPO         `json:"rpo"`
-	// Revealed counts the steps that were replayed locally. Unrevealed counts those
-	// whose seed is still sealed.
+	// Revealed counts the game steps that the verifier replayed from a published
+	// server seed. Unrevealed counts the steps whose seed is still secret.
 	Revealed   int             `json:"revealed"`
 	Unrevealed int             `json:"unrevealed"`
 	Shards     []verify.Shard  `json:"shards"`
@@ -213,8 +213,8 @@ func amountsOf(records []history.Record) map[operation]int64 {
 	return amounts
 }
 
-// conclude sets the verdict. Money violations take precedence, then reasons why the
-// run is inconclusive, then missed SLOs.
+// conclude sets the verdict. If there are several kinds of findings, a violated money
+// invariant outranks an inconclusive run, which outranks a missed SLO.
 func (r *Result) conclude(e *evidence) {
 	verdict := Pass
 	worse := func(v Verdict, format string, args ...any) {

@@ -40,7 +40,8 @@ func injectDouble(in *spawned, ctx context.Context, i scenario.Injection, _ []st
 	return in.run.guests(ctx, count, in.run.game(), load.Double), nil
 }
 
-// badGamePlayers is enough players to hit a big win quickly.
+// badGamePlayers is the number of players of the deliberately faulty game. The game
+// fails only on a big win, and this many players hit one quickly.
 const badGamePlayers = 4
 
 // errNoIncident means that the faulty game never failed, so the fault had no effect.

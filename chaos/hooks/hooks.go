@@ -95,7 +95,9 @@ func (c Caller) Hold(ctx context.Context, admins []string, f faults.Fault) (heal
 		stop()
 		work.Wait()
 		for _, admin := range admins {
-			// An unresponsive node has exited, or will heal when the lease expires.
+			// The error can be ignored. A node that does not respond has either exited
+			// or will remove the fault itself, now that the fault is no longer
+			// renewed.
 			_ = c.Heal(ctx, admin, f.Name)
 		}
 		return nil
@@ -118,9 +120,10 @@ func (c Caller) renew(ctx context.Context, admins []string, f faults.Fault) {
 				if ctx.Err() != nil {
 					return
 				}
-				// A failed renewal is retried well before the lease expires. The call
-				// is not canceled, because the node could then apply the renewal after
-				// the heal.
+				// The error can be ignored, because the next tick comes well before
+				// the fault expires. The call ignores cancellation so that healing
+				// waits for it. An abandoned request could reach the node after the
+				// fault was healed and inject it again.
 				_ = c.Put(context.WithoutCancel(ctx), admin, f)
 			}
 		}

@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// fate is the result of applying a rule to a packet. after holds the delay of each
-// copy, and is empty if the packet is dropped.
+// fate describes what the proxy does with one packet. after holds one delay for each
+// time that the packet is sent, so it is empty for a dropped packet and has two
+// elements for a duplicated one.
 type fate struct {
 	after []time.Duration
 	flip  int // the bit to flip, -1 for none
@@ -43,7 +44,8 @@ func (l *Links) carry(from, to string, data []byte, out net.PacketConn, dest net
 	}
 	for _, after := range f.after {
 		if after == 0 {
-			// As with real UDP, the sender has to detect an unreachable peer.
+			// Ignore write errors. As with real UDP, it is up to the original sender
+			// to detect an unreachable peer.
 			_, _ = out.WriteTo(data, net.UDPAddrFromAddrPort(dest))
 			continue
 		}

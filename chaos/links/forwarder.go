@@ -2,9 +2,10 @@ package links
 
 import "fmt"
 
-// BreakForwarder makes a node's front fail like a load balancer: nobody reaches the node
-// there, but the node still calls the others and gets their responses. With refuse the port is
-// closed, and otherwise packets are dropped silently.
+// BreakForwarder makes a node's proxy address behave like a failed load balancer.
+// Nobody can reach the node at that address, but the node can still call other nodes
+// and receive their responses. If refuse is true, the port is closed. Otherwise
+// packets are dropped silently.
 func (l *Links) BreakForwarder(node string, refuse bool) error {
 	if err := l.setBroken(node, true); err != nil || !refuse {
 		return err

@@ -20,9 +20,8 @@ type Rule struct {
 	Cut    bool
 	Delay  time.Duration
 	Jitter time.Duration // added to Delay, uniform in [0, Jitter); packets may overtake
-	// Loss, Duplicate, Reorder and Corrupt are probabilities in [0, 1]. A
-	// reordered packet is held for ReorderBy more, a corrupt one has a bit
-	// flipped.
+	// Loss, Duplicate, Reorder and Corrupt are probabilities in [0, 1]. Reordering
+	// adds ReorderBy to a packet's delay. Corruption flips one bit of the packet.
 	Loss      float64
 	Duplicate float64
 	Reorder   float64
@@ -35,8 +34,9 @@ type Rule struct {
 
 // Config configures a Links.
 type Config struct {
-	// Listen opens a socket on a free port. ListenFront opens a node's front. It must
-	// use the same address every time, also after Shut or a restart of this program.
+	// Listen opens a socket on a free port. ListenFront opens the proxy socket that is
+	// advertised in place of a node's real address. For a given node, ListenFront must
+	// always use the same address, even after Shut or a restart of this program.
 	Listen      func() (net.PacketConn, error)
 	ListenFront func(node string) (net.PacketConn, error)
 	// Rand is the source of all random choices.
@@ -47,8 +47,9 @@ type Config struct {
 const (
 	// maxPacket is larger than any QUIC datagram on loopback.
 	maxPacket = 65535
-	// sessionIdle is the idle timeout of a session. maxSessions limits player
-	// sessions, so that a flood of senders cannot exhaust the sockets.
+	// The proxy opens one socket, called a session, for each pair of sender and node.
+	// sessionIdle is how long an unused session stays open. Once maxSessions are open,
+	// players get no new ones, so that a flood of senders cannot exhaust the sockets.
 	sessionIdle = 2 * time.Minute
 	maxSessions = 4096
 	// longestQueue is the maximum queueing delay on a rate-limited link.
@@ -72,15 +73,16 @@ type Links struct {
 	closed   bool
 }
 
-// front is a node's proxy address, and real is the address that the node listens on.
-// conn is nil while the front is shut. ended is closed when conn's reader exits.
-// Links.mu guards conn and ended.
+// front is the proxy socket that receives packets on behalf of one node and forwards
+// them to real, the node's own address. conn is nil while the socket is closed. ended
+// is closed when the goroutine that reads conn exits. Links.mu guards conn and ended.
 type front struct {
 	node  string
 	real  netip.AddrPort
 	conn  net.PacketConn
 	ended chan struct{}
-	// broken drops all packets that pass this front, in both directions.
+	// While broken is set, all packets through this socket are dropped, in both
+	// directions.
 	broken atomic.Bool
 }
 
@@ -111,7 +113,8 @@ func New(cfg Config) *Links {
 	return l
 }
 
-// Add opens the front of a node that listens on, and sends from, real.
+// Add opens a proxy socket for a node and returns its address, which peers and players
+// should use. real is the address that the node itself listens on and sends from.
 func (l *Links) Add(node string, real netip.AddrPort) (netip.AddrPort, error) {
 	conn, err := l.cfg.ListenFront(node)
 	if err != nil {
@@ -129,7 +132,7 @@ func (l *Links) Add(node string, real netip.AddrPort) (netip.AddrPort, error) {
 	return addrOf(conn.LocalAddr()), nil
 }
 
-// read starts the goroutine that reads a front's socket. The caller holds mu.
+// read starts the goroutine that reads a node's proxy socket. The caller holds mu.
 func (l *Links) read(f *front, conn net.PacketConn) {
 	ended := make(chan struct{})
 	f.conn, f.ended = conn, ended
@@ -143,7 +146,8 @@ func (l *Links) read(f *front, conn net.PacketConn) {
 // unreachable" from the kernel, as they would without the proxy.
 func (l *Links) Shut(node string) error { return l.closeFront(node, true) }
 
-// closeFront closes a node's front, and with outbound also its sessions at other fronts.
+// closeFront closes the proxy socket that receives packets for a node. If outbound is
+// true, it also closes the sockets that forward this node's packets to other nodes.
 func (l *Links) closeFront(node string, outbound bool) error {
 	l.mu.Lock()
 	f := l.fronts[node]
@@ -168,7 +172,7 @@ func (l *Links) closeFront(node string, outbound bool) error {
 	return err
 }
 
-// Open opens the front of a node again, if it is shut.
+// Open reopens a node's proxy socket if it has been closed.
 func (l *Links) Open(node string) error {
 	l.mu.Lock()
 	f := l.fronts[node]
@@ -284,7 +288,8 @@ func (l *Links) readSession(f *front, s *session) {
 // unreachable.
 func (l *Links) done(err error) bool { return errors.Is(err, net.ErrClosed) }
 
-// session returns the session of a sender at a front, and creates it if necessary.
+// session returns the forwarding state for packets that the address from sends to f's
+// node, and creates it if necessary. It returns nil if no socket can be opened.
 func (l *Links) session(f *front, from netip.AddrPort) *session {
 	key := sessionKey{f.node, from}
 	l.mu.Lock()
@@ -302,7 +307,8 @@ func (l *Links) session(f *front, from netip.AddrPort) *session {
 	if !isNode {
 		peer = Players
 	}
-	// Only this goroutine opens sessions of this front.
+	// The socket can be opened without holding mu. Only this goroutine creates
+	// sessions for f, so no duplicate can appear in the meantime.
 	conn, err := l.cfg.Listen()
 	if err != nil {
 		l.cfg.Logger.Warn("cannot open a proxy socket for a sender", "node", f.node, "error", err)
@@ -321,7 +327,7 @@ func (l *Links) session(f *front, from netip.AddrPort) *session {
 	return s
 }
 
-// touch marks a session as used and returns the socket of its front.
+// touch resets the idle timeout of s and returns f's current proxy socket.
 func (l *Links) touch(s *session, f *front) net.PacketConn {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -67,8 +67,8 @@ type twin struct {
 	copies sync.WaitGroup
 }
 
-// playSession plays one game session until its seed is due for rotation or ctx is
-// canceled.
+// playSession plays one game session until the session has to be replaced by one with
+// a new server seed, or until ctx is canceled.
 func (p *twin) playSession(ctx context.Context, c *client.Client) error {
 	calls := context.WithoutCancel(ctx)
 	key, err := c.NewKey()

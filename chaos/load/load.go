@@ -49,7 +49,8 @@ type Config struct {
 	Currency      string
 	// History, if not nil, receives one line per operation.
 	History io.Writer
-	// KeepSessions leaves the sessions open, so that their seeds stay sealed.
+	// KeepSessions leaves the game sessions open at the end. Their server seeds then
+	// stay secret, because a seed is revealed only when its session closes.
 	KeepSessions bool
 	// Patience is how many times a step with an unknown outcome is retried, each time
 	// with the client's full time budget. The default is 4.
@@ -82,7 +83,8 @@ type Result struct {
 	Failovers uint64  `json:"failovers"` // how often a player switched nodes after a failure
 	// LongestGapMS is the longest time between two acknowledgements of a player.
 	LongestGapMS float64 `json:"longest_gap_ms"`
-	// LastRound is the round of the last acknowledged step, for ledger round.
+	// LastRound identifies the round of the last acknowledged step. It can be passed
+	// to the `edgereel ledger round` command.
 	LastRound string `json:"last_round"`
 }
 
@@ -153,9 +155,9 @@ func newPlayer(cfg *Config, number int) *player {
 	return &player{cfg: cfg, number: number, rng: rand.New(rand.NewPCG(cfg.Seed, uint64(number)))} //nolint:gosec // not security-sensitive
 }
 
-// run plays until the shared round count is reached. Canceling ctx does not interrupt
-// a call in progress: the client's time budget limits the call, and the history is
-// more useful with a known outcome.
+// run plays until the players together have played the configured number of rounds.
+// Canceling ctx does not interrupt a call in progress, so that the history records the
+// call's outcome. The client's own timeout still limits the call.
 func (p *player) run(ctx context.Context) error {
 	calls := context.WithoutCancel(ctx)
 	if err := p.sit(calls); err != nil {

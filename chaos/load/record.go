@@ -40,8 +40,10 @@ func (r *Recorder) Observe(call client.Call) {
 	r.mu.Lock()
 	if earlier, found := r.open[name]; found {
 		record.CallNS, record.Attempts = earlier.CallNS, record.Attempts+earlier.Attempts
-		// The earlier attempt may still commit. A later rejection that is not final
-		// applies only to its own attempts, however the client interpreted it.
+		// An earlier call with this key had an unknown outcome and may still commit. A
+		// rejection of the retry does not rule that out unless its error code is
+		// final, so the outcome stays unknown even if the client reported "not
+		// applied".
 		if record.Effect == history.NotAppliedRetryable || record.Effect == history.NotApplied && !api.Final(record.Code) {
 			record.Effect = history.Unknown
 		}

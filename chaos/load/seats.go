@@ -20,8 +20,9 @@ type OpenConfig struct {
 	Name string
 }
 
-// OpenSeats opens and funds wallets for players load-1 to load-count, spread
-// over the regions. The wallets of an earlier load are used again.
+// OpenSeats opens and funds wallets for count test players, spread over the regions.
+// By default the players are named load-1, load-2 and so on. If an earlier run opened
+// their wallets, those are reused.
 func OpenSeats(ctx context.Context, c *client.Client, operatorToken string, count int, cfg OpenConfig) ([]Seat, error) {
 	operator := c.Operator(operatorToken)
 	name := cmp.Or(cfg.Name, "load")

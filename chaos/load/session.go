@@ -17,8 +17,9 @@ type sessionUse struct {
 	rounds  uint64
 }
 
-// add counts an acknowledged step. If an earlier load opened the session, each of its
-// steps counts as a round, so the count may be too high but is never too low.
+// add updates the round count after an acknowledged step. If the session was resumed
+// from an earlier run, the number of its earlier rounds is unknown, so each earlier
+// step counts as a round. The count may therefore be too high but is never too low.
 func (u *sessionUse) add(session string, played *edgereelv1.PlayResponse) {
 	if session != u.session {
 		*u = sessionUse{session, played.GetStep() - 1}
@@ -43,8 +44,9 @@ func (p *player) leaveFullSession(ctx context.Context) error {
 	if p.used.rounds < sessionRounds {
 		return nil
 	}
-	// The history records any failure. If the session stays open, sit resumes it, and
-	// the client closes it when the next round is rejected.
+	// The error can be ignored, because the history records it. If the session stays
+	// open, p.sit resumes it. The cluster then rejects the next round, which makes the
+	// client close the session.
 	_, _ = p.session.Close(ctx)
 	return p.sit(ctx)
 }

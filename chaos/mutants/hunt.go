@@ -25,12 +25,14 @@ type Config struct {
 // None is the mutant name of a control run, which tests the unmodified product.
 const None = "none"
 
-// Catch is the result for one mutant or one control run.
+// Catch is the result of simulating one mutant (a deliberate bug), or of a control
+// run, which repeats a simulation without the bug.
 type Catch struct {
 	// Mutant is the mutant under test. Its name is None in a control run.
 	Mutant Mutant
-	// Found is true if an expected invariant was violated. In a control run, it is
-	// true if there was no violation.
+	// Found is true if the simulation violated one of the invariants that the mutant
+	// is expected to break. In a control run, which has no mutant, Found is true if
+	// nothing was violated.
 	Found bool
 	// By is the violated invariant, and Example is one of its violations. If the
 	// mutant was not found, Example is an unrelated violation, if there was one.

@@ -2,33 +2,39 @@ package mutants
 
 import "strings"
 
-// Invariant is what a mutant breaks, in words.
+// Invariant describes a property of the product that a mutant (a deliberate bug) is
+// expected to violate.
 type Invariant string
 
-// Invariants that simulations look after.
+// Invariants that the simulations check.
 const (
 	Once    Invariant = "each key is executed once"
 	Durable Invariant = "what was acknowledged survives"
 	Linear  Invariant = "no client reads back in time"
 	Equal   Invariant = "all replicas hold the same"
 	Rounds  Invariant = "every round has its own number, module, evaluation and price"
-	// Restored is about a cluster made of what one node still had.
+	// Restored requires that a cluster restored from one surviving node reuses no
+	// ledger position or seed that a client may already have seen.
 	Restored Invariant = "a restored cluster takes up nothing that may be known"
-	// Logs is about what leaders send.
+	// Logs is Raft's log matching property. It is checked on the entries that leaders
+	// send.
 	Logs   Invariant = "an entry of one index and term is the same in every log"
 	GoesOn Invariant = "a shard with a majority goes on"
 	Calm   Invariant = "slow processors hardly move a leader"
 	Alive  Invariant = "a far member is not taken for lost"
-	// CaughtUp and Told are about single replicas.
+	// CaughtUp requires every replica to catch up soon after a fault. Told requires a
+	// replica that has diverged from the others to detect the divergence.
 	CaughtUp Invariant = "every replica has caught up soon after a fault"
 	Told     Invariant = "a replica that differs is told"
-	// Ends is about nodes that are stopped.
+	// Ends requires that a node's shutdown completes instead of hanging.
 	Ends Invariant = "a node that is stopped comes to its end"
-	// Stays is about nodes that lost nothing.
+	// Stays requires that a node that has lost no data never stops with a fatal error.
 	Stays Invariant = "no node stops that kept what it promised"
 )
 
-// signs are what the violations of an invariant say.
+// signs maps each invariant to the strings that identify its violation messages. A
+// string that ends in a space must be a prefix of the message. The others may occur
+// anywhere in it.
 var signs = map[Invariant][]string{
 	Once:     {"duplicated ", "invented ", "conflicting_results ", "was reversed before it arrived and is applied"},
 	Durable:  {"missing ", "mismatched ", "than this data directory holds", "but later batches follow", "no valid batch here, but batch"},
@@ -46,8 +52,8 @@ var signs = map[Invariant][]string{
 	Stays:    {"stopped by itself", "the Raft term must not decrease", "the stored term went back", "remembers more of node"},
 }
 
-// reported gives the first of the invariants that a violation speaks of, with
-// that violation.
+// reported returns the first invariant in by that matches one of the violation
+// messages, together with that message. It returns empty strings if none matches.
 func reported(by []Invariant, violations []string) (Invariant, string) {
 	for _, invariant := range by {
 		for _, v := range violations {

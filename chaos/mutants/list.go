@@ -41,8 +41,8 @@ var (
 	// installing makes the preferred leader install a snapshot during a leadership
 	// transfer.
 	installing = singleFault(shardsim.Install, true)
-	// tailing makes a new leader's snapshot end within the old leader's uncommitted
-	// entries.
+	// tailing leaves a deposed leader with uncommitted entries, and makes the new
+	// leader take a snapshot whose last index falls among them.
 	tailing = singleFault(shardsim.Tail, false)
 	// restarted restarts all nodes and slows their CPUs.
 	restarted = singleFault(shardsim.Return, false)
@@ -53,7 +53,7 @@ var (
 	upgrade = campaign.Piece{Stack: campaign.Shards, Seed: 24, Virtual: 10 * time.Minute}
 	// whole runs complete nodes.
 	whole = campaign.Piece{Stack: campaign.Whole, Seed: 1, Virtual: time.Minute}
-	// far moves a follower to another continent.
+	// far gives a follower the network latency of a node on another continent.
 	far = campaign.Piece{Stack: campaign.Whole, Seed: 1, Virtual: 30 * time.Second, Faults: []plan.Fault{
 		{Kind: sim.Far, Shard: 1, Follower: true, Pause: 5 * time.Second, Hold: 20 * time.Second},
 	}}

@@ -22,9 +22,10 @@ const (
 	saidHealed = "healed"
 )
 
-// Guard reads a Step from in and injects its fault. It heals the fault when in is
-// closed or has been silent for the duration of lease. The guard must outlive its
-// parent, so it ignores termination signals and a closed output.
+// Guard is the main function of a guard process, which makes sure that a fault is
+// healed even if its parent process dies. It reads a Step from in and injects the
+// fault. It heals the fault when in is closed or has been silent for the duration of
+// lease. To outlive its parent, it ignores termination signals and a closed output.
 func Guard(in io.Reader, out io.Writer, lease time.Duration) error {
 	signal.Ignore(syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	lines := bufio.NewScanner(in)
@@ -37,7 +38,7 @@ func Guard(in io.Reader, out io.Writer, lease time.Duration) error {
 		return fmt.Errorf("read the guard's step: %w", err)
 	}
 	if err := s.run(s.Make); err != nil {
-		// The command may have partly succeeded.
+		// Heal anyway, because the failed command may have injected part of the fault.
 		return errors.Join(err, s.run(s.Heal))
 	}
 	fmt.Fprintln(out, saidMade)
@@ -65,7 +66,8 @@ func Guard(in io.Reader, out io.Writer, lease time.Duration) error {
 	return nil
 }
 
-// healTries is how often a guard tries to heal, with a growing pause.
+// healTries is the maximum number of times that the heal command is run. The pause
+// between attempts grows.
 const healTries = 6
 
 func (s Step) heal() error {
@@ -85,7 +87,8 @@ func (s Step) run(line string) error {
 	}
 	cmd := exec.Command("sh", "-c", line) //nolint:noctx // the command must finish even if the parent exits
 	cmd.Dir, cmd.Env = s.Dir, s.Env
-	// Use a file for the output, because a restarted node would keep a pipe open.
+	// Collect the output in a file. A node that the command restarts would inherit a
+	// pipe and keep it open, so waiting for the command would block.
 	said, err := os.CreateTemp("", "edgereel-chaos-*")
 	if err != nil {
 		return fmt.Errorf("run %q: %w", line, err)
@@ -99,8 +102,9 @@ func (s Step) run(line string) error {
 	return nil
 }
 
-// Hold starts a guard process that injects s, and renews the lease until heal is
-// called. command is the command line of a program that calls Guard.
+// Hold starts a separate process that injects the fault s, and sends it heartbeats
+// until heal is called. That process also heals the fault if the heartbeats stop.
+// command is the command line of a program that calls Guard.
 func Hold(ctx context.Context, command []string, s Step) (heal func(context.Context) error, err error) {
 	guard := exec.Command(command[0], command[1:]...) //nolint:noctx,gosec // this is our own binary, and it must outlive the caller
 	guard.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
@@ -146,7 +150,7 @@ func Hold(ctx context.Context, command []string, s Step) (heal func(context.Cont
 	return h.heal, nil
 }
 
-// held is a handle to a running guard process.
+// held is a handle to the child process that runs Guard for one fault.
 type held struct {
 	to    io.WriteCloser
 	words <-chan string
@@ -168,7 +172,7 @@ func (h *held) await(ctx context.Context, word string) error {
 	}
 }
 
-// live sends heartbeats to the guard to renew the lease.
+// live sends heartbeats to the child process, which heals the fault if they stop.
 func (h *held) live() {
 	tick := time.NewTicker(Lease / 5)
 	defer tick.Stop()

@@ -19,8 +19,8 @@ type File struct {
 	Version int    `json:"version"`
 	Stack   string `json:"stack"`
 	Seed    uint64 `json:"seed"`
-	// Virtual is the duration of the run that the faults were drawn for. A replay
-	// lasts as long as its faults need.
+	// Virtual is the simulated duration of the run that generated the faults. It does
+	// not limit a replay, which lasts as long as the faults take.
 	Virtual string  `json:"virtual"`
 	Faults  []Fault `json:"faults"`
 }

@@ -26,9 +26,9 @@ type Fault struct {
 	Pause, Hold time.Duration
 	// Rush starts the next fault without waiting for recovery from this one.
 	Rush bool
-	// KeepUnsynced is how many unsynced journal bytes survive a kill. In shardsim the
-	// simulated disk decides that, and the value selects a variant of the fault
-	// instead.
+	// KeepUnsynced is how many unsynced journal bytes survive when package sim kills a
+	// node. Package shardsim lets its simulated disk decide what survives, and uses
+	// this value only to vary the details of the fault.
 	KeepUnsynced int64
 	// Persisted selects the second variant of a fault. For example, a failed write
 	// reaches the disk anyway, a clock jumps back instead of forward, a data directory
@@ -48,8 +48,9 @@ func (f Fault) String() string {
 	return text
 }
 
-// Resolve checks that a cluster of the given stack ("whole" or "shards") and number
-// of shards can inject f. It returns f with Kind set to the simulation's constant.
+// Resolve returns an error if f cannot be injected into the given simulation ("whole"
+// or "shards") with that number of shards. A fault may have several names, so Resolve
+// returns f with Kind set to the name that the simulation uses.
 func (f Fault) Resolve(stack string, shards int) (Fault, error) {
 	kind, err := faultcatalog.PlanKind(string(f.Kind), stacks(stack)...)
 	if err != nil {

@@ -38,12 +38,14 @@ type Config struct {
 	// RTPMargin sets limits.rtp_margin. If it is empty, the key is omitted, because
 	// older binaries reject it.
 	RTPMargin string
-	// Apart gives each node its own wrapped keys and gives the voters the CA key, as
-	// `cluster init` does. v0.1.0 supports neither.
+	// Apart gives each node its own encrypted key files and gives the voters the CA
+	// key, as `cluster init` does. A v0.1.0 binary supports neither.
 	Apart bool
-	// Spread gives each shard voters of its own, see scenario.Target.
+	// Spread places the voters of different shards on different nodes where possible.
+	// By default all shards have the same voters. See scenario.Target.
 	Spread bool
-	// TCP lets players also connect over TCP. Link rules do not apply to TCP.
+	// TCP lets players also connect over TCP. Injected network faults do not affect
+	// TCP connections.
 	TCP bool
 	// Collector is the URL that all traces are exported to. If empty, none are
 	// exported.

@@ -11,8 +11,8 @@ import (
 	"syscall"
 )
 
-// Process is one incarnation of a node. When it exits, the waiting goroutine sets how
-// and then closes ended.
+// Process is one run of a node's binary. When the process exits, a goroutine stores a
+// description of the exit in the how field and then closes the ended channel.
 type Process struct {
 	cmd   *exec.Cmd
 	ended chan struct{}
@@ -60,8 +60,9 @@ func (c *Cluster) launch(m *member) (*Process, error) {
 	p := &Process{cmd: cmd, ended: make(chan struct{})}
 	started := make(chan error)
 	c.exits.Go(func() {
-		// Pdeathsig fires when the thread that started the child exits, so keep it
-		// alive.
+		// Linux kills the child (Pdeathsig) when the OS thread that started it exits.
+		// Lock this goroutine to its thread so that the thread lives as long as the
+		// child.
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 		defer func() { _ = out.Close() }()
@@ -82,8 +83,8 @@ func (c *Cluster) launch(m *member) (*Process, error) {
 	return p, nil
 }
 
-// environment removes the EDGEREEL_ variables, which would give every node the same
-// name, port or directory.
+// environment returns environ without the EDGEREEL_ variables. If the nodes inherited
+// those, they would all get the same name, port or directory.
 func environment(environ []string) []string {
 	var kept []string
 	for _, v := range environ {
@@ -148,8 +149,8 @@ func (p *Process) Wait(ctx context.Context) error {
 	}
 }
 
-// signal sends s, or does nothing if the process has exited. os.Process tracks that,
-// so a reused process ID is never signaled.
+// signal sends s, or does nothing if the process has exited. os.Process remembers the
+// exit, so it never signals an unrelated process that has reused the ID.
 func (p *Process) signal(s os.Signal) { _ = p.cmd.Process.Signal(s) }
 
 // Kill sends SIGKILL.

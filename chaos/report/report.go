@@ -89,7 +89,8 @@ type band struct {
 	Label    string
 }
 
-// lane shows when one node led which shards.
+// lane is one node's row in the leadership chart. It shows when the node led which
+// shards.
 type lane struct {
 	Node string
 	Y    int
@@ -158,7 +159,8 @@ func (v *view) bands(t experiment.Timeline, x func(int64) float64) {
 	}
 }
 
-// lanes builds each node's lane from the leadership changes in the timeline.
+// lanes builds the leadership chart, with one row per node, from the leader changes in
+// the timeline.
 func (v *view) lanes(t experiment.Timeline, x func(int64) float64) {
 	type reign struct {
 		node  string

@@ -17,7 +17,8 @@ type suiteView struct {
 	Bars     []recoveryBar
 }
 
-// recoveryBar is a row with its times drawn to scale.
+// recoveryBar holds the recovery times for one kind of fault, scaled for drawing as a
+// bar.
 type recoveryBar struct {
 	suite.Recovery
 	P50, P99 float64

@@ -15,7 +15,7 @@ import (
 // Level is an environment in which a fault is available.
 type Level string
 
-// Levels.
+// Environments in which a fault can be injected.
 const (
 	// Sim means that at least one simulation accepts the fault in a plan file.
 	// Simulations do not run scenarios.
@@ -29,7 +29,7 @@ const (
 // Need is a requirement that a fault places on the node binary.
 type Need string
 
-// Needs.
+// Requirements that a fault can place on the node binary.
 const (
 	// NeedFaults requires a node built with -tags faults.
 	NeedFaults Need = "faults"

@@ -64,7 +64,8 @@ func (d Duration) MarshalYAML() (any, error) { return time.Duration(d).String(),
 
 func (d Duration) String() string { return time.Duration(d).String() }
 
-// at returns an error for n's line, of the type that the yaml package accumulates.
+// at returns an error with n's line number. The error is a *yaml.TypeError, so the
+// decoder records it and continues instead of stopping.
 func at(n *yaml.Node, format string, args ...any) error {
 	return &yaml.TypeError{Errors: []string{fmt.Sprintf("line %d: ", n.Line) + fmt.Sprintf(format, args...)}}
 }
@@ -104,8 +105,8 @@ func Read(path string) (*Scenario, error) {
 }
 
 // ReadPlayed reads the scenario file of a finished run. Unlike Read, it accepts faults
-// that have no effect, because earlier builds ran them. The verdict reports them
-// instead; see [Scenario.Idle].
+// that have no effect, because earlier builds ran such scenarios and their results
+// must stay readable. The run's verdict reports these faults; see [Scenario.Idle].
 func ReadPlayed(path string) (*Scenario, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {

@@ -41,7 +41,8 @@ type Target struct {
 	RTT map[string]Duration `yaml:"rtt"`
 }
 
-// Load is the workload during the run. It uses only house-funded test wallets.
+// Load is the workload during the run. It uses only test wallets that the runner funds
+// itself.
 type Load struct {
 	Players int      `yaml:"players"` // default 8
 	Think   Duration `yaml:"think"`   // time between two steps of a player; default 50ms
@@ -52,8 +53,8 @@ type Load struct {
 	Game string `yaml:"game"`
 }
 
-// Hypothesis is the steady state. It has to hold before the first fault and again after
-// the last.
+// Hypothesis defines the steady state, that is, the performance of a healthy cluster.
+// The cluster must reach it before the first fault and again after the last.
 type Hypothesis struct {
 	// AckedPerSecond is the minimum rate of acknowledged operations.
 	AckedPerSecond float64  `yaml:"acked_per_second"`

@@ -9,7 +9,7 @@ const maxVoters = 5
 // NodeName returns the name of a node in a spawned cluster. Numbers start at 1.
 func NodeName(region string, number int) string { return fmt.Sprintf("%s-%d", region, number) }
 
-// Members are the nodes of a spawned cluster.
+// Members returns the nodes of the cluster that the runner would start for t.
 func (t Target) Members() []Member {
 	var members []Member
 	for i, region := range t.Regions[:min(len(t.Regions), len(t.Nodes))] {

@@ -9,9 +9,10 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Times rewrites the "until" of each repeating step so that these steps inject a total
-// of times faults, taken in chronological order. It returns the new scenario and its
-// file.
+// Times changes how many faults a scenario's repeating steps inject. The times
+// argument is the total for all of these steps. Times counts their injections in
+// chronological order and sets each step's "until" to stop at that total. It returns
+// the new scenario and its YAML text.
 func Times(name string, text []byte, times int) (*Scenario, []byte, error) {
 	s, err := Parse(name, text)
 	if err != nil {

@@ -56,7 +56,8 @@ func (noSyncFile) Sync() error { return nil }
 // copySeparator separates an idempotency key from the suffix that forget adds.
 const copySeparator = "~"
 
-// forget returns a copy of a deposit or withdrawal with a unique suffix on its key.
+// forget implements Break.Forgets. It returns a copy of a deposit or withdrawal with a
+// unique suffix on its idempotency key, so that the ledger does not recognize a retry.
 func (b Break) forget(op wallet.Op, key string) wallet.Op {
 	key = fmt.Sprintf("%s%s%d", key, copySeparator, b.copies.Add(1))
 	switch o := op.(type) {
@@ -78,7 +79,8 @@ func original(key string) string {
 	return before
 }
 
-// nonce returns the nonce to draw an outcome from, which is random if Rolls is set.
+// nonce returns the nonce from which to draw an outcome. It returns its argument, or a
+// random value if b.Rolls is set.
 func (b Break) nonce(nonce uint64) uint64 {
 	if b.Rolls {
 		return rand.Uint64() //nolint:gosec // the fault to be found

@@ -59,7 +59,8 @@ func (k *cashier) pay(q request) {
 }
 
 // reverse reverses the last deposit, or a deposit that has not been sent yet. In the
-// second case, the reversal's tombstone must block the deposit.
+// second case, the ledger must remember the reversal and reject the deposit when it
+// arrives.
 func (k *cashier) reverse(key string) {
 	original := k.paid[len(k.paid)-1]
 	k.paid = k.paid[:len(k.paid)-1]
@@ -255,8 +256,8 @@ type step struct {
 	digest wallet.Hash
 }
 
-// draw replaces a game module. The outcome is a hash of the step's identity and the
-// module digest.
+// draw stands in for a game module. It derives a step's outcome by hashing the values
+// that identify the step together with the module digest.
 func draw(id wallet.ID, session uint64, at wallet.Basis) step {
 	b := append(id[:len(id):len(id)], at.Digest[:]...)
 	for _, part := range []uint64{session, at.Round, at.Nonce} {
@@ -266,7 +267,8 @@ func draw(id wallet.ID, session uint64, at wallet.Basis) step {
 	return step{win: int64(digest[0] % 21), closed: digest[1]%4 > 0, digest: digest}
 }
 
-// seedOf derives a session's seed, in place of the sealed seed of a real leader.
+// seedOf derives a session's server seed from the arguments. A real leader would draw
+// a random seed and store it encrypted.
 func seedOf(id wallet.ID, session uint64, epoch uint32) [32]byte {
 	return sha256.Sum256(fmt.Appendf(nil, "%s/%d/%d", id, session, epoch))
 }

@@ -37,7 +37,8 @@ type ClusterConfig struct {
 	Nodes int
 	// Shards is the number of Raft groups. The default is 1.
 	Shards int
-	// Seed determines the network's random behavior and the entries' salts.
+	// Seed determines the network's random behavior and the random salts in the
+	// ledger's log entries.
 	Seed uint64
 	// Between is the link between any two nodes. The default is a delay of 5 ms with 2
 	// ms of jitter.
@@ -45,8 +46,9 @@ type ClusterConfig struct {
 	// Heartbeat is the Raft heartbeat timeout. The default is that of consensus.LAN. A
 	// larger value makes long simulations cheaper.
 	Heartbeat time.Duration
-	// Timers configures the groups. The default is consensus.LAN, with snapshots so
-	// frequent that a node has to install one after an outage.
+	// Timers sets the timeouts and snapshot intervals of the Raft groups. The default
+	// is consensus.LAN, with snapshots so frequent that a node has to install one
+	// after an outage.
 	Timers consensus.Timers
 	// SegmentRecords is the number of records per journal segment. The default is 256.
 	SegmentRecords uint32
@@ -188,8 +190,8 @@ func (c *Cluster) founders() []string {
 	return names
 }
 
-// names returns the cluster name that a node uses and, for the survivor of a restore,
-// the previous cluster's name.
+// names returns the name of the cluster that a node belongs to. If the cluster was
+// restored from this node's data, recoveredFrom is the name of the original cluster.
 func (c *Cluster) names(node string) (cluster, recoveredFrom string) {
 	switch c.restored {
 	case "":
@@ -200,7 +202,8 @@ func (c *Cluster) names(node string) (cluster, recoveredFrom string) {
 	return restoredName, ""
 }
 
-// incarnationOf returns m's running incarnation, or nil if m is down or nil.
+// incarnationOf returns the simulated process that is running on m, or nil if m is
+// down or nil.
 func (c *Cluster) incarnationOf(m *member) *incarnation {
 	if m == nil {
 		return nil
@@ -216,8 +219,10 @@ func (c *Cluster) build(m *member) uint8 {
 	return m.build
 }
 
-// upgrade simulates a rolling upgrade, one member per fault. The supported ledger
-// version rises by one in the first half of the run, and to the newest in the second.
+// upgrade simulates two rolling upgrades, advancing by one member per fault. fault is
+// the index of the current fault, and faults is their total. The first upgrade starts
+// a quarter of the way through the run and raises each member's supported ledger
+// version by one. The second starts halfway and raises it to the newest.
 func (c *Cluster) upgrade(fault, faults int) {
 	n := len(c.members)
 	if faults < 4*n {
@@ -260,8 +265,8 @@ func (c *Cluster) reportExit(m *member) {
 	}
 }
 
-// refuse models the host of an exited node rejecting a request. Each rejection is
-// fresh evidence that the node is gone.
+// refuse simulates a "connection refused" from the host of a node that has exited. It
+// updates the time at which the node was last confirmed to be down.
 func (c *Cluster) refuse(node string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -272,7 +277,7 @@ func (c *Cluster) refuse(node string) {
 	}
 }
 
-// clear retracts reportExit for a node that is still running.
+// clear marks m as running again after reportExit has falsely reported that it exited.
 func (c *Cluster) clear(m *member) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -10,7 +10,7 @@ import (
 // messageType classifies Raft messages.
 type messageType int
 
-// Message types. All responses have the type answer.
+// Message types. The constant answer covers the responses to all kinds of requests.
 const (
 	answer messageType = iota
 	vote
@@ -41,8 +41,9 @@ func typeOf(message any) messageType {
 	return answer
 }
 
-// late is a delay rule: it delays the given share of messages by between least and
-// most, in addition to the link's latency.
+// late is a rule that adds a delay to some messages, on top of the network's latency.
+// share is the fraction of messages to delay, and the delay is in the range [least,
+// most].
 type late struct {
 	share       float64
 	least, most time.Duration
@@ -52,8 +53,8 @@ type late struct {
 // on the same link.
 type delayRules [messageTypes]late
 
-// drawDelayRules delays each message type never, sometimes or almost always. The
-// longest delays exceed an election timeout.
+// drawDelayRules randomly chooses, for each message type, whether to delay it never,
+// sometimes or almost always. The longest delays exceed an election timeout.
 func drawDelayRules(rng *rand.Rand) delayRules {
 	var all delayRules
 	for i := range all {
@@ -62,7 +63,8 @@ func drawDelayRules(rng *rand.Rand) delayRules {
 	return all
 }
 
-// of returns a message's extra delay. whether and how are random numbers in [0, 1).
+// of returns a message's extra delay. The last two arguments are random numbers in [0,
+// 1). The first decides if the message is delayed, and the second by how much.
 func (l *delayRules) of(message any, whether, how float64) time.Duration {
 	at := l[typeOf(message)]
 	if whether >= at.share {
@@ -86,8 +88,8 @@ func (w *network) lateFor() time.Duration {
 	return time.Until(w.overdue)
 }
 
-// sends reports whether a message of type s has been sent to an affected node since
-// the last call to delay.
+// sends reports whether a message of type s has been sent since w.delay last set the
+// delay rules. Only messages to nodes that the rules apply to count.
 func (w *network) sends(s messageType) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -29,8 +29,9 @@ type disk struct {
 	holds bool          // the failed write reaches the disk anyway
 	hangs gate          // blocks all writes while it is shut
 
-	// loses is the path of a file for Break.LosesTail. The file is copied every
-	// copyEvery commits and reverts to the copy when the node dies.
+	// loses is the path of the file that loses synced writes if Break.LosesTail is
+	// set. The file is backed up once per copyEvery commits, and the backup replaces
+	// it when the node dies.
 	loses   string
 	commits int
 }
@@ -68,7 +69,8 @@ func (d *disk) next() (takes time.Duration, fails, holds bool) {
 	return takes, fails, holds
 }
 
-// commit returns the storage.CommitFunc for one incarnation of a node.
+// commit returns the storage.CommitFunc that a node uses from one start until it
+// exits.
 func (d *disk) commit(g *gate) storage.CommitFunc {
 	return func(abandoned <-chan struct{}, commit func() error) error {
 		if !g.pass(abandoned) || !d.hangs.pass(abandoned) {
@@ -87,11 +89,12 @@ func (d *disk) commit(g *gate) storage.CommitFunc {
 	}
 }
 
-// fence prevents the Raft library from panicking when a killed incarnation fails to
-// write. Ignoring the error is safe, because its network and files are already closed.
+// fence wraps a Raft log and hides write errors once the node has been killed, because
+// the Raft library would panic on them. This is safe because a killed node can no
+// longer reach the network or its files.
 //
-// It also checks that the stored term never decreases. mu guards term, the highest so
-// far.
+// fence also checks that the stored term never decreases. mu guards term, the highest
+// term stored so far.
 type fence struct {
 	storage.GroupLog
 	dead <-chan struct{}
@@ -163,8 +166,8 @@ func (d *disk) failed() bool {
 // copyEvery is the maximum number of commits that Break.LosesTail discards.
 const copyEvery = 40
 
-// keep periodically copies the file d.loses. It runs between commits, when the file is
-// idle.
+// keep periodically backs up the file d.loses, so that lose can later discard the
+// newer writes. It runs between commits, when the file is not being written.
 func (d *disk) keep() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -199,7 +202,7 @@ func (d *disk) hang() {
 	d.hangs.shut()
 }
 
-// isBad reports whether the node's disk watchdog has a reason to fire.
+// isBad reports whether an injected disk fault justifies the node stopping itself.
 func (d *disk) isBad() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -213,8 +216,8 @@ func (d *disk) works() bool {
 	return d.takes == 0 && !d.fails && !d.hangs.isShut()
 }
 
-// replaced is called when the node starts. It forgets the faults that have been
-// healed.
+// replaced is called when the node starts. It clears d.bad unless the disk is still
+// slow or hung, so that a healed fault does not excuse a later stop of the node.
 func (d *disk) replaced() {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -17,8 +17,8 @@ import (
 // detectionLimit is how soon a replica must detect that it has diverged.
 const detectionLimit = time.Second
 
-// corruptingLog alters the entries that it stores while member.corruptShard names its
-// shard.
+// corruptingLog is a Raft log that alters entries before storing them, to make a
+// replica diverge. It does so only while member.corruptShard equals the log's shard.
 type corruptingLog struct {
 	storage.GroupLog
 	member *member
@@ -42,10 +42,10 @@ func (b corruptingLog) StoreLogs(logs []*raft.Log) error {
 	return b.GroupLog.StoreLogs(logs)
 }
 
-// differ makes a follower diverge in one shard, waits until it detects that, and
-// replaces it. Only a follower may be corrupted, because a diverged leader would serve
-// wrong results until it was detected. So differ avoids the shard's home node, which
-// might become leader, and leaves the node's other shards intact.
+// differ corrupts a follower's replica of one shard, waits until the replica detects
+// that it has diverged, and replaces it. A corrupted leader would serve wrong results
+// until the detection. differ therefore avoids the shard's preferred leader, and does
+// not corrupt the node's other shards, which the node may lead.
 func (c *Cluster) differ(f Fault, leader *member) error {
 	if err := c.Recovered(caughtUpWithin); err != nil {
 		return err

@@ -38,7 +38,7 @@ type incarnation struct {
 	fatal  []error
 }
 
-// start starts a new incarnation of m on its existing files.
+// start starts a new simulated process on m, using m's existing files.
 func (c *Cluster) start(m *member) error {
 	l := &incarnation{
 		c: c, member: m, since: time.Now(), dead: make(chan struct{}),
@@ -88,7 +88,9 @@ func (l *incarnation) openStore(cfg storage.Config) (err error) {
 	return file.save(func() {})
 }
 
-// watch runs the disk watchdog and rejoins new replicas, until unwatch is called.
+// watch starts the node's background tasks: the disk watchdog and, for each replica
+// that was replaced by an empty one, a task that rejoins the Raft group. They run
+// until l.unwatch is called.
 func (l *incarnation) watch() {
 	ctx, cancel := context.WithCancel(context.Background())
 	var tasks sync.WaitGroup
@@ -115,17 +117,20 @@ func (l *incarnation) watch() {
 	})
 }
 
-// random returns a deterministic random source for this incarnation.
+// random returns a deterministic random source that is different for each node, each
+// start of the node and each value of part.
 func (l *incarnation) random(part uint32) *bytesOf {
 	m := l.member
 	return &bytesOf{rand.New(rand.NewPCG(l.c.cfg.Seed, uint64(m.starts)<<32|uint64(part)<<16|uint64(m.number)))} //nolint:gosec // a simulation has no secrets
 }
 
-// incarnationStream selects the random stream for the process and directory IDs. The store
-// uses stream 0, and each shard the stream with its ID.
+// incarnationStream is the argument to l.random for generating the process and
+// directory IDs. It must differ from the other values in use, which are 0 for the
+// store and the shard ID for each shard.
 const incarnationStream = 0xFFFF
 
-// newManager connects the replica manager of real nodes to the simulated disk and network.
+// newManager creates the same replica manager that real nodes use, connected to the
+// simulated disk and network.
 func (l *incarnation) newManager() error {
 	c, m := l.c, l.member
 	id, err := replica.ReadIncarnation(l.store, l.random(incarnationStream))
@@ -159,7 +164,9 @@ func (l *incarnation) openShard(shard uint32) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.groups[shard] = r.Group
-	// Automatic replacement must not hide data that an ordinary crash has destroyed.
+	// A node automatically replaces a corrupt replica. Unless a fault corrupted it on
+	// purpose, that is an error, because the replacement would hide data loss caused
+	// by an ordinary crash.
 	if r.AtStart.Joins && !l.member.mayReplace {
 		return fmt.Errorf("the replica of shard %d was replaced, although no fault corrupted it", shard)
 	}
@@ -208,8 +215,8 @@ func (c *Cluster) homeOf(shard uint32) func(voters []string) string {
 	}
 }
 
-// end kills the incarnation abruptly and cuts it off from the network and its files.
-// left returns the disk contents that survive.
+// end kills the simulated process and cuts it off from the network and its files. The
+// callback left returns the disk contents that survive.
 func (l *incarnation) end(left func(*member) *memfs.FS) {
 	close(l.dead)
 	for shard := range l.c.shards() {
@@ -322,7 +329,8 @@ func bootstrap(s *wallet.Shard) []wallet.Op {
 // peers implements the calls between nodes that do not go through Raft.
 type peers struct{ l *incarnation }
 
-// others returns the incarnations of the named nodes that are currently reachable.
+// others returns the running processes of those voters that this node can currently
+// reach.
 func (p peers) others(voters []string) []*incarnation {
 	var found []*incarnation
 	if p.l.isDead() {
@@ -380,7 +388,8 @@ func (p peers) Healthy(node string) time.Duration {
 	return 0
 }
 
-// hello exchanges watermarks with another node.
+// hello exchanges Hello messages with another node. Replicas use them to tell each
+// other how far each member had progressed, which exposes a member that has lost data.
 func (p peers) hello(ctx context.Context, node string, shard uint32, hello consensus.Hello) (consensus.Hello, error) {
 	if !pause(2*p.l.c.cfg.Between.Delay, ctx.Done()) {
 		return consensus.Hello{}, ctx.Err()
@@ -414,7 +423,8 @@ func (p peers) Gone(node string) time.Time {
 	return time.Time{}
 }
 
-// Testify forwards a witness request to another node's replica.
+// Testify delivers a query to another node's replica, asking whether that node also
+// finds that the shard's leader is gone.
 func (p peers) Testify(ctx context.Context, node string, shard uint32, question []byte) ([]byte, error) {
 	if !pause(2*p.l.c.cfg.Between.Delay, ctx.Done()) {
 		return nil, ctx.Err()

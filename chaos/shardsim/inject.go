@@ -19,8 +19,9 @@ const (
 	restartAfter = time.Second
 	// dyingWriteLatency is the disk latency of a node that is about to be killed.
 	dyingWriteLatency = 250 * time.Millisecond
-	// probeLead is how long before the end of a fault the probes are woken, so that a
-	// frozen node has requests waiting when it resumes.
+	// probeLead is how long before the end of a fault the probes (clients that each
+	// call one fixed node) start sending. A frozen node then has requests waiting when
+	// it resumes.
 	probeLead = 100 * time.Millisecond
 	// stopsWithin is how soon a node must stop after a disk failure.
 	stopsWithin = 5 * time.Second
@@ -184,8 +185,8 @@ func (c *Cluster) apply(f Fault, m *member) error {
 	}
 }
 
-// dying slows the disks just before their nodes are killed, if f.Persisted is set, so
-// that many writes are still pending.
+// dying slows the members' disks if f.Persisted is set. It is called just before the
+// members are killed, so that they die with many writes pending.
 func (c *Cluster) dying(f Fault, members ...*member) {
 	if !f.Persisted {
 		return
@@ -288,7 +289,7 @@ func (c *Cluster) beginFault(f Fault, m *member) (heal func(), err error) {
 }
 
 // bridge splits the cluster into two halves, except for one node that still reaches
-// all others. m is never that node.
+// both halves. It picks a node other than m for that role.
 func (c *Cluster) bridge(m *member) {
 	n := len(c.members)
 	side := func(i int) int { return ((i - m.number + n) % n) * 2 / n } // m is the first node of the first half

@@ -11,8 +11,8 @@ const leaderPollInterval = 20 * time.Millisecond
 // leaderWatch measures how long a shard is leaderless while it has a healthy,
 // connected quorum. Read it only after watchLeaders has returned.
 type leaderWatch struct {
-	// well is the most recent healthy quorum, as a bit set. since is when its current
-	// leaderless period began.
+	// well is the set of nodes that formed a healthy quorum at the last poll, with one
+	// bit per node. since is when the shard began to be leaderless with this set.
 	well  uint
 	since time.Time
 	// longest is the longest leaderless period, and until is when that period ended.
@@ -46,8 +46,8 @@ func (o *leaderWatch) look(well uint, led bool) {
 	}
 }
 
-// led reports whether the shard has a running leader that reaches some quorum, not
-// necessarily the one being watched.
+// led reports whether the shard has a running leader that can reach a majority of the
+// nodes. These need not be the nodes that c.majority returns.
 func (c *Cluster) led(shard uint32) bool {
 	for _, m := range c.members {
 		if l := c.incarnationOf(m); l == nil || l.gate.isShut() || !l.group(shard).Leads() {

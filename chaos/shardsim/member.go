@@ -26,8 +26,8 @@ type member struct {
 	joins bool
 	// mayReplace is set while a fault expects the node to replace one of its replicas.
 	mayReplace bool
-	// began, ahead and drift define the clock's error. Cluster.mu guards them, and
-	// also build, incarnation and gone.
+	// The member's clock had the offset ahead at the time began, and has drifted at
+	// the rate drift since then. Cluster.mu guards the fields from began to gone.
 	began       time.Time
 	ahead       time.Duration
 	drift       float64
@@ -44,7 +44,8 @@ const (
 	snapshotFolder = "snapshots"
 )
 
-// of returns a replica's subdirectory of the directory kind.
+// of returns a replica's journal or snapshot directory. kind is journalFolder or
+// snapshotFolder.
 func of(storeID uint32, files *memfs.FS, kind string) memfs.Folder {
 	return files.In(fmt.Sprintf("%s/%d", kind, storeID))
 }

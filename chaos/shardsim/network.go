@@ -67,8 +67,8 @@ func (w *network) trip(shard uint32, from, to string, message any) (delay time.D
 	if !ok {
 		link = w.usual
 	}
-	// Always draw all the numbers, so that a fault does not shift the random sequence
-	// for later messages.
+	// Draw all the random numbers even if some go unused, so that a fault does not
+	// change the numbers that later messages get.
 	jitter, loss, repeat := w.rng.Float64(), w.rng.Float64(), w.rng.Float64()
 	lateBy := w.late.of(message, w.rng.Float64(), w.rng.Float64())
 	if len(w.lateTo) > 0 && !slices.Contains(w.lateTo, to) {
@@ -116,7 +116,8 @@ func (w *network) setLink(from, to string, link Link) {
 	w.links[[2]string{from, to}] = link
 }
 
-// heal undoes all cuts and all changes of links.
+// heal reconnects all nodes and restores the normal latency and reliability between
+// them.
 func (w *network) heal() {
 	w.mu.Lock()
 	defer w.mu.Unlock()

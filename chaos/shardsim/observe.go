@@ -8,7 +8,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// incarnations yields each running member and its incarnation.
+// incarnations yields each running member together with its current simulated process.
 func (c *Cluster) incarnations() iter.Seq2[*member, *incarnation] {
 	return func(yield func(*member, *incarnation) bool) {
 		for _, m := range c.members {
@@ -19,7 +19,8 @@ func (c *Cluster) incarnations() iter.Seq2[*member, *incarnation] {
 	}
 }
 
-// head returns the head of a shard's replica.
+// head returns the latest ledger position and chain hash of this node's replica of a
+// shard.
 func (l *incarnation) head(shard uint32) (head wallet.Head) {
 	l.group(shard).View(func(s *wallet.Shard) { head = s.Head() })
 	return head
@@ -43,8 +44,9 @@ func (c *Cluster) leader(shard uint32) (found *member) {
 	return found
 }
 
-// look checks that a replica's accounts sum to zero and that its hash matches earlier
-// observations of the same position. It then records the hash.
+// look checks that a replica's accounts sum to zero, and that its chain hash equals
+// any hash seen earlier at the same ledger position. It records the hash for later
+// comparisons.
 func (c *Cluster) look(l *incarnation, shard uint32) {
 	var head wallet.Head
 	var sums []wallet.Sum
@@ -83,7 +85,7 @@ func (c *Cluster) addViolation(format string, args ...any) {
 	c.wrong = append(c.wrong, fmt.Sprintf(format, args...))
 }
 
-// checkReplicas calls look for every running replica.
+// checkReplicas checks the account sums and the chain hash of every running replica.
 func (c *Cluster) checkReplicas() {
 	for _, l := range c.incarnations() {
 		for shard := range c.shards() {

@@ -13,10 +13,11 @@ func draws(f Fault) *rand.Rand {
 	return rand.New(rand.NewPCG(uint64(f.KeepUnsynced), uint64(f.Hold))) //nolint:gosec // not security-sensitive
 }
 
-// overtake reorders messages while it provokes elections, through leadership transfers
-// and false reports that the leader has exited. With f.Persisted it also calls trouble
-// and slows the disks. Slow evaluations and writes let messages arrive between two
-// steps of a replica.
+// overtake reorders messages during elections. It provokes the elections with
+// leadership transfers and with false reports that the leader has exited. If
+// f.Persisted is set, it also freezes, isolates or kills leaders and slows the disks.
+// Slowing a replica down makes it more likely that a message arrives while the replica
+// is in the middle of other work.
 func (c *Cluster) overtake(f Fault) error {
 	rng := draws(f)
 	defer c.network.heal()
@@ -99,7 +100,8 @@ func (c *Cluster) trouble(shard uint32, rng *rand.Rand, within time.Duration) er
 		}
 		pause(between(rng, 0, 100*time.Millisecond), nil)
 		c.kill(next)
-		// Heal everything else. The remaining nodes must elect a leader without next.
+		// Heal the network and the disks, so that the remaining nodes can elect a
+		// leader while the killed node is down.
 		c.network.heal()
 		c.healDisks()
 		return c.holdAndStart(c.cfg.elections()+time.Second, next)
@@ -116,7 +118,8 @@ func (c *Cluster) busy(f Fault, m *member) error {
 	return c.stallRandomly(draws(f), nodes, 320*time.Millisecond, f.Hold)
 }
 
-// stallRandomly repeatedly freezes each node for up to most, until hold has passed.
+// stallRandomly repeatedly freezes each node for a random time. most is the longest
+// single freeze, and hold is the total duration.
 func (c *Cluster) stallRandomly(rng *rand.Rand, nodes []*member, most, hold time.Duration) error {
 	ended := make(chan struct{})
 	stopped := make(chan struct{}, len(nodes))
@@ -154,8 +157,10 @@ func (c *Cluster) tail(f Fault, old *member) error {
 		return nil // an earlier fault prevents an election
 	}
 	c.compactLogs(f.Shard, old)
-	// This leader may have read the entries that the old one needs before compacting
-	// its log. Transfer leadership to a node that has only its snapshot.
+	// The old leader should have to catch up from a snapshot. However, the new leader
+	// may have read the missing entries before its log was compacted, and could still
+	// send them. Transfer leadership to another node, which can send only its
+	// snapshot.
 	if n := c.incarnationOf(next); n != nil {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		_ = n.group(f.Shard).GiveAway(ctx) // the transfer may fail
@@ -164,8 +169,9 @@ func (c *Cluster) tail(f Fault, old *member) error {
 	return c.wait(f.Hold / 4)
 }
 
-// compactLogs compacts the logs of all nodes except but, to about the current index.
-// That takes two snapshots, because a log is kept back to the second-newest one.
+// compactLogs compacts the shard's log up to about the current index, on every node
+// except the given member. Each node takes two snapshots, because compaction keeps all
+// entries after the second-newest snapshot.
 func (c *Cluster) compactLogs(shard uint32, but *member) {
 	for range 2 {
 		_ = c.pingLeader(shard) // commits one more entry
@@ -200,8 +206,10 @@ func (c *Cluster) successor(shard uint32, old *member) *member {
 // installDuration is how long the Install fault delays a snapshot.
 const installDuration = 25 * time.Second
 
-// install makes the shard's home node install a slow snapshot. Meanwhile the leader
-// tries to transfer leadership to it, automatically and, with f.Persisted, on request.
+// install makes the shard's preferred leader (its home node) fall behind, and delays
+// the snapshot that it needs to catch up. Meanwhile the current leader tries to
+// transfer leadership back to the home node. If f.Persisted is set, install also
+// requests such transfers explicitly.
 func (c *Cluster) install(f Fault) error {
 	home := c.members[int(f.Shard-1)%len(c.members)]
 	c.kill(home)
@@ -209,7 +217,7 @@ func (c *Cluster) install(f Fault) error {
 	if err := c.wait(f.Hold); err != nil {
 		return err
 	}
-	// Write enough entries that the home node needs a snapshot.
+	// Write enough entries that the killed node can catch up only from a snapshot.
 	c.load(next, f.Shard, 2*int(min(c.cfg.Timers.TrailingEntries, 100)), loadEvery)
 	c.compactLogs(f.Shard, home)
 	var slow delayRules
@@ -225,16 +233,16 @@ func (c *Cluster) install(f Fault) error {
 	return c.checkAvailable(f.Shard, c.network.lateFor())
 }
 
-// whileInstalling starts the home node and checks that the shard stays available under
-// next.
+// whileInstalling restarts home and checks that the shard stays available while home
+// waits for its snapshot. next is the current leader.
 func (c *Cluster) whileInstalling(f Fault, home, next *member) error {
 	if err := c.holdAndStart(0, home); err != nil {
 		return err
 	}
 	if l := c.incarnationOf(next); l != nil && f.Persisted {
 		c.until(func() bool { return c.network.sends(snapshot) })
-		// The Raft library queues one transfer request for a busy follower and blocks
-		// on the second (upstream 696).
+		// Request the transfer twice. The Raft library queues the first request for a
+		// busy follower and would block on the second (hashicorp/raft#696).
 		for range 2 {
 			ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 			_ = l.group(f.Shard).GiveTo(ctx, home.name) // expected to be rejected

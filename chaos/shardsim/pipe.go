@@ -101,7 +101,8 @@ func (s *pipe) run() {
 	}
 }
 
-// answer completes f with its response or a timeout, after all earlier flights.
+// answer completes the request f with its response or a timeout, but only after all
+// earlier requests have completed.
 func (s *pipe) answer(q *port, answer <-chan raft.RPCResponse, f *flight) {
 	answered := make(chan raft.RPCResponse, 1)
 	if answer != nil {

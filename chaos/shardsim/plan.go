@@ -12,7 +12,7 @@ import (
 // stackName identifies this simulation in plans and in the fault catalogue.
 const stackName = string(faultcatalog.Shards)
 
-// Kind and Fault are shared with the other simulation; see package plan.
+// Kind and Fault are defined in package plan, because package sim uses them too.
 type (
 	Kind  = plan.Kind
 	Fault = plan.Fault
@@ -25,7 +25,8 @@ const (
 	// Kill simulates a crash or a power loss and restarts the node with the data that
 	// survived.
 	Kill Kind = "kill"
-	// Absence is a kill for so long that the node has to install a snapshot.
+	// Absence kills the node and keeps it down for so long that it needs a snapshot to
+	// catch up.
 	Absence Kind = "absence"
 	// Blackout kills every node at once and starts them again one by one.
 	Blackout Kind = "blackout"
@@ -47,7 +48,8 @@ const (
 	// blocks writes until the fault is healed.
 	SlowDisk Kind = "slow disk"
 	HungDisk Kind = "hung disk"
-	// BadSync fails one write of the node, which must stop, and starts it again.
+	// BadSync fails one of the node's disk writes, checks that the node stops itself,
+	// and restarts the node.
 	BadSync Kind = "bad sync"
 	// FullDisk temporarily exhausts the node's disk space. Rot flips one bit in its
 	// files.
@@ -63,21 +65,22 @@ const (
 	Quit Kind = "quit"
 	// Snapshot takes a snapshot under load and kills the node meanwhile.
 	Snapshot Kind = "snapshot"
-	// Truncate isolates the leader, lets the next leader truncate its log while its
-	// disk is slow, and kills all nodes at that moment.
+	// Truncate isolates the leader until another is elected. While the old leader is
+	// truncating its conflicting entries on a slow disk, all nodes are killed.
 	Truncate Kind = "truncate"
 	// Slander falsely reports to the peers that the node has exited. In the variant
 	// selected by Fault.Persisted, the node is also isolated and keeps leading until
 	// its lease expires.
 	Slander Kind = "slander"
-	// OldFolder starts the node on an older copy of its files or, with Persisted, on
-	// none. The cluster must reject the node, which is then removed and added as a new
-	// member.
+	// OldFolder starts the node on an older copy of its files or, if Fault.Persisted
+	// is set, with no files. The cluster must reject the node, which is then removed
+	// and added as a new member.
 	OldFolder Kind = "old folder"
-	// Overtake delays single RPCs so that later ones overtake them, while leadership
-	// moves. With Persisted, leaders are also killed, frozen and isolated.
+	// Overtake delays individual RPCs during leader changes, so that later RPCs arrive
+	// first. If Fault.Persisted is set, leaders are also killed, frozen and isolated.
 	Overtake Kind = "overtake"
-	// Busy starves the node of CPU time or, with Persisted, all nodes.
+	// Busy starves the node of CPU time. If Fault.Persisted is set, it starves all
+	// nodes.
 	Busy Kind = "busy"
 	// RestlessDisk gives each write a random latency.
 	RestlessDisk Kind = "restless disk"
@@ -86,30 +89,33 @@ const (
 	Tail Kind = "tail"
 	// Orphan kills the leader while it sends a snapshot to a lagging voter.
 	Orphan Kind = "orphan"
-	// Beat delivers a heartbeat ahead of all other messages. The new leader's
-	// heartbeat arrives while the old leader builds an entry. With Persisted, the old
-	// leader's arrives while a candidate writes its term.
+	// Beat delivers a heartbeat ahead of all other messages during a leader change. By
+	// default, the new leader's heartbeat reaches the old leader while that node is
+	// building a log entry. If Fault.Persisted is set, the old leader's heartbeat
+	// reaches a candidate that is writing its new term to disk.
 	Beat Kind = "beat"
 	// Refuse repeatedly fails replication to a follower while new entries keep
 	// arriving.
 	Refuse Kind = "refuse"
-	// Silent keeps a full batch waiting for an unresponsive follower while another
-	// voter takes over.
+	// Silent changes the leader while the old leader is still waiting to send a full
+	// batch of entries to an unresponsive follower.
 	Silent Kind = "silent"
-	// Install makes the shard's home node spend half a minute installing a snapshot.
-	// With Persisted, a leadership transfer is requested meanwhile.
+	// Install makes the shard's preferred leader spend half a minute installing a
+	// snapshot. If Fault.Persisted is set, a leadership transfer to that node is
+	// requested meanwhile.
 	Install Kind = "install"
 	// Return restarts the nodes one by one and then stalls their CPUs intermittently.
 	// This must cause almost no elections.
 	Return Kind = "return"
-	// Differ makes a follower store altered entries. It must detect the divergence and
-	// stop, and is then replaced.
-	// With Persisted the node replaces the replica itself. Otherwise an administrator does.
+	// Differ makes a follower store altered entries. The follower's replica must
+	// detect the divergence and stop. If Fault.Persisted is set, the node then
+	// replaces the replica automatically. Otherwise the simulation replaces it as an
+	// administrator would.
 	Differ Kind = "differ"
 )
 
-// deck returns the kinds that Plan draws from. The deck is used up before it is
-// reshuffled.
+// deck returns the kinds of faults that Plan chooses from. Plan shuffles the list and
+// uses every element before it shuffles again.
 func deck() []Kind {
 	return []Kind{
 		Kill, Kill, Kill, Freeze, Freeze, Partition, Partition, Mute, Deaf, Bridge, Move, Move, Stop, Blackout, BadSync, BadSync,
@@ -118,8 +124,9 @@ func deck() []Kind {
 	}
 }
 
-// Plan draws faults whose pauses and holds add up to about total, not counting
-// recovery. If dense is set, the pauses between faults are short.
+// Plan generates random faults from seed. Their durations and the pauses between them
+// add up to about total, not counting recovery time. If dense is set, the pauses are
+// short.
 func Plan(seed uint64, total time.Duration, shards int, dense bool) []Fault {
 	least, most := 5*time.Second, 45*time.Second
 	if dense {
@@ -149,8 +156,9 @@ func Plan(seed uint64, total time.Duration, shards int, dense bool) []Fault {
 	}
 }
 
-// Brief draws the faults of a short run: an Overtake that lasts for about total, and
-// one other fault before or after it.
+// Brief generates the two faults of a short run. One reorders RPCs (Overtake) for
+// about the total duration. The other is chosen at random and comes before or after
+// it.
 func Brief(seed uint64, total time.Duration) []Fault {
 	rng := rand.New(rand.NewPCG(seed, 3)) //nolint:gosec // not security-sensitive
 	overtaking := Fault{

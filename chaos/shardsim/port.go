@@ -25,7 +25,8 @@ const (
 
 var errUnreachable = errors.New("no response")
 
-// port is the Raft transport of one shard in one incarnation of a node.
+// port is the simulated Raft transport of one shard on one node. A restarted node gets
+// new ports.
 type port struct {
 	network *network
 	at      address
@@ -118,8 +119,9 @@ func cloneAppend(args *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
 	return &c
 }
 
-// exchange sends a request and waits for the response. A lost snapshot fails after the
-// ordinary timeout, because a real connection would also time out without traffic.
+// exchange sends a request and waits for the response. Snapshots have a longer timeout
+// than other requests. However, a snapshot that the network drops fails after the
+// ordinary timeout, as an idle connection would in a real cluster.
 func exchange[T any](p *port, target raft.ServerAddress, request any, body []byte, resp *T) error {
 	limit := exchangeTimeout
 	var lost chan struct{}

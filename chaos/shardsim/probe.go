@@ -9,7 +9,8 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Timing of the probes.
+// Timing of the probes, which are clients that each call one fixed node to detect
+// stale responses.
 const (
 	// probeDuration is how long probes run after a fault begins or leadership moves.
 	probeDuration = 600 * time.Millisecond
@@ -17,9 +18,10 @@ const (
 	probeInterval = 60 * time.Millisecond
 )
 
-// probe is a client pinned to one node. It reads or writes a shared wallet right after
-// a fault, to catch a deposed leader that has missed a payment acknowledged by its
-// successor. It sends requests while its node claims to lead or keeps serving them.
+// probe is a client that always calls the same node. Right after a fault, it reads or
+// writes a wallet that all probes share. If a deposed leader still responds, the
+// history then shows that it missed a payment that the new leader acknowledged. A
+// probe keeps sending while its node claims to lead or serves the requests.
 type probe struct {
 	*client
 	seat   seat
@@ -63,7 +65,8 @@ func (c *Cluster) probeSignal() <-chan struct{} {
 	return c.stirred
 }
 
-// wakeProbes wakes all probes.
+// wakeProbes tells the probe clients to start checking their nodes for stale
+// responses.
 func (c *Cluster) wakeProbes() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

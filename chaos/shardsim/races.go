@@ -14,15 +14,16 @@ import (
 // Each fault in this file forces a specific order of messages that random delays
 // rarely produce.
 
-// always returns a rule that delays every message by between least and most.
+// always returns a rule that gives every message a delay in the range [least, most].
 func always(least, most time.Duration) late { return late{share: 1, least: least, most: most} }
 
 // load submits operations to a node at a fixed interval without waiting for the
 // responses.
 func (c *Cluster) load(m *member, shard uint32, operations int, every time.Duration) {
 	for i := range operations {
-		// Use distinct wallets. A wallet has only one operation in flight, and an
-		// operation without a wallet runs alone.
+		// Use distinct wallets so that the operations are in flight at the same time.
+		// The leader processes one operation per wallet at a time, and runs an
+		// operation that names no wallet with nothing else in flight.
 		id := wallet.ID{15: byte(i%200 + 1)}
 		c.calls.Go(func() { _, _ = c.submit(m, shard, consensus.Propose(id, &wallet.Read{Wallet: id}), time.Second) })
 		pause(every, nil)
@@ -111,7 +112,8 @@ func (c *Cluster) returning(shard uint32, leader *member, after time.Duration) {
 // meanwhile.
 const termWriteLatency = 200 * time.Millisecond
 
-// until waits until come returns true, for at most the duration of two elections.
+// until waits for the given condition to become true, for at most the duration of two
+// elections.
 func (c *Cluster) until(come func() bool) {
 	for began := time.Now(); time.Since(began) < c.cfg.elections() && !come(); {
 		pause(time.Millisecond, nil)

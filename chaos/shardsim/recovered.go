@@ -61,7 +61,8 @@ func (c *Cluster) Recovered(limit time.Duration) error {
 	return c.within(limit, func() error { return c.whole(goal) })
 }
 
-// within supervises the nodes and polls holds until it returns nil or limit expires.
+// within polls the given condition until it returns nil or limit expires. Meanwhile it
+// restarts nodes that stop because of a disk fault.
 func (c *Cluster) within(limit time.Duration, holds func() error) (err error) {
 	for began := time.Now(); time.Since(began) < limit; pause(pollInterval, nil) {
 		if err = c.supervise(); err != nil {
@@ -108,8 +109,10 @@ func (c *Cluster) pingLeader(shard uint32) error {
 	return nil
 }
 
-// Level waits until all replicas of each shard have the same sequence and shard time.
-// Reads also advance shard time. There must be no concurrent writes.
+// Level waits until all replicas of each shard have the same sequence number and the
+// same shard time (the ledger's replicated clock). The times are compared too, because
+// a read can advance the time without changing the sequence number. There must be no
+// concurrent writes.
 func (c *Cluster) Level(limit time.Duration) error {
 	return c.within(limit, c.level)
 }

@@ -86,15 +86,18 @@ func (c *Cluster) restore(w *workload) error {
 			return fmt.Errorf("%s alone: %w", survivor.name, err)
 		}
 	}
-	// These deposits reuse the lost sequence numbers, but in a new epoch.
+	// These deposits get the sequence numbers of the operations that the restore lost.
+	// Their ledger positions are still unique, because the restore starts a new epoch.
 	w.pay()
 	c.checkReplicas()
 	return nil
 }
 
-// concede handles a survivor whose unapplied log tail differs from the leader's. The
-// restore commits that tail, since it may have been acknowledged. concede therefore
-// discards the hashes that other replicas had at those positions.
+// concede prevents false reports of divergence after a restore. The survivor's log may
+// end in unapplied entries that differ from the leader's. The restore commits these
+// entries, because it cannot tell whether they were acknowledged. The chain hashes at
+// their positions then legitimately differ from those seen on other replicas, so
+// concede discards the hashes seen earlier.
 func (c *Cluster) concede(survivor *incarnation) error {
 	for shard := range c.shards() {
 		st, log, leader := survivor.group(shard).Status(), survivor.raftLog(shard), c.leader(shard)
@@ -122,7 +125,8 @@ func (c *Cluster) concede(survivor *incarnation) error {
 	return nil
 }
 
-// forget discards the observed hashes of the given number of positions after at.
+// forget discards the chain hashes that were recorded for the sequence numbers
+// at.seq+1 through at.seq+places.
 func (c *Cluster) forget(shard uint32, at position, places int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -167,8 +171,9 @@ func (c *Cluster) takeOver(m *member) error {
 	return m.nodeFile().save(func() {})
 }
 
-// recoverShard copies a shard's log to the next store, with node as the only voter. The
-// replica keeps its copy number, so that its journal and snapshots need not move.
+// recoverShard copies a shard's log from the store old to the store next, with node as
+// the only voter. The replica keeps its store ID, which names its journal and snapshot
+// directories, so those files need not move.
 func recoverShard(node string, shard uint32, old, next *storage.Store, files *memfs.FS) error {
 	st, err := replica.ReadState(old, shard)
 	if err != nil {

@@ -9,8 +9,10 @@ import (
 // Parameters of the CPU stalls in the Return fault.
 const (
 	slowFor = time.Minute
-	// slowMost is the longest stall. It exceeds a lease derived from idle round-trip
-	// times, and is half the minimum lease of nodes on separate hosts.
+	// slowMost is the longest stall. It is long enough to expire a leader lease that
+	// was wrongly derived only from round-trip times on an idle cluster. A correct
+	// lease survives it, because the minimum for nodes on separate hosts is twice as
+	// long.
 	slowMost = 160 * time.Millisecond
 	// slowElections is the number of elections tolerated. Most runs have none.
 	slowElections = 4

@@ -13,7 +13,8 @@ import (
 
 // Config describes a run.
 type Config struct {
-	// Seed determines the faults, the workload, the network's behavior and the salts.
+	// Seed determines the faults, the workload, the network's behavior and the random
+	// salts in the ledger's log entries.
 	Seed    uint64
 	Cluster ClusterConfig
 	// Duration is the minimum length of a run whose faults are drawn from the seed.
@@ -34,11 +35,12 @@ type Config struct {
 	// after each fault.
 	History  func([]history.Record)
 	Progress func(Injected)
-	// Pulse is called every virtual second, for a watchdog outside the bubble.
+	// Pulse is called every virtual second, so that a watchdog running in real time
+	// can detect a hung simulation.
 	Pulse func()
 
-	// quiet is the minimum run time. It is set to Duration for a drawn plan, whose
-	// faults may finish slightly early.
+	// quiet is the minimum run time. If the faults are generated from the seed, they
+	// may finish slightly before Duration has passed, so quiet is set to Duration.
 	quiet time.Duration
 }
 
@@ -69,9 +71,9 @@ type Result struct {
 	// Attempts counts all requests, including retries. The other fields count each
 	// operation once.
 	Attempts, Acknowledged, Unknown, Refused, Reads int
-	// Looks counts the zero-sum checks of replicas, Records the journaled operations,
-	// Segments the journal segments fetched from peers, and Stopped the nodes that
-	// stopped themselves.
+	// Looks counts how often a replica's accounts were checked to sum to zero. Records
+	// counts the journaled operations. Segments counts the journal segments fetched
+	// from peers. Stopped counts the nodes that stopped themselves.
 	Looks, Records, Segments, Stopped int
 	// Version is the shards' ledger version at the end of the run.
 	Version uint8

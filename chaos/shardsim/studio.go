@@ -31,14 +31,15 @@ func onOffer(game string, build byte) *wallet.Catalogue {
 	}
 }
 
-// studio releases new builds while rounds are open on older ones.
+// studio is a client that acts as a game studio. It releases new builds of the games
+// while rounds are still open on older builds.
 type studio struct{ *client }
 
 func (s *studio) run() {
 	for build := byte(2); s.think(20); build++ {
 		name := games[s.rng.IntN(len(games))]
 		for shard := range s.w.c.shards() {
-			// Failures are ignored, because another build follows soon.
+			// A failed release is not retried, because another build is released soon.
 			m := s.w.c.members[s.rng.IntN(len(s.w.c.members))]
 			if leader := s.w.c.leader(shard); leader != nil {
 				m = leader
@@ -48,17 +49,18 @@ func (s *studio) run() {
 	}
 }
 
-// staleEvaluation makes a leader propose a step with the previous step's basis, as if
-// the state had changed during a slow evaluation. The ledger must reject the proposal
-// so that the step is evaluated again.
+// staleEvaluation makes a leader evaluate a game step against the wallet state of the
+// previous step, as if the state had changed during a slow evaluation. The ledger must
+// reject the result, so that the step is evaluated again.
 type staleEvaluation struct {
 	before atomic.Pointer[wallet.Basis]
-	// due makes the next evaluation stale, which clears the flag.
+	// due is set to make the next evaluation use stale state. That evaluation clears
+	// it.
 	due atomic.Bool
 }
 
-// basis returns the basis to evaluate a step on: now, or the previous one if due is
-// set.
+// basis returns the state against which to evaluate a step. Normally that is the
+// current state, now. If h.due is set, it is the state of the previous step.
 func (h *staleEvaluation) basis(now wallet.Basis) wallet.Basis {
 	before := h.before.Load()
 	if before == nil || !h.due.Swap(false) {

@@ -2,11 +2,11 @@ package shardsim
 
 import "time"
 
-// truncate tests durability after log truncation. A deposed leader's log is truncated
-// while its disk is slow and the quorum depends on its acknowledgements. All nodes
-// then lose power, and the new leader restarts last. Every acknowledged entry must be
-// on the old leader's disk, regardless of how far its log was durable before the
-// truncation.
+// truncate tests that a node syncs the entries that replace a truncated part of its
+// log before it acknowledges them, even though their indexes were already durable
+// once. A deposed leader's log is truncated while its disk is slow and the quorum
+// depends on its acknowledgements. All nodes then lose power. The new leader restarts
+// last, so an acknowledged entry survives only if it is on the old leader's disk.
 func (c *Cluster) truncate(f Fault, old *member) error {
 	c.isolate(old, true)
 	var next *member

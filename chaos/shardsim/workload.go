@@ -105,7 +105,8 @@ func (w *workload) rest() {
 	w.all.Wait()
 }
 
-// history returns the records sorted by call time. Call it only after rest.
+// history returns the records sorted by call time. Call it only after w.rest has
+// stopped the clients.
 func (w *workload) history() []history.Record {
 	slices.SortFunc(w.records, func(a, b history.Record) int {
 		return cmp.Or(cmp.Compare(a.CallNS, b.CallNS), cmp.Compare(a.Wallet, b.Wallet), cmp.Compare(a.Key, b.Key))
@@ -163,8 +164,9 @@ func (cl *client) decide(s seat, q request, limit time.Duration) history.Record 
 			return cl.record(r)
 		case errors.As(err, &refusal) && refusal.Effect == wallet.NotApplied:
 			r.Effect, r.Code = history.NotApplied, string(refusal.Code)
-			// An earlier attempt may still commit, unless a reversal's tombstone
-			// blocks it.
+			// Despite this rejection, an earlier attempt with an unknown outcome may
+			// still commit. The exception is a transaction that has been reversed,
+			// because the ledger then rejects every attempt.
 			if unknown && refusal.Code != wallet.CodeReversed {
 				r.Effect = history.Unknown
 			}
@@ -192,8 +194,8 @@ func (cl *client) decide(s seat, q request, limit time.Duration) history.Record 
 	return cl.record(r)
 }
 
-// redirect usually switches to the leader named in the response, and otherwise to the
-// next node.
+// redirect chooses the node for the next attempt. If the response named a leader, it
+// picks that node three times out of four. Otherwise it picks the next node in order.
 func (cl *client) redirect(leader string) {
 	cl.target = (cl.target + 1) % len(cl.w.c.members)
 	for i, m := range cl.w.c.members {

@@ -32,8 +32,9 @@ import (
 // segmentBytes is small, so that log segments are created and deleted often.
 const segmentBytes = 256 << 10
 
-// Settle is the virtual time that a synctest bubble needs after Cluster.Close, because
-// the gossip library does not wait for a probe in progress.
+// Settle is how long, in virtual time, a caller must wait after Cluster.Close before
+// leaving the synctest bubble. The gossip library shuts down without waiting for a
+// health probe in progress, so the probe's goroutine needs time to exit.
 const Settle = 10 * time.Second
 
 // ClusterConfig describes a simulated cluster.

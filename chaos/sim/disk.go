@@ -23,7 +23,8 @@ type disk struct {
 	// If fails is set, the next write fails. If kept is also set, that write reaches
 	// the disk anyway.
 	fails, kept bool
-	// harmed is true if a disk fault entitles the node to stop.
+	// harmed is true if a disk fault was injected that may make the node stop itself.
+	// Such a stop is not a violation.
 	harmed bool
 	healed chan struct{} // closed by heal to release blocked writes
 }

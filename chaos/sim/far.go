@@ -14,8 +14,8 @@ import (
 // other alive.
 const farthest = 400 * time.Millisecond
 
-// far gives a node intercontinental latency and fails if any member is not reported as
-// alive.
+// far gives a node the network latency of another continent. It returns an error if
+// that makes the cluster stop reporting any member as alive.
 func (c *Cluster) far(ctx context.Context, f Fault, target int) error {
 	link := func(path simnet.Path) {
 		c.others(target, func(other string) { c.network.SetLink(c.members[target].Name, other, path) })

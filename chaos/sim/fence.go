@@ -2,9 +2,10 @@ package sim
 
 import "github.com/edgereel/edgereel/storage"
 
-// fence wraps the Raft log of one incarnation of a node. The Raft library panics if it
-// cannot store a term or vote, which would crash the whole simulation. Instead, fence
-// blocks the caller until the node has been killed and can no longer affect anything.
+// fence wraps a node's Raft log. The Raft library panics if it cannot store a term or
+// vote, which would crash the whole simulation. When such a write fails, fence
+// therefore blocks the caller until the node has been killed and can no longer affect
+// anything.
 type fence struct {
 	storage.GroupLog
 	dead <-chan struct{}

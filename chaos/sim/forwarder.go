@@ -10,13 +10,16 @@ import (
 	"github.com/edgereel/edgereel/transport/simnet"
 )
 
-// forwarderLimit is how long after a forwarder's failure its node may still lead.
+// forwarderLimit returns how long a node may remain leader after the load balancer or
+// port forwarder in front of it has failed.
 func (c *Cluster) forwarderLimit() time.Duration { return 6*time.Second + 6*c.cfg.Heartbeat }
 
-// deadForwarder breaks the forwarder in front of a node. The cluster has forwarderLimit to
-// move leadership, and for the fault's hold after that the node must lead nothing.
+// deadForwarder simulates the failure of a load balancer or port forwarder in front of
+// a node. It waits for forwarderLimit so that the cluster can move leadership away. It
+// then checks, for the duration f.Hold, that the node leads no Raft group.
 func (c *Cluster) deadForwarder(ctx context.Context, f Fault, target int) error {
-	// After a rushed fault there may be no voter yet that can take over.
+	// Wait for recovery first. If the previous fault skipped that wait (Fault.Rush),
+	// no other voter may be ready to take over yet.
 	if err := c.Recovered(ctx, c.limit()); err != nil {
 		return err
 	}
@@ -40,8 +43,9 @@ func (c *Cluster) deadForwarder(ctx context.Context, f Fault, target int) error 
 	return nil
 }
 
-// checkPlayContinued reports each wallet that tried to play while a forwarder was dead and
-// had no spin acknowledged before the forwarder returned.
+// checkPlayContinued checks that players could keep playing during each DeadForwarder
+// fault. It reports each wallet that sent spins during the fault but had none
+// acknowledged before the fault was healed.
 func (r *Result) checkPlayContinued(records []history.Record) {
 	for _, f := range r.Faults {
 		if f.Fault.Kind != DeadForwarder {

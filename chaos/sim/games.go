@@ -16,9 +16,11 @@ import (
 )
 
 const (
-	// swappedGame has multi-step rounds, so some are open when its build changes.
+	// swappedGame is the game whose build the Swap fault replaces. Its rounds have
+	// several steps, so some rounds are still open when the build changes.
 	swappedGame = "ember-vault"
-	// swapRounds is enough rounds for the release check of a game that is known to
+	// swapRounds is how many rounds per mode the cluster simulates to check the new
+	// build before its release. The number can be small because the game is known to
 	// pass.
 	swapRounds = 20_000
 )
@@ -52,8 +54,8 @@ func (c *Cluster) badGame(ctx context.Context, f Fault) error {
 	})
 }
 
-// swapBuild activates another build of a game while its rounds are open and rolls it
-// back, twice.
+// swapBuild activates another build of a game while rounds are open, and then rolls
+// the build back. It performs this cycle twice.
 func (c *Cluster) swapBuild(ctx context.Context, f Fault) error {
 	if err := c.Recovered(ctx, c.limit()); err != nil {
 		return err

@@ -28,9 +28,9 @@ func (r *Result) waits(records []history.Record) {
 	}
 }
 
-// waitedFrom returns when a player started waiting. That is their first call,
-// successful or not, since the previous acknowledgement at time before. Think time is
-// thus excluded.
+// waitedFrom returns the time of a player's first call, successful or not, after their
+// previous acknowledgement. The before argument is the time of that acknowledgement.
+// Measuring a wait from this call excludes the player's own pause between steps.
 func waitedFrom(calls []history.Record, before, call int64) int64 {
 	i, _ := slices.BinarySearchFunc(calls, before, func(p history.Record, at int64) int { return cmp.Compare(p.CallNS, at) })
 	if i < len(calls) {
@@ -50,7 +50,8 @@ func (r *Result) wait(from, to int64) {
 	}
 }
 
-// Gaps returns the Gap of each fault of a kind, in ascending order.
+// Gaps returns, for each injected fault of the given kind, the longest time that a
+// player waited for an acknowledgement. The result is in ascending order.
 func (r *Result) Gaps(kind Kind) []time.Duration {
 	var gaps []time.Duration
 	for _, f := range r.Faults {

@@ -61,8 +61,9 @@ func (c *Cluster) Inject(ctx context.Context, f Fault) (Injected, error) {
 	return done, nil
 }
 
-// target returns the member that f affects. It waits briefly for a leader and
-// otherwise uses the shard's home node in the leader's place.
+// target returns the index of the member that f affects: the shard's leader or, if
+// f.Follower is set, the next member. If no leader appears after a brief wait, the
+// shard's preferred leader is treated as the leader.
 func (c *Cluster) target(ctx context.Context, f Fault) int {
 	leader := -1
 	for range 40 {

@@ -9,7 +9,8 @@ import (
 	"github.com/edgereel/edgereel/node/router"
 )
 
-// Mutants returns the switches of the node-level mutants, by name.
+// Mutants returns the variables that enable deliberate bugs in the node's code, keyed
+// by the bug's name. See package mutants.
 func Mutants() map[string]*bool {
 	all := router.Mutants()
 	maps.Copy(all, membership.Mutants())

@@ -11,7 +11,7 @@ import (
 // stackName identifies this simulation in plans and in the fault catalogue.
 const stackName = string(faultcatalog.Whole)
 
-// Kind and Fault are shared with the other simulation; see package plan.
+// Kind and Fault are defined in package plan, because package shardsim uses them too.
 type (
 	Kind  = plan.Kind
 	Fault = plan.Fault
@@ -23,7 +23,8 @@ const (
 	Kill Kind = "kill"
 	// CrashLoop kills the node repeatedly, soon after each start.
 	CrashLoop Kind = "crash loop"
-	// Absence is a kill for so long that the node has to install a snapshot.
+	// Absence kills the node and keeps it down for so long that it needs a snapshot to
+	// catch up.
 	Absence Kind = "absence"
 	// Blackout kills every node at once and starts them again one by one.
 	Blackout Kind = "blackout"
@@ -40,10 +41,12 @@ const (
 	// it receives from them.
 	Mute Kind = "mute"
 	Deaf Kind = "deaf"
-	// DeadForwarder breaks the forwarder in front of the node, which can still call the
-	// others. The forwarder refuses packets, or with Persisted drops them silently.
+	// DeadForwarder simulates a failed load balancer in front of the node. Nobody can
+	// call the node, but it can still call its peers. Incoming packets are refused or,
+	// if Fault.Persisted is set, dropped silently.
 	DeadForwarder Kind = "dead_forwarder"
-	// Bridge cuts the node off from one other, so that only a third reaches both.
+	// Bridge disconnects the node from one of its peers. The remaining nodes can still
+	// reach both.
 	Bridge Kind = "bridge"
 	// Flap isolates and reconnects the node several times a second.
 	Flap Kind = "flap"
@@ -57,7 +60,8 @@ const (
 	// HungDisk blocks writes until the fault is healed.
 	SlowDisk Kind = "slow disk"
 	HungDisk Kind = "hung disk"
-	// BadSync fails one write of the node, which must stop, and starts it again.
+	// BadSync fails one of the node's disk writes, checks that the node stops itself,
+	// and restarts the node.
 	BadSync Kind = "bad sync"
 	// OldFolder starts the node on an old or empty data directory. The cluster must
 	// reject the node, which is then removed and added as a new member.
@@ -67,8 +71,8 @@ const (
 	Drift Kind = "drift"
 	// Expiry lets the node's certificate expire while it runs, and then renews it.
 	Expiry Kind = "expiry"
-	// Storm makes all clients send more requests and duplicate them, also through
-	// other nodes.
+	// Storm makes all clients send requests faster and send duplicates, some of them
+	// through other nodes.
 	Storm Kind = "storm"
 	// Trap and Runaway make all players play a game whose module traps, or loops
 	// forever, on a big win.
@@ -97,10 +101,11 @@ func cards() []Kind {
 	}
 }
 
-// Plan draws faults whose pauses and holds add up to about total, not counting
-// recovery. rest is the average pause between faults, and patience is added to each
-// hold. The first fault is a Kill. The others are dealt from a shuffled deck, so every
-// kind occurs before the deck is reused.
+// Plan generates random faults from seed. Their durations and the pauses between them
+// add up to about total, not counting recovery time. rest is the average pause, and
+// patience is added to each fault's duration. The first fault is a Kill. The others
+// are taken from a shuffled list of kinds, which is used up before it is shuffled
+// again.
 func Plan(seed uint64, total time.Duration, shards int, rest, patience time.Duration) []Fault {
 	rng := rand.New(rand.NewPCG(seed, 2)) //nolint:gosec // not security-sensitive
 	var drawn []Fault

@@ -11,8 +11,8 @@ import (
 	"github.com/edgereel/edgereel/games/trials"
 )
 
-// testPlayer is a simulated player. They switch games, play every mode, and sometimes
-// resend a step through another node. Only their goroutine uses the value.
+// testPlayer simulates a player who switches games, plays every mode, and sometimes
+// resends a step through another node. It is used by a single goroutine.
 type testPlayer struct {
 	w    *workload
 	seat load.Seat

@@ -30,8 +30,8 @@ func (c *Cluster) hold(ctx context.Context, d time.Duration) error {
 	return nil
 }
 
-// supervise heals and restarts the nodes that stopped because of a disk fault. Running
-// reports nodes that stopped for any other reason.
+// supervise heals and restarts the nodes that stopped because of a disk fault. A node
+// that stopped for any other reason stays down, so that [Cluster.Running] reports it.
 func (c *Cluster) supervise(ctx context.Context) error {
 	for i, m := range c.members {
 		if m.Node == nil || m.Node.Err() == nil || !m.disk.isHarmed() {
@@ -89,8 +89,8 @@ func (c *Cluster) Level(ctx context.Context, limit time.Duration) error {
 	})
 }
 
-// until polls holds until it returns nil or limit expires. It fails at once if a node
-// is down.
+// until polls the given condition until it returns nil or limit expires. It fails at
+// once if a node is down.
 func (c *Cluster) until(ctx context.Context, limit time.Duration, holds func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

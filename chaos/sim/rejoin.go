@@ -63,7 +63,8 @@ func (c *Cluster) oldFolder(ctx context.Context, f Fault, target int) error {
 	if err := c.Start(ctx, target); err != nil {
 		return err
 	}
-	// Wait until the peers have seen the node acknowledge newer entries.
+	// Wait until the peers have seen the node acknowledge entries that the old copy
+	// lacks. Only then can they detect that the copy is stale.
 	wait.For(ctx, f.Hold+15*time.Second)
 	c.Kill(f.KeepUnsynced, target)
 	if f.Persisted {
@@ -78,8 +79,9 @@ func (c *Cluster) oldFolder(ctx context.Context, f Fault, target int) error {
 	return c.rejoin(ctx, target)
 }
 
-// refused starts a node that has lost data and waits until it stops itself. A node
-// that joined after bootstrap and has no files waits to be added instead.
+// refused starts a node that has lost data and waits until it stops itself. The
+// exception is a node that was not a founding member and has no files. Such a node
+// does not stop, but waits to be added to the cluster.
 func (c *Cluster) refused(ctx context.Context, target int, empty bool) error {
 	m := c.members[target]
 	if err := c.Start(ctx, target); err != nil {

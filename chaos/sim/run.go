@@ -49,8 +49,8 @@ type Config struct {
 	// Pulse is called once per simulated second (see Watchdog).
 	Pulse func()
 
-	// quiet is the minimum run time. It is set to Duration for a drawn plan, whose
-	// faults may finish slightly early.
+	// quiet is the minimum run time. If the faults are generated from the seed, they
+	// may finish slightly before Duration has passed, so quiet is set to Duration.
 	quiet time.Duration
 }
 
@@ -238,8 +238,8 @@ func (r *Result) judge(ctx context.Context, c *Cluster, asker *client.Client, re
 	}
 }
 
-// clockSlack is how far shard time may be ahead of true time, however wrong a node's
-// clock is.
+// clockSlack is how far the timestamps in a shard's ledger may be ahead of the true
+// time, even if one node's clock is far off.
 const clockSlack = 5 * time.Second
 
 // clocks checks the timestamp of each shard's last operation.

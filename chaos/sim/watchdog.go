@@ -11,17 +11,20 @@ import (
 // dump.
 var computing = regexp.MustCompile(`(?m)^goroutine \d+ \[runn(ing|able)[^\]]*synctest bubble`)
 
-// longestComputation multiplies the limit while the bubble is computing. A game's
-// release check takes no virtual time, but can take minutes of real time on a busy
+// longestComputation is the factor by which Watchdog extends its timeout while a
+// goroutine of the simulation is still running rather than blocked. Checking a game
+// for release takes no virtual time, but can take minutes of real time on a busy
 // machine.
 const longestComputation = 10
 
-// Watchdog calls hung once, with the stacks of all goroutines, if pulse is not called
-// for limit in real time. A bubble that is still computing gets ten times as long.
+// Watchdog detects a hung simulation. If pulse is not called within limit, measured in
+// real time, it calls hung once with the stacks of all goroutines. The limit is ten
+// times as long while a goroutine of the simulation is still running.
 //
-// A goroutine that sleeps while holding a contended mutex silently stops the bubble's
-// clock forever, and this can be detected only from outside. Start and stop the
-// watchdog outside the bubble, and pass pulse as Config.Pulse.
+// A synctest bubble's clock does not advance while a goroutine waits for a mutex. If
+// the mutex's holder sleeps, the clock therefore stops forever, and only code outside
+// the bubble can notice. Start and stop the watchdog outside the bubble, and pass
+// pulse as Config.Pulse.
 func Watchdog(limit time.Duration, hung func(stacks []byte)) (pulse, stop func()) {
 	var beats atomic.Int64
 	done := make(chan struct{})

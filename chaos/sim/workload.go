@@ -225,7 +225,8 @@ type reader struct {
 func (r *reader) run(ctx, calls context.Context) {
 	for ctx.Err() == nil {
 		r.w.pause(ctx, r.rng)
-		// The recorder adds the outcome to the history.
+		// The result can be ignored here, because the client's load.Recorder adds it
+		// to the history, which is checked later.
 		_, _ = r.operator.GetWallet(calls, r.w.seats[r.rng.IntN(len(r.w.seats))].Wallet, false)
 	}
 }

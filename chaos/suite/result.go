@@ -66,7 +66,7 @@ type Recovery struct {
 // severity orders verdicts from good to bad.
 var severity = [...]experiment.Verdict{experiment.Pass, experiment.SLOMissed, experiment.NoSteadyState, experiment.Aborted, experiment.MoneyBroken}
 
-// sum adds the runs up.
+// sum computes the suite's totals and overall verdict from r.Runs.
 func (r *Result) sum() {
 	r.Schema, r.Verdict, r.RPO = Schema, experiment.Pass, experiment.RPO{}
 	if r.Interrupted {

@@ -21,7 +21,8 @@ import (
 const (
 	thisVersion = "1.0.0"
 	nextVersion = "1.0.1"
-	// Two identities are needed, because nobody may approve their own push.
+	// Two identities are needed, because the person who uploads a build may not
+	// approve it.
 	pusher, releaser = "chaos", "second"
 )
 
@@ -34,7 +35,8 @@ func wide(text string) []byte {
 	return b
 }
 
-// Next builds the next version of a reference game, with its PAR sheet.
+// Next returns a reference game's module with a new version number, and the matching
+// PAR sheet (the game's declared payout statistics).
 func Next(game string) (module, sheet []byte, err error) {
 	for _, g := range games.All() {
 		if g.ID == game && bytes.Count(g.Wasm, wide(thisVersion)) == 1 {

@@ -209,8 +209,9 @@ func (c *Cluster) awaitLeader(ctx context.Context, shard uint32) error {
 	}
 }
 
-// Failed returns the channel that is closed when the first running node fails. A
-// single failure ends a run.
+// Failed returns a channel that is closed if the lowest-numbered running node fails.
+// The other nodes are not watched; Err covers all of them. Failed returns nil if no
+// node is running.
 func (c *Cluster) Failed() <-chan struct{} {
 	for _, r := range c.nodes {
 		if r != nil {

@@ -25,8 +25,9 @@ const (
 	withdrawMinor = 300
 )
 
-// An operation is tried up to attempts times with increasing pauses, which takes at
-// least a minute. Each attempt times out after one to two times attemptTime.
+// attempts is the maximum number of tries for one operation. With the growing pauses
+// between them, the tries last at least a minute in total. The timeout of each try is
+// between attemptTime and 2*attemptTime.
 const (
 	attempts            = 1300
 	attemptTime         = 5 * time.Second
@@ -59,9 +60,10 @@ type benchClient struct {
 	retries      uint64
 	last         error // the error that caused the last retry
 
-	// attemptCtx is a timeout context derived from parent. Attempts share it until
-	// renew, because a timer per operation would add overhead that the clients of the
-	// compared systems do not have.
+	// attemptCtx is a timeout context derived from parent, and renew is the time at
+	// which it is replaced. Successive operations share it, because a timer per
+	// operation would add overhead that the clients of the other benchmarked systems
+	// do not have.
 	attemptCtx context.Context
 	parent     context.Context
 	renew      time.Time

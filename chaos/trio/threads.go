@@ -2,10 +2,10 @@ package trio
 
 import "runtime"
 
-// Threads triples GOMAXPROCS, to match three separate node processes, until restore is
-// called. Otherwise the three nodes could occupy every thread with fsync calls while a
-// CPU is idle. A single client generates too little load for that, so Threads changes
-// nothing in that case.
+// Threads triples GOMAXPROCS until restore is called, so that the three nodes get as
+// many threads as three separate processes would. Otherwise every thread could be
+// blocked in fsync while a CPU is idle. With a single client the load is too light to
+// block them all, so Threads changes nothing.
 func Threads(clients int) (restore func()) {
 	usual := runtime.GOMAXPROCS(0)
 	if clients > 1 {

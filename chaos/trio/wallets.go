@@ -54,10 +54,10 @@ type WalletsReport struct {
 	Verified   uint64  `json:"verified"`   // acknowledged operations found in the ledger at the end
 }
 
-// openers is the number of goroutines that open wallets, one at a time each.
+// openers is the number of goroutines that open wallets concurrently.
 const openers = 4096
 
-// snapshots is how often the stall is measured.
+// snapshots is the number of snapshots taken to measure WalletsReport.SnapshotStallMS.
 const snapshots = 3
 
 // Wallets measures a shard with very many wallets.
@@ -278,8 +278,8 @@ func (w *workload) stalls(ctx context.Context, cfg *WalletsConfig, r *WalletsRep
 	return nil
 }
 
-// longestPause runs fn and returns the longest time during which number did not
-// change.
+// longestPause runs fn while polling the number callback, and returns the longest time
+// during which the callback's value did not change.
 func longestPause(ctx context.Context, now func() time.Time, number func() uint64, fn func() error) (time.Duration, error) {
 	over := make(chan error, 1)
 	go func() { over <- fn() }()

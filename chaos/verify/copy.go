@@ -15,25 +15,27 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// copySchema is the format version of a ledger copy. In a copy, NODE.json holds the
-// node's shard heads and the ordered list of each journal's parts.
+// copySchema is the format version of an offline ledger copy. A copy has one NODE.json
+// per node. For each shard, that file holds the node's latest ledger position and
+// lists, in order, the files ("parts") that contain the journal.
 const copySchema = 2
 
 const copySuffix = ".json"
 
-// copyHead is NODE.json.
+// copyHead is the content of NODE.json, the index file of one node's ledger copy.
 type copyHead struct {
 	Schema int    `json:"schema"`
 	Node   string `json:"node"`
 	// Shards is a GetShardsResponse.
 	Shards json.RawMessage `json:"shards"`
-	// Journals are the names of parts, by shard.
+	// Journals lists, for each shard, the names of the files that contain its journal,
+	// in order.
 	Journals map[uint32][]string `json:"journals"`
 }
 
-// Copy saves a node's shard heads and journals in dir, so that they can be verified
-// offline. Use one directory for all nodes of a cluster, because identical parts are
-// stored only once.
+// Copy saves a node's journals and the latest position of each of its shards in dir,
+// so that they can be verified offline. Use one directory for all nodes of a cluster,
+// because journal data that is identical on several nodes is stored only once.
 func Copy(ctx context.Context, dir string, node Node) error {
 	if err := copyNode(ctx, dir, node); err != nil {
 		return fmt.Errorf("copy the ledger of %s: %w", node.Name(), err)
@@ -99,8 +101,8 @@ type copied struct {
 	parts    parts
 }
 
-// OpenCopies opens all ledger copies in dir. The integrity of each part is checked
-// when it is read, and verification reads them all.
+// OpenCopies opens all ledger copies in dir. It does not check the journal files yet.
+// Each file's hash is checked when the file is read during verification.
 func OpenCopies(dir string) ([]Node, error) {
 	files, err := filepath.Glob(filepath.Join(dir, "*"+copySuffix))
 	if err != nil {
@@ -144,7 +146,8 @@ func (c *copied) GetShards(context.Context) (*edgereelv1.GetShardsResponse, erro
 	return c.shards, nil
 }
 
-// ReadJournal implements Node. The entries share memory with their part.
+// ReadJournal implements Node. The entries point into the buffer that their file was
+// read into.
 func (c *copied) ReadJournal(ctx context.Context, shard uint32, fromSeq, toSeq uint64, visit func(*edgereelv1.JournalEntry) error) error {
 	for _, name := range c.journals[shard] {
 		content, err := c.parts.get(name)
@@ -175,7 +178,8 @@ func (c *copied) same(other *copied, shard uint32) bool {
 	return c.parts == other.parts && slices.Equal(c.journals[shard], other.journals[shard])
 }
 
-// Replay always returns ErrNoReplay, because a copy cannot unseal seeds.
+// Replay always returns ErrNoReplay, because an offline copy lacks the keys to decrypt
+// server seeds.
 func (c *copied) Replay(context.Context, uint32, uint64, uint64) (*edgereelv1.ReplayResponse, error) {
 	return nil, ErrNoReplay
 }

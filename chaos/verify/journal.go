@@ -27,8 +27,9 @@ type journal struct {
 // corrupt reports whether the node said that a segment of the journal is corrupt.
 func (j *journal) corrupt() bool { return client.CodeOf(j.err) == "journal_corrupt" }
 
-// readJournal reads a replica's journal. After a failure it distinguishes a node that went
-// away from one that still responds, which gets a second attempt.
+// readJournal reads a replica's journal. If the read fails for a reason other than
+// corruption, it checks whether the node still responds. If so, it retries once.
+// Otherwise it marks the node as gone in the result.
 func readJournal(ctx context.Context, shard uint32, r *replica, checkpoints []uint64, keep bool) journal {
 	j := scanJournal(ctx, shard, r, checkpoints, keep)
 	if j.err == nil || j.broken != nil || j.corrupt() || errors.Is(j.err, ErrBadCopy) {
@@ -37,15 +38,16 @@ func readJournal(ctx context.Context, shard uint32, r *replica, checkpoints []ui
 	probe, cancel := context.WithTimeout(ctx, meetTime)
 	defer cancel()
 	now, err := meet(probe, r.node)
-	// A node that has restarted may not be back at the head that it reported.
+	// A node that has just restarted may still be behind the sequence number that it
+	// reported earlier. Treat it as gone too.
 	if j.gone = err != nil || now.heads[shard].GetShardSeq() < r.heads[shard].GetShardSeq(); j.gone {
 		return j
 	}
 	return scanJournal(ctx, shard, r, checkpoints, keep)
 }
 
-// scanJournal recomputes the chain up to the replica's head. With keep it also collects
-// the operations.
+// scanJournal recomputes the hash chain up to the last sequence number that the
+// replica reported. If keep is true, it also collects the operations.
 func scanJournal(ctx context.Context, shard uint32, r *replica, checkpoints []uint64, keep bool) journal {
 	j := journal{hashes: map[uint64]string{}}
 	head := r.heads[shard]

@@ -15,10 +15,11 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// A part holds one node's journal entries for an aligned range of partEntries
-// sequences of a shard. Its name is the SHA-256 of its content, so identical replicas
-// share it. The content is compressed with zstd and consists of entries in this layout
-// (sizes in bytes):
+// An offline copy splits each journal into files called parts. A part covers
+// partEntries consecutive sequence numbers, with the same boundaries on every node.
+// Its name is the SHA-256 of its content, so identical replicas share the file. The
+// content is compressed with zstd and consists of entries in this layout (sizes in
+// bytes):
 //
 //	epoch 4, sequence 8, previous hash 32, leaf 32, salt 32,
 //	length 4 and input, length 4 and result; numbers are big-endian
@@ -71,7 +72,8 @@ func cutEntry(b []byte) (*edgereelv1.JournalEntry, []byte, error) {
 	return e, b, nil
 }
 
-// parts is the directory that holds the parts.
+// parts is the path of the directory that holds the journal files of offline ledger
+// copies.
 type parts string
 
 func (p parts) path(name string) string { return filepath.Join(string(p), name+partSuffix) }

@@ -25,7 +25,8 @@ type evaluator struct {
 	loaded   map[wallet.Hash]gamelogic.Game
 	failed   error
 	sessions map[wallet.Ref]*pendingSession
-	// resolved holds the rounds that were resolved by dual approval.
+	// resolved holds the rounds that were ended manually, with two people's approval,
+	// instead of by the game.
 	resolved map[wallet.Ref]bool
 	// fault is called for each step whose replay differs from the journal.
 	fault func(seq uint64, detail string)
@@ -48,7 +49,8 @@ type pendingSession struct {
 type recorded struct {
 	seq uint64
 	op  wallet.Op
-	// resolved is true if the operation resolved a round by dual approval.
+	// resolved is true if the operation ended a round manually, with two people's
+	// approval.
 	resolved bool
 }
 
@@ -138,8 +140,8 @@ func (e *evaluator) replay(ctx context.Context, s *pendingSession, seed [32]byte
 		return
 	}
 	round, offered, last := gamelogic.Step{}, uint32(0), wallet.Ref{}
-	// A new round begins if the module closed the previous one or approvers resolved
-	// it.
+	// A step starts a new round if the game ended the previous round or approvers
+	// ended it manually.
 	enter := func(req *wallet.PlayRequest, number uint64) {
 		if len(round.State) == 0 || number != last.Number && e.resolved[last] {
 			round = gamelogic.Step{Mode: req.Mode, StakeMinor: req.StakeMinor}

@@ -49,8 +49,8 @@ func Round(ctx context.Context, cfg Config, ref string) (*record.Round, error) {
 	return nil, fmt.Errorf("%w: %s is in no journal of %d nodes", ErrNoRound, ref, len(replicas))
 }
 
-// meetAll fetches the shard heads of all nodes concurrently. It fails only if none
-// responds.
+// meetAll asks all nodes concurrently for the latest position of each of their shards.
+// It fails only if no node responds.
 func meetAll(ctx context.Context, cfg Config) ([]*replica, error) {
 	nodes, err := cfg.nodes()
 	if err != nil {

@@ -12,7 +12,8 @@ import (
 // seed was committed before the client seed was known.
 type seedOrder struct {
 	version uint8
-	// next holds each wallet's committed seed that no session has used yet.
+	// next holds, for each wallet, the commitment (hash) of the server seed that its
+	// next session should use.
 	next map[wallet.ID]committed
 
 	first, late, unshown int
@@ -28,8 +29,9 @@ type committed struct {
 // opening records when a session's server seed and client seed entered the ledger.
 type opening struct {
 	version uint8
-	// committed and opened are shard sequences. committed is 0 if the server seed was
-	// drawn after the client seed was known.
+	// committed and opened are the shard sequence numbers at which the server seed's
+	// hash was recorded and the session was opened. committed is 0 if the server seed
+	// was drawn after the client seed was known.
 	committed, opened uint64
 	// fault is set if the session used a different seed from the committed one.
 	fault string

@@ -20,10 +20,12 @@ type inspection struct {
 	result Shard
 	// since is the lowest sequence that appears in the history, or 0.
 	since uint64
-	// goal is the highest head that was known when the verification began.
+	// goal is the shard's highest known sequence number when the verification began.
+	// At least one replica must be read that far.
 	goal uint64
-	// holders lists the replicas that were read, the most advanced first. first is
-	// that replica's journal, in which acknowledged operations are looked up.
+	// holders lists the replicas that were read, starting with the most advanced.
+	// first is the journal of holders[0], in which acknowledged operations are looked
+	// up.
 	holders  []*replica
 	first    journal
 	gone     []string
@@ -89,10 +91,12 @@ func (x *inspection) read(ctx context.Context, replicas []*replica) error {
 // seq is a replica's last sequence in this shard.
 func (x *inspection) seq(r *replica) uint64 { return r.heads[x.result.Shard].GetShardSeq() }
 
-// complete reports whether a replica was read up to the goal.
+// complete reports whether at least one replica was read up to the sequence number
+// x.goal.
 func (x *inspection) complete() bool { return len(x.holders) > 0 && x.seq(x.holders[0]) >= x.goal }
 
-// readAll reads the journals concurrently. The first that is readable comes with its operations.
+// readAll reads the replicas' journals concurrently and checks their hash chains. It
+// collects the operations only from the first replica whose journal is readable.
 func (x *inspection) readAll(ctx context.Context, replicas []*replica) []journal {
 	shard := x.result.Shard
 	journals, checkpoints := make([]journal, len(replicas)), make([]uint64, len(replicas))
@@ -119,7 +123,8 @@ func (x *inspection) readAll(ctx context.Context, replicas []*replica) []journal
 	return journals
 }
 
-// add records the result of reading one replica. The most advanced replica comes first.
+// add records the result of reading one replica. It must be called for the most
+// advanced replica first.
 func (x *inspection) add(r *replica, j journal) {
 	name := r.node.Name()
 	if j.broken != nil {
@@ -141,8 +146,9 @@ func (x *inspection) add(r *replica, j journal) {
 	}
 }
 
-// compareHashes compares each replica, at its own last sequence, with the most advanced
-// journal. A replica whose journal could not be read has still reported its head.
+// compareHashes checks that the latest chain hash that each replica reported equals
+// the hash at the same sequence number in the most advanced journal. This needs only
+// the reported hash, so it also covers replicas whose journals could not be read.
 func (x *inspection) compareHashes(replicas []*replica) {
 	for _, r := range replicas {
 		got := r.heads[x.result.Shard].GetShardHash()
@@ -154,8 +160,10 @@ func (x *inspection) compareHashes(replicas []*replica) {
 	}
 }
 
-// compareStates checks what the replicas, sorted by sequence, report beside their journals:
-// each has a sum for every currency that moved, and those at one sequence have equal counts.
+// compareStates checks the totals that the replicas report. Each replica must report
+// an account sum for every currency in which money has moved. Replicas at the same
+// sequence number must report the same epoch and the same numbers of wallets and open
+// rounds. replicas must be sorted by sequence number.
 func (x *inspection) compareStates(replicas []*replica) {
 	shard := x.result.Shard
 	firstMoved := map[string]uint64{}
@@ -210,8 +218,9 @@ func (x *inspection) fault(kind string, seq uint64, detail string) {
 	x.problems = append(x.problems, check.Problem{Check: kind, Shard: x.result.Shard, Seq: seq, Detail: detail})
 }
 
-// replay re-evaluates the game steps. Steps with revealed seeds are replayed locally.
-// An up-to-date replica, chosen by shard number, also replays all steps.
+// replay re-evaluates the game steps. Steps whose server seeds are public are replayed
+// locally. One up-to-date node is also asked to replay all steps, since only nodes can
+// decrypt the remaining seeds. The choice of node varies by shard to spread the work.
 func (x *inspection) replay(ctx context.Context) error {
 	if len(x.holders) == 0 {
 		return nil

@@ -17,20 +17,22 @@ import (
 // quickly reported as unreachable.
 const meetTime = 5 * time.Second
 
-// replica holds the shard heads that one node reported. Only one goroutine at a time
-// writes it.
+// replica holds the latest position and chain hash that one node reported for each of
+// its shards. Only one goroutine at a time writes it.
 type replica struct {
 	node  Node
 	heads map[uint32]*edgereelv1.ShardHead
 }
 
-// barrier performs a linearizable read in each shard that appears in the history. The
-// returned sequences cover everything acknowledged earlier. Without the barrier, a
-// replica that has not yet learned of a dead leader's last commits would appear to
-// have lost them.
+// barrier returns, for each shard in the history, the sequence number that a replica
+// must reach before it is verified. It gets the number from a linearizable read, which
+// covers everything acknowledged earlier. Without this step, a replica that has not
+// yet learned of a dead leader's last commits would appear to have lost them.
 //
-// An auditor's token cannot read wallets. The highest acknowledged sequence then serves
-// as the barrier, so a lost tail makes the verification fail without a verdict.
+// If the token may not read wallets, as with an auditor's token, barrier uses the
+// highest acknowledged sequence number in the history. If the last operations were
+// really lost, no replica reaches that number, and verification returns an error
+// instead of a report.
 func barrier(ctx context.Context, cfg Config) (map[uint32]uint64, error) {
 	goal := map[uint32]uint64{}
 	if cfg.Copies != nil {
@@ -78,8 +80,9 @@ func reached(goal map[uint32]uint64, replicas []*replica) error {
 	return nil
 }
 
-// survey fetches every node's shard heads and raises goal to the highest head of each
-// shard. It then waits up to cfg.CatchUp for lagging replicas to reach the goal.
+// survey asks every node for its latest sequence number in each shard, and raises
+// goal[shard] to the highest one. It then waits up to cfg.CatchUp for lagging replicas
+// to reach that number.
 func survey(ctx context.Context, cfg Config, nodes []Node, goal map[uint32]uint64, report *Report) ([]*replica, error) {
 	replicas := make([]*replica, len(nodes))
 	errs := make([]error, len(nodes))
@@ -138,8 +141,9 @@ func (r *replica) refresh(ctx context.Context) error {
 	return nil
 }
 
-// catchUp waits up to limit for r to reach the goal. A replica that still lags is
-// compared at its own head, because lag does not make the ledger wrong.
+// catchUp waits up to limit for r to reach the sequence numbers in goal. A replica
+// that still lags is verified only as far as it has come, because lag does not make
+// the ledger wrong.
 func (r *replica) catchUp(ctx context.Context, goal map[uint32]uint64, limit time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

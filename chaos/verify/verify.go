@@ -41,7 +41,8 @@ type Node interface {
 
 var _ Node = (*client.NodeCaller)(nil)
 
-// ErrNoReplay means that a Node cannot replay steps because it cannot unseal seeds.
+// ErrNoReplay means that a Node cannot replay game steps because it lacks the keys to
+// decrypt server seeds.
 var ErrNoReplay = errors.New("an offline copy cannot replay steps")
 
 // Config says what to verify.
@@ -53,24 +54,27 @@ type Config struct {
 	Client *client.Client
 	// Nodes are the names of all nodes of the cluster.
 	Nodes []string
-	// Heads lists shards that must be verified, each at least up to the given sequence.
-	// Without it, a shard is known only if one of its replicas responds.
+	// Heads lists shards that must be verified, each at least up to the given sequence
+	// number. A shard that is not listed can go unnoticed if none of its replicas
+	// responds.
 	Heads map[uint32]uint64
 	// Token is an operator token.
 	Token string
 	// History, if not nil, is compared with the journal.
 	History []history.Record
-	// Complete claims that nobody else used the wallets of the history.
+	// Complete asserts that History contains every operation on its wallets during the
+	// recording, because no other client used them.
 	Complete bool
 	// Opened asserts that the wallets were opened for this history, so every operation
 	// on them has a record. Alone asserts that the cluster has no other wallets.
 	Opened, Alone bool
-	// CatchUp is how long to wait for lagging replicas before comparing them at their
-	// current heads. The default is 10 s.
+	// CatchUp is how long to wait for lagging replicas. After that, they are verified
+	// only as far as they have come. The default is 10 s.
 	CatchUp time.Duration
 	// SkipReplay disables the replay of game outcomes.
 	SkipReplay bool
-	// Modules are replayed locally, in addition to the reference games.
+	// Modules holds additional game modules with which to replay steps locally. The
+	// reference games are always available.
 	Modules [][]byte
 }
 
@@ -112,9 +116,11 @@ type Report struct {
 	Replayed     int `json:"replayed"`
 	Revealed     int `json:"revealed"`
 	OtherModules int `json:"other_modules"` // steps that only nodes replayed, because their module was not provided
-	// CommittedFirst counts the sessions whose server seed was committed before the
-	// client seed was known. DrawnAtOpening counts those whose client requested no
-	// commitment, and NotShown those from ledger versions without advance commitments.
+	// These fields count sessions by when their server seed was fixed:
+	//   - CommittedFirst: the seed's hash was recorded before the client seed was
+	//     known;
+	//   - DrawnAtOpening: the client did not ask for the hash in advance;
+	//   - NotShown: the ledger version at the time could not record a hash in advance.
 	CommittedFirst int `json:"committed_first"`
 	DrawnAtOpening int `json:"drawn_at_opening"`
 	NotShown       int `json:"not_shown"`
@@ -140,17 +146,18 @@ type Replica struct {
 // Shard is the verdict on one shard.
 type Shard struct {
 	Shard uint32 `json:"shard"`
-	// ShardSeq is the sequence up to which all compared replicas reach.
+	// ShardSeq is the highest sequence number that all compared replicas have reached.
 	ShardSeq  uint64 `json:"shard_seq"`
 	HashEqual bool   `json:"hash_equal"` // whether all replicas have the same chain
-	// SumMinor is the sum of all accounts of a currency. It is non-zero if any
-	// replica's sum is.
+	// SumMinor is 0 if the accounts sum to zero in every currency on every replica, as
+	// they must. Otherwise it is the first non-zero sum that was found.
 	SumMinor int64 `json:"sum_minor"`
 	// Replicas is how many nodes were compared. An empty replica does not count.
 	Replicas int `json:"replicas"`
 }
 
-// maxProblems bounds what a report lists; the counts are complete.
+// maxProblems limits the length of Report.Problems. The report's counters still
+// include all problems.
 const maxProblems = 100
 
 // ErrNoNode means that no node responded.
@@ -189,7 +196,8 @@ func Ledger(ctx context.Context, cfg Config) (*Report, error) {
 	}
 	for _, s := range shards {
 		if !s.complete() && s.goal > 0 {
-			// An operation that could not be read must not be reported as lost.
+			// This shard could not be read completely. Leave it out of the history
+			// check, which would otherwise report the unread operations as lost.
 			cfg.History = withoutShard(cfg.History, s.result.Shard)
 			continue
 		}
