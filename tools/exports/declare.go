@@ -16,8 +16,9 @@ type declarer struct {
 	declared map[string]string
 	queue    []types.Object
 	imports  map[string]string
-	// sealing holds the method names of exported interfaces. Such methods are declared
-	// even if unexported, because a type needs them to implement the interface.
+	// sealing holds the method names of exported interfaces. A method with one of
+	// these names is included in the output even if it is unexported, because its type
+	// would otherwise no longer implement the interface.
 	sealing map[string]bool
 }
 
@@ -102,9 +103,9 @@ func literal(v constant.Value) string {
 	return v.ExactString()
 }
 
-// defined declares a named type with its fields and methods. Promoted members are
-// flattened, because callers use them the same way and the embedded type may have
-// moved.
+// defined declares a named type with its fields and methods. Members promoted from an
+// embedded type are declared as the type's own. Callers use both kinds in the same
+// way, so moving a member to an embedded type does not count as a change.
 func (d *declarer) defined(o *types.TypeName) string {
 	named, _ := o.Type().(*types.Named)
 	under := d.text(named.Underlying())

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// text formats a type as Go source, and queues the project's types that it mentions
-// for declaration.
+// text formats t as Go source. If t refers to named types of this project, they are
+// queued so that the output declares them too.
 func (d *declarer) text(t types.Type) string {
 	switch t := t.(type) {
 	case *types.Basic:

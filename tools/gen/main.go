@@ -105,7 +105,7 @@ func compile(dir string) (linker.Files, error) {
 // runPlugin adds the plugin's output to out, keyed by path below the root.
 func runPlugin(root, plugin string, files linker.Files, out map[string][]byte) error {
 	request := &pluginpb.CodeGeneratorRequest{Parameter: proto.String("module=" + module)}
-	// Plugins require each file to follow its imports.
+	// A protoc plugin requires each file to be listed after the files that it imports.
 	added := map[string]bool{}
 	var add func(file linker.File)
 	add = func(file linker.File) {

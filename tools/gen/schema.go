@@ -63,8 +63,10 @@ func fieldFact(field protoreflect.FieldDescriptor) string {
 		field.Cardinality(), kind)
 }
 
-// mergeLock returns the new contents of the lock file, and the locked lines that no
-// longer match the schema. A retired line prevents reuse of its number.
+// mergeLock merges the current schema into schema.lock, which lists every field, enum
+// value and procedure ever accepted. It returns the file's new contents and the
+// existing lines that no longer match the schema. A line marked as retired stays in
+// the file, so that its field or enum number cannot be reused.
 func mergeLock(path string, now []string) (content []byte, broken []string, err error) {
 	have, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -13,8 +13,8 @@ type edit struct {
 // from scheduling decisions. Code outside bubbles is barely affected.
 func edits() []edit {
 	return []edit{
-		// Store the stream in the bubble, so that outside goroutines cannot advance
-		// it.
+		// Give each synctest bubble its own random number generator, so that
+		// goroutines outside the bubble cannot change the numbers drawn inside it.
 		{
 			"runtime/synctest.go",
 			"	active  int // other sources of activity\n}\n",
@@ -52,20 +52,21 @@ func sysrand_bubbled(b []byte) bool {
 }
 `,
 		},
-		// Fix the global seed, which covers map hash keys and everything before the
-		// first bubble.
+		// Use a constant for the runtime's global seed. It determines the keys for map
+		// hashing and all random numbers drawn before the first synctest bubble.
 		{
 			"runtime/rand.go",
 			"	globalRand.state.Init(*seed)\n",
 			"	clear(seed[:])\n	globalRand.state.Init(*seed)\n",
 		},
-		// Use the bubble's stream for map seeds, map iteration and math/rand.
+		// Use the synctest bubble's random number generator for map seeds, map
+		// iteration and math/rand.
 		{
 			"runtime/rand.go",
 			"	mp := getg().m\n	c := &mp.chacha8\n",
 			"	if bubble := getg().bubble; bubble != nil {\n		return bubble.draw()\n	}\n	mp := getg().m\n	c := &mp.chacha8\n",
 		},
-		// Use the bubble's stream for crypto/rand and TLS.
+		// Use the synctest bubble's random number generator for crypto/rand and TLS.
 		{
 			"crypto/internal/sysrand/rand.go",
 			"func Read(b []byte) {\n",
@@ -101,7 +102,8 @@ func sysrand_bubbled(b []byte) bool {
 			"			preemptone(pp)\n			// If pp is in a syscall, preemptone doesn't work.\n",
 			"			if gomaxprocs > 1 {\n				preemptone(pp)\n			}\n			// If pp is in a syscall, preemptone doesn't work.\n",
 		},
-		// Run no other goroutine while one in a bubble is in a system call.
+		// While a goroutine of a synctest bubble is in a system call, run no other
+		// goroutine. Otherwise the call's real duration would affect the schedule.
 		{
 			"runtime/proc.go",
 			"			// Not in a syscall, or something changed out from under us.\n			goto done\n		}\n",
