@@ -25,10 +25,15 @@ in_memory() {
 # go_test runs "go test -v" and also fails if no test passed, which happens when
 # -run matches nothing or when every test is skipped.
 go_test() {
-	go test -v "$@" | awk '
-		/^ *--- PASS: / {passed = 1}
-		{print; fflush()}
-		END {if (!passed) {print "no test passed"; exit 1}}'
+	# Debian's awk would buffer the output and hide the progress.
+	go test -v "$@" | {
+		passed=
+		while IFS= read -r line; do
+			printf '%s\n' "$line"
+			[[ $line != *'--- PASS: '* ]] || passed=1
+		done
+		[ -n "$passed" ] || { echo "no test passed" && exit 1; }
+	}
 }
 
 # race_test runs tests under the race detector.
