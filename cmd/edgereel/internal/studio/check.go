@@ -101,7 +101,7 @@ func writeReport(path string, r *gate.Report) error {
 	if err := r.WriteHTML(&page); err != nil {
 		return err
 	}
-	if err := durable.WriteFile(path, page.Bytes(), 0o644); err != nil {
+	if err := durable.WriteFileWithUmask(path, page.Bytes(), 0o644); err != nil {
 		return fmt.Errorf("write the report: %w", err)
 	}
 	return nil
