@@ -100,7 +100,7 @@ type Node struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 	wg     sync.WaitGroup
-	// restart closes restarting, which makes Run return ErrRenews.
+	// restart closes the channel n.restarting, which makes Run return ErrRenews.
 	restart    func()
 	restarting chan struct{}
 	// cleanup lists the components that Close stops, in the order in which they
@@ -220,8 +220,8 @@ func (n *Node) Drain(ctx context.Context) error {
 // so it is safe to leave it running.
 func (n *Node) drainNode(ctx context.Context) error {
 	n.tel.Health.Draining()
-	// Ask players on streams to move first. Their pending requests still get
-	// responses.
+	// First ask the players' stream clients to reconnect to another node. Their
+	// pending requests still get responses.
 	n.streams.Drain()
 	err := n.gossip.UpdateMeta(func(s *membership.Status) { s.Draining = true })
 	// Drain the groups in parallel, so that one without a transfer target does not

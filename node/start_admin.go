@@ -31,8 +31,9 @@ func (n *Node) startAdmin() error {
 	return nil
 }
 
-// watchLiveness makes the liveness probe fail while one of this node's replicas is stalled.
-// Raft heartbeats continue in that state, so no other node would notice it.
+// watchLiveness makes the liveness probe fail while one of this node's replicas has
+// stopped making progress. Such a replica still takes part in Raft heartbeats, so no
+// other node would notice the stall.
 func (n *Node) watchLiveness() {
 	for id, r := range n.replicas {
 		n.tel.Health.Live.Check(fmt.Sprintf("shard %d", id), r.Group.Stalled)

@@ -148,8 +148,8 @@ func (n *Node) startReleases() {
 		shards = append(shards, n.replicas[s.ID].Group)
 	}
 	n.releases.Start(shards)
-	// Register Close again, so that the reconcilers stop before the replicas that they
-	// write to.
+	// Components close in reverse order of registration. Register n.releases a second
+	// time, so that it stops before the shard replicas that it writes to.
 	n.onClose("releases of the shards", n.releases.Close)
 }
 

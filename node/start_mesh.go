@@ -183,8 +183,8 @@ func (n *Node) resolve(node string) (string, error) {
 // servePeer dispatches a mesh call from another node.
 func (n *Node) servePeer(ctx context.Context, peer transport.Identity, method string, body []byte) (_ []byte, err error) {
 	defer func() {
-		// A request that causes a panic must not crash this node, and then the next
-		// node on which it is retried.
+		// Recover from panics. Otherwise one bad request would crash this node, and
+		// then every node on which the sender retries it.
 		if cause := recover(); cause != nil {
 			n.log.ErrorContext(ctx, "a mesh call panicked", "peer", peer.Node, "method", method, "cause", cause, "stack", string(debug.Stack()))
 			err = errors.New("the call panicked")
@@ -230,8 +230,9 @@ func (n *Node) servePeer(ctx context.Context, peer transport.Identity, method st
 	return nil, &transport.CodeError{Code: transport.CodeNoHandler, Err: fmt.Errorf("no method %q", method)}
 }
 
-// callBack dials a node's advertised address at its request. Failures are counted here,
-// because doctor cannot read the metrics of a node that is unreachable.
+// callBack dials a peer's advertised address when that peer asks whether it is
+// reachable. Failures are counted in this node's metrics, because `edgereel doctor`
+// cannot read the metrics of the unreachable peer.
 func (n *Node) callBack(ctx context.Context, node string) ([]byte, error) {
 	response, err := reach.Serve(ctx, n.mesh, node, n.now)
 	if err != nil && ctx.Err() == nil {

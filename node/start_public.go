@@ -77,10 +77,10 @@ func (n *Node) startStreams(g *gateway.Gateway, calls http.Handler) error {
 	if err != nil {
 		return err
 	}
-	err = n.startBrowsers(g, calls) // must close after the streams, which send their goaway through it
+	err = n.startBrowsers(g, calls) // this listener must outlive the streams, which send their goaway through it
 	n.onClose("play streams", func() error {
 		n.streams.Drain()
-		g.EndWatches() // otherwise each server would wait for open watches until its timeout
+		g.EndWatches() // otherwise shutdown would wait for WatchWallet long polls until its timeout
 		ctx, cancel := context.WithTimeout(context.Background(), shutdownTimeout)
 		defer cancel()
 		if err := n.streams.Shutdown(ctx); err != nil && !errors.Is(err, context.DeadlineExceeded) {

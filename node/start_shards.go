@@ -78,7 +78,8 @@ func (n *Node) startShards() error {
 	n.trust = n.newTrust()
 	n.startTiming()
 	n.runEndpoints()
-	// A verdict can schedule a restart, which reads n.replicas, so all must be open by now.
+	// Start these goroutines only after all replicas are open. AwaitVerdict can
+	// schedule a restart of the node, which reads n.replicas.
 	for _, c := range n.comparers {
 		n.wg.Go(func() { c.AwaitVerdict(n.ctx) })
 	}

@@ -44,9 +44,11 @@ type fsyncs struct{ metrics *telemetry.Metrics }
 
 func (f fsyncs) FsyncDone(d time.Duration, _, _ int) { f.metrics.Fsynced(d) }
 
-// startPlacement checks and stores the placement. It must run before the node joins
-// gossip. It runs after the steps at which a first start usually fails, so that a
-// misconfigured attempt does not store a wrong placement.
+// startPlacement checks the configured shard IDs and player directory key against
+// those recorded in the data directory, and records them on the first start. It must
+// run before the node joins gossip. It runs after the startup steps that usually
+// reveal a misconfiguration, so that a failed first start does not record wrong
+// values.
 func (n *Node) startPlacement() error {
 	return datadir.EnsurePlacement(n.cfg.Data, datadir.PlacementOf(n.cfg.Shards, n.keys.View().Directory), n.log)
 }
