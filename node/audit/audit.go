@@ -48,7 +48,7 @@ type Replica struct {
 	Journal Journal
 }
 
-// Seeds opens sealed session seeds.
+// Seeds decrypts the session seeds that are stored in the journal.
 type Seeds interface {
 	Open(sealed []byte, keyID string, wallet [16]byte, session uint64, epoch uint32) ([32]byte, error)
 }
@@ -141,8 +141,8 @@ func (s *Service) ReadJournal(ctx context.Context, req *edgereelv1.ReadJournalRe
 	return nil
 }
 
-// scan is Journal.Scan with read errors that the caller can see. An error of visit is
-// returned unchanged.
+// scan calls Journal.Scan and adds an API error code to read errors, so that the
+// gateway shows them to the client. An error from visit is returned unchanged.
 func scan(j Journal, from, to uint64, visit func(storage.Record) error) error {
 	next := from
 	var visitErr error
@@ -168,7 +168,8 @@ func readError(seq uint64, err error) error {
 	return err
 }
 
-// bounds clamps a range to the journal. A to of 0 means the end of the journal.
+// bounds clamps a range of sequence numbers to those in the journal. If to is 0, the
+// range extends to the end of the journal.
 func bounds(j Journal, from, to uint64) (uint64, uint64) {
 	last, _ := j.Last()
 	if to == 0 || to > last {

@@ -11,8 +11,9 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Replay evaluates the game steps of a range again, each in a fresh instance,
-// from the inputs the journal holds and the seed sealed in it.
+// Replay re-evaluates the game steps in a range of the journal. Each step runs in a
+// fresh module instance, with the inputs and the session seed that the journal
+// recorded.
 func (s *Service) Replay(ctx context.Context, req *edgereelv1.ReplayRequest) (*edgereelv1.ReplayResponse, error) {
 	r, err := s.replica(req.GetShard())
 	if err != nil {
@@ -79,7 +80,7 @@ type round struct {
 	state  []byte
 }
 
-// NewReplayer starts before the first record of a journal.
+// NewReplayer returns a Replayer that expects the journal's first record next.
 func NewReplayer(modules rounds.Modules, seeds Seeds) *Replayer {
 	return &Replayer{modules: modules, seeds: seeds, sessions: map[wallet.Ref]*session{}, budgets: map[wallet.Hash]budget{}}
 }
@@ -136,7 +137,8 @@ func (p *Replayer) Next(seq uint64, input, result []byte) (func(context.Context)
 	return nil, nil
 }
 
-// step returns the check for one game step and advances the round's state.
+// step advances the round's state past one recorded game step. It returns a function
+// that re-evaluates the step and describes any mismatch.
 func (p *Replayer) step(seq uint64, req wallet.PlayRequest, basis wallet.Basis, recorded wallet.Op, play *wallet.Play) (func(context.Context) string, error) {
 	ref := wallet.Ref{Wallet: req.Wallet, Number: req.Session}
 	s := p.sessions[ref]
