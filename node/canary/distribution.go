@@ -25,20 +25,22 @@ type Law struct {
 	Rounds uint64
 	// Mean and SD are the mean and standard deviation of the win per unit of cost.
 	Mean, SD float64
-	// Worst and Best are the returns of the worst and the best player strategy. If
-	// Choice is false, both equal Mean. If it is true, frequencies depend on the
-	// strategy and are not tested.
+	// Worst and Best are the mean wins per unit of cost under the worst and the best
+	// player strategy. They both equal Mean unless Choice is true. If Choice is true,
+	// how often each prize occurs depends on the player's strategy, so those
+	// frequencies are not tested.
 	Worst, Best float64
 	Choice      bool
 
 	// greatest is the maximum win per unit of cost that the game declares. It is set
 	// only for a simulated distribution, which may lack very rare prizes.
 	greatest float64
-	// atoms are the points of the distribution in ascending order. Nearby points are
-	// merged at their mean.
+	// atoms lists the possible wins per unit of cost in ascending order, each with its
+	// probability. Nearby values are merged at their mean.
 	atoms []atom
-	// low and high bound the probability of each win class. They differ if the report
-	// merged points that may be on both sides of a class boundary.
+	// low and high bound the probability of each win class, which is a bucket of the
+	// ledger's histogram of wins. The bounds differ if the report merged wins that may
+	// lie on both sides of a bucket boundary.
 	low, high [wallet.Classes]float64
 }
 
@@ -111,11 +113,13 @@ func offersChoice(m *gamelogic.Manifest) bool {
 	if m == nil {
 		return true
 	}
-	// The first action opens a round. A single further action is not a choice.
+	// The first action only opens a round. The player therefore has a choice only if
+	// there are at least two other actions, or if an action has several options.
 	return len(m.Actions) > 2 || slices.ContainsFunc(m.Actions, func(a gamelogic.Action) bool { return a.Choices > 1 })
 }
 
-// sourceSimulated marks a distribution that is itself a sample.
+// sourceSimulated marks a distribution that was estimated by simulating rounds, and so
+// has a sampling error.
 const sourceSimulated = "simulated"
 
 // NewLaw returns the Law for an exact distribution of a mode without player choices.
@@ -158,8 +162,9 @@ func (l *Law) moments() {
 	l.SD = math.Sqrt(max(0, square-l.Mean*l.Mean))
 }
 
-// classes computes the probability bounds of each win class. If the report merged
-// points, the point next to a class boundary may belong to either class.
+// classes sets l.low and l.high, the bounds on the probability of each win class
+// (histogram bucket). If the report merged nearby wins into one point, a point next to
+// a class boundary may belong to either class.
 func (l *Law) classes(points []gate.Point, d *gate.Distribution) {
 	last := -1
 	for i, p := range points {

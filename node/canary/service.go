@@ -15,7 +15,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Canary is a version that a share of the wallets plays.
+// Canary is a version of a game that is on trial with a share of the wallets.
 type Canary struct {
 	Game    string
 	Version string
@@ -41,8 +41,9 @@ type Releases interface {
 
 // Cluster collects game statistics from the nodes.
 type Cluster interface {
-	// Tallies returns the responses that arrive before ctx is done. A shard may be
-	// missing from them; the next poll asks for it again.
+	// Tallies asks the nodes for a game's round statistics, and returns the responses
+	// that arrive before ctx is done. A shard may be missing from the responses; the
+	// next poll asks for it again.
 	Tallies(ctx context.Context, game string) []*edgereelv1.TalliesReply
 }
 
@@ -78,8 +79,8 @@ const (
 	actTimeout = 10 * time.Second
 )
 
-// Service watches releases while this node is the registry leader. A single goroutine
-// owns the watches.
+// Service monitors canary and live versions while this node is the registry leader. A
+// single goroutine owns all monitoring state.
 type Service struct {
 	cfg     Config
 	cancel  context.CancelFunc
@@ -103,7 +104,7 @@ type watched struct {
 	// shards holds the latest tallies of each shard, so that its rounds still count
 	// while the shard is unreachable.
 	shards tally.Newest
-	// reason is set once the version has failed a test.
+	// reason explains why the version failed a test. It is empty until then.
 	reason string
 	told   string
 }
@@ -200,8 +201,9 @@ func (s *Service) look(ctx context.Context, c subject, w *watched) {
 	}
 }
 
-// alarm reports a failing live version, once per registry leader. The rollback is left
-// to a human because it would affect every player.
+// alarm logs and counts a live version that has failed a test. It does so only once,
+// although a new registry leader reports the version again. The rollback is left to a
+// human because it would affect every player.
 func (s *Service) alarm(c subject, w *watched) {
 	if w.told == w.reason {
 		return
@@ -246,7 +248,8 @@ func (s *Service) tell(c subject, d *Decision) {
 	}
 }
 
-// ask polls the nodes and returns the updated evidence.
+// ask polls the nodes and returns everything that has been observed about the version
+// so far.
 func (s *Service) ask(ctx context.Context, c subject, w *watched) *Evidence {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()

@@ -9,12 +9,12 @@ import (
 // relative error of a few per cent.
 const trials = 2000
 
-// rounding is the most that a mean can lose because the ledger stores returns in
-// millionths.
+// rounding is the largest error in an observed mean return. The error arises because
+// the ledger stores returns in whole millionths.
 const rounding = 1e-6
 
-// estimateBelow is the threshold for running a Monte Carlo estimate. If the upper
-// bound of a tail is larger, the bound itself is good enough.
+// estimateBelow is the threshold for running a Monte Carlo estimate. If a cheap upper
+// bound on a tail probability exceeds it, that bound is used instead.
 const estimateBelow = 0.3
 
 // returnTail returns the one-sided probability that the mean return of n rounds of a
@@ -68,10 +68,10 @@ func (l *Law) returnTail(n uint64, observed float64, seed [2]uint64) float64 {
 	return min(1, sum/trials)
 }
 
-// withUnseen returns the atoms plus the maximum declared win. That win gets
-// probability 3/Rounds, the 95% upper confidence bound for an event that was never
-// observed. A simulation can miss a rare prize, and the first player to win it must
-// not cause a rollback.
+// withUnseen returns the distribution's points plus a point for the maximum declared
+// win. A simulation can miss a rare prize, and the first player to win that prize must
+// not cause a rollback. The added point has probability 3/Rounds, the 95% upper
+// confidence bound for an event that was never observed.
 func (l *Law) withUnseen() []atom {
 	unseen := 3 / float64(l.Rounds)
 	last := l.atoms[len(l.atoms)-1]
@@ -85,15 +85,16 @@ func (l *Law) withUnseen() []atom {
 	return append(atoms, atom{l.greatest, unseen})
 }
 
-// tilt describes the test statistic: the mean of n rounds minus centre or, if m > 0,
-// minus the mean of the report's m simulated rounds.
+// tilt describes the test statistic to which returnTail applies exponential tilting.
+// The statistic is the mean return of n rounds minus a baseline. If m is 0, the
+// baseline is centre. Otherwise it is the mean of the report's m simulated rounds.
 type tilt struct {
 	atoms        []atom
 	n, m, centre float64
 }
 
-// solve finds the tilt at which the statistic's mean is d. It returns false if no such
-// tilt exists.
+// solve finds the exponential tilting parameter theta that shifts the test statistic's
+// mean to d. It returns false if there is no such value.
 func (t *tilt) solve(d float64, upper bool) (theta float64, ok bool) {
 	sign := 1.0
 	if !upper {
@@ -161,7 +162,8 @@ func meanOf(atoms []atom) (m float64) {
 	return m
 }
 
-// drawMean samples the mean of n rounds by drawing a count for each atom.
+// drawMean samples the mean return of n rounds. Instead of drawing each round, it
+// draws how often each value in atoms occurs.
 func drawMean(r *rand.Rand, atoms []atom, n uint64) float64 {
 	left, rest := n, 1.0
 	var sum float64
@@ -200,9 +202,10 @@ func (l *Law) Band(n uint64, alpha float64, seed [2]uint64) (low, high float64) 
 // count out of n rounds in a win class, assuming a correct game.
 func (l *Law) classTail(class int, count, n uint64) float64 {
 	if l.Rounds > 0 {
-		// Two-sample test: the combined hits of the class split binomially between the
-		// samples, in proportion to their sizes. For a common class this overestimates
-		// the variance; it never underestimates it.
+		// The report is a sample too, so compare the two samples. For a correct game,
+		// the rounds of this class are split binomially between the samples, in
+		// proportion to the sample sizes. This model overestimates the variance for a
+		// common class, but never underestimates it.
 		share := float64(n) / (float64(n) + float64(l.Rounds))
 		both := count + uint64(math.Round(l.low[class]*float64(l.Rounds)))
 		most := count + uint64(math.Round(l.high[class]*float64(l.Rounds)))

@@ -18,7 +18,8 @@ const DefaultAlpha = 1e-4
 // A mode is first tested at firstLook rounds, then each time the count grows by 50%.
 const (
 	firstLook = 1000
-	// maxLooks is enough for about 10^17 rounds.
+	// maxLooks limits the number of tests per mode. It is enough for about 10^17
+	// rounds.
 	maxLooks = 80
 )
 
@@ -26,21 +27,24 @@ const (
 const (
 	// leastSteps is the minimum sample size for comparing percentiles.
 	leastSteps = 1000
-	// A canary is too slow if its 99th percentile exceeds both slowFloor and slowRatio
-	// times that of the live version. At calmRatio or below, its strikes are reset.
+	// A check finds a canary too slow if its p99 evaluation time exceeds both
+	// slowFloor and slowRatio times the live version's p99. The count of such checks
+	// is reset once the ratio falls to calmRatio or below.
 	slowRatio = 3.0
 	calmRatio = 2.0
 	slowFloor = 500 * time.Microsecond
-	// slowAlone is the limit if there is no live version to compare with.
+	// slowAlone is the limit on a canary's p99 evaluation time if there is no live
+	// version to compare with.
 	slowAlone = 10 * time.Millisecond
-	// A rollback needs this many slow checks, at least strikeEvery apart.
+	// A canary is rolled back once this many checks, at least strikeEvery apart, have
+	// found it too slow.
 	strikes     = 3
 	strikeEvery = time.Minute
 )
 
 // Evidence holds the cumulative observations of a canary over all shards.
 type Evidence struct {
-	// Tallies are those of the canary's module.
+	// Tallies holds the round statistics of the canary's module, by mode.
 	Tallies []wallet.Tally
 	// Quarantined is true if a shard has quarantined the module.
 	Quarantined bool
@@ -59,17 +63,17 @@ type Timing struct {
 // Look is the result of one statistical test of a mode.
 type Look struct {
 	Mode string
-	// Number is the look's position in the mode's sequence, starting at 1.
+	// Number is this test's position in the mode's schedule of tests, starting at 1.
 	Number int
 	Rounds uint64
-	// Spends is this look's share of the false-alarm probability.
+	// Spends is this test's share of the total allowed probability of a false alarm.
 	Spends float64
 	// Return is the observed mean win per unit of cost. ReturnTail is the probability
 	// of a deviation at least that large.
 	Return     float64
 	ReturnTail float64
-	// Class is the win class with the least likely count. ClassTail is the tail
-	// probability of that count.
+	// Class is the win class (histogram bucket) whose number of rounds is the least
+	// likely for a correct game. ClassTail is the tail probability of that number.
 	Class     int
 	ClassTail float64
 }
@@ -154,8 +158,8 @@ func failed(e *Evidence) string {
 	return ""
 }
 
-// LookNumber returns the number of looks that are due after the given number of
-// rounds.
+// LookNumber returns how many statistical tests (looks) of a mode are due after the
+// given number of rounds.
 func LookNumber(rounds uint64) int {
 	number := 0
 	for due := uint64(firstLook); due <= rounds && number < maxLooks; due += due / 2 {
@@ -164,7 +168,8 @@ func LookNumber(rounds uint64) int {
 	return number
 }
 
-// lookRounds returns the number of rounds at which the given look is due.
+// lookRounds returns how many rounds a mode must reach before the statistical test
+// with the given number is due.
 func lookRounds(number int) uint64 {
 	due := uint64(firstLook)
 	for range min(number, maxLooks) - 1 {
@@ -173,14 +178,16 @@ func lookRounds(number int) uint64 {
 	return due
 }
 
-// spend returns the false-alarm budget of one look at one mode. The budgets of all
-// looks at all modes add up to alpha.
+// spend returns the false-alarm probability allowed for a mode's statistical test with
+// the given number. Over all tests and modes, these probabilities add up to at most
+// alpha.
 func (w *Watch) spend(number int) float64 {
 	return w.alpha / float64(len(w.laws)) / float64(number*(number+1))
 }
 
-// returnLevel and classLevel split a look's budget into significance levels: half for
-// the return and half for the classes, each divided between two tails.
+// returnLevel and classLevel convert spends, the false-alarm probability allowed for
+// one test, to significance levels. Half goes to the mean return and half to the win
+// classes, and each half is split between the upper and lower tails.
 func returnLevel(spends float64) float64 { return spends / 4 }
 func classLevel(spends float64) float64  { return spends / 4 / wallet.Classes }
 
@@ -202,7 +209,7 @@ func (l *Law) look(t *wallet.Tally, number int, spends float64) Look {
 	return look
 }
 
-// alarm returns the reason for a rollback, or "" if the look passed.
+// alarm returns the reason for a rollback, or "" if the mode passed this test.
 func (k *Look) alarm(l *Law) string {
 	switch {
 	case k.ClassTail < classLevel(k.Spends):
@@ -228,9 +235,10 @@ func className(class int) string {
 	return x(class) + " to " + x(class+1)
 }
 
-// tooSlow checks each node's evaluation times and returns the reason for a rollback
-// once a node has three strikes, or "" otherwise. A time between calmRatio and
-// slowRatio neither adds a strike nor resets the count.
+// tooSlow checks the canary's evaluation times on each node. It returns the reason for
+// a rollback once three checks have found the canary too slow on the same node, and ""
+// otherwise. If the canary takes between calmRatio and slowRatio times as long as the
+// live version, the count of slow checks does not change.
 func (w *Watch) tooSlow(e *Evidence, now time.Time) string {
 	for _, t := range e.Times {
 		if t.CanarySteps < leastSteps {
@@ -260,10 +268,13 @@ func (w *Watch) tooSlow(e *Evidence, now time.Time) string {
 	return ""
 }
 
-// RoundsToSee estimates how many rounds a watch with budget alpha needs to detect the
-// faulty distribution with probability power. It uses a normal approximation and only
-// the most sensitive test, so the result is a planning aid, not a guarantee. It
-// returns 0 if 10^10 rounds are not enough.
+// RoundsToSee estimates how many rounds a Watch needs to detect that a game pays
+// according to faulty instead of l. alpha is the allowed probability of a false alarm,
+// and power is the required probability of detection. It returns 0 if 10^10 rounds are
+// not enough.
+//
+// The estimate uses a normal approximation and only the most sensitive test, so it is
+// a planning aid, not a guarantee.
 func (l *Law) RoundsToSee(faulty *Law, alpha, power float64) uint64 {
 	w := &Watch{laws: map[string]*Law{l.Mode: l}, alpha: alpha}
 	for number := 1; ; number++ {
