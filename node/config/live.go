@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// liveKeys can change while a node runs.
+// liveKeys lists the configuration keys that can be changed without a restart.
 var liveKeys = []string{"cors.allowed_origins", "limits.burst", "limits.rate_per_second", "telemetry.log_level"}
 
 // Change holds the old and new value of a key, each encoded as JSON.

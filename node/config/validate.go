@@ -42,7 +42,7 @@ func problem(key, format string, args ...any) error {
 	return &Problem{Key: key, Text: fmt.Sprintf(format, args...)}
 }
 
-// inFile gathers the problems joined in err.
+// inFile converts the problems joined in err to one *Error for the file at path.
 func inFile(path string, err error) error {
 	e := &Error{File: path}
 	var collect func(error)
