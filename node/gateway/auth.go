@@ -56,7 +56,7 @@ type caller struct {
 
 type callerKey struct{}
 
-// authenticate verifies the bearer token once, before anything is read.
+// authenticate verifies the bearer token once per request, before the body is read.
 func (g *Gateway) authenticate(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var c caller
@@ -86,9 +86,9 @@ type admission struct {
 
 type admissionKey struct{}
 
-// admitted returns the admission of the call that ctx belongs to.
+// admitted returns the authorization state of the call that ctx belongs to.
 func admitted(ctx context.Context) *admission {
-	return ctx.Value(admissionKey{}).(*admission) // authorize is in front of every handler
+	return ctx.Value(admissionKey{}).(*admission) // always set, because authorize runs before every handler
 }
 
 // authorize checks every call against its row in [api.Procedures], and rejects
@@ -114,7 +114,7 @@ func (g *Gateway) authorize() connect.ServerInterceptor {
 	}
 }
 
-// Receive reads the request and admits it.
+// Receive reads the request and checks that the caller may make it.
 func (a *admission) Receive(request any) error {
 	if err := a.ServerStream.Receive(request); err != nil {
 		return err
@@ -123,8 +123,8 @@ func (a *admission) Receive(request any) error {
 }
 
 // admit checks the token, role, wallet and rate limit. A call with an idempotency key
-// is not rejected here for an expired token or the rate limit, because the shard must
-// look up the key first (PROTOCOL 9).
+// is not rejected here for an expired token or the rate limit. It may be a retry of a
+// committed operation, whose stored result the shard must still return (PROTOCOL 9).
 func (a *admission) admit(request any) error {
 	claims, roles := &a.caller.claims, a.procedure.Roles
 	switch err := a.caller.err; {
@@ -140,8 +140,8 @@ func (a *admission) admit(request any) error {
 	if role < 0 {
 		return api.Refuse("wrong_role", "the token has no role %s", roles[0])
 	}
-	// The rate limit takes precedence over an expired token, because that rejection is
-	// cheaper and is retryable.
+	// If the caller is over the rate limit and the token has also expired, report the
+	// rate limit. That error is cheaper for the shard to produce, and is retryable.
 	if !a.gateway.rates.allow(claims.Operator + "\x00" + claims.Player) {
 		a.unlessDecided = string(leader.CodeRateLimited)
 	}

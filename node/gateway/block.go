@@ -28,15 +28,17 @@ func (o *operators) UnblockPlayer(ctx context.Context, req *edgereelv1.UnblockPl
 	return &edgereelv1.UnblockPlayerResponse{Wallets: wallets}, err
 }
 
-// order records a block or unblock order in every shard's player directory, and then
-// applies it to all the player's wallets. It proceeds on the reachable shards. If
-// others are unreachable, it returns an error so that the caller retries.
+// order blocks or unblocks a player. It records the request in every shard's player
+// directory, and then applies it to each of the player's wallets. If some shards are
+// unreachable, it still updates the rest, and returns an error so that the caller
+// retries.
 func (o *operators) order(ctx context.Context, player string, order *edgereelv1.PlayerOrder) ([]*edgereelv1.BlockedWallet, error) {
 	err := checkPlayer(player)
 	if err != nil {
 		return nil, err
 	}
-	// Reject an unknown player, or the order would appear to succeed.
+	// Reject an unknown player. Otherwise, blocking a mistyped player ID would appear
+	// to succeed.
 	found, shards, errs := eachShard[edgereelv1.FindPlayerResponse](ctx, o, &edgereelv1.FindPlayerRequest{Player: player})
 	if err := partialFailure("", shards, errs); err == nil && len(walletsOf(found, errs)) == 0 {
 		return nil, leader.APIError(&wallet.Refusal{
@@ -68,9 +70,9 @@ func (o *operators) order(ctx context.Context, player string, order *edgereelv1.
 	return blocked, left
 }
 
-// number assigns an order its sequence number, so that a delayed order cannot undo a
-// later one. All orders for one player are numbered by the same shard, which any
-// successful response in found identifies.
+// number obtains a sequence number for a block or unblock request, so that a delayed
+// request cannot undo a later one. One shard numbers all such requests for a player.
+// Every successful response in found names a slot of that shard.
 func (o *operators) number(ctx context.Context, found []*edgereelv1.FindPlayerResponse, shards []router.Shard, errs []error, ask *edgereelv1.FindPlayerRequest) (uint64, error) {
 	k := slices.Index(errs, nil)
 	if k < 0 {
@@ -96,8 +98,9 @@ func walletsOf(found []*edgereelv1.FindPlayerResponse, errs []error) (list []cla
 	return list
 }
 
-// orderWallet applies an order to one wallet. If the wallet is claimed but not open
-// yet, it opens it first, so that it cannot be opened later without the block.
+// orderWallet blocks or unblocks one wallet. If the wallet's ID has been assigned but
+// the wallet is not open yet, orderWallet opens the wallet first. Otherwise it could
+// be opened later without the block.
 func (o *operators) orderWallet(ctx context.Context, w claimed, order *edgereelv1.PlayerOrder) (router.Shard, *edgereelv1.BlockedWallet, error) {
 	id, err := wallet.ParseID(w.id)
 	if err != nil {

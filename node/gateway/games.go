@@ -42,7 +42,8 @@ func (o *operators) SetOperator(ctx context.Context, req *edgereelv1.SetOperator
 	return all, nil
 }
 
-// ConfirmClocks makes every shard accept the voters' clocks.
+// ConfirmClocks makes every shard adopt the current time of its voters' clocks,
+// however far they have jumped. An administrator calls it after correcting the clocks.
 func (o *operators) ConfirmClocks(ctx context.Context, req *edgereelv1.ConfirmClocksRequest) (*edgereelv1.ConfirmClocksResponse, error) {
 	if req.GetReason() == "" || len(req.GetReason()) > 256 {
 		return nil, invalid("the reason must have 1 to 256 bytes")
@@ -58,8 +59,9 @@ func (o *operators) ConfirmClocks(ctx context.Context, req *edgereelv1.ConfirmCl
 	return all, nil
 }
 
-// everywhere sends an administrative call to all shards concurrently. what names the
-// subject of the change, for the error after a partial failure.
+// everywhere sends an administrative call to all shards concurrently. The parameter
+// what describes the thing being changed, and appears in the error if only some shards
+// succeed.
 func everywhere[T any, R interface {
 	*T
 	proto.Message
@@ -87,9 +89,10 @@ func eachShard[T any, R interface {
 	return answers, shards, errs
 }
 
-// partialFailure combines the per-shard errors of a cluster-wide change. It returns
-// shards_left if some shards failed and any shard may have applied the change. If none
-// can have, it returns one shard's error, preferring a retryable one.
+// partialFailure combines the per-shard errors of a cluster-wide change. If some
+// shards failed but at least one may have applied the change, the error has the code
+// shards_left. If the change was definitely applied nowhere, partialFailure returns
+// one shard's error, preferring a retryable error.
 func partialFailure(what string, shards []router.Shard, errs []error) error {
 	var done, left []string
 	var refused error

@@ -35,13 +35,14 @@ import (
 
 // Router sends calls to the leaders of their shards.
 type Router interface {
-	// Call fills res with the leader's answer; its errors carry their effect.
+	// Call sends a call to the shard's leader and stores the response in res. An error
+	// states whether the call may have been applied.
 	Call(ctx context.Context, shard router.Shard, procedure string, call leader.Call, res proto.Message) error
 	// Slots returns the map wallets are routed by.
 	Slots() *router.SlotMap
 }
 
-// Replica is this node's replica of a shard. It serves reads that are marked as stale.
+// Replica is this node's replica of a shard. It serves reads that tolerate stale data.
 type Replica interface {
 	View(fn func(*wallet.Shard))
 }
@@ -171,8 +172,8 @@ func (g *Gateway) recoverPanic(next connect.ServerFunc) connect.ServerFunc {
 	}
 }
 
-// absent returns the error for a call that needs a key that this node lacks. Another
-// node may be able to serve it.
+// absent returns the error for a call that needs a cryptographic key that this node
+// lacks. Another node may be able to serve the call.
 func absent(what string) error {
 	return api.Refuse("not_here", "this node holds no key to %s", what)
 }

@@ -14,19 +14,23 @@ import (
 )
 
 const (
-	// watchTime is how long a watch waits. It is shorter than common proxy timeouts.
+	// watchTime is how long a WatchWallet long poll waits for a change. It is shorter
+	// than common proxy timeouts.
 	watchTime = 20 * time.Second
-	// watchEvery is the interval for polling the local replica. It also limits how
-	// often the watch of a busy wallet calls the leader.
+	// watchEvery is how often WatchWallet polls the local replica. It also limits how
+	// often watching a busy wallet causes a call to the leader.
 	watchEvery = time.Second
-	// watchFarEvery is the pause on a node without a replica, which has to ask the leader.
+	// watchFarEvery replaces watchEvery on a node without a replica. It is longer
+	// because every poll from such a node goes to the leader.
 	watchFarEvery = 5 * time.Second
-	// A waiting watch occupies one of the 16,384 request slots of the play streams.
-	// These limits keep half of them free for play, and allow each wallet only a few.
+	// These are the limits on waiting WatchWallet calls, in total and per wallet. The
+	// play streams handle at most 16,384 requests at once, including waiting calls, so
+	// the total leaves half of that capacity for play.
 	mostWatches, mostWatchesOfWallet = 8192, 16
 )
 
-// watches counts the waiting watches. The mutex guards all and byWallet.
+// watches counts the WatchWallet calls that are waiting for a change. The mutex guards
+// all and byWallet.
 type watches struct {
 	end   func() // closes ended
 	ended chan struct{}
@@ -41,8 +45,8 @@ func newWatches() *watches {
 	return &watches{end: sync.OnceFunc(func() { close(ended) }), ended: ended, byWallet: map[string]int{}}
 }
 
-// enter reserves a slot for a waiting watch. It fails if a limit is reached or the
-// node is draining.
+// enter registers a WatchWallet call that is about to wait. It fails if too many calls
+// are waiting or the node is draining.
 func (w *watches) enter(wallet string) error {
 	select {
 	case <-w.ended:
@@ -68,8 +72,8 @@ func (w *watches) leave(wallet string) {
 	}
 }
 
-// EndWatches completes all waiting watches and keeps new ones from waiting. Call it
-// during shutdown.
+// EndWatches makes all waiting WatchWallet calls return, and keeps new calls from
+// waiting. Call it during shutdown.
 func (g *Gateway) EndWatches() { g.watches.end() }
 
 // lobby implements LobbyService.
@@ -80,7 +84,8 @@ func (l *lobby) WatchWallet(ctx context.Context, req *edgereelv1.WatchWalletRequ
 	if req.GetAfterSeq() > math.MaxInt64 {
 		return nil, invalid("after_seq is not a valid wallet sequence")
 	}
-	// A watch without a slot cannot wait, but still returns existing changes.
+	// If enter fails, this call may not wait for new changes, but it still returns any
+	// that have already happened.
 	noPlace := l.watches.enter(req.GetWallet())
 	if noPlace == nil {
 		defer l.watches.leave(req.GetWallet())
@@ -103,7 +108,7 @@ func (l *lobby) WatchWallet(ctx context.Context, req *edgereelv1.WatchWalletRequ
 		case <-time.After(pause):
 		case <-l.watches.ended:
 			return &edgereelv1.WatchWalletResponse{}, nil
-		case <-ctx.Done(): // a closed page is not an error
+		case <-ctx.Done(): // the player may have closed the page, which is not an error
 		}
 	}
 	return &edgereelv1.WatchWalletResponse{}, nil
@@ -118,8 +123,8 @@ func (l *lobby) changes(ctx context.Context, req *edgereelv1.WatchWalletRequest)
 		return nil, err
 	}
 	if len(page.GetLines()) == 0 && page.GetPosition().GetWalletSeq() > req.GetAfterSeq()+usualLines {
-		// The requested page predates statement support, so continue from the first
-		// available line.
+		// The requested operations were recorded before the ledger supported
+		// statements, so continue from the first available statement line.
 		if err := l.route(ctx, &edgereelv1.GetStatementRequest{Wallet: req.GetWallet(), Limit: usualLines}, page); err != nil {
 			return nil, err
 		}

@@ -27,9 +27,10 @@ func invalid(format string, args ...any) error {
 	return api.Refuse("invalid", format, args...)
 }
 
-// OpenWallet claims a random wallet ID for the player in their directory shard, and
-// then opens that wallet in its home shard. Both steps are idempotent, so a retry
-// completes an interrupted call.
+// OpenWallet opens a player's wallet in two steps. First, the shard that holds the
+// player's directory entry assigns them a random wallet ID. Then the shard that owns
+// that ID opens the wallet. Both steps are idempotent, so a retry completes an
+// interrupted call.
 func (o *operators) OpenWallet(ctx context.Context, req *edgereelv1.OpenWalletRequest) (*edgereelv1.OpenWalletResponse, error) {
 	if o.cfg.Directory == nil {
 		return nil, absent("the directory of players")
@@ -142,9 +143,9 @@ func (o *operators) IssuePlayerToken(ctx context.Context, req *edgereelv1.IssueP
 	return &edgereelv1.IssuePlayerTokenResponse{Token: text, ExpiresAtMs: o.cfg.Now().Add(ttl).UnixMilli()}, nil
 }
 
-// belongs returns an error unless the wallet was opened for player. The player's
-// directory shard knows that. Only voting nodes have the key to locate that shard, so
-// other nodes ask any shard and are redirected.
+// belongs returns an error unless the wallet was opened for player. It asks the shard
+// that holds the player's directory entry. Locating that shard requires the directory
+// key, which only voters have, so other nodes ask any shard and are redirected.
 func (o *operators) belongs(ctx context.Context, held *edgereelv1.Wallet, player string) error {
 	ask := &edgereelv1.ClaimRequest{Player: player, Currency: held.GetCurrency()}
 	slots := o.cfg.Router.Slots()
@@ -157,7 +158,7 @@ func (o *operators) belongs(ctx context.Context, held *edgereelv1.Wallet, player
 		claimed := &edgereelv1.ClaimResponse{}
 		err := o.routeTo(ctx, shard, ask, claimed)
 		if api.DetailOf(err).GetCode() == string(wallet.CodeInvalid) {
-			return nil // a v0.1.0 leader does not support this lookup, and that release did not check
+			return nil // v0.1.0 has no such lookup or check, so accept the wallet
 		}
 		if err != nil {
 			return err

@@ -50,8 +50,9 @@ func refusals() map[play.Refusal]error {
 	}
 }
 
-// credential is a token bound on a stream. The first request that uses it verifies it,
-// and every request checks its expiry.
+// credential is a token that a client has registered for its requests on a play
+// stream. The token is verified on first use, and its expiry is checked for every
+// request.
 type credential struct {
 	text string
 	once sync.Once
@@ -70,7 +71,7 @@ func (c *credential) now(g *Gateway) *caller {
 		c.expired = caller{claims: c.said.claims, err: token.ErrExpired}
 	})
 	switch {
-	case errors.Is(c.said.err, token.ErrNotYetValid), errors.Is(c.said.err, token.ErrForged): // it may become valid, or its key may arrive
+	case errors.Is(c.said.err, token.ErrNotYetValid), errors.Is(c.said.err, token.ErrForged): // the token may become valid, or this node may learn its signing key
 		claims, err := g.cfg.Keys.Verify(c.text)
 		return &caller{claims: claims, err: err}
 	case c.said.err == nil && !g.cfg.Now().Before(c.said.claims.Expires):
