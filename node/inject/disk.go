@@ -28,7 +28,8 @@ type disk struct {
 	hangs chan struct{} // non-nil while commits hang; closed to resume them
 }
 
-// commit is the node's storage.CommitFunc.
+// commit runs a storage commit with the injected hang, delay or error. It is installed
+// as the node's storage.CommitFunc.
 func (d *disk) commit(abandoned <-chan struct{}, commit func() error) error {
 	d.mu.Lock()
 	takes, fails, syncs, hangs := d.takes, d.fails, d.syncs, d.hangs
@@ -56,7 +57,8 @@ func (d *disk) commit(abandoned <-chan struct{}, commit func() error) error {
 	return fails
 }
 
-// free is the node's node.Options.FreeBytes.
+// free returns the disk's free space, capped at d.left if that is set, and its size.
+// It is installed as node.Options.FreeBytes.
 func (d *disk) free(dir string) (free, size uint64, err error) {
 	free, size, err = storage.FreeBytes(dir)
 	if left := d.left.Load(); left != 0 {

@@ -154,8 +154,8 @@ func (s *Set) make(name string, with map[string]string) (heal func(), err error)
 	return nil, fmt.Errorf("%w as %q", errNoFault, name)
 }
 
-// put injects a fault, or renews its lease if it is already active with the same
-// parameters.
+// put injects a fault. If the fault is already active with the same parameters, put
+// only postpones its expiry.
 func (s *Set) put(name string, with map[string]string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
