@@ -37,7 +37,7 @@ func (r CanaryReleases) Canaries() []canary.Canary {
 	return list
 }
 
-// Live returns the enabled live releases that have a gate report.
+// Live returns the enabled live releases that have a report from the release check.
 func (r CanaryReleases) Live() []canary.Canary {
 	var list []canary.Canary
 	state := r.Registry.State()
@@ -53,8 +53,8 @@ func (r CanaryReleases) Live() []canary.Canary {
 	return list
 }
 
-// Report returns the gate report of a release. Every node that stores the registry's
-// blobs has the report or is about to download it.
+// Report returns the report of a version's release check. Every node that stores
+// release files has the report or is about to download it.
 func (r CanaryReleases) Report(_ context.Context, c canary.Canary) ([]byte, error) {
 	release := r.Registry.State().Release(c.Game, c.Version)
 	if release == nil || release.Report.IsZero() {

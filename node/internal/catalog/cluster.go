@@ -15,7 +15,7 @@ type Roster interface {
 	IsStopped(shard uint32) bool
 }
 
-// Peers asks other nodes what they can run.
+// Peers asks other nodes which game modules and ledger versions they support.
 type Peers interface {
 	Has(ctx context.Context, node string, lack leader.Lack) (bool, error)
 	LedgerVersion(ctx context.Context, node string) (uint8, error)

@@ -36,8 +36,9 @@ func OpenCompileCache(dir string, log *slog.Logger) CompileCache {
 	err := c.prepare()
 	if err != nil {
 		log.Warn("the compile cache is unusable; moving it aside", "folder", dir, "aside", dir+compiledAside, "error", err)
-		// If the directory moved aside earlier belongs to another user, it cannot be
-		// removed and the rename fails too.
+		// Remove any cache that an earlier start moved aside. The error can be
+		// ignored, because if that directory remains (it may belong to another user),
+		// the rename below fails too.
 		_ = os.RemoveAll(dir + compiledAside)
 		if err = os.Rename(dir, dir+compiledAside); err == nil {
 			err = c.prepare()

@@ -51,8 +51,8 @@ func (d Distribution) awaitModule(ctx context.Context, r *registry.Release) erro
 	}
 }
 
-// playableAt counts the voters that have a module. A voter whose release is too old to
-// implement the call is assumed to have it.
+// playableAt counts the voters that have a module. A voter whose Edgereel version is
+// too old to answer the query is assumed to have the module.
 func (d Distribution) playableAt(ctx context.Context, voters []string, lack leader.Lack) int {
 	ctx, cancel := context.WithTimeout(ctx, distributionCallTimeout)
 	defer cancel()

@@ -20,9 +20,10 @@ const (
 	meterCallTimeout   = time.Second
 )
 
-// AwaitMeter returns an error unless all voters of all shards support a fuel meter
-// version. A leader without it would reject every spin of a module that needs it. All
-// releases support the oldest version.
+// AwaitMeter returns an error unless all voters of all shards support the given
+// version of the fuel meter, which limits how much a module computes per step. A
+// leader without that version would reject every spin of a module that needs it. Every
+// Edgereel release supports the oldest version.
 func (d Distribution) AwaitMeter(ctx context.Context, version uint16) error {
 	if version <= meter.Oldest {
 		return nil

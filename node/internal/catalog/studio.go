@@ -181,8 +181,8 @@ func releasesIn(replies []*edgereelv1.TalliesReply, game string, shards []config
 	return list, silent
 }
 
-// GetBlob returns a chunk of a release's envelope, PAR sheet or gate report. It does
-// not serve modules, which are the studio's property.
+// GetBlob returns a chunk of a release's signature envelope, PAR sheet or release
+// check report. It does not serve modules, which are the studio's property.
 func (s *StudioService) GetBlob(ctx context.Context, req *edgereelv1.GetBlobRequest) (*edgereelv1.GetBlobResponse, error) {
 	digest, err := blobs.ParseDigest(req.GetDigest())
 	if err != nil {

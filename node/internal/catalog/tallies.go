@@ -81,8 +81,8 @@ func (ta *Tallies) Serve(body []byte) ([]byte, error) {
 	return reply, nil
 }
 
-// local returns the statistics of the shards that this node leads. If game or shards
-// is not empty, it limits the result to them.
+// local returns the statistics of the shards that this node leads. A non-empty game or
+// shards argument restricts the result to that game or those shards.
 func (ta *Tallies) local(game string, shards []uint32) *edgereelv1.TalliesReply {
 	reply := &edgereelv1.TalliesReply{Version: peers.WireVersion, Node: ta.Config.Node}
 	for _, s := range ta.Config.Votes() {
