@@ -28,9 +28,9 @@ type Refusal struct {
 func (r *Refusal) Error() string { return r.Err.Error() }
 func (r *Refusal) Unwrap() error { return r.Err }
 
-// Call fills in the remaining fields of head, sends req to node and decodes the
-// response into res. Any error other than a *Refusal means that no usable response
-// arrived.
+// Call sends req to node and decodes the response into res. head is the envelope that
+// carries req; the caller sets its routing and identity fields, and Call fills in the
+// rest. Any error other than a *Refusal means that no usable response arrived.
 func Call(ctx context.Context, mesh meshcall.Mesh, node, method string, head *edgereelv1.Forwarded, req, res proto.Message) error {
 	message, err := encode(ctx, head, req)
 	if err != nil {
