@@ -35,8 +35,9 @@ type Certificates struct {
 	reloading   sync.Mutex // one reload at a time
 }
 
-// Apply installs the key store's current credentials. It repeats if they change in the
-// meantime, so concurrent calls always leave the newest ones installed.
+// Apply installs the key store's current credentials. If the credentials change during
+// the installation, Apply starts over, so that concurrent calls always leave the
+// newest credentials installed.
 func (c *Certificates) Apply() {
 	for applied := (*keystore.View)(nil); applied != c.Keys.View(); {
 		applied = c.Keys.View()
@@ -89,8 +90,8 @@ func (c *Certificates) BrowserCertificate() *tls.Certificate { return c.forBrows
 func (c *Certificates) Reload() error {
 	c.reloading.Lock()
 	defer c.reloading.Unlock()
-	// The two certificates have different issuers, so an error in one must not block
-	// the other (PROTOCOL 27).
+	// The node certificate and the browser certificate come from different issuers, so
+	// reload each even if the other fails (PROTOCOL 27).
 	return errors.Join(c.reloadOwn(), c.LoadForBrowsers())
 }
 
@@ -128,8 +129,8 @@ func (c *Certificates) ReadFiles() (files Files) {
 }
 
 // Watch reloads the certificates whenever the files differ from those last used, until
-// ctx is done. The files are not replaced together, so a reload may find a mismatched
-// pair. It is then retried at the next check.
+// ctx is done. A certificate and its key are not replaced atomically, so a reload may
+// fail because they do not match. Watch then tries again at the next check.
 func (c *Certificates) Watch(ctx context.Context, used Files) {
 	tick := time.NewTicker(reloadEvery)
 	defer tick.Stop()

@@ -24,10 +24,10 @@ type KeyProviderGauge interface {
 	KeyProviderGone(name string)
 }
 
-// WatchKeyProviders periodically tests that the key providers can unwrap the listed
-// files, until ctx is done. A running node does not need them, so an outage would
-// otherwise go unnoticed until the next start. Nothing is reported for plaintext
-// files.
+// WatchKeyProviders periodically tests that the key providers can decrypt (unwrap) the
+// listed key files, until ctx is done. A running node already has its keys in memory,
+// so a provider's outage would otherwise go unnoticed until the next start. Nothing is
+// reported for plaintext files.
 func WatchKeyProviders(ctx context.Context, list func() ([]string, error), gauge KeyProviderGauge, log *slog.Logger) {
 	tick := time.NewTicker(keyProvidersEvery)
 	defer tick.Stop()
@@ -65,8 +65,8 @@ func WatchKeyProviders(ctx context.Context, list func() ([]string, error), gauge
 func probeKeyProviders(ctx context.Context, list func() ([]string, error), before map[string]error) map[string]error {
 	paths, readErr := list()
 	files := secretfile.Probe(ctx, paths)
-	// If no provider can unwrap some file, the node could not start, so all providers
-	// are reported as down.
+	// If there is a file that no provider can decrypt, the node would fail to restart.
+	// All providers are then reported as down.
 	var locked error
 	for _, f := range files {
 		readErr = errors.Join(readErr, f.Err)
