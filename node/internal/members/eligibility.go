@@ -11,11 +11,13 @@ import (
 	"github.com/edgereel/edgereel/node/internal/peers"
 )
 
-// Eligibility keeps this node from leading a group while a majority of the group's voters
-// cannot reach its advertised address (PROTOCOL 32). Raft does not notice that, because a leader
-// only uses connections that it dialed. Requiring a majority means that the node only steps
-// back when the others can elect a leader without it. Only the reachability
-// monitor's goroutine uses it.
+// Eligibility keeps this node from leading a group while a majority of the group's
+// voters cannot reach the node's advertised address (PROTOCOL 32). Raft does not
+// notice an unreachable address, because a leader uses only outgoing connections.
+// Requiring a majority ensures that the other voters can elect a leader without this
+// node.
+//
+// Only the reachability monitor's goroutine uses an Eligibility.
 type Eligibility struct {
 	Node   string
 	Groups []*Candidacy
@@ -24,14 +26,16 @@ type Eligibility struct {
 	blocked []string
 }
 
-// Candidacy is this node's part in the elections of a shard or of the registry.
+// Candidacy controls whether this node may lead one Raft group, which is a shard or
+// the registry.
 type Candidacy struct {
 	Group   uint32
 	Members *consensus.Members
 	Voters  func() []string
 	// Resign transfers leadership, and does nothing on a follower.
 	Resign func(context.Context) error
-	// retryAt spaces out failed transfers, because requests wait during each.
+	// retryAt is the earliest time to retry a failed leadership transfer. Attempts are
+	// spaced out because client requests wait during a transfer.
 	retryAt time.Time
 }
 
@@ -45,7 +49,8 @@ func (e *Eligibility) OtherVoters() []string {
 	return slices.DeleteFunc(slices.Compact(all), func(v string) bool { return v == e.Node })
 }
 
-// Update applies the monitor's report to every group.
+// Update decides which groups this node may lead, and transfers its leadership of any
+// others. blocked lists the voters that cannot reach this node's address.
 func (e *Eligibility) Update(ctx context.Context, blocked []string) {
 	switch {
 	case slices.Equal(blocked, e.blocked):

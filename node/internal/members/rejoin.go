@@ -49,9 +49,10 @@ func (s *Service) IsMember(ctx context.Context, leader string, group uint32) (bo
 	return len(reply) == 1 && reply[0] == 1, nil
 }
 
-// Leaders returns the nodes that may be the group's leader. An empty replica hears from no
-// leader until its predecessor has been removed. Gossip names the leaders of shards but not
-// that of the registry, so for the registry Leaders falls back to all other voters.
+// Leaders returns the nodes that may be the group's leader. An empty replica cannot
+// learn the leader from Raft until the replica that it replaces has been removed from
+// the group. For a shard, gossip names the leader instead. Gossip does not name the
+// registry's leader, so for the registry Leaders falls back to all other voters.
 func (s *Service) Leaders(group uint32) []string {
 	if leader := s.Roster.LeaderOf(group); leader != "" {
 		return []string{leader}

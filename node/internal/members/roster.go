@@ -68,8 +68,8 @@ func (ro *Roster) GossipedLeader(shard uint32) string {
 }
 
 // VotersOf returns the voters of a shard according to the local replica. Without a
-// usable replica, it returns the live nodes that gossip that they have one, healthiest
-// first. If there are none, it returns configured.
+// usable replica, it returns the live nodes that announce a replica of the shard in
+// gossip, healthiest first. If there are no such nodes, it returns configured.
 func (ro *Roster) VotersOf(shard uint32, configured []string) []string {
 	if r := ro.Replicas[shard]; r != nil && !ro.IsStopped(shard) {
 		if voters := r.Group.Voters(); len(voters) > 0 {
@@ -177,7 +177,7 @@ func (ro *Roster) healthyShards() (shards []uint32) {
 	return shards
 }
 
-// SetTrouble sets the text that Trouble returns.
+// SetTrouble records why this node's replica of a shard is not working.
 func (ro *Roster) SetTrouble(shard uint32, text string) {
 	ro.mu.Lock()
 	defer ro.mu.Unlock()

@@ -28,14 +28,16 @@ type Hold struct {
 	Groups  *atomic.Pointer[[]*consensus.Group]
 }
 
-// held reports whether the hold is set. It also returns true after a disk error,
-// because an activation cannot be undone.
+// held reports whether holdFile exists, which blocks the activation of a newer ledger
+// version. It also returns true after a disk error, because an activation cannot be
+// undone.
 func (h Hold) held() bool {
 	_, err := os.Stat(filepath.Join(h.DataDir, holdFile))
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// MaxVersion returns the highest ledger version that this node agrees to.
+// MaxVersion returns the highest ledger version that this node allows its groups to
+// activate.
 func (h Hold) MaxVersion() uint8 {
 	if !h.held() {
 		return wallet.Version
@@ -63,7 +65,8 @@ type UpgradeService struct {
 	Log      *slog.Logger
 }
 
-// Hold sets or releases the hold, and lists the groups that are not yet on the newest version.
+// Hold blocks or allows the activation of a newer ledger version, and lists the groups
+// that are not yet on the newest version.
 func (u UpgradeService) Hold(ctx context.Context, req *edgereelv1.HoldRequest) (*edgereelv1.HoldResponse, error) {
 	before := u.Versions.held()
 	if err := u.Versions.set(req.GetHeld()); err != nil {
