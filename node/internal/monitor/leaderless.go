@@ -21,8 +21,8 @@ type leaderlessLog struct {
 	logged, began time.Time
 }
 
-// observe takes the shards that have no leader now. A shard is logged only if it also
-// had none at the previous check, so that ordinary elections are ignored.
+// observe records which shards have no leader now. A shard is logged only if it also
+// had no leader at the previous check, so that ordinary elections are ignored.
 func (l *leaderlessLog) observe(now time.Time, without []uint32) {
 	since := make(map[uint32]time.Time, len(without))
 	var lasting []uint32

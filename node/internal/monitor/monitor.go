@@ -60,7 +60,8 @@ func (m *Monitor) Run(ctx context.Context) {
 		load, noLeader := m.UpdateMetrics()
 		leaders.observe(m.Now(), noLeader)
 		m.checkDisk(ctx)
-		// Gossip only changes, because each update is sent to all members.
+		// Gossip the load only if it has changed, because each update is sent to all
+		// members.
 		if load != gossiped && m.gossipLoad(load) {
 			gossiped = load
 		}

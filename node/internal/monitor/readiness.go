@@ -17,9 +17,10 @@ func Ready(r *replica.Replica, roster Roster) error {
 	return checkReplica(r.Group.Status())
 }
 
-// checkReplica returns the reason why a replica is not ready, or nil. It measures lag
-// against the last log index, because the commit index is unknown after a restart. A
-// replica does not vote while it replays such a backlog.
+// checkReplica returns the reason why a replica is not ready, or nil. A replica with
+// many log entries left to apply is not ready, and does not vote while it replays
+// them. The backlog is measured against the last log index, because the commit index
+// is unknown after a restart.
 func checkReplica(st consensus.Status) error {
 	switch {
 	case st.Leader == "":

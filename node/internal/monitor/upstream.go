@@ -20,23 +20,26 @@ const (
 	upstreamCheck   = "leaders"
 	upstreamEvery   = time.Second
 	upstreamTimeout = 3 * time.Second
-	// upstreamGrace keeps an edge ready during an election.
+	// upstreamGrace is how long an edge node stays ready without reaching a leader, so
+	// that an election does not take it out of service.
 	upstreamGrace     = 5 * time.Second
 	upstreamWarnEvery = time.Minute
 )
 
 var errNoUpstream = errors.New("this edge reaches no shard's leader, so it can serve nobody")
 
-// Upstream makes an edge ready while it can call the leader of at least one shard. It uses
-// outgoing calls only, because a load balancer may send nothing to a node that is not ready.
-// One goroutine owns it.
+// Upstream is the readiness check of an edge node. The check passes while the node can
+// call the leader of at least one shard. Upstream makes its own calls instead of
+// observing client traffic, because a load balancer may send nothing to a node that is
+// not ready. It is not safe for concurrent use.
 type Upstream struct {
 	Shards  []config.Shard
 	Roster  Roster
 	Witness consensus.Witness
 	Ready   *telemetry.Probe
 	Log     *slog.Logger
-	// leader responded last, and is asked first.
+	// leader is the node that most recently responded as a shard's leader. The next
+	// check asks it first.
 	leader shardVoter
 }
 
@@ -69,7 +72,8 @@ func (u *Upstream) Run(ctx context.Context) {
 	}
 }
 
-// findLeader asks the last leader, and then all voters at once. Its error has one cause per node.
+// findLeader tries to reach the leader of any shard. It asks the last known leader,
+// and then all voters in parallel. On failure, the error lists one cause per node.
 func (u *Upstream) findLeader(ctx context.Context) error {
 	if u.leader.node != "" && u.ask(ctx, u.leader) == nil {
 		return nil
