@@ -29,8 +29,8 @@ import (
 // Number is the ID of the shard.
 const Number = 1
 
-// Every shard starts with these three brands. Only Careful has a minimum time between
-// rounds, MinCycleMS.
+// Every test shard starts with these three operators (brands). Only the operator
+// Careful has a minimum time between rounds, which is MinCycleMS.
 const (
 	Operator   = "acme"
 	Rival      = "rival"
