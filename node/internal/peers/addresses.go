@@ -39,9 +39,10 @@ func AdvertisedAddress(ctx context.Context, mesh string, lookup func(ctx context
 	return netip.AddrPortFrom(found[i].Unmap(), uint16(number)).String(), nil
 }
 
-// MeshAddress returns the address at which to dial a node. It prefers the gossiped
-// address of a live node, which may have moved. Otherwise it uses the configured
-// address, or else the last gossiped one.
+// MeshAddress returns the address at which to dial a node. For a live node it prefers
+// the address from gossip, because the node may have moved since it was configured.
+// Otherwise it uses the configured address or, if there is none, the last address from
+// gossip.
 func MeshAddress(seen membership.Member, listed config.Peer) string {
 	if seen.State == membership.StateAlive && seen.Mesh != "" {
 		return seen.Mesh

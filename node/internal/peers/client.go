@@ -28,7 +28,8 @@ type Client struct {
 	RPC    *transport.RPC
 	Now    func() time.Time
 	Gossip *membership.Membership
-	// MaxVersion returns the highest ledger version that this node agrees to.
+	// MaxVersion returns the highest ledger version that this node allows its groups
+	// to activate.
 	MaxVersion func() uint8
 }
 
@@ -80,13 +81,13 @@ func (p *Client) clock(ctx context.Context, node string) (int64, error) {
 }
 
 // LedgerVersion returns the highest ledger version that both this node and the given
-// node agree to.
+// node allow to be activated.
 func (p *Client) LedgerVersion(ctx context.Context, node string) (uint8, error) {
 	var reply edgereelv1.ClockReply
 	if err := meshcall.Ask(ctx, p.RPC, node, MethodClock, &edgereelv1.ClockRequest{Version: WireVersion}, &reply); err != nil {
 		return 0, err
 	}
-	// A release that reports no version supports version 1.
+	// An older node that reports no ledger version supports only version 1.
 	return uint8(min(max(reply.GetLedgerVersion(), 1), uint32(p.MaxVersion()))), nil
 }
 

@@ -8,8 +8,8 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 )
 
-// Metadata keys for the round-trip times from which the next start derives its
-// timeouts.
+// Metadata keys under which the node stores measured round-trip times. It derives its
+// Raft timeouts from them when it next starts.
 const (
 	// roundTripMark stores the latest measurement as 8 bytes of nanoseconds.
 	roundTripMark = "round-trip"
@@ -20,18 +20,19 @@ const (
 
 const (
 	day = 24 * time.Hour
-	// longestStall caps the effect of a past measurement on the lease. Without the
-	// cap, one frozen machine would slow down every failover for a day.
+	// longestStall caps the past round-trip peaks from which the Raft leader lease is
+	// computed. Without the cap, a machine that froze once would lengthen the lease,
+	// and so slow down every failover, for a day.
 	longestStall = 250 * time.Millisecond
 )
 
 // roundTrips is the history of round-trip times to the farthest voter needed for a
-// quorum. It includes daily peaks, because the lease is fixed at startup and must also
-// fit the busiest hour.
+// quorum. It includes daily peaks, because the Raft leader lease cannot change after
+// startup and must be long enough for the busiest hour.
 type roundTrips struct {
 	last time.Duration
-	// worst is the peak of the day that started at since, and before is the previous
-	// day's peak.
+	// worst is the longest round trip in the current day, whose start time is in the
+	// field since. before is the longest round trip in the previous day.
 	since         time.Time
 	worst, before time.Duration
 }

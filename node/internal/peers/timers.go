@@ -23,9 +23,9 @@ func Timers(cfg *config.Config, store *storage.Store) consensus.Timers {
 	return t.Fit(trips.last, trips.lease(), acrossRegions(cfg))
 }
 
-// idleCommit is how soon an idle leader sends its commit index to the followers. No
-// request waits for this, because a leader responds from its own state and a new
-// leader commits an entry first.
+// idleCommit is how soon an idle leader sends its commit index to the followers. The
+// delay does not slow down requests. The leader responds from its own state, and a
+// follower that becomes leader catches up by committing an entry before it serves.
 const idleCommit = 500 * time.Millisecond
 
 // acrossRegions reports whether this node shares a shard with a voter in another

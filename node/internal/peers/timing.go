@@ -26,8 +26,9 @@ const (
 	sampleEvery     = time.Second
 	exchangeEvery   = 5 * time.Second
 	exchangeTimeout = 2 * time.Second
-	// rttSamples covers five minutes. With a shorter window, timeouts would shrink
-	// between load spikes, and the next spike would cause an election.
+	// rttSamples is the number of round-trip samples kept per voter, and covers five
+	// minutes. With a shorter window, timeouts would shrink between load spikes, and
+	// the next spike would cause an election.
 	rttSamples    = 300
 	minRTTSamples = 10
 	reportTTL     = time.Minute
@@ -54,8 +55,9 @@ type TimingConfig struct {
 	Log      *slog.Logger
 }
 
-// Timing measures round-trip times to the other voters and adjusts the heartbeat timeout
-// of each shard. mu guards the maps, and only Run uses stored.
+// Timing measures round-trip times to the other voters and adjusts the heartbeat
+// timeout of each shard. mu guards the maps. The field stored needs no lock, because
+// only Run uses it.
 type Timing struct {
 	TimingConfig
 	stored roundTrips
@@ -116,7 +118,7 @@ func (t *Timing) sample() {
 	}
 }
 
-// localReport returns this node's report.
+// localReport returns this node's round-trip times and heartbeat timeouts.
 func (t *Timing) localReport() timingReport {
 	r := timingReport{Version: timingFormat, RTTMicros: map[string]int64{}, HeartbeatUS: map[uint32]int64{}, at: time.Now()}
 	t.mu.Lock()
@@ -194,7 +196,8 @@ func (t *Timing) recentReports() map[string]timingReport {
 func (t *Timing) apply() {
 	reports := t.recentReports()
 	rtt := func(a, b string) (time.Duration, bool) {
-		// Both ends measure the link, at different moments. Use the higher value.
+		// Nodes a and b each measure the round trip between them, at different
+		// moments. Use the higher value.
 		micros := max(reports[a].RTTMicros[b], reports[b].RTTMicros[a])
 		return time.Duration(micros) * time.Microsecond, micros > 0
 	}
@@ -246,7 +249,8 @@ func (t *Timing) Serve(peer string, message []byte) ([]byte, error) {
 	return json.Marshal(t.localReport())
 }
 
-// persist stores a round-trip time if it would affect the timeouts of the next start.
+// persist writes a round-trip time to disk if it would change the Raft timeouts that
+// the node uses after a restart.
 func (t *Timing) persist(trip time.Duration) {
 	if trip <= 0 {
 		return

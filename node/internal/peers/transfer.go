@@ -60,8 +60,8 @@ func (p *Client) TransferIfMissing(ctx context.Context, r *replica.Replica, miss
 }
 
 // votersWith asks the other voters in parallel and returns those that have the module
-// or key. If none does, it returns the voters whose release does not implement the
-// call, since they might have it.
+// or key. If no voter confirms, it returns the voters whose Edgereel version is too
+// old to answer, since they might have the item.
 func (p *Client) votersWith(ctx context.Context, voters []string, lack leader.Lack) []string {
 	var sure, perhaps []string
 	var mu sync.Mutex // guards sure and perhaps

@@ -17,7 +17,9 @@ import (
 // positions that they remember of each voter (PROTOCOL 22).
 const MethodHello = "marks"
 
-// Hello sends a replica's watermarks to another node and returns that node's.
+// Hello exchanges watermarks with another node's replica of a group. Watermarks are
+// the terms and log positions that a replica remembers of each voter. They reveal a
+// voter whose disk has lost acknowledged data.
 func (p *Client) Hello(ctx context.Context, node string, group uint32, hello consensus.Hello) (consensus.Hello, error) {
 	req := &edgereelv1.MarkRequest{
 		Version: WireVersion, Node: hello.Node, Group: group, Boot: hello.Life.Boot, Folder: hello.Life.Folder, Run: hello.Life.Run,
@@ -27,8 +29,8 @@ func (p *Client) Hello(ctx context.Context, node string, group uint32, hello con
 	err := meshcall.Ask(ctx, p.RPC, node, MethodHello, req, &reply)
 	switch {
 	case meshcall.OlderBuild(err):
-		// An older release stores no watermarks. Accept that, so that a rolling
-		// upgrade can proceed.
+		// An older Edgereel version does not record the other voters' progress. Treat
+		// it as having sent an empty record, so that a rolling upgrade can proceed.
 		return consensus.Hello{Node: node}, nil
 	case err != nil:
 		return consensus.Hello{}, err
