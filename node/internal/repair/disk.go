@@ -70,7 +70,8 @@ func updateBelow(below *atomic.Bool, free, threshold uint64) (changed bool) {
 	return was != now
 }
 
-// AllowSnapshot returns an error if only the reserve is left.
+// AllowSnapshot returns an error if the only free disk space left is the space
+// reserved for finishing open rounds.
 func (d *Disk) AllowSnapshot() error {
 	if d.full.Load() {
 		return fmt.Errorf("snapshot skipped: the remaining disk space in %s is reserved for the ledger", d.Dir)
@@ -78,9 +79,9 @@ func (d *Disk) AllowSnapshot() error {
 	return nil
 }
 
-// AllowSegment returns an error if a downloaded journal segment would use the reserve.
-// It measures the disk itself, because downloads can fill the reserve between two
-// calls of Check.
+// AllowSegment returns an error if downloading a journal segment would use the disk
+// space reserved for finishing open rounds. It takes a fresh measurement, because
+// downloads can use up that space between two calls of Check.
 func (d *Disk) AllowSegment(sizeBytes int64) error {
 	free, size, err := d.FreeBytes(d.Dir)
 	if err == nil && free < uint64(sizeBytes)+min(reserveBytes, size/reserveDivisor) {

@@ -34,8 +34,9 @@ type Comparer struct {
 	Metrics      *telemetry.Metrics
 	Log          *slog.Logger
 
-	// undecided passes a divergence without a majority to AwaitVerdict. A replica reports
-	// at most one before it is reopened.
+	// undecided passes a divergence to AwaitVerdict if no majority of the voters
+	// agrees on the correct state yet. A replica reports at most one such divergence
+	// before it is reopened.
 	undecided chan consensus.Difference
 }
 
@@ -108,9 +109,10 @@ func (c *Comparer) Diverged(d consensus.Difference) {
 	c.StopServing(shard)
 }
 
-// AwaitVerdict waits for a divergence on which no majority agrees, and then until a
-// majority does. Depending on the verdict, the next start resumes or replaces the
-// replica. AwaitVerdict returns early if ctx is done.
+// AwaitVerdict handles a divergence in which it is not yet known which replica is
+// correct. It blocks until such a divergence occurs, and then until a majority of the
+// voters agrees on one state. If this replica has that state, it resumes when the node
+// restarts; otherwise it is replaced. AwaitVerdict returns early if ctx is done.
 func (c *Comparer) AwaitVerdict(ctx context.Context) {
 	r := c.Replica
 	var d consensus.Difference

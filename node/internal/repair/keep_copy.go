@@ -10,9 +10,9 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// KeepCopy clears and returns the divergence recorded for a stopped node's replica of
-// a shard (PROTOCOL 31). If a majority disagreed with the replica, it fails unless
-// outvoted is set.
+// KeepCopy lets a stopped node's diverged replica of a shard run again with its
+// existing data (PROTOCOL 31). It clears the recorded divergence and returns it. If a
+// majority disagreed with the replica, KeepCopy fails unless outvoted is set.
 func KeepCopy(cfg config.Config, shard uint32, outvoted bool) (consensus.Difference, error) {
 	store, err := openExisting(cfg)
 	if err != nil {
