@@ -16,7 +16,8 @@ import (
 	"github.com/edgereel/edgereel/node/gateway"
 )
 
-// printable matches a holder or node name that is safe to show in the audit log.
+// printable matches the names of token holders and nodes that are safe to show in the
+// audit log.
 var printable = regexp.MustCompile(`^[^\pC]{1,128}$`)
 
 // signed is a request that names the responsible person and a reason.
@@ -77,8 +78,8 @@ func (s *Service) Login(ctx context.Context, _ *edgereelv1.LoginRequest) (*edger
 	return res, nil
 }
 
-// IssueToken issues a staff token. Its number is the sequence of the record that logs
-// it.
+// IssueToken issues a staff token and logs that in a new version of the trust record.
+// The sequence number of that version becomes the token's serial number.
 func (s *Service) IssueToken(ctx context.Context, req *edgereelv1.IssueTokenRequest) (*edgereelv1.IssueTokenResponse, error) {
 	holder, roles, life := req.GetHolder(), slices.Compact(slices.Sorted(slices.Values(req.GetRoles()))), time.Duration(req.GetTtlSeconds())*time.Second
 	switch {
@@ -103,8 +104,9 @@ func (s *Service) IssueToken(ctx context.Context, req *edgereelv1.IssueTokenRequ
 	return res, nil
 }
 
-// changeAsked is like change, but first rechecks the caller's token. The gateway may
-// have used an older record, and a revoked token must not be able to issue its own
+// changeAsked updates the trust record as [Service.change] does, but first checks that
+// the caller's token has not been revoked. The gateway may have checked the token
+// against an older record, and a revoked token must not be able to issue its own
 // replacement.
 func (s *Service) changeAsked(ctx context.Context, e keystore.Event, edit func(*keystore.View, *keystore.Record) error) error {
 	claims := gateway.ClaimsOf(ctx)

@@ -104,8 +104,9 @@ func (s *Service) Join(ctx context.Context, req *edgereelv1.JoinRequest) (res *e
 		case s.alive(node):
 			return errRuns(node)
 		}
-		// A node with an empty disk must not vote as a member that has already
-		// acknowledged entries (PROTOCOL 22).
+		// A host with an empty disk may be reusing the name of a voter. It lacks the
+		// entries that this voter acknowledged and must not vote in its place, so
+		// remove that name from all groups first (PROTOCOL 22).
 		if !req.GetHasData() {
 			if err := s.Members.Expel(ctx, node); err != nil {
 				return err

@@ -20,18 +20,21 @@ import (
 // Method is the name of the mesh RPC for trust. Its messages are JSON.
 const Method = "trust"
 
-// question requests a node's trust status. Each field requests something in addition.
+// question requests a node's trust status. Each optional field asks for something
+// extra in the response.
 type question struct {
-	// After requests the record if its Seq is greater than this.
+	// After asks for the node's trust record, if the record's Seq is greater than
+	// *After.
 	After *uint64 `json:"after,omitempty"`
-	// Proof asks for the secrets; see seeds.Ring.Proof.
+	// Proof asks for the cluster's secret keys. It proves that the caller already has
+	// the seed key ring; see seeds.Ring.Proof.
 	Proof []byte `json:"proof,omitempty"`
 	// Renew is the caller's certificate in DER, and requests its renewal.
 	Renew []byte `json:"renew,omitempty"`
 }
 
 type answer struct {
-	// Saved is the Seq of the record on the node's disk.
+	// Saved is the sequence number of the trust record on the node's disk.
 	Saved uint64   `json:"saved"`
 	Votes bool     `json:"votes"`
 	Lacks []string `json:"lacks,omitempty"`
@@ -129,8 +132,8 @@ func (s *Service) askLive(ctx context.Context) []nodeAnswer {
 	return s.askAll(ctx, slices.Compact(nodes), question{})
 }
 
-// behind describes why a node has not caught up with record seq, or returns "" if it
-// has.
+// behind describes why a node has not caught up with version seq of the trust record,
+// or returns "" if it has.
 func (st nodeAnswer) behind(seq uint64) string {
 	switch {
 	case olderBuild(st.err):
@@ -171,9 +174,9 @@ func olderBuild(err error) bool {
 	return errors.As(err, &call) && call.Code == transport.CodeNoHandler
 }
 
-// Prepare fetches the trust record from the voters if the cached one is not reliable.
-// A node calls it before it accepts requests. An edge always fetches the record, because
-// rotations do not wait for an edge that is down.
+// Prepare fetches the trust record from the voters if the cached copy is corrupt or
+// has no checksum. A node calls it before accepting requests. An edge node always
+// fetches the record, because keys may have been rotated while it was down.
 func (s *Service) Prepare(ctx context.Context) error {
 	cached := s.Store.View().Record()
 	unchecked := cached.Seq > 0 && cached.Origin == keystore.FromUncheckedFile
@@ -193,8 +196,8 @@ func (s *Service) Prepare(ctx context.Context) error {
 	return nil
 }
 
-// Learn fetches the newest record. It asks all voters, because any one of them may be
-// partitioned from the rest.
+// Learn fetches the newest trust record. It asks all voters, because a single voter
+// may be partitioned from the rest and have an old record.
 func (s *Service) Learn(ctx context.Context) (err error) {
 	var known uint64
 	if r := s.Store.View().Record(); r.Origin != keystore.FromUncheckedFile {
@@ -219,7 +222,8 @@ func (s *Service) learn(ctx context.Context) error {
 	return s.Learn(ctx)
 }
 
-// keep persists the record and fetches any missing secrets.
+// keep writes the trust record to disk, and fetches any secret keys that the record
+// lists and this node lacks.
 func (s *Service) keep(ctx context.Context) error {
 	err := s.Store.SaveRecord()
 	s.Store.LoadMissingSecrets()

@@ -33,7 +33,8 @@ func (s *Service) renewal() func(context.Context) error {
 	var again, rested time.Time
 	return func(ctx context.Context) error {
 		if s.Store.View().Unfit != nil {
-			// The clock may have been wrong when the view was made.
+			// Validate the certificate again. It may have been rejected only because
+			// the clock was wrong at the time.
 			s.Store.Refresh()
 		}
 		v := s.Store.View()
@@ -51,7 +52,8 @@ func (s *Service) renewal() func(context.Context) error {
 		var chain []byte
 		if chain, failed = s.renew(ctx, cert); failed == nil {
 			if failed = s.Store.SaveCertificate(chain); failed != nil {
-				// Back off, because every attempt commits the whole record.
+				// Back off, because every renewal writes the whole trust record to the
+				// registry's Raft log.
 				rested = time.Now().Add(min(left/100, restAfterUnused))
 			}
 		}
@@ -101,7 +103,8 @@ func (s *Service) renewFor(ctx context.Context, peer string, der []byte) (chain 
 		}
 		chain, err = v.Sign(transport.IssueConfig{
 			Identity: id, Generation: transport.GenerationOf(cert), NotBefore: now.Add(-provision.Slack), NotAfter: now.Add(lifeOf(cert)),
-			// Signing adds these names again.
+			// Leave out localhost and the loopback addresses, because the CA adds them
+			// when it signs.
 			DNSNames: slices.DeleteFunc(slices.Clone(cert.DNSNames), func(name string) bool { return name == "localhost" }),
 			IPs:      slices.DeleteFunc(slices.Clone(cert.IPAddresses), func(ip net.IP) bool { return ip.Equal(net.IPv4(127, 0, 0, 1)) || ip.Equal(net.IPv6loopback) }),
 		}, cert.PublicKey)

@@ -17,8 +17,8 @@ import (
 )
 
 // Rotate advances a key rotation by one step, once every node has applied the previous
-// step. The steps are to stage a new key, to activate it and, for a CA, to retire the
-// old one.
+// step. The first step stages a new key, which distributes it without using it. The
+// second step activates the key. For a CA, a third step retires the old key.
 func (s *Service) Rotate(ctx context.Context, req *edgereelv1.RotateRequest) (*edgereelv1.RotateResponse, error) {
 	return s.rotate(ctx, eventOf(ctx, req), req)
 }
@@ -76,8 +76,9 @@ func (s *Service) rotationStep(ctx context.Context, v *keystore.View, e keystore
 	return &edgereelv1.RotateResponse{KeyId: k.ID, Progress: e.Action + ": " + e.About}, err
 }
 
-// waitsFor describes the nodes that have not caught up with record seq. It ignores
-// keys that no voter has, because only a rotation can replace those.
+// waitsFor describes the nodes that have not caught up with version seq of the trust
+// record. A missing key is ignored if no voter has it. Waiting for such a key would
+// block the rotation, which is the only way to replace it.
 func waitsFor(all []nodeAnswer, seq uint64) string {
 	var waits []string
 	for _, st := range all {
@@ -99,7 +100,8 @@ func nobodyHas(all []nodeAnswer, id string) bool {
 	return !slices.ContainsFunc(all, func(st nodeAnswer) bool { return st.err != nil || st.Votes && !slices.Contains(st.Lacks, id) })
 }
 
-// advance moves one key of next to its next state.
+// advance applies the next rotation step for one kind of key to the trust record next.
+// It returns the key that it staged, activated or retired.
 func (s *Service) advance(v *keystore.View, next *keystore.Record, kind string) (*keystore.Key, error) {
 	if k := next.Find(kind, keystore.Former); k != nil && kind == keystore.KindAuthority {
 		k.State = keystore.Retired
@@ -128,8 +130,10 @@ func (s *Service) advance(v *keystore.View, next *keystore.Record, kind string) 
 	return k, nil
 }
 
-// foundingKeys returns the initial signing keys from the node's files in the state
-// Former, so that they can be revoked.
+// foundingKeys returns trust record entries for the signing keys that the cluster was
+// created with. Until the first rotation, these keys exist only in the nodes' files.
+// Recording them as Former (accepted, but no longer used to sign) allows them to be
+// revoked later.
 func (s *Service) foundingKeys(v *keystore.View, kind string) (keys []keystore.Key, err error) {
 	k := keystore.Key{Kind: kind, State: keystore.Former, SinceMS: s.Store.Now().UnixMilli()}
 	switch kind {

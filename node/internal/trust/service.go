@@ -48,8 +48,8 @@ type Service struct {
 	Follows func() bool
 	Members Members
 	Mesh    registry.Caller
-	// Apply makes the node use the Store's current view. Fatal stops a node that has
-	// been revoked.
+	// Apply makes the node use the Store's current keys and certificates. Fatal stops
+	// a node that has been revoked.
 	Apply  func()
 	Fatal  func(error)
 	Rand   io.Reader
@@ -80,8 +80,9 @@ func (s *Service) Run(ctx context.Context) {
 	}
 }
 
-// apply activates the current view, logs the events after sequence logged, and returns
-// the new sequence.
+// apply makes the node use the Store's current keys and certificates, and logs new
+// trust events. logged is the sequence number up to which events have already been
+// logged, and the result is its new value.
 func (s *Service) apply(logged uint64) uint64 {
 	v := s.Store.View()
 	for _, e := range v.Record().Log {
@@ -122,8 +123,8 @@ func (s *Service) takeFrom(state *registry.State) error {
 	return nil
 }
 
-// latest catches up with the registry and returns a view on which a change can be
-// based.
+// latest catches up with the registry and returns a snapshot of the key store whose
+// trust record is current enough to be edited.
 func (s *Service) latest(ctx context.Context) (*keystore.View, error) {
 	if !s.Follows() || s.Store.View().Ring == nil {
 		return nil, api.Refuse("not_here", "node %s does not vote, or knows no leader", s.Store.Config().Node)
