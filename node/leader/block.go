@@ -23,8 +23,9 @@ func order(call *Call, o *edgereelv1.PlayerOrder) *wallet.Block {
 }
 
 // findPlayer lists a player's wallets in this shard's directory, for all currencies.
-// If the request has an order, that is committed first. Later claims then see the
-// order, so no wallet can escape it.
+// If the request also blocks or unblocks the player, findPlayer commits that first. No
+// wallet can escape a block: a wallet ID assigned before the commit is in the list,
+// and one assigned later inherits the block.
 func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.FindPlayerRequest) (proto.Message, error) {
 	operator := call.Principal.GetOperator()
 	var op wallet.Op = &wallet.Read{}
@@ -51,8 +52,8 @@ func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.Fi
 	return res, nil
 }
 
-// blockWallet applies an order to one wallet and closes a blocked player's idle
-// sessions.
+// blockWallet blocks or unblocks one wallet. If the player is blocked, it also closes
+// their sessions that have no open round.
 func (s *Service) blockWallet(ctx context.Context, call *Call, req *edgereelv1.BlockWalletRequest) (proto.Message, error) {
 	id, err := wallet.ParseID(req.GetWallet())
 	if err != nil {
@@ -112,7 +113,8 @@ func (s *Service) playerBlock(ctx context.Context, v *wallet.View) (*edgereelv1.
 	}, nil
 }
 
-// confirmClocks makes the shard accept the voters' clocks after a jump.
+// confirmClocks makes the shard adopt the current time of its voters' clocks, however
+// far they have jumped.
 func (s *Service) confirmClocks(ctx context.Context, _ *Call, req *edgereelv1.ConfirmClocksRequest) (proto.Message, error) {
 	if s.cfg.ConfirmClocks == nil {
 		return nil, refuse("unknown_procedure", "this shard does not support confirming clocks")

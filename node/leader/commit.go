@@ -10,8 +10,9 @@ import (
 // A proposal turns a request into an operation in two phases, so that the shard is not locked
 // while a module runs. Either method may be called more than once.
 type proposal interface {
-	// lookUp reads the shard. It returns the result of a committed idempotency key, or a
-	// refusal, or neither after it has copied what evaluate needs.
+	// lookUp reads the shard. If the idempotency key is already committed, it returns
+	// the stored result. If the request is not allowed, it returns a refusal.
+	// Otherwise it copies the state that evaluate needs and returns nil, nil.
 	lookUp(sh *wallet.Shard) (*wallet.Result, error)
 	// evaluate builds the operation. It runs on the proposer goroutine.
 	evaluate(ctx context.Context) (wallet.Op, error)
@@ -26,7 +27,8 @@ type proposalFuncs struct {
 func (p proposalFuncs) lookUp(sh *wallet.Shard) (*wallet.Result, error) { return p.decide(sh) }
 func (p proposalFuncs) evaluate(context.Context) (wallet.Op, error)     { return p.build() }
 
-// commit is propose for requests that are too simple to need a type of their own.
+// commit commits an operation on one wallet. It is like propose, but takes two
+// functions, so that a simple request needs no proposal type of its own.
 func (s *Service) commit(ctx context.Context, call *Call, id wallet.ID, decide func(*wallet.Shard) (*wallet.Result, error), build func() (wallet.Op, error)) (wallet.Result, error) {
 	return s.propose(ctx, call, id, proposalFuncs{decide, build})
 }
@@ -39,8 +41,9 @@ func (s *Service) commitShardWide(ctx context.Context, call *Call, decide func(*
 
 // propose commits an operation on one wallet.
 func (s *Service) propose(ctx context.Context, call *Call, id wallet.ID, p proposal) (wallet.Result, error) {
-	// The zero id marks a shard-wide task, so a caller who named it would pause the shard. No
-	// wallet ever has that id, so the refusal cannot be stale.
+	// Reject the zero wallet ID here. The proposer treats it as a shard-wide task, so
+	// a client could use it to pause all other requests. No wallet ever has that ID,
+	// so the refusal is correct without consulting the Raft log.
 	if id.IsZero() {
 		return wallet.Result{}, refuse(wallet.CodeUnknownWallet, "no wallet %s", id)
 	}
@@ -49,10 +52,11 @@ func (s *Service) propose(ctx context.Context, call *Call, id wallet.ID, p propo
 
 // submit passes a proposal to the group and waits for its result.
 //
-// A gated call (see Call.UnlessDecided) proposes nothing. It still goes through the proposer,
-// so that an earlier copy of its key that is queued or in flight is committed first. Only a
-// rate limit and a full disk refuse sooner: those refusals are retryable, and they must cost
-// less than the work they prevent.
+// A call with UnlessDecided set may only retrieve a committed result, and proposes no
+// operation. It still goes through the proposer, so that any pending request with the
+// same idempotency key is committed first. Only calls that hit the rate limit or a
+// full disk can be refused before that. Those refusals are retryable, and they must
+// cost less than the work they prevent.
 func (s *Service) submit(ctx context.Context, call *Call, id wallet.ID, p proposal) (wallet.Result, error) {
 	t := task{call, p}
 	if call.mayRepeat() {
@@ -71,7 +75,8 @@ func (s *Service) submit(ctx context.Context, call *Call, id wallet.ID, p propos
 	return ans.Result, nil
 }
 
-// task applies the restrictions of a call to its proposal.
+// task pairs a proposal with its call, so that a call that may only retrieve a
+// committed result (see Call.UnlessDecided) proposes no new operation.
 type task struct {
 	call     *Call
 	proposal proposal
@@ -85,12 +90,13 @@ func (t task) lookUp(view func(func(*wallet.Shard))) (res *wallet.Result, err er
 	return res, err
 }
 
-// refuseEarly returns the refusal for a call that is over the rate limit or meets a full disk,
-// or nil if the call must go through the proposer.
+// refuseEarly handles a call that is over the rate limit or that arrives while the
+// disk is full. It returns a refusal, or nil if the call must go through the proposer.
 //
-// Over the rate limit, only the retry of a result that the state still holds may continue. Any
-// refusal from the proposer would cost a Raft entry (PROTOCOL 20), and the retry of an older
-// result would cost a journal search.
+// A rate-limited call continues only if it retries an operation that the shard still
+// remembers in memory. Other calls are too expensive to let through: a refusal from
+// the proposer costs a Raft entry (PROTOCOL 20), and finding an older operation costs
+// a journal search.
 func (t task) refuseEarly(view func(func(*wallet.Shard))) error {
 	res, err := t.lookUp(view)
 	switch {
@@ -101,8 +107,9 @@ func (t task) refuseEarly(view func(func(*wallet.Shard))) error {
 	case t.call.UnlessDecided != string(CodeRateLimited):
 		return nil
 	case isCode(err, wallet.CodeKeyExpired):
-		// The caller must learn that the payment may have been made. A key stays expired
-		// forever, so this cannot be stale.
+		// Report the expired idempotency key instead of the rate limit, because the
+		// caller must learn that the payment may have been made. A key stays expired
+		// forever, so this error is correct even if the local state is stale.
 		return err
 	}
 	return &wallet.Refusal{Effect: wallet.NotAppliedRetryable, Code: CodeRateLimited, Detail: "too many requests with this token"}

@@ -8,9 +8,11 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// cycles records the earliest start of each wallet's next round. It uses this node's
-// clock, so skew in shard time can only delay a round (PROTOCOL 2). It holds roughly
-// the wallets that played within the last cycle. The mutex guards all fields.
+// cycles enforces the minimum time between rounds. It records when each wallet that
+// played recently may start its next round, by this node's clock. The ledger checks
+// the same limit against the time in the Raft log. A round must pass both checks, so
+// an error in the log's time can delay a round but not allow it early (PROTOCOL 2).
+// The mutex guards all fields.
 type cycles struct {
 	mu    sync.Mutex
 	until map[wallet.ID]time.Time

@@ -12,7 +12,8 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Codes that reject a call unless its idempotency key is already committed.
+// Error codes for calls that may not start a new operation. A retry of a committed
+// operation gets its stored result instead of these errors.
 const (
 	CodeTokenExpired wallet.Code = "token_expired"
 	CodeRateLimited  wallet.Code = "rate_limited"
@@ -27,7 +28,7 @@ const (
 // the one that the next session would use.
 const CodeCommitmentChanged wallet.Code = "commitment_changed"
 
-// CodeUnknownPlayer rejects a block or unblock order for a player without a wallet.
+// CodeUnknownPlayer rejects a request to block or unblock a player who has no wallet.
 const CodeUnknownPlayer wallet.Code = "unknown_player"
 
 // isCode reports whether an error is a refusal with a code.

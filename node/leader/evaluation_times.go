@@ -10,7 +10,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Bounds of what Times keeps.
+// The time window and size limits of the latency histograms in Times.
 const (
 	timesModules = 256
 	timesWindow  = 5 * time.Minute
@@ -28,7 +28,8 @@ type Times struct {
 	modules map[wallet.Hash]*moduleTimes
 }
 
-// moduleTimes has the window that is being filled and the one before it.
+// moduleTimes holds one module's latency histograms for the current and the previous
+// time window.
 type moduleTimes struct {
 	began  time.Time
 	last   time.Time

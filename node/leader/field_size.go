@@ -7,9 +7,9 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// maxFieldBytes is larger than every limit that the ledger has for a caller's text. The ledger
-// checks its exact limits only when it applies an operation, and by then every voter has
-// written the operation to its Raft log.
+// maxFieldBytes limits each string in a request, to keep oversized strings out of the
+// Raft log. The ledger has tighter limits for each field, but checks them only when it
+// applies an operation, after the voters have written the operation to disk.
 const maxFieldBytes = 1024
 
 // checkFieldSizes returns a refusal if a string in the request is too long to be proposed.

@@ -104,7 +104,8 @@ type Config struct {
 	ConfirmClocks func(ctx context.Context, reason string) (wallet.Result, error)
 	// Times records evaluation latency per module.
 	Times *Times
-	// Owns reports whether a slot belongs to this shard. If nil, all slots do.
+	// Owns reports whether a slot (a partition of the wallet IDs) belongs to this
+	// shard. If Owns is nil, all slots do.
 	Owns func(slot int) bool
 	// Admit reports whether there is enough disk space for a request. If there is not, a
 	// retry of a committed operation still gets its stored result, and any other call fails
@@ -141,13 +142,15 @@ type Call struct {
 	// idempotency key is already committed.
 	UnlessDecided string
 
-	// ended is true if a block has revoked the caller's token. Like an expired token,
-	// it can still retrieve committed results. decided is true if the idempotency key
-	// is known to be committed.
+	// ended is true if the caller's token was revoked because the player was blocked.
+	// Like an expired token, such a token can still retrieve committed results.
+	//
+	// decided is true if the call's idempotency key is known to be committed.
 	ended, decided bool
 }
 
-// Serve answers one call. The error carries its effect (package api).
+// Serve handles one call. An error states whether the call may have been applied; see
+// package api.
 func (s *Service) Serve(ctx context.Context, call Call) (proto.Message, error) {
 	if call.UnlessDecided == "" && s.cfg.Admit != nil && !s.cfg.Admit(call.Request) {
 		call.UnlessDecided = string(CodeDiskFull)
@@ -164,7 +167,8 @@ func (s *Service) Serve(ctx context.Context, call Call) (proto.Message, error) {
 	return nil, answer
 }
 
-// own checks that a wallet belongs to the caller's operator, and sets c.ended.
+// own checks that a wallet belongs to the caller's operator. It also sets c.ended if
+// blocking the player has revoked the caller's token.
 func (c *Call) own(sh *wallet.Shard, id wallet.ID) error {
 	v, ok := sh.View(id)
 	if !ok {
@@ -177,7 +181,7 @@ func (c *Call) own(sh *wallet.Shard, id wallet.ID) error {
 	return nil
 }
 
-// Ended reports whether a block has revoked a player's token.
+// Ended reports whether a player's token was revoked because the player was blocked.
 func Ended(p *edgereelv1.Principal, v *wallet.View) bool {
 	return p.GetWallet() != "" && p.GetTokenGeneration() < v.Tokens
 }
@@ -186,12 +190,14 @@ func endedToken() error {
 	return refuse(CodeTokenRevoked, "the operator has revoked this token")
 }
 
-// mayRepeat reports whether UnlessDecided is a temporary condition.
+// mayRepeat reports whether the call has hit the rate limit or a full disk. Both are
+// temporary, so the client may retry the call later.
 func (c *Call) mayRepeat() bool {
 	return c.UnlessDecided == string(CodeRateLimited) || c.UnlessDecided == string(CodeDiskFull)
 }
 
-// gated returns the refusal for a call with UnlessDecided whose key is not committed.
+// gated returns the refusal for a call that may only retrieve a committed result (see
+// UnlessDecided) when no such result exists.
 func (c *Call) gated() error {
 	r := &wallet.Refusal{Effect: wallet.NotApplied, Code: wallet.Code(c.UnlessDecided), Detail: "the call is not allowed, and it is not a retry of a committed request"}
 	if c.mayRepeat() {

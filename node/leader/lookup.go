@@ -52,19 +52,22 @@ func (s *Service) findStep(ctx context.Context, call *Call, sess wallet.Ref, ste
 	if err != nil {
 		return nil, err
 	}
-	// The search numbers a session's opening and closing like steps.
+	// search treats a session's opening as step 0 and its closing as the highest
+	// possible step. Neither is a game step, so do not return them.
 	if res.Kind == wallet.KindOpenSession || res.Kind == wallet.KindCloseSession {
 		return nil, notDecided(sess, step)
 	}
 	return &res, nil
 }
 
-// search finds a step's journal record between two bounds taken from the state. A
-// session's steps are in order, so each one that it encounters narrows the range. It
-// alternates between two strategies, with growing windows:
+// search finds a step's journal record, starting from a range of sequence numbers that
+// the shard's state provides. A session's steps appear in the journal in order, so
+// every other step of the session that is found narrows the range. search alternates
+// between two strategies, and reads more records each time:
 //
-//   - Follow the wallet's back links from the upper bound. This skips other wallets'
-//     records, but records from before ledger version 5 have no links.
+//   - Walk backwards from the upper bound along the links from each record to the
+//     wallet's previous record. This skips other wallets' records, but records from
+//     before ledger version 5 have no links.
 //   - Scan near both bounds and around the interpolated position of the step. This is
 //     faster in a long session.
 //
@@ -119,21 +122,22 @@ func late() error {
 	return &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeDeadline, Err: errors.New("the journal was not read in time")}
 }
 
-// finder is one search.
+// finder holds the state of one journal search for a session's step.
 type finder struct {
 	ctx     context.Context
 	service *Service
 	sess    wallet.Ref
 	step    uint64
 	wallet.StepSpan
-	// own is the next record in the wallet's chain of back links, or 0 at its end.
+	// own is the sequence number of the next record to read when walking backwards
+	// through this wallet's records. It is 0 if the walk cannot continue.
 	own   uint64
-	count uint64 // records read in windows
+	count uint64 // number of records scanned
 }
 
 func (f *finder) found() bool { return f.After == f.Before && f.After.Step == f.step }
 
-// open reports whether any record is left between both ends.
+// open reports whether any record is left between the search's lower and upper bounds.
 func (f *finder) open() bool { return f.After.Seq+1 < f.Before.Seq }
 
 // narrow runs each search strategy once.
@@ -145,7 +149,7 @@ func (f *finder) narrow(window uint64) error {
 		left, before := f.Before.Seq-f.After.Seq-1, f.count
 		err := f.read(from, window)
 		if errors.Is(err, storage.ErrArchived) && f.own != 0 {
-			f.count += window // the links may get there without the archive
+			f.count += window // the backward walk may find the step without the archive
 			continue
 		}
 		if err != nil || !f.open() {
@@ -159,8 +163,8 @@ func (f *finder) narrow(window uint64) error {
 	return nil
 }
 
-// follow follows up to n of the wallet's back links and lowers the upper bound
-// accordingly.
+// follow walks backwards through up to n of the wallet's records, each of which links
+// to its predecessor, and lowers the search's upper bound accordingly.
 func (f *finder) follow(n uint64) error {
 	for ; n > 0 && f.own != 0 && f.open() && f.ctx.Err() == nil; n-- {
 		res, err := f.service.recorded(f.ctx, f.sess.Wallet, f.own)

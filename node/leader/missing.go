@@ -66,7 +66,8 @@ func (s *Service) missed(lack Lack, err error) {
 	fetch, give := s.lacking.note(lack, s.cfg.Now(), s.cfg.ModuleWait)
 	if fetch {
 		s.cfg.Logger.Warn("this node lacks what a player needs", "shard", s.cfg.Shard, "module", lack.Module.String(), "seed_key", lack.SeedKey, "error", err)
-		// Fetching the module would not fix a budget mismatch or a missing key.
+		// Fetch only if the module itself is missing. Fetching would not fix a
+		// mismatched fuel limit or a missing seed key.
 		if s.cfg.Fetch != nil && errors.Is(err, rounds.ErrNoModule) {
 			s.cfg.Fetch(lack.Module)
 		}
@@ -76,8 +77,9 @@ func (s *Service) missed(lack Lack, err error) {
 	}
 }
 
-// Overdue returns and clears the items that triggered Config.GiveAway. Leadership
-// should be transferred only to a node that has them.
+// Overdue returns and clears the list of modules and keys that have been missing long
+// enough to trigger Config.GiveAway. Leadership should be transferred only to a node
+// that has them.
 func (s *Service) Overdue() []Lack {
 	s.lacking.mu.Lock()
 	defer s.lacking.mu.Unlock()
@@ -86,8 +88,8 @@ func (s *Service) Overdue() []Lack {
 	return list
 }
 
-// note records a miss, and reports whether to fetch the item now and whether to
-// transfer leadership.
+// note records that a request needed a missing module or key. It reports whether to
+// fetch the item now and whether to transfer leadership.
 func (l *lacking) note(lack Lack, now time.Time, patience time.Duration) (fetch, give bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

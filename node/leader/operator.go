@@ -23,10 +23,10 @@ func (s *Service) operatorGetWallet(ctx context.Context, call *Call, req *edgere
 	}, err
 }
 
-// claim assigns a wallet ID to a player, or returns the existing one. It runs on the
-// player's directory shard, which is chosen by a keyed digest of the player's
-// identity. The first claim wins. An existing wallet is returned even if checkPlayer
-// would now reject the name.
+// claim assigns a wallet ID to a player, or returns the ID that was assigned first. It
+// runs on the shard that holds the player's directory entry, which is chosen by a
+// keyed digest of the player's identity. An existing wallet is returned even if
+// checkPlayer would now reject the player's name.
 func (s *Service) claim(ctx context.Context, call *Call, req *edgereelv1.ClaimRequest) (proto.Message, error) {
 	var candidate wallet.ID
 	if req.GetCandidate() != "" {
@@ -37,8 +37,9 @@ func (s *Service) claim(ctx context.Context, call *Call, req *edgereelv1.ClaimRe
 	}
 	operator := call.Principal.GetOperator()
 	lookup := wallet.Hash(s.cfg.Directory.Lookup(operator, req.GetPlayer(), req.GetCurrency()))
-	// A claim without a candidate is only a lookup. Any shard may respond with the
-	// right slot.
+	// A request without a candidate wallet ID only looks the player up, so it is
+	// allowed on the wrong shard. The response names the slot of the player's
+	// directory entry, which lets the caller find the right shard.
 	if err := s.checkSlot(wallet.ID(lookup[:16])); err != nil && !candidate.IsZero() {
 		return nil, err
 	}
@@ -76,9 +77,11 @@ func (s *Service) claim(ctx context.Context, call *Call, req *edgereelv1.ClaimRe
 	return answer, nil
 }
 
-// checkSlot prevents creating a claim or a wallet in the wrong shard, where it would
-// be an empty duplicate. The router rejects senders with a different shard list, but
-// it cannot detect a different directory key or check a v0.1.0 sender (PROTOCOL 1).
+// checkSlot returns an error unless id belongs to this shard. A directory entry or
+// wallet created in the wrong shard would be an empty duplicate. The router already
+// rejects calls from a node with a different shard list. This check also covers nodes
+// that have a different directory key or run v0.1.0, which the router cannot check
+// (PROTOCOL 1).
 func (s *Service) checkSlot(id wallet.ID) error {
 	if s.cfg.Owns == nil || s.cfg.Owns(id.Slot()) {
 		return nil
@@ -89,8 +92,8 @@ func (s *Service) checkSlot(id wallet.ID) error {
 	}
 }
 
-// checkPlayer refuses a name that looks like another one: "carl" and " carl" would be
-// two players, with a wallet each.
+// checkPlayer rejects a player name that could be mistaken for another. For example,
+// "carl" and " carl" would otherwise be two players, with a wallet each.
 func checkPlayer(name string) error {
 	if strings.TrimSpace(name) != name || strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) }) {
 		return refuse(wallet.CodeInvalid, "the player %q has leading or trailing whitespace, or a non-printable character", name)
@@ -98,7 +101,8 @@ func checkPlayer(name string) error {
 	return nil
 }
 
-// openClaimed opens a claimed wallet in its own shard and reads it back.
+// openClaimed opens a wallet whose ID the player directory has already assigned, and
+// returns the wallet's state. It runs on the shard that owns the ID.
 func (s *Service) openClaimed(ctx context.Context, call *Call, req *edgereelv1.OpenClaimedRequest) (proto.Message, error) {
 	id, err := wallet.ParseID(req.GetWallet())
 	if err != nil {

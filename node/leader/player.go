@@ -86,7 +86,7 @@ func (p *spin) lookUp(sh *wallet.Shard) (committed *wallet.Result, err error) {
 	return committed, err
 }
 
-// evaluate opens the session's seed and runs the module.
+// evaluate decrypts the session's seed and runs the module.
 func (p *spin) evaluate(ctx context.Context) (wallet.Op, error) {
 	op, err := p.service.evaluate(ctx, meta(p.call, ""), p.step, p.evaluation)
 	p.presentation = nil
@@ -187,8 +187,9 @@ func notReady(err error) error {
 func undecided(*wallet.Shard) (*wallet.Result, error) { return nil, nil }
 
 // checkCycle enforces the minimum time between rounds on this node's clock. If the
-// service has no record of the wallet's last round, as after a restart, it measures
-// from its own start. The ledger enforces the same limit in shard time.
+// service has no record of the wallet's last round, as after a restart, it assumes
+// that the round began when the service started. The ledger enforces the same limit
+// using the time in the Raft log.
 func (s *Service) checkCycle(id wallet.ID, minMS int64) error {
 	if minMS == 0 {
 		return nil
@@ -217,8 +218,8 @@ func (s *Service) countStep(r *wallet.Result, mode string, minCycleMS int64) {
 	s.cfg.Metrics.Step(r.Game, mode, r.Currency, opened, r.CostMinor, r.WinMinor)
 }
 
-// presentation reads a committed step's presentation from the journal, so that a retry
-// returns the same bytes as the first response.
+// presentation reads from the journal the display data that the game produced for a
+// committed step, so that a retry returns the same bytes as the first response.
 func (s *Service) presentation(ctx context.Context, seq uint64) ([]byte, error) {
 	op, err := s.decidedOp(ctx, seq)
 	if p, ok := op.(*wallet.Play); ok {

@@ -9,14 +9,15 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// procedure is one call that a shard answers.
+// procedure describes one RPC that a shard's leader handles.
 type procedure struct {
 	request proto.Message // a nil pointer of the request's type
 	serve   func(*Service, context.Context, *Call) (proto.Message, error)
 	traits  traits
 }
 
-// traits say how a node treats a procedure when it is busy or its disk is full.
+// traits is a set of flags that determine how a node treats a procedure when the node
+// is busy or its disk is full.
 type traits uint8
 
 const (
@@ -53,7 +54,7 @@ var procedures = byName(
 
 type handler[R proto.Message] = func(*Service, context.Context, *Call, R) (proto.Message, error)
 
-// answers builds the procedure for a handler's request type.
+// answers wraps a handler for requests of type R in a procedure.
 func answers[R proto.Message](handle handler[R], traits traits) procedure {
 	var request R
 	return procedure{request: request, traits: traits, serve: func(s *Service, ctx context.Context, call *Call) (proto.Message, error) {
@@ -100,7 +101,7 @@ func BeginsWork(request proto.Message) bool {
 	return procedures[ProcedureOf(request)].traits&begins != 0
 }
 
-// EndsWork reports whether a request can end a round or a session, or stop a player.
+// EndsWork reports whether a request can end a round or a session, or block a player.
 func EndsWork(request proto.Message) bool { return procedures[ProcedureOf(request)].traits&ends != 0 }
 
 func (s *Service) serve(ctx context.Context, call *Call) (proto.Message, error) {

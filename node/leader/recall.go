@@ -10,8 +10,8 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// recall reads the original result of a committed idempotency key from the journal,
-// because the state keeps only the sequence for most keys.
+// recall reads the original result of a committed operation from the journal. For most
+// idempotency keys, the in-memory state keeps only the operation's sequence number.
 func (s *Service) recall(ctx context.Context, id wallet.ID, seq uint64) (wallet.Result, error) {
 	res, err := s.recorded(ctx, id, seq)
 	if err != nil {
@@ -40,8 +40,8 @@ func (s *Service) record(ctx context.Context, id wallet.ID, seq uint64) (*wallet
 				return &wallet.Read{}, nil, nil
 			},
 		})
-		// The empty read is always refused, but only after it has passed through the
-		// log.
+		// The read names no wallet, so a refusal is expected. It still works as a
+		// barrier, because it is refused only after passing through the Raft log.
 		if refusal := (*wallet.Refusal)(nil); err != nil && !errors.As(err, &refusal) {
 			// The original operation is committed, so do not report "not applied".
 			return nil, &consensus.Error{Effect: wallet.Unknown, Code: consensus.CodeUnresolved, Err: fmt.Errorf("wait for the journal: %w", err)}
@@ -68,8 +68,9 @@ func (s *Service) decidedOp(ctx context.Context, seq uint64) (wallet.Op, error) 
 	return op, nil
 }
 
-// unreadable converts a journal error for the caller. If the archive is unavailable,
-// the call is unresolved. The archive's location is logged but not shown to players.
+// unreadable converts a journal read error to an error for the client. If the archive
+// of old journal segments is unavailable, the error reports the call's outcome as
+// unknown. The archive's location is logged but not shown to players.
 func (s *Service) unreadable(ctx context.Context, seq uint64, err error) error {
 	if !errors.Is(err, storage.ErrArchived) {
 		return err

@@ -90,8 +90,9 @@ func (s *Service) playOn(ctx context.Context, call *Call, r wallet.Ref, from wal
 	}
 }
 
-// cutShort changes the effect of a step's error to unknown. Earlier steps of the call
-// are committed, so it must not report "not applied" (PROTOCOL 10).
+// cutShort converts the error of a step that fails after the same call has committed
+// earlier steps. The call is partly applied, so its effect must be reported as
+// "unknown" instead of "not applied" (PROTOCOL 10).
 func cutShort(err error) error {
 	var refusal *wallet.Refusal
 	var group *consensus.Error

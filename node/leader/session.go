@@ -32,8 +32,9 @@ func (s *Service) read(ctx context.Context, call *Call, text string) (*wallet.Re
 	return s.view(ctx, call, text, undecided, func(id wallet.ID) (wallet.Op, error) { return &wallet.Read{Wallet: id}, nil })
 }
 
-// commitNext reads a wallet and, in the same entry, commits to the seed of its next
-// session. The server thus fixes its seed before it learns the player's.
+// commitNext reads a wallet and, in the same Raft entry, fixes the server seed of the
+// wallet's next session and publishes a commitment (hash) to it. The server therefore
+// cannot choose its seed after seeing the player's seed.
 func (s *Service) commitNext(ctx context.Context, call *Call, text string) (*wallet.Result, error) {
 	var basis wallet.SessionBasis
 	present := true
@@ -42,7 +43,8 @@ func (s *Service) commitNext(ctx context.Context, call *Call, text string) (*wal
 		if err == nil {
 			err = call.own(sh, id)
 		}
-		// A shard of an older version answers without a commitment.
+		// Older ledger versions cannot fix a seed in advance, so on such a shard the
+		// call only reads the wallet.
 		if err == nil && sh.Head().Version >= wallet.VersionOf(&wallet.CommitSeed{}) {
 			basis, present, err = sh.PrepareCommit(id)
 		}
@@ -112,9 +114,9 @@ func (s *Service) openSession(ctx context.Context, call *Call, req *edgereelv1.O
 	return &edgereelv1.OpenSessionResponse{Session: session, Position: s.position(&res)}, nil
 }
 
-// checkCommitment rejects a request that names a different commitment than the session
-// would use. The server now knows the player's seed, so it must not generate a new
-// seed of its own.
+// checkCommitment rejects a request whose seed commitment does not match the server
+// seed that was fixed for the next session. Generating a new server seed instead would
+// be unfair, because the request has revealed the player's seed.
 func checkCommitment(named string, next *wallet.Committed) error {
 	if named == "" || next != nil && next.Commitment.String() == named {
 		return nil
@@ -122,9 +124,10 @@ func checkCommitment(named string, next *wallet.Committed) error {
 	return refuse(CodeCommitmentChanged, "the next session does not use the seed with commitment %.64q", named)
 }
 
-// reopened completes the response to a retried OpenSession. It rejects a different
-// client seed, which the client would otherwise assume to be in use. It also marks the
-// session if it has since been closed, so that the client does not try to play on it.
+// reopened completes the response to a retried OpenSession. It rejects a retry whose
+// client seed differs from the original, because the client would wrongly assume that
+// the new seed is in use. If the session has since been closed, the response says so,
+// and the client does not try to play on it.
 func (s *Service) reopened(ctx context.Context, res *wallet.Result, req *edgereelv1.OpenSessionRequest, session *edgereelv1.Session) error {
 	op, err := s.decidedOp(ctx, res.Seq)
 	if err != nil {
@@ -169,7 +172,7 @@ func (s *Service) sealSession(call *Call, id wallet.ID, req *edgereelv1.OpenSess
 	}, nil
 }
 
-// drawSeed draws a session's seed and seals it.
+// drawSeed generates a random server seed for a session and encrypts it.
 func (s *Service) drawSeed(id wallet.ID, basis wallet.SessionBasis) (*wallet.Committed, error) {
 	var seed [32]byte
 	if _, err := io.ReadFull(s.cfg.Rand, seed[:]); err != nil {

@@ -40,7 +40,8 @@ func (s *Service) getStatement(ctx context.Context, call *Call, req *edgereelv1.
 	return res, p.page(res, req)
 }
 
-// pager finds the lines of one page. It keeps the records that it has read.
+// pager finds the lines of one page of a wallet's statement. It caches the journal
+// records that it has read.
 type pager struct {
 	s            *Service
 	ctx          context.Context

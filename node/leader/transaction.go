@@ -11,7 +11,8 @@ import (
 )
 
 // lookUpTransaction returns the status of a transaction ID. It first does a
-// linearizable read, so "never seen" cannot be stale.
+// linearizable read, so that a lagging replica cannot report a committed transaction
+// as never seen.
 func (s *Service) lookUpTransaction(ctx context.Context, call *Call, req *edgereelv1.LookUpTransactionRequest) (proto.Message, error) {
 	found, err := s.read(ctx, call, req.GetWallet())
 	if err != nil {
@@ -50,12 +51,14 @@ func (s *Service) lookUpTransaction(ctx context.Context, call *Call, req *edgere
 	return res, nil
 }
 
-// mostSearched bounds the operations that are read for an id that is no longer kept.
+// mostSearched limits how many journal records are searched for a transaction ID that
+// is too old to be in memory.
 const mostSearched = 2000
 
-// searchTransaction searches the journal for a transaction whose ID is past the
-// retention period. It checks the wallet's newest mostSearched operations from before
-// that period, and returns the sequence, or 0 if there is no match.
+// searchTransaction searches the journal for a transaction whose ID is too old to be
+// in memory. It goes backwards from the start of the retention period, through at most
+// mostSearched of the wallet's operations. It returns the transaction's sequence
+// number, or 0 if there is no match.
 func (s *Service) searchTransaction(ctx context.Context, v *wallet.View, id string) (uint64, error) {
 	if v.LastSeq == 0 {
 		return 0, nil
