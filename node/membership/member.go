@@ -23,7 +23,7 @@ type Status struct {
 	Leads []uint32
 	// Keeps lists the shards of which the node has a replica.
 	Keeps []uint32
-	// LoadPercent is the share of its capacity in use.
+	// LoadPercent is the percentage of the node's capacity that is in use.
 	LoadPercent uint32
 	// Draining is true if the node is shutting down and accepts no new players.
 	Draining bool
@@ -49,21 +49,21 @@ type Member struct {
 	Self bool
 }
 
-// Kind is what happened to a member.
+// Kind is the type of a membership change.
 type Kind string
 
 const (
-	// Joined: it is alive, for the first time or again.
+	// Joined means that the member is alive, for the first time or again.
 	Joined Kind = "joined"
-	// Updated: the member's metadata changed.
+	// Updated means that the member's metadata changed.
 	Updated Kind = "updated"
-	// Lost: it fell silent.
+	// Lost means that the member stopped responding.
 	Lost Kind = "lost"
-	// Left: it stopped as planned.
+	// Left means that the member announced its shutdown and stopped.
 	Left Kind = "left"
 )
 
-// Event is one change and the member after it.
+// Event describes a membership change, and the member's state after the change.
 type Event struct {
 	Kind   Kind
 	Member Member
@@ -77,7 +77,8 @@ const metaVersion = 1
 // maxMetaBytes is the gossip library's limit.
 const maxMetaBytes = 512
 
-// meta is the metadata on the wire, kept short because of the limit.
+// meta is the wire format of a node's gossiped metadata. It is compact so that it fits
+// in maxMetaBytes.
 type meta struct {
 	Version  int      `json:"v"`
 	Region   string   `json:"r"`

@@ -25,7 +25,8 @@ type Transport interface {
 	Configure(cfg *memberlist.Config)
 }
 
-// hearer is a Transport that knows when it last heard of a node; *transport.Gossip does.
+// hearer is an optional interface of a Transport that tracks when it last received
+// traffic from each node. *transport.Gossip implements it.
 type hearer interface {
 	Heard(node string) time.Time
 }
@@ -98,9 +99,10 @@ const (
 	// awareness is the largest factor by which memberlist may lengthen its probe
 	// interval when this node itself is slow.
 	awareness = 2
-	// settle is how long a node keeps rejoining all seeds after it starts, or after it
-	// learns that a peer still has its old address. Peers accept a new address only
-	// once their probes have found the old one dead, which takes less than this.
+	// settle is how long a node keeps rejoining through all seed nodes, to make sure
+	// that they learn its address. The period begins at startup, and again whenever a
+	// peer turns out to have an old address. A peer accepts a new address only after
+	// its probes of the old address have failed, which takes less than settle.
 	settle = 6 * time.Second
 )
 
@@ -290,13 +292,14 @@ func (m *Membership) runTell() {
 	}
 }
 
-// runJoin contacts every seed that is not alive, with backoff. It runs until Close,
-// because after a long partition memberlist forgets the other side and would never
-// reconnect.
+// runJoin contacts every seed node that is not known to be alive, with backoff. It
+// runs until Close, because after a long partition memberlist forgets the other side
+// and would never reconnect.
 //
-// During the settle period it also contacts live seeds. After a restart of all nodes,
-// a late report of this node's death may reach every node but this one (memberlist
-// issue 311). A join reveals that report, so that this node can refute it.
+// For a short time after startup (see settle), it also contacts live seed nodes. After
+// a restart of all nodes, a late report of this node's death may reach every node but
+// this one (memberlist issue 311). Joining again delivers that report to this node,
+// which can then refute it.
 func (m *Membership) runJoin() {
 	retry := firstRetry
 	for {
@@ -316,7 +319,8 @@ func (m *Membership) runJoin() {
 	}
 }
 
-// join asks the peers that are not alive, or all, and counts those that answered.
+// join contacts the seed nodes and returns how many responded. Unless all is true, it
+// skips those that are known to be alive.
 func (m *Membership) join(all bool) (reached int) {
 	var asks sync.WaitGroup
 	answers := make([]bool, len(m.cfg.Join))
@@ -368,8 +372,8 @@ func (m *Membership) Leave(timeout time.Duration) error {
 	if err != nil {
 		return err
 	}
-	// Broadcast the metadata first, because memberlist does not report why a node
-	// left.
+	// First announce in the metadata that this shutdown is planned. memberlist does
+	// not tell the other nodes' callbacks whether a node left or crashed.
 	f := farewell{timeout: timeout / 2, done: make(chan error, 1)}
 	select {
 	case m.farewell <- f:
@@ -395,7 +399,8 @@ func (m *Membership) Close() error {
 	slowest := time.Duration(m.gossip.GetHealthScore()+1) * m.cfg.ProbeInterval
 	err := m.gossip.Shutdown()
 	m.work.Wait()
-	// The library does not wait for a probe under way.
+	// memberlist's Shutdown does not wait for a running probe, so wait as long as a
+	// probe can take.
 	<-time.After(slowest)
 	if err != nil {
 		return fmt.Errorf("close membership: %w", err)

@@ -2,7 +2,8 @@
 
 package membership
 
-// See mutants_off.go. It is set before the first node is made, and only read after that.
+// mutantNearProbe enables a deliberate bug for mutation testing. It is set before the
+// first node is created and is read-only afterwards.
 var mutantNearProbe bool
 
 // Mutants returns the switches for this package's deliberate bugs, by name.

@@ -18,7 +18,8 @@ type table struct {
 	keep time.Duration
 	// probe is the pause between two of this node's own probes.
 	probe time.Duration
-	// transport, if not nil, reports traffic from a node other than probe responses.
+	// transport, if not nil, reports when any traffic last arrived from a node. That
+	// shows that the node is alive even if it has not responded to a probe.
 	transport hearer
 	// wake signals that events are queued.
 	wake chan struct{}
@@ -28,15 +29,15 @@ type table struct {
 	own     []byte
 	members map[string]*record
 	events  []Event
-	// unsettled is when this node started, or last learned that a peer has a different
-	// address for it.
+	// unsettled is when this node started, or when it last learned that a peer has the
+	// wrong address for this node.
 	unsettled time.Time
 }
 
 type record struct {
 	member  Member
 	leaving bool
-	// heard is when the node last answered this one's probe, or joined.
+	// heard is when the member joined, or last responded to a probe from this node.
 	heard time.Time
 }
 
@@ -54,8 +55,8 @@ func (t *table) NotifyJoin(n *memberlist.Node) { t.note(n, Joined) }
 // NotifyUpdate notes new metadata.
 func (t *table) NotifyUpdate(n *memberlist.Node) { t.note(n, Updated) }
 
-// NotifyLeave notes a node that is gone. The library does not say why; a
-// planned stop was announced in the metadata before.
+// NotifyLeave records that a node has left or died. memberlist does not report which,
+// so a node announces a planned shutdown in its metadata beforehand.
 func (t *table) NotifyLeave(n *memberlist.Node) { t.note(n, Lost) }
 
 func (t *table) note(n *memberlist.Node, kind Kind) {
@@ -101,9 +102,9 @@ func (t *table) NotifyPingComplete(n *memberlist.Node, rtt time.Duration, _ []by
 	}
 }
 
-// NotifyConflict is called if a peer has a different address for a live node. If that
-// node is this one, it restarted before its failure was detected, and must keep
-// announcing itself.
+// NotifyConflict is called if a peer has a different address for a live node. A
+// conflict about the local node means that it restarted at a new address before its
+// peers noticed that it had stopped. It must then keep announcing the new address.
 func (t *table) NotifyConflict(known, _ *memberlist.Node) {
 	if known.Name != t.self {
 		return
@@ -114,7 +115,8 @@ func (t *table) NotifyConflict(known, _ *memberlist.Node) {
 	t.unsettled = now
 }
 
-// settling reports whether the others may not know yet where this node is.
+// settling reports whether the other nodes may not have learned this node's current
+// address yet.
 func (t *table) settling() bool {
 	now := t.now()
 	t.mu.Lock()
@@ -156,11 +158,14 @@ func (t *table) list() []Member {
 			delete(t.members, name)
 		}
 	}
-	// memberlist probes one peer per interval and reshuffles after each round, so two
-	// probes of a peer can be almost two rounds apart. Allow two more intervals: one
-	// for a distant peer's response, and one that memberlist skips if this node is
-	// last in one round and first in the next. A probe fails if it has to wait for the
-	// first connection, so other traffic from the peer counts too.
+	// A peer is suspect if it has been silent for longer than the largest normal gap
+	// between probe responses. memberlist probes one peer per interval and reshuffles
+	// after each round, so two probes of a peer can be almost two rounds apart. Add
+	// one interval for a distant peer's response. Add another because memberlist skips
+	// an interval if this node is last in one round and first in the next.
+	//
+	// Any other traffic from the peer also counts as a response, because a probe can
+	// fail just by waiting for the first connection to open.
 	overdue := time.Duration(2*len(t.members)-1) * t.probe
 	members := make([]Member, 0, len(t.members))
 	for _, name := range slices.Sorted(maps.Keys(t.members)) {
