@@ -32,12 +32,14 @@ type Limits struct {
 	Wall time.Duration
 }
 
-// AdmitLimits returns the default limits of the admission phase.
+// AdmitLimits returns the default limits of the admission phase, which compiles and
+// starts a module.
 func AdmitLimits() Limits {
 	return Limits{CPU: 10 * time.Second, MemoryBytes: 1 << 30, Wall: 5 * time.Minute}
 }
 
-// ProveLimits returns the default limits of the proof phase.
+// ProveLimits returns the default limits of the proof phase, which runs the full
+// release check.
 func ProveLimits() Limits {
 	return Limits{CPU: 30 * time.Minute, MemoryBytes: 3 << 30, Wall: 2 * time.Hour}
 }
@@ -47,8 +49,9 @@ const (
 	maxLine = 64 << 20
 	// keepStderr is how many bytes of the child's stderr are kept to diagnose a crash.
 	keepStderr = 64 << 10
-	// cpuGrain allows for the kernel killing a process slightly before its reported
-	// CPU time reaches the limit.
+	// cpuGrain is the tolerance for deciding that a child was killed by its CPU limit.
+	// The kernel may kill a process slightly before its reported CPU time reaches the
+	// limit.
 	cpuGrain = time.Second
 )
 
@@ -70,7 +73,7 @@ type Child struct {
 
 var _ Gate = (*Child)(nil)
 
-// Admit runs the admission phase in a child process.
+// Admit compiles and starts the module in a child process, and returns its manifest.
 func (c *Child) Admit(ctx context.Context, job Job) (*Admission, error) {
 	last, err := c.run(ctx, PhaseAdmit, c.Admission.or(AdmitLimits()), job, func(string, uint64, uint64) {})
 	if err != nil {
@@ -82,7 +85,7 @@ func (c *Child) Admit(ctx context.Context, job Job) (*Admission, error) {
 	return last.Admission, nil
 }
 
-// Prove runs the proof phase in a child process.
+// Prove runs the full release check in a child process.
 func (c *Child) Prove(ctx context.Context, job Job, tell func(string, uint64, uint64)) (*gate.Report, error) {
 	last, err := c.run(ctx, PhaseProve, c.Proof.or(ProveLimits()), job, tell)
 	if err != nil {
@@ -152,8 +155,8 @@ func (c *Child) command(ctx context.Context, l Limits) (*exec.Cmd, error) {
 	return cmd, nil
 }
 
-// phaseRun tracks one child process. Until start returns, only the goroutine that
-// start launches may access it.
+// phaseRun tracks one child process. Its start method launches a goroutine, which has
+// exclusive access to the fields until the method returns.
 type phaseRun struct {
 	phase  string
 	limits Limits

@@ -30,8 +30,8 @@ type Admission struct {
 	Kind     string              `json:"kind"`
 	Manifest *gamelogic.Manifest `json:"manifest"`
 	Profile  string              `json:"profile"` // empty for a table
-	// MeterVersion and FuelPerStep define the fuel budget of a step. Both are 0 for a
-	// table, which has no code.
+	// MeterVersion and FuelPerStep define how a step's computation is measured and
+	// limited. Both are 0 for a game defined by an outcome table, which has no code.
 	MeterVersion uint16 `json:"meter_version"`
 	FuelPerStep  int64  `json:"fuel_per_step"`
 }
@@ -44,8 +44,8 @@ type Job struct {
 	Digest [32]byte
 	PAR    []byte
 	// Rounds is the minimum number of rounds to simulate per mode; 0 selects the
-	// gate's default. The gate runs up to MaxRounds if MarginRTP requires it. See
-	// [gate.Config].
+	// default. The check simulates more, up to MaxRounds, if that is needed to detect
+	// an RTP shortfall of MarginRTP. See [gate.Config].
 	Rounds, MaxRounds uint64
 	MarginRTP         string
 	Seed              uint64

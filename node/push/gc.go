@@ -18,8 +18,9 @@ type keeper struct {
 	registry Registry
 	now      func() time.Time
 
-	// deleting is held while blobs are deleted, so that a new push waits and cannot
-	// lose a blob after it has found it. Acquire it before mu.
+	// deleting is held while blobs are deleted. A new push waits for it, so that a
+	// blob cannot disappear after the push has found it in the store. Acquire deleting
+	// before mu.
 	deleting sync.Mutex
 
 	mu      sync.Mutex
@@ -73,8 +74,8 @@ func (k *keeper) discard(digests ...blobs.Digest) error {
 	k.deleting.Lock()
 	defer k.deleting.Unlock()
 	k.mu.Lock()
-	// Read the state under the mutex, so that every push is visible: a finished one in
-	// the state, a running one in k.using.
+	// Read the registry state while holding mu, so that no push is overlooked. A
+	// finished push is then in the registry state, and a running push is in k.using.
 	state := k.registry.State()
 	if state.Seq() == 0 {
 		k.mu.Unlock()

@@ -59,7 +59,8 @@ func (g *InProcess) Admit(ctx context.Context, job Job) (_ *Admission, err error
 	return a, nil
 }
 
-// admitTable opens a table game. A table has no code, so it needs no fuel budget.
+// admitTable opens a game that is defined by an outcome table. Such a game has no
+// code, so it needs no limit on computation (fuel).
 func admitTable(file []byte) (*Admission, error) {
 	g, err := table.OpenBytes(file)
 	if err != nil {

@@ -147,7 +147,8 @@ func (p *pushed) prove(ctx context.Context, job Job) (*gate.Report, error) {
 	return nil, gateError(ctx, err)
 }
 
-// ended builds the failure report for a check that the module caused to abort.
+// ended builds the failure report for a release check that stopped early because the
+// module is invalid or exceeded a resource limit.
 func (p *pushed) ended(job Job, r *Refusal) *gate.Report {
 	sheet := sha256.Sum256(p.par)
 	stage := gate.Stage(r.Stage)

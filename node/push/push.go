@@ -19,8 +19,8 @@ import (
 const (
 	// maxSheetBytes is the maximum size of a PAR sheet.
 	maxSheetBytes = 4 << 20
-	// tableHead is the number of leading bytes read to distinguish a table from a
-	// module.
+	// tableHead is the number of leading bytes read to distinguish an outcome table
+	// from a WebAssembly module.
 	tableHead = 64
 	// catchUp is how long to wait for a registry record to replicate to this node.
 	catchUp = 3 * time.Second

@@ -13,7 +13,8 @@ import (
 	"github.com/edgereel/edgereel/storage/blobs"
 )
 
-// record stores the report and the verdict.
+// record stores the release check's report, and records in the registry whether the
+// release passed.
 func (p *pushed) record(ctx context.Context, attempt string, report *gate.Report) error {
 	text, err := report.JSON()
 	if err != nil {
@@ -77,7 +78,7 @@ func failures(r *gate.Report) []string {
 	return list
 }
 
-// finish sends the last message.
+// finish sends the final response of a push, which contains the recorded release.
 func (p *pushed) finish(r *registry.Release, report *gate.Report) error {
 	last := &edgereelv1.PushResponse{
 		Stage: "recorded", Release: Message(r, p.s.cfg.Registry.State().Seq()), Passed: r.Phase != registry.Rejected,

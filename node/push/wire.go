@@ -2,22 +2,23 @@ package push
 
 import "encoding/json"
 
-// ChildVersion is the version of the protocol between a node and its child. The two
-// can differ only if the binary was replaced on disk after the node started.
+// ChildVersion is the version of the protocol between a node and the child process
+// that checks a module. Their versions can differ only if the binary was replaced on
+// disk after the node started.
 const ChildVersion = 2
 
-// Phases of a child.
+// The phases of a release check, each of which runs in its own child process.
 const (
 	PhaseAdmit = "admit"
 	PhaseProve = "prove"
 )
 
-// MaxModuleBytes is the largest module file that a child reads. Admission applies
-// tighter limits that depend on the profile.
+// MaxModuleBytes is the largest module file that a child process reads. Loading the
+// module applies tighter limits, which depend on its execution profile.
 const MaxModuleBytes = 16 << 20
 
-// MaxTableBytes is the maximum size of a table. A child loads the whole table into
-// memory.
+// MaxTableBytes is the maximum size of a game's outcome table. The child process loads
+// the whole table into memory.
 const MaxTableBytes = 256 << 20
 
 // ChildJob is what a child reads from its standard input.
