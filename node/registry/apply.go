@@ -181,8 +181,9 @@ func (e *editing) signer(studio, keyID string) *Refusal {
 }
 
 func (e *editing) step(r *Release, phase Phase) {
-	// A replaced release remains a rollback target while it is approved again or runs
-	// as a canary.
+	// Replaced marks a formerly live release that a rollback can restore. From rules
+	// version 2, the release keeps that flag if it is approved again or becomes a
+	// canary. Any other phase clears the flag.
 	r.Replaced = r.Replaced && e.rules >= 2 && (phase == Approved || phase == Canary)
 	r.Phase = phase
 	r.History = append(r.History, Step{Phase: phase, Person: e.op.Person, Reason: e.op.Reason, AtMS: e.atMS, ShareX10000: r.ShareX10000})
@@ -243,8 +244,9 @@ func (e *editing) checkSize() *Refusal {
 	return nil
 }
 
-// sameReturn refuses a release that changes the theoretical return under a game ID, or
-// a family and variant, that has already been played.
+// sameReturn refuses r if its theoretical return (RTP) differs from that of a release
+// of the same game that has already been played. Releases belong to the same game if
+// they have the same family and variant or, from rules version 2, the same game ID.
 func (e *editing) sameReturn(r *Release) *Refusal {
 	var now *Release
 	if g := e.games[r.Game]; g != nil {
@@ -257,9 +259,9 @@ func (e *editing) sameReturn(r *Release) *Refusal {
 		}
 		newer := e.rules >= 2
 		if newer && now != nil {
-			// Rules 1 may have allowed the live version to differ from x. No new
-			// version could match both, so skip the stricter comparison with x in that
-			// case.
+			// Rules version 1 was more lenient, so the live version's return may
+			// already differ from that of the earlier release x. No new release could
+			// match both, so in that case compare with x only as version 1 did.
 			_, _, _, differed := changedReturn(x, now, true)
 			newer = !differed
 		}
@@ -311,9 +313,9 @@ func (e *editing) edit(game, version string) (*Release, *Refusal) {
 }
 
 // withdraws reports whether the operation rolls back or retires a release. From rules
-// 2 these steps are exempt from the history limit, so that a release can always be
-// withdrawn. The history stays bounded, because bringing the release back is not
-// exempt.
+// version 2, such operations are allowed even if the release's history has reached its
+// maximum length, so that a release can always be withdrawn. The history stays
+// bounded, because the limit still applies to bringing the release back.
 func (e *editing) withdraws() bool {
 	return e.rules >= 2 && e.op.Move != nil && (e.op.Move.To == RolledBack || e.op.Move.To == Retired)
 }

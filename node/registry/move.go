@@ -88,17 +88,19 @@ func (e *editing) approve(r *Release) *Refusal {
 	return nil
 }
 
-// pushed reports whether person has ever pushed the release. Someone else pushing the
-// same files again must not allow the original pusher to approve them. Spaces are
-// normalised because names were recorded as typed before rules 2.
+// pushed reports whether person has ever pushed the release. Earlier pushes count too,
+// so that the original pusher cannot approve the release after someone else pushes the
+// same files again. Spaces are normalised because names were recorded exactly as typed
+// before rules version 2.
 func pushed(r *Release, person string) bool {
 	return slices.ContainsFunc(r.History, func(s Step) bool {
 		return s.Phase == Draft && samePerson(singleSpaced(s.Person), singleSpaced(person))
 	})
 }
 
-// singleSpaced collapses spaces like tidy, but uses a fixed list of characters so that
-// every build computes the same result.
+// singleSpaced collapses each run of white space to one space. It uses a fixed list of
+// space characters instead of Go's Unicode tables, so that every build computes the
+// same result.
 func singleSpaced(name string) string {
 	return strings.Join(strings.FieldsFunc(name, func(r rune) bool {
 		return strings.ContainsRune(" \u00a0\u1680\u2028\u2029\u202f\u205f\u3000", r) || '\u2000' <= r && r <= '\u200a'

@@ -9,7 +9,8 @@ import (
 	"io"
 )
 
-// docVersion is the format version of results, and of snapshots under rules 1.
+// docVersion is the format version of encoded results. Snapshots use it too while the
+// registry runs version 1 of its rules (see rules.go).
 const docVersion = 1
 
 // Op is one operation. Exactly one of the pointers is set.
@@ -32,13 +33,15 @@ type Op struct {
 	Draft     *DraftOp   `json:"draft,omitempty"`
 	Verdict   *Verdict   `json:"verdict,omitempty"`
 	Move      *Move      `json:"move,omitempty"`
-	// Overtake and Trust require rules 2. Older builds cannot decode them.
+	// Overtake and Trust require version 2 of the registry's rules. Older builds
+	// cannot decode them.
 	Overtake *Overtake `json:"overtake,omitempty"`
 	Trust    *Trust    `json:"trust,omitempty"`
 }
 
-// Found records the built-in games as live releases. Games that are already in the
-// registry are left unchanged.
+// Found is the operation that initializes (founds) the registry by recording the
+// built-in games as live releases. Games that are already in the registry are left
+// unchanged.
 type Found struct {
 	Releases []Release `json:"releases"`
 }
@@ -55,7 +58,7 @@ type RevokeKey struct {
 	KeyID  string `json:"key_id"`
 }
 
-// DraftOp records a pushed release whose envelope was verified. Apply overwrites
+// DraftOp records a pushed release whose signature was verified. Apply overwrites
 // Phase, Pusher, Attempt, Report, History and the other bookkeeping fields.
 type DraftOp struct {
 	Release Release `json:"release"`
@@ -65,7 +68,8 @@ type DraftOp struct {
 type Verdict struct {
 	Game    string `json:"game"`
 	Version string `json:"version"`
-	// Attempt must match the draft's Attempt.
+	// Attempt identifies the push that was checked. It must match the draft's Attempt,
+	// so that the result of an earlier push is not applied to a later push.
 	Attempt string `json:"attempt"`
 	Passed  bool   `json:"passed"`
 	Report  Digest `json:"report"`

@@ -63,7 +63,7 @@ type Mode struct {
 	// of rounds with a win, both as decimals or fractions.
 	RTP          string `json:"rtp"`
 	HitFrequency string `json:"hit_frequency,omitempty"`
-	MaxWinX      int64  `json:"max_win_x"` // whole stakes
+	MaxWinX      int64  `json:"max_win_x"` // as a multiple of the stake
 }
 
 // Step is one entry in a release's history.
@@ -103,8 +103,9 @@ type Release struct {
 	ParSheet    Digest `json:"par_sheet"`
 	Report      Digest `json:"report"`
 
-	// Profile is the module's execution profile. MeterVersion and FuelPerStep ensure
-	// that the same steps run out of fuel on every node; both are 0 for a table.
+	// Profile is the module's execution profile. MeterVersion and FuelPerStep fix how
+	// a step's computation is measured and limited, so that the same steps hit the
+	// limit on every node. Both are 0 for a game defined by an outcome table.
 	Profile      string `json:"profile,omitempty"`
 	MeterVersion uint16 `json:"meter_version,omitempty"`
 	FuelPerStep  uint64 `json:"fuel_per_step,omitempty"`
@@ -114,11 +115,11 @@ type Release struct {
 
 	// Played is set permanently once the release has been a canary or live.
 	Played bool `json:"played,omitempty"`
-	// LiveSeq is the registry's sequence when it last became live.
+	// LiveSeq is the registry sequence number at which this release last became live.
 	LiveSeq uint64 `json:"live_seq,omitempty"`
-	// Replaced marks a rollback target. It is set when another version goes live in
-	// place of this one, and cleared when this one goes live again or is explicitly
-	// retired or rolled back.
+	// Replaced is true if a rollback can make this release live again. It is set when
+	// another version goes live in place of this release. It is cleared when this
+	// release goes live again, or is explicitly retired or rolled back.
 	Replaced bool   `json:"replaced,omitempty"`
 	History  []Step `json:"history"`
 }
@@ -158,8 +159,9 @@ func parseRTP(text string) (*big.Rat, bool) {
 }
 
 // changedReturn returns the first mode whose theoretical return differs between a and
-// b. Modes are matched by name. If renamed is true, a mode is also compared with its
-// replacement, and differences caused by rounding are ignored.
+// b. Modes are matched by name. If renamed is true, a mode of a is also matched with a
+// mode of b that replaces it under a new name, and differences caused by rounding are
+// ignored.
 func changedReturn(a, b *Release, renamed bool) (mode, was, is string, changed bool) {
 	for _, x := range a.Modes {
 		for _, y := range b.Modes {
@@ -187,9 +189,9 @@ func equalRTP(a, b string, rounded bool) bool {
 	return rounded && (d.Cmp(lastDigit(a)) <= 0 || d.Cmp(lastDigit(b)) <= 0)
 }
 
-// lastDigit returns the rounding tolerance of a written return, as the release check
-// defines it: half a unit of the last digit, clamped between 10^-9 and 0.00005. A
-// fraction is exact.
+// lastDigit returns the rounding tolerance of an RTP given as text, as the release
+// check defines it. For a decimal, that is half a unit of the last digit, clamped
+// between 10^-9 and 0.00005. A fraction is treated as exact.
 func lastDigit(text string) *big.Rat {
 	_, digits, _ := strings.Cut(text, ".")
 	switch n := len(digits); {
@@ -204,9 +206,9 @@ func lastDigit(text string) *big.Rat {
 	}
 }
 
-// replaces reports whether y, a mode of r with a new name or cost, replaces the older
-// mode x. It does if they share both ID and cost. Sharing just one is enough if r no
-// longer has x at its old cost.
+// replaces reports whether mode y of r is the successor of mode x of an older release.
+// That is the case if the modes have the same ID and the same cost. If r no longer has
+// a mode with x's name and cost, either the same ID or the same cost is enough.
 func (r *Release) replaces(x, y Mode) bool {
 	sameID, sameCost := x.ID == y.ID, x.CostX100 == y.CostX100
 	return sameID && sameCost || !r.has(x) && (sameID || sameCost)

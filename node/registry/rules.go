@@ -26,7 +26,7 @@ const (
 	firstRules  = 1
 	newestRules = 2
 	// rulesLedger is the ledger version that was released together with newestRules. A
-	// build that supports one also supports the other.
+	// voter that reports this ledger version therefore supports newestRules.
 	rulesLedger = 5
 )
 
@@ -105,9 +105,10 @@ func invisible(r rune) bool {
 // tidy normalises a name to single spaces and Unicode NFC.
 func tidy(name string) string { return norm.NFC.String(strings.Join(strings.Fields(name), " ")) }
 
-// asRecorded returns op.Person, except that an approver who also pushed the release
-// gets the spelling in its history. Older builds did not normalise accents and Apply
-// compares bytes, so it would otherwise miss the self-approval.
+// asRecorded returns the name to record for op, which is normally op.Person. If op
+// approves a release that the same person pushed, it returns the name as spelled in
+// the release's history, so that Apply detects the self-approval. The spellings can
+// differ because older builds did not normalise accents, and Apply compares bytes.
 func (s *State) asRecorded(op *Op) string {
 	if op.Move == nil || op.Move.To != Approved {
 		return op.Person
@@ -126,7 +127,8 @@ func (s *State) asRecorded(op *Op) string {
 const (
 	// Watcher is the name recorded for automatic canary rollbacks.
 	Watcher = "canary-watcher"
-	// nodePrefix begins the name of a node.
+	// nodePrefix precedes a node's name when the node is recorded as the author of an
+	// operation.
 	nodePrefix = "node "
 )
 

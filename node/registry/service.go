@@ -61,8 +61,9 @@ type Caller interface {
 // Config configures a Service.
 type Config struct {
 	Node string
-	// Voters are the nodes that bootstrapped the registry. Voters added later are not
-	// listed, although they have a Group.
+	// Voters are the nodes that bootstrapped the registry. A node that became a voter
+	// later is not in this list, so only a non-nil Group shows that this node has a
+	// replica.
 	Voters []string
 	// Presumed returns the likely current voters. If it is nil or returns none, Voters
 	// is used.
@@ -222,8 +223,8 @@ func (s *Service) CatchUp(ctx context.Context) {
 	var calls sync.WaitGroup
 	for i, node := range ask {
 		calls.Go(func() {
-			// Only the sequence number is needed. Sending MaxUint64 as ours keeps the
-			// state out of the reply.
+			// Only the sequence number is needed. Claim to be at sequence MaxUint64
+			// already, so that the other node leaves its state out of the reply.
 			var reply edgereelv1.RegistryStateReply
 			if err := meshcall.Ask(ctx, s.cfg.Mesh, node, MethodState, &edgereelv1.RegistryStateRequest{Version: messageVersion, RegistrySeq: math.MaxUint64}, &reply); err != nil {
 				s.cfg.Logger.Debug("a registry read may be stale", "asked", node, "error", err)
@@ -289,7 +290,7 @@ func (s *Service) setHint(node string) {
 	s.hint = node
 }
 
-// ask makes one attempt at one node.
+// ask submits op to one node, without retrying.
 func (s *Service) ask(ctx context.Context, node string, op *Op) (Result, string, error) {
 	ctx, cancel := context.WithTimeout(ctx, tryTimeout)
 	defer cancel()
@@ -315,7 +316,8 @@ func (s *Service) ask(ctx context.Context, node string, op *Op) (Result, string,
 	return res, "", err
 }
 
-// lead stamps the operation and commits it.
+// lead sets the operation's timestamp and rules version, and commits it through this
+// node's Raft group.
 func (s *Service) lead(ctx context.Context, op *Op) (Result, string, error) {
 	if s.cfg.Group == nil {
 		return Result{}, "", &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeNotLeader, Err: errors.New("this node has no vote in the registry")}

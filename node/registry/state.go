@@ -30,7 +30,8 @@ type State struct {
 type applied struct {
 	ID  string `json:"id"`
 	Seq uint64 `json:"seq"`
-	// Sum distinguishes a retry from a different operation with the same ID.
+	// Sum is a digest of the operation. It distinguishes a retry from a different
+	// operation with the same ID.
 	Sum Digest `json:"sum"`
 }
 
@@ -211,7 +212,8 @@ const newestDoc = 2
 // deterministic.
 type document struct {
 	Version int `json:"version"`
-	// Rules is omitted under rules 1, so that older builds can read the snapshot.
+	// Rules is the version of the rules that Apply follows. Version 1 is omitted, so
+	// that older builds can read the snapshot.
 	Rules   int       `json:"rules,omitempty"`
 	Seq     uint64    `json:"seq"`
 	AtMS    int64     `json:"at_ms"`

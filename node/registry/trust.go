@@ -5,7 +5,8 @@ import "encoding/json"
 // Trust is the record of the cluster's keys and identities. The registry orders its
 // versions but treats the contents as opaque.
 type Trust struct {
-	// Seq is the Seq of the record that this one was derived from, plus one.
+	// Seq is the record's version number. An edit sets it to the Seq of the edited
+	// record plus one.
 	Seq    uint64          `json:"seq"`
 	Record json.RawMessage `json:"record"`
 }
