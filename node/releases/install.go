@@ -102,7 +102,7 @@ func (in *installer) missing(state *registry.State) (load, keep []blobs.Digest) 
 }
 
 // needed returns the games that this node should have loaded: those requested with
-// Want, those pinned by its shards, and those that the registry requires.
+// Want, those that its shards still refer to, and those that the registry requires.
 func (s *Service) needed(state *registry.State) []blobs.Digest {
 	s.mu.Lock()
 	all := slices.Collect(maps.Keys(s.wanted))
@@ -197,7 +197,8 @@ func (s *Service) fetchFrom(ctx context.Context, node string, d blobs.Digest) er
 	})
 	var size *blobs.SizeError
 	if errors.Is(err, blobs.ErrTooMany) || errors.Is(err, blobs.ErrBusy) || errors.As(err, &size) {
-		// Uploads from studios must not block a node from fetching its games.
+		// Download without using one of the store's upload slots, so that uploads from
+		// studios cannot keep a node from fetching its games.
 		return s.fetchWhole(ctx, node, d)
 	}
 	if err == nil && !s.cfg.Blobs.Has(d) {

@@ -89,7 +89,8 @@ func (s *Service) load(ctx context.Context, d blobs.Digest) error {
 	return nil
 }
 
-// tableHead is the number of leading bytes read to recognise a table.
+// tableHead is the number of leading bytes read to distinguish an outcome table from a
+// WebAssembly module.
 const tableHead = 64
 
 func (s *Service) open(ctx context.Context, d blobs.Digest) (*loaded, error) {
@@ -132,8 +133,8 @@ func (s *Service) openModule(ctx context.Context, d blobs.Digest) (*loaded, erro
 	if err != nil {
 		return nil, err
 	}
-	// Compile for each meter version now, so that no step has to wait for the
-	// compiler.
+	// Each version of the fuel meter instruments the module differently. Compile for
+	// every version in use now, so that no step has to wait for the compiler.
 	for _, version := range s.metersOf(d) {
 		if m.Meters(version) {
 			if _, err := m.Under(ctx, version); err != nil {
@@ -161,8 +162,9 @@ func (s *Service) metersOf(d blobs.Digest) []uint16 {
 	return versions
 }
 
-// stop unloads a game so that new steps cannot use it. A table's file stays open for
-// steps in progress and is closed when it is garbage-collected.
+// stop unloads a game so that new steps cannot use it. If the game is an outcome
+// table, its file stays open for steps in progress, until the garbage collector closes
+// it.
 func (s *Service) stop(ctx context.Context, d blobs.Digest) error {
 	s.mu.Lock()
 	l := s.loaded[d]

@@ -21,8 +21,9 @@ type reconciler struct {
 	shard Shard
 	// waits records, per game, when a release started waiting for a missing module.
 	waits map[string]waiting
-	// ahead records, per game, when this leader first saw the shard running different
-	// builds at a sequence number at least as high as the registry's.
+	// ahead records, per game, when this leader first saw that the shard is ahead of
+	// the registry. Such a shard runs different builds than the registry specifies,
+	// and has recorded a registry sequence number that is at least as high.
 	ahead map[string]time.Time
 }
 
@@ -101,8 +102,9 @@ func (r *reconciler) compare(ctx context.Context, state *registry.State) {
 // catches up in a second or two.
 const overtakeAfter = 15 * time.Second
 
-// overtake submits a [registry.Overtake] once a shard has been ahead of the registry
-// for overtakeAfter.
+// overtake handles a shard that has been ahead of the registry for overtakeAfter. It
+// submits a [registry.Overtake], which raises the game's sequence number in the
+// registry so that the shard accepts updates again.
 func (r *reconciler) overtake(ctx context.Context, have *wallet.GameBuilds) {
 	since, seen := r.ahead[have.Game]
 	if !seen {
@@ -138,9 +140,10 @@ func (r *reconciler) stakeLimits(leastMinor int64) []wallet.StakeLimit {
 	return limits
 }
 
-// leastStake returns the lower of the live and canary builds' minimum stakes. A canary
-// must not restrict wallets that do not play it, and each module rejects stakes that
-// it does not support.
+// leastStake returns the lower of the live and canary builds' minimum stakes. The
+// shard has one minimum for both, and a canary must not raise it for wallets that play
+// the live build. The lower value is safe, because each module rejects stakes that it
+// does not support.
 func leastStake(want *registry.Desired) int64 {
 	switch {
 	case want.Live == nil && want.Canary == nil:
@@ -153,9 +156,10 @@ func leastStake(want *registry.Desired) int64 {
 	return min(want.Live.StakeMultipleMinor, want.Canary.StakeMultipleMinor)
 }
 
-// raiseMeters switches modules to this build's meter if they were released with a
-// meter version that it no longer supports. It is called only if the shard is at this
-// build's ledger version, which rules out older voters that lack the new meter.
+// raiseMeters edits the catalogue update order. A module that was released with a fuel
+// meter version that this binary no longer supports gets the binary's own meter
+// version and fuel limit. raiseMeters is called only if the shard runs this binary's
+// newest ledger version, which guarantees that every voter has that meter.
 func (r *reconciler) raiseMeters(order *wallet.Release) {
 	for _, b := range []*wallet.Build{&order.Live, order.Canary} {
 		if b == nil || b.MeterVersion >= meter.Oldest {
@@ -169,15 +173,17 @@ func (r *reconciler) raiseMeters(order *wallet.Release) {
 	}
 }
 
-// metersUp reports whether the shard's meter versions are at least those in order. A
-// game from the initial catalogue has no meter version and always passes.
+// metersUp reports whether the fuel meter versions in have, the shard's catalogue
+// entry, are at least those in the proposed update. A game from the initial catalogue
+// has no meter version and always passes.
 func metersUp(have *wallet.GameBuilds, order *wallet.Release) bool {
 	return have.RegistrySeq == 0 || have.Live.MeterVersion >= order.Live.MeterVersion &&
 		(have.Canary == nil || order.Canary == nil || have.Canary.MeterVersion >= order.Canary.MeterVersion)
 }
 
-// follows reports whether the shard's entry already matches order. An entry from the
-// initial catalogue can match even though it has no registry sequence number.
+// follows reports whether have, the shard's catalogue entry, already matches the
+// proposed update. An entry from the initial catalogue can match even though it has no
+// registry sequence number.
 func follows(have *wallet.GameBuilds, order *wallet.Release) bool {
 	founded := have.RegistrySeq == 0 && order.Canary == nil && order.Enabled
 	return runs(have, order) && have.MinStakeMinor == order.MinStakeMinor && have.MaxStakeMinor == order.MaxStakeMinor &&
@@ -185,14 +191,14 @@ func follows(have *wallet.GameBuilds, order *wallet.Release) bool {
 		(founded || have.RegistrySeq >= order.RegistrySeq)
 }
 
-// beyond reports whether the shard runs different builds but would reject order as
-// stale.
+// beyond reports whether the shard is ahead of the registry. Such a shard runs
+// different builds than the proposed update, but would reject the update as stale.
 func beyond(have *wallet.GameBuilds, order *wallet.Release) bool {
 	return have.RegistrySeq >= order.RegistrySeq && !runs(have, order)
 }
 
 // runs reports whether the shard has the same builds, canary share and enabled flag as
-// order.
+// the proposed update.
 func runs(have *wallet.GameBuilds, order *wallet.Release) bool {
 	if have.Enabled != order.Enabled || have.Live.Digest != order.Live.Digest || have.CanaryShareX10000 != order.CanaryShareX10000 {
 		return false

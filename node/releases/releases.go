@@ -84,8 +84,8 @@ type Config struct {
 	// VerifyEvery is how often each file is compared with its digest; the
 	// default is 24 h.
 	VerifyEvery time.Duration
-	// ModuleWait is how long a shard keeps its current release while this node lacks a
-	// module of the next one. The default is 15 s.
+	// ModuleWait is how long to delay switching a shard to a new release while this
+	// node lacks a module of that release. The default is 15 s.
 	ModuleWait time.Duration
 }
 
@@ -122,7 +122,7 @@ type Service struct {
 // loaded is a game that steps can be played on.
 type loaded struct {
 	game gamelogic.Game
-	// file is the open file of a table game. It is nil for a module.
+	// file is the open outcome table of the game. It is nil for a WebAssembly module.
 	file       *os.File
 	verifiedAt time.Time
 }
@@ -267,7 +267,8 @@ func (s *Service) Status() []Module {
 	})
 }
 
-// troubled records the error text of a blob. An empty text clears it.
+// troubled records a blob's latest error for Status to report. An empty text clears
+// the error.
 func (s *Service) troubled(d blobs.Digest, text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
