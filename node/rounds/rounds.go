@@ -45,14 +45,17 @@ var (
 	ErrBudget = errors.New("this node uses a different fuel budget for the module")
 )
 
-// Player evaluates a step: gamelogic.Game.Play for a player, Replay for a
-// verifier.
+// Player is a function that evaluates a step. It is gamelogic.Game.Play for real play,
+// and gamelogic.Game.Replay for verification.
 type Player func(g gamelogic.Game, ctx context.Context, s gamelogic.Step) (gamelogic.Outcome, error)
 
-// budgeted is implemented by games whose steps consume fuel.
+// budgeted is implemented by games that run code. A fuel meter measures and limits the
+// computation of each of their steps.
 type budgeted interface {
 	Budget() (meterVersion uint16, fuelPerStep uint64)
-	// Meters and Under are for releases that were checked under an earlier meter.
+	// Meters reports whether the game supports a version of the fuel meter, and Under
+	// returns the module instrumented with that version. They let a release keep the
+	// version that it was checked with.
 	Meters(meterVersion uint16) bool
 	Under(ctx context.Context, meterVersion uint16) (*gamelogic.Module, error)
 }
@@ -118,8 +121,9 @@ func Again(ctx context.Context, modules Modules, meta wallet.Meta, req wallet.Pl
 // player's behalf.
 const CodeNoStrategy wallet.Code = "no_strategy"
 
-// decide sets the request's action and choice from the game's declared strategy. If
-// the module cannot provide them, no draws have been made and the round is unchanged.
+// decide chooses a move on the player's behalf. It sets the request's action and
+// choice from the game's declared strategy. If decide fails, no random numbers have
+// been drawn and the round is unchanged.
 func decide(ctx context.Context, module gamelogic.Game, req *wallet.PlayRequest, ev *wallet.Evaluation) error {
 	action, choice, err := gamelogic.Strategy(ctx, module, position(module, ev), ev.Offered)
 	if gamelogic.IncidentKind(err) != "" {
@@ -150,14 +154,15 @@ func Check(modules Modules, digest wallet.Hash, meterVersion uint16, fuelPerStep
 	return err
 }
 
-// find returns the module for a step, metered as the shard requires.
+// find returns the module for a step, instrumented with the fuel meter version that
+// the shard requires.
 func find(ctx context.Context, modules Modules, ev *wallet.Evaluation) (gamelogic.Game, error) {
 	game, err := loaded(modules, ev)
 	b, ok := game.(budgeted)
 	if err != nil || !ok {
 		return game, err
 	}
-	module, err := b.Under(ctx, cmp.Or(ev.MeterVersion, meter.Oldest)) // 0 predates recorded meter versions
+	module, err := b.Under(ctx, cmp.Or(ev.MeterVersion, meter.Oldest)) // 0 means that no meter version was recorded
 	if err != nil {
 		return nil, fmt.Errorf("evaluate with module %s: %w", ev.Digest, err)
 	}
@@ -176,9 +181,9 @@ func loaded(modules Modules, ev *wallet.Evaluation) (gamelogic.Game, error) {
 }
 
 // checkAction validates the request's action and choice against the manifest. A round
-// must open with the first action and choice 0, because the release check covers no
-// other opening and modules rely on it. For later steps, the ledger checks that the
-// action was offered.
+// must open with the manifest's first action and choice 0. The release check tests no
+// other opening, and modules assume that no other occurs. For later steps, the ledger
+// checks that the action was offered.
 func checkAction(m *gamelogic.Manifest, req *wallet.PlayRequest, ev *wallet.Evaluation) error {
 	if opens(ev) {
 		if first := m.Actions[0]; req.Action != first.ID && req.Action != 0 || req.Choice != 0 {
@@ -316,7 +321,7 @@ func Modes(m *gamelogic.Manifest) []wallet.Mode {
 
 // StakeLimits returns a game's minimum and maximum stake in minor units, given the
 // cluster's maximum. If the game's minimum exceeds maxStakeMinor, both results are
-// maxStakeMinor, a stake that the module rejects.
+// maxStakeMinor. The module rejects that stake, so the game cannot be played.
 func StakeLimits(m *gamelogic.Manifest, maxStakeMinor int64) (minMinor, maxMinor int64) {
 	return min(m.StakeMultipleMinor, maxStakeMinor), maxStakeMinor
 }
