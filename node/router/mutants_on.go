@@ -9,8 +9,8 @@ import (
 	"github.com/edgereel/edgereel/node/leader"
 )
 
-// See mutants_off.go. It is set before the first node is made, and only read
-// after that.
+// mutantDoubleSettlement enables a deliberate bug that the chaos suite must detect. It
+// is set before the first node is created and is read-only afterwards.
 var mutantDoubleSettlement bool
 
 // Mutants returns the switches for this package's deliberate bugs, by name.

@@ -28,7 +28,8 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// Method is the mesh call that carries a forwarded call.
+// Method is the name of the mesh RPC that forwards a client's call to a shard's
+// leader.
 const Method = "forward"
 
 // Backoff and timeouts for routing.
@@ -54,7 +55,7 @@ type Replica interface {
 
 // Caller reaches other nodes.
 type Caller interface {
-	// Call asks a node; its errors are *transport.CallError.
+	// Call sends an RPC to a node. Its errors have the type *transport.CallError.
 	Call(ctx context.Context, node, method string, body []byte) ([]byte, error)
 }
 
@@ -101,7 +102,7 @@ func newState() *state {
 	return st
 }
 
-// New makes a router that knows no replica yet.
+// New returns a Router. Use Attach to register this node's replicas with it.
 func New(cfg Config) *Router {
 	r := &Router{cfg: cfg, shards: map[uint32]*state{}}
 	for _, s := range cfg.Slots.Shards() {
@@ -192,9 +193,10 @@ func (r *Router) Call(ctx context.Context, shard Shard, procedure string, call l
 	}
 }
 
-// worst chooses between the last error and an earlier one with an unknown effect. The
-// earlier one normally wins, because rejecting a retry does not prove that the first
-// attempt failed.
+// worst picks the error to return after several attempts. err is the last attempt's
+// error. unknown, if not nil, is the error of an attempt that may have been applied.
+// worst normally returns unknown, because the rejection of a retry does not prove that
+// the earlier attempt failed.
 func worst(err, unknown error) error {
 	if unknown == nil || errors.Is(err, unknown) {
 		return err

@@ -9,11 +9,13 @@ import (
 	"github.com/edgereel/edgereel/node/internal/forward"
 )
 
-// search finds a shard's leader for one call on a node without a replica. Gossip takes
-// seconds to report a dead leader and the voters know sooner, so the call tries each
-// candidate once per round. A node is retried immediately only if it responds and is
-// named as the leader. It is then in the middle of a handover, and the other nodes may
-// be regions away.
+// search finds a shard's leader for one call on a node without a replica. It tries the
+// candidates in turn, in repeated rounds, because the voters learn of a new leader
+// seconds before gossip does.
+//
+// A node is asked twice in one round only if it is reachable and the last response
+// named it as the leader. A leadership transfer is then in progress, and retrying that
+// node is faster than asking others in distant regions.
 type search struct {
 	// asked lists the nodes tried in this round. failed lists those that gave no
 	// useful response.
@@ -21,8 +23,9 @@ type search struct {
 	// named is the leader according to the last response. gossiped is the leader
 	// according to gossip before the last attempt.
 	named, gossiped string
-	// retryUntil ends the retries of the named leader in this round, because a stuck
-	// node could name itself forever.
+	// retryUntil is when to stop retrying the node in named and move on to the next
+	// candidate. Without it, a stuck node that keeps claiming to lead would be retried
+	// forever.
 	retryUntil time.Time
 }
 
@@ -67,8 +70,9 @@ func (r *Router) candidates(shard Shard, hint string, last finding, s *search) [
 	return slices.DeleteFunc(append([]string{hint, last.node, s.gossiped}, voters...), func(node string) bool { return node == "" })
 }
 
-// heard records the outcome of an attempt for this and later calls. A definite
-// rejection identifies the leader just as a success does.
+// heard records what an attempt revealed about the shard's leader, for this and later
+// calls. A node counts as the leader if it either served the call or rejected it
+// definitively.
 func (r *Router) heard(shard uint32, node string, err error, s *search) {
 	s.named = forward.Leader(err)
 	detail := api.DetailOf(err)

@@ -54,10 +54,11 @@ func (r *Router) answer(ctx context.Context, head *edgereelv1.Forwarded, req pro
 	return local.Serve(ctx, leader.Call{Principal: head.GetPrincipal(), Request: req, UnlessDecided: head.GetUnlessDecided()})
 }
 
-// otherShards rejects a sender whose shard list differs from this node's. Such a
-// sender could route wallets to the wrong shard, or miss a shard in a cluster-wide
-// call (PROTOCOL 1). This node's list may be the wrong one, so a follower only
-// redirects to the leader.
+// otherShards returns the error for a sender whose shard list differs from this
+// node's. Such a sender could route wallets to the wrong shard, or miss a shard in a
+// cluster-wide call (PROTOCOL 1). Only the leader rejects the call. A follower
+// redirects it to the leader, because the follower's own list may be the one that is
+// wrong.
 func (r *Router) otherShards(leads string) error {
 	const text = "the node that was asked and node %s differ in the shards of their node.yaml"
 	if leads != r.cfg.Node {

@@ -12,16 +12,17 @@ import (
 // SlotMapVersion is the version of the algorithm that assigns slots to shards.
 const SlotMapVersion = 1
 
-// Shard is one wallet shard as routing knows it.
+// Shard holds the routing information for one wallet shard.
 type Shard struct {
 	ID uint32
-	// Home is the region whose voter leads when it is healthy.
+	// Home is the preferred region of the shard's leader.
 	Home   string
 	Voters []string
 }
 
-// SlotMap assigns every slot of the wallet space to a shard. Version 1 gives
-// each shard an equal, contiguous share in order of shard number.
+// SlotMap routes wallets to shards. Each wallet ID falls into one of 256 slots, and
+// the map assigns each slot to a shard. Version 1 gives each shard an equal,
+// contiguous range of slots in order of shard number.
 type SlotMap struct {
 	shards []Shard
 	owner  [wallet.Slots]int
