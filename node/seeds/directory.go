@@ -58,9 +58,9 @@ func (d *Directory) Lookup(operator, player, currency string) [32]byte {
 	return [32]byte(mac.Sum(nil))
 }
 
-// SealIdentity encrypts a player ID with a new key, and wraps that key with the
-// directory's key. Destroying wrapped is enough to erase the ID; the ciphertext in
-// identity can remain.
+// SealIdentity encrypts a player ID with a new key. It returns the ciphertext as
+// identity, and the new key, encrypted with the directory's key, as wrapped. To erase
+// the player ID, it is enough to destroy the wrapped key.
 func (d *Directory) SealIdentity(wallet [16]byte, player string) (identity, wrapped []byte, err error) {
 	key := make([]byte, keyBytes)
 	if err := fill(d.random, key); err != nil {

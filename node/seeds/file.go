@@ -57,8 +57,8 @@ func readSecret(path string, form any) error {
 }
 
 // writeSecret replaces the file at path atomically and durably, because losing a new
-// key would lose everything sealed with it. If the old file was wrapped by a key
-// provider, so is the new one.
+// key would lose everything encrypted with it. If a key provider encrypted the old
+// file, the new file is encrypted too.
 func writeSecret(path string, form any) error {
 	text, err := json.MarshalIndent(form, "", "  ")
 	if err != nil {

@@ -16,7 +16,7 @@ const SeedBytes = 32
 // of its keys.
 type Ring struct {
 	random io.Reader
-	now    func() time.Time // nil is time.Now
+	now    func() time.Time // if nil, time.Now is used
 	keys   []ringKey
 }
 

@@ -13,11 +13,12 @@ import (
 // files.
 type Key struct {
 	ID string
-	// Secret is 32 bytes long. A token key that only verifies omits it and needs
-	// Public instead.
+	// Secret is the 32-byte private key. For a token key that is used only to verify,
+	// Secret is empty and Public must be set.
 	Secret, Public []byte
 	Since          time.Time
-	// Active keys seal or sign; the others only open or verify.
+	// Active is true if the key encrypts or signs new data. Other keys only decrypt or
+	// verify.
 	Active bool
 }
 
@@ -42,8 +43,8 @@ func (r *Ring) With(k Key) *Ring {
 	return &next
 }
 
-// Proof returns a value with which node can prove to another holder of the ring that
-// it has the ring too.
+// Proof returns a value that the named node sends to show that it has this key ring.
+// The receiver checks the value with its own copy of the ring.
 func (r *Ring) Proof(node string) ([]byte, error) {
 	return hkdf.Key(sha256.New, r.keys[0].Key, nil, "edgereel-holds-seeds "+node, sha256.Size)
 }
