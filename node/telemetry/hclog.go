@@ -20,8 +20,9 @@ func HCLog(logger *slog.Logger, component string) hclog.Logger {
 	return hcLogger{base: logger, log: logger.With("component", component), name: component}
 }
 
-// hcLogger is immutable. base is log without the component and args, which ResetNamed
-// adds again.
+// hcLogger implements hclog.Logger on top of slog, and is immutable. The field log
+// includes the component name and args. The field base has neither, so that ResetNamed
+// can build a logger with a different name.
 type hcLogger struct {
 	base, log *slog.Logger
 	name      string

@@ -23,7 +23,7 @@ func newLogger(cfg Config, level *slog.LevelVar) (*slog.Logger, error) {
 	return slog.New(tracedHandler{handler}).With("cluster", cfg.Cluster, "node", cfg.Node, "region", cfg.Region), nil
 }
 
-// tracedHandler adds the ids of the span in a record's context.
+// tracedHandler adds the current trace and span IDs to each log record.
 type tracedHandler struct{ slog.Handler }
 
 func (h tracedHandler) Handle(ctx context.Context, record slog.Record) error {
@@ -41,7 +41,7 @@ func (h tracedHandler) WithGroup(name string) slog.Handler {
 	return tracedHandler{h.Handler.WithGroup(name)}
 }
 
-// levelTrace is below slog's debug, as hashicorp's trace is.
+// levelTrace is the slog level for hclog's trace messages. It is below debug.
 const levelTrace = slog.LevelDebug - 4
 
 // levelWords maps the level prefixes that libraries write to a log.Logger to slog

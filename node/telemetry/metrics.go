@@ -101,7 +101,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 	m.segments = segments.WithLabelValues()
 	m.free = free.WithLabelValues()
 	build.WithLabelValues(cfg.Build, cfg.Cluster, cfg.Node, cfg.Region).Set(1)
-	// The vector has no labels, so keep its only histogram.
+	// The metric has no labels and so only one series. Look that series up once.
 	m.fsync, _ = fsync.WithLabelValues().(prometheus.Histogram)
 	return m, nil
 }
@@ -148,7 +148,8 @@ func (m *Metrics) Incident(game string) { m.incidents.WithLabelValues(game).Inc(
 // Refused counts a refused call. Both labels come from fixed lists.
 func (m *Metrics) Refused(code, effect string) { m.refusals.WithLabelValues(code, effect).Inc() }
 
-// LeaderChanged counts a change of leader, and whether this node leads now.
+// LeaderChanged counts a change of a shard's leader, and records whether this node is
+// now the leader.
 func (m *Metrics) LeaderChanged(shard uint32, leads bool) {
 	m.leaderChanges.WithLabelValues(label(shard)).Inc()
 	m.leads.WithLabelValues(label(shard)).Set(oneIf(leads))
@@ -233,8 +234,8 @@ func (m *Metrics) BrowserCertificate(from, to time.Time) {
 	m.browserLife.WithLabelValues().Set(float64(to.Unix() - from.Unix()))
 }
 
-// TokenExpires sets the earliest time at which a holder's last token for role expires.
-// The zero time removes the series.
+// TokenExpires sets the earliest time at which some holder of role will have no
+// unexpired token left. The zero time removes the series.
 func (m *Metrics) TokenExpires(role string, at time.Time) {
 	if at.IsZero() {
 		m.tokenEnds.DeleteLabelValues(role)
@@ -243,7 +244,8 @@ func (m *Metrics) TokenExpires(role string, at time.Time) {
 	m.tokenEnds.WithLabelValues(role).Set(float64(at.Unix()))
 }
 
-// KeyProvider sets whether a provider unwraps this node's keys.
+// KeyProvider records whether a key provider can currently decrypt this node's key
+// files.
 func (m *Metrics) KeyProvider(name string, up bool) {
 	m.keyProviders.WithLabelValues(name).Set(oneIf(up))
 }
@@ -266,10 +268,10 @@ func (m *Metrics) Modules(loaded, missing int) {
 	m.modules.WithLabelValues("missing").Set(float64(missing))
 }
 
-// ModuleDamaged counts a stored blob that changed on disk.
+// ModuleDamaged counts a stored module or document that was found to be corrupt.
 func (m *Metrics) ModuleDamaged() { m.damaged.Inc() }
 
-// SegmentDamaged counts a segment of a journal that changed on disk.
+// SegmentDamaged counts a journal segment that was found to be corrupt.
 func (m *Metrics) SegmentDamaged() { m.segments.Inc() }
 
 // Disk sets the free space, in bytes, on the disk of the data directory.

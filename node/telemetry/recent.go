@@ -119,7 +119,8 @@ func hasKey(record slog.Record, key string) bool {
 	return false
 }
 
-// watchedSampler adds one trace a second while a console is open.
+// watchedSampler samples one extra trace per second while someone has the web console
+// open.
 type watchedSampler struct {
 	sdktrace.Sampler
 
@@ -138,7 +139,7 @@ func (s watchedSampler) ShouldSample(p sdktrace.SamplingParameters) sdktrace.Sam
 	return result
 }
 
-// ExportSpans keeps spans that have ended.
+// ExportSpans stores finished spans for the web console to display.
 func (r *recent) ExportSpans(_ context.Context, spans []sdktrace.ReadOnlySpan) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
