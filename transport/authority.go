@@ -48,18 +48,18 @@ type AuthorityConfig struct {
 func NewAuthority(cfg AuthorityConfig) (*Authority, error) {
 	domain := url.URL{Scheme: "spiffe", Host: cfg.Cluster + trustDomainSuffix}
 	if _, err := (Identity{Cluster: cfg.Cluster, Region: "r", Node: "n", Role: RoleNode}).URI(); err != nil {
-		return nil, fmt.Errorf("create authority: %w", err)
+		return nil, fmt.Errorf("create CA: %w", err)
 	}
 	if !cfg.NotAfter.After(cfg.NotBefore) {
-		return nil, errors.New("create authority: NotAfter is not after NotBefore")
+		return nil, errors.New("create CA: NotAfter is not after NotBefore")
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("create authority: make key: %w", err)
+		return nil, fmt.Errorf("create CA: make key: %w", err)
 	}
 	template, err := newTemplate(cfg.Cluster+" edgereel CA", cfg.NotBefore, cfg.NotAfter)
 	if err != nil {
-		return nil, fmt.Errorf("create authority: %w", err)
+		return nil, fmt.Errorf("create CA: %w", err)
 	}
 	template.IsCA = true
 	template.BasicConstraintsValid = true
@@ -70,7 +70,7 @@ func NewAuthority(cfg AuthorityConfig) (*Authority, error) {
 	template.URIs = []*url.URL{&domain}
 	cert, err := sign(template, template, &key.PublicKey, key)
 	if err != nil {
-		return nil, fmt.Errorf("create authority: %w", err)
+		return nil, fmt.Errorf("create CA: %w", err)
 	}
 	return &Authority{cluster: cfg.Cluster, cert: cert, key: key}, nil
 }
@@ -90,20 +90,20 @@ func (a *Authority) Save(dir string) error { return a.SaveLike(dir, "") }
 func (a *Authority) SaveLike(dir, like string) error {
 	keyPEM, err := encodeKey(a.key)
 	if err != nil {
-		return fmt.Errorf("save authority: %w", err)
+		return fmt.Errorf("save CA: %w", err)
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return fmt.Errorf("save authority: %w", err)
+		return fmt.Errorf("save CA: %w", err)
 	}
 	keyPath := filepath.Join(dir, CAKeyFile)
 	if _, err := os.Stat(keyPath); err == nil {
-		return fmt.Errorf("save authority: %s exists already; remove it only if no node of its cluster is left", keyPath)
+		return fmt.Errorf("save CA: %s exists already; remove it only if no node of its cluster is left", keyPath)
 	}
 	if err := secretfile.Write(keyPath, keyPEM, like); err != nil {
-		return fmt.Errorf("save authority key: %w", err)
+		return fmt.Errorf("save CA key: %w", err)
 	}
 	if err := durable.WriteFile(filepath.Join(dir, CAFile), a.CertPEM(), 0o644); err != nil {
-		return fmt.Errorf("save authority certificate: %w", err)
+		return fmt.Errorf("save CA certificate: %w", err)
 	}
 	return nil
 }
@@ -112,15 +112,15 @@ func (a *Authority) SaveLike(dir, like string) error {
 func LoadAuthority(dir string) (*Authority, error) {
 	certPEM, err := os.ReadFile(filepath.Join(dir, CAFile))
 	if err != nil {
-		return nil, fmt.Errorf("load authority: %w", err)
+		return nil, fmt.Errorf("load CA: %w", err)
 	}
 	keyPEM, err := secretfile.Read(filepath.Join(dir, CAKeyFile))
 	if err != nil {
-		return nil, fmt.Errorf("load authority: %w", err)
+		return nil, fmt.Errorf("load CA: %w", err)
 	}
 	a, err := ParseAuthority(certPEM, keyPEM)
 	if err != nil {
-		return nil, fmt.Errorf("load authority: %w", err)
+		return nil, fmt.Errorf("load CA: %w", err)
 	}
 	return a, nil
 }
@@ -217,7 +217,7 @@ func (i *Issued) SaveAs(ca, cert, key string) error {
 		return fmt.Errorf("save certificate: %w", err)
 	}
 	if err := durable.WriteFile(ca, i.CAPEM, 0o644); err != nil {
-		return fmt.Errorf("save authority certificate: %w", err)
+		return fmt.Errorf("save CA certificate: %w", err)
 	}
 	return nil
 }

@@ -1,7 +1,7 @@
-// Package arch holds the tests that keep the house in shape: which folder may
-// import which, what the wallet may touch, under which licences dependencies
-// come, and how large a file may grow. It has no code to import.
+// Package arch contains tests that enforce the repository's structure: the allowed
+// imports between directories, the purity of the wallet, the licences of dependencies,
+// and file size limits. It has no code to import.
 //
-// A test here fails with the file and the import that broke a rule. To change
-// a rule, change its table, and the design in the documentation with it.
+// A failure names the file or import that broke a rule. To change a rule, update its
+// table and docs/ARCHITECTURE.md together.
 package arch
