@@ -44,7 +44,8 @@ type Call struct {
 // Stats holds the counters of one Player, Operator or NodeCaller.
 type Stats struct {
 	Calls, Attempts uint64
-	// Streamed counts the attempts that got their response over a play stream.
+	// Streamed counts the attempts that got their response over a long-lived QUIC
+	// stream (package transport/play) instead of HTTP.
 	Streamed uint64
 	// Failovers counts moves to another node because of a failure.
 	Failovers uint64
@@ -55,9 +56,9 @@ type Stats struct {
 // repeatKey is the context key set by AfterUnknown.
 type repeatKey struct{}
 
-// AfterUnknown returns a context for retrying a call that ended with the effect
-// unknown. The earlier call's attempts can still commit, so the retry does not treat
-// an ordinary rejection as final.
+// AfterUnknown returns a context for retrying a call whose outcome was unknown. The
+// earlier call's attempts can still commit. The retry therefore reports "not applied"
+// only for a rejection that also rules out those attempts, such as a closed session.
 func AfterUnknown(ctx context.Context) context.Context {
 	return context.WithValue(ctx, repeatKey{}, true)
 }
@@ -84,16 +85,17 @@ type operation struct {
 	request proto.Message
 	// send makes one attempt.
 	send func(ctx context.Context, n *node) (proto.Message, error)
-	// lookUp fetches the result of a request that is too old for the shard's
-	// idempotency window. It may be nil.
+	// lookUp fetches the result of a request that is so old that the shard no longer
+	// caches its result for retries. It may be nil.
 	lookUp func(ctx context.Context, n *node) (proto.Message, error)
 	// read marks a call that cannot move money. It is set by run.
 	read bool
 	// local marks a call that a node can serve even when it is cut off from the
 	// cluster.
 	local bool
-	// yields makes the call return on a rejection even if an earlier attempt may still
-	// commit. The caller has its own means of blocking that attempt.
+	// yields makes the call return after a rejection, with the effect unknown, instead
+	// of retrying while an earlier attempt may still commit. Session sets it, because
+	// it can close the session to keep that attempt from committing.
 	yields bool
 	// pinned disables failover to other nodes. once disables retries.
 	pinned, once bool
@@ -104,9 +106,12 @@ type operation struct {
 // progress tracks the state of one call across its attempts.
 type progress struct {
 	attempts int
-	// uncertain is set once an attempt has ended with an unknown outcome, so that it
-	// may commit at any later time. unheard counts the hedged attempts that have not
-	// returned a definite rejection. See hedge.
+	// uncertain is set once an attempt has ended with an unknown outcome and may
+	// therefore commit at any later time.
+	//
+	// unheard counts the slow attempts that the call stopped waiting for (see hedge).
+	// They too may commit. An attempt is subtracted again if it ends with a definite
+	// rejection.
 	uncertain bool
 	unheard   atomic.Int32
 	refusals  int       // consecutive rejections from the current node
@@ -245,8 +250,9 @@ func (h *handle) silence(op operation, p *progress) {
 	h.move(op, p)
 }
 
-// ask makes one attempt on the current node. If the attempt was slow enough to start a
-// hedge, over holds the result of the whole call.
+// ask makes one attempt on the current node. If the node is slow, the call continues
+// on other nodes in parallel (see hedge). In that case over is not nil and holds the
+// result of the whole call.
 func (h *handle) ask(ctx context.Context, op operation, p *progress) (response proto.Message, failed *failure, over *hedge) {
 	at, limit := h.at, h.attemptTime(op, p)
 	if !h.canHedge(op) {
@@ -296,8 +302,9 @@ func (c *Client) send(ctx context.Context, n *node, token string, call func(cont
 	return nil, &failed
 }
 
-// slowTimes is the multiple of the recent average latency that must pass before
-// another node is tried. This avoids doubling the load on a busy cluster.
+// slowTimes scales the attempt timeout with the load: a call waits this many times the
+// recent average latency before it tries another node. Otherwise a busy, slow cluster
+// would get every request twice.
 const slowTimes = 4
 
 // attemptTime returns the timeout for the next attempt. It grows after each attempt
@@ -319,9 +326,10 @@ func (h *handle) attemptTime(op operation, p *progress) time.Duration {
 	return h.at.lane.bound(min(limit, maxAttemptTime))
 }
 
-// settle selects the node on which a call starts, unless the caller is pinned or in a
-// round. It picks the client's preferred node, or the shard's leader if that is about
-// as near, because any other node would forward to the leader.
+// settle selects the node on which a call starts. It keeps the current node if
+// failover is disabled or a round is open. Otherwise it picks the client's preferred
+// node. If the shard's leader is about as near, it picks the leader, which saves
+// forwarding the request.
 func (h *handle) settle(op operation) {
 	if op.pinned || h.inRound && h.at != nil {
 		return
@@ -341,9 +349,11 @@ func (h *handle) learn(op operation, response proto.Message) {
 }
 
 // move switches to the best node that this call has not tried, and starts over once it
-// has tried them all. If only nodes that seem to be down remain, it first retries the
-// current node once. It still tries them afterwards, because the report that they are
-// down may be forged or out of date.
+// has tried them all.
+//
+// If all remaining nodes have been reported down, the call first stays on the current
+// node for one more try. After that it tries the remaining nodes anyway, because the
+// reports may be forged or out of date.
 func (h *handle) move(op operation, p *progress) {
 	p.refusals, p.since = 0, h.c.cfg.Now()
 	if op.pinned || len(h.c.nodes) == 1 {

@@ -39,11 +39,13 @@ type Client struct {
 
 	// typical is the moving average of response latency, in nanoseconds.
 	typical atomic.Int64
-	// used is the start of the last call, in Unix nanoseconds. playing is the start of
-	// the last call that followed its predecessor within standbyFor.
+	// used is when the last call or attempt began. playing is when a call last began
+	// less than standbyFor after the previous one, which indicates continuous play.
+	// Both are in Unix nanoseconds.
 	used, playing atomic.Int64
-	// playerAuth holds the credentials of an active player, which are used to open the
-	// standby stream. It is nil until a player has played.
+	// playerAuth holds the credentials of an active player. They are used to open a
+	// stream to a second node, ready for a failover. playerAuth is nil until a player
+	// has played.
 	playerAuth atomic.Pointer[playerAuth]
 
 	mu   sync.Mutex
@@ -71,15 +73,17 @@ type node struct {
 	// nanoseconds.
 	goneAt atomic.Int64
 
-	// mu guards waiting and late. waiting holds the in-flight attempts whose hedges
-	// have not started.
+	// mu guards waiting and late. waiting holds the attempts in flight on this node
+	// whose request has not yet been resent to another node (see hedge).
 	mu      sync.Mutex
 	waiting map[*hedge]struct{}
-	// late maps the attempts whose hedges have started to their cancel functions.
+	// late holds the cancel functions of the slow attempts on this node whose calls
+	// have moved on to other nodes.
 	late map[*hedge]func()
 }
 
-// playerWallet and operatorWallet tell the two procedures named GetWallet apart.
+// playerWallet calls the player service's GetWallet. The method cannot be called on n
+// directly, because the embedded operator service also has a GetWallet.
 func (n *node) playerWallet(ctx context.Context, request *edgereelv1.GetWalletRequest) (*edgereelv1.GetWalletResponse, error) {
 	return n.PlayerServiceClient.GetWallet(ctx, request)
 }
@@ -220,9 +224,10 @@ func signal(to chan struct{}) {
 	}
 }
 
-// watch is the background loop that ranks the nodes and maintains the standby
-// connection. It probes more often while a node is suspect or a nearer node awaits
-// confirmation, and not at all while the client is idle.
+// watch is the background loop that ranks the nodes and keeps a connection to a second
+// node open for a failover. It probes more often while a node is unresponsive, or
+// while a node that measured nearer needs a second measurement. It does not probe
+// while the client is idle.
 func (c *Client) watch(ctx context.Context, first chan<- struct{}) {
 	c.measure(ctx)
 	close(first)
@@ -403,8 +408,10 @@ func (c *Client) decided(by *node, late bool, left []int) {
 	c.rank.decided(by.index, late, left, now, c.cfg.SuspectTime)
 }
 
-// refused penalizes the nodes that a call gave up on before the node by rejected it.
-// The health of by does not improve, because even an isolated node can reject a call.
+// refused updates node health after a rejected call. by is the node that rejected it,
+// and left lists the nodes that the call gave up on earlier, which are penalized. The
+// rejecting node gets no credit, because even a node that is cut off from the cluster
+// can reject a call.
 func (c *Client) refused(by *node, left []int) {
 	now := c.cfg.Now()
 	c.mu.Lock()
@@ -412,8 +419,8 @@ func (c *Client) refused(by *node, left []int) {
 	c.rank.blame(by.index, left, now, c.cfg.SuspectTime)
 }
 
-// gone marks the node at address as down and immediately hedges all attempts that are
-// waiting for it.
+// gone marks the node at address as down. All calls that are waiting for that node
+// immediately try another node in parallel.
 func (c *Client) gone(address string) {
 	for _, n := range c.nodes {
 		if n.Address == address {

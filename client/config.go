@@ -41,13 +41,16 @@ type Config struct {
 	// HTTP is the transport, which the client closes. The default is HTTP/3 with a
 	// fallback to HTTP/2.
 	HTTP HTTP
-	// Stream controls the use of play streams. By default they are used if the node
-	// offers them and HTTP implements [Streams].
+	// Stream controls whether calls use a long-lived QUIC stream (package
+	// transport/play) instead of HTTP requests. By default they do if the node offers
+	// such streams and the HTTP field implements [Streams].
 	Stream Stream
 	// AttemptTimeout, plus four round trips, is how long a call waits for a node
-	// before it sends a hedged request to another. The first result wins. The wait is
-	// longer if recent responses were slow, and grows by 50% after each attempt
-	// without a response, up to 3 s. The default is 300 ms.
+	// before it also sends the request to another node. The first result wins. The
+	// default is 300 ms.
+	//
+	// The wait is longer if recent responses were slow. It also grows by 50% after
+	// each attempt without a response, up to 3 s.
 	AttemptTimeout time.Duration
 	// Budget is the timeout of a call, including all retries. The default is 15 s.
 	Budget time.Duration
@@ -56,8 +59,9 @@ type Config struct {
 	ProbeEvery, SuspectTime time.Duration
 	// ProbeWait limits how long New waits for the first ranking. The default is 1 s.
 	ProbeWait time.Duration
-	// WarmEvery is the keep-alive interval of the standby connection while the client
-	// is active. The default is 20 s. A negative value disables the standby.
+	// WarmEvery is the keep-alive interval of the standby connection, which an active
+	// client keeps open to a second node for a fast failover. The default is 20 s. A
+	// negative value disables the standby.
 	WarmEvery time.Duration
 	// Observe, if set, is called after every call, on the caller's goroutine.
 	Observe func(Call)

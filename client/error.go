@@ -127,7 +127,7 @@ func reason(err error) string {
 type failure struct {
 	effect Effect
 	detail *edgereelv1.ErrorDetail
-	// silent means that the node gave no usable response, which makes it suspect.
+	// silent means that the node gave no usable response, so it may be down.
 	silent bool
 	// unasked means that the request was not sent because the node is draining.
 	unasked bool

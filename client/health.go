@@ -6,15 +6,17 @@ import (
 )
 
 const (
-	// longestAvoidance is the maximum backoff before a failing node gets a trial call.
+	// longestAvoidance is the longest time for which a failing node is avoided before
+	// one call tests whether it has recovered.
 	longestAvoidance = time.Minute
 	// lateAnswers is the number of consecutive late responses that count as a failure.
 	lateAnswers = 2
 )
 
-// health is the client's view of whether a node is working. A node that is cut off
-// from its cluster completes handshakes but cannot commit anything. Failed calls are
-// therefore cleared only by a successful call, never by a probe.
+// health is the client's view of whether a node is working. A node's count of failed
+// calls is reset only by a successful call, never by a probe. A probe is only a
+// handshake, which succeeds even on a node that is cut off from its cluster and cannot
+// commit anything.
 type health struct {
 	// avoidUntil is when the node may be tried first again.
 	avoidUntil time.Time
@@ -32,8 +34,8 @@ type health struct {
 }
 
 // doubt records that a call got no response, and reports whether the node should be
-// probed. If a probe succeeded recently, the node is up and the call's shard is the
-// likely cause.
+// probed. It does nothing if a probe succeeded recently: the node is then known to be
+// up, and the call was probably waiting for an unavailable shard.
 func (s *health) doubt(now time.Time, suspectTime time.Duration) (probe bool) {
 	if s.doubted || now.Sub(s.greeted) < suspectTime {
 		return false
@@ -73,7 +75,8 @@ func (s *health) strike(now time.Time, suspectTime time.Duration) {
 	s.late, s.onTrial = 0, false
 }
 
-// backoff returns how long the node is avoided after its next strike.
+// backoff returns how long the node is avoided after its next failed call. The time
+// doubles with each consecutive failure.
 func (s *health) backoff(suspectTime time.Duration) time.Duration {
 	backoff := suspectTime
 	for range min(s.strikes, 8) {
@@ -87,9 +90,12 @@ func (s *health) reset() {
 	s.avoidUntil, s.doubted, s.strikes, s.late, s.onTrial = time.Time{}, false, 0, 0, false
 }
 
-// choose returns the node on which a call starts. That is the first node in order, or
-// the shard leader leads (-1 if unknown) if it is about as near. A node whose backoff
-// has expired gets one trial call, and other calls avoid it meanwhile.
+// choose returns the node on which a call starts. That is the best-ranked node, or the
+// shard's leader if it is about as near. leads is the leader's index, or -1 if
+// unknown.
+//
+// If the chosen node failed earlier and its backoff has expired, this call tests
+// whether it has recovered. Other calls avoid the node meanwhile.
 func (r *ranking) choose(leads int, now time.Time, suspectTime time.Duration) int {
 	chosen := r.order(now)[0]
 	if leads >= 0 && r.asNear(leads, chosen, now) {
@@ -102,9 +108,10 @@ func (r *ranking) choose(leads int, now time.Time, suspectTime time.Duration) in
 	return chosen
 }
 
-// decided records that the node by completed a call after the nodes in left had not.
-// If by is itself in left, the shard was at fault and no node is penalized. late means
-// that the response arrived after a hedge had started.
+// decided updates node health after a successful call. by is the node that completed
+// the call, and left lists the nodes that the call gave up on, which are passed to
+// blame. late means that the response arrived after the attempt had timed out. In that
+// case only the slow node itself can be penalized.
 func (r *ranking) decided(by int, late bool, left []int, now time.Time, suspectTime time.Duration) {
 	s := &r.health[by]
 	switch {
@@ -120,8 +127,9 @@ func (r *ranking) decided(by int, late bool, left []int, now time.Time, suspectT
 	r.blame(by, left, now, suspectTime)
 }
 
-// blame gives a strike to each node in left, unless by, which completed the call, had
-// also failed it earlier.
+// blame records a failure for each node in left, the nodes that a call gave up on. by
+// is the node that finally responded. If that node is also in left, the shard was
+// probably unavailable on all nodes, so none is penalized.
 func (r *ranking) blame(by int, left []int, now time.Time, suspectTime time.Duration) {
 	if slices.Contains(left, by) {
 		return

@@ -8,8 +8,9 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// lateTimes is the multiple of its timeout for which a hedged attempt stays open. By
-// then the node is certain to have dropped it.
+// lateTimes limits how long a slow attempt stays open while the call tries other
+// nodes. The limit is lateTimes times the attempt timeout. By then the node is certain
+// to have dropped the request.
 const lateTimes = 3
 
 // errLate is recorded for an attempt that has timed out but is still in flight.
@@ -37,9 +38,10 @@ func (h *handle) canHedge(op operation) bool {
 	return !op.pinned && op.timeout == 0 && len(h.c.nodes) > 1
 }
 
-// hedgeAfter schedules a hedge to start after limit, or as soon as the current node
-// seems to be down. If the hedge completes the call, it calls stop to cancel the
-// original attempt.
+// hedgeAfter arranges for the call to continue on other nodes, in parallel with the
+// current attempt. That happens after limit, or as soon as the current node seems to
+// be down. If the call finishes on another node, stop is called to cancel the original
+// attempt.
 func (h *handle) hedgeAfter(ctx context.Context, limit time.Duration, op operation, p *progress, stop func()) *hedge {
 	o := &hedge{at: h.at, done: make(chan struct{})}
 	ctx, o.cancel = context.WithCancel(ctx)
@@ -60,7 +62,8 @@ func (h *handle) hedgeAfter(ctx context.Context, limit time.Duration, op operati
 	return o
 }
 
-// hurry immediately starts the hedges of all attempts in flight on n.
+// hurry makes all calls that are waiting for n try another node now, without waiting
+// for their attempt timeouts.
 func (n *node) hurry() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -72,8 +75,8 @@ func (n *node) hurry() {
 	clear(n.waiting)
 }
 
-// overdue registers the cancel function of an attempt whose hedge has started. A nil
-// stop removes the registration.
+// overdue registers the cancel function of a slow attempt whose call has moved on to
+// other nodes, for use by Full. A nil stop removes the registration.
 func (n *node) overdue(o *hedge, stop func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -84,9 +87,10 @@ func (n *node) overdue(o *hedge, stop func()) {
 	}
 }
 
-// Full cancels the attempts whose hedges have started. It is called when the stream is
-// full, so that an unresponsive shard cannot use up the capacity that other shards'
-// players need.
+// Full is called when the stream to n is at its limit of requests in flight. It
+// cancels the slow attempts whose calls have already moved on to other nodes.
+// Otherwise requests for one unresponsive shard could fill the stream and block the
+// players of other shards.
 func (n *node) Full() {
 	n.mu.Lock()
 	defer n.mu.Unlock()

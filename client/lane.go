@@ -12,7 +12,9 @@ import (
 	"github.com/edgereel/edgereel/transport/play"
 )
 
-// Stream selects the transport for procedures that play streams support.
+// Stream selects whether calls use HTTP or a play stream, which is a long-lived QUIC
+// stream to a node (package transport/play). Procedures that play streams do not
+// support always use HTTP.
 type Stream int
 
 // Stream modes.
@@ -69,16 +71,17 @@ const (
 	// soonAgain is how often a request rechecks whether a dial is still worth waiting
 	// for.
 	soonAgain = 100 * time.Millisecond
-	// handoverWait is how long a dial gets to report that it has taken a probe's connection.
+	// handoverWait is how long a request waits for a dial that is taking over the
+	// connection of a latency probe. See lane.wait.
 	handoverWait = 5 * time.Millisecond
 	// muteFor is how long a connection may receive no packets after a request before
 	// it is replaced.
 	muteFor = 2 * time.Second
-	// vouchFor is how long after a request received packets count as evidence that the
-	// node is up.
+	// vouchFor limits how old the evidence that a node is up may be. Packets received
+	// after a request count as evidence only until the request is this old.
 	vouchFor = 2 * muteFor
-	// proveAfter is how long a new stream may stay unused before prove sends a request
-	// on it.
+	// proveAfter is how long a new stream may stay unused before the client sends a
+	// request just to keep the node from closing it. See lane.prove.
 	proveAfter = time.Second
 	// unservedFor is the redial delay for a node that does not support streams.
 	unservedFor = 10 * time.Minute
@@ -88,10 +91,13 @@ const (
 	awayFor    = 10 * time.Second
 )
 
-// A connection counts as quiet if no packet follows a request within quietFor, plus
-// four round trips, plus per-lane jitter of up to quietSpread. QUIC normally
-// acknowledges within 25 ms, but a node is much slower when thousands of clients
-// arrive at once, and each needless handshake costs it as much as twenty requests.
+// A connection counts as quiet if no packet arrives for too long after a request.
+// Calls then fall back to TCP. The limit is quietFor, plus four round trips, plus
+// random jitter of up to quietSpread.
+//
+// The limit is far above the 25 ms in which QUIC normally acknowledges, because a node
+// is much slower when thousands of clients arrive at once. A needless fallback would
+// add a handshake, which costs the node as much as twenty requests.
 const (
 	quietFor    = time.Second
 	quietSpread = 250 * time.Millisecond
@@ -113,7 +119,8 @@ type lane struct {
 	// long that request waits. Both are set before first use.
 	full     play.Crowd
 	fullWait time.Duration
-	// quietFor is the constant quietFor plus this lane's jitter.
+	// quietFor is how long the connection may receive nothing after a request, not
+	// counting round trips. It is the constant of the same name plus random jitter.
 	quietFor time.Duration
 	// alone means that there is no HTTP fallback. It is set before first use.
 	alone bool
@@ -133,8 +140,9 @@ type lane struct {
 	link    *transport.Link // the connection of stream, or of the dial in progress
 	heard   uint64          // packets received on link as of heardAt
 	heardAt time.Time
-	// got is the packet count of link at the time asked, which is when the first
-	// request saw that count.
+	// got is the number of packets that link had received when the last request was
+	// sent. asked is when a request first saw that number. If the count still equals
+	// got, nothing has arrived since then.
 	got     uint64
 	asked   time.Time
 	old     []*play.Client
@@ -191,19 +199,22 @@ func (l *lane) get(token string) (stream *play.Client, wait <-chan struct{}, err
 	return nil, l.dialing, nil
 }
 
-// wait blocks until the dial finishes or ctx is done, but only if there is no HTTP
-// fallback or the dial already has a connection, such as a probe's. A busy node would
-// not complete a new HTTP handshake any sooner. In all other cases wait returns
-// immediately.
+// wait blocks until the dial finishes or ctx is done, in two cases:
+//   - There is no HTTP fallback.
+//   - The dial already has a connection, such as one left by a latency probe. Falling
+//     back to HTTP would need a new handshake and be no faster.
+//
+// Otherwise wait returns immediately, so that the call can use HTTP.
 func (l *lane) wait(ctx context.Context, dialed <-chan struct{}) error {
 	for handover := false; ; {
 		pause := soonAgain
 		switch {
 		case l.alone || l.soon():
 		case l.probed.Load() && !handover:
-			// For a moment after the dial takes the probe's connection, neither the
-			// transport nor the lane reports it. Falling back to HTTP then would cost
-			// the node a second handshake, so check once more.
+			// The dial may have taken the probe's connection from the transport
+			// without having set l.reached yet, so that there seems to be no
+			// connection. Falling back to HTTP would cost the node a second handshake,
+			// so check once more.
 			handover, pause = true, handoverWait
 		default:
 			if handover {
@@ -252,8 +263,8 @@ func (l *lane) await(ctx context.Context, token string) bool {
 	}
 }
 
-// succeeded records a successful request on stream. After the first one the node keeps
-// the stream open, so the HTTP connection is no longer needed.
+// succeeded records a successful request on stream. A node keeps a stream open once a
+// request on it has succeeded, so the HTTP connection to that node may now close.
 func (l *lane) succeeded(stream *play.Client) {
 	if l.proven.Load() == stream {
 		return
@@ -266,9 +277,12 @@ func (l *lane) succeeded(stream *play.Client) {
 	}
 }
 
-// prove sends request on a new stream unless a real call uses the stream soon. It does
-// so once per dial. A node closes a stream that has had no successful request after 10
-// s, so a slower player would otherwise redial at every step and never use the stream.
+// prove keeps a new stream open by calling request, unless a real call succeeds on the
+// stream within proveAfter. It does so once per dial.
+//
+// A node closes a new stream after 10 s if no request on it has succeeded. Without
+// prove, a player who pauses longer than that between steps would redial at every step
+// and never use the stream.
 func (l *lane) prove(request func(context.Context)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -298,8 +312,8 @@ func (l *lane) unproven() bool {
 	return l.stream != nil && l.stream != l.proven.Load()
 }
 
-// bound shortens an attempt's timeout so that it expires when the connection would
-// count as quiet.
+// bound shortens an attempt's timeout if no packet has arrived since the last request.
+// The attempt then ends at the moment when calls would fall back to TCP (see quiet).
 func (l *lane) bound(limit time.Duration) time.Duration {
 	if l == nil || l.alone {
 		return limit
@@ -333,9 +347,9 @@ func (l *lane) quiet() bool {
 	return true
 }
 
-// there returns the round-trip time if the node has sent a packet after a recent
-// request, which shows without a handshake that it is up. Otherwise rtt is 0, and open
-// reports whether such a packet may still arrive in time.
+// there uses the open stream to check that the node is up, which saves a handshake. If
+// a packet has arrived after a recent request, it returns the round-trip time.
+// Otherwise rtt is 0, and open reports whether it is too early to tell.
 func (l *lane) there() (rtt time.Duration, open bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -363,8 +377,9 @@ func (l *lane) silent(stream *play.Client) {
 	}
 }
 
-// mute retires stream and returns its link if no packet has arrived for muteFor.
-// Otherwise it returns nil.
+// mute checks whether stream has received no packet for muteFor. If so, it takes the
+// stream out of use and returns its connection for the caller to close. Otherwise it
+// returns nil.
 func (l *lane) mute(stream *play.Client) *transport.Link {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -10,7 +10,8 @@ import (
 // another node. See nearerByEnough.
 const minGain = 10 * time.Millisecond
 
-// confirmations is the number of consecutive rankings that a nearer node must win.
+// confirmations is the number of consecutive measurements in which another node must
+// be clearly nearer before the client switches to it.
 const confirmations = 2
 
 // ranking orders nodes by round-trip time and tracks the preferred node. The caller
@@ -36,8 +37,8 @@ func newRanking(nodes int) *ranking {
 
 // known returns the round-trip times that are still fresh, with 0 for each node that
 // needs a probe. While a node is unresponsive, only that node is probed repeatedly.
-// The others are busy serving its players, and a handshake costs more than a game
-// step.
+// The other nodes are spared because they have taken over its players, and a probe's
+// handshake costs them more than a game step.
 func (r *ranking) known(now time.Time, every time.Duration) []time.Duration {
 	known := make([]time.Duration, len(r.rtt))
 	if r.preferred < 0 || r.challenger >= 0 || now.Sub(r.complete) >= every {
@@ -100,7 +101,8 @@ func (r *ranking) asNear(node, other int, now time.Time) bool {
 	return r.rtt[node] > 0 && !r.avoided(node, now) && r.rtt[node]-r.rtt[other] < minGain
 }
 
-// avoided reports whether a node is suspect or draining.
+// avoided reports whether a node should be tried last, because it failed recently or
+// is draining.
 func (r *ranking) avoided(node int, now time.Time) bool {
 	return now.Before(r.health[node].avoidUntil) || now.Before(r.health[node].leavingUntil)
 }

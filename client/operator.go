@@ -60,8 +60,9 @@ func (o *Operator) ListOpenRounds(ctx context.Context, request *edgereelv1.ListO
 	return invoke(ctx, &o.handle, operation{kind: "list_open_rounds", timeout: operateCall}, (*node).ListOpenRounds, request)
 }
 
-// ResolveRound submits one approver's resolution of a frozen or abandoned round. With
-// RESOLUTION_PLAY_ON, a retry after the effect unknown continues playing the round.
+// ResolveRound submits one approver's decision on how to end a frozen or abandoned
+// round. If a call with RESOLUTION_PLAY_ON has an unknown outcome, a retry continues
+// playing the round.
 func (o *Operator) ResolveRound(ctx context.Context, request *edgereelv1.ResolveRoundRequest) (*edgereelv1.ResolveRoundResponse, error) {
 	op := operation{kind: "resolve"}
 	if request.GetResolution() == edgereelv1.Resolution_RESOLUTION_PLAY_ON {

@@ -36,17 +36,18 @@ func (p *Player) ListGames(ctx context.Context) (*edgereelv1.ListGamesResponse, 
 	return invoke(ctx, &p.handle, operation{kind: "list_games", local: true}, (*node).ListGames, request)
 }
 
-// OpenSession opens a game session and commits to its server seed. key is the
-// idempotency key. Reuse it when retrying after the effect unknown.
+// OpenSession opens a game session. The response contains a commitment (a hash) of the
+// session's secret server seed. key is the idempotency key. Reuse it when retrying a
+// call whose outcome is unknown.
 func (p *Player) OpenSession(ctx context.Context, game, key, clientSeed string) (*edgereelv1.OpenSessionResponse, error) {
 	request := &edgereelv1.OpenSessionRequest{Wallet: p.wallet, Game: game, Key: key, ClientSeed: clientSeed}
 	return invoke(ctx, &p.handle, operation{kind: "open_session"}, (*node).OpenSession, request)
 }
 
-// CommitNext is like GetWallet, but also makes the cluster commit to the seed of the
-// next session if it has not yet done so. Pass the returned NextCommitment to
-// OpenCommitted. It is empty if the cluster does not support advance commitments yet,
-// or if the node runs v0.1.0.
+// CommitNext is like GetWallet, but also makes the cluster choose the server seed of
+// the next session if it has not yet done so. The returned NextCommitment is a hash of
+// that seed, to be passed to OpenCommitted. NextCommitment is empty if the cluster
+// does not support this feature yet, or if the node runs v0.1.0.
 func (p *Player) CommitNext(ctx context.Context) (*edgereelv1.GetWalletResponse, error) {
 	request := &edgereelv1.GetWalletRequest{Wallet: p.wallet, CommitNext: true}
 	found, err := invoke(ctx, &p.handle, operation{kind: "read"}, (*node).playerWallet, request)
@@ -82,8 +83,9 @@ func (p *Player) OpenCommitted(ctx context.Context, game, key, clientSeed, commi
 }
 
 // Play settles one step. The idempotency key is (session, step), so a retry returns
-// the original result. If the step is too old for the idempotency window, Play looks
-// up its result without comparing the request bodies.
+// the original result. If the step is so old that the shard no longer caches its
+// result, Play fetches the result with a lookup. In that case nothing checks that the
+// retry matches the original request.
 func (p *Player) Play(ctx context.Context, request *edgereelv1.PlayRequest) (*edgereelv1.PlayResponse, error) {
 	return p.play(ctx, request, false)
 }

@@ -168,9 +168,12 @@ func (s *Session) Play(ctx context.Context, bet Bet) (*edgereelv1.PlayResponse, 
 	}
 }
 
-// refuseStake rejects a stake locally if the round is still open. If such a request
-// were sent and lost, its outcome would stay unknown, because a session with an open
-// round cannot be closed to rule it out.
+// refuseStake is called if a bet has a stake although a round is open. It confirms
+// that the round is still open and then rejects the bet without sending it.
+//
+// The node would reject the bet too. But if the request were lost, its outcome would
+// stay unknown: the client rules out a lost request by closing the session, which is
+// impossible while a round is open.
 func (s *Session) refuseStake(ctx context.Context) error {
 	found, err := s.player.GetWallet(ctx, false)
 	if err != nil {
@@ -230,10 +233,12 @@ func (s *Session) Settle(ctx context.Context) (*edgereelv1.PlayResponse, error) 
 	return played, nil
 }
 
-// fence determines the outcome of a step that was rejected, for example for
-// insufficient funds or a disabled game, while an earlier attempt may still be in
-// flight. It closes the session and retries. A closed session returns the step's
-// result if it was committed, and otherwise rejects every attempt.
+// fence determines the outcome of a step whose latest attempt was rejected while an
+// earlier attempt may still be in flight. The earlier attempt could still succeed, for
+// example if the rejection was for insufficient funds and a deposit arrives.
+//
+// fence therefore closes the session and sends the step again. A closed session
+// returns the step's result if it was committed, and otherwise rejects every attempt.
 func (s *Session) fence(ctx context.Context, refused *Error) (*edgereelv1.PlayResponse, error) {
 	final := *refused
 	final.Effect, final.refused = NotApplied, false

@@ -20,8 +20,9 @@ func (s playerAuth) read(ctx context.Context, n *node) error {
 	return err
 }
 
-// keepStream keeps alive a stream that opened while a player's step was sent over
-// HTTP. See lane.prove.
+// keepStream is called after a player's step. If the step went over HTTP while the
+// stream to n was still opening, keepStream sends a wallet read on that stream, so
+// that the node does not close it as unused. See lane.prove.
 func (c *Client) keepStream(n *node, player playerAuth) {
 	if n.lane == nil {
 		return
@@ -44,8 +45,9 @@ func (c *Client) rememberPlayer(token, wallet string) {
 	signal(c.playerKnown)
 }
 
-// firstWarm returns a random delay before the standby stream is opened. It spreads out
-// clients that start together, but is short enough to reuse the probe's connection.
+// firstWarm returns a random delay before the stream to the standby node is opened.
+// The delay spreads out clients that start together. It is short, so that the stream
+// can still reuse the connection left by the latency probe.
 func (c *Client) firstWarm() time.Duration {
 	return rand.N(c.cfg.WarmEvery/20 + 1) //nolint:gosec // jitter is not security sensitive
 }
@@ -54,13 +56,14 @@ func (c *Client) firstWarm() time.Duration {
 // Even an idle connection costs a node about 50 KB.
 const standbyFor = 20 * time.Second
 
-// tend keeps the standby connection open while the client is active and closes it when
-// the client is idle. It returns whether the standby is now closed, to be passed as
-// alone next time, and when to run again.
+// tend manages the standby, a connection to a second node that is ready for a
+// failover. It keeps the standby open while the client is active and closes it when
+// the client is idle. alone is true if the standby is closed. tend returns the new
+// value of alone and the delay until its next run.
 //
-// A single call does not reopen the standby; only continued play does. A handshake
-// costs a node as much CPU as minutes of an open connection, and occasional players do
-// not all reconnect at once when their node dies.
+// Only continuous play reopens the standby, because a handshake costs a node as much
+// CPU as minutes of an open connection. Occasional players need no standby, since they
+// do not all reconnect at once when their node dies.
 func (c *Client) tend(ctx context.Context, alone bool) (_ bool, next time.Duration) {
 	switch idle := c.since(&c.used); {
 	case idle >= standbyFor:
@@ -119,9 +122,10 @@ func (c *Client) doubts(node int) bool {
 	return c.rank.health[node].doubted
 }
 
-// touch sends a request that n serves locally. It uses the play stream if player
-// credentials are available, so that a mass failover needs no handshakes. Otherwise it
-// uses HTTP and accepts any response.
+// touch opens or keeps alive a connection to n by sending a request that n serves
+// locally. If player credentials are available, it uses the play stream, so that the
+// stream is already open when players fail over to n. Otherwise it uses HTTP and
+// accepts any response.
 func (c *Client) touch(ctx context.Context, n *node) error {
 	ctx, cancel := context.WithTimeout(ctx, c.cfg.ProbeWait)
 	defer cancel()

@@ -17,8 +17,9 @@ import (
 )
 
 const (
-	// studioCall is the timeout for one attempt of a registry call. It outlasts a
-	// registry election, because a retry of an applied operation is rejected.
+	// studioCall is the timeout for one attempt of a call to the release registry. It
+	// is longer than a leader election takes, to avoid retries: if the first attempt
+	// was applied, the registry rejects the retry.
 	studioCall = 10 * time.Second
 	// pieceBytes is the upload chunk size, which is below a node's request size limit.
 	pieceBytes = 48 << 10

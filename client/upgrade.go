@@ -6,9 +6,9 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// Hold sets or releases the upgrade hold, which keeps the node's Raft groups at their
-// current version. It returns the groups whose version is older than the node's binary
-// supports.
+// Hold pauses version upgrades of the node's Raft groups if held is true, and allows
+// them again if it is false. It returns the groups whose active version is older than
+// the newest one that the node's binary supports.
 func (n *NodeCaller) Hold(ctx context.Context, held bool) (pending []uint32, err error) {
 	request := &edgereelv1.HoldRequest{Held: held}
 	res, err := invoke(ctx, &n.handle, oneAttempt("hold"), (*node).Hold, request)
