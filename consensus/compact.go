@@ -23,7 +23,8 @@ const (
 )
 
 // compact takes a snapshot as soon as the log would be slow to replay. Raft's own
-// snapshots run on a timer, which never fires on a node that restarts often.
+// periodic snapshots are not enough, because a node that restarts often never runs
+// long enough for their timer to fire.
 func (g *Group) compact(ctx context.Context) {
 	for {
 		select {
@@ -68,8 +69,8 @@ func (g *Group) tuneTrailingLogs() {
 	}
 }
 
-// Sums returns the total of all accounts per currency, and the shard's head at that
-// moment.
+// Sums returns the total of all accounts per currency, and the ledger position at
+// which the totals were computed.
 func (g *Group) Sums() (wallet.Head, []wallet.Sum, error) { return g.machine.sums() }
 
 // Freeze returns an immutable view of the current state, which can be read while

@@ -31,10 +31,10 @@ type CompareConfig struct {
 	// with nil once a majority agrees with this replica. It should persist the value,
 	// to be passed as Undecided after a restart.
 	OnDoubt func(*Difference)
-	// Undecided is a divergence that was still unresolved when the previous run
-	// stopped. If it is set, Open returns a stopped replica that only responds to
-	// comparisons. If that replica led again, it could spread its own state to a
-	// majority. See Group.AwaitVerdict.
+	// Undecided is a suspected divergence that was still unresolved when the previous
+	// run stopped. If it is set, Open returns a stopped replica that only responds to
+	// hash queries. The replica must not run, because as a leader it could spread its
+	// possibly wrong state to a majority. See Group.AwaitVerdict.
 	Undecided *Difference
 }
 
@@ -43,8 +43,8 @@ type CompareConfig struct {
 type Difference struct {
 	Epoch uint32 `json:"epoch"`
 	Seq   uint64 `json:"seq"`
-	// Own is this replica's chain hash at that position, or zero if none of its
-	// entries ended there.
+	// Own is this replica's chain hash at the position where the replicas differ. It
+	// is zero if no log entry on this replica ended at that position.
 	Own wallet.Hash `json:"own"`
 	// Majority is the hash that a majority of the voters has, and Agree lists those
 	// voters. Both are empty if no majority agrees or can be reached, in which case
@@ -70,7 +70,8 @@ func (d Difference) Error() string {
 // Intervals and timeouts for comparing replicas.
 const (
 	compareEvery = 200 * time.Millisecond
-	// quietCompare is the interval if nothing has been applied since the last match.
+	// quietCompare is the interval between comparisons if nothing has been applied
+	// since the hashes last matched.
 	quietCompare   = time.Second
 	compareTimeout = time.Second
 	// decideTime is how long to keep polling the voters for a majority.
@@ -87,29 +88,31 @@ type comparison struct {
 	group  *Group
 	cfg    CompareConfig
 	hashes *hashHistory
-	// doubted receives this replica's point when a peer reports a different hash for
-	// it.
+	// doubted receives a ledger position and this replica's hash there, when a peer
+	// reports a different hash for that position.
 	doubted chan point
 
-	// expected is a point reported by the leader that this replica has not reached
-	// yet, or zero.
+	// expected is a ledger position and hash that the leader reported, to be checked
+	// when this replica reaches that position. It is zero if there is none.
 	expected point
 	agreed   point
 	asked    time.Time
-	// head is the newest point seen, and moved is when it last changed. still is true
-	// while a stall is being reported.
+	// head is this replica's ledger position and hash at the last check, and moved is
+	// when they last changed. still is true while the replica is reported as stalled.
 	head  point
 	moved time.Time
 	still bool
 }
 
-// compareMessage is both the query and the response. A query with a zero position asks
-// for the newest point. Any other query carries the sender's hash and asks for the
-// receiver's hash at the same position.
+// compareMessage is both the query and the response of a hash comparison. A query with
+// a zero position asks for the receiver's newest ledger position and hash. Any other
+// query carries the sender's hash at a position, and asks for the receiver's hash
+// there.
 type compareMessage struct {
 	Version int `json:"v"`
 	point
-	// Known is true if the responding replica knows its hash at that position.
+	// Known is true if the responding replica knows its hash at the requested
+	// position.
 	Known bool `json:"known,omitempty"`
 	// Stopped is true if the sender has already stopped, so a mismatch need not be
 	// investigated.
@@ -150,7 +153,8 @@ func (g *Group) Compare(question []byte) ([]byte, error) {
 	return json.Marshal(answer)
 }
 
-// doubt asks the run goroutine to poll the voters about a mismatch at own.
+// doubt asks the run goroutine to poll the voters, because a peer's hash differs from
+// this replica's. own holds the ledger position and this replica's hash.
 func (c *comparison) doubt(own point) {
 	select {
 	case c.doubted <- own:
@@ -180,8 +184,8 @@ func (c *comparison) run(ctx context.Context) {
 	}
 }
 
-// look compares this replica with its leader. On a mismatch it returns the local point
-// and true.
+// look compares this replica's chain hash with its leader's. On a mismatch it returns
+// the ledger position with the local hash, and true.
 func (c *comparison) look(ctx context.Context) (own point, doubtful bool) {
 	head, _ := c.hashes.newest()
 	leader := c.group.Leader()
@@ -218,9 +222,9 @@ func (c *comparison) look(ctx context.Context) (own point, doubtful bool) {
 	return own, doubtful
 }
 
-// reportStall calls OnStill when this replica stalls behind its leader, and again when
-// it recovers. A stalled replica is not stopped, because installing a snapshot looks
-// the same and its vote is still valid.
+// reportStall calls OnStill when this replica stops applying entries while its leader
+// commits, and again when it recovers. The replica is not shut down: it may only be
+// installing a snapshot, and its vote is valid in any case.
 func (c *comparison) reportStall() {
 	still := c.expected.Seq != 0 && time.Since(c.moved) > stillAfter
 	if still == c.still {

@@ -7,7 +7,8 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// verdictEvery is the pause between two polls of a stopped replica.
+// verdictEvery is how often a replica that stopped because of a suspected divergence
+// asks the voters for their hashes.
 const verdictEvery = time.Second
 
 // AwaitVerdict polls the voters about an unresolved divergence until a majority agrees
@@ -25,8 +26,9 @@ func (g *Group) AwaitVerdict(ctx context.Context, d Difference) (verdict Differe
 	return d, false, ctx.Err() //nolint:wrapcheck // the caller's own context
 }
 
-// recall returns this replica's point at a position that may be old. The in-memory
-// history is short and is lost on restart, so recall falls back to the journal.
+// recall returns this replica's chain hash at a ledger position that may be old. The
+// in-memory history is short and is lost on restart, so recall falls back to the
+// journal.
 func (c *comparison) recall(at point) (point, bool) {
 	if d := c.cfg.Undecided; d != nil && d.point().samePlace(at) {
 		return d.point(), true

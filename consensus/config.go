@@ -17,8 +17,11 @@ import (
 )
 
 // Timers holds a group's timeouts and snapshot thresholds. They must satisfy Lease ≤
-// Heartbeat ≤ Election. Lease should be at least 1.5 times the p99 round trip to the
-// farthest voter that a quorum needs after any one region is lost.
+// Heartbeat ≤ Election.
+//
+// Lease should be at least 1.5 times the p99 round trip that a leader needs to reach a
+// quorum. Use the worst case, in which one region is lost and the quorum includes more
+// distant voters.
 type Timers struct {
 	Heartbeat time.Duration
 	Election  time.Duration
@@ -49,9 +52,10 @@ func LAN() Timers {
 // Peers is how a group queries the other voters outside Raft. Its methods are called
 // concurrently.
 type Peers interface {
-	// Clocks returns wall-clock readings in milliseconds from a majority of voters, at
-	// most one each, with this node's first. It should return as soon as it has a
-	// majority, because a new leader is waiting for it.
+	// Clocks returns the wall-clock times of a majority of the voters, in
+	// milliseconds. Each voter appears at most once, and this node's time comes first.
+	// Clocks should return as soon as it has a majority, because a new leader cannot
+	// serve requests until then.
 	Clocks(ctx context.Context, voters []string) ([]int64, error)
 	// Segment fetches a sealed journal segment from any voter that has it. ctx also
 	// applies to reading the result. After a failure Segment is called again and
@@ -102,9 +106,9 @@ type Config struct {
 	// requests, namely missing operator profiles and catalogue entries.
 	Bootstrap func(*wallet.Shard) []wallet.Op
 
-	// RecoveredFrom names the cluster from whose surviving replica this cluster was
-	// recovered after a loss of quorum, or is empty. The shard adopts that cluster's
-	// state and starts a new epoch before the first request.
+	// RecoveredFrom is empty unless this cluster was rebuilt from a surviving replica
+	// of a cluster that lost its quorum. It is then the old cluster's name. The shard
+	// adopts the old cluster's state and starts a new epoch before the first request.
 	RecoveredFrom string
 
 	// Guard keeps this replica out of the group if it has lost votes or entries that
@@ -188,8 +192,9 @@ func (cfg *Config) raftConfig() *raft.Config {
 	rc.SnapshotInterval = cfg.Timers.SnapshotEvery
 	rc.TrailingLogs = cfg.Timers.TrailingEntries
 	rc.MaxAppendEntries = strictraft.MessageEntries
-	// The proposer already batches operations. Also, the library never completes the
-	// future of an entry that is still in this buffer at shutdown.
+	// Do not buffer entries on their way to Raft's main loop. The proposer already
+	// batches operations, and hashicorp/raft never completes the future of an entry
+	// that is still buffered at shutdown.
 	rc.BatchApplyCh = false
 	rc.ShutdownOnRemove = false
 	rc.NoLegacyTelemetry = true
@@ -200,8 +205,9 @@ func (cfg *Config) raftConfig() *raft.Config {
 	return rc
 }
 
-// strict returns the configuration for strictraft.New. log is the asynchronous log
-// whose fsync responses must wait for, or nil.
+// strict returns the configuration for strictraft.New. log is nil if log writes are
+// synchronous. Otherwise the transport delays acknowledgements until log has been
+// synced.
 func (cfg *Config) strict(log *strictraft.Log) strictraft.Config {
 	return strictraft.Config{
 		Node: cfg.Node, Voters: cfg.Voters, Join: cfg.Join, Transport: cfg.Transport, Logs: cfg.Logs, Log: log, Guard: cfg.Guard,

@@ -12,8 +12,9 @@ import (
 )
 
 // Codes of errors that come from a shard's Raft group instead of its ledger. In
-// general nothing was applied and a retry may succeed. The exceptions are
-// CodeUnresolved, and CodeDeadline after the proposer has taken the request.
+// general nothing was applied and a retry may succeed. There are two exceptions: the
+// outcome is always unknown after CodeUnresolved, and may be unknown after
+// CodeDeadline.
 const (
 	// CodeNotLeader: another node leads, or this one stopped leading before the request
 	// was in the log.
@@ -22,8 +23,8 @@ const (
 	CodeOverloaded wallet.Code = "overloaded"
 	// CodeDraining: the replica is shutting down or transferring leadership.
 	CodeDraining wallet.Code = "draining"
-	// CodeNotReady: a new leader has not yet committed the opening entries of its
-	// term.
+	// CodeNotReady: a new leader has not yet committed the entries that it needs
+	// before serving requests, such as the voters' clock readings.
 	CodeNotReady wallet.Code = "not_ready"
 	// CodeUnresolved: the request was in the log when leadership, the disk or this
 	// replica was lost. Its effect is unknown.
@@ -95,9 +96,10 @@ func attemptError(err error) error {
 	return &Error{Effect: wallet.NotAppliedRetryable, Code: code, Err: err}
 }
 
-// mayPassOnRetry reports whether a rejected operation might succeed on newer state.
-// That can happen because shard time advances only with entries, and because
-// operations in the same entry can conflict.
+// mayPassOnRetry reports whether a rejected operation might succeed if it is prepared
+// again on newer state. The shard's clock advances only when an entry is applied, so
+// the first attempt may have seen an outdated time. The operation may also have
+// conflicted with another one in the same entry.
 func mayPassOnRetry(err error) bool {
 	var refusal *wallet.Refusal
 	return errors.As(err, &refusal) && refusal.Effect == wallet.NotAppliedRetryable

@@ -34,11 +34,13 @@ type flight struct {
 	committed time.Time
 }
 
-// waiting is a task and its position in an entry. A task that was rejected during
-// preparation also waits for the entry to commit.
+// waiting is a task that waits for a log entry to commit, with the position of its
+// operation in that entry. A task that Prepare rejected waits too, because the commit
+// proves that the rejection came from the current leader.
 //
-// told is set if the task was completed before the entry's outcome was known. Submit
-// then owns the task again, but its wallet's queue stays blocked.
+// told is set if the caller was given an error before the entry's outcome was known.
+// The task then belongs to Submit again and must not be touched. Later tasks of the
+// same wallet still wait for the entry.
 type waiting struct {
 	task     *pending
 	wallet   wallet.ID
@@ -48,8 +50,8 @@ type waiting struct {
 	told     bool
 }
 
-// hand submits an entry to Raft. anchored is the monotonic time since this node's last
-// clock anchor.
+// hand submits an entry to Raft. anchored is the monotonic time elapsed since the
+// voters' clock readings that this node last committed.
 func (p *proposer) hand(draft *wallet.Draft, anchored time.Duration) (raft.ApplyFuture, error) {
 	header := wallet.Header{
 		Version: p.version(), Proposer: p.cfg.Node, StampMS: p.cfg.Now().UnixMilli(), SinceAnchorMS: anchored.Milliseconds(),
@@ -75,7 +77,7 @@ func (g *Group) outcome(future raft.ApplyFuture) (*applied, error) {
 	return a, nil
 }
 
-// send proposes the current draft and records it as in flight.
+// send proposes the entry that was built in p.draft and records it as in flight.
 func (p *proposer) send(f *flight) {
 	f.ops, f.proposed, f.start = p.draft.Ops(), p.cfg.Now(), time.Now()
 	future, err := p.hand(&p.draft, time.Since(p.term.anchoredAt))
@@ -174,9 +176,9 @@ func (p *proposer) finish(f *flight, w waiting) bool {
 	return true
 }
 
-// failFlight fails the tasks of a failed entry. Tasks that Prepare rejected have no
-// operation in it, so they can be retried. Later entries do not depend on this one and
-// are resolved separately.
+// failFlight fails the tasks of a failed entry. Tasks that Prepare rejected added no
+// operation to the entry, so they get a retryable error instead of err. Later entries
+// do not depend on this entry and are resolved separately.
 func (p *proposer) failFlight(f *flight, err error) {
 	for _, w := range f.waiting {
 		if !w.told {
@@ -193,9 +195,10 @@ func (p *proposer) failWaiting(w waiting, err error) {
 	w.task.fail(err)
 }
 
-// release fails the tasks in flight once this replica is no longer the leader. Raft
-// resolves them only after persisting the new term, which can take seconds on a slow
-// disk, while the new leader may already know their outcome.
+// release fails the tasks in flight as soon as this replica is no longer the leader,
+// so that clients can retry on the new leader, which may already know the outcome.
+// Raft would fail them only after persisting the new term, which can take seconds on a
+// slow disk.
 func (p *proposer) release() {
 	if len(p.flying) == 0 || p.group.isRaftLeader() {
 		return

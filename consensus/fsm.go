@@ -24,7 +24,8 @@ type applied struct {
 	err        error
 }
 
-// fuse latches the first fatal error of a replica. err is set before blown is closed.
+// fuse records the first fatal error of a replica. The channel blown is closed once
+// err is set.
 type fuse struct {
 	once  sync.Once
 	blown chan struct{}
@@ -77,10 +78,11 @@ type machine struct {
 	// during startup.
 	booting bool
 	boot    *image
-	// complete is closed once the journal that boot references is complete on this
-	// node.
+	// complete is closed once this node has all the journal records that the startup
+	// snapshot references.
 	complete chan struct{}
-	// gaveUp is set if a shutdown interrupted the wait for complete. Raft's goroutine
+	// gaveUp is set if the node began to shut down while still waiting for the startup
+	// snapshot's journal records. No entry is applied after that. Raft's goroutine
 	// owns it.
 	gaveUp error
 
@@ -92,9 +94,10 @@ type machine struct {
 	// appliedIndex is the index of the last entry applied since startup.
 	appliedIndex atomic.Uint64
 
-	// applying times Raft's goroutine and preparing times the proposer; see Group.Stalled.
-	// Both include the wait for mu. A stuck proposer commits nothing, so it leaves the apply
-	// loop idle and needs its own timer.
+	// applying measures how long Raft's goroutine has spent on its current work, and
+	// preparing does the same for the proposer; see Group.Stalled. Both include the
+	// wait for mu. The proposer needs its own timer because nothing commits while it
+	// is stuck, so Raft's goroutine would merely look idle.
 	applying, preparing busy.Timer
 }
 
@@ -154,10 +157,13 @@ func (m *machine) ApplyBatch(logs []*raft.Log) []any {
 	return answers
 }
 
-// awaitBoot returns nil once entries may be applied. Raft keeps delivering entries
-// during shutdown, and applying one after a skipped one would corrupt the state. A
-// shutdown therefore causes an error only while the boot is incomplete, and that error
-// is permanent.
+// awaitBoot waits until this node has the journal records of its startup snapshot, and
+// returns nil if entries may be applied.
+//
+// An error makes the caller skip entries, and applying any later entry would then
+// corrupt the state. Raft keeps delivering entries during shutdown. So a shutdown
+// causes an error only if journal records are still missing, and all later calls then
+// return the same error.
 func (m *machine) awaitBoot() error {
 	if m.gaveUp != nil {
 		return m.gaveUp
@@ -234,14 +240,16 @@ func WalletRecord(r storage.Record) wallet.Record {
 	}
 }
 
-// StoreConfiguration passes a committed configuration to the guard.
+// StoreConfiguration passes a committed Raft configuration to the strictraft.Guard,
+// which tracks each member's progress to detect lost disks.
 func (m *machine) StoreConfiguration(index uint64, conf raft.Configuration) {
 	if m.guard != nil {
 		m.guard.Configured(index, conf.Servers)
 	}
 }
 
-// Snapshot freezes the state and names the journal that belongs to it.
+// Snapshot captures an immutable view of the state, which Raft then writes out in the
+// background.
 func (m *machine) Snapshot() (raft.FSMSnapshot, error) {
 	if err := m.awaitBoot(); err != nil {
 		return nil, err
@@ -265,8 +273,9 @@ func (m *machine) freeze() *wallet.Frozen {
 	return m.shard.Freeze()
 }
 
-// sums adds up all accounts. From ledger version 3 on, freezing is cheap, so sums
-// reads a frozen view and does not block entries.
+// sums adds up all accounts. From ledger version 3 on, an immutable view of the state
+// is cheap to create, so sums reads such a view while entries continue to be applied.
+// For older versions it holds the read lock.
 func (m *machine) sums() (head wallet.Head, sums []wallet.Sum, err error) {
 	old := false
 	m.view(func(s *wallet.Shard) {
@@ -284,10 +293,12 @@ func (m *machine) sums() (head wallet.Head, sums []wallet.Sum, err error) {
 	return f.Head(), sums, err
 }
 
-// count adds an entry to the totals since the last snapshot, and signals full at
-// SnapshotBytes or replayEntries, whichever comes first. It also waits for the log to
-// reach a quarter of the last snapshot's size, because below that, writing a large
-// state costs more than replaying the log.
+// count adds an entry to the totals since the last snapshot. It requests a new
+// snapshot through m.full once they reach SnapshotBytes or replayEntries.
+//
+// The request is put off until the entries also amount to a quarter of the last
+// snapshot's size. Below that, writing a large state costs more than replaying the
+// log.
 func (m *machine) count(entryBytes int) {
 	entries, taken := m.takenEntries.Add(1), m.taken.Add(uint64(entryBytes))
 	long := taken >= m.cfg.Timers.SnapshotBytes || entries >= replayEntries

@@ -49,8 +49,8 @@ type Group struct {
 	draining chan struct{}
 	// reloading is held while raft's settings are read and changed.
 	reloading sync.Mutex
-	// usual holds the normal heartbeat timeout in nanoseconds while the leader monitor
-	// has extended it, and is 0 otherwise.
+	// usual saves the normal heartbeat timeout, in nanoseconds, while leaderMonitor
+	// has temporarily raised Raft's timeout. It is 0 at other times.
 	usual     atomic.Int64
 	drainOnce sync.Once
 }
@@ -157,10 +157,10 @@ func newRaft(rc *raft.Config, m raft.FSM, cfg *Config, t *strictraft.Transport) 
 	return raft.NewRaft(rc, strictraft.Ordered(m), spanning(cfg.Logs, cfg.Snapshots), &strictraft.Votes{StableStore: cfg.Stable}, cfg.Snapshots, t)
 }
 
-// bootstrapRaft writes the initial configuration if there is no log. That entry is
-// identical on every voter, so it is safe to write it after a crash that stored the
-// first term but not the entry. A joining replica gets its configuration from the
-// leader instead.
+// bootstrapRaft writes the initial configuration as the first log entry if there is no
+// log. It does so even if a term is already stored, as after a crash during an earlier
+// bootstrap. That is safe because the entry is identical on every voter. A joining
+// replica gets its configuration from the leader instead.
 func bootstrapRaft(rc *raft.Config, cfg *Config) error {
 	if cfg.Join {
 		return nil
@@ -243,8 +243,9 @@ func (g *Group) Status() Status {
 		LastIndex: g.raft.LastIndex(), CommitIndex: g.raft.CommitIndex(), AppliedIndex: g.raft.AppliedIndex(),
 		Voters: g.Voters(),
 	}
-	// Prefer Raft's index unless the state machine is far behind, because the state
-	// machine never sees a new leader's no-op entry.
+	// Raft's applied index includes entries that are only queued for the state
+	// machine, so report the state machine's index if it is far behind. A small lag is
+	// normal, because the state machine never sees a new leader's no-op entry.
 	if done := g.applied(); done+strictraft.NearEntries < st.AppliedIndex {
 		st.AppliedIndex = done
 	}
@@ -313,9 +314,10 @@ func (g *Group) Close() error {
 		if !g.isRaftLeader() {
 			g.transport.Stop() // abort any snapshot installation, which would block Raft
 		}
-		// Shut Raft down last, because it never resolves futures that are queued at
-		// shutdown. While it runs, it resolves each one by the time its lease expires.
-		// Its shutdown also closes the transport.
+		// Wait for the goroutines before shutting Raft down. They may be waiting on
+		// futures, which Raft never resolves if they are still queued at shutdown. A
+		// running Raft resolves every future by the time the leader's lease expires.
+		// Shutting Raft down also closes the transport.
 		g.wg.Wait()
 		g.members.close()
 		g.transport.Stop()

@@ -5,18 +5,23 @@ import "github.com/edgereel/edgereel/consensus/internal/strictraft"
 // Types for keeping a replica out of its group if it has lost votes or entries that it
 // acknowledged (PROTOCOL 22).
 type (
-	// Life identifies a replica's incarnation: its data directory and the current run.
+	// Life identifies a replica's data directory and one start of the process that
+	// uses it.
 	Life = strictraft.Life
-	// Mark is the latest incarnation, term and log position that a node has seen from
-	// a voter.
+	// Mark records the latest data directory, process start, term and log position
+	// that a node has seen from a voter. A voter that is behind this record has lost
+	// data.
 	Mark = strictraft.Mark
-	// MarkStore persists marks. All groups on a node share one store.
+	// MarkStore persists what a node has seen of each voter's progress (see Mark). All
+	// groups on a node share one store.
 	MarkStore = strictraft.MarkStore
-	// Hello is the message in which two replicas exchange their incarnations and
-	// marks.
+	// Hello is the message that replicas exchange to detect lost data. It identifies
+	// the sender's data directory and reports each member's progress as the sender has
+	// seen it.
 	Hello = strictraft.Hello
 	// GuardConfig configures the check for lost state.
 	GuardConfig = strictraft.GuardConfig
-	// Tickets tracks the durability of a log whose writes return before fsync.
+	// Tickets lets callers wait for fsync on a log whose writes return early. A ticket
+	// is a number that identifies all writes made so far.
 	Tickets = strictraft.Tickets
 )

@@ -6,8 +6,8 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// point is the head of a shard's hash chain after an entry. Consistent replicas pass
-// through the same points.
+// point is a shard's ledger position and chain hash after a log entry was applied.
+// Replicas that have not diverged produce the same sequence of points.
 type point struct {
 	Epoch uint32      `json:"epoch"`
 	Seq   uint64      `json:"seq"`
@@ -21,19 +21,21 @@ func (p point) before(o point) bool {
 
 func (p point) samePlace(o point) bool { return p.Epoch == o.Epoch && p.Seq == o.Seq }
 
-// historyPoints is the number of recent points kept. It covers at least a second,
-// because a peer's query refers to a point that is one network delay old.
+// historyPoints is the number of recent chain hashes kept, which is enough for at
+// least a second. Past hashes are needed because this replica applies more entries
+// while a peer's query is on its way.
 const historyPoints = 4096
 
-// hashHistory is a ring buffer of a replica's recent points. Raft's goroutine writes
-// it, and others read it. mu guards all fields.
+// hashHistory is a ring buffer of a replica's chain hashes after its most recent
+// entries. Raft's goroutine writes it, and other goroutines read it. mu guards all
+// fields.
 type hashHistory struct {
 	mu     sync.Mutex
 	points []point
 	next   int
 }
 
-// note records the shard's head unless it is unchanged.
+// note records the shard's current position and chain hash unless they are unchanged.
 func (t *hashHistory) note(s *wallet.Shard) {
 	h := s.Head()
 	p := point{h.Epoch, h.Seq, h.Hash}
@@ -85,8 +87,9 @@ const (
 	known
 )
 
-// at returns this replica's point at the position of p. If none of its entries ended
-// at that position, the hash is zero, which matches no real chain.
+// at looks up this replica's chain hash at the ledger position of p. If no log entry
+// on this replica ended at that position, the returned hash is zero and so differs
+// from every real hash.
 func (t *hashHistory) at(p point) (point, reached) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -11,8 +11,9 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// stopSpanMS is the longest plausible time between an entry skipped during a shutdown
-// and the last entry in the journal.
+// stopSpanMS is the longest time that a shutdown plausibly takes. If a journal
+// continues for longer than this after a skipped entry, a shutdown does not explain
+// the gap.
 const stopSpanMS = 5000
 
 // BehindGap returns the invalid records at the end of a journal. An earlier build
@@ -73,9 +74,10 @@ type dryReplay struct {
 	journal   *storage.Journal
 }
 
-// run replays from the newest snapshot to the end of the journal, and returns the
-// first entry whose records do not match, or nil. takes selects the entries to apply,
-// given the next sequence number.
+// run replays the log from the newest snapshot to the end of the journal. It returns
+// the first entry whose records differ from the journal's, or nil. An entry is applied
+// only if the callback takes returns true for it. next is the sequence number that the
+// entry's first record would get.
 func (r dryReplay) run(takes func(l *raft.Log, next uint64) (bool, error)) (*raft.Log, error) {
 	shard, index, err := r.begin()
 	if err != nil {
@@ -137,7 +139,8 @@ func (r dryReplay) begin() (shard *wallet.Shard, index uint64, err error) {
 	return shard, meta.Index, err
 }
 
-// journaled reports whether the record at seq came from entry l, by comparing salts.
+// journaled reports whether the journal record at seq came from log entry l. It can
+// tell because a record's salt is derived from the random salt of its entry.
 func (r dryReplay) journaled(l *raft.Log, seq uint64, untilMS int64) (bool, error) {
 	entry, err := wallet.DecodeEntry(l.Data)
 	if err != nil {

@@ -62,7 +62,8 @@ type testimony struct {
 	leading bool
 	// gone is true if the replica has its own evidence that the leader has exited.
 	gone bool
-	// slow is true if the replica's disk was slow recently, or if it is replaying.
+	// slow is true if the replica's disk was slow recently, or if the replica has a
+	// long backlog of entries to apply.
 	slow bool
 	// replaying is true if the replica must apply a long backlog before it could serve
 	// requests.
@@ -152,9 +153,10 @@ func (g *Group) viewUnchanged(s leaderView) bool {
 	return follows && now.leader == s.leader && now.term == s.term && now.contact.Equal(s.contact)
 }
 
-// Testify responds to a query that another replica sent through Witness. If the query
-// concerns this replica's own leader, it probes that leader itself. It never repeats
-// another replica's claim.
+// Testify responds to a query that another replica sent through Witness, such as
+// whether the leader's process has exited. If this replica follows that leader, it
+// probes the leader itself. It reports only its own observations, never another
+// replica's claim.
 func (g *Group) Testify(ctx context.Context, asked []byte) ([]byte, error) {
 	q, err := decodeQuestion(asked)
 	if err != nil {
@@ -168,11 +170,12 @@ func (g *Group) Testify(ctx context.Context, asked []byte) ([]byte, error) {
 		t.replaying = g.applied()+strictraft.NearEntries < g.raft.LastIndex()
 		t.slow = t.slow || !g.writes() || t.replaying
 	case q.kind == askSilence:
-		// A replica without a leader in this term has already timed out on that
-		// leader.
+		// The leader also counts as silent if this replica is in the same term but
+		// knows no leader, because its heartbeat timeout has then already expired.
 		t.silent = same && g.staysSilent(ctx, s) || !t.leading && s.leader == "" && s.term == q.term
 	case same:
-		// This replica may be the better candidate, so wake its own monitor too.
+		// This replica may be a better candidate than the sender, so let it check
+		// whether to start an election itself.
 		g.Suspect(q.leader)
 		ctx, cancel := context.WithTimeout(ctx, g.heartbeat())
 		defer cancel()
@@ -277,7 +280,8 @@ func (g *Group) ask(ctx context.Context, node string, kind byte, s leaderView) *
 
 // CheckLeader returns nil if a node responds that it leads a shard. The caller needs no replica.
 func CheckLeader(ctx context.Context, w Witness, node string, shard uint32) error {
-	// A question that names no leader makes the replica suspect nobody.
+	// Leave the question's leader field empty, so that the receiver only reports its
+	// role and does not probe any leader.
 	response, err := w.Testify(ctx, node, shard, question{kind: askEnd}.encode())
 	if err != nil {
 		return fmt.Errorf("shard %d: %w", shard, err)
@@ -289,8 +293,9 @@ func CheckLeader(ctx context.Context, w Witness, node string, shard uint32) erro
 	return err
 }
 
-// askAll sends a question to several voters. Once enough of them have responded, it
-// waits only about as long again for the rest, which may be in a lost region.
+// askAll sends a question to several voters. enough is the number of responses needed.
+// If those take a time d to arrive, askAll waits only about d longer for the remaining
+// voters, which may be in a lost region.
 func (g *Group) askAll(ctx context.Context, voters []string, kind byte, s leaderView, enough int) []*testimony {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -317,10 +322,14 @@ func (g *Group) askAll(ctx context.Context, voters []string, kind byte, s leader
 }
 
 // campaignAfterExit starts an election immediately if the leader's process has exited
-// (PROTOCOL 25). This replica and every voter that responds must have their own
-// evidence, and together form a majority. None of them may have a newer log, or an
-// equal log and a greater name. Raft still runs the vote, so false evidence can at
-// worst cause an unnecessary election.
+// (PROTOCOL 25). It polls the other voters and requires that:
+//   - this replica and every responding voter have their own evidence of the exit;
+//   - together they form a majority;
+//   - this replica has the newest log among them, with ties going to the greatest
+//     name.
+//
+// Raft still runs the vote, so false evidence can at worst cause an unnecessary
+// election.
 func (g *Group) campaignAfterExit(ctx context.Context, s leaderView, raftInput injector) bool {
 	return g.ended(ctx, s) && g.campaignIfAgreed(ctx, s, raftInput, askEnd, func(t *testimony) bool { return t.gone })
 }

@@ -8,22 +8,22 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// leaderMonitor is the goroutine that reacts to a silent leader. No other goroutine
-// changes Raft's timeouts. It owns all its fields except the channels.
+// leaderMonitor is the goroutine that reacts to a silent leader. It owns all its
+// fields except the channels, and is the only goroutine that changes Raft's timeouts.
 //
 // A Raft follower checks for silence at random times, so it needs one to three
 // heartbeat timeouts to notice, and denies votes until then. The monitor instead
-// triggers that check on schedule, staggered across the voters. Each voter then finds
-// that the earlier ones have already dropped the leader, and does not compete with
-// them.
+// triggers that check at a fixed time, which differs for each voter. When a voter asks
+// for votes, the voters before it have already given up on the leader and can grant
+// them, and no two voters start an election at once.
 type leaderMonitor struct {
 	group     *Group
 	raftInput injector // nil disables early elections
 	nudge     chan struct{}
 	times     chan Timing
 
-	// looked is the last-contact time for which Raft's check has already been
-	// triggered.
+	// looked is the time of the last contact with the leader, as of the last call to
+	// triggerCheck. It ensures that each period of silence triggers only one check.
 	looked time.Time
 	timing Timing
 	// election saves the normal election timeout while it is extended.
@@ -62,13 +62,17 @@ func (g *Group) heartbeat() time.Duration {
 // is two heartbeat intervals. An interval is a tenth to a fifth of the timeout.
 func (g *Group) maxHealthySilence() time.Duration { return 2 * g.heartbeat() / 5 }
 
-// turnOf returns the stagger between two voters' timeouts. It covers the earlier
-// voter's vote request, which takes half a round trip (a round trip is up to a quarter
-// of the timeout), plus up to a tenth of the timeout between their last heartbeats.
+// turnOf returns the delay between one voter's timeout and the next voter's. The delay
+// lets the first voter's vote request arrive before the next voter times out. It must
+// cover:
+//   - half a round trip, where a round trip is at most a quarter of the timeout;
+//   - up to a tenth of the timeout, by which the two voters' last heartbeats may be
+//     apart.
 func turnOf(timeout time.Duration) time.Duration { return 3 * timeout / 10 }
 
-// agreeing returns the time allowed for a coordinated election before the staggered
-// timeouts begin: one round trip to agree and one to vote.
+// agreeing returns how long the voters have to agree on a candidate and elect it,
+// which takes two round trips. After that they fall back to timing out one after
+// another.
 func agreeing(timeout time.Duration) time.Duration { return stall + timeout/2 }
 
 func (l *leaderMonitor) run(ctx context.Context) {
@@ -131,7 +135,8 @@ func (l *leaderMonitor) agree(ctx context.Context, s leaderView, timeout, due ti
 	g, given := l.group, max(timeout, minHeartbeat+stall)
 	silent := time.Since(s.contact)
 	if silent >= g.maxHealthySilence() && silent < 4*timeout || g.cfg.Witness.Gone(s.leader).After(s.contact) {
-		// Limit the probe so that it cannot delay the later steps.
+		// Limit the search for evidence of an exit, so that it cannot delay the poll
+		// about silence below.
 		asking, cancel := context.WithTimeout(ctx, max(given-silent, timeout/10))
 		stands := g.campaignAfterExit(asking, s, l.raftInput)
 		cancel()
@@ -154,16 +159,17 @@ func (l *leaderMonitor) rank(leader string) int {
 	return max(slices.Index(voters, l.group.cfg.Node), 0)
 }
 
-// triggerCheck makes the Raft follower check its heartbeat timeout now. The library
-// does that whenever the timeout is shortened, and decides by itself whether it has
-// expired.
+// triggerCheck makes the Raft follower check now whether its heartbeat timeout has
+// expired. hashicorp/raft runs that check whenever the timeout is shortened, so
+// triggerCheck raises the timeout and lowers it again.
 func (l *leaderMonitor) triggerCheck(timeout time.Duration) {
 	l.extendTimeout(timeout + time.Millisecond)
 	l.restoreTimeout()
 }
 
-// extendTimeout temporarily raises Raft's timeouts. Otherwise one of its randomly
-// timed checks could fire out of turn, and two candidates would split the vote.
+// extendTimeout temporarily raises Raft's timeouts, so that the monitor decides when
+// this follower times out. Otherwise Raft's randomized timer could fire during another
+// voter's election, and the two candidates would split the vote.
 func (l *leaderMonitor) extendTimeout(timeout time.Duration) {
 	if l.group.usual.Load() != 0 {
 		return

@@ -7,8 +7,10 @@ import (
 	"github.com/edgereel/edgereel/consensus/internal/busy"
 )
 
-// slowestVisitBytesPerSecond extends the stall limit for a large shard. Activate and NewEpoch
-// may visit the whole state, and a restart would only begin that visit again.
+// slowestVisitBytesPerSecond is the lowest expected rate of scanning a shard's state.
+// It gives a large shard more time before it counts as stalled. The Activate and
+// NewEpoch operations may scan the whole state, and restarting the node would only
+// begin that scan again.
 const slowestVisitBytesPerSecond = 4 << 20
 
 // Stalled returns an error if this replica is stuck applying, journaling or preparing an

@@ -94,8 +94,8 @@ func (m *Members) Admit(ctx context.Context, node string) (Progress, error) {
 	return m.progress(node, true), nil
 }
 
-// keepsUp reports whether a node acknowledges within an election timeout what the
-// log holds now.
+// keepsUp reports whether a node acknowledges the current end of the log within one
+// election timeout.
 func (m *Members) keepsUp(ctx context.Context, node string) bool {
 	target := m.raft.LastIndex()
 	for end := time.Now().Add(m.election); m.acknowledged(node) < target; {
@@ -110,7 +110,7 @@ func (m *Members) progress(node string, voter bool) Progress {
 	return Progress{Voter: voter, LastIndex: m.raft.LastIndex(), AckedIndex: m.acknowledged(node)}
 }
 
-// acknowledged returns how far a node's log is known to be on its disk.
+// acknowledged returns the last log index that a node has confirmed as durable.
 func (m *Members) acknowledged(node string) uint64 {
 	return m.transport.Acknowledged(raft.ServerID(node), m.raft.CurrentTerm())
 }
@@ -252,7 +252,8 @@ func (m *Members) changed(ctx context.Context, change raft.Future) error {
 	}
 }
 
-// close waits for changes under way; raft must run until then.
+// close waits for membership changes in progress. Raft must keep running until close
+// returns.
 func (m *Members) close() {
 	m.mu.Lock()
 	m.closed = true
@@ -275,12 +276,12 @@ func (g *Group) home() string {
 // Members returns the handle for changing the shard's membership.
 func (g *Group) Members() *Members { return g.members }
 
-// TakesPart reports whether this replica has verified its state with a majority, and
-// so may vote and acknowledge entries.
+// TakesPart reports whether this replica has confirmed with a majority that it lost no
+// durable state, and so may vote and acknowledge entries.
 func (g *Group) TakesPart() bool { return g.transport.Guard.Open() }
 
-// Hello responds to another replica's Hello. Without a guard it returns the zero
-// value.
+// Hello responds to another replica's check for lost state. It returns the zero value
+// if Config.Guard is nil.
 func (g *Group) Hello(from Hello) Hello { return g.transport.Guard.Hello(from) }
 
 // voters returns the nodes from which to fetch missing data. These are the current

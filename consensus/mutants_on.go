@@ -7,8 +7,8 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// See mutants_off.go. They are set before the first group is opened, and only
-// read after that.
+// Switches that enable deliberate bugs for mutation testing. They are set before the
+// first group is opened, and only read after that.
 var (
 	mutantStaleRead           bool
 	mutantRestoreWithoutEpoch bool
@@ -37,7 +37,8 @@ func Mutants() map[string]*bool {
 	}
 }
 
-// mutantRead answers a read from this replica's state, nil for anything else.
+// mutantRead is a deliberate bug: it serves a read from local state without confirming
+// leadership. It returns nil if op is not a read.
 func mutantRead(g *Group, op wallet.Op) (res *wallet.Result) {
 	if read, ok := op.(*wallet.Read); ok {
 		g.View(func(s *wallet.Shard) { res = s.ReadNow(read) })

@@ -4,9 +4,9 @@ import "time"
 
 // Parameters for pacing entries.
 const (
-	// fillOps is the number of ready operations at which an entry is sent without
-	// waiting for the pacing interval. Below it, waiting makes batches larger and
-	// costs no throughput.
+	// fillOps is the number of ready operations at which an entry is sent immediately.
+	// With fewer operations the proposer waits for more (see pace), which makes
+	// batches larger and costs no throughput.
 	fillOps = 192
 	// minPace is the shortest time between two entries that are not full.
 	minPace = 500 * time.Microsecond
@@ -34,7 +34,7 @@ func (c *pace) learn(took time.Duration) {
 
 func (c *pace) gap() time.Duration { return max(c.typical/maxInFlight, minPace) }
 
-// mayGo reports whether the next entry may be made now.
+// mayGo reports whether the proposer may prepare and send the next entry now.
 func (p *proposer) mayGo() bool {
 	next := p.queues.peek()
 	switch {

@@ -39,17 +39,19 @@ type proposer struct {
 
 	term term
 	// told is the leader last reported to the observer. moved is the time of the last
-	// transfer to the home voter.
+	// leadership transfer to the preferred leader (Config.Home).
 	told  string
 	moved time.Time
-	// queues holds the waiting tasks. lent is the buffer that the inbox gets next.
+	// queues holds the waiting tasks. lent is a spare slice that is swapped with the
+	// inbox's slice when the inbox is emptied, to avoid allocations.
 	queues walletQueues
 	lent   []*pending
 	// draft is the entry being prepared, and is empty at other times.
 	draft wallet.Draft
 
-	// sent passes entries in flight to the complete goroutine, and landed returns them
-	// in order. Both have a capacity of maxInFlight.
+	// sent passes proposed entries to the goroutine that waits for their outcomes (see
+	// complete). landed passes them back in order once they have committed or failed.
+	// Both channels have a capacity of maxInFlight.
 	sent   chan *flight
 	landed chan *flight
 	// flying are the entries in flight, the oldest first.
@@ -122,7 +124,7 @@ func (p *proposer) dispatch(ctx context.Context) time.Duration {
 	}
 }
 
-// admit moves what Submit handed over into the queues.
+// admit moves newly submitted tasks from the inbox to their wallets' queues.
 func (p *proposer) admit() {
 	tasks := p.group.inbox.take(p.lent, p.queues.count)
 	for i, t := range tasks {
@@ -151,8 +153,8 @@ func (p *proposer) batch(ctx context.Context) {
 	}
 }
 
-// prepare evaluates the next tasks into the draft. A retry of a committed request gets
-// its stored result immediately.
+// prepare evaluates the next tasks and adds their operations to p.draft, the entry
+// being built. A retry of a committed request gets its stored result immediately.
 func (p *proposer) prepare() *flight {
 	p.group.machine.preparing.Start(p.cfg.Now())
 	defer p.group.machine.preparing.Stop()
@@ -222,9 +224,9 @@ func (p *proposer) expire(t *pending) {
 	}
 }
 
-// ask calls Task.Prepare and converts a panic to an error. Nothing has been proposed
-// yet, and if the panic crashed this node, the retried request would crash the next
-// leader too.
+// ask calls Task.Prepare and converts a panic to an error. Recovering is safe because
+// the task has not been proposed yet. If the panic crashed this node instead, the
+// client's retry would crash the next leader too.
 func (p *proposer) ask(t *pending) (op wallet.Op, repeat *wallet.Result, err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -236,8 +238,8 @@ func (p *proposer) ask(t *pending) (op wallet.Op, repeat *wallet.Result, err err
 }
 
 // check rejects an operation that needs a newer ledger version than the active one,
-// because it would stop replicas that run an older build. Draft.Add rejects the
-// operations that would stop any replica.
+// because replicas that run an older build could not apply it and would stop.
+// Operations that no build can apply are rejected separately, by Draft.Add.
 func check(op wallet.Op, active uint8) error {
 	if op == nil {
 		return errors.New("prepare returned neither an operation nor a result")

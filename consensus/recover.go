@@ -12,7 +12,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// GroupStore is the log and the stable values of a Raft group.
+// GroupStore stores a Raft group's log, and its current term and vote.
 type GroupStore interface {
 	raft.LogStore
 	raft.StableStore
@@ -111,7 +111,8 @@ func namesOf(c raft.Configuration) (voters []string) {
 	return voters
 }
 
-// eachEntry reads a log in order, up to an entry.
+// eachEntry passes the log's entries to visit in order and in batches, up to the index
+// last.
 func eachEntry(store raft.LogStore, last uint64, visit func([]*raft.Log) error) error {
 	first, err := store.FirstIndex()
 	if err != nil {
@@ -177,8 +178,9 @@ func (m *machine) recovered(h wallet.Head) bool {
 	return h.Epoch != 0 && m.cfg.RecoveredFrom != "" && h.Cluster == m.cfg.RecoveredFrom && h.Shard == m.cfg.Shard
 }
 
-// sealEpoch takes a snapshot after a recovered cluster has opened a term, because
-// joining nodes cannot use a snapshot of the old cluster.
+// sealEpoch takes a snapshot in the background if this cluster was recovered from
+// another one. A new leader calls it once it is ready. Joining nodes need the new
+// snapshot, because they reject one that carries the old cluster's name.
 func (p *proposer) sealEpoch() {
 	if p.cfg.RecoveredFrom == "" {
 		return

@@ -18,15 +18,16 @@ import (
 const (
 	// segmentTimeout bounds one attempt to fetch a segment.
 	segmentTimeout = 30 * time.Second
-	// completeTries limits the attempts to complete a journal if its archive is only
-	// intermittently available.
+	// completeTries limits the attempts to add a snapshot's missing records to the
+	// journal. Several may be needed if the segment archive is only intermittently
+	// available.
 	completeTries = 5
 )
 
-// Restore replaces the state with a snapshot. For a snapshot from the leader, it
-// blocks until the referenced journal is complete on this node, retrying as needed.
-// For the snapshot found at startup, completeBoot does that in the background before
-// the first entry is applied.
+// Restore replaces the state with a snapshot. A snapshot references journal segments
+// that this node may lack. If the snapshot came from the leader, Restore fetches them
+// before it returns, retrying as needed. If it was found on disk at startup,
+// completeBoot fetches them in the background before the first entry is applied.
 func (m *machine) Restore(rc io.ReadCloser) error {
 	img, shard, err := m.read(rc)
 	m.mu.Lock()
@@ -92,8 +93,8 @@ func (m *machine) ours(h wallet.Head) error {
 	return nil
 }
 
-// completeBoot completes the journal for the snapshot that Raft started from, and then
-// allows entries to be applied.
+// completeBoot fetches any missing journal records that the startup snapshot
+// references, and then allows entries to be applied.
 func (m *machine) completeBoot() {
 	m.mu.Lock()
 	boot, seq := m.boot, m.shard.Head().Seq
@@ -138,8 +139,8 @@ func (m *machine) completeJournal(img image, seq uint64) error {
 	}
 }
 
-// covered reports whether the journal holds exactly what the snapshot names, and
-// possibly more.
+// covered reports whether the local journal, up to seq, is identical to the journal
+// that the snapshot references. Records after seq are ignored.
 func (m *machine) covered(img image, seq uint64) bool {
 	if last, _ := m.cfg.Journal.Last(); last < seq {
 		return false

@@ -15,14 +15,14 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// snapshot is a frozen state that is written while new entries are applied. The
-// journal records up to its sequence never change, so they are not collected until
-// Persist.
+// snapshot is an immutable view of the state, which is written out while new entries
+// are applied. The journal needs no such view: its existing records never change, so
+// Persist can read them later.
 type snapshot struct {
 	journal *storage.Journal
 	frozen  *wallet.Frozen
-	// log is set if log writes are asynchronous. ticket covers all entries in the
-	// snapshot.
+	// log is set if log writes return before fsync. In that case log.Await(ticket)
+	// waits until all entries in the snapshot are durable.
 	log    *strictraft.Log
 	ticket uint64
 	// size receives the size of the finished snapshot.

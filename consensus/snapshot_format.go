@@ -71,7 +71,9 @@ func (img *image) write(w io.Writer, version byte, shard io.WriterTo) error {
 		b = append(b, ref.Digest[:]...)
 	}
 	if version == imageVersion1 {
-		// Shards of these versions are frozen as bytes.
+		// Format 1 stores the shard's length first, so buffer the whole shard. With
+		// the ledger versions that use this format, it is already encoded in memory
+		// anyway.
 		var whole bytes.Buffer
 		if _, err := shard.WriteTo(&whole); err != nil {
 			return fmt.Errorf("encode the shard: %w", err)

@@ -26,15 +26,16 @@ type RaftConfig struct {
 	RaftLogger hclog.Logger
 	// Join has the same meaning as in Config.
 	Join bool
-	// Guard has the same meaning as in Config. OnRefused is called once if the guard
-	// excludes this replica.
+	// Guard enables the check for lost durable state, as in Config. OnRefused is
+	// called once if this replica fails that check.
 	Guard     *GuardConfig
 	OnRefused func(error)
 	// Healthy reports whether a node is up. Membership changes use it.
 	Healthy func(node string) bool
 }
 
-// Replica is a started Raft group without a shard.
+// Replica is a running member of a Raft group whose state machine is not a wallet
+// shard.
 type Replica struct {
 	Raft      *raft.Raft
 	Members   *Members
@@ -67,8 +68,8 @@ func (r *Replica) Stop() {
 	r.transport.Stop()
 }
 
-// Hello responds to another replica's Hello. Without a guard it returns the zero
-// value.
+// Hello responds to another replica's check for lost state. It returns the zero value
+// if RaftConfig.Guard is nil.
 func (r *Replica) Hello(from Hello) Hello {
 	if r.transport.Guard == nil {
 		return Hello{}
@@ -76,7 +77,8 @@ func (r *Replica) Hello(from Hello) Hello {
 	return r.transport.Guard.Hello(from)
 }
 
-// configured wraps an FSM to pass committed configurations to the guard.
+// configured wraps an FSM to pass committed configurations to the strictraft.Guard,
+// which tracks each member's progress to detect lost disks.
 type configured struct {
 	raft.FSM
 	guard *strictraft.Guard
@@ -105,7 +107,8 @@ func StartRaft(cfg RaftConfig, fsm raft.FSM) (*Replica, error) {
 		Logs: cfg.Logs, Stable: cfg.Stable, Snapshots: cfg.Snapshots, Transport: cfg.Transport, RaftLogger: cfg.RaftLogger,
 	}
 	rc := c.raftConfig()
-	// The transport does not get this Log, so all its writes are synchronous.
+	// Wrap the log so that every write waits for fsync. A strictraft.Log only becomes
+	// asynchronous when a transport starts it, which does not happen for this one.
 	if tickets, ok := c.Logs.(Tickets); ok {
 		c.Logs = strictraft.NewLog(c.Logs, tickets)
 	}

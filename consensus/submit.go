@@ -51,9 +51,10 @@ type Answer struct {
 	Committed time.Time
 }
 
-// pending is a submitted task. Either the proposer claims it and completes it exactly
-// once, or Submit claims it first to abandon it. Only Submit returns a completed task
-// to the pool.
+// pending is a submitted task. The proposer and Submit race to claim it. If the
+// proposer wins, it completes the task exactly once. Submit claims a task only to
+// abandon it, and the task then never runs. Only Submit returns a completed task to
+// the pool.
 type pending struct {
 	ctx     context.Context
 	task    Task
@@ -138,8 +139,8 @@ func (g *Group) retryable(code wallet.Code, cause error) *Error {
 	return &Error{Effect: wallet.NotAppliedRetryable, Code: code, Leader: g.Leader(), Err: cause}
 }
 
-// overloaded returns the error for a full queue. It suggests retrying after two
-// commits.
+// overloaded returns the error for a full queue. Its suggested retry delay is twice
+// the typical commit latency.
 func (g *Group) overloaded() *Error {
 	e := g.retryable(CodeOverloaded, nil)
 	e.RetryAfter = min(max(2*time.Duration(g.typical.Load()), minRetryAfter), maxRetryAfter)

@@ -23,8 +23,9 @@ type term struct {
 	// again. begun is when open succeeded.
 	number uint64
 	begun  time.Time
-	// anchoredAt is the monotonic time at which the readings for this node's last
-	// anchor arrived. askedAt is when new readings were last requested.
+	// anchoredAt is when this node received the voters' clock readings that it last
+	// committed, on the monotonic clock. askedAt is when it last requested new
+	// readings.
 	anchoredAt time.Time
 	askedAt    time.Time
 	readings   chan readings
@@ -56,10 +57,10 @@ func (p *proposer) tell() {
 	p.cfg.Logger.Info("leader changed", "shard", p.cfg.Shard, "leader", leader, "term", p.group.raft.CurrentTerm())
 }
 
-// tend reports leader changes and does the leader's periodic work. It transfers
-// leadership if this replica is draining or has failed. Otherwise it opens a new term
-// without waiting for a request, renews an old clock anchor and checks for a ledger
-// upgrade.
+// tend reports leader changes and does the leader's periodic work. If this replica is
+// draining or has failed, it transfers leadership. Otherwise it gets a new leader
+// ready before the first request arrives, refreshes the voters' clock readings when
+// they are old, and checks for a ledger upgrade.
 func (p *proposer) tend(ctx context.Context) {
 	p.tell()
 	if ctx.Err() != nil || !p.group.isRaftLeader() {
@@ -81,16 +82,17 @@ func (p *proposer) tend(ctx context.Context) {
 }
 
 // open prepares a new leader to serve requests. It waits for all earlier entries to be
-// applied, anchors shard time to the voters' clocks, and commits the bootstrap
-// operations.
+// applied. It also commits a clock anchor, which is a set of the voters' clock
+// readings, and the operations from Config.Bootstrap.
 //
 // Leadership may be lost at any point. That is safe because the operations are
-// validated again when applied, and the term counts as open only if they committed in
-// that same term.
+// validated again when applied, and the leader becomes ready only if they committed in
+// the same term.
 //
-// An initialized shard needs no barrier, because the anchor is applied after all
-// earlier entries. If those entries raise the ledger version, the shard still accepts
-// the anchor's older version.
+// An initialized shard needs no Raft barrier to wait for the earlier entries, because
+// committing the anchor has the same effect. If those entries raise the ledger
+// version, the shard still accepts the anchor, although it was encoded with the older
+// version.
 func (p *proposer) open(ctx context.Context) error {
 	number := p.group.raft.CurrentTerm()
 	if p.term.number == number {
@@ -122,7 +124,8 @@ func (p *proposer) open(ctx context.Context) error {
 		return err
 	}
 	if initialized {
-		// The only required operation is the anchor, which was committed above.
+		// Drop the required operations. For an initialized shard they consist only of
+		// the clock readings, which were committed above.
 		ops, owed = ops[owed:], 0
 	}
 	if err := p.enter(number, ops, owed); err != nil {
@@ -134,8 +137,9 @@ func (p *proposer) open(ctx context.Context) error {
 	return nil
 }
 
-// initialized reports whether the shard has already been created in this cluster. No
-// unapplied entry can change that.
+// initialized reports whether the shard has already been created in this cluster. A
+// true result is reliable even if entries remain to be applied, because none can undo
+// the creation.
 func (p *proposer) initialized() (yes bool) {
 	p.group.View(func(s *wallet.Shard) {
 		head := s.Head()
@@ -144,8 +148,8 @@ func (p *proposer) initialized() (yes bool) {
 	return yes
 }
 
-// enter commits a term's opening operations, and fails if they commit in a different
-// term.
+// enter commits operations that a new leader needs before it serves requests. It fails
+// if they commit in a term other than number, or if any of ops[:owed] is rejected.
 func (p *proposer) enter(number uint64, ops []wallet.Op, owed int) error {
 	if len(ops) == 0 {
 		return nil
@@ -221,7 +225,8 @@ func (p *proposer) checkOpening(results []wallet.Result, owed int) error {
 	return nil
 }
 
-// renew reads the voters' clocks in the background if the anchor is due for renewal.
+// renew reads the voters' clocks in the background if the last committed readings are
+// older than anchorEvery.
 func (p *proposer) renew(ctx context.Context) {
 	if time.Since(p.term.anchoredAt) < anchorEvery || time.Since(p.term.askedAt) < anchorEvery/4 {
 		return
@@ -236,8 +241,9 @@ func (p *proposer) renew(ctx context.Context) {
 	})
 }
 
-// anchor commits new clock readings. If they could not be read, the leader continues
-// with the previous anchor, which still bounds its timestamps.
+// anchor commits new readings of the voters' clocks. If the clocks could not be read,
+// the leader continues with the previous readings, which still bound the timestamps of
+// its entries.
 func (p *proposer) anchor(r readings) {
 	if !p.group.Leads() || p.term.number == 0 || p.term.number != p.group.raft.CurrentTerm() {
 		return
@@ -253,7 +259,8 @@ func (p *proposer) anchor(r readings) {
 	_, _ = p.commitClocks(r, wallet.Meta{Actor: p.cfg.Node}) // on failure the term is opened again
 }
 
-// commitClocks commits readings as the shard's new clock anchor.
+// commitClocks commits the voters' clock readings, which then bound the timestamps of
+// later entries.
 func (p *proposer) commitClocks(r readings, meta wallet.Meta) (wallet.Result, error) {
 	a, err := p.propose([]wallet.Op{&wallet.Clock{Meta: meta, ReadingsMS: r.ms}}, time.Since(p.term.anchoredAt))
 	if err == nil && a.term != p.term.number {
@@ -263,7 +270,8 @@ func (p *proposer) commitClocks(r readings, meta wallet.Meta) (wallet.Result, er
 		err = a.results[0].Refusal()
 	}
 	if err != nil {
-		// It is unknown which anchor is in effect, so open the term again.
+		// The readings may or may not have been committed. Mark the leader as not
+		// ready, so that open commits fresh ones.
 		p.term.number = 0
 		return wallet.Result{}, err
 	}

@@ -7,8 +7,8 @@ import (
 
 // Bounds of the timers that are derived from round trips (PROTOCOL 21).
 const (
-	// minHeartbeat is the shortest timeout at which a loaded two-core machine keeps
-	// its healthy leaders.
+	// minHeartbeat is the lower limit of the heartbeat timeout. With a shorter
+	// timeout, followers on a loaded two-core machine would depose healthy leaders.
 	minHeartbeat = 150 * time.Millisecond
 	// stall is the allowance for scheduler and garbage collector pauses.
 	stall = 50 * time.Millisecond
@@ -25,16 +25,20 @@ func FitHeartbeat(rtt time.Duration) time.Duration {
 	return max(minHeartbeat, roundUp(4*rtt+stall))
 }
 
-// FitLease returns the leader lease for rtt. It is longer than PROTOCOL 21 requires,
-// because the leader pauses between a heartbeat's response and the next heartbeat.
+// FitLease returns the leader lease for the round-trip time rtt. The lease is longer
+// than the 1.5 round trips that PROTOCOL 21 requires, because it must also cover the
+// leader's pause between heartbeats.
 func FitLease(rtt time.Duration) time.Duration {
 	return max(minHeartbeat, roundUp(2*rtt))
 }
 
-// Fit fills in the timeouts that are not configured, from the last and the worst round
-// trip that the node has stored. spread is true for a multi-region shard. A restarted
-// node never gets a shorter lease than at its first start, because quiet periods do
-// not predict the round trips under load, and the lease cannot change at run time.
+// Fit fills in the timeouts that are not configured. last and worst are the latest and
+// the longest round-trip time that the node has stored. spread is true for a
+// multi-region shard.
+//
+// Short measured round trips never reduce the lease below that of the node's first
+// start. They may come from a quiet period, and the lease cannot be raised at run time
+// when the load returns.
 func (t Timers) Fit(last, worst time.Duration, spread bool) Timers {
 	if mutantHalfLease && last > 0 {
 		worst, spread = last, false
@@ -57,7 +61,8 @@ func FitsLease(lease, rtt time.Duration) bool {
 	return float64(lease) >= leaseFactor*float64(rtt)
 }
 
-// roundUp keeps small changes of a measurement from changing timers.
+// roundUp rounds d up to a fixed step, so that small changes in a measured round trip
+// do not change the timeouts.
 func roundUp(d time.Duration) time.Duration {
 	const step = 10 * time.Millisecond
 	return (d + step - 1) / step * step
@@ -67,9 +72,9 @@ func roundUp(d time.Duration) time.Duration {
 type Place struct{ Node, Region string }
 
 // FarthestNeeded returns the longest round trip that any leader would need to reach a
-// quorum after any one region is lost. It ignores losses that leave no quorum. If that
-// applies to every region, it considers the loss of a single voter instead. It returns
-// false if too few round trips are known.
+// quorum after any one region is lost. It skips regions whose loss leaves no quorum.
+// If that skips every region, it considers the loss of a single voter instead. It
+// returns false if too few round trips are known.
 func FarthestNeeded(voters []Place, rtt func(a, b string) (time.Duration, bool)) (time.Duration, bool) {
 	majority := len(voters)/2 + 1
 	var farthest time.Duration
@@ -132,10 +137,11 @@ type Timing struct {
 
 // Retime updates the inputs for this replica's heartbeat timeout. It does not block.
 //
-// A leader derives its heartbeat interval from its own timeout, while followers time
-// out by theirs, so the two must stay close. Followers therefore adopt a longer
-// timeout first, and the leader adopts a shorter one first. Large changes happen in
-// steps, small ones are ignored, and the timeout never drops below the lease.
+// A leader derives its heartbeat interval from its own timeout. If that timeout were
+// much longer than a follower's, the follower would time out between heartbeats. So
+// the followers go first when the timeout grows, and the leader goes first when it
+// shrinks. Large changes happen in steps, small ones are ignored, and the timeout
+// never drops below the lease.
 func (g *Group) Retime(t Timing) {
 	select {
 	case <-g.leaderMonitor.times:
@@ -152,13 +158,14 @@ func (g *Group) Retime(t Timing) {
 // the follower's.
 const timingRatio = 2
 
-// leaseRatio is the largest allowed ratio of the timeout to the lease, which is fixed
-// when the group opens. A heartbeat is sent up to a fifth of the timeout after the
-// previous response, and must be acknowledged before the lease expires. With a longer
-// timeout a healthy leader would step down.
+// leaseRatio is the largest allowed ratio of the heartbeat timeout to the leader
+// lease. The leader pauses for up to a fifth of the timeout between heartbeats, while
+// the lease is fixed when the group opens. With a larger ratio, the lease could expire
+// before the next heartbeat is acknowledged, and a healthy leader would step down.
 const leaseRatio = 3
 
-// wanted returns the timeout that a replica of a role should have.
+// wanted returns the heartbeat timeout that a replica should use, depending on whether
+// it is the leader.
 func (t Timing) wanted(leads bool, lease time.Duration) time.Duration {
 	wanted := max(t.Needed, t.Longest/timingRatio)
 	if leads {

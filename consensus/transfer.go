@@ -19,9 +19,9 @@ const (
 	homeCheckEvery = 5 * time.Second
 	homeHealthyFor = 15 * time.Second
 	homeMoveEvery  = time.Minute
-	// homeNotBefore is the minimum age of a term before leadership returns to the home
-	// voter. That voter's failure may have started the term, and it still looks
-	// healthy until gossip detects the failure.
+	// homeNotBefore is how long a new leader waits before it returns leadership to the
+	// preferred leader (Config.Home). The election may have happened because that node
+	// failed, and a failed node looks healthy until gossip detects the failure.
 	homeNotBefore = 10 * time.Second
 	moveRetry     = 100 * time.Millisecond
 )
@@ -31,8 +31,8 @@ const (
 // the new leader. One attempt takes up to a heartbeat timeout to poll the voters, plus
 // an election timeout per target. Requests are served between attempts.
 
-// goHome transfers leadership to the home voter once that voter has been healthy for a
-// while and has applied the log. It tries at most once a minute.
+// goHome transfers leadership to the preferred leader (Config.Home) once that node has
+// been healthy for a while and has applied the log. It tries at most once a minute.
 func (p *proposer) goHome() {
 	home := p.group.home()
 	if home == "" || home == p.cfg.Node || !p.group.Leads() || !slices.Contains(p.group.Voters(), home) {
@@ -102,8 +102,9 @@ func (p *proposer) handOver(to ...string) error {
 	return errors.Join(errors.New("no voter took over"), errs)
 }
 
-// transferTargets returns the other voters in order of preference: the home voter if
-// it is healthy, and then those that have been healthy longest.
+// transferTargets returns the other voters in order of preference. The preferred
+// leader (Config.Home) comes first if it is healthy, followed by the voters that have
+// been healthy longest.
 func (p *proposer) transferTargets() []string {
 	type target struct {
 		name string
@@ -129,8 +130,9 @@ func (p *proposer) transferTargets() []string {
 	return names
 }
 
-// fitness classifies the possible transfer targets. A replaying voter would keep
-// players waiting, so it is used only if this replica has to stop leading.
+// fitness groups the voters that could take over leadership: those that are ready,
+// those with a slow disk, and those still replaying the log. A replaying voter would
+// keep players waiting, so it is used only if this replica has to stop leading.
 type fitness struct{ well, slow, replaying []string }
 
 // willing polls the targets and classifies them. It omits those that are leaving, do

@@ -14,7 +14,8 @@ type walletQueues struct {
 	ready []*pending
 	// head is the index of the next task in ready.
 	head int
-	// behind maps each busy wallet to its waiting tasks.
+	// behind has a key for each wallet with a task that is ready or in flight. The
+	// value lists the wallet's later tasks, which wait for that one.
 	behind map[wallet.ID][]*pending
 	// count is the total number of queued tasks.
 	count int
@@ -58,7 +59,8 @@ func (q *walletQueues) peek() *pending {
 	return nil
 }
 
-// pop removes the next task. Its wallet stays busy.
+// pop removes the next task. Later tasks of the same wallet stay blocked until free is
+// called.
 func (q *walletQueues) pop() {
 	q.count--
 	if len(q.first) > 0 {
@@ -89,7 +91,8 @@ func (q *walletQueues) free(id wallet.ID) {
 	q.behind[id] = waiting
 }
 
-// again requeues a task for a retry. Its wallet must still be busy.
+// again requeues a task for a retry. free must not have been called for it, so that
+// later tasks of its wallet are still blocked.
 func (q *walletQueues) again(t *pending) {
 	q.first = append(q.first, t)
 	q.count++

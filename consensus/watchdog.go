@@ -15,17 +15,18 @@ import (
 // watchdog a leader with a hung disk would stay the leader and commit nothing
 // (hashicorp/raft issues 503, 614 and 666).
 const (
-	// diskSlow is the same for all hardware. Leadership moves only to a voter whose
-	// disk is faster than this, so uniformly slow disks cause no transfers.
+	// diskSlow is the write latency at which a leader tries to hand over leadership.
+	// One value suits all hardware: leadership moves only to a voter whose disk is
+	// faster than this, so uniformly slow disks cause no transfers.
 	diskSlow  = 250 * time.Millisecond
 	diskDead  = 2 * time.Second
 	lookEvery = 100 * time.Millisecond
-	// processPaused is the gap between two checks that shows that the process was
-	// paused. That time does not count against the disk.
+	// processPaused detects a pause of the whole process. If two checks are further
+	// apart than this, the time between them does not count as disk latency.
 	processPaused = 5 * lookEvery
-	// ledFor is how long a replica must lead before it steps aside. It keeps
-	// leadership from circulating if all disks are slow at once, for example on one
-	// machine.
+	// ledFor is how long a replica must have led before it gives up leadership because
+	// of a slow disk. It keeps leadership from circulating if all disks are slow at
+	// once, for example on one machine.
 	ledFor = 2 * time.Second
 	// slowFor is how long a disk counts as slow after a slow write.
 	slowFor = 5 * time.Second
@@ -44,8 +45,8 @@ type WatchdogConfig struct {
 	OnFatal func(error)
 }
 
-// tenure records when a replica became the leader of a term, or last tried to step
-// aside.
+// tenure records when a replica became the leader of a term, or last tried to give up
+// leadership because of a slow disk.
 type tenure struct {
 	term  uint64
 	since time.Time

@@ -86,7 +86,8 @@ type Group struct {
 	raft    *raft.Raft // same as replica.Raft
 	machine *machine
 	slots   chan struct{}
-	// resigning serializes calls to Resign, which acquires all slots.
+	// resigning serializes calls to Resign. Each call acquires the whole slots
+	// semaphore, so two concurrent calls could block each other.
 	resigning sync.Mutex
 
 	mu     sync.Mutex
@@ -125,7 +126,8 @@ func (g *Group) Leader() string {
 	return string(id)
 }
 
-// Leads reports whether this replica believes it leads and can answer.
+// Leads reports whether this replica believes that it is the leader and has had no
+// fatal error.
 func (g *Group) Leads() bool { return g.raft.State() == raft.Leader && g.machine.failure() == nil }
 
 // Submit commits one command and returns the machine's response. Every error is a
@@ -198,8 +200,8 @@ func (g *Group) Members() *consensus.Members { return g.replica.Members }
 // added.
 func (g *Group) Voters() []string { return consensus.VotersOf(g.raft) }
 
-// Hello responds to another replica's Hello. Without a guard it returns the zero
-// value.
+// Hello responds to another replica's check for lost state. It returns the zero value
+// if Config.Guard is nil.
 func (g *Group) Hello(from consensus.Hello) consensus.Hello { return g.replica.Hello(from) }
 
 // Status describes a replica's Raft state.

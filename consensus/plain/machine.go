@@ -113,9 +113,11 @@ func (m *machine) Restore(rc io.ReadCloser) error {
 	return err
 }
 
-// Layout of a snapshot: magic, version byte, length and name of the group,
-// length (uint64) and bytes of the state, CRC-32C of all before it; integers
-// are big-endian.
+// A snapshot consists of the following, with big-endian integers:
+//   - the magic and a version byte;
+//   - the length of the group's name, and the name;
+//   - the length of the state (uint64), and the state;
+//   - the CRC-32C of all preceding bytes.
 const (
 	imageMagic   = "ERPLAIN"
 	imageVersion = 1

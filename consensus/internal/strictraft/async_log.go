@@ -9,8 +9,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Tickets tracks the durability of a log whose writes return before fsync.
-// storage.GroupLog implements it.
+// Tickets lets callers wait for fsync on a log whose writes return early. A ticket is
+// a number that identifies all writes made so far. storage.GroupLog implements it.
 type Tickets interface {
 	// Ticket returns a number that covers all writes so far. It never decreases, even
 	// if the log is truncated.
@@ -39,8 +39,9 @@ type Tickets interface {
 // A failed write fails the request, and the replica accepts no more entries. A leader
 // is immediately given another entry, which makes it step down.
 
-// intercept replaces the response channel of a request with entries, so that the
-// response waits for the disk.
+// intercept delays the response to an incoming AppendEntries request until its entries
+// are durable. It does so by replacing the request's response channel. Requests
+// without entries are not delayed.
 func (t *Transport) intercept(rpc raft.RPC, req *raft.AppendEntriesRequest) raft.RPC {
 	if t.log == nil || len(req.Entries) == 0 {
 		return rpc
@@ -83,11 +84,13 @@ type Log struct {
 	tickets Tickets
 	// raft is set once Raft is running. Until then, every write waits for fsync.
 	raft atomic.Pointer[raft.Raft]
-	// failed holds the first write error. onFail is called once with it, and is set
-	// before raft.
+	// failed holds the first write error, and onFail is called once with that error.
+	// onFail may be read only after the raft field is set.
 	failed atomic.Pointer[error]
 	onFail func(error)
-	// tail is set only between a snapshot installation and the next stored entry.
+	// tail describes deleted entries that Raft still believes to exist
+	// (stale_tail.go). It is set only between a snapshot installation and the next
+	// stored entry.
 	tail atomic.Pointer[tail]
 }
 
@@ -102,8 +105,9 @@ func (l *Log) Ticket() uint64 { return l.tickets.Ticket() }
 // start enables asynchronous writes once Raft is running.
 func (l *Log) start(r *raft.Raft, wg *sync.WaitGroup) {
 	l.onFail = func(error) {
-		// Storing the barrier fails, which makes a leader step down immediately
-		// instead of waiting for acknowledgements.
+		// A barrier makes Raft write another entry to the failed log. That write
+		// fails, so a leader steps down immediately instead of waiting for
+		// acknowledgements.
 		wg.Go(func() { r.Barrier(barrierTimeout) })
 	}
 	l.raft.Store(r)
@@ -164,8 +168,8 @@ func (l *Log) Await(ticket uint64) error {
 	return err
 }
 
-// IsMonotonic always returns true, so that the library deletes the whole log when it
-// installs a snapshot. Otherwise it would keep trailing entries that may conflict with
-// the snapshot, reject the entries that follow it, and could replicate the stale ones
-// as a leader.
+// IsMonotonic always returns true, so that hashicorp/raft deletes the whole log when
+// it installs a snapshot. Otherwise it would keep old entries that may conflict with
+// the snapshot. The replica would then reject the entries after the snapshot, and
+// could replicate the old entries if it became the leader.
 func (l *Log) IsMonotonic() bool { return true }

@@ -23,20 +23,23 @@ const (
 
 // backlog speeds up replication to lagging followers.
 //
-// The library sends MessageEntries per request. It sends requests back to back only
-// until the follower reaches the index that was last when catch-up began. After that
-// it sends one per new entry, or one per Timers.Commit. If the quorum depends on that
-// follower, there are no new entries, and the shard stalls for seconds. To avoid this,
-// requests are extended with more entries, and pipelining starts only once the
-// follower has nearly caught up.
+// hashicorp/raft sends at most MessageEntries per request. It sends requests back to
+// back only up to where the log ended when the follower began to catch up. After that
+// it sends one request for each new entry, or one per Timers.Commit. If the quorum
+// depends on that follower, nothing commits and so no new entries are proposed. The
+// shard then stalls for seconds.
+//
+// To avoid this, backlog adds more entries to each request, and pipelining starts only
+// once the follower has nearly caught up.
 type backlog struct {
 	logs raft.LogStore
 	// last returns the index up to which the library would send.
 	last func() uint64
 }
 
-// fill appends further log entries to a full request. This works because the library
-// derives the follower's progress from the request itself.
+// fill appends further log entries to a request that already has MessageEntries.
+// hashicorp/raft does not resend them, because after a success it reads the follower's
+// new position from the last entry of this same request.
 func (b *backlog) fill(args *raft.AppendEntriesRequest) {
 	if len(args.Entries) < MessageEntries {
 		return
@@ -58,7 +61,8 @@ func (b *backlog) fill(args *raft.AppendEntriesRequest) {
 	}
 }
 
-// Nearest returns all voters except but, with the most up-to-date one first.
+// Nearest returns the voters with the most up-to-date one first. The parameter but
+// names a voter to leave out.
 func (t *Transport) Nearest(voters []string, but string) []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()

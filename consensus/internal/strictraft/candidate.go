@@ -2,15 +2,18 @@ package strictraft
 
 import "github.com/hashicorp/raft"
 
-// DecodePeer decodes a caller's address. The library calls it just before it rejects a
-// vote request from anyone other than its known leader.
+// DecodePeer decodes the address of a request's sender. It also works around an
+// election bug in hashicorp/raft v1.8.0, which rejects a vote request if it knows a
+// leader and the decoded sender is not that leader.
 //
-// A candidate should have no known leader. The library (v1.8.0) can give it one
-// without making it a follower: through a snapshot from the leader of its term, or
-// through entries during an election started by TimeoutNow. If that leader then dies,
-// the candidate rejects all vote requests forever. If the only other live voter has
-// the longer log, no leader can be elected. As a workaround, a candidate decodes every
-// caller as that leader.
+// A candidate should have no known leader. But the library can record one without
+// making the candidate a follower: when a snapshot arrives from the leader of its
+// term, or when entries arrive during an election started by TimeoutNow. If that
+// leader then dies, the candidate rejects all vote requests forever. If the only other
+// live voter has the longer log, neither can be elected.
+//
+// On such a candidate, DecodePeer therefore returns the leader's address for every
+// sender, so that vote requests pass the check.
 func (t *Transport) DecodePeer(caller []byte) raft.ServerAddress {
 	if r := t.raft.Load(); r != nil && r.State() == raft.Candidate && !KeptLeader {
 		if leader, _ := r.LeaderWithID(); leader != "" {

@@ -10,15 +10,18 @@ import "github.com/hashicorp/raft"
 // So each request advances the commit index only as far as the state machine's queue
 // has capacity. Later requests and heartbeats advance it further.
 
-// queuedBatches is half the capacity of the library's FSM queue, because the main loop
-// may still be queueing the batches from the previous request.
+// queuedBatches limits the batches of committed entries that wait for the state
+// machine. It is only half the capacity of hashicorp/raft's queue, to leave room for
+// batches that the main loop is still adding for the previous request.
 const queuedBatches = 64
 
-// portions is the state of commit throttling. The receive goroutine owns it.
+// portions holds the state for advancing a follower's commit index in steps that fit
+// into the state machine's queue. The receive goroutine owns it.
 type portions struct {
 	// room is a lower bound on the free capacity of the queue, in batches.
 	room uint64
-	// rest is a request that commits the deferred entries, or nil if there are none.
+	// rest is a request without entries that carries the leader's real commit index.
+	// It is nil unless the commit index of the last request had to be lowered.
 	rest *raft.AppendEntriesRequest
 }
 
@@ -50,8 +53,8 @@ func (t *Transport) portion(req *raft.AppendEntriesRequest) *raft.AppendEntriesR
 	return &held
 }
 
-// next returns a request that commits more of the deferred entries, or nil if there
-// are none.
+// next returns a request that advances the commit index one more step toward the
+// leader's. It returns nil if portion has not held the index back.
 func (t *Transport) next() *raft.AppendEntriesRequest {
 	if t.portions.rest == nil {
 		return nil

@@ -2,8 +2,9 @@ package strictraft
 
 import "errors"
 
-// A replica becomes a candidate in two ways: it wins a pre-vote, or it receives TimeoutNow.
-// Both are blocked while it is ineligible. To Raft that looks like lost messages, so it cannot
+// This file keeps a replica that is not eligible to lead from starting elections. A
+// replica becomes a candidate only by winning a pre-vote or by receiving TimeoutNow,
+// so the transport blocks both. To Raft that looks like lost messages, which cannot
 // affect safety. The replica still votes and replicates.
 
 var errIneligible = errors.New("this replica is not eligible to lead")

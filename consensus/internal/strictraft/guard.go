@@ -19,7 +19,8 @@ import (
 // it acknowledged. The guard can be deleted once TestGuard_LostAcknowledgement and
 // TestGuard_DoubleVote pass without it.
 
-// MarkStore persists marks. All groups on a node share one store.
+// MarkStore persists what a node has seen of each voter's progress (see Mark). All
+// groups on a node share one store.
 type MarkStore interface {
 	// Mark returns the value last stored durably under a key.
 	Mark(key string) ([]byte, bool)
@@ -27,8 +28,9 @@ type MarkStore interface {
 	SetMarks(values map[string][]byte) error
 }
 
-// Hello is the message in which a replica sends its incarnation and its marks for all
-// members.
+// Hello is the message that replicas exchange to detect lost data. It identifies the
+// sender's data directory and process start (Life), and reports each member's progress
+// as the sender has seen it (Marks).
 type Hello struct {
 	Node string
 	Life Life
@@ -36,37 +38,38 @@ type Hello struct {
 	// configuration.
 	Founded bool
 	Marks   map[string]Mark
-	// Voters and Config are the voters and the index of the newest configuration that
-	// the replica knows to be committed. Config is 0 if there is none or the sender is
-	// an older build.
+	// Voters lists the voters in the newest Raft configuration that the sender knows
+	// to be committed. Config is that configuration's log index, or 0 if the sender
+	// knows none or runs an older build.
 	Voters []string
 	Config uint64
 }
 
-// GuardConfig configures the Guard, which enforces PROTOCOL 22. All fields except
-// Logger are required.
+// GuardConfig configures the Guard, which keeps a replica that has lost durable state
+// out of its group (PROTOCOL 22). All fields except Logger are required.
 type GuardConfig struct {
 	Life  Life
 	Store MarkStore
 	// Key is the group's key in Store.
 	Key string
 	// Ask sends hello to Group.Hello on another node and returns the response. If that
-	// node's build does not support marks, Ask returns an empty Hello and no error. It
-	// is called concurrently.
+	// node's build is too old to support the call, Ask returns an empty Hello and no
+	// error. It is called concurrently.
 	Ask    func(ctx context.Context, node string, hello Hello) (Hello, error)
 	Logger *slog.Logger
 }
 
-// Guard keeps a replica that has lost durable state out of its group. A starting
-// replica may participate only after a majority of the voters has reported their marks
-// for it. If any mark is ahead of the local state, the replica has forgotten a vote or
-// an acknowledgement and could contradict it, so it is excluded permanently.
+// Guard keeps a replica that has lost durable state out of its group. Every replica
+// keeps a Mark for each member: a record of the latest term and log position that it
+// has seen in that member's Raft traffic.
 //
-// Until the guard opens, the transport rejects all incoming requests and asks for no
-// votes, so the leader sees the replica as down. The guard also updates its in-memory
-// marks for the other members from the traffic that the transport reports.
+// A starting replica asks a majority of the voters what they have recorded about it.
+// If any record is ahead of its local state, the replica has forgotten a vote or an
+// acknowledgement, and is excluded permanently. Otherwise the guard opens, which means
+// that the replica may participate. Until then the transport rejects all incoming
+// requests and asks for no votes, so the leader sees the replica as down.
 //
-// A nil *Guard is always open and has no marks.
+// A nil *Guard is always open and records nothing.
 //
 // The run goroutine owns heard, evidence and founded. mu guards progress, dirty,
 // greeters and told.
@@ -82,11 +85,14 @@ type Guard struct {
 
 	raft   atomic.Pointer[raft.Raft]
 	opened atomic.Bool
-	// wake asks run to persist the marks immediately because a term has changed.
+	// wake asks run to persist the members' progress immediately, because a member's
+	// term has increased.
 	wake chan struct{}
-	// staysShut is set before start.
+	// staysShut keeps this replica from ever participating. It is set before start is
+	// called.
 	staysShut bool
-	// greeted interrupts the retry backoff when a node is added to greeters.
+	// greeted is signaled when a node sends a Hello. That node is evidently up, so the
+	// guard may poll it without waiting for the retry backoff.
 	greeted chan struct{}
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -95,8 +101,8 @@ type Guard struct {
 	mu       sync.Mutex
 	progress progressTable
 	dirty    bool
-	// greeters lists the nodes that have sent a Hello since the closed guard last
-	// checked.
+	// greeters lists the nodes that have sent a Hello while this replica waits to
+	// participate. newPeerGreeted clears it.
 	greeters []string
 	// told is the newest configuration reported by another replica.
 	told struct {
@@ -109,8 +115,9 @@ type Guard struct {
 	founded  bool
 }
 
-// newGuard loads the stored marks. If this replica must not participate, refuse is
-// called once with the reason, from a goroutine of the guard.
+// newGuard creates a Guard and loads the members' recorded progress from cfg.Store. If
+// this replica turns out to have lost state, refuse is called once with the reason,
+// from a background goroutine.
 func newGuard(cfg GuardConfig, c *Config, refuse func(error)) (*Guard, error) {
 	if cfg.Life.Folder == "" || cfg.Store == nil || cfg.Key == "" || cfg.Ask == nil {
 		return nil, errors.New("a guard needs Life, Store, Key and Ask")
@@ -132,8 +139,9 @@ func newGuard(cfg GuardConfig, c *Config, refuse func(error)) (*Guard, error) {
 	return g, nil
 }
 
-// start is called once Raft is running. It reads the snapshot's configuration itself,
-// because Raft does not report it.
+// start begins polling the voters, and is called once Raft is running. It first reads
+// the membership from the newest snapshot, because Raft does not report a
+// configuration that it restored from a snapshot.
 func (g *Guard) start(r *raft.Raft, snaps raft.SnapshotStore) {
 	g.raft.Store(r)
 	g.ConfiguredBySnapshot(snaps)
@@ -142,14 +150,16 @@ func (g *Guard) start(r *raft.Raft, snaps raft.SnapshotStore) {
 	}
 }
 
-// StayShut prevents the guard from ever opening. Call it before Transport.Start.
+// StayShut keeps this replica from ever voting or accepting entries. Call it before
+// Transport.Start.
 func (g *Guard) StayShut() {
 	if g != nil {
 		g.staysShut = true
 	}
 }
 
-// Open reports whether this replica has passed the check and may participate.
+// Open reports whether this replica has confirmed with a majority that it lost no
+// state, and so may vote and accept entries.
 func (g *Guard) Open() bool { return g == nil || g.opened.Load() }
 
 // admit reports whether an incoming request may reach Raft. If not, it responds with
@@ -175,8 +185,9 @@ func (g *Guard) turnAway(rpc raft.RPC) {
 	})
 }
 
-// overhear updates the sender's mark from an incoming request. A leader has persisted
-// the entries that it reports as committed, and a candidate has persisted its term.
+// overhear records what an incoming request proves about its sender's durable state. A
+// leader has persisted the entries that it reports as committed, and a candidate has
+// persisted its term.
 func (g *Guard) overhear(rpc raft.RPC) {
 	header, ok := rpc.Command.(raft.WithRPCHeader)
 	if !ok {
@@ -221,9 +232,9 @@ func (g *Guard) recordProgress(name string, term uint64, last logPosition) {
 	}
 }
 
-// answered updates a voter's mark from its AppendEntries response. A response to an
-// empty request proves no log position, because it does not wait for earlier entries
-// to be durable.
+// answered records the term and log position that a voter's AppendEntries response
+// proves to be durable. If the request had no entries, only the term is recorded,
+// because the voter then responds without waiting for its log to be synced.
 func (g *Guard) answered(id raft.ServerID, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) {
 	last := logPosition{}
 	if n := len(args.Entries); n > 0 && resp.Success {
@@ -278,8 +289,10 @@ func (g *Guard) helloLocked() Hello {
 	}
 }
 
-// learnLocked merges the marks in another replica's Hello. From the mark for this
-// replica it takes only Since. judge checks the rest.
+// learnLocked merges the members' progress, as reported in another replica's Hello,
+// into the local table. From the record about this replica it copies only Since, the
+// index at which this replica joined. The other fields of that record are for judge to
+// compare with the local state.
 func (g *Guard) learnLocked(from Hello) {
 	if len(from.Voters) > 0 && from.Config > g.told.config {
 		g.told.config, g.told.voters = from.Config, from.Voters
@@ -299,8 +312,8 @@ func (g *Guard) learnLocked(from Hello) {
 const founding = 1
 
 // own returns this replica's term and last log position. It uses the snapshot's
-// position if that is later, because after an installation the library may still
-// report the log that it deleted.
+// position if that is later, because after installing a snapshot hashicorp/raft may
+// still report the end of the log that it deleted.
 func (g *Guard) own() (term uint64, last logPosition) {
 	stats := g.raft.Load().Stats()
 	last = logPosition{number(stats, "last_log_term"), number(stats, "last_log_index")}

@@ -13,7 +13,8 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// This file contains the part of Guard that polls the other voters for their marks.
+// This file contains the part of Guard that asks the other voters what they have seen
+// of this replica, to detect whether it has lost state.
 
 // Timeouts and intervals of the guard.
 const (
@@ -26,9 +27,10 @@ const (
 	waitingNoted = 10 * time.Second
 )
 
-// run polls the voters until the guard can open. After that it persists changed marks
-// about once a second. A leader also sends its marks to the other members, because
-// only the leader sees all acknowledgements.
+// run polls the voters until they confirm that this replica has lost no state. After
+// that it persists the members' progress about once a second if it has changed. A
+// leader also sends that progress to the other members, because only the leader sees
+// all acknowledgements.
 func (g *Guard) run() {
 	began, noted := time.Now(), time.Now()
 	for pause := firstAsk; !g.opened.Load(); {
@@ -92,8 +94,8 @@ func (g *Guard) waitToAsk(pause time.Duration) (next time.Duration) {
 	}
 }
 
-// newPeerGreeted reports whether greeters contains a node that has not responded to a
-// poll yet. It clears the list.
+// newPeerGreeted reports whether a Hello has arrived from a node that has not yet
+// responded to this replica's polls. It clears g.greeters.
 func (g *Guard) newPeerGreeted() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -102,15 +104,19 @@ func (g *Guard) newPeerGreeted() bool {
 	return came
 }
 
-// refusedError means that a peer's mark contradicts this replica's state.
+// refusedError means that a peer has seen state from this replica that the replica no
+// longer has.
 type refusedError struct{ err error }
 
 func (e *refusedError) Error() string { return e.err.Error() }
 func (e *refusedError) Unwrap() error { return e.err }
 
-// final reports whether err excludes this replica permanently. An empty replica that
-// joins under a removed name keeps waiting instead, which is safe, because some voters
-// may not have seen the removal yet.
+// final reports whether err excludes this replica permanently.
+//
+// An empty replica that is joining is never excluded. It may be reusing the name of a
+// removed member, and voters that have not yet seen the removal still report that
+// member's progress. The replica keeps waiting for them, which is safe because it does
+// not participate meanwhile.
 func (g *Guard) final(err error) bool {
 	var refused *refusedError
 	if !errors.As(err, &refused) {
@@ -158,10 +164,12 @@ func (g *Guard) learners() (names []string) {
 	return names
 }
 
-// enough returns an error unless a majority has responded. A new group needs all its
-// voters, because several replicas that lost their disks together would look like a
-// new group, and only the others could reveal the loss. The group is not new if a
-// voter with a log has a mark for this data directory.
+// enough returns an error unless a majority of the voters has responded.
+//
+// If the group looks new, all voters must respond. A majority that lost its disks
+// together would also look like a new group, and only the remaining voters could
+// reveal the loss. The group is known not to be new if a voter that has log entries
+// recognizes this replica's data directory.
 func (g *Guard) enough(heard, others int, votes bool) error {
 	_, last := g.own()
 	self := 0
@@ -199,8 +207,9 @@ func (g *Guard) askEach(nodes []string) []*Hello {
 	return answers
 }
 
-// takeAll records the non-nil responses. It merges all marks before it validates any
-// response, because one voter's marks may reveal that another has lost its disk.
+// takeAll records the non-nil responses. It merges the progress reported in all of
+// them before it validates any, because one voter's report may reveal that another
+// voter has lost its disk.
 func (g *Guard) takeAll(nodes []string, answers []*Hello) {
 	g.mu.Lock()
 	for _, answer := range answers {
@@ -216,8 +225,9 @@ func (g *Guard) takeAll(nodes []string, answers []*Hello) {
 	}
 }
 
-// take records one response. It ignores a voter whose incarnation contradicts its
-// mark, because that voter will itself be excluded.
+// take records one voter's response. It ignores the response if that voter's data
+// directory has been replaced or rolled back, because the voter will itself be
+// excluded.
 func (g *Guard) take(node string, answer *Hello) {
 	g.mu.Lock()
 	known := g.progress.Marks[node]
@@ -235,8 +245,9 @@ func (g *Guard) take(node string, answer *Hello) {
 	}
 }
 
-// judge compares this replica's state with the voters' marks for it. If the name was
-// removed and added again, only marks from the latest membership count.
+// judge returns an error if a voter has seen state from this replica that the replica
+// no longer has. If this node's name was removed from the group and added again,
+// records from before it was added again are ignored.
 func (g *Guard) judge(term uint64, last logPosition) error {
 	g.mu.Lock()
 	since := g.progress.Marks[g.node].Since
@@ -263,8 +274,8 @@ func (g *Guard) judge(term uint64, last logPosition) error {
 	return nil
 }
 
-// store persists the marks if they have changed. It only logs a failure, because the
-// store then rejects all further writes anyway.
+// store persists the members' progress if it has changed. A failure is logged and not
+// retried, because the store rejects all writes after a failed one.
 func (g *Guard) store() {
 	g.mu.Lock()
 	dirty := g.dirty

@@ -25,7 +25,8 @@ type heartbeat struct {
 	at     time.Time
 }
 
-// SetHeartbeatHandler leaves the library's fast path unused.
+// SetHeartbeatHandler ignores the handler with which hashicorp/raft would process
+// heartbeats outside its main loop, because that handler races with the loop.
 func (t *Transport) SetHeartbeatHandler(fast func(raft.RPC)) {
 	if BesideLoop {
 		t.Transport.SetHeartbeatHandler(fast)
@@ -50,9 +51,10 @@ func (t *Transport) beat(rpc raft.RPC) {
 	}
 }
 
-// tell forwards an acknowledged heartbeat to Raft's main loop. The loop treats it as
-// fresh contact, so tell drops it once the leader has been silent for a full timeout.
-// It returns false if the transport is closed.
+// tell forwards an already acknowledged heartbeat to Raft's main loop. If the loop
+// stays busy until the leader has been silent for a full timeout, tell drops the
+// heartbeat, because Raft would mistake it for fresh contact. tell returns false if
+// the transport is closed.
 func (t *Transport) tell(rpc raft.RPC) bool {
 	for {
 		left := t.raft.Load().ReloadableConfig().HeartbeatTimeout - time.Since(t.heard.Load().at)
@@ -72,7 +74,8 @@ func (t *Transport) tell(rpc raft.RPC) bool {
 	}
 }
 
-// follows reports whether a call comes from the leader that a replica follows in its term.
+// follows reports whether r is a follower and request comes from its current leader in
+// its current term.
 func follows(r *raft.Raft, request *raft.AppendEntriesRequest) bool {
 	_, leader := r.LeaderWithID()
 	return leader != "" && string(leader) == string(request.ID) && r.State() == raft.Follower && r.CurrentTerm() == request.Term

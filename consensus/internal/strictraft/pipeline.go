@@ -29,8 +29,9 @@ type pipeline struct {
 }
 
 // AppendEntriesPipeline opens a pipeline only if the follower has nearly caught up.
-// Otherwise the library falls back to single requests. It sends the next one
-// immediately, because new entries arrived during the last one.
+// Otherwise it returns an error, and hashicorp/raft sends one request at a time. There
+// is no pause between those requests, because entries that arrive during one request
+// trigger the next.
 func (t *Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
 	if !t.near(id) {
 		return nil, raft.ErrPipelineReplicationNotSupported
@@ -44,7 +45,7 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAd
 	return p, nil
 }
 
-// AppendEntries sends one more call.
+// AppendEntries sends a request on the pipeline without waiting for its response.
 func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	if err := p.transport.prepare(p.id, args); err != nil {
 		return nil, err
@@ -55,7 +56,9 @@ func (p *pipeline) AppendEntries(args *raft.AppendEntriesRequest, resp *raft.App
 	return p.AppendPipeline.AppendEntries(args, resp) //nolint:wrapcheck // the library's own error goes back to it
 }
 
-// next returns the ticket of the oldest call without a response.
+// next removes and returns the Log.Ticket value that was saved when the oldest pending
+// request was sent. It identifies the local writes that must be durable before the
+// response is delivered.
 func (p *pipeline) next() uint64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()

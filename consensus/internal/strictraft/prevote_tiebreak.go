@@ -35,8 +35,9 @@ func (t *Transport) campaigns(args *raft.RequestPreVoteRequest) *campaign {
 
 func (c *campaign) age() time.Duration { return time.Since(c.at) }
 
-// rivalTime returns how long the tie-break applies. That is much longer than a request
-// takes, and shorter than the interval between campaigns.
+// rivalTime returns for how long after sending its own pre-vote requests this replica
+// may reject a competing voter's. The time is much longer than a request takes, and
+// shorter than the interval between two election attempts.
 func (t *Transport) rivalTime() time.Duration {
 	r := t.raft.Load()
 	if r == nil {

@@ -8,7 +8,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Life identifies a replica's incarnation: its data directory and the current run.
+// Life identifies a replica's data directory and one start of the process that uses
+// it.
 type Life struct {
 	// Folder is the ID of the data directory. A new or emptied directory gets a new
 	// ID.
@@ -19,13 +20,14 @@ type Life struct {
 	Run  string `json:"run"`
 }
 
-// Mark is the latest incarnation, term and log position that a node has seen from a
-// voter (PROTOCOL 22). The voter persisted each of these before revealing it, so it
-// can fall behind its mark only if its data directory is lost or rolled back.
+// Mark records the latest data directory, process start, term and log position that a
+// node has seen from a voter (PROTOCOL 22). The voter persisted each of these before
+// revealing it. Its state can therefore be older than this record only if its data
+// directory was lost or rolled back.
 type Mark struct {
-	// Since is the index of the configuration that added the voter, or 0 for an
-	// initial voter or if unknown. A mark with a higher value belongs to a later
-	// membership of the same name and replaces this one.
+	// Since is the log index of the configuration that added the voter. It is 0 for an
+	// initial voter or if unknown. If a node is removed and added again, its new Mark
+	// has a higher Since and replaces the old Mark.
 	Since uint64 `json:"since,omitempty"`
 	Life
 	// Term is the highest term that the voter is known to have persisted.
@@ -42,7 +44,8 @@ func (p logPosition) before(o logPosition) bool {
 	return p.term < o.term || p.term == o.term && p.index < o.index
 }
 
-// Errors that describe how a node's state is behind its mark.
+// Errors that describe which state a node has lost, compared with what its peers have
+// seen from it.
 var (
 	ErrLostDisk  = errors.New("its data directory has been replaced: the disk was lost or the directory was emptied")
 	ErrOlderCopy = errors.New("its data directory does not record its latest start: an older copy was restored")
@@ -50,8 +53,9 @@ var (
 	ErrLostLog   = errors.New("its log ends before what it acknowledged: the log was truncated, or an older copy was restored")
 )
 
-// contradicts returns an error unless l is the incarnation in the mark or a later run
-// with the same directory.
+// contradicts returns an error if l shows that the voter's data directory was replaced
+// or rolled back since m was recorded. l must have the same directory ID, and the same
+// or a later process start.
 func (m Mark) contradicts(l Life) error {
 	switch {
 	case m.Folder == "":
@@ -64,8 +68,8 @@ func (m Mark) contradicts(l Life) error {
 	return nil
 }
 
-// exceeds returns an error if the mark is ahead of the given incarnation, term or log
-// position.
+// exceeds returns an error if a voter has lost state that m records. l, term and last
+// describe the voter's current state.
 func (m Mark) exceeds(l Life, term uint64, last logPosition) error {
 	if err := m.contradicts(l); err != nil {
 		return err
@@ -79,7 +83,7 @@ func (m Mark) exceeds(l Life, term uint64, last logPosition) error {
 	return nil
 }
 
-// merge joins what two observers know of a voter.
+// merge combines two nodes' records of the same voter, keeping the latest progress.
 func (m Mark) merge(o Mark) Mark {
 	if o.Since != m.Since {
 		if o.Since > m.Since {
@@ -88,8 +92,9 @@ func (m Mark) merge(o Mark) Mark {
 		return m
 	}
 	if m.Folder != "" && o.Folder != "" && m.Folder != o.Folder {
-		// Two directories claim the same name. Keep the mark that is further ahead,
-		// because those are the acknowledgements to protect.
+		// The voter was seen with two different data directories. Keep the record that
+		// is further ahead, because it covers the acknowledged entries that must not
+		// be lost.
 		if m.less(o) {
 			return o
 		}
@@ -122,12 +127,14 @@ func (m Mark) advancedTo(term uint64, last logPosition) Mark {
 	return m
 }
 
-// progressTable holds the mark of each member of a group, including this replica. Its
-// members are those of the newest committed configuration that it has seen. A removed
-// member's mark is dropped, so that the name can rejoin with a new disk.
+// progressTable holds the latest known progress of each member of a group, including
+// this replica. It follows the newest committed configuration that it has seen. A
+// removed member's record is dropped, so that a node with the same name can rejoin
+// with a new disk.
 type progressTable struct {
-	// Config is the index of that configuration, 0 for none yet. Voters are its
-	// voters; a table of an older build has none.
+	// Config is the log index of the newest committed configuration seen, or 0 if
+	// there is none yet. Voters lists that configuration's voters, and is empty in a
+	// table that an older build stored.
 	Config uint64          `json:"config"`
 	Voters []string        `json:"voters,omitempty"`
 	Marks  map[string]Mark `json:"marks"`
@@ -165,9 +172,12 @@ func decodeTable(b []byte) (progressTable, error) {
 	return stored.progressTable, nil
 }
 
-// configure records a committed configuration and reports whether the table changed.
-// The members of the first configuration that a table sees get a Since of 0. A peer
-// that saw them join has a higher value, which replaces it in merge.
+// configure records a committed configuration and reports whether the table changed. A
+// new member's Since is set to index.
+//
+// If this is the table's first configuration, it is unknown when the members joined,
+// so Since stays 0. Mark.merge later takes the real value from a peer that saw them
+// join.
 func (t *progressTable) configure(index uint64, servers []raft.Server) bool {
 	if index < t.Config || index == t.Config && len(t.Voters) > 0 {
 		return false
@@ -188,8 +198,9 @@ func (t *progressTable) configure(index uint64, servers []raft.Server) bool {
 	return true
 }
 
-// learn merges another replica's marks and reports whether the table changed. It
-// ignores non-members, unless no configuration is known yet.
+// learn merges the members' progress as reported by another replica, and reports
+// whether the table changed. Once a configuration is known, it ignores nodes that are
+// not members.
 func (t *progressTable) learn(marks map[string]Mark) (news bool) {
 	for name, o := range marks {
 		m, known := t.Marks[name]
@@ -203,7 +214,8 @@ func (t *progressTable) learn(marks map[string]Mark) (news bool) {
 	return news
 }
 
-// change applies fn to a member's mark and reports whether the mark changed.
+// change applies fn to a member's progress record and reports whether the record
+// changed.
 func (t *progressTable) change(name string, fn func(Mark) Mark) (before, after Mark, news bool) {
 	before, known := t.Marks[name]
 	if !known && t.Config > 0 {

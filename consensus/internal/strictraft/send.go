@@ -26,10 +26,10 @@ func IsHeartbeat(args *raft.AppendEntriesRequest) bool {
 // longestBeat is the longest delay that alignHeartbeat adds.
 const longestBeat = 20 * time.Millisecond
 
-// alignHeartbeat delays a heartbeat to the next common tick, so that a node sends the
-// heartbeats of all its groups together. Wake-ups are most of an idle node's CPU cost.
-// The delay is at most a tenth of the timeout, which keeps the heartbeat interval
-// below a third of it.
+// alignHeartbeat delays a heartbeat to the next tick that all groups on this node
+// share. Sending their heartbeats together saves wake-ups, which are most of an idle
+// node's CPU cost. The delay is at most a tenth of the heartbeat timeout, so
+// heartbeats are still less than a third of the timeout apart.
 func (t *Transport) alignHeartbeat() {
 	r := t.raft.Load()
 	if r == nil {

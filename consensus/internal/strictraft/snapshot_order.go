@@ -36,7 +36,7 @@ type machine struct {
 	own *ownSnapshot // the latest
 }
 
-// batching is a machine that takes several entries at once.
+// batching is the variant of machine for an FSM that implements raft.BatchingFSM.
 type batching struct {
 	*machine
 
@@ -102,8 +102,8 @@ func (s *ownSnapshot) Release() {
 	close(s.released)
 }
 
-// ownSink is a sink that fails once its snapshot has been overtaken, which makes the
-// library cancel it.
+// ownSink is the sink for a local snapshot. It fails once a newer snapshot from the
+// leader is being installed, which makes hashicorp/raft cancel the local snapshot.
 type ownSink struct {
 	raft.SnapshotSink
 
@@ -118,7 +118,8 @@ func (k ownSink) Write(b []byte) (int, error) {
 	return k.SnapshotSink.Write(b) //nolint:wrapcheck // the store's own error
 }
 
-// Close finalizes the snapshot unless it has been overtaken.
+// Close finalizes the local snapshot, unless a newer one from the leader has
+// superseded it.
 func (k ownSink) Close() error {
 	if !k.of.state.CompareAndSwap(writing, finalized) && k.of.state.Load() == overtaken {
 		return errOvertaken

@@ -33,8 +33,8 @@ func (l *Log) installed(snapshot, last logPosition) {
 	l.tail.Store(&tail{snapshot, last})
 }
 
-// StoreLogs stores entries and clears the tail, which new entries always replace or
-// follow.
+// StoreLogs stores entries. It also stops GetLog from returning placeholders for
+// deleted entries (see tail), because the new entries always replace or follow those.
 func (l *Log) StoreLogs(logs []*raft.Log) error {
 	err := l.store(logs)
 	if err == nil {
@@ -43,13 +43,14 @@ func (l *Log) StoreLogs(logs []*raft.Log) error {
 	return err
 }
 
-// afterSnapshot makes the library accept a request whose entries directly follow its
-// newest snapshot.
+// afterSnapshot makes hashicorp/raft accept a request whose entries directly follow
+// its newest snapshot.
 //
-// The library looks up a request's previous entry only in the log. It misses the
-// snapshot's last entry if the log starts after it, or compares against a deleted tail
-// that ended there, and then rejects all requests forever. A snapshot holds only
-// committed entries, so the check can be skipped.
+// The library checks the entry that precedes a request's entries, but looks for it
+// only in the log. If that entry is the snapshot's last, the library may not find it,
+// or may use the term of a deleted entry at that index. It then rejects all requests
+// forever. Skipping the check is safe, because a snapshot holds only committed
+// entries, which match every leader's log.
 func (t *Transport) afterSnapshot(req *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
 	r, before := t.raft.Load(), logPosition{req.PrevLogTerm, req.PrevLogEntry}
 	if before.index == 0 || before.index > r.AppliedIndex() {
@@ -76,7 +77,8 @@ func lastEntry(r *raft.Raft) logPosition {
 	return logPosition{number(stats, "last_log_term"), number(stats, "last_log_index")}
 }
 
-// GetLog reads an entry, or returns a placeholder if the index is in the deleted tail.
+// GetLog reads an entry. It returns a placeholder for an entry that was deleted by a
+// snapshot installation but that Raft still believes to exist (see tail).
 func (l *Log) GetLog(index uint64, entry *raft.Log) error {
 	err := l.LogStore.GetLog(index, entry)
 	t := l.tail.Load()

@@ -12,11 +12,11 @@ import (
 )
 
 // Transport wraps a raft.Transport with this package's workarounds. It also delays
-// responses until the log is durable (async_log.go), and keeps a replica out of the
-// group until its Guard has opened (guard.go).
+// responses until the log is durable (async_log.go), and keeps a starting replica out
+// of the group until a majority confirms that it has lost no state (guard.go).
 //
 // mu guards silent and acked. feeding tracks the receive goroutine, and wg tracks all
-// others.
+// other goroutines.
 type Transport struct {
 	raft.Transport
 	preVote raft.WithPreVote
@@ -26,14 +26,15 @@ type Transport struct {
 	log    *Log // responses wait for its fsync; nil if writes are synchronous
 	header raft.RPCHeader
 
-	// Start sets these fields. leads reports whether this replica leads in a term.
-	// While backlog is nil, requests are not extended.
+	// These fields are nil until Start is called. leads reports whether this replica
+	// leads in a term. backlog adds entries to the requests for lagging followers.
 	raft    atomic.Pointer[raft.Raft]
 	leads   atomic.Pointer[func(term uint64) bool]
 	backlog atomic.Pointer[backlog]
 
-	// heard is the last heartbeat acknowledged here. beats holds a heartbeat that has
-	// yet to be forwarded to Raft's main loop.
+	// heard is the last heartbeat that the transport acknowledged on Raft's behalf
+	// (heartbeat.go). beats holds a heartbeat that has yet to be forwarded to Raft's
+	// main loop.
 	heard atomic.Pointer[heartbeat]
 	beats chan raft.RPC
 	rpcs  chan raft.RPC
@@ -41,7 +42,7 @@ type Transport struct {
 	portions portions
 	// campaign is the latest pre-vote round, or nil.
 	campaign atomic.Pointer[campaign]
-	// ineligible blocks campaigns (eligible.go).
+	// ineligible keeps this replica from starting elections (eligible.go).
 	ineligible atomic.Bool
 
 	ctx         context.Context
@@ -79,8 +80,8 @@ type Config struct {
 	Guard *GuardConfig
 }
 
-// New wraps a group's transport. refuse is called once if the guard excludes this
-// replica.
+// New wraps a group's transport. refuse is called once if this replica has lost
+// durable state and must stay out of the group (see Guard).
 func New(c Config, refuse func(error)) (*Transport, error) {
 	preVote, ok := c.Transport.(raft.WithPreVote)
 	if !ok {
@@ -108,8 +109,8 @@ func New(c Config, refuse func(error)) (*Transport, error) {
 // Start begins delivering requests. Call it once Raft is running.
 func (t *Transport) Start(r *raft.Raft, snaps raft.SnapshotStore) {
 	t.raft.Store(r)
-	// Check the state first. If the term is unchanged afterwards, the replica led in
-	// that term.
+	// The two reads are not atomic, so read the role before the term. Terms only
+	// increase, so a matching term then shows that the role was not from a later term.
 	leads := func(term uint64) bool { return r.State() == raft.Leader && r.CurrentTerm() == term }
 	t.leads.Store(&leads)
 	t.backlog.Store(&backlog{t.logs, r.LastIndex})
@@ -190,7 +191,7 @@ func (t *Transport) pass(rpc raft.RPC) bool {
 	}
 }
 
-// AppendEntries sends one call.
+// AppendEntries sends entries or a heartbeat to a follower and waits for the response.
 func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	beat := IsHeartbeat(args)
 	if beat {
@@ -207,8 +208,9 @@ func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, a
 	return t.answered(id, args, resp, ticket)
 }
 
-// answered records a voter's response. If that acknowledges entries, it waits until
-// the local log is durable up to ticket.
+// answered records a voter's response. If the response acknowledges entries, answered
+// waits until the leader's own copy is durable too. ticket identifies the local writes
+// made before the request was sent.
 func (t *Transport) answered(id raft.ServerID, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse, ticket uint64) error {
 	if t.Guard != nil {
 		t.Guard.answered(id, args, resp)
@@ -223,7 +225,8 @@ func (t *Transport) answered(id raft.ServerID, args *raft.AppendEntriesRequest, 
 	return t.log.Await(ticket)
 }
 
-// ticket returns the local log's current ticket, or 0 if writes are synchronous.
+// ticket returns a number that identifies the local log writes so far, for use with
+// Log.Await. It returns 0 if writes are synchronous.
 func (t *Transport) ticket() uint64 {
 	if t.log == nil {
 		return 0
@@ -231,10 +234,12 @@ func (t *Transport) ticket() uint64 {
 	return t.log.Ticket()
 }
 
-// acknowledge records a follower's progress. A late response never lowers it, because
-// on an idle shard no further response would correct that. This also works for a node
-// that rejoins, since the entry that adds it comes after all that it acknowledged
-// before.
+// acknowledge records a follower's progress. A response that arrives out of order
+// never lowers the recorded index, because on an idle shard no further response would
+// raise it again.
+//
+// The index needs no reset when a node is removed and rejoins. The entry that adds the
+// node again has a higher index than anything that it acknowledged before.
 func (t *Transport) acknowledge(id raft.ServerID, a acknowledgement) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -281,9 +286,10 @@ func (t *Transport) RequestVote(id raft.ServerID, target raft.ServerAddress, arg
 	return err //nolint:wrapcheck // the library's own error goes back to it
 }
 
-// RequestPreVote sends a pre-vote request. Blocking it is enough to prevent an
-// election, because the only other trigger is TimeoutNow, which a closed guard
-// rejects.
+// RequestPreVote sends a pre-vote request. It fails if this replica is not eligible to
+// lead or has not yet confirmed that it lost no state. Such a replica cannot start an
+// election at all, because the only other trigger is TimeoutNow, which receive rejects
+// in the same cases.
 func (t *Transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	if t.Guard != nil && !t.Guard.opened.Load() {
 		return errShut
