@@ -85,8 +85,8 @@ func (a *Authority) CertPEM() []byte { return encodeCert(a.cert.Raw) }
 // (0700). It does not overwrite an existing CA.
 func (a *Authority) Save(dir string) error { return a.SaveLike(dir, "") }
 
-// SaveLike is like Save, but wraps the key in the same way as the key file at the path
-// like.
+// SaveLike is like Save, but encrypts the key in the same way as an existing key file.
+// The parameter like is that file's path.
 func (a *Authority) SaveLike(dir, like string) error {
 	keyPEM, err := encodeKey(a.key)
 	if err != nil {
@@ -134,8 +134,8 @@ type IssueConfig struct {
 	// and ::1. They are ignored for other roles, which never act as servers.
 	DNSNames []string
 	IPs      []net.IP
-	// Generation numbers the certificates of one name. LoadConfig.Revoked revokes by
-	// generation.
+	// Generation distinguishes successive certificates issued to the same name, so
+	// that LoadConfig.Revoked can revoke the older ones.
 	Generation uint64
 }
 
@@ -208,7 +208,7 @@ func (i *Issued) Save(dir string) error {
 }
 
 // SaveAs is like Save, but takes the path of each file. If the existing key file is
-// wrapped, the new one is wrapped too.
+// encrypted, the new one is encrypted too.
 func (i *Issued) SaveAs(ca, cert, key string) error {
 	if err := secretfile.Write(key, i.KeyPEM, key); err != nil {
 		return fmt.Errorf("save key: %w", err)

@@ -31,10 +31,10 @@ type BrowserConfig struct {
 
 type webSessionKey struct{}
 
-// ServeBrowsers starts the server for browsers. It cannot share the public address,
-// because a WebTransport server sends no GOAWAY, which HTTP/3 clients need when a node
-// drains. It does not advertise HTTP/3, so a browser's ordinary requests stay on TCP
-// and keep working if UDP fails.
+// ServeBrowsers starts the server for browsers. It needs an address separate from that
+// of ServePublic, because a WebTransport server never sends GOAWAY, which tells
+// ordinary HTTP/3 clients that a node is draining. The server does not advertise
+// HTTP/3, so a browser's ordinary requests stay on TCP and keep working if UDP fails.
 func ServeBrowsers(cfg BrowserConfig) (*Public, error) {
 	if cfg.Public.Endpoint == nil || cfg.Public.Handler == nil || cfg.AllowsOrigin == nil || cfg.Serve == nil {
 		return nil, errors.New("serve browsers: Endpoint, Handler, AllowsOrigin and Serve are required")
@@ -78,7 +78,7 @@ func (b *browsers) serveConn(conn *quic.Conn) error {
 	return b.server.ServeQUICConn(conn)
 }
 
-// ServeHTTP opens the session of a connection.
+// ServeHTTP upgrades a request to a WebTransport session.
 func (b *browsers) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.URL.Path != WebTransportPath {
 		http.Error(w, "UDP serves only WebTransport here, at "+WebTransportPath, http.StatusNotFound)
@@ -131,7 +131,8 @@ func (s *WebSession) Close(_ uint64, reason string) {
 // WebStream is a stream of a WebSession.
 type WebStream struct{ webStream }
 
-// webStream keeps the library's type out of the exported fields.
+// webStream is an unexported alias, so that embedding it in WebStream does not export
+// a field of webtransport-go's type.
 type webStream = *webtransport.Stream
 
 // CloseWrite closes the send side. It must not be called concurrently with Write.

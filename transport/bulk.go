@@ -327,9 +327,9 @@ func (f *bulkFetch) deliver(ctx context.Context, take func(size, offset int64, d
 	return nil
 }
 
-// bulkLane is one connection of a fetch. It is dialed on demand, and again after a
-// failure. mu guards conn. A worker holds token instead of mu while it dials, so that
-// only one worker dials and the others wait.
+// bulkLane is one of the parallel connections of a fetch. It is dialed on demand, and
+// again after a failure. mu guards conn. The token channel is a second lock, held
+// during a dial, so that only one worker dials and the others wait.
 type bulkLane struct {
 	bulk *Bulk
 	node string
@@ -384,7 +384,7 @@ func (l *bulkLane) fetch(ctx context.Context, r bulkRequest) ([]byte, int64, err
 	return data, size, nil
 }
 
-// dial returns the lane's connection.
+// dial returns the open connection, dialing a new one if necessary.
 func (l *bulkLane) dial(ctx context.Context) (*Conn, error) {
 	l.once.Do(func() { l.token = make(chan struct{}, 1) })
 	select {

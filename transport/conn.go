@@ -66,8 +66,9 @@ func (e *Endpoint) newConn(qc *quic.Conn, usage x509.ExtKeyUsage) (*Conn, error)
 	if e.closed {
 		return nil, ErrClosed
 	}
-	// SetCredentials rechecks only registered connections. If it ran since the check
-	// above, it missed this one, so verify again.
+	// If the credentials changed since the check above, verify the peer again.
+	// SetCredentials rechecks only registered connections, so it may have missed this
+	// connection.
 	if now := e.credentials.Load(); now != creds {
 		creds = now
 		if err := verify(); err != nil {
@@ -209,9 +210,9 @@ func (c *Conn) ALPN() string { return c.alpn }
 // RemoteAddr is where the peer's packets come from.
 func (c *Conn) RemoteAddr() net.Addr { return c.quic.RemoteAddr() }
 
-// RTT returns the smaller of the smoothed and the latest round-trip time. After a peer
-// has stalled for seconds, one late acknowledgement would otherwise inflate the result
-// for a long time.
+// RTT returns the smaller of the smoothed and the latest round-trip time. The smoothed
+// value alone would stay inflated for a long time after a peer had stalled for
+// seconds.
 func (c *Conn) RTT() time.Duration {
 	s := c.quic.ConnectionStats()
 	return min(s.SmoothedRTT, s.LatestRTT)

@@ -132,8 +132,9 @@ func newCredentials(paths [3]string, contents [3][]byte, cfg LoadConfig) (*Crede
 	if cfg.Role != "" && c.identity.Role != cfg.Role {
 		return nil, fmt.Errorf("%s has role %q, this process needs %q: issue one with that role", paths[1], c.identity.Role, cfg.Role)
 	}
-	// Derive the stateless reset key from the private key, so that it survives a
-	// restart. Peers then notice the restart immediately.
+	// Derive QUIC's stateless reset key from the private key, so that it is the same
+	// after a restart. The restarted process can then reset its old connections, and
+	// peers need not wait for a timeout.
 	mac := hmac.New(sha256.New, contents[2])
 	mac.Write([]byte("edgereel stateless reset 1"))
 	mac.Sum(c.resetKey[:0])

@@ -26,15 +26,15 @@ type delayLine struct {
 	spare []*delayed
 }
 
-// delayed is a packet on its way.
+// delayed is a queued packet that waits for its send time.
 type delayed struct {
 	due       time.Time
 	data, oob []byte
 	addr      *net.UDPAddr
 }
 
-// exactWithin is the final part of a wait, for which the runtime's timers are too
-// coarse. They can fire a millisecond late on an idle machine.
+// exactWithin is the remaining wait below which preciseSleep is used instead of a
+// runtime timer. Runtime timers can fire a millisecond late on an idle machine.
 const exactWithin = 1500 * time.Microsecond
 
 // maxSpare bounds the packets kept for reuse.

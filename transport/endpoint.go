@@ -35,17 +35,18 @@ type EndpointConfig struct {
 	// on the endpoint for ServeBrowsers, whose Accept must list only ALPNH3.
 	BrowserCertificate func() *tls.Certificate
 	// Accept lists the ALPN protocols to serve. Nil means all, and an empty list means
-	// that the endpoint only dials. The mesh and the public address can thus share one
-	// endpoint or use two.
+	// that the endpoint only dials. A node can use it to serve its peers and the
+	// public API on separate endpoints.
 	Accept []string
 	// Roles maps an ALPN protocol to the roles that may dial it. Each entry overrides
 	// the default for that protocol.
 	Roles map[string][]Role
-	// MeshIdleTimeout closes a mesh connection that has received nothing for this
-	// long. It should be at least six round trips. The default is 1 s, and that of
-	// MeshKeepAlive is 250 ms.
+	// MeshIdleTimeout closes a connection between nodes that has received nothing for
+	// this long. It should be at least six round trips, and defaults to 1 s.
+	// MeshKeepAlive is the ping interval on such connections, and defaults to 250 ms.
 	MeshIdleTimeout, MeshKeepAlive time.Duration
-	// HandshakeTimeout bounds dialing a silent address. The default is 1 s.
+	// HandshakeTimeout is how long a dial waits for an address that does not respond.
+	// The default is 1 s.
 	HandshakeTimeout time.Duration
 	// PublicIdleTimeout ends a player's silent connection. The default is 1 min.
 	PublicIdleTimeout time.Duration
@@ -190,9 +191,10 @@ func (e *Endpoint) refused(to netip.AddrPort) {
 	}
 }
 
-// listenConfig returns one configuration for all protocols, because QUIC needs it
-// before ALPN is negotiated. A mesh dialer's shorter idle timeout still applies, since
-// both sides use the smaller value.
+// listenConfig returns one QUIC configuration for all protocols, because QUIC needs it
+// before ALPN is negotiated. Connections between nodes still get their shorter idle
+// timeout: the dialing node requests it, and QUIC uses the smaller of the two sides'
+// values.
 func (e *Endpoint) listenConfig() *quic.Config {
 	idle := e.cfg.MeshIdleTimeout
 	if slices.ContainsFunc(e.cfg.Accept, func(alpn string) bool { return !isMesh(alpn) }) {
@@ -277,11 +279,12 @@ func (e *Endpoint) accept(ctx context.Context) error {
 	}
 }
 
-// await accepts and handles one connection. Every incoming handshake starts an await,
-// because quic-go refuses connections when its small accept queue is full, and a
-// single accept loop falls behind if thousands arrive at once. own is the context of
-// that handshake. await may accept a different connection, and stops waiting when own
-// is done.
+// await accepts and handles one connection. It runs in a new goroutine for every
+// incoming handshake. A single accept loop would fall behind if thousands arrived at
+// once, and quic-go refuses connections when its small accept queue is full.
+//
+// own is the context of the handshake that started this goroutine, and only limits the
+// wait. The accepted connection may come from any handshake.
 func (e *Endpoint) await(own context.Context) {
 	if qc := e.next(own); qc != nil {
 		e.handle(qc)
@@ -334,8 +337,9 @@ func (e *Endpoint) serve(qc *quic.Conn) {
 }
 
 // admit verifies the peer and looks up the protocol's handler. If either fails, it
-// closes the connection and returns nil. It is separate from serve because its stack
-// frame would double the stack of every idle connection.
+// closes the connection and returns nil. It is a separate function so that its large
+// stack frame is gone while the handler runs. As part of serve, it would double the
+// goroutine stack of every idle connection.
 func (e *Endpoint) admit(qc *quic.Conn) (*Conn, func(context.Context, *Conn)) {
 	alpn := qc.ConnectionState().TLS.NegotiatedProtocol
 	e.mu.Lock()

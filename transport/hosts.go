@@ -11,12 +11,13 @@ import (
 )
 
 // maxRunning is the number of concurrent requests on a connection at which the client
-// dials another one. Nodes allow 128. A request over that limit would wait for an
-// earlier one, which might be stuck on a shard without a leader.
+// dials another connection. It is below the 128 that a node allows. Beyond the node's
+// limit, a request would wait for an earlier request, which might be stuck on a shard
+// without a leader.
 const maxRunning = 100
 
-// relievedFor is how long an idle HTTP/3 connection stays open after a Link has taken
-// over its traffic.
+// relievedFor is how long an idle HTTP/3 connection stays open after its calls have
+// moved to a dedicated stream connection (see Link.Relieve).
 const relievedFor = time.Second
 
 // publicHost is the client's state for one host:port.
@@ -24,8 +25,9 @@ type publicHost struct {
 	slot *h3Slot // newest dial, nil before the first
 	// full holds the connections that have reached maxRunning.
 	full []*h3Slot
-	// spare is a connection that a probe opened and that the next Link can reuse.
-	// linkless is true if the node does not serve the link protocol.
+	// spare is a connection that a latency probe opened and that the next DialLink can
+	// reuse. linkless is true if the node does not serve the protocol that was passed
+	// to ProbeFor.
 	spare    *h3Slot
 	linkless bool
 	// greeted is the time of the last successful probe handshake.
@@ -44,11 +46,11 @@ type h3Slot struct {
 	err     error
 	running int
 	unused  *time.Timer
-	// relieved is true if a Link to the host has taken over since the last request
-	// began.
+	// relieved is true if calls have moved to a dedicated stream connection (see
+	// Link.Relieve), so that this connection may close early. A new request clears it.
 	relieved bool
-	// forLink is true if the connection was dialed for a Link, at the time began.
-	// linked is true once a Link has taken it.
+	// forLink is true if a probe dialed the connection for DialLink to reuse. linked
+	// is true once DialLink has taken it. began is when that dial started.
 	forLink, linked bool
 	began           time.Time
 }
@@ -206,9 +208,10 @@ func (c *HTTPClient) release(slot *h3Slot) {
 	}
 }
 
-// relieve shortens the idle timeout of the HTTP/3 connection that carried a host's
-// requests while a Link was opening. That connection sends a hundred times as many
-// keep-alives as the Link. A new request restores the normal timeout.
+// relieve shortens the idle timeout of a host's HTTP/3 connection once calls have
+// moved to a Link, a dedicated stream connection. Closing it early pays off, because
+// it sends a hundred times as many keep-alives as the Link. A new request restores the
+// normal timeout.
 func (c *HTTPClient) relieve(host string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -154,7 +154,8 @@ func (c *HTTPClient) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 	host := hostPort(req)
 	var quicErr error
-	// A connection can turn out dead, or be draining, just as it is used.
+	// Try twice, because a pooled connection may turn out to be dead or draining only
+	// when the request is sent.
 	for range 2 {
 		slot, err := c.slot(host, false)
 		if err != nil {
@@ -257,8 +258,8 @@ func (c *ownedConn) Close() error {
 	return c.Conn.Close()
 }
 
-// CloseIdleConnections closes TCP connections without requests; QUIC's close
-// by themselves. http.Client calls it.
+// CloseIdleConnections closes idle TCP connections. Idle QUIC connections close by
+// themselves after UnusedTimeout. http.Client calls this method.
 func (c *HTTPClient) CloseIdleConnections() { c.tcp.CloseIdleConnections() }
 
 // Close ends all connections, also those with requests running over QUIC.

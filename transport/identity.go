@@ -10,19 +10,22 @@ import (
 	"github.com/spiffe/go-spiffe/v2/spiffeid"
 )
 
-// Role is what a certificate's holder may do on the mesh.
+// Role determines which of the cluster's internal protocols a certificate's holder may
+// use.
 type Role string
 
 const (
 	// RoleNode is a member of the cluster: it serves and dials every mesh protocol.
 	RoleNode Role = "node"
-	// RoleOperator is a person or tool that administers the cluster by calls.
+	// RoleOperator is a person or tool that administers the cluster through RPCs.
 	RoleOperator Role = "operator"
-	// RoleChaos injects faults; no ALPN admits it unless a config adds it.
+	// RoleChaos is a tool that injects faults. It may dial only the protocols for
+	// which EndpointConfig.Roles lists it.
 	RoleChaos Role = "chaos"
 )
 
-// trustDomainSuffix keeps cluster names out of the public DNS.
+// trustDomainSuffix is appended to a cluster's name to form its SPIFFE trust domain,
+// so that the domain cannot collide with a public DNS name.
 const trustDomainSuffix = ".edgereel"
 
 // Identity is a verified holder of a certificate. The zero value is a peer
@@ -120,7 +123,8 @@ func WantNode(name string) Want {
 	}
 }
 
-// AnyNode accepts every node of the cluster; for seeds known by address alone.
+// AnyNode accepts every node of the cluster. Use it to dial a node whose name is
+// unknown, such as a gossip seed.
 func AnyNode() Want { return func(Identity) error { return nil } }
 
 var errNoCertificate = errors.New("no certificate presented")

@@ -20,9 +20,10 @@ func (e *Endpoint) newestInbound(node string, alpns ...string) *Conn {
 	return nil
 }
 
-// InboundPackets counts the packets received on the newest gossip connection that a node
-// dialed to this one, or returns 0 without one. Gossip only dials advertised addresses and
-// sends keep-alives, so the count changes as long as this node's address works for that node.
+// InboundPackets returns the number of packets received on the newest gossip
+// connection that the given peer dialed to this node, or 0 if there is none. A growing
+// count shows that the peer can reach this node's advertised address, because gossip
+// dials only that address and sends regular keep-alives.
 func (m *Mesh) InboundPackets(node string) uint64 {
 	conn := m.cfg.Endpoint.newestInbound(node, ALPNGossip)
 	if conn == nil {
@@ -45,10 +46,13 @@ func (m *Mesh) CheckAddress(ctx context.Context, node string) error {
 	return nil
 }
 
-// dialReturnPath dials a node at the address that its own connections come from, after its
-// advertised address failed with cause. Every node dials from the socket that it listens on,
-// so to a NAT or a load balancer on the way these packets are replies in an existing flow.
-// The peer's certificate is verified as on any other dial.
+// dialReturnPath dials a peer at the source address of a connection that the peer
+// opened to this node. It is the fallback after a dial to the peer's advertised
+// address failed with the error cause.
+//
+// This works because every node dials from the socket that it listens on. A NAT or
+// load balancer on the way treats the packets as replies in an existing flow. The
+// peer's certificate is verified as on any other dial.
 func (m *Mesh) dialReturnPath(ctx context.Context, key connKey, advertised string, cause error) (*Conn, error) {
 	inbound := m.cfg.Endpoint.newestInbound(key.peer, MeshALPNs()...)
 	if inbound == nil || inbound.RemoteAddr().String() == advertised {

@@ -14,7 +14,8 @@ import (
 // ErrNotServed is returned when a node answers but does not serve a protocol.
 var ErrNotServed = errors.New("the node does not serve this protocol")
 
-// alertNoApplicationProtocol is TLS's alert for an ALPN nobody serves (RFC 7301).
+// alertNoApplicationProtocol is the QUIC error code for the TLS alert that a server
+// sends if it supports none of the offered ALPN protocols (RFC 7301).
 const alertNoApplicationProtocol = 0x100 + 120
 
 // Link is a dedicated connection to a node's public address, with a single stream.

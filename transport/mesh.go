@@ -23,8 +23,9 @@ type MeshConfig struct {
 	// OnGone, if not nil, is called when there is new evidence that a node's process
 	// has exited (see Gone). It must not block.
 	OnGone func(node string)
-	// UseReturnPath retries a failed dial at the address that the node's own connections
-	// come from. That reaches a node whose load balancer has failed.
+	// UseReturnPath enables a fallback for failed dials: the mesh dials the source
+	// address of a connection that the peer opened to this node. This reaches a peer
+	// whose load balancer has failed.
 	UseReturnPath bool
 }
 
@@ -112,7 +113,8 @@ func (m *Mesh) resolve(ctx context.Context, node string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("resolve node %s: %w", node, err)
 	}
-	// Record the name first, because the dial itself may cause the ICMP error.
+	// Record which node has this address before dialing, so that an ICMP "port
+	// unreachable" caused by the dial can be attributed to the node.
 	m.gone.name(udp.AddrPort(), node)
 	return udp.String(), nil
 }

@@ -30,12 +30,13 @@ type Refuser interface {
 	OnRefused(fn func(to netip.AddrPort))
 }
 
-// tolerant wraps a socket so that a send that the kernel rejects counts as a lost
-// packet. Otherwise quic-go would close the connection, and a firewall rule or a full
-// queue would make the peer look dead immediately instead of after the idle timeout.
+// tolerant wraps a socket so that a send error from the kernel counts as a lost
+// packet. quic-go closes a connection on a send error, so a firewall rule or a full
+// queue would otherwise make the peer look dead immediately instead of after the idle
+// timeout.
 //
-// A *net.UDPConn keeps its out-of-band methods, which segmentation offload, ECN and
-// batched reads need.
+// The wrapper for a *net.UDPConn still exposes the out-of-band methods, which quic-go
+// needs for segmentation offload, ECN and batched reads.
 func tolerant(conn net.PacketConn, lost *atomic.Uint64) net.PacketConn {
 	switch conn := conn.(type) {
 	case *WAN:
@@ -73,8 +74,8 @@ type tolerantUDP struct {
 	refused func(netip.AddrPort)
 }
 
-// sendAttempts limits the attempts at a send that fails with an earlier packet's ICMP
-// error.
+// sendAttempts limits how often a packet is tried. A send may need a retry because the
+// kernel can fail it just to report an ICMP error that an earlier packet caused.
 const sendAttempts = 4
 
 func (c *tolerantUDP) WriteMsgUDP(b, oob []byte, addr *net.UDPAddr) (n, oobn int, err error) {
@@ -122,9 +123,9 @@ func (c *tolerantConn) WriteTo(b []byte, addr net.Addr) (int, error) {
 func (c *tolerantConn) SetReadBuffer(int) error  { return nil }
 func (c *tolerantConn) SetWriteBuffer(int) error { return nil }
 
-// isLostPacket reports whether a send error concerns this packet alone.
-// EMSGSIZE and EIO are not among them: quic-go needs both, for path MTU
-// discovery and to switch segmentation offload off.
+// isLostPacket reports whether a send error can be hidden from quic-go and treated as
+// packet loss. It returns false for EMSGSIZE, which quic-go needs for path MTU
+// discovery, and for EIO, which makes quic-go turn off segmentation offload.
 func isLostPacket(err error) bool {
 	for _, errno := range []syscall.Errno{
 		syscall.EPERM, syscall.ENOBUFS, syscall.ENETUNREACH,

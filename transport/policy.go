@@ -96,7 +96,8 @@ func (e *Endpoint) publicTLS() *tls.Config {
 	}
 }
 
-// orNone keeps an empty list from meaning "any protocol" to crypto/tls.
+// orNone returns protocols, or a placeholder if the list is empty, because crypto/tls
+// treats an empty list as "accept any protocol".
 func orNone(protocols []string) []string {
 	if len(protocols) == 0 {
 		return []string{"edgereel-none"}

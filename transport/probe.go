@@ -132,7 +132,8 @@ func (c *HTTPClient) probeOpen(ctx context.Context, addr string, slot *h3Slot) (
 	return max(time.Since(start), 1), nil
 }
 
-// measured reads the round trip of a new connection, and keeps or closes it.
+// measured returns the round-trip time of a connection that a probe has just opened.
+// It closes the connection unless the client has stored it for reuse.
 func (c *HTTPClient) measured(addr string, slot *h3Slot, start time.Time) time.Duration {
 	rtt := slot.conn.ConnectionStats().MinRTT
 	if rtt <= 0 {

@@ -5,9 +5,10 @@ import (
 	"time"
 )
 
-// ProbeFor makes probes negotiate the link protocol alpn, so that the first DialLink
-// to a node can reuse the probe's connection. This halves the handshakes when
-// thousands of clients connect at once. Call it before the first probe.
+// ProbeFor makes latency probes negotiate the protocol alpn instead of HTTP/3, so that
+// the first DialLink to a node can reuse the probe's connection. This halves the
+// handshakes when thousands of clients connect at once. Call it before the first
+// probe.
 func (c *HTTPClient) ProbeFor(alpn string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -23,9 +24,12 @@ func (c *HTTPClient) Linked(addr string) bool {
 	return known != nil && known.tcpUntil.IsZero() && c.fresh(addr, known)
 }
 
-// fresh reports whether a host's spare connection can be reused. An open connection
-// must be recent, because the node closes connections without a stream. A pending dial
-// does not count after a "port unreachable", because its retransmissions back off.
+// fresh reports whether the connection that a probe dialed to a host can be reused.
+//
+// An open connection must be recent, because the node soon closes connections that
+// have no stream. A dial in progress is not reused if it got an ICMP "port
+// unreachable". Its retransmissions back off, so a new dial would reach a restarted
+// node sooner.
 func (c *HTTPClient) fresh(addr string, known *publicHost) bool {
 	switch {
 	case !known.spare.usable():
@@ -36,7 +40,8 @@ func (c *HTTPClient) fresh(addr string, known *publicHost) bool {
 	return !c.gone.since(addr, known.spare.began)
 }
 
-// greet starts a probe's handshake, or joins a link handshake that is in progress.
+// greet starts the handshake for a latency probe. If an earlier probe is still dialing
+// a connection for DialLink to reuse, greet returns that dial instead.
 func (c *HTTPClient) greet(addr string) (*h3Slot, error) {
 	c.mu.Lock()
 	known := c.hosts[addr]
@@ -65,15 +70,16 @@ func (c *HTTPClient) greet(addr string) (*h3Slot, error) {
 	return spare, nil
 }
 
-// withoutLinks records that a node does not serve the link protocol.
+// withoutLinks records that a node does not serve the protocol that was passed to
+// ProbeFor, so that later probes use HTTP/3.
 func (c *HTTPClient) withoutLinks(addr string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.hosts[addr].linkless, c.hosts[addr].spare = true, nil
 }
 
-// spareTrip returns the round-trip time of a recently opened spare connection, or 0 if
-// there is none.
+// spareTrip returns the round-trip time of the connection that a recent probe left
+// open, or 0 if there is none.
 func (c *HTTPClient) spareTrip(addr string) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -84,9 +90,9 @@ func (c *HTTPClient) spareTrip(addr string) time.Duration {
 	return known.spare.conn.ConnectionStats().MinRTT
 }
 
-// takeSpare waits for a probe's handshake and claims its connection for a Link. It
-// returns nil if there is none. The connection remains the host's spare during the
-// wait, so concurrent probes can share the handshake.
+// takeSpare waits for a probe's handshake and claims its connection for DialLink. It
+// returns nil if there is no such connection. It claims the connection only after the
+// wait, so that concurrent probes can still find and share the handshake.
 func (c *HTTPClient) takeSpare(ctx context.Context, addr, alpn string) *h3Slot {
 	c.mu.Lock()
 	known := c.hosts[addr]

@@ -139,7 +139,8 @@ func (p *Public) serveH3(conn *Conn, serve func(*quic.Conn) error) {
 	}
 }
 
-// admitWeb counts one more connection of WebTransport, unless Shutdown has begun.
+// admitWeb registers a WebTransport connection for Shutdown to wait for. It returns
+// false if Shutdown has already begun.
 func (p *Public) admitWeb() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -52,9 +52,10 @@ func (c *tolerantUDP) ReadBatch(ms []ipv4.Message, flags int) (int, error) {
 		case isICMP(err):
 			c.drainRefusals()
 		case strings.Contains(err.Error(), "not pollable"):
-			// The runtime's poller saw only an error event, which happens if the send
-			// buffer is also full. That state clears at the next event, so wait
-			// briefly.
+			// Go's network poller fails a read if the socket's only event was an
+			// error. That happens if an ICMP error arrives while the send buffer is
+			// full. The poller recovers at the socket's next event, so wait briefly
+			// and retry.
 			c.drainRefusals()
 			<-time.After(time.Millisecond)
 		default:

@@ -92,9 +92,11 @@ func (c *Credentials) Verify(cert *x509.Certificate, now time.Time) (Identity, e
 	return c.verify([]*x509.Certificate{cert}, x509.ExtKeyUsageClientAuth, now)
 }
 
-// current returns the chain against which to check an open connection. That is the
-// renewal of the certificate that the peer presented, if there is one, and otherwise
-// shown. Both have the same key, whose possession the handshake proved.
+// current returns the certificate chain to use when an open connection is verified
+// again. shown is the chain that the peer presented in the handshake. If that
+// certificate has been renewed for the same key, current returns the renewed chain,
+// and otherwise shown. No new handshake is needed, because the peer has already proved
+// that it holds the key.
 func (c *Credentials) current(shown []*x509.Certificate) []*x509.Certificate {
 	if len(shown) == 0 {
 		return nil

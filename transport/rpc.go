@@ -26,7 +26,7 @@ const (
 	// CodeDeadline means that the caller's deadline or cancellation stopped the
 	// handler. The outcome is unknown.
 	CodeDeadline = "deadline"
-	// CodeInternal is the code of a handler's error that has none.
+	// CodeInternal is used if a handler returns an error that is not a *CodeError.
 	CodeInternal = "internal"
 )
 
@@ -89,8 +89,9 @@ type RPCConfig struct {
 	Logger *slog.Logger
 }
 
-// RPC makes and serves calls over edgereel-rpc/1, one stream a call. It is
-// immutable; the slots channel counts running handlers.
+// RPC makes and serves calls between nodes over the protocol edgereel-rpc/1. Each call
+// uses its own stream. The fields are immutable, and the slots channel counts the
+// running handlers.
 type RPC struct {
 	cfg   RPCConfig
 	slots chan struct{}
@@ -158,7 +159,8 @@ func (r *RPC) Call(ctx context.Context, node, method string, body []byte) ([]byt
 }
 
 // exchange writes a request and reads the response. It reads even if the write fails,
-// because a peer that rejects a call early resets the send side.
+// because a peer can send a rejection and stop reading before the whole request has
+// been written.
 func exchange(stream *Stream, message []byte, maxBody int) (*rpcResponse, error) {
 	_, writeErr := stream.Write(message)
 	if writeErr == nil {
@@ -207,7 +209,8 @@ func (r *RPC) run(stream *Stream, req *rpcRequest) *rpcResponse {
 	ctx = r.trace.Extract(ctx, propagation.MapCarrier(req.headers))
 	body, err := r.cfg.Handler(ctx, stream.Peer(), req.method, req.body)
 	if err == nil && len(body) > r.cfg.MaxBodyBytes {
-		// The handler did run: this is a failure, not a refusal.
+		// The handler has already run, so the response must not claim that the call
+		// was not executed.
 		err = &CodeError{Code: CodeTooLarge, Err: fmt.Errorf("response of %d bytes, at most %d", len(body), r.cfg.MaxBodyBytes)}
 	}
 	if err == nil {

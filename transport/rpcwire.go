@@ -68,7 +68,7 @@ func (r *rpcResponse) encode() []byte {
 	return appendFrame(appendFrame(append(out, rpcVersion, r.status), head), r.body)
 }
 
-// clip keeps an error text inside the head's limit.
+// clip truncates an error text so that it fits into a response header.
 func clip(s string) string { return s[:min(len(s), rpcMaxHeadBytes/4)] }
 
 func readRequest(r io.Reader, maxBody int) (*rpcRequest, error) {

@@ -90,7 +90,7 @@ func (w *WAN) WriteTo(b []byte, addr net.Addr) (int, error) {
 	return w.tolerantUDP.WriteTo(b, addr)
 }
 
-// Close ends the lines, then the socket.
+// Close stops the goroutines that send delayed packets, and then closes the socket.
 func (w *WAN) Close() error {
 	for _, line := range w.lines {
 		line.close()

@@ -23,7 +23,8 @@ type Link interface {
 
 // ClientConfig describes a client; zero values are defaults.
 type ClientConfig struct {
-	// Token is sent in the hello frame and becomes credential 0.
+	// Token is the first bearer token, which is sent in the hello frame. Requests
+	// refer to tokens by number, and this one gets number 0.
 	Token string
 	// MaxAnswerBytes limits the size of a response body. The default is 16 MiB.
 	MaxAnswerBytes int
@@ -100,8 +101,9 @@ type Client struct {
 
 	pending map[uint64]*pending
 	lastID  uint64
-	// credentials maps each bound token to its number, and byNumber is the reverse.
-	// turn is the next number to reuse once all are taken.
+	// credentials maps each token that was sent to the node to the number by which
+	// requests refer to it. byNumber is the reverse mapping. turn is the next number
+	// to reuse once all are taken.
 	credentials map[string]uint32
 	byNumber    []string
 	turn        int
@@ -230,7 +232,8 @@ func (c *Client) Do(ctx context.Context, method uint32, token string, trace Trac
 	case <-ctx.Done():
 		if c.abandon(id) {
 			c.free.Put(p)
-			// The request's frame may still be sent.
+			// Report the request as sent, because its frame is queued and may still be
+			// written.
 			return 0, nil, &Error{Sent: true, Err: ctx.Err()}
 		}
 		<-p.signal // the answer was being delivered
@@ -267,8 +270,8 @@ func (c *Client) await(ctx context.Context) error {
 	}
 }
 
-// post queues the request frame, preceded by an auth frame if the token is not bound
-// yet.
+// post queues the request frame. If the token has no number on this stream yet, post
+// first queues an auth frame that assigns one.
 func (c *Client) post(ctx context.Context, p *pending, method uint32, token string, trace Trace, body []byte) (uint64, error) {
 	var budget uint32
 	if deadline, ok := ctx.Deadline(); ok {
@@ -303,8 +306,9 @@ func (c *Client) post(ctx context.Context, p *pending, method uint32, token stri
 	return id, nil
 }
 
-// bind assigns a number to a token. Once all numbers are taken, it reuses them
-// round-robin. Frames stay in order, so earlier requests still use the old token.
+// bind assigns a token the number by which requests refer to it. Once all numbers are
+// taken, it reuses them round-robin. Reuse does not affect requests that are already
+// queued, because the node reads them before the frame that reassigns the number.
 func (c *Client) bind(token string) uint32 {
 	number := len(c.byNumber)
 	if number < int(c.limits.maxCredentials) {

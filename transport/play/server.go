@@ -24,11 +24,12 @@ const (
 	codeMalformed = 6
 )
 
-// Refusal is the reason why the server, instead of the handler, responded to a
-// request.
+// Refusal is the reason for an error response that the server generates itself,
+// without a result from the Handler.
 type Refusal int
 
-// Refusals. Only after RefusedPanicked may the request have had an effect.
+// Reasons for a refusal. After RefusedPanicked the request may have had an effect.
+// After any other reason it had none.
 const (
 	RefusedOverload Refusal = iota
 	RefusedTooLarge
@@ -37,8 +38,8 @@ const (
 
 // Handler answers the requests of all streams.
 type Handler interface {
-	// Credential is called when a stream binds a token. Its result is passed to Serve
-	// with every request that uses the token. It must not block.
+	// Credential is called when a client registers a token on a stream. Its result is
+	// passed to Serve with every request that uses the token. It must not block.
 	Credential(token string) any
 	// Serve handles one request on its own goroutine, and may block until ctx is done.
 	// ctx is canceled when the request times out, the caller cancels it or the stream
@@ -131,7 +132,8 @@ const maxParked = 256
 // streams, draining and closed.
 type Server struct {
 	cfg ServerConfig
-	// jobs hands a request to a parked worker, whose stack has grown already.
+	// jobs hands a request to an idle worker goroutine. Reusing workers avoids growing
+	// a new goroutine's stack for each request.
 	jobs     chan *call
 	parked   atomic.Int64
 	inFlight atomic.Int64
@@ -196,7 +198,8 @@ type connection interface {
 	Close(code uint64, reason string)
 }
 
-// ServeSession serves the streams of a browser, under the same bounds as all others.
+// ServeSession serves the streams of a browser's WebTransport session. The same limits
+// apply as for QUIC connections.
 func (s *Server) ServeSession(ctx context.Context, session *transport.WebSession) {
 	s.serve(session, func() (byteStream, error) { return session.AcceptStream(ctx) })
 }

@@ -41,9 +41,9 @@ type stream struct {
 	quiet       time.Time // start of the current idle period
 
 	calls map[uint64]*call
-	// ended counts the entries of calls that the client has canceled. They do not
-	// count toward MaxInFlight, because the client may send its next request right
-	// after the cancel frame.
+	// ended counts the requests that the client has canceled but whose handlers are
+	// still running. They do not count toward MaxInFlight, because the client may send
+	// its next request right after the cancel frame.
 	ended   int
 	leaving bool
 	proven  bool // a request has succeeded
@@ -70,8 +70,9 @@ func newStream(s *Server, link byteStream, peer net.Addr) *stream {
 	}
 	// Abort the stream if the peer stops reading.
 	st.out = newOutbox(link, s.cfg.WriteTimeout, func(error) { link.Abort(codeOverload) })
-	// The link's context lasts as long as its send side, which is too long for
-	// handlers. This context is also canceled when the reader finishes.
+	// Handlers get a derived context that is also canceled when the reader finishes.
+	// The underlying stream's context alone would keep them running until the send
+	// side closes.
 	st.ctx, st.cancel = context.WithCancel(link.Context())
 	return st
 }

@@ -63,9 +63,10 @@ type Status byte
 
 // The statuses of a response.
 const (
-	// StatusOK has the response message as its body.
+	// StatusOK means that the body is the response message.
 	StatusOK Status = 0
-	// StatusError has an error in the form both sides agreed on.
+	// StatusError means that the body is an error. Its encoding is up to the Handler
+	// and the caller.
 	StatusError Status = 1
 )
 
@@ -74,7 +75,7 @@ type Reason byte
 
 // The reasons of a goaway.
 const (
-	// ReasonDraining means that the node stops.
+	// ReasonDraining means that the node is shutting down.
 	ReasonDraining Reason = 0
 	// ReasonIdle means that the stream was unused for too long.
 	ReasonIdle Reason = 1

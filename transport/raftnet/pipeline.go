@@ -46,8 +46,9 @@ func (t *Transport) AppendEntriesPipeline(_ raft.ServerID, target raft.ServerAdd
 	_ = s.conn.SetDeadline(time.Time{})
 	p := &pipeline{
 		transport: t, stream: s, closed: make(chan struct{}),
-		// Two requests in flight are outside the channel: the one that receive is
-		// handling, and the one that was sent and is waiting to be queued.
+		// The capacity is MaxInFlight-2 because two more requests can be in flight
+		// outside the channel: one that receive is handling, and one that was sent and
+		// is waiting to be queued.
 		sent: make(chan *future, t.cfg.MaxInFlight-2), done: make(chan raft.AppendFuture, t.cfg.MaxInFlight-2),
 	}
 	if !t.start(p.receive) {

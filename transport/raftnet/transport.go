@@ -18,14 +18,15 @@ import (
 
 // Config configures a Transport.
 type Config struct {
-	// Stream dials the group's other replicas and accepts them; Transport
-	// closes it.
+	// Stream opens and accepts connections to the group's other replicas. The
+	// Transport closes it.
 	Stream raft.StreamLayer
 	// Timeout limits one request and its response. Snapshots get more time in
 	// proportion to their size.
 	Timeout time.Duration
-	// MaxInFlight is how many AppendEntries a pipeline may have unanswered, at
-	// least 2, and how many requests the serving side reads ahead.
+	// MaxInFlight limits the AppendEntries requests on a pipeline that await a
+	// response. It also limits how many requests the server reads ahead. The minimum
+	// is 2.
 	MaxInFlight int
 	Logger      *slog.Logger
 }
@@ -65,7 +66,8 @@ var (
 	_ raft.WithClose   = (*Transport)(nil)
 )
 
-// New makes a transport and accepts from its stream layer at once.
+// New creates a transport and immediately starts accepting connections from
+// cfg.Stream.
 func New(cfg Config) *Transport {
 	cfg.MaxInFlight = max(cfg.MaxInFlight, 2)
 	if cfg.Logger == nil {
@@ -305,8 +307,8 @@ func (t *Transport) TimeoutNow(_ raft.ServerID, target raft.ServerAddress, q *ra
 // Sizes that determine the timeouts of a snapshot transfer.
 const (
 	snapshotChunk = 256 << 10
-	// snapshotBytesPerTimeout is the minimum amount of a received snapshot that a
-	// replica is expected to restore per Timeout.
+	// snapshotBytesPerTimeout is the slowest expected rate of restoring a snapshot.
+	// The sender waits one more Config.Timeout for the response per this many bytes.
 	snapshotBytesPerTimeout = 4 << 20
 )
 

@@ -11,8 +11,9 @@ import (
 )
 
 const (
-	// prefaceMagic is not a valid RPC type in the library's own transport, so an older
-	// build closes the stream instead of misreading it.
+	// prefaceMagic is the first byte of every stream. It is not a valid RPC type in
+	// raft.NetworkTransport, so an older build that uses that transport closes the
+	// stream instead of misreading it.
 	prefaceMagic = 0xE7
 	wireVersion  = 1
 	frameHead    = 5
@@ -20,7 +21,7 @@ const (
 	maxFrame = 64 << 20
 )
 
-// Kinds of frames. Values are on the wire.
+// Kinds of frames. The values are part of the wire format and must not change.
 const (
 	kindAppend   = 1
 	kindVote     = 2
@@ -35,7 +36,7 @@ var (
 	errTrailer = errors.New("trailing bytes after the message")
 )
 
-// message builds one frame; finish fills in its head.
+// message builds one frame. Its finish method fills in the frame header.
 type message struct{ b []byte }
 
 func newMessage(b []byte, kind byte) *message {

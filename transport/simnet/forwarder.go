@@ -2,7 +2,8 @@ package simnet
 
 import "net/netip"
 
-// ForwarderState is what the forwarder in front of a host does with packets.
+// ForwarderState selects how a host's forwarder, a simulated UDP load balancer, treats
+// packets.
 type ForwarderState int
 
 // States of a forwarder.
@@ -25,15 +26,19 @@ type forwarder struct {
 	byAddr map[netip.AddrPort]*flow
 }
 
-// flow is one client at one port. The host sees the client at addr.
+// flow is the traffic between one client and one port of the host. addr is the source
+// address that the host sees instead of the client's.
 type flow struct {
 	client, addr netip.AddrPort
 	stale        bool
 }
 
-// SetForwarder puts a host behind a forwarder, as behind a load balancer, or changes the
-// forwarder's state. Flows that the host starts bypass its own forwarder, provided that the
-// other host has a forwarder too: that is how its replies are recognized.
+// SetForwarder puts a host behind a forwarder, a simulated UDP load balancer, or
+// changes the forwarder's state.
+//
+// Connections that the host dials bypass its own forwarder, but only if the remote
+// host also has a forwarder. The simulation relies on the remote forwarder to label
+// the returning packets as replies.
 func (n *Network) SetForwarder(name string, state ForwarderState) {
 	ip := n.AddHost(name)
 	n.mu.Lock()

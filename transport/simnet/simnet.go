@@ -47,7 +47,7 @@ type Path struct {
 type Config struct {
 	// Rand decides loss and jitter; required, so that a run can be repeated.
 	Rand *rand.Rand
-	// Default is the path between hosts that have none of their own.
+	// Default is the path between any two hosts for which SetPath has not been called.
 	Default Path
 	// Arrived, if not nil, is called in order for every packet delivered to a socket.
 	// It must not block, call the Network or retain data.
@@ -92,7 +92,8 @@ func New(cfg Config) *Network {
 	return n
 }
 
-// AddHost adds a named host and returns its IP. Adding it again returns the same.
+// AddHost adds a named host and returns its IP address. If the host already exists, it
+// returns the existing address.
 func (n *Network) AddHost(name string) netip.Addr {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -150,7 +151,7 @@ func (n *Network) SetPath(from, to string, path Path) {
 	n.paths[[2]string{from, to}] = path
 }
 
-// SetLink sets both directions.
+// SetLink sets the path between two hosts in both directions.
 func (n *Network) SetLink(a, b string, path Path) {
 	n.SetPath(a, b, path)
 	n.SetPath(b, a, path)
@@ -338,9 +339,9 @@ func (n *Network) land(now time.Time) (wait time.Duration, refused []func()) {
 	return time.Hour, refused
 }
 
-// refuse sends "port unreachable" for a packet. The reply is delayed but has no jitter
-// or loss, which would shift the random sequence for other packets. The caller must
-// hold the mutex.
+// refuse sends "port unreachable" for a packet. The reply is delayed, but has no
+// jitter or loss, because drawing random numbers for it would change those that other
+// packets get. The caller must hold the mutex.
 func (n *Network) refuse(f flight, now time.Time) {
 	var delay time.Duration
 	if f.src != f.dst {
@@ -355,9 +356,11 @@ type flight struct {
 	from, to netip.AddrPort
 	src, dst *host
 	data     []byte
-	// refusal marks a "port unreachable" notice about the address from.
+	// refusal is true for a "port unreachable" notice. The from field then holds the
+	// unreachable address.
 	refusal bool
-	// reply belongs to a flow that dst started, so it bypasses dst's forwarder.
+	// reply is true if the packet belongs to a connection that dst dialed. Such a
+	// packet bypasses dst's simulated load balancer.
 	reply bool
 }
 

@@ -29,9 +29,10 @@ import (
 )
 
 const (
-	// maxCallBytes is the largest body sent on a trunk. Larger calls use Config.Calls.
+	// maxCallBytes is the largest request body sent on the shared stream. Larger calls
+	// use Config.Calls.
 	maxCallBytes = 64 << 10
-	// maxInFlight bounds the calls of one node that are served at once.
+	// maxInFlight limits the calls from one peer that are served concurrently.
 	maxInFlight = 4096
 	// openTimeout limits the time to open a trunk. redialAfter is the backoff after a
 	// failed attempt.
@@ -44,7 +45,8 @@ type Config struct {
 	// Endpoint accepts incoming trunks, and Mesh dials outgoing ones.
 	Endpoint *transport.Endpoint
 	Mesh     *transport.Mesh
-	// Calls is the fallback for calls that cannot use a trunk.
+	// Calls is the fallback for calls that cannot use the shared stream, for example
+	// because it is not open yet.
 	Calls *transport.RPC
 	// Handler serves calls from peers. The request body is valid only until it
 	// returns, and the trunk takes ownership of the response.
@@ -70,7 +72,7 @@ type Trunk struct {
 	closed bool
 }
 
-// line is the outgoing trunk to one node.
+// line holds the state of the shared outgoing stream to one node.
 type line struct {
 	client  *play.Client // nil while there is none
 	opening bool
@@ -120,8 +122,8 @@ func (t *Trunk) Call(ctx context.Context, node, method string, body []byte) ([]b
 	return answer, nil
 }
 
-// to returns the trunk to a node. If none is open, it starts opening one in the
-// background and returns nil.
+// to returns the client for the shared stream to a node. If no stream is open, it
+// starts opening one in the background and returns nil.
 func (t *Trunk) to(node string) *play.Client {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -145,7 +147,7 @@ func (t *Trunk) to(node string) *play.Client {
 	return nil
 }
 
-// keep opens a trunk, waits until it ends and closes it.
+// keep opens the shared stream to a node, waits until the stream ends, and closes it.
 func (t *Trunk) keep(node string, l *line) {
 	client, err := t.open(node)
 	t.mu.Lock()
