@@ -27,7 +27,7 @@ const reportFile = "report.html"
 type runCommand struct {
 	Scenario string `arg:"" help:"A scenario file, or the name of a built-in scenario."`
 	Out      string `required:"" placeholder:"DIR" help:"Directory for the results; it must be new or empty."`
-	Binary   string `placeholder:"FILE" help:"The edgereel binary to run. Defaults to the one next to this binary, or in PATH."`
+	Binary   string `placeholder:"FILE" help:"The Edgereel binary to run. Defaults to the one next to this binary, or in PATH."`
 	Other    string `placeholder:"FILE" help:"The binary that upgrade faults switch to. Defaults to --binary."`
 	Seed     uint64 `help:"Seed for all random choices; 0 picks a random seed." default:"0"`
 	Times    int    `placeholder:"N" help:"Total number of injections of the repeating faults. Overrides the scenario."`
