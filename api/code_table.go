@@ -176,9 +176,9 @@ var codes = []Code{
 	{"registry_undecided", unknown, connect.CodeUnavailable, plain, "Check whether the release or studio has changed before you retry."},
 }
 
-// otherEffects lists codes that can occur with a different effect than their row in
-// codes, and that then need a status or hint other than the default for that effect.
-// See [CodeFor].
+// otherEffects has extra rows for codes that can occur with more than one effect. The
+// codes table lists only each code's usual effect. For any other effect, [CodeFor]
+// uses a row from here if there is one, and otherwise a default status and hint.
 var otherEffects = []Code{
 	// A shard could not prepare the request.
 	{"internal", retryable, connect.CodeInternal, plain, retrySoon},

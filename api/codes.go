@@ -43,10 +43,10 @@ var codeByName = func() map[string]Code {
 // Codes returns every error code that a node can respond with.
 func Codes() []Code { return slices.Clone(codes) }
 
-// CodeFor returns the description of a code that occurred with the given effect. If
-// the table has no row for that combination, the status and hint are the defaults for
-// the effect. This ensures that a caller is never told to change a request that may
-// have been applied.
+// CodeFor returns the description of a code that occurred with the given effect. If no
+// table row has that combination, it uses the effect's default status and hint. The
+// code's usual hint would be unsafe, because it could tell the caller to change a
+// request that may have been applied.
 func CodeFor(name string, effect edgereelv1.Effect) Code {
 	if c, ok := codeByName[name]; ok && (c.Effect == effect || c.class == decided && effect == notApplied) {
 		c.Effect = effect // with either effect, the caller should look up the old result
@@ -103,13 +103,13 @@ func RefuseByRegistry(code, hint, text string) error {
 	return Error(notApplied, code, registryStatus, hint, "%s", text)
 }
 
-// Final reports whether a rejection with this code applies to every attempt of the
-// request, including earlier attempts that are still in flight. If so, no attempt took
-// effect and none ever will. Any other rejection applies only to the attempt that
-// received it.
+// Final reports whether a rejection with this code proves that no attempt of the
+// request has taken effect or ever will, including earlier attempts that are still in
+// flight. Any other rejection applies only to the attempt that received it.
 //
-// This is safe because a shard looks up the idempotency key first and bases rejections
-// only on committed entries, and because these codes describe permanent conditions.
+// A shard looks up the idempotency key before it rejects a request, so it would have
+// found an attempt that was already applied. Attempts that arrive later are rejected
+// too, because these codes describe permanent conditions of the committed state.
 func Final(code string) bool { return codeByName[code].class == final }
 
 // Decided reports whether the code means that the request's idempotency key is too old

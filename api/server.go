@@ -97,7 +97,9 @@ func withEffect(err error) error {
 	case err == nil:
 		return nil
 	case !errors.As(err, &failure) || failure.IsRemote():
-		// A peer's error describes our call to that peer, so do not pass it on.
+		// The error is either not an RPC error, or was returned by another server that
+		// the handler called. The effect in a remote error describes that inner call,
+		// not our caller's request, so it must not be passed on.
 		return internal(err)
 	case findDetail(err) != nil:
 		return err

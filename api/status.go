@@ -18,9 +18,10 @@ type statusWriter struct {
 
 	// code is the call's error code, which is looked up in httpStatus.
 	code string
-	// holds is true until the call reaches our handlers. Errors that Connect writes
-	// before then have no effect field, so they are held back for rewriting. held is
-	// the status of such a response, and body is its body.
+	// holds is true until the call reaches our handlers. Errors that the Connect
+	// library writes before then do not say whether the request was applied, so they
+	// are buffered and later rewritten as API errors. held is the HTTP status of the
+	// buffered response, and body is its body.
 	holds bool
 	held  int
 	body  bytes.Buffer
@@ -47,8 +48,9 @@ func (w *statusWriter) Write(p []byte) (int, error) {
 	return w.ResponseWriter.Write(p)
 }
 
-// refuseHeld rewrites a held-back Connect error as an API error. The usual causes are
-// a content type that does not suit the procedure and an invalid header.
+// refuseHeld sends an API error in place of the error response that the Connect
+// library wrote into w's buffer. The usual causes are an invalid header, or a content
+// type that does not suit the procedure.
 func (w *statusWriter) refuseHeld(r *http.Request, writer *connecthttp.ErrorWriter) {
 	var original struct{ Code, Message string }
 	if err := json.Unmarshal(w.body.Bytes(), &original); err != nil {

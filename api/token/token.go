@@ -135,8 +135,9 @@ func (i Issuer) Operator(operator string, roles []string, ttl time.Duration) (st
 	return i.Numbered(operator, roles, 0, ttl)
 }
 
-// Numbered is like Operator, but gives the token a serial number. The token stays
-// valid when lower numbers are revoked.
+// Numbered is like Operator, but gives the token a serial number. A revocation
+// invalidates a holder's tokens below a certain number, so a token issued afterwards
+// needs at least that number.
 func (i Issuer) Numbered(operator string, roles []string, number uint64, ttl time.Duration) (string, error) {
 	if len(roles) == 0 || slices.Contains(roles, RolePlayer) {
 		return "", errors.New("issue operator token: at least one role is required, and the player role is not allowed")
