@@ -95,7 +95,9 @@ func MakeDirs(dir string) error { return makeDirs(dir, SyncDir) }
 func makeDirs(dir string, sync func(string) error) error {
 	parent := filepath.Dir(dir)
 	if _, err := os.Stat(dir); err == nil {
-		// If this process cannot read or write the parent, it did not create dir.
+		// Ignore errors that mean the parent is inaccessible, read-only or impossible
+		// to sync. If we cannot access the parent, an earlier run did not create dir,
+		// so there is no unsynced entry of ours.
 		if err := sync(parent); err != nil && !errors.Is(err, fs.ErrPermission) && !errors.Is(err, syscall.EROFS) && !errors.Is(err, syscall.EINVAL) {
 			return err
 		}

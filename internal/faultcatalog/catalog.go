@@ -13,7 +13,8 @@ import (
 // Runner is an environment in which faults are injected.
 type Runner string
 
-// Run and Live execute scenarios. Whole and Shards execute plans in virtual time.
+// The runners. Run and Live execute scenario files against real processes. Whole and
+// Shards execute simulation plans in virtual time.
 const (
 	Run    Runner = "run"    // local processes that the runner starts
 	Live   Runner = "live"   // an existing cluster
@@ -24,8 +25,9 @@ const (
 // Fault is an entry of the catalogue.
 type Fault struct {
 	Name string
-	// OldName is the value of the simulations' released constant, if it differs from
-	// Name. Plans accept both names. Results use OldName, which scripts rely on.
+	// OldName is the name that the simulations used for this fault in earlier
+	// releases, if it differs from Name. Simulation plans accept both names. Results
+	// still print OldName, because scripts rely on it.
 	OldName     string
 	Runners     []Runner
 	Description string
@@ -46,8 +48,9 @@ func For(runners ...Runner) []Fault {
 	return slices.DeleteFunc(All(), func(f Fault) bool { return !f.RunsIn(runners...) })
 }
 
-// PlanKind maps a name or an old name to the value of the simulations' constant. If
-// none of the stacks supports the fault, the error lists the valid names.
+// PlanKind converts a fault's current or old name to the name that the simulations use
+// internally: OldName if it is set, and otherwise Name. If none of the given runners
+// supports the fault, the error lists the valid names.
 func PlanKind(name string, stacks ...Runner) (string, error) {
 	var valid []string
 	for _, f := range For(stacks...) {

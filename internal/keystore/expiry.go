@@ -16,9 +16,10 @@ const (
 	// lastingLife is the shortest lifetime for which a token's expiry is monitored.
 	// Tokens with a shorter lifetime are meant to expire.
 	lastingLife = 30 * 24 * time.Hour
-	// missedFor is how long an expired token is still reported. The alert must not
-	// clear at the moment of the lockout, but a holder who has left must not keep it
-	// firing forever.
+	// missedFor is how long a token is still reported after it has expired. Without
+	// this period, the expiry alert would clear just when the token's holder loses
+	// access. The period is limited so that a token that nobody needs any more does
+	// not keep the alert firing.
 	missedFor = 7 * 24 * time.Hour
 )
 
@@ -37,10 +38,10 @@ func (v *View) AuthorityEnd() (end time.Time, known bool) {
 	return end, known
 }
 
-// TokenEnds returns, for each role, the earliest time at which some holder's last
-// token with that role expires. A newer token replaces an older one only for the roles
-// that it has. For example, a token for an operator's servers does not replace its
-// administrators' token.
+// TokenEnds returns, for each role, the earliest time at which a token holder will
+// lose that role because all of their long-lived tokens with the role have expired.
+// Roles are tracked separately, so that a new token for an operator's servers does not
+// hide the expiry of that operator's administrator token.
 //
 // Tokens signed offline with a voter's key files are not in the audit log and are not
 // counted.
@@ -110,9 +111,11 @@ func (e Event) nextSigner() (keyID string, is bool) {
 	return keyID, is && e.Action == "key "+Active
 }
 
-// leastNeeded returns the index of the oldest event that TokenEnds does not need, or
-// else that of the oldest token. A revoked token is not needed, so its event is
-// dropped before the revocation's.
+// leastNeeded returns the index of the event to drop from a full audit log. It picks
+// the oldest event that TokenEnds does not need to report token expiry. If all are
+// needed, it picks the oldest event that records an issued token. Revoked tokens are
+// not needed, so the event that issued such a token is dropped before the event that
+// revoked it.
 func (r *Record) leastNeeded(events []Event, now time.Time) int {
 	oldestToken := -1
 	for i, e := range events {
@@ -142,18 +145,20 @@ func (r *Record) lastingTokens() (tokens []issuedToken) {
 	return tokens
 }
 
-// inherited returns a predicate for tokens issued before a cluster recovery, which are
-// no longer valid. The log does not name their cluster, but they predate this
-// cluster's first CA.
+// inherited returns a function that reports whether a token was issued by the cluster
+// from which this cluster was recovered. Such tokens are no longer valid. The audit
+// log does not say which cluster issued a token, so the function checks whether the
+// token predates this cluster's first CA.
 func (v *View) inherited() func(issuedToken) bool {
 	a := v.firstAuthority()
 	return func(t issuedToken) bool { return a != nil && !a.MaxPathLenZero && t.logged.Before(a.NotBefore) }
 }
 
-// firstToken describes the administrator token in cluster.json, which predates the
-// audit log. `cluster init` issues it for the first operator when it creates the first
-// CA, as does the documented recovery procedure. Clusters created by v0.1.0 have no
-// such token.
+// firstToken reconstructs the details of the administrator token in cluster.json,
+// which is not in the audit log. `cluster init` and the documented recovery procedure
+// both issue this token to the first operator when they create the first CA, so the
+// CA's creation time gives the token's age. Clusters created by v0.1.0 have no such
+// token.
 func (v *View) firstToken(holder string) []issuedToken {
 	a := v.firstAuthority()
 	if a == nil || a.MaxPathLenZero {
@@ -185,8 +190,9 @@ func (v *View) firstAuthority() *x509.Certificate {
 	return slices.MinFunc(all, func(a, b *x509.Certificate) int { return a.NotBefore.Compare(b.NotBefore) })
 }
 
-// keyEnded reports whether a token key has been revoked. The empty ID counts as
-// revoked once all keys in keys.tokens are.
+// keyEnded reports whether a token signing key has been revoked. An empty id stands
+// for the initial keys, in the file named by the keys.tokens setting, and counts as
+// revoked once all of those keys are revoked.
 func (v *View) keyEnded(id string) bool {
 	if id != "" {
 		return slices.Contains(v.endedKeys, id)

@@ -111,8 +111,9 @@ func (h Host) hasData(cfg config.Config) (bool, error) {
 	return last > 0, nil
 }
 
-// key returns the private key for the join, generating it if necessary. It is wrapped
-// like the node's earlier key, or with the node's own age identity if there is none.
+// key returns the private key for the join, generating and storing it if necessary. If
+// the node has a previous key file at the path earlier, the new file is protected in
+// the same way. Otherwise it is encrypted with the node's own age identity file.
 func (h Host) key(earlier string) ([]byte, error) {
 	path := filepath.Join(h.Folder, joinKeyFile)
 	if _, err := os.Stat(path); err == nil {
@@ -165,8 +166,9 @@ func (h Host) install(cfg config.Config, key []byte, res *edgereelv1.JoinRespons
 	return cfg, installTrust(&cfg, res)
 }
 
-// checkKept rejects existing files that do not match the cluster. With them the node
-// would fail to find wallets, or seal seeds that no other node can open (PROTOCOL 1).
+// checkKept returns an error if the configuration or key files already on this host do
+// not match those that the cluster sent. With mismatched files, the node would fail to
+// find wallets, or would encrypt seeds that no other node can decrypt (PROTOCOL 1).
 func (h Host) checkKept(cfg, sent config.Config, files map[string][]byte) error {
 	var errs []error
 	if kept, ours := shardIDs(cfg), shardIDs(sent); !slices.Equal(kept, ours) {

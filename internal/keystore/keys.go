@@ -23,22 +23,26 @@ func (s *Store) Revoked(c *token.Claims) bool {
 // Issuer returns the token issuer, or nil on a node that cannot sign tokens.
 func (s *Store) Issuer() *token.Issuer { return s.View().Issuer }
 
-// Seal calls seeds.Ring.Seal. It may be called only on a voter.
+// Seal encrypts a session's seed with the current key; see seeds.Ring.Seal. It may be
+// called only on a voter.
 func (s *Store) Seal(seed [32]byte, wallet [16]byte, session uint64, epoch uint32) (sealed []byte, keyID string, err error) {
 	return s.View().Ring.Seal(seed, wallet, session, epoch)
 }
 
-// Open calls seeds.Ring.Open. It may be called only on a voter.
+// Open decrypts a seed that Seal encrypted; see seeds.Ring.Open. It may be called only
+// on a voter.
 func (s *Store) Open(sealed []byte, keyID string, wallet [16]byte, session uint64, epoch uint32) ([32]byte, error) {
 	return s.View().Ring.Open(sealed, keyID, wallet, session, epoch)
 }
 
-// Lookup calls seeds.Directory.Lookup. The node must have a directory key.
+// Lookup returns the keyed digest under which the player directory stores a player's
+// wallet; see seeds.Directory.Lookup. The node must have a directory key.
 func (s *Store) Lookup(operator, player, currency string) [32]byte {
 	return s.View().Directory.Lookup(operator, player, currency)
 }
 
-// SealIdentity calls seeds.Directory.SealIdentity. It may be called only on a voter.
+// SealIdentity encrypts a player's ID; see seeds.Directory.SealIdentity. It may be
+// called only on a voter.
 func (s *Store) SealIdentity(wallet [16]byte, player string) (identity, wrappedKey []byte, err error) {
 	return s.View().Directory.SealIdentity(wallet, player)
 }

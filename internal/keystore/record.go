@@ -48,8 +48,9 @@ type Record struct {
 	Rotations map[string]uint64 `json:"rotations"`
 	// RotatedSeq is the Seq of the last step of a rotation.
 	RotatedSeq uint64 `json:"rotated_seq"`
-	// Nodes and Holders map a name to the lowest certificate or token number that is
-	// still valid. That number is the Seq of the record that issued it.
+	// Nodes maps a node's name to its lowest certificate number that is still valid.
+	// Holders does the same for token holders and their tokens. A certificate or token
+	// is numbered with the Seq of the trust record at the time of issue.
 	Nodes       map[string]uint64     `json:"nodes"`
 	Holders     map[string]uint64     `json:"holders"`
 	Invitations map[string]Invitation `json:"invitations"`
@@ -75,9 +76,10 @@ type Key struct {
 	CrossSigned []byte `json:"cross_signed,omitempty"`
 }
 
-// Needed reports whether voters must hold the key's secret. Former encryption keys are
-// needed forever, because the journal keeps sealed data. Verifying old signatures
-// needs only the public key.
+// Needed reports whether voters must hold the key's secret. A former encryption key is
+// needed forever, because the journal keeps data that was encrypted with it. A former
+// signing key is not needed, because its public key is enough to verify old
+// signatures.
 func (k Key) Needed() bool {
 	return k.State == Staged || k.State == Active || k.State == Former && (k.Kind == KindSeeds || k.Kind == KindDirectory)
 }
@@ -106,9 +108,9 @@ const (
 	ActionIssued  = "token issued"
 )
 
-// decodeRecord parses a record. A record with a different cluster name predates a
-// recovery. The recovered cluster has its own CA and tokens, so it inherits only the
-// other keys and the log.
+// decodeRecord parses a trust record. If the record names a different cluster, it
+// comes from the cluster from which this one was recovered. A recovered cluster has
+// its own CA and tokens, so only the audit log and the keys other than CAs are kept.
 func decodeRecord(text []byte, cluster string, origin Origin) (*Record, error) {
 	r := &Record{Origin: origin}
 	if err := json.Unmarshal(text, r); err != nil {
@@ -150,8 +152,9 @@ func (r *Record) Find(kind, state string) *Key {
 }
 
 // Note appends e to the audit log and returns the encoded record. If the log is full,
-// it drops the oldest renewal, or else the oldest event that no alert needs. The
-// nodes' own logs keep all events.
+// Note drops events from its older half: certificate renewals first, and then events
+// that the token expiry alert does not need. Dropped events remain in the nodes' own
+// log output.
 func (r *Record) Note(e Event) ([]byte, error) {
 	r.Log = append(r.Log, e)
 	for {

@@ -10,18 +10,19 @@ import (
 	"os"
 )
 
-// recordFiles are two copies of the node's cache of the trust record. The registry
-// holds the original, but a node needs the CAs and revocations before it can connect
-// to anyone, so it must be able to start with one corrupt copy. v0.2.0 uses only the
-// first file.
+// recordFiles names the two files in which a node caches identical copies of the trust
+// record. The node needs the record's CAs and revocations before it can connect to its
+// peers and read the original in the registry. The second copy lets it start if one
+// file is corrupt. v0.2.0 uses only the first file.
 var recordFiles = []string{"record.json", "record.copy.json"}
 
 // ErrRecordCorrupt means that the node has cached a trust record and no copy of it is
 // readable. Until the node fetches the record again, it does not know what is revoked.
 var ErrRecordCorrupt = errors.New("the cached trust record is corrupt; copy trust/record.json from another node, or, unless the CA was rotated, start the node while another voter runs")
 
-// ErrSequenceMismatch means that a record's sequence number is corrupt. v0.2.0 neither
-// detects that in its file nor avoids passing such a record on.
+// ErrSequenceMismatch means that a trust record's sequence number is corrupt. Such a
+// record can come from a local file or from a peer, because v0.2.0 does not detect
+// this corruption and sends the record to other nodes.
 var ErrSequenceMismatch = errors.New("the sequence number does not match the audit log")
 
 // Origin is where a node got a record from, ordered by reliability.
@@ -33,7 +34,8 @@ const (
 	FromUncheckedFile Origin = iota
 	// FromCache is a file with a valid checksum, or another node.
 	FromCache
-	// FromRegistry is the replicated state. Only such a record is the base of a change.
+	// FromRegistry means that the record was read from the registry's replicated
+	// state. Changes to the trust record must start from a record with this origin.
 	FromRegistry
 )
 
@@ -44,8 +46,9 @@ func (r *Record) Outranks(other *Record) bool {
 
 const checksumPrefix = `{"checksum":"`
 
-// withChecksum starts a JSON object with the checksum of fields, which is the text
-// after the object's opening brace. v0.2.0 ignores the additional field.
+// withChecksum returns a JSON object with a checksum inserted as its first field.
+// fields is the text of the original object after its opening brace, and is what the
+// checksum covers. v0.2.0 ignores the additional field.
 func withChecksum(fields []byte) []byte {
 	return fmt.Appendf(nil, `%s%x",%s`, checksumPrefix, sha256.Sum256(fields), fields)
 }

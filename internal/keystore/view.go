@@ -102,9 +102,10 @@ func loadConfig(cfg *config.Config) transport.LoadConfig {
 	return transport.LoadConfig{CAFile: cfg.Identity.CA, CertFile: cfg.Identity.Cert, KeyFile: cfg.Identity.Key, Cluster: cfg.Cluster, Role: transport.RoleNode}
 }
 
-// credentials prefers the renewed certificate to the configured one. A manually
-// installed certificate still wins, because it comes with a new key that the renewed
-// one does not match.
+// credentials returns the node's TLS credentials. It uses the automatically renewed
+// certificate if that is valid, and otherwise the certificate named in node.yaml. A
+// manually installed certificate still takes effect: it comes with a new private key,
+// which makes the renewed certificate invalid.
 func (v *View) credentials(cfg *config.Config, now func() time.Time) (*transport.Credentials, error) {
 	load := loadConfig(cfg)
 	load.Now, load.Revoked, load.Renewed = now, v.from.record.Nodes, v.from.record.Renewed
@@ -112,8 +113,9 @@ func (v *View) credentials(cfg *config.Config, now func() time.Time) (*transport
 		return load.Check(&transport.Issued{CAPEM: v.Authorities, CertPEM: cert, KeyPEM: v.from.identity.KeyPEM})
 	}
 	creds, err := check(v.from.renewed)
-	// The record's copy of the certificate replaces a file that is corrupt. A
-	// valid file with another certificate is kept, because it can be ahead of the record.
+	// The trust record also holds the renewed certificate, so use that copy if the
+	// local file is corrupt. If the file is valid but holds a different certificate,
+	// prefer the file, because it may be newer than the record.
 	if cert := v.from.record.Renewed[cfg.Node]; cert != nil && v.from.renewed != nil && (err != nil || bytes.HasPrefix(v.from.renewed, cert)) {
 		if recorded, unfit := check(slices.Concat(cert, v.from.record.crossSigned())); unfit == nil {
 			creds, err = recorded, nil
@@ -234,7 +236,8 @@ func (v *View) NeededSecrets() map[string][]byte {
 // Out reports whether a node was revoked and has not joined again.
 func (v *View) Out(node string) bool { return v.from.record.Out[node] }
 
-// RevokedNodes returns the sorted names of the nodes that are Out.
+// RevokedNodes returns the sorted names of the nodes that were revoked and have not
+// joined again.
 func (v *View) RevokedNodes() (names []string) {
 	for name, out := range v.from.record.Out {
 		if out {

@@ -31,9 +31,10 @@ func listenAt(address string) (config.Addresses, error) {
 	return at, nil
 }
 
-// Joining returns the configuration of a node that joins a running cluster. It copies the
-// cluster-wide settings from an existing member. A voter also inherits the archive, because
-// it would otherwise download the whole history to a disk sized for the recent part.
+// Joining returns the configuration of a node that joins a running cluster. It copies
+// the cluster-wide settings from an existing member. A voter also gets the member's
+// journal archive settings. Without them it would download the entire journal to a
+// disk that is sized only for recent records.
 func Joining(member config.Config, alive []config.Peer, self config.Peer, votes bool) (config.Config, error) {
 	addresses, err := listenAt(self.Public)
 	if err != nil {

@@ -192,8 +192,9 @@ func Issue(authority *transport.Authority, cfg config.Config, now time.Time, lif
 	if err != nil {
 		return nil, err
 	}
-	// Keep the generation of the existing certificate, because lower generations are
-	// revoked.
+	// Give the new certificate the same generation number as the existing one. A
+	// revocation rejects all of a node's certificates below some generation, so a
+	// lower number might already be revoked.
 	if text, err := os.ReadFile(cfg.Identity.Cert); err == nil && filepath.IsAbs(cfg.Identity.Cert) {
 		if present, err := transport.ParseCertificates(text); err == nil {
 			issue.Generation = transport.GenerationOf(present[0])

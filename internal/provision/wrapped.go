@@ -37,9 +37,11 @@ func (c *Cluster) makeKeys(now time.Time) error {
 	return errors.Join(c.saveWrapped(keys.Seeds, ring.Save), c.saveWrapped(keys.Tokens, tokens.Save), c.saveWrapped(keys.Directory, directory.Save))
 }
 
-// saveWrapped saves a secret unless path exists. save replaces an empty wrapped file
-// and inherits its wrapping, so the plaintext never reaches the disk. That file has a
-// temporary name, so a crash cannot leave an empty key at path.
+// saveWrapped stores an encrypted secret at path, unless path exists. It first creates
+// an empty encrypted file and then calls save to overwrite it. save keeps the
+// encryption of the file that it replaces, so the plaintext never reaches the disk.
+// The file has a temporary name until then, so a crash cannot leave an empty key at
+// path.
 func (c *Cluster) saveWrapped(path string, save func(path string) error) error {
 	if !missing(path) {
 		return nil

@@ -9,10 +9,13 @@ import (
 )
 
 const (
-	// quietIntervals is how many intervals without a packet lead to a probe.
+	// quietIntervals is the number of intervals without a packet from a peer after
+	// which the Monitor probes that peer.
 	quietIntervals = 2
-	// failuresToConfirm is how many callbacks must fail in a row. A single one can fail on a
-	// connection from before a restart, or because a partition has only just healed.
+	// failuresToConfirm is how many times in a row a peer must fail to connect back
+	// before the Monitor reports it. A single failure is not enough, because its cause
+	// may be a stale connection from before a restart, or a partition that has only
+	// just healed.
 	failuresToConfirm = 2
 )
 
@@ -24,8 +27,8 @@ type Monitor struct {
 	Calls Calls
 	// Peers lists the nodes to watch.
 	Peers func() []string
-	// InboundPackets changes while a peer's packets arrive at the advertised address. It is 0
-	// without a connection.
+	// InboundPackets returns a counter of the packets from peer that arrived at this
+	// node's advertised address. It returns 0 if there is no connection.
 	InboundPackets func(peer string) uint64
 	// Interval is the peers' keep-alive period.
 	Interval time.Duration
@@ -105,7 +108,8 @@ func (m Monitor) probe(ctx context.Context, name string, p *peerState, results c
 	}
 }
 
-// record takes in the result of a probe.
+// record updates the peer's state with the result of a probe. The probe counts as a
+// failure only if the peer responded that it could not connect back.
 func (p *peerState) record(err error) {
 	p.probing = false
 	if refusal(err) == codeNoWayBack {

@@ -42,13 +42,15 @@ type Calls interface {
 	Call(ctx context.Context, node, method string, body []byte) ([]byte, error)
 }
 
-// AddressChecker dials a node at its advertised address. *transport.Mesh is one.
+// AddressChecker dials a node at its advertised address. *transport.Mesh implements
+// it.
 type AddressChecker interface {
 	CheckAddress(ctx context.Context, node string) error
 }
 
-// Serve responds to a call of Method after it has dialed the caller. An open connection
-// would prove nothing, because it may use the return path.
+// Serve handles a Method call: it dials the calling node at its advertised address,
+// and then responds. An existing connection would not prove that this address is
+// reachable, because the caller may have opened that connection.
 func Serve(ctx context.Context, mesh AddressChecker, node string, now func() time.Time) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, backTimeout)
 	defer cancel()

@@ -161,7 +161,8 @@ type items struct {
 	indent, text string
 	// plain holds consecutive undocumented keys, which share one item.
 	plain []string
-	// note is the last description written. Later keys that it mentions need no item.
+	// note is the last description written. If it mentions a later key that has no
+	// description of its own, that key gets no list item.
 	note string
 }
 

@@ -12,9 +12,10 @@ import (
 // directoryKey is the metadata key of the data directory's random ID.
 const directoryKey = "folder"
 
-// ReadIncarnation returns the IDs of the data directory and of this process. A
-// directory gets its ID at the first start. A directory from a release without IDs
-// gets one now, which is safe because no other node has stored a watermark for it yet.
+// ReadIncarnation returns the IDs of the data directory and of this process. If the
+// directory has no ID yet, it generates and stores one. This is also safe for a
+// directory from a release without IDs, because no peer has recorded an earlier ID or
+// progress for that directory to compare against.
 func ReadIncarnation(store *storage.Store, random io.Reader) (consensus.Life, error) {
 	draw := make([]byte, 16)
 	if _, err := io.ReadFull(random, draw); err != nil {

@@ -21,7 +21,9 @@ type Config struct {
 	DataDir string
 	// Incarnation is the result of ReadIncarnation.
 	Incarnation consensus.Life
-	// Hello exchanges watermarks with another node's replica of a group (PROTOCOL 22).
+	// Hello calls another node's replica of a group to exchange the Raft progress that
+	// the voters have recorded for each other. This reveals a replica that has lost
+	// data (PROTOCOL 22).
 	Hello func(ctx context.Context, node string, group uint32, hello consensus.Hello) (consensus.Hello, error)
 	// AllowSnapshot, if set, returns an error while the disk has no space for snapshots.
 	AllowSnapshot func() error
@@ -47,8 +49,9 @@ func NewManager(cfg Config) *Manager {
 	return &Manager{Config: cfg, turn: make(chan struct{}, 1)}
 }
 
-// Update edits the stored state of the replica with the given copy number. It does
-// nothing if that replica has been superseded.
+// Update edits the stored state of this node's replica of a group. number is the
+// replica's State.Copy. If the stored number differs, the replica has since been
+// replaced, and Update does nothing.
 func (m *Manager) Update(group, number uint32, edit func(*State)) error {
 	m.turn <- struct{}{}
 	defer func() { <-m.turn }()
@@ -135,6 +138,7 @@ func (m *Manager) replace(group uint32, st State, cause error) (State, error) {
 	return next, next.Save(m.Store, group)
 }
 
-// Replaceable reports whether a group is expected to have a quorum without this node, either
-// because the node joined later or because the group has at least three initial voters.
+// Replaceable reports whether this node's replica can be replaced with an empty one,
+// which requires the group to have a quorum without this node. That is assumed if the
+// node joined an existing group, or if the group started with at least three voters.
 func Replaceable(joins bool, voters []string) bool { return joins || len(voters) >= 3 }

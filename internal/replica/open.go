@@ -29,15 +29,17 @@ type ShardConfig struct {
 	Join   bool
 	// Journal supplies SegmentRecords, Archive, Room and OnDamage. OpenShard sets the rest.
 	Journal storage.JournalConfig
-	// Group returns the Raft group's configuration with a new transport. It is called for
-	// each attempt, before r.Group is set. OpenShard adds the fields above, the storage,
-	// Guard and OnFatal.
+	// Group returns the Raft group's configuration with a new transport. It is called
+	// for each attempt to open the replica, before r.Group is set. OpenShard completes
+	// the configuration with the values from this ShardConfig, the replica's storage,
+	// and the Guard and OnFatal fields.
 	Group func(r *Replica) consensus.Config
 }
 
-// OpenShard opens this node's replica of a shard. It opens a new one instead if the
-// previous one has diverged from the majority, or has no intact snapshot that its log
-// continues. If AtStart.Joins is set in the result, the caller must run a [Rejoiner].
+// OpenShard opens this node's replica of a shard. It creates a new replica instead if
+// the existing one has diverged from the majority, or if corrupt snapshots prevent its
+// state from being rebuilt. If r.AtStart.Joins is set, the replica is not a voter yet,
+// and the caller must run a [Rejoiner].
 func (m *Manager) OpenShard(cfg ShardConfig) (r *Replica, err error) {
 	st, err := m.stateToOpen(cfg.Shard)
 	if err != nil {

@@ -25,9 +25,9 @@ type State struct {
 	// is set until this replica is a voter.
 	Renews bool `json:"renews,omitempty"`
 	Joins  bool `json:"joins,omitempty"`
-	// Member is set once the leader has confirmed that this node is a member. It
-	// refers to the previous replica while Renews is set, and to this replica
-	// afterwards.
+	// Member is set once the leader has confirmed that this node is a member of the
+	// group. While Renews is set, the confirmed member is the node's previous replica.
+	// Afterwards it is this replica.
 	Member bool `json:"member,omitempty"`
 	// Differs is a confirmed or suspected divergence. AtMS is when it was last stored.
 	Differs *consensus.Difference `json:"differs,omitempty"`

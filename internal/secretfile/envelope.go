@@ -18,7 +18,8 @@ const (
 
 var errDamaged = errors.New("the wrapped file is corrupt: restore it from a backup")
 
-// envelope is a wrapped file. In memory its paths are absolute.
+// envelope is the content of a wrapped (encrypted) key file. The paths in its provider
+// settings may be relative on disk, but are absolute in memory.
 type envelope struct {
 	Version int    `json:"edgereel_wrapped"`
 	Slots   []slot `json:"providers"`
@@ -98,8 +99,9 @@ func newCipher(key []byte) (cipher.AEAD, error) {
 	return cipher.NewGCMWithRandomNonce(block)
 }
 
-// nameFor returns the path to store in a wrapped file for a provider's file. The path
-// is relative if that file is in the same directory or an ancestor, so that both can
+// nameFor returns the path by which the encrypted file at wrapped refers to a file
+// that its provider needs, such as an age identity. The path is relative if file is in
+// the same directory as wrapped or in an ancestor directory, so that the two files can
 // be moved together.
 func nameFor(file, wrapped string) string {
 	folder := filepath.Dir(absolute(wrapped))

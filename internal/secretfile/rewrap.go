@@ -7,10 +7,11 @@ import (
 )
 
 // Rewrap encrypts files with a new data key, wrapped by exactly the given providers.
-// With no providers it stores them in plaintext. It creates a missing age identity.
+// With no providers it stores the files in plaintext. It creates an age provider's
+// identity file if that is missing.
 //
 // No file is replaced until all have been read and every provider has unwrapped the
-// new key. After a later failure, the first done files have been replaced, and all
+// new key. If Rewrap fails after that point, paths[:done] have been replaced, and all
 // files remain readable.
 func Rewrap(ctx context.Context, paths []string, providers ...Provider) (done int, _ error) {
 	for _, path := range paths {
@@ -58,7 +59,8 @@ func replaceable(path string) error {
 	if owner, known := ownerOf(info); known && owner != os.Geteuid() {
 		return fmt.Errorf("%s belongs to user %d, who could not read it afterwards: give it to the node's user, and run this as that user", path, owner)
 	}
-	// The new file has mode 0600, which would also lock out readers in the group.
+	// Reject a group-readable file. Its replacement would have mode 0600, so members
+	// of the group would lose access.
 	if _, known := ownerOf(info); known && info.Mode().Perm()&0o040 != 0 {
 		return fmt.Errorf("the group of %s could not read it afterwards: give it to the node's user with chmod 600, and run this as that user", path)
 	}

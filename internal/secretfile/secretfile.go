@@ -68,8 +68,9 @@ func check(path string, mode fs.FileMode, owner, user int) error {
 	if owner == user {
 		allowed, hint = 0o700, "600"
 	}
-	// If a pod runs as root, a group-readable mounted secret is owned by the process's
-	// own user.
+	// Kubernetes mounts secrets with owner root and mode 0440. Accept such a file even
+	// if this process runs as root, in which case the rule above would forbid group
+	// access.
 	mounted := owner == 0 && mode == 0o440
 	if mounted || mode&^allowed == 0 {
 		return nil

@@ -54,8 +54,9 @@ func (e *envelope) dataKey() ([]byte, Use, error) {
 		}
 	}
 	slices.Sort(reasons)
-	// Do not wrap the causes. A caller could mistake a missing token file for a
-	// missing key, and generate a new key.
+	// Include the providers' errors as text, not with %w. Otherwise a provider's
+	// missing token file would match fs.ErrNotExist, and a caller could conclude that
+	// the key is missing and generate a new one.
 	return nil, Use{}, fmt.Errorf("%w %s: %s", ErrLocked, e.path, strings.Join(reasons, "; "))
 }
 

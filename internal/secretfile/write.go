@@ -13,12 +13,12 @@ import (
 )
 
 // Write atomically and durably replaces the file at path, with mode 0600. The
-// directory must exist. The file is wrapped for the same providers as the file at
-// like, which may equal path. If like is missing or not wrapped, Write stores
-// plaintext.
+// directory must exist. The argument like is the path of a template file, and may
+// equal path. The new file is encrypted for the same providers as the template. If the
+// template is missing or not encrypted, Write stores plaintext.
 //
-// Write reuses the data key of like, so it needs only one reachable provider to write
-// a file that all of them can unwrap.
+// Write reuses the template's data key, so it needs only one reachable provider to
+// write a file that all of them can unwrap.
 func Write(path string, data []byte, like string) error {
 	defer lockFolder(path)()
 	w, err := wrappingOf(like)
@@ -55,9 +55,10 @@ func wrappingOf(path string) (wrapping, error) {
 	return wrapping{key, e.Slots}, err
 }
 
-// load parses a wrapped file. It returns nil if the file is missing or not wrapped. It
-// checks the permissions only of a wrapped file, which determines where a transit
-// token is sent.
+// load parses a wrapped (encrypted) file. It returns nil if the file is missing or is
+// plaintext. A wrapped file must pass the permission check, because it names the
+// server to which the OpenBao or Vault token is sent, so anyone who can edit the file
+// could steal the token.
 func load(path string) (*envelope, error) {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && !isWrapped(text) {

@@ -59,9 +59,10 @@ func (c Changer) Remove(ctx context.Context, group uint32, node string) (voters 
 	return voters, err
 }
 
-// RemoveNonVoter makes one brief attempt to remove node from a group in which it does not
-// vote. An abandoned join may have left it there, but a group that is unavailable should
-// not hold up the node's removal from the others.
+// RemoveNonVoter removes node from a group in which it does not vote. An abandoned
+// join may have left the node there as a non-voting member. It tries only once, with a
+// short timeout, so that an unavailable group does not delay the node's removal from
+// other groups.
 func (c Changer) RemoveNonVoter(ctx context.Context, group uint32, node string) error {
 	ctx, cancel := context.WithTimeout(ctx, optionalTimeout)
 	defer cancel()
