@@ -229,8 +229,8 @@ func (g *Group) encode(logs []*raft.Log) ([]encoded, int, error) {
 	return recs, total, nil
 }
 
-// append writes the records and reports whether old keys are still to be
-// removed.
+// append writes the records to the log. If they replace existing entries, more reports
+// whether some of those entries still have to be deleted from the database.
 func (g *Group) append(recs []encoded, total int) (more bool, err error) {
 	first, last := recs[0].log.Index, recs[len(recs)-1].log.Index
 	var next logRange
@@ -272,7 +272,7 @@ func (g *Group) append(recs []encoded, total int) (more bool, err error) {
 	return more, err
 }
 
-// putRange is called by the writer only.
+// putRange stores the log's first and last index. Only the writer goroutine calls it.
 func (g *Group) putRange(gb *bbolt.Bucket, r logRange) error {
 	g.disk = r
 	return gb.Put([]byte(keyRange), seal(groupBucket(g.id)+"/"+keyRange, r.encode()))

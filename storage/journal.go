@@ -19,13 +19,14 @@ type JournalConfig struct {
 	// SegmentRecords is the number of records in a sealed segment. The default is
 	// 4096. It must be the same on all replicas and must never change.
 	SegmentRecords uint32
-	// VerifySegments bounds how many of the newest sealed segments have their
-	// digest recomputed at open; 0 is all of them. The others are checked for
-	// size, trailer and chain, and record by record when they are read.
+	// VerifySegments is the number of sealed (full) segments, counted from the newest,
+	// whose digest OpenJournal recomputes. 0 means all. For older segments,
+	// OpenJournal checks only the size, the trailer and the hash chain between
+	// segments. Their records are verified when they are read.
 	VerifySegments int
-	// SetAside allows opening a journal whose synced data is corrupt, which otherwise
-	// fails. The journal then ends before the corruption, and must be completed with
-	// InstallSegment and ResetTo before anything is appended.
+	// SetAside makes OpenJournal move corrupt segments out of the journal instead of
+	// failing. The journal then ends before the corruption. The caller must restore
+	// the rest with InstallSegment and ResetTo before appending.
 	SetAside bool
 	// Archive is the directory to which [Journal.Archive] moves this shard's segments.
 	// Several nodes may share it. Its parent must exist.
@@ -82,7 +83,7 @@ type Journal struct {
 	corrupt    map[uint64]bool   // corrupt or unreadable sealed segments, by first sequence number
 	doubted    map[uint64]bool   // segments that failed to read during a reset; nil outside a reset
 	newNames   bool              // the directory has unsynced changes
-	marked     syncMark          // the sync mark that was last written
+	marked     syncMark          // the durable position that was last recorded on disk
 	failed     error
 	closed     bool
 }

@@ -418,9 +418,10 @@ func (j *Journal) archiveHas(ref SegmentRef) bool {
 	return err == nil
 }
 
-// continues reports whether s can follow a segment that ends with the chain hash
-// after. A zero hash matches anything. It stands for an archived segment that this
-// node has never read.
+// continues reports whether s continues the hash chain of the previous segment, whose
+// final chain hash is given as after. A zero hash always matches. It means that the
+// hash is unknown, because the previous segment is archived and this node has never
+// read it.
 func (s sealedSegment) continues(after [32]byte) bool {
 	return after == [32]byte{} || s.before == after
 }
@@ -447,9 +448,10 @@ func (j *Journal) clearStaged() error {
 	return nil
 }
 
-// resetArchived rewrites the archive index to match a reset plan. Chain hashes are
-// known only for segments that this node archived, and for the last segment, whose
-// hash is taken from its successor.
+// resetArchived rewrites the index of archived segments to match the plan of a ResetTo
+// call. Segments that were already in the index keep their chain hashes. The last
+// archived segment gets its final hash from the data that follows it. The other hashes
+// are unknown and stay zero.
 func (j *Journal) resetArchived(p resetPlan, tail run) error {
 	had, err := j.readArchived()
 	if err != nil || len(had) == int(p.archived) {

@@ -134,14 +134,16 @@ func (j *Journal) isCorrupt(first uint64) bool {
 	return j.corrupt[first]
 }
 
-// setAside truncates the journal before the segment bad, whose synced data is corrupt.
-// That segment moves to the damaged directory. Later synced segments move to the
-// staging directory, so a reset needs to fetch only the corrupt one. Every step is
-// idempotent, because an open repeats this until the sync mark has been lowered.
+// setAside truncates the journal before the corrupt segment that starts at sequence
+// number bad, and moves that segment to the damaged directory. Later synced segments
+// move to the staging directory, where ResetTo finds them, so only the corrupt segment
+// has to be fetched from a peer. Every step is idempotent, because after a crash the
+// next OpenJournal repeats the work, unless the journal's new end has already been
+// recorded.
 func (l *loading) setAside(bad uint64, cause error) error {
 	j := l.j
 	j.note(0, "journal is damaged and stays truncated before this segment until a peer supplies it", "shard", j.cfg.Shard, "file", segmentName(bad), "error", cause)
-	for _, s := range l.unsynced { // the new sync mark will cover these
+	for _, s := range l.unsynced { // these will be recorded as durable below
 		if err := j.fsync(s.file.Sync); err != nil {
 			return err
 		}
@@ -171,8 +173,9 @@ func (l *loading) setAside(bad uint64, cause error) error {
 		case first == bad:
 			err = j.files.Rename(segmentName(first), damagedName+"/"+segmentName(first))
 		case first >= l.mark.first:
-			// This segment was never synced, but a reset would treat it as durable.
-			// The Raft log still has its records.
+			// This segment is not known to be fully synced. Delete it instead of
+			// staging it, because ResetTo assumes that staged segments are durable.
+			// The Raft log still has its unsynced records.
 			err = j.files.Remove(segmentName(first))
 		default:
 			err = j.files.Rename(segmentName(first), stagedSegment(first))
@@ -190,8 +193,10 @@ func (l *loading) setAside(bad uint64, cause error) error {
 	return j.writeMark(l.mark)
 }
 
-// guessMark returns a conservative replacement for an unreadable sync mark. An
-// appender is never more than maxBehind segments ahead of the last sync.
+// guessMark estimates up to where the journal is durable, for use when the stored
+// position (the sync mark) is unreadable. Append never gets more than maxBehind
+// segments ahead of the last sync, so all but the newest 2*maxBehind segments are
+// safely assumed to be durable.
 func (j *Journal) guessMark(firsts []uint64) syncMark {
 	if n := len(firsts) - 2*maxBehind; n > 0 {
 		return syncMark{first: firsts[n]}

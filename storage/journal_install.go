@@ -73,7 +73,8 @@ func (s segmentShape) encodeTail(first uint64, before [32]byte, count uint32, fr
 	return binary.BigEndian.AppendUint32(b, groupCRC(s.shard, b))
 }
 
-// decodeTail checks a blob; frames alias b. An empty blob is an empty journal.
+// decodeTail verifies and decodes the output of Journal.Tail. frames holds the encoded
+// records and points into b. An empty b represents an empty journal.
 func (s segmentShape) decodeTail(b []byte) (r run, frames []byte, err error) {
 	if len(b) == 0 {
 		return run{first: 1}, nil, nil
@@ -116,7 +117,8 @@ func (j *Journal) Missing(refs []SegmentRef) ([]SegmentRef, error) {
 		if i < archived {
 			continue
 		}
-		// Verify the digest, because setAside stages segments without checking them.
+		// Verify the staged file's digest. It may have been moved there unchecked by
+		// setAside, when an earlier segment was found to be corrupt.
 		s, err := j.readStaged(ref.First, true)
 		if err != nil {
 			return nil, err
@@ -190,7 +192,7 @@ func (j *Journal) installSegment(ref SegmentRef, r io.Reader) error {
 			return nil
 		}
 		name = segmentName(ref.First)
-	} else if j.cfg.Room != nil { // a repair replaces a file, so it may borrow from the reserve
+	} else if j.cfg.Room != nil { // a repair skips the space check, because it only replaces a file
 		if err := j.cfg.Room(ref.Bytes); err != nil {
 			return err
 		}

@@ -79,7 +79,8 @@ func (j *Journal) open() error {
 	err := j.finishReset()
 	var damage *DamageError
 	if j.cfg.SetAside && errors.As(err, &damage) && damage.File == resetName {
-		// The caller will find the same data missing and start a new reset.
+		// Dropping the corrupt plan is safe. The caller will notice that the journal
+		// still lacks data, and will call ResetTo again.
 		j.note(0, "discarding the damaged plan of an interrupted journal reset", "shard", j.cfg.Shard, "error", err)
 		err = j.files.Remove(resetName)
 	}
@@ -170,10 +171,10 @@ type loading struct {
 	changed  bool // files were removed
 }
 
-// segment loads one segment and reports whether loading should continue. Data before
-// the sync mark was durable, so any defect there is corruption. After the mark, a
-// power loss may have dropped any pages or files. The journal then ends at the first
-// defect, and the Raft log still holds the later records.
+// segment loads one segment and reports whether loading should continue. l.mark is the
+// position up to which the journal was synced, so any defect before it is corruption.
+// After that position, a power loss may have dropped any pages or files. The journal
+// then ends at the first defect, and the Raft log still holds the later records.
 func (l *loading) segment(first uint64, check bool) (more bool, err error) {
 	j := l.j
 	want := uint64(len(l.sealed))*uint64(j.cfg.SegmentRecords) + 1
@@ -201,9 +202,9 @@ func (l *loading) segment(first uint64, check bool) (more bool, err error) {
 	return false, err
 }
 
-// again rewrites an unsynced segment in place. After a failed fsync in an earlier
-// process, the kernel may cache pages as clean even though they never reached the
-// disk.
+// again rewrites an unsynced segment in place, so that the next fsync is sure to write
+// it to disk. After a failed fsync in an earlier process, the kernel may have marked
+// the cached pages as clean even though they never reached the disk.
 func (l *loading) again(s sealedSegment) error {
 	f, err := l.j.openToWrite(segmentName(s.ref.First))
 	if err != nil {
@@ -341,7 +342,7 @@ func (j *Journal) locate(f io.ReaderAt, size int64, first uint64) error {
 // loadActive reads the last, unsealed segment and cuts off a torn end. It
 // returns nil when not even the header had been written.
 func (j *Journal) loadActive(first uint64, mark syncMark) (a *activeSegment, err error) {
-	f, err := j.openToWrite(segmentName(first)) // a torn seal leaves it read-only
+	f, err := j.openToWrite(segmentName(first)) // an interrupted call to seal may have left the file read-only
 	if err != nil {
 		return nil, err
 	}
@@ -380,8 +381,9 @@ func (j *Journal) loadActive(first uint64, mark syncMark) (a *activeSegment, err
 	return a, nil
 }
 
-// cutTorn truncates the segment after its last complete record and rewrites the
-// unsynced part. See loading.again for the reason.
+// cutTorn truncates the segment after its last complete record. It also rewrites the
+// unsynced part, because after a failed fsync the kernel may consider those pages
+// clean and never write them to disk.
 func (j *Journal) cutTorn(a *activeSegment, b []byte, synced int64) error {
 	j.mu.Lock()
 	j.report.Records += len(a.offsets)
@@ -427,7 +429,8 @@ func (j *Journal) checkJoin(sealed []sealedSegment, active *activeSegment) error
 	return nil
 }
 
-// checkMark returns an error if a segment covered by the sync mark is missing.
+// checkMark returns an error if a segment is missing before m, the position up to
+// which the journal was synced.
 func (j *Journal) checkMark(m syncMark, sealed []sealedSegment, active *activeSegment) error {
 	if m.first == 0 || active != nil && m.first <= active.first {
 		return nil

@@ -83,9 +83,10 @@ func (j *Journal) framesOf(from, to uint64) (b []byte, last uint64, err error) {
 	return nil, 0, err
 }
 
-// present compares a prefix of recs, up to sequence number last, with the stored
-// records and returns its length. It covers as much of one segment as possible in a
-// single read, because a log replay checks thousands of records.
+// present checks that the leading records of recs equal the stored records with the
+// same sequence numbers, and returns how many records it covered. It stops at sequence
+// number last or at the end of a segment. It fetches the stored records in a single
+// read, because a log replay checks thousands of them.
 func (j *Journal) present(recs []Record, last uint64) (n int, err error) {
 	first := recs[0].Seq
 	if first == 0 {

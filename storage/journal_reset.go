@@ -58,7 +58,9 @@ func (j *Journal) ResetTo(refs []SegmentRef, tail []byte) error {
 	return nil
 }
 
-// settleDoubts rechecks the segments that could not be read during a reset.
+// settleDoubts verifies the segments that readers failed to read while ResetTo was
+// running. They were not marked as corrupt at the time, because ResetTo may merely
+// have removed their files.
 func (j *Journal) settleDoubts() {
 	j.mu.Lock()
 	doubted := j.doubted
@@ -240,8 +242,8 @@ func (j *Journal) apply(p resetPlan) error {
 	if err != nil {
 		return err
 	}
-	// Clear the sync mark first, so that it never covers data that the reset has
-	// removed.
+	// First clear the record of how far the journal is synced. Otherwise, after a
+	// crash, it could claim that data removed by this reset must exist.
 	if err := j.writeMark(syncMark{}); err != nil {
 		return err
 	}
@@ -261,8 +263,9 @@ func (j *Journal) apply(p resetPlan) error {
 		return err
 	}
 	for _, ref := range p.refs[p.archived:] {
-		// Prefer the journal's own file. The staged one may have been set aside
-		// earlier, before a log replay rewrote the segment.
+		// If the journal already has this segment, keep it. A copy in the staging
+		// directory may be an unchecked leftover from setAside, made before a log
+		// replay wrote the segment again.
 		if have, err := j.loadSealed(ref.First, false); err == nil && have.ref == ref {
 			continue
 		}

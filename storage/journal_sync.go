@@ -64,7 +64,8 @@ func (j *Journal) Sync() error {
 }
 
 // syncAll syncs the sealed segments, the active segment and the directory, and then
-// advances the sync mark. The caller holds syncing.
+// records the position up to which the journal is durable. The caller holds the
+// j.syncing lock.
 func (j *Journal) syncAll() error {
 	j.mu.Lock()
 	a, files, names, target := j.active, j.unsynced, j.newNames, syncMark{}

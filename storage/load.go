@@ -41,9 +41,9 @@ type loadedGroup struct {
 	leftover bool
 }
 
-// load walks the whole file: it verifies every page that is in use and every
-// record's checksum, and reads in what the Store keeps in memory. The log is
-// kept short by compaction, which bounds the time: 100 MiB take less than a second.
+// load reads the whole node.db file, verifies every used page and every record's
+// checksum, and returns the data that the Store keeps in memory. This is fast enough
+// because compaction keeps the log short: 100 MiB take less than a second.
 func load(file string, r io.ReaderAt, size int64) (*loaded, error) {
 	l := &loaded{groups: make(map[uint32]*loadedGroup)}
 	w := &pageWalk{r: r, size: size, visit: l.visit}

@@ -10,10 +10,11 @@ import (
 	"slices"
 )
 
-// bbolt trusts the pages it maps: a flipped bit in one can panic, fault or loop
-// in a goroutine of bbolt's own. So the file is walked here first, with every
-// reference bounded, before bbolt may open it. bbolt writes its pages in the
-// byte order of the machine; all the platforms we run on are little-endian.
+// These constants describe bbolt's page format. bbolt does not validate the pages that
+// it maps, so a flipped bit can cause a panic, a memory fault or an endless loop in
+// one of its goroutines. This package therefore walks the file, with bounds checks,
+// before bbolt opens it. bbolt uses the machine's byte order, which is little-endian
+// on all supported platforms.
 const (
 	pageHeaderSize  = 16
 	pageElementSize = 16
@@ -47,9 +48,10 @@ func parsePageMeta(b []byte) (pageMeta, bool) {
 	return m, ok
 }
 
-// flippedBit reports whether the meta page is exactly one bit away from being valid. A
-// torn write mixes two versions of the page and almost never is. This distinguishes
-// bit rot in an acknowledged transaction from a torn, unacknowledged one.
+// flippedBit reports whether flipping a single bit would make the meta page valid. If
+// so, the page belongs to an acknowledged transaction and was corrupted later. A torn
+// write, whose transaction was never acknowledged, mixes two versions of the page and
+// almost always has more than one wrong bit.
 func flippedBit(b []byte) bool {
 	c := slices.Clone(b[:metaSize])
 	for i := range metaSize * 8 {

@@ -94,9 +94,9 @@ func decodeLog(b []byte, group uint32, index uint64) (raft.Log, error) {
 	return l, nil
 }
 
-// identityVersion is the identity record's version in a directory with a segment log.
-// It keeps bolt-only binaries from opening the directory. Directories with bolt logs
-// keep version 1.
+// identityVersion is the identity record's version in a directory that uses
+// LogSegments. Older binaries, which support only LogBolt, reject this version and so
+// cannot open the directory. Directories that use LogBolt keep version 1.
 const identityVersion = 2
 
 // seal encodes a value as version, payload and CRC32C. The checksum also covers place,
@@ -182,8 +182,8 @@ func decodeIdentity(sealed []byte) (identity, error) {
 	return id, d.finish()
 }
 
-// logRange is the logical extent of a log; both are 0 when it is empty. Keys
-// outside it are leftovers of a truncation, to be removed.
+// logRange holds the first and last index of a log. Both are 0 if the log is empty.
+// Database keys outside the range are left over from a truncation and will be deleted.
 type logRange struct{ first, last uint64 }
 
 func (r logRange) encode() []byte {
@@ -226,8 +226,8 @@ func appendBytes(dst, b []byte) []byte {
 	return append(binary.BigEndian.AppendUint32(dst, uint32(len(b))), b...)
 }
 
-// decoder reads big-endian fields; after the first short read everything is
-// zero and finish reports it.
+// decoder reads big-endian fields. Once the input has run out, every read returns
+// zero, and finish returns an error.
 type decoder struct {
 	b   []byte
 	bad bool

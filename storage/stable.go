@@ -12,8 +12,9 @@ import (
 // to an older term could vote twice in the same term.
 var onlyRise = []string{"CurrentTerm", "LastVoteTerm"}
 
-// Set stores a value in Raft's stable store and returns once it is durable. It shares
-// a queue with the node file's log, so it is ordered with those appends.
+// Set stores a value in Raft's stable store and returns once it is durable. All writes
+// to node.db go through one queue, so if the log is also in node.db, Set calls and log
+// appends are committed in the order they were made.
 func (g *Group) Set(key, value []byte) error {
 	return g.set(string(key), slices.Clone(value), func([]byte) error { return nil })
 }
@@ -91,7 +92,8 @@ func (g *Group) GetUint64(key []byte) (uint64, error) {
 	return binary.BigEndian.Uint64(v), nil
 }
 
-// putStable is called by the writer only.
+// putStable replaces the group's whole stable store with next. Only the writer
+// goroutine calls it.
 func (g *Group) putStable(gb *bbolt.Bucket, next map[string][]byte) error {
 	g.diskStable = next
 	return gb.Put([]byte(keyStable), seal(groupBucket(g.id)+"/"+keyStable, encodeTable(next)))

@@ -153,9 +153,9 @@ func (s *Store) commit(batch []*request) error {
 	return nil
 }
 
-// finish commits through the configured NodeCommit. Once the store is
-// abandoned nothing reaches the file any more, even if the CommitFunc was
-// waiting at that moment.
+// finish commits tx through the Config.NodeCommit fault injection hook. After Abandon
+// it writes nothing to the file, even if the hook was already delaying this commit
+// when Abandon was called.
 func (s *Store) finish(tx *bbolt.Tx) error {
 	committed := false
 	err := s.cfg.NodeCommit(s.abandoned, func() error {

@@ -224,8 +224,9 @@ func (s *Store) install(from string, d Digest) error {
 		return err
 	}
 	if err := dir.SyncDir(); err != nil {
-		// Retrying the sync would prove nothing, so remove the file and make the
-		// caller start again.
+		// After a failed fsync, a second fsync can succeed without writing anything.
+		// Remove the file instead of retrying, so that the caller has to store the
+		// blob again.
 		return errors.Join(err, s.files.Remove(to))
 	}
 	s.mu.Lock()

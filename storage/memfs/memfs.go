@@ -65,7 +65,7 @@ type memData struct {
 type memWrite struct {
 	at  int64
 	b   []byte
-	cut bool // truncate the file to the length at
+	cut bool // truncate the file at this write's offset instead of writing
 }
 
 // New returns an empty folder.
@@ -231,9 +231,10 @@ func (m *FS) Remove(name string) error {
 	return m.change("remove", name, func(n map[string]*memData) { delete(n, name) })
 }
 
-// SyncDir makes the root directory's changes durable. Unlike file writes, they stay
-// pending if the sync fails, because a real file system becomes read-only when its
-// journal fails.
+// SyncDir makes the root directory's changes durable. If it fails, the changes stay
+// pending, whereas a failed file Sync forgets the pending writes. A real file system
+// does not silently lose directory changes either: it becomes read-only if it cannot
+// write its journal.
 func (m *FS) SyncDir() error { return m.syncDir(".") }
 
 // syncDir makes the changes in one directory durable, along with all earlier changes.

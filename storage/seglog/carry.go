@@ -83,7 +83,8 @@ func (g *Group) liveIn(segment uint32) *request {
 	return r
 }
 
-// readRecords fills in the records; ok is false when the segment is gone.
+// readRecords reads the entries that r is to copy from the segment into r.records. ok
+// is false if the segment has been removed.
 func (l *Log) readRecords(r *request, segment uint32) (ok bool, err error) {
 	s := l.hold(segment)
 	if s == nil {

@@ -19,14 +19,15 @@ var (
 // Group is the log of one Raft group. Its stable store is separate; see
 // storage.GroupLog.
 //
-// view is the range that readers see, including queued writes. index locates the
-// durable entries, and flushed is the ticket of the last durable request. Both trail
-// view, in queue order. Every entry in view is in the cache or the index. mu is never
-// held during I/O.
+// view is the range of entries that readers see, including writes that are still
+// queued. index holds the file locations of the durable entries. flushed is the
+// sequence number (ticket) of the last durable write. index and flushed catch up with
+// view as the queued writes reach the disk, in order. Every entry in view is in the
+// cache or the index. mu is never held during I/O.
 type Group struct {
 	log    *Log
 	id     uint32
-	ticket atomic.Uint64 // ticket of the last request
+	ticket atomic.Uint64 // sequence number of the group's last queued write
 	taken  atomic.Uint64 // bytes appended since the last compaction
 
 	mu      sync.Mutex
@@ -65,12 +66,13 @@ func (g *Group) extent() (extent, error) {
 	return g.view, nil
 }
 
-// Ticket returns a number that covers all of the group's writes so far. It never
-// decreases.
+// Ticket returns the sequence number of the group's latest write. Pass it to Await to
+// wait until all of the group's writes so far are durable. It never decreases.
 func (g *Group) Ticket() uint64 { return g.ticket.Load() }
 
-// Await blocks until all writes covered by ticket are durable. It returns
-// disk.ErrFailed if a write failed, or disk.ErrClosed after Close or Abandon.
+// Await blocks until all writes up to the sequence number ticket, as returned by
+// Ticket, are durable. It returns disk.ErrFailed if a write failed, or disk.ErrClosed
+// after Close or Abandon.
 func (g *Group) Await(ticket uint64) error { return g.log.await(ticket) }
 
 // LogBytes returns the bytes appended since the log was last compacted or opened.
@@ -195,8 +197,9 @@ func aliased(l raft.Log, rec []byte) raft.Log {
 
 // DeleteRange atomically removes the entries in [lo, hi], which must be a prefix, a
 // suffix or all of the log. A range outside the log is a no-op. It returns once the
-// truncation is queued, and the next ticket covers it. Only the new extent is written.
-// Disk space is reclaimed in the background, one segment at a time.
+// truncation is queued. Use Ticket and Await to wait until it is durable. Only the
+// log's new first and last index are written. Disk space is reclaimed in the
+// background, one segment at a time.
 func (g *Group) DeleteRange(lo, hi uint64) error {
 	e, err := g.extent()
 	if err != nil {
@@ -211,8 +214,8 @@ func (g *Group) DeleteRange(lo, hi uint64) error {
 	return nil
 }
 
-// plan sets r.after to the log's extent after the request, and reports whether the
-// request changes anything. The caller holds g.mu.
+// plan sets r.after to the range of indexes that the log will have after the request,
+// and reports whether the request changes anything. The caller holds g.mu.
 func (g *Group) plan(r *request) (change bool, err error) {
 	switch r.kind {
 	case opAppend:
@@ -221,7 +224,7 @@ func (g *Group) plan(r *request) (change bool, err error) {
 	case opCut:
 		r.after, err = g.view.without(r.lo, r.hi)
 		return err == nil && r.after != g.view, err
-	default: // the writer determines later which carried entries are still live
+	default: // for opCarry, the writer later checks which entries still need copying
 		return true, nil
 	}
 }

@@ -23,8 +23,8 @@ func (x *index) extent() extent {
 
 func (x *index) at(i uint64) loc { return x.locs[i-x.first] }
 
-// resize changes the index to cover the extent to. It calls release for each dropped
-// location. New entries get a zero loc.
+// resize makes the index cover exactly the given range of log entries. It calls
+// release with the location of each entry that it drops. New entries get a zero loc.
 func (x *index) resize(to extent, release func(loc)) {
 	now := x.extent()
 	if now.first == 0 || to.first == 0 || to.first > now.last || to.last < now.first || to.first < now.first {

@@ -43,8 +43,8 @@ type Config struct {
 
 	Logger *slog.Logger
 	// OnFatal is called once, with no locks held, if a write, fsync or directory
-	// operation fails or the carrier finds a corrupt record. The process should exit,
-	// because the Log accepts no more writes.
+	// operation fails, or if the compaction of an old segment finds a corrupt record.
+	// The process should exit, because the Log accepts no more writes.
 	OnFatal  func(error)
 	Observer disk.Observer
 	Now      func() time.Time // for durations given to Observer
@@ -85,7 +85,7 @@ type Log struct {
 	mu           sync.Mutex
 	moved        *sync.Cond // broadcast when durable, queued, failed, dropped or ended changes
 	pending      []*request
-	ticket       uint64 // ticket of the last queued request
+	ticket       uint64 // sequence number of the last queued request
 	durable      uint64 // all requests up to this ticket are on disk
 	queued       int    // bytes queued but not yet durable
 	closed       bool
@@ -95,7 +95,7 @@ type Log struct {
 	groups       map[uint32]*Group
 	segments     map[uint32]*segment // changed by the writer only
 	dead         []*segment          // to be removed, oldest first
-	carrySegment uint32              // the carrier's target; 0 = none
+	carrySegment uint32              // the segment whose live entries are being copied out; 0 if none
 
 	closeOnce sync.Once
 	closeErr  error

@@ -15,7 +15,8 @@ const (
 	opClose  = 5 // clean shutdown: all earlier batches are durable
 )
 
-// extent is the range of a group's log; both are 0 when it is empty.
+// extent holds the first and last index of a group's log. Both are 0 if the log is
+// empty.
 type extent struct{ first, last uint64 }
 
 func (e extent) has(index uint64) bool { return e.first != 0 && index >= e.first && index <= e.last }
@@ -64,7 +65,8 @@ func appendExtent(b []byte, e extent) []byte {
 	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, e.first), e.last)
 }
 
-// appendEntries encodes an append or carry operation with its records.
+// appendEntries encodes an opAppend or opCarry operation, with its records, and
+// appends it to b.
 func appendEntries(b []byte, kind byte, group uint32, first uint64, records []byte) []byte {
 	b = append(b, kind)
 	b = binary.BigEndian.AppendUint32(b, group)
@@ -166,7 +168,8 @@ func (d *decoder) ranges(o *op) {
 	}
 }
 
-// entries decodes an append or carry; p is the whole payload.
+// entries decodes the body of an opAppend or opCarry operation into o. p is the
+// batch's whole payload, to which the records' offsets are relative.
 func (d *decoder) entries(o *op, p []byte) {
 	o.group = d.uint32()
 	first := d.uint64()

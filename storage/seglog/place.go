@@ -1,7 +1,8 @@
 package seglog
 
-// place sets a group's extent and records the locations of its entries starting at
-// first. It is called during recovery, and by the writer with g.mu held.
+// place sets the index range of a group's log, and records places[i] as the file
+// location of entry first+i. It is called during recovery, and by the writer goroutine
+// with g.mu held.
 func (l *Log) place(g *Group, after extent, first uint64, places []loc) {
 	g.index.resize(after, l.release)
 	for i, p := range places {

@@ -189,11 +189,14 @@ func (s *scan) segment(i int) error {
 	return nil
 }
 
-// batch applies a batch.
+// batch replays one batch, found at offset off of segment i, into the in-memory state
+// of the logs.
 func (s *scan) batch(i int, off int64, bh batchHead, p []byte) error {
 	l, seg := s.log, s.log.order[i]
 	if i != s.end && i > 0 {
-		// The writer starts a new segment only when the previous one is full.
+		// This is the first batch of a segment. The writer starts a new segment only
+		// when the previous one is full, so the previous segment must contain batches
+		// and end cleanly.
 		before := s.log.order[i-1]
 		if s.end != i-1 {
 			return before.damage(sectorBytes, "no batch here, but later ones follow")
@@ -255,20 +258,23 @@ func (s *scan) op(seg *segment, base int64, o op) error {
 	return nil
 }
 
-// mostGone caps the number of removed segments that mostEntries allows for.
+// mostGone is the maximum number of already deleted segments that mostEntries includes
+// in its estimate of the log's size.
 const mostGone = 1024
 
-// mostEntries returns the largest plausible extent, which limits the memory that a
-// corrupt one can allocate. A segment's first batch lists the extents at that time.
-// They may include entries in segments that have since been removed, for example
-// because a snapshot replaced the whole log.
+// mostEntries returns an upper bound on the number of entries in a log. Recovery
+// rejects larger index ranges, so that a corrupt range cannot cause a huge allocation.
+// The bound includes segments that have been deleted, for example after a snapshot
+// replaced the whole log, because a range stored at the start of a segment may still
+// count their entries.
 func (s *scan) mostEntries() uint64 {
 	gone := min(s.log.order[0].head.number, mostGone)
 	return (s.total + gone*uint64(max(s.log.cfg.SegmentBytes, defaultSegmentBytes))) / recordHeader
 }
 
-// ranges sets the extents of all logs at the first batch, and compares them at
-// the start of every later segment.
+// ranges handles the index ranges of all logs, which are stored at the start of every
+// segment. For the first segment, it initializes the logs from want. For later
+// segments, it checks that the logs replayed so far match want.
 func (s *scan) ranges(want map[uint32]extent) error {
 	l := s.log
 	if s.begun {
@@ -446,9 +452,12 @@ func flippedBit(b []byte, seed, sum uint32) int {
 	return -1
 }
 
-// isRot reports whether the given bit is the only defect in a batch. In about one of
-// 500 torn 1 MiB batches, some bit fixes the first checksum by chance, so the second
-// checksum must confirm it. Batches from older builds have no second checksum.
+// isRot reports whether flipping the given bit restores the batch, which indicates bit
+// rot instead of a torn write. The caller has found that the flip satisfies the
+// batch's first checksum. That also happens by chance in about one of 500 torn 1 MiB
+// batches, so isRot tests the second checksum. Batches from older builds have no
+// second checksum, and count as bit rot unless the rest of the bit's sector is all
+// zeros.
 func (s *segment) isRot(b []byte, off int64, bh batchHead, bit int) bool {
 	at := off + batchHeader + int64(bit/8)
 	if bh.second == 0 {
@@ -460,9 +469,11 @@ func (s *segment) isRot(b []byte, off int64, bh batchHead, bit int) bool {
 	return crc32.Update(s.head.place(off), crc32.IEEETable, p) == bh.second
 }
 
-// restoreBit repairs a segment's last batch if its only defect is a cleared bit in an
-// otherwise all-zero sector. Power loss and bit rot look the same in that case.
-// Keeping the batch is correct for both, and the two checksums confirm its content.
+// restoreBit repairs a segment's last batch if its only defect is a sector that reads
+// as all zeros but should have exactly one bit set. Either a power loss dropped the
+// write of that sector or the bit was corrupted later, and there is no way to tell
+// which. Keeping the batch is correct in both cases, and its two checksums confirm the
+// repaired content.
 func (s *segment) restoreBit(b []byte, off int64, bh batchHead, payload []byte) (bool, error) {
 	bit := flippedBit(payload, s.head.place(off), bh.sum)
 	at := off + batchHeader + int64(bit/8)

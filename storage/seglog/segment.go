@@ -33,8 +33,9 @@ type segment struct {
 func (s *segment) id() uint32   { return uint32(s.head.number) }
 func (s *segment) name() string { return segmentName(s.head.number) }
 
-// prepare is the preparer goroutine: it keeps one segment ready, so that the
-// writer never waits for one to be filled with zeros, and removes dead ones.
+// prepare runs the preparer goroutine. It keeps one zero-filled segment ready, so that
+// the writer does not have to wait for a new file. It also deletes segments that are
+// no longer needed.
 func (l *Log) prepare() error {
 	for {
 		if len(l.spares) == 0 {
@@ -232,9 +233,11 @@ func (l *Log) adopt(s *segment) {
 	l.mu.Unlock()
 }
 
-// reclaim passes leading segments without live records to the preparer for removal. No
-// state is lost, because every segment starts with the extents of all logs. If live
-// records pin too many old segments, it asks the carrier to empty the oldest.
+// reclaim schedules the oldest segments for deletion if none of their entries is still
+// in use. This loses no state, because every segment starts with the index ranges of
+// all logs. If a few live entries keep too many old segments from being deleted,
+// reclaim asks the carry goroutine to copy the oldest segment's live entries to the
+// end of the log.
 func (l *Log) reclaim() {
 	n := 0
 	for n < len(l.order)-1 && l.order[n].live == 0 {

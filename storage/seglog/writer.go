@@ -33,10 +33,10 @@ type request struct {
 
 func (r *request) size() int { return len(r.records) + entriesHead + 16 }
 
-// enqueue queues a request, assigns its ticket and makes it visible to readers. The
-// request is not durable until await returns. This lets a leader replicate in parallel
-// with its own write, provided that it awaits the ticket before any acknowledgement
-// (PROTOCOL 24).
+// enqueue queues a request, gives it the next sequence number (r.ticket) and makes it
+// visible to readers. The request is not durable until await(r.ticket) returns. A
+// leader can thus replicate entries while its own disk write is in progress, but it
+// must wait for that write before any acknowledgement (PROTOCOL 24).
 func (l *Log) enqueue(r *request) error {
 	if err := l.admit(); err != nil {
 		return err
@@ -90,7 +90,8 @@ func (l *Log) refusedLocked() error {
 	return nil
 }
 
-// await blocks until the ticket is durable, or the log fails or is closed.
+// await blocks until all requests with sequence numbers up to ticket are durable, or
+// until the log fails or is closed.
 func (l *Log) await(ticket uint64) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -132,7 +133,8 @@ func (l *Log) write() (err error) {
 	return nil
 }
 
-// takePending takes as many requests as one batch may carry, at least one.
+// takePending removes as many requests from the queue as fit into one batch. It takes
+// the first request even if that exceeds the size limit.
 func (l *Log) takePending() (batch []*request, more, stop bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -142,8 +144,9 @@ func (l *Log) takePending() (batch []*request, more, stop bool) {
 	n, size := 0, 0
 	limit := int(min(maxBatchBytes, l.order[len(l.order)-1].size/2))
 	for n < len(l.pending) && (n == 0 || size+l.pending[n].size() <= limit) {
-		// A carry request gets its own batch, so that no other request in the batch
-		// can invalidate its entries.
+		// An opCarry request, which copies entries out of an old segment, gets its own
+		// batch. Otherwise another request in the batch could truncate or overwrite
+		// the entries being copied.
 		if carry := l.pending[n].kind == opCarry; carry && n > 0 {
 			break
 		} else if carry {
@@ -248,8 +251,9 @@ func (l *Log) build(batch []*request) (applied []*request, err error) {
 	return batch, nil
 }
 
-// encode appends a request to buf. It returns false for a carry request with no live
-// entries left.
+// encode appends a request to l.buf. It returns false if there is nothing to write,
+// because r would copy entries out of an old segment and all of them have since become
+// obsolete.
 func (l *Log) encode(r *request) bool {
 	switch r.kind {
 	case opAppend:
@@ -308,7 +312,7 @@ func (l *Log) groupCount() int {
 	return len(l.groups)
 }
 
-// ranges returns the extents of all logs that are not empty.
+// ranges returns the first and last index of every non-empty log, by group.
 func (l *Log) ranges() map[uint32]extent {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -321,9 +325,9 @@ func (l *Log) ranges() map[uint32]extent {
 	return m
 }
 
-// persist writes buf at the tail through the configured CommitFunc. Once the
-// log is abandoned nothing reaches the file any more, even if the CommitFunc
-// was waiting at that moment.
+// persist writes l.buf at the end of the last segment, through the Config.Commit fault
+// injection hook. After Abandon it writes nothing to the file, even if the hook was
+// already delaying this write when Abandon was called.
 func (l *Log) persist() error {
 	s := l.order[len(l.order)-1]
 	s.head.sealBatch(l.buf, l.number, l.tail)
