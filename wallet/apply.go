@@ -94,10 +94,11 @@ func (s *Shard) blank() *Result {
 	return s.slot
 }
 
-// advance moves shard time forward to the entry's timestamp, but no further than the
-// last clock anchor plus the monotonic time that the proposer has measured since. Only
-// entries from the node that proposed that anchor count. Any other leader would be
-// measuring from an older anchor of its own.
+// advance moves the shard's clock forward to the entry's timestamp. To contain a wrong
+// wall clock, the new time is capped at the anchor (the time set by the last Clock
+// operation) plus the monotonic time that the proposer has measured since then, with
+// some slack. Entries from a node that did not propose that Clock operation leave the
+// clock unchanged, because their SinceAnchorMS counts from a different starting point.
 func (s *Shard) advance(e *Entry) {
 	if s.anchorMS == 0 || e.Proposer != s.anchorBy || e.SinceAnchorMS < 0 || e.SinceAnchorMS > maxTimeMS {
 		return
@@ -109,7 +110,8 @@ func (s *Shard) advance(e *Entry) {
 	s.nowMS = max(s.nowMS, min(e.StampMS, limit, maxTimeMS))
 }
 
-// sealer holds the salter and the buffers that all operations of an entry share.
+// sealer holds the salt generator and the buffers that seal uses to build the journal
+// records of one entry.
 type sealer struct {
 	salter salter
 	// buf receives the encoded results. content is scratch space for the input of the
@@ -162,7 +164,8 @@ func (s *Shard) applyOp(op Op) (*Result, error) {
 			return nil, err
 		}
 	}
-	// NewEpoch raises the version itself.
+	// NewEpoch is exempt from this check, because it upgrades the shard to the ledger
+	// version that it needs.
 	if s.version < kind.since && op.Kind() != KindNewEpoch {
 		return nil, refuseRetryable(CodeUnsupportedVersion, "operation %s needs ledger version %d, but version %d is active", kind.name, kind.since, s.version)
 	}

@@ -2,10 +2,10 @@ package wallet
 
 import "slices"
 
-// An approval is one staff member's decision on one round, and is its own idempotency
-// key. Repeating it with the same reason returns the first result, whatever has
-// happened since. A different reason makes it a new approval, which lets an approver
-// return to an earlier choice.
+// An approval is one staff member's decision on how to end one round. The round,
+// person, resolution and reason together serve as its idempotency key, so repeating
+// all four returns the first result, whatever has happened since. An approver who
+// wants to return to an earlier choice must therefore give a different reason.
 type approval struct {
 	round      uint64
 	person     [briefBytes]byte
@@ -21,8 +21,10 @@ func (s *Shard) approvalOf(o *Resolve) approval {
 	return given
 }
 
-// firstApproval rebuilds the first approval of a round that is being resolved. If it
-// predates version 5, it is stored only in the round and would otherwise be lost.
+// firstApproval returns the first of the two approvals that are needed to end r, built
+// from the round's own fields. An approval given before ledger version 5 is stored
+// only in those fields, so it must be copied to the wallet's list to outlive the
+// round.
 func firstApproval(r *round) approval {
 	given := approval{round: r.number, resolution: r.resolution, seq: r.approval.seq}
 	copy(given.person[:], briefOf(r.approver))

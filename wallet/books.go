@@ -23,8 +23,9 @@ type houseAccount struct {
 // brand is an operator in one currency.
 type brand struct{ operator, currency string }
 
-// books holds a brand's house accounts, which are the other side of every posting to
-// its wallets.
+// books holds the house accounts (cash, game and escrow) of one operator in one
+// currency. Every posting to one of that operator's wallets is balanced by postings to
+// these accounts.
 type books struct {
 	accounts [houseEscrow + 1]houseBalance
 	// winnable is the most that the brand's open rounds can still win. It is derived
@@ -41,8 +42,8 @@ type houseBalance struct {
 
 func (b *books) of(kind houseKind) *houseBalance { return &b.accounts[kind] }
 
-// booksOf returns the books of the wallet's brand, creating them if necessary, and
-// caches them in a.
+// booksOf returns the house accounts for the wallet's operator and currency. It
+// creates them if necessary, and caches them in a.books.
 func (s *Shard) booksOf(a *account) *books {
 	if a.books == nil {
 		a.books = s.booksFor(brand{a.operator, a.currency.Code})
@@ -50,9 +51,10 @@ func (s *Shard) booksOf(a *account) *books {
 	return a.books
 }
 
-// readBooks is like booksOf, for callers that post nothing. Outside Apply several
-// goroutines may read the shard at once, so it then neither creates nor caches
-// anything. A brand without postings gets empty books.
+// readBooks returns the house accounts for the wallet's operator and currency, for
+// reading only. Unlike booksOf, it creates and caches nothing when called outside
+// Apply, because several goroutines may then be reading the shard. If the accounts do
+// not exist yet, their balances are zero.
 func (s *Shard) readBooks(a *account) *books {
 	if s.applying {
 		return s.booksOf(a)

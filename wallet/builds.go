@@ -23,7 +23,8 @@ type GameBuilds struct {
 	MinStakeMinor     int64
 	MaxStakeMinor     int64
 	StakeLimits       []StakeLimit
-	// Tallies holds the tallies of both builds, sorted by digest and mode.
+	// Tallies holds the round statistics of the live and canary builds, sorted by
+	// digest and mode.
 	Tallies []Tally
 }
 

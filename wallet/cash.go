@@ -72,8 +72,9 @@ func (s *Shard) needsSecond(operator, actor, approver string) error {
 }
 
 // moveCash posts delta between a wallet and its operator's cash account, and stores
-// the idempotency key. Any part that repays a debt stays in the cash account, because
-// the operator has already paid that money out.
+// the idempotency key. If the wallet has a debt from a reversed deposit, a credit
+// repays that debt first. The repaid part is not posted, because it already left the
+// cash account with the original deposit.
 func (s *Shard) moveCash(a *account, delta int64, key cashKey, rec *cashRecord) (*Result, error) {
 	before := a.balance
 	moved, owed := a.credit(delta)

@@ -62,9 +62,12 @@ type reader struct {
 	err error
 	// format is the version of the snapshot being read, or 0 for a record.
 	format uint8
-	// These optional fields avoid allocations. If alias is set, decoded byte slices
-	// point into b. strings interns common strings, and spare supplies reusable
-	// operations. whole is a string copy of the input that ends at the same byte as b.
+	// These optional fields avoid allocations:
+	//   - alias makes decoded byte slices point into b instead of being copied.
+	//   - strings interns common strings.
+	//   - spare supplies reusable operations.
+	//   - whole is a copy of the input, from which uniqueString takes substrings.
+	//     It must end at the same input byte as b.
 	alias   bool
 	strings *stringCache
 	spare   *spareOps
@@ -181,8 +184,8 @@ func (r *reader) id() (id ID) {
 	return id
 }
 
-// bytes reads a byte string. It returns a copy unless r.alias is set, which promises
-// that the value does not outlive the log's buffer.
+// bytes reads a byte string and returns a copy. If r.alias is set, it returns a slice
+// of the input instead, which the caller must not keep longer than the input buffer.
 func (r *reader) bytes() []byte {
 	p := r.limited()
 	switch {
@@ -250,8 +253,8 @@ func (r *reader) items() iter.Seq[int] {
 }
 
 // more reports whether an optional trailing field follows. After reading the field,
-// call set with whether it is non-zero. An encoded zero is rejected, because it would
-// be a second encoding of the same record.
+// the caller must call r.set(value != zero), which rejects a zero value. Writers omit
+// a zero field, so accepting one would give the same record two encodings.
 func (r *reader) more() bool { return r.err == nil && len(r.b) != 0 }
 
 func (r *reader) set(nonZero bool) {

@@ -37,7 +37,7 @@ func saturated(a, b uint64) uint64 {
 	return a + b
 }
 
-// take adds c to the published tally.
+// take adds the outcomes in c to the totals in t.
 func (t *Tally) take(c *count) {
 	t.Rounds += c.rounds
 	t.ReturnX1000000 = saturated(t.ReturnX1000000, c.returnX1000000)
@@ -46,23 +46,26 @@ func (t *Tally) take(c *count) {
 	}
 }
 
-// join adds a round that stays open to the cohort that is currently forming.
+// join adds a new multi-step round to the current cohort, the group of recently
+// started rounds that will be added to the statistics together once all have ended.
 func (s *Shard) join(r *round) {
 	if s.version < versionFair {
 		return
 	}
 	t := s.tally(r.digest, r.mode.Name)
 	if t.forming.number == 0 {
-		// The number must exceed all earlier ones, because open rounds may still refer
-		// to cohorts of a tally that has been evicted.
+		// Derive the cohort's number from the ledger sequence, so that it exceeds all
+		// earlier numbers. This tally may have been evicted and created again, and
+		// open rounds may still hold cohort numbers from before the eviction.
 		t.forming.number = s.seq + 2
 	}
 	r.cohort = t.forming.number
 	t.forming.open++
 }
 
-// leave removes a round from its cohort without counting it. It is used when approvers
-// end the round instead of the module.
+// leave makes the round's cohort (the rounds that started in the same period) stop
+// waiting for it, and omits its outcome from the statistics. It is used for a round
+// that was ended by staff, not by the game module.
 func (s *Shard) leave(r *round) {
 	if r.cohort == 0 {
 		return
@@ -79,8 +82,8 @@ func (s *Shard) rejoin(r *round) {
 	}
 }
 
-// cohort returns the cohort with the given number, or nil if it has already been
-// published or is unknown.
+// cohort returns the cohort with the given number. It returns nil if the number is
+// unknown, or if that cohort's rounds have already been added to the totals.
 func (t *tally) cohort(number uint64) *cohort {
 	switch {
 	case t == nil || number == 0:
@@ -93,9 +96,12 @@ func (t *tally) cohort(number uint64) *cohort {
 	return nil
 }
 
-// end counts a finished round. A single-step round never joined a cohort, so it is
-// counted in the forming cohort, if there is one. ageMS is how long t.ending has been
-// waiting for its last rounds.
+// end records the outcome of a finished round in its cohort, the group of rounds that
+// started in the same period. A single-step round has no cohort, so it is counted in
+// t.forming, or directly in the totals if no cohort is forming.
+//
+// The older cohort, t.ending, is added to the totals once all of its rounds have
+// finished or it has waited for cohortMostMS. ageMS is how long it has waited.
 func (t *tally) end(r *round, class int, returned uint64, nowMS, ageMS int64) {
 	c := t.cohort(r.cohort)
 	switch {
@@ -117,8 +123,8 @@ func (t *tally) end(r *round, class int, returned uint64, nowMS, ageMS int64) {
 	t.ending, t.forming, t.sinceMS = t.forming, cohort{number: t.forming.number + 1}, nowMS
 	if t.ending.open == 0 {
 		t.take(&t.ending.ended)
-		// No rounds are pending, so single-step rounds can be published directly
-		// again.
+		// Neither cohort has open rounds. Clear both, so that later single-step rounds
+		// are added directly to the totals.
 		t.ending, t.forming = cohort{}, cohort{}
 	}
 }

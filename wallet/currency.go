@@ -2,8 +2,9 @@ package wallet
 
 import "sort"
 
-// CurrencyTableVersion numbers the table below. A wallet pins the exponent it
-// was opened with, so a later table never changes what an amount means.
+// CurrencyTableVersion is the version of the currency table. Each wallet stores the
+// number of decimal places that its currency had when the wallet was opened, so a
+// later table never changes what an amount means.
 const CurrencyTableVersion = 1
 
 // currencySince returns the first ledger version in which wallets can be opened in a

@@ -12,8 +12,8 @@ const (
 	Applied Effect = 1
 	// NotApplied means that this attempt changed nothing, and that a retry will be
 	// refused too unless the state changes. It covers only this attempt. An earlier
-	// request with the same idempotency key may still be in flight, unless the key has
-	// a tombstone.
+	// request with the same idempotency key may still be in flight and be applied,
+	// unless a reversal has already cancelled that key.
 	NotApplied Effect = 2
 	// NotAppliedRetryable means that this attempt changed nothing and a retry may
 	// succeed.

@@ -2,11 +2,13 @@ package wallet
 
 import "fmt"
 
-// expireKeys expires up to expiredAtOnce old keys for each key that the last operation added.
-// Only the digest of an expired key is kept, so that it is never executed again.
+// expireKeys expires up to expiredAtOnce old idempotency keys for each key that the
+// last operation added. An expired key loses its record but keeps its digest, so that
+// its request is never executed again.
 //
-// It runs between operations, never during one. A record that an operation has looked up
-// therefore stays valid until the operation is sealed (PROTOCOL 30).
+// It runs between operations, never during one. A record that an operation has looked
+// up therefore stays valid until the operation has been added to the hash chain
+// (PROTOCOL 30).
 func (s *Shard) expireKeys() {
 	for range s.keysAdded * expiredAtOnce {
 		if !s.expireOldest() {
@@ -16,8 +18,9 @@ func (s *Shard) expireKeys() {
 	s.keysAdded = 0
 }
 
-// expireOldest expires the oldest live key if its retention has passed, and reports whether
-// it did. There is always a live key, because the one just added is not due.
+// expireOldest expires the oldest unexpired idempotency key if its retention period
+// has passed, and reports whether it did. An unexpired key always exists, because the
+// last operation has just added a key, which is too new to expire.
 func (s *Shard) expireOldest() bool {
 	if s.version < versionPacked {
 		oldest := s.cashOrder[0]

@@ -15,7 +15,8 @@ var ErrReleased = errors.New("frozen state was released")
 type Frozen struct {
 	head      Head
 	setBackMS int64
-	// start is the encoded snapshot up to the first tree.
+	// start is the encoded beginning of the snapshot: the header and the small
+	// sections that precede the large, streamed collections.
 	start []byte
 	// whole is true if start is the complete snapshot, as in versions 1 and 2.
 	whole bool

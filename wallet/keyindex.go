@@ -47,15 +47,16 @@ func newKeyIndex() keyIndex {
 	return keyIndex{seed: maphash.MakeSeed(), places: []*indexPage{{}}}
 }
 
-// hash covers the whole key. Wallets that share a transaction id have keys with the same
-// first half.
+// hash hashes all 16 bytes of a key. The first half would not be enough, because it is
+// the same for all wallets that use the same transaction id.
 func (x *keyIndex) hash(id *ID) uint64 { return maphash.Bytes(x.seed, id[:]) >> slotHash }
 
 func (x *keyIndex) page(hash uint64) *indexPage { return x.places[hash>>(hashBits-x.depth)] }
 
-// first returns the slot at which probing for a hash starts. All hashes on a page
-// share a prefix, so the multiplication mixes the other bits into the leading ones.
-// Shifting by the page's depth instead would cost a second cache miss.
+// first returns the slot at which probing for a hash starts. The leading bits alone
+// cannot choose the slot, because they are the same for all hashes on a page. The
+// multiplication therefore mixes the other bits into them. Shifting the shared bits
+// out instead would require reading the page's depth, which costs a second cache miss.
 func first(hash uint64) uint64 {
 	const odd = 0x9e3779b // 2^28 divided by the golden ratio
 	return (hash * odd & (1<<hashBits - 1)) * pageSlots >> hashBits

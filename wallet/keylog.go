@@ -22,8 +22,9 @@ type keyLog struct {
 // offset ends[i]. Once all keys of a chunk have expired, values and ends are nil. A
 // frozen log shares these slices up to their lengths at the time of the freeze.
 type keyChunk struct {
-	// age is the generation in which values was allocated. If a freeze has happened
-	// since, values must be copied before it is modified.
+	// age is the value of the copy-on-write counter generations.now when values was
+	// allocated. If the shard has been frozen since, a Frozen view may share values,
+	// so the slice must be copied before it is modified.
 	age    uint64
 	keys   []ID
 	ends   []uint16
@@ -141,8 +142,10 @@ func (l *keyLog) sorted(end uint64) []uint64 {
 	return numbers
 }
 
-// sortExpired sorts the expired keys. A replica restored from a format 3 snapshot
-// already has them sorted, and from format 4 on all replicas must have the same order.
+// sortExpired sorts the expired keys, so that all replicas hold them in the same
+// order. Snapshots of format 4 and later depend on that order. Until then it can
+// differ: a replica restored from a format 3 snapshot has these keys sorted, while
+// other replicas have them in insertion order.
 func (l *keyLog) sortExpired() {
 	if l.live == 0 {
 		return

@@ -17,11 +17,13 @@ import (
 //   - Version 5 adds CommitSeed, Block, and optional wallet fields such as debt.
 const Version uint8 = 5
 
-// versionReleases is the first version with releases and tallies.
+// versionReleases is the first ledger version with the Release operation and with
+// statistics on each build's rounds.
 const versionReleases = 2
 
-// versionPacked is the first version that packs the state and reads the results of
-// retries from the journal.
+// versionPacked is the first ledger version that keeps its state in memory as compact
+// byte strings. It also stops storing results in the state, so the response to a retry
+// is read from the journal.
 const versionPacked = 3
 
 // versionBrief is the first version that omits empty fields from results.

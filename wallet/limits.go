@@ -34,10 +34,12 @@ const (
 	maxCashMinor     = 1_000_000_000_000_000
 	cashRetentionMS  = 124 * 24 * 60 * 60 * 1000
 	keptCheckpoints  = 256
-	// cohortMostMS is the longest that a cohort waits for its last rounds, so that an
-	// abandoned round does not delay the tally.
+	// cohortMostMS limits how long the statistics wait for a cohort (the rounds that
+	// started in one period) to finish. Without a limit, one abandoned round would
+	// keep the others from being counted.
 	cohortMostMS = 60 * 60 * 1000
-	// maxTallies limits the number of tallies, which take about 300 bytes each.
+	// maxTallies limits the number of module and mode pairs for which a shard keeps
+	// round statistics. Each takes about 300 bytes.
 	maxTallies = 4096
 	// linkStep is the fan-out of a wallet's skip list in the journal, and linkLevels
 	// is its number of levels; see links.go.

@@ -46,10 +46,11 @@ func (l *links) add(seq uint64, res *Result) {
 	l.last = seq
 }
 
-// FindBack searches a wallet's records backwards, starting at from, and returns the
-// newest one for which beyond is false. It returns nil if the links lead to no such
-// record. If beyond is false for a record, it must be false for all earlier ones. The
-// search reads a few dozen records, regardless of the distance.
+// FindBack searches a wallet's journal records backwards, starting with the record
+// from. The callback beyond reports whether a record is too new. If it is false for a
+// record, it must be false for all earlier records. FindBack returns the newest record
+// that is not too new, or nil if the records' Back and BackFar pointers lead to none.
+// It reads a few dozen records, regardless of the distance.
 func FindBack(from *Result, read func(seq uint64) (*Result, error), beyond func(*Result) bool) (*Result, error) {
 	if !beyond(from) {
 		return from, nil
@@ -76,9 +77,11 @@ func FindBack(from *Result, read func(seq uint64) (*Result, error), beyond func(
 	return nil, nil
 }
 
-// packLinks writes the links, followed by the wallet's block if it has one. The lowest
-// bit of the first number marks a block. A blocked wallet always has links, because
-// the Block operation is one of its records.
+// packLinks encodes a.links, the journal positions of the wallet's recent records,
+// followed by the player's block state if there is one. The lowest bit of the first
+// number says whether the block state follows. The two can share one optional field
+// because a Block operation is itself a record of the wallet, so a.links is set
+// whenever a.block is.
 func (a *account) packLinks(w *writer) {
 	first := a.links.last << 1
 	if a.block != nil {

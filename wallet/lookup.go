@@ -6,10 +6,10 @@ import "math"
 // the opening of the session.
 type Place struct{ Step, Seq uint64 }
 
-// StepSpan is the part of the journal that contains a step: later than After and no
-// later than Before. If the shard still knows the step's sequence, both fields are the
-// step itself. If Before.Step is math.MaxUint64, Before is just some position after
-// all of the session's steps.
+// StepSpan is the range of the journal that contains a step's record. The range
+// excludes After and includes Before, except that both fields hold the step's exact
+// position if the shard still knows it. If Before.Step is math.MaxUint64, Before.Seq
+// is not a step of the session, but only an upper bound on all of its steps.
 type StepSpan struct{ After, Before Place }
 
 // FindStep returns the part of the journal in which to search for a step, or a refusal
@@ -25,7 +25,9 @@ func (s *Shard) FindStep(wallet ID, session, step uint64) (StepSpan, error) {
 	}
 	ses, _ := a.find(session)
 	if ses == nil {
-		// The session is no longer retained, so it closed before all retained ones.
+		// The wallet keeps only its most recently closed sessions, and this session is
+		// not among them. All of its steps therefore precede the closing of the oldest
+		// session that is still kept.
 		span := StepSpan{Before: Place{math.MaxUint64, s.seq + 1}}
 		for _, younger := range a.closedSessions() {
 			if younger.closing.seq != 0 {

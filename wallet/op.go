@@ -17,7 +17,8 @@ type Op interface {
 
 // An operation implements those of the following interfaces that it needs.
 type (
-	// A rememberedOp stores its sealed result, so that a retry finds it.
+	// A rememberedOp stores its result once the result has a sequence number and a
+	// chain hash, so that a retry can return it.
 	rememberedOp interface {
 		remember(s *Shard, res *Result)
 	}
@@ -68,7 +69,9 @@ func VersionOf(op Op) uint8 {
 	return since
 }
 
-// versionFairIf returns versionFair if a field of that version is used, and 0 otherwise.
+// versionFairIf helps to implement fieldsVersion. The argument says whether an
+// operation uses a field that was added in ledger version 5 (versionFair). It returns
+// that version if so, and 0 otherwise.
 func versionFairIf(used bool) uint8 {
 	if used {
 		return versionFair
@@ -76,8 +79,9 @@ func versionFairIf(used bool) uint8 {
 	return 0
 }
 
-// ownOp reports whether op has exactly the type of its kind. A type that embeds an operation
-// could name one kind and encode the fields of another.
+// ownOp reports whether op has exactly the Go type that the kinds table lists for
+// op.Kind(). This excludes types that embed an operation, which could report one kind
+// but encode the fields of another.
 func ownOp(op Op) bool { return op != nil && op.Kind().known() && kinds[op.Kind()].goType.is(op) }
 
 // CheckOp returns an error if op must be kept out of the log, because applying it

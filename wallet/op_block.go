@@ -36,10 +36,12 @@ type Block struct {
 	Person string
 	// Blocked replaces the set of blocked actions. 0 unblocks the player.
 	Blocked Blocked
-	// Number sequences the orders for one player, which can reach the player's wallets
-	// and directory shards in any order. An order is ignored if one with a higher
-	// number has been applied. The first directory shard receives 0, and the
-	// OrderNumber of its record is then sent to all others.
+	// Number determines which of a player's Block operations is the newest, because
+	// they can reach the player's wallets and directory shards out of order. An
+	// operation is ignored if one with a higher Number has been applied. To obtain a
+	// Number, the caller sends the operation with Number 0 to the first directory
+	// shard. It passes the position of the result to OrderNumber, and uses the
+	// returned value for all other shards.
 	Number uint64
 }
 
@@ -95,28 +97,29 @@ func (o *Block) apply(s *Shard) (*Result, error) {
 	return s.walletResult(a), nil
 }
 
-// OrderNumber returns the Block.Number of the order recorded at the given position.
-// The epoch is in the high bits, because a recovered shard may reuse sequences in a
-// later epoch.
+// OrderNumber derives a Block.Number from the ledger position at which a Block
+// operation was recorded. The epoch is in the high bits, so that numbers keep
+// increasing even if a recovered shard reuses sequence numbers in a later epoch.
 func OrderNumber(epoch uint32, seq uint64) uint64 { return uint64(epoch)<<40 | seq }
 
 // block is a player's current block state. It is nil if the player has never had a
 // Block operation.
 type block struct {
 	now Blocked
-	// tokens counts the orders that revoked the player's tokens.
+	// tokens counts the Block operations that revoked the player's tokens.
 	tokens uint64
-	// seq is the journal sequence of the last order. number is the highest
+	// seq is the journal sequence of the last Block operation. number is the highest
 	// Block.Number applied.
 	seq, number uint64
 }
 
-// late reports whether a newer order than o has already been applied.
+// late reports whether a Block operation newer than o has already been applied.
 func (b *block) late(o *Block) bool { return b != nil && o.Number != 0 && o.Number < b.number }
 
-// orderKey returns the idempotency key of an order, scoped to its wallet or player.
-// The key is stored with the transaction ids and expires like them. The "order" suffix
-// keeps it from colliding with one.
+// orderKey returns the idempotency key of a Block operation, scoped to its wallet or
+// player. The key is stored in the same table as transaction ids and expires like
+// them. The "order" suffix in the hashed input prevents a collision with a transaction
+// id.
 func (s *Shard) orderKey(o *Block) (key cashKey) {
 	about := string(o.Wallet[:])
 	if o.Wallet.IsZero() {
@@ -132,8 +135,8 @@ func (o *Block) digest() Hash {
 	return sha256.Sum256([]byte{domainRequest, byte(KindBlock), byte(o.Blocked)})
 }
 
-// decidedOrder looks up an order's idempotency key. It returns nil, nil if the key is
-// new.
+// decidedOrder looks up the idempotency key of a Block operation. It returns nil, nil
+// if the key is new.
 func (s *Shard) decidedOrder(o *Block) (*Result, error) {
 	switch rec, found, old := s.cashOf(s.orderKey(o)); {
 	case old:
@@ -169,7 +172,7 @@ func (b *block) carryOut(o *Block, seq uint64) {
 	}
 }
 
-// check validates the fields of the order.
+// check validates the operation's fields.
 func (o *Block) check() error {
 	switch {
 	case o.Key == "" || len(o.Key) > maxKeyBytes || !validName(o.Person):
@@ -182,9 +185,10 @@ func (o *Block) check() error {
 	return o.checkOrigin()
 }
 
-// blockPerson applies an order to the player directory, which controls whether the
-// player can claim new wallets. The block is stored as a Claim without a wallet or
-// currency, whose Identity field holds the packed block.
+// blockPerson records a Block operation in the player directory, where it controls
+// whether the player can claim new wallets. The directory holds only Claim values, so
+// the block state is encoded into the Identity field of a Claim that has no wallet or
+// currency.
 func (s *Shard) blockPerson(o *Block) (*Result, error) {
 	b, err := s.personBlock(o.Lookup)
 	if err != nil {

@@ -2,9 +2,10 @@ package wallet
 
 import "slices"
 
-// Clock sets the anchor from which shard time advances. ReadingsMS are the current
-// wall clocks of a quorum of voters, in Unix milliseconds. The median is used, so that
-// a single wrong clock cannot move shard time.
+// Clock synchronises the shard's clock with the voters' clocks. The time that it sets
+// is called the anchor, and later entries advance the clock from there. ReadingsMS are
+// the current wall clocks of a quorum of voters, in Unix milliseconds. The median is
+// used, so that a single wrong clock cannot move shard time.
 type Clock struct {
 	Meta
 	ReadingsMS []int64
@@ -50,17 +51,21 @@ func (o *Clock) apply(s *Shard) (*Result, error) {
 // as an implausible jump.
 const ClockJump = "clock_jump"
 
-// agree sets shard time from the voters' sorted clock readings, since version 5. Half
-// of the voters cannot move it in either direction.
+// agree sets shard time from the voters' sorted clock readings, since version 5. It
+// takes more than half of the readings to move the time away from its expected value,
+// in either direction.
 //
-// A jump of more than an hour is accepted if the shard could have been down for that
-// long. It is rejected if any voter's clock is still near the expected time, or if it
-// is a forward jump that contradicts the proposer's monotonic clock. Time then
-// continues from the expected value. A measurement from an anchor that was itself a
-// guess (see Shard.guessed) does not count. A reason from an operator forces the jump.
+// A jump of more than an hour may be real, because the shard may have been down. It is
+// rejected, and time continues from the expected value, in two cases:
+//   - Some voter's clock is still near the expected time.
+//   - The jump is forward, and the proposer's monotonic clock shows that less time
+//     has passed since the last Clock operation. This case does not apply if that
+//     operation could only estimate the time (see Shard.guessed).
 //
-// Most clocks can be wrong at once, so a wrong jump may be accepted. Shard time moves
-// back when the clocks are corrected.
+// An operator can force a jump by giving a reason.
+//
+// If most clocks are wrong at once, a wrong jump may be accepted. Shard time then
+// moves back when the clocks are corrected.
 func (s *Shard) agree(readings []int64, reason string) *Result {
 	expected, measured := s.nowMS, s.anchorMS != 0 && s.proposer == s.anchorBy && s.sinceMS > 0 && s.sinceMS <= maxTimeMS
 	if measured {

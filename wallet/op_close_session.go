@@ -32,9 +32,9 @@ type ClosingSession struct {
 	Commitment Hash
 }
 
-// PrepareClose returns the sealed seed that a CloseSession must reveal. It returns a
-// result instead if the session is already closed, or a refusal if it cannot be
-// closed.
+// PrepareClose returns the session's encrypted seed, which the caller must decrypt and
+// put into the CloseSession operation. It returns a result instead if the session is
+// already closed, or a refusal if it cannot be closed.
 func (s *Shard) PrepareClose(wallet ID, number uint64) (ClosingSession, *Result, error) {
 	a := s.account(wallet)
 	if a == nil {

@@ -63,7 +63,7 @@ func (o *CommitSeed) apply(s *Shard) (*Result, error) {
 	return res, nil
 }
 
-// Committed is the sealed seed that a wallet's next session must use.
+// Committed is the encrypted server seed that a wallet's next session must use.
 type Committed struct {
 	Commitment Hash
 	Sealed     []byte
@@ -73,9 +73,10 @@ type Committed struct {
 	atMS  int64
 }
 
-// committedNext returns the seed for the wallet's next session, or nil if there is no
-// valid one. A seed from an earlier epoch is invalid. An unused seed expires after the
-// maximum session age, because the key that sealed it may have been deleted.
+// committedNext returns the seed committed for the wallet's next session, or nil if
+// there is no valid one. A seed from an earlier epoch, that is, from before a cluster
+// recovery, is invalid. An unused seed expires after the maximum session age, because
+// the key that encrypted it may have been deleted.
 func (s *Shard) committedNext(a *account) *Committed {
 	if a.next == nil || a.next.epoch != s.epoch || s.age(a.next.atMS) >= sessionAgeMS {
 		return nil
@@ -83,10 +84,10 @@ func (s *Shard) committedNext(a *account) *Committed {
 	return a.next
 }
 
-// PrepareCommit returns the session and epoch for which a seed must be sealed, and
-// reports whether the wallet already has a committed seed. A committed seed cannot be
-// replaced until it expires or a new epoch begins. Otherwise a server could redraw it
-// until the outcomes were favourable.
+// PrepareCommit returns the session number and epoch to which a new seed's encryption
+// must be bound, and reports whether the wallet already has a committed seed. A
+// committed seed cannot be replaced until it expires or a new epoch begins. Otherwise
+// a server could keep drawing seeds until the outcomes were favourable.
 func (s *Shard) PrepareCommit(wallet ID) (SessionBasis, bool, error) {
 	a := s.account(wallet)
 	switch {

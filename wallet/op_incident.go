@@ -37,9 +37,9 @@ func (o *Incident) fieldsVersion() uint8 {
 	return versionFairIf(o.Meter != 0 || o.Fuel != 0 || o.Person != "")
 }
 
-// apply commits the step, consumes its nonce and quarantines the module in this shard.
-// It debits nothing. If the round failed to open, its number is consumed too, so that
-// the number stays unique.
+// apply records the failed step, consumes its nonce and quarantines (disables) the
+// module in this shard. It debits nothing. If the step was the first of a round, the
+// round's number is consumed too, so that no later round has the same number.
 func (o *Incident) apply(s *Shard) (*Result, error) {
 	ev, repeat, err := s.PreparePlay(o.PlayRequest)
 	if repeat != nil || err != nil {

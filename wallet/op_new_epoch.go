@@ -1,14 +1,15 @@
 package wallet
 
 // NewEpoch ends the log of a lost or restored cluster and begins the log of a new one
-// (PROTOCOL 22). The recovered state may lack operations that the old cluster
-// acknowledged, so no earlier seed may be used again.
+// (PROTOCOL 22). The recovered state may lack steps whose outcomes players have
+// already seen, so no earlier seed may be used again.
 //
-// Its record joins the two logs. It links to the old log's head and is the first
-// record of the new epoch. Its input names the cluster and the epoch, and its leaf
-// covers the epoch, so no later hash can equal a hash of the old log. Sequences
-// continue, so that earlier idempotency keys are still found in the same journal. A
-// position in the ledger is therefore a pair of epoch and sequence.
+// The operation's journal record is the first of the new epoch, and continues the hash
+// chain from the last recovered record. Its hash covers the new cluster id and epoch,
+// so no later chain hash can equal one of the old cluster's. Sequence numbers do not
+// restart, so the results of earlier requests are still found in the same journal. The
+// old cluster may have used the next numbers for operations that were lost, so a
+// position in the ledger is a pair of epoch and sequence.
 type NewEpoch struct {
 	Meta
 	Cluster string
@@ -32,8 +33,9 @@ func (o *NewEpoch) decode(r *reader) {
 // apply invalidates every seed and freezes every open round. It visits all wallets.
 //
 // It also upgrades an older shard to version 3, which is safe because the recovering
-// node is the only voter. A separate Activate before it would take a position in the
-// old epoch that the old cluster may have acknowledged for another operation.
+// node is the only voter. The upgrade cannot be a separate Activate operation before
+// NewEpoch. That operation would get the next sequence number of the old epoch, which
+// the old cluster may already have acknowledged for a different operation.
 func (o *NewEpoch) apply(s *Shard) (*Result, error) {
 	switch {
 	case o.Epoch == s.epoch && o.Cluster == s.cluster:
@@ -60,7 +62,8 @@ func (o *NewEpoch) apply(s *Shard) (*Result, error) {
 	}
 	s.work = nil
 	s.cluster, s.epoch = o.Cluster, o.Epoch
-	// The new cluster's voters must set a new clock anchor.
+	// Forget the last Clock operation, so that shard time does not advance until the
+	// new cluster commits its own.
 	s.anchorMS, s.anchorBy = 0, ""
 	return &Result{Commitment: Origin(o.Cluster, s.number, o.Epoch)}, nil
 }

@@ -9,8 +9,8 @@ type OpenSession struct {
 	Key        string
 	Game       string
 	ClientSeed string
-	// Session is the number that the proposer expects the session to get. The seed is
-	// sealed for that number.
+	// Session is the number that the proposer expects the session to get. The seed's
+	// encryption is bound to that number.
 	Session    uint64
 	Epoch      uint32
 	Commitment Hash
@@ -43,7 +43,8 @@ func (o *OpenSession) decode(r *reader) {
 	o.Sealed, o.KeyID, o.Algorithm = r.bytes(), r.string(), r.uint32()
 }
 
-// SessionBasis holds the data that a proposer needs to seal a seed.
+// SessionBasis holds the data that a proposer needs to encrypt the seed of a new
+// session.
 type SessionBasis struct {
 	Session uint64
 	Epoch   uint32

@@ -165,7 +165,9 @@ func (o *round) winnable() int64 {
 	return limit - o.winMinor
 }
 
-// holdRound adds an open round to the shard's derived counters. dropRound reverses it.
+// holdRound adds an open round to the shard's running totals: the number of open
+// rounds, the size of their states, their possible wins and the modules in use.
+// dropRound reverses it.
 func (s *Shard) holdRound(a *account, r *round) {
 	s.stateBytes += len(r.state)
 	s.openRounds++

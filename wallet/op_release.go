@@ -158,9 +158,9 @@ func (b *Build) equal(c *Build) bool {
 		slices.Equal(b.Modes, c.Modes)
 }
 
-// onlyRaisesMeter reports whether o differs from old only by newer meter versions and
-// their fuel budgets. This happens when upgraded nodes apply their meter to the same
-// modules.
+// onlyRaisesMeter reports whether o equals old except for newer versions of fuel
+// metering and the fuel budgets that go with them. Nodes propose such a release after
+// an upgrade that changes how they count the fuel of the same modules.
 func (s *Shard) onlyRaisesMeter(old, o *Release) bool {
 	if s.version < versionFair || (old.Canary == nil) != (o.Canary == nil) {
 		return false
@@ -184,13 +184,15 @@ func (b *Build) withMeterOf(old *Build) Build {
 	return same
 }
 
-// checkBudget refuses to change the meter version or fuel of a module that this shard
-// is running. Up to version 4, steps evaluated under either budget would be accepted,
-// and a replay could not tell which was used. Since version 5 the Basis of a round's
-// first step records the budget.
+// checkBudget returns a refusal if b would change the meter version or fuel budget of
+// a module that this shard is running. Up to ledger version 4, steps evaluated under
+// either the old or the new budget would be accepted, and a replay could not tell
+// which was used. Since version 5 the Basis of a round's first step records the
+// budget.
 //
-// A pin can retain the budget of rounds that have ended, which a snapshot does not. No
-// other decision may therefore depend on a pin's budget.
+// No other decision may depend on the budgets in s.pins, because they can differ
+// between replicas. A running replica may still hold the budget of a round that has
+// ended, while a replica restored from a snapshot does not.
 func (s *Shard) checkBudget(b *Build) error {
 	differs := func(meter uint16, fuel uint64) bool {
 		return (meter != 0 || fuel != 0) && (meter != b.MeterVersion || fuel != b.FuelPerStep)

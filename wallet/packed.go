@@ -41,9 +41,10 @@ func (r *reader) name(list []string) string {
 	return list[i]
 }
 
-// briefBytes is the length to which a wallet truncates the digests of requests and of
-// closed sessions' keys. A collision could only return another result of the same
-// wallet. It could never execute anything.
+// briefBytes is the length to which a wallet truncates two kinds of digests: those of
+// requests, and those of closed sessions' idempotency keys. Short digests are safe
+// here. A collision would make a request look like a retry and return an earlier
+// result of the same wallet, but would never execute anything.
 const briefBytes = 8
 
 // brief zeroes all but the first briefBytes of a digest.
@@ -339,8 +340,8 @@ func (s *session) unpack(r *reader, list []string) {
 	}
 }
 
-// retire shrinks a closed session to the data needed for retries of its opening, its
-// last step, its closing and a resolution.
+// retire shrinks a closed session. It keeps only the data needed to respond to retries
+// of four requests: OpenSession, the last step, CloseSession and Resolve.
 func (s *session) retire() {
 	s.briefKey, s.fixed, s.openedMS, s.nonce, s.rounds = briefOf(s.fixedPart().key), fixed{}, 0, 0, 0
 	if kept := len(s.recent); kept > 1 {

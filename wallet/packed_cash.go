@@ -96,9 +96,10 @@ func (s *Shard) cashKey(operator string, wallet ID, id string) cashKey {
 }
 
 // cashDigest truncates a request digest to the length that the active version stores,
-// which is 16 bytes since version 3. That is enough because only the operator could
-// craft two colliding requests, and it would merely get its own earlier result instead
-// of a refusal.
+// which is 16 bytes since version 3. The digest only serves to detect a transaction id
+// that is reused for a different request. Only the operator could craft two colliding
+// requests, and the second would merely return the first one's result instead of being
+// refused.
 func (s *Shard) cashDigest(request Hash) Hash {
 	if s.version >= versionPacked {
 		return packedRequest(request)
@@ -136,8 +137,10 @@ func (s *Shard) cashOf(key cashKey) (rec cashRecord, found, expired bool) {
 	return rec, true, false
 }
 
-// cashFrom reports whether a transaction belongs to the wallet. A packed record has no
-// wallet id, so it recomputes the request digest, which covers the id.
+// cashFrom reports whether a transaction belongs to the wallet. Since version 3 the
+// record does not store the wallet id, but its request digest depends on that id.
+// cashFrom therefore computes the digest for this wallet and compares it with the
+// stored one.
 func (s *Shard) cashFrom(rec *cashRecord, a *account) bool {
 	if s.version < versionPacked {
 		return rec.wallet == a.id
@@ -156,8 +159,9 @@ func (s *Shard) markReversed(key cashKey, rec *cashRecord) {
 	s.cashKeys.mark(rec.number, cashReversed)
 }
 
-// saveCashResult stores the sealed result of a cash operation in versions 1 and 2.
-// Later versions need only the sequence, which keepCash has already stored.
+// saveCashResult stores the complete result of a cash operation for retries, in ledger
+// versions 1 and 2. Later versions need only the result's journal sequence, which
+// keepCash has already stored.
 func (s *Shard) saveCashResult(operator, id string, res *Result) {
 	if s.version < versionPacked {
 		s.cash[cashKey{operator: operator, id: id}].saved = s.saveResult(res)

@@ -34,8 +34,9 @@ func (s *Shard) PreparePlayOn(r Ref, person string) (PlayRequest, Evaluation, *R
 	return req, ev, repeat, err
 }
 
-// mayDecide checks who is taking a step. It refuses a blocked player, and it refuses a
-// staff member (a non-empty person) while the player can still play the round.
+// mayDecide returns a refusal if the requester may not take a step. An empty person
+// means the player, who must not be blocked. Otherwise person is a staff member, who
+// may act only on an open round that mayEnd allows staff to end.
 func (s *Shard) mayDecide(a *account, ses *session, person string) error {
 	switch {
 	case person == "":
@@ -56,8 +57,10 @@ func (s *Shard) mayEnd(a *account, ses *session) error {
 	return nil
 }
 
-// notOpenError returns the refusal for a round that is not open and has no matching
-// approval. The effect is unknown if the approval may have been evicted.
+// notOpenError returns the refusal for a staff request about a round that is not open,
+// if the request matches no stored approval. If the wallet's list of approvals is
+// full, the request may be a retry whose approval was applied and later evicted, so
+// the effect is Unknown.
 func (a *account) notOpenError(round uint64) error {
 	r := Ref{a.id, round}
 	if len(a.approvals) >= retainedWords && round != 0 && round <= a.lastRound {

@@ -268,7 +268,8 @@ func decodeSavedResult(r *reader) savedResult {
 	return savedResult{seq: res.Seq, result: res}
 }
 
-// sealed returns the record's result, which is empty for a tombstone.
+// sealed returns the transaction's stored result. The result is empty if the
+// transaction was cancelled before it arrived.
 func (c *cashRecord) sealed() *Result {
 	if c.saved.result == nil {
 		return &Result{}

@@ -20,8 +20,9 @@ type Shard struct {
 	// setBackMS is the value to which shard time was last moved back, or 0 if it never
 	// was; see age.
 	setBackMS int64
-	// guessed is true if the last anchor is only an estimate, because the voters
-	// disagreed about a jump and no leader had measured the elapsed time; see agree.
+	// guessed is true if anchorMS is only an estimate. This happens if a Clock
+	// operation rejected a time jump because the voters' clocks disagreed, and no
+	// leader had measured how much time had really passed; see agree.
 	guessed bool
 
 	operators map[string]*Operator
@@ -162,7 +163,8 @@ func (s *Shard) repeatResult(a savedResult) *Result {
 	return &Result{Effect: Applied, Epoch: s.epoch, Seq: a.seq, Repeat: true, Recall: true}
 }
 
-// saveResult converts a sealed result to the form that the active version stores.
+// saveResult converts an applied operation's final result to the form in which the
+// active ledger version stores it for retries.
 func (s *Shard) saveResult(res *Result) savedResult {
 	if s.version >= versionPacked {
 		return savedResult{seq: res.Seq}
@@ -195,7 +197,8 @@ type round struct {
 	// meter and fuel are the meter version and fuel budget that the round opened with.
 	meter uint16
 	fuel  uint64
-	// cohort is the number of the round's cohort, or 0 if it has none.
+	// cohort identifies the group of rounds with which this round will be added to the
+	// game's statistics, or is 0 if there is none; see cohort.go.
 	cohort uint64
 	// approver, resolution and approval describe the first approval of a pending
 	// resolution.

@@ -15,9 +15,9 @@ type PlayRequest struct {
 	StakeMinor int64
 	Action     uint32
 	Choice     uint32
-	// Person is the staff member who had the game's declared strategy take the step
-	// for the player, since version 5. It is empty for the player's own steps. A retry
-	// need not repeat it.
+	// Person is empty if the player takes the step. Since version 5, staff can finish
+	// a round on the player's behalf with the game's declared strategy, and Person
+	// then names the staff member. A retry need not repeat this field.
 	Person string
 }
 

@@ -191,8 +191,9 @@ func (s *Shard) prepareRound(ev *Evaluation, a *account, ses *session, req *Play
 }
 
 // exposure returns the most that the wallet's open rounds can pay, including their
-// held stakes. That much headroom is reserved in the balance, because a payout that
-// overflowed would reveal an outcome without settling it.
+// held stakes. The balance must stay at least this far below math.MaxInt64. Otherwise
+// a win could overflow the balance and be refused, which would reveal the outcome
+// without settling it.
 func (a *account) exposure() int64 {
 	var total int64
 	for _, ses := range a.sessions {
@@ -205,10 +206,11 @@ func (a *account) exposure() int64 {
 	return total
 }
 
-// hasRoom reports whether the wallet and its house accounts can absorb a new round's
-// maximum win, on top of their current exposure, without overflow. The cost comes out
-// of the balance, so it does not raise the wallet's total. Up to version 4 the check
-// of the house accounts ignores other wallets' open rounds.
+// hasRoom reports whether a new round can win its maximum, limit, without overflowing
+// the wallet's balance or the operator's house accounts, even if the rounds that are
+// already open win their maximum too. The check of the wallet omits cost, because that
+// amount only moves from the balance into the round. Up to version 4, the check of the
+// house accounts ignores what other open rounds can still win.
 func (s *Shard) hasRoom(a *account, cost, limit int64) bool {
 	if limit > math.MaxInt64-a.balance-a.exposure() {
 		return false

@@ -57,13 +57,15 @@ type Tally struct {
 	Counts         [Classes]uint64
 }
 
-// tally extends a Tally with the sequence of its last update and its unfinished
-// cohorts.
+// tally extends a Tally with the ledger sequence of its last update, and with the
+// groups of rounds (cohorts) that are not counted yet because some of their rounds are
+// still open.
 type tally struct {
 	Tally
 	lastSeq uint64
-	// New rounds join forming. ending stopped accepting rounds at sinceMS, and is
-	// waiting for its open rounds to finish.
+	// forming is the cohort that new rounds are added to. ending is the previous
+	// cohort, which stopped accepting rounds at sinceMS and is waiting for its open
+	// rounds to finish.
 	forming, ending cohort
 	sinceMS         int64
 }
@@ -86,7 +88,7 @@ func (s *Shard) countRound(r *round) {
 	t.end(r, class, returned, s.nowMS, s.age(t.sinceMS))
 }
 
-// forgetTallies resets all tallies of a module.
+// forgetTallies resets a module's round statistics in all modes.
 func (s *Shard) forgetTallies(digest Hash) {
 	maps.DeleteFunc(s.tallies, func(key tallyKey, _ *tally) bool { return key.digest == digest })
 }

@@ -61,9 +61,10 @@ func (s *Shard) FindTransaction(operator string, wallet ID, id string) Transacti
 	return t
 }
 
-// reversalKey returns the key under which the reversal of a transaction can be found.
-// It is the original's key with the second half inverted. Finding a transaction id
-// that maps to it is as hard as finding a digest collision.
+// reversalKey returns the key under which the reversal of a transaction is stored. It
+// is the original transaction's key with the bits of its second half inverted. Keys
+// are digests, so a clash with the key of a real transaction id is as hard to produce
+// as a digest collision.
 func reversalKey(original cashKey) cashKey {
 	half := original.packed[len(original.packed)/2:]
 	for i := range half {

@@ -13,11 +13,12 @@ const (
 	maxLeafBytes = 4 << 10
 )
 
-// generations implements copy-on-write for all trees of a shard. A node may be
-// modified in place only if it was created after the last freeze, that is, if its age
-// is greater than frozen. Older nodes are copied even if the frozen view has been
-// released. Tracking that would need synchronisation, and one copy per snapshot is
-// cheap.
+// generations holds the counters that implement copy-on-write for all trees of a
+// shard. Each tree node stores the value of now at its creation as its age. A node may
+// be modified in place only if its age is greater than frozen, which means that it was
+// created after the last Freeze. Older nodes are copied first, even if the Frozen view
+// has been released. Tracking releases would need synchronisation, and one copy per
+// snapshot is cheap.
 type generations struct{ now, frozen uint64 }
 
 // tree is a copy-on-write radix tree with 16-byte keys, which are digests or random
@@ -38,9 +39,10 @@ type tree struct {
 type node struct {
 	children *[pageChildren]*node
 	age      uint64
-	// bits is the number of leading bits that all keys of a leaf share in the byte
-	// that indexes its parent. The parent points to the leaf at every index with that
-	// prefix. For a page, bits is 8.
+	// bits is the length of a leaf's prefix. The parent selects a child by one byte of
+	// the key, and all keys in the leaf agree in this many leading bits of that byte.
+	// Every child pointer of the parent whose index has that prefix points to the
+	// leaf. For an inner node (a page), bits is 8.
 	bits uint8
 	// size is the number of records in a leaf. It reaches maxLeafKeys+1 just before a
 	// split.
@@ -72,7 +74,7 @@ func (id *ID) compare(other *ID) int {
 	return 0
 }
 
-// tag folds a key into a byte.
+// tag returns a one-byte hash of the key.
 func (id *ID) tag() byte {
 	x := binary.LittleEndian.Uint64(id[:8]) ^ binary.LittleEndian.Uint64(id[8:])
 	x ^= x >> 32
