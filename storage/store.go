@@ -203,11 +203,22 @@ func (c Config) check(l *loaded) error {
 			ErrForeignCluster, l.identity.cluster, c.Cluster)
 	}
 	if l.identity.node != c.Node {
-		return fmt.Errorf("%w: it was created for node %q, this node is %q; point it at its own data directory",
-			ErrForeignNode, l.identity.node, c.Node)
+		return &foreignNodeError{owner: l.identity.node, node: c.Node}
 	}
 	return nil
 }
+
+// foreignNodeError is ErrForeignNode with the name of the directory's node.
+type foreignNodeError struct{ owner, node string }
+
+func (e *foreignNodeError) Error() string {
+	return fmt.Sprintf("%v: it was created for node %q, this node is %q; point it at its own data directory", ErrForeignNode, e.owner, e.node)
+}
+
+func (*foreignNodeError) Unwrap() error { return ErrForeignNode }
+
+// Owner lets a recovery open the directory of another survivor.
+func (e *foreignNodeError) Owner() string { return e.owner }
 
 func (s *Store) adopt(l *loaded) (dirty []*Group) {
 	s.identity, s.marks, s.diskMarks = l.identity, l.marks, l.marks
