@@ -1,10 +1,13 @@
 package node
 
 import (
+	"context"
+	"os"
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/internal/rebuild"
 	"github.com/edgereel/edgereel/node/internal/repair"
 )
 
@@ -22,6 +25,11 @@ type GroupRemains struct {
 	ShardSeq uint64
 	// Outvoted is set if the replica has diverged from a majority of the voters.
 	Outvoted bool
+	// Node is the survivor that holds this replica.
+	Node string
+	// LostFromSeq is the first sequence number of the old cluster that the recovered shard
+	// lacks. It is set only by a recovery. Operations up to ShardSeq are known to have existed.
+	LostFromSeq uint64
 }
 
 // LastIndex returns the highest Raft log index in a stopped node's data directory.
@@ -36,18 +44,53 @@ func LastIndex(cfg config.Config) (last uint64, err error) {
 // Remains inspects the data directory of a stopped node. segmentRecords must match
 // Options.SegmentRecords.
 func Remains(cfg config.Config, segmentRecords uint32) ([]GroupRemains, error) {
-	groups, err := repair.Remains(cfg, segmentRecords)
+	return RemainsFrom(cfg, RecoverOptions{SegmentRecords: segmentRecords})
+}
+
+// RecoverOptions holds the optional settings of a recovery.
+type RecoverOptions struct {
+	// From lists the data directories of further stopped survivors.
+	From []string
+	// AllowMissing accepts a result that lacks a game module or a rotated key.
+	AllowMissing bool
+	// SegmentRecords is the journal's segment size, or 0 for the default.
+	SegmentRecords uint32
+}
+
+// Recovery is the result of a recovery.
+type Recovery struct {
+	Groups []GroupRemains
+	// Kept is the directory with the old data. It is also set with an error if the data
+	// directory no longer belongs to the old cluster.
+	Kept string
+	// Missing describes what AllowMissing has accepted.
+	Missing []string
+}
+
+// ErrRecoveryInterrupted means that the data directory is unusable until the recovery is
+// repeated with the same cluster ID.
+var ErrRecoveryInterrupted = rebuild.ErrInterrupted
+
+// RemainsFrom returns the replica of each group that RecoverFrom would use.
+func RemainsFrom(cfg config.Config, opts RecoverOptions) ([]GroupRemains, error) {
+	groups, err := repair.Remains(cfg, repair.RecoverOptions(opts))
 	return publicRemains(groups), err
 }
 
-// Recover creates a new cluster from a stopped node's data after the old cluster has
-// permanently lost its quorum (PROTOCOL 22). It builds a new data directory with the new
-// cluster ID, in which this node is the only voter. It returns the recovered groups and
-// the path to which the old directory was moved. The old data is not changed before the
-// last step, so an interrupted call can be repeated.
+// Recover is RecoverFrom for a single survivor. It returns the recovered groups and the
+// directory with the old data.
 func Recover(cfg config.Config, cluster string, segmentRecords uint32) (taken []GroupRemains, kept string, err error) {
-	groups, kept, err := repair.Recover(cfg, cluster, segmentRecords)
-	return publicRemains(groups), kept, err
+	r, err := RecoverFrom(context.Background(), cfg, cluster, RecoverOptions{SegmentRecords: segmentRecords})
+	return r.Groups, r.Kept, err
+}
+
+// RecoverFrom makes a stopped node the only voter of a new cluster after the old cluster
+// has permanently lost its quorum (PROTOCOL 22). It takes each group from the survivor with
+// the most recent log, and checks that the group starts. It works inside the data directory
+// and keeps the old data there. An interrupted call can be repeated.
+func RecoverFrom(ctx context.Context, cfg config.Config, cluster string, opts RecoverOptions) (Recovery, error) {
+	r, err := repair.Recover(ctx, cfg, cluster, repair.RecoverOptions(opts), os.Rename)
+	return Recovery{Groups: publicRemains(r.Groups), Kept: r.Kept, Missing: r.Missing}, err
 }
 
 // KeepCopy clears the divergence recorded for a stopped node's replica of a shard, so that

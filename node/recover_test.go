@@ -104,8 +104,16 @@ func recoverLast(t *testing.T, damaged bool) {
 	if len(remains) != 4 || remains[0].ShardSeq == 0 || remains[0].LastIndex == 0 || len(remains[0].Voters) != 3 || remains[0].Written.IsZero() || remains[3].Shard != 0 {
 		t.Errorf("remains %+v", remains)
 	}
+	checkLostSegmentRefused(t, cfg)
+	dataDir, sealed := statFile(t, cfg.Data), statFile(t, segments[1])
 	taken, kept, err := node.Recover(cfg, "test-2", 32)
 	must(t, err)
+	if !os.SameFile(dataDir, statFile(t, cfg.Data)) || filepath.Dir(kept) != cfg.Data {
+		t.Error("the data directory was replaced, which fails if it is a mount point")
+	}
+	if !os.SameFile(sealed, statFile(t, segments[1])) {
+		t.Error("a sealed segment was copied, which fails if the disk is more than half full")
+	}
 	if len(taken) != 4 {
 		t.Errorf("taken %+v", taken)
 	}

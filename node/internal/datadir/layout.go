@@ -1,5 +1,8 @@
 package datadir
 
+// NodeFile is the store's main file, which every data directory has.
+const NodeFile = "node.db"
+
 // Subdirectories of the data directory.
 const (
 	BlobsDir    = "blobs"

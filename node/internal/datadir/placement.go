@@ -98,6 +98,21 @@ func EnsurePlacement(data string, configured Placement, log *slog.Logger) error 
 	return nil
 }
 
+// CheckSamePlacement returns an error if two data directories store different placements,
+// as those of two clusters with the same ID do.
+func CheckSamePlacement(data, other string) error {
+	log := slog.New(slog.DiscardHandler)
+	a, errA := readPlacement(filepath.Join(data, PlacementFile), log)
+	b, errB := readPlacement(filepath.Join(other, PlacementFile), log)
+	if a == nil || b == nil {
+		return errors.Join(errA, errB)
+	}
+	if !slices.Equal(a.Shards, b.Shards) || a.Directory != b.Directory && a.Directory != "" && b.Directory != "" {
+		return errors.New("it belongs to another cluster: its shards or its player directory key differ")
+	}
+	return nil
+}
+
 // readPlacement returns nil if the file is missing or corrupt.
 func readPlacement(path string, log *slog.Logger) (*Placement, error) {
 	b, err := os.ReadFile(path)

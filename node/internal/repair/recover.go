@@ -1,24 +1,15 @@
 package repair
 
 import (
-	"cmp"
+	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
-	"slices"
 	"time"
 
-	"github.com/hashicorp/raft"
-
-	"github.com/edgereel/edgereel/consensus"
-	"github.com/edgereel/edgereel/internal/keystore"
-	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/internal/datadir"
+	"github.com/edgereel/edgereel/node/internal/rebuild"
 	"github.com/edgereel/edgereel/storage"
 )
 
@@ -51,296 +42,105 @@ func ReadRecovered(store *storage.Store) (string, error) {
 	return from.Cluster, nil
 }
 
-// GroupRemains describes what a data directory contains of one Raft group. Shard 0 is
-// the registry. LastIndex is 0 if the node is a voter of the group but has no data for
-// it.
-type GroupRemains struct {
-	Shard                     uint32
-	LastIndex, LastTerm, Term uint64
-	// Written is the time of the last entry, by the clock of the leader that wrote it.
-	Written time.Time
-	Voters  []string
-	// ShardSeq is the last sequence number in the journal. The log may have later
-	// entries.
-	ShardSeq uint64
-	// Outvoted is set if the replica has diverged from a majority of the voters.
-	Outvoted bool
+// RecoverOptions holds the optional settings of a recovery.
+type RecoverOptions struct {
+	// From lists the data directories of further stopped survivors.
+	From []string
+	// AllowMissing accepts a result that lacks a game module or a rotated key.
+	AllowMissing bool
+	// SegmentRecords is the journal's segment size, or 0 for the default.
+	SegmentRecords uint32
 }
 
-// Remains inspects the data directory of a stopped node. segmentRecords is the
-// journal's segment size, or 0 for the default.
-func Remains(cfg config.Config, segmentRecords uint32) ([]GroupRemains, error) {
-	store, err := openExisting(cfg)
+// Recovery is the result of a recovery.
+type Recovery struct {
+	Groups []GroupRemains
+	// Kept is the directory with the old data. It is also set with an error if the data
+	// directory no longer belongs to the old cluster.
+	Kept string
+	// Missing describes what AllowMissing has accepted.
+	Missing []string
+}
+
+// Recover turns a stopped node's data directory into that of a new cluster in which the
+// node is the only voter (PROTOCOL 22). If an earlier call was interrupted after its commit
+// point, Recover finishes that one and ignores opts. rename is [os.Rename] except in tests.
+func Recover(ctx context.Context, cfg config.Config, cluster string, opts RecoverOptions, rename func(from, to string) error) (Recovery, error) {
+	var result Recovery
+	unlock, err := rebuild.Lock(cfg.Data, true)
 	if err != nil {
-		return nil, err
+		return result, err
 	}
-	remains, err := remainsOf(cfg, store, segmentRecords)
-	return remains, errors.Join(err, store.Close())
+	defer unlock()
+	if err = rebuild.CheckFinished(cfg.Data); err == nil {
+		err = prepare(ctx, cfg, cluster, opts)
+	}
+	// Once the plan is stored, not even a failure to close the old stores undoes it.
+	if err != nil && !errors.Is(rebuild.CheckFinished(cfg.Data), rebuild.ErrInterrupted) {
+		return result, err
+	}
+	result.Kept, err = rebuild.Finish(cfg.Data, cluster, &result, rename)
+	return result, err
 }
 
-// errNoDataDir is returned for a wrong path, where opening a store would create an
-// empty one.
-var errNoDataDir = errors.New("no such data directory")
-
-func openExisting(cfg config.Config) (*storage.Store, error) {
-	if info, err := os.Stat(cfg.Data); err != nil || !info.IsDir() {
-		return nil, fmt.Errorf("open data directory %s: %w", cfg.Data, errNoDataDir)
-	}
-	return openStopped(cfg, cfg.Data, cfg.Cluster)
-}
-
-func openStopped(cfg config.Config, dir, cluster string) (*storage.Store, error) {
-	kind, err := storage.ParseLogKind(cmp.Or(cfg.Storage.Log, config.DefaultLog))
-	if err != nil {
-		return nil, fmt.Errorf("open data directory: %w", err)
-	}
-	store, err := storage.Open(storage.Config{Dir: dir, Cluster: cluster, Node: cfg.Node, Log: kind})
-	if err != nil {
-		return nil, fmt.Errorf("open data directory: %w", err)
-	}
-	return store, nil
-}
-
-// groupIDs returns the groups in which the node is configured to vote, followed by any
-// others in the store. votes is the number of the former.
-func groupIDs(cfg config.Config, store *storage.Store) (ids []uint32, votes int, err error) {
-	for _, s := range cfg.Votes() {
-		ids = append(ids, s.ID)
-	}
-	if cfg.Registry.Join || slices.Contains(cfg.Registry.Voters, cfg.Node) {
-		ids = append(ids, replica.RegistryGroup)
-	}
-	votes = len(ids)
-	known, err := store.Groups()
-	for _, id := range known {
-		id = replica.GroupOf(id)
-		if !slices.Contains(ids, id) {
-			ids = append(ids, id)
-		}
-	}
-	return ids, votes, err
-}
-
-func remainsOf(cfg config.Config, store *storage.Store, segmentRecords uint32) (all []GroupRemains, err error) {
-	ids, votes, err := groupIDs(cfg, store)
-	if err != nil {
-		return nil, fmt.Errorf("list groups: %w", err)
-	}
-	for i, id := range ids {
-		one, err := groupRemains(store, id, segmentRecords)
-		if err != nil {
-			return nil, fmt.Errorf("inspect %s: %w", groupName(id), err)
-		}
-		if one.LastIndex > 0 || i < votes {
-			all = append(all, one)
-		}
-	}
-	return all, nil
-}
-
-func groupRemains(store *storage.Store, id, segmentRecords uint32) (one GroupRemains, err error) {
-	st, err := replica.ReadState(store, id)
-	if err != nil {
-		return one, err
-	}
-	kept := st.StoreID(id)
-	snaps, err := snapshotsOf(store, kept)
-	if err != nil {
-		return one, err
-	}
-	r, err := consensus.LookAt(store.Group(kept), snaps)
-	if err != nil {
-		return one, err
-	}
-	one = GroupRemains{Shard: id, LastIndex: r.LastIndex, LastTerm: r.LastTerm, Term: r.Term, Written: r.Written, Voters: r.Voters, Outvoted: st.Outvoted()}
-	if id == replica.RegistryGroup {
-		one.Shard = 0
-		return one, nil
-	}
-	one.ShardSeq, err = lastSequence(store, id, kept, segmentRecords)
-	if err == nil && one.LastIndex == 0 && one.ShardSeq > 0 {
-		err = fmt.Errorf("its journal reaches %d, but it has neither log nor snapshot: recover another node", one.ShardSeq)
-	}
-	return one, err
-}
-
-func groupName(id uint32) string {
-	if id == replica.RegistryGroup {
-		return "the release registry"
-	}
-	return fmt.Sprintf("shard %d", id)
-}
-
-// snapshotsOf opens the snapshots of a group as the node does.
-func snapshotsOf(store *storage.Store, id uint32) (raft.SnapshotStore, error) {
-	snaps, err := storage.OpenSnapshots(storage.SnapshotConfig{Dir: store.SnapshotDir(id), Keep: replica.KeptSnapshots})
-	if err != nil {
-		return nil, fmt.Errorf("open snapshots of group %d: %w", id, err)
-	}
-	return snaps, nil
-}
-
-func lastSequence(store *storage.Store, shard, kept, segmentRecords uint32) (uint64, error) {
-	// Verify only recent segments, as a node does. Corruption in old history must not
-	// prevent the recovery of balances.
-	journal, err := storage.OpenJournal(storage.JournalConfig{
-		Dir: store.JournalDir(kept), Shard: shard, SegmentRecords: segmentRecords, VerifySegments: replica.VerifiedSegments, OnFatal: func(error) {},
-	})
-	if err != nil {
-		return 0, fmt.Errorf("open the journal of shard %d: %w", shard, err)
-	}
-	seq, _ := journal.Last()
-	return seq, journal.Close()
-}
-
-// Recover replaces a stopped node's data directory with one for a new cluster in which
-// the node is the only voter (PROTOCOL 22). It returns the recovered groups and the
-// new path of the old directory. The directories are swapped last, so an interrupted
-// call can be repeated.
-func Recover(cfg config.Config, cluster string, segmentRecords uint32) (taken []GroupRemains, kept string, err error) {
+func prepare(ctx context.Context, cfg config.Config, cluster string, opts RecoverOptions) error {
 	if cluster == "" || cluster == cfg.Cluster {
-		return nil, "", errors.New("a recovered cluster needs an id of its own")
+		return errors.New("a recovered cluster needs an id of its own")
 	}
-	old, err := openExisting(cfg)
+	kind, err := logKind(cfg)
 	if err != nil {
-		return nil, "", err
+		return err
 	}
-	fresh := cfg.Data + ".recovering"
-	if err := os.RemoveAll(fresh); err != nil {
-		return nil, "", errors.Join(fmt.Errorf("remove the files of an earlier attempt: %w", err), old.Close())
+	mark, err := json.Marshal(recoveredFrom{recoveredVersion, cfg.Cluster})
+	if err != nil {
+		return err
 	}
-	taken, err = rebuild(cfg, old, fresh, cluster, segmentRecords)
-	if err = errors.Join(err, old.Close()); err != nil {
-		return nil, "", err
+	store, err := openLocked(cfg)
+	if err != nil {
+		return err
 	}
-	kept = fmt.Sprintf("%s.of-%s", cfg.Data, cfg.Cluster)
-	if _, err := os.Stat(kept); err == nil {
-		return nil, "", fmt.Errorf("%s already exists: move it away", kept)
-	}
-	if err := os.Rename(cfg.Data, kept); err != nil {
-		return nil, "", fmt.Errorf("rename the old data directory: %w", err)
-	}
-	if err := os.Rename(fresh, cfg.Data); err != nil {
-		return nil, "", fmt.Errorf("the new data directory %s is complete; rename it to %s (the old one is %s): %w", fresh, cfg.Data, kept, err)
-	}
-	return taken, kept, storage.SyncDir(filepath.Dir(cfg.Data))
+	return withBest(cfg, store, opts, func(own, best []candidate) error {
+		sources, taken, err := sourcesOf(cfg, own, best)
+		if err != nil {
+			return err
+		}
+		return rebuild.Prepare(ctx, rebuild.Config{
+			Node: cfg, Cluster: cluster, Sources: sources, OtherDirs: opts.From, AllowMissing: opts.AllowMissing,
+			Marks: map[string][]byte{recoveredMark: mark}, LogKind: kind, SegmentRecords: opts.SegmentRecords, Now: time.Now, Rand: rand.Reader,
+			Report: func(lastSeq map[uint32]uint64, missing []string) any {
+				for i, g := range taken {
+					if g.Shard != 0 {
+						taken[i].LostFromSeq = lastSeq[g.Shard] + 1
+					}
+				}
+				return Recovery{Groups: taken, Missing: missing}
+			},
+		})
+	})
 }
 
-// rebuild writes and syncs the new data directory.
-func rebuild(cfg config.Config, old *storage.Store, dir, cluster string, segmentRecords uint32) ([]GroupRemains, error) {
-	taken, err := remainsOf(cfg, old, segmentRecords)
-	if err != nil {
-		return nil, err
-	}
-	for _, r := range taken {
+func sourcesOf(cfg config.Config, own, best []candidate) (sources []rebuild.Source, taken []GroupRemains, err error) {
+	for i, r := range best {
 		if r.Outvoted {
-			return nil, fmt.Errorf("this node's replica of shard %d has diverged from the majority: recover another node. If no other node is left, run `edgereel cluster keep-copy --config FILE --shard %[1]d --outvoted` first", r.Shard)
+			return nil, nil, fmt.Errorf("this node's replica of shard %d has diverged from the majority: recover another node. If no other node is left, run `edgereel cluster keep-copy --config FILE --shard %[1]d --outvoted` first", r.Shard)
 		}
 		if r.LastIndex == 0 && r.Shard != 0 {
-			return nil, fmt.Errorf("the data directory has no data for shard %d: recover a node that does. If there is none, remove the shard from \"shards\" in the configuration for this step only; the shard then starts empty and all its wallets are lost", r.Shard)
+			return nil, nil, fmt.Errorf("the data directory has no data for shard %d: recover a node that does. If there is none, remove the shard from \"shards\" in the configuration for this step only; the shard then starts empty and all its wallets are lost", r.Shard)
 		}
-	}
-	taken = slices.DeleteFunc(taken, func(r GroupRemains) bool { return r.LastIndex == 0 })
-	if len(taken) == 0 {
-		return nil, errors.New("the data directory holds no shard: recover the node with the most data")
-	}
-	next, err := openStopped(cfg, dir, cluster)
-	if err != nil {
-		return nil, err
-	}
-	err = copyGroups(cfg, old, next, taken)
-	mark, merr := json.Marshal(recoveredFrom{recoveredVersion, cfg.Cluster})
-	if err = errors.Join(err, merr); err == nil {
-		err = next.SetMark(recoveredMark, mark)
-	}
-	if err = errors.Join(err, next.Close()); err != nil {
-		return nil, err
-	}
-	for _, name := range []string{datadir.BlobsDir, datadir.CompiledDir, keystore.Folder, datadir.PlacementFile} {
-		if err := copyTree(filepath.Join(cfg.Data, name), filepath.Join(dir, name)); err != nil {
-			return nil, err
+		if r.LastIndex == 0 {
+			continue
 		}
+		source := rebuild.Source{
+			Group: r.group(), Name: groupName(r.group()) + " from " + r.Node, Log: r.store.Group(r.storeID()),
+			SnapshotDir: r.store.SnapshotDir(r.storeID()), JournalDir: r.store.JournalDir(r.storeID()), Archive: ArchiveDir(cfg.Storage.Archive.Folder, r.Shard),
+		}
+		if r.store != own[i].store {
+			source.LocalJournalDir = own[i].store.JournalDir(own[i].storeID())
+		}
+		sources, taken = append(sources, source), append(taken, r.GroupRemains)
 	}
-	return taken, storage.SyncDir(dir)
-}
-
-// copyGroups copies each group's log, snapshots and journal, and makes this node its
-// only voter.
-func copyGroups(cfg config.Config, old, next *storage.Store, taken []GroupRemains) error {
-	for _, r := range taken {
-		id := r.Shard
-		if id == 0 {
-			id = replica.RegistryGroup
-		}
-		st, err := replica.ReadState(old, id)
-		if err != nil {
-			return err
-		}
-		kept := st.StoreID(id)
-		snaps, err := snapshotsOf(old, kept)
-		if err != nil {
-			return err
-		}
-		if _, err := consensus.Alone(cfg.Node, old.Group(kept), next.Group(id), snaps); err != nil {
-			return fmt.Errorf("recover group %d: %w", id, err)
-		}
-		if err := copyTree(old.SnapshotDir(kept), next.SnapshotDir(id)); err != nil {
-			return err
-		}
-		if err := copyTree(old.JournalDir(kept), next.JournalDir(id)); err != nil {
-			return err
-		}
+	if len(sources) == 0 {
+		return nil, nil, errors.New("the data directory holds no shard: recover the node with the most data")
 	}
-	return nil
-}
-
-// copyTree copies and syncs a file or directory. It does nothing if the source does
-// not exist.
-func copyTree(from, to string) error {
-	if _, err := os.Stat(from); errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	err := filepath.WalkDir(from, func(path string, entry fs.DirEntry, err error) error {
-		if err != nil {
-			return err
-		}
-		rel, err := filepath.Rel(from, path)
-		if err != nil {
-			return err
-		}
-		target := filepath.Join(to, rel)
-		switch {
-		case entry.IsDir():
-			return os.MkdirAll(target, 0o700)
-		case entry.Type().IsRegular():
-			return copyFile(path, target)
-		}
-		return nil
-	})
-	if err != nil {
-		return fmt.Errorf("copy %s: %w", from, err)
-	}
-	return filepath.WalkDir(to, func(path string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.IsDir() {
-			err = storage.SyncDir(path)
-		}
-		return err
-	})
-}
-
-func copyFile(from, to string) error {
-	in, err := os.Open(from)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = in.Close() }()
-	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(out, in)
-	if err == nil {
-		err = out.Sync()
-	}
-	return errors.Join(err, out.Close())
+	return sources, taken, nil
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/datadir"
+	"github.com/edgereel/edgereel/node/internal/rebuild"
 	"github.com/edgereel/edgereel/storage"
 )
 
@@ -15,6 +16,14 @@ import (
 // group can form a quorum without this node, OpenStore moves the corrupt files aside
 // and creates a new store. The node then rejoins its groups as a new member.
 func OpenStore(node *config.Config, cfg storage.Config, placement datadir.Placement, log *slog.Logger) (*storage.Store, error) {
+	unlock, err := rebuild.Lock(cfg.Dir, false)
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	if err := rebuild.CheckFinished(cfg.Dir); err != nil {
+		return nil, err
+	}
 	if !storage.BegunAnew(cfg.Dir) {
 		store, err := storage.Open(cfg)
 		if !storage.IsDamage(err) || !nodeReplaceable(node) || cfg.LogFS != nil {

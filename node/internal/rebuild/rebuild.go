@@ -1,0 +1,139 @@
+// Package rebuild replaces the content of a stopped node's data directory with that of a
+// new cluster, in which the node is the only voter (PROTOCOL 22). Each Raft group can come
+// from a different [Source].
+//
+// The caller holds [Lock] throughout. [Prepare] builds the new content in a subdirectory
+// and starts each group there. Its last step, which is the commit point, stores a plan.
+// [Finish] executes that plan by renaming files, and can be repeated after a crash. A node
+// does not start while the plan exists.
+package rebuild
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/replica"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/internal/datadir"
+	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/storage"
+)
+
+// Source supplies one Raft group. The new cluster gets the state at the end of Log. The
+// journal may end earlier or later than that.
+type Source struct {
+	Group uint32
+	// Name describes the group and its origin in errors.
+	Name        string
+	Log         consensus.GroupStore
+	SnapshotDir string
+	// JournalDir holds a cleanly closed journal. The registry has none.
+	JournalDir string
+	// LocalJournalDir is set if the source is not this node. It is this node's journal of
+	// the shard, whose identical segments need not be copied.
+	LocalJournalDir string
+	// Archive is the shard's archive directory on this node, if it has one.
+	Archive string
+}
+
+// Config describes the new content of a data directory.
+type Config struct {
+	// Node is the node's configuration in the old cluster. Cluster is the new cluster's ID.
+	Node    config.Config
+	Cluster string
+	Sources []Source
+	// OtherDirs are further data directories that supply blobs and rotated keys.
+	OtherDirs []string
+	// AllowMissing accepts a result that lacks a game module or a rotated key.
+	AllowMissing bool
+	// Marks are written to the new store.
+	Marks          map[string][]byte
+	LogKind        storage.LogKind
+	SegmentRecords uint32
+	// Report returns the value that Finish will decode, even in another process. lastSeq
+	// maps each shard to its last sequence number before the new epoch.
+	Report func(lastSeq map[uint32]uint64, missing []string) any
+	Now    func() time.Time
+	Rand   io.Reader
+}
+
+// Prepare builds and checks the new content, and commits to it. If it fails, it removes
+// that content, and the directory still belongs to the old cluster.
+func Prepare(ctx context.Context, cfg Config) (err error) {
+	if err := CheckFinished(cfg.Node.Data); err != nil {
+		return err
+	}
+	dir := filepath.Join(cfg.Node.Data, stagingDir)
+	if err := os.RemoveAll(dir); err != nil {
+		return fmt.Errorf("remove the files of an earlier attempt: %w", err)
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, discard(dir))
+		}
+	}()
+	kept := "of-" + cfg.Node.Cluster
+	if err := checkMovable(cfg.Node.Data, kept); err != nil {
+		return err
+	}
+	lastSeq, releases, err := cfg.buildStore(ctx, dir)
+	if err != nil {
+		return err
+	}
+	missing, err := cfg.mergeBlobsAndKeys(ctx, dir, releases)
+	if err != nil {
+		return err
+	}
+	err = cloneTree(ctx, filepath.Join(cfg.Node.Data, datadir.PlacementFile), filepath.Join(dir, datadir.PlacementFile), copyFile)
+	if err != nil {
+		return err
+	}
+	return commit(cfg.Node.Data, plan{Cluster: cfg.Cluster, Kept: kept}, cfg.Report(lastSeq, missing))
+}
+
+func (cfg *Config) buildStore(ctx context.Context, dir string) (lastSeq map[uint32]uint64, releases *registry.State, err error) {
+	store, err := storage.Open(storage.Config{Dir: dir, Cluster: cfg.Cluster, Node: cfg.Node.Node, Log: cfg.LogKind})
+	if err != nil {
+		return nil, nil, fmt.Errorf("create the new store: %w", err)
+	}
+	defer func() { err = errors.Join(err, store.Close()) }()
+	lastSeq, releases = map[uint32]uint64{}, registry.NewState()
+	for _, s := range cfg.Sources {
+		if err := cfg.copyGroup(ctx, s, store); err != nil {
+			return nil, nil, fmt.Errorf("copy %s: %w", s.Name, err)
+		}
+		t, err := newTrial(cfg, store, dir)
+		if err != nil {
+			return nil, nil, err
+		}
+		if s.Group == replica.RegistryGroup {
+			releases, err = t.startRegistry()
+		} else {
+			lastSeq[s.Group], err = t.startShard(ctx, s)
+		}
+		if err != nil {
+			return nil, nil, fmt.Errorf("%s does not start: %w", s.Name, err)
+		}
+	}
+	return lastSeq, releases, store.SetMarks(cfg.Marks)
+}
+
+func (cfg *Config) copyGroup(ctx context.Context, s Source, store *storage.Store) error {
+	snapshots, err := storage.OpenSnapshots(storage.SnapshotConfig{Dir: s.SnapshotDir, Keep: replica.KeptSnapshots})
+	if err != nil {
+		return err
+	}
+	if _, err := consensus.Alone(cfg.Node.Node, s.Log, store.Group(s.Group), snapshots); err != nil {
+		return err
+	}
+	if err := cloneTree(ctx, s.SnapshotDir, store.SnapshotDir(s.Group), linkOrCopy); err != nil {
+		return err
+	}
+	return cloneJournal(ctx, s, store.JournalDir(s.Group))
+}

@@ -1,0 +1,212 @@
+package rebuild
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/consensus/plain"
+	"github.com/edgereel/edgereel/internal/replica"
+	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+const (
+	// trialElection can be short because the only voter elects itself.
+	trialElection = 20 * time.Millisecond
+	// maxOpenAttempts limits how often the leader may fail to open its term.
+	maxOpenAttempts = 5
+)
+
+var errTrial = errors.New("not available in a trial start")
+
+// trial starts one group of the new store with the code that a node uses, but without a
+// network. The group replays its whole log and cannot add an operation or a snapshot.
+type trial struct {
+	cfg          *Config
+	manager      *replica.Manager
+	failed       chan error // holds the first failure
+	openAttempts atomic.Int32
+}
+
+func newTrial(cfg *Config, store *storage.Store, dir string) (*trial, error) {
+	incarnation, err := replica.ReadIncarnation(store, cfg.Rand)
+	if err != nil {
+		return nil, err
+	}
+	t := &trial{cfg: cfg, failed: make(chan error, 1)}
+	t.manager = replica.NewManager(replica.Config{
+		Store: store, DataDir: dir, Incarnation: incarnation, Now: cfg.Now, Log: slog.New(slog.DiscardHandler), Fatal: t.fail,
+		AllowSnapshot: func() error { return errTrial },
+		WrapLog:       func(_ uint32, log storage.GroupLog) storage.GroupLog { return noCommands{log} },
+		Hello: func(context.Context, string, uint32, consensus.Hello) (consensus.Hello, error) {
+			return consensus.Hello{}, errTrial
+		},
+	})
+	return t, nil
+}
+
+func (t *trial) fail(err error) {
+	select {
+	case t.failed <- err:
+	default:
+	}
+}
+
+// startShard runs a shard until it is about to start its new epoch, and returns the last
+// sequence number before that epoch.
+func (t *trial) startShard(ctx context.Context, s Source) (lastSeq uint64, err error) {
+	replayed := make(chan uint64, 1)
+	r, err := t.manager.OpenShard(replica.ShardConfig{
+		Shard: s.Group, Voters: []string{t.cfg.Node.Node},
+		Journal: storage.JournalConfig{SegmentRecords: t.cfg.SegmentRecords, Archive: s.Archive},
+		Group: func(*replica.Replica) consensus.Config {
+			return consensus.Config{
+				Cluster: t.cfg.Cluster, RecoveredFrom: t.cfg.Node.Cluster, Node: t.cfg.Node.Node, Timers: timers(trialElection),
+				Transport: t.transport(), Peers: t, Now: t.cfg.Now, Rand: t.cfg.Rand, Logger: t.manager.Log,
+				// A new leader calls Bootstrap once it has applied all earlier entries.
+				Bootstrap: func(shard *wallet.Shard) []wallet.Op {
+					t.openAttempts.Store(0)
+					select {
+					case replayed <- shard.Head().Seq:
+					default:
+					}
+					return nil
+				},
+			}
+		},
+	})
+	if err != nil {
+		return 0, err
+	}
+	defer func() { err = errors.Join(err, r.Close()) }()
+	select {
+	case lastSeq = <-replayed:
+	case err := <-t.failed:
+		return 0, err
+	case <-ctx.Done():
+		return 0, ctx.Err()
+	}
+	if err := r.Group.Close(); err != nil {
+		return 0, err
+	}
+	if len(t.failed) > 0 { // a failed replay also ends with a call of Bootstrap
+		return 0, <-t.failed
+	}
+	if s.LocalJournalDir != "" {
+		if err := checkArchive(r.Journal); err != nil {
+			return 0, err
+		}
+	}
+	return lastSeq, truncateJournal(r.Journal, lastSeq)
+}
+
+// truncateJournal drops the records after lastSeq, whose numbers the new epoch will use. A
+// copy of a running node has such records if its log was copied before its journal. They
+// cannot be applied, because a record omits parts of its log entry.
+func truncateJournal(journal *storage.Journal, lastSeq uint64) error {
+	if last, _ := journal.Last(); last == lastSeq {
+		return nil
+	}
+	segments, tail, err := journal.At(lastSeq)
+	if err != nil {
+		return err
+	}
+	return journal.ResetTo(segments, tail)
+}
+
+// checkArchive checks that this node can read the segment that a journal archived last.
+func checkArchive(journal *storage.Journal) error {
+	archived := journal.Sealed()
+	if first, ok := journal.FirstHere(); ok {
+		archived = archived[:slices.Index(archived, first)]
+	}
+	if len(archived) == 0 {
+		return nil
+	}
+	if err := journal.VerifySegment(archived[len(archived)-1]); err != nil {
+		return fmt.Errorf("%w; copy that node's archive into this node's storage.archive", err)
+	}
+	return nil
+}
+
+// startRegistry returns the state at the end of the registry's log. The group only restores
+// its snapshot, because it has no way to signal the end of a replay.
+func (t *trial) startRegistry() (*registry.State, error) {
+	machine := registry.NewMachine()
+	group, _, err := t.manager.OpenRegistry([]string{t.cfg.Node.Node}, false, func() plain.Config {
+		return plain.Config{Name: "registry", Node: t.cfg.Node.Node, Timers: timers(time.Hour), Transport: t.transport(), Machine: machine, Logger: t.manager.Log}
+	})
+	if err != nil {
+		return nil, err
+	}
+	status := group.Status()
+	if err := group.Close(); err != nil {
+		return nil, err
+	}
+	log := t.manager.Store.Group(replica.RegistryGroup)
+	last, err := log.LastIndex()
+	if err != nil {
+		return nil, err
+	}
+	for index := status.AppliedIndex + 1; index <= last; index++ {
+		var entry raft.Log
+		err := log.GetLog(index, &entry)
+		if err == nil && entry.Type == raft.LogCommand {
+			_, err = machine.Apply(entry.Data)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("apply entry %d: %w", index, err)
+		}
+	}
+	return machine.State(), nil
+}
+
+func timers(election time.Duration) consensus.Timers {
+	t := consensus.LAN()
+	t.Heartbeat, t.Election, t.Lease = election, election, election
+	return t
+}
+
+func (t *trial) transport() raft.Transport {
+	_, transport := raft.NewInmemTransport(raft.ServerAddress(t.cfg.Node.Node))
+	return transport
+}
+
+// Clocks implements consensus.Peers. The leader calls it on each attempt to open its term.
+func (t *trial) Clocks(context.Context, []string) ([]int64, error) {
+	if t.openAttempts.Add(1) > maxOpenAttempts {
+		t.fail(fmt.Errorf("its leader cannot open a term; if cluster %s was itself recovered and has never run, start it once", t.cfg.Node.Cluster))
+	}
+	return []int64{t.cfg.Now().UnixMilli()}, nil
+}
+
+// Segment implements consensus.Peers. A node without peers would wait for the segment forever.
+func (t *trial) Segment(_ context.Context, _ uint32, _ []string, ref storage.SegmentRef) (io.ReadCloser, error) {
+	t.fail(fmt.Errorf("the journal segment with sequences %d to %d is missing or corrupt: restore it from a backup, or recover without this survivor", ref.First, ref.Last))
+	return nil, errTrial
+}
+
+// Healthy implements consensus.Peers.
+func (*trial) Healthy(string) time.Duration { return 0 }
+
+// noCommands is a log that accepts only Raft's own entries.
+type noCommands struct{ storage.GroupLog }
+
+func (n noCommands) StoreLog(entry *raft.Log) error { return n.StoreLogs([]*raft.Log{entry}) }
+
+func (n noCommands) StoreLogs(entries []*raft.Log) error {
+	if slices.ContainsFunc(entries, func(e *raft.Log) bool { return e.Type == raft.LogCommand }) {
+		return errTrial
+	}
+	return n.GroupLog.StoreLogs(entries)
+}

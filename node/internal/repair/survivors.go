@@ -1,0 +1,108 @@
+package repair
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/edgereel/edgereel/internal/replica"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/internal/datadir"
+	"github.com/edgereel/edgereel/storage"
+)
+
+// candidate is one survivor's replica of a group.
+type candidate struct {
+	GroupRemains
+	store *storage.Store
+	state replica.State
+}
+
+func (c candidate) group() uint32   { return cmp.Or(c.Shard, replica.RegistryGroup) }
+func (c candidate) storeID() uint32 { return c.state.StoreID(c.group()) }
+
+// beats applies Raft's election rule, under which the winner has every committed entry
+// that the loser has. A replica that a majority has outvoted does not count.
+func (c candidate) beats(other candidate) bool {
+	if c.Outvoted || c.LastIndex == 0 {
+		return false
+	}
+	return other.Outvoted || cmp.Or(cmp.Compare(c.LastTerm, other.LastTerm), cmp.Compare(c.LastIndex, other.LastIndex)) > 0
+}
+
+// withBest opens the other survivors, and calls use with this node's replica and the best
+// replica of each group, in the same order. It closes all stores, including store.
+func withBest(cfg config.Config, store *storage.Store, opts RecoverOptions, use func(own, best []candidate) error) (err error) {
+	stores := []*storage.Store{store}
+	defer func() {
+		for _, s := range stores {
+			err = errors.Join(err, s.Close())
+		}
+	}()
+	own, err := candidatesOf(cfg, store, opts.SegmentRecords)
+	if err != nil {
+		return err
+	}
+	best := slices.Clone(own)
+	for _, dir := range opts.From {
+		other, err := openSurvivor(cfg, dir)
+		if err != nil {
+			return fmt.Errorf("--from %s: %w", dir, err)
+		}
+		stores = append(stores, other)
+		theirs, err := candidatesOf(cfg, other, opts.SegmentRecords)
+		if err == nil {
+			err = takeBetter(best, theirs)
+		}
+		if err != nil {
+			return fmt.Errorf("--from %s: %w", dir, err)
+		}
+	}
+	return use(own, best)
+}
+
+// takeBetter replaces each replica in best that one of theirs beats.
+func takeBetter(best, theirs []candidate) error {
+	for _, c := range theirs {
+		i := slices.IndexFunc(best, func(b candidate) bool { return b.Shard == c.Shard })
+		if i < 0 {
+			return fmt.Errorf("this node would not serve %s: add it to that group's voters in its configuration", groupName(c.group()))
+		}
+		if !c.beats(best[i]) {
+			continue
+		}
+		if c.state.Differs != nil || best[i].state.Differs != nil && !best[i].Outvoted {
+			return fmt.Errorf("the replicas of shard %d have diverged, so the longer log may be the wrong one: recover the node whose replica is correct, and leave out the others", c.Shard)
+		}
+		best[i] = c
+	}
+	return nil
+}
+
+// openSurvivor opens the data directory of any node of the cluster.
+func openSurvivor(cfg config.Config, dir string) (*storage.Store, error) {
+	if _, err := os.Stat(filepath.Join(dir, datadir.NodeFile)); err != nil {
+		return nil, fmt.Errorf("not a data directory: %w", err)
+	}
+	if err := datadir.CheckSamePlacement(cfg.Data, dir); err != nil {
+		return nil, err
+	}
+	cfg.Data = dir
+	store, err := openExisting(cfg)
+	var foreign interface{ Owner() string }
+	if errors.As(err, &foreign) {
+		cfg.Node = foreign.Owner()
+		return openExisting(cfg)
+	}
+	return store, err
+}
+
+func remainsOf(candidates []candidate) (all []GroupRemains) {
+	for _, c := range candidates {
+		all = append(all, c.GroupRemains)
+	}
+	return all
+}
