@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -16,10 +16,12 @@ import (
 
 // clusterRecover is `edgereel cluster recover`.
 type clusterRecover struct {
-	Config string `help:"The configuration of the stopped node, on this machine." required:"" placeholder:"FILE" type:"path"`
-	To     string `help:"Id of the new cluster. Without it, the command only inspects the data directory." placeholder:"CLUSTER"`
-	Yes    bool   `help:"Do not ask for confirmation."`
-	JSON   bool   `help:"Print JSON, see docs/cli-json.md."`
+	Config       string   `help:"The configuration of the stopped node, on this machine." required:"" placeholder:"FILE" type:"path"`
+	To           string   `help:"Id of the new cluster. Without it, the command only inspects the data directory." placeholder:"CLUSTER"`
+	From         []string `help:"The data directory of another stopped survivor, copied or mounted on this machine. Repeatable." placeholder:"DIR" type:"path" sep:"none"`
+	AllowMissing bool     `help:"Continue even if no survivor has a rotated key or the module of a running game."`
+	Yes          bool     `help:"Do not ask for confirmation."`
+	JSON         bool     `help:"Print JSON, see docs/cli-json.md."`
 }
 
 // recoverReport is the --json output of cluster recover.
@@ -32,6 +34,8 @@ type recoverReport struct {
 	To     string          `json:"to"`
 	Kept   string          `json:"kept"`
 	Groups []remainsReport `json:"groups"`
+	// Missing describes the keys and modules that --allow-missing has accepted as lost.
+	Missing []string `json:"missing,omitempty"`
 }
 
 // remainsReport is the stored state of one Raft group. Shard 0 is the release
@@ -45,18 +49,26 @@ type remainsReport struct {
 	Voters      []string `json:"voters"`
 	// Outvoted is true if this replica was found to differ from a majority.
 	Outvoted bool `json:"outvoted,omitempty"`
+	// Source is the survivor that supplies the group.
+	Source string `json:"source,omitempty"`
+	// LostFromSeq is the first sequence of the old cluster that the recovered shard lacks.
+	// It is absent for the registry and if the directory was only inspected.
+	LostFromSeq uint64 `json:"lost_from_seq,omitempty"`
 }
 
 // Help is shown by --help.
 func (*clusterRecover) Help() string {
 	return `Use this only if a shard has permanently lost its quorum. It creates a new cluster
-from the data of one stopped node, with that node as the only voter. First run it
-without --to on every surviving node. Choose the node whose logs end in the highest
-term and, among those, at the highest index. The old data directory is kept next to
-the new one.
+with one stopped node as the only voter. Run it on that node's host, as the node's
+user, and name the data directories of all other survivors with --from. Each shard
+and the registry come from the survivor whose log ends in the highest term and,
+among those, at the highest index.
 
-Operations that the lost voters acknowledged and this node never received are lost.
-The command cannot tell how many there are.
+The command checks that the result starts, and keeps the old data in a subdirectory
+of the data directory. If it is interrupted, run it again.
+
+Operations that no survivor received are lost. The command prints the first
+sequence that each shard may have lost, but cannot tell how many there are.
 
 The new cluster has a new id, so the other survivors cannot rejoin with their old
 data and must join with empty data directories. Every shard starts a new epoch. The
@@ -67,7 +79,8 @@ Exit codes: 0 recovered or inspected, 1 rejected, 2 usage.
 
 Examples:
   edgereel cluster recover --config node.yaml
-  edgereel cluster recover --config node.yaml --to prod-2`
+  edgereel cluster recover --config node.yaml --to prod-2
+  edgereel cluster recover --config node.yaml --from /mnt/us-east-1/data --to prod-2`
 }
 
 // Run inspects the data directory and, with --to, creates a new cluster from it.
@@ -76,15 +89,17 @@ func (r *clusterRecover) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	remains, err := node.Remains(cfg, 0)
-	if err != nil {
+	opts := node.RecoverOptions{From: r.From, AllowMissing: r.AllowMissing}
+	remains, err := node.RemainsFrom(cfg, opts)
+	resume := r.To != "" && errors.Is(err, node.ErrRecoveryInterrupted)
+	if err != nil && !resume {
 		return err
 	}
 	report := newRecoverReport(cfg, remains)
 	if r.To == "" {
 		return r.print(std.out, report)
 	}
-	if !r.Yes {
+	if !r.Yes && !resume {
 		if err := report.table(std.err); err != nil {
 			return err
 		}
@@ -92,14 +107,17 @@ func (r *clusterRecover) Run(ctx context.Context, std *streams) error {
 			return err
 		}
 	}
-	_, report.Kept, err = node.Recover(cfg, r.To, 0)
-	if _, gone := os.Stat(cfg.Data); report.Kept != "" || gone != nil { // the old data directory was moved
+	result, err := node.RecoverFrom(ctx, cfg, r.To, opts)
+	if result.Kept != "" {
 		noteChange(ctx)
 	}
 	if err != nil {
 		return fmt.Errorf("recover: %w", err)
 	}
-	report.To = r.To
+	// The result omits a registry without data, which is still worth reporting.
+	empty := slices.DeleteFunc(remains, func(g node.GroupRemains) bool { return g.LastIndex > 0 })
+	report = newRecoverReport(cfg, slices.Concat(result.Groups, empty))
+	report.To, report.Kept, report.Missing = r.To, result.Kept, result.Missing
 	return r.print(std.out, report)
 }
 
@@ -107,6 +125,7 @@ func newRecoverReport(cfg config.Config, remains []node.GroupRemains) *recoverRe
 	report := &recoverReport{Schema: 1, Node: cfg.Node, From: cfg.Cluster, Groups: []remainsReport{}}
 	for _, g := range remains {
 		one := remainsReport{Shard: g.Shard, LastIndex: g.LastIndex, LastTerm: g.LastTerm, ShardSeq: g.ShardSeq, Voters: notNil(g.Voters), Outvoted: g.Outvoted}
+		one.Source, one.LostFromSeq = g.Node, g.LostFromSeq
 		if !g.Written.IsZero() {
 			one.WrittenAtMS = g.Written.UnixMilli()
 		}
@@ -145,11 +164,12 @@ func (r *clusterRecover) print(out io.Writer, report *recoverReport) error {
 		return err
 	}
 	if report.To == "" {
-		_, err := fmt.Fprintf(out, "\nNothing was changed. Compare the other survivors, then name the new cluster with --to.\n")
+		_, err := fmt.Fprintf(out, "\nNothing was changed. Add all other survivors with --from, then name the new cluster with --to.\n")
 		return err
 	}
+	report.printLosses(out)
 	_, err := fmt.Fprintf(out, `
-%[1]s is now the only voter of cluster %[2]s. The old data directory is now %[3]s.
+%[1]s is now the only voter of cluster %[2]s. The old data is in %[3]s.
 Next:
   1. Write "cluster: %[2]s" into %[4]s
   2. Issue its certificate on the host that has the CA directory DIR, then start it:
@@ -164,9 +184,26 @@ Next:
 	return err
 }
 
+func (r *recoverReport) printLosses(out io.Writer) {
+	fmt.Fprintln(out)
+	for _, g := range r.Groups {
+		switch {
+		case g.LostFromSeq == 0:
+		case g.LostFromSeq <= g.ShardSeq:
+			fmt.Fprintf(out, "Shard %d: sequences %d to %d are lost, and later ones may be. The old journal of %s has their records, but its Raft log ends earlier.\n",
+				g.Shard, g.LostFromSeq, g.ShardSeq, g.Source)
+		default:
+			fmt.Fprintf(out, "Shard %d: sequences from %d on may be lost.\n", g.Shard, g.LostFromSeq)
+		}
+	}
+	for _, what := range r.Missing {
+		fmt.Fprintf(out, "The new cluster lacks %s.\n", what)
+	}
+}
+
 func (r *recoverReport) table(out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintf(table, "Data on %s for cluster %s:\n\nGROUP\tLAST TERM\tLAST INDEX\tWRITTEN\tSEQUENCE AT LEAST\tVOTERS\n", r.Node, r.From)
+	fmt.Fprintf(table, "Data on %s for cluster %s:\n\nGROUP\tLAST TERM\tLAST INDEX\tWRITTEN\tSEQUENCE AT LEAST\tVOTERS\tSOURCE\n", r.Node, r.From)
 	for _, g := range r.Groups {
 		written, seq := "unknown", fmt.Sprint(g.ShardSeq)
 		if g.WrittenAtMS > 0 {
@@ -181,7 +218,7 @@ func (r *recoverReport) table(out io.Writer) error {
 		if g.Shard == 0 {
 			seq = "-"
 		}
-		fmt.Fprintf(table, "%s\t%d\t%d\t%s\t%s\t%s\n", groupName(g.Shard), g.LastTerm, g.LastIndex, written, seq, strings.Join(g.Voters, ", "))
+		fmt.Fprintf(table, "%s\t%d\t%d\t%s\t%s\t%s\t%s\n", groupName(g.Shard), g.LastTerm, g.LastIndex, written, seq, strings.Join(g.Voters, ", "), g.Source)
 	}
 	return table.Flush()
 }
