@@ -51,7 +51,8 @@ func Remains(cfg config.Config, segmentRecords uint32) ([]GroupRemains, error) {
 type RecoverOptions struct {
 	// From lists the data directories of further stopped survivors.
 	From []string
-	// AllowMissing accepts a result that lacks a game module or a rotated key.
+	// AllowMissing accepts a result that lacks a game module or a rotated key. It is
+	// implied if From is empty.
 	AllowMissing bool
 	// SegmentRecords is the journal's segment size, or 0 for the default.
 	SegmentRecords uint32
@@ -63,7 +64,7 @@ type Recovery struct {
 	// Kept is the directory with the old data. It is also set with an error if the data
 	// directory no longer belongs to the old cluster.
 	Kept string
-	// Missing describes what AllowMissing has accepted.
+	// Missing describes the modules and keys that the new cluster lacks.
 	Missing []string
 }
 

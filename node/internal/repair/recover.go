@@ -46,7 +46,8 @@ func ReadRecovered(store *storage.Store) (string, error) {
 type RecoverOptions struct {
 	// From lists the data directories of further stopped survivors.
 	From []string
-	// AllowMissing accepts a result that lacks a game module or a rotated key.
+	// AllowMissing accepts a result that lacks a game module or a rotated key. It is
+	// implied if From is empty.
 	AllowMissing bool
 	// SegmentRecords is the journal's segment size, or 0 for the default.
 	SegmentRecords uint32
@@ -58,7 +59,7 @@ type Recovery struct {
 	// Kept is the directory with the old data. It is also set with an error if the data
 	// directory no longer belongs to the old cluster.
 	Kept string
-	// Missing describes what AllowMissing has accepted.
+	// Missing describes the modules and keys that the new cluster lacks.
 	Missing []string
 }
 
@@ -105,8 +106,10 @@ func prepare(ctx context.Context, cfg config.Config, cluster string, opts Recove
 			return err
 		}
 		return rebuild.Prepare(ctx, rebuild.Config{
-			Node: cfg, Cluster: cluster, Sources: sources, OtherDirs: opts.From, AllowMissing: opts.AllowMissing,
-			Marks: map[string][]byte{recoveredMark: mark}, LogKind: kind, SegmentRecords: opts.SegmentRecords, Now: time.Now, Rand: rand.Reader,
+			Node: cfg, Cluster: cluster, Sources: sources, OtherDirs: opts.From,
+			// Earlier releases recovered a single survivor without these files, so that must keep working.
+			AllowMissing: opts.AllowMissing || len(opts.From) == 0,
+			Marks:        map[string][]byte{recoveredMark: mark}, LogKind: kind, SegmentRecords: opts.SegmentRecords, Now: time.Now, Rand: rand.Reader,
 			Report: func(lastSeq map[uint32]uint64, missing []string) any {
 				for i, g := range taken {
 					if g.Shard != 0 {

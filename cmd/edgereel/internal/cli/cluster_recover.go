@@ -19,7 +19,7 @@ type clusterRecover struct {
 	Config       string   `help:"The configuration of the stopped node, on this machine." required:"" placeholder:"FILE" type:"path"`
 	To           string   `help:"Id of the new cluster. Without it, the command only inspects the data directory." placeholder:"CLUSTER"`
 	From         []string `help:"The data directory of another stopped survivor, copied or mounted on this machine. Repeatable." placeholder:"DIR" type:"path" sep:"none"`
-	AllowMissing bool     `help:"Continue even if no survivor has a rotated key or the module of a running game."`
+	AllowMissing bool     `help:"With --from, continue even if no survivor has a rotated key or the module of a running game."`
 	Yes          bool     `help:"Do not ask for confirmation."`
 	JSON         bool     `help:"Print JSON, see docs/cli-json.md."`
 }
@@ -34,7 +34,7 @@ type recoverReport struct {
 	To     string          `json:"to"`
 	Kept   string          `json:"kept"`
 	Groups []remainsReport `json:"groups"`
-	// Missing describes the keys and modules that --allow-missing has accepted as lost.
+	// Missing describes the keys and modules that the new cluster lacks.
 	Missing []string `json:"missing,omitempty"`
 }
 
