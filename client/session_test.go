@@ -228,7 +228,7 @@ func TestSession_ChoiceStaysInItsRound(t *testing.T) {
 	})
 }
 
-// TestSit_AtTheFirstRelease: nodes of the first release refuse what they do not know, though
+// TestSit_AtTheFirstRelease: nodes of v0.1.0 refuse what they do not know, though
 // they pass a later leader's commitment on. Players sit down there all the same.
 func TestSit_AtTheFirstRelease(t *testing.T) {
 	inBubble(t, nil, func(t *testing.T, c *client.Client, b *bank, _ network) {

@@ -92,7 +92,7 @@ func TestSnapshots_RoundTrip(t *testing.T) {
 	}
 }
 
-// TestSnapshots_EmptyLibraryFolder: `cluster recover` of the first release opened the raft
+// TestSnapshots_EmptyLibraryFolder: `cluster recover` of v0.1.0 opened the raft
 // library's store only to list it, which left an empty folder among the snapshots.
 func TestSnapshots_EmptyLibraryFolder(t *testing.T) {
 	dir := t.TempDir()

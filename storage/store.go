@@ -287,8 +287,9 @@ func create(cfg Config, path string) error {
 		if err := b.Put([]byte(keyMarks), seal(keyMarks, encodeTable(nil))); err != nil {
 			return err
 		}
-		// Boot 1 is written here and never used: the first Open counts to 2,
-		// and 0 is left to mean "no identity".
+		// The boot counter starts at 1, because 0 means that the file has no identity
+		// record. Open increments the counter, so the first value that callers see is
+		// 2.
 		return putIdentity(tx, identity{boot: 1, cluster: cfg.Cluster, node: cfg.Node, log: cfg.Log})
 	})
 	if cerr := db.Close(); err == nil {
@@ -335,10 +336,10 @@ func removeUnfinished(dir string) error {
 	return err
 }
 
-// boltOptions returns the options for the node file. The freelist is not persisted,
-// because it is large after a compaction. Rebuilding it needs a scan on open, which
-// checksum verification needs anyway. The initial mapping is large so that remapping,
-// which waits for readers, is rare.
+// boltOptions returns the bbolt options for node.db. The freelist is not persisted,
+// because it is large after a compaction. bbolt must then scan the file to rebuild it,
+// but Open reads the whole file anyway to verify checksums. The initial memory map is
+// large so that remapping, which waits for all readers, is rare.
 func boltOptions() *bbolt.Options {
 	return &bbolt.Options{
 		Timeout:         lockWait,
@@ -495,8 +496,8 @@ func (s *Store) Groups() ([]uint32, error) {
 	return slices.Compact(ids), nil
 }
 
-// Mark returns the value last set durably under key. The caller must not
-// change it.
+// Mark returns the metadata value that SetMark or SetMarks last stored under key, and
+// reports whether there is one. The caller must not modify the value.
 func (s *Store) Mark(key string) ([]byte, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -504,7 +505,7 @@ func (s *Store) Mark(key string) ([]byte, bool) {
 	return v, ok
 }
 
-// Marks returns the keys that have a value, in order.
+// Marks returns the sorted keys of all stored metadata values.
 func (s *Store) Marks() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

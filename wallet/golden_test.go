@@ -169,7 +169,7 @@ func TestVersionOf_WhatAnOperationSays(t *testing.T) {
 	}
 }
 
-// TestGolden_V1 reads bytes written by the first release of the format. The
+// TestGolden_V1 reads bytes written by v0.1.0 of the format. The
 // files under v1 are never written again: what is stored must stay readable.
 func TestGolden_V1(t *testing.T) {
 	goldenOps(t, "v1", samplesV1())

@@ -14,7 +14,7 @@ import (
 	"github.com/edgereel/edgereel/chaos/verify"
 )
 
-// The recorded runs: one of the first release, and one of a build that writes down
+// The recorded runs: one of v0.1.0, and one of a build that writes down
 // what it was made on. Both passed.
 const (
 	releasedRun = "testdata/released"
@@ -200,7 +200,7 @@ func (n *told) ReadJournal(_ context.Context, _ uint32, _, _ uint64, visit func(
 	return nil
 }
 
-// TestVerify_Recorded: runs that passed pass again, also those of the first release.
+// TestVerify_Recorded: runs that passed pass again, also those of v0.1.0.
 func TestVerify_Recorded(t *testing.T) {
 	for _, run := range []string{releasedRun, recorded} {
 		r, err := Verify(t.Context(), copyRun(t, run).dir)

@@ -144,7 +144,7 @@ func TestRun_KillsInTurn(t *testing.T) {
 	}
 }
 
-// TestLong_FromFirstRelease rolls a cluster of the first released program to this one
+// TestLong_FromFirstRelease rolls a cluster of v0.1.0d program to this one
 // under play, while leaders of both are killed. Every shard takes up this one's ledger.
 func TestLong_FromFirstRelease(t *testing.T) {
 	tier.Long(t)

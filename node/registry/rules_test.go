@@ -62,7 +62,7 @@ func TestState_WhoeverPushedDoesNotApprove(t *testing.T) {
 	d.refused(t, "ann", move("reels", 1, registry.Approved), registry.CodeSamePerson)
 	d.refused(t, "carl", move("reels", 1, registry.Approved), registry.CodeSamePerson)
 	d.must(t, "ben", move("reels", 1, registry.Approved))
-	// The first release recorded names as they were typed.
+	// v0.1.0 recorded names as they were typed.
 	for n, typed := range []string{"Ann  Lee", "Ann\u00a0Lee", "ann \u2003lee "} {
 		d.must(t, typed, push(release("reels", byte(n+2))))
 		d.must(t, "gate", d.verdict(byte(n+2), true))

@@ -17,9 +17,10 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// PlacementFile stores the placement that the data directory was first used with. It
-// is a separate file so that it survives a corrupt node.db, and so that an
-// administrator can delete a wrong one.
+// PlacementFile stores the [Placement] (shard IDs and directory key fingerprint) that
+// the data directory was first used with. It is separate from node.db so that it
+// survives corruption of that database, and so that an administrator can delete it if
+// its contents are wrong.
 const PlacementFile = "placement.json"
 
 const placementVersion = 1

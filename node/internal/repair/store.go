@@ -31,7 +31,8 @@ func OpenStore(node *config.Config, cfg storage.Config, placement datadir.Placem
 		}
 		log.Error("the data directory is corrupt: this node will restore its data from the other voters", "error", err)
 	}
-	// The new store is prepared for the configured shards, so those must be the right ones.
+	// The new store is set up for the configured shards, so first check that they
+	// match the shards that this data directory was created with.
 	if _, err := datadir.CheckPlacement(cfg.Dir, placement, log); err != nil {
 		return nil, err
 	}
@@ -55,8 +56,9 @@ func nodeReplaceable(cfg *config.Config) bool {
 }
 
 // markForRejoin records in a new store that all replicas must rejoin their groups.
-// Each shard gets the highest copy number for which a journal exists, so that it
-// reuses that journal.
+// Successive replicas of a shard are numbered (State.Copy), and each has its own
+// journal directory. markForRejoin picks the highest number whose directory exists, so
+// that the new replica reuses that journal.
 func markForRejoin(cfg *config.Config, store *storage.Store) error {
 	st := replica.Rejoining(0)
 	for _, s := range cfg.Votes() {

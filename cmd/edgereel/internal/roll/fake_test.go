@@ -32,7 +32,7 @@ type fakeNode struct {
 	cluster       *fakeCluster
 	name, version string
 	held, down    bool
-	// first is of the first release, which cannot hold.
+	// first is of v0.1.0, which cannot hold.
 	first bool
 	// unreached is down for the operator alone.
 	unreached bool

@@ -26,7 +26,7 @@ func bubble(t *testing.T, name string, test func(*testing.T)) {
 	t.Run(name, func(t *testing.T) { synctest.Test(t, test) })
 }
 
-// A node of the first release is restarted only once it leads nothing.
+// A node of v0.1.0 is restarted only once it leads nothing.
 func TestRun_DrainsFirstRelease(t *testing.T) {
 	bubble(t, "drained", func(t *testing.T) {
 		c := newFake(later)
