@@ -144,7 +144,7 @@ func (s *Shard) usable(b *Build) bool {
 	return !b.Digest.IsZero() && !held
 }
 
-// playable reports whether any wallet can start a round of the game.
+// playable reports whether the game accepts new rounds from at least some wallets.
 func (s *Shard) playable(g *game) bool {
 	r := &g.release
 	return !g.halted && r.Enabled && (s.usable(&r.Live) || r.Canary != nil && r.CanaryShareX10000 > 0 && s.usable(r.Canary))

@@ -20,7 +20,8 @@ type Release struct {
 	CanaryShareX10000 uint32
 	MinStakeMinor     int64
 	MaxStakeMinor     int64
-	// StakeLimits override MinStakeMinor and MaxStakeMinor. They require version 5.
+	// StakeLimits override MinStakeMinor and MaxStakeMinor for specific currencies
+	// and, optionally, operators. They require ledger version 5.
 	StakeLimits []StakeLimit
 }
 
@@ -158,9 +159,10 @@ func (b *Build) equal(c *Build) bool {
 		slices.Equal(b.Modes, c.Modes)
 }
 
-// onlyRaisesMeter reports whether o equals old except for newer versions of fuel
-// metering and the fuel budgets that go with them. Nodes propose such a release after
-// an upgrade that changes how they count the fuel of the same modules.
+// onlyRaisesMeter reports whether this release has the same builds as the previous
+// one, except that a build may have a newer fuel meter and, with it, a different fuel
+// budget. Nodes propose such a release after an upgrade changes how fuel is counted.
+// It returns false before ledger version 5.
 func (s *Shard) onlyRaisesMeter(old, o *Release) bool {
 	if s.version < versionFair || (old.Canary == nil) != (o.Canary == nil) {
 		return false

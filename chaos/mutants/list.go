@@ -73,7 +73,7 @@ const (
 	wholeBudget  = time.Minute
 )
 
-// All lists the mutants in the order of the documentation.
+// All returns every mutant, in a fixed order.
 func All() []Mutant {
 	return []Mutant{
 		{"no-dedupe", "a payment's idempotency key is never looked up", shards, shardsBudget, []Invariant{Once}},

@@ -12,8 +12,9 @@ import (
 // figure is compared with the exact result or the simulation. A figure that cannot be
 // checked in either way is rejected.
 
-// rounded reports whether written equals exact, rounded to the digits that were
-// written. It requires at least three significant digits.
+// rounded reports whether the decimal string matches the exact value to within half a
+// unit of its last digit. So that a coarse figure cannot hide an error, the tolerance
+// is capped at max(0.001, 0.5% of exact). It is never below 1e-9 * max(1, exact).
 func rounded(written string, exact float64) bool {
 	w, ok := decimal(written)
 	if !ok {

@@ -168,9 +168,9 @@ type cell struct {
 	single      bool
 }
 
-// tolerance returns the allowed error of the probability in the PAR sheet. It is the
-// rounding error of the written digits or 1% of the value, whichever is larger. It is
-// capped at 1e-9, which is tight enough to check the odds of a one-in-millions prize.
+// tolerance returns the absolute error allowed in the cell's probability: min(1e-9,
+// max(1% of the probability, half a unit in its last written digit)). The cap of 1e-9
+// is tight enough to check the odds of a one-in-millions prize.
 func (x *cell) tolerance() *big.Rat {
 	most := new(big.Rat).Mul(x.probability, big.NewRat(1, 100))
 	if x.half != nil && x.half.Cmp(most) > 0 {

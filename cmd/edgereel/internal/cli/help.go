@@ -30,8 +30,8 @@ func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
 	return table.Flush()
 }
 
-// overviewCommands returns the commands below parent that have a role tag, direct
-// children first.
+// overviewCommands returns the commands below parent that have a "role" struct tag,
+// which sets their heading in the help overview. Direct children come first.
 func overviewCommands(parent *kong.Node) []*kong.Node {
 	var direct, nested []*kong.Node
 	for _, child := range parent.Children {
