@@ -216,7 +216,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "A holder's last {{ $labels.role }} token for {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}. An administrator or an operator's players will then be locked out."
-          action: "Replace the token now. If you are locked out, run `edgereel cluster token` with `--config` on a voter's host. Use that token to issue another through the cluster, because alerts do not track tokens issued offline."
+          action: "Replace the token now. If you are locked out, run `edgereel cluster token` with `--config` on a voter's host. Expiry alerts do not track a token issued this way, so use it only to issue a second token through the cluster."
 
       - alert: EdgereelKeyProviderDown
         expr: edgereel_key_provider_up == 0
