@@ -63,7 +63,8 @@ func TestClusterRecover_PrintsLosses(t *testing.T) {
 	report := newRecoverReport(config.Config{}, []node.GroupRemains{{Shard: 1, ShardSeq: 20, LostFromSeq: 21}, {Shard: 2, ShardSeq: 20, LostFromSeq: 18}})
 	report.To = "prod-2"
 	var out bytes.Buffer
-	err := (&clusterRecover{}).print(&out, report)
+	var command clusterRecover
+	err := command.print(&out, report)
 	for _, want := range []string{"Shard 1: sequences from 21 on may be lost", "Shard 2: sequences 18 to 20 are lost"} {
 		if err != nil || !strings.Contains(out.String(), want) {
 			t.Errorf("want %q, got %v:\n%s", want, err, &out)
