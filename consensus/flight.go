@@ -15,8 +15,8 @@ import (
 // maxInFlight bounds the entries of a shard that are in flight.
 const maxInFlight = 8
 
-// flight is a log entry that has been proposed but not yet resolved. The complete
-// goroutine waits for its outcome and hands it back to the proposer.
+// flight is a proposed log entry whose outcome is pending. The goroutine that runs
+// proposer.complete waits for the outcome and then returns the flight to the proposer.
 type flight struct {
 	waiting []waiting
 	// term is the term in which the tasks were prepared. ops is the number of
@@ -50,8 +50,9 @@ type waiting struct {
 	told     bool
 }
 
-// hand submits an entry to Raft. anchored is the monotonic time elapsed since the
-// voters' clock readings that this node last committed.
+// hand submits an entry to Raft. The anchored parameter is the monotonic time elapsed
+// since the clock anchor, which is the last set of voters' clock readings that this
+// node committed.
 func (p *proposer) hand(draft *wallet.Draft, anchored time.Duration) (raft.ApplyFuture, error) {
 	header := wallet.Header{
 		Version: p.version(), Proposer: p.cfg.Node, StampMS: p.cfg.Now().UnixMilli(), SinceAnchorMS: anchored.Milliseconds(),
@@ -62,7 +63,8 @@ func (p *proposer) hand(draft *wallet.Draft, anchored time.Duration) (raft.Apply
 	return p.group.raft.Apply(draft.Encode(header), proposeTimeout), nil
 }
 
-// outcome waits for an entry to be applied. An error states the entry's effect.
+// outcome waits for an entry to be applied. On failure, the error says whether the
+// entry may still have been applied.
 func (g *Group) outcome(future raft.ApplyFuture) (*applied, error) {
 	if err := future.Error(); err != nil {
 		return nil, proposalError(err, g.Leader())

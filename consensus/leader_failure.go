@@ -146,8 +146,8 @@ func (g *Group) viewLeader() (leaderView, bool) {
 	return s, g.raft.State() == raft.Follower && s.leader != "" && s.leader != g.cfg.Node
 }
 
-// viewUnchanged reports whether the leader, the term and the last contact are still as
-// in s.
+// viewUnchanged reports whether this replica is still a follower, with the leader,
+// term and last contact time recorded in the given view.
 func (g *Group) viewUnchanged(s leaderView) bool {
 	now, follows := g.viewLeader()
 	return follows && now.leader == s.leader && now.term == s.term && now.contact.Equal(s.contact)
@@ -194,8 +194,9 @@ func (g *Group) isDraining() bool {
 	}
 }
 
-// applied returns the index that the state machine has reached. Raft's AppliedIndex
-// also counts entries that are still queued for it.
+// applied returns the last log index that the state machine has applied. Raft's
+// AppliedIndex can be higher, because it includes entries that are still queued for
+// the state machine.
 func (g *Group) applied() uint64 {
 	var snapshot uint64
 	_, _ = fmt.Sscan(g.raft.Stats()["last_snapshot_index"], &snapshot)
@@ -278,7 +279,8 @@ func (g *Group) ask(ctx context.Context, node string, kind byte, s leaderView) *
 	return &t
 }
 
-// CheckLeader returns nil if a node responds that it leads a shard. The caller needs no replica.
+// CheckLeader returns nil if the node responds that it leads the shard. The calling
+// node does not need to host a replica of that shard.
 func CheckLeader(ctx context.Context, w Witness, node string, shard uint32) error {
 	// Leave the question's leader field empty, so that the receiver only reports its
 	// role and does not probe any leader.
@@ -293,9 +295,10 @@ func CheckLeader(ctx context.Context, w Witness, node string, shard uint32) erro
 	return err
 }
 
-// askAll sends a question to several voters. enough is the number of responses needed.
-// If those take a time d to arrive, askAll waits only about d longer for the remaining
-// voters, which may be in a lost region.
+// askAll sends a question to the voters and returns their responses, with nil for each
+// missing one. Some voters may be in an unreachable region, so once the required
+// number have responded, it waits at most (time elapsed so far + stall/5) for the
+// rest.
 func (g *Group) askAll(ctx context.Context, voters []string, kind byte, s leaderView, enough int) []*testimony {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -354,8 +357,10 @@ func (g *Group) staysSilent(ctx context.Context, s leaderView) bool {
 	return (left <= 0 || wait.For(ctx, left)) && g.viewUnchanged(s)
 }
 
-// campaignIfAgreed polls the other voters. It starts an election if all that respond
-// agree, they form a majority with this replica, and none is a better candidate.
+// campaignIfAgreed polls the other voters and starts an election if:
+//   - every responding voter agrees that the leader is lost;
+//   - those voters and this replica form a majority; and
+//   - none of them is a better candidate than this replica.
 func (g *Group) campaignIfAgreed(ctx context.Context, s leaderView, raftInput injector, kind byte, agrees func(*testimony) bool) bool {
 	voters := g.Voters()
 	if !slices.Contains(voters, g.cfg.Node) || !g.transport.Eligible() {
