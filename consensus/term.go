@@ -149,7 +149,8 @@ func (p *proposer) initialized() (yes bool) {
 }
 
 // enter commits operations that a new leader needs before it serves requests. It fails
-// if they commit in a term other than number, or if any of ops[:owed] is rejected.
+// if they do not commit in the given Raft term, or if one of the required operations,
+// ops[:owed], is rejected.
 func (p *proposer) enter(number uint64, ops []wallet.Op, owed int) error {
 	if len(ops) == 0 {
 		return nil
@@ -256,7 +257,7 @@ func (p *proposer) anchor(r readings) {
 		p.term.number = 0
 		return
 	}
-	_, _ = p.commitClocks(r, wallet.Meta{Actor: p.cfg.Node}) // on failure the term is opened again
+	_, _ = p.commitClocks(r, wallet.Meta{Actor: p.cfg.Node}) // on failure, proposer.open runs again and commits fresh readings
 }
 
 // commitClocks commits the voters' clock readings, which then bound the timestamps of
@@ -334,8 +335,8 @@ func (p *proposer) askEach(ctx context.Context) []int64 {
 	return all
 }
 
-// agree reports whether a majority of the voters' clocks, including this node's, is
-// within clockSlackMS of this node's.
+// agree reports whether a majority of the voters have a clock within clockSlackMS of
+// the local clock. This node counts toward that majority.
 func (p *proposer) agree(clocksMS []int64) bool {
 	own := p.cfg.Now().UnixMilli()
 	near := 0
