@@ -9,8 +9,8 @@ import (
 )
 
 // lateTimes limits how long a slow attempt stays open while the call tries other
-// nodes. The limit is lateTimes times the attempt timeout. By then the node is certain
-// to have dropped the request.
+// nodes: limit = lateTimes * attempt timeout. By then the slow node is certain to have
+// dropped the request.
 const lateTimes = 3
 
 // errLate is recorded for an attempt that has timed out but is still in flight.
@@ -39,9 +39,9 @@ func (h *handle) canHedge(op operation) bool {
 }
 
 // hedgeAfter arranges for the call to continue on other nodes, in parallel with the
-// current attempt. That happens after limit, or as soon as the current node seems to
-// be down. If the call finishes on another node, stop is called to cancel the original
-// attempt.
+// current attempt. The hedge starts when the time limit expires, or earlier if the
+// current node seems to be down. If the call finishes on another node, the hedge calls
+// stop to cancel the original attempt.
 func (h *handle) hedgeAfter(ctx context.Context, limit time.Duration, op operation, p *progress, stop func()) *hedge {
 	o := &hedge{at: h.at, done: make(chan struct{})}
 	ctx, o.cancel = context.WithCancel(ctx)
@@ -76,7 +76,8 @@ func (n *node) hurry() {
 }
 
 // overdue registers the cancel function of a slow attempt whose call has moved on to
-// other nodes, for use by Full. A nil stop removes the registration.
+// other nodes, so that node.Full can cancel the attempt. Passing a nil function
+// removes the registration.
 func (n *node) overdue(o *hedge, stop func()) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
