@@ -20,7 +20,8 @@ type Cluster interface {
 	IsMember(ctx context.Context, leader string, group uint32) (bool, error)
 }
 
-// Rejoiner makes a new replica a voter in place of its predecessor.
+// Rejoiner makes a node's new replica a voter in place of the replica that it
+// replaced.
 type Rejoiner struct {
 	Node    string
 	Manager *Manager
@@ -66,8 +67,8 @@ func (r Rejoiner) Run(ctx context.Context, group uint32, st State) {
 	r.Manager.Log.Info("the new replica is now a voter", "shard", group)
 }
 
-// step makes the next membership change and returns the new state. It tries each possible
-// leader, and only the actual one accepts.
+// step makes the next membership change and returns the replica's updated State. It
+// sends the change to each node that may be the leader, until one accepts it.
 func (r Rejoiner) step(ctx context.Context, group uint32, st State) (State, error) {
 	if group == RegistryGroup {
 		group = voters.Registry
