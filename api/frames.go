@@ -11,9 +11,10 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// ServeFrame dispatches one play stream request to server and appends the response to
-// out. As over HTTP, the request is decoded strictly, the interceptors run, and every
-// error has an effect. The server must have been passed to [Handler].
+// ServeFrame dispatches one play stream request to the server and appends the response
+// to out. It behaves like an HTTP call: the request is decoded strictly, the
+// interceptors run, and every error states whether the request may have been applied.
+// The server must have been passed to [Handler].
 func ServeFrame(ctx context.Context, server *connect.Server, method uint32, request, out []byte) ([]byte, error) {
 	procedure := FrameProcedure(method)
 	if procedure == "" {
