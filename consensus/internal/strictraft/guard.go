@@ -218,7 +218,8 @@ func committed(c *raft.AppendEntriesRequest) logPosition {
 	return best
 }
 
-// recordProgress notes a member's term and log position. A new term is stored at once.
+// recordProgress notes a member's term and log position. If the term has increased, it
+// wakes Guard.run to persist the change in the background.
 func (g *Guard) recordProgress(name string, term uint64, last logPosition) {
 	g.mu.Lock()
 	before, after, news := g.progress.change(name, func(m Mark) Mark { return m.advancedTo(term, last) })
@@ -323,7 +324,7 @@ func (g *Guard) own() (term uint64, last logPosition) {
 	return number(stats, "term"), last
 }
 
-// number reads one of the library's statistics.
+// number returns a numeric value from the result of raft.Raft.Stats.
 func number(stats map[string]string, key string) uint64 {
 	n, _ := strconv.ParseUint(stats[key], 10, 64)
 	return n

@@ -71,8 +71,9 @@ func (g *Guard) run() {
 	}
 }
 
-// waitToAsk sleeps for pause, or for less if a voter that has not responded yet sends
-// a Hello. It returns the next pause, or 0 if the guard is stopping.
+// waitToAsk sleeps for the given backoff delay. It wakes early if a Hello arrives from
+// a node that has not yet responded to a poll. It returns the next delay, or 0 if the
+// guard is stopping.
 func (g *Guard) waitToAsk(pause time.Duration) (next time.Duration) {
 	timer := time.NewTimer(pause)
 	defer timer.Stop()

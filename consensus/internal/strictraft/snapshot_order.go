@@ -33,7 +33,7 @@ const (
 type machine struct {
 	raft.FSM
 
-	own *ownSnapshot // the latest
+	own *ownSnapshot // the most recent local snapshot
 }
 
 // batching is the variant of machine for an FSM that implements raft.BatchingFSM.

@@ -23,8 +23,8 @@ type tail struct {
 	snapshot, last logPosition
 }
 
-// installed records an installed snapshot and the position at which the library
-// believes its log ends.
+// installed records the position of an installed snapshot and the position at which
+// hashicorp/raft believes the Raft log ends.
 func (l *Log) installed(snapshot, last logPosition) {
 	if last.index < snapshot.index {
 		l.tail.Store(nil)
@@ -71,7 +71,7 @@ func (t *Transport) afterSnapshot(req *raft.AppendEntriesRequest) *raft.AppendEn
 	return &first
 }
 
-// lastEntry returns the position at which the library believes its log ends.
+// lastEntry returns the position at which hashicorp/raft believes the Raft log ends.
 func lastEntry(r *raft.Raft) logPosition {
 	stats := r.Stats()
 	return logPosition{number(stats, "last_log_term"), number(stats, "last_log_index")}
