@@ -63,8 +63,8 @@ func AfterUnknown(ctx context.Context) context.Context {
 	return context.WithValue(ctx, repeatKey{}, true)
 }
 
-// handle holds one caller's token and routing state. It is not safe for concurrent
-// use.
+// handle holds one caller's access token and routing state. It is not safe for
+// concurrent use.
 type handle struct {
 	c     *Client
 	token string
@@ -72,7 +72,7 @@ type handle struct {
 	at *node
 	// leads is the shard leader that committed the last operation, or nil if unknown.
 	leads *node
-	// inRound keeps the caller on its node during an open round, unless the node
+	// inRound keeps the caller on its node while a game round is open, unless the node
 	// fails.
 	inRound bool
 	stats   Stats
@@ -93,9 +93,10 @@ type operation struct {
 	// local marks a call that a node can serve even when it is cut off from the
 	// cluster.
 	local bool
-	// yields makes the call return after a rejection, with the effect unknown, instead
-	// of retrying while an earlier attempt may still commit. Session sets it, because
-	// it can close the session to keep that attempt from committing.
+	// yields applies when an attempt is rejected while an earlier attempt may still
+	// commit. If it is set, the call returns an unknown outcome instead of retrying.
+	// Session sets it, because closing the session keeps the earlier attempt from
+	// committing.
 	yields bool
 	// pinned disables failover to other nodes. once disables retries.
 	pinned, once bool
@@ -251,8 +252,8 @@ func (h *handle) silence(op operation, p *progress) {
 }
 
 // ask makes one attempt on the current node. If the node is slow, the call continues
-// on other nodes in parallel (see hedge). In that case over is not nil and holds the
-// result of the whole call.
+// on other nodes in parallel. In that case ask returns a non-nil hedge, which holds
+// the result of the whole call.
 func (h *handle) ask(ctx context.Context, op operation, p *progress) (response proto.Message, failed *failure, over *hedge) {
 	at, limit := h.at, h.attemptTime(op, p)
 	if !h.canHedge(op) {
@@ -275,7 +276,7 @@ func (h *handle) ask(ctx context.Context, op operation, p *progress) (response p
 	return nil, nil, over
 }
 
-// attempt sends one request to the current node with the timeout limit.
+// attempt sends one request to the current node with the given timeout.
 func (h *handle) attempt(ctx context.Context, send func(context.Context, *node) (proto.Message, error), limit time.Duration) (proto.Message, *failure) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -454,8 +455,8 @@ func (h *handle) finish(op operation, p *progress, began time.Time, response pro
 	}
 }
 
-// Renew replaces the caller's token from the next attempt on, before or after
-// the old one has expired.
+// Renew replaces the caller's access token, starting with the next attempt. It works
+// even if the old token has already expired.
 func (h *handle) Renew(token string) { h.token = token }
 
 // Stats returns the caller's counters.
