@@ -19,11 +19,11 @@ type Outcome struct {
 // alias data, so the caller must not modify data afterwards.
 func (s *Shard) Apply(data []byte) (Outcome, error) { return s.ApplyIn(&Memory{}, data) }
 
-// ApplyIn is like Apply, but stores the records in m. If m.Node is set, it returns
-// results only for entries that this node proposed.
+// ApplyIn is like Apply, but stores the journal records in m. If m.Node is set,
+// ApplyIn omits the results of entries that were proposed by other nodes.
 func (s *Shard) ApplyIn(m *Memory, data []byte) (Outcome, error) {
-	// Up to version 2 the state retains parts of decoded operations, so they must be
-	// copied out of data.
+	// Up to ledger version 2, the shard retains parts of decoded operations, so they
+	// must be copied out of the entry's bytes.
 	s.reading.alias = s.version >= versionPacked
 	entry, inputs, err := s.reading.entry(data)
 	if err != nil {
@@ -94,11 +94,15 @@ func (s *Shard) blank() *Result {
 	return s.slot
 }
 
-// advance moves the shard's clock forward to the entry's timestamp. To contain a wrong
-// wall clock, the new time is capped at the anchor (the time set by the last Clock
-// operation) plus the monotonic time that the proposer has measured since then, with
-// some slack. Entries from a node that did not propose that Clock operation leave the
-// clock unchanged, because their SinceAnchorMS counts from a different starting point.
+// advance moves the shard's clock forward to the entry's timestamp. To limit the
+// effect of a wrong wall clock, the timestamp is capped at
+//
+//	s.anchorMS + e.SinceAnchorMS + clockSlackMS
+//
+// anchorMS is the time set by the last Clock operation. SinceAnchorMS is the monotonic
+// time that the proposer has measured since then. Entries from a node that did not
+// propose that Clock operation leave the clock unchanged, because their SinceAnchorMS
+// counts from a different starting point.
 func (s *Shard) advance(e *Entry) {
 	if s.anchorMS == 0 || e.Proposer != s.anchorBy || e.SinceAnchorMS < 0 || e.SinceAnchorMS > maxTimeMS {
 		return

@@ -18,9 +18,11 @@ type Frozen struct {
 	// start is the encoded beginning of the snapshot: the header and the small
 	// sections that precede the large, streamed collections.
 	start []byte
-	// whole is true if start is the complete snapshot, as in versions 1 and 2.
+	// whole is true if the start field holds the complete snapshot, as it does in
+	// ledger versions 1 and 2.
 	whole bool
-	// sums and sumsErr hold the result of Shard.Sums if whole is true.
+	// sums and sumsErr hold the result of Shard.Sums. They are set only in ledger
+	// versions 1 and 2.
 	sums    []Sum
 	sumsErr error
 
@@ -33,8 +35,9 @@ type Frozen struct {
 	released bool
 }
 
-// Freeze returns an immutable view of the current state. Only the shard's owner may
-// call it. Since version 3 its cost does not depend on the number of wallets.
+// Freeze returns an immutable view of the shard's current state. It must be called by
+// the goroutine that owns the shard. From ledger version 3 on, its cost does not
+// depend on the number of wallets.
 func (s *Shard) Freeze() *Frozen {
 	f := s.image()
 	if f.whole {

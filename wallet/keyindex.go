@@ -36,8 +36,8 @@ const (
 	// minKeysPerPlace is how many keys the index must hold for each directory entry before
 	// the directory may double. With evenly spread hashes it holds about 300.
 	minKeysPerPlace = 64
-	// A 28-bit hash leaves 36 bits for the number. That allows 68 billion keys, more
-	// than fit into memory.
+	// A 28-bit hash leaves 36 bits of a slot for the key's position in the keyLog.
+	// That allows 68 billion keys, more than fit into memory.
 	hashBits   = 28
 	slotHash   = 64 - hashBits
 	slotNumber = 1<<slotHash - 1
@@ -62,7 +62,8 @@ func first(hash uint64) uint64 {
 	return (hash * odd & (1<<hashBits - 1)) * pageSlots >> hashBits
 }
 
-// add indexes a key. Numbers are consecutive, so number is also the count of earlier keys.
+// add records an idempotency key's position in the keyLog. Positions are consecutive
+// from 0, so the number argument also tells how many keys the index already holds.
 func (x *keyIndex) add(id ID, hash, number uint64) {
 	p := x.page(hash)
 	for p.used >= fullPage {
@@ -88,8 +89,8 @@ func (p *indexPage) put(slot uint64) {
 	p.used++
 }
 
-// split divides p in two by the next bit of its hashes. hash is any hash that maps to
-// p.
+// split divides page p in two by the first hash bit after the page's prefix. The hash
+// argument locates p in the directory, so it must map to p.
 func (x *keyIndex) split(p *indexPage, hash uint64) {
 	if p.depth == x.depth {
 		places := make([]*indexPage, 2*len(x.places))

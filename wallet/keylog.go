@@ -7,9 +7,10 @@ import (
 )
 
 // keyLog is an append-only list of idempotency keys and their records, numbered from 0
-// in the order they were added. Keys numbered below live have expired: their records
-// are dropped, but the keys are kept forever. Adding a key costs one random memory
-// access, in the index, however long the log is.
+// in the order they were added. A key has expired if its number is less than
+// keyLog.live. Its record is then dropped, but the key is kept forever. Regardless of
+// the list's length, adding a key costs one random memory access, which updates the
+// index.
 type keyLog struct {
 	chunks      []keyChunk
 	count       uint64
@@ -60,7 +61,8 @@ func (l *keyLog) value(number uint64) []byte {
 	return c.values[c.start(i):c.ends[i]]
 }
 
-// find returns the number of a key, and reports whether the key is present.
+// find returns the position of an idempotency key in the list, and reports whether the
+// key is present.
 func (l *keyLog) find(id *ID) (number uint64, ok bool) {
 	if l.count == 0 {
 		return 0, false
@@ -142,10 +144,10 @@ func (l *keyLog) sorted(end uint64) []uint64 {
 	return numbers
 }
 
-// sortExpired sorts the expired keys, so that all replicas hold them in the same
-// order. Snapshots of format 4 and later depend on that order. Until then it can
-// differ: a replica restored from a format 3 snapshot has these keys sorted, while
-// other replicas have them in insertion order.
+// sortExpired sorts the expired idempotency keys, so that all replicas hold them in
+// the same order. Snapshots of format 4 and later depend on that order. Before this
+// call, the order can differ between replicas: one that was restored from a format 3
+// snapshot has these keys sorted, while the others have them in insertion order.
 func (l *keyLog) sortExpired() {
 	if l.live == 0 {
 		return
