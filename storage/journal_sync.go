@@ -124,9 +124,10 @@ func (j *Journal) Close() error {
 	return err
 }
 
-// Abandon simulates a crash. It closes the journal without syncing and keeps only the
-// first keepUnsynced bytes of unsynced data, or all of it if keepUnsynced is negative.
-// Later calls fail. The directory can be reopened immediately.
+// Abandon simulates a crash by closing the journal without syncing. keepUnsynced is
+// the number of bytes that survive from the start of the unsynced data. If it is
+// negative, all data survives. Later operations on the journal fail. The directory can
+// be reopened immediately.
 func (j *Journal) Abandon(keepUnsynced int64) {
 	j.mu.Lock()
 	dead := j.closed
@@ -173,7 +174,8 @@ func (j *Journal) closeFiles() error {
 	return err
 }
 
-// lose discards all but the first keep bytes of unsynced data.
+// lose discards the end of the unsynced data, as a crash would. The keep argument is
+// the number of unsynced bytes that survive.
 func (j *Journal) lose(keep int64) {
 	j.mu.Lock()
 	files := j.unsynced

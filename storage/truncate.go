@@ -34,7 +34,8 @@ func (g *Group) DeleteRange(lo, hi uint64) error {
 	return nil
 }
 
-// cut shrinks the log's range and reports whether obsolete keys remain.
+// cut removes [lo, hi] from the Raft log's index range. It reports whether some of the
+// removed entries may still have to be deleted from the database.
 func (g *Group) cut(lo, hi uint64) (more bool, err error) {
 	var next logRange
 	err = g.store.submit(&request{
@@ -80,7 +81,8 @@ func (r logRange) without(lo, hi uint64) (logRange, error) {
 	}
 }
 
-// clean removes the keys outside the log's range, up to sliceKeys per transaction.
+// clean deletes the stored entries that are outside the Raft log's index range. Each
+// transaction deletes at most sliceKeys entries.
 func (g *Group) clean() error {
 	for more := true; more; {
 		err := g.store.submit(&request{
@@ -97,8 +99,9 @@ func (g *Group) clean() error {
 	return nil
 }
 
-// sweep deletes up to sliceKeys keys outside the range, from the front forwards
-// and from the end backwards, and reports whether more may be left.
+// sweep deletes up to sliceKeys stored entries that are outside the Raft log's index
+// range. It deletes the entries below the range first, and then those above it. It
+// reports whether more may be left.
 func (g *Group) sweep(b *bbolt.Bucket) (more bool, err error) {
 	var doomed [][]byte
 	c := b.Cursor()

@@ -101,9 +101,10 @@ func (l *Log) readRecords(r *request, segment uint32) (ok bool, err error) {
 	return true, nil
 }
 
-// keepLive drops the entries that were truncated, overwritten or moved since the
-// request was created, and reports whether any remain. It runs on the writer
-// goroutine, which is the only one that changes entry locations.
+// keepLive removes from the copy request the log entries that were truncated,
+// overwritten or moved since the request was created. It reports whether entries
+// remain to be copied. It runs on the writer goroutine, and no other goroutine changes
+// entry locations.
 func (r *request) keepLive() bool {
 	now := r.group.index.extent()
 	at, kept, n := 0, 0, 0

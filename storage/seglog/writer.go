@@ -20,10 +20,10 @@ type request struct {
 	kind   byte
 	group  *Group
 	ticket uint64
-	after  extent // the group's log after an append or cut, set in the queue's order
+	after  extent // the group's index range after this append or cut and all earlier requests
 	// For opAppend and opCarry.
 	records []byte
-	places  []loc      // record locations: relative to records at first, then to the segment
+	places  []loc      // record locations; offsets refer to r.records at first, and to the segment once written
 	logs    []raft.Log // opAppend: entries for the cache, pointing into records
 	from    []loc      // opCarry: the old locations
 	indexes []uint64   // opCarry: the log indexes
@@ -64,7 +64,8 @@ func (l *Log) enqueue(r *request) error {
 	return nil
 }
 
-// admit waits while too much is queued.
+// admit blocks while the write queue exceeds maxQueuedBytes. It returns an error if
+// the log is closed or has failed.
 func (l *Log) admit() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -281,8 +282,10 @@ func (l *Log) encodeEntries(r *request) {
 	}
 }
 
-// with returns the extent after appending [first, last]. Overlapping entries replace
-// the rest of the log. Entries that leave a gap replace the whole log.
+// with returns the log's index range after the entries [first, last] are appended. If
+// the first new index is already in the log, the old entries from that index on are
+// replaced. If it is neither in the log nor directly after its end, the whole log is
+// replaced.
 func (e extent) with(first, last uint64) extent {
 	if e.first == 0 || !e.has(first) && first != e.last+1 {
 		return extent{first, last}
