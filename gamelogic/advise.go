@@ -52,8 +52,9 @@ func Strategy(ctx context.Context, g Game, s Step, offered uint32) (action Actio
 	return action, choice, nil
 }
 
-// Follows checks a recorded action and choice against the declared strategy. It
-// returns a description of the difference, or "" if they match.
+// Follows checks that a recorded action and choice are the ones that the game's
+// declared player strategy would pick. It returns a description of the difference, or
+// "" if they match.
 func Follows(ctx context.Context, g Game, s Step, offered, action, choice uint32) (detail string) {
 	a, c, err := Strategy(ctx, g, s, offered)
 	switch {
@@ -104,7 +105,7 @@ func (m *Module) open(s *Step, offered []string) (plan, error) {
 // offered actions.
 func (m *Module) decides(in *instance, offered []string) bool {
 	if in.advise == nil {
-		return len(offered) == 0 // let open reject an empty offer
+		return len(offered) == 0 // if nothing is offered, take the path that returns an error
 	}
 	if len(offered) != 1 {
 		return true
@@ -113,8 +114,8 @@ func (m *Module) decides(in *instance, offered []string) bool {
 	return a == nil || a.Choices > 1
 }
 
-// advise calls the strategy on an instance that the caller owns. It does not restore
-// the instance afterwards.
+// advise calls the module's player strategy on an instance that the caller owns. It
+// does not reset the instance's memory afterwards.
 func (m *Module) advise(in *instance, s *Step, p plan, offered []string) (string, uint32, error) {
 	if !m.decides(in, offered) {
 		return offered[0], 0, nil

@@ -15,10 +15,10 @@ const (
 	MaxDraws        = 4096      // draws per step
 )
 
-// metered checks a binary against ABI v1 and adds fuel metering to it, using the given
-// meter version (0 for the newest). It checks the limits, types and instructions of
-// the module's profile, its imports and its export signatures. The binary must be
-// valid WebAssembly and have no start function.
+// metered validates a WebAssembly binary and returns it with fuel metering added.
+// version selects the meter version; 0 means the newest. The binary must have the
+// imports and exports that ABI v1 specifies, stay within its profile's limits, and
+// have no start function.
 func metered(wasm []byte, version int) ([]byte, meter.Report, error) {
 	limits := profileOf(wasm).limits()
 	limits.Version = version

@@ -19,9 +19,9 @@ func (m *Module) Meters(meterVersion uint16) bool {
 	return meterVersion == m.meter || meterVersion >= meter.Oldest && meterVersion < m.meter
 }
 
-// Under returns the module as instrumented by the given meter version. A release keeps
-// the version that it was checked with. The first call for an earlier version compiles
-// the module again.
+// Under returns the module compiled with the given version of the fuel meter. Older
+// versions are needed because a game release always runs with the meter version that
+// it was checked with. The first call for an older version recompiles the module.
 func (m *Module) Under(ctx context.Context, meterVersion uint16) (*Module, error) {
 	switch {
 	case meterVersion == m.meter:

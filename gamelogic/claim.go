@@ -32,9 +32,9 @@ func (d *Draws) serves(game *[32]byte) error {
 	return nil
 }
 
-// Draw returns a uniform value in [0, bound) and logs it. It returns ErrBadDraws if
-// Claim has not been called, if bound is 0, or if a scripted value is missing or out
-// of range.
+// Draw returns a uniform value in [0, bound) and adds it to the draw log. It returns
+// ErrBadDraws if Claim has not been called, if bound is 0, or if a scripted value is
+// missing or out of range.
 func (d *Draws) Draw(bound uint32) (uint32, error) {
 	if !d.used || bound == 0 {
 		return 0, fmt.Errorf("%w: a draw of bound %d, claimed %t", ErrBadDraws, bound, d.used)
@@ -46,10 +46,10 @@ func (d *Draws) Draw(bound uint32) (uint32, error) {
 	return v, nil
 }
 
-// Draw64 returns a uniform value in [0, bound), where bound is at least 1. It makes
-// one logged draw per base-2³¹ digit, most significant first. If the result is not
-// below bound, it draws all digits again, which avoids bias and takes fewer than 1.5
-// attempts on average. It returns the same errors as Draw.
+// Draw64 is like Draw, but takes a 64-bit bound, which must be at least 1. It builds
+// the value from base-2³¹ digits, starting with the most significant, and logs each
+// digit as one draw. If the value is out of range, it draws all digits again. That
+// avoids bias and takes fewer than 1.5 attempts on average.
 func (d *Draws) Draw64(bound uint64) (uint64, error) {
 	if bound == 0 {
 		return 0, fmt.Errorf("%w: a draw of bound 0", ErrBadDraws)
@@ -66,8 +66,9 @@ type digits struct {
 
 var wideDigits = digits{bits: 31, highest: math.MaxUint32}
 
-// split returns the bound of the leading digit and the smallest number of further
-// digits that covers bound.
+// split determines the fewest digits that can represent every value in [0, bound). It
+// returns the number of possible values of the leading digit, and how many digits
+// follow it.
 func (w digits) split(bound uint64) (first uint64, others uint) {
 	for {
 		shift := w.bits * others
@@ -78,7 +79,7 @@ func (w digits) split(bound uint64) (first uint64, others uint) {
 	}
 }
 
-// compose draws a value below bound (≥ 1) digit by digit.
+// compose draws a value in [0, bound), one digit at a time. bound must be at least 1.
 func compose(bound uint64, w digits, draw func(bound uint32) (uint32, error)) (uint64, error) {
 	first, others := w.split(bound)
 	for {

@@ -9,7 +9,7 @@
 //     step leaves in an instance is visible to the next step.
 //   - A module's output is checked against its manifest before it is returned.
 //
-// The package knows nothing about wallets, balances or the log. The caller passes in
+// The package knows nothing about wallets, balances or Raft. The caller passes in
 // the stake and the state of an open round, and gets back the win of one step and the
 // next state. The package also does not decide whether an untrusted module is safe to
 // compile or pays what its studio declares (see package gate), so a Host only loads

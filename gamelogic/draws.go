@@ -28,8 +28,8 @@ const (
 )
 
 // Commitment returns the seed commitment that a player is shown before any wager. It
-// is the SHA-256 of the length-prefixed domain and the seed, and is never an input to
-// the draws.
+// is SHA-256(length-prefixed domainCommitment || seed). The commitment is never used
+// to derive draws.
 func Commitment(seed [32]byte) [32]byte {
 	return sha256.Sum256(append(field(nil, []byte(domainCommitment)), seed[:]...))
 }
@@ -40,8 +40,8 @@ type DrawContext struct {
 	Algorithm  Algorithm
 	ClientSeed []byte // fixed when the session opens, at most MaxClientSeed bytes, may be empty
 	Module     [32]byte
-	RoundID    uint64 // the wallet's own counter
-	StepNonce  uint64 // the wallet's own counter
+	RoundID    uint64 // round number, counted per wallet
+	StepNonce  uint64 // step number, counted per wallet
 }
 
 // encode serializes the context. Variable-length fields are length-prefixed, so
@@ -67,7 +67,7 @@ type Draw struct {
 	Index   uint32 // position in the step, from 0
 	Bound   uint32 // number of equally likely values
 	Value   uint32 // in [0, Bound)
-	Rejects uint32 // words of the stream dropped by rejection for this draw
+	Rejects uint32 // random words discarded by rejection sampling
 }
 
 // Draws supplies and logs the random draws of one step. Play rejects a Draws that has
@@ -77,13 +77,13 @@ type Draws struct {
 	script script
 	alg    Algorithm
 	module [32]byte
-	bound  bool // whether only that module may use the draws
+	bound  bool // whether the draws are restricted to the module with that digest
 	used   bool
 	log    []Draw
 }
 
-// NewDraws derives the draws of one step. It keeps no reference to the seed
-// and fails only for an unknown algorithm or a client seed too long.
+// NewDraws derives the draws of one step. It keeps no reference to the seed. It fails
+// only if the algorithm is unknown or the client seed is too long.
 func NewDraws(seed [32]byte, c DrawContext) (*Draws, error) {
 	if c.Algorithm != AlgorithmHMACChaCha20 {
 		return nil, fmt.Errorf("%w: unknown algorithm %d", ErrBadDraws, c.Algorithm)
@@ -101,7 +101,8 @@ func NewScriptedDraws(values []uint32) *Draws {
 	return &Draws{script: script{values: values}, alg: 0}
 }
 
-// take serves one draw and logs it; bound is at least 1.
+// take draws a value in [0, bound) and adds it to the draw log. bound must be at least
+// 1.
 func (d *Draws) take(bound uint32) (uint32, error) {
 	e := Draw{Index: uint32(len(d.log)), Bound: bound}
 	if d.stream != nil {
@@ -143,9 +144,13 @@ func (d *Draws) takeMany(bounds, values []byte) (_, _ []byte) {
 // Log returns the draws made so far. The slice is valid only until the next draw.
 func (d *Draws) Log() []Draw { return d.log }
 
-// Digest is SHA-256 over the length-prefixed domain, the algorithm (u16), the
-// number of draws (u32) and per draw its index, bound, value and rejects (u32
-// each), all big-endian.
+// Digest returns the SHA-256 of the draw log. It hashes these fields in order, with
+// integers in big-endian form:
+//
+//   - the length-prefixed string domainDrawLog
+//   - the algorithm (u16)
+//   - the number of draws (u32)
+//   - each draw's Index, Bound, Value and Rejects (u32 each)
 func (d *Draws) Digest() [32]byte {
 	b := make([]byte, 0, 32+16*len(d.log))
 	b = field(b, []byte(domainDrawLog))
@@ -160,9 +165,9 @@ func (d *Draws) Digest() [32]byte {
 	return sha256.Sum256(b)
 }
 
-// Stream supplies the draws of a simulation. It uses one key for a whole block of
-// rounds, and otherwise generates draws exactly as in production. It must never be
-// used for real-money rounds.
+// Stream supplies the draws of a simulation. It generates draws as production does,
+// except that one ChaCha20 key serves a whole block of rounds instead of one step. It
+// must never be used for real-money rounds.
 type Stream struct{ d Draws }
 
 // NewStream derives the stream of one block of a simulation.
@@ -173,8 +178,8 @@ func NewStream(seed, module [32]byte, block uint64) *Stream {
 	return &Stream{d: Draws{stream: newStream(seed, b), alg: AlgorithmHMACChaCha20, module: module, bound: true}}
 }
 
-// Step returns the draws for the next step. It resets the log and continues the random
-// stream. The result of the previous call becomes invalid.
+// Step returns the draws for the next step. It clears the draw log and continues the
+// random stream. The result of the previous call becomes invalid.
 func (s *Stream) Step() *Draws {
 	s.d.log = s.d.log[:0]
 	s.d.used = false
@@ -188,17 +193,17 @@ func (s *Stream) Clone() *Stream {
 	return &c
 }
 
-// Words fills to with the next words of the stream.
+// Words fills the slice with the next 32-bit words of the stream.
 func (s *Stream) Words(to []uint32) {
 	for i := range to {
 		to[i] = s.d.stream.word()
 	}
 }
 
-// Lead replaces the next words of the stream with the given words, at most 64. The
-// stream continues normally after them. Stratified sampling uses Lead to spread the
-// first draws of many rounds evenly. As long as the words are uniformly distributed,
-// the probability of each outcome is unchanged.
+// Lead replaces the next words of the stream with up to 64 given words. The stream
+// continues normally after them. Stratified sampling uses Lead to spread the first
+// draws of many rounds evenly. As long as the words are uniformly distributed, the
+// probability of each outcome is unchanged.
 func (s *Stream) Lead(words []uint32) {
 	keyed := s.d.stream
 	if int(keyed.at)+len(words) > len(keyed.words) {
@@ -241,7 +246,8 @@ func (s *stream) refill() {
 	s.at = 0
 }
 
-// next returns a uniform value below bound (≥ 1) and the number of rejected words.
+// next returns a uniform value in [0, bound) and the number of words that rejection
+// sampling discarded. bound must be at least 1.
 func (s *stream) next(bound uint32) (value, rejects uint32) {
 	for {
 		if v, ok := scale(uint64(s.word()), uint64(bound), 32); ok {
@@ -251,10 +257,14 @@ func (s *stream) next(bound uint32) (value, rejects uint32) {
 	}
 }
 
-// scale maps a uniform word x of width bits to [0, bound) without bias, or returns
-// false to reject the word. The value is the high half of x*bound, and is accepted if
-// the low half is at least 2^width mod bound. That leaves exactly floor(2^width/bound)
-// words for each value. It requires 1 ≤ bound ≤ 2^width and width ≤ 32.
+// scale maps a uniform x in [0, 2^width) to [0, bound) without bias, or returns false
+// if x must be rejected:
+//
+//	value  = (x * bound) >> width
+//	reject = (x * bound) mod 2^width < 2^width mod bound
+//
+// Each value then results from exactly floor(2^width/bound) inputs. scale requires 1 ≤
+// bound ≤ 2^width and width ≤ 32.
 func scale(x, bound uint64, width uint) (uint32, bool) {
 	m := x * bound
 	low := m & (1<<width - 1)

@@ -16,14 +16,15 @@ var (
 	ErrInUse = errors.New("gamelogic: module is being simulated")
 	// ErrNotAllowed means the module's digest is not on the host's allow-list.
 	ErrNotAllowed = errors.New("gamelogic: module digest is not on the allow-list")
-	// ErrRefusedModule wraps the reason why a binary or its manifest is not ABI v1.
+	// ErrRefusedModule means that a binary or its manifest violates ABI v1.
 	ErrRefusedModule = errors.New("gamelogic: module refused")
 	// ErrUnknownMode means the manifest has no such bet mode.
 	ErrUnknownMode = errors.New("gamelogic: unknown mode")
 	// ErrUnknownAction means the action does not exist or the round's state does not offer it.
 	ErrUnknownAction = errors.New("gamelogic: unknown action")
-	// ErrBadStake means the stake is not positive, not a multiple of the
-	// manifest's stake multiple, or its cost or exposure overflows int64.
+	// ErrBadStake means the stake is not a positive multiple of
+	// Manifest.StakeMultipleMinor, or gives an invalid round cost or maximum win, for
+	// example by overflowing int64.
 	ErrBadStake = errors.New("gamelogic: bad stake")
 	// ErrBadInput means the module refused the input before it drew anything.
 	ErrBadInput = errors.New("gamelogic: bad input")

@@ -58,8 +58,8 @@ const (
 // Host compiles modules and pools their instances.
 type Host struct {
 	cfg     HostConfig
-	engines map[Profile]wazero.Runtime // guarded by loading once NewHost returns
-	cache   wazero.CompilationCache    // nil without a directory
+	engines map[Profile]wazero.Runtime // guarded by the loading semaphore once NewHost returns
+	cache   wazero.CompilationCache    // nil if CompileCacheDir is empty
 	loading chan struct{}              // semaphore that serializes Load and Unload
 	closing chan struct{}              // closed when Close begins
 
@@ -71,7 +71,7 @@ type Host struct {
 	done     error // result of Close, written once
 }
 
-// NewHost builds the engine and the draw functions. The caller closes it.
+// NewHost creates a Host with its own WebAssembly runtime. The caller must close it.
 func NewHost(ctx context.Context, cfg HostConfig) (*Host, error) {
 	if cfg.MaxPerModule < 0 {
 		return nil, fmt.Errorf("gamelogic: MaxPerModule %d is negative", cfg.MaxPerModule)

@@ -22,7 +22,8 @@ func (*guestContext) Value(any) any { return nil }
 
 func instanceOf(ctx context.Context) *instance { return ctx.(*guestContext).in }
 
-// hostDraw implements edgereel.draw(bound), which returns a uniform value below bound.
+// hostDraw implements edgereel.draw(bound), which returns a uniform value in [0,
+// bound).
 func hostDraw(ctx context.Context, _ api.Module, stack []uint64) {
 	stack[0] = uint64(instanceOf(ctx).take(uint32(stack[0])))
 }
@@ -76,8 +77,9 @@ func (in *instance) refuseDraw(bound uint32) {
 	}
 }
 
-// stop aborts the guest's call by panicking. The engine recovers the panic and wraps
-// it with a stack trace, so run reads in.fault instead of the returned error.
+// stop aborts the call into the module by panicking. The WebAssembly engine recovers
+// the panic and adds a stack trace to the error, so stop also saves the plain error in
+// in.fault for Module.fault to return.
 func (in *instance) stop(kind TrapKind, detail string, err error) {
 	in.fault = &TrapError{Kind: kind, Detail: detail, Err: err}
 	panic(in.fault)

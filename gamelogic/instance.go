@@ -37,14 +37,14 @@ type instance struct {
 	mod     api.Module
 	mem     api.Memory
 	play    api.Function
-	advise  api.Function // nil without the export
+	advise  api.Function // nil if the module does not export edgereel_advise
 	globals []api.MutableGlobal
 	io      uint32
 	pages   uint32 // memory size; if it changes, the instance cannot be restored
 
 	fuel  api.MutableGlobal // remaining fuel; negative if the call ran out
 	depth api.MutableGlobal // remaining stack slots; negative if calls nested too deeply
-	level bool              // whether depth already holds its starting value
+	level bool              // whether the stack budget (depth) is already full
 	init  int64             // fuel limit of calls other than steps
 
 	random []byte // bytes returned by random_get
@@ -55,7 +55,7 @@ type instance struct {
 	limit int    // maximum draws of the running step
 	fault *TrapError
 
-	offers  uint32 // most recent action mask; offered caches its names
+	offers  uint32 // most recent mask of offered actions; the next field caches their names
 	offered []string
 }
 
@@ -128,9 +128,9 @@ func (in *instance) ask(name string) (uint32, error) {
 	return uint32(res[0]), nil
 }
 
-// refuel sets the fuel and stack budgets, and must precede every call into the module.
-// It skips the stack budget if in.level shows that the budget is already full. A call
-// that returns normally leaves it full.
+// refuel resets the fuel and stack budgets, and must precede every call into the
+// module. A call that returns normally leaves the stack budget full, so that budget
+// usually needs no reset.
 func (in *instance) refuel(fuel int64) {
 	in.fuel.Set(uint64(fuel))
 	if !in.level {
@@ -168,9 +168,9 @@ func (in *instance) snapshot() snapshot {
 	return s
 }
 
-// restore resets the instance to s. It copies only the blocks that changed, because a
-// small game never writes most of its memory. It returns false if the memory has
-// grown.
+// restore resets the instance to the snapshot s. It copies only the memory blocks that
+// changed, because a small game never writes most of its memory. It returns false if
+// the memory has grown.
 func (in *instance) restore(s *snapshot) bool {
 	mem, ok := in.mem.Read(0, s.size)
 	if !ok || in.mem.Size()/pageSize != in.pages {
@@ -198,8 +198,8 @@ func (in *instance) restoreBlocks(s *snapshot, list []int) bool {
 	return true
 }
 
-// written finds the blocks that differ from s and are not yet in list, restores them,
-// and appends their indexes to list.
+// written finds the memory blocks that differ from the snapshot s and are not listed
+// yet. It restores them and returns the list with their indexes appended.
 func (in *instance) written(s *snapshot, list []int) []int {
 	mem, ok := in.mem.Read(0, s.size)
 	if !ok {
@@ -224,8 +224,8 @@ func (in *instance) restoreGlobals(s *snapshot) {
 // zeros is the all-zero block that snapshots share.
 var zeros = make([]byte, restoreBlock)
 
-// same reports whether the memory block b equals a snapshot block. For the zero block
-// it only scans b, which reads half as much memory as a comparison.
+// same reports whether the memory block b equals a snapshot block. If the snapshot
+// block is all zeros, it just checks b for zeros, which halves the memory reads.
 func same(b, block []byte) bool {
 	if &block[0] == &zeros[0] {
 		return unwritten((*[restoreBlock]byte)(b))

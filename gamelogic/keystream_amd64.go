@@ -2,7 +2,7 @@ package gamelogic
 
 import "golang.org/x/sys/cpu"
 
-// fourBlocks computes four consecutive blocks of the key stream, starting at block.
+// fourBlocks computes the four ChaCha20 blocks numbered block through block+3.
 // block+3 must not overflow. It requires AVX2.
 //
 //go:noescape

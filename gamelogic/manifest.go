@@ -147,7 +147,8 @@ func (m Mode) MaxWinMinor(stakeMinor int64) (int64, error) {
 	return p, nil
 }
 
-// mul multiplies two non-negative numbers.
+// mul returns a*b. It returns false if either number is negative or the product
+// overflows.
 func mul(a, b int64) (int64, bool) {
 	if a < 0 || b < 0 {
 		return 0, false
@@ -181,9 +182,9 @@ func checkUnambiguous(b []byte) error {
 	return nil
 }
 
-// readManifest parses a manifest and tolerates duplicate keys, keeping the last.
-// Modules that have already been played must load in every later release, so only new
-// modules are also required to pass checkUnambiguous.
+// readManifest parses a manifest. If a JSON key is repeated, the last value wins. It
+// is this lenient because a module that has been played must load in every later
+// Edgereel release. New modules must also pass checkUnambiguous.
 func readManifest(b []byte) (*Manifest, error) {
 	dec := json.NewDecoder(bytes.NewReader(b))
 	dec.DisallowUnknownFields()

@@ -35,9 +35,10 @@ type Module struct {
 	earlier                  [meter.Version]atomic.Pointer[Module] // the module under earlier meter versions, compiled on demand
 	simulators               int                                   // number of open Simulators; guarded by host.mu
 	gone                     chan struct{}                         // closed when Unload begins
-	// idle and spare form the instance pool and share MaxPerModule tokens. A token in
-	// idle is a ready instance, and a token in spare permits creating one. A goroutine
-	// owns the instance until it returns the token.
+	// The idle and spare channels form the instance pool, which has MaxPerModule
+	// slots. A free slot is either a ready instance in m.idle, or an entry in m.spare
+	// that permits creating an instance. A goroutine owns its instance until it
+	// returns the slot.
 	idle  chan *instance
 	spare chan struct{}
 	// unused is the lowest number of idle instances since the last call of evictIdle.

@@ -17,7 +17,7 @@ const (
 	inputSize    = 16 << 10
 	outputOffset = inputSize
 	outputSize   = ioSize - inputSize
-	headerSize   = 32 // of input and of output
+	headerSize   = 32 // size of the input header, and of the output header
 	flagClosed   = 1
 	pageSize     = 64 << 10
 	restoreBlock = 4 << 10
@@ -34,7 +34,7 @@ const (
 type Step struct {
 	Mode   string // name of a bet mode
 	Action string // name of an action
-	Choice uint32 // below Action.Choices for an action that picks something, else 0
+	Choice uint32 // the option picked, in [0, Action.Choices); 0 if the action has no options
 	// StakeMinor is the round's base stake in minor units, and is the same in every
 	// step. Mode.CostMinor derives the cost of the round from it.
 	StakeMinor int64
@@ -62,9 +62,9 @@ type Outcome struct {
 	Fuel int64
 }
 
-// Play evaluates one step in a pooled instance. After a *TrapError the outcome
-// still holds DrawCount, DrawsDigest and Fuel, for the incident's record; after any
-// other error it is empty.
+// Play evaluates one step in a pooled instance. If it returns a *TrapError, the
+// Outcome still holds DrawCount, DrawsDigest and Fuel, so that the incident can be
+// recorded. With other errors, the Outcome is empty.
 func (m *Module) Play(ctx context.Context, s Step) (Outcome, error) {
 	p, err := m.prepare(&s)
 	if err != nil {
@@ -96,7 +96,7 @@ func (m *Module) Replay(ctx context.Context, s Step) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	pooled, err := m.acquire(ctx) // hold a pool token so that Close waits for the replay
+	pooled, err := m.acquire(ctx) // hold a pool slot so that Close waits for the replay
 	if err != nil {
 		return Outcome{}, err
 	}
@@ -207,9 +207,10 @@ func (m *Module) position(w *wager, s *Step) (plan, error) {
 	return plan{mode: w.modeID, leftMinor: w.mostMinor - s.WonMinor}, nil
 }
 
-// run plays the step on an instance that the caller owns, and fills in out. out.State
-// and out.Presentation point into the instance's memory, so they are valid only until
-// the instance is used again. run neither restores the instance nor sets DrawsDigest.
+// run plays the step on an instance that the caller owns, and stores the result in
+// *out. The result's State and Presentation point into the instance's memory, so they
+// are valid only until the instance is used again. run neither resets the instance nor
+// sets DrawsDigest.
 func (m *Module) run(in *instance, s *Step, p plan, out *Outcome) error {
 	*out = Outcome{}
 	block, ok := in.mem.Read(in.io, ioSize)
@@ -299,8 +300,9 @@ func (m *Module) refusal(code int32, draws int) error {
 	return fmt.Errorf("the module refused the step: %w", err)
 }
 
-// readOutput validates a step's output and points out's slices at it. If the output is
-// invalid, it returns a description of the problem.
+// readOutput validates a step's output b and decodes it into *out, whose byte slices
+// then point into b. If the output is invalid, it returns a description of the
+// problem.
 func (m *Module) readOutput(in *instance, b []byte, length int32, p plan, out *Outcome) (detail string) {
 	if length < headerSize || int(length) > len(b) {
 		return fmt.Sprintf("length %d", length)

@@ -8,7 +8,7 @@ type Script struct{ d Draws }
 func NewScript() *Script { return &Script{} }
 
 // Step returns draws that yield the given values in order, like NewScriptedDraws. The
-// result of the previous call becomes invalid. The caller must not modify values until
+// result of the previous call becomes invalid. The caller must not modify the slice until
 // the step has been played.
 func (x *Script) Step(values []uint32) *Draws {
 	x.d.script = script{values: values}

@@ -20,12 +20,12 @@ type Simulator struct {
 	m     *Module
 	in    *instance
 	wager wager // cached from the previous step, because it rarely changes
-	// states are two buffers that back Outcome.State alternately, so that a step does
-	// not overwrite its own input state.
+	// states holds two buffers that take turns storing Outcome.State, so that a step's
+	// output does not overwrite its own input state.
 	states [2][]byte
 	way    restoring
 	used   bool
-	warm   []int // blocks that steps are known to write; see Guess
+	warm   []int // memory blocks that steps are known to write; see Guess
 }
 
 // restoring selects how much memory a Simulator restores before each step.
@@ -37,11 +37,12 @@ const (
 	restoreNone
 )
 
-// largeMemory is the memory size above which scanning unchanged blocks would take most
-// of a step's time. Guests that include a language runtime exceed it.
+// largeMemory is the memory size above which scanning for changed blocks would take
+// most of a step's time. Modules that include a language runtime exceed it.
 const largeMemory = 256 << 10
 
-// NewSimulator builds an instance outside the pool. Close it before the Host.
+// NewSimulator returns a Simulator with its own module instance, separate from the
+// pool. The caller must close the Simulator before closing the Host.
 func (m *Module) NewSimulator(ctx context.Context) (*Simulator, error) {
 	return m.newSimulator(ctx, restoreAll)
 }
@@ -64,10 +65,11 @@ func (m *Module) newSimulator(ctx context.Context, way restoring) (*Simulator, e
 	return &Simulator{m: m, in: in, way: way}, nil
 }
 
-// Guess enables optimistic restoring if the memory is large enough to benefit, and
-// reports whether it is enabled. In this mode the Simulator restores only the blocks
-// that steps are known to write, instead of scanning all memory. The caller must
-// confirm results with Settled before using them.
+// Guess switches to a faster, partial memory reset if the memory is large enough to
+// benefit, and reports whether that mode is on. The Simulator then resets just the
+// memory blocks that steps are known to write, instead of scanning for changes. A step
+// may write elsewhere, so the caller must confirm results with Settled before using
+// them.
 func (s *Simulator) Guess() bool {
 	if s.way == restoreAll && s.m.pristine.size > largeMemory {
 		s.way = restoreWarm
@@ -75,10 +77,11 @@ func (s *Simulator) Guess() bool {
 	return s.way == restoreWarm
 }
 
-// Settled scans all memory and reports whether the steps since the last call are
-// valid. If it returns false, a step may have seen data left by another, so the caller
-// must discard those steps and replay them. The newly found blocks are restored from
-// then on. The module must not be able to predict when Settled is called.
+// Settled scans all memory for writes that the partial reset (see Guess) missed, and
+// reports whether there were none. If it returns false, a step may have seen data left
+// by another, so the caller must discard and replay all steps since the previous call.
+// Later resets include the newly found blocks. The module must not be able to predict
+// when Settled is called.
 func (s *Simulator) Settled() bool {
 	if s.way != restoreWarm {
 		return true
@@ -88,7 +91,8 @@ func (s *Simulator) Settled() bool {
 	return len(s.warm) == before
 }
 
-// putBack restores the instance before a step.
+// putBack resets the instance's memory and globals before a step, as far as s.way
+// requires.
 func (s *Simulator) putBack() error {
 	if !s.used {
 		s.used = true

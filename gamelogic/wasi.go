@@ -21,9 +21,9 @@ const (
 	// wasiClock is the time that every clock returns, 2026-01-01T00:00:00Z. An
 	// advancing clock would carry state between steps.
 	wasiClock = 1_767_225_600_000_000_000
-	// maxWASIRandom limits the bytes per random_get call, and maxWASIVectors the
-	// buffers per fd_write call. An import costs a fixed amount of fuel, so its work
-	// must be bounded.
+	// maxWASIRandom limits the bytes per random_get call, and maxWASIVectors limits
+	// the buffers per fd_write call. Calling a host function costs a fixed amount of
+	// fuel, so the function's work must be bounded.
 	maxWASIRandom  = 1024
 	maxWASIVectors = 16
 )

@@ -2,10 +2,10 @@ package gate
 
 import "math"
 
-// zFail is how many standard errors a statistic may be off after two runs before it
-// fails. Doubling the rounds shrinks the standard error by √2, so this is the same
-// distance as the 99.9% limit of one run. A normally distributed statistic is that far
-// off 3 times in a million.
+// zFail is the failure threshold, in standard errors, for a statistic that was
+// retested with twice the rounds. Doubling the rounds divides the standard error by
+// √2, so the factor √2 keeps the threshold at the first run's 99.9% limit. A normally
+// distributed statistic exceeds it 3 times in a million.
 const zFail = z999 * math.Sqrt2
 
 // gap is the distance between a simulated mean and its expected value, together with
@@ -18,8 +18,8 @@ type gap struct {
 	// it is 0, the mean is assumed to be normally distributed.
 	jump float64
 	// unseen is how much the mean could be raised by prizes too rare to have occurred
-	// in the simulation. It is needed if se was estimated from the simulation, because
-	// se then does not reflect those prizes.
+	// in the simulation. A standard error that was estimated from the simulation does
+	// not account for such prizes.
 	unseen float64
 }
 
@@ -52,8 +52,8 @@ func (g gap) fewRoundsExplain() bool {
 	return variance/(g.jump*g.jump)*((1+u)*math.Log1p(u)-u) <= zFail*zFail/2
 }
 
-// jump returns the most that a single round can shift the mean of n rounds, in the
-// direction from expected to seen. Each round has a value between 0 and most.
+// jump returns how far a single round can shift the mean of n rounds from its expected
+// value towards its observed value. Each round's value is in [0, most].
 func jump(seen, expected, most, n float64) float64 {
 	if seen > expected {
 		return (most - expected) / n

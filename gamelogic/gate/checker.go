@@ -21,7 +21,7 @@ import (
 // their own and wait for them.
 type checker struct {
 	cfg    Config
-	floor  *big.Rat // nil: none
+	floor  *big.Rat // minimum RTP, or nil if there is none
 	margin float64  // RTP margin, per unit of cost
 	digest [32]byte
 	r      *Report

@@ -13,8 +13,8 @@ import (
 // checked in either way is rejected.
 
 // rounded reports whether the decimal string matches the exact value to within half a
-// unit of its last digit. So that a coarse figure cannot hide an error, the tolerance
-// is capped at max(0.001, 0.5% of exact). It is never below 1e-9 * max(1, exact).
+// unit of its last digit. The tolerance has an upper limit, so that a figure with few
+// digits cannot hide an error. See rounding for the limits.
 func rounded(written string, exact float64) bool {
 	w, ok := decimal(written)
 	if !ok {
@@ -23,8 +23,9 @@ func rounded(written string, exact float64) bool {
 	return math.Abs(float(w)-exact) <= rounding(written, exact)
 }
 
-// rounding returns the rounding error allowed for written, given its number of digits
-// and the magnitude of the true value.
+// rounding returns the rounding error allowed for a decimal string, which is half a
+// unit of its last digit. The result is clamped to [1e-9 * max(1, size), max(0.001,
+// 0.005 * size)], where size is the magnitude of the true value.
 func rounding(written string, size float64) float64 {
 	_, digits, _ := strings.Cut(written, ".")
 	half := math.Pow(10, -float64(len(digits))) / 2
@@ -136,9 +137,9 @@ func (x *PARRange) cell() cell {
 	return in
 }
 
-// sum adds up the entries of list that lie in this win range. It returns their
-// probability and their contribution to the expected win, as a multiple of the stake.
-// whole is false if an entry lies only partly in the range.
+// sum adds up the distribution entries that lie in the win range x. It returns their
+// total probability and their contribution to the expected win, as a multiple of the
+// stake. The last result is false if an entry lies only partly in the range.
 func (x *PARRange) sum(list []cell) (share, returned *big.Rat, whole bool) {
 	in := x.cell()
 	share, returned, whole = new(big.Rat), new(big.Rat), true
@@ -237,8 +238,9 @@ func (c *checker) features(s *modeState, r *Mode, t *tally, put func(flag)) {
 		return
 	}
 	f, n := t.features(), float64(t.res.Rounds)
-	// most is the largest value that one feature can have. If it is 0, no allowance is
-	// made for features too rare to have been sampled.
+	// compare tests one declared statistic against the simulation. Its last argument
+	// is the statistic's maximum for a single bonus feature, and is used to allow for
+	// rare outcomes that the simulation missed. Passing 0 disables that allowance.
 	compare := func(key, written string, seen, se, most float64) {
 		said, ok := decimal(written)
 		if written == "" || !ok {
@@ -280,9 +282,9 @@ func (c *checker) features(s *modeState, r *Mode, t *tally, put func(flag)) {
 	}
 	won, se := average(f.won, f.wonSquare)
 	most := float64(s.mode.MaxWinX)
-	// Rare prizes that the simulation missed can normally explain a high claim for the
-	// average feature win. Do not allow for them if the claim is impossible, because
-	// features alone would pay more than the mode's RTP.
+	// The declared average feature win may exceed the simulated one, because a
+	// simulation misses rare prizes. Disable that allowance if the declared value is
+	// so high that features alone would pay more than the mode's RTP.
 	rtp, _, _, _ := c.expected(s, t)
 	leastShare := (f.rounds - z999*math.Sqrt(f.rounds)) / n
 	if said, ok := decimal(p.FeatureX); ok && float(said)*leastShare > rtp*float64(r.CostMinor)/float64(r.StakeMinor) {

@@ -94,7 +94,7 @@ func (c *checker) collect(ctx context.Context, steps int) ([]*sample, error) {
 				return list, err
 			}
 			if len(more) == 0 {
-				break // a finding was reported
+				break // oneRound reported a module fault
 			}
 		}
 	}

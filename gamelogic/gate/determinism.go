@@ -15,15 +15,16 @@ const (
 	domainFuzz   = "edgereel/gate-fuzz/1"
 )
 
-// streamSeed derives the seed of the draw stream for one domain.
+// streamSeed derives the seed of a draw stream. Different domain strings give
+// independent streams.
 func streamSeed(seed uint64, domain string) [32]byte {
 	b := binary.BigEndian.AppendUint32(nil, uint32(len(domain)))
 	b = append(b, domain...)
 	return sha256.Sum256(binary.BigEndian.AppendUint64(b, seed))
 }
 
-// effort is the number of steps that each check plays. Guests with a language runtime
-// get fewer, because they are slow to instantiate and to interpret.
+// effort is the number of steps that each check plays. Modules that include a language
+// runtime get fewer, because they are slow to instantiate and to interpret.
 type effort struct{ corpus, fresh, interpreted, fuzzed int }
 
 func (c *checker) effort() effort {

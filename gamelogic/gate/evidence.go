@@ -77,8 +77,9 @@ func (c *checker) couldBeUnseen(s *modeState, t *tally) bool {
 	return missing > 0 && missing <= unseenRounds*mostPerCost(s)/n
 }
 
-// rulesOutMargin reports whether enough rounds were simulated to reject an RTP that is
-// off by Config.MarginRTP. There may be too few if MaxRounds cut the first run short.
+// rulesOutMargin reports whether enough rounds were simulated to detect an RTP error
+// as small as Config.MarginRTP. There may be too few if the simulation stopped at
+// Config.MaxRounds.
 func (c *checker) rulesOutMargin(s *modeState) bool {
 	return s.exact != nil || (zFail+zPower)*c.deviation(s, s.tally) <= c.margin*math.Sqrt(float64(s.tally.res.Rounds))
 }

@@ -33,7 +33,7 @@ func tolerance(written string) *big.Rat {
 	return new(big.Rat).SetFloat64(min(max(half*1.000001, finest), coarsest))
 }
 
-// near reports whether written equals exact, up to rounding.
+// near reports whether a decimal string equals the exact value, up to rounding.
 func near(written string, exact *big.Rat) bool {
 	w, ok := decimal(written)
 	if !ok {
@@ -84,7 +84,7 @@ func chiTail(x float64, k int) float64 {
 		}
 		return max(0, 1-sum*front)
 	}
-	// continued fraction, by Lentz's method
+	// Evaluate Q as a continued fraction, using Lentz's method.
 	const tiny = 1e-300
 	b := y + 1 - a
 	c, d := 1/tiny, 1/b

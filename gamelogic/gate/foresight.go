@@ -70,9 +70,9 @@ func (c *checker) foresight(ctx context.Context, random *rand.Rand, round []*sam
 	return "", nil
 }
 
-// lookalike replays steps, with the first step's draws replaced by values. It returns
-// the final state if the change is hidden, meaning that the state differs from the
-// original but the player sees no difference. Otherwise it returns a nil state.
+// lookalike replays the given steps, using different draws for the first step. If that
+// changes the round's state but nothing that the player sees, it returns the final
+// state. Otherwise it returns a nil state.
 func (c *checker) lookalike(ctx context.Context, steps []*sample, values []uint32) (state []byte, played int, err error) {
 	for i, s := range steps {
 		st := s.step

@@ -16,7 +16,7 @@ const (
 	StageDecode      Stage = "decode"      // the binary and its limits
 	StageManifest    Stage = "manifest"    // consistency of the manifest
 	StagePAR         Stage = "par"         // the PAR sheet, and whether it matches the manifest
-	StageDeterminism Stage = "determinism" // fresh against pooled, compiler against interpreter, shuffled order
+	StageDeterminism Stage = "determinism" // replays in fresh instances, in the interpreter and in random order
 	StageFuzz        Stage = "fuzz"        // random inputs and states
 	StageExact       Stage = "exact"       // enumeration of all draws, if feasible
 	StageSimulate    Stage = "simulate"    // Monte Carlo simulation
@@ -35,9 +35,9 @@ const DefaultMarginRTP = "0.005"
 // DefaultRounds is the default number of rounds simulated per mode.
 const DefaultRounds = 1_000_000
 
-// DefaultMaxRounds is a suitable MaxRounds for a release. It takes minutes, and proves
-// the RTP to half a percentage point for standard deviations of up to 17 times the
-// round's cost.
+// DefaultMaxRounds is a suitable MaxRounds for checking a game release. Simulating
+// that many rounds takes minutes. It proves the RTP to half a percentage point if the
+// standard deviation of a round's win is at most 17 times its cost.
 const DefaultMaxRounds = 400_000_000
 
 // Config specifies what to check and how thoroughly.

@@ -151,9 +151,9 @@ func (c *checker) maxWin(s *modeState, r *Mode) {
 	c.add(StageFigures, "max-win", name, Pass, figures, "the largest observed win of mode %q pays %.4f stakes, within the declared maximum of %d", name, r.Simulated.MaxWinX, s.mode.MaxWinX)
 }
 
-// offersChoice reports whether the manifest allows for any player decision. The first
-// action only opens a round, so a game needs more than two actions, or an action with
-// several choices.
+// offersChoice reports whether the manifest could ever give the player a decision.
+// That requires either an action with several choices, or at least two actions besides
+// the one that opens a round.
 func (c *checker) offersChoice() bool {
 	actions := c.game.Manifest().Actions
 	return len(actions) > 2 || slices.ContainsFunc(actions, func(a gamelogic.Action) bool { return a.Choices > 1 })
@@ -178,7 +178,7 @@ func (c *checker) budgets(s *modeState, r *Mode) {
 		s.mode.Name, r.FuelMax, word, c.r.Fuel.PerStep, r.DrawsMax, c.game.Manifest().MaxDraws)
 }
 
-// topAwardOneIn is the threshold beyond which the odds of the top award must be shown
+// If the top award is rarer than one in topAwardOneIn rounds, its odds must be shown
 // to players.
 const topAwardOneIn = 100_000_000
 

@@ -168,9 +168,11 @@ type cell struct {
 	single      bool
 }
 
-// tolerance returns the absolute error allowed in the cell's probability: min(1e-9,
-// max(1% of the probability, half a unit in its last written digit)). The cap of 1e-9
-// is tight enough to check the odds of a one-in-millions prize.
+// tolerance returns the absolute error allowed in the cell's probability:
+//
+//	min(1e-9, max(x.probability/100, x.half))
+//
+// The cap of 1e-9 is tight enough to check the odds of a one-in-millions prize.
 func (x *cell) tolerance() *big.Rat {
 	most := new(big.Rat).Mul(x.probability, big.NewRat(1, 100))
 	if x.half != nil && x.half.Cmp(most) > 0 {
@@ -226,7 +228,7 @@ func halfUnit(written string) *big.Rat {
 	mantissa, exponent, _ := strings.Cut(strings.ToLower(written), "e")
 	_, digits, _ := strings.Cut(mantissa, ".")
 	n, _ := strconv.Atoi(exponent) // 0 if there is no exponent
-	n = min(max(n, -400), 400)     // only zero can have a larger exponent here, and huge powers are slow
+	n = min(max(n, -400), 400)     // avoid computing a huge power for input like "0e999999"
 	half, _ := new(big.Rat).SetString(fmt.Sprintf("5e%d", n-len(digits)-1))
 	return half
 }

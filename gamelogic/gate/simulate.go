@@ -12,10 +12,11 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/proof"
 )
 
-// simulate runs proof.Simulate for every mode. For an enumerated mode, `studio
-// simulate` with the same seed produces the same digest; other modes use stratified
-// sampling. Stakes are random, so that a module cannot predict which stakes are
-// tested.
+// simulate runs proof.Simulate for every mode. Stakes are random, so that a module
+// cannot predict which stakes are tested.
+//
+// Modes that were too large to enumerate use stratified sampling. The others use plain
+// sampling, so `studio simulate` can reproduce their outcome digest from the seed.
 func (c *checker) simulate(ctx context.Context) error {
 	modes := c.game.Manifest().Modes
 	total := c.cfg.Rounds * uint64(len(modes))

@@ -46,7 +46,7 @@ func (c *checker) likelyStake(random *rand.Rand, mode gamelogic.Mode) int64 {
 	case 0:
 		return unit * (1 + random.Int64N(min(most, 100)))
 	case 1, 2:
-		// A number below 100 or a multiple of 25, times a power of ten.
+		// Pick a round amount, k × 10^n, where k is below 100 or a multiple of 25.
 		stake := 1 + random.Int64N(99)
 		if random.IntN(3) == 0 {
 			stake = 25 * (1 + random.Int64N(39))
@@ -72,7 +72,7 @@ func (c *checker) scaled(ctx context.Context, mode gamelogic.Mode) (n int, probl
 		round, err := c.oneRound(ctx, stream, mode, random, c.effort().corpus-steps)
 		steps += len(round)
 		if err != nil || len(round) == 0 {
-			return n, "", err // a finding was reported
+			return n, "", err // canceled, or oneRound reported a module fault
 		}
 		stakeMinor := c.likelyStake(random, mode)
 		large := c.opening(mode)

@@ -11,8 +11,8 @@ import (
 )
 
 // alpha is the false-alarm rate of the chi-square test: the probability that one run
-// flags any mode of a correct game. A flagged game fails only if a second run confirms
-// the result.
+// flags at least one mode of a correct game. A flagged game fails only if a second run
+// confirms the result.
 const alpha = 1e-6
 
 // leastExpected is the minimum expected number of rounds in a category of the
@@ -226,8 +226,8 @@ func (c *checker) chiSquare(s *modeState, r *Mode, t *tally) flag {
 	return f
 }
 
-// pooled computes the chi-square statistic, after merging neighbouring cells until
-// each expects at least leastExpected rounds.
+// pooled computes the chi-square statistic. It first merges neighbouring cells until
+// each has an expected count of at least leastExpected.
 func pooled(cells []cell, seen []float64, n float64) (statistic float64, groups int) {
 	var expect, count []float64
 	var e, k float64

@@ -8,7 +8,8 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/table"
 )
 
-// maxTablePrizes bounds the prizes a sheet lists one by one.
+// maxTablePrizes is the largest number of distinct prizes for which TablePAR includes
+// the win distribution.
 const maxTablePrizes = 4096
 
 // TablePAR computes the PAR sheet of a table game from its weights.
@@ -41,7 +42,7 @@ func TablePAR(g *table.Game) (*PAR, error) {
 	return p, nil
 }
 
-// stakes writes hundredths of the stake as a decimal.
+// stakes formats payoutX100/100 as a decimal, such as "2.50" for 250.
 func stakes(payoutX100 uint64) string {
 	return new(big.Rat).SetFrac(new(big.Int).SetUint64(payoutX100), big.NewInt(100)).FloatString(2)
 }

@@ -12,7 +12,7 @@ import (
 type tally struct {
 	res    proof.SimulateResult
 	seed   uint64
-	hidden error      // proof.ErrHiddenState or proof.ErrStake, of any run
+	hidden error      // first proof.ErrHiddenState or proof.ErrStake from the runs
 	again  []uint64   // seeds of further runs
 	mu     sync.Mutex // guards wins, choices, steps and draws while rounds are observed
 	wins   map[int64]uint64
@@ -23,9 +23,9 @@ type tally struct {
 	draws   uint32 // most draws in one step
 }
 
-// blockSum holds the totals of consecutive rounds that form one part of a simulation
-// block. It provides a point in the plot of RTP against rounds played. The parts are
-// summed in order, so that the floating-point sums are reproducible.
+// blockSum holds the totals of a run of consecutive rounds within one simulation
+// block. It provides a point in the plot of RTP against rounds played. The totals are
+// always added up in round order, so that the floating-point results are reproducible.
 type blockSum struct {
 	rounds uint64
 	won    float64
@@ -36,7 +36,7 @@ type blockSum struct {
 
 type feature struct{ rounds, steps, stepsSquare, won, wonSquare float64 }
 
-// parts is the number of blockSums per block.
+// parts is the number of blockSums per simulation block (proof.BlockRounds rounds).
 const parts = 16
 
 func newTally(seed, rounds uint64) *tally {
@@ -85,7 +85,8 @@ func (t *tally) features() feature {
 	return f
 }
 
-// add merges another run of the same mode into t. It keeps the first run's digest.
+// add merges another simulation run of the same mode into t. It keeps the first run's
+// outcome digest.
 func (t *tally) add(x *tally, costMinor int64) {
 	t.again = append(t.again, x.seed)
 	t.blocks = append(t.blocks, x.blocks...)

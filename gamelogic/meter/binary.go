@@ -32,7 +32,7 @@ type module struct {
 	elements []uint32 // functions in the table
 	escapes  bool     // the table's contents are unknown, so it may hold any function
 	data     []Segment
-	attached bool     // the data segments cannot be detached
+	attached bool     // the data segments must stay in the binary
 	mutable  []uint32 // indexes of the mutable globals
 	globals  int
 	memories int

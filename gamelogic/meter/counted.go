@@ -31,8 +31,8 @@ type countedLoop struct {
 	n      operand
 	signed bool
 	rounds int64 // static bound on the iterations, or -1 if unknown
-	exact  bool  // rounds is the exact count, unless the loop exits early
-	broken bool  // the loop does not qualify
+	exact  bool  // the iteration bound is exact, unless the loop exits early
+	broken bool  // the loop cannot be charged in advance
 	leaves bool  // the loop may exit before i reaches n
 	added  int   // offset after an increment whose branch has not been seen yet
 	back   int   // offset after the last branch to the loop header
@@ -89,8 +89,8 @@ func (f *function) count(at int) {
 	f.edits = append(f.edits, edit{at: at, kind: editCount, what: uint32(c.scope), open: len(f.open)})
 }
 
-// rounds returns a bound on the iterations of the loop at the given offset, or -1 if
-// it is unknown.
+// rounds returns the maximum number of iterations of the loop at the given offset, or
+// -1 if that is unknown.
 func (f *function) rounds(at int, c *countedLoop) (n int64, exact bool) {
 	start, known := f.startsAt(at, c.i)
 	switch {
@@ -203,7 +203,8 @@ func (f *function) ended(at int) {
 }
 
 // settleLoops decides how to charge fuel for each loop whose iteration count is known
-// on entry, innermost first. The costs of all scopes must already be known.
+// on entry. It handles inner loops before outer ones. The fuel costs in f.scopes must
+// already be computed.
 func (f *function) settleLoops() {
 	for i := len(f.scopes) - 1; i > 0; i-- {
 		s := &f.scopes[i]
@@ -222,8 +223,10 @@ func (f *function) settleLoops() {
 	}
 }
 
-// payCount emits the charge for all iterations of a loop: weight × (max(n - i, 0) +
-// 1).
+// payCount emits code that charges fuel in advance for a whole "while (i < n)" loop.
+// If weight is the cost of one iteration, the charge is:
+//
+//	weight × (max(n - i, 0) + 1)
 func (c *coder) payCount(l *countedLoop, weight int64, trap uint64) {
 	if l.exact {
 		c.pay(weight*(l.rounds+1), trap)

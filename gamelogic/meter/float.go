@@ -12,7 +12,7 @@ import "encoding/binary"
 // Fuel costs of floating-point instructions, including NaN canonicalization.
 const (
 	weightFloat      = 8
-	weightFloatSlow  = 24 // division and root
+	weightFloatSlow  = 24 // division and square root
 	weightFloatPlain = 1  // moves bits or compares
 )
 

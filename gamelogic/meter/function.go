@@ -34,19 +34,19 @@ type function struct {
 	high    int             // current operand stack height
 	crowd   int64           // live operands and locals, summed over all branch and merge points
 	extra   int64           // additional compile effort of expensive instructions
-	past    [3]int          // offsets of the last instructions, the oldest first
+	past    [3]int          // offsets of the last three instructions, oldest first
 	moved   []int64         // number of values that a branch to each open block moves
 	edits   []edit
-	lengths bool // has instructions that are charged by length
+	lengths bool // has memory instructions whose fuel cost depends on a length operand
 	bulks   int  // number of bulk instructions, excluding memory.grow
 	folded  bool // its cost is charged to its callers; see fold
-	touches bool // consumes fuel even if folded, because of charges by length
+	touches bool // charges fuel for memory instructions, itself or in a folded callee
 	// single and double are set if the function needs an f32 or f64 scratch local to
 	// canonicalize NaNs.
 	single, double bool
 }
 
-// callSite is one direct call of a function with a body.
+// callSite is a direct call of a function that the module defines rather than imports.
 type callSite struct {
 	callee uint32
 	scope  int
@@ -139,8 +139,9 @@ func (f *function) scan() error {
 // merges, as (locals + parameters) × blocks.
 func (f *function) merges() int { return (f.locals + params(f.sig)) * (f.blocks + 1) }
 
-// frame returns an upper bound on the function's native stack frame, in slots. It
-// assumes that the engine needs several slots per instruction and never reuses one.
+// frame returns an upper bound on the function's native stack frame, in 8-byte slots.
+// It assumes that the compiler needs several slots per instruction and never reuses a
+// slot.
 func (f *function) frame() int {
 	return max(minFrame, 256+4*f.values+2*f.merges())
 }
@@ -168,7 +169,7 @@ func (f *function) instruction() error {
 		f.turn()
 		f.meet()
 		f.otherwise()
-		f.open[len(f.open)-1] = f.entered[len(f.open)-1] // the else branch skips any charges in the then branch
+		f.open[len(f.open)-1] = f.entered[len(f.open)-1] // fuel charged in the "then" branch does not cover the "else" branch
 	case op == 0x0b:
 		f.charge(1)
 		top := len(f.open) - 1
@@ -284,7 +285,7 @@ func (f *function) block(at int, op byte) error {
 	return nil
 }
 
-// moves returns the number of operands that a branch passes to label.
+// moves returns the number of operands that a branch passes to the given label.
 func (f *function) moves(label uint32) int64 {
 	if uint64(label) >= uint64(len(f.moved)) {
 		return 0 // the engine rejects the invalid label later
@@ -293,7 +294,8 @@ func (f *function) moves(label uint32) int64 {
 }
 
 // branchTable scans the targets of a br_table and returns the last one. All targets
-// take the same values, so any of them determines the cost.
+// take the same number of operands, so the caller can compute the fuel cost from that
+// one.
 func (f *function) branchTable(at int) (last uint32, err error) {
 	r := &f.r
 	n := r.u32()
@@ -419,7 +421,7 @@ func (f *function) body() []byte {
 	return append(c.out, f.r.b[last])
 }
 
-// add writes the code of one edit.
+// add emits the metering code that e describes.
 func (f *function) add(c *coder, e edit) {
 	switch e.kind {
 	case editCharge:

@@ -1,11 +1,12 @@
 package meter
 
-// unbounded marks a function whose stack use must be metered at run time, because it
-// can recurse, make indirect calls, or exceed freeSlots or freeFrames.
+// unbounded marks a function whose stack use must be metered at run time. Such a
+// function can recurse or make indirect calls, or has a call chain that exceeds
+// freeSlots or freeFrames.
 const unbounded = -1
 
-// measure computes the maximum stack use of each function, including its callees. This
-// determines which calls must be charged stack slots.
+// measure computes the maximum stack use of each function, including its callees. The
+// result determines which calls need a stack check at run time.
 func (m *module) measure() {
 	m.height = make([]int, len(m.bodies))
 	frames := make([]int, len(m.bodies))

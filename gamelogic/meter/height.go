@@ -5,7 +5,7 @@ package meter
 // stack, which each instruction changes by a known amount. The height may be wrong in
 // unreachable code, which is harmless because that code is not compiled.
 
-// height changes the height of the stack.
+// height adjusts the tracked height of the operand stack by the given amount.
 func (f *function) height(by int) {
 	f.high = max(f.high+by, f.bases[len(f.bases)-1])
 }
@@ -16,8 +16,8 @@ func (f *function) meet() {
 	f.crowd += int64(f.locals + params(f.sig) + f.high)
 }
 
-// enter updates the stack height at the start of a block. leave and turn do the same
-// at its end and at its else.
+// enter updates the height of the operand stack at the start of a block. f.leave
+// updates it at the block's "end" instruction, and f.turn at an "else".
 func (f *function) enter(op byte, sig string) {
 	if op == 0x04 {
 		f.height(-1)
@@ -53,13 +53,16 @@ func (f *function) move(op byte) {
 }
 
 // effort estimates how many microseconds one CPU needs to compile the rewritten
-// module. It counts half a microsecond per byte, one per live value at each branch or
-// merge, a term that is quadratic in each function's blocks and exits, and extra time
-// for expensive instructions.
+// module. For each function, it adds up:
 //
-// The constants come from BenchmarkCompile_Bombs. A function with ten thousand
-// branches takes three times its estimate, but the constants must not be made
-// stricter, because that could reject a module that is already stored.
+//   - 0.5 per byte of code
+//   - 1 per live value at each branch or merge
+//   - (blocks + exits)² / effortShare
+//   - extra time for expensive instructions
+//
+// The constants come from BenchmarkCompile_Bombs. The estimate is three times too low
+// for a function with ten thousand branches. It must not be raised, though, because a
+// module that is already stored could then be rejected.
 func (m *module) effort() (sum int64) {
 	for _, f := range m.bodies {
 		added := int64(f.payments())

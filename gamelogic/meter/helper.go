@@ -31,7 +31,8 @@ func (c *coder) weigh() {
 // One unit of fuel pays for moving 1<<bulkShift bytes.
 const bulkShift = 4
 
-// helper returns the index of the helper function for editBulk or editGrow.
+// helper returns the index of the added function that charges fuel for bulk memory
+// instructions (editBulk) or for memory.grow (editGrow).
 func (m *module) helper(kind editKind) uint64 {
 	if kind == editGrow {
 		return uint64(len(m.funcs)) + 1
@@ -79,8 +80,9 @@ func (m *module) functionSection(body []byte) []byte {
 	return extend(body, 2, append(one, one...))
 }
 
-// helpers returns the bodies of the helper functions. In both, parameter 0 is the
-// length and local 1 holds the fuel.
+// helpers returns the bodies of the two added functions that charge fuel for bulk
+// memory instructions and for memory.grow. In each, parameter 0 is the instruction's
+// length operand and local 1 holds the remaining fuel.
 func (m *module) helpers() [][]byte {
 	if !m.helped() {
 		return nil

@@ -10,8 +10,9 @@ import "fmt"
 // that are charged in advance.
 const (
 	Version = 3
-	// Oldest is the oldest version that Limits.Version accepts. Rounds that began
-	// under it must be finished and replayed under it.
+	// Oldest is the oldest meter version that Limits.Version accepts. It remains
+	// supported because a game round must be finished and replayed with the meter
+	// version that it began with.
 	Oldest = 2
 )
 
@@ -27,10 +28,11 @@ const (
 	StackExport = ReservedPrefix + "stack"
 )
 
-// StackSlots is the value that the host assigns to StackExport before a call. A slot
-// is at most eight bytes of native stack, and a frame is at least 1,024 slots. A
-// module therefore never reaches the engine's own limits, which differ between the
-// compiler (50,000,000 bytes) and the interpreter (2,000 frames).
+// StackSlots is the stack budget that the host assigns to StackExport before a call. A
+// slot is at most eight bytes of native stack, and a frame is at least 1,024 slots, so
+// the budget allows at most 8 MiB and 1,024 metered frames. That is below the engine's
+// own limits, which differ between the compiler (50,000,000 bytes) and the interpreter
+// (2,000 frames).
 const StackSlots = 1 << 20
 
 const (
@@ -39,7 +41,8 @@ const (
 	freeFrames = 512
 )
 
-// Limits of a module. Every field but the booleans must be set.
+// Limits restricts the size, complexity and features of a module. All numeric limits
+// must be set.
 type Limits struct {
 	Profile       string // name of these limits, copied to the Report
 	Version       int    // meter version; 0 means the newest
@@ -63,8 +66,9 @@ type Limits struct {
 	// the code refers to them. It suits a host that initializes one instance and
 	// copies its memory to the others.
 	DetachData bool
-	// Imports allows functions by "module.name"; the value is the signature,
-	// 'i' for i32, 'l' for i64, 'f' for f32 and 'd' for f64: "ii>l".
+	// Imports maps each allowed import, as "module.name", to its signature. A
+	// signature has the form "parameters>results", with 'i' for i32, 'l' for i64, 'f'
+	// for f32 and 'd' for f64. For example, "ii>l" takes two i32s and returns an i64.
 	Imports map[string]string
 }
 
@@ -92,7 +96,8 @@ func (l *Limits) allowed() string {
 	return "only integers are allowed"
 }
 
-// DefaultLimits returns the limits for a pure module, with no imports allowed.
+// DefaultLimits returns the limits for an integer-only module without a language
+// runtime. They allow no imports.
 func DefaultLimits() Limits {
 	return Limits{
 		Profile: "pure", Bytes: 512 << 10, Functions: 10_000, BodyBytes: 32 << 10, Locals: 256, LocalsXBlocks: 100_000,
@@ -101,8 +106,8 @@ func DefaultLimits() Limits {
 	}
 }
 
-// RuntimeLimits returns the limits for a module that includes a language runtime, with
-// no imports allowed.
+// RuntimeLimits returns the limits for a module that includes a language runtime. They
+// allow no imports.
 func RuntimeLimits() Limits {
 	return Limits{
 		Profile: "wasi", Bytes: 4 << 20, Functions: 10_000, BodyBytes: 64 << 10, Locals: 256, LocalsXBlocks: 100_000,
@@ -161,8 +166,8 @@ func refuse(rule Rule, format string, args ...any) error {
 
 // Report describes a rewritten module to the host.
 type Report struct {
-	// Version is the oldest meter version that produces the same code. For most
-	// modules, all versions do.
+	// Version is the oldest meter version that rewrites this module to exactly this
+	// code. Most modules are rewritten identically by all versions.
 	Version  int
 	Profile  string // copied from Limits.Profile
 	Exports  map[string]Export

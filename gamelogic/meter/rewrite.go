@@ -20,8 +20,8 @@ func rewrite(wasm []byte, limits Limits, fine grain) (instrumented []byte, repor
 	if err != nil {
 		return nil, Report{}, err
 	}
-	// Validate the original module. After instrumentation, code that refers to the
-	// meter's globals and locals would pass validation.
+	// Validate the module before instrumenting it. The meter's globals and locals do
+	// not exist yet, so code that tries to access them is rejected.
 	if err := validate(wasm, limits); err != nil {
 		return nil, Report{}, err
 	}
@@ -131,7 +131,8 @@ func (m *module) codeSection() []byte {
 	return out
 }
 
-// coder appends instructions. Every sequence leaves the operand stack as it was.
+// coder emits metering instructions. Each complete sequence leaves the operand stack
+// unchanged.
 type coder struct {
 	m              *module
 	fuel, length   uint64 // indexes of the added locals
@@ -151,7 +152,7 @@ func (c *coder) i32(v int) { c.signed(0x41, int64(v)) }
 
 func (c *coder) i64(v int64) { c.signed(0x42, v) }
 
-// signed pushes a constant.
+// signed emits an opcode followed by v as a signed LEB128 number.
 func (c *coder) signed(op byte, v int64) {
 	c.out = append(c.out, op)
 	for {
@@ -181,7 +182,7 @@ func (c *coder) enter(weight int64) {
 	c.op(0x20, c.fuel)
 	if c.m.recursive {
 		c.op(0x23, c.stackGlobal())
-		c.out = append(c.out, 0x84) // i64.or: negative when one of them is
+		c.out = append(c.out, 0x84) // i64.or: negative if the fuel or the stack budget is negative
 	}
 	c.i64(0)
 	c.out = append(c.out, 0x53, 0x04, 0x40, 0x00, 0x0b) // i64.lt_s if unreachable end
@@ -194,7 +195,7 @@ func (c *coder) pay(weight int64, trap uint64) {
 	c.settle(trap)
 }
 
-// left pushes the fuel that is left.
+// left emits code that pushes the remaining fuel.
 func (c *coder) left() {
 	if c.cached {
 		c.op(0x20, c.fuel)
@@ -203,10 +204,10 @@ func (c *coder) left() {
 	}
 }
 
-// settle emits code that subtracts a cost from the remaining fuel, both taken from the
-// stack, stores the result, and traps if it is negative. A function that keeps its
-// fuel in a local shares one trap instruction, outside the hot path. The parameter
-// trap is the branch label that leads there.
+// settle emits code that pops a cost and the remaining fuel, stores fuel - cost, and
+// traps if that is negative. If the function caches its fuel in a local, the code
+// instead branches to the given label, where one shared trap instruction sits outside
+// the hot path.
 func (c *coder) settle(trap uint64) {
 	c.out = append(c.out, 0x7d) // i64.sub
 	c.op(0x22, c.fuel)
@@ -231,8 +232,8 @@ func (c *coder) open(blockType byte) {
 	c.out = append(c.out, 0x02, 0x40, 0x02, blockType)
 }
 
-// close ends the blocks that open began. It emits the normal exit, followed by the
-// shared out-of-fuel trap.
+// close ends the two blocks that coder.open wrapped around the function body. It emits
+// the normal exit, followed by the shared out-of-fuel trap.
 func (c *coder) close() {
 	c.out = append(c.out, 0x0b)
 	c.flush()
@@ -257,8 +258,8 @@ func (c *coder) fetch() {
 	}
 }
 
-// frame emits code that charges for the caller's frame before a call, or refunds it
-// afterwards. The callee checks the remaining budget on entry.
+// frame emits code that subtracts the caller's frame size from the stack budget before
+// a call, or adds it back afterwards. The callee checks the budget on entry.
 func (c *coder) frame(slots int, before bool) {
 	c.op(0x23, c.stackGlobal())
 	c.i64(int64(slots))
@@ -288,7 +289,7 @@ func ImportsFrom(wasm []byte, name string) bool {
 				return true
 			}
 			if body.byte() != 0 {
-				return false // not a function import, so the binary is rejected under any limits
+				return false // only function imports are allowed, so Rewrite will reject the binary
 			}
 			body.u32()
 		}

@@ -7,11 +7,11 @@ type scope struct {
 	weight int64
 	loop   bool
 	// outer is the index of the scope that encloses or directly precedes this scope.
-	// If this scope costs too little to be worth a separate fuel charge, its cost is
-	// added to outer.
+	// If this scope is too cheap to be worth a separate fuel charge, its cost is added
+	// to that scope.
 	outer  int
 	merged int64        // total weight of the scopes merged into this one
-	gone   bool         // this scope is charged as part of outer
+	gone   bool         // this scope's cost was moved to its outer scope
 	count  *countedLoop // set for a counted loop that is charged in advance
 }
 
@@ -22,21 +22,22 @@ type grain struct {
 	scope int64 // weight at which a scope is split after the end of a block
 	least int64 // minimum weight of a scope with its own charge
 	fold  int64 // maximum weight of a function that is charged to its callers
-	// bounded is the highest total fuel cost at which a loop needs no charge of its
-	// own. The cost of all its iterations is then added to the surrounding code.
+	// bounded is the fuel threshold for small loops. If all iterations of a loop
+	// together cost at most this much, the cost is added to the surrounding code's
+	// charge.
 	bounded int64
 	left    int64 // maximum advance charge for a loop that may exit early
-	short   int64 // loops below this weight cache the fuel in a local
-	bulks   int   // maximum bulk instructions in a function that charges them inline
+	short   int64 // a loop cheaper than this makes its function cache the fuel in a local
+	bulks   int   // a function with more bulk instructions charges them through a helper
 	// second selects meter version 2, including its bug of not charging for some code
 	// inside loops.
 	second bool
 }
 
-// grainOf returns the thresholds for the given limits. A module with a language
-// runtime is charged in smaller pieces. Go compiles each function to one large loop
-// that jumps to where the goroutine resumes, so large pieces would charge for much
-// code that is skipped.
+// grainOf returns the fuel-charging thresholds for the given limits. In a module with
+// a language runtime, each charge covers less code. The reason is that Go compiles
+// each function to one large loop that jumps to where the goroutine resumes. A large
+// charge would mostly pay for code that this jump skips.
 func grainOf(limits *Limits) grain {
 	g := grain{scope: 256, least: 16, fold: 256, bounded: 1024, left: 4096, short: 28, bulks: 8}
 	if limits.Floats {
@@ -46,8 +47,8 @@ func grainOf(limits *Limits) grain {
 	return g
 }
 
-// begin starts a new scope, a region of code whose fuel is charged all at once, at the
-// current offset. open is the number of enclosing blocks.
+// begin starts a new scope at the current offset. A scope is a region of code whose
+// fuel is charged all at once. The second argument is the number of enclosing blocks.
 func (f *function) begin(s scope, open int) (index int) {
 	f.scopes = append(f.scopes, s)
 	f.edits = append(f.edits, edit{at: f.r.at, kind: editCharge, what: uint32(len(f.scopes) - 1), open: open})
@@ -95,9 +96,10 @@ func (f *function) repeats() bool {
 	return false
 }
 
-// paysInRounds reports whether a fuel charge is nested in code that has no charge of
-// its own, such as a loop that is paid for in advance. The nested charge may run many
-// times per call, so callers cannot pay a fixed cost on the function's behalf.
+// paysInRounds reports whether a fuel charge remains inside code whose own cost was
+// moved elsewhere, such as a small loop that is paid for in advance. That charge may
+// run many times per call. The function then has no fixed cost that its callers could
+// pay for it.
 func (f *function) paysInRounds() bool {
 	for _, s := range f.scopes[1:] {
 		if !s.gone && f.scopes[s.outer].gone {

@@ -16,8 +16,8 @@ const FloatFeatures = Features | api.CoreFeatureNonTrappingFloatToIntConversion
 const Features = api.CoreFeatureMutableGlobal | api.CoreFeatureSignExtensionOps |
 	api.CoreFeatureMultiValue | api.CoreFeatureBulkMemoryOperations
 
-// validate has the engine check types and indexes. The interpreter's runtime
-// does so without producing machine code.
+// validate has wazero check the module's types and indexes. It uses wazero's
+// interpreter, to avoid generating machine code.
 func validate(wasm []byte, limits Limits) (err error) {
 	ctx := context.Background()
 	features := Features

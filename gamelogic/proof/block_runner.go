@@ -15,9 +15,9 @@ const (
 	leakCheckRounds = 1 << 14
 	// longStretch is the number of rounds between checks for cancellation.
 	longStretch = 1024
-	// guessedStretch is the average number of rounds between full scans for leftover
-	// data. It applies if only part of the memory is reset between steps
-	// (Simulator.Guess).
+	// guessedStretch is the average number of rounds between scans of the whole memory
+	// for data left by earlier steps. The scans are needed when the simulator resets
+	// just part of the memory between steps (Simulator.Guess).
 	guessedStretch = 32
 	// A step that wins at least largeWin times the round's cost is confirmed by
 	// replaying it as production would. This applies only if the simulator resets just
@@ -30,9 +30,9 @@ const (
 type blockRunner struct {
 	g           gamelogic.Game
 	player      player
-	guesses     bool         // restoring is optimistic, so Settled must confirm results
+	guesses     bool         // memory is only partly reset between steps; see Simulator.Guess
 	costX       float64      // cost of a round, in stakes
-	stakes      func() int64 // if nil, every round uses the stake of opening
+	stakes      func() int64 // if nil, every round uses opening.StakeMinor
 	drawn       []int64      // stakes of the current batch
 	leakChecker *leakChecker // nil disables the check
 	restake     *restake     // nil disables replays
@@ -47,10 +47,12 @@ type blockRunner struct {
 	fuel        int64 // most fuel used by a step in the current batch
 }
 
-// stretch plays a batch of rounds; most is the maximum batch size. On error it also
-// returns the rounds that completed. If only part of the memory is reset between
-// steps, each batch ends with a scan for leftover data. The batch size is then random,
-// so that a module cannot predict the scan.
+// stretch plays a batch of up to the given number of rounds. On error it also returns
+// the rounds that completed.
+//
+// When the simulator resets just part of the memory between steps, each batch ends
+// with a scan for leftover data. The batch size is then random, so that a module
+// cannot predict the scan.
 func (s *blockRunner) stretch(ctx context.Context, most uint64) ([]Round, error) {
 	n := min(most, longStretch)
 	if s.guesses {

@@ -15,7 +15,7 @@ type branch struct {
 	a      *action
 	prefix []uint32
 	from   uint32
-	below  uint32 // 0: the bound of that draw
+	below  uint32 // 0 means no upper limit other than the draw's own bound
 }
 
 func (b *branch) end(log []gamelogic.Draw) uint32 {
@@ -25,7 +25,7 @@ func (b *branch) end(log []gamelogic.Draw) uint32 {
 	return log[len(b.prefix)].Bound
 }
 
-// advance changes values to the next draw sequence, like an odometer: it increments
+// advance steps to the next draw sequence in place, like an odometer: it increments
 // the last draw that is not at its maximum and resets the later draws. It returns
 // false if b has no more sequences.
 func (b *branch) advance(values []uint32, log []gamelogic.Draw) bool {

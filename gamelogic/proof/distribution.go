@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Win is one win of a whole round and its exact probability.
+// Win is a possible total win of a round, with its exact probability.
 type Win struct {
 	WinMinor    int64
 	Probability *big.Rat
@@ -59,8 +59,8 @@ func (w *walk) distribution(p policy) (wins []Win, why string) {
 }
 
 // convolve returns the distribution of the total win from one step to the end of the
-// round. edges holds the step's outcomes, and known holds the distributions for the
-// states that they lead to.
+// round. Each edge e is an outcome of that step, and known[e.to] is the distribution
+// of the win that follows it.
 func convolve(edges []edge, known []*shares) *shares {
 	below := big.NewInt(1)
 	for _, e := range edges {
@@ -100,8 +100,8 @@ func lcm(a, b *big.Int) *big.Int {
 	return g.Mul(new(big.Int).Quo(a, g), b)
 }
 
-// topological lists the round states that strategy p can reach, each after all of its
-// successors. It returns false if the states form a cycle.
+// topological lists the round states that strategy p can reach. Each state is listed
+// after all the states that it leads to. It returns false if the states form a cycle.
 func (w *walk) topological(p policy) ([]int, bool) {
 	const (
 		unseen = iota

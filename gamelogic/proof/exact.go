@@ -42,7 +42,7 @@ type ExactConfig struct {
 // Size is the known size of a tree of draws.
 type Size struct {
 	States uint64 // distinct round states, including the initial one
-	Leaves uint64 // sequences of draws of one step, over all states and actions
+	Leaves uint64 // number of draw sequences, summed over all states and actions
 }
 
 // ExactResult holds a mode's figures as exact fractions. With ErrTooLarge, the figures
@@ -58,7 +58,7 @@ type ExactResult struct {
 	// winning by repeating the same states, because then only the manifest's maximum
 	// limits the win.
 	MaxWinX *big.Rat
-	// MaxWinAnyX is like MaxWinX, but over all strategies.
+	// MaxWinAnyX is like MaxWinX, but is the maximum over all player strategies.
 	MaxWinAnyX *big.Rat
 	// Wins is the distribution of a round's total win in ascending order, including 0
 	// if that can occur. If it is nil, WhyNoWins gives the reason.

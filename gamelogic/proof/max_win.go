@@ -2,10 +2,10 @@ package proof
 
 import "math"
 
-// maxWin returns the largest win of a round under strategy p, or under any strategy if
-// p is nil. The result may exceed the declared maximum. It returns false if a round
-// can keep winning by repeating the same states, because then only the declared
-// maximum limits the win.
+// maxWin returns the largest win of a round under strategy p. If p is nil, it returns
+// the maximum over all strategies. The result may exceed the declared maximum. maxWin
+// returns false if the win is unbounded, because a round can keep winning in a cycle
+// of states.
 func (w *walk) maxWin(p policy) (int64, bool) {
 	taken := func(at int) []*action {
 		if q := w.positions[at]; p == nil {
@@ -54,9 +54,9 @@ func (f *frame) next(list []*action) (to int, more bool) {
 	return 0, false
 }
 
-// groups finds the strongly connected components of the reachable positions, using
-// Tarjan's algorithm. Each is listed after all of its successors, so the initial
-// position is in the last.
+// groups finds the strongly connected components in the graph of reachable round
+// states, using Tarjan's algorithm. Each component is listed after those that it leads
+// to, so the last component contains the initial state.
 func (w *walk) groups(taken func(int) []*action) (group []int, groups [][]int) {
 	n := len(w.positions)
 	group, low, seen := make([]int, n), make([]int, n), make([]int, n)

@@ -9,7 +9,8 @@ import (
 // player plays the steps of one worker. It is not safe for concurrent use.
 type player interface {
 	Play(st gamelogic.Step) (gamelogic.Outcome, error)
-	// PlayInto is like Play, but the next step may overwrite the slices in out.
+	// PlayInto is like Play, but stores the outcome in *out. The next step may
+	// overwrite the outcome's slices.
 	PlayInto(st *gamelogic.Step, out *gamelogic.Outcome) error
 	// Advise returns the declared strategy's pick among the offered actions.
 	Advise(st gamelogic.Step, offered []string) (action string, choice uint32, err error)

@@ -29,7 +29,7 @@ const (
 type restake struct {
 	seed, block uint64
 	stakes      func(*rand.Rand) int64 // nil: all rounds have one stake
-	money       *hostPlayer            // production path; nil unless restoring is optimistic
+	money       *hostPlayer            // replays as production would; nil unless memory is only partly reset
 	// A round that wins at least certainMinor is always replayed. The win is first
 	// scaled to SimulateConfig.StakeMinor.
 	certainMinor float64
@@ -86,8 +86,9 @@ func (x *restake) took(st *gamelogic.Step, out *gamelogic.Outcome) {
 	x.steps = append(x.steps, restep{st.Action, st.Choice, len(log), out.WinMinor, out.NextActions})
 }
 
-// again replays the round that just ended, if it is sampled. number is the round's
-// index in its block, and wonMinor is its win scaled to SimulateConfig.StakeMinor.
+// again randomly decides whether to replay the round that just ended, and if so checks
+// the replay. number is the round's index in its block, and wonMinor is its win scaled
+// to SimulateConfig.StakeMinor.
 func (x *restake) again(p player, opening *gamelogic.Step, number uint64, stakeMinor, wonMinor int64) error {
 	if x == nil || wonMinor == 0 {
 		return nil

@@ -32,9 +32,9 @@ type SimulateConfig struct {
 	Rounds     uint64
 	Seed       uint64
 	// Stakes, if not nil, picks a random stake for each round. Wins are scaled to
-	// StakeMinor, so a game that pays proportionally has the same result as with a
-	// fixed stake. Any other game gets ErrStake or a different RTP. Winning rounds are
-	// also replayed at a different stake, large wins more often than small ones.
+	// StakeMinor, so the result is unaffected if the game pays in proportion to the
+	// stake. If it does not, Simulate returns ErrStake or a different RTP. A sample of
+	// winning rounds, weighted by win, is also replayed at a different stake.
 	Stakes func(*rand.Rand) int64
 	// Strata enables stratified sampling of each round's first draws, which estimates
 	// the RTP more precisely from the same number of rounds. It changes which rounds a
@@ -54,7 +54,7 @@ type SimulateConfig struct {
 	Progress func(done, total uint64)
 	// Observe, if not nil, is called with the rounds of each block, except blocks
 	// loaded from a checkpoint. Calls are concurrent and unordered. It must not retain
-	// rounds.
+	// the slice.
 	Observe func(block uint64, rounds []Round)
 }
 
@@ -159,8 +159,8 @@ func field(b, v []byte) []byte {
 	return append(b, v...)
 }
 
-// run is one simulation. The goroutine of Simulate owns it; workers read cfg,
-// g and seed only.
+// run is one simulation. It is owned by the goroutine that called Simulate. Workers
+// read only the fields that never change.
 type run struct {
 	cfg       SimulateConfig
 	g         gamelogic.Game
@@ -216,8 +216,8 @@ func (r *run) play(ctx context.Context) error {
 }
 
 // deal sends the indexes of the unplayed blocks to the workers. It finishes reading
-// r.blocks before it sends any, so it does not race with the goroutine that stores
-// results there.
+// r.blocks before it sends the first index, so it does not race with the goroutine
+// that stores results there.
 func (r *run) deal(ctx context.Context, open chan<- int) {
 	defer close(open)
 	for _, i := range r.missing() {

@@ -85,8 +85,8 @@ func (w *walk) value(p policy) ([]*big.Rat, error) {
 // uses E[(x+Y)²] = x² + 2x·E[Y] + E[Y²], where x is the next step's win and Y is the
 // win after that.
 func (w *walk) squares(p policy, value []*big.Rat) ([]*big.Rat, error) {
-	// Group the edges by target to save multiplications, because the values can be
-	// very long fractions.
+	// Compute the 2x·E[Y] terms. E[Y] can be a very long fraction, so group the edges
+	// by next state and multiply by it once per group.
 	mixed := make([]*big.Rat, len(w.positions))
 	for at, q := range w.positions {
 		led := map[int]*big.Rat{}

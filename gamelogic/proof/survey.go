@@ -36,7 +36,7 @@ func (w *walk) survey(ctx context.Context) (Size, error) {
 			out, err := sim.Play(st)
 			steps++
 			if refusedChoice(w.m, st, err) {
-				break // the walk handles this choice later
+				break // the full enumeration handles this choice later
 			}
 			if err == nil {
 				err = leakChecker.again(st, &out)
@@ -62,7 +62,7 @@ func (w *walk) survey(ctx context.Context) (Size, error) {
 			return w.size(), err
 		}
 		if w.tooLarge(w.size()) != nil && probe.affordable(w.fresh[:i+1]) != nil {
-			return w.size(), nil // the walk returns ErrTooLarge later
+			return w.size(), nil // the full enumeration returns ErrTooLarge later
 		}
 	}
 	return w.size(), nil
@@ -88,8 +88,8 @@ func (x *walker) probe(a *action) error {
 	return nil
 }
 
-// width returns the product of the bounds in log. That is the number of possible draw
-// sequences if every sequence has the same bounds.
+// width returns the product of the given draws' bounds. That is the number of possible
+// draw sequences if every sequence has the same bounds.
 func width(log []gamelogic.Draw) uint64 {
 	leaves := uint64(1)
 	for _, d := range log {
@@ -102,9 +102,10 @@ func width(log []gamelogic.Draw) uint64 {
 	return leaves
 }
 
-// moreProbes is the number of random draw sequences sampled to estimate how many an
-// action has. If every sample has a probability below 1/n, then almost all sequences
-// played are that rare, so there must be about n of them or more.
+// moreProbes is the number of random samples used to estimate how many draw sequences
+// an action has. If every sampled sequence has a probability below 1/n, then such
+// sequences make up almost all of the probability. It takes about n of them or more to
+// add up to 1.
 const moreProbes = 64
 
 // affordable returns ErrTooLarge if the enumeration is expected to exceed its limits.
@@ -125,7 +126,7 @@ func (x *walker) affordable(list []*action) error {
 			st := x.step(a, x.w.positions[a.position].state)
 			st.Draws = stream.Step()
 			if _, err := x.sim.Play(st); err != nil {
-				break // the walk handles this error later
+				break // the full enumeration handles this error later
 			}
 			a.probe = min(a.probe, width(st.Draws.Log()))
 		}

@@ -6,8 +6,8 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/table"
 )
 
-// exactTable returns a table game's figures as an ExactResult with one state and one
-// leaf per row.
+// exactTable returns a table game's figures as an ExactResult. The result has a single
+// round state, and counts each table row as one draw sequence.
 func exactTable(res ExactResult, g *table.Game, cfg ExactConfig) (ExactResult, error) {
 	sum, err := g.Exact(cfg.Mode)
 	if err != nil {

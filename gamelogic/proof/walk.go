@@ -31,8 +31,8 @@ type action struct {
 	name     string
 	choice   uint32
 	refused  bool   // the module rejects this choice at this position
-	probe    uint64 // estimated leaves, based on the narrowest path sampled
-	leaves   uint64 // 0: not walked yet
+	probe    uint64 // lowest estimate so far of the number of draw sequences
+	leaves   uint64 // number of draw sequences; 0 until they are enumerated
 	counts   map[outcome]uint64
 	edges    []edge // in no particular order
 }
@@ -40,7 +40,7 @@ type action struct {
 // edge is a transition between round states. It groups the draw sequences (leaves)
 // that have the same next state, win and probability.
 type edge struct {
-	to     int // position or closed
+	to     int // index of the next position, or the constant closed
 	win    int64
 	weight *big.Rat // total probability of those leaves
 }
@@ -64,8 +64,8 @@ type walk struct {
 	mu        sync.Mutex // guards what follows; held for map reads and writes only
 	index     map[string]int
 	positions []*position
-	fresh     []*action // not walked yet
-	done      uint64    // leaves walked
+	fresh     []*action // actions not enumerated yet
+	done      uint64    // draw sequences enumerated so far
 
 	telling sync.Mutex // serializes calls of Progress
 	told    uint64

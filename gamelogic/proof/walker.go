@@ -21,11 +21,12 @@ type walker struct {
 	// draw log then shows which draws were made.
 	values []uint32
 	out    gamelogic.Outcome
-	counts map[outcome]uint64 // leaf counts of the current branch
-	leaves uint64             // not reported yet
+	counts map[outcome]uint64 // draw sequences per outcome in the current branch
+	leaves uint64             // draw sequences not yet added to the shared total
 	// Consecutive draw sequences usually have the same outcome, so these fields save
-	// map lookups. run counts the repeats of last that are not yet in counts. The
-	// other three fields cache the latest call of positionOf.
+	// map lookups. The first two hold the latest outcome and how often it has occurred
+	// since the counts map was updated. The other three cache the latest call of
+	// positionOf.
 	last    outcome
 	run     uint64
 	state   []byte
@@ -48,7 +49,8 @@ const reportEvery = 1 << 16
 // splitEvery is the number of draw sequences between checks for idle workers.
 const splitEvery = 64
 
-// branch enumerates b, and hands parts of it to idle workers.
+// branch plays every draw sequence in b, and hands some of them to other workers that
+// become idle.
 func (x *walker) branch(ctx context.Context, b branch) error {
 	clear(x.values)
 	copy(x.values, b.prefix)

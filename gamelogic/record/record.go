@@ -95,7 +95,8 @@ func (e *MismatchError) Error() string {
 	return fmt.Sprintf("record: step %d: %s is recorded as %s, but replays as %s", e.Step, e.Field, e.Recorded, e.Recomputed)
 }
 
-// Parse reads a record strictly.
+// Parse parses the JSON record of a round. It rejects unknown fields, trailing data
+// and unsupported schema versions.
 func Parse(b []byte) (*Round, error) {
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.DisallowUnknownFields()
@@ -115,7 +116,7 @@ func Parse(b []byte) (*Round, error) {
 	return r, nil
 }
 
-// digest reads 32 bytes of hexadecimal.
+// digest decodes 64 hexadecimal digits into 32 bytes.
 func digest(field, text string) (d [32]byte, err error) {
 	b, err := hex.DecodeString(text)
 	if err != nil || len(b) != len(d) {

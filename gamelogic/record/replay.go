@@ -33,8 +33,8 @@ func Replay(ctx context.Context, g gamelogic.Game, r *Round) ([]Replayed, error)
 	if other := (*MismatchError)(nil); !metered || !errors.As(err, &other) {
 		return list, err
 	}
-	// A release keeps the meter version that it was checked with, but the record does
-	// not include that version. Try the earlier versions too.
+	// The round may have been played with an older version of the fuel meter. The
+	// record does not say which, so try each older version.
 	for version := uint16(meter.Oldest); m.Meters(version); version++ {
 		earlier, refused := m.Under(ctx, version)
 		if refused != nil || earlier == m {
@@ -133,8 +133,8 @@ func (r *Round) complete() error {
 	return nil
 }
 
-// stateHash returns the SHA-256 of the domain and the state, or zeros if the state is
-// empty.
+// stateHash returns SHA-256(domainState || state) in hexadecimal, or all zeros if the
+// round state is empty.
 func stateHash(state []byte) string {
 	if len(state) == 0 {
 		return hex.EncodeToString(make([]byte, 32))

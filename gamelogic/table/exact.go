@@ -8,7 +8,7 @@ import (
 	"github.com/edgereel/edgereel/gamelogic"
 )
 
-// Prize is a win of a mode and how likely it is.
+// Prize is one possible win in a bet mode, with its weight.
 type Prize struct {
 	// PayoutX100 is the win in hundredths of the stake.
 	PayoutX100 uint64
@@ -48,8 +48,8 @@ func (m *mode) exact() Returns {
 	return exact(rows, m.CostX100)
 }
 
-// exact computes the figures from integer sums of weight, weight × payout and weight ×
-// payout², so nothing is rounded.
+// exact computes a mode's RTP, variance and other statistics. It uses integer sums and
+// fractions, so nothing is rounded.
 func exact(rows []entry, costX100 int64) Returns {
 	byPayout := map[uint64]uint64{}
 	var total uint64

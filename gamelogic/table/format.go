@@ -25,12 +25,12 @@ const (
 	// MaxRows limits the rows of a mode, because they are all kept in memory.
 	MaxRows = 4 << 20
 	// maxBlock is the maximum uncompressed size of a block, and blockTarget is the
-	// size that the writer aims for. Blocks should be small, because a step
-	// decompresses one on the Raft proposer's goroutine.
+	// size that the writer aims for. Blocks should be small, because playing a step
+	// decompresses a block on the goroutine that makes Raft proposals.
 	maxBlock    = 4 << 20
 	blockTarget = 16 << 10
 	maxIndex    = 1 << 20
-	// maxParts is a bound on the steps of one round.
+	// maxParts limits the presentation parts, and therefore the steps, of one round.
 	maxParts = 4096
 )
 
@@ -74,7 +74,8 @@ type block struct {
 	packed, plain uint32
 }
 
-// Is reports whether head is the start of a table file of any format version.
+// Is reports whether the bytes start with the magic number of a table file, regardless
+// of its format version.
 func Is(head []byte) bool { return bytes.HasPrefix(head, []byte(magicPrefix)) }
 
 func damaged(format string, args ...any) error {
@@ -125,7 +126,8 @@ func readFull(r io.ReaderAt, b []byte, at uint64) error {
 	return nil
 }
 
-// section reads count records of size bytes each.
+// section reads an array of fixed-size records, count*size bytes in total, from the
+// given file offset.
 func section(r io.ReaderAt, fileBytes int64, at uint64, count, size uint32) ([]byte, error) {
 	n := uint64(count) * uint64(size)
 	// Check the bounds before allocating.

@@ -33,8 +33,8 @@ type Game struct {
 	from     io.ReaderAt
 	unzip    *zstd.Decoder
 
-	// mu guards last, which caches the most recently decompressed block. The parts of
-	// a round are usually in the same block.
+	// mu guards the cache of the most recently decompressed block. One entry is
+	// enough, because all steps of a round usually read from one block.
 	mu   sync.Mutex
 	last unpacked
 }
@@ -49,10 +49,10 @@ type unpacked struct {
 
 var _ gamelogic.Game = (*Game)(nil)
 
-// Open opens a table. It trusts the given digest and does not hash the file. from must
-// stay open while the game is in use. It is read during play, so pass an in-memory
-// reader if the disk is slow. For an invalid file, Open returns ErrFormat,
-// ErrNewerFormat or gamelogic.ErrRefusedModule.
+// Open opens a table. It trusts the given digest and does not hash the file. The
+// reader is used during play, so it must stay open, and should be in memory if the
+// disk is slow. For an invalid file, Open returns ErrFormat, ErrNewerFormat or
+// gamelogic.ErrRefusedModule.
 func Open(from io.ReaderAt, size int64, digest [32]byte) (*Game, error) {
 	index, err := readIndex(from, size)
 	if err != nil {
@@ -152,13 +152,15 @@ func (g *Game) Play(_ context.Context, s gamelogic.Step) (gamelogic.Outcome, err
 		out.State, out.NextActions = encodeState(at, shown+1), []string{ActionNext}
 		return out, nil
 	}
-	// The division is exact: Open verified that for all payouts at the minimum stake,
-	// and this stake is a multiple of the minimum. Game.check has ruled out overflow.
+	// The division has no remainder. Open verified that every payout is a whole amount
+	// at the minimum stake, and this stake is a multiple of the minimum. Game.check
+	// has ruled out overflow.
 	out.Closed, out.WinMinor = true, int64(drawn.payoutX100)*s.StakeMinor/100
 	return out, nil
 }
 
-// Replay is the same as Play, because a table has no instances.
+// Replay is the same as Play, because a table has no code that could keep data between
+// steps.
 func (g *Game) Replay(ctx context.Context, s gamelogic.Step) (gamelogic.Outcome, error) {
 	return g.Play(ctx, s)
 }
@@ -197,13 +199,14 @@ func (g *Game) check(s *gamelogic.Step) (*mode, error) {
 	return m, nil
 }
 
-// find returns the first row whose cumulative weight exceeds x. The number of values
-// of x that select a row equals its weight.
+// find returns the first row whose cumulative weight exceeds x. If x is uniformly
+// random, each row is selected in proportion to its weight.
 func (m *mode) find(x uint64) int {
 	return sort.Search(len(m.upto), func(i int) bool { return m.upto[i] > x })
 }
 
-// A round's state: u8 version, u32 row, u32 parts shown.
+// The state of an open round is encoded as a format version (u8), the index of the
+// drawn row (u32), and the number of presentation parts shown so far (u32).
 const (
 	stateVersion = 1
 	stateBytes   = 9

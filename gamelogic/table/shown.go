@@ -21,10 +21,10 @@ func frame(id, payoutX100 uint64, part, parts int) []byte {
 	return append(p, `,"events":`...)
 }
 
-// CheckShown verifies that every row that can be drawn has a readable presentation
-// that matches its payout, and returns ErrFormat otherwise. A file that was not
-// written by Import could show one win and pay another, or have unreadable winning
-// rounds that would never close.
+// CheckShown verifies that each row with a nonzero weight has a readable presentation
+// that shows the row's payout. It returns ErrFormat otherwise. The check is needed
+// because a file that Import did not write could show one win and pay another. It
+// could also make winning rounds unreadable, so that they never pay.
 func (g *Game) CheckShown(ctx context.Context) error {
 	for _, m := range g.modes {
 		var drawn []int

@@ -228,7 +228,8 @@ func importMode(w *writer, cfg ImportConfig, id uint32, x engineMode) (gamelogic
 // decimal formats r with the precision used in manifests.
 func decimal(r *big.Rat) string { return r.FloatString(12) }
 
-// readWeights reads lines of id, weight, payout.
+// readWeights reads a mode's weight table, in which each line holds a round's ID,
+// weight and payout.
 func readWeights(content fs.FS, name string) ([]entry, error) {
 	f, err := content.Open(name)
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// decoded returns a reader that converts r to plain UTF-8. It accepts UTF-8 with or
-// without a byte-order mark, and UTF-16 with one.
+// decoded returns a reader that converts r to UTF-8 without a byte-order mark (BOM).
+// The input may be UTF-8 with an optional BOM, or UTF-16 with a BOM.
 func decoded(r io.Reader) io.Reader {
 	return transform.NewReader(r, unicodetext.BOMOverride(transform.Nop))
 }

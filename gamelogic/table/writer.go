@@ -67,7 +67,7 @@ func (w *writer) add(presentations [][]byte) (first, count uint32, err error) {
 	return first, uint32(len(presentations)), nil
 }
 
-// flush writes the open block.
+// flush compresses the buffered presentations and writes them as one block.
 func (w *writer) flush() error {
 	if len(w.open) == 0 {
 		return nil

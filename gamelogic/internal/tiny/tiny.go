@@ -80,13 +80,14 @@ func Load8(at int32) []byte { return Join(I32(at), []byte{0x2d, 0, 0}) }
 // Store is a statement that writes four bytes of memory.
 func Store(at int32, value []byte) []byte { return Join(I32(at), value, []byte{0x36, 2, 0}) }
 
-// Draw returns an expression that draws a value below bound.
+// Draw returns an expression that draws a value in [0, bound).
 func Draw(bound int32) []byte { return Join(I32(bound), []byte{0x10, 0}) }
 
-// Keep returns a statement that stores value in the local. Kept reads it back.
+// Keep returns a statement that stores a value in the function's local variable. Kept
+// reads it back.
 func Keep(value []byte) []byte { return Join(value, []byte{0x21, 1}) }
 
-// Kept is the value of the local.
+// Kept returns an expression that reads the value stored by Keep.
 func Kept() []byte { return []byte{0x20, 1} }
 
 // Global is the value of the mutable global.
@@ -104,7 +105,7 @@ func Add(a, b []byte) []byte { return Join(a, b, []byte{0x6a}) }
 // Times is the product of two values.
 func Times(a, b []byte) []byte { return Join(a, b, []byte{0x6c}) }
 
-// If returns an expression that is yes if condition is nonzero, and no otherwise.
+// If returns the conditional expression "condition != 0 ? yes : no".
 func If(condition, yes, no []byte) []byte {
 	return Join(condition, []byte{0x04, 0x7f}, yes, []byte{0x05}, no, []byte{0x0b})
 }
@@ -129,7 +130,8 @@ func Open(stakes, state []byte, mask int32) []byte {
 
 const out = 16384
 
-// pays writes stakes × stake.
+// pays returns a statement that sets the step's win to the given multiple of the
+// stake.
 func pays(stakes []byte) []byte {
 	return Join(I32(out), stakes, []byte{0xac}, I32(16), []byte{0x29, 3, 0, 0x7e, 0x37, 3, 0})
 }
