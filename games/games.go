@@ -19,7 +19,7 @@ var files embed.FS
 
 // Game is one reference slot. The caller may modify the slices.
 type Game struct {
-	ID   string // for a variant, the family ID followed by the variant
+	ID   string // for an RTP variant, "family-variant", such as "lantern-ways-94"
 	Wasm []byte // module, ABI v1
 	Par  []byte // PAR sheet, JSON of par.Sheet
 }

@@ -33,7 +33,8 @@ type Cascade struct {
 	Ladders       [][]int64 `json:"ladders"` // multiplier of each tumble, per mode; the last one repeats
 }
 
-// ParseCascade reads a design strictly and checks that it can be computed.
+// ParseCascade parses and validates the design of a cascade game. It rejects unknown
+// fields.
 func ParseCascade(b []byte) (*Cascade, error) {
 	dec := json.NewDecoder(bytes.NewReader(b))
 	dec.DisallowUnknownFields()
@@ -84,8 +85,8 @@ func (d *Cascade) At(stops [Reels]int) (s Tumbling) {
 	return s
 }
 
-// Pay returns the screen's win in units, before the multiplier, and a bit mask of the
-// winning symbols.
+// Pay returns the screen's win before the multiplier, and a bit mask of the winning
+// symbols. The win is in units of stake/UnitsPerStake.
 func (d *Cascade) Pay(s *Tumbling) (units int64, paying uint32) {
 	var count [32]int
 	for r := range s.Cells {
@@ -129,8 +130,9 @@ func (d *Cascade) step(mode, tumble int) int64 {
 	return d.Ladders[mode][min(tumble, len(d.Ladders[mode])-1)]
 }
 
-// Walk goes through every combination of stops and counts them by what they pay
-// in each mode. It also counts rounds by their number of tumbles.
+// Walk enumerates every combination of reel stops. For each mode, it returns how many
+// combinations pay each win. It also returns how many combinations cause each number
+// of tumbles (screen refills).
 func (d *Cascade) Walk() (wins []map[int64]uint64, tumbles map[int]uint64, err error) {
 	wins, tumbles = make([]map[int64]uint64, len(d.Modes)), map[int]uint64{}
 	for m := range d.Modes {
@@ -176,7 +178,7 @@ func (d *Cascade) next(stops *[Reels]int) bool {
 	return false
 }
 
-// Compute derives the sheet.
+// Compute returns the PAR sheet and the tumble counts from Walk.
 func (d *Cascade) Compute() (*Sheet, map[int]uint64, error) {
 	wins, tumbles, err := d.Walk()
 	if err != nil {

@@ -1,11 +1,11 @@
 package par
 
-// Cycle is the exact distribution of one spin. It counts the combinations of stops
-// that pay each amount, separately for those that trigger the feature.
+// Cycle is the exact win distribution of one spin. It maps each win, in line bets, to
+// the number of reel stop combinations that pay it.
 type Cycle struct {
 	Combinations uint64
-	Plain        map[int64]uint64 // units → combinations without the feature
-	Triggered    map[int64]uint64 // units, without the scatter pay → combinations with it
+	Plain        map[int64]uint64 // combinations that do not trigger free spins
+	Triggered    map[int64]uint64 // combinations that do; the win excludes the scatter pay
 }
 
 // alive is a payline whose left-to-right run of matching symbols is still unbroken.
@@ -21,8 +21,9 @@ type walker struct {
 	out    Cycle
 }
 
-// Walk enumerates every combination of stops. Once no payline can be extended and no
-// scatter can appear, it counts the remaining combinations without visiting them.
+// Walk enumerates every combination of reel stops. In a game without free spins, the
+// remaining reels cannot change the win once every payline is broken, so Walk counts
+// their combinations without visiting them.
 func (d *Design) Walk(strips [][]int) Cycle {
 	w := &walker{d: d, strips: strips, out: Cycle{Plain: map[int64]uint64{}, Triggered: map[int64]uint64{}}}
 	w.below[Reels] = 1

@@ -62,7 +62,8 @@ type Mode struct {
 
 var errDesign = errors.New("par: bad design")
 
-// ParseDesign reads a design strictly and checks that it can be computed.
+// ParseDesign parses and validates the design of a payline game. It rejects unknown
+// fields.
 func ParseDesign(b []byte) (*Design, error) {
 	dec := json.NewDecoder(bytes.NewReader(b))
 	dec.DisallowUnknownFields()
@@ -98,8 +99,8 @@ func ParseDesign(b []byte) (*Design, error) {
 }
 
 // checkStrips validates the reel strips. It also enforces two rules that the exact
-// computation relies on: no wild on the first reel, and at most one scatter in a
-// reel's window.
+// computation relies on: the first reel has no wild, and no reel can show two scatters
+// at once.
 func (d *Design) checkStrips(strips [][]int) error {
 	if len(strips) != Reels {
 		return fmt.Errorf("%w: %d strips", errDesign, len(strips))

@@ -20,8 +20,8 @@ type Prize struct {
 	Probability string `json:"probability,omitempty"`
 }
 
-// weights is an exact distribution. It maps each win, in units, to its weight out of
-// total.
+// weights is an exact win distribution. The probability of winning u pay units is
+// wins[u] / total.
 type weights struct {
 	total *big.Int
 	wins  map[int64]*big.Int
@@ -95,8 +95,8 @@ func (w *weights) figures(m Mode, perStake int64) ModeFigures {
 	return f
 }
 
-// inStakes formats units as a multiple of the stake. The result is exact, because
-// 1/perStake is a finite decimal in every design.
+// inStakes formats a win in pay units as a multiple of the stake. The result is exact,
+// because 1/perStake is a finite decimal in every design.
 func inStakes(units, perStake int64) string {
 	return new(big.Rat).SetFrac64(units, perStake).FloatString(places(perStake))
 }
@@ -116,9 +116,11 @@ func places(perStake int64) int {
 	return n
 }
 
-// binned condenses a floating-point distribution that has thousands of wins. It lists
-// wins of up to 20 stakes individually, uses bins of one stake up to 200, and bins of
-// ten stakes above that. The largest win is always listed individually.
+// binned condenses a distribution that has thousands of distinct wins:
+//
+//   - Wins up to 20 times the stake, and the largest win, are listed individually.
+//   - Wins up to 200 times the stake are grouped into ranges one stake wide.
+//   - Larger wins are grouped into ranges ten stakes wide.
 func binned(perStake int64, visit func(func(units int64, p float64))) []Prize {
 	p := map[int64]float64{}
 	visit(func(units int64, q float64) { p[units] += q })

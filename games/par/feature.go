@@ -28,9 +28,9 @@ func newKernel(wins map[int64]uint64, combinations uint64) kernel {
 }
 
 // featureWins computes the distribution of the free spins' total win, one spin at a
-// time. It tracks the spins awarded and the win so far together. They are not
-// independent, because the same screen determines a spin's win and whether it awards
-// more spins.
+// time. It tracks the joint distribution of the number of spins awarded and the win so
+// far. The two are not independent, because one screen determines both a spin's win
+// and whether it awards more spins.
 func (d *Design) featureWins(free Cycle) featureWins {
 	f := d.Feature
 	size := int(d.capUnits()/f.Multiplier) + 2
@@ -64,8 +64,9 @@ func (d *Design) featureWins(free Cycle) featureWins {
 	return out
 }
 
-// convolve convolves wins with one more spin and adds the result to into. Wins beyond
-// the end accumulate in the last index.
+// convolve extends a win distribution by one more spin, whose distribution is k. It
+// adds the resulting probabilities to the first slice, whose last element collects all
+// wins that are too large to index.
 func convolve(into, wins []float64, k kernel) {
 	last := len(into) - 1
 	for i, p := range wins {

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Side of the square screen of a hold-and-respin game.
+// side is the width and height of the screen in a hold-and-respin game.
 const side = 3
 
 // Hold is the design of a three-reel hold-and-respin game. A locking symbol on every
@@ -47,7 +47,8 @@ type Plan struct {
 	FullX   int64   `json:"full_x"`   // bonus for a full screen, in stakes
 }
 
-// ParseHold reads a design strictly and checks that it can be computed.
+// ParseHold parses and validates the design of a hold-and-respin game. It rejects
+// unknown fields.
 func ParseHold(b []byte) (*Hold, error) {
 	dec := json.NewDecoder(bytes.NewReader(b))
 	dec.DisallowUnknownFields()
@@ -81,8 +82,8 @@ func ParseHold(b []byte) (*Hold, error) {
 	return d, nil
 }
 
-// opening counts the first step's combinations by win, separately for plain rounds and
-// for those that trigger the feature.
+// opening counts how many reel stop combinations pay each win in a round's first step.
+// It keeps separate counts for the combinations that trigger the respin feature.
 func (d *Hold) opening(m Mode) (plain, started map[int64]uint64, total uint64) {
 	plain, started = map[int64]uint64{}, map[int64]uint64{}
 	lock := side * d.LockPaysX * d.UnitsPerStake
@@ -111,8 +112,8 @@ func (d *Hold) opening(m Mode) (plain, started map[int64]uint64, total uint64) {
 	return plain, started, total
 }
 
-// Evaluate returns the line wins of a screen, indexed by reel and row, and the number
-// of locking symbols on it.
+// Evaluate returns a screen's total line win and its number of locking symbols. The
+// screen is indexed as s[reel][row].
 func (d *Hold) Evaluate(s [side][side]int) (units int64, locks int) {
 	for _, l := range d.Lines {
 		if x := s[0][l[0]]; x == s[1][l[1]] && x == s[2][l[2]] {
@@ -205,7 +206,7 @@ func (c chances) weights() *weights {
 	return w
 }
 
-// Compute derives the sheet.
+// Compute returns the game's PAR sheet.
 func (d *Hold) Compute() *Sheet {
 	s := &Sheet{
 		Version: 1, ID: d.ID, Release: d.Release, Name: d.Name, StakeMultipleMinor: d.UnitsPerStake, BaseCombinations: 1,

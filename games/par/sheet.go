@@ -48,7 +48,7 @@ func (r Rules) MarshalJSON() ([]byte, error) {
 	return json.Marshal(r.Design)
 }
 
-// UnmarshalJSON reads a design by its kind.
+// UnmarshalJSON decodes a design into the field that its "kind" key selects.
 func (r *Rules) UnmarshalJSON(b []byte) error {
 	kind, err := kindOf(b)
 	if err != nil {

@@ -37,10 +37,10 @@ type Variant struct {
 	Strips  [][]int `json:"strips"`
 }
 
-// ante is the mode in which a reel expands.
+// ante is the name of the bet mode in which one wild can turn a whole reel wild.
 const ante = "ante"
 
-// ParseWays reads a design strictly and checks that it can be computed.
+// ParseWays parses and validates the design of a ways game. It rejects unknown fields.
 func ParseWays(b []byte) (*Ways, error) {
 	dec := json.NewDecoder(bytes.NewReader(b))
 	dec.DisallowUnknownFields()
@@ -127,8 +127,8 @@ func (d *Ways) windows(strip []int, expand bool) []window {
 	return out
 }
 
-// Walk goes through every combination of stops of a variant and counts them by
-// what they pay, in units.
+// Walk enumerates every combination of a variant's reel stops. It returns a map from
+// each win, in pay units, to the number of combinations that pay it.
 func (d *Ways) Walk(variant int, mode string) map[int64]uint64 {
 	var reels [Reels][]window
 	for r, strip := range d.Variants[variant].Strips {
@@ -211,7 +211,7 @@ func (d *Ways) Evaluate(s Screen, mode string) (units int64) {
 	return units
 }
 
-// Compute derives the sheet of a variant.
+// Compute returns the PAR sheet of a variant.
 func (d *Ways) Compute(variant int) *Sheet {
 	s := &Sheet{
 		Version: 1, ID: d.ID(variant), Family: d.Family, Variant: d.Variants[variant].Variant, Release: d.Release,

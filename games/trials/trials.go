@@ -1,5 +1,6 @@
 // Package trials embeds deliberately faulty games. They play normally until a big win,
-// and then trap or loop forever. Only nodes built with the faults tag include them.
+// and then trap or loop forever. A node includes them only if it is built with the
+// "faults" build tag.
 package trials
 
 import (
