@@ -29,7 +29,8 @@ type Floor struct {
 	CallCPUUS float64 `json:"call_cpu_us"`
 }
 
-// measureFloor runs each of the Floor measurements for d.
+// measureFloor measures the machine's raw disk and network latencies. Each measurement
+// runs for the duration d.
 func measureFloor(ctx context.Context, d time.Duration, dir string) (*Floor, error) {
 	f := &Floor{}
 	syncs, err := syncTimes(ctx, d, dir)
@@ -51,7 +52,7 @@ func measureFloor(ctx context.Context, d time.Duration, dir string) (*Floor, err
 	return f, nil
 }
 
-// repeated calls fn in a loop for d and returns the sorted latencies.
+// repeated calls fn in a loop for the duration d and returns the sorted latencies.
 func repeated(ctx context.Context, d time.Duration, fn func() error) ([]time.Duration, error) {
 	var times []time.Duration
 	for end := time.Now().Add(d); time.Now().Before(end) && ctx.Err() == nil; {
@@ -68,8 +69,8 @@ func repeated(ctx context.Context, d time.Duration, fn func() error) ([]time.Dur
 	return times, ctx.Err()
 }
 
-// floorFile is the size of the test file, equal to one log segment. Writes wrap around
-// at its end.
+// floorFile is the size of the test file, equal to one Raft log segment. Writes wrap
+// around at its end.
 const floorFile = 64 << 20
 
 func syncTimes(ctx context.Context, d time.Duration, dir string) ([]time.Duration, error) {

@@ -248,7 +248,7 @@ func (p *postgres) address() string {
 	return fmt.Sprintf("host=%s port=%d user=bench dbname=postgres", p.dir, primaryPort)
 }
 
-// open connects and waits until the replica is a synchronous one.
+// open connects to the primary and waits until synchronous replication is active.
 func (p *postgres) open(ctx context.Context, o *options) (*pgxpool.Pool, error) {
 	cfg, err := pgxpool.ParseConfig(p.address())
 	if err != nil {

@@ -11,11 +11,12 @@ import (
 	"time"
 )
 
-// ticksPerSecond is the unit of /proc/PID/stat on every Linux that Go runs on.
+// ticksPerSecond is the rate of the clock ticks in which /proc/PID/stat reports CPU
+// time. It is 100 on every Linux platform that Go supports.
 const ticksPerSecond = 100
 
-// stat holds fields of /proc/PID/stat. own is the CPU time of the process, and dead is
-// that of its exited children.
+// stat holds three values from /proc/PID/stat: the parent's PID, the process's own CPU
+// time, and the CPU time of its exited children.
 type stat struct {
 	parent    int
 	own, dead time.Duration

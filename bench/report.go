@@ -48,7 +48,7 @@ type Ratio struct {
 	CPUPerOp float64   `json:"cpu_per_op"`
 }
 
-// compare measures each selected system once per round.
+// compare measures the selected systems in turn, and repeats that o.rounds times.
 func compare(ctx context.Context, o *options, dir string) (*Report, error) {
 	r := &Report{Schema: 1, Clients: o.clients, Rounds: o.rounds, Seconds: o.seconds, CPUs: runtime.NumCPU()}
 	wanted := strings.Split(o.sides, ",")

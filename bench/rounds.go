@@ -55,8 +55,8 @@ func parseRounds(args []string, errs io.Writer) (*roundsOptions, error) {
 	return o, err
 }
 
-// programAt returns the absolute path of a binary, because it may be started from
-// another directory.
+// programAt returns the absolute path of a binary. A relative path would break if the
+// binary is started in another working directory.
 func programAt(name, path string) (string, error) {
 	found, err := exec.LookPath(path)
 	if err != nil {

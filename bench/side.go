@@ -137,8 +137,9 @@ func ownCPU() time.Duration {
 	return time.Duration(r.Utime.Nano() + r.Stime.Nano())
 }
 
-// sampled runs work and returns its throughput, latency and CPU time. servers reports
-// the servers' cumulative CPU time.
+// sampled calls the work function from concurrent clients and returns the throughput,
+// latency and CPU time. The servers function must return the cumulative CPU time of
+// the server processes.
 func sampled(ctx context.Context, o *options, servers func() (time.Duration, error), work func(context.Context, int, uint64) error) (Sample, error) {
 	u := &usage{servers: servers}
 	probed := *o

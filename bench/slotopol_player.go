@@ -105,7 +105,7 @@ func newSlotopolPlayer(spin *http.Request, wallet float64) (*slotopolPlayer, err
 	return &slotopolPlayer{request: text.Bytes(), wallet: wallet}, err
 }
 
-// connect opens the player's connection, with a deadline of limit from now.
+// connect opens the player's connection, which times out after the given duration.
 func (p *slotopolPlayer) connect(ctx context.Context, address string, limit time.Duration) error {
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {
