@@ -7,9 +7,10 @@ import (
 	"strings"
 )
 
-// judge fails if a difference is not in the accepted list, or if a line of the list
-// matches no difference. In the list, a # comment gives the reason for the lines below
-// it, up to the next blank line, and * is a wildcard.
+// judge compares the incompatible API changes that were found with the list in
+// accepted.txt. It fails if a change is not listed, or if an entry matches no change.
+// Each group of entries must start with a # comment that gives the reason. An entry
+// may use * as a wildcard.
 func judge(found []string, list string) error {
 	var problems []string
 	accepted, reason := map[string]bool{}, false

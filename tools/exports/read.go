@@ -10,8 +10,8 @@ import (
 	"strconv"
 )
 
-// read type-checks each text as a package. Imports resolve to the dependency versions
-// of this checkout.
+// read type-checks each Go source string as a separate package. Imports resolve to the
+// dependency versions of this checkout.
 func read(root string, texts ...string) ([]*types.Package, error) {
 	files := token.NewFileSet()
 	var parsed []*ast.File

@@ -82,7 +82,7 @@ func run(root string, check bool) error {
 	return write(root, want, stale)
 }
 
-// compile links every .proto below dir, in the order of their paths.
+// compile compiles all .proto files under dir, in path order.
 func compile(dir string) (linker.Files, error) {
 	var paths []string
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
@@ -102,7 +102,8 @@ func compile(dir string) (linker.Files, error) {
 	return compiler.Compile(context.Background(), paths...)
 }
 
-// runPlugin adds the plugin's output to out, keyed by path below the root.
+// runPlugin runs a protoc plugin and adds the generated files to the given map. The
+// keys are paths relative to the repository root.
 func runPlugin(root, plugin string, files linker.Files, out map[string][]byte) error {
 	request := &pluginpb.CodeGeneratorRequest{Parameter: proto.String("module=" + module)}
 	// A protoc plugin requires each file to be listed after the files that it imports.

@@ -121,8 +121,9 @@ func sysrand_bubbled(b []byte) bool {
 			"		runqput(pp, newg, true)\n",
 			"		runqput(pp, newg, newg.bubble != nil)\n",
 		},
-		// Keep a bubble's goroutines off the global run queue. The scheduler polls it
-		// every 61 ticks, and goroutines outside the bubble affect that count.
+		// Keep a synctest bubble's goroutines off the global run queue. The scheduler
+		// polls that queue every 61 ticks. Goroutines outside the bubble also advance
+		// the tick count, so the timing would be unpredictable.
 		{
 			"runtime/proc.go",
 			"		runqput(pp, gp, true)\n	} else {\n		lock(&sched.lock)\n		globrunqput(gp)\n",
@@ -156,9 +157,9 @@ func sysrand_bubbled(b []byte) bool {
 			"	bubble.now = synctestBaseTime\n",
 			"	bubble.now = synctestBaseTime\n	bubbleBusy = true\n",
 		},
-		// The iteration order of a map with pointer keys depends on addresses, so
-		// allocations must not depend on real time. Start threads up front instead of
-		// on demand.
+		// Start OS threads up front. Starting them on demand would allocate memory at
+		// unpredictable times and so change later addresses. Addresses matter because
+		// they determine the iteration order of maps with pointer keys.
 		{
 			"runtime/proc.go",
 			"			newm(sysmon, nil, -1)\n",

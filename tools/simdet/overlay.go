@@ -11,11 +11,12 @@ import (
 	"strings"
 )
 
-// errSkipped means that the toolchain is not the one the edits are for.
+// errSkipped means that the installed Go version is not the one that the patches
+// support (goVersion).
 var errSkipped = errors.New("skipped")
 
-// apply applies one edit. It fails unless the text to replace occurs exactly once; the
-// edit must then be updated for the toolchain.
+// apply applies one edit. It fails unless the text to replace occurs exactly once. A
+// failure means that the edit must be updated for the installed Go version.
 func apply(text string, e edit) (string, error) {
 	if n := strings.Count(text, e.find); n != 1 {
 		return "", fmt.Errorf("%s: want the following exactly once, found it %d times:\n%s", e.file, n, e.find)
@@ -23,7 +24,8 @@ func apply(text string, e edit) (string, error) {
 	return strings.Replace(text, e.find, e.replace, 1), nil
 }
 
-// patch returns the changed files of the standard library below src.
+// patch applies the edits in memory to the standard library in the directory src. It
+// returns the new contents of the changed files, keyed by relative path.
 func patch(src string, all []edit) (map[string]string, error) {
 	texts := map[string]string{}
 	for _, e := range all {
@@ -43,8 +45,9 @@ func patch(src string, all []edit) (map[string]string, error) {
 	return texts, nil
 }
 
-// write stores the patched files under cache and returns the path of the file for go
-// build -overlay. Paths are derived from the contents, so the build cache stays valid.
+// write stores the patched files in the cache directory and returns the path to pass
+// to "go build -overlay". Identical contents always get the same path, so Go's build
+// cache stays valid between runs.
 func write(cache, src string, texts map[string]string) (string, error) {
 	sum := sha256.New()
 	listed, err := json.Marshal(texts) // Marshal sorts map keys

@@ -15,7 +15,8 @@ import (
 
 var errDiffers = errors.New("runs with the same seed produced different traces")
 
-// same runs every seed several times and checks that its traces are equal.
+// same runs the simulation several times per seed, and checks that all runs with one
+// seed produce identical traces.
 func same(ctx context.Context, program string, args []string) error {
 	flags := flag.NewFlagSet("same", flag.ContinueOnError)
 	stack := flags.String("stack", "shards", "whole or shards")
@@ -61,7 +62,8 @@ func traceOf(ctx context.Context, program string, args ...string) (last string, 
 	var line struct {
 		Trace string `json:"trace"`
 	}
-	// The output has one line per part of the run, and the last line covers all of it.
+	// The output has one JSON line per part of the run. The trace hash in the last
+	// line covers the whole run.
 	for decoder := json.NewDecoder(bytes.NewReader(out)); ; {
 		line.Trace = ""
 		bad := decoder.Decode(&line)
