@@ -40,7 +40,8 @@ import (
 	"github.com/edgereel/edgereel/transport/trunk"
 )
 
-// methodForward is the mesh call of a forwarded request.
+// methodForward is the name of the mesh RPC that forwards a client's request to a
+// shard's leader.
 const methodForward = router.Method
 
 // Timeouts of the shutdown steps.
@@ -116,9 +117,9 @@ type cleanup struct {
 	close func() error
 }
 
-// New starts a node. It does not wait for log replay or elections; the readiness probe
-// reports when the node can serve. If New fails, it closes everything that it started,
-// and the sockets.
+// New starts a node. It does not wait for Raft log replay or elections; the readiness
+// probe reports when the node can serve. If New fails, it closes opts.Sockets and
+// every component that it has started.
 func New(ctx context.Context, opts Options) (*Node, error) {
 	if opts.Now == nil {
 		opts.Now = time.Now
@@ -272,8 +273,8 @@ func (n *Node) Run(ctx context.Context) error {
 	return cmp.Or(n.Close(), why)
 }
 
-// runUntilClose runs work in a goroutine. Close cancels it and waits for it before
-// closing any component that started earlier.
+// runUntilClose runs a background task in a goroutine. Close cancels the task and
+// waits for it before closing the components that were started before the task.
 func (n *Node) runUntilClose(name string, work func(context.Context)) {
 	ctx, cancel := context.WithCancel(n.ctx)
 	var running sync.WaitGroup

@@ -20,15 +20,16 @@ type GroupRemains struct {
 	// Written is the time of the last entry, by the clock of the leader that wrote it.
 	Written time.Time
 	Voters  []string
-	// ShardSeq is the last sequence number in the journal. The log may have later
+	// ShardSeq is the last sequence number in the journal. The Raft log may have later
 	// entries.
 	ShardSeq uint64
 	// Outvoted is set if the replica has diverged from a majority of the voters.
 	Outvoted bool
-	// Node is the survivor that holds this replica.
+	// Node is the name of the surviving node that holds this replica.
 	Node string
-	// LostFromSeq is the first sequence number of the old cluster that the recovered shard
-	// lacks. It is set only by a recovery. Operations up to ShardSeq are known to have existed.
+	// LostFromSeq is the sequence number of the first operation that the recovered
+	// shard lacks. If LostFromSeq <= ShardSeq, the operations in that range are known
+	// to be lost. The field is set only in the result of a recovery.
 	LostFromSeq uint64
 }
 
@@ -49,10 +50,10 @@ func Remains(cfg config.Config, segmentRecords uint32) ([]GroupRemains, error) {
 
 // RecoverOptions holds the optional settings of a recovery.
 type RecoverOptions struct {
-	// From lists the data directories of further stopped survivors.
+	// From lists the data directories of other surviving nodes, which must be stopped.
 	From []string
-	// AllowMissing accepts a result that lacks a game module or a rotated key. It is
-	// implied if From is empty.
+	// AllowMissing lets the recovery succeed even if no surviving node has a required
+	// game module or rotated key. It is treated as true if From is empty.
 	AllowMissing bool
 	// SegmentRecords is the journal's segment size, or 0 for the default.
 	SegmentRecords uint32
@@ -61,8 +62,9 @@ type RecoverOptions struct {
 // Recovery is the result of a recovery.
 type Recovery struct {
 	Groups []GroupRemains
-	// Kept is the directory with the old data. It is also set with an error if the data
-	// directory no longer belongs to the old cluster.
+	// Kept is the directory that holds the data from before the recovery. A failed
+	// recovery also sets it if the data directory no longer belongs to the old
+	// cluster.
 	Kept string
 	// Missing describes the modules and keys that the new cluster lacks.
 	Missing []string
@@ -85,18 +87,20 @@ func Recover(cfg config.Config, cluster string, segmentRecords uint32) (taken []
 	return r.Groups, r.Kept, err
 }
 
-// RecoverFrom makes a stopped node the only voter of a new cluster after the old cluster
-// has permanently lost its quorum (PROTOCOL 22). It takes each group from the survivor with
-// the most recent log, and checks that the group starts. It works inside the data directory
-// and keeps the old data there. An interrupted call can be repeated.
+// RecoverFrom makes a stopped node the only voter of a new cluster after the old
+// cluster has permanently lost its quorum (PROTOCOL 22). For each Raft group, it uses
+// the surviving replica with the most recent log and checks that this replica starts.
+// The old data is kept inside the node's data directory. An interrupted call can be
+// repeated.
 func RecoverFrom(ctx context.Context, cfg config.Config, cluster string, opts RecoverOptions) (Recovery, error) {
 	r, err := repair.Recover(ctx, cfg, cluster, repair.RecoverOptions(opts), os.Rename)
 	return Recovery{Groups: publicRemains(r.Groups), Kept: r.Kept, Missing: r.Missing}, err
 }
 
-// KeepCopy clears the divergence recorded for a stopped node's replica of a shard, so that
-// the replica takes part again, and returns that divergence (PROTOCOL 31). If a majority
-// disagreed with the replica, KeepCopy fails unless outvoted is set.
+// KeepCopy lets a diverged replica of a shard take part in Raft again (PROTOCOL 31).
+// It clears the divergence recorded in a stopped node's data directory, and returns
+// that divergence. If a majority of the voters disagreed with the replica, the caller
+// must confirm by passing outvoted = true.
 func KeepCopy(cfg config.Config, shard uint32, outvoted bool) (consensus.Difference, error) {
 	return repair.KeepCopy(cfg, shard, outvoted)
 }

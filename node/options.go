@@ -132,9 +132,9 @@ type Options struct {
 	// are sent four times per timeout. Long simulations use a higher value.
 	MeshIdle time.Duration
 	// RenewAfter is the minimum time that a diverged replica stays stopped before Run
-	// returns ErrRenews. There is no delay if the majority turns out to agree with the
-	// replica. If RenewAfter is 0, an administrator must restart the node in both
-	// cases.
+	// returns ErrRenews to request a restart. The delay is skipped if a majority of
+	// the voters turns out to agree with the replica. Zero disables these automatic
+	// restarts, so an administrator must restart the node.
 	RenewAfter time.Duration
 	// Games are the built-in games. If nil, the reference games are used.
 	Games []games.Game

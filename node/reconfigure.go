@@ -13,8 +13,8 @@ func (n *Node) Reconfigure(next config.Config) error {
 	return nil
 }
 
-// Reload reads the node's certificate, key and trusted CAs, and the certificate for
-// browsers, from their files. New connections use them immediately, and connections to
-// peers that are no longer trusted are closed. If a certificate fails to load, the
-// previous one stays in use.
+// Reload rereads the node's TLS files: its certificate, its private key, the trusted
+// CAs and the certificate for browsers. New connections use them immediately, and
+// connections to peers that are no longer trusted are closed. If a certificate fails
+// to load, the previous one stays in use.
 func (n *Node) Reload() error { return n.certificates.Reload() }

@@ -10,9 +10,10 @@ import (
 // restartPoll is how often a pending restart checks whether the other voters have a quorum.
 const restartPoll = 500 * time.Millisecond
 
-// ErrRenews is returned by Run after the node has shut down cleanly to recover from a
-// divergence. The caller should call New again. That replaces the stopped replica, or
-// resumes it if the majority agreed with it.
+// ErrRenews is returned by Run after the node has shut down cleanly because one of its
+// replicas diverged. The caller should call New again. The restarted node keeps the
+// replica if a majority of the voters agreed with its state, and replaces it
+// otherwise.
 var ErrRenews = errors.New("the node is restarting to recover a stopped replica")
 
 // scheduleRestart makes Run return ErrRenews once the delay has passed and every group

@@ -43,8 +43,9 @@ func (n *Node) watchLiveness() {
 	}
 }
 
-// watchReadiness registers the readiness checks. A voter is ready if all its replicas are,
-// and an edge is ready if it can reach a leader. Unlike liveness, this depends on a quorum.
+// watchReadiness registers the readiness checks. A voter is ready if all its replicas
+// are ready. A node without replicas is ready if it can reach a shard's leader. Unlike
+// liveness, readiness depends on a quorum.
 func (n *Node) watchReadiness() {
 	for _, s := range n.cfg.Votes() {
 		r := n.replicas[s.ID]

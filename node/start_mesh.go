@@ -120,8 +120,8 @@ func (n *Node) runEndpoint(e *transport.Endpoint) {
 // and calls have their own timeouts.
 const meshIdle = 2 * time.Second
 
-// suspect notifies the groups that a node's process has exited. groups is nil during
-// startup.
+// suspect notifies the Raft groups that a peer's process has exited. It does nothing
+// during startup, when the list of groups is still nil.
 func suspect(groups *[]*consensus.Group, node string) {
 	if groups != nil {
 		for _, g := range *groups {
@@ -190,8 +190,9 @@ func (n *Node) servePeer(ctx context.Context, peer transport.Identity, method st
 			err = errors.New("the call panicked")
 		}
 	}()
-	// The transport also accepts operator certificates. These methods trust the
-	// principals and approvers named in the request, so only nodes may call them.
+	// The transport also accepts operator certificates, but only nodes may make mesh
+	// calls. The handlers below trust the caller and approver names in a request
+	// without checking them.
 	if peer.Role != transport.RoleNode {
 		return nil, &transport.CodeError{Code: transport.CodeNoHandler, Err: fmt.Errorf("method %q is not allowed for role %s", method, peer.Role)}
 	}

@@ -77,7 +77,7 @@ func (n *Node) startStreams(g *gateway.Gateway, calls http.Handler) error {
 	if err != nil {
 		return err
 	}
-	err = n.startBrowsers(g, calls) // this listener must outlive the streams, which send their goaway through it
+	err = n.startBrowsers(g, calls) // start it first so that it closes after the streams, which need it to send their goaway
 	n.onClose("play streams", func() error {
 		n.streams.Drain()
 		g.EndWatches() // otherwise shutdown would wait for WatchWallet long polls until its timeout

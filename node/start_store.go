@@ -44,11 +44,12 @@ type fsyncs struct{ metrics *telemetry.Metrics }
 
 func (f fsyncs) FsyncDone(d time.Duration, _, _ int) { f.metrics.Fsynced(d) }
 
-// startPlacement checks the configured shard IDs and player directory key against
-// those recorded in the data directory, and records them on the first start. It must
-// run before the node joins gossip. It runs after the startup steps that usually
-// reveal a misconfiguration, so that a failed first start does not record wrong
-// values.
+// startPlacement checks the settings that determine where wallets are stored: the
+// shard IDs and the player directory key. The first start records them on disk, and
+// later starts must match.
+//
+// The check must run before the node joins gossip. It runs as late as possible, so
+// that a misconfigured first start is likely to fail before it records wrong values.
 func (n *Node) startPlacement() error {
 	return datadir.EnsurePlacement(n.cfg.Data, datadir.PlacementOf(n.cfg.Shards, n.keys.View().Directory), n.log)
 }

@@ -94,7 +94,8 @@ func (s *Service) GetShards(context.Context, *edgereelv1.GetShardsRequest) (*edg
 	return res, nil
 }
 
-// HashAt returns the chain hash after a sequence.
+// HashAt returns the value of the journal's hash chain after the record with the
+// requested sequence number.
 func (s *Service) HashAt(_ context.Context, req *edgereelv1.HashAtRequest) (*edgereelv1.HashAtResponse, error) {
 	r, err := s.replica(req.GetShard())
 	if err != nil {
@@ -168,8 +169,8 @@ func readError(seq uint64, err error) error {
 	return err
 }
 
-// bounds clamps a range of sequence numbers to those in the journal. If to is 0, the
-// range extends to the end of the journal.
+// bounds clamps a range of sequence numbers to those in the journal. An upper bound of
+// 0 means the end of the journal.
 func bounds(j Journal, from, to uint64) (uint64, uint64) {
 	last, _ := j.Last()
 	if to == 0 || to > last {

@@ -49,8 +49,9 @@ type Replayer struct {
 	modules  rounds.Modules
 	seeds    Seeds
 	sessions map[wallet.Ref]*session
-	// budgets holds the meter version and fuel limit of each released module. From
-	// ledger version 5 on, the first step of a round records its own budget.
+	// budgets holds the meter version and fuel limit of each released module. It is
+	// the fallback for rounds played before ledger version 5, which did not record
+	// these values themselves.
 	budgets map[wallet.Hash]budget
 }
 
@@ -85,8 +86,8 @@ func NewReplayer(modules rounds.Modules, seeds Seeds) *Replayer {
 	return &Replayer{modules: modules, seeds: seeds, sessions: map[wallet.Ref]*session{}, budgets: map[wallet.Hash]budget{}}
 }
 
-// Unrevealed counts the game steps at or after from whose session seed has not been
-// revealed.
+// Unrevealed counts the game steps whose session seed has not been revealed yet. It
+// ignores steps before the given journal sequence number.
 func (p *Replayer) Unrevealed(from uint64) uint64 {
 	var n uint64
 	for _, s := range p.sessions {
@@ -99,9 +100,9 @@ func (p *Replayer) Unrevealed(from uint64) uint64 {
 	return n
 }
 
-// Next consumes the next record. For a game step it returns a function that
-// re-evaluates the step and describes any mismatch, or returns "" if there is none.
-// For other records it returns nil.
+// Next consumes the next journal record. If the record is a game step, Next returns a
+// function that replays it; otherwise it returns nil. The function returns a
+// description of the mismatch, or "" if the replay matches the record.
 func (p *Replayer) Next(seq uint64, input, result []byte) (func(context.Context) string, error) {
 	op, err := wallet.DecodeOp(input)
 	if err != nil {

@@ -40,8 +40,8 @@ func lowerTail(k, n uint64, p float64) float64 {
 	return 1 - upperTail(k+1, n, p)
 }
 
-// mirrored is upperTail for a count at or above the mean. Unlike upperTail it never
-// calls lowerTail, which could recurse forever.
+// mirrored returns P(X >= k) for k >= n*p. lowerTail calls it instead of upperTail,
+// because those two functions could otherwise call each other forever.
 func mirrored(k, n uint64, p float64) float64 {
 	switch {
 	case p <= 0:
@@ -84,7 +84,9 @@ func drawBinomial(r *rand.Rand, n uint64, p float64) uint64 {
 	return drawMany(r, float64(n), p)
 }
 
-// drawFew adds up geometric waiting times.
+// drawFew samples a binomial distribution with a small mean. It draws the gaps between
+// successes from a geometric distribution, and counts how many successes fit in n
+// trials.
 func drawFew(r *rand.Rand, n uint64, p float64) uint64 {
 	scale := 1 / math.Log1p(-p)
 	var count uint64

@@ -16,8 +16,8 @@ import (
 // samples.
 const maxAtoms = 256
 
-// Law is the probability distribution of the win of a complete round in one mode,
-// according to the release check's report. It is immutable.
+// Law is the probability distribution of a round's total win in one bet mode. It comes
+// from the release check's report and is immutable.
 type Law struct {
 	Mode string
 	// Rounds is the number of simulated rounds behind the distribution, or 0 if the
@@ -26,9 +26,9 @@ type Law struct {
 	// Mean and SD are the mean and standard deviation of the win per unit of cost.
 	Mean, SD float64
 	// Worst and Best are the mean wins per unit of cost under the worst and the best
-	// player strategy. They both equal Mean unless Choice is true. If Choice is true,
-	// how often each prize occurs depends on the player's strategy, so those
-	// frequencies are not tested.
+	// player strategy. Choice is true if the strategy affects the results, in which
+	// case prize frequencies are not tested. If Choice is false, Worst == Best ==
+	// Mean.
 	Worst, Best float64
 	Choice      bool
 
@@ -100,8 +100,9 @@ func lawOf(r *gate.Report, m *gate.Mode) (*Law, error) {
 	return law, nil
 }
 
-// decidesNothing reports whether the release check found that the mode offers players
-// no decisions, even if the manifest allows some.
+// decidesNothing reports whether the release check found that players never get a
+// choice in this bet mode. That can be true even if the game's manifest declares
+// choices.
 func decidesNothing(r *gate.Report, mode string) bool {
 	return slices.ContainsFunc(r.Checks, func(c gate.Result) bool {
 		return c.Name == "player-choices" && c.Mode == mode && c.Verdict == gate.Pass
@@ -189,9 +190,9 @@ func (l *Law) classes(points []gate.Point, d *gate.Distribution) {
 	}
 }
 
-// mergeAtoms merges neighbouring points at their mean until at most maxAtoms remain.
-// This preserves the return exactly and barely reduces the standard deviation, because
-// a bin is usually only a few per cent wide.
+// mergeAtoms replaces neighbouring points with their weighted mean until at most
+// maxAtoms remain. The distribution's mean does not change. Its standard deviation
+// shrinks only slightly, because merged wins usually differ by just a few per cent.
 func mergeAtoms(atoms []atom) []atom {
 	for width := 1.01; len(atoms) > maxAtoms; width = 1 + 2*(width-1) {
 		var merged []atom

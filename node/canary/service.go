@@ -20,7 +20,8 @@ type Canary struct {
 	Game    string
 	Version string
 	Module  wallet.Hash
-	// Live is the module that all other wallets play, or zero if there is none.
+	// Live is the module for wallets outside the trial. It is zero if the game has no
+	// live version.
 	Live wallet.Hash
 }
 
@@ -280,9 +281,9 @@ func timing(c Canary, reply *edgereelv1.TalliesReply) Timing {
 	return t
 }
 
-// merge sums a module's tallies over all shards, by mode. A tally with an unexpected
-// number of classes comes from another ledger version, so only its incidents are
-// counted.
+// merge sums a module's round statistics over all shards, by bet mode. A shard on
+// another ledger version may report a win histogram with a different number of
+// buckets. For such a shard, merge counts the incidents and ignores the rounds.
 func merge(shards tally.Newest, module wallet.Hash) []wallet.Tally {
 	sums := map[string]*wallet.Tally{}
 	for _, sh := range shards {

@@ -17,15 +17,20 @@ const rounding = 1e-6
 // bound on a tail probability exceeds it, that bound is used instead.
 const estimateBelow = 0.3
 
-// returnTail returns the one-sided probability that the mean return of n rounds of a
-// correct game deviates at least as far as observed does. A small probability is
-// estimated; for a large one the result is an upper bound.
+// returnTail returns the one-sided p-value of the mean return observed over n rounds:
+// the probability that a correct game deviates at least that far. Small p-values are
+// Monte Carlo estimates, and large ones are upper bounds.
 //
-// The tail of a sum S of n draws beyond s is estimated by exponential tilting. Each
-// value x is drawn with probability p(x) e^{tx} / M(t), with t chosen so that the mean
-// of S is s. Trials then end near s, and weighting each by e^{-tS} M(t)^n makes the
-// estimate unbiased however small the tail is. If the distribution is itself a sample
-// of m rounds, the statistic is the difference of the two means, and both are tilted.
+// Plain sampling would almost never reach a small tail, so the estimate uses
+// exponential tilting. With M as the moment generating function and S as the sum of a
+// trial's n wins:
+//
+//	probability of drawing win x = p(x) * exp(t*x) / M(t)
+//	weight of the trial          = exp(-t*S) * M(t)^n
+//
+// The parameter t is chosen so that trials land near the observed return, and the
+// weights remove the resulting bias. If the report's distribution was itself
+// simulated, each trial also resamples that simulation and compares the two means.
 func (l *Law) returnTail(n uint64, observed float64, seed [2]uint64) float64 {
 	atoms, centre := l.atoms, l.Mean
 	switch {
@@ -85,9 +90,11 @@ func (l *Law) withUnseen() []atom {
 	return append(atoms, atom{l.greatest, unseen})
 }
 
-// tilt describes the test statistic to which returnTail applies exponential tilting.
-// The statistic is the mean return of n rounds minus a baseline. If m is 0, the
-// baseline is centre. Otherwise it is the mean of the report's m simulated rounds.
+// tilt describes the test statistic that returnTail samples. n is the number of rounds
+// played, and m is the number of rounds simulated for the report. The statistic is:
+//
+//	mean(n rounds) - centre          if m == 0 (the report is exact)
+//	mean(n rounds) - mean(m rounds)  otherwise
 type tilt struct {
 	atoms        []atom
 	n, m, centre float64
@@ -198,8 +205,9 @@ func (l *Law) Band(n uint64, alpha float64, seed [2]uint64) (low, high float64) 
 	return edge(l.Worst, 0), edge(l.Best, l.atoms[len(l.atoms)-1].x)
 }
 
-// classTail returns the smaller of the upper and lower tail probabilities of seeing
-// count out of n rounds in a win class, assuming a correct game.
+// classTail returns the one-sided p-value for the number of rounds in a win class
+// (histogram bucket). The result is min(P(X >= count), P(X <= count)), where X is the
+// number of such rounds among n rounds of a correct game.
 func (l *Law) classTail(class int, count, n uint64) float64 {
 	if l.Rounds > 0 {
 		// The report is a sample too, so compare the two samples. For a correct game,

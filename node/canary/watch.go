@@ -27,9 +27,13 @@ const (
 const (
 	// leastSteps is the minimum sample size for comparing percentiles.
 	leastSteps = 1000
-	// A check finds a canary too slow if its p99 evaluation time exceeds both
-	// slowFloor and slowRatio times the live version's p99. The count of such checks
-	// is reset once the ratio falls to calmRatio or below.
+	// These constants compare the p99 evaluation times of the canary and the live
+	// version:
+	//
+	//	too slow:  canary >  max(slowFloor, slowRatio*live)
+	//	recovered: canary <= max(slowFloor, calmRatio*live)
+	//
+	// A recovery resets the count of slow checks.
 	slowRatio = 3.0
 	calmRatio = 2.0
 	slowFloor = 500 * time.Microsecond
@@ -112,8 +116,8 @@ func NewWatch(digest wallet.Hash, laws map[string]*Law, alpha float64) *Watch {
 	return &Watch{laws: laws, alpha: alpha, digest: digest, looked: map[string]int{}, slow: map[string]*suspicion{}}
 }
 
-// Decide tests the evidence and decides whether to roll back. It uses now only to
-// measure the time since earlier calls.
+// Decide tests the evidence and decides whether to roll the canary back. The current
+// time is needed only to space out the checks for slow evaluation.
 func (w *Watch) Decide(e *Evidence, now time.Time) Decision {
 	var d Decision
 	if reason := failed(e); reason != "" {
@@ -185,9 +189,10 @@ func (w *Watch) spend(number int) float64 {
 	return w.alpha / float64(len(w.laws)) / float64(number*(number+1))
 }
 
-// returnLevel and classLevel convert spends, the false-alarm probability allowed for
-// one test, to significance levels. Half goes to the mean return and half to the win
-// classes, and each half is split between the upper and lower tails.
+// returnLevel and classLevel return the significance levels for testing the mean
+// return and a single win class. They share one test's false-alarm budget equally.
+// Each share is halved again for the upper and lower tails, and classLevel also
+// divides by the number of classes.
 func returnLevel(spends float64) float64 { return spends / 4 }
 func classLevel(spends float64) float64  { return spends / 4 / wallet.Classes }
 
@@ -268,13 +273,13 @@ func (w *Watch) tooSlow(e *Evidence, now time.Time) string {
 	return ""
 }
 
-// RoundsToSee estimates how many rounds a Watch needs to detect that a game pays
-// according to faulty instead of l. alpha is the allowed probability of a false alarm,
-// and power is the required probability of detection. It returns 0 if 10^10 rounds are
-// not enough.
+// RoundsToSee estimates how many rounds a Watch needs to detect a faulty game. The
+// receiver is the expected win distribution, and the first argument is the game's
+// actual one. alpha is the allowed probability of a false alarm, and power is the
+// required probability of detection. The result is 0 if 10^10 rounds are not enough.
 //
-// The estimate uses a normal approximation and only the most sensitive test, so it is
-// a planning aid, not a guarantee.
+// The estimate is rough, because it uses a normal approximation and considers only the
+// most sensitive test.
 func (l *Law) RoundsToSee(faulty *Law, alpha, power float64) uint64 {
 	w := &Watch{laws: map[string]*Law{l.Mode: l}, alpha: alpha}
 	for number := 1; ; number++ {

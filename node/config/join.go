@@ -71,8 +71,8 @@ func (c *Config) join(shards []uint32, registry bool) error {
 	return nil
 }
 
-// withJoins returns the contents of the file at path with the Join fields of c
-// applied.
+// withJoins reads a configuration file and returns its YAML with "join: true" added
+// wherever the given Config has Join set.
 func withJoins(path string, c Config) ([]byte, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -98,8 +98,9 @@ func withJoins(path string, c Config) ([]byte, error) {
 	return marked, nil
 }
 
-// entry returns the value of key in m, ignoring case as Load does. It adds the key if
-// it is missing, and converts m to a mapping if m is an empty value.
+// entry returns the value for a key in a YAML mapping, and adds the key if it is
+// missing. Keys are matched case-insensitively, as in Load. An empty YAML value is
+// first converted to a mapping.
 func entry(m *yamlv3.Node, key string) *yamlv3.Node {
 	if m.Kind == yamlv3.ScalarNode {
 		m.Kind, m.Tag, m.Value = yamlv3.MappingNode, "!!map", ""

@@ -18,7 +18,8 @@ type Change struct {
 	Live bool   `json:"live"` // the change takes effect without a restart
 }
 
-// Changes returns the keys whose values differ in next. Lists are compared as a whole.
+// Changes returns the settings that differ between this configuration and a new one.
+// Lists are compared as a whole.
 func (c Config) Changes(next Config) []Change {
 	return changes("", reflect.ValueOf(c), reflect.ValueOf(next))
 }

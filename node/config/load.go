@@ -89,9 +89,10 @@ func read(path string, environ []string) (Config, error) {
 	return c, nil
 }
 
-// decode converts k to a Config and rejects unknown keys. The YAML library's
-// KnownFields option is not a substitute: it does not see environment overrides, and
-// it rejects keys that differ only in case, which v0.1.0 accepts.
+// decode converts the merged settings to a Config and rejects unknown keys. It does
+// not use the YAML library's KnownFields option, which would miss environment
+// overrides. That option is also case-sensitive, so it would reject files that v0.1.0
+// accepts.
 func decode(k *koanf.Koanf) (Config, error) {
 	var c Config
 	var meta mapstructure.Metadata

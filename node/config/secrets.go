@@ -9,10 +9,9 @@ import (
 	"slices"
 )
 
-// SecretFiles returns the paths of the node's private key files. If key providers are
-// used to encrypt keys at rest, these are the files that they cover. The list omits
-// browser.key, which the certificate issuer's tooling manages. On error, SecretFiles
-// still returns the paths found so far.
+// SecretFiles returns the paths of the node's private key files, which a key provider
+// can encrypt at rest. The list omits browser.key, because external certificate tools
+// manage that file. On error, SecretFiles still returns the paths found so far.
 func (c *Config) SecretFiles() ([]string, error) {
 	files := []string{c.Identity.Key, c.Keys.Seeds, c.Keys.Tokens, c.Keys.Directory, c.Keys.Authority}
 	files = slices.DeleteFunc(files, func(file string) bool { return file == "" })

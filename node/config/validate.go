@@ -83,8 +83,8 @@ func (v *checks) want(ok bool, key, format string, args ...any) {
 	}
 }
 
-// Validate checks a completed configuration for contradictions. The error
-// joins one *Problem for each.
+// Validate checks a configuration whose defaults have been filled in. The returned
+// error wraps one *Problem for each invalid or conflicting setting.
 func (c Config) Validate() error {
 	v := &checks{}
 	v.want(c.Version == Version, "version", "is %d, but this build reads version %d; write \"version: %d\" or use the build the file was made for", c.Version, Version, Version)

@@ -26,7 +26,7 @@ const (
 // AllRoles returns every non-player role, for an operator that runs its own cluster.
 func AllRoles() []string { return []string{RoleOperator, RoleAuditor, RoleAdmin, RoleStudio} }
 
-// Keys verify and issue tokens.
+// Keys verifies and issues access tokens.
 type Keys interface {
 	Verify(text string) (token.Claims, error)
 	// Revoked is called for every request, even on a stream that has already verified
@@ -78,8 +78,9 @@ type admission struct {
 	procedure *api.Procedure
 	gateway   *Gateway
 
-	// principal identifies the caller. unlessDecided, if set, is the code with which
-	// the shard rejects the call unless its idempotency key is already committed.
+	// principal identifies the caller. unlessDecided is the error code for an expired
+	// access token or an exceeded rate limit, and is otherwise empty. The shard
+	// returns this code unless the call is a retry of a committed operation.
 	principal     *edgereelv1.Principal
 	unlessDecided string
 }
@@ -122,8 +123,9 @@ func (a *admission) Receive(request any) error {
 	return a.admit(request)
 }
 
-// admit checks the token, role, wallet and rate limit. A call with an idempotency key
-// is not rejected here for an expired token or the rate limit. It may be a retry of a
+// admit checks the caller's access token, role, wallet and rate limit. If the call has
+// an idempotency key, admit lets it through despite an expired token or an exceeded
+// rate limit, and leaves the rejection to the shard. The call may be a retry of a
 // committed operation, whose stored result the shard must still return (PROTOCOL 9).
 func (a *admission) admit(request any) error {
 	claims, roles := &a.caller.claims, a.procedure.Roles

@@ -71,8 +71,9 @@ func (o *operators) order(ctx context.Context, player string, order *edgereelv1.
 }
 
 // number obtains a sequence number for a block or unblock request, so that a delayed
-// request cannot undo a later one. One shard numbers all such requests for a player.
-// Every successful response in found names a slot of that shard.
+// request cannot undo a later one. All such requests for a player are numbered by one
+// shard. Every FindPlayer response identifies that shard, so the first successful
+// response is used.
 func (o *operators) number(ctx context.Context, found []*edgereelv1.FindPlayerResponse, shards []router.Shard, errs []error, ask *edgereelv1.FindPlayerRequest) (uint64, error) {
 	k := slices.Index(errs, nil)
 	if k < 0 {

@@ -7,9 +7,9 @@ import (
 	"github.com/rs/cors"
 )
 
-// SetOrigins sets the origins that CORS allows. Tokens are sent in a header and never
-// in a cookie, so credentialed requests are not allowed, and a page can do only what
-// its token permits.
+// SetOrigins sets the origins that CORS allows. Cross-origin cookies stay disabled,
+// because clients send their access token in a header. A page can therefore do only
+// what its own token permits.
 func (g *Gateway) SetOrigins(origins []string) {
 	if len(origins) == 0 {
 		g.origins.Store(nil)

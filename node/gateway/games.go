@@ -59,8 +59,8 @@ func (o *operators) ConfirmClocks(ctx context.Context, req *edgereelv1.ConfirmCl
 	return all, nil
 }
 
-// everywhere sends an administrative call to all shards concurrently. The parameter
-// what describes the thing being changed, and appears in the error if only some shards
+// everywhere sends an administrative call to all shards concurrently. The string
+// argument names the thing being changed. It appears in the error if only some shards
 // succeed.
 func everywhere[T any, R interface {
 	*T

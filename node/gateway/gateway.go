@@ -63,8 +63,9 @@ type Config struct {
 	Node   string
 	Router Router
 	Tokens token.Verifier
-	// Issuer and Directory are nil on a node that does not hold their keys; it
-	// then issues no tokens and opens no wallets.
+	// Issuer is nil on a node without a token signing key, which cannot issue access
+	// tokens. Directory is nil on a node without the player directory's key, which
+	// cannot open wallets.
 	Issuer    *token.Issuer
 	Directory Directory
 	// Keys, if set, replaces Tokens and Issuer and allows keys to rotate at run time.

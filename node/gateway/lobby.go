@@ -17,15 +17,15 @@ const (
 	// watchTime is how long a WatchWallet long poll waits for a change. It is shorter
 	// than common proxy timeouts.
 	watchTime = 20 * time.Second
-	// watchEvery is how often WatchWallet polls the local replica. It also limits how
-	// often watching a busy wallet causes a call to the leader.
+	// watchEvery is how often WatchWallet polls the local replica. Each poll calls the
+	// leader at most once, however often the wallet has changed.
 	watchEvery = time.Second
 	// watchFarEvery replaces watchEvery on a node without a replica. It is longer
 	// because every poll from such a node goes to the leader.
 	watchFarEvery = 5 * time.Second
-	// These are the limits on waiting WatchWallet calls, in total and per wallet. The
-	// play streams handle at most 16,384 requests at once, including waiting calls, so
-	// the total leaves half of that capacity for play.
+	// These are the limits on waiting WatchWallet calls, in total and per wallet.
+	// Waiting calls count towards the stream server's limit of 16,384 concurrent
+	// requests. They may use half of it, which leaves the rest for game play.
 	mostWatches, mostWatchesOfWallet = 8192, 16
 )
 
@@ -50,7 +50,7 @@ func newWatches() *watches {
 func (w *watches) enter(wallet string) error {
 	select {
 	case <-w.ended:
-		return api.Refuse("draining", "this node is shutting down") // after an empty response the page would retry immediately
+		return api.Refuse("draining", "this node is shutting down") // return an error, because an empty response would make the client retry immediately
 	default:
 	}
 	w.mu.Lock()
@@ -80,12 +80,12 @@ func (g *Gateway) EndWatches() { g.watches.end() }
 type lobby struct{ *Gateway }
 
 func (l *lobby) WatchWallet(ctx context.Context, req *edgereelv1.WatchWalletRequest) (*edgereelv1.WatchWalletResponse, error) {
-	trace.SpanFromContext(ctx).SetName("watch") // keeps the wait out of the gateway's latency
+	trace.SpanFromContext(ctx).SetName("watch") // rename the span so that the long poll does not count as gateway latency
 	if req.GetAfterSeq() > math.MaxInt64 {
 		return nil, invalid("after_seq is not a valid wallet sequence")
 	}
-	// If enter fails, this call may not wait for new changes, but it still returns any
-	// that have already happened.
+	// If the call cannot be registered as a waiter, check once for existing changes
+	// before returning the error.
 	noPlace := l.watches.enter(req.GetWallet())
 	if noPlace == nil {
 		defer l.watches.leave(req.GetWallet())

@@ -72,8 +72,8 @@ func checkPlayer(player string) error {
 	return nil
 }
 
-// surrogate generates a random wallet ID in one of the given slots, which belong to
-// region.
+// surrogate generates a random wallet ID in one of the given slots (partitions of the
+// ID space). The region is used only in the error message.
 func (o *operators) surrogate(slots []int, region string) (wallet.ID, error) {
 	if len(slots) == 0 {
 		return wallet.ID{}, api.Refuse("unknown_region", "no shard has the home region %q", region)
@@ -143,9 +143,10 @@ func (o *operators) IssuePlayerToken(ctx context.Context, req *edgereelv1.IssueP
 	return &edgereelv1.IssuePlayerTokenResponse{Token: text, ExpiresAtMs: o.cfg.Now().Add(ttl).UnixMilli()}, nil
 }
 
-// belongs returns an error unless the wallet was opened for player. It asks the shard
-// that holds the player's directory entry. Locating that shard requires the directory
-// key, which only voters have, so other nodes ask any shard and are redirected.
+// belongs returns an error unless the wallet was opened for the given player. It asks
+// the shard that holds the player's directory entry. A node without the directory's
+// lookup key cannot compute which shard that is. Such a node asks the first shard,
+// whose response names the right one.
 func (o *operators) belongs(ctx context.Context, held *edgereelv1.Wallet, player string) error {
 	ask := &edgereelv1.ClaimRequest{Player: player, Currency: held.GetCurrency()}
 	slots := o.cfg.Router.Slots()

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// rates limits the request rate per token owner. The mutex guards all fields except
-// now.
+// rates limits the request rate of each player and operator. The mutex guards all
+// fields except the clock function.
 type rates struct {
 	perSecond rate.Limit
 	burst     int
@@ -25,8 +25,8 @@ type bucket struct {
 	used    time.Time
 }
 
-// idleBucket is how long an idle owner's bucket is kept. By then it would have
-// refilled anyway.
+// idleBucket is how long the rate limiter of an idle caller is kept. Dropping it after
+// that is harmless, because its allowance would have refilled anyway.
 const idleBucket = time.Minute
 
 func newRates(perSecond float64, burst int, now func() time.Time) *rates {
@@ -36,8 +36,8 @@ func newRates(perSecond float64, burst int, now func() time.Time) *rates {
 func (r *rates) allow(owner string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	// Read the clock under the lock. A limiter that is given times out of order credits the
-	// interval between them twice.
+	// Read the clock under the lock, so that the limiter sees times in order. If time
+	// appeared to go backwards, the limiter would refill twice for one interval.
 	now := r.now()
 	if now.Sub(r.swept) > idleBucket {
 		r.swept = now

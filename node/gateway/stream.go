@@ -29,8 +29,8 @@ type refused struct {
 
 var _ play.Handler = (*Streams)(nil)
 
-// Streams returns the handler for play streams. tracer creates a span per request,
-// like the middleware around [Gateway.Handler].
+// Streams returns the handler for play streams. The handler uses the tracer to create
+// one span per request, as the HTTP middleware does for [Gateway.Handler].
 func (g *Gateway) Streams(tracer trace.Tracer) *Streams {
 	s := &Streams{g: g, tracer: tracer, refusals: map[play.Refusal]refused{}}
 	for why, err := range refusals() {
@@ -61,7 +61,8 @@ type credential struct {
 	expired caller
 }
 
-// Credential stores a token. Verification is deferred to the first request.
+// Credential stores a client's access token. The token is not verified until the first
+// request uses it.
 func (s *Streams) Credential(text string) any { return &credential{text: text} }
 
 // now returns the token's verification result at the current time.

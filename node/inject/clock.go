@@ -43,9 +43,9 @@ func (c *clock) drift(ppm int64) {
 	c.ppm, c.since = ppm, time.Now()
 }
 
-// shift changes the wall-clock reading of t but not its monotonic reading, like a step
-// of the system clock. Package time cannot do this: Add changes both, so the node
-// would measure elapsed times that no real clock step can cause.
+// shift changes the wall-clock reading of t but not its monotonic reading, as setting
+// the system clock does. Time.Add is unsuitable because it also changes the monotonic
+// reading, which would distort the durations that the node measures.
 //
 // The function depends on the layout of time.Time, which a test verifies. If a time
 // has a monotonic reading, its first word holds 33 bits of seconds above 30 bits of

@@ -11,10 +11,10 @@ import (
 	"github.com/edgereel/edgereel/consensus"
 )
 
-// crash simulates a power failure: it discards unsynced writes and kills the process.
-// Killing alone would lose nothing, because the kernel would still flush the data. The
-// log writes and syncs in one commit, so blocking new commits is enough for it. The
-// journals are truncated to their synced length.
+// crash simulates a power failure by discarding unsynced writes and killing the
+// process. Killing alone would lose nothing, because the kernel would still flush the
+// data. The journals are therefore truncated to their synced length. The Raft log
+// syncs every commit, so it only needs to stop accepting new commits.
 func (s *Set) crash() {
 	s.disk.hang(true)
 	s.mu.Lock()
@@ -37,8 +37,8 @@ func giveAway(g *consensus.Group) error {
 	return g.GiveAway(ctx)
 }
 
-// eachGroup runs do in the background for every shard on this node and logs any
-// failures. The caller must hold mu.
+// eachGroup calls the given function in the background for every shard on this node,
+// and logs failures. The caller must hold mu.
 func (s *Set) eachGroup(what string, do func(*consensus.Group) error) error {
 	if s.node == nil {
 		return errNotOpen

@@ -57,8 +57,9 @@ func (d *disk) commit(abandoned <-chan struct{}, commit func() error) error {
 	return fails
 }
 
-// free returns the disk's free space, capped at d.left if that is set, and its size.
-// It is installed as node.Options.FreeBytes.
+// free returns the disk's free space and total size. If a low-space fault is active,
+// the free space is capped at d.left. The method is installed as
+// node.Options.FreeBytes.
 func (d *disk) free(dir string) (free, size uint64, err error) {
 	free, size, err = storage.FreeBytes(dir)
 	if left := d.left.Load(); left != 0 {

@@ -22,10 +22,12 @@ func order(call *Call, o *edgereelv1.PlayerOrder) *wallet.Block {
 	return b
 }
 
-// findPlayer lists a player's wallets in this shard's directory, for all currencies.
-// If the request also blocks or unblocks the player, findPlayer commits that first. No
-// wallet can escape a block: a wallet ID assigned before the commit is in the list,
-// and one assigned later inherits the block.
+// findPlayer looks up a player's wallets, one per currency, in this shard's player
+// directory. If the request also blocks or unblocks the player, findPlayer commits
+// that change first.
+//
+// This order ensures that a block reaches every wallet. Wallets assigned before the
+// commit are returned for the caller to block, and later wallets inherit the block.
 func (s *Service) findPlayer(ctx context.Context, call *Call, req *edgereelv1.FindPlayerRequest) (proto.Message, error) {
 	operator := call.Principal.GetOperator()
 	var op wallet.Op = &wallet.Read{}
@@ -77,8 +79,10 @@ func (s *Service) blockWallet(ctx context.Context, call *Call, req *edgereelv1.B
 	return &edgereelv1.BlockedWallet{Wallet: WalletMessage(res.View), Position: s.position(res), Block: block, SessionsEnded: ended}, err
 }
 
-// endSessions closes a blocked player's sessions that have no open round, which
-// reveals their seeds. If played is not 0, it identifies a session whose round was
+// endSessions closes a blocked player's sessions, which reveals their server seeds. It
+// skips sessions that have an open round.
+//
+// The played argument is 0 or the number of a session whose round the server just
 // finished on the player's behalf. That session is closed even if the player is not
 // blocked.
 func (s *Service) endSessions(ctx context.Context, call *Call, id wallet.ID, played uint64) (ended uint32, err error) {

@@ -50,13 +50,15 @@ func (s *Service) propose(ctx context.Context, call *Call, id wallet.ID, p propo
 	return s.submit(ctx, call, id, p)
 }
 
-// submit passes a proposal to the group and waits for its result.
+// submit passes a proposal to the shard's Raft group and waits for its result.
 //
-// A call with UnlessDecided set may only retrieve a committed result, and proposes no
-// operation. It still goes through the proposer, so that any pending request with the
-// same idempotency key is committed first. Only calls that hit the rate limit or a
-// full disk can be refused before that. Those refusals are retryable, and they must
-// cost less than the work they prevent.
+// If call.UnlessDecided is set, the call may fetch the result of an earlier attempt
+// but may not start a new operation. The call still queues at the proposer, because
+// the earlier attempt may be waiting there.
+//
+// As an exception, a call that hits the rate limit or a full disk may be refused
+// without queueing. Such refusals must be cheap, and they are safe because they tell
+// the client to retry.
 func (s *Service) submit(ctx context.Context, call *Call, id wallet.ID, p proposal) (wallet.Result, error) {
 	t := task{call, p}
 	if call.mayRepeat() {
@@ -75,8 +77,9 @@ func (s *Service) submit(ctx context.Context, call *Call, id wallet.ID, p propos
 	return ans.Result, nil
 }
 
-// task pairs a proposal with its call, so that a call that may only retrieve a
-// committed result (see Call.UnlessDecided) proposes no new operation.
+// task pairs a proposal with the call that it serves. Its methods enforce the
+// restrictions on the call, such as Call.UnlessDecided, before the proposal is
+// evaluated.
 type task struct {
 	call     *Call
 	proposal proposal

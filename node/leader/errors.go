@@ -17,7 +17,8 @@ import (
 const (
 	CodeTokenExpired wallet.Code = "token_expired"
 	CodeRateLimited  wallet.Code = "rate_limited"
-	// CodeTokenRevoked is for a token that was issued before its player was blocked.
+	// CodeTokenRevoked rejects an access token that was issued before its player was
+	// blocked.
 	CodeTokenRevoked wallet.Code = "token_revoked"
 	// CodeDiskFull rejects new work if only the reserved space is left on the leader's
 	// disk.
@@ -31,7 +32,7 @@ const CodeCommitmentChanged wallet.Code = "commitment_changed"
 // CodeUnknownPlayer rejects a request to block or unblock a player who has no wallet.
 const CodeUnknownPlayer wallet.Code = "unknown_player"
 
-// isCode reports whether an error is a refusal with a code.
+// isCode reports whether err is a refusal with the given code.
 func isCode(err error, code wallet.Code) bool {
 	refusal, ok := errors.AsType[*wallet.Refusal](err)
 	return ok && refusal.Code == code

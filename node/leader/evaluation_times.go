@@ -48,7 +48,7 @@ type EvaluationTimes struct {
 // NewTimes returns an empty Times.
 func NewTimes() *Times { return &Times{modules: map[wallet.Hash]*moduleTimes{}} }
 
-// Observe records an evaluation that finished at now.
+// Observe records how long a module took to evaluate one step.
 func (t *Times) Observe(digest wallet.Hash, took time.Duration, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

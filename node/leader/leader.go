@@ -117,8 +117,8 @@ type Config struct {
 type Service struct {
 	cfg Config
 
-	// started is when the service was created. checkCycle uses it as the time of the
-	// last round for a wallet that has not played on this node.
+	// started is when the service was created. If a wallet has not played on this
+	// node, checkCycle assumes that its last round began at this time.
 	started time.Time
 	cycles  cycles
 	lacking lacking
@@ -138,8 +138,9 @@ func New(cfg Config) *Service {
 type Call struct {
 	Principal *edgereelv1.Principal
 	Request   proto.Message
-	// UnlessDecided, if set, is the code with which to reject the call unless its
-	// idempotency key is already committed.
+	// UnlessDecided, if not empty, is an error code that forbids the call to start a
+	// new operation. A retry of a committed operation still gets its stored result.
+	// Every other call fails with this code.
 	UnlessDecided string
 
 	// ended is true if the caller's token was revoked because the player was blocked.
@@ -167,8 +168,8 @@ func (s *Service) Serve(ctx context.Context, call Call) (proto.Message, error) {
 	return nil, answer
 }
 
-// own checks that a wallet belongs to the caller's operator. It also sets c.ended if
-// blocking the player has revoked the caller's token.
+// own checks that a wallet belongs to the caller's operator. It also records in
+// c.ended whether the caller's access token has been revoked.
 func (c *Call) own(sh *wallet.Shard, id wallet.ID) error {
 	v, ok := sh.View(id)
 	if !ok {
@@ -181,7 +182,8 @@ func (c *Call) own(sh *wallet.Shard, id wallet.ID) error {
 	return nil
 }
 
-// Ended reports whether a player's token was revoked because the player was blocked.
+// Ended reports whether a player's access token was revoked because the player was
+// blocked.
 func Ended(p *edgereelv1.Principal, v *wallet.View) bool {
 	return p.GetWallet() != "" && p.GetTokenGeneration() < v.Tokens
 }
@@ -196,8 +198,8 @@ func (c *Call) mayRepeat() bool {
 	return c.UnlessDecided == string(CodeRateLimited) || c.UnlessDecided == string(CodeDiskFull)
 }
 
-// gated returns the refusal for a call that may only retrieve a committed result (see
-// UnlessDecided) when no such result exists.
+// gated returns a refusal with the error code in c.UnlessDecided. It is used when the
+// call turns out not to be a retry of a committed operation.
 func (c *Call) gated() error {
 	r := &wallet.Refusal{Effect: wallet.NotApplied, Code: wallet.Code(c.UnlessDecided), Detail: "the call is not allowed, and it is not a retry of a committed request"}
 	if c.mayRepeat() {

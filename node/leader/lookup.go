@@ -14,8 +14,9 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Limits of a journal search, in records. Each record takes a few microseconds, and
-// one player's lookup must not slow the shard.
+// A journal search starts by reading firstWindow records at a time, and gives up after
+// scanning mostRead records. Reading a record takes a few microseconds, so the limit
+// keeps one player's lookup from slowing the shard.
 const (
 	firstWindow = 128
 	mostRead    = 1 << 18
@@ -38,8 +39,8 @@ func (s *Service) lookUpStep(ctx context.Context, call *Call, req *edgereelv1.Lo
 	return s.playResponse(res, shown), nil
 }
 
-// findStep returns a step's result from the state or the journal. It first does a
-// linearizable read, so that this replica has every acknowledged operation.
+// findStep returns a step's result from the journal. It first does a linearizable
+// read, so that this replica has every acknowledged operation.
 func (s *Service) findStep(ctx context.Context, call *Call, sess wallet.Ref, step uint64) (*wallet.Result, error) {
 	if _, err := s.read(ctx, call, sess.Wallet.String()); err != nil {
 		return nil, err
@@ -181,7 +182,8 @@ func (f *finder) follow(n uint64) error {
 	return nil
 }
 
-// guess interpolates the step's sequence, assuming evenly spaced steps.
+// guess estimates the step's sequence number in the journal. It assumes that the
+// session's steps are evenly spaced between the search bounds.
 func (f *finder) guess() uint64 {
 	between := f.Before.Seq - f.After.Seq
 	if f.Before.Step == math.MaxUint64 {
@@ -191,7 +193,7 @@ func (f *finder) guess() uint64 {
 	return f.After.Seq + uint64(share*float64(between))
 }
 
-// read scans a window of records within the bounds.
+// read scans consecutive journal records, skipping those outside the search bounds.
 func (f *finder) read(from, window uint64) error {
 	from = max(from, f.After.Seq+1)
 	to := min(from+window, f.Before.Seq) - 1
@@ -209,7 +211,8 @@ func (f *finder) read(from, window uint64) error {
 	})
 }
 
-// meet narrows the bounds if a record belongs to the session.
+// meet uses a journal record to narrow the search bounds. It ignores the records of
+// other sessions.
 func (f *finder) meet(res *wallet.Result) {
 	if res.Wallet != f.sess.Wallet || res.Session != f.sess.Number {
 		return

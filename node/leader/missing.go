@@ -39,12 +39,13 @@ type Lack struct {
 type lacking struct {
 	mu    sync.Mutex
 	waits map[Lack]*wait
-	// overdue lists the items for which a transfer has been requested.
+	// overdue lists the missing items that have triggered a request to transfer
+	// leadership.
 	overdue []Lack
 }
 
-// wait tracks one missing item: when the current wait began, when the item was last
-// requested, and how long to wait before a transfer.
+// wait tracks one missing module or seed key. It records when the current wait began,
+// when the last fetch was due, and how long to wait before transferring leadership.
 type wait struct {
 	since, asked time.Time
 	patience     time.Duration
@@ -61,7 +62,8 @@ func lackedBy(err error, ev *wallet.Evaluation, keyID string) (Lack, bool) {
 	return Lack{}, false
 }
 
-// missed records that a request failed because lack is missing. It does not block.
+// missed records that a request failed because this node lacks a module or seed key.
+// It may request a fetch or a leadership transfer, but does not block.
 func (s *Service) missed(lack Lack, err error) {
 	fetch, give := s.lacking.note(lack, s.cfg.Now(), s.cfg.ModuleWait)
 	if fetch {

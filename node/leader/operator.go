@@ -77,11 +77,13 @@ func (s *Service) claim(ctx context.Context, call *Call, req *edgereelv1.ClaimRe
 	return answer, nil
 }
 
-// checkSlot returns an error unless id belongs to this shard. A directory entry or
-// wallet created in the wrong shard would be an empty duplicate. The router already
-// rejects calls from a node with a different shard list. This check also covers nodes
-// that have a different directory key or run v0.1.0, which the router cannot check
-// (PROTOCOL 1).
+// checkSlot returns an error unless the ID belongs to this shard. Without the check, a
+// misrouted call could create an empty duplicate of a wallet or player directory
+// entry.
+//
+// The router already rejects calls from a node with a different shard list. However,
+// it cannot detect misrouting by a node that runs v0.1.0 or hashes player IDs with a
+// different key (PROTOCOL 1).
 func (s *Service) checkSlot(id wallet.ID) error {
 	if s.cfg.Owns == nil || s.cfg.Owns(id.Slot()) {
 		return nil

@@ -163,8 +163,9 @@ func (s *Service) evaluate(ctx context.Context, from wallet.Meta, step wallet.Pl
 	return op, err
 }
 
-// openSeed decrypts a session's seed. A node without the key can neither play nor
-// close the session, so it eventually transfers leadership to a node that has it.
+// openSeed decrypts a session's server seed. If this node lacks the encryption key, it
+// can neither play nor close the session. openSeed then records the key as missing,
+// which eventually triggers a leadership transfer.
 func (s *Service) openSeed(sealed []byte, keyID string, id wallet.ID, session uint64, epoch uint32) ([32]byte, error) {
 	seed, err := s.cfg.Seeds.Open(sealed, keyID, id, session, epoch)
 	if err != nil {

@@ -93,7 +93,7 @@ func NewRequest(procedure string) proto.Message {
 func Searches(procedure string) bool { return procedures[procedure].traits&searches != 0 }
 
 // BeginsWork reports whether a request starts new work, such as a session or a round.
-// A step without a stake does not.
+// A Play request without a stake continues an open round, so it is not new work.
 func BeginsWork(request proto.Message) bool {
 	if play, ok := request.(*edgereelv1.PlayRequest); ok && play.GetStakeMinor() <= 0 {
 		return false

@@ -29,8 +29,9 @@ func (s *Service) recorded(ctx context.Context, id wallet.ID, seq uint64) (*wall
 }
 
 // record reads the journal record of an applied operation. Operations are applied
-// before they are journaled, so the record may be missing briefly. In that case record
-// commits an empty read as a barrier and tries again.
+// before they are journaled, so the record may be missing briefly. In that case, the
+// method waits for the journal to catch up by committing an empty read, and then tries
+// again.
 func (s *Service) record(ctx context.Context, id wallet.ID, seq uint64) (*wallet.Record, error) {
 	rec, err := s.cfg.Journal.Get(seq)
 	if errors.Is(err, storage.ErrNotFound) {

@@ -26,7 +26,7 @@ func (s *Service) getWallet(ctx context.Context, call *Call, req *edgereelv1.Get
 	return &edgereelv1.GetWalletResponse{Wallet: WalletMessage(res.View), Position: s.position(res)}, nil
 }
 
-// read reads a wallet through the log, so the result includes every acknowledged
+// read reads a wallet through the Raft log, so the result includes every acknowledged
 // operation.
 func (s *Service) read(ctx context.Context, call *Call, text string) (*wallet.Result, error) {
 	return s.view(ctx, call, text, undecided, func(id wallet.ID) (wallet.Op, error) { return &wallet.Read{Wallet: id}, nil })
@@ -149,9 +149,9 @@ func (s *Service) reopened(ctx context.Context, res *wallet.Result, req *edgeree
 	return nil
 }
 
-// sealSession builds an OpenSession operation with the seed that was committed in
-// advance. If the client requested no commitment, it generates the seed now, still
-// before any wager.
+// sealSession builds an OpenSession operation. It uses the server seed that commitNext
+// fixed in advance. If there is no such seed, it generates one now. In either case,
+// the seed is fixed before the first wager.
 func (s *Service) sealSession(call *Call, id wallet.ID, req *edgereelv1.OpenSessionRequest, basis wallet.SessionBasis) (wallet.Op, error) {
 	seed := basis.Next
 	var err error
@@ -216,8 +216,9 @@ func (s *Service) closeSession(ctx context.Context, call *Call, req *edgereelv1.
 	}, nil
 }
 
-// closedLongAgo searches the journal for the close of a session that is no longer in
-// memory, so that the player still gets the seed to verify their rounds.
+// closedLongAgo returns the result of closing a session that is no longer in memory.
+// It searches the journal, so that the player still gets the server seed that they
+// need to verify their rounds.
 func (s *Service) closedLongAgo(ctx context.Context, sess wallet.Ref) (wallet.Result, error) {
 	at, err := s.search(ctx, sess, math.MaxUint64)
 	if isCode(err, wallet.CodeUnknownStep) {

@@ -13,9 +13,9 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// getStatement returns one page of a wallet's operations. The state points to the
-// newest record, and each record links to earlier ones. A page costs one read per
-// line, plus a few dozen reads to locate it.
+// getStatement returns one page of a wallet's operations. It starts at the wallet's
+// newest journal record and follows the links to earlier records. Finding the start of
+// the page takes a few dozen journal reads, and each line takes one more.
 func (s *Service) getStatement(ctx context.Context, call *Call, req *edgereelv1.GetStatementRequest) (proto.Message, error) {
 	found, err := s.read(ctx, call, req.GetWallet())
 	if err != nil {
@@ -140,7 +140,8 @@ func (p *pager) begin() (uint64, error) {
 	return oldest.WalletSeq, err
 }
 
-// fill adds lines, which are ordered newest first, to res.
+// fill adds statement lines to the response in the requested order. The lines argument
+// must always be sorted from newest to oldest.
 func (p *pager) fill(res *edgereelv1.GetStatementResponse, lines []*wallet.Result, newestFirst bool) error {
 	newest, oldest := lines[0], lines[len(lines)-1]
 	res.OpeningMinor, res.ClosingMinor = oldest.BalanceBeforeMinor, newest.BalanceMinor
@@ -163,7 +164,7 @@ func (p *pager) fill(res *edgereelv1.GetStatementResponse, lines []*wallet.Resul
 	return nil
 }
 
-// line reads the record of a wallet's operation.
+// line reads a wallet's operation from the journal and returns it as a statement line.
 func (s *Service) line(ctx context.Context, id wallet.ID, seq uint64) (*edgereelv1.StatementLine, error) {
 	rec, err := s.record(ctx, id, seq)
 	if err != nil {

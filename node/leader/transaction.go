@@ -56,9 +56,9 @@ func (s *Service) lookUpTransaction(ctx context.Context, call *Call, req *edgere
 const mostSearched = 2000
 
 // searchTransaction searches the journal for a transaction whose ID is too old to be
-// in memory. It goes backwards from the start of the retention period, through at most
-// mostSearched of the wallet's operations. It returns the transaction's sequence
-// number, or 0 if there is no match.
+// in memory. It skips the wallet's operations that are newer than
+// wallet.TransactionsKeptMS, and then reads backwards through at most mostSearched
+// older ones. It returns the transaction's sequence number, or 0 if there is no match.
 func (s *Service) searchTransaction(ctx context.Context, v *wallet.View, id string) (uint64, error) {
 	if v.LastSeq == 0 {
 		return 0, nil

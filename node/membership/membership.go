@@ -52,8 +52,8 @@ type Config struct {
 	// from one goroutine. It may block, but must not call Close.
 	OnChange func(Event)
 	// ProbeInterval is the time between probes. The default is 500 ms, which detects a
-	// failure in 3 to 5 s. It supports round trips of up to four fifths of the
-	// interval.
+	// failure in 3 to 5 s. The round-trip time between nodes must not exceed 0.8 *
+	// ProbeInterval.
 	ProbeInterval time.Duration
 	// KeepGone is how long dead and left members stay listed. The default is one hour.
 	KeepGone time.Duration
@@ -99,10 +99,10 @@ const (
 	// awareness is the largest factor by which memberlist may lengthen its probe
 	// interval when this node itself is slow.
 	awareness = 2
-	// settle is how long a node keeps rejoining through all seed nodes, to make sure
-	// that they learn its address. The period begins at startup, and again whenever a
-	// peer turns out to have an old address. A peer accepts a new address only after
-	// its probes of the old address have failed, which takes less than settle.
+	// settle is how long this node keeps announcing its address by rejoining through
+	// all seed nodes. It does so after startup, and whenever a peer turns out to have
+	// an old address for it. The period must be long enough for the peer's probes of
+	// the old address to fail, because only then does the peer accept the new address.
 	settle = 6 * time.Second
 )
 
@@ -296,10 +296,10 @@ func (m *Membership) runTell() {
 // runs until Close, because after a long partition memberlist forgets the other side
 // and would never reconnect.
 //
-// For a short time after startup (see settle), it also contacts live seed nodes. After
-// a restart of all nodes, a late report of this node's death may reach every node but
-// this one (memberlist issue 311). Joining again delivers that report to this node,
-// which can then refute it.
+// For a short time after startup, it also contacts live seed nodes, to work around
+// memberlist issue 311. After a cluster restart, a delayed message can convince the
+// other nodes that this node is dead. Joining again lets this node learn of that
+// message and refute it.
 func (m *Membership) runJoin() {
 	retry := firstRetry
 	for {
@@ -319,8 +319,8 @@ func (m *Membership) runJoin() {
 	}
 }
 
-// join contacts the seed nodes and returns how many responded. Unless all is true, it
-// skips those that are known to be alive.
+// join contacts the seed nodes and returns how many responded. If its argument is
+// false, it skips the nodes that are known to be alive.
 func (m *Membership) join(all bool) (reached int) {
 	var asks sync.WaitGroup
 	answers := make([]bool, len(m.cfg.Join))
@@ -345,8 +345,8 @@ func (m *Membership) join(all bool) (reached int) {
 	return reached
 }
 
-// joinBy joins through one seed. It resolves the host name itself, because memberlist
-// would send an ANY query over TCP.
+// joinBy joins the cluster through one seed node. It resolves the host name itself, to
+// avoid the DNS query of type ANY that memberlist would send over TCP.
 func (m *Membership) joinBy(peer Peer) error {
 	host, port, err := net.SplitHostPort(peer.Mesh)
 	if err != nil {

@@ -102,9 +102,9 @@ func (t *table) NotifyPingComplete(n *memberlist.Node, rtt time.Duration, _ []by
 	}
 }
 
-// NotifyConflict is called if a peer has a different address for a live node. A
-// conflict about the local node means that it restarted at a new address before its
-// peers noticed that it had stopped. It must then keep announcing the new address.
+// NotifyConflict is called when memberlist sees two addresses for one live node. If
+// that node is the local one, it has restarted at a new address and a peer still has
+// the old address. NotifyConflict then makes runJoin announce the new address again.
 func (t *table) NotifyConflict(known, _ *memberlist.Node) {
 	if known.Name != t.self {
 		return
@@ -147,8 +147,8 @@ func (t *table) setOwn(b []byte) {
 	t.own = b
 }
 
-// list returns copies of all members, sorted by name. It drops members that have been
-// gone for longer than keep.
+// list returns copies of all members, sorted by name. It first forgets members that
+// died or left more than Config.KeepGone ago.
 func (t *table) list() []Member {
 	now := t.now()
 	t.mu.Lock()
@@ -159,13 +159,16 @@ func (t *table) list() []Member {
 		}
 	}
 	// A peer is suspect if it has been silent for longer than the largest normal gap
-	// between probe responses. memberlist probes one peer per interval and reshuffles
-	// after each round, so two probes of a peer can be almost two rounds apart. Add
-	// one interval for a distant peer's response. Add another because memberlist skips
-	// an interval if this node is last in one round and first in the next.
+	// between its probe responses. memberlist probes one peer per interval, and
+	// shuffles the order after each pass. With n members, the gap is at most 2n-1
+	// intervals:
 	//
-	// Any other traffic from the peer also counts as a response, because a probe can
-	// fail just by waiting for the first connection to open.
+	//	2n-3  the peer is probed first in one pass and last in the next
+	//	  +1  the response of a distant peer is slow
+	//	  +1  memberlist skips an interval if it picks this node twice in a row
+	//
+	// Other traffic from the peer also counts as a response, because a probe can time
+	// out while the first connection is still being opened.
 	overdue := time.Duration(2*len(t.members)-1) * t.probe
 	members := make([]Member, 0, len(t.members))
 	for _, name := range slices.Sorted(maps.Keys(t.members)) {

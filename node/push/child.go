@@ -217,8 +217,9 @@ func (p *phaseRun) listen(out io.Reader) error {
 	return lines.Err()
 }
 
-// ended interprets the child's exit. It returns the final output line on success, a
-// *Refusal if the module is at fault, and any other error if this machine is.
+// ended interprets the child's exit. On success, it returns the final output line. If
+// the module caused the failure, the error is a *Refusal. Other errors mean that the
+// call was canceled or this machine has a problem.
 func (p *phaseRun) ended(asked, timed context.Context, s *os.ProcessState, stderr string) (*ChildLine, error) {
 	const what = "check a module: %w"
 	cpu := s.UserTime() + s.SystemTime()

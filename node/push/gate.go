@@ -14,8 +14,8 @@ type Gate interface {
 	// Admit decodes, compiles and starts the module and returns its manifest. Its
 	// resource limits are far above the needs of a legitimate module.
 	Admit(ctx context.Context, job Job) (*Admission, error)
-	// Prove runs the full release check. It reports progress by calling tell from a
-	// single goroutine; total is 0 if the size of a stage is unknown.
+	// Prove runs the full release check. It calls the progress callback from a single
+	// goroutine. The callback's total is 0 if the size of a stage is unknown.
 	Prove(ctx context.Context, job Job, tell func(stage string, done, total uint64)) (*gate.Report, error)
 }
 

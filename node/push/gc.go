@@ -18,9 +18,9 @@ type keeper struct {
 	registry Registry
 	now      func() time.Time
 
-	// deleting is held while blobs are deleted. A new push waits for it, so that a
-	// blob cannot disappear after the push has found it in the store. Acquire deleting
-	// before mu.
+	// The deleting mutex is held while blobs are being removed. A new push waits for
+	// it, so that a blob cannot disappear after the push has found it in the store. It
+	// must be locked before mu.
 	deleting sync.Mutex
 
 	mu      sync.Mutex
@@ -74,8 +74,8 @@ func (k *keeper) discard(digests ...blobs.Digest) error {
 	k.deleting.Lock()
 	defer k.deleting.Unlock()
 	k.mu.Lock()
-	// Read the registry state while holding mu, so that no push is overlooked. A
-	// finished push is then in the registry state, and a running push is in k.using.
+	// Read the registry while holding mu. Otherwise a push could finish between this
+	// read and the check of k.using, and its blobs would appear to be unused.
 	state := k.registry.State()
 	if state.Seq() == 0 {
 		k.mu.Unlock()

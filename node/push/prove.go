@@ -95,9 +95,9 @@ type progress struct {
 	done, total uint64
 }
 
-// withProgress runs work in a new goroutine and streams its progress to the caller. It
-// repeats the last update every two seconds as a keepalive. If a send fails, it
-// cancels work's context.
+// withProgress runs the given function in a new goroutine and streams its progress to
+// the client. It repeats the last update every two seconds as a keepalive. If a send
+// fails, it cancels the function's context.
 func (p *pushed) withProgress(ctx context.Context, stage string, work func(context.Context, func(string, uint64, uint64))) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -242,9 +242,10 @@ func (p *pushed) awaitKnown(ctx context.Context) *registry.Release {
 	return nil
 }
 
-// known returns the existing release if the same module and PAR sheet have already
-// been accepted, or nil for a new push. It also rejects conflicts early, which the
-// registry would otherwise report only after an expensive check.
+// known returns the existing release if this module and PAR sheet have already been
+// accepted, or nil for a new push. It returns an error if another studio owns the
+// game, or if the version exists with different contents. The registry would reject
+// those too, but only after the module had been compiled.
 func (p *pushed) known() (*registry.Release, error) {
 	st := p.verified.Statement.Predicate
 	state := p.s.cfg.Registry.State()

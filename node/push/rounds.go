@@ -8,13 +8,15 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/gate"
 )
 
-// roundsFor returns the minimum number of rounds that a release check plays per mode.
-// A push can ask for more than the cluster's minimum but not for less, because a short
-// run could miss that a rare prize is not paid at some stakes.
+// roundsFor returns the minimum number of game rounds that a release check plays per
+// bet mode. A push can raise the cluster's minimum but cannot lower it, because a
+// short run could fail to notice that a rare prize is never paid. The cluster's
+// minimum is:
 //
-// If MarginRTP is larger than the default, the cluster's minimum shrinks in
-// proportion. With twice the margin, a missing prize matters only if it should occur
-// twice as often, so half as many rounds reveal it.
+//	Rounds * min(1, DefaultMarginRTP/MarginRTP)
+//
+// A wider margin needs fewer rounds, because a missing prize then matters only if it
+// should occur more often.
 func (cfg *Config) roundsFor(asked uint64) uint64 {
 	// Parse errors can be ignored here, because the release check itself rejects an
 	// invalid margin.

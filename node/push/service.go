@@ -28,10 +28,11 @@ type Config struct {
 	Blobs    *blobs.Store
 	Registry Registry
 	Gate     Gate
-	// Rounds is the minimum number of simulated rounds per mode. It is scaled down if
-	// MarginRTP exceeds 0.005. If a mode's RTP cannot be computed exactly, simulation
-	// continues until a shortfall of MarginRTP would be detected, up to MaxRounds. The
-	// defaults are 1,000,000 and 400,000,000.
+	// Rounds and MaxRounds are the minimum and maximum number of game rounds to
+	// simulate per bet mode. They default to 1,000,000 and 400,000,000. The minimum is
+	// scaled down if MarginRTP exceeds 0.005. If a mode's RTP cannot be computed
+	// exactly, simulation continues past the minimum until it could detect a shortfall
+	// of MarginRTP.
 	Rounds, MaxRounds uint64
 	// MarginRTP is the RTP shortfall that a check must detect, as a decimal. Empty
 	// means 0.005.
@@ -66,7 +67,8 @@ const (
 	retryAfter = 5 * time.Second
 )
 
-// Service handles uploads and pushes on one node. running and writing are semaphores.
+// Service handles uploads and pushes on one node. Its two channels are semaphores that
+// limit concurrent release checks and chunk writes.
 type Service struct {
 	cfg     Config
 	running chan struct{}

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// editing is the next state while an operation is being applied. It shares data with
-// the previous state and copies each part before modifying it.
+// editing holds the new state that Apply is building. It shares data with the previous
+// state and copies each part before modifying it.
 type editing struct {
 	*State
 	op *Op
@@ -110,8 +110,9 @@ func (e *editing) found(op *Found) *Refusal {
 		if e.studios[r.Studio] == nil {
 			e.editStudio(r.Studio)
 		}
-		// Any non-zero ChangedSeq works here, because a shard's initial catalogue
-		// counts as older than every registry sequence number.
+		// Shards already start with the built-in games in their catalogues. Those
+		// entries count as older than every registry change, so ChangedSeq only has to
+		// be non-zero.
 		e.games[r.Game] = &Game{ID: r.Game, Studio: r.Studio, ChangedSeq: e.seq, Releases: []*Release{r}}
 	}
 	return nil
@@ -259,9 +260,10 @@ func (e *editing) sameReturn(r *Release) *Refusal {
 		}
 		newer := e.rules >= 2
 		if newer && now != nil {
-			// Rules version 1 was more lenient, so the live version's return may
-			// already differ from that of the earlier release x. No new release could
-			// match both, so in that case compare with x only as version 1 did.
+			// Version 1 of the registry's rules missed some RTP changes, so the live
+			// release may already have a different RTP than the earlier release x. A
+			// new release could not match them both. In that case, use version 1's
+			// more lenient comparison for x.
 			_, _, _, differed := changedReturn(x, now, true)
 			newer = !differed
 		}
@@ -312,10 +314,10 @@ func (e *editing) edit(game, version string) (*Release, *Refusal) {
 	return r, nil
 }
 
-// withdraws reports whether the operation rolls back or retires a release. From rules
-// version 2, such operations are allowed even if the release's history has reached its
-// maximum length, so that a release can always be withdrawn. The history stays
-// bounded, because the limit still applies to bringing the release back.
+// withdraws reports whether the operation is a rollback or retirement that may exceed
+// the limit on a release's history. Version 2 of the registry's rules allows this so
+// that a release can always be withdrawn. The history still cannot grow forever,
+// because a release that is over the limit cannot be approved again.
 func (e *editing) withdraws() bool {
 	return e.rules >= 2 && e.op.Move != nil && (e.op.Move.To == RolledBack || e.op.Move.To == Retired)
 }

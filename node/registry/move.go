@@ -88,10 +88,12 @@ func (e *editing) approve(r *Release) *Refusal {
 	return nil
 }
 
-// pushed reports whether person has ever pushed the release. Earlier pushes count too,
-// so that the original pusher cannot approve the release after someone else pushes the
-// same files again. Spaces are normalised because names were recorded exactly as typed
-// before rules version 2.
+// pushed reports whether the person has ever pushed this release. Checking only the
+// latest push would let the original pusher approve the release after someone else
+// pushes it again.
+//
+// Spaces are normalised for the comparison, because older builds recorded names
+// exactly as typed.
 func pushed(r *Release, person string) bool {
 	return slices.ContainsFunc(r.History, func(s Step) bool {
 		return s.Phase == Draft && samePerson(singleSpaced(s.Person), singleSpaced(person))
@@ -133,8 +135,9 @@ func otherCanary(g *Game, other *Release) *Refusal {
 	return refuse(CodeWrongState, "Promote it or roll it back first.", "version %s of %s is in canary", other.Version, g.ID)
 }
 
-// promote makes a release live. The previous live version is retired, but kept for its
-// open rounds and as the rollback target.
+// promote makes a release live and retires the previous live release. The retired
+// release stays available, so that its open rounds can finish and a rollback can
+// restore it.
 func (e *editing) promote(g *Game, r *Release) *Refusal {
 	if other := g.in(Canary); other != nil && other != r {
 		return otherCanary(g, other)

@@ -97,8 +97,8 @@ func (op *Op) Encode() ([]byte, error) {
 	return b, nil
 }
 
-// sum returns a digest of the operation without the time and version that the leader
-// sets.
+// sum returns a digest of the operation. It ignores AtMS and Version, because the
+// leader sets them again on each retry.
 func (op *Op) sum() Digest {
 	c := *op
 	c.AtMS, c.Version = 0, firstRules
@@ -145,8 +145,8 @@ func DecodeResult(b []byte) (Result, error) {
 	return r, nil
 }
 
-// strict decodes one JSON document. It rejects unknown keys, trailing data and
-// versions above newest.
+// strict decodes one JSON document. It returns an error if the document has unknown
+// fields, trailing data, or a version outside the range [1, newest].
 func strict(b []byte, into any, newest int) error {
 	// Check the version first, so that a newer document fails with a VersionError
 	// instead of an unknown key.

@@ -10,8 +10,9 @@ type Overtake struct {
 	Seq uint64 `json:"seq"`
 }
 
-// furthestAhead limits how far a shard may be ahead of the registry. It is far more
-// operations than a recovery could lose.
+// furthestAhead limits how far an Overtake operation may advance the registry's
+// sequence number. The limit is far above the number of operations that a recovery
+// could lose.
 const furthestAhead = 1 << 20
 
 func (e *editing) overtake(op *Overtake) *Refusal {

@@ -158,10 +158,12 @@ func parseRTP(text string) (*big.Rat, bool) {
 	return r, true
 }
 
-// changedReturn returns the first mode whose theoretical return differs between a and
-// b. Modes are matched by name. If renamed is true, a mode of a is also matched with a
-// mode of b that replaces it under a new name, and differences caused by rounding are
-// ignored.
+// changedReturn compares the bet modes of an older release (a) and a newer release
+// (b). It returns the first mode whose theoretical return (RTP) has changed, with the
+// old and new values.
+//
+// Modes are matched by name. Setting renamed also matches modes whose name has
+// changed, and ignores RTP differences caused by rounding.
 func changedReturn(a, b *Release, renamed bool) (mode, was, is string, changed bool) {
 	for _, x := range a.Modes {
 		for _, y := range b.Modes {
@@ -176,8 +178,8 @@ func changedReturn(a, b *Release, renamed bool) (mode, was, is string, changed b
 	return "", "", "", false
 }
 
-// equalRTP reports whether two returns are equal. If rounded is true, one may also be
-// a rounded form of the other.
+// equalRTP reports whether two RTP strings represent the same number. Setting rounded
+// allows them to differ by a rounding error (see lastDigit).
 func equalRTP(a, b string, rounded bool) bool {
 	x, okX := parseRTP(a)
 	y, okY := parseRTP(b)
@@ -189,9 +191,9 @@ func equalRTP(a, b string, rounded bool) bool {
 	return rounded && (d.Cmp(lastDigit(a)) <= 0 || d.Cmp(lastDigit(b)) <= 0)
 }
 
-// lastDigit returns the rounding tolerance of an RTP given as text, as the release
-// check defines it. For a decimal, that is half a unit of the last digit, clamped
-// between 10^-9 and 0.00005. A fraction is treated as exact.
+// lastDigit returns the rounding error that the release check allows for an RTP
+// string. A fraction is exact, so its error is 0. For a number with n decimal places,
+// the error is 0.5 * 10^-n, clamped to [1e-9, 5e-5].
 func lastDigit(text string) *big.Rat {
 	_, digits, _ := strings.Cut(text, ".")
 	switch n := len(digits); {
@@ -206,15 +208,15 @@ func lastDigit(text string) *big.Rat {
 	}
 }
 
-// replaces reports whether mode y of r is the successor of mode x of an older release.
-// That is the case if the modes have the same ID and the same cost. If r no longer has
-// a mode with x's name and cost, either the same ID or the same cost is enough.
+// replaces reports whether a bet mode of this release (y) is the successor of a mode
+// of an older release (x). Normally, their IDs and their costs must both match. If
+// this release has dropped the old mode, one of the two matches is enough.
 func (r *Release) replaces(x, y Mode) bool {
 	sameID, sameCost := x.ID == y.ID, x.CostX100 == y.CostX100
 	return sameID && sameCost || !r.has(x) && (sameID || sameCost)
 }
 
-// has reports whether the release has a mode with the same name and cost.
+// has reports whether the release has a bet mode with the given mode's name and cost.
 func (r *Release) has(mode Mode) bool {
 	return slices.ContainsFunc(r.Modes, func(m Mode) bool { return m.Name == mode.Name && m.CostX100 == mode.CostX100 })
 }
@@ -268,8 +270,8 @@ func (g *Game) Release(version string) *Release {
 	return g.Releases[i]
 }
 
-// in returns the release in phase p, or nil. p must be Live or Canary, which at most
-// one release has at a time.
+// in returns the release that is in the given phase, or nil. The phase must be Live or
+// Canary, because several releases can share the other phases.
 func (g *Game) in(p Phase) *Release {
 	i := slices.IndexFunc(g.Releases, func(r *Release) bool { return r.Phase == p })
 	if i < 0 {

@@ -25,8 +25,9 @@ import (
 const (
 	firstRules  = 1
 	newestRules = 2
-	// rulesLedger is the ledger version that was released together with newestRules. A
-	// voter that reports this ledger version therefore supports newestRules.
+	// rulesLedger is the ledger version that was released together with newestRules.
+	// Voters report their ledger version but not their rules version, so the leader
+	// uses this value to infer that a voter supports newestRules.
 	rulesLedger = 5
 )
 
@@ -53,8 +54,9 @@ func (s *Service) raise(ctx context.Context) {
 	}
 }
 
-// rulesVersion returns the rules version for a new operation. That is newestRules if
-// they are already active or all voters confirm support, and firstRules otherwise.
+// rulesVersion returns the version of the registry's rules to use for a new operation.
+// It returns newestRules if that version is already active or every voter supports it.
+// Otherwise it returns firstRules.
 func (s *Service) rulesVersion(ctx context.Context) int {
 	if s.State().rules >= newestRules {
 		return newestRules
@@ -75,9 +77,10 @@ func (s *Service) rulesVersion(ctx context.Context) int {
 	return newestRules
 }
 
-// checkPerson rejects names that could be mistaken for other names, because they
-// contain invisible characters or mix alphabets within a word. It runs before an
-// operation enters the log, so replicas need not have the same Unicode tables.
+// checkPerson rejects a name that contains invisible characters or mixes alphabets
+// within a word, because it could be mistaken for another name. The check depends on
+// Unicode tables, which differ between builds, so it runs before the operation enters
+// the Raft log instead of in Apply.
 func checkPerson(name string) *Refusal {
 	for word := range strings.FieldsSeq(name) {
 		alphabets := 0
@@ -138,8 +141,8 @@ func OfMachine(person string) bool {
 	return name == Watcher || strings.HasPrefix(name+" ", nodePrefix)
 }
 
-// checkNew validates an operation, independently of the state, before it enters the
-// log.
+// checkNew validates an operation before it enters the Raft log. It does not read the
+// registry's state.
 func checkNew(op *Op) *Refusal {
 	if r := op.check(); r != nil {
 		return r

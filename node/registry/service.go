@@ -61,9 +61,9 @@ type Caller interface {
 // Config configures a Service.
 type Config struct {
 	Node string
-	// Voters are the nodes that bootstrapped the registry. A node that became a voter
-	// later is not in this list, so only a non-nil Group shows that this node has a
-	// replica.
+	// Voters are the nodes that bootstrapped the registry. The list does not include
+	// voters that were added later. To find out whether this node has a replica, check
+	// Group != nil.
 	Voters []string
 	// Presumed returns the likely current voters. If it is nil or returns none, Voters
 	// is used.
@@ -213,7 +213,7 @@ func (s *Service) CatchUp(ctx context.Context) {
 	if s.Leads() {
 		return
 	}
-	ask := s.Presumed() // one of them leads
+	ask := s.Presumed() // if the leader is unknown, ask every voter
 	if leader := s.Leader(); leader != "" {
 		ask = []string{leader}
 	}
@@ -349,8 +349,9 @@ func (s *Service) lead(ctx context.Context, op *Op) (Result, string, error) {
 	return res, "", err
 }
 
-// await waits for the local state to reach seq. A timeout is not an error, because the
-// operation is already committed.
+// await waits for this node's copy of the registry to reach the given sequence number.
+// It gives up silently after a timeout, because the operation is committed even if
+// this node has not seen it yet.
 func (s *Service) await(ctx context.Context, seq uint64) {
 	limit := time.NewTimer(catchUp)
 	defer limit.Stop()

@@ -82,7 +82,8 @@ func (s *State) Releases(game string) []*Release {
 	return all
 }
 
-// KeyOf looks up an active or revoked key by ID among all studios.
+// KeyOf returns the signing key with the given ID and the studio that owns it. It also
+// finds revoked keys.
 func (s *State) KeyOf(id string) (studio string, key Key, ok bool) {
 	for _, st := range s.Studios() {
 		if k, ok := st.Key(id); ok {
@@ -205,7 +206,7 @@ func ordered(list []Digest) []Digest {
 	return slices.Compact(list)
 }
 
-// newestDoc is the snapshot format version that includes the rules version.
+// newestDoc is the newest version of the snapshot format. It added the Rules field.
 const newestDoc = 2
 
 // document is the snapshot format. It uses ordered lists so that encoding is
@@ -236,9 +237,9 @@ func (s *State) Snapshot() ([]byte, error) {
 	return b, nil
 }
 
-// forLearner encodes the state for a non-voter. A non-voter applies no operations, so
-// the rules version and the trust record are omitted, which lets older builds read the
-// result.
+// forLearner encodes the registry for a non-voter. It omits the rules version and the
+// trust record, so that older builds can decode the result. A non-voter does not need
+// them here, because it never applies operations.
 func (s *State) forLearner() ([]byte, error) {
 	c := *s
 	c.rules, c.trust = firstRules, nil

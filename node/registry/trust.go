@@ -11,15 +11,16 @@ type Trust struct {
 	Record json.RawMessage `json:"record"`
 }
 
-// Trust returns the latest record, or nil if there is none. Callers must not modify
-// it.
+// Trust returns the latest record of the cluster's keys and identities, or nil if
+// there is none. Callers must not modify it.
 func (s *State) Trust() *Trust { return s.trust }
 
 // KeepsTrust reports whether the active rules support [Trust].
 func (s *State) KeepsTrust() bool { return s.rules >= 2 }
 
-// setTrust stores a newer record. It allows a gap in Seq, because after recovery from
-// a lost quorum a node may have a later record than the registry.
+// setTrust replaces the trust record with a newer one. Seq may increase by more than
+// one, because a registry that was recovered after losing its quorum may be several
+// updates behind the node that submits the record.
 func (e *editing) setTrust(op *Trust) *Refusal {
 	if e.trust != nil && op.Seq <= e.trust.Seq {
 		return refuse(CodeStale, "Read the record again.", "the trust record is at %d already", e.trust.Seq)

@@ -16,7 +16,7 @@ import (
 )
 
 // installer fetches and loads missing blobs. Its goroutine owns all fields, and
-// workers report their results on done.
+// workers send their results to the done channel.
 type installer struct {
 	*Service
 	busy  map[blobs.Digest]bool
@@ -57,8 +57,8 @@ func (in *installer) run(ctx context.Context) {
 	}
 }
 
-// begin starts installing missing blobs, modules before documents, up to the worker
-// limit.
+// begin starts installing as many missing blobs as the worker limit allows. Game
+// modules take priority over documents.
 func (in *installer) begin(ctx context.Context, state *registry.State) {
 	load, keep := in.missing(state)
 	in.mu.Lock()
@@ -184,8 +184,8 @@ func (s *Service) Ensure(ctx context.Context, d blobs.Digest) error {
 	return errors.Join(fmt.Errorf("none of %d nodes delivered blob %s", len(peers), d), errs)
 }
 
-// fetchFrom downloads a blob from node. It resumes a partial download, even one from
-// another node.
+// fetchFrom downloads a blob from a peer. It resumes a partial download, even if the
+// first part came from a different peer.
 func (s *Service) fetchFrom(ctx context.Context, node string, d blobs.Digest) error {
 	offset, stored := s.cfg.Blobs.Next(d)
 	if stored {

@@ -162,9 +162,9 @@ func (s *Service) metersOf(d blobs.Digest) []uint16 {
 	return versions
 }
 
-// stop unloads a game so that new steps cannot use it. If the game is an outcome
-// table, its file stays open for steps in progress, until the garbage collector closes
-// it.
+// stop unloads a game so that new steps cannot use it. It does not close the file of
+// an outcome table, because steps in progress may still be reading it. The garbage
+// collector closes the file later.
 func (s *Service) stop(ctx context.Context, d blobs.Digest) error {
 	s.mu.Lock()
 	l := s.loaded[d]

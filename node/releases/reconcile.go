@@ -21,9 +21,9 @@ type reconciler struct {
 	shard Shard
 	// waits records, per game, when a release started waiting for a missing module.
 	waits map[string]waiting
-	// ahead records, per game, when this leader first saw that the shard is ahead of
-	// the registry. Such a shard runs different builds than the registry specifies,
-	// and has recorded a registry sequence number that is at least as high.
+	// ahead records, per game, when this leader first saw that the shard has a release
+	// that this node's copy of the registry does not know about. The function beyond
+	// defines this condition.
 	ahead map[string]time.Time
 }
 
@@ -102,9 +102,10 @@ func (r *reconciler) compare(ctx context.Context, state *registry.State) {
 // catches up in a second or two.
 const overtakeAfter = 15 * time.Second
 
-// overtake handles a shard that has been ahead of the registry for overtakeAfter. It
-// submits a [registry.Overtake], which raises the game's sequence number in the
-// registry so that the shard accepts updates again.
+// overtake handles a shard whose catalogue entry is newer than the registry's. If this
+// lasts longer than overtakeAfter, it submits a [registry.Overtake]. That operation
+// raises the game's sequence number in the registry, so that the shard accepts updates
+// again.
 func (r *reconciler) overtake(ctx context.Context, have *wallet.GameBuilds) {
 	since, seen := r.ahead[have.Game]
 	if !seen {
@@ -140,10 +141,10 @@ func (r *reconciler) stakeLimits(leastMinor int64) []wallet.StakeLimit {
 	return limits
 }
 
-// leastStake returns the lower of the live and canary builds' minimum stakes. The
-// shard has one minimum for both, and a canary must not raise it for wallets that play
-// the live build. The lower value is safe, because each module rejects stakes that it
-// does not support.
+// leastStake returns the lower of the live and canary builds' minimum stakes. A shard
+// has only one minimum per game, so using the higher value would block stakes that are
+// valid for one of the builds. The lower value is safe, because each module rejects
+// stakes that it does not support.
 func leastStake(want *registry.Desired) int64 {
 	switch {
 	case want.Live == nil && want.Canary == nil:
@@ -156,10 +157,12 @@ func leastStake(want *registry.Desired) int64 {
 	return min(want.Live.StakeMultipleMinor, want.Canary.StakeMultipleMinor)
 }
 
-// raiseMeters edits the catalogue update order. A module that was released with a fuel
-// meter version that this binary no longer supports gets the binary's own meter
-// version and fuel limit. raiseMeters is called only if the shard runs this binary's
-// newest ledger version, which guarantees that every voter has that meter.
+// raiseMeters replaces obsolete fuel meter versions in a catalogue update. If this
+// binary no longer supports a module's meter, the module gets this binary's current
+// meter and fuel limit.
+//
+// Every voter must support the new meter. The caller ensures this by checking that the
+// shard's ledger version equals wallet.Version.
 func (r *reconciler) raiseMeters(order *wallet.Release) {
 	for _, b := range []*wallet.Build{&order.Live, order.Canary} {
 		if b == nil || b.MeterVersion >= meter.Oldest {
@@ -173,16 +176,16 @@ func (r *reconciler) raiseMeters(order *wallet.Release) {
 	}
 }
 
-// metersUp reports whether the fuel meter versions in have, the shard's catalogue
-// entry, are at least those in the proposed update. A game from the initial catalogue
-// has no meter version and always passes.
+// metersUp reports whether the shard's catalogue entry uses fuel meters at least as
+// new as those in the proposed update. It also returns true for an entry from the
+// shard's initial catalogue, which records no meter version.
 func metersUp(have *wallet.GameBuilds, order *wallet.Release) bool {
 	return have.RegistrySeq == 0 || have.Live.MeterVersion >= order.Live.MeterVersion &&
 		(have.Canary == nil || order.Canary == nil || have.Canary.MeterVersion >= order.Canary.MeterVersion)
 }
 
-// follows reports whether have, the shard's catalogue entry, already matches the
-// proposed update. An entry from the initial catalogue can match even though it has no
+// follows reports whether the shard's catalogue entry already matches the proposed
+// update. An entry from the shard's initial catalogue can match even though it has no
 // registry sequence number.
 func follows(have *wallet.GameBuilds, order *wallet.Release) bool {
 	founded := have.RegistrySeq == 0 && order.Canary == nil && order.Enabled
@@ -209,9 +212,10 @@ func runs(have *wallet.GameBuilds, order *wallet.Release) bool {
 	return have.Canary.Digest == order.Canary.Digest
 }
 
-// waitsForModule requests any missing modules of a release and reports whether the
-// update should wait for them. After ModuleWait the update proceeds anyway. Players
-// are then told to retry, and this node transfers leadership.
+// waitsForModule starts fetching the modules of a release that this node lacks, and
+// reports whether to delay the catalogue update until they arrive. The delay is at
+// most ModuleWait. If a module is still missing after the update, its players get
+// retryable errors and this node tries to transfer leadership.
 func (r *reconciler) waitsForModule(want *registry.Desired) bool {
 	missing := false
 	for _, b := range []*registry.Build{want.Live, want.Canary} {

@@ -64,8 +64,9 @@ func (s *Service) VerifyAll(ctx context.Context) {
 	s.wakeInstaller()
 }
 
-// lost marks blobs that are not in list as missing, so that they are fetched again.
-// Loaded games keep running, because they were verified when loaded.
+// lost takes the list of blobs found on disk and marks all other blobs as missing, so
+// that they are fetched again. A game that is already in memory keeps running, because
+// it was verified when it was loaded.
 func (s *Service) lost(list []blobs.Digest) {
 	here := map[blobs.Digest]bool{}
 	for _, d := range list {

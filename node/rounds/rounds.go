@@ -54,15 +54,15 @@ type Player func(g gamelogic.Game, ctx context.Context, s gamelogic.Step) (gamel
 type budgeted interface {
 	Budget() (meterVersion uint16, fuelPerStep uint64)
 	// Meters reports whether the game supports a version of the fuel meter, and Under
-	// returns the module instrumented with that version. They let a release keep the
-	// version that it was checked with.
+	// returns the module instrumented with that version. These methods let a game keep
+	// running with the meter that its release check used.
 	Meters(meterVersion uint16) bool
 	Under(ctx context.Context, meterVersion uint16) (*gamelogic.Module, error)
 }
 
 // checkBudget returns ErrBudget unless this node can apply the meter version and fuel
-// limit that the shard requires. Builds recorded before ledger version 2 specify
-// neither, and always pass.
+// limit that the shard requires. Games added before ledger version 2 have no such
+// requirements, so they always pass.
 func checkBudget(game gamelogic.Game, ev *wallet.Evaluation) error {
 	if ev.MeterVersion == 0 && ev.FuelPerStep == 0 {
 		return nil
@@ -199,8 +199,8 @@ func checkAction(m *gamelogic.Manifest, req *wallet.PlayRequest, ev *wallet.Eval
 	return fmt.Errorf("the game has no action %d", req.Action)
 }
 
-// opens reports whether the step starts a new round. A round in progress always has
-// state.
+// opens reports whether the step starts a new round. It relies on a round in progress
+// always having non-empty game state.
 func opens(ev *wallet.Evaluation) bool { return len(ev.State) == 0 }
 
 func evaluate(ctx context.Context, module gamelogic.Game, play Player, meta wallet.Meta, req wallet.PlayRequest, ev wallet.Evaluation, seed [32]byte) (wallet.Op, error) {
@@ -238,9 +238,9 @@ func evaluate(ctx context.Context, module gamelogic.Game, play Player, meta wall
 	}, nil
 }
 
-// rejectsOffer reports whether err means that the module rejected the action itself,
-// not just the choice. Rejecting a choice is legitimate: fewer options may remain than
-// the manifest declares, and the player can pick another.
+// rejectsOffer reports whether err means that the module rejected a whole action, as
+// opposed to one of the action's options. A module may legitimately reject an option
+// that is no longer available, because the player can pick another.
 func rejectsOffer(a gamelogic.Action, err error) bool {
 	return errors.Is(err, gamelogic.ErrUnknownAction) || errors.Is(err, gamelogic.ErrBadInput) && a.Choices <= 1
 }

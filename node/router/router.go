@@ -91,8 +91,8 @@ type state struct {
 	// which needs no waiting goroutine.
 	leaderCtx context.Context
 	end       context.CancelFunc
-	// answered is the last node that responded as the leader. It is used only without
-	// a local replica.
+	// answered is the last node that responded as the shard's leader. The router needs
+	// it only if this node has no replica to ask who leads.
 	answered finding
 }
 
@@ -193,10 +193,12 @@ func (r *Router) Call(ctx context.Context, shard Shard, procedure string, call l
 	}
 }
 
-// worst picks the error to return after several attempts. err is the last attempt's
-// error. unknown, if not nil, is the error of an attempt that may have been applied.
-// worst normally returns unknown, because the rejection of a retry does not prove that
-// the earlier attempt failed.
+// worst picks the error to return after several attempts. The first argument is the
+// last attempt's error. The second is the error of an attempt with an unknown outcome,
+// or nil if there was no such attempt.
+//
+// An unknown outcome normally takes precedence, because a rejected retry does not
+// prove that the earlier attempt failed.
 func worst(err, unknown error) error {
 	if unknown == nil || errors.Is(err, unknown) {
 		return err

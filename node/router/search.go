@@ -9,23 +9,23 @@ import (
 	"github.com/edgereel/edgereel/node/internal/forward"
 )
 
-// search finds a shard's leader for one call on a node without a replica. It tries the
-// candidates in turn, in repeated rounds, because the voters learn of a new leader
-// seconds before gossip does.
+// search finds a shard's leader for one call on a node without a replica. It makes
+// repeated passes over the candidate nodes. Asking them is faster than waiting for
+// gossip, which takes seconds to report a new leader.
 //
-// A node is asked twice in one round only if it is reachable and the last response
-// named it as the leader. A leadership transfer is then in progress, and retrying that
-// node is faster than asking others in distant regions.
+// Normally each node is asked once per pass. The exception is a reachable node that
+// the last response named as the leader. That node is probably still taking over, so
+// retrying it is faster than asking nodes in distant regions.
 type search struct {
-	// asked lists the nodes tried in this round. failed lists those that gave no
-	// useful response.
+	// asked lists the nodes tried in the current pass over the candidates. failed
+	// lists those that gave no useful response.
 	asked, failed []string
 	// named is the leader according to the last response. gossiped is the leader
 	// according to gossip before the last attempt.
 	named, gossiped string
-	// retryUntil is when to stop retrying the node in named and move on to the next
-	// candidate. Without it, a stuck node that keeps claiming to lead would be retried
-	// forever.
+	// retryUntil is when to stop retrying the supposed leader and move on to the next
+	// candidate. Without this deadline, a stuck node that keeps claiming to lead would
+	// be retried forever.
 	retryUntil time.Time
 }
 
@@ -53,9 +53,13 @@ func (s *search) next(candidates []string) string {
 
 func (s *search) used() bool { return len(s.asked) > 0 }
 
-// candidates lists the possible leaders, most likely first. These are the hint from
-// the last response, the node that served the last call (unless gossip has changed
-// since), the leader according to gossip, and the voters in order of health.
+// candidates lists the nodes that may be the shard's leader, in the order in which to
+// try them:
+//   - the leader named in the last response
+//   - the node that served the last call, unless gossip has reported a new leader
+//     since
+//   - the leader according to gossip
+//   - the voters, healthiest first
 func (r *Router) candidates(shard Shard, hint string, last finding, s *search) []string {
 	voters := shard.Voters
 	if r.cfg.Voters != nil {

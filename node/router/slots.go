@@ -53,7 +53,7 @@ func (m *SlotMap) Shards() []Shard { return slices.Clone(m.shards) }
 // Of returns the shard of a slot.
 func (m *SlotMap) Of(slot int) Shard { return m.shards[m.owner[slot%wallet.Slots]] }
 
-// Home returns the slots of all shards whose home is region.
+// Home returns the slots of all shards that have the given home region.
 func (m *SlotMap) Home(region string) []int {
 	var slots []int
 	for slot, i := range m.owner {

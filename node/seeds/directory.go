@@ -14,7 +14,8 @@ type Directory struct {
 	random   io.Reader
 	lookup   []byte
 	wrapping []byte
-	// others are wrapping keys that are used only for decryption.
+	// others holds the inactive wrapping keys. They can decrypt per-player keys but
+	// never encrypt new ones.
 	others [][]byte
 }
 
@@ -58,9 +59,9 @@ func (d *Directory) Lookup(operator, player, currency string) [32]byte {
 	return [32]byte(mac.Sum(nil))
 }
 
-// SealIdentity encrypts a player ID with a new key. It returns the ciphertext as
-// identity, and the new key, encrypted with the directory's key, as wrapped. To erase
-// the player ID, it is enough to destroy the wrapped key.
+// SealIdentity encrypts a player ID with a new per-player key, and then encrypts that
+// key with the directory's wrapping key. It returns the encrypted ID and the encrypted
+// key. Destroying the encrypted key is enough to erase the player ID.
 func (d *Directory) SealIdentity(wallet [16]byte, player string) (identity, wrapped []byte, err error) {
 	key := make([]byte, keyBytes)
 	if err := fill(d.random, key); err != nil {

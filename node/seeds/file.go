@@ -32,8 +32,7 @@ const (
 	stateVerifyOnly  = "verify_only"
 )
 
-// readSecret decodes the JSON file at path into form, and refuses a file that
-// others can read.
+// readSecret decodes a JSON key file. It rejects a file that other users can read.
 func readSecret(path string, form any) error {
 	text, err := secretfile.Read(path)
 	if err != nil {
@@ -93,9 +92,9 @@ func newKeyID(random io.Reader) (string, error) {
 	return hex.EncodeToString(id[:]), nil
 }
 
-// Related reports whether two key files of the same kind belong to the same cluster.
-// Directory files must have the same lookup key; seed and token files must share a key
-// ID.
+// Related reports whether two key files belong to the same cluster. Two player
+// directory files do if their lookup keys are equal. Two seed key files, or two token
+// key files, do if they have a key ID in common.
 func Related(a, b []byte) bool {
 	type key struct {
 		ID string `json:"id"`

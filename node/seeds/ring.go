@@ -38,8 +38,8 @@ func NewRing(random io.Reader, now time.Time) (*Ring, error) {
 	return (&Ring{random: orSystem(random)}).Rotate(now)
 }
 
-// LoadRing reads a file written by Save. Nonces come from random, or from crypto/rand
-// if it is nil.
+// LoadRing reads a file written by Save. The ring uses the given reader to generate
+// nonces and keys. A nil reader means crypto/rand.
 func LoadRing(path string, random io.Reader) (*Ring, error) {
 	var form ringFile
 	if err := readSecret(path, &form); err != nil {
@@ -94,7 +94,7 @@ func (r *Ring) Rotate(now time.Time) (*Ring, error) {
 	return next, nil
 }
 
-// Succeed returns a ring with a new key that takes over at the time from. The current
+// Succeed returns a ring with a new key that takes over at the given time. The current
 // keys stay in use until then, which leaves time to distribute the ring to every node.
 func (r *Ring) Succeed(from time.Time) (*Ring, error) {
 	next, err := r.Rotate(from)
@@ -108,8 +108,9 @@ func (r *Ring) Succeed(from time.Time) (*Ring, error) {
 // used.
 func (r *Ring) SetClock(now func() time.Time) { r.now = now }
 
-// active returns the newest active key whose start time has passed. If all start times
-// are in the future, it returns the earliest.
+// active returns the key with which to encrypt new seeds. That is the newest active
+// key whose start time has passed. If no key has started yet, it is the key that will
+// start first.
 func (r *Ring) active() (ringKey, error) {
 	now := time.Now
 	if r.now != nil {

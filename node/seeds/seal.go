@@ -17,7 +17,8 @@ const (
 	headerBytes = 1 + chacha20poly1305.NonceSizeX
 )
 
-// seal encrypts plain and returns the version, nonce and ciphertext concatenated.
+// seal encrypts the plaintext. The result consists of the format version, the nonce
+// and the ciphertext, in that order.
 func seal(random io.Reader, key, plain, associated []byte) ([]byte, error) {
 	aead, err := chacha20poly1305.NewX(key)
 	if err != nil {

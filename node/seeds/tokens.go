@@ -87,9 +87,9 @@ func (t *Tokens) Save(path string) error {
 	return writeSecret(path, tokensFile{Version: fileVersion, Keys: t.keys})
 }
 
-// Issuer returns an issuer that signs with the newest active key and uses cluster as
-// the audience. It fails if this node has no active private key. If now is nil,
-// time.Now is used.
+// Issuer returns an issuer of access tokens for the given cluster, which signs with
+// the newest active key. It fails if this node has no active private key. A nil clock
+// means time.Now.
 func (t *Tokens) Issuer(cluster string, now func() time.Time) (token.Issuer, error) {
 	var newest *tokenKey
 	for i := range t.keys {
@@ -104,8 +104,8 @@ func (t *Tokens) Issuer(cluster string, now func() time.Time) (token.Issuer, err
 	return token.Issuer{Key: ed25519.NewKeyFromSeed(newest.Seed), KeyID: newest.ID, Audience: cluster, Now: now}, nil
 }
 
-// Verifier returns a verifier that accepts tokens for cluster signed with any of the
-// keys. If now is nil, time.Now is used.
+// Verifier returns a verifier of access tokens for the given cluster. It accepts
+// signatures from active and verify-only keys. A nil clock means time.Now.
 func (t *Tokens) Verifier(cluster string, now func() time.Time) token.Verifier {
 	keys := make(map[string]ed25519.PublicKey, len(t.keys))
 	for _, k := range t.keys {

@@ -13,9 +13,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// HCLog adapts logger for a HashiCorp library and labels its output with component.
-// The trace level maps to a level below debug. The level of logger applies; SetLevel
-// has no effect.
+// HCLog adapts a slog.Logger for a HashiCorp library and labels each line with the
+// component name. Trace messages are logged below the debug level. The slog.Logger
+// decides which levels are enabled, so calling SetLevel on the result has no effect.
 func HCLog(logger *slog.Logger, component string) hclog.Logger {
 	return hcLogger{base: logger, log: logger.With("component", component), name: component}
 }
@@ -71,13 +71,13 @@ func (l hcLogger) Log(level hclog.Level, msg string, args ...any) {
 	l.log.Log(context.Background(), slogLevel(level), msg, l.readable(args)...) //nolint:sloglint // the library chose the text
 }
 
-// ownKeys are the keys that the node adds to its log lines. Libraries must not repeat
-// them, because log stores resolve duplicate keys inconsistently.
+// ownKeys are the attribute names that the node adds to its log lines. Libraries must
+// not repeat them, because log stores handle duplicate JSON keys inconsistently.
 var ownKeys = []string{"time", "level", "msg", "cluster", "node", "region", "component", "trace_id", "span_id"}
 
-// readable converts values to the text that hclog would print: it expands hclog.Format
-// values, and formats Stringers and structs instead of encoding them as JSON. It
-// prefixes keys in ownKeys with the component name.
+// readable converts hclog key-value pairs for use with slog. It renders hclog.Format
+// values, Stringers and structs as text, as hclog would. If a key clashes with one in
+// ownKeys, it gets the component name as a prefix.
 func (l hcLogger) readable(args []any) []any {
 	values := make([]any, len(args))
 	for i, arg := range args {

@@ -32,7 +32,7 @@ func NewHealth() *Health {
 	return h
 }
 
-// Started records that the log has been replayed.
+// Started marks the node's startup as complete.
 func (h *Health) Started() { h.Startup.Set("started", nil) }
 
 // Draining marks the node as not ready because it is shutting down.

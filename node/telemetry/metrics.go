@@ -173,14 +173,14 @@ func (m *Metrics) CanaryRolledBack(game string) { m.canaryRollbacks.WithLabelVal
 // LiveAlarm counts a live version whose results do not match its report.
 func (m *Metrics) LiveAlarm(game string) { m.liveAlarms.WithLabelValues(game).Inc() }
 
-// Committed records an entry's number of operations and the time from proposing to
-// applying it.
+// Committed records how many operations a Raft entry contained, and how long the entry
+// took from being proposed to being applied.
 func (m *Metrics) Committed(shard uint32, operations int, took time.Duration) {
 	m.batch.WithLabelValues(label(shard)).Observe(float64(operations))
 	m.commit.WithLabelValues(label(shard)).Observe(took.Seconds())
 }
 
-// Fsynced observes one sync of the node's log.
+// Fsynced records the duration of one fsync of the node's Raft log.
 func (m *Metrics) Fsynced(took time.Duration) { m.fsync.Observe(took.Seconds()) }
 
 // Voters sets how many voters a shard has.
@@ -234,8 +234,9 @@ func (m *Metrics) BrowserCertificate(from, to time.Time) {
 	m.browserLife.WithLabelValues().Set(float64(to.Unix() - from.Unix()))
 }
 
-// TokenExpires sets the earliest time at which some holder of role will have no
-// unexpired token left. The zero time removes the series.
+// TokenExpires records when an access token with the given role next needs renewal.
+// That is the earliest time at which a token holder's last token expires. The zero
+// time removes the role's time series.
 func (m *Metrics) TokenExpires(role string, at time.Time) {
 	if at.IsZero() {
 		m.tokenEnds.DeleteLabelValues(role)
