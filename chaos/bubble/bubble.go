@@ -29,7 +29,7 @@ func Each(settle time.Duration, simulations ...func(t *testing.T) int) {
 		for _, simulate := range simulations {
 			code := 1
 			synctest.Test(t, func(t *testing.T) {
-				defer func() { <-time.After(settle) }() // virtual time stops when this function returns
+				defer func() { <-time.After(settle) }() // let goroutines exit while virtual time still advances
 				code = simulate(t)
 			})
 			if code != 0 {

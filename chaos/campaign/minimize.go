@@ -14,10 +14,12 @@ import (
 // minimize.
 var ErrHolds = errors.New("no violation was found")
 
-// Minimize finds a small subset of p's faults that still causes one of p's violations.
-// Goroutine scheduling varies between runs, so each subset is run tries times and
-// counts as failing if any run fails. If tried is not nil, it is called with the
-// outcome of each subset.
+// Minimize finds a small subset of a simulation's faults that still reproduces one of
+// its violations.
+//
+// Goroutine scheduling varies between runs, so each subset is run several times, as
+// set by the tries argument. A subset counts as failing if at least one of its runs
+// fails. The optional callback receives the size and outcome of each subset.
 func Minimize(ctx context.Context, cfg Config, p Piece, tries int, tried func(faults int, breaks bool)) (*plan.File, error) {
 	p.Dir, cfg.Done, cfg.Fault = "", nil, nil
 	run := func(p Piece) (*Result, error) {
@@ -60,9 +62,9 @@ func Minimize(ctx context.Context, cfg Config, p Piece, tries int, tried func(fa
 	return &plan.File{Version: plan.Version, Stack: p.Stack, Seed: p.Seed, Virtual: p.Virtual.String(), Faults: smallest}, nil
 }
 
-// shrink uses delta debugging to find a small subset of list for which fails returns
-// true. It tries removing smaller and smaller parts, and keeps each removal after
-// which fails is still true. It assumes that fails(list) is true.
+// shrink uses delta debugging to find a small subset of the list that still satisfies
+// the predicate. It tries removing smaller and smaller chunks, and keeps a removal if
+// the predicate still holds. The predicate must hold for the whole list.
 func shrink[T any](list []T, fails func([]T) bool) []T {
 	for parts := 2; len(list) > 1; {
 		size := (len(list) + parts - 1) / parts
@@ -74,7 +76,7 @@ func shrink[T any](list []T, fails func([]T) bool) []T {
 					return part
 				}
 				if parts == 2 {
-					continue // with two parts, the complement is tested as a part itself
+					continue // removing one half leaves the other half, which this loop tests anyway
 				}
 				if rest := slices.Concat(list[:from], list[to:]); fails(rest) {
 					parts = max(parts-1, 2)

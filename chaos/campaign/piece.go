@@ -29,7 +29,8 @@ type Piece struct {
 	Dir string `json:"dir"`
 }
 
-// Check returns an error if the stack is unknown or cannot inject one of the faults.
+// Check returns an error if p.Stack is unknown, or if that kind of simulation does not
+// support one of p.Faults.
 func (p Piece) Check() error {
 	switch p.Stack {
 	case Whole:
@@ -59,17 +60,16 @@ func length(stack string) time.Duration {
 	return 40 * time.Minute
 }
 
-// shortest is the duration below which a shard simulation mostly reorders Raft RPCs
-// instead of injecting the usual faults; see Piece.short.
+// A shard simulation counts as short if its virtual duration is below this limit. See
+// Piece.short.
 const shortest = time.Minute
 
 // short reports whether p is a brief shard simulation, which reorders Raft RPCs most
 // of the time instead of injecting occasional faults.
 func (p Piece) short() bool { return p.Stack == Shards && p.Virtual < shortest }
 
-// Repeat splits several campaigns of equal length into pieces, as Cut does for one.
-// runs is the number of campaigns. The first campaign uses seed, and the others use
-// seeds derived from it.
+// Repeat calls Cut once for each of the given number of runs and returns all the
+// pieces. The first run uses the given seed, and the others use seeds derived from it.
 func Repeat(runs int, stack string, seed uint64, virtual time.Duration) []Piece {
 	var pieces []Piece
 	for n := range runs {

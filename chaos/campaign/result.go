@@ -19,7 +19,7 @@ type Result struct {
 	Acknowledged, Refused, Unknown, Reads int
 	// Leaderless is the longest time that a shard had no leader while a quorum was
 	// connected. CaughtUp is the longest time that replicas took to converge after a
-	// fault. Only the Shards stack measures them.
+	// fault. These fields are zero unless Piece.Stack is Shards.
 	Leaderless, CaughtUp time.Duration
 	// Trace is a hash of the execution (see package trace).
 	Trace string
@@ -44,8 +44,8 @@ type Total struct {
 
 	Acknowledged, Refused, Unknown, Reads int
 
-	// Leaderless and CaughtUp are the maximums of the Result fields of the same names
-	// over all simulations.
+	// The largest Result.Leaderless and the largest Result.CaughtUp of all
+	// simulations.
 	Leaderless, CaughtUp time.Duration
 
 	Violations int

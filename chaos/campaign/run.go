@@ -162,10 +162,12 @@ func runSubprocess(cmd *exec.Cmd, pieces []Piece, fault func(Piece, string)) ([]
 	return results, errors.Join(err, cmd.Wait())
 }
 
-// scratchDir creates a temporary directory whose name has a fixed length, which keeps
-// runs under tools/simdet reproducible. A path of another length would shift the
-// addresses of later allocations, and addresses determine the iteration order of maps
-// with pointer keys.
+// scratchDir creates a temporary directory whose name has a fixed length.
+//
+// The fixed length keeps deterministic builds (tools/simdet) reproducible. A longer
+// path string would shift the memory addresses of later allocations. That would change
+// the iteration order of maps with pointer keys, and thus the course of the
+// simulation.
 func scratchDir() (string, error) {
 	within := memoryDir()
 	if within == "" {

@@ -29,8 +29,9 @@ type message struct {
 }
 
 // Serve is the main function of a simulation subprocess. It reads a list of pieces
-// from in, simulates them in sequence and writes progress and results to out. It never
-// returns: the process exits after the last piece, or when in is closed.
+// from its input, simulates them in sequence, and writes progress and results to its
+// output. It never returns. The process exits after the last piece, or when the input
+// is closed.
 func Serve(in io.Reader, out io.Writer) {
 	decoder := json.NewDecoder(in)
 	var pieces []Piece
@@ -130,8 +131,8 @@ func (s *served) shards() (*Result, error) {
 	}, err
 }
 
-// keep saves the plan and the history for debugging, and the node logs if the run
-// failed.
+// keep saves the fault plan and the clients' history for debugging. If the run found a
+// violation, it also saves the nodes' log output.
 func (s *served) keep(r *Result) error {
 	at := func(name string) string {
 		return filepath.Join(s.piece.Dir, fmt.Sprintf("%s-%d-%s", s.piece.Stack, s.piece.Seed, name))

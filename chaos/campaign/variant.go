@@ -17,7 +17,7 @@ func wholeConfig(p Piece) sim.Config {
 		Cluster: sim.ClusterConfig{Shards: 1 + btoi(p.Seed/8%4 == 0), Heartbeat: 4 * time.Second},
 	}
 	if slices.ContainsFunc(p.Faults, func(f sim.Fault) bool { return f.Kind == sim.Far }) {
-		cfg.Cluster.Heartbeat = 0 // long timers would hide the distance
+		cfg.Cluster.Heartbeat = 0 // use the default timeouts; long ones would tolerate the added latency
 	}
 	return cfg
 }

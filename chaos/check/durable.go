@@ -28,10 +28,10 @@ func (e *Evidence) Acknowledged() int {
 	return n
 }
 
-// Durable checks that each acknowledged operation is in the ledger with the same
-// position and amounts, and that rejected operations are not. A rejection applies only
-// to its own attempt: another attempt with the same key, acknowledged or of unknown
-// outcome, may have taken effect.
+// Durable checks that each acknowledged operation is in the ledger, with the position
+// and amounts that the client was told. It also checks that rejected operations are
+// not in the ledger. It skips that second check if another attempt with the same
+// idempotency key was acknowledged or has an unknown outcome.
 func (e *Evidence) Durable() []Problem {
 	attempted := e.mayHaveTakenEffect()
 	var problems []Problem
@@ -59,8 +59,8 @@ func problem(check string, r *history.Record, detail string) Problem {
 	return Problem{Check: check, Wallet: r.Wallet, Key: r.Key, Shard: r.Shard, Seq: r.ShardSeq, Detail: detail}
 }
 
-// sameBody reports whether the rejected request r is the operation in the journal,
-// rather than a different request that reused its key.
+// sameBody reports whether the rejected request r and the journaled operation f are
+// one operation, rather than two that share an idempotency key.
 func sameBody(r *history.Record, f *Fact) bool {
 	return r.Code != "key_reused" && r.StakeMinor == f.StakeMinor && r.AmountMinor == f.AmountMinor
 }
@@ -151,8 +151,9 @@ func textsDiffer(r *history.Record, f *Fact) string {
 	return ""
 }
 
-// matchesDigest reports whether text is the hex encoding of digest. If the argument
-// none is true, no digest is expected and text must be empty.
+// matchesDigest reports whether the string is the hex encoding of the digest. If the
+// last argument is true, no digest is expected, and it reports whether the string is
+// empty.
 func matchesDigest(text string, digest wallet.Hash, none bool) bool {
 	if none {
 		return text == ""
@@ -162,7 +163,8 @@ func matchesDigest(text string, digest wallet.Hash, none bool) bool {
 	return text == string(digits[:])
 }
 
-// SameResults reports keys that were acknowledged with different results.
+// SameResults reports each idempotency key that was acknowledged more than once with
+// different results.
 func (e *Evidence) SameResults() []Problem {
 	first := make([]*history.Record, len(e.facts))
 	var problems []Problem
@@ -184,7 +186,8 @@ func (e *Evidence) SameResults() []Problem {
 	return problems
 }
 
-// core returns the fields of r that must be equal for every retry of its key.
+// core returns a copy of r without the fields that may differ between retries of one
+// operation.
 func core(r *history.Record) history.Record {
 	c := *r
 	c.CallNS, c.ReturnNS, c.Node, c.Attempts, c.Player, c.Code = 0, 0, "", 0, "", ""
@@ -216,15 +219,15 @@ func (e *Evidence) NoInvention() []Problem {
 	})
 }
 
-// NoInventionSinceOpening is like NoInvention, but also covers operations before a
-// wallet's first record and wallets with no records. Use it if the wallets were opened
-// for this history. The opening itself needs no record.
+// NoInventionSinceOpening is a stricter form of NoInvention, for a history that covers
+// its wallets from their creation. Every journaled client operation must have a
+// history record, except the operation that opened the wallet.
 func (e *Evidence) NoInventionSinceOpening() []Problem {
 	return e.invented(func(f *Fact) bool { return f.Class != classWallet })
 }
 
-// invented reports the journaled operations that have no history record. It skips
-// those for which counts returns false.
+// invented reports the journaled operations that pass the given filter but have no
+// history record.
 func (e *Evidence) invented(counts func(*Fact) bool) []Problem {
 	var problems []Problem
 	for _, facts := range e.ledger.facts {

@@ -3,9 +3,8 @@ package check
 import "github.com/edgereel/edgereel/chaos/history"
 
 // Evidence matches the clients' history records with the ledger's operations by
-// idempotency key. All checks share this matching, because a one-hour run has a
-// million keys and looking them up repeatedly would be slow. It is safe for concurrent
-// reads.
+// idempotency key. The matching is computed once for all checks, because it is slow
+// for the million keys of a one-hour run. An Evidence is safe for concurrent reads.
 type Evidence struct {
 	records []history.Record
 	ledger  *Ledger
@@ -21,8 +20,9 @@ type Evidence struct {
 	facts   [][]*Fact
 }
 
-// Compare joins records with ledger. Neither may be modified afterwards. If ledger is
-// nil, only Settle is meaningful, and it leaves unknown outcomes unresolved.
+// Compare matches the history records with the ledger's operations. Neither argument
+// may be modified afterwards. If the ledger is nil, call no method other than Settle,
+// which then leaves unknown outcomes unresolved.
 func Compare(records []history.Record, ledger *Ledger) *Evidence {
 	e := &Evidence{records: records, ledger: ledger, present: map[*Fact]int32{}, absent: map[key]int32{}, key: make([]int32, len(records))}
 	for i := range records {

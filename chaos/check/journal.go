@@ -65,8 +65,8 @@ type ChainReader struct {
 	hash  wallet.Hash
 	known bool // whether hash holds the chain hash at sequence next-1
 	op    wallet.Op
-	// prices holds the cost of a round in each game mode, as set by the records read
-	// so far.
+	// prices holds the cost of a round in each game mode, according to the journal
+	// records read so far.
 	prices prices
 	// operatorWide is true while the shard's ledger version requires transaction IDs
 	// to be unique per operator rather than per wallet. It is false if the version is
@@ -80,15 +80,16 @@ func NewChainReader(shard uint32, fromSeq uint64) *ChainReader {
 	return &ChainReader{shard: shard, next: max(fromSeq, 1), prices: prices{}}
 }
 
-// Head is the last sequence read and the chain hash after it.
+// Head returns the sequence number and chain hash of the last journal record that was
+// read.
 func (c *ChainReader) Head() (uint64, wallet.Hash) { return c.next - 1, c.hash }
 
 // Op is the last operation read.
 func (c *ChainReader) Op() wallet.Op { return c.op }
 
-// Read checks the next record against the chain and decodes it. After an error
-// the journal is not to be trusted any further. The fact is nil for operations
-// that concern no wallet.
+// Read decodes the next journal record and checks that it continues the hash chain. It
+// returns a nil Fact if the operation affects no wallet. After an error, the rest of
+// the journal cannot be trusted.
 func (c *ChainReader) Read(r *wallet.Record) (*Fact, error) {
 	if r.Seq != c.next {
 		return nil, fmt.Errorf("sequence %d follows %d", r.Seq, c.next-1)
@@ -198,8 +199,7 @@ func newFact(shard uint32, r *wallet.Record, op wallet.Op, res *wallet.Result, h
 
 func stepKey(session string, step uint64) string { return fmt.Sprintf("%s/%d", session, step) }
 
-// classOf returns the namespace of idempotency keys that a kind of history record
-// uses.
+// classOf returns the idempotency key namespace for the given kind of history record.
 func classOf(kind string) string {
 	switch kind {
 	case history.KindOpenWallet:

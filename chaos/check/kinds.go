@@ -11,13 +11,13 @@ import (
 // rule is for operations that move no money and do not advance a wallet's sequence
 // number.
 type rule struct {
-	// delta returns the amount by which the operation must change the wallet's balance
-	// minus its debt.
+	// delta returns the expected change in the wallet's net balance (balance - debt).
 	delta func(f *Fact) int64
 	// describe copies the idempotency key and the requested amounts from op into f. It
 	// is nil if this kind of operation has no key or amounts to check.
 	describe func(f *Fact, op wallet.Op)
-	// history is the kind of the matching history record, if clients record one.
+	// history is the history.Record.Kind that clients use for this operation, or "" if
+	// they do not record it.
 	history string
 }
 
@@ -99,7 +99,8 @@ var rules = map[wallet.Kind]rule{
 // inWallet reports whether this kind of operation advances a wallet's sequence number.
 func (r rule) inWallet() bool { return r.delta != nil }
 
-// from adapts a function on one type of operation to rule.describe.
+// from converts a function that takes one concrete operation type into a function that
+// takes a wallet.Op, as rule.describe requires.
 func from[O wallet.Op](describe func(*Fact, O)) func(*Fact, wallet.Op) {
 	return func(f *Fact, op wallet.Op) { describe(f, op.(O)) }
 }
@@ -107,7 +108,7 @@ func from[O wallet.Op](describe func(*Fact, O)) func(*Fact, wallet.Op) {
 func noMoney(*Fact) int64 { return 0 }
 
 func reversalDelta(f *Fact) int64 {
-	if f.DebtMinor > 0 { // up to ledger version 4 a shortfall did not become a debt
+	if f.DebtMinor > 0 { // from ledger version 5 on, the amount that the balance cannot cover becomes a debt
 		return f.WinMinor - f.CostMinor - f.ShortfallMinor
 	}
 	return f.WinMinor - f.CostMinor

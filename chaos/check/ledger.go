@@ -26,7 +26,8 @@ type Ledger struct {
 	problems []Problem
 }
 
-// walletState is a wallet's state after the last of its operations that was added.
+// walletState is a wallet's state after the most recent operation passed to
+// Ledger.Add.
 type walletState struct {
 	seq     uint64
 	balance int64
@@ -35,14 +36,14 @@ type walletState struct {
 	rounds  rounds
 }
 
-// NewLedger returns a Ledger that keeps the facts of the wallets for which keep
-// returns true.
+// NewLedger returns an empty Ledger. The filter selects the wallets whose operations
+// are retained; see Ledger.Keep.
 func NewLedger(keep func(wallet string) bool) *Ledger {
 	return &Ledger{Keep: keep, facts: map[key][]*Fact{}, last: map[string]*walletState{}}
 }
 
-// Add adds a fact, or does nothing if f is nil. Each shard's facts must be added in
-// order.
+// Add adds a journaled operation, or does nothing if f is nil. Each shard's operations
+// must be added in journal order.
 func (l *Ledger) Add(f *Fact) {
 	if f == nil {
 		return
@@ -105,8 +106,8 @@ func (l *Ledger) follow(f *Fact) {
 	before.seq, before.balance, before.debt, before.shard = f.WalletSeq, f.BalanceMinor, f.DebtMinor, f.Shard
 }
 
-// Problems returns the violations within the journal itself, including duplicated
-// keys.
+// Problems returns the violations that can be found without the clients' history, such
+// as an idempotency key that was applied twice.
 func (l *Ledger) Problems() []Problem {
 	problems := slices.Clone(l.problems)
 	type scope struct {

@@ -26,9 +26,10 @@ type LinearConfig struct {
 	Parallel int
 }
 
-// Linearizable searches, for each wallet, for an order of operations that respects
-// their call and return times and explains every balance and sequence in the
-// responses. records must come from [Evidence.Settle].
+// Linearizable checks that each wallet's history is linearizable. It searches for an
+// order of the operations that is consistent with their call and return times, and
+// with the balances and sequence numbers in the responses. The records must come from
+// [Evidence.Settle].
 func Linearizable(records []*history.Record, cfg LinearConfig) []Problem {
 	cfg.Timeout = cmp.Or(cfg.Timeout, 30*time.Second)
 	cfg.Parallel = cmp.Or(cfg.Parallel, 2)
@@ -103,8 +104,8 @@ type account struct {
 	balance int64
 }
 
-// step returns the possible states after r. It returns none if r cannot occur in state
-// a.
+// step returns the states that the wallet can be in after the operation r. It returns
+// nil if r is impossible in the current state.
 func (a account) step(r *history.Record, complete bool) []account {
 	if r.Effect == history.Unknown {
 		return a.unknown(r)
@@ -160,8 +161,8 @@ func omitsBalance(r *history.Record) bool {
 	return r.Kind == history.KindOpenSession || r.Kind == history.KindCloseSession
 }
 
-// delta returns the operation's change to the balance. exact is false if the record
-// does not determine it.
+// delta returns the amount by which the operation changes the balance. The second
+// result is false if the amount cannot be computed from the history record.
 func delta(r *history.Record) (change int64, exact bool) {
 	switch r.Kind {
 	case history.KindDeposit:

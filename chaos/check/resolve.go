@@ -56,8 +56,8 @@ func (e *Evidence) Settle() []*history.Record {
 	})
 }
 
-// merge combines two records of one key into a record that spans from the earliest
-// call to the earliest acknowledgement.
+// merge combines two history records that share an idempotency key. The result has the
+// earlier call time and the time of the first acknowledgement.
 func merge(a, b history.Record) history.Record {
 	if a.Effect == history.Unknown && b.Effect == history.Applied {
 		a, b = b, a

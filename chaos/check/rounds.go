@@ -34,10 +34,10 @@ func (p prices) learn(op wallet.Op) {
 	}
 }
 
-// judge checks a single step and describes the violation, or returns "". The step must
-// be recorded with the epoch, round, nonce and module that it was evaluated for, and
-// must cost its mode's price. The cost is recomputed in hundredths, so that the check
-// cannot share a rounding error with the ledger.
+// judge checks one game step and describes the violation, or returns "". The step's
+// result must have the same epoch, round, nonce and module as its evaluation. The
+// amount debited must match the price of the game mode. That comparison uses no
+// division, so that it cannot repeat a rounding error of the ledger.
 func (p prices) judge(op wallet.Op, res *wallet.Result) string {
 	var basis wallet.Basis
 	var asked wallet.PlayRequest
@@ -72,7 +72,8 @@ type rounds struct {
 	open  map[uint64]wallet.Hash // module by round
 }
 
-// follow checks the wallet's next fact and describes the violation, or returns "".
+// follow checks the wallet's next journaled operation. It returns a description of the
+// violation, or "" if there is none.
 func (r *rounds) follow(f *Fact) string {
 	module, open := r.open[f.round]
 	switch {

@@ -23,8 +23,9 @@ type Voters struct {
 	Nodes []string `json:"nodes"`
 }
 
-// describe asks the nodes for each shard's voters after the faults. It prefers the
-// response with the highest term and, within a term, the leader's.
+// describe asks every node for each shard's voters. It is called after all faults have
+// ended. If the nodes disagree, the response with the highest Raft term wins, and the
+// leader's response breaks a tie.
 func (r *run) describe(ctx context.Context) *Cluster {
 	c := &Cluster{Own: r.own, Nodes: r.names()}
 	latest := map[uint32]*edgereelv1.ShardStatus{}
@@ -47,10 +48,12 @@ func (r *run) describe(ctx context.Context) *Cluster {
 	return c
 }
 
-// cluster returns the run's nodes and voters from the timeline. Timelines written by
-// older builds lack this information. In that case, a cluster that the runner started
-// is derived from the scenario's target. For any other cluster, the node names come
-// from the saved ledger copies and the voters are unknown.
+// cluster returns the run's nodes and voters from the timeline.
+//
+// Timelines written by older builds lack this information, so it has to be
+// reconstructed. If the runner started the cluster, it comes from the scenario's
+// target section. Otherwise the node names come from the saved ledger copies, and the
+// voters stay unknown.
 func (e *evidence) cluster() *Cluster {
 	if e.timeline.Cluster != nil {
 		return e.timeline.Cluster

@@ -18,9 +18,10 @@ func injectLoseDisk(in *spawned, ctx context.Context, _ scenario.Injection, node
 	return in.replaceDisks(ctx, nodes, func(string, string) error { return nil })
 }
 
-// replaceDisks kills the nodes, moves their data directories aside, calls put to
-// create replacements and restarts the nodes. They must then refuse to serve. Healing
-// restores the original directories.
+// replaceDisks kills the nodes, moves their data directories aside and restarts them.
+// Before the restart, it runs the callback to create each node's replacement
+// directory. The restarted nodes must refuse to serve. Healing restores the original
+// directories.
 func (in *spawned) replaceDisks(ctx context.Context, nodes []string, put func(node, dir string) error) (effect, error) {
 	if err := in.killAll(ctx, nodes); err != nil {
 		return effect{heal: in.restartAll(nodes)}, err
@@ -58,11 +59,11 @@ func (in *spawned) replaceDisks(ctx context.Context, nodes []string, put func(no
 	return made, in.startAll(nodes)(ctx)
 }
 
-// supervise waits until the nodes are ready and, like a process supervisor, restarts
-// any that exit. A restart may be needed after a node gets its original disk back. Its
-// peers remember that it has since run on another disk, so they may take the original
-// disk for a stale copy and reject the node once. They accept the node when it starts
-// again.
+// supervise waits until the nodes are ready, and restarts those that exit meanwhile.
+//
+// A node may exit once after it gets its original disk back. Its peers last saw it
+// running on the replacement disk, so they may mistake the original for a stale copy
+// and reject the node. They accept it on its next start.
 func (in *spawned) supervise(ctx context.Context, nodes []string) error {
 	for _, name := range nodes {
 		for !in.cluster.Ready(ctx, name) {
@@ -83,10 +84,10 @@ func (in *spawned) supervise(ctx context.Context, nodes []string) error {
 	return nil
 }
 
-// injectFlipByte corrupts one byte in the middle of the node's largest file whose path
-// contains the "file" parameter. The node may refuse to start or may never read the
-// byte; the ledger check shows whether it served corrupt data. Healing restores the
-// byte unless it has been overwritten.
+// injectFlipByte corrupts one byte in the middle of a data file. It picks the largest
+// of the files whose path contains the fault's "file" parameter. The node may refuse
+// to start, or may never read the byte. If it serves corrupt data instead, the final
+// ledger check fails. Healing restores the byte unless it has been overwritten.
 func injectFlipByte(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	if err := in.killAll(ctx, nodes); err != nil {
 		return effect{heal: in.restartAll(nodes)}, err
@@ -117,7 +118,8 @@ func injectFlipByte(in *spawned, ctx context.Context, i scenario.Injection, node
 	return made, in.startAll(nodes)(ctx)
 }
 
-// largest finds the largest file whose path below dir contains part.
+// largest returns the largest file under dir whose relative path contains the given
+// substring. The special value "any" matches every file.
 func largest(dir, part string) (path string, err error) {
 	var most int64
 	err = filepath.WalkDir(dir, func(at string, d os.DirEntry, err error) error {

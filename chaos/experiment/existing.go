@@ -17,16 +17,15 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// existing injects faults into a cluster that the runner did not start. It implements
-// stage.
+// existing implements the stage interface for a cluster that is already running.
 type existing struct {
 	Existing
 	cluster  string
 	builds   []string
 	progress func(string)
 
-	// These fields are used to hold the lock that excludes other experiments on the
-	// cluster. The begin method sets them, and close stops renewing the lock.
+	// These fields are used to acquire and renew the clusterLock, which prevents
+	// concurrent experiments. The begin method sets them.
 	ask  *client.Client
 	stop context.CancelFunc
 	work sync.WaitGroup
@@ -121,9 +120,9 @@ func (in *existing) describe(ctx context.Context, i scenario.Injection, node str
 
 func (in *existing) prepare(context.Context, scenario.Injection, []string) error { return nil }
 
-// make injects a fault into the nodes. The fault heals even if the runner dies: either
-// a separate process (see outside.Guard) undoes it, or the node removes it when the
-// runner stops renewing it.
+// make injects a fault into the nodes. The fault ends even if the runner dies. A fault
+// injected by a shell command is undone by a separate process (see outside.Guard). A
+// fault injected through a node's API expires when the runner stops renewing it.
 func (in *existing) make(ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	var heals []func(context.Context) error
 	made := effect{heal: func(ctx context.Context) error {
@@ -179,7 +178,8 @@ func (in *existing) one(ctx context.Context, i scenario.Injection, node string) 
 // backLimit is how long a healed node may take to respond.
 const backLimit = 15 * time.Second
 
-// ended returns the nodes that still do not respond, each with its error.
+// ended waits up to backLimit for all nodes to respond. It returns an error message
+// for each node that does not, keyed by node name.
 func (in *existing) ended() map[string]string {
 	ctx, cancel := context.WithTimeout(context.Background(), backLimit)
 	defer cancel()

@@ -9,9 +9,9 @@ import (
 )
 
 // injectDeadForwarder simulates the failure of a load balancer or port forwarder in
-// front of each node. Other network faults prove that they had an effect by counting
-// packets, but a closed port receives none. Instead, the heal function first checks
-// that a status call to the node fails.
+// front of each node. To confirm that the fault had an effect, the heal function first
+// checks that a status call to the node fails. Counting the affected packets, as other
+// network faults do, would not work for a closed port.
 func injectDeadForwarder(in *spawned, _ context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	heal := func(ctx context.Context) error {
 		var errs []error

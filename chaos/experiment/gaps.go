@@ -79,9 +79,9 @@ func acksByPlayer(records []history.Record) []playerAcks {
 	return all
 }
 
-// gap returns the player's longest wait between two acknowledgements, separately for
-// waits caused by a fault and waits caused by healing it. The arguments are the times
-// of the injection (from), the healing (back) and the next fault (until).
+// gap returns two maximums of the player's wait between consecutive acknowledgements:
+// the longest wait caused by a fault, and the longest caused by healing it. The
+// arguments are, in order, the times of the injection, the healing and the next fault.
 func (s *playerAcks) gap(from, back, until int64) (atFault, atReturn time.Duration) {
 	again := false // whether a request sent after the injection has been acknowledged
 	first := sort.Search(len(s.acks), func(i int) bool { return s.acks[i].ret >= from })
@@ -101,8 +101,8 @@ func (s *playerAcks) gap(from, back, until int64) (atFault, atReturn time.Durati
 	return atFault, atReturn
 }
 
-// pace returns the distribution of the time between a player's acknowledgements within
-// an interval.
+// pace returns the distribution of the times between each player's consecutive
+// acknowledgements. It covers the interval [from, until).
 func pace(all []playerAcks, from, until int64) Spread {
 	var waits []float64
 	for _, s := range all {

@@ -18,11 +18,12 @@ import (
 // ErrNotHere means that a fault cannot be injected into a cluster of real processes.
 var ErrNotHere = errors.New("cannot be injected into processes")
 
-// effect is a handle to an injected fault:
-//   - says holds details to record in the timeline;
-//   - heal undoes the fault;
-//   - watch, if not nil, is polled during the fault and describes any violation;
-//   - packets returns how many packets a network fault has affected.
+// effect is a handle to an injected fault. Its fields are:
+//   - says: details to record in the timeline.
+//   - heal: undoes the fault.
+//   - watch: optional. It is polled during the fault and returns a description of a
+//     violation, or "".
+//   - packets: returns how many packets a network fault has affected.
 type effect struct {
 	says    string
 	heal    func(ctx context.Context) error
@@ -30,8 +31,8 @@ type effect struct {
 	packets func() uint64
 }
 
-// untilHealed runs work in a goroutine. The returned heal function cancels work's
-// context and waits for its result.
+// untilHealed runs the given function in a goroutine. Calling heal cancels the
+// goroutine's context and waits for its result.
 func untilHealed(ctx context.Context, work func(context.Context) error) (heal func(context.Context) error) {
 	ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
 	done := make(chan error, 1)
@@ -259,8 +260,9 @@ func injectFlap(in *spawned, ctx context.Context, i scenario.Injection, nodes []
 	return effect{packets: func() uint64 { return in.linkFaults.changed(pairs) - before }, heal: heal}, nil
 }
 
-// pairs returns the directed links that a fault affects: those between the nodes and
-// the selected peers, by default all other nodes.
+// pairs returns the links that a fault affects, as (from, to) pairs. They connect the
+// given nodes with the peers that i.Peer selects, or with all other nodes if i.Peer is
+// not set.
 func (in *spawned) pairs(i scenario.Injection, nodes []string) [][2]string {
 	chosen := map[string]bool{}
 	for _, n := range nodes {

@@ -48,8 +48,8 @@ func (in *spawned) newSuccessor(ctx context.Context, nodes []string) (s *success
 	return s, err
 }
 
-// ask tries call on the other nodes in turn until it succeeds or is permanently
-// rejected.
+// ask makes the given call on each of the other nodes in turn, until the call
+// succeeds, is permanently rejected or exceeds joinLimit.
 func (s *successor) ask(ctx context.Context, token string, call func(*client.NodeCaller) error) error {
 	ctx, cancel := context.WithTimeout(ctx, joinLimit)
 	defer cancel()

@@ -13,10 +13,11 @@ import (
 	"github.com/edgereel/edgereel/internal/secretfile"
 )
 
-// injectKeyServiceDown tests that nodes can restart without their key service. It
-// encrypts the nodes' keys so that either the service or a local identity file for the
-// age encryption tool can decrypt them. It then stops the nodes and the service.
-// Healing restarts only the nodes, with Config.OtherBuild if that is set.
+// injectKeyServiceDown tests that nodes can restart while their key management service
+// is down. It first re-encrypts the nodes' secret files so that they can be decrypted
+// in two ways: by the service, or with a local age identity file. It then stops the
+// nodes and the service. Healing restarts the nodes but leaves the service down. If
+// Config.OtherBuild is set, the nodes restart with that binary.
 func injectKeyServiceDown(in *spawned, ctx context.Context, i scenario.Injection, nodes []string) (effect, error) {
 	service := httptest.NewServer(http.HandlerFunc(standInTransit))
 	defer service.Close()

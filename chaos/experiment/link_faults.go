@@ -14,8 +14,8 @@ type linkFaults struct {
 	mu     sync.Mutex
 	next   int
 	active map[int]set
-	// base holds the rules without any fault, which emulate the target's round-trip
-	// times.
+	// base holds the rules that apply even when no fault is active. They emulate the
+	// round-trip times that the scenario specifies.
 	base map[[2]string]links.Rule
 }
 

@@ -22,20 +22,22 @@ type Existing struct {
 	Roots *x509.CertPool
 	// Admins maps node names to admin addresses, if known.
 	Admins map[string]string
-	// Token is a short-lived token with the roles operator, auditor and chaos.
+	// Token is a short-lived access token with the roles "operator", "auditor" and
+	// "chaos".
 	Token string
-	// Adapter provides the commands for faults that need no support from the node.
-	// Guard is the command line of a program that calls outside.Guard.
+	// Adapter provides the shell commands for faults that are injected from outside
+	// the node, such as killing its process. Guard is the command line of the helper
+	// process that heals these faults even if the runner dies (see outside.Guard).
 	Adapter outside.Adapter
 	Guard   []string
 }
 
-// longestToken is the maximum remaining lifetime of the token, so that long-lived
-// credentials cannot be used to inject faults.
+// longestToken is the maximum remaining lifetime of the access token. The limit keeps
+// long-lived credentials from being used to inject faults.
 const longestToken = 24 * time.Hour
 
-// admit checks the token's role and lifetime. The cluster verifies its signature on
-// the first call.
+// admit checks the access token's role and lifetime. It does not check the signature,
+// which the cluster verifies on the first call.
 func (e *Existing) admit(s *scenario.Scenario) error {
 	claims, err := token.Peek(e.Token)
 	if err != nil {
@@ -107,8 +109,8 @@ func Live(ctx context.Context, cfg Config, e Existing, confirm string) (*Result,
 	return Verify(context.WithoutCancel(ctx), cfg.Dir)
 }
 
-// connectExisting connects to the cluster and validates the token and the scenario
-// against it.
+// connectExisting checks the access token, connects to the cluster, and checks that
+// the scenario fits the cluster's layout.
 func connectExisting(ctx context.Context, cfg Config, e Existing) (*run, *existing, error) {
 	if cfg.Progress == nil {
 		cfg.Progress = func(string) {}

@@ -15,11 +15,12 @@ import (
 // ErrBusy means that another experiment is under way on the same cluster.
 var ErrBusy = errors.New("another experiment is under way on this cluster; wait until it has ended")
 
-// clusterLock prevents concurrent experiments on a cluster, using only the ledger.
-// Time is divided into spans, each with its own idempotency key. An experiment claims
-// a span by depositing into a shared wallet with that key. Each experiment uses its
-// own random amount, so the ledger rejects every other experiment's deposit as
-// key_reused.
+// clusterLock prevents concurrent experiments on a cluster. It is built on ordinary
+// deposits into a shared wallet.
+//
+// Time is divided into slots, each with its own idempotency key. An experiment claims
+// a slot by depositing a random amount with that key. A second experiment would send
+// that key with a different amount, which the ledger rejects as key_reused.
 type clusterLock struct {
 	operator *client.Operator
 	wallet   string
@@ -79,6 +80,6 @@ func (t *clusterLock) await(ctx context.Context, progress func(string)) error {
 // unavailable, but during that time no other experiment can acquire the lock either.
 func (t *clusterLock) keep(ctx context.Context) {
 	for wait.For(ctx, lockSpan/2) {
-		_ = t.take(ctx) // retried after half a span
+		_ = t.take(ctx) // a failed renewal is retried in the next iteration
 	}
 }

@@ -11,9 +11,8 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// leaderPollInterval is how often each node is asked which shards it leads. silence is
-// how long a shard may go without any node claiming to lead it before the shard counts
-// as leaderless.
+// Each node is asked which shards it leads once per leaderPollInterval. A shard counts
+// as leaderless if no node has claimed to lead it for five intervals.
 const (
 	leaderPollInterval = 50 * time.Millisecond
 	silence            = 5 * leaderPollInterval
@@ -59,8 +58,8 @@ func (r *run) ask(name string) *edgereelv1.StatusResponse {
 }
 
 // learn updates the known leaders from a node's status and returns the changes. A
-// partitioned node still reports an outdated leader, so learn accepts only a higher
-// term or a report from the leader itself.
+// partitioned node may report an outdated leader. learn therefore ignores a report
+// unless it has a higher Raft term or comes from the known leader itself.
 func (r *run) learn(name string, asked time.Time, shards []*edgereelv1.ShardStatus) (changes []Event) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -85,8 +84,8 @@ func (r *run) learn(name string, asked time.Time, shards []*edgereelv1.ShardStat
 	return changes
 }
 
-// members queries all nodes concurrently and returns their roles. A node that does not
-// respond keeps its last known roles.
+// members queries all nodes concurrently and returns the shards that each node leads
+// and votes in. It falls back on the last known values where the responses give none.
 func (r *run) members() []scenario.Member {
 	answers := make([]*edgereelv1.StatusResponse, len(r.names()))
 	var asking sync.WaitGroup

@@ -74,9 +74,8 @@ func (m *meter) answered() map[string]int {
 	return counts
 }
 
-// unsteady checks the acknowledgements of the most recent period, of length h.For,
-// against the steady-state conditions in h. It describes the condition that is not
-// met, or returns "".
+// unsteady returns the reason why the cluster is not in the steady state that h
+// defines, or "" if it is. It looks at the acknowledgements since now - h.For.
 func (m *meter) unsteady(h scenario.Hypothesis) string {
 	span := time.Duration(h.For)
 	since := time.Now().Add(-span)

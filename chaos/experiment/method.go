@@ -21,7 +21,8 @@ type doubt struct {
 
 // method checks that a run injected the faults that its scenario lists, by comparing
 // the timeline with the scenario's steps. A run proves nothing if a fault was skipped
-// or hit the wrong node. It is not this check's job to report that a run was aborted.
+// or hit the wrong node. The comparison is skipped for an aborted run, which
+// Result.conclude already reports.
 type method struct {
 	timeline *Timeline
 	cluster  *Cluster
@@ -152,8 +153,9 @@ func (m *method) nodes(name string, i scenario.Injection, made Event) {
 	}
 }
 
-// led reports whether node led the shard (any shard, if 0) at about the given time.
-// The tolerance is needed because leaders are polled and may change between polls.
+// led reports whether the node led the shard at about the given time. If shard is 0,
+// it reports whether the node led at least one shard. The time is approximate because
+// leader changes are detected by polling.
 func (m *method) led(node string, shard uint32, at int64) bool {
 	from, to := at-int64(clockSlack), at+int64(2*pollInterval)
 	leading := map[uint32]string{}
@@ -180,8 +182,9 @@ func (m *method) led(node string, shard uint32, at int64) bool {
 	return false
 }
 
-// missingReplicas compares the replicas that were read with each shard's voters.
-// Agreement among replicas proves little if some were never read.
+// missingReplicas returns a message for each voter whose replica was not verified, and
+// for each duplicate or unexpected ledger copy. Without this check, a run could pass
+// because a diverged replica was never read.
 func (e *evidence) missingReplicas(r *verify.Report) []string {
 	var missing []string
 	c := e.cluster()

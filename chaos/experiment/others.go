@@ -23,7 +23,8 @@ type Others struct {
 	Count int `json:"count"`
 }
 
-// severs reports whether a node affected by f cannot be counted toward a quorum.
+// severs reports whether the fault stops or disconnects a node, so that the node no
+// longer counts toward a quorum.
 func severs(f *scenario.Fault) bool {
 	return f != nil && (f.Downs || slices.Contains([]string{"cut", "black_hole", "mute", "deaf", "flap"}, f.Name))
 }
@@ -52,7 +53,8 @@ func (t *Timeline) orphaned(shards []Voters) map[uint32]bool {
 	return lost
 }
 
-// others compares how fast operations were under the faults with how fast they were before.
+// others fills in r.Others with the latencies before and during the faults, for the
+// shards that never lost their quorum.
 func (r *Result) others(shards []Voters) {
 	lost := r.Timeline.orphaned(shards)
 	steady, first := r.Timeline.BeganNS, int64(0)

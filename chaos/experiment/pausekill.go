@@ -19,8 +19,8 @@ const (
 	mostGoing             = 300 * time.Millisecond
 )
 
-// drawPauses returns one or three random pauses, and how long the node runs after
-// each.
+// drawPauses randomly decides to suspend a node either once or three times. It returns
+// the length of each pause, and how long the node runs after each pause.
 func drawPauses(chance *rand.Rand) (pauses, going []time.Duration) {
 	for range 1 + 2*chance.IntN(2) {
 		pauses = append(pauses, leastPause+time.Duration(chance.Int64N(int64(mostPause-leastPause))))

@@ -19,7 +19,8 @@ func readPressure() (time.Duration, bool) {
 	return parsePressure(string(text))
 }
 
-// parsePressure reads "some avg10=0.00 avg60=0.00 avg300=0.00 total=123", in microseconds.
+// parsePressure returns the total from a line such as "some avg10=0.00 avg60=0.00
+// avg300=0.00 total=123". The kernel reports the total in microseconds.
 func parsePressure(text string) (time.Duration, bool) {
 	line, _, _ := strings.Cut(text, "\n")
 	_, total, found := strings.Cut(line, "total=")

@@ -9,12 +9,13 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// errTurnedAway stops further injections. With one node missing, the next fault could
-// break the quorum.
+// errTurnedAway means that a node did not recover after a fault was healed. The
+// remaining faults are then skipped, because losing a second node could break the
+// quorum.
 var errTurnedAway = errors.New("a node did not come back")
 
-// A healed node is polled every returnPollInterval. It has recovered once at most
-// maxUnappliedEntries of its log remain to be applied.
+// A healed node is polled every returnPollInterval. It counts as recovered when its
+// backlog of unapplied Raft log entries is at most maxUnappliedEntries.
 const (
 	returnPollInterval  = 50 * time.Millisecond
 	maxUnappliedEntries = 100

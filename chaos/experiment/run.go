@@ -23,7 +23,7 @@ import (
 // Config describes a run.
 type Config struct {
 	Scenario *scenario.Scenario
-	// Text is the scenario's file, kept beside the results.
+	// Text is the content of the scenario file. It is saved with the results.
 	Text []byte
 	// Dir is the results directory, which must be new or empty.
 	Dir string
@@ -52,15 +52,14 @@ const (
 	tokenSeconds = 24 * 60 * 60
 )
 
-// stage injects faults into a cluster. There is one implementation for clusters that
-// the runner starts (spawned) and one for clusters that are already running
-// (existing).
+// stage injects faults into a cluster. The type spawned implements it for clusters
+// that the runner starts, and the type existing for clusters that are already running.
 type stage interface {
-	// make injects a fault. After an error, the returned effect heals any partial
-	// injection.
+	// make injects a fault. If it fails partway, it may return a heal function along
+	// with the error, so that the caller can undo what was done.
 	make(ctx context.Context, i scenario.Injection, nodes []string) (effect, error)
-	// prepare performs any setup that a fault needs in advance. i.Ahead returns how
-	// long before the injection prepare is called.
+	// prepare does the setup for a fault. It is called ahead of the injection, by the
+	// duration that i.Ahead returns.
 	prepare(ctx context.Context, i scenario.Injection, nodes []string) error
 	// ended returns the nodes that are unexpectedly down, each with a description.
 	ended() map[string]string
@@ -79,7 +78,8 @@ type run struct {
 	homes []string
 	name  string
 	meter *meter
-	// recorder records the calls of client, which opens and funds wallets.
+	// recorder adds the calls made through r.client, such as opening and funding
+	// wallets, to the history.
 	recorder *load.Recorder
 	out      *history.Writer
 	written  atomic.Int64
@@ -133,8 +133,8 @@ func prepareDir(dir string) error {
 	return nil
 }
 
-// perform calls open to set up the cluster, runs the scenario and writes the files
-// that the verdict needs.
+// perform sets up the cluster with the given function, runs the scenario, and writes
+// the files from which the verdict is computed.
 func (r *run) perform(ctx context.Context, open func(context.Context) error) (err error) {
 	f := runDir(r.cfg.Dir)
 	if err := os.WriteFile(f.path(scenarioFile), r.cfg.Text, 0o600); err != nil {
@@ -180,8 +180,8 @@ func (r *run) perform(ctx context.Context, open func(context.Context) error) (er
 	return f.writeJSON(timelineFile, r.timeline)
 }
 
-// begin starts the timeline. It clears the known leaders so that they are recorded
-// again.
+// begin starts the timeline. It forgets the known leaders, so that the next poll adds
+// each shard's current leader to the new timeline.
 func (r *run) begin() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -262,7 +262,8 @@ func (r *run) orphans() {
 	}
 }
 
-// crowd opens and funds count wallets and plays on them until ctx is canceled.
+// crowd opens and funds the given number of wallets, and runs the workload on them
+// until ctx is canceled.
 func (r *run) crowd(ctx context.Context, count int, game string, play workloadFunc) error {
 	r.mu.Lock()
 	r.crowds++

@@ -36,8 +36,9 @@ func (r *run) faults(ctx context.Context) {
 	work.Wait()
 }
 
-// inTurn injects one fault at a time and pauses the schedule until the affected nodes
-// serve again. It returns the total delay.
+// inTurn injects the faults one at a time. After each fault, it pauses the schedule
+// until the affected nodes serve again. It returns how far these pauses have delayed
+// the schedule.
 func (r *run) inTurn(ctx context.Context, abort context.CancelCauseFunc, began time.Time) (late time.Duration) {
 	for id, i := range r.cfg.Scenario.Plan() {
 		at := began.Add(i.At + late)
@@ -69,8 +70,9 @@ func (r *run) guard(ctx context.Context, abort context.CancelCauseFunc, began ti
 	}
 }
 
-// fault injects one fault at the given time, holds it and heals it. It returns the
-// affected nodes, which are selected when the fault or its preparation is due.
+// fault injects one fault at the given time, waits for its duration and heals it. It
+// returns the affected nodes. They are selected at the start of the call, so for a
+// fault that needs preparation they are selected some time before the injection.
 func (r *run) fault(ctx context.Context, id int, i scenario.Injection, at time.Time) (nodes []string) {
 	for _, m := range i.Whom.Choose(r.members()) {
 		nodes = append(nodes, m.Node)

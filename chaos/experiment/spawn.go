@@ -19,8 +19,8 @@ import (
 	"github.com/edgereel/edgereel/client"
 )
 
-// spawned injects faults into a cluster of processes that the runner starts. It
-// implements stage.
+// spawned implements the stage interface for a cluster of processes that the runner
+// starts itself.
 type spawned struct {
 	run        *run
 	cluster    *processes.Cluster
@@ -53,7 +53,7 @@ func (r *run) spawn(ctx context.Context) (err error) {
 	}
 	margin, traces := "", ""
 	if has("module_swap") {
-		margin = "0.1" // so that a push is checked in seconds
+		margin = "0.1" // a wide RTP margin lets the release check of a game finish in seconds
 	}
 	if has("collector_down") {
 		if in.collector, err = openCollector(); err != nil {
@@ -90,8 +90,9 @@ func (r *run) spawn(ctx context.Context) (err error) {
 	return nil
 }
 
-// stretch applies the target's round-trip times between regions, and between the
-// players and remote regions.
+// stretch adds delays to the network links to emulate the scenario's round-trip times
+// between regions. If the scenario places the players in a region, their links are
+// delayed too.
 func (r *run) stretch(in *spawned) {
 	nodes := in.cluster.ClientNodes()
 	if home := r.cfg.Scenario.Load.Region; home != "" {

@@ -17,7 +17,7 @@ import (
 // Verdict is the overall outcome of a run.
 type Verdict string
 
-// Verdicts and their exit codes.
+// The possible verdicts.
 const (
 	Pass          Verdict = "pass"
 	MoneyBroken   Verdict = "money_broken"
@@ -213,8 +213,8 @@ func amountsOf(records []history.Record) map[operation]int64 {
 	return amounts
 }
 
-// conclude sets the verdict. If there are several kinds of findings, a violated money
-// invariant outranks an inconclusive run, which outranks a missed SLO.
+// conclude sets the verdict and lists the reasons for it. MoneyBroken overrides every
+// other verdict. Otherwise the first finding determines the verdict.
 func (r *Result) conclude(e *evidence) {
 	verdict := Pass
 	worse := func(v Verdict, format string, args ...any) {

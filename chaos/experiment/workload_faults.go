@@ -17,7 +17,8 @@ import (
 // game returns the game that the test players play.
 func (r *run) game() string { return cmp.Or(r.cfg.Scenario.Load.Game, r.cfg.Game) }
 
-// guests adds count test players, who play until the effect is healed.
+// guests adds the given number of test players. They play until the returned effect's
+// heal function is called.
 func (r *run) guests(ctx context.Context, count int, game string, play workloadFunc) effect {
 	return effect{heal: untilHealed(ctx, func(ctx context.Context) error { return r.crowd(ctx, count, game, play) })}
 }
@@ -41,7 +42,8 @@ func injectDouble(in *spawned, ctx context.Context, i scenario.Injection, _ []st
 }
 
 // badGamePlayers is the number of players of the deliberately faulty game. The game
-// fails only on a big win, and this many players hit one quickly.
+// fails only on a big win, so several players are needed to trigger the failure
+// quickly.
 const badGamePlayers = 4
 
 // errNoIncident means that the faulty game never failed, so the fault had no effect.

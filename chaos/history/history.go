@@ -125,7 +125,8 @@ type Writer struct {
 	err     error // set by the goroutine before done is closed
 }
 
-// NewWriter starts writing to out, which the caller closes after the Writer.
+// NewWriter returns a Writer that writes to out. Closing the Writer does not close
+// out.
 func NewWriter(out io.Writer) *Writer {
 	w := &Writer{records: make(chan Record, 1024), done: make(chan struct{})}
 	go w.run(out)
@@ -173,9 +174,9 @@ func (w *Writer) Close() error {
 	return nil
 }
 
-// Read reads a complete history. A truncated last line, an unknown field or an unknown
-// kind is an error that includes the line number, because a verdict on a partial
-// history would be meaningless.
+// Read reads a complete history. It never skips a bad line, because checking a partial
+// history would be meaningless. If a line is truncated or has an unknown field or
+// kind, Read returns an error with the line number.
 func Read(in io.Reader) ([]Record, error) {
 	var text strings.Builder
 	if f, ok := in.(*os.File); ok {

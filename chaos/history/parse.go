@@ -34,7 +34,8 @@ func parseLines(text string) ([]Record, error) {
 	return records, cmp.Or(errs...)
 }
 
-// parseInto parses one line into each record. number is the first line's number.
+// parseInto parses one line into each record. The last argument is the line number of
+// the first line, for error messages.
 func parseInto(records []Record, lines string, number int) error {
 	for i := range records {
 		end := strings.IndexByte(lines, '\n') + 1

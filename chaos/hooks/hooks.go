@@ -25,7 +25,7 @@ import (
 
 // Caller is a client for the fault API on the nodes' admin addresses.
 type Caller struct {
-	// Token has the role chaos.
+	// Token is an access token with the "chaos" role.
 	Token string
 	HTTP  *http.Client
 }
@@ -120,10 +120,11 @@ func (c Caller) renew(ctx context.Context, admins []string, f faults.Fault) {
 				if ctx.Err() != nil {
 					return
 				}
-				// The error can be ignored, because the next tick comes well before
-				// the fault expires. The call ignores cancellation so that healing
-				// waits for it. An abandoned request could reach the node after the
-				// fault was healed and inject it again.
+				// The error can be ignored, because the next tick retries well before
+				// the fault expires.
+				//
+				// The call must not be canceled. A canceled request could still reach
+				// the node after the fault was healed, and inject the fault again.
 				_ = c.Put(context.WithoutCancel(ctx), admin, f)
 			}
 		}

@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// fate describes what the proxy does with one packet. after holds one delay for each
-// time that the packet is sent, so it is empty for a dropped packet and has two
-// elements for a duplicated one.
+// fate describes what the proxy does with one packet. The proxy sends one copy of the
+// packet for each delay in the slice. A dropped packet therefore has no delays, and a
+// duplicated packet has two.
 type fate struct {
 	after []time.Duration
 	flip  int // the bit to flip, -1 for none
@@ -53,8 +53,9 @@ func (l *Links) carry(from, to string, data []byte, out net.PacketConn, dest net
 	}
 }
 
-// decide applies a rule to one packet. free is the time at which a rate-limited link
-// becomes idle, and decide returns its new value.
+// decide applies a rule to one packet. The last argument is the time at which a
+// rate-limited link will have sent its queued packets. The second result is that time,
+// updated for this packet.
 func decide(rule Rule, r *rand.Rand, size int, now, free time.Time) (fate, time.Time) {
 	chance := func(p float64) bool { return p > 0 && r.Float64() < p }
 	if rule.Cut || chance(rule.Loss) {
@@ -88,10 +89,10 @@ func decide(rule Rule, r *rand.Rand, size int, now, free time.Time) (fate, time.
 	return f, free
 }
 
-// line holds packets until they are due. One goroutine sends them; the mutex
-// guards the queue.
+// line is a queue of delayed packets. One goroutine sends each packet when it is due.
+// mu guards the fields after it.
 type line struct {
-	wake    chan struct{} // one slot
+	wake    chan struct{} // capacity 1; signals that a new packet is at the head of the queue
 	stopped chan struct{}
 
 	mu    sync.Mutex

@@ -19,7 +19,7 @@ const Players = "players"
 type Rule struct {
 	Cut    bool
 	Delay  time.Duration
-	Jitter time.Duration // added to Delay, uniform in [0, Jitter); packets may overtake
+	Jitter time.Duration // a random delay in [0, Jitter) is added to Delay, which can reorder packets
 	// Loss, Duplicate, Reorder and Corrupt are probabilities in [0, 1]. Reordering
 	// adds ReorderBy to a packet's delay. Corruption flips one bit of the packet.
 	Loss      float64
@@ -74,8 +74,10 @@ type Links struct {
 }
 
 // front is the proxy socket that receives packets on behalf of one node and forwards
-// them to real, the node's own address. conn is nil while the socket is closed. ended
-// is closed when the goroutine that reads conn exits. Links.mu guards conn and ended.
+// them to the node's real address.
+//
+// The conn field is nil while the socket is closed. The ended channel is closed when
+// the socket's reader goroutine exits. Links.mu guards these two fields.
 type front struct {
 	node  string
 	real  netip.AddrPort
@@ -91,7 +93,8 @@ type sessionKey struct {
 	from netip.AddrPort
 }
 
-// session is the proxy state for one sender and one node. Links.mu guards used.
+// session is the proxy state for one sender and one node. Its used field is the time
+// of the last packet, and is guarded by Links.mu.
 type session struct {
 	key  sessionKey
 	peer string // the source: a node, or Players
@@ -113,8 +116,9 @@ func New(cfg Config) *Links {
 	return l
 }
 
-// Add opens a proxy socket for a node and returns its address, which peers and players
-// should use. real is the address that the node itself listens on and sends from.
+// Add opens a proxy socket for a node, given the real address that the node listens on
+// and sends from. It returns the proxy address, which peers and players should use
+// instead.
 func (l *Links) Add(node string, real netip.AddrPort) (netip.AddrPort, error) {
 	conn, err := l.cfg.ListenFront(node)
 	if err != nil {
@@ -168,7 +172,7 @@ func (l *Links) closeFront(node string, outbound bool) error {
 	for _, c := range conns {
 		err = errors.Join(err, c.Close())
 	}
-	<-ended // only one goroutine may open sessions of a front
+	<-ended // wait for the reader goroutine, so that a reopened socket never has two
 	return err
 }
 
@@ -288,8 +292,8 @@ func (l *Links) readSession(f *front, s *session) {
 // unreachable.
 func (l *Links) done(err error) bool { return errors.Is(err, net.ErrClosed) }
 
-// session returns the forwarding state for packets that the address from sends to f's
-// node, and creates it if necessary. It returns nil if no socket can be opened.
+// session returns the proxy session between the given sender address and f's node, and
+// creates it if necessary. It returns nil if no socket can be opened.
 func (l *Links) session(f *front, from netip.AddrPort) *session {
 	key := sessionKey{f.node, from}
 	l.mu.Lock()

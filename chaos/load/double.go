@@ -12,9 +12,10 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// Double plays like Run until ctx is canceled, but sends every step to two nodes at
-// once and uses the first response. This models an impatient client or a retrying
-// proxy. It needs at least two nodes. Each copy gets its own history record.
+// Double plays like Run until ctx is canceled, but sends every game step to two nodes
+// at once and uses the first successful response. This models an impatient client or a
+// retrying proxy. Each of the two requests gets its own history record. The cluster
+// must have at least two nodes.
 func Double(ctx context.Context, cfg Config) error {
 	if len(cfg.Client.Nodes) < 2 {
 		return errors.New("double submission needs at least two nodes")
@@ -59,8 +60,9 @@ func Double(ctx context.Context, cfg Config) error {
 	return errors.Join(errs...)
 }
 
-// twin is a player with two clients, which use different nodes. Each channel in ways
-// holds its client only while that client is idle.
+// twin is a player with two clients, which use different nodes. Each client is kept in
+// a channel that acts as its lock: a caller takes the client out for a call and puts
+// it back afterwards.
 type twin struct {
 	cfg    *Config
 	ways   [2]chan *client.Player
@@ -97,7 +99,8 @@ func (p *twin) playSession(ctx context.Context, c *client.Client) error {
 	return nil
 }
 
-// steps plays whole rounds.
+// steps plays rounds until the session expires or ctx is canceled. After a
+// cancellation, it first finishes the open round.
 func (p *twin) steps(ctx context.Context, session string, step uint64) error {
 	calls := context.WithoutCancel(ctx)
 	bet := func(step uint64) *edgereelv1.PlayRequest {
@@ -119,8 +122,8 @@ func (p *twin) steps(ctx context.Context, session string, step uint64) error {
 	return nil
 }
 
-// both sends a step through both clients and returns the first successful response. It
-// returns nil if the session has expired.
+// both sends a game step through the player's two clients and returns the first
+// successful response. It returns nil, nil if the session has expired.
 func (p *twin) both(ctx context.Context, request *edgereelv1.PlayRequest) (*edgereelv1.PlayResponse, error) {
 	const patience = 10
 	var last error
@@ -154,8 +157,9 @@ type copied struct {
 	err    error
 }
 
-// send sends the request through every idle client, and waits for one if both are
-// busy. The capacity of the returned channel is the number of responses to expect.
+// send waits until at least one client is idle, and then sends the request through
+// every idle client. The capacity of the returned channel is the number of responses
+// to expect.
 func (p *twin) send(ctx context.Context, request *edgereelv1.PlayRequest) <-chan copied {
 	free := map[int]*client.Player{}
 	select {

@@ -52,8 +52,8 @@ type Config struct {
 	// KeepSessions leaves the game sessions open at the end. Their server seeds then
 	// stay secret, because a seed is revealed only when its session closes.
 	KeepSessions bool
-	// Patience is how many times a step with an unknown outcome is retried, each time
-	// with the client's full time budget. The default is 4.
+	// Patience is the maximum number of retries of a game step whose outcome is
+	// unknown. Each retry gets a fresh timeout. The default is 4.
 	Patience int
 	// Think is the pause between two rounds of a player.
 	Think time.Duration
@@ -63,7 +63,7 @@ type Config struct {
 	Progress func(rounds int)
 }
 
-// Seat is a test player with their wallet and token.
+// Seat is a test player with their wallet and access token.
 type Seat struct{ Player, Wallet, Token string }
 
 // Result summarizes a finished load.
@@ -88,8 +88,9 @@ type Result struct {
 	LastRound string `json:"last_round"`
 }
 
-// Run plays until all rounds are done, ctx ends or every player is stuck. The
-// result is complete in any case; the error says why rounds are missing.
+// Run plays until all rounds are done, ctx is canceled, or every player has stopped
+// with an error. The Result covers everything that was played, even if Run also
+// returns an error.
 func Run(ctx context.Context, cfg Config) (Result, error) {
 	if len(cfg.Seats) == 0 || cfg.Rounds < 1 || cfg.Game == "" {
 		return Result{}, errors.New("a load needs a game, at least one player and at least one round")
@@ -172,7 +173,8 @@ func (p *player) run(ctx context.Context) error {
 	return errors.Join(err, closed)
 }
 
-// rounds finishes any round that an earlier load left open, then plays new rounds.
+// rounds first finishes the round that an earlier run left open, if there is one. It
+// then plays new rounds.
 func (p *player) rounds(ctx context.Context) error {
 	calls := context.WithoutCancel(ctx)
 	if err := p.finishRound(calls); err != nil {

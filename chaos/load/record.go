@@ -13,19 +13,20 @@ import (
 
 // Recorder converts finished calls into history records, one per operation. Retries
 // after an unknown outcome are merged into one record. Use its Observe method as
-// client.Config.Observe. mu guards open.
+// client.Config.Observe. It is safe for concurrent use.
 type Recorder struct {
 	write func(history.Record)
 	// origin is the base of all timestamps; see FromCall.
 	origin time.Time
 
 	mu sync.Mutex
-	// open are the operations whose effect is still unknown, by wallet and key.
+	// open holds the operations whose outcome is still unknown, keyed by wallet, kind
+	// and idempotency key. It is guarded by mu.
 	open map[string]history.Record
 }
 
-// NewRecorder returns a Recorder that passes each record to write, possibly
-// concurrently.
+// NewRecorder returns a Recorder that passes each history record to the given
+// function. The function may be called concurrently.
 func NewRecorder(write func(history.Record)) *Recorder {
 	return &Recorder{write: write, origin: time.Now(), open: map[string]history.Record{}}
 }
@@ -40,10 +41,10 @@ func (r *Recorder) Observe(call client.Call) {
 	r.mu.Lock()
 	if earlier, found := r.open[name]; found {
 		record.CallNS, record.Attempts = earlier.CallNS, record.Attempts+earlier.Attempts
-		// An earlier call with this key had an unknown outcome and may still commit. A
-		// rejection of the retry does not rule that out unless its error code is
-		// final, so the outcome stays unknown even if the client reported "not
-		// applied".
+		// An earlier call with this idempotency key had an unknown outcome. That call
+		// may still commit even though this retry was rejected, so the outcome stays
+		// unknown. The exception is an error code for which api.Final is true, which
+		// rules out a later commit.
 		if record.Effect == history.NotAppliedRetryable || record.Effect == history.NotApplied && !api.Final(record.Code) {
 			record.Effect = history.Unknown
 		}
@@ -74,10 +75,10 @@ func (r *Recorder) Flush() {
 // FromCall converts a call into a history record. It returns false if the call does
 // not concern a wallet's money.
 //
-// Timestamps are origin plus the monotonic time elapsed since origin. Using each
-// call's own wall clock reading would be wrong: a thread can be preempted between
-// reading the wall clock and the monotonic clock. A response could then appear too
-// early, and a correct ledger would seem to have gone back in time.
+// Each timestamp t is computed as origin + t.Sub(origin), which uses the monotonic
+// clock. The wall clock part of t is not reliable enough, because time.Now reads the
+// two clocks separately and can be preempted in between. A response could then get too
+// early a timestamp, and the checker would report a false ordering violation.
 func FromCall(call client.Call, origin time.Time) (history.Record, bool) {
 	at := func(t time.Time) int64 { return origin.UnixNano() + t.Sub(origin).Nanoseconds() }
 	r := history.Record{

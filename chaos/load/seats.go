@@ -20,9 +20,9 @@ type OpenConfig struct {
 	Name string
 }
 
-// OpenSeats opens and funds wallets for count test players, spread over the regions.
-// By default the players are named load-1, load-2 and so on. If an earlier run opened
-// their wallets, those are reused.
+// OpenSeats opens and funds wallets for the given number of test players, spread over
+// the home regions. By default the players are named load-1, load-2 and so on. Wallets
+// that an earlier run opened for these names are reused.
 func OpenSeats(ctx context.Context, c *client.Client, operatorToken string, count int, cfg OpenConfig) ([]Seat, error) {
 	operator := c.Operator(operatorToken)
 	name := cmp.Or(cfg.Name, "load")

@@ -7,8 +7,9 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 )
 
-// sessionRounds is the ledger's limit on rounds per session. The API does not report
-// the limit, so a test checks that the two values agree.
+// sessionRounds is the ledger's limit on rounds per session. It is duplicated here
+// because the API does not report it. A test checks that it matches the ledger's
+// value.
 const sessionRounds = 10_000
 
 // sessionUse counts the rounds of the session that was played last.
@@ -44,9 +45,9 @@ func (p *player) leaveFullSession(ctx context.Context) error {
 	if p.used.rounds < sessionRounds {
 		return nil
 	}
-	// The error can be ignored, because the history records it. If the session stays
-	// open, p.sit resumes it. The cluster then rejects the next round, which makes the
-	// client close the session.
+	// The error can be ignored, because the history records it and the player recovers
+	// from it. If Close fails, p.sit resumes the full session. The cluster rejects the
+	// next round in that session, and the client library then closes it.
 	_, _ = p.session.Close(ctx)
 	return p.sit(ctx)
 }

@@ -13,8 +13,8 @@ import (
 // program is the command that hosts simulations.
 const program = "github.com/edgereel/edgereel/cmd/edgereel-chaos"
 
-// Build compiles edgereel-chaos with all mutants from the checkout that contains
-// source. It writes the binary to the directory into and returns its path.
+// Build compiles edgereel-chaos with all mutants and returns the path of the binary.
+// Its arguments are a directory within an Edgereel checkout and the output directory.
 func Build(ctx context.Context, source, into string) (string, error) {
 	if _, err := exec.LookPath("go"); err != nil {
 		return "", errors.New("mutants are built from source: install Go, and run this in a checkout of Edgereel")

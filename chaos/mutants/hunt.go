@@ -13,8 +13,9 @@ import (
 // Config configures Hunt.
 type Config struct {
 	Mutants []Mutant
-	// Command returns a subprocess that enables the mutant, unless it is None, and
-	// then calls campaign.Serve with its standard input and output.
+	// Command returns a subprocess that enables the named mutant and then calls
+	// campaign.Serve with its standard input and output. If the name is None, the
+	// subprocess must enable no mutant.
 	Command func(ctx context.Context, mutant string) *exec.Cmd
 	// Parallel is the number of simulations that run at once. The default is 1.
 	Parallel int
@@ -30,12 +31,13 @@ const None = "none"
 type Catch struct {
 	// Mutant is the mutant under test. Its name is None in a control run.
 	Mutant Mutant
-	// Found is true if the simulation violated one of the invariants that the mutant
-	// is expected to break. In a control run, which has no mutant, Found is true if
-	// nothing was violated.
+	// Found is true if the run had the expected result. With a mutant, one of the
+	// invariants in Mutant.By must be violated within the CPU time budget. In a
+	// control run, nothing may be violated.
 	Found bool
-	// By is the violated invariant, and Example is one of its violations. If the
-	// mutant was not found, Example is an unrelated violation, if there was one.
+	// By is the invariant that detected the mutant, and Example is the violation
+	// message. If no expected invariant was violated, By is empty and Example may hold
+	// some other violation.
 	By      Invariant
 	Example string
 	// Piece is the last simulation. Virtual and Processor are the virtual time and CPU
@@ -86,7 +88,8 @@ func Hunt(ctx context.Context, cfg Config) (*Report, error) {
 	return r, nil
 }
 
-// each calls do for 0 to n-1 with limited concurrency and passes the results to Done.
+// each calls do(i) for i in [0, n), with at most cfg.Parallel calls at a time. It
+// passes each result to cfg.Done.
 func (cfg *Config) each(n int, do func(i int) *Catch) {
 	turns := make(chan struct{}, max(cfg.Parallel, 1))
 	var all sync.WaitGroup
@@ -106,8 +109,8 @@ func (cfg *Config) each(n int, do func(i int) *Catch) {
 	all.Wait()
 }
 
-// hunt simulates one seed after the other until the mutant is found or its
-// budget is spent.
+// hunt runs simulations with successive seeds until the mutant is detected or its CPU
+// time budget is spent.
 func (cfg *Config) hunt(ctx context.Context, m Mutant) *Catch {
 	c := &Catch{Mutant: m, Piece: m.Piece}
 	for ; ctx.Err() == nil; c.Piece.Seed++ {

@@ -52,8 +52,8 @@ var signs = map[Invariant][]string{
 	Stays:    {"stopped by itself", "the Raft term must not decrease", "the stored term went back", "remembers more of node"},
 }
 
-// reported returns the first invariant in by that matches one of the violation
-// messages, together with that message. It returns empty strings if none matches.
+// reported returns the first of the given invariants that matches a violation message,
+// together with that message. It returns empty strings if none matches.
 func reported(by []Invariant, violations []string) (Invariant, string) {
 	for _, invariant := range by {
 		for _, v := range violations {

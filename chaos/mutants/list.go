@@ -26,34 +26,36 @@ type Mutant struct {
 
 // Simulations that detect the mutants.
 var (
-	// shards runs three voters with the segment log and the newest ledger version.
+	// A shard simulation with three voters, the segment log and the newest ledger
+	// version.
 	shards = campaign.Piece{Stack: campaign.Shards, Seed: 80, Virtual: 10 * time.Minute}
-	// waiting blocks a replication RPC while leadership moves.
+	// A replication RPC is blocked while leadership moves.
 	waiting = singleFault(shardsim.Silent, false)
-	// beating delivers a new leader's heartbeat ahead of all other messages. returning
-	// does the same with the old leader's heartbeat.
+	// During a leader change, a heartbeat arrives ahead of all other messages. It
+	// comes from the new leader in the first simulation and from the old leader in the
+	// second.
 	beating, returning = singleFault(shardsim.Beat, false), singleFault(shardsim.Beat, true)
-	// refusing fails replication to a follower while new entries keep arriving.
+	// Replication to a follower fails while new entries keep arriving.
 	refusing = singleFault(shardsim.Refuse, false)
-	// orphaning kills a leader just as its snapshot reaches a voter that has become a
+	// The leader is killed just as its snapshot reaches a voter that has become a
 	// candidate.
 	orphaning = singleFault(shardsim.Orphan, false)
-	// installing makes the preferred leader install a snapshot during a leadership
-	// transfer.
+	// Leadership is transferred to the preferred leader while that node is installing
+	// a snapshot.
 	installing = singleFault(shardsim.Install, true)
-	// tailing leaves a deposed leader with uncommitted entries, and makes the new
-	// leader take a snapshot whose last index falls among them.
+	// A deposed leader is left with uncommitted entries. The new leader takes a
+	// snapshot that ends within the index range of those entries.
 	tailing = singleFault(shardsim.Tail, false)
-	// restarted restarts all nodes and slows their CPUs.
+	// All nodes restart, and then their CPUs stall intermittently.
 	restarted = singleFault(shardsim.Return, false)
-	// quitting closes leaders with entries in flight.
+	// Leaders shut down while entries are being replicated.
 	quitting = singleFault(shardsim.Quit, false)
-	// upgrade moves from the first ledger version to the newest. Not every seed
-	// completes the upgrade in this time.
+	// The cluster upgrades from ledger version 1 to the newest. The seed matters,
+	// because with some seeds the upgrade does not finish within the 10 minutes.
 	upgrade = campaign.Piece{Stack: campaign.Shards, Seed: 24, Virtual: 10 * time.Minute}
-	// whole runs complete nodes.
+	// A simulation of complete nodes.
 	whole = campaign.Piece{Stack: campaign.Whole, Seed: 1, Virtual: time.Minute}
-	// far gives a follower the network latency of a node on another continent.
+	// A follower has the network latency of a node on another continent.
 	far = campaign.Piece{Stack: campaign.Whole, Seed: 1, Virtual: 30 * time.Second, Faults: []plan.Fault{
 		{Kind: sim.Far, Shard: 1, Follower: true, Pause: 5 * time.Second, Hold: 20 * time.Second},
 	}}

@@ -23,9 +23,10 @@ const (
 )
 
 // Guard is the main function of a guard process, which makes sure that a fault is
-// healed even if its parent process dies. It reads a Step from in and injects the
-// fault. It heals the fault when in is closed or has been silent for the duration of
-// lease. To outlive its parent, it ignores termination signals and a closed output.
+// healed even if the parent process dies. It reads a Step from its input and injects
+// the fault. It heals the fault when the input is closed, or when no heartbeat arrives
+// within the lease duration. It ignores SIGINT, SIGTERM, SIGHUP and SIGPIPE, so that
+// it can outlive its parent.
 func Guard(in io.Reader, out io.Writer, lease time.Duration) error {
 	signal.Ignore(syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	lines := bufio.NewScanner(in)
@@ -87,8 +88,9 @@ func (s Step) run(line string) error {
 	}
 	cmd := exec.Command("sh", "-c", line) //nolint:noctx // the command must finish even if the parent exits
 	cmd.Dir, cmd.Env = s.Dir, s.Env
-	// Collect the output in a file. A node that the command restarts would inherit a
-	// pipe and keep it open, so waiting for the command would block.
+	// Collect the output in a file rather than a pipe. If the command restarts a node,
+	// the node would inherit the pipe and keep it open, and cmd.Run would never
+	// return.
 	said, err := os.CreateTemp("", "edgereel-chaos-*")
 	if err != nil {
 		return fmt.Errorf("run %q: %w", line, err)
@@ -102,9 +104,10 @@ func (s Step) run(line string) error {
 	return nil
 }
 
-// Hold starts a separate process that injects the fault s, and sends it heartbeats
-// until heal is called. That process also heals the fault if the heartbeats stop.
-// command is the command line of a program that calls Guard.
+// Hold starts a guard process that injects the fault s, and returns a function that
+// heals the fault. Until then, Hold sends heartbeats in the background. If they stop,
+// the guard heals the fault by itself. The command line must start a program that
+// calls Guard.
 func Hold(ctx context.Context, command []string, s Step) (heal func(context.Context) error, err error) {
 	guard := exec.Command(command[0], command[1:]...) //nolint:noctx,gosec // this is our own binary, and it must outlive the caller
 	guard.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
@@ -181,7 +184,7 @@ func (h *held) live() {
 		case <-h.stop:
 			return
 		case <-tick.C:
-			_, _ = io.WriteString(h.to, "\n") // heal reports a guard that has exited
+			_, _ = io.WriteString(h.to, "\n") // if the guard has exited, h.heal returns the error
 		}
 	}
 }

@@ -62,7 +62,7 @@ func withRestart(pid int, line []string, s Step) (Step, error) {
 	}
 	log, err := os.Readlink(filepath.Join(proc, "fd", "1"))
 	if err != nil || !filepath.IsAbs(log) {
-		log = os.DevNull // a terminal or a pipe, which ends with the process
+		log = os.DevNull // the output went to a pipe or the like, which cannot be reopened
 	}
 	s.Env = strings.Split(strings.TrimSuffix(string(environ), "\x00"), "\x00")
 	words := []string{quote(program)}

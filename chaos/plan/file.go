@@ -56,7 +56,8 @@ func Read(path string) (*File, error) {
 	return f, nil
 }
 
-// stacks returns the simulation that a plan names, or both if it names neither.
+// stacks returns the simulation with the given name, "whole" or "shards". For any
+// other name, it returns both simulations.
 func stacks(name string) []faultcatalog.Runner {
 	if stack := faultcatalog.Runner(name); stack == faultcatalog.Whole || stack == faultcatalog.Shards {
 		return []faultcatalog.Runner{stack}

@@ -48,9 +48,9 @@ func (f Fault) String() string {
 	return text
 }
 
-// Resolve returns an error if f cannot be injected into the given simulation ("whole"
-// or "shards") with that number of shards. A fault may have several names, so Resolve
-// returns f with Kind set to the name that the simulation uses.
+// Resolve checks that the named simulation ("whole" or "shards") supports f and that
+// f's shard exists. A kind of fault may have several names, so Resolve returns a copy
+// of f with Kind set to the name that this simulation uses.
 func (f Fault) Resolve(stack string, shards int) (Fault, error) {
 	kind, err := faultcatalog.PlanKind(string(f.Kind), stacks(stack)...)
 	if err != nil {

@@ -35,8 +35,8 @@ type Config struct {
 	Raft       config.Raft
 	// Faults enables fault injection, which requires a binary built with -tags faults.
 	Faults bool
-	// RTPMargin sets limits.rtp_margin. If it is empty, the key is omitted, because
-	// older binaries reject it.
+	// RTPMargin sets limits.rtp_margin in node.yaml. If it is empty, the setting is
+	// omitted, because older binaries do not accept it.
 	RTPMargin string
 	// Apart gives each node its own encrypted key files and gives the voters the CA
 	// key, as `cluster init` does. A v0.1.0 binary supports neither.
@@ -216,8 +216,9 @@ func (c *Cluster) Await(ctx context.Context) error {
 	}
 }
 
-// ready returns an error for each node that is not ready or has exited. Await keeps
-// polling in both cases, because the node may be restarted.
+// ready returns nil if all started nodes are ready. Otherwise the error lists each
+// node that is not ready or has exited. Await does not give up on a node that has
+// exited, because the node may be restarted.
 func (c *Cluster) ready(ctx context.Context) error {
 	var waiting error
 	for _, m := range c.members {
@@ -261,7 +262,8 @@ func (c *Cluster) process(name string) *Process {
 	return c.nodes[name]
 }
 
-// Close kills all nodes, stops the proxy and waits for both. It keeps the directory.
+// Close kills all nodes, waits for them to exit and stops the proxy. It does not
+// remove the cluster's directory.
 func (c *Cluster) Close() error {
 	c.mu.Lock()
 	running := slices.Collect(maps.Values(c.nodes))

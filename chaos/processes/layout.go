@@ -84,8 +84,8 @@ func (c *Cluster) files() error {
 	return nil
 }
 
-// Certify issues a node certificate that expires after left, or after the default
-// lifetime if left is 0. The node loads it at its next start.
+// Certify issues a node certificate with the given lifetime, or with the default
+// lifetime if the argument is 0. The node loads the certificate at its next start.
 func (c *Cluster) Certify(name string, left time.Duration) error {
 	if left == 0 {
 		left = provision.CertificateLife
@@ -93,5 +93,5 @@ func (c *Cluster) Certify(name string, left time.Duration) error {
 	return c.made.Certify(name, time.Now(), left)
 }
 
-// Roots are the certificates clients trust.
+// Roots returns the CA certificates that clients must trust.
 func (c *Cluster) Roots() (*x509.CertPool, error) { return c.made.Roots(), nil }

@@ -17,7 +17,7 @@ type pipes struct {
 	closed  bool
 }
 
-// open listens on the address from and forwards each connection to the address to.
+// open listens on the first address and forwards each connection to the second.
 func (p *pipes) open(from, to string) error {
 	listener, err := net.Listen("tcp", from) //nolint:noctx // binding a local address does not wait
 	if err != nil {

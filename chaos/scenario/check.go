@@ -25,8 +25,8 @@ func (c *checker) bad(line int, format string, args ...any) {
 	c.problems = append(c.problems, Problem{Line: line, Text: fmt.Sprintf(format, args...)})
 }
 
-// problems returns the scenario's validation errors. If the scenario is valid, it
-// returns a problem for each fault that would have no effect.
+// problems returns the scenario's validation errors. If there are none, it instead
+// reports the faults that would have no effect.
 func (s *Scenario) problems() []Problem {
 	if wrong := s.check(); len(wrong) > 0 {
 		return wrong
@@ -197,9 +197,9 @@ func (c *checker) most(s Selector) (nodes, regions int) {
 	return nodes, min(nodes, regions)
 }
 
-// radius checks that overlapping faults affect no more nodes than the scenario's
-// BlastRadius allows, and leave a quorum. It assumes that every node votes in every
-// shard, as in a cluster of up to five nodes that the runner starts.
+// radius checks that overlapping faults stay within the scenario's BlastRadius and
+// leave a quorum. The quorum check assumes that each shard has min(nodes, 5) voters
+// and that every affected node is one of them.
 func (c *checker) radius() {
 	type span struct {
 		from, to       time.Duration

@@ -42,8 +42,9 @@ type Fault struct {
 	Does string
 	// Lasts is true if the fault has a duration, and false if it is instantaneous.
 	Lasts bool
-	// Link is true if the fault affects the traffic between a step's Select and Peer
-	// nodes. Without a Peer, it affects the traffic with all other nodes.
+	// Link is true for a network fault. Such a fault affects the traffic between the
+	// nodes chosen by Step.Select and those chosen by Step.Peer. If Step.Peer is
+	// empty, it stands for all other nodes.
 	Link bool
 	// Players is true if a link fault also affects the players' traffic.
 	Players bool
@@ -54,8 +55,9 @@ type Fault struct {
 	Refused bool
 	// Params are the parameters that Step.With accepts, by name.
 	Params map[string]Param
-	// Ahead names the parameter that sets how far in advance the fault is prepared. It
-	// is empty if the fault needs no preparation.
+	// Some faults must be prepared some time before they are injected. Ahead is the
+	// name of the parameter that holds this lead time, or "" if the fault needs no
+	// preparation.
 	Ahead  string
 	Levels []Level
 	Needs  []Need

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// Faults and delays shorter than these have no observable effect.
+// The shortest fault duration and the shortest added delay that have an observable
+// effect.
 const (
 	leastFault  = 100 * time.Millisecond
 	leastEffect = time.Millisecond
@@ -54,9 +55,9 @@ func (c *checker) sameNode(a, b Selector) bool {
 	return len(nodes) == 1
 }
 
-// idle reports whether a parameter value leaves the fault without effect. For link
-// faults that is 0 percent of the packets. For starve it is a CPU share of 100
-// percent.
+// idle reports whether a parameter value would leave the fault without effect.
+// Examples are a packet loss of 0%, a CPU share of 100% for the "starve" fault, and a
+// delay below one millisecond.
 func (f *Fault) idle(param, value string) bool {
 	switch f.Params[param].Sort { //nolint:exhaustive // every count and word does something
 	case SortDuration, SortSigned:

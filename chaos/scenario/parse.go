@@ -81,8 +81,9 @@ func (s *Step) UnmarshalYAML(n *yaml.Node) error {
 	return err //nolint:wrapcheck // names its line already
 }
 
-// known rejects any key of n that is not in keys. The decoder's KnownFields setting
-// does not apply inside a custom UnmarshalYAML.
+// known returns an error if the YAML mapping n has a key other than the given ones.
+// This check is needed because the decoder's KnownFields setting does not apply inside
+// a custom UnmarshalYAML.
 func known(n *yaml.Node, keys ...string) error {
 	if n.Kind != yaml.MappingNode {
 		return at(n, "a step is a mapping like {at: 5s, fault: kill, ...}")
@@ -115,8 +116,8 @@ func ReadPlayed(path string) (*Scenario, error) {
 	return parse(path, b, (*Scenario).check)
 }
 
-// Parse decodes and validates a scenario. Errors are of type *Error and use name as
-// the file name.
+// Parse decodes and validates a scenario. The name argument is the file name to show
+// in errors, which are of type *Error.
 func Parse(name string, b []byte) (*Scenario, error) { return parse(name, b, (*Scenario).problems) }
 
 func parse(name string, b []byte, check func(*Scenario) []Problem) (*Scenario, error) {

@@ -144,8 +144,8 @@ type Injection struct {
 	Line  int
 }
 
-// At returns a copy of the scenario for the existing cluster t and validates it. The
-// regions, nodes and shards of t replace the scenario's own target.
+// At returns a copy of the scenario that targets an existing cluster with the layout
+// t. It returns an error if the scenario is not valid for that layout.
 func (s *Scenario) At(t Target) (*Scenario, error) {
 	moved := *s
 	t.RTT = nil

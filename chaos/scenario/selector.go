@@ -22,7 +22,7 @@ type Selector struct {
 	Count int
 }
 
-// Member is a node as a selector sees it.
+// Member holds the properties of a node that a Selector can match.
 type Member struct {
 	Node   string
 	Region string
@@ -39,7 +39,7 @@ const (
 	roleBusiest  = "busiest"
 )
 
-// ParseSelector reads "region=eu-west & role=leader".
+// ParseSelector parses a selector such as "region=eu-west & role=leader".
 func ParseSelector(text string) (Selector, error) {
 	var s Selector
 	if strings.TrimSpace(text) == "" {

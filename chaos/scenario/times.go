@@ -9,10 +9,9 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Times changes how many faults a scenario's repeating steps inject. The times
-// argument is the total for all of these steps. Times counts their injections in
-// chronological order and sets each step's "until" to stop at that total. It returns
-// the new scenario and its YAML text.
+// Times rewrites a scenario so that its repeating steps together inject the given
+// number of faults. It does so by adjusting each step's "until" key. It returns the
+// new scenario and its YAML text.
 func Times(name string, text []byte, times int) (*Scenario, []byte, error) {
 	s, err := Parse(name, text)
 	if err != nil {
@@ -32,7 +31,8 @@ func Times(name string, text []byte, times int) (*Scenario, []byte, error) {
 			value(step, "until").SetString(at.String())
 		}
 	}
-	// An explicit length was chosen for the original number of faults, so remove it.
+	// Remove the "length" key, because its value was chosen for the original number of
+	// faults.
 	if at := slices.IndexFunc(root.Content, func(n *yaml.Node) bool { return n.Value == "length" }); at >= 0 {
 		root.Content = slices.Delete(root.Content, at, at+2)
 	}

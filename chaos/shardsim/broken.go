@@ -12,14 +12,14 @@ import (
 
 // Break enables deliberate bugs, to test that the checks detect them.
 type Break struct {
-	// EarlyAck acknowledges log entries before they are durable. It requires the
-	// segment log.
+	// EarlyAck acknowledges Raft log entries before they are durable. It works only if
+	// ClusterConfig.Log is storage.LogSegments.
 	EarlyAck bool
 	// Forgets makes leaders forget the idempotency keys of committed transactions.
 	Forgets bool
 	// LosesTail makes each disk lose some recently synced writes when its node dies.
 	LosesTail bool
-	// Rolls draws a different outcome on every evaluation.
+	// Rolls makes a game step produce a different outcome each time it is evaluated.
 	Rolls bool
 
 	copies *atomic.Uint64

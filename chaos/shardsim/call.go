@@ -68,8 +68,9 @@ func (c *Cluster) serve(l *incarnation, shard uint32, task consensus.Task, limit
 	done <- o
 }
 
-// recalls reports whether a retry of this kind is answered from the journal. A retried
-// wallet opening returns the wallet's current state instead.
+// recalls reports whether a retry of this kind of operation gets its original result
+// from the journal. That is not so for every kind: a retried OpenWallet, for example,
+// returns the wallet's current state.
 func recalls(k wallet.Kind) bool { return k != wallet.KindOpenWallet && k != wallet.KindClaim }
 
 // recall reads the original result of a retried operation from the journal.

@@ -119,7 +119,7 @@ type player struct {
 	seat    seat
 	game    string
 	keys    int
-	opening string // key of the session being opened
+	opening string // idempotency key of the pending request to open a session
 	session uint64
 	step    uint64
 	open    bool // whether a round is open
@@ -256,8 +256,8 @@ type step struct {
 	digest wallet.Hash
 }
 
-// draw stands in for a game module. It derives a step's outcome by hashing the values
-// that identify the step together with the module digest.
+// draw stands in for a game module. It derives a game step's outcome from a hash of
+// the wallet ID, module digest, session number, round number and nonce.
 func draw(id wallet.ID, session uint64, at wallet.Basis) step {
 	b := append(id[:len(id):len(id)], at.Digest[:]...)
 	for _, part := range []uint64{session, at.Round, at.Nonce} {

@@ -47,8 +47,8 @@ type ClusterConfig struct {
 	// larger value makes long simulations cheaper.
 	Heartbeat time.Duration
 	// Timers sets the timeouts and snapshot intervals of the Raft groups. The default
-	// is consensus.LAN, with snapshots so frequent that a node has to install one
-	// after an outage.
+	// is consensus.LAN with much more frequent snapshots, so that a node has to catch
+	// up from a snapshot after an outage.
 	Timers consensus.Timers
 	// SegmentRecords is the number of records per journal segment. The default is 256.
 	SegmentRecords uint32
@@ -219,10 +219,13 @@ func (c *Cluster) build(m *member) uint8 {
 	return m.build
 }
 
-// upgrade simulates two rolling upgrades, advancing by one member per fault. fault is
-// the index of the current fault, and faults is their total. The first upgrade starts
-// a quarter of the way through the run and raises each member's supported ledger
-// version by one. The second starts halfway and raises it to the newest.
+// upgrade simulates two rolling upgrades. It is called before each fault, with that
+// fault's index and the total number of faults, and upgrades at most one member per
+// call.
+//
+// The first rolling upgrade starts a quarter of the way through the run and raises
+// each member's supported ledger version by one. The second starts halfway and raises
+// it to wallet.Version.
 func (c *Cluster) upgrade(fault, faults int) {
 	n := len(c.members)
 	if faults < 4*n {
@@ -297,8 +300,8 @@ func (c *Cluster) kill(members ...*member) {
 	c.end(func(m *member) *memfs.FS { return m.files.Crash(m.crashes) }, members...)
 }
 
-// exit kills only the members' processes. Their unsynced writes remain in the page
-// cache.
+// exit kills the members' processes but leaves their hosts running, so unsynced writes
+// survive in the page cache.
 func (c *Cluster) exit(members ...*member) {
 	c.end(func(m *member) *memfs.FS { return m.files.Exit() }, members...)
 }

@@ -10,7 +10,8 @@ import (
 // messageType classifies Raft messages.
 type messageType int
 
-// Message types. The constant answer covers the responses to all kinds of requests.
+// Message types. Each kind of request has its own type, while all responses share one
+// type (answer).
 const (
 	answer messageType = iota
 	vote
@@ -88,8 +89,8 @@ func (w *network) lateFor() time.Duration {
 	return time.Until(w.overdue)
 }
 
-// sends reports whether a message of type s has been sent since w.delay last set the
-// delay rules. Only messages to nodes that the rules apply to count.
+// sends reports whether a message of type s has been sent since the last call to
+// w.delay. If that call named destination nodes, messages to other nodes are ignored.
 func (w *network) sends(s messageType) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -99,8 +100,8 @@ func (w *network) sends(s messageType) bool {
 // maxEvaluationTime is how long evaluating a request may take on a busy CPU.
 const maxEvaluationTime = 200 * time.Millisecond
 
-// evaluationTime draws the time to evaluate a request. It is 0 unless delay rules are
-// active.
+// evaluationTime returns a random duration for the evaluation of one request. It
+// always returns 0 while no message delay rules are active.
 func (w *network) evaluationTime() time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -23,8 +23,8 @@ var errDisk = memfs.ErrDisk
 type disk struct {
 	mu    sync.Mutex
 	takes time.Duration // extra latency per write
-	draws *rand.Rand    // if set, the extra latency is random, up to takes
-	bad   bool          // slow or hung since the last start
+	draws *rand.Rand    // if set, the extra latency is random in [0, takes)
+	bad   bool          // the disk has been slow or hung since the node last started
 	fails bool          // the next write fails, once
 	holds bool          // the failed write reaches the disk anyway
 	hangs gate          // blocks all writes while it is shut
@@ -43,7 +43,7 @@ func (d *disk) setLatency(takes time.Duration) {
 	d.takes, d.draws, d.bad = takes, nil, true
 }
 
-// setRandomLatency gives each write a random extra latency of up to most.
+// setRandomLatency gives each write a random extra latency in the range [0, most).
 func (d *disk) setRandomLatency(most time.Duration, draws *rand.Rand) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -128,8 +128,10 @@ func (f *fence) SetUint64(key []byte, val uint64) error {
 	return nil
 }
 
-// outlive blocks after a failed write until the node is killed, and then hides the
-// error. Otherwise the Raft library would panic and crash all simulated nodes.
+// outlive hides a write error from the Raft library, which would panic and crash all
+// simulated nodes. If err is not nil, outlive waits for the node to be killed and then
+// returns nil. If the node is still alive after the stopsWithin timeout, it returns
+// err.
 func (f *fence) outlive(err error) error {
 	if err == nil || !pause(stopsWithin, f.dead) {
 		return nil
@@ -202,7 +204,8 @@ func (d *disk) hang() {
 	d.hangs.shut()
 }
 
-// isBad reports whether an injected disk fault justifies the node stopping itself.
+// isBad reports whether the disk has been slow or hung since the node started. If so,
+// the node's disk watchdog is allowed to stop the node.
 func (d *disk) isBad() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -217,7 +220,8 @@ func (d *disk) works() bool {
 }
 
 // replaced is called when the node starts. It clears d.bad unless the disk is still
-// slow or hung, so that a healed fault does not excuse a later stop of the node.
+// slow or hung. Otherwise, if the node later stopped for no reason, the simulation
+// would blame a disk fault that had already ended.
 func (d *disk) replaced() {
 	d.mu.Lock()
 	defer d.mu.Unlock()

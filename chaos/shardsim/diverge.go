@@ -43,9 +43,12 @@ func (b corruptingLog) StoreLogs(logs []*raft.Log) error {
 }
 
 // differ corrupts a follower's replica of one shard, waits until the replica detects
-// that it has diverged, and replaces it. A corrupted leader would serve wrong results
-// until the detection. differ therefore avoids the shard's preferred leader, and does
-// not corrupt the node's other shards, which the node may lead.
+// that it has diverged, and replaces it.
+//
+// The corrupt replica must not be a leader, because it would serve wrong results until
+// it detected the divergence. differ therefore picks a node that is neither the
+// current nor the preferred leader of the shard. It leaves the node's other shards
+// intact, because the node may lead them.
 func (c *Cluster) differ(f Fault, leader *member) error {
 	if err := c.Recovered(caughtUpWithin); err != nil {
 		return err
@@ -101,8 +104,8 @@ func (c *Cluster) awaitDetection(shard uint32, m *member) error {
 	return nil // nothing was written
 }
 
-// differs reports whether another replica had a different hash at l's current
-// position.
+// differs reports whether this node's latest chain hash for the shard differs from the
+// hash that another replica had at that ledger position.
 func (c *Cluster) differs(l *incarnation, shard uint32) bool {
 	head := l.head(shard)
 	c.mu.Lock()

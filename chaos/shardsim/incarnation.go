@@ -88,9 +88,9 @@ func (l *incarnation) openStore(cfg storage.Config) (err error) {
 	return file.save(func() {})
 }
 
-// watch starts the node's background tasks: the disk watchdog and, for each replica
-// that was replaced by an empty one, a task that rejoins the Raft group. They run
-// until l.unwatch is called.
+// watch starts the node's background tasks, which run until l.unwatch is called. One
+// task is the disk watchdog. In addition, each replica that was reset to empty gets a
+// task that adds it back to its Raft group.
 func (l *incarnation) watch() {
 	ctx, cancel := context.WithCancel(context.Background())
 	var tasks sync.WaitGroup
@@ -117,8 +117,8 @@ func (l *incarnation) watch() {
 	})
 }
 
-// random returns a deterministic random source that is different for each node, each
-// start of the node and each value of part.
+// random returns a deterministic source of random bytes. Its seed combines the run's
+// seed, the node, the node's start count and the given stream number.
 func (l *incarnation) random(part uint32) *bytesOf {
 	m := l.member
 	return &bytesOf{rand.New(rand.NewPCG(l.c.cfg.Seed, uint64(m.starts)<<32|uint64(part)<<16|uint64(m.number)))} //nolint:gosec // a simulation has no secrets
@@ -164,9 +164,9 @@ func (l *incarnation) openShard(shard uint32) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.groups[shard] = r.Group
-	// A node automatically replaces a corrupt replica. Unless a fault corrupted it on
-	// purpose, that is an error, because the replacement would hide data loss caused
-	// by an ordinary crash.
+	// A node automatically replaces a corrupt replica with an empty one. Treat that as
+	// an error unless a fault corrupted the replica on purpose. Otherwise the
+	// replacement could hide a bug that loses data in an ordinary crash.
 	if r.AtStart.Joins && !l.member.mayReplace {
 		return fmt.Errorf("the replica of shard %d was replaced, although no fault corrupted it", shard)
 	}
@@ -215,8 +215,8 @@ func (c *Cluster) homeOf(shard uint32) func(voters []string) string {
 	}
 }
 
-// end kills the simulated process and cuts it off from the network and its files. The
-// callback left returns the disk contents that survive.
+// end kills the simulated process and cuts it off from the network and its files. It
+// calls the given function to get the disk contents that survive.
 func (l *incarnation) end(left func(*member) *memfs.FS) {
 	close(l.dead)
 	for shard := range l.c.shards() {
@@ -329,8 +329,8 @@ func bootstrap(s *wallet.Shard) []wallet.Op {
 // peers implements the calls between nodes that do not go through Raft.
 type peers struct{ l *incarnation }
 
-// others returns the running processes of those voters that this node can currently
-// reach.
+// others returns the simulated processes of the given voters. It omits this node and
+// the voters that are down, frozen or unreachable.
 func (p peers) others(voters []string) []*incarnation {
 	var found []*incarnation
 	if p.l.isDead() {
@@ -423,8 +423,7 @@ func (p peers) Gone(node string) time.Time {
 	return time.Time{}
 }
 
-// Testify delivers a query to another node's replica, asking whether that node also
-// finds that the shard's leader is gone.
+// Testify asks another node to confirm that the shard's leader has exited.
 func (p peers) Testify(ctx context.Context, node string, shard uint32, question []byte) ([]byte, error) {
 	if !pause(2*p.l.c.cfg.Between.Delay, ctx.Done()) {
 		return nil, ctx.Err()

@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// Timing of faults and recovery. Exceeding a limit is a violation.
+// Timing of faults and recovery. The run fails if the cluster exceeds recoveryLimit or
+// stopsWithin.
 const (
 	recoveryLimit = 40 * time.Second
 	pollInterval  = 100 * time.Millisecond
@@ -19,9 +20,9 @@ const (
 	restartAfter = time.Second
 	// dyingWriteLatency is the disk latency of a node that is about to be killed.
 	dyingWriteLatency = 250 * time.Millisecond
-	// probeLead is how long before the end of a fault the probes (clients that each
-	// call one fixed node) start sending. A frozen node then has requests waiting when
-	// it resumes.
+	// probeLead is how long before the end of a fault the probe clients start sending
+	// requests. They start early so that a frozen node has requests waiting when it
+	// resumes.
 	probeLead = 100 * time.Millisecond
 	// stopsWithin is how soon a node must stop after a disk failure.
 	stopsWithin = 5 * time.Second
@@ -33,8 +34,8 @@ type Injected struct {
 	// Node is the affected node, and Led is the number of shards that it led.
 	Node string
 	Led  int
-	// Lost is the number of shards whose term increased, even if the same node was
-	// re-elected.
+	// Lost is the number of shards that lost their leader. A shard counts if its Raft
+	// term increased, even if the previous leader was re-elected.
 	Lost     int
 	At       time.Time
 	Recovery time.Duration
@@ -185,8 +186,9 @@ func (c *Cluster) apply(f Fault, m *member) error {
 	}
 }
 
-// dying slows the members' disks if f.Persisted is set. It is called just before the
-// members are killed, so that they die with many writes pending.
+// dying is called just before the members are killed. In the fault variant that
+// f.Persisted selects, it slows their disks, so that they die with many writes
+// pending. Otherwise it does nothing.
 func (c *Cluster) dying(f Fault, members ...*member) {
 	if !f.Persisted {
 		return
@@ -203,7 +205,7 @@ func (c *Cluster) healDisks() {
 	}
 }
 
-// holdAndStart waits for hold and then restarts m.
+// holdAndStart waits for the given duration and then restarts m.
 func (c *Cluster) holdAndStart(hold time.Duration, m *member) error {
 	if err := c.wait(hold); err != nil {
 		return err
@@ -222,7 +224,7 @@ func (c *Cluster) beginFault(f Fault, m *member) (heal func(), err error) {
 		if l == nil {
 			return func() {}, nil
 		}
-		m.disk.setLatency(0) // the disk watchdog may fire when the node resumes
+		m.disk.setLatency(0) // marks the disk as bad, because its watchdog may fire when the node resumes
 		l.gate.shut()
 		return l.gate.open, nil
 	case Partition, Mute, Deaf:
@@ -288,8 +290,8 @@ func (c *Cluster) beginFault(f Fault, m *member) (heal func(), err error) {
 	}
 }
 
-// bridge splits the cluster into two halves, except for one node that still reaches
-// both halves. It picks a node other than m for that role.
+// bridge splits the cluster into two halves that cannot reach each other. One node,
+// which is never m, stays connected to both halves.
 func (c *Cluster) bridge(m *member) {
 	n := len(c.members)
 	side := func(i int) int { return ((i - m.number + n) % n) * 2 / n } // m is the first node of the first half
@@ -312,8 +314,9 @@ func (c *Cluster) die(f Fault, m *member) {
 	}
 }
 
-// failNext fails the next write to a node's log, or the next sync of its journal or
-// node.db. The returned function reports whether the failure has occurred.
+// failNext makes one disk operation of the node fail. Depending on f, that is the next
+// Raft log write, the next journal sync or the next sync of node.db. The returned
+// function reports whether the failure has occurred.
 func (c *Cluster) failNext(f Fault, m *member) (failed func() bool) {
 	of := []string{"", journalFolder, nodeFileName}[f.KeepUnsynced%3]
 	if of == "" {

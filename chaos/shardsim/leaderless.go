@@ -11,11 +11,12 @@ const leaderPollInterval = 20 * time.Millisecond
 // leaderWatch measures how long a shard is leaderless while it has a healthy,
 // connected quorum. Read it only after watchLeaders has returned.
 type leaderWatch struct {
-	// well is the set of nodes that formed a healthy quorum at the last poll, with one
-	// bit per node. since is when the shard began to be leaderless with this set.
+	// well is a bit set of the nodes that formed a healthy quorum at the last poll.
+	// The field since holds the start of the current leaderless period. It is reset
+	// whenever the set changes.
 	well  uint
 	since time.Time
-	// longest is the longest leaderless period, and until is when that period ended.
+	// The duration and end time of the longest leaderless period so far.
 	longest time.Duration
 	until   time.Time
 }
@@ -47,7 +48,7 @@ func (o *leaderWatch) look(well uint, led bool) {
 }
 
 // led reports whether the shard has a running leader that can reach a majority of the
-// nodes. These need not be the nodes that c.majority returns.
+// nodes. Unlike c.majority, it does not require those nodes to be healthy.
 func (c *Cluster) led(shard uint32) bool {
 	for _, m := range c.members {
 		if l := c.incarnationOf(m); l == nil || l.gate.isShut() || !l.group(shard).Leads() {
@@ -75,8 +76,9 @@ func (c *Cluster) reachesAll(m *member, set uint) bool {
 	return true
 }
 
-// majority returns the largest set of running nodes that have healthy disks and
-// healthy links to each other, as a bit set. It returns 0 if they are not a quorum.
+// majority returns a bit set of the largest group of running nodes that have healthy
+// disks and healthy links to each other. It returns 0 if that group is smaller than a
+// quorum.
 func (c *Cluster) majority() uint {
 	if c.rebuilt.Load() || !c.network.linksHealthy() {
 		return 0

@@ -44,7 +44,7 @@ func (l *logMatching) read(shard uint32, from string, request *raft.AppendEntrie
 	}
 }
 
-// tell records a violation, up to a limit.
+// tell records a violation, unless the list already has shownViolations elements.
 func (l *logMatching) tell(format string, args ...any) {
 	if len(l.wrong) < shownViolations {
 		l.wrong = append(l.wrong, "raft: "+fmt.Sprintf(format, args...))

@@ -26,8 +26,11 @@ type member struct {
 	joins bool
 	// mayReplace is set while a fault expects the node to replace one of its replicas.
 	mayReplace bool
-	// The member's clock had the offset ahead at the time began, and has drifted at
-	// the rate drift since then. Cluster.mu guards the fields from began to gone.
+	// The member's clock reads:
+	//
+	//	now + ahead + drift*(now - began)
+	//
+	// Cluster.mu guards all of the following fields except c.
 	began       time.Time
 	ahead       time.Duration
 	drift       float64

@@ -93,8 +93,9 @@ func (c *Cluster) admit(m *member) error {
 	return nil
 }
 
-// changer returns a Changer that retries for changedWithin. Between attempts it checks the
-// invariants and restarts failed nodes.
+// changer returns a Changer that retries a membership change until the changedWithin
+// timeout expires. Between attempts it checks the invariants and restarts failed
+// nodes.
 func (c *Cluster) changer() voters.Changer {
 	began := time.Now()
 	return voters.Changer{Cluster: leaderCalls{c}, Retry: func(_ context.Context, err error) error {
@@ -105,7 +106,8 @@ func (c *Cluster) changer() voters.Changer {
 	}}
 }
 
-// awaitRejoin waits until every replica that a node has replaced is a voter again.
+// awaitRejoin waits until m is a voter again in every shard whose replica it has reset
+// to empty.
 func (c *Cluster) awaitRejoin(m *member) error {
 	for shard := range c.shards() {
 		for began := time.Now(); ; {

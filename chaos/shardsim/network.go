@@ -15,7 +15,7 @@ import (
 // Link describes one direction of the connection between two nodes.
 type Link struct {
 	Delay  time.Duration
-	Jitter time.Duration // added to Delay, uniform in [0, Jitter); it reorders
+	Jitter time.Duration // a random delay in [0, Jitter) is added to Delay, which can reorder messages
 	Loss   float64       // probability in [0, 1]
 	Repeat float64       // probability that a message arrives a second time, later
 }
@@ -55,8 +55,8 @@ func newNetwork(rng *rand.Rand, usual Link) *network {
 	}
 }
 
-// trip draws a message's delay and whether it is dropped or duplicated. It also adds
-// the message to the trace.
+// trip randomly decides how long a message takes and whether it is dropped or
+// duplicated. It also adds the message to the trace.
 func (w *network) trip(shard uint32, from, to string, message any) (delay time.Duration, arrives, twice bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -146,8 +146,8 @@ func (w *network) unplug(p *port) {
 	}
 }
 
-// gate blocks callers of pass while it is shut. It is used to freeze a node or a disk.
-// mu guards opened.
+// gate freezes a node or a disk. While the gate is shut, calls to its pass method
+// block. mu guards the field below it.
 type gate struct {
 	mu     sync.Mutex
 	opened chan struct{} // closed when the gate opens; nil while it is open

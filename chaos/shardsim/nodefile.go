@@ -15,9 +15,9 @@ import (
 // nodeFileName is the bbolt file that holds votes and node metadata.
 const nodeFileName = "node.db"
 
-// nodeFile mirrors node.db onto the simulated disk. bbolt needs a real file, so each
-// commit is repeated on the simulated disk in bbolt's order: data pages, sync, the two
-// meta pages, sync.
+// nodeFile mirrors node.db onto the simulated disk. bbolt can write only to a real
+// file, so each commit is copied to the simulated disk afterwards. Like bbolt, the
+// copy first writes and syncs the data pages, and then the two meta pages.
 type nodeFile struct {
 	path string
 	disk *memfs.FS
@@ -58,8 +58,8 @@ func (n nodeFile) commit(inner storage.CommitFunc) storage.CommitFunc {
 // pagesAt is the offset of the count of used pages in a bbolt meta page.
 const pagesAt = 56
 
-// used returns the pages in use, which are a small part of the file, and the file's
-// size.
+// used returns the contents of the pages that bbolt is using, and the size of the
+// whole file. Most of the file is unused, preallocated space.
 func (n nodeFile) used() (b []byte, size int64, err error) {
 	f, err := os.Open(n.path)
 	if err != nil {
@@ -80,8 +80,8 @@ func (n nodeFile) used() (b []byte, size int64, err error) {
 	return b, size, err
 }
 
-// save writes the changed pages to the simulated disk. It calls between after the
-// first of the two syncs.
+// save writes the changed pages to the simulated disk. It runs the callback after it
+// has synced the data pages and before it writes the meta pages.
 func (n nodeFile) save(between func()) error {
 	b, size, err := n.used()
 	if err != nil {

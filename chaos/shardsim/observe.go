@@ -44,9 +44,9 @@ func (c *Cluster) leader(shard uint32) (found *member) {
 	return found
 }
 
-// look checks that a replica's accounts sum to zero, and that its chain hash equals
-// any hash seen earlier at the same ledger position. It records the hash for later
-// comparisons.
+// look checks that a replica's accounts sum to zero. It also records the replica's
+// chain hash. If a hash was already recorded for that ledger position, the two must be
+// equal.
 func (c *Cluster) look(l *incarnation, shard uint32) {
 	var head wallet.Head
 	var sums []wallet.Sum

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// draws returns a random source determined by the fault.
+// draws returns a random number generator seeded from the fault's parameters.
 func draws(f Fault) *rand.Rand {
 	return rand.New(rand.NewPCG(uint64(f.KeepUnsynced), uint64(f.Hold))) //nolint:gosec // not security-sensitive
 }
@@ -118,8 +118,8 @@ func (c *Cluster) busy(f Fault, m *member) error {
 	return c.stallRandomly(draws(f), nodes, 320*time.Millisecond, f.Hold)
 }
 
-// stallRandomly repeatedly freezes each node for a random time. most is the longest
-// single freeze, and hold is the total duration.
+// stallRandomly repeatedly freezes each node for a random time. The last two arguments
+// are the maximum length of one freeze and the total time to run.
 func (c *Cluster) stallRandomly(rng *rand.Rand, nodes []*member, most, hold time.Duration) error {
 	ended := make(chan struct{})
 	stopped := make(chan struct{}, len(nodes))
@@ -142,8 +142,8 @@ func (c *Cluster) stallRandomly(rng *rand.Rand, nodes []*member, most, hold time
 	return err
 }
 
-// tail leaves a deposed leader with unreplicated entries, and makes the new leader
-// take a snapshot whose last index falls among them.
+// tail isolates the leader and makes it append entries that it cannot replicate. The
+// new leader then takes a snapshot that ends within the index range of those entries.
 func (c *Cluster) tail(f Fault, old *member) error {
 	l := c.incarnationOf(old)
 	if l == nil {
@@ -193,7 +193,8 @@ func (c *Cluster) compactLogs(shard uint32, but *member) {
 	}
 }
 
-// successor waits for a leader other than old. It returns nil on timeout.
+// successor waits until a different node has taken over from the old leader, and
+// returns that node. It returns nil on timeout.
 func (c *Cluster) successor(shard uint32, old *member) *member {
 	for began := time.Now(); time.Since(began) < recoveryLimit; pause(pollInterval/20, nil) {
 		if m := c.leader(shard); m != nil && m != old {
@@ -228,13 +229,13 @@ func (c *Cluster) install(f Fault) error {
 	if err != nil {
 		return err
 	}
-	// A snapshot sent just before the heal is still delayed, so the fault lasts until
-	// it arrives.
+	// Healing the network does not speed up a snapshot that is already in transit, so
+	// keep checking until it has arrived.
 	return c.checkAvailable(f.Shard, c.network.lateFor())
 }
 
-// whileInstalling restarts home and checks that the shard stays available while home
-// waits for its snapshot. next is the current leader.
+// whileInstalling restarts the preferred leader (home) and checks that the shard stays
+// available while that node waits for a snapshot from the current leader (next).
 func (c *Cluster) whileInstalling(f Fault, home, next *member) error {
 	if err := c.holdAndStart(0, home); err != nil {
 		return err
@@ -262,8 +263,8 @@ func (c *Cluster) whileInstalling(f Fault, home, next *member) error {
 // maxUnavailable is how long a shard with a healthy quorum may reject all requests.
 const maxUnavailable = 3 * time.Second
 
-// checkAvailable polls a shard for span. It fails if the shard is unavailable for
-// longer than maxUnavailable.
+// checkAvailable polls a shard for the given duration. It fails if the shard is
+// unavailable for longer than maxUnavailable.
 func (c *Cluster) checkAvailable(shard uint32, span time.Duration) error {
 	last := time.Now()
 	for began := last; time.Since(began) < span; {

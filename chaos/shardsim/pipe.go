@@ -28,7 +28,7 @@ type flight struct {
 	start    time.Time
 	due      time.Time
 	arrives  bool
-	request  *raft.AppendEntriesRequest // the sender's original; sent is a copy
+	request  *raft.AppendEntriesRequest // the sender's original request; the receiver gets the copy below
 	sent     *raft.AppendEntriesRequest
 	response *raft.AppendEntriesResponse
 	before   <-chan struct{}

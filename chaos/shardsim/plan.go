@@ -55,7 +55,7 @@ const (
 	// files.
 	FullDisk Kind = "full disk"
 	Rot      Kind = "rot"
-	// Skew sets the node's clock an hour ahead or back, Drift lets it run fast.
+	// Skew sets the node's clock an hour ahead or back. Drift makes it run fast.
 	Skew  Kind = "skew"
 	Drift Kind = "drift"
 	// Move transfers leadership. Stop shuts the node down gracefully and restarts it.
@@ -84,8 +84,9 @@ const (
 	Busy Kind = "busy"
 	// RestlessDisk gives each write a random latency.
 	RestlessDisk Kind = "restless disk"
-	// Tail isolates a leader that has unreplicated entries, and makes the next leader
-	// take a snapshot whose last index falls among them.
+	// Tail isolates the leader and makes it append entries that it cannot replicate.
+	// The next leader then takes a snapshot that ends within the index range of those
+	// entries.
 	Tail Kind = "tail"
 	// Orphan kills the leader while it sends a snapshot to a lagging voter.
 	Orphan Kind = "orphan"
@@ -124,9 +125,9 @@ func deck() []Kind {
 	}
 }
 
-// Plan generates random faults from seed. Their durations and the pauses between them
-// add up to about total, not counting recovery time. If dense is set, the pauses are
-// short.
+// Plan generates random faults from the seed. It adds faults until their durations and
+// the pauses between them fill the given total time. Recovery time is not counted. If
+// dense is set, the pauses are short.
 func Plan(seed uint64, total time.Duration, shards int, dense bool) []Fault {
 	least, most := 5*time.Second, 45*time.Second
 	if dense {
@@ -156,9 +157,9 @@ func Plan(seed uint64, total time.Duration, shards int, dense bool) []Fault {
 	}
 }
 
-// Brief generates the two faults of a short run. One reorders RPCs (Overtake) for
-// about the total duration. The other is chosen at random and comes before or after
-// it.
+// Brief generates the two faults of a short run, in random order. One is an Overtake
+// fault, which reorders RPCs and lasts between total/2 and total. The other is of a
+// random kind.
 func Brief(seed uint64, total time.Duration) []Fault {
 	rng := rand.New(rand.NewPCG(seed, 3)) //nolint:gosec // not security-sensitive
 	overtaking := Fault{

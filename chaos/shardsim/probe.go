@@ -18,10 +18,11 @@ const (
 	probeInterval = 60 * time.Millisecond
 )
 
-// probe is a client that always calls the same node. Right after a fault, it reads or
-// writes a wallet that all probes share. If a deposed leader still responds, the
-// history then shows that it missed a payment that the new leader acknowledged. A
-// probe keeps sending while its node claims to lead or serves the requests.
+// probe is a client that detects stale responses by always calling one fixed node. For
+// a short time after each fault, it reads or writes a wallet that all probes share. If
+// a deposed leader still responds, its response omits deposits that the new leader has
+// acknowledged, and the history check fails. A probe sends a request only if its node
+// claims to be the leader or served the previous request.
 type probe struct {
 	*client
 	seat   seat

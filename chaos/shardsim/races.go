@@ -21,9 +21,9 @@ func always(least, most time.Duration) late { return late{share: 1, least: least
 // responses.
 func (c *Cluster) load(m *member, shard uint32, operations int, every time.Duration) {
 	for i := range operations {
-		// Use distinct wallets so that the operations are in flight at the same time.
-		// The leader processes one operation per wallet at a time, and runs an
-		// operation that names no wallet with nothing else in flight.
+		// The leader processes one operation per wallet at a time, so use distinct
+		// wallet IDs to get many operations in flight. Avoid the zero ID, because an
+		// operation without a wallet blocks all others.
 		id := wallet.ID{15: byte(i%200 + 1)}
 		c.calls.Go(func() { _, _ = c.submit(m, shard, consensus.Propose(id, &wallet.Read{Wallet: id}), time.Second) })
 		pause(every, nil)
@@ -73,8 +73,9 @@ func (c *Cluster) overtaken(shard uint32, leader *member) {
 	pause(maxEvaluationTime, nil)
 }
 
-// sendTimeoutNow makes next start an election, as if it had received a late TimeoutNow
-// from a leadership transfer that the leader abandoned.
+// sendTimeoutNow sends a TimeoutNow RPC in the leader's name, which makes the receiver
+// start an election. This simulates a late message from a leadership transfer that the
+// leader has abandoned.
 func (c *Cluster) sendTimeoutNow(shard uint32, leader, next *member) {
 	if p := c.network.port(address{shard, leader.name}); p != nil {
 		from := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(leader.name), Addr: []byte(leader.name)}
@@ -82,9 +83,10 @@ func (c *Cluster) sendTimeoutNow(shard uint32, leader, next *member) {
 	}
 }
 
-// returning freezes a leader until another voter is writing its new term as a
-// candidate, so that the delayed heartbeats arrive during that write. The followers
-// are first isolated from each other, so that they cannot agree on a candidate.
+// returning makes the leader's heartbeats reach a candidate while the candidate is
+// writing its new term to disk. It freezes the leader and resumes it once an election
+// has begun. To control when the election begins, it keeps the followers isolated
+// until all of them have timed out on the leader.
 func (c *Cluster) returning(shard uint32, leader *member, after time.Duration) {
 	l := c.incarnationOf(leader)
 	if l == nil {
@@ -120,7 +122,8 @@ func (c *Cluster) until(come func() bool) {
 	}
 }
 
-// followed reports whether any replica other than leader still knows of a leader.
+// followed reports whether at least one follower still believes that the shard has a
+// leader.
 func (c *Cluster) followed(shard uint32, leader *member) bool {
 	for _, m := range c.members {
 		if l := c.incarnationOf(m); m != leader && l != nil && l.group(shard).Leader() != "" {
@@ -157,13 +160,13 @@ func (c *Cluster) silent(f Fault, leader *member) error {
 	return c.wait(exchangeTimeout)
 }
 
-// loadEvery is the interval between operations that produces a steady stream of
-// entries.
+// loadEvery is the interval at which faults submit operations when they need a steady
+// stream of Raft log entries.
 const loadEvery = 5 * time.Millisecond
 
-// orphan kills a leader just after its snapshot reaches a lagging voter. Heartbeats
-// are delayed, so that voter has already timed out on the leader. The remaining nodes
-// must elect a new one.
+// orphan kills a leader just after its snapshot reaches a lagging voter. Heartbeats to
+// that voter are delayed, so it already considers the leader lost when the snapshot
+// arrives. The remaining nodes must elect a new leader.
 func (c *Cluster) orphan(f Fault, leader *member) error {
 	away := c.after(leader)
 	c.kill(away)
@@ -194,8 +197,9 @@ func (c *Cluster) orphan(f Fault, leader *member) error {
 	return c.holdAndStart(c.cfg.elections()+3*time.Second, leader)
 }
 
-// quit closes leaders cleanly while several entries are being replicated, as a
-// shutdown does if it finds no transfer target.
+// quit repeatedly closes the current leader while it is replicating several entries.
+// It does not transfer leadership first. A real node shuts down like this if no other
+// voter can take over.
 func (c *Cluster) quit(f Fault) error {
 	for left := f.Hold; left > 0; left -= time.Second {
 		m := c.target(f)

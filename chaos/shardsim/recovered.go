@@ -49,8 +49,9 @@ func (c *Cluster) supervise() error {
 	return nil
 }
 
-// Recovered waits until all nodes run, every shard has a responsive leader, and every
-// replica has reached the highest sequence known at the time of the call.
+// Recovered waits until all nodes are running, every shard has a responsive leader,
+// and every replica has caught up. A replica has caught up once it reaches the
+// sequence number that its shard had when Recovered was called.
 func (c *Cluster) Recovered(limit time.Duration) error {
 	goal := map[uint32]uint64{}
 	for _, l := range c.incarnations() {

@@ -21,10 +21,11 @@ const restoredName = clusterName + "-restored"
 
 // restore tests disaster recovery at the end of a run (PROTOCOL 22). One node is
 // isolated while the others keep committing. The others then lose their disks, and a
-// new cluster is restored from the survivor. Operations acknowledged during the
-// isolation are lost, as documented. However, no ledger position after the survivor's
-// log may be reused for another operation, and no seed whose outcomes a player has
-// seen may be used again.
+// new cluster is restored from the isolated node.
+//
+// Operations acknowledged during the isolation are expected to be lost. However, the
+// new cluster must not reuse their ledger positions. It also must not reuse a server
+// seed whose outcomes a player has seen.
 func (r *Result) restore(c *Cluster, w *workload) {
 	if err := c.restore(w); err != nil {
 		r.violation("restored: %v", err)
@@ -171,9 +172,9 @@ func (c *Cluster) takeOver(m *member) error {
 	return m.nodeFile().save(func() {})
 }
 
-// recoverShard copies a shard's log from the store old to the store next, with node as
-// the only voter. The replica keeps its store ID, which names its journal and snapshot
-// directories, so those files need not move.
+// recoverShard copies a shard's Raft log from the old store to the new one, and makes
+// the given node the sole voter. The journal and snapshots need not move, because
+// their directories are named after the replica's store ID, which does not change.
 func recoverShard(node string, shard uint32, old, next *storage.Store, files *memfs.FS) error {
 	st, err := replica.ReadState(old, shard)
 	if err != nil {

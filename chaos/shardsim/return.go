@@ -9,10 +9,10 @@ import (
 // Parameters of the CPU stalls in the Return fault.
 const (
 	slowFor = time.Minute
-	// slowMost is the longest stall. It is long enough to expire a leader lease that
-	// was wrongly derived only from round-trip times on an idle cluster. A correct
-	// lease survives it, because the minimum for nodes on separate hosts is twice as
-	// long.
+	// slowMost is the longest stall. It is chosen to expose a leader lease that is too
+	// short. A lease computed purely from an idle cluster's round-trip times would
+	// expire during such a stall. A correct lease does not, because nodes on separate
+	// hosts use a minimum lease of about twice this value.
 	slowMost = 160 * time.Millisecond
 	// slowElections is the number of elections tolerated. Most runs have none.
 	slowElections = 4

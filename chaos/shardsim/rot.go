@@ -13,9 +13,9 @@ import (
 // repairLimit is how long a node may take to repair its corrupt journal segments.
 const repairLimit = 10 * time.Second
 
-// rot stops a node, flips one bit in its files and restarts it. Like a real node, it
-// repairs its journal from its peers. If its log, votes or snapshots are too corrupt
-// to start, it rejoins as a new member.
+// rot stops a node, flips one bit in its files and restarts it. If the bit is in a
+// journal, the node repairs the journal from its peers. If the node cannot start
+// because its Raft log, votes or snapshots are corrupt, it rejoins as a new member.
 func (c *Cluster) rot(f Fault, m *member) error {
 	if err := c.stop(m); err != nil {
 		return err

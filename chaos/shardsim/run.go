@@ -39,8 +39,9 @@ type Config struct {
 	// can detect a hung simulation.
 	Pulse func()
 
-	// quiet is the minimum run time. If the faults are generated from the seed, they
-	// may finish slightly before Duration has passed, so quiet is set to Duration.
+	// quiet is the minimum run time. It is Duration if the faults are generated from
+	// the seed, and 0 otherwise. If the faults finish earlier, the workload runs
+	// without faults for the remaining time.
 	quiet time.Duration
 }
 

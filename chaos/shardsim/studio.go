@@ -9,8 +9,8 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Wallets use different games and currencies, so that replicas encounter these names
-// in many different orders.
+// The wallets use a mix of games and currencies. This varies the order in which a
+// replica first sees each name, which must not affect its state.
 var (
 	games      = []string{"dice", "wheel", "lines"}
 	currencies = []string{"EUR", "USD", "SEK", "JPY", "GBP"}
@@ -59,8 +59,9 @@ type staleEvaluation struct {
 	due atomic.Bool
 }
 
-// basis returns the state against which to evaluate a step. Normally that is the
-// current state, now. If h.due is set, it is the state of the previous step.
+// basis returns the wallet state against which to evaluate a game step. Normally it
+// returns its argument, the current state. If h.due is set, it returns the state of
+// the previous step.
 func (h *staleEvaluation) basis(now wallet.Basis) wallet.Basis {
 	before := h.before.Load()
 	if before == nil || !h.due.Swap(false) {

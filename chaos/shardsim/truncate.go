@@ -2,11 +2,14 @@ package shardsim
 
 import "time"
 
-// truncate tests that a node syncs the entries that replace a truncated part of its
-// log before it acknowledges them, even though their indexes were already durable
-// once. A deposed leader's log is truncated while its disk is slow and the quorum
-// depends on its acknowledgements. All nodes then lose power. The new leader restarts
-// last, so an acknowledged entry survives only if it is on the old leader's disk.
+// truncate tests that a node syncs overwritten Raft log entries before it acknowledges
+// them. A buggy node might skip the sync, because it had already synced the old
+// entries at those indexes.
+//
+// The fault deposes the leader and slows its disk while its log is being overwritten.
+// It isolates the other followers, so that every commit needs the old leader's
+// acknowledgement. All nodes then lose power. The new leader restarts last, so an
+// acknowledged entry survives only if it is on the old leader's disk.
 func (c *Cluster) truncate(f Fault, old *member) error {
 	c.isolate(old, true)
 	var next *member
@@ -40,8 +43,9 @@ func (c *Cluster) truncate(f Fault, old *member) error {
 	return c.holdAndStart(f.Hold, next)
 }
 
-// slowFrom slows the old leader's disk as soon as it learns the new term. Its next
-// writes are the truncation and the replacement entries.
+// slowFrom waits until the old leader learns the new term, and then slows its disk.
+// The delay thus hits the writes that truncate its Raft log and store the new leader's
+// entries.
 func (c *Cluster) slowFrom(shard uint32, old, next *member) {
 	for began := time.Now(); next != nil && time.Since(began) < time.Second; pause(time.Millisecond, nil) {
 		a, b := c.incarnationOf(old), c.incarnationOf(next)

@@ -71,7 +71,7 @@ func newWorkload(c *Cluster, cfg Config) (*workload, error) {
 	return w, nil
 }
 
-// work starts all clients. rest stops them and waits until they have exited.
+// work starts all clients. They run until w.rest is called.
 func (w *workload) work() {
 	w.all.Go(func() { (&studio{w.client(1, 1)}).run() })
 	for i := range w.c.members {

@@ -8,9 +8,9 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// expiry restarts a node with a certificate that soon expires. Established connections
-// would keep working after that, so this method also breaks them. The peers then
-// reject the node until it restarts with a new certificate.
+// expiry restarts a node with a certificate that soon expires. After the expiry, it
+// isolates the node until its connections time out, which forces new TLS handshakes.
+// The peers then reject the node until it restarts with a new certificate.
 func (c *Cluster) expiry(ctx context.Context, f Fault, target int) error {
 	for _, life := range []time.Duration{f.Hold, provision.CertificateLife} {
 		if err := c.Stop(ctx, target); err != nil {

@@ -48,17 +48,17 @@ type ClusterConfig struct {
 	// Shards is the number of shards, with home regions assigned round-robin. The
 	// default is one per region.
 	Shards int
-	// Heartbeat is the failure detection timeout. All periodic traffic scales with it,
-	// so a large value makes long simulations cheaper. If it is 0, the nodes use their
-	// defaults.
+	// Heartbeat is the failure detection timeout. The intervals of periodic messages
+	// grow with it, so a large value makes long simulations use less CPU. If it is 0,
+	// the nodes use their defaults.
 	Heartbeat time.Duration
 	// Seed determines the network's jitter and packet loss.
 	Seed uint64
 	// Between is the network path between regions. The default is a delay of 5 ms, 1
 	// ms of jitter and 0.1% packet loss.
 	Between simnet.Path
-	// Raft tunes the shards. The default takes snapshots so often that a node has to
-	// install one after an outage.
+	// Raft holds the shards' Raft settings. By default, snapshots are so frequent that
+	// a node has to catch up from a snapshot after an outage.
 	Raft config.Raft
 	// SegmentRecords is the number of records per journal segment. The default is 256.
 	SegmentRecords uint32
@@ -175,7 +175,8 @@ func (c *Cluster) Network() *simnet.Network { return c.network }
 // Members returns the members in the order of the regions.
 func (c *Cluster) Members() []*Member { return c.members }
 
-// OperatorToken returns a token that is valid for all operator and audit calls.
+// OperatorToken returns an access token that is valid for all operator and audit
+// calls.
 func (c *Cluster) OperatorToken() string { return c.operatorToken }
 
 // Start starts the node of member i with its existing files.
@@ -217,10 +218,12 @@ func (c *Cluster) Start(ctx context.Context, i int) error {
 	return nil
 }
 
-// Kill simulates a simultaneous power loss on the given members. Their nodes can no
-// longer reach the network or their files. A random subset of unsynced log sectors
-// survives, as do the first keepUnsynced unsynced bytes of each journal. Kill waits,
-// in virtual time, for the nodes' goroutines to exit.
+// Kill simulates a simultaneous power loss on the given members, and waits for their
+// goroutines to exit. The nodes can no longer reach the network or their files.
+//
+// Some unsynced data survives. The Raft log keeps a random subset of its unsynced
+// sectors. Each journal keeps the beginning of its unsynced data, up to keepUnsynced
+// bytes.
 func (c *Cluster) Kill(keepUnsynced int64, members ...int) {
 	for _, i := range members {
 		c.network.Down(c.members[i].Name)
@@ -250,7 +253,8 @@ func (c *Cluster) Kill(keepUnsynced int64, members ...int) {
 	}
 }
 
-// Stop shuts a node down gracefully: it transfers leadership, leaves and closes.
+// Stop shuts a node down gracefully, after transferring its leaderships to other
+// nodes.
 func (c *Cluster) Stop(ctx context.Context, i int) error {
 	m := c.members[i]
 	if m.Node == nil {

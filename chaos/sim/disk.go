@@ -20,8 +20,8 @@ var errDisk = errors.New("simulated disk failure")
 type disk struct {
 	mu    sync.Mutex
 	takes time.Duration
-	// If fails is set, the next write fails. If kept is also set, that write reaches
-	// the disk anyway.
+	// If d.fails is set, the next write returns an error. If d.kept is also set, the
+	// data reaches the disk despite the error.
 	fails, kept bool
 	// harmed is true if a disk fault was injected that may make the node stop itself.
 	// Such a stop is not a violation.
@@ -64,8 +64,8 @@ func (d *disk) heal() {
 	}
 }
 
-// clearHarmed is called when the node starts, so that earlier disk faults do not
-// excuse a later stop.
+// clearHarmed is called when the node starts. Without it, if the node later stopped
+// for no reason, the simulation would blame a disk fault that had already ended.
 func (d *disk) clearHarmed() {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -14,8 +14,8 @@ import (
 // other alive.
 const farthest = 400 * time.Millisecond
 
-// far gives a node the network latency of another continent. It returns an error if
-// that makes the cluster stop reporting any member as alive.
+// far delays a node's links as if the node were on another continent. It returns an
+// error unless all members continue to be reported as alive.
 func (c *Cluster) far(ctx context.Context, f Fault, target int) error {
 	link := func(path simnet.Path) {
 		c.others(target, func(other string) { c.network.SetLink(c.members[target].Name, other, path) })

@@ -19,9 +19,9 @@ const (
 	// swappedGame is the game whose build the Swap fault replaces. Its rounds have
 	// several steps, so some rounds are still open when the build changes.
 	swappedGame = "ember-vault"
-	// swapRounds is how many rounds per mode the cluster simulates to check the new
-	// build before its release. The number can be small because the game is known to
-	// pass.
+	// swapRounds is how many game rounds per mode the cluster simulates when it checks
+	// the new game build before release. The number can be small because the game is
+	// known to pass.
 	swapRounds = 20_000
 )
 
@@ -45,7 +45,7 @@ func (c *Cluster) badGame(ctx context.Context, f Fault) error {
 	if err != nil {
 		return err
 	}
-	if err := c.Recovered(ctx, c.limit()); err != nil { // the previous fault may have had Rush set
+	if err := c.Recovered(ctx, c.limit()); err != nil { // the previous fault may not have waited for recovery
 		return err
 	}
 	return c.asOperator(ctx, func(reach *client.Client) error {
@@ -64,7 +64,7 @@ func (c *Cluster) swapBuild(ctx context.Context, f Fault) error {
 		s := swap.Swap{Studio: reach.Studio(c.operatorToken), Game: swappedGame, Reason: "simulation", Rounds: swapRounds}
 		steps := []func(context.Context) error{s.Live, s.Back, s.Approve, s.Live, s.Back}
 		if c.pushed {
-			steps = slices.Insert(steps, 0, s.Approve) // the previous swap ended with a rollback
+			steps = slices.Insert(steps, 0, s.Approve) // the previous swap rolled the build back, so it needs a new approval
 		} else if err := s.Push(ctx); err != nil {
 			return err
 		}
@@ -79,7 +79,8 @@ func (c *Cluster) swapBuild(ctx context.Context, f Fault) error {
 	})
 }
 
-// asOperator calls do with a client on a separate host.
+// asOperator creates a temporary client on a separate simulated host and passes it to
+// the given function.
 func (c *Cluster) asOperator(ctx context.Context, do func(*client.Client) error) error {
 	reach, err := c.Client(ctx, "office", c.members[0].Region, client.Config{})
 	if err != nil {

@@ -28,9 +28,10 @@ func (r *Result) waits(records []history.Record) {
 	}
 }
 
-// waitedFrom returns the time of a player's first call, successful or not, after their
-// previous acknowledgement. The before argument is the time of that acknowledgement.
-// Measuring a wait from this call excludes the player's own pause between steps.
+// waitedFrom returns the time at which a player began to wait for an acknowledgement.
+// That is the time of their first call, successful or not, after the previous
+// acknowledgement. The player's think time therefore does not count as waiting. The
+// second argument is the time of the previous acknowledgement.
 func waitedFrom(calls []history.Record, before, call int64) int64 {
 	i, _ := slices.BinarySearchFunc(calls, before, func(p history.Record, at int64) int { return cmp.Compare(p.CallNS, at) })
 	if i < len(calls) {

@@ -68,7 +68,7 @@ func (c *Cluster) beginFault(f Fault, target int) (heal func(), err error) {
 	return nil, fmt.Errorf("fault %q is not implemented", f.Kind)
 }
 
-// others calls do for every other node.
+// others calls the function with the name of each node except the target.
 func (c *Cluster) others(target int, do func(name string)) {
 	for i, m := range c.members {
 		if i != target {
@@ -77,7 +77,8 @@ func (c *Cluster) others(target int, do func(name string)) {
 	}
 }
 
-// around calls do for both directions of every link between a node and its peers.
+// around calls the function for each link between the target node and a peer, once per
+// direction.
 func (c *Cluster) around(target int, do func(from, to string)) {
 	c.others(target, func(other string) { c.both(c.members[target].Name, other, do) })
 }

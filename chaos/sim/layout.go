@@ -31,7 +31,7 @@ func (c *Cluster) layout() error {
 		p.Nodes = append(p.Nodes, provision.Node{Peer: peer, Config: config.Config{
 			Addresses: config.Addresses{Public: peer.Public, Mesh: peer.Mesh, Admin: provision.Loopback + ":9"},
 			Operators: []config.Operator{{ID: operatorName, Jurisdiction: "test"}},
-			Limits:    config.Limits{RTPMargin: "0.1"}, // a push is checked in seconds
+			Limits:    config.Limits{RTPMargin: "0.1"}, // a wide margin makes release checks fast
 			Raft:      c.cfg.Raft, Telemetry: config.Telemetry{LogLevel: c.cfg.LogLevel},
 		}})
 	}

@@ -45,8 +45,8 @@ const (
 	// call the node, but it can still call its peers. Incoming packets are refused or,
 	// if Fault.Persisted is set, dropped silently.
 	DeadForwarder Kind = "dead_forwarder"
-	// Bridge disconnects the node from one of its peers. The remaining nodes can still
-	// reach both.
+	// Bridge cuts the link between the node and one of its peers. All other links keep
+	// working.
 	Bridge Kind = "bridge"
 	// Flap isolates and reconnects the node several times a second.
 	Flap Kind = "flap"
@@ -66,7 +66,7 @@ const (
 	// OldFolder starts the node on an old or empty data directory. The cluster must
 	// reject the node, which is then removed and added as a new member.
 	OldFolder Kind = "old folder"
-	// Skew sets the node's clock an hour ahead or back, Drift lets it run fast.
+	// Skew sets the node's clock an hour ahead or back. Drift makes it run fast.
 	Skew  Kind = "skew"
 	Drift Kind = "drift"
 	// Expiry lets the node's certificate expire while it runs, and then renews it.
@@ -81,9 +81,9 @@ const (
 	// Swap activates another build of a game while its rounds are open, and rolls it
 	// back.
 	Swap Kind = "swap"
-	// Far sets a 400 ms round trip between the node and its peers. No node may be
-	// declared lost. Plan never draws Far, because it needs default timers and a
-	// settled cluster.
+	// Far sets a 400 ms round trip between the node and its peers, and checks that no
+	// node is declared lost. Plan never generates this fault, because it requires the
+	// default timeouts and a cluster that has recovered from earlier faults.
 	Far Kind = "far"
 	// Rewind restarts all nodes on older files, which loses acknowledged operations.
 	// It exists to test that the checks detect the loss, and Plan never draws it.
@@ -101,11 +101,13 @@ func cards() []Kind {
 	}
 }
 
-// Plan generates random faults from seed. Their durations and the pauses between them
-// add up to about total, not counting recovery time. rest is the average pause, and
-// patience is added to each fault's duration. The first fault is a Kill. The others
-// are taken from a shuffled list of kinds, which is used up before it is shuffled
-// again.
+// Plan generates random faults from the seed. It adds faults until their durations and
+// the pauses between them fill the given total time. Recovery time is not counted. The
+// rest argument is the average pause, and the patience argument is extra time added to
+// each fault's duration.
+//
+// The first fault is always a Kill. The others are dealt from a shuffled list of
+// kinds, which is reshuffled when it runs out.
 func Plan(seed uint64, total time.Duration, shards int, rest, patience time.Duration) []Fault {
 	rng := rand.New(rand.NewPCG(seed, 2)) //nolint:gosec // not security-sensitive
 	var drawn []Fault

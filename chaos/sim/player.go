@@ -17,15 +17,17 @@ type testPlayer struct {
 	w    *workload
 	seat load.Seat
 	rng  *rand.Rand
-	// near sends the steps. far resends some of them from another region.
+	// The near client sends the game steps. The far client resends some of them from
+	// another region.
 	near, far *client.Player
 	games     []*edgereelv1.Game
-	// at is the deliberately faulty game while it is being played, and otherwise nil.
+	// at is the name of the deliberately faulty game that the player is playing, or
+	// nil during a normal game.
 	at *string
 }
 
-// run plays until ctx is canceled. It retries after temporary errors and returns only
-// those that a player cannot recover from.
+// run plays until ctx is canceled or an unrecoverable error occurs. It retries after
+// temporary errors.
 func (g *testPlayer) run(ctx, calls context.Context) error {
 	for turn := g.rng.IntN(2); ctx.Err() == nil; turn++ {
 		if len(g.games) == 0 {
@@ -74,7 +76,8 @@ func (g *testPlayer) choose(turn int) *edgereelv1.Game {
 	return offered[turn%len(offered)]
 }
 
-// playSession plays several steps of a game. It closes about half of the sessions.
+// playSession plays several steps of a game. If no round is left open, it then closes
+// the session with a probability of 50%.
 func (g *testPlayer) playSession(ctx, calls context.Context, game *edgereelv1.Game, session *client.Session) error {
 	for left := 5 + g.rng.IntN(30); left > 0 && ctx.Err() == nil && (g.at == nil || g.at == g.w.forcedGame.Load()); left-- {
 		if err := g.step(calls, game, session); err != nil {
@@ -125,8 +128,8 @@ func (g *testPlayer) step(ctx context.Context, game *edgereelv1.Game, session *c
 	return g.unexpected(err)
 }
 
-// bet chooses an action if a round is open. Otherwise it chooses a mode, usually the
-// first.
+// bet returns the player's next move. If a game round is open, it picks one of the
+// offered actions. Otherwise it starts a new round, usually in the game's first mode.
 func (g *testPlayer) bet(game *edgereelv1.Game, open *edgereelv1.Round) client.Bet {
 	if open != nil {
 		var offered []uint32
@@ -147,9 +150,9 @@ func (g *testPlayer) bet(game *edgereelv1.Game, open *edgereelv1.Round) client.B
 	return client.Bet{Mode: mode.GetName(), StakeMinor: stakeMinor}
 }
 
-// unexpected returns err unless a player can continue after it. Expected errors are
-// retryable ones, unknown outcomes (which the history records), insufficient funds,
-// and any error of a deliberately faulty game.
+// unexpected returns nil if the error is expected during a simulation, and err
+// otherwise. Retryable errors, unknown outcomes and insufficient funds are expected.
+// So is every error while a deliberately faulty game is being played.
 func (g *testPlayer) unexpected(err error) error {
 	if g.at == nil && client.EffectOf(err) == client.NotApplied && client.CodeOf(err) != "insufficient_funds" {
 		return err

@@ -48,8 +48,9 @@ func (c *Cluster) supervise(ctx context.Context) error {
 	return nil
 }
 
-// Recovered waits until all nodes run and agree on each shard's leader, and every
-// replica has reached the highest sequence known at the time of the call.
+// Recovered waits until all nodes are running, they agree on each shard's leader, and
+// every replica has caught up. A replica has caught up once it reaches the sequence
+// number that its shard had when Recovered was called.
 func (c *Cluster) Recovered(ctx context.Context, limit time.Duration) error {
 	goal := map[uint32]uint64{}
 	for _, status := range c.Statuses() {

@@ -104,8 +104,9 @@ func (c *Cluster) refused(ctx context.Context, target int, empty bool) error {
 	return fmt.Errorf("it was not refused within %s", refusedWithin)
 }
 
-// rejoin follows the operator's procedure for a stopped node: remove it from every
-// group, empty its data directory, and add it again. Group 0 is the registry.
+// rejoin adds a stopped node back to the cluster as an administrator would. It removes
+// the node from every Raft group (the registry and all shards), empties its data
+// directory, and adds it to the groups again.
 func (c *Cluster) rejoin(ctx context.Context, target int) error {
 	m := c.members[target]
 	groups := []uint32{voters.Registry}
@@ -135,7 +136,8 @@ func (c *Cluster) rejoin(ctx context.Context, target int) error {
 	return nil
 }
 
-// changer returns a Changer that calls a node other than target and retries for changedWithin.
+// changer returns a Changer that sends membership changes through a peer of the target
+// node. It retries until the changedWithin timeout expires.
 func (c *Cluster) changer(target int) voters.Changer {
 	began, at := time.Now(), c.members[(target+1)%len(c.members)]
 	return voters.Changer{Cluster: at.Node, Retry: func(ctx context.Context, err error) error {

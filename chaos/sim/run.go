@@ -33,8 +33,8 @@ type Config struct {
 	// Duration is the minimum length of a run whose faults are drawn from the seed.
 	// The default is 2 minutes.
 	Duration time.Duration
-	// Faults are injected in order. If Faults is nil, they are drawn from the seed
-	// with an average pause of Rest, by default 2.5 s.
+	// Faults are injected in order. If Faults is nil, they are generated from the
+	// seed. Rest is the average pause between generated faults, by default 2.5 s.
 	Faults []Fault
 	Rest   time.Duration
 	// Players is the number of concurrent players, by default 6. Think is their
@@ -49,8 +49,9 @@ type Config struct {
 	// Pulse is called once per simulated second (see Watchdog).
 	Pulse func()
 
-	// quiet is the minimum run time. If the faults are generated from the seed, they
-	// may finish slightly before Duration has passed, so quiet is set to Duration.
+	// quiet is the minimum run time. It is Duration if the faults are generated from
+	// the seed, and 0 otherwise. If the faults finish earlier, the workload runs
+	// without faults for the remaining time.
 	quiet time.Duration
 }
 
@@ -62,7 +63,7 @@ type Result struct {
 	// Acknowledged, Refused and Unknown count write operations; retries of an
 	// operation count once. Reads counts acknowledged reads.
 	Acknowledged, Refused, Unknown, Reads int
-	// Incidents counts steps that failed because of their module.
+	// Incidents counts the game steps in which the game module failed.
 	Incidents int
 	// Stopped is how many nodes stopped by themselves because of their disk, and
 	// were started again.

@@ -17,14 +17,15 @@ var computing = regexp.MustCompile(`(?m)^goroutine \d+ \[runn(ing|able)[^\]]*syn
 // machine.
 const longestComputation = 10
 
-// Watchdog detects a hung simulation. If pulse is not called within limit, measured in
-// real time, it calls hung once with the stacks of all goroutines. The limit is ten
-// times as long while a goroutine of the simulation is still running.
+// Watchdog detects a hung simulation. The simulation must call the returned pulse
+// function regularly. If no pulse arrives within the limit, measured in real time,
+// Watchdog passes the stacks of all goroutines to the callback and stops. It waits up
+// to ten times as long if a goroutine of the simulation is busy rather than blocked.
 //
 // A synctest bubble's clock does not advance while a goroutine waits for a mutex. If
 // the mutex's holder sleeps, the clock therefore stops forever, and only code outside
-// the bubble can notice. Start and stop the watchdog outside the bubble, and pass
-// pulse as Config.Pulse.
+// the bubble can notice. Start and stop the watchdog outside the bubble, and set
+// Config.Pulse to the pulse function.
 func Watchdog(limit time.Duration, hung func(stacks []byte)) (pulse, stop func()) {
 	var beats atomic.Int64
 	done := make(chan struct{})

@@ -23,11 +23,12 @@ const (
 	currency   = "EUR"
 	stakeMinor = 100
 	fundsMinor = 200_000
-	// patience is how many times an operation with an unknown outcome is retried with
-	// the same idempotency key, each time with the client's full time budget.
+	// patience is the maximum number of retries of an operation whose outcome is
+	// unknown. Each retry reuses the idempotency key and gets a fresh timeout.
 	patience = 3
-	// shortBudget is the time budget of one region's client. It is shorter than a
-	// failover may take, so that some operations end unknown and are retried.
+	// shortBudget is the call timeout of the client in the last region. A failover can
+	// take longer, so some of that client's operations have an unknown outcome and
+	// must be retried.
 	shortBudget = 800 * time.Millisecond
 )
 
@@ -104,7 +105,7 @@ func (w *workload) close() error {
 }
 
 // work runs the workload until ctx is canceled. It then waits for the calls in
-// progress, which the clients' time budget limits.
+// progress to finish or time out.
 func (w *workload) work(ctx context.Context) error {
 	calls := context.WithoutCancel(ctx)
 	var all sync.WaitGroup
@@ -169,8 +170,8 @@ func (k *cashier) run(ctx, calls context.Context) {
 	}
 }
 
-// choose picks a random operation and returns a function that sends it and can be
-// retried.
+// choose picks a random cash operation and returns a function that sends it. Calling
+// the function again retries the operation.
 func (k *cashier) choose(wallet, key string) func(context.Context) error {
 	amount := 1 + k.rng.Int64N(2000)
 	switch dice := k.rng.IntN(20); {

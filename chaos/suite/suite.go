@@ -34,8 +34,8 @@ type Config struct {
 	// Dir is the results directory, which must be new or empty. Each run gets a
 	// subdirectory.
 	Dir string
-	// Scenarios run in this order, each at least once. The list repeats until Least
-	// has elapsed.
+	// Scenarios run in this order, each at least once. Least is the minimum duration
+	// of the suite, and the list repeats until that time has passed.
 	Scenarios []string
 	Least     time.Duration
 	// Run runs one scenario. An error means that the run has no verdict.
@@ -143,7 +143,7 @@ func (run *Run) take(dir string, r *experiment.Result) error {
 	run.Acknowledged, run.Unknown, run.Refused = r.Acknowledged, r.Unknown, r.Refused
 	run.RPO, run.RTO = r.RPO, r.RTO
 	run.target, run.faults = s.Target, nil
-	if s.Expect != scenario.RefusedThenResumes { // after quorum loss, waiting times do not measure failover
+	if s.Expect != scenario.RefusedThenResumes { // without a quorum, waits reflect the fault's length, not failover time
 		run.faults = r.Faults
 	}
 	return nil

@@ -49,10 +49,10 @@ func Next(game string) (module, sheet []byte, err error) {
 // Swap manages the release of the new build. Like its Studio, it is not safe for
 // concurrent use.
 type Swap struct {
-	// Studio is a client whose token has the admin role.
+	// Studio is a studio API client whose access token has the admin role.
 	Studio *client.Studio
 	Game   string
-	// Reason is written into the registry with every step.
+	// Reason is recorded in the game registry with every change to the release.
 	Reason string
 	// Rounds is how many rounds per mode the cluster's release check simulates.
 	Rounds uint64
@@ -96,7 +96,8 @@ func (s *Swap) Push(ctx context.Context) error {
 	return s.Approve(ctx)
 }
 
-// Approve approves the release as a second approver. It also works after a rollback.
+// Approve approves the release, under a different identity from the one that uploaded
+// it. It can also approve the release again after a rollback.
 func (s *Swap) Approve(ctx context.Context) error { return s.move(ctx, "approved") }
 
 // Live makes new rounds use the new build.

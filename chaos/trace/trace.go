@@ -15,8 +15,8 @@ import (
 	"time"
 )
 
-// Trace is a running hash. It is safe for concurrent use and blocks only on mu, which
-// guards sum.
+// Trace is a running hash of a simulation's execution. It is safe for concurrent use.
+// mu guards the hash.
 type Trace struct {
 	mu  sync.Mutex
 	sum hash.Hash
@@ -25,7 +25,8 @@ type Trace struct {
 // New starts a trace.
 func New() *Trace { return &Trace{sum: sha256.New()} }
 
-// Message adds a delivered message, whose content is parts.
+// Message adds a message's time, sender, receiver and content to the hash. The content
+// may be given in several parts.
 func (t *Trace) Message(at time.Time, from, to string, parts ...[]byte) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -54,13 +55,14 @@ func (t *Trace) String() string {
 	return hex.EncodeToString(t.sum.Sum(nil))
 }
 
-// number adds n. Callers of number and bytes hold mu. Hash writes never fail.
+// number adds n to the hash. The caller must hold t.mu. The error is ignored because
+// hash writes never fail.
 func (t *Trace) number(n uint64) {
 	_, _ = t.sum.Write(binary.BigEndian.AppendUint64(nil, n))
 }
 
-// bytes adds b with a length prefix, so that the boundaries between parts affect the
-// hash.
+// bytes adds b to the hash with a length prefix, so that ("ab", "c") and ("a", "bc")
+// hash differently. The caller must hold t.mu.
 func (t *Trace) bytes(b []byte) {
 	t.number(uint64(len(b)))
 	_, _ = t.sum.Write(b)

@@ -35,8 +35,8 @@ type ClusterConfig struct {
 	Log io.Writer
 }
 
-// Cluster is three nodes in this process. New sets all fields, and only Stop and Start
-// modify nodes.
+// Cluster runs three nodes in this process. Its fields do not change after New, except
+// that Stop and Start update c.nodes.
 type Cluster struct {
 	cfg     ClusterConfig
 	dir     string
@@ -103,7 +103,7 @@ func closeAll(sockets []net.PacketConn) error {
 	return err
 }
 
-// Store returns the name of the nodes' log implementation.
+// Store returns the name of the nodes' Raft log implementation.
 func (c *Cluster) Store() string {
 	if c.cfg.Store == "" {
 		return config.DefaultLog
@@ -169,8 +169,9 @@ func (c *Cluster) Close() error {
 	return errors.Join(append(errs, os.RemoveAll(c.dir))...)
 }
 
-// Group returns the shard's leader, or any replica if there is no leader, or nil if no
-// node is running. It must not be called concurrently with Stop or Start.
+// Group returns the replica that leads the shard. If there is no leader, it returns an
+// arbitrary replica, or nil if no node is running. It must not be called concurrently
+// with Stop or Start.
 func (c *Cluster) Group(shard uint32) *consensus.Group {
 	var any *consensus.Group
 	for _, r := range c.nodes {

@@ -28,10 +28,10 @@ func (c *Cluster) layout() error {
 	p := provision.Plan{Cluster: clusterName, Shards: c.cfg.Shards}
 	for _, m := range c.members {
 		cfg := config.Config{
-			// The admin address is never used, because the sockets are passed to the
-			// node.
+			// The admin address is a placeholder. The node uses the sockets that
+			// Cluster.start passes to it and opens none itself.
 			Addresses: config.Addresses{Public: m.address, Admin: provision.Loopback + ":9"},
-			Limits:    config.Limits{RTPMargin: "0.1"}, // a push is checked in seconds
+			Limits:    config.Limits{RTPMargin: "0.1"}, // a wide margin makes release checks fast
 			Operators: []config.Operator{{ID: operatorName, Jurisdiction: "demo"}},
 			Storage:   config.Storage{Log: c.cfg.Store},
 		}

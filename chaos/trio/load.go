@@ -18,8 +18,8 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// Clients alternate between depositMinor and withdrawMinor, so a wallet's balance
-// reveals how many operations were applied.
+// Each client alternates between a deposit and a withdrawal. The amounts differ, so
+// that lost or duplicated operations show up in the final balance.
 const (
 	depositMinor  = 700
 	withdrawMinor = 300
@@ -60,10 +60,10 @@ type benchClient struct {
 	retries      uint64
 	last         error // the error that caused the last retry
 
-	// attemptCtx is a timeout context derived from parent, and renew is the time at
-	// which it is replaced. Successive operations share it, because a timer per
-	// operation would add overhead that the clients of the other benchmarked systems
-	// do not have.
+	// attemptCtx is a timeout context derived from s.parent. Successive operations
+	// share it until the time s.renew. Creating a timer per operation would add
+	// overhead, and so skew comparisons with other systems whose benchmark clients
+	// have no such timer.
 	attemptCtx context.Context
 	parent     context.Context
 	renew      time.Time
@@ -172,8 +172,8 @@ func each(seats []*benchClient, fn func(*benchClient) error) error {
 	return cmp.Or(errs...)
 }
 
-// phase tells the clients whether to record latencies (counts) and when to stop
-// (over).
+// phase controls the clients. They record latencies while its counts flag is set, and
+// stop once its over flag is set.
 type phase struct {
 	counts atomic.Bool
 	over   atomic.Bool
@@ -197,7 +197,8 @@ func (s *benchClient) play(ctx context.Context, p *phase, now func() time.Time) 
 	return nil
 }
 
-// Quantile returns the nearest-rank percentile of sorted, or 0 if sorted is empty.
+// Quantile returns the nearest-rank percentile of a sorted slice, or 0 if the slice is
+// empty.
 func Quantile(sorted []time.Duration, percent int) time.Duration {
 	return stats.Quantile(sorted, percent)
 }

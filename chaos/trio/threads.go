@@ -2,10 +2,10 @@ package trio
 
 import "runtime"
 
-// Threads triples GOMAXPROCS until restore is called, so that the three nodes get as
-// many threads as three separate processes would. Otherwise every thread could be
-// blocked in fsync while a CPU is idle. With a single client the load is too light to
-// block them all, so Threads changes nothing.
+// Threads triples GOMAXPROCS until the returned function is called. This gives the
+// three nodes as many threads as three separate processes would have. Otherwise every
+// thread could be blocked in fsync while a CPU is idle. A single client cannot cause
+// that, so Threads does nothing if clients is 1.
 func Threads(clients int) (restore func()) {
 	usual := runtime.GOMAXPROCS(0)
 	if clients > 1 {

@@ -58,9 +58,9 @@ func judge(sh *wallet.Shard, shard uint32, seats []*benchClient) error {
 	return nil
 }
 
-// sameChain waits until all replicas of a shard and their journals reach the same
-// sequence, and then compares their hashes. Journals are written slightly after the
-// state.
+// sameChain waits until all replicas of a shard reach one sequence number, and then
+// compares their chain hashes. It waits for the journals too, because they lag
+// slightly behind the in-memory ledger state.
 func (c *Cluster) sameChain(ctx context.Context, shard uint32) error {
 	ctx, cancel := context.WithTimeout(ctx, catchUp)
 	defer cancel()

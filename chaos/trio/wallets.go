@@ -18,9 +18,8 @@ import (
 // WalletsConfig says what to measure.
 type WalletsConfig struct {
 	ConsensusConfig
-	// Wallets is the final number of wallets in the shard. FewWallets is the number
-	// for the baseline measurement. It defaults to 100,000 or a tenth of Wallets,
-	// whichever is less.
+	// Wallets is the final number of wallets in the shard. FewWallets is the number of
+	// wallets in the baseline measurement, by default min(100000, Wallets/10).
 	Wallets, FewWallets int
 }
 
@@ -158,8 +157,8 @@ func (c *Cluster) fill(ctx context.Context, cfg *WalletsConfig, from, to int) (p
 }
 
 // workload is a set of clients that deposit into random wallets, so that the load
-// touches all wallets. Of n clients, client i uses the wallets whose number is i
-// modulo n.
+// touches all wallets. Each wallet belongs to one client: wallet number w is used by
+// clients[w % len(clients)].
 type workload struct {
 	cluster *Cluster
 	clients []*depositor
@@ -209,7 +208,8 @@ func (w *workload) operations() (n uint64) {
 	return n
 }
 
-// run runs all clients until stop is called, and counts their operations in done.
+// run starts all clients and returns a function that stops them. Each completed
+// operation increments the given counter.
 func (w *workload) run(ctx context.Context, wallets int, done *atomic.Uint64) (stop func() error) {
 	var over atomic.Bool
 	errs := make([]error, len(w.clients))
@@ -278,8 +278,8 @@ func (w *workload) stalls(ctx context.Context, cfg *WalletsConfig, r *WalletsRep
 	return nil
 }
 
-// longestPause runs fn while polling the number callback, and returns the longest time
-// during which the callback's value did not change.
+// longestPause polls a progress counter while fn runs, and returns the longest time
+// for which the counter did not change. The number function reads the counter.
 func longestPause(ctx context.Context, now func() time.Time, number func() uint64, fn func() error) (time.Duration, error) {
 	over := make(chan error, 1)
 	go func() { over <- fn() }()

@@ -146,8 +146,8 @@ func (c *copied) GetShards(context.Context) (*edgereelv1.GetShardsResponse, erro
 	return c.shards, nil
 }
 
-// ReadJournal implements Node. The entries point into the buffer that their file was
-// read into.
+// ReadJournal implements Node. The byte slices in the entries are not copied, so all
+// entries from one file share a buffer.
 func (c *copied) ReadJournal(ctx context.Context, shard uint32, fromSeq, toSeq uint64, visit func(*edgereelv1.JournalEntry) error) error {
 	for _, name := range c.journals[shard] {
 		content, err := c.parts.get(name)

@@ -28,8 +28,8 @@ type journal struct {
 func (j *journal) corrupt() bool { return client.CodeOf(j.err) == "journal_corrupt" }
 
 // readJournal reads a replica's journal. If the read fails for a reason other than
-// corruption, it checks whether the node still responds. If so, it retries once.
-// Otherwise it marks the node as gone in the result.
+// corruption, it retries once, provided that the node still responds. If the node does
+// not respond, the result's gone field is set.
 func readJournal(ctx context.Context, shard uint32, r *replica, checkpoints []uint64, keep bool) journal {
 	j := scanJournal(ctx, shard, r, checkpoints, keep)
 	if j.err == nil || j.broken != nil || j.corrupt() || errors.Is(j.err, ErrBadCopy) {

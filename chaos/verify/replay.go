@@ -15,9 +15,10 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// evaluator replays game steps locally from the journal. A closed session's seed is
-// public, so this does not require trusting any node. Steps of modules that the
-// evaluator does not have are left to the nodes. It is not safe for concurrent use.
+// evaluator replays game steps locally from the journal. A closed session's server
+// seed is public, so the replay does not have to trust the nodes. The evaluator skips
+// a step if it lacks the game module, and such steps are replayed by a node instead.
+// It is not safe for concurrent use.
 type evaluator struct {
 	host *gamelogic.Host
 	// games holds the available modules by digest. loaded caches those in use.
@@ -30,8 +31,8 @@ type evaluator struct {
 	resolved map[wallet.Ref]bool
 	// fault is called for each step whose replay differs from the journal.
 	fault func(seq uint64, detail string)
-	// from is the first sequence to replay. kept counts the steps from that sequence
-	// on, and done counts those that were replayed.
+	// The replay starts at the sequence number e.from. e.kept counts all game steps
+	// from there on, and e.done counts the steps that were actually replayed.
 	from       uint64
 	kept, done int
 	// unknownModuleSteps counts the steps whose seed is public but whose module is
@@ -54,9 +55,10 @@ type recorded struct {
 	resolved bool
 }
 
-// newEvaluator returns an evaluator for the reference games and the modules in others.
+// newEvaluator returns an evaluator for the built-in reference games and the given
+// additional game modules.
 func newEvaluator(ctx context.Context, others [][]byte) (*evaluator, error) {
-	all := slices.Clone(others) // shared by the shards
+	all := slices.Clone(others) // copied, because all shards share the caller's slice
 	for _, game := range games.All() {
 		all = append(all, game.Wasm)
 	}
@@ -168,7 +170,9 @@ func (e *evaluator) replay(ctx context.Context, s *pendingSession, seed [32]byte
 	}
 }
 
-// step replays one step and passes the outcome to judge, which describes any mismatch.
+// step replays one game step and passes the outcome to the judge callback. The
+// callback returns a description of the mismatch, or "" if the outcome matches the
+// journal.
 func (e *evaluator) step(ctx context.Context, s *pendingSession, seq uint64, round gamelogic.Step, offered uint32, req wallet.PlayRequest, basis wallet.Basis,
 	seed [32]byte, judge func(gamelogic.Outcome, error) string,
 ) {

@@ -17,11 +17,12 @@ import (
 // ErrNoRound means that none of the journals that were read contains the round.
 var ErrNoRound = errors.New("no such round")
 
-// Round extracts a round from the journals as a record that can be replayed offline.
-// It reads each shard from the most advanced replica that responds. The record's seed
-// is empty while the session is open. Round scans entire journals, so it suits a
-// single disputed round, not bulk export. Errors include ErrNoRound, ErrNoNode and an
-// invalid ref.
+// Round extracts a game round from the journals, in a form that can be replayed
+// offline. It reads each shard from the most advanced replica that responds. The
+// server seed in the result is empty if the round's session is still open.
+//
+// Round scans entire journals, so it suits a single disputed round, not bulk export.
+// It returns ErrNoRound if the round is not found, and ErrNoNode if no node responds.
 func Round(ctx context.Context, cfg Config, ref string) (*record.Round, error) {
 	want, err := wallet.ParseRef(ref)
 	if err != nil {
@@ -80,7 +81,7 @@ type extract struct {
 	sessions map[uint64]*wallet.OpenSession // the wallet's sessions, by number
 	seeds    seedOrder
 	openings map[uint64]*opening // indexed like sessions
-	known    map[string]uint64   // the sequence at which each of the wallet's client seeds first appears
+	known    map[string]uint64   // maps each client seed of the wallet to the sequence number of its first use
 	session  uint64
 	round    record.Round
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-// seedOrder scans a shard's journal and determines for each session whether its server
-// seed was committed before the client seed was known.
+// seedOrder scans a shard's journal and determines for each session whether the hash
+// of its server seed was recorded before the client seed was known.
 type seedOrder struct {
 	version uint8
 	// next holds, for each wallet, the commitment (hash) of the server seed that its
@@ -37,8 +37,8 @@ type opening struct {
 	fault string
 }
 
-// follow processes the next record. It returns an opening if the record opens a
-// session.
+// follow processes the next journal record. If the record opens a session, follow
+// returns when that session's seeds entered the ledger. Otherwise it returns nil.
 func (s *seedOrder) follow(seq uint64, op wallet.Op, result []byte) (*opening, error) {
 	switch o := op.(type) {
 	case *wallet.Activate:

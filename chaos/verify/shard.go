@@ -18,14 +18,15 @@ import (
 type inspection struct {
 	cfg    Config
 	result Shard
-	// since is the lowest sequence that appears in the history, or 0.
+	// since is the lowest sequence number of this shard in the clients' history, or 0
+	// if there is none.
 	since uint64
 	// goal is the shard's highest known sequence number when the verification began.
 	// At least one replica must be read that far.
 	goal uint64
-	// holders lists the replicas that were read, starting with the most advanced.
-	// first is the journal of holders[0], in which acknowledged operations are looked
-	// up.
+	// holders lists the replicas that were read, starting with the most advanced. The
+	// clients' history is checked against the journal of holders[0], which is stored
+	// in the field first.
 	holders  []*replica
 	first    journal
 	gone     []string
@@ -96,7 +97,7 @@ func (x *inspection) seq(r *replica) uint64 { return r.heads[x.result.Shard].Get
 func (x *inspection) complete() bool { return len(x.holders) > 0 && x.seq(x.holders[0]) >= x.goal }
 
 // readAll reads the replicas' journals concurrently and checks their hash chains. It
-// collects the operations only from the first replica whose journal is readable.
+// keeps the decoded operations of just one journal, the first that is readable.
 func (x *inspection) readAll(ctx context.Context, replicas []*replica) []journal {
 	shard := x.result.Shard
 	journals, checkpoints := make([]journal, len(replicas)), make([]uint64, len(replicas))
@@ -146,9 +147,10 @@ func (x *inspection) add(r *replica, j journal) {
 	}
 }
 
-// compareHashes checks that the latest chain hash that each replica reported equals
-// the hash at the same sequence number in the most advanced journal. This needs only
-// the reported hash, so it also covers replicas whose journals could not be read.
+// compareHashes checks each replica's latest chain hash against the most advanced
+// journal, which must have an equal hash at that sequence number. The replicas report
+// these hashes directly, so the check also covers replicas whose journals could not be
+// read.
 func (x *inspection) compareHashes(replicas []*replica) {
 	for _, r := range replicas {
 		got := r.heads[x.result.Shard].GetShardHash()
@@ -190,8 +192,9 @@ func (x *inspection) compareStates(replicas []*replica) {
 	}
 }
 
-// worstSum returns the first non-zero account sum of any replica and currency, or 0.
-// The sums are never added together, so two errors cannot cancel out.
+// worstSum returns 0 if the accounts sum to zero in every currency on every replica.
+// Otherwise it returns the first non-zero sum. It does not add up the sums, because
+// two errors could cancel out.
 func worstSum(shard uint32, holders []*replica) int64 {
 	var worst int64
 	for _, r := range holders {
@@ -254,8 +257,8 @@ func (x *inspection) replay(ctx context.Context) error {
 	return nil
 }
 
-// evaluate replays the steps whose seeds are revealed and returns the number of other
-// steps.
+// evaluate replays the game steps whose server seeds have been revealed. It returns
+// the number of steps that it could not replay.
 func (x *inspection) evaluate(ctx context.Context, from uint64) (sealed int, err error) {
 	if len(x.first.games) == 0 {
 		return 0, nil

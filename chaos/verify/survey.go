@@ -25,14 +25,15 @@ type replica struct {
 }
 
 // barrier returns, for each shard in the history, the sequence number that a replica
-// must reach before it is verified. It gets the number from a linearizable read, which
-// covers everything acknowledged earlier. Without this step, a replica that has not
-// yet learned of a dead leader's last commits would appear to have lost them.
+// must reach before it is verified. It gets the number from a linearizable wallet
+// read, which reflects every operation acknowledged earlier. Without this step, a
+// replica that has not yet learned of a dead leader's last commits would appear to
+// have lost them.
 //
-// If the token may not read wallets, as with an auditor's token, barrier uses the
-// highest acknowledged sequence number in the history. If the last operations were
-// really lost, no replica reaches that number, and verification returns an error
-// instead of a report.
+// Some access tokens, such as an auditor's, may not read wallets. barrier then uses
+// the highest acknowledged sequence number in the history. In that case, losing the
+// last operations makes verification return an error instead of a report, because no
+// replica reaches the number.
 func barrier(ctx context.Context, cfg Config) (map[uint32]uint64, error) {
 	goal := map[uint32]uint64{}
 	if cfg.Copies != nil {
@@ -141,9 +142,9 @@ func (r *replica) refresh(ctx context.Context) error {
 	return nil
 }
 
-// catchUp waits up to limit for r to reach the sequence numbers in goal. A replica
-// that still lags is verified only as far as it has come, because lag does not make
-// the ledger wrong.
+// catchUp waits until r reaches the target sequence number of each shard, or the time
+// limit expires. A timeout is not an error: a lagging replica is verified up to its
+// own last operation.
 func (r *replica) catchUp(ctx context.Context, goal map[uint32]uint64, limit time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -182,8 +183,8 @@ func shardsOf(replicas []*replica) []uint32 {
 	return slices.Compact(shards)
 }
 
-// since returns the lowest sequence of each shard among the history's acknowledged
-// writes.
+// since returns, for each shard, the sequence number of the earliest acknowledged
+// write in the history.
 func since(records []history.Record) map[uint32]uint64 {
 	first := map[uint32]uint64{}
 	for i := range records {

@@ -1,13 +1,13 @@
-// Package verify checks the ledger of a running cluster or of offline copies. Every
-// replica must be a prefix of the most advanced one, the hash chain must be intact,
-// all accounts must sum to zero, outcomes must replay, and every acknowledged
-// operation must be present.
+// Package verify checks the ledger of a running cluster or of offline copies, without
+// modifying it. Every replica's journal must be a prefix of the most advanced one, the
+// hash chain must be intact, and all accounts must sum to zero. Replayed game steps
+// must give the recorded outcomes, and every acknowledged operation must be present.
 //
-// Report.OK is true only if no check found anything and every shard was read up to the
-// highest head known when the verification began. A node that cannot be reached is
-// listed and does not change the verdict. A node that responds but cannot read its
-// journal is a finding. It is an error if no node responds. Verification changes
-// nothing.
+// Report.OK is true if all checks passed and every shard was read completely, that is,
+// up to its highest known sequence number when the verification began. An unreachable
+// node is listed in the report but does not fail the verification. A node that
+// responds but cannot read its journal does fail it. If no node responds, Ledger
+// returns an error.
 //
 // # Concurrency
 //
@@ -34,8 +34,8 @@ type Node interface {
 	GetShards(ctx context.Context) (*edgereelv1.GetShardsResponse, error)
 	// ReadJournal calls visit for each operation in the range, in order.
 	ReadJournal(ctx context.Context, shard uint32, fromSeq, toSeq uint64, visit func(*edgereelv1.JournalEntry) error) error
-	// Replay re-evaluates the recorded steps in the range. It returns ErrNoReplay for
-	// a copy, because only a running node has the keys to unseal seeds.
+	// Replay re-evaluates the recorded game steps in the range. An offline copy
+	// returns ErrNoReplay, because it lacks the keys to decrypt server seeds.
 	Replay(ctx context.Context, shard uint32, fromSeq, toSeq uint64) (*edgereelv1.ReplayResponse, error)
 }
 
@@ -47,16 +47,16 @@ var ErrNoReplay = errors.New("an offline copy cannot replay steps")
 
 // Config says what to verify.
 type Config struct {
-	// Copies are verified in place of a running cluster; then Client, Nodes and
-	// Token are not used.
+	// Copies, if set, are offline ledger copies to verify instead of a running
+	// cluster. Client, Nodes and Token are then ignored.
 	Copies []Node
 
 	Client *client.Client
 	// Nodes are the names of all nodes of the cluster.
 	Nodes []string
-	// Heads lists shards that must be verified, each at least up to the given sequence
-	// number. A shard that is not listed can go unnoticed if none of its replicas
-	// responds.
+	// Heads maps each shard that must be verified to the minimum sequence number to
+	// read. Other shards are discovered from the nodes, so they are silently skipped
+	// if none of their replicas responds.
 	Heads map[uint32]uint64
 	// Token is an operator token.
 	Token string
@@ -65,11 +65,12 @@ type Config struct {
 	// Complete asserts that History contains every operation on its wallets during the
 	// recording, because no other client used them.
 	Complete bool
-	// Opened asserts that the wallets were opened for this history, so every operation
-	// on them has a record. Alone asserts that the cluster has no other wallets.
+	// Opened asserts that History covers its wallets from their creation, so it
+	// contains every operation on them. Alone asserts that the cluster has no other
+	// wallets.
 	Opened, Alone bool
-	// CatchUp is how long to wait for lagging replicas. After that, they are verified
-	// only as far as they have come. The default is 10 s.
+	// CatchUp is how long to wait for lagging replicas. A replica that still lags is
+	// then verified up to its own last operation. The default is 10 s.
 	CatchUp time.Duration
 	// SkipReplay disables the replay of game outcomes.
 	SkipReplay bool
@@ -78,7 +79,8 @@ type Config struct {
 	Modules [][]byte
 }
 
-// nodes are the copies, or the nodes of the running cluster.
+// nodes returns cfg.Copies if it is set, and otherwise the nodes of the running
+// cluster.
 func (cfg *Config) nodes() ([]Node, error) {
 	if cfg.Copies != nil {
 		return cfg.Copies, nil

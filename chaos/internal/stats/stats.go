@@ -3,8 +3,8 @@ package stats
 
 import "cmp"
 
-// Quantile returns the nearest-rank percentile of sorted, or zero if sorted is empty.
-// percent must be positive.
+// Quantile returns the nearest-rank percentile of a sorted slice, or zero if the slice
+// is empty. The percentage must be positive.
 func Quantile[T cmp.Ordered](sorted []T, percent int) T {
 	if len(sorted) == 0 {
 		var zero T
