@@ -37,7 +37,8 @@ func (r CanaryReleases) Canaries() []canary.Canary {
 	return list
 }
 
-// Live returns the enabled live releases that have a report from the release check.
+// Live returns the live release of each enabled game. It omits releases that have no
+// release check report.
 func (r CanaryReleases) Live() []canary.Canary {
 	var list []canary.Canary
 	state := r.Registry.State()

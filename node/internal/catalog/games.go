@@ -25,11 +25,13 @@ type Games struct {
 	Modules  []gamelogic.Game // built into the binary
 }
 
-// List returns the released and built-in games, and whether the shards accept rounds of each.
+// List returns the released and built-in games. Each entry says whether the game is
+// enabled for play.
 func (c Games) List() []gateway.Game {
 	enabled := map[string]bool{}
-	// A node without replicas does not know which games are enabled. The shard checks
-	// that on every round anyway.
+	// A node without replicas cannot see which games the shards have enabled. Listing
+	// a disabled game as enabled is safe, because the shard checks again on every game
+	// round.
 	unknown := len(c.Replicas) == 0
 	for _, s := range c.Config.Votes() {
 		c.Replicas[s.ID].Group.View(func(sh *wallet.Shard) {

@@ -20,10 +20,10 @@ const (
 	meterCallTimeout   = time.Second
 )
 
-// AwaitMeter returns an error unless all voters of all shards support the given
-// version of the fuel meter, which limits how much a module computes per step. A
-// leader without that version would reject every spin of a module that needs it. Every
-// Edgereel release supports the oldest version.
+// AwaitMeter returns an error unless every shard's voters support the given version of
+// the fuel meter, which limits how much a module computes per step. A leader without
+// that meter version would reject every spin of a module that needs it. The oldest
+// meter version needs no check, because all nodes support it.
 func (d Distribution) AwaitMeter(ctx context.Context, version uint16) error {
 	if version <= meter.Oldest {
 		return nil
@@ -33,7 +33,7 @@ func (d Distribution) AwaitMeter(ctx context.Context, version uint16) error {
 		if r := d.Replicas[s.ID]; r != nil && !d.Roster.IsStopped(s.ID) {
 			known := false
 			r.Group.View(func(sh *wallet.Shard) { known = sh.Head().Version >= meterLedgerVersion })
-			if known { // a shard activates a version only once all its voters support it
+			if known { // a shard activates a ledger version only once all its voters support it
 				continue
 			}
 		}

@@ -154,9 +154,10 @@ func (s *StudioService) GetRelease(ctx context.Context, req *edgereelv1.GetRelea
 	return &edgereelv1.GetReleaseResponse{Release: push.Message(r, state.Seq()), Shards: shards, SilentShards: silent}, nil
 }
 
-// releasesIn returns the versions of a game that each shard runs. Once any shard has
-// the game, a shard that lacks it gets an empty entry, so that `promote --wait` waits
-// for that shard. Shards whose leader did not respond are returned in silent.
+// releasesIn returns the versions of a game that each shard runs. If some shards have
+// the game and others do not yet, the others get an empty entry, so that `promote
+// --wait` waits for them. The second result lists the shards whose leader did not
+// respond.
 func releasesIn(replies []*edgereelv1.TalliesReply, game string, shards []config.Shard) (list []*edgereelv1.ShardRelease, silent []uint32) {
 	newest := tally.Newest{}
 	var answered []uint32

@@ -63,9 +63,9 @@ func (ta *Tallies) Tallies(ctx context.Context, game string) []*edgereelv1.Talli
 	return replies
 }
 
-// Serve returns the statistics of the shards that this node leads, and its module
-// evaluation times. A deposed leader may also report a shard. Counts only grow, so the
-// caller uses the response with the highest sequence number.
+// Serve returns the statistics of the shards that this node leads, and the node's
+// module evaluation times. Just after an election, the old and the new leader may both
+// report a shard. The caller then uses the response with the higher sequence number.
 func (ta *Tallies) Serve(body []byte) ([]byte, error) {
 	var req edgereelv1.TalliesRequest
 	if err := proto.Unmarshal(body, &req); err != nil {

@@ -99,8 +99,9 @@ func EnsurePlacement(data string, configured Placement, log *slog.Logger) error 
 	return nil
 }
 
-// CheckSamePlacement returns an error if two data directories store different placements,
-// as those of two clusters with the same ID do.
+// CheckSamePlacement returns an error if two data directories have different shard IDs
+// or player directory keys. This detects directories from different clusters that
+// happen to share a cluster ID.
 func CheckSamePlacement(data, other string) error {
 	log := slog.New(slog.DiscardHandler)
 	a, errA := readPlacement(filepath.Join(data, PlacementFile), log)

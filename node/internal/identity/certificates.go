@@ -113,7 +113,9 @@ type Files [nodeFiles + 2]string
 // identity. The others are for browsers.
 const nodeFiles = 3
 
-// ReadFiles returns the zero value if one of the node's own files cannot be read.
+// ReadFiles reads the certificate, key and CA files. It returns the zero value if a
+// file of the node's own identity is unreadable. An unreadable browser certificate or
+// key just leaves its entry empty.
 func (c *Certificates) ReadFiles() (files Files) {
 	for k, path := range []string{c.Config.Identity.CA, c.Config.Identity.Cert, c.Config.Identity.Key, c.Config.Browser.Cert, c.Config.Browser.Key} {
 		if path == "" {
@@ -140,7 +142,7 @@ func (c *Certificates) Watch(ctx context.Context, used Files) {
 			return
 		case <-tick.C:
 		}
-		c.updateExpiryMetrics() // expired tokens drop out without any file changing
+		c.updateExpiryMetrics() // a staff token can expire without any file changing
 		files := c.ReadFiles()
 		if files == used || files == (Files{}) {
 			continue

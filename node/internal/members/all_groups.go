@@ -43,8 +43,9 @@ func (g AllGroups) Alive() (alive []config.Peer) {
 	return alive
 }
 
-// Admit adds node to the groups without waiting for it to catch up, and reports whether it
-// now votes in all of them. If replaces is not empty, that node is removed from each group.
+// Admit adds a node to all Raft groups, and reports whether it now votes in all of
+// them. It returns false instead of waiting for the node to catch up. The replaces
+// argument optionally names a voter to remove from each group.
 func (g AllGroups) Admit(ctx context.Context, node, replaces string) (bool, error) {
 	change := voters.Changer{Cluster: g.Service}
 	for _, group := range g.groups() {
@@ -57,7 +58,8 @@ func (g AllGroups) Admit(ctx context.Context, node, replaces string) (bool, erro
 	return true, nil
 }
 
-// Expel removes node from all groups. Only the groups in which it votes have to respond.
+// Expel removes a node from all Raft groups. It ignores errors from groups in which
+// the node is not a voter.
 func (g AllGroups) Expel(ctx context.Context, node string) error {
 	change := voters.Changer{Cluster: g.Service}
 	for _, group := range g.groups() {

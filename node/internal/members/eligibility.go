@@ -49,8 +49,9 @@ func (e *Eligibility) OtherVoters() []string {
 	return slices.DeleteFunc(slices.Compact(all), func(v string) bool { return v == e.Node })
 }
 
-// Update decides which groups this node may lead, and transfers its leadership of any
-// others. blocked lists the voters that cannot reach this node's address.
+// Update decides which Raft groups this node may lead, and gives up leadership of the
+// groups that it may not. blocked lists the voters that cannot reach this node's
+// address.
 func (e *Eligibility) Update(ctx context.Context, blocked []string) {
 	switch {
 	case slices.Equal(blocked, e.blocked):
@@ -80,7 +81,7 @@ func (e *Eligibility) transfer(ctx context.Context, g *Candidacy) {
 	}
 }
 
-// isMajority reports whether nodes include more than half of voters.
+// isMajority reports whether more than half of the voters are among the given nodes.
 func isMajority(nodes, voters []string) bool {
 	count := 0
 	for _, v := range voters {

@@ -49,10 +49,12 @@ func (s *Service) IsMember(ctx context.Context, leader string, group uint32) (bo
 	return len(reply) == 1 && reply[0] == 1, nil
 }
 
-// Leaders returns the nodes that may be the group's leader. An empty replica cannot
-// learn the leader from Raft until the replica that it replaces has been removed from
-// the group. For a shard, gossip names the leader instead. Gossip does not name the
-// registry's leader, so for the registry Leaders falls back to all other voters.
+// Leaders returns the nodes that may be the group's leader. If Raft or gossip names a
+// leader, it returns just that node.
+//
+// A rejoining replica cannot learn the leader from Raft, and gossip covers only
+// shards. If the registry's leader is unknown, Leaders therefore returns all the
+// registry's other voters.
 func (s *Service) Leaders(group uint32) []string {
 	if leader := s.Roster.LeaderOf(group); leader != "" {
 		return []string{leader}

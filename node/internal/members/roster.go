@@ -67,9 +67,12 @@ func (ro *Roster) GossipedLeader(shard uint32) string {
 	return ""
 }
 
-// VotersOf returns the voters of a shard according to the local replica. Without a
-// usable replica, it returns the live nodes that announce a replica of the shard in
-// gossip, healthiest first. If there are no such nodes, it returns configured.
+// VotersOf returns the voters of a shard from the first of these sources that lists
+// some:
+//   - the local replica, unless it has diverged;
+//   - the live nodes that announce a replica in gossip, sorted with the healthiest
+//     first;
+//   - the configured list that the caller passes.
 func (ro *Roster) VotersOf(shard uint32, configured []string) []string {
 	if r := ro.Replicas[shard]; r != nil && !ro.IsStopped(shard) {
 		if voters := r.Group.Voters(); len(voters) > 0 {
@@ -215,9 +218,9 @@ func (ro *Roster) GossipReplicas() {
 	}
 }
 
-// PresumedVoters estimates the registry's voters for a node without the registry's
-// log. It returns the initial voters and the live voter nodes that joined later,
-// healthiest first, and omits revoked nodes.
+// PresumedVoters estimates the registry's voters for a node that has no replica of the
+// registry. It returns the initial voters and the live voter nodes that joined later.
+// Revoked nodes are omitted, and the healthiest nodes come first.
 func PresumedVoters(cfg *config.Config, members []membership.Member, revoked func(node string) bool) []string {
 	voters := slices.Clone(cfg.Registry.Voters)
 	for _, m := range members {

@@ -20,17 +20,18 @@ import (
 // activate`.
 const holdFile = "upgrade.held"
 
-// Hold keeps this node's groups at their current ledger version during an upgrade, so
-// that a rollback to the previous release remains possible. A group activates a newer
-// version only once all its voters report it (PROTOCOL 3).
+// Hold keeps this node's Raft groups at their current ledger version during an
+// upgrade, so that the upgrade can still be rolled back. It works by making the node
+// report the current ledger version as its maximum. A group activates a newer version
+// only once all its voters report support for it (PROTOCOL 3).
 type Hold struct {
 	DataDir string
 	Groups  *atomic.Pointer[[]*consensus.Group]
 }
 
 // held reports whether holdFile exists, which blocks the activation of a newer ledger
-// version. It also returns true after a disk error, because an activation cannot be
-// undone.
+// version. If a disk error prevents the check, it returns true to be safe, because an
+// activation cannot be undone.
 func (h Hold) held() bool {
 	_, err := os.Stat(filepath.Join(h.DataDir, holdFile))
 	return !errors.Is(err, fs.ErrNotExist)

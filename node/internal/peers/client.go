@@ -22,7 +22,7 @@ const WireVersion = 1
 // MethodClock is the mesh call that returns a node's wall clock and ledger version.
 const MethodClock = reach.MethodClock
 
-// Client makes the calls to other nodes that replicas need besides Raft.
+// Client makes the non-Raft calls from this node's replicas to other nodes.
 type Client struct {
 	Node   string
 	RPC    *transport.RPC

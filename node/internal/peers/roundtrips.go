@@ -27,12 +27,15 @@ const (
 )
 
 // roundTrips is the history of round-trip times to the farthest voter needed for a
-// quorum. It includes daily peaks, because the Raft leader lease cannot change after
-// startup and must be long enough for the busiest hour.
+// quorum. The Raft leader lease is computed from it at startup and cannot change
+// later. The history includes daily peaks so that the lease is long enough for the
+// busiest hour.
 type roundTrips struct {
 	last time.Duration
-	// worst is the longest round trip in the current day, whose start time is in the
-	// field since. before is the longest round trip in the previous day.
+	// The current 24-hour window and its predecessor:
+	//   - since: the start of the current window
+	//   - worst: the longest round trip in the current window
+	//   - before: the longest round trip in the previous window
 	since         time.Time
 	worst, before time.Duration
 }
@@ -42,8 +45,9 @@ func (r roundTrips) lease() time.Duration {
 	return max(r.last, min(max(r.worst, r.before), longestStall))
 }
 
-// orEmulated uses the delays of an emulated network if nothing has been measured yet,
-// so that the lease is long enough from the first start.
+// orEmulated returns the history unchanged if it has a measurement. Otherwise it fills
+// in the longest round trip of the emulated network, so that the Raft leader lease is
+// long enough on the node's first start.
 func (r roundTrips) orEmulated(delays []config.Delay) roundTrips {
 	if r.last == 0 {
 		for _, d := range delays {
@@ -67,8 +71,8 @@ func (r roundTrips) observe(trip time.Duration, now time.Time) roundTrips {
 	return r
 }
 
-// sameTimers reports whether r and o cover the same day and result in the same
-// timeouts.
+// sameTimers reports whether two histories are in the same 24-hour window and result
+// in equal Raft timeouts.
 func (r roundTrips) sameTimers(o roundTrips) bool {
 	return r.since.Equal(o.since) && consensus.FitLease(r.last) == consensus.FitLease(o.last) &&
 		consensus.FitLease(r.lease()) == consensus.FitLease(o.lease())

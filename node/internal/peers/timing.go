@@ -56,8 +56,8 @@ type TimingConfig struct {
 }
 
 // Timing measures round-trip times to the other voters and adjusts the heartbeat
-// timeout of each shard. mu guards the maps. The field stored needs no lock, because
-// only Run uses it.
+// timeout of each shard. mu guards the maps. The round-trip history needs no lock,
+// because only Run uses it.
 type Timing struct {
 	TimingConfig
 	stored roundTrips
@@ -196,8 +196,8 @@ func (t *Timing) recentReports() map[string]timingReport {
 func (t *Timing) apply() {
 	reports := t.recentReports()
 	rtt := func(a, b string) (time.Duration, bool) {
-		// Nodes a and b each measure the round trip between them, at different
-		// moments. Use the higher value.
+		// The two nodes measure the round trip between them independently. Use the
+		// higher value.
 		micros := max(reports[a].RTTMicros[b], reports[b].RTTMicros[a])
 		return time.Duration(micros) * time.Microsecond, micros > 0
 	}
@@ -225,10 +225,10 @@ func (t *Timing) apply() {
 	t.persist(farthest)
 }
 
-// timingOf returns the inputs for a shard's heartbeat timeout: the timeout that the
-// round trips require (needed), and the range of timeouts that the other voters
-// report. If a voter has not reported, Shortest is 0, because that voter may have just
-// started with the minimum timeout.
+// timingOf collects the inputs for choosing a shard's heartbeat timeout. These are the
+// timeout that the measured round trips require, and the range of timeouts that the
+// other voters use. A voter that has not reported counts as 0, because it may have
+// just started with the minimum timeout.
 func timingOf(shard uint32, needed time.Duration, voters []consensus.Place, self string, reports map[string]timingReport) consensus.Timing {
 	timing := consensus.Timing{Needed: needed, Shortest: needed, Longest: 0}
 	for _, v := range voters {

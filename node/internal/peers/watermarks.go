@@ -29,8 +29,8 @@ func (p *Client) Hello(ctx context.Context, node string, group uint32, hello con
 	err := meshcall.Ask(ctx, p.RPC, node, MethodHello, req, &reply)
 	switch {
 	case meshcall.OlderBuild(err):
-		// An older Edgereel version does not record the other voters' progress. Treat
-		// it as having sent an empty record, so that a rolling upgrade can proceed.
+		// An older Edgereel version keeps no watermarks. Treat its reply as empty
+		// instead of as an error, so that a rolling upgrade can proceed.
 		return consensus.Hello{Node: node}, nil
 	case err != nil:
 		return consensus.Hello{}, err
@@ -41,8 +41,8 @@ func (p *Client) Hello(ctx context.Context, node string, group uint32, hello con
 	}, nil
 }
 
-// ServeHello handles MethodHello. It identifies the caller by peer, the name in its
-// certificate, and ignores the name in the request.
+// ServeHello handles MethodHello. The peer argument is the node name from the caller's
+// certificate. It is used instead of the unverified name in the request.
 func ServeHello(replicas replica.Set, registryLog *plain.Group, peer string, body []byte) ([]byte, error) {
 	var req edgereelv1.MarkRequest
 	if err := proto.Unmarshal(body, &req); err != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/edgereel/edgereel/internal/durable"
 )
 
-// cloneJournal links a journal's sealed segments, which never change, and copies its
-// other files.
+// cloneJournal recreates the source's journal in another directory. It hard-links the
+// sealed segments where possible, since they never change, and copies the other files.
 func cloneJournal(ctx context.Context, s Source, to string) error {
 	entries, err := os.ReadDir(s.JournalDir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -37,8 +37,8 @@ func cloneJournal(ctx context.Context, s Source, to string) error {
 	})
 }
 
-// cloneTree recreates a file or directory by calling clone for each file, and syncs the
-// new directories. It does nothing if from does not exist.
+// cloneTree recreates a file or directory by calling clone for each file, and syncs
+// the new directories. It does nothing if the source path does not exist.
 func cloneTree(ctx context.Context, from, to string, clone func(from, to string) error) error {
 	info, err := os.Stat(from)
 	switch {
@@ -73,8 +73,9 @@ func linkOrCopy(from, to string) error {
 	if info, err := os.Lstat(from); err != nil || !info.Mode().IsRegular() || os.Link(from, to) != nil {
 		return copyFile(from, to)
 	}
-	// A file that was just unpacked from a backup may not be on disk yet.
-	return durable.SyncDir(to) // works for any file that can be opened for reading
+	// Sync the linked file, which may have just been unpacked from a backup and not be
+	// on disk yet.
+	return durable.SyncDir(to) // despite its name, SyncDir also works on regular files
 }
 
 func copyFile(from, to string) error {

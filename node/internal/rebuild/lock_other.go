@@ -2,5 +2,6 @@
 
 package rebuild
 
-// Lock does nothing where flock does not exist. Windows does not rename an open store.
+// Lock does nothing on systems without flock. On Windows an open store is still
+// protected, because its files cannot be renamed.
 func Lock(string, bool) (unlock func(), err error) { return func() {}, nil }

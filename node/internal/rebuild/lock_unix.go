@@ -11,9 +11,12 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// Lock locks a data directory: exclusively to rebuild it, or shared while opening its
-// store. The store's own lock is not enough, because it is on a file that Finish replaces.
-// Lock does nothing if the directory is missing or its filesystem cannot lock directories.
+// Lock locks a data directory. Take an exclusive lock to rebuild the directory, and a
+// shared lock while opening its store. The store has a lock of its own, but that lock
+// is on a file that Finish replaces, so it cannot protect a rebuild.
+//
+// Lock does nothing if the directory is missing or its filesystem cannot lock
+// directories.
 func Lock(data string, exclusive bool) (unlock func(), err error) {
 	dir, err := os.Open(data)
 	if err != nil {
@@ -27,7 +30,7 @@ func Lock(data string, exclusive bool) (unlock func(), err error) {
 		return nil, errors.Join(fmt.Errorf("%w: %s is being recovered or opened; wait for that process", storage.ErrLocked, data), dir.Close())
 	}
 	return func() {
-		_ = syscall.Flock(int(dir.Fd()), syscall.LOCK_UN) // a forked child may still share the descriptor
+		_ = syscall.Flock(int(dir.Fd()), syscall.LOCK_UN) // Close alone would not unlock if a forked child shares the descriptor
 		_ = dir.Close()
 	}, nil
 }

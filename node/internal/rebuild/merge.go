@@ -16,8 +16,9 @@ import (
 	"github.com/edgereel/edgereel/storage/blobs"
 )
 
-// mergeBlobsAndKeys gives dir the blobs and rotated keys of all data directories, and
-// describes the needed ones that none of them has.
+// mergeBlobsAndKeys copies the blobs and rotated keys from all surviving data
+// directories into dir. It returns a description of each required game module or key
+// that it could not find. A missing item is an error unless AllowMissing is set.
 func (cfg *Config) mergeBlobsAndKeys(ctx context.Context, dir string, releases *registry.State) (missing []string, err error) {
 	modules, err := cfg.mergeBlobs(ctx, dir, releases)
 	if err != nil {
@@ -34,7 +35,9 @@ func (cfg *Config) mergeBlobsAndKeys(ctx context.Context, dir string, releases *
 	return missing, nil
 }
 
-// mergeBlobs takes the first intact copy of each blob.
+// mergeBlobs searches the surviving data directories and clones the first intact copy
+// of each blob into dir. It returns a description of each live or canary module that
+// it could not find.
 func (cfg *Config) mergeBlobs(ctx context.Context, dir string, releases *registry.State) (missing []string, err error) {
 	have := map[blobs.Digest]bool{}
 	for _, data := range append([]string{cfg.Node.Data}, cfg.OtherDirs...) {
@@ -57,11 +60,12 @@ func (cfg *Config) mergeBlobs(ctx context.Context, dir string, releases *registr
 	return missing, nil
 }
 
-// mergeKeys stores the newest trust record and the secrets that it lists.
+// mergeKeys writes the newest trust record, and the secret keys that the record lists,
+// into dir.
 //
-// A wrapped file names its key provider by a relative path, so it must be written where it
-// will be read. Secrets are therefore added to the old trust directory, as the node would
-// have done after fetching them, and cloned from there.
+// The secrets are first saved in this node's old trust directory and then copied to
+// dir. They cannot be saved in dir directly: an encrypted key file refers to its key
+// provider by a relative path, which would be wrong once Finish has moved the file.
 func (cfg *Config) mergeKeys(ctx context.Context, dir string, trust *registry.Trust) (missing []string, err error) {
 	clone := func() error {
 		return cloneTree(ctx, filepath.Join(cfg.Node.Data, keystore.Folder), filepath.Join(dir, keystore.Folder), copyFile)
@@ -75,7 +79,8 @@ func (cfg *Config) mergeKeys(ctx context.Context, dir string, trust *registry.Tr
 	}
 	keys.LoadMissingSecrets()
 	for _, key := range keys.View().Record().Keys {
-		// The new cluster gets its own CA.
+		// Skip the keys that this node already has. Also skip CA keys, because the new
+		// cluster gets its own CA.
 		if key.Kind == keystore.KindAuthority || !slices.Contains(keys.View().MissingSecrets(), key.ID) {
 			continue
 		}
@@ -84,7 +89,7 @@ func (cfg *Config) mergeKeys(ctx context.Context, dir string, trust *registry.Tr
 			if err := keys.SaveSecret(secret); err != nil {
 				return nil, err
 			}
-		} else if key.State != keystore.Staged { // nothing has used a staged key
+		} else if key.State != keystore.Staged { // a staged key was never used, so losing it is harmless
 			missing = append(missing, fmt.Sprintf("the %s key %s (%s)", key.Kind, key.ID, reason))
 		}
 	}
@@ -97,8 +102,9 @@ func (cfg *Config) mergeKeys(ctx context.Context, dir string, trust *registry.Tr
 	return missing, keys.SaveRecord()
 }
 
-// openKeys opens the keys in a data directory and adopts, in memory, the newest record of
-// the registry and the other directories. A cached record can be ahead of the registry.
+// openKeys opens the key store of a data directory and updates it, in memory, to the
+// newest trust record. It considers the registry's record and the records cached in
+// OtherDirs, because a cached record can be newer than the surviving registry's.
 func (cfg *Config) openKeys(data string, trust *registry.Trust) (*keystore.Store, error) {
 	open := func(data string) (*keystore.Store, error) {
 		node := cfg.Node

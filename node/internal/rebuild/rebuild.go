@@ -25,18 +25,21 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// Source supplies one Raft group. The new cluster gets the state at the end of Log. The
-// journal may end earlier or later than that.
+// Source locates the surviving data of one Raft group. The new cluster gets the state
+// that results from applying the whole Raft log, even if the journal is behind or
+// ahead of that log.
 type Source struct {
 	Group uint32
 	// Name describes the group and its origin in errors.
 	Name        string
 	Log         consensus.GroupStore
 	SnapshotDir string
-	// JournalDir holds a cleanly closed journal. The registry has none.
+	// JournalDir is the directory of the shard's journal, which must have been closed
+	// cleanly. The registry has no journal.
 	JournalDir string
-	// LocalJournalDir is set if the source is not this node. It is this node's journal of
-	// the shard, whose identical segments need not be copied.
+	// LocalJournalDir is the directory of this node's own journal of the shard. It is
+	// set only if the source is another node. A segment that is identical in the two
+	// journals is hard-linked from here instead of being copied.
 	LocalJournalDir string
 	// Archive is the shard's archive directory on this node, if it has one.
 	Archive string
@@ -50,21 +53,24 @@ type Config struct {
 	Sources []Source
 	// OtherDirs are further data directories that supply blobs and rotated keys.
 	OtherDirs []string
-	// AllowMissing accepts a result that lacks a game module or a rotated key.
+	// AllowMissing lets the rebuild succeed even if a game module or a rotated key
+	// cannot be found.
 	AllowMissing bool
-	// Marks are written to the new store.
+	// Marks are metadata entries to write to the new store.
 	Marks          map[string][]byte
 	LogKind        storage.LogKind
 	SegmentRecords uint32
-	// Report returns the value that Finish will decode, even in another process. lastSeq
-	// maps each shard to its last sequence number before the new epoch.
+	// Report builds the caller's summary of the recovery. Prepare stores the summary
+	// as JSON, so that Finish can return it even after a restart. lastSeq maps each
+	// shard to the last sequence number recovered from the old cluster.
 	Report func(lastSeq map[uint32]uint64, missing []string) any
 	Now    func() time.Time
 	Rand   io.Reader
 }
 
-// Prepare builds and checks the new content, and commits to it. If it fails, it removes
-// that content, and the directory still belongs to the old cluster.
+// Prepare builds the new cluster's files in a staging directory, checks them, and
+// stores the plan that Finish executes. If it fails, it removes the staged files, and
+// the data directory still belongs to the old cluster.
 func Prepare(ctx context.Context, cfg Config) (err error) {
 	if err := CheckFinished(cfg.Node.Data); err != nil {
 		return err

@@ -21,7 +21,8 @@ const (
 	planVersion = 1
 )
 
-// replaced lists what belongs to one cluster in a data directory, besides the node file.
+// replaced lists the entries of a data directory that a rebuild replaces. It omits
+// node.db, which commit handles separately.
 var replaced = []string{storage.LogDir, "snapshots", "journal", datadir.BlobsDir, keystore.Folder, datadir.PlacementFile, "upgrade.held", "anew"}
 
 // ErrInterrupted means that a data directory may mix files of the old and the new cluster.
@@ -43,8 +44,10 @@ type move struct {
 	In   bool   `json:"in"`
 }
 
-// paths returns the move's source and target, and whether it is still pending. That never
-// depends on the name in the data directory, which both an old and a new file use.
+// paths returns the move's source and target paths, and whether the move has yet to be
+// made. It decides that by looking in the staging directory or in the directory for
+// old files. Looking in the data directory would not help, because the old and the new
+// file have the same name there.
 func (m move) paths(data, kept string) (from, to string, pending bool, err error) {
 	if m.In {
 		from = filepath.Join(data, stagingDir, m.Name)
@@ -56,13 +59,16 @@ func (m move) paths(data, kept string) (from, to string, pending bool, err error
 	return filepath.Join(data, m.Name), to, !done, err
 }
 
-// checkMovable finds the obstacles to Finish before anything is committed.
+// checkMovable returns an error if Finish would be unable to move the old files,
+// because their destination already exists or one of their directories is a mount
+// point.
 func checkMovable(data, kept string) error {
 	if _, err := os.Lstat(filepath.Join(data, kept)); err == nil {
 		return fmt.Errorf("%s already exists: move it away", filepath.Join(data, kept))
 	}
 	for _, name := range replaced {
-		// Linux reports a rename across mounts even if the file does not exist.
+		// Detect a mount point by renaming a nonexistent file out of the directory.
+		// Linux returns EXDEV for a rename across mounts before it looks for the file.
 		const probe = ".no-such-file"
 		dir := filepath.Join(data, name)
 		if info, err := os.Lstat(dir); err == nil && info.IsDir() && errors.Is(os.Rename(filepath.Join(dir, probe), filepath.Join(data, probe)), syscall.EXDEV) {
@@ -72,9 +78,12 @@ func checkMovable(data, kept string) error {
 	return nil
 }
 
-// commit stores the plan. The node file leaves first and arrives last, and the other
-// files are replaced one at a time. Builds that do not know the plan therefore reject
-// every mixed state too, because they find data without a node file.
+// commit lists the renames for Finish and writes the plan to disk.
+//
+// The old node.db is moved out first and the new one is moved in last. In between, the
+// other files are replaced one at a time. A half-replaced directory therefore has data
+// but no node.db, so even an older Edgereel version that ignores the plan refuses to
+// open it.
 func commit(data string, p plan, report any) (err error) {
 	moves := []move{{Name: datadir.NodeFile}}
 	for _, name := range replaced {
@@ -105,8 +114,9 @@ func commit(data string, p plan, report any) (err error) {
 	return durable.WriteFile(filepath.Join(data, stagingDir, planFile), text, 0o600)
 }
 
-// discard removes the staging directory. A plan whose write failed late must go first, or
-// a crash could leave it without the files that it names.
+// discard removes the staging directory. The plan file may exist even if writing it
+// returned an error. It is removed first, so that a crash cannot leave a plan that
+// refers to deleted files.
 func discard(dir string) error {
 	err := os.Remove(filepath.Join(dir, planFile))
 	if err == nil {
@@ -149,9 +159,10 @@ func CheckFinished(data string) error {
 	return p.interrupted(data)
 }
 
-// Finish moves the old content into the subdirectory kept, and the prepared content into
-// its place. It decodes the value of [Config.Report] into report. The old store must be
-// closed. rename is [os.Rename] except in tests.
+// Finish moves the old cluster's files into a subdirectory, whose path it returns, and
+// moves the prepared files into their place. It decodes the stored result of
+// [Config.Report] into report. The caller must have closed the old store. rename is
+// [os.Rename] except in tests.
 func Finish(data, cluster string, report any, rename func(from, to string) error) (kept string, err error) {
 	p, err := readPlan(data)
 	if err != nil {
@@ -179,7 +190,7 @@ func (p plan) execute(data, kept string, rename func(from, to string) error) err
 		if err == nil && pending {
 			err = rename(from, to)
 		}
-		if err == nil { // an earlier process may have crashed between the rename and the sync
+		if err == nil { // sync even if already renamed: an earlier process may have crashed before its sync
 			err = errors.Join(durable.SyncDir(filepath.Dir(to)), durable.SyncDir(filepath.Dir(from)))
 		}
 		if err != nil {

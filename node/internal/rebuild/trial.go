@@ -21,16 +21,19 @@ import (
 )
 
 const (
-	// trialElection can be short because the only voter elects itself.
+	// trialElection is the election timeout during a trial start. It can be short
+	// because the group has a single voter.
 	trialElection = 20 * time.Millisecond
-	// maxOpenAttempts limits how often the leader may fail to open its term.
+	// maxOpenAttempts limits the leader's attempts to initialize its Raft term before
+	// the trial start fails.
 	maxOpenAttempts = 5
 )
 
 var errTrial = errors.New("not available in a trial start")
 
-// trial starts one group of the new store with the code that a node uses, but without a
-// network. The group replays its whole log and cannot add an operation or a snapshot.
+// trial checks that one Raft group of the rebuilt store can start. It runs the node's
+// normal startup code without a network. The group replays its whole Raft log, but is
+// prevented from writing new operations or snapshots.
 type trial struct {
 	cfg          *Config
 	manager      *replica.Manager
@@ -62,8 +65,8 @@ func (t *trial) fail(err error) {
 	}
 }
 
-// startShard runs a shard until it is about to start its new epoch, and returns the last
-// sequence number before that epoch.
+// startShard starts a shard, waits until it has replayed its Raft log, and stops it.
+// It returns the sequence number of the last replayed operation.
 func (t *trial) startShard(ctx context.Context, s Source) (lastSeq uint64, err error) {
 	replayed := make(chan uint64, 1)
 	r, err := t.manager.OpenShard(replica.ShardConfig{
@@ -99,7 +102,7 @@ func (t *trial) startShard(ctx context.Context, s Source) (lastSeq uint64, err e
 	if err := r.Group.Close(); err != nil {
 		return 0, err
 	}
-	if len(t.failed) > 0 { // a failed replay also ends with a call of Bootstrap
+	if len(t.failed) > 0 { // Bootstrap is called even if the replay failed
 		return 0, <-t.failed
 	}
 	if s.LocalJournalDir != "" {
@@ -110,9 +113,12 @@ func (t *trial) startShard(ctx context.Context, s Source) (lastSeq uint64, err e
 	return lastSeq, truncateJournal(r.Journal, lastSeq)
 }
 
-// truncateJournal drops the records after lastSeq, whose numbers the new epoch will use. A
-// copy of a running node has such records if its log was copied before its journal. They
-// cannot be applied, because a record omits parts of its log entry.
+// truncateJournal drops the journal records after lastSeq, because the new cluster
+// will reuse their sequence numbers.
+//
+// Such records exist if a running node was backed up and its Raft log was copied
+// before its journal. They cannot be replayed, because a journal record contains only
+// part of the original Raft entry.
 func truncateJournal(journal *storage.Journal, lastSeq uint64) error {
 	if last, _ := journal.Last(); last == lastSeq {
 		return nil
@@ -124,7 +130,8 @@ func truncateJournal(journal *storage.Journal, lastSeq uint64) error {
 	return journal.ResetTo(segments, tail)
 }
 
-// checkArchive checks that this node can read the segment that a journal archived last.
+// checkArchive checks that this node can read the journal's most recently archived
+// segment.
 func checkArchive(journal *storage.Journal) error {
 	archived := journal.Sealed()
 	if first, ok := journal.FirstHere(); ok {
@@ -139,8 +146,9 @@ func checkArchive(journal *storage.Journal) error {
 	return nil
 }
 
-// startRegistry returns the state at the end of the registry's log. The group only restores
-// its snapshot, because it has no way to signal the end of a replay.
+// startRegistry returns the registry's state after its whole Raft log is applied. It
+// starts the Raft group just to restore the snapshot, and then applies the remaining
+// entries itself, because the group cannot signal when a replay has finished.
 func (t *trial) startRegistry() (*registry.State, error) {
 	machine := registry.NewMachine()
 	group, _, err := t.manager.OpenRegistry([]string{t.cfg.Node.Node}, false, func() plain.Config {
@@ -182,7 +190,9 @@ func (t *trial) transport() raft.Transport {
 	return transport
 }
 
-// Clocks implements consensus.Peers. The leader calls it on each attempt to open its term.
+// Clocks implements consensus.Peers. The leader calls it on each attempt to initialize
+// its Raft term, so Clocks also counts those attempts and fails the trial after too
+// many.
 func (t *trial) Clocks(context.Context, []string) ([]int64, error) {
 	if t.openAttempts.Add(1) > maxOpenAttempts {
 		t.fail(fmt.Errorf("its leader cannot open a term; if cluster %s was itself recovered and has never run, start it once", t.cfg.Node.Cluster))
@@ -190,7 +200,8 @@ func (t *trial) Clocks(context.Context, []string) ([]int64, error) {
 	return []int64{t.cfg.Now().UnixMilli()}, nil
 }
 
-// Segment implements consensus.Peers. A node without peers would wait for the segment forever.
+// Segment implements consensus.Peers. It fails the trial, because the recovered node
+// will have no peer to download a missing segment from and would wait forever.
 func (t *trial) Segment(_ context.Context, _ uint32, _ []string, ref storage.SegmentRef) (io.ReadCloser, error) {
 	t.fail(fmt.Errorf("the journal segment with sequences %d to %d is missing or corrupt: restore it from a backup, or recover without this survivor", ref.First, ref.Last))
 	return nil, errTrial
@@ -199,7 +210,8 @@ func (t *trial) Segment(_ context.Context, _ uint32, _ []string, ref storage.Seg
 // Healthy implements consensus.Peers.
 func (*trial) Healthy(string) time.Duration { return 0 }
 
-// noCommands is a log that accepts only Raft's own entries.
+// noCommands is a Raft log that rejects application commands. It accepts Raft's
+// internal entries, such as no-ops.
 type noCommands struct{ storage.GroupLog }
 
 func (n noCommands) StoreLog(entry *raft.Log) error { return n.StoreLogs([]*raft.Log{entry}) }

@@ -12,13 +12,14 @@ import (
 	"github.com/edgereel/edgereel/node/leader"
 )
 
-// Thresholds of free disk space. Each is the smaller of a number of bytes and the
-// disk's size divided by a divisor.
+// Thresholds of free disk space. Each threshold is min(bytes, disk size / divisor).
 //
-//   - Below low, the node transfers leadership if another voter can take it.
-//   - Below reserve, it accepts no new work and writes no snapshots, which leaves
-//     space to finish open rounds.
-//   - Below critical, it also rejects reads and payouts, which write to the log too.
+//   - Below the low threshold, the node transfers leadership if another voter can take
+//     it.
+//   - Below the reserve threshold, it accepts no new work and writes no snapshots,
+//     which leaves space to finish open game rounds.
+//   - Below the critical threshold, it also rejects reads and payouts, because they
+//     write to the Raft log too.
 const (
 	lowBytes        = 1 << 30
 	reserveBytes    = 256 << 20
@@ -61,8 +62,9 @@ func (d *Disk) Check() (free uint64, changed bool) {
 	return free, changed
 }
 
-// updateBelow sets below if free is under the threshold. To avoid flapping, it clears
-// below only once free is 25% above the threshold.
+// updateBelow sets the flag if the free space is under the threshold, and reports
+// whether the flag changed. To avoid flapping, a set flag is not cleared until the
+// free space is 25% above the threshold.
 func updateBelow(below *atomic.Bool, free, threshold uint64) (changed bool) {
 	was := below.Load()
 	now := free < threshold || was && free < threshold+threshold/4
@@ -70,8 +72,8 @@ func updateBelow(below *atomic.Bool, free, threshold uint64) (changed bool) {
 	return was != now
 }
 
-// AllowSnapshot returns an error if the only free disk space left is the space
-// reserved for finishing open rounds.
+// AllowSnapshot returns an error if free disk space has fallen below the amount
+// reserved for finishing open game rounds.
 func (d *Disk) AllowSnapshot() error {
 	if d.full.Load() {
 		return fmt.Errorf("snapshot skipped: the remaining disk space in %s is reserved for the ledger", d.Dir)

@@ -27,8 +27,9 @@ type Comparer struct {
 	SetTrouble func(shard uint32, text string)
 	// StopServing stops the routing of calls to this node's replica of the shard.
 	StopServing func(shard uint32)
-	// Restart schedules a restart of the node and does not block. A diverged replica stays
-	// stopped for at least RestartAfter. If that is 0, Restart is never called.
+	// Restart schedules a restart of the node and does not block. RestartAfter is the
+	// minimum delay before the restart that replaces a diverged replica. If
+	// RestartAfter is 0, Restart is never called.
 	Restart      func(after time.Duration)
 	RestartAfter time.Duration
 	Metrics      *telemetry.Metrics

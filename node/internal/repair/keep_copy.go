@@ -10,9 +10,10 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// KeepCopy lets a stopped node's diverged replica of a shard run again with its
-// existing data (PROTOCOL 31). It clears the recorded divergence and returns it. If a
-// majority disagreed with the replica, KeepCopy fails unless outvoted is set.
+// KeepCopy allows a diverged replica to run again with its existing data (PROTOCOL
+// 31). The node must be stopped. KeepCopy clears the recorded divergence and returns
+// it. It fails if a majority of the voters disagreed with the replica, unless the
+// outvoted argument overrides that check.
 func KeepCopy(cfg config.Config, shard uint32, outvoted bool) (consensus.Difference, error) {
 	store, err := openExisting(cfg)
 	if err != nil {

@@ -44,10 +44,10 @@ func ReadRecovered(store *storage.Store) (string, error) {
 
 // RecoverOptions holds the optional settings of a recovery.
 type RecoverOptions struct {
-	// From lists the data directories of further stopped survivors.
+	// From lists the data directories of other surviving nodes, which must be stopped.
 	From []string
-	// AllowMissing accepts a result that lacks a game module or a rotated key. It is
-	// implied if From is empty.
+	// AllowMissing lets the recovery succeed even if a game module or a rotated key
+	// cannot be found. It is treated as true if From is empty.
 	AllowMissing bool
 	// SegmentRecords is the journal's segment size, or 0 for the default.
 	SegmentRecords uint32
@@ -56,16 +56,17 @@ type RecoverOptions struct {
 // Recovery is the result of a recovery.
 type Recovery struct {
 	Groups []GroupRemains
-	// Kept is the directory with the old data. It is also set with an error if the data
-	// directory no longer belongs to the old cluster.
+	// Kept is the directory to which the old cluster's files are moved. It is set even
+	// if Recover fails while moving them.
 	Kept string
 	// Missing describes the modules and keys that the new cluster lacks.
 	Missing []string
 }
 
-// Recover turns a stopped node's data directory into that of a new cluster in which the
-// node is the only voter (PROTOCOL 22). If an earlier call was interrupted after its commit
-// point, Recover finishes that one and ignores opts. rename is [os.Rename] except in tests.
+// Recover converts a stopped node's data directory for use in a new cluster, in which
+// the node is the only voter (PROTOCOL 22). If an earlier recovery was interrupted
+// after it had stored its plan, Recover completes that plan and ignores opts. rename
+// is [os.Rename] except in tests.
 func Recover(ctx context.Context, cfg config.Config, cluster string, opts RecoverOptions, rename func(from, to string) error) (Recovery, error) {
 	var result Recovery
 	unlock, err := rebuild.Lock(cfg.Data, true)
@@ -76,7 +77,8 @@ func Recover(ctx context.Context, cfg config.Config, cluster string, opts Recove
 	if err = rebuild.CheckFinished(cfg.Data); err == nil {
 		err = prepare(ctx, cfg, cluster, opts)
 	}
-	// Once the plan is stored, not even a failure to close the old stores undoes it.
+	// If the recovery plan is on disk, execute it despite an error. For example,
+	// prepare may have stored the plan and then failed to close the old stores.
 	if err != nil && !errors.Is(rebuild.CheckFinished(cfg.Data), rebuild.ErrInterrupted) {
 		return result, err
 	}
@@ -107,7 +109,8 @@ func prepare(ctx context.Context, cfg config.Config, cluster string, opts Recove
 		}
 		return rebuild.Prepare(ctx, rebuild.Config{
 			Node: cfg, Cluster: cluster, Sources: sources, OtherDirs: opts.From,
-			// Earlier releases recovered a single survivor without these files, so that must keep working.
+			// Earlier Edgereel versions recovered from a single node even if modules
+			// or keys were missing, and that must keep working.
 			AllowMissing: opts.AllowMissing || len(opts.From) == 0,
 			Marks:        map[string][]byte{recoveredMark: mark}, LogKind: kind, SegmentRecords: opts.SegmentRecords, Now: time.Now, Rand: rand.Reader,
 			Report: func(lastSeq map[uint32]uint64, missing []string) any {

@@ -26,19 +26,22 @@ type GroupRemains struct {
 	// Written is the time of the last entry, by the clock of the leader that wrote it.
 	Written time.Time
 	Voters  []string
-	// ShardSeq is the last sequence number in the journal. The log may have later
-	// entries.
+	// ShardSeq is the last sequence number in the journal. The Raft log may contain
+	// later operations.
 	ShardSeq uint64
 	// Outvoted is set if the replica has diverged from a majority of the voters.
 	Outvoted bool
-	// Node is the survivor that holds this replica.
+	// Node is the name of the surviving node that holds this replica.
 	Node string
-	// LostFromSeq is the first sequence number of the old cluster that the recovered shard
-	// lacks. It is set only by a recovery. Operations up to ShardSeq are known to have existed.
+	// LostFromSeq is the sequence number after the last recovered operation. Any
+	// operations that the old cluster had from there on are lost. If LostFromSeq <=
+	// ShardSeq, the journal proves that there were some. Recover sets this field, and
+	// Remains leaves it 0.
 	LostFromSeq uint64
 }
 
-// Remains returns the replica of each group that Recover would use.
+// Remains describes, for each Raft group, the surviving replica that Recover would
+// choose.
 func Remains(cfg config.Config, opts RecoverOptions) (remains []GroupRemains, err error) {
 	store, err := openExisting(cfg)
 	if err != nil {
@@ -51,8 +54,8 @@ func Remains(cfg config.Config, opts RecoverOptions) (remains []GroupRemains, er
 	return remains, err
 }
 
-// errNoDataDir is returned for a wrong path, where opening a store would create an
-// empty one.
+// errNoDataDir is returned if the data directory does not exist. Without this check, a
+// mistyped path would create an empty store.
 var errNoDataDir = errors.New("no such data directory")
 
 func openExisting(cfg config.Config) (*storage.Store, error) {
@@ -64,7 +67,8 @@ func openExisting(cfg config.Config) (*storage.Store, error) {
 	return openLocked(cfg)
 }
 
-// openLocked is openExisting for a caller that holds the directory's lock.
+// openLocked is like openExisting, but the caller must already hold the directory's
+// lock.
 func openLocked(cfg config.Config) (*storage.Store, error) {
 	if info, err := os.Stat(cfg.Data); err != nil || !info.IsDir() {
 		return nil, fmt.Errorf("open data directory %s: %w", cfg.Data, errNoDataDir)
@@ -94,8 +98,8 @@ func explainDamage(err error) error {
 	return err
 }
 
-// groupIDs returns the groups in which the node is configured to vote, followed by any
-// others in the store. votes is the number of the former.
+// groupIDs returns the IDs of the node's Raft groups. ids[:votes] are the groups in
+// which the node is configured to vote. The rest are other groups found in the store.
 func groupIDs(cfg config.Config, store *storage.Store) (ids []uint32, votes int, err error) {
 	for _, s := range cfg.Votes() {
 		ids = append(ids, s.ID)

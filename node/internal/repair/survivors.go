@@ -14,7 +14,8 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-// candidate is one survivor's replica of a group.
+// candidate is a surviving node's replica of a Raft group, which a recovery may use as
+// its source.
 type candidate struct {
 	GroupRemains
 	store *storage.Store
@@ -24,8 +25,10 @@ type candidate struct {
 func (c candidate) group() uint32   { return cmp.Or(c.Shard, replica.RegistryGroup) }
 func (c candidate) storeID() uint32 { return c.state.StoreID(c.group()) }
 
-// beats applies Raft's election rule, under which the winner has every committed entry
-// that the loser has. A replica that a majority has outvoted does not count.
+// beats reports whether this replica is a better source for recovery than the other
+// one. Like a Raft election, it compares the last log term and then the last index, so
+// the winner has every committed entry that the loser has. A replica that is empty or
+// has diverged from the majority never wins.
 func (c candidate) beats(other candidate) bool {
 	if c.Outvoted || c.LastIndex == 0 {
 		return false
@@ -33,8 +36,9 @@ func (c candidate) beats(other candidate) bool {
 	return other.Outvoted || cmp.Or(cmp.Compare(c.LastTerm, other.LastTerm), cmp.Compare(c.LastIndex, other.LastIndex)) > 0
 }
 
-// withBest opens the other survivors, and calls use with this node's replica and the best
-// replica of each group, in the same order. It closes all stores, including store.
+// withBest opens the stores of the other surviving nodes and runs the callback. For
+// each Raft group i, own[i] is this node's replica and best[i] is the best replica
+// among all survivors. withBest then closes all stores, including the one passed in.
 func withBest(cfg config.Config, store *storage.Store, opts RecoverOptions, use func(own, best []candidate) error) (err error) {
 	stores := []*storage.Store{store}
 	defer func() {
@@ -64,7 +68,8 @@ func withBest(cfg config.Config, store *storage.Store, opts RecoverOptions, use 
 	return use(own, best)
 }
 
-// takeBetter replaces each replica in best that one of theirs beats.
+// takeBetter compares another node's replicas with the best ones found so far, and
+// updates the best slice wherever that node's replica is better.
 func takeBetter(best, theirs []candidate) error {
 	for _, c := range theirs {
 		i := slices.IndexFunc(best, func(b candidate) bool { return b.Shard == c.Shard })
@@ -82,7 +87,8 @@ func takeBetter(best, theirs []candidate) error {
 	return nil
 }
 
-// openSurvivor opens the data directory of any node of the cluster.
+// openSurvivor opens the store in dir. The store must belong to the configured
+// cluster, but may belong to a different node.
 func openSurvivor(cfg config.Config, dir string) (*storage.Store, error) {
 	if _, err := os.Stat(filepath.Join(dir, datadir.NodeFile)); err != nil {
 		return nil, fmt.Errorf("not a data directory: %w", err)

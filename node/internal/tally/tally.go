@@ -4,9 +4,9 @@ package tally
 
 import edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 
-// Newest holds, for each shard, the tallies with the highest sequence number. A former
-// leader may also respond, but counts only grow, so the newest tallies include the
-// older ones.
+// Newest maps each shard to its most recent game statistics, as judged by the shard's
+// sequence number. Older statistics, such as those from a former leader, can be
+// discarded because the counts are cumulative.
 type Newest map[uint32]*edgereelv1.ShardTallies
 
 // Take records the reply's tallies for game, except where newer ones are already

@@ -78,8 +78,9 @@ func (s *Service) Login(ctx context.Context, _ *edgereelv1.LoginRequest) (*edger
 	return res, nil
 }
 
-// IssueToken issues a staff token and logs that in a new version of the trust record.
-// The sequence number of that version becomes the token's serial number.
+// IssueToken issues an access token for a staff member, and adds an audit event to the
+// trust record. The updated record's sequence number becomes the token's serial
+// number.
 func (s *Service) IssueToken(ctx context.Context, req *edgereelv1.IssueTokenRequest) (*edgereelv1.IssueTokenResponse, error) {
 	holder, roles, life := req.GetHolder(), slices.Compact(slices.Sorted(slices.Values(req.GetRoles()))), time.Duration(req.GetTtlSeconds())*time.Second
 	switch {
@@ -105,9 +106,9 @@ func (s *Service) IssueToken(ctx context.Context, req *edgereelv1.IssueTokenRequ
 }
 
 // changeAsked updates the trust record as [Service.change] does, but first checks that
-// the caller's token has not been revoked. The gateway may have checked the token
-// against an older record, and a revoked token must not be able to issue its own
-// replacement.
+// the caller's access token has not been revoked. The gateway's own check may have
+// used an outdated trust record. Without this second check, the holder of a revoked
+// token could use it to obtain a new one.
 func (s *Service) changeAsked(ctx context.Context, e keystore.Event, edit func(*keystore.View, *keystore.Record) error) error {
 	claims := gateway.ClaimsOf(ctx)
 	return s.change(ctx, e, func(v *keystore.View, next *keystore.Record) error {

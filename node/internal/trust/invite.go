@@ -22,7 +22,8 @@ import (
 	"github.com/edgereel/edgereel/node/gateway"
 )
 
-// Invite makes a join token. Nothing else changes until a host redeems it.
+// Invite records an invitation for a new node and returns its join token. The
+// cluster's membership does not change until a host redeems the token.
 func (s *Service) Invite(ctx context.Context, req *edgereelv1.InviteRequest) (*edgereelv1.InviteResponse, error) {
 	asked, life := req.GetInvitation(), time.Duration(req.GetTtlSeconds())*time.Second
 	if life == 0 || life > keystore.InvitationLife {
@@ -152,8 +153,9 @@ func (s *Service) welcome(v *keystore.View, node string, i keystore.Invitation, 
 	return res, err
 }
 
-// admit completes the join of each invited node that is running, and adds voters to
-// their groups. It acts only on the registry's leader.
+// admit completes the join of each invited node that is running. Nodes that were
+// invited as voters are added to the Raft groups. admit does nothing unless this node
+// leads the registry.
 func (s *Service) admit(ctx context.Context) (err error) {
 	if !s.Registry.Leads() {
 		return nil
@@ -170,8 +172,8 @@ func (s *Service) admit(ctx context.Context) (err error) {
 func (s *Service) admitOne(ctx context.Context, node string, i keystore.Invitation) error {
 	e := keystore.Event{By: "node " + s.Store.Config().Node, Action: "node admitted", About: node}
 	if i.Votes() {
-		// The node needs all keys first, because it may lead as soon as it votes
-		// (PROTOCOL 12).
+		// Wait until the node has all of the cluster's secret keys, because it can be
+		// elected leader as soon as it is a voter (PROTOCOL 12).
 		all := s.askAll(ctx, []string{node, s.Store.Config().Node}, question{})
 		if waits := waitsFor(all, s.Store.View().Record().RotatedSeq); waits != "" {
 			return errors.New(waits)

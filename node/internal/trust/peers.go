@@ -121,8 +121,8 @@ func (s *Service) askAll(ctx context.Context, nodes []string, q question) []node
 	return all
 }
 
-// askLive queries all live nodes and all voters. It includes dead voters, because a
-// rotation must wait for them.
+// askLive requests the trust status of all live nodes and all voters. It includes
+// voters that are down, because a key rotation must wait for them.
 func (s *Service) askLive(ctx context.Context) []nodeAnswer {
 	nodes := s.Members.Voters()
 	for _, p := range s.live() {
@@ -132,8 +132,8 @@ func (s *Service) askLive(ctx context.Context) []nodeAnswer {
 	return s.askAll(ctx, slices.Compact(nodes), question{})
 }
 
-// behind describes why a node has not caught up with version seq of the trust record,
-// or returns "" if it has.
+// behind describes why a node has not caught up with the given version of the trust
+// record. It returns "" if the node has caught up.
 func (st nodeAnswer) behind(seq uint64) string {
 	switch {
 	case olderBuild(st.err):

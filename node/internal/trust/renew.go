@@ -57,7 +57,8 @@ func (s *Service) renewal() func(context.Context) error {
 				rested = time.Now().Add(min(left/100, restAfterUnused))
 			}
 		}
-		// Retry slowly. Without keys.authority, renewal can keep failing for weeks.
+		// Retry slowly. If no voter has the CA's private key (the keys.authority
+		// setting), renewal can keep failing for weeks.
 		again = time.Now().Add(min(left/100, time.Hour))
 		return failed
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/edgereel/edgereel/node/gateway"
 )
 
-// Revoke revokes a node, a holder's tokens or a token signing key. It refuses to
-// revoke the caller's own token.
+// Revoke revokes a node, the access tokens of one holder, or a token signing key. It
+// refuses a request that would invalidate the caller's own access token.
 func (s *Service) Revoke(ctx context.Context, req *edgereelv1.RevokeRequest) (*edgereelv1.RevokeResponse, error) {
 	named := slices.DeleteFunc([]string{req.GetNode(), req.GetHolder(), req.GetTokenKey()}, func(name string) bool { return name == "" })
 	if len(named) != 1 || !printable.MatchString(named[0]) {

@@ -76,9 +76,9 @@ func (s *Service) rotationStep(ctx context.Context, v *keystore.View, e keystore
 	return &edgereelv1.RotateResponse{KeyId: k.ID, Progress: e.Action + ": " + e.About}, err
 }
 
-// waitsFor describes the nodes that have not caught up with version seq of the trust
-// record. A missing key is ignored if no voter has it. Waiting for such a key would
-// block the rotation, which is the only way to replace it.
+// waitsFor describes the nodes that have not caught up with the given version of the
+// trust record. It ignores a secret key that all voters have lost. Such a key will
+// never arrive, and waiting for it would block the rotation that replaces it.
 func waitsFor(all []nodeAnswer, seq uint64) string {
 	var waits []string
 	for _, st := range all {
@@ -90,8 +90,9 @@ func waitsFor(all []nodeAnswer, seq uint64) string {
 	return strings.Join(waits, "; ")
 }
 
-// lostKey returns the index of a staged key whose secret was lost with the node that
-// generated it, or -1. A staged key has never been used, so it can be dropped.
+// lostKey returns the index in r.Keys of a staged (not yet activated) key whose secret
+// no voter has, or -1 if there is none. This happens if the node that generated the
+// secret is lost. The key has never been used, so it can be dropped.
 func lostKey(r *keystore.Record, all []nodeAnswer) int {
 	return slices.IndexFunc(r.Keys, func(k keystore.Key) bool { return k.State == keystore.Staged && nobodyHas(all, k.ID) })
 }
@@ -100,8 +101,8 @@ func nobodyHas(all []nodeAnswer, id string) bool {
 	return !slices.ContainsFunc(all, func(st nodeAnswer) bool { return st.err != nil || st.Votes && !slices.Contains(st.Lacks, id) })
 }
 
-// advance applies the next rotation step for one kind of key to the trust record next.
-// It returns the key that it staged, activated or retired.
+// advance edits the new trust record to perform one rotation step for the given kind
+// of key. It returns the key that it staged, activated or retired.
 func (s *Service) advance(v *keystore.View, next *keystore.Record, kind string) (*keystore.Key, error) {
 	if k := next.Find(kind, keystore.Former); k != nil && kind == keystore.KindAuthority {
 		k.State = keystore.Retired

@@ -20,8 +20,8 @@ import (
 const (
 	lookEvery = time.Second
 	warnEvery = time.Minute
-	// askTimeout limits a call to another node, and changeTimeout limits a change of
-	// the record.
+	// askTimeout limits a call to another node, and changeTimeout limits an update of
+	// the trust record.
 	askTimeout    = 1500 * time.Millisecond
 	changeTimeout = 4 * time.Second
 )
@@ -32,8 +32,8 @@ type Members interface {
 	// nodes, including this one.
 	Voters() []string
 	Alive() []config.Peer
-	// Admit takes one step toward making node a voter in every group. replaces
-	// optionally names the voter that it replaces.
+	// Admit takes one step toward making a node a voter in every Raft group. The last
+	// argument optionally names an existing voter to remove.
 	Admit(ctx context.Context, node, replaces string) (done bool, err error)
 	// Expel takes a node out of every group that it votes in.
 	Expel(ctx context.Context, node string) error
@@ -80,9 +80,9 @@ func (s *Service) Run(ctx context.Context) {
 	}
 }
 
-// apply makes the node use the Store's current keys and certificates, and logs new
-// trust events. logged is the sequence number up to which events have already been
-// logged, and the result is its new value.
+// apply makes the node use the Store's current keys and certificates. It also logs the
+// trust events after the given sequence number, and returns the sequence number to
+// pass to the next call.
 func (s *Service) apply(logged uint64) uint64 {
 	v := s.Store.View()
 	for _, e := range v.Record().Log {
@@ -144,8 +144,9 @@ func (s *Service) latest(ctx context.Context) (*keystore.View, error) {
 	return v, nil
 }
 
-// change applies edit to the newest record and commits the result. If another change
-// commits first, it calls edit again, so the checks in edit still hold at the commit.
+// change runs the edit callback on a copy of the newest trust record and commits the
+// result. If another update commits first, change starts over, so the callback's
+// checks always apply to the record that is being replaced.
 func (s *Service) change(ctx context.Context, e keystore.Event, edit func(v *keystore.View, next *keystore.Record) error) error {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
