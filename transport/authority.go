@@ -85,8 +85,8 @@ func (a *Authority) CertPEM() []byte { return encodeCert(a.cert.Raw) }
 // (0700). It does not overwrite an existing CA.
 func (a *Authority) Save(dir string) error { return a.SaveLike(dir, "") }
 
-// SaveLike is like Save, but encrypts the key in the same way as an existing key file.
-// The parameter like is that file's path.
+// SaveLike writes the same files as Save. Its second argument is the path of an
+// existing key file, whose encryption settings are applied to the CA's private key.
 func (a *Authority) SaveLike(dir, like string) error {
 	keyPEM, err := encodeKey(a.key)
 	if err != nil {
@@ -108,7 +108,7 @@ func (a *Authority) SaveLike(dir, like string) error {
 	return nil
 }
 
-// LoadAuthority reads what Save wrote.
+// LoadAuthority loads a CA from the files that [Authority.Save] wrote into dir.
 func LoadAuthority(dir string) (*Authority, error) {
 	certPEM, err := os.ReadFile(filepath.Join(dir, CAFile))
 	if err != nil {
@@ -139,7 +139,8 @@ type IssueConfig struct {
 	Generation uint64
 }
 
-// Issued is a certificate with its key, in PEM, and the CA's certificate.
+// Issued holds a certificate, its private key and the issuing CA's certificate. All
+// are PEM-encoded.
 type Issued struct {
 	CAPEM, CertPEM, KeyPEM []byte
 }

@@ -20,7 +20,8 @@ const WebTransportPath = "/play"
 // BrowserConfig configures the address that browsers connect to. It serves HTTPS on
 // TCP and WebTransport on UDP.
 type BrowserConfig struct {
-	// The Endpoint of Public must have a BrowserCertificate.
+	// Public configures the HTTP server. Its endpoint must have been created with a
+	// BrowserCertificate.
 	Public PublicConfig
 	// AllowsOrigin reports whether the page that sent a request may open a session.
 	AllowsOrigin func(*http.Request) bool
@@ -31,10 +32,14 @@ type BrowserConfig struct {
 
 type webSessionKey struct{}
 
-// ServeBrowsers starts the server for browsers. It needs an address separate from that
-// of ServePublic, because a WebTransport server never sends GOAWAY, which tells
-// ordinary HTTP/3 clients that a node is draining. The server does not advertise
-// HTTP/3, so a browser's ordinary requests stay on TCP and keep working if UDP fails.
+// ServeBrowsers starts the server for browsers.
+//
+// It cannot share an address with ServePublic. Ordinary HTTP/3 clients rely on a
+// GOAWAY frame to learn that a node is draining, and a WebTransport server never sends
+// one.
+//
+// The server does not advertise HTTP/3, so a browser's ordinary requests stay on TCP
+// and keep working if UDP fails.
 func ServeBrowsers(cfg BrowserConfig) (*Public, error) {
 	if cfg.Public.Endpoint == nil || cfg.Public.Handler == nil || cfg.AllowsOrigin == nil || cfg.Serve == nil {
 		return nil, errors.New("serve browsers: Endpoint, Handler, AllowsOrigin and Serve are required")

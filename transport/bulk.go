@@ -113,7 +113,8 @@ func (b *Bulk) serve(ctx context.Context, conn *Conn) {
 	})
 }
 
-// bulkRequest asks for length bytes of a blob; length 0 asks for its size.
+// bulkRequest asks for a byte range of a blob. A request with length 0 asks just for
+// the blob's size.
 type bulkRequest struct {
 	digest [32]byte
 	offset int64
@@ -206,10 +207,10 @@ func (b *Bulk) Stat(ctx context.Context, node string, digest [32]byte) (int64, e
 	return size, nil
 }
 
-// Fetch downloads a blob from a node, starting at offset. It calls take sequentially
-// with the pieces in order, so a failed fetch can be resumed after the last piece,
-// even from another node. If take returns an error, the fetch stops. Fetch returns
-// ErrNoBlob if the node does not have the blob.
+// Fetch downloads a blob from a node, starting at offset. It passes the pieces to the
+// callback one at a time and in order, so a failed fetch can be resumed after the last
+// piece, even from another node. If the callback returns an error, the fetch stops.
+// Fetch returns ErrNoBlob if the node does not have the blob.
 func (b *Bulk) Fetch(ctx context.Context, node string, digest [32]byte, offset int64, take func(size, offset int64, data []byte) error) error {
 	if err := b.fetch(ctx, node, digest, offset, take); err != nil {
 		return fmt.Errorf("fetch blob from %s: %w", node, err)
@@ -245,9 +246,9 @@ func (b *Bulk) fetch(ctx context.Context, node string, digest [32]byte, offset i
 	return f.deliver(ctx, take)
 }
 
-// bulkFetch is one transfer. plan produces ranges, the workers download them, and
-// deliver puts them in order. The semaphore room limits the ranges that are planned
-// but not yet delivered.
+// bulkFetch is one blob download. Its plan method splits the blob into ranges, workers
+// download them, and its deliver method puts them in order. The room channel is a
+// semaphore that limits how many ranges are planned but not yet delivered.
 type bulkFetch struct {
 	bulk         *Bulk
 	digest       [32]byte

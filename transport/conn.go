@@ -91,7 +91,8 @@ func (c *Conn) lifeLeft() time.Duration {
 	return c.endpoint.credentials.Load().current(c.peerCerts)[0].NotAfter.Sub(c.endpoint.cfg.Now())
 }
 
-// expire closes the connection, unless its peer's certificate was renewed.
+// expire runs when the peer's certificate is due to expire. It closes the connection,
+// or restarts the timer if the certificate has been renewed.
 func (c *Conn) expire() {
 	left := c.lifeLeft()
 	if left <= 0 {

@@ -36,12 +36,14 @@ type LoadConfig struct {
 	// Cluster and Role, when not empty, must be those of the certificate.
 	Cluster string
 	Role    Role
-	// Revoked maps a name to its lowest certificate generation that is still valid.
-	// The caller must not modify the map afterwards.
+	// Revoked maps a node name to its lowest valid certificate generation (see
+	// IssueConfig.Generation). Certificates of earlier generations are rejected. The
+	// caller must not modify the map afterwards.
 	Revoked map[string]uint64
-	// Renewed maps a name to its newest certificate in PEM. A connection that was made
-	// with an earlier certificate for the same key stays open past that certificate's
-	// expiry. The caller must not modify the map afterwards.
+	// Renewed maps a node name to its newest certificate in PEM. It lets a connection
+	// stay open after the certificate from its handshake expires, provided that the
+	// newest certificate has the same public key. The caller must not modify the map
+	// afterwards.
 	Renewed map[string][]byte
 	// Now is the clock. If nil, time.Now is used.
 	Now func() time.Time

@@ -14,7 +14,7 @@ type delayLine struct {
 	limit int
 	sleep func(time.Duration) // used for waits up to exactWithin; if nil, timers are used
 	send  func(*delayed)
-	wake  chan struct{} // one slot: there is something to send
+	wake  chan struct{} // signals that a packet was queued; has capacity 1
 	ended chan struct{}
 	over  chan struct{}
 	close func()
@@ -33,8 +33,8 @@ type delayed struct {
 	addr      *net.UDPAddr
 }
 
-// exactWithin is the remaining wait below which preciseSleep is used instead of a
-// runtime timer. Runtime timers can fire a millisecond late on an idle machine.
+// exactWithin is the longest wait for which preciseSleep is used instead of a runtime
+// timer. Runtime timers can fire a millisecond late on an idle machine.
 const exactWithin = 1500 * time.Microsecond
 
 // maxSpare bounds the packets kept for reuse.

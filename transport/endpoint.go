@@ -121,7 +121,7 @@ type Endpoint struct {
 	inbound  opened.Set[*Conn] // the subset of conns that other nodes dialed
 	closed   bool
 
-	work sync.WaitGroup // accept loop and handlers; Add only while not closed
+	work sync.WaitGroup // counts the accept loop, dials and handlers; do not add to it after Close
 	// waiting counts the goroutines in await. Add to it only while the listener runs.
 	waiting sync.WaitGroup
 	running chan struct{} // closed when Run has begun
@@ -131,7 +131,8 @@ type Endpoint struct {
 	done    chan struct{} // closed when Close has finished
 }
 
-// EndpointStats are counters since the start, and the connections open now.
+// EndpointStats holds an endpoint's cumulative counters and its current number of open
+// connections.
 type EndpointStats struct {
 	LostSends uint64 // packets the local socket refused to send
 	Accepted  uint64 // connections accepted, handshake and identity verified
@@ -140,8 +141,9 @@ type EndpointStats struct {
 	Open      int
 }
 
-// NewEndpoint takes over the socket. It answers handshakes at once; accepted
-// connections are handled by Run.
+// NewEndpoint creates an endpoint that takes ownership of cfg.PacketConn. The endpoint
+// responds to handshakes immediately, but does not pass connections to handlers until
+// Run is called.
 func NewEndpoint(cfg EndpointConfig) (*Endpoint, error) {
 	if cfg.PacketConn == nil || cfg.Credentials == nil {
 		return nil, errors.New("open endpoint: PacketConn and Credentials are required")
@@ -163,7 +165,7 @@ func NewEndpoint(cfg EndpointConfig) (*Endpoint, error) {
 	limiter := rate.NewLimiter(rate.Limit(cfg.HandshakesPerSecond), cfg.HandshakesPerSecond)
 	resetKey := quic.StatelessResetKey(cfg.Credentials.resetKey)
 	if cfg.BrowserCertificate != nil {
-		resetKey = sha256.Sum256(resetKey[:]) // a shared key would reveal the reset tokens of the other ports
+		resetKey = sha256.Sum256(resetKey[:]) // use a separate key, so that this port cannot reveal the other ports' stateless reset tokens
 	}
 	e.quic = &quic.Transport{
 		Conn: e.socket, ConnectionIDLength: 8, StatelessResetKey: &resetKey,
@@ -283,15 +285,16 @@ func (e *Endpoint) accept(ctx context.Context) error {
 // incoming handshake. A single accept loop would fall behind if thousands arrived at
 // once, and quic-go refuses connections when its small accept queue is full.
 //
-// own is the context of the handshake that started this goroutine, and only limits the
-// wait. The accepted connection may come from any handshake.
+// The context belongs to the handshake that started this goroutine, and limits how
+// long it waits. The connection that it accepts may come from a different handshake.
 func (e *Endpoint) await(own context.Context) {
 	if qc := e.next(own); qc != nil {
 		e.handle(qc)
 	}
 }
 
-// next accepts a connection. It returns nil if own is done first.
+// next waits for Run to start and then accepts a connection. It returns nil if the
+// context is canceled or the endpoint closes first.
 func (e *Endpoint) next(own context.Context) *quic.Conn {
 	select {
 	case <-e.running:

@@ -60,8 +60,8 @@ func (g *exitEvidence) refused(addr netip.AddrPort) {
 	}
 }
 
-// ended records evidence if a connection ended with a stateless reset or a shutdown of
-// the peer.
+// ended is called when a connection to a node ends. It records evidence that the node
+// has exited if the cause was a QUIC stateless reset or the node's shutdown.
 func (g *exitEvidence) ended(node string, cause error) {
 	var reset *quic.StatelessResetError
 	var closed *quic.ApplicationError

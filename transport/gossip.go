@@ -32,25 +32,27 @@ type GossipConfig struct {
 	Logger *slog.Logger
 }
 
-// Gossip is memberlist's transport over edgereel-gossip/1: packets are QUIC
-// datagrams, push/pull and reliable pings are streams, both encrypted and from
-// verified nodes only. WriteTo never blocks. The mutex guards senders, heard and
-// closed; each sender's goroutine owns its connection attempts.
+// Gossip implements memberlist's transport over the protocol edgereel-gossip/1. It
+// sends packets as QUIC datagrams, and uses streams for state synchronization and
+// reliable pings. All traffic is encrypted and every peer is authenticated. WriteTo
+// never blocks, because a separate goroutine for each peer dials and sends.
+//
+// mu guards the fields below it.
 type Gossip struct {
 	cfg       GossipConfig
 	advertise netip.AddrPort
-	cache     *connCache // keyed by mesh address, because a seed's name is not known yet
+	cache     *connCache // keyed by address, because a node's name is unknown when joining through it
 	packets   chan *memberlist.Packet
 	streams   chan net.Conn
 	dropped   atomic.Uint64
 
 	ctx    context.Context
 	cancel context.CancelFunc
-	work   sync.WaitGroup // senders; Add only while not closed
+	work   sync.WaitGroup // counts the sender goroutines; do not add to it after Shutdown
 
 	mu      sync.Mutex
 	senders map[string]*gossipSender
-	heard   map[string]time.Time // by node
+	heard   map[string]time.Time // when each node was last heard from
 	closed  bool
 }
 
@@ -184,7 +186,8 @@ func (g *Gossip) send(sender *gossipSender) {
 	}
 }
 
-// retire forgets a sender unless a packet arrived meanwhile.
+// retire removes an idle sender. If a packet has been queued in the meantime, it keeps
+// the sender and returns false.
 func (g *Gossip) retire(sender *gossipSender) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()

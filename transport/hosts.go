@@ -11,9 +11,9 @@ import (
 )
 
 // maxRunning is the number of concurrent requests on a connection at which the client
-// dials another connection. It is below the 128 that a node allows. Beyond the node's
-// limit, a request would wait for an earlier request, which might be stuck on a shard
-// without a leader.
+// dials another connection. It keeps the client below a node's limit of 128 streams
+// per connection. At that limit, new requests would have to wait for earlier ones,
+// which might be stuck on a shard without a leader.
 const maxRunning = 100
 
 // relievedFor is how long an idle HTTP/3 connection stays open after its calls have
@@ -22,7 +22,7 @@ const relievedFor = time.Second
 
 // publicHost is the client's state for one host:port.
 type publicHost struct {
-	slot *h3Slot // newest dial, nil before the first
+	slot *h3Slot // the connection for new requests, or nil
 	// full holds the connections that have reached maxRunning.
 	full []*h3Slot
 	// spare is a connection that a latency probe opened and that the next DialLink can
@@ -32,13 +32,14 @@ type publicHost struct {
 	linkless bool
 	// greeted is the time of the last successful probe handshake.
 	greeted time.Time
-	// tcpUntil is set while the host is in TCP fallback, and is the time at which to
-	// try QUIC again.
+	// tcpUntil is the time at which to try QUIC again after falling back to TCP. It is
+	// zero if the client has not fallen back.
 	tcpUntil time.Time
 }
 
-// h3Slot is one dial and its connection. conn, client and err are set before
-// ready is closed; the client's mutex guards the rest.
+// h3Slot holds a QUIC connection that is being dialed or has been dialed. The conn,
+// client and err fields are set before the ready channel is closed. HTTPClient.mu
+// guards the other fields.
 type h3Slot struct {
 	ready   chan struct{}
 	conn    *quic.Conn
@@ -198,8 +199,8 @@ func (c *HTTPClient) await(ctx context.Context, slot *h3Slot) error {
 	}
 }
 
-// release ends a request's reservation. After the last one it starts the connection's
-// idle timer.
+// release ends a request's reservation on a connection. If no requests remain, it
+// starts the connection's idle timer.
 func (c *HTTPClient) release(slot *h3Slot) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -209,9 +210,9 @@ func (c *HTTPClient) release(slot *h3Slot) {
 }
 
 // relieve shortens the idle timeout of a host's HTTP/3 connection once calls have
-// moved to a Link, a dedicated stream connection. Closing it early pays off, because
-// it sends a hundred times as many keep-alives as the Link. A new request restores the
-// normal timeout.
+// moved to a Link, a dedicated stream connection. An idle HTTP/3 connection is worth
+// closing early, because it sends a hundred times as many keep-alives as a Link. A new
+// request restores the normal timeout.
 func (c *HTTPClient) relieve(host string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -97,7 +97,7 @@ type HTTPClient struct {
 
 	ctx    context.Context
 	cancel context.CancelFunc
-	work   sync.WaitGroup // dials; Add only while not closed
+	work   sync.WaitGroup // counts the dials in progress; do not add to it after Close
 
 	mu    sync.Mutex
 	hosts map[string]*publicHost
@@ -167,8 +167,9 @@ func (c *HTTPClient) RoundTrip(req *http.Request) (*http.Response, error) {
 		}
 		if quicErr = c.await(req.Context(), slot); quicErr != nil {
 			c.release(slot)
-			// On a busy machine an additional dial can time out while the existing
-			// connections still work.
+			// The dial failed or was too slow, which can happen on a busy machine even
+			// though QUIC works. Try an existing connection before falling back to
+			// TCP.
 			if slot = c.least(host); slot == nil {
 				break
 			}
@@ -191,9 +192,9 @@ func (c *HTTPClient) RoundTrip(req *http.Request) (*http.Response, error) {
 	return c.overTCP(req, host, quicErr)
 }
 
-// overQUIC sends a request over HTTP/3 and releases the slot when the response body is
-// closed. started reports whether any part of the request may have been sent. If not,
-// the request body is still unread.
+// overQUIC sends a request over HTTP/3. The request's reservation on the connection is
+// released on failure, or when the response body is closed. The boolean result is
+// false if nothing was sent, in which case the request body is still unread.
 func (c *HTTPClient) overQUIC(req *http.Request, slot *h3Slot) (_ *http.Response, started bool, _ error) {
 	var wrote atomic.Bool
 	trace := &httptrace.ClientTrace{WroteHeaderField: func(string, []string) { wrote.Store(true) }}
@@ -238,8 +239,9 @@ func (c *HTTPClient) overTCP(req *http.Request, host string, quicErr error) (*ht
 	return resp, nil
 }
 
-// dialTCP returns a connection that is closed when the client is. Dials by net/http
-// can outlive both their request and the client.
+// dialTCP dials a TCP connection and arranges for HTTPClient.Close to close it. The
+// connection could otherwise leak, because net/http may finish a dial after the client
+// has been closed.
 func (c *HTTPClient) dialTCP(ctx context.Context, network, addr string) (net.Conn, error) {
 	conn, err := c.cfg.DialTCP(ctx, network, addr)
 	if err != nil {
@@ -262,7 +264,7 @@ func (c *ownedConn) Close() error {
 // themselves after UnusedTimeout. http.Client calls this method.
 func (c *HTTPClient) CloseIdleConnections() { c.tcp.CloseIdleConnections() }
 
-// Close ends all connections, also those with requests running over QUIC.
+// Close closes all connections, even if they have requests in flight.
 func (c *HTTPClient) Close() error {
 	c.mu.Lock()
 	c.closed = true

@@ -82,7 +82,8 @@ func ParseIdentity(uri string) (Identity, error) {
 	return Identity{Cluster: cluster, Region: parts[1], Node: parts[3], Role: Role(parts[5])}, nil
 }
 
-// certificateIdentity reads the one URI SAN a mesh certificate must have.
+// certificateIdentity parses the identity in a certificate's URI subject alternative
+// name. The certificate must have exactly one such name.
 func certificateIdentity(cert *x509.Certificate) (Identity, error) {
 	if len(cert.URIs) != 1 {
 		return Identity{}, fmt.Errorf("certificate of %q has %d URI names, want exactly its SPIFFE id", cert.Subject.CommonName, len(cert.URIs))

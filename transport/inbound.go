@@ -47,8 +47,8 @@ func (m *Mesh) CheckAddress(ctx context.Context, node string) error {
 }
 
 // dialReturnPath dials a peer at the source address of a connection that the peer
-// opened to this node. It is the fallback after a dial to the peer's advertised
-// address failed with the error cause.
+// opened to this node. It is the fallback after a failed dial to the peer's advertised
+// address. If the fallback fails too, the returned error includes the original cause.
 //
 // This works because every node dials from the socket that it listens on. A NAT or
 // load balancer on the way treats the packets as replies in an existing flow. The

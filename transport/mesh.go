@@ -66,8 +66,8 @@ func (m *Mesh) Conn(ctx context.Context, node, alpn string) (*Conn, error) {
 }
 
 // RTT returns the smallest round-trip time among the open connections to a node. It
-// uses the smallest because a rarely used connection still reflects the load at the
-// time of its handshake. ok is false if no connection is open.
+// uses the smallest because a rarely used connection may still report an inflated
+// value from a slow handshake. ok is false if no connection is open.
 func (m *Mesh) RTT(node string) (rtt time.Duration, ok bool) {
 	for _, alpn := range MeshALPNs() {
 		if conn := m.cache.live(connKey{peer: node, alpn: alpn}); conn != nil {
@@ -129,7 +129,7 @@ type connCache struct {
 
 	ctx    context.Context
 	cancel context.CancelFunc
-	work   sync.WaitGroup // dials and watchers; Add only while not closed
+	work   sync.WaitGroup // counts the goroutines running fill; do not add to it after close
 
 	mu     sync.Mutex
 	slots  map[connKey]*connSlot

@@ -49,8 +49,9 @@ func tolerant(conn net.PacketConn, lost *atomic.Uint64) net.PacketConn {
 	}
 }
 
-// reportRefusals makes a socket returned by tolerant call refused for each "port
-// unreachable" error, if the platform supports that. Call it before using the socket.
+// reportRefusals registers a callback for a socket's ICMP "port unreachable" errors,
+// if the platform reports them. The socket must have been wrapped by the tolerant
+// function, and must not be in use yet.
 func reportRefusals(conn net.PacketConn, refused func(netip.AddrPort)) error {
 	switch c := conn.(type) {
 	case *WAN:

@@ -23,7 +23,7 @@ const (
 	ALPNPlay = "edgereel-play/1"
 )
 
-// MeshALPNs returns the protocols between nodes, all with certificates on both sides.
+// MeshALPNs returns the protocols used between nodes. All of them require mutual TLS.
 func MeshALPNs() []string { return []string{ALPNRaft, ALPNGossip, ALPNRPC, ALPNTrunk, ALPNBulk} }
 
 // PublicALPNs returns the protocols of players and operators, who have no
@@ -78,14 +78,15 @@ func (e *Endpoint) meshServerTLS() *tls.Config {
 				e.cfg.Logger.Warn("refused a mesh peer", "error", err)
 			}
 			if errors.Is(err, ErrRevoked) {
-				return nil // admit rejects the peer with a reason, which a TLS alert cannot carry
+				return nil // finish the handshake, so that Endpoint.admit can reject the peer and tell it why
 			}
 			return err
 		},
 	}
 }
 
-// publicTLS asks for no client certificate: players have none.
+// publicTLS returns the TLS configuration for the public protocols. It does not
+// request a client certificate, because players have none.
 func (e *Endpoint) publicTLS() *tls.Config {
 	protocols := slices.DeleteFunc(slices.Clone(e.cfg.Accept), isMesh)
 	return &tls.Config{

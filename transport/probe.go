@@ -13,14 +13,17 @@ import (
 	"github.com/quic-go/quic-go/http3"
 )
 
-// greetedFor is how long after a successful handshake further probes reuse the open
-// connection. A handshake costs the node more than ten requests do.
+// greetedFor is how long latency probes keep reusing a connection after its handshake.
+// Reuse saves work for the node, where one handshake costs more than ten requests.
 const greetedFor = 2 * time.Second
 
-// Probe measures the round-trip time to a node's public address (host:port) with a
-// new, verified handshake. It tries QUIC and falls back to TCP. The QUIC connection is
-// kept for later requests if there is none yet, or for the first Link (see ProbeFor).
-// Probes in quick succession share one handshake.
+// Probe measures the round-trip time to a node's public address (host:port) by
+// performing a handshake, which also verifies the node's certificate. It tries QUIC
+// and falls back to TCP. Probes in quick succession share one handshake.
+//
+// If the client has no QUIC connection to the node yet, it keeps the probe's
+// connection for later requests. After a call to ProbeFor, it keeps the connection for
+// DialLink instead.
 func (c *HTTPClient) Probe(ctx context.Context, addr string) (time.Duration, error) {
 	if rtt := c.spareTrip(addr); rtt > 0 {
 		return rtt, nil
@@ -81,9 +84,10 @@ type trip struct {
 	err error
 }
 
-// startTCPProbe probes over TCP in the background while a QUIC handshake is overdue.
-// Calling stop cancels it. If only TCP succeeds, the host switches to TCP, even if
-// Probe has already timed out.
+// startTCPProbe starts a background latency probe over TCP, for use when the QUIC
+// handshake is slow or has failed. Calling stop cancels it. If TCP succeeds and QUIC
+// still has not, the client switches to TCP for this host, even if Probe has already
+// timed out.
 func (c *HTTPClient) startTCPProbe(addr string, slot *h3Slot, found chan<- trip) (stop func()) {
 	ctx, cancel := context.WithTimeout(c.ctx, 2*c.cfg.IdleTimeout)
 	c.mu.Lock()
@@ -103,8 +107,9 @@ func (c *HTTPClient) startTCPProbe(addr string, slot *h3Slot, found chan<- trip)
 	return cancel
 }
 
-// greeted reserves capacity on the open connection to a node whose last handshake was
-// within greetedFor. It returns nil if there is no such connection.
+// greeted returns the open connection to a node and reserves capacity on it for one
+// request. It returns nil if no connection is open, or if the last probe handshake is
+// older than greetedFor.
 func (c *HTTPClient) greeted(addr string) *h3Slot {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -149,8 +154,9 @@ func (c *HTTPClient) measured(addr string, slot *h3Slot, start time.Time) time.D
 	return rtt
 }
 
-// probeTCP returns the duration of the TCP or the TLS handshake, whichever was
-// shorter. The former may include a DNS lookup, and the latter includes CPU time.
+// probeTCP estimates the round-trip time as the shorter of the TCP and TLS handshakes.
+// Each can overestimate it: the TCP dial may include a DNS lookup, and the TLS
+// handshake includes CPU time.
 func (c *HTTPClient) probeTCP(ctx context.Context, addr string) (time.Duration, error) {
 	name, _, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -177,7 +183,8 @@ func (c *HTTPClient) isOverTCP(host string) bool {
 	return known != nil && !known.tcpUntil.IsZero()
 }
 
-// answeredOverTCP switches a host to TCP for TCPFor, unless a QUIC connection is open.
+// answeredOverTCP makes the client use TCP for a host during the next
+// HTTPConfig.TCPFor. It does nothing if a QUIC connection to the host is open.
 func (c *HTTPClient) answeredOverTCP(host string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -110,7 +110,7 @@ func (c *HTTPClient) takeSpare(ctx context.Context, addr, alpn string) *h3Slot {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if known.spare != spare {
-		return nil // another link has it
+		return nil // the connection was claimed or replaced during the wait
 	}
 	known.spare, spare.linked = nil, true
 	return spare

@@ -21,8 +21,9 @@ import (
 type PublicConfig struct {
 	// Endpoint serves HTTP/3; it must accept ALPNH3. Its owner closes it.
 	Endpoint *Endpoint
-	// Listener serves HTTPS/2 and HTTPS/1.1 over TCP, on the same port number
-	// where possible; nil serves HTTP/3 alone. Shutdown closes it.
+	// Listener accepts TCP connections for HTTP/2 and HTTP/1.1 over TLS. It should use
+	// the endpoint's port number if possible. If it is nil, only HTTP/3 is served.
+	// Shutdown closes it.
 	Listener net.Listener
 	Handler  http.Handler
 	// MaxBodyBytes limits the size of a request body. Reading past it fails with
@@ -74,9 +75,9 @@ type Public struct {
 	web sync.WaitGroup
 }
 
-// ServePublic starts serving. Client certificates are not asked for: the
-// handler authenticates by token. HTTP/3 connections arrive while the
-// endpoint runs.
+// ServePublic starts the server for players and operators. It does not request client
+// certificates, because the handler authenticates callers by their access tokens.
+// HTTP/3 is served only while [Endpoint.Run] is running.
 func ServePublic(cfg PublicConfig) (*Public, error) {
 	if cfg.Endpoint == nil || cfg.Handler == nil {
 		return nil, errors.New("serve public address: Endpoint and Handler are required")
@@ -150,7 +151,7 @@ func (p *Public) admitWeb() bool {
 	return !p.closing
 }
 
-// limit bounds size and time of a request's body.
+// limit wraps a handler to limit the size of a request body and the time to read it.
 func (p *Public) limit(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.ContentLength != 0 && p.cfg.BodyTimeout > 0 {

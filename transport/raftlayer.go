@@ -74,7 +74,7 @@ func (m *Mesh) deliverRaft(stream *Stream) {
 type raftLayer struct {
 	mesh     *Mesh
 	group    uint32
-	broken   error // set at creation
+	broken   error // non-nil if the group was already open when this layer was created
 	incoming chan *Stream
 	closed   chan struct{}
 

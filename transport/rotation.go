@@ -93,10 +93,10 @@ func (c *Credentials) Verify(cert *x509.Certificate, now time.Time) (Identity, e
 }
 
 // current returns the certificate chain to use when an open connection is verified
-// again. shown is the chain that the peer presented in the handshake. If that
-// certificate has been renewed for the same key, current returns the renewed chain,
-// and otherwise shown. No new handshake is needed, because the peer has already proved
-// that it holds the key.
+// again. The argument is the chain that the peer presented in the handshake. If that
+// certificate has since been renewed with the same public key, the renewed chain is
+// returned instead. No new handshake is needed, because the peer has already proved
+// that it holds the private key.
 func (c *Credentials) current(shown []*x509.Certificate) []*x509.Certificate {
 	if len(shown) == 0 {
 		return nil

@@ -67,9 +67,9 @@ func (e *CallError) Error() string {
 
 func (e *CallError) Unwrap() error { return e.Err }
 
-// NotExecuted reports whether the peer's handler definitely did not run. If it returns
-// false and there was no response, or the code is CodeDeadline, the outcome is
-// unknown.
+// NotExecuted reports whether the peer's handler definitely did not run. A false
+// result does not prove that it ran: the outcome may be unknown because no response
+// arrived or the error code is CodeDeadline.
 func (e *CallError) NotExecuted() bool { return !e.Sent || e.Refused }
 
 // RPCConfig describes one side of the calls between nodes.
@@ -98,8 +98,9 @@ type RPC struct {
 	trace propagation.TraceContext
 }
 
-// NewRPC makes the endpoint of cfg.Mesh serve calls. It needs no closing: the
-// endpoint's Close ends and awaits all handlers.
+// NewRPC returns an RPC and registers it to serve calls on the mesh's endpoint. An RPC
+// has no Close method, because closing the endpoint cancels its handlers and waits for
+// them.
 func NewRPC(cfg RPCConfig) (*RPC, error) {
 	if cfg.Mesh == nil {
 		return nil, errors.New("open rpc: Mesh is required")

@@ -15,7 +15,7 @@ import (
 type Stream struct {
 	conn   *Conn
 	quic   *quic.Stream
-	writer chan struct{} // a lock: holding its token permits writing or closing the send side
+	writer chan struct{} // a lock for writing or closing the send side; receive to acquire it
 
 	closeOnce sync.Once
 	onClose   func() // set before the stream is shared, may be nil

@@ -9,9 +9,10 @@ import (
 // errUDPSilent cancels a request whose connection has stopped receiving packets.
 var errUDPSilent = errors.New("no packet received from the node over UDP, not even an acknowledgement")
 
-// watch returns a context that is canceled if the connection receives no packet within
-// QUICWait plus four round trips. A live server acknowledges a request within 25 ms of
-// its arrival. Call heard when the response arrives, and end after reading its body.
+// watch returns a request context that is canceled if the connection receives no
+// packet within QUICWait + 4*RTT. A slow handler does not trigger this, because a live
+// server acknowledges packets within 25 ms. Call heard() when the response arrives,
+// and end() after reading its body.
 func (c *HTTPClient) watch(ctx context.Context, slot *h3Slot) (_ context.Context, heard func() bool, end context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	before := slot.conn.ConnectionStats()

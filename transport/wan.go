@@ -61,8 +61,8 @@ func unmap(addr netip.AddrPort) netip.AddrPort {
 	return netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())
 }
 
-// takes reports whether the packet's address has a delay. If so, it queues or drops
-// the packet.
+// takes reports whether a delay is configured for the packet's destination. If so, it
+// queues the packet for later sending, or drops it if the queue is full.
 func (w *WAN) takes(b, oob []byte, udp *net.UDPAddr) bool {
 	line := w.lines[unmap(udp.AddrPort())]
 	if line == nil {

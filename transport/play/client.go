@@ -78,16 +78,16 @@ func (e *Error) Error() string {
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// Client is one play stream to one node, shared by any number of callers. out.mu
-// guards pending and the fields after it.
+// Client sends requests to one node over a single stream. It is safe for concurrent
+// use. out.mu guards the pending map and the fields after it.
 type Client struct {
 	link Link
 	in   *reader
 	out  *outbox
 	// limits holds the limits from the node's welcome frame.
 	limits welcomeFrame
-	// slots holds one token for each request in flight. crowd and fullWait come from
-	// ClientConfig.
+	// slots is a semaphore that limits the requests in flight. crowd and fullWait come
+	// from ClientConfig.
 	slots    chan struct{}
 	crowd    Crowd
 	fullWait time.Duration
@@ -101,9 +101,9 @@ type Client struct {
 
 	pending map[uint64]*pending
 	lastID  uint64
-	// credentials maps each token that was sent to the node to the number by which
-	// requests refer to it. byNumber is the reverse mapping. turn is the next number
-	// to reuse once all are taken.
+	// Requests refer to bearer tokens by number. credentials maps each token to its
+	// number, and byNumber is the reverse mapping. The turn field is the next number
+	// to reuse once all numbers are taken.
 	credentials map[string]uint32
 	byNumber    []string
 	turn        int
@@ -117,11 +117,11 @@ type Client struct {
 // pending is a pooled request that awaits its response. The goroutine that removes it
 // from Client.pending fills in the result and then signals.
 type pending struct {
-	signal chan struct{} // holds one token
+	signal chan struct{} // signals that the result is ready; has capacity 1
 	status Status
 	body   []byte
 	err    error
-	sent   uint64 // offset of the request's frame in the outbox's byte count
+	sent   uint64 // byte offset of the request's frame among all data queued in the outbox
 }
 
 // Open sends the hello frame and waits for the welcome frame. It takes ownership of
@@ -206,9 +206,9 @@ func (c *Client) Draining() bool {
 // MaxRequestBytes returns the largest body the node reads.
 func (c *Client) MaxRequestBytes() int { return int(c.limits.maxRequest) }
 
-// Do sends one request authorized by token, waits for the response and appends its
-// body to into. Every error is an *Error. If ctx is done first, Do sends a cancel
-// frame to the node.
+// Do sends one request with the given bearer token and waits for the response. It
+// appends the response body to the last argument and returns the extended slice. Every
+// error is an *Error. If ctx is done first, Do sends a cancel frame to the node.
 func (c *Client) Do(ctx context.Context, method uint32, token string, trace Trace, body, into []byte) (Status, []byte, error) {
 	if len(body) > int(c.limits.maxRequest) || len(token) > maxTokenBytes {
 		return 0, nil, &Error{Err: ErrTooLarge}
@@ -270,8 +270,9 @@ func (c *Client) await(ctx context.Context) error {
 	}
 }
 
-// post queues the request frame. If the token has no number on this stream yet, post
-// first queues an auth frame that assigns one.
+// post queues a request frame and returns the request's ID. Requests refer to bearer
+// tokens by number, so for a new token post first queues an auth frame that assigns it
+// a number.
 func (c *Client) post(ctx context.Context, p *pending, method uint32, token string, trace Trace, body []byte) (uint64, error) {
 	var budget uint32
 	if deadline, ok := ctx.Deadline(); ok {
@@ -341,7 +342,7 @@ func (c *Client) abandon(id uint64) bool {
 // settle removes a pending request and frees its slot. The caller must hold the mutex.
 func (c *Client) settle(id uint64) {
 	delete(c.pending, id)
-	<-c.slots // never waits: the request holds one
+	<-c.slots // never blocks, because this request holds a slot
 	c.leave()
 }
 

@@ -90,9 +90,9 @@ func (o *outbox) handOver() {
 	})
 }
 
-// flush writes until the buffer is empty. If batches is not negative, it hands over to
-// a background goroutine after that many writes. The caller must have set writing and
-// must hold the mutex, which flush releases.
+// flush writes until the buffer is empty. The argument limits the number of writes,
+// after which a background goroutine continues. A negative value means no limit. The
+// caller must have set o.writing and must hold the mutex, which flush releases.
 func (o *outbox) flush(batches int) {
 	var failure error
 	for ; len(o.buf) > 0 && o.err == nil; batches-- {
@@ -141,7 +141,7 @@ func (o *outbox) stop(err error) {
 	o.mu.Unlock()
 }
 
-// drained waits until everything added was written, or writing failed.
+// drained waits until all queued frames have been written or a write has failed.
 func (o *outbox) drained() error {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -32,13 +32,15 @@ func newReader(src io.Reader, limit int) *reader {
 	return &reader{src: src, limit: limit, buf: make([]byte, restingBytes)}
 }
 
-// buffered reports whether a whole frame waits, so that next will not block.
+// buffered reports whether the buffer holds a complete frame, in which case r.next
+// will not block.
 func (r *reader) buffered() bool {
 	have := r.to - r.from
 	return have >= lengthBytes && have-lengthBytes >= int(binary.BigEndian.Uint32(r.buf[r.from:]))
 }
 
-// partial reports whether a frame has begun to arrive and is not whole.
+// partial reports whether the buffer holds unconsumed bytes. After a failed read,
+// these are the start of an incomplete frame.
 func (r *reader) partial() bool { return r.to > r.from }
 
 // next returns the next frame. The payload is valid until the next call. If the stream

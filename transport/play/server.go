@@ -67,7 +67,7 @@ type Request struct {
 
 // ServerConfig configures a Server. Zero values select the defaults.
 type ServerConfig struct {
-	// Endpoint accepts the connections; its owner closes it, after the server.
+	// Endpoint accepts the connections. The caller closes it after closing the Server.
 	Endpoint *transport.Endpoint
 	Handler  Handler
 	// ALPN is the protocol to serve. The default is transport.ALPNPlay.
@@ -78,22 +78,24 @@ type ServerConfig struct {
 	// because an operator's backend uses one stream for all its players.
 	// MaxInFlightTotal is the limit across all streams, 16384 by default.
 	MaxInFlight, MaxInFlightTotal int
-	// MaxCredentials limits the tokens bound on one stream. The default is 4096.
+	// MaxCredentials limits the bearer tokens that a client can have registered on one
+	// stream. The default is 4096.
 	MaxCredentials int
 	// MaxStreams limits the streams per connection. The default is 4.
 	MaxStreams int
 	// MaxConnsPerPeer limits the connections from one IP address (default 1024), and
 	// MaxConns limits the total (default 16384).
 	MaxConnsPerPeer, MaxConns int
-	// HelloTimeout limits the wait for the hello frame (default 3 s). A stream is sent
-	// a goaway frame after IdleTimeout without a request (default 2 min). Until one of
-	// its requests has succeeded, NewcomerTimeout applies instead (default 10 s).
+	// HelloTimeout limits the wait for a stream's hello frame (default 3 s). The other
+	// two timeouts set how long a stream may be idle before the server sends a goaway
+	// frame. NewcomerTimeout (default 10 s) applies until the stream's first
+	// successful request, and IdleTimeout (default 2 min) applies afterwards.
 	HelloTimeout, NewcomerTimeout, IdleTimeout time.Duration
 	// WriteTimeout is how long a write may block before the stream is aborted. The
 	// default is 5 s.
 	WriteTimeout time.Duration
-	// MaxCallTime caps a request's timeout, and applies if it has none. The default is
-	// 30 s.
+	// MaxCallTime is the maximum timeout of a request. It is also used for requests
+	// that specify no timeout. The default is 30 s.
 	MaxCallTime time.Duration
 	// Logger is optional. If nil, nothing is logged.
 	Logger *slog.Logger
@@ -147,7 +149,7 @@ type Server struct {
 	draining bool
 	closed   bool
 
-	work sync.WaitGroup // Serve; Add only while not closed
+	work sync.WaitGroup // counts the connections being served; do not add to it after Shutdown
 	done chan struct{}  // closed when Close has finished
 }
 
@@ -208,7 +210,7 @@ func (s *Server) serveQUIC(ctx context.Context, conn *transport.Conn) {
 	s.serve(conn, func() (byteStream, error) { return conn.AcceptStream(ctx) })
 }
 
-// serve returns when the connection is over.
+// serve accepts and serves a connection's streams until the connection closes.
 func (s *Server) serve(conn connection, accept func() (byteStream, error)) {
 	peer, ok := s.admit(conn)
 	if !ok {
@@ -242,7 +244,8 @@ func (s *Server) serve(conn connection, accept func() (byteStream, error)) {
 	}
 }
 
-// idleTimer is a timer that runs only while used is zero. The mutex guards used.
+// idleTimer is a timer that runs while a connection has no open streams. The used
+// field counts those streams and is guarded by mu.
 type idleTimer struct {
 	after time.Duration
 	timer *time.Timer

@@ -23,8 +23,9 @@ type byteStream interface {
 	Abort(code uint64)
 }
 
-// stream is the server side of one play stream. The reader goroutine owns in,
-// credentials and lastID. out.mu guards calls, ended, leaving and proven.
+// stream is the server side of one play stream. Only the reader goroutine uses the
+// frame reader, the credentials and lastID. out.mu guards the calls, ended, leaving
+// and proven fields.
 type stream struct {
 	server *Server
 	link   byteStream
@@ -50,7 +51,8 @@ type stream struct {
 	work    sync.WaitGroup
 }
 
-// call is one request from its frame to its response; it is pooled.
+// call holds the state of a request until its response is sent. Values are reused
+// through a pool.
 type call struct {
 	stream  *stream
 	id      uint64
@@ -88,7 +90,7 @@ func (st *stream) end(err error) {
 		// responses.
 		st.work.Wait()
 		if err = st.out.drained(); err == nil {
-			_ = st.link.CloseWrite() // the answers are on their way
+			_ = st.link.CloseWrite() // all responses have been written
 		}
 	}
 	st.cancel()
@@ -108,7 +110,7 @@ func (st *stream) end(err error) {
 }
 
 func (st *stream) read() error {
-	_ = st.link.SetReadDeadline(time.Now().Add(st.server.cfg.HelloTimeout)) // an ended stream fails the read
+	_ = st.link.SetReadDeadline(time.Now().Add(st.server.cfg.HelloTimeout)) // if the stream is closed, the next read reports it
 	if err := st.hello(); err != nil {
 		return err
 	}
@@ -201,7 +203,8 @@ func (st *stream) auth(payload []byte) error {
 	if err != nil {
 		return err
 	}
-	// Clients assign numbers sequentially, so a slice is enough.
+	// Clients number their bearer tokens sequentially, so the number must either be in
+	// use already or be the next unused one.
 	if int(number) > len(st.credentials) || int(number) >= st.server.cfg.MaxCredentials {
 		return fmt.Errorf("credential %d of %d: %w", number, len(st.credentials), errMalformed)
 	}
@@ -340,7 +343,7 @@ func (st *stream) renew() {
 		return
 	}
 	st.deadline = now.Add(timeout)
-	_ = st.link.SetReadDeadline(st.deadline) // an ended stream fails the read
+	_ = st.link.SetReadDeadline(st.deadline) // if the stream is closed, the next read reports it
 }
 
 var (
@@ -349,8 +352,10 @@ var (
 	errOver = errors.New("the stream is over")
 )
 
-// idle handles a read timeout. A stream with requests in flight stays open. Otherwise
-// it is sent a goaway frame, or is closed if it has already been sent one.
+// idle handles a read timeout, and returns an error if the stream should be closed. A
+// timeout in the middle of a frame is always an error. Otherwise, a stream with
+// requests in flight stays open. An idle stream gets a goaway frame on its first
+// timeout and is closed on the next.
 func (st *stream) idle() error {
 	// The timeout may have grown since the deadline was set.
 	late := st.quiet.Add(st.idleTimeout())

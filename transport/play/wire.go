@@ -116,8 +116,8 @@ type welcomeFrame struct {
 	maxRequest, maxInFlight, maxCredentials uint32
 }
 
-// begin appends a placeholder for the frame length, and the type. end fills in the
-// length.
+// begin starts a frame by appending a placeholder for its length, followed by its
+// type. The end function later fills in the length.
 func begin(b []byte, kind byte) []byte { return append(b, 0, 0, 0, 0, kind) }
 
 func end(b []byte, start int) []byte {
@@ -176,7 +176,8 @@ func appendGoaway(b []byte, reason Reason) []byte {
 	return end(append(begin(b, typeGoaway), byte(reason)), start)
 }
 
-// fields reads a payload from its front and remembers the first failure.
+// fields decodes the fields of a frame's payload in order, and records whether one was
+// invalid.
 type fields struct {
 	rest []byte
 	bad  bool

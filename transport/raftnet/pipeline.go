@@ -7,8 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// pipeline is a stream of AppendEntries of which several may be unanswered.
-// The library calls AppendEntries from one goroutine.
+// pipeline sends AppendEntries requests on one stream without waiting for earlier
+// responses. hashicorp/raft calls its AppendEntries method from a single goroutine.
 type pipeline struct {
 	transport *Transport
 	stream    *stream
@@ -18,7 +18,8 @@ type pipeline struct {
 	closing   sync.Once
 }
 
-// future is one request of a pipeline. err is set before answered is closed.
+// future is the pending result of a pipelined request. Its err field is set before the
+// answered channel is closed.
 type future struct {
 	start    time.Time
 	request  *raft.AppendEntriesRequest
@@ -79,7 +80,8 @@ func (p *pipeline) receive() {
 			failed, err := p.stream.receive(f.response)
 			f.answer(err)
 			if failed {
-				// The library closes the pipeline when it hears of the error.
+				// Close just the stream. hashicorp/raft closes the pipeline when it
+				// sees the error.
 				_ = p.stream.conn.Close()
 			}
 			select {

@@ -115,7 +115,8 @@ func (t *Transport) SetHeartbeatHandler(fn func(raft.RPC)) {
 	t.heartbeat = fn
 }
 
-// Close ends every stream and waits for what it started. It is idempotent.
+// Close closes every stream and waits for the transport's goroutines to exit. It is
+// idempotent.
 func (t *Transport) Close() error {
 	t.mu.Lock()
 	if t.isClosed {
@@ -245,8 +246,9 @@ func (s *stream) receive(answer any) (failed bool, err error) {
 }
 
 // begin sends a request on a pooled or new stream. A pooled stream may have been
-// closed by a restart of the peer or an idle timeout. In that case begin tries the
-// next stream, because a lost vote request would cost another election.
+// closed by a restart of the peer or an idle timeout, so begin tries another stream if
+// the write fails. Without that retry, a lost vote request could force another
+// election.
 func (t *Transport) begin(target raft.ServerAddress, request any) (*stream, error) {
 	for {
 		s := t.spare(target)
@@ -308,7 +310,8 @@ func (t *Transport) TimeoutNow(_ raft.ServerID, target raft.ServerAddress, q *ra
 const (
 	snapshotChunk = 256 << 10
 	// snapshotBytesPerTimeout is the slowest expected rate of restoring a snapshot.
-	// The sender waits one more Config.Timeout for the response per this many bytes.
+	// The sender waits Config.Timeout * (1 + size/snapshotBytesPerTimeout) for the
+	// response.
 	snapshotBytesPerTimeout = 4 << 20
 )
 

@@ -17,7 +17,8 @@ const (
 	prefaceMagic = 0xE7
 	wireVersion  = 1
 	frameHead    = 5
-	// maxFrame bounds a frame; an AppendEntries has at most some megabytes.
+	// maxFrame is the maximum frame size in bytes. It is well above the few megabytes
+	// of the largest AppendEntries request.
 	maxFrame = 64 << 20
 )
 
@@ -96,7 +97,8 @@ func (r *body) fail(err error) {
 	r.b = nil
 }
 
-// bytes returns nil for an empty string, as the library's own codec does.
+// bytes reads a length-prefixed byte string. It returns nil for an empty string, as
+// hashicorp/raft's own codec does.
 func (r *body) bytes() []byte {
 	n := r.uint()
 	if r.err != nil || n > uint64(len(r.b)) {
@@ -132,9 +134,8 @@ func (r *body) done() error {
 	return r.err
 }
 
-// encodeRequest encodes a request as a frame, reusing b. It omits the fields that the
-// library needs only before its protocol version 3, because the header carries the
-// same information.
+// encodeRequest encodes a request as a frame, reusing the buffer b. It omits the
+// legacy fields that hashicorp/raft needs only for Raft protocol versions below 3.
 func encodeRequest(b []byte, request any) ([]byte, error) {
 	var m *message
 	switch q := request.(type) {
@@ -369,7 +370,8 @@ func readFrame(r io.Reader) (kind byte, b []byte, err error) {
 	return head[4], b, nil
 }
 
-// isHeartbeat recognizes a heartbeat by the same criteria as the library.
+// isHeartbeat reports whether a request is a heartbeat, using the criteria of
+// hashicorp/raft.
 func isHeartbeat(request any) bool {
 	q, ok := request.(*raft.AppendEntriesRequest)
 	return ok && q.Term != 0 && q.PrevLogEntry == 0 && q.PrevLogTerm == 0 && len(q.Entries) == 0 && q.LeaderCommitIndex == 0

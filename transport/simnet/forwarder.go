@@ -14,8 +14,9 @@ const (
 	Refusing
 	// Dropping discards packets silently.
 	Dropping
-	// Stale discards the packets of the flows that exist when it is set, and passes new flows.
-	// Connection tracking does that while its entries point to a deleted pod.
+	// Stale drops the packets of existing flows but forwards those of new flows. It
+	// simulates connection tracking entries that still point to a deleted Kubernetes
+	// pod.
 	Stale
 )
 
@@ -57,8 +58,9 @@ func (w *forwarder) passes(f *flow) bool {
 	return w.state == Forwarding || w.state == Stale && !f.stale
 }
 
-// routeOut returns where a packet that the host sends really goes, and whether it is a reply
-// through the forwarder. The address is zero if the packet is lost.
+// routeOut translates the destination of an outgoing packet. If the packet is a reply
+// through the host's forwarder, routeOut returns the real client's address and true.
+// It returns the zero address if the forwarder drops the packet.
 func (h *host) routeOut(to netip.AddrPort) (_ netip.AddrPort, reply bool) {
 	if h.forwarder == nil || h.forwarder.byAddr[to] == nil {
 		return to, false

@@ -45,7 +45,8 @@ type Path struct {
 
 // Config describes a network.
 type Config struct {
-	// Rand decides loss and jitter; required, so that a run can be repeated.
+	// Rand is the source of randomness for packet loss, jitter and other faults. It is
+	// required, so that a run can be reproduced from its seed.
 	Rand *rand.Rand
 	// Default is the path between any two hosts for which SetPath has not been called.
 	Default Path
@@ -119,8 +120,8 @@ func (n *Network) LookupHost(_ context.Context, name string) (netip.Addr, error)
 	return netip.Addr{}, fmt.Errorf("look up %s: no such host", name)
 }
 
-// ListenPacket opens a socket on a host, which it adds if it is new. Port 0 is
-// any free one.
+// ListenPacket opens a socket on a host, and creates the host if necessary. Port 0
+// selects a free port.
 func (n *Network) ListenPacket(hostName string, port uint16) (net.PacketConn, error) {
 	ip := n.AddHost(hostName)
 	n.mu.Lock()
@@ -238,7 +239,7 @@ func (n *Network) path(from, to string) Path {
 	return n.cfg.Default
 }
 
-// send puts a packet on its way.
+// send schedules a packet for delivery, applying the delay and faults of its path.
 func (n *Network) send(from, to netip.AddrPort, data []byte) {
 	n.mu.Lock()
 	src := n.byIP[from.Addr()]

@@ -58,14 +58,14 @@ type Config struct {
 	Logger *slog.Logger
 }
 
-// Trunk manages a node's trunk streams to and from its peers. The mutex guards closed,
-// lines and the values in lines.
+// Trunk manages the long-lived streams that carry calls between this node and its
+// peers. mu guards the fields below it, including the values in the map.
 type Trunk struct {
 	cfg    Config
 	server *play.Server
 	ctx    context.Context
 	cancel context.CancelFunc
-	work   sync.WaitGroup // open; Add only while not closed
+	work   sync.WaitGroup // counts the goroutines running keep; do not add to it after Close
 
 	mu     sync.Mutex
 	lines  map[string]*line
@@ -76,7 +76,7 @@ type Trunk struct {
 type line struct {
 	client  *play.Client // nil while there is none
 	opening bool
-	failed  time.Time // when opening it failed last
+	failed  time.Time // time of the last failed attempt to open the stream
 }
 
 // New starts serving trunks on the endpoint. Close the Trunk before the mesh.
