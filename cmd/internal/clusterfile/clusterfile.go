@@ -21,7 +21,8 @@ import (
 // Schema is the version of the file format.
 const Schema = 1
 
-// EnvName is the environment variable that selects the file if --cluster is not set.
+// EnvName is the environment variable that selects the cluster file if --cluster is
+// not set.
 const EnvName = "EDGEREEL_CLUSTER"
 
 // File is the content of a cluster file.
@@ -155,8 +156,8 @@ func (f *File) NodeNames() (names []string) {
 	return names
 }
 
-// Wallet returns the wallet id of the named player. If the file has no such player, it
-// returns name unchanged.
+// Wallet returns the wallet ID of the named player. If the cluster file has no such
+// player, the argument is assumed to be a wallet ID and is returned unchanged.
 func (f *File) Wallet(name string) string {
 	for _, p := range f.Players {
 		if p.Player == name {
@@ -196,8 +197,9 @@ func stopped(path string) bool {
 // ErrNone is returned by Find if no cluster was specified and there is no default.
 var ErrNone = errors.New("no cluster is selected: pass --cluster FILE, set EDGEREEL_CLUSTER, or start `edgereel dev`")
 
-// Find returns the path of the cluster file to use. It tries flag, then EnvName, then
-// the default set by the most recent dev, cluster login or cluster use.
+// Find returns the path of the cluster file to use. It tries the value of --cluster,
+// then $EDGEREEL_CLUSTER, and then the saved default. The commands `dev`, `cluster
+// login` and `cluster use` each replace that default.
 func Find(flag string) (string, error) {
 	if flag != "" {
 		return orNamed(flag), nil
@@ -223,7 +225,7 @@ func Find(flag string) (string, error) {
 	return path, nil
 }
 
-// Remember stores path as the default that Find falls back to.
+// Remember makes the given cluster file the default that Find falls back to.
 func Remember(path string) error {
 	path, err := filepath.Abs(path)
 	if err != nil {

@@ -44,9 +44,12 @@ func Names() (names []string, err error) {
 	return names, nil
 }
 
-// orNamed returns the file of a logged-in cluster if path is that cluster's name and
-// not an existing file. Otherwise it returns path. The flag parser expands a bare name
-// to a path in the working directory, so such a path also counts as a name.
+// orNamed resolves a --cluster value, which is either a file path or the name of a
+// cluster that the user has logged in to. An existing file takes precedence. A value
+// that matches neither is returned unchanged.
+//
+// The flag parser expands "prod" to "$PWD/prod", so a path directly inside the working
+// directory is also tried as a cluster name.
 func orNamed(path string) string {
 	here, _ := filepath.Abs(filepath.Base(path))
 	if isFile(path) || path != here && path != filepath.Base(path) {

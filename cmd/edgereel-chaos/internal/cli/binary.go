@@ -25,8 +25,8 @@ func (p program) advice() string {
 	return fmt.Sprintf("build one with `go build %s-o %s ./cmd/edgereel` and pass it with --binary", p.flags, p.name)
 }
 
-// find makes *path absolute. If *path is empty, find looks for the binary next to this
-// executable and then in PATH.
+// find sets *path to the absolute path of the node binary. If *path is empty, find
+// looks for the binary next to this executable and then in $PATH.
 func (p program) find(path *string) error {
 	if *path == "" {
 		self, err := os.Executable()

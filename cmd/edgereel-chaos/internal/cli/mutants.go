@@ -80,9 +80,9 @@ func (c *mutantsCommand) Run(ctx context.Context, std *streams) error {
 	return c.conclude(std, report)
 }
 
-// serve runs in the subprocess that the mutants command starts. It enables the mutant
-// named by --piece, if any, and runs the simulations that the parent sends on standard
-// input.
+// serve runs in the subprocess that the mutants command starts. If --piece names a
+// mutant (a deliberate bug), serve enables it. It then runs the simulations that the
+// parent process sends on standard input.
 func (c *mutantsCommand) serve(std *streams) error {
 	if c.Piece != mutants.None {
 		if err := mutants.Switch(c.Piece); err != nil {

@@ -193,10 +193,12 @@ func printResult(out io.Writer, dir string, r *experiment.Result) {
 	fmt.Fprintf(out, "%s. The report is %s.\n", r.Verdict, filepath.Join(dir, reportFile))
 }
 
-// busyPercent is the CPU pressure at which timings are reported as unreliable.
+// busyPercent is the CPU pressure (the share of time in which tasks waited for a CPU)
+// at which a run's timings are reported as unreliable.
 const busyPercent = 50
 
-// maxListedFaults limits the rows of the table. The HTML report lists every fault.
+// maxListedFaults limits the faults listed in the terminal. The HTML report lists
+// every fault.
 const maxListedFaults = 20
 
 // slowestFaults returns the faults with the longest recovery times, in chronological

@@ -14,8 +14,8 @@ import (
 // faults.
 const smallestFile = "smallest-plan.json"
 
-// minimize removes faults from a failing simulation for as long as it still fails. It
-// then prints the command that replays the remaining faults.
+// minimize shrinks a failing simulation by removing the faults that are not needed to
+// make it fail. It then prints the command that replays the remaining faults.
 func (c *simCommand) minimize(ctx context.Context, std *streams, cfg campaign.Config) error {
 	if len(cfg.Pieces) != 1 {
 		return usage(fmt.Errorf("--minimize takes one piece, but %s of --stack %s is %d pieces; run them first, then add --minimize to the command printed for a failing piece",

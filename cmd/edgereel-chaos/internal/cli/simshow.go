@@ -19,8 +19,8 @@ import (
 // them.
 const shownViolations = 10
 
-// manyPieces is the threshold for a large campaign, which does not print a progress
-// line for every simulation.
+// manyPieces is the number of simulations at which a batch counts as large. A large
+// batch does not print a progress line for every simulation.
 const manyPieces = 500
 
 // simProgress prints the progress and the totals of a batch of simulations.

@@ -94,7 +94,8 @@ func (b *bare) spin() error {
 	return nil
 }
 
-// empty calls a function that returns a constant.
+// empty measures call overhead by calling a Wasm function that only returns a
+// constant.
 func (b *bare) empty() error {
 	b.refuel()
 	if err := b.io.CallWithStack(b.ctx, b.stack[:]); err != nil {

@@ -19,8 +19,8 @@ type Config struct {
 	// Duration is how long to measure after the modules are loaded. Every workload is
 	// measured at least three times, even if that takes longer.
 	Duration time.Duration
-	// GoModule is the compiled example of the Go SDK. If it is nil, Go is not
-	// measured.
+	// GoModule is the Go SDK's example game, compiled to Wasm. If it is nil, the Go
+	// SDK is not measured.
 	GoModule []byte
 }
 
@@ -87,8 +87,8 @@ func (b *suite) add(s *side) *side {
 // goal returns a pointer for Figure.Goal.
 func goal(most float64) *float64 { return &most }
 
-// per adds the median time of workload s to the report, expressed in unit. nanoseconds
-// is the conversion factor, for example 1000 for microseconds.
+// per adds a workload's median time per operation to the report. The nanoseconds
+// argument is the length of the reported unit, for example 1000 for microseconds.
 func (b *suite) per(name, subject string, s *side, unit string, nanoseconds float64, most *float64) {
 	b.figures = append(b.figures, func() Figure {
 		return judge(Figure{Name: name, Subject: subject, Value: median(s.times) / nanoseconds, Unit: unit, Goal: most})
@@ -197,7 +197,7 @@ func (b *suite) meters(language string, wasm []byte) error {
 	return nil
 }
 
-// simulations measures the published games.
+// simulations measures how fast the games in package published can be simulated.
 func (b *suite) simulations() error {
 	for _, game := range []struct {
 		name  string

@@ -10,8 +10,8 @@ import (
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/dev"
 )
 
-// openLinks puts a UDP proxy in front of every node, because a node cannot partition
-// itself. The proxies then also emulate the round-trip time.
+// openLinks arranges for a UDP proxy in front of every node, so that the benchmark can
+// partition the network. The proxies also emulate the round-trip time.
 func openLinks(o *dev.Options) *links.Links {
 	listen := func() (net.PacketConn, error) { return net.ListenPacket("udp", "127.0.0.1:0") } //nolint:noctx // binding a local address does not wait
 	ways := links.New(links.Config{
@@ -22,7 +22,8 @@ func openLinks(o *dev.Options) *links.Links {
 	return ways
 }
 
-// setRTT makes the proxies emulate rtt between every pair of nodes.
+// setRTT makes the proxies emulate the given round-trip time between every pair of
+// nodes.
 func (p *processes) setRTT(rtt time.Duration) {
 	for _, a := range p.file.Nodes {
 		for _, b := range p.file.Nodes {
@@ -33,8 +34,8 @@ func (p *processes) setRTT(rtt time.Duration) {
 	}
 }
 
-// cutOff returns a function that drops all traffic to and from a node or, if cut is
-// false, restores it.
+// cutOff returns a function that partitions a node from its peers. If cut is false,
+// the function heals the partition instead.
 func (p *processes) cutOff(cut bool) func(context.Context, string) error {
 	return func(_ context.Context, node string) error {
 		for _, n := range p.file.Nodes {

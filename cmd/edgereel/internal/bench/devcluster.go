@@ -70,7 +70,8 @@ func startProcesses(ctx context.Context, cfg ClusterConfig, o dev.Options, cuts 
 	} else {
 		o.RTT = everyPair(cfg.RTT)
 	}
-	// The nodes outlive ctx, so that operations in flight can finish and be verified.
+	// Canceling ctx does not stop the nodes, so that operations in flight can finish
+	// and be verified.
 	own, stop := context.WithCancel(context.WithoutCancel(ctx))
 	p.stop = stop
 	cfg.Progress("starting three nodes")
@@ -103,7 +104,7 @@ func everyPair(rtt time.Duration) string {
 	return fmt.Sprintf("eu-west/us-east=%[1]s,eu-west/ap-south=%[1]s,us-east/ap-south=%[1]s", rtt)
 }
 
-// awaitFile waits for cluster.json, which dev writes when the cluster is ready.
+// awaitFile waits for cluster.json, which dev.Run writes when the cluster is ready.
 func (p *processes) awaitFile(ctx context.Context) error {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
@@ -116,7 +117,7 @@ func (p *processes) awaitFile(ctx context.Context) error {
 		}
 		select {
 		case err := <-p.ended:
-			p.ended <- nil // close receives from this channel too
+			p.ended <- nil // refill the channel, or p.close would block on it
 			return errors.Join(errors.New("the cluster ended before it was ready"), err)
 		case <-ctx.Done():
 			return ctx.Err()
@@ -163,7 +164,8 @@ func (p *processes) seats(ctx context.Context, players int) ([]load.Seat, error)
 	return load.OpenSeats(ctx, p.client, p.file.OperatorToken, players, open)
 }
 
-// playing is a running workload and the path of its history.
+// playing is a running workload. It records its requests and responses in a history
+// file.
 type playing struct {
 	path   string
 	cancel context.CancelFunc
@@ -171,8 +173,8 @@ type playing struct {
 	result load.Result
 }
 
-// play creates players that play until end is called. It returns once they have
-// completed one round each on average.
+// play starts simulated players, which run until playing.end is called. It returns
+// once they have completed an average of one round each.
 func (p *processes) play(ctx context.Context, players int) (*playing, error) {
 	seats, err := p.seats(ctx, players)
 	if err != nil {
@@ -204,7 +206,7 @@ func (p *processes) play(ctx context.Context, players int) (*playing, error) {
 	return g, nil
 }
 
-// awaitRounds waits until want rounds are played.
+// awaitRounds waits until the players have completed the given number of game rounds.
 func (g *playing) awaitRounds(ctx context.Context, rounds *atomic.Int64, want int) error {
 	const limit = time.Minute
 	for late := time.After(limit); rounds.Load() < int64(want); {

@@ -104,9 +104,9 @@ func Failover(ctx context.Context, cfg FailoverConfig) (_ *FailoverReport, err e
 	return report, p.verify(ctx, records, true)
 }
 
-// Each fault lasts at least faultTime. The cluster then has healWait to recover, and
-// must stay healthy for stableTime before the next fault. A healthy replica lags by at
-// most stableLag entries.
+// Each fault lasts at least faultTime. The cluster must then recover within healWait,
+// and stay healthy for stableTime before the next fault. A replica counts as healthy
+// if it lags by at most stableLag Raft log entries.
 const (
 	stableLag  = 100
 	healWait   = 90 * time.Second
@@ -135,8 +135,9 @@ func (p *processes) failLeader(ctx context.Context, shard uint32, inject injecti
 	return fault{atNS: at.UnixNano(), node: leader, shard: shard}, ctx.Err()
 }
 
-// awaitStable waits until, for stableTime without interruption, all nodes respond,
-// agree on every leader and are caught up. It returns the leader of shard.
+// awaitStable waits until the cluster has been stable for stableTime, and returns the
+// given shard's leader. The cluster is stable if all nodes respond, agree on every
+// leader and are caught up.
 func (p *processes) awaitStable(ctx context.Context, shard uint32) (leader string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, healWait)
 	defer cancel()
@@ -184,8 +185,9 @@ func (p *processes) leaders(ctx context.Context) (map[uint32]string, error) {
 	return agreed, nil
 }
 
-// count finds, for each fault, the first step that another node acknowledged in
-// the shard, and each player's longest wait.
+// count fills in the report from the players' history. A fault's failover time ends
+// when a different node first acknowledges a game step in the affected shard. The
+// report also summarises each player's longest wait.
 func (r *FailoverReport) count(records []history.Record, faults []fault) error {
 	var waits []time.Duration
 	for i, f := range faults {

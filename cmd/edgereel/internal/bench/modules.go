@@ -33,7 +33,7 @@ func endless(wasi bool) []byte {
 		section(7, slices.Concat([]byte{5}, export("memory", 2, 0), export("edgereel_abi_1", 0, first), export("edgereel_io", 0, first),
 			export("edgereel_manifest", 0, first+1), export("edgereel_play", 0, first+2))),
 		section(10, slices.Concat([]byte{3},
-			function(0x41, 0), // i32.const 0: the minor version, and the address of the block
+			function(0x41, 0), // i32.const 0: serves as the ABI minor version and as the I/O block's address
 			function(length...),
 			function(0x03, 0x40, 0x0c, 0, 0x0b, 0x00))), // loop, br 0, end, unreachable
 		section(11, slices.Concat([]byte{1, 0}, appendSigned([]byte{0x41}, 16384), []byte{0x0b}, name(loopManifest))),

@@ -14,8 +14,8 @@ import (
 // stakeMinor is the stake of the benchmarked steps.
 const stakeMinor = 20
 
-// runner plays steps. It is either a module's simulator or twin, the native Go version
-// of the same game.
+// runner plays game steps. It has two implementations: a Wasm module's simulator, and
+// the twin type, which is the example game in native Go.
 type runner interface {
 	PlayInto(s *gamelogic.Step, out *gamelogic.Outcome) error
 	Advise(s gamelogic.Step, offered []string) (action string, choice uint32, err error)
@@ -67,7 +67,7 @@ func money(ctx context.Context, m *gamelogic.Module) func(n int) error {
 	}
 }
 
-// instances builds instances and frees them.
+// instances returns a workload that creates and frees instances of a Wasm module.
 func instances(ctx context.Context, m *gamelogic.Module) func(n int) error {
 	return func(n int) error {
 		for range n {
@@ -95,7 +95,8 @@ func kills(ctx context.Context, m *gamelogic.Module) func(n int) error {
 	}
 }
 
-// simulated plays rounds as `studio simulate` does, on one core.
+// simulated returns a workload that plays rounds as `studio simulate` does, on one CPU
+// core.
 func simulated(ctx context.Context, m *gamelogic.Module) func(n int) error {
 	seed := uint64(0)
 	return func(n int) error {

@@ -103,7 +103,7 @@ func (r *SpinsReport) count(records []history.Record, fromNS, toNS int64) {
 	r.Rounds, r.P50MS, r.P99MS = uint64(len(times)), rankMS(times, 50), rankMS(times, 99)
 }
 
-// rankMS returns the nearest-rank percentile of sorted, in milliseconds.
+// rankMS returns the nearest-rank percentile of the sorted durations, in milliseconds.
 func rankMS(sorted []time.Duration, percent int) float64 {
 	return trio.Milliseconds(trio.Quantile(sorted, percent))
 }

@@ -13,7 +13,8 @@ import (
 // next workload.
 const batchTime = 4 * time.Millisecond
 
-// side is one workload. run performs its operation n times.
+// side is one of the workloads that the benchmark compares. Its run function performs
+// the measured operation n times.
 type side struct {
 	name string
 	run  func(n int) error
@@ -24,10 +25,10 @@ type side struct {
 	fixed int
 
 	batch int
-	times []float64 // nanoseconds per operation in each turn
+	times []float64 // nanoseconds per operation, one value per batch
 }
 
-// clock returns the cumulative time used.
+// clock returns a running total of time, such as the CPU time of the process.
 type clock func() time.Duration
 
 // spend runs a batch of n operations and returns the time per operation.
@@ -63,8 +64,8 @@ func (s *side) calibrate(now clock) error {
 	}
 }
 
-// takeTurns runs one batch of every workload per turn until the deadline. It runs at
-// least three turns, so that a median is meaningful.
+// takeTurns runs the workloads round-robin, one batch at a time, until the deadline.
+// Each workload runs at least three batches, so that its median is meaningful.
 func takeTurns(ctx context.Context, sides []*side, now clock, until time.Time) (turns int, err error) {
 	for _, s := range sides {
 		if err := s.calibrate(now); err != nil {
@@ -95,8 +96,8 @@ func median(values []float64) float64 {
 	return (v[(len(v)-1)/2] + v[len(v)/2]) / 2
 }
 
-// over returns how many times slower s is than base. It compares batches from the same
-// pass over the workloads and takes the median ratio.
+// over returns how many times slower this workload is than the baseline workload. The
+// result is the median of s.times[i] / base.times[i].
 func (s *side) over(base *side) float64 {
 	ratios := make([]float64, min(len(s.times), len(base.times)))
 	for i := range ratios {

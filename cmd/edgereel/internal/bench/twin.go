@@ -36,7 +36,8 @@ const (
 	modeBuy    = "buy"
 )
 
-// A state is four bytes: version, phase, spins left and multiplier.
+// The game state between steps is four bytes: format version, phase, spins left and
+// multiplier.
 const (
 	stateVersion = 1
 	phasePick    = 0
@@ -47,7 +48,7 @@ var (
 	twinNames  = [...]string{"lantern", "moon", "fox", "crane", "fern", "pebble"}
 	twinPays   = [...]int64{0, 75, 24, 9, 5, 3}
 	twinLines  = [...][3]byte{{1, 1, 1}, {0, 0, 0}, {2, 2, 2}, {0, 1, 2}, {2, 1, 0}}
-	twinStrips = [3][14]byte{ // the first two symbols again at the end
+	twinStrips = [3][14]byte{ // each reel repeats its first two symbols at the end, to avoid wrapping around
 		{fox, pebble, fern, lantern, crane, pebble, fern, fox, pebble, crane, moon, fern, fox, pebble},
 		{crane, fern, pebble, fox, lantern, fern, pebble, moon, crane, fern, fox, pebble, crane, fern},
 		{fern, fox, pebble, crane, fern, moon, pebble, lantern, fern, crane, pebble, fox, fern, fox},
@@ -135,7 +136,8 @@ func (t *twin) pick(s *gamelogic.Step, out *gamelogic.Outcome) error {
 	return nil
 }
 
-// stay keeps the round open.
+// stay keeps the round open by storing the game state and the next allowed actions in
+// the outcome.
 func (t *twin) stay(out *gamelogic.Outcome, actions []string, phase, left, times byte) {
 	t.state = [4]byte{stateVersion, phase, left, times}
 	out.State, out.NextActions = t.state[:], actions

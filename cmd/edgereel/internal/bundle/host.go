@@ -53,8 +53,8 @@ func redacted(cfg config.Config) config.Config {
 	return cfg
 }
 
-// listing returns the size, modification time, mode and name of each file. It does not
-// read the files.
+// listing returns the size, modification time, mode and name of each file in a
+// directory tree. It does not read the files.
 func listing(folder string) (string, error) {
 	var text strings.Builder
 	err := filepath.WalkDir(folder, func(path string, entry fs.DirEntry, err error) error {

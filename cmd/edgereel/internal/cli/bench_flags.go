@@ -52,9 +52,9 @@ func (f *benchFlags) cluster(store string, std *streams) (cfg bench.ClusterConfi
 
 func seconds(n float64) time.Duration { return time.Duration(n * float64(time.Second)) }
 
-// place returns the parent of the temporary directories. The default is the user's
-// cache directory, because the system's temporary directory may be in memory, where
-// fsync costs nothing.
+// place returns the directory in which benchmarks create their temporary directories.
+// The default is under the user's cache directory. The system's temporary directory
+// may be in memory, which would make fsync unrealistically fast.
 func (f *benchFlags) place() (string, error) {
 	if f.Parent != "" {
 		return f.Parent, nil
@@ -81,7 +81,7 @@ func (f *benchFlags) inProcess(ctx context.Context, std *streams, cfg trio.Conse
 	if err != nil {
 		return err
 	}
-	defer heap.Room()() // the three nodes share one node's heap allowance
+	defer heap.Room()() // reserve GC headroom once for all three nodes
 	defer trio.Threads(cfg.Clients)()
 	end, err := profile(profilePath)
 	if err != nil {
@@ -91,7 +91,8 @@ func (f *benchFlags) inProcess(ctx context.Context, std *streams, cfg trio.Conse
 	return stopped(errors.Join(measure(ctx, cfg), end(), endLog()))
 }
 
-// print prints report as JSON, or else a one-row table followed by the verified line.
+// print prints the report as JSON if --json is set. Otherwise it prints a one-row
+// table, followed by a line that says what was verified.
 func (f *benchFlags) print(out io.Writer, report any, head, row, verified string) error {
 	if f.JSON {
 		return printJSON(out, report)

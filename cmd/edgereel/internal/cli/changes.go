@@ -10,16 +10,16 @@ import (
 )
 
 // A command can fail after it has changed something: a later call is rejected, a wait
-// times out, or the result cannot be printed. Its error must then not claim
-// not_applied. Each invocation therefore carries a flag in its context, and all code
-// that makes a change sets it.
+// times out, or the result cannot be printed. Its error must then not report the
+// effect not_applied. Each invocation therefore carries a "changed" boolean in its
+// context. All code that makes a change sets it by calling noteChange.
 
 const changedHint = "Some or all of the command may have taken effect."
 
 type changedKey struct{}
 
-// withChanged returns the context for one invocation and the flag that noteChange
-// sets.
+// withChanged returns the context for one command invocation, and the boolean that
+// noteChange sets.
 func withChanged(ctx context.Context) (context.Context, *atomic.Bool) {
 	changed := &atomic.Bool{}
 	return context.WithValue(ctx, changedKey{}, changed), changed
@@ -43,8 +43,9 @@ func newClient(ctx context.Context, cfg client.Config) (*client.Client, error) {
 	return client.New(ctx, cfg)
 }
 
-// afterChange is a writer that calls noteChange on every write. It is for commands
-// that print only after they have written their files.
+// afterChange is a writer that calls noteChange on every write. Some commands print
+// nothing until they have written their files, so their output shows that a change was
+// made.
 type afterChange struct {
 	out  io.Writer
 	note func()

@@ -44,8 +44,9 @@ type streams struct {
 	out, err io.Writer
 }
 
-// commands is the command tree. A role tag lists a command under that heading in
-// `edgereel --help`, and a group tag does the same in the help of its parent.
+// commands is the command tree. The "role" struct tag sets the heading under which
+// `edgereel --help` lists a command. The "group" tag sets its heading in the parent
+// command's help.
 type commands struct {
 	Dev   devCommand   `cmd:"" role:"Try it" help:"Run a three-region cluster on this machine."`
 	Games gamesCommand `cmd:"" role:"Try it" help:"List the games."`
@@ -165,8 +166,8 @@ func defaultClusterOf(command *kong.Context) string {
 	return ""
 }
 
-// helpOf returns the --help command line for the longest prefix of args that is a
-// command.
+// helpOf returns the --help command line to suggest to the user. It names the deepest
+// subcommand that the arguments select.
 func helpOf(node *kong.Node, args []string) string {
 	line := "edgereel"
 	for _, arg := range args {
@@ -180,8 +181,8 @@ func helpOf(node *kong.Node, args []string) string {
 	return line + " --help"
 }
 
-// report prints err, effect first, and returns the exit code. changed is true if the
-// command changed something before it failed.
+// report prints an error, starting with its effect (such as not_applied), and returns
+// the exit code. changed is true if the command made a change before it failed.
 func report(stderr io.Writer, err error, help string, changed bool) int {
 	call, isCall := errors.AsType[*client.Error](err)
 	if err == nil || errors.Is(err, context.Canceled) && !isCall {

@@ -172,7 +172,7 @@ func askAll(ctx context.Context, file *clusterfile.File, c *client.Client) (*sta
 	return newStatusReport(nodes)
 }
 
-// newStatusReport combines the nodes' responses. It fails if there is none.
+// newStatusReport combines the nodes' status responses. It fails if no node responded.
 func newStatusReport(nodes []discovery.Node) (*statusReport, error) {
 	report := &statusReport{
 		Schema: 1, Members: []memberReport{}, Shards: []shardReport{}, Nodes: []nodeReport{}, Unreachable: []string{},
@@ -223,8 +223,8 @@ func (r *statusReport) addMember(view discovery.View, x *edgereelv1.Member) {
 	r.Members = append(r.Members, m)
 }
 
-// add merges one node's response into the report. For each shard, the highest term
-// wins.
+// add merges one node's status into the report. For each shard, the report keeps the
+// status with the highest Raft term.
 func (r *statusReport) add(m *edgereelv1.StatusResponse) {
 	r.Cluster = m.GetCluster()
 	known := m.GetRegistry()
@@ -262,7 +262,7 @@ func notNil[T any](list []T) []T {
 	return list
 }
 
-// state is the STATE column.
+// state returns the text of the STATE column in the member table.
 func (m memberReport) state() string {
 	if m.Draining != nil && *m.Draining {
 		return m.State + ", draining"
@@ -270,7 +270,8 @@ func (m memberReport) state() string {
 	return m.State
 }
 
-// votes is the VOTES column.
+// votes returns the text of the VOTES column: the Raft groups in which the member
+// votes.
 func (m memberReport) votes() string {
 	var groups []string
 	for _, shard := range m.Votes {

@@ -86,7 +86,8 @@ func (c *clusterCertificate) Run(ctx context.Context, std *streams) error {
 	return err
 }
 
-// lifeOf returns the validity period given by --for, or the default if flag is 0.
+// lifeOf returns the validity period given by --for, or the default period if --for is
+// not set.
 func lifeOf(flag time.Duration) (time.Duration, error) {
 	if flag == 0 {
 		return provision.CertificateLife, nil
@@ -98,8 +99,8 @@ func lifeOf(flag time.Duration) (time.Duration, error) {
 }
 
 // authority loads the cluster's CA. If the stored CA belongs to another cluster and
-// --new-authority is set, it creates a new CA and moves the old CA aside. The result
-// kept is the directory that then holds the old CA.
+// --new-authority is set, it creates a new CA. In that case it moves the old CA to
+// another directory, and also returns that directory's path.
 func (c *clusterCertificate) authority(ctx context.Context, cluster string, now time.Time) (authority *transport.Authority, kept string, err error) {
 	authority, err = transport.LoadAuthority(c.Authority)
 	switch {

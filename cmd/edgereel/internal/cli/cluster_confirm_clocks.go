@@ -38,7 +38,7 @@ Examples:
   edgereel cluster confirm-clocks --reason "time server was a day behind, ticket 31"`
 }
 
-// Run makes every shard adopt the nodes' time.
+// Run makes every shard set its ledger time from the nodes' clocks.
 func (c *clusterConfirmClocks) Run(ctx context.Context, std *streams) error {
 	if strings.TrimSpace(c.Reason) == "" {
 		return usage("--reason must not be empty")

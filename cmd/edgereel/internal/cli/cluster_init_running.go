@@ -33,8 +33,9 @@ func refuseRunning(ctx context.Context, plan provision.Plan) error {
 	return cmp.Or(found...)
 }
 
-// nodeAt returns the identity of the node at address, if there is one. It connects
-// with an empty CA pool and reads the certificate from the verification error.
+// nodeAt returns the identity of the node that listens on an address, if there is one.
+// The node's CA is unknown, so nodeAt lets the TLS handshake fail and reads the node's
+// certificate from the verification error.
 func nodeAt(ctx context.Context, address string) (transport.Identity, bool) {
 	conn, err := (&tls.Dialer{Config: &tls.Config{RootCAs: x509.NewCertPool(), MinVersion: tls.VersionTLS13}}).DialContext(ctx, "tcp", address)
 	if err == nil {

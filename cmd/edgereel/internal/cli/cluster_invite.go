@@ -47,7 +47,7 @@ Examples:
   edgereel cluster invite eu-west-2 --role voter --region eu-west --address 10.0.1.11:7443 --replace eu-west-1`
 }
 
-// Run prints the token.
+// Run requests a join token from the cluster and prints it.
 func (c *clusterInvite) Run(ctx context.Context, std *streams) error {
 	if c.For < time.Second || c.For > keystore.InvitationLife {
 		return usage("--for %s is not between 1s and 15m", c.For)
@@ -108,7 +108,7 @@ Examples:
   edgereel node join "$TOKEN" --admin 10.0.4.20:7444 && edgereel node --config node.yaml`
 }
 
-// Run redeems the token and writes the node's files.
+// Run redeems the join token and writes the node's files.
 func (j *nodeJoin) Run(ctx context.Context, std *streams) error {
 	t, claims, err := readTicket(std, j.Token)
 	if err != nil {

@@ -15,8 +15,8 @@ import (
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
 
-// ticket bundles a token with the cluster's current node addresses and CA
-// certificates, so that the recipient has everything needed to connect.
+// ticket bundles a login or join token with the cluster's current node addresses and
+// CA certificates, so that the recipient has everything needed to connect.
 func (h *changer) ticket(ctx context.Context, text string) (clusterfile.Ticket, error) {
 	res, err := askAny(ctx, h, (*client.NodeCaller).Login, &edgereelv1.LoginRequest{})
 	t := clusterfile.Ticket{Cluster: res.GetCluster(), Authorities: res.GetAuthorities(), Token: text}
@@ -39,8 +39,9 @@ func (h *changer) ticketWord(ctx context.Context, text string) (string, error) {
 	return t.Encode()
 }
 
-// readTicket parses word as a ticket: a token bundled with node addresses and CA
-// certificates. If word is "-", it reads the ticket from standard input.
+// readTicket parses a command-line argument as a ticket: a login or join token bundled
+// with node addresses and CA certificates. If the argument is "-", it reads the ticket
+// from standard input.
 func readTicket(std *streams, word string) (t clusterfile.Ticket, claims token.Claims, err error) {
 	if word == "-" {
 		text, err := io.ReadAll(io.LimitReader(std.in, 64<<10))
@@ -58,7 +59,8 @@ func readTicket(std *streams, word string) (t clusterfile.Ticket, claims token.C
 	return t, claims, nil
 }
 
-// withTicket connects to the nodes that t lists and calls do with a timeout.
+// withTicket connects to the nodes listed in the ticket and runs the callback with a
+// timeout.
 func withTicket(ctx context.Context, std *streams, t clusterfile.Ticket, limit time.Duration, do func(context.Context, *changer) error) error {
 	file, roots := &clusterfile.File{Nodes: t.Nodes, OperatorToken: t.Token}, x509.NewCertPool()
 	if !roots.AppendCertsFromPEM([]byte(t.Authorities)) {
@@ -103,7 +105,7 @@ Examples:
   edgereel cluster login --cluster prod/cluster.json`
 }
 
-// Run writes the cluster file once a node has accepted the token.
+// Run writes the cluster file once a node has accepted the access token.
 func (c *clusterLogin) Run(ctx context.Context, std *streams) error {
 	store := func(ctx context.Context, h *changer) error { return c.store(ctx, std, h) }
 	switch {

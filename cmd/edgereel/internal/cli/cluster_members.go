@@ -21,7 +21,8 @@ import (
 // stepEvery is the pause between two steps of a membership change.
 const stepEvery = 500 * time.Millisecond
 
-// progressStatusTimeout is the timeout of a status request that only feeds a progress message.
+// progressStatusTimeout limits a status request whose result is needed only for a
+// progress message.
 const progressStatusTimeout = time.Second
 
 // changeFlags are the flags of every command that adds or removes voters.
@@ -105,8 +106,8 @@ func (h *changer) tell(format string, args ...any) {
 	}
 }
 
-// step calls do for each node in turn until one call succeeds or is rejected with an
-// error that cannot be retried.
+// step tries a request on each node in turn. It stops when the request succeeds or
+// fails with a non-retryable error.
 func (h *changer) step(ctx context.Context, do func(n *client.NodeCaller) error) error {
 	var last error
 	for _, node := range h.nodes() {
@@ -124,9 +125,9 @@ func (h *changer) step(ctx context.Context, do func(n *client.NodeCaller) error)
 		if ctx.Err() != nil {
 			return errors.Join(err, ctx.Err())
 		}
-		// If the node did not respond or cannot serve the request, try it last in
-		// future. Such an error says little, so keep the previous node's error if
-		// there is one.
+		// If the node did not respond or cannot serve the request, move it to the end
+		// of the order for later requests. Also prefer the previous node's error, if
+		// there is one, because it is likely to be more informative.
 		if code := client.CodeOf(err); code == client.CodeNoAnswer || code == "not_here" {
 			h.silent = append(slices.DeleteFunc(h.silent, func(name string) bool { return name == node }), node)
 			err = cmp.Or(last, err)
@@ -142,7 +143,8 @@ type retry struct{ err error }
 func (r *retry) Error() string { return r.err.Error() }
 func (r *retry) Unwrap() error { return r.err }
 
-// until repeats a step until it is done, it is rejected, or ctx expires.
+// until calls h.step repeatedly. It stops when the callback reports completion, a
+// non-retryable error occurs, or ctx expires.
 func (h *changer) until(ctx context.Context, do func(n *client.NodeCaller) (done bool, err error)) error {
 	for {
 		done := false
@@ -177,7 +179,8 @@ func (h *changer) pause(ctx context.Context, err error) error {
 	return nil
 }
 
-// voters returns a Changer that sends its steps through h and retries them until ctx expires.
+// voters returns a voters.Changer that sends membership changes to this cluster and
+// retries them until ctx expires.
 func (h *changer) voters() voters.Changer { return voters.Changer{Cluster: h, Retry: h.pause} }
 
 // AddVoter implements [voters.Cluster], and prints the progress of a node that is catching up.
@@ -201,9 +204,10 @@ func (h *changer) RemoveVoter(ctx context.Context, req *edgereelv1.RemoveVoterRe
 	})
 }
 
-// expelFromOthers removes node from the Raft groups in which it is not a voter. An
-// abandoned join can leave it in those groups as a non-voter, and the status does not
-// show non-voters. If a group does not respond, expelFromOthers only prints a warning.
+// expelFromOthers removes the node from the Raft groups in which it is not a voter. An
+// abandoned join can leave it there as a non-voter. The cluster status does not list
+// non-voters, so every such group is tried. A group that does not respond causes a
+// warning, not an error.
 func (h *changer) expelFromOthers(ctx context.Context, status *statusReport, node string) {
 	votes := status.groupsOf(node)
 	for _, group := range append([]shardReport{{Leader: status.Registry.Leader}}, status.Shards...) {
@@ -220,7 +224,8 @@ func (h *changer) expelFromOthers(ctx context.Context, status *statusReport, nod
 	}
 }
 
-// drain prints which groups node leads and asks it to transfer their leadership.
+// drain prints which Raft groups the node leads and asks it to transfer their
+// leadership.
 func (h *changer) drain(ctx context.Context, node string) error {
 	glance, cancel := context.WithTimeout(ctx, progressStatusTimeout)
 	status, err := h.status(glance)
@@ -244,7 +249,8 @@ func (r reachFlags) begin(ctx context.Context, std *streams) (*changer, func(), 
 	return &changer{file: file, c: c, err: std.err}, func() { closeClient(c) }, nil
 }
 
-// groupsOf returns the groups in which node votes. The release registry is group 0.
+// groupsOf returns the Raft groups in which the node votes. The release registry is
+// group 0.
 func (r *statusReport) groupsOf(node string) (groups []uint32) {
 	for _, s := range r.Shards {
 		if slices.Contains(s.Voters, node) {
@@ -257,7 +263,7 @@ func (r *statusReport) groupsOf(node string) (groups []uint32) {
 	return groups
 }
 
-// ledBy returns the names of the groups that node leads.
+// ledBy returns the names of the Raft groups that the node leads.
 func (r *statusReport) ledBy(node string) (names []string) {
 	for _, s := range r.Shards {
 		if s.Leader == node {
@@ -452,8 +458,9 @@ func (j *clusterJoin) mark(status *statusReport) (node string, groups []uint32, 
 	if before.Cluster != status.Cluster {
 		return "", nil, fmt.Errorf("%s is for cluster %q, but the nodes belong to cluster %q", j.Config, before.Cluster, status.Cluster)
 	}
-	// Check that the configuration lists every running shard. The reverse cannot be
-	// checked, because the status omits a shard if none of its voters responded.
+	// Check that the configuration lists every running shard. Extra shards in the
+	// configuration are allowed, because the cluster status omits a shard if none of
+	// its voters responded.
 	for _, s := range status.Shards {
 		// Ignore a shard that never ran. A node reports such a shard if its own
 		// configuration lists it by mistake.

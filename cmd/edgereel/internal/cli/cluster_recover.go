@@ -114,7 +114,8 @@ func (r *clusterRecover) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return fmt.Errorf("recover: %w", err)
 	}
-	// The result omits a registry without data, which is still worth reporting.
+	// If the release registry has no data, result.Groups omits it. Add it back so that
+	// the report shows it as empty.
 	empty := slices.DeleteFunc(remains, func(g node.GroupRemains) bool { return g.LastIndex > 0 })
 	report = newRecoverReport(cfg, slices.Concat(result.Groups, empty))
 	report.To, report.Kept, report.Missing = r.To, result.Kept, result.Missing

@@ -70,8 +70,9 @@ func (c *clusterRotate) Run(ctx context.Context, std *streams) error {
 	})
 }
 
-// partly gives a timeout or cancellation the effect "unknown", because some steps of
-// the change may have been applied. It returns other errors unchanged.
+// partly converts a timeout or cancellation into an error with the effect "unknown",
+// because some steps of the command may have been applied. It returns other errors
+// unchanged.
 func partly(err error) error {
 	if !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, context.Canceled) {
 		return err

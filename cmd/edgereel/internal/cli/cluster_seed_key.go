@@ -45,7 +45,8 @@ Examples:
   edgereel cluster seed-key seeds.json --in 72h --json | jq .used_from_ms`
 }
 
-// Run generates a key and adds it to every file.
+// Run generates a seed key and adds it to every given key file. With --copy, it copies
+// the existing keys instead.
 func (c *clusterSeedKey) Run(ctx context.Context, std *streams) error {
 	if c.In < 0 {
 		return usage("--in %s is in the past; use a positive duration such as 24h", c.In)

@@ -58,7 +58,7 @@ Examples:
   edgereel cluster token acme --role operator,auditor,admin,studio --config node.yaml --into prod/cluster.json`
 }
 
-// Run issues the token.
+// Run issues an access token.
 func (c *clusterToken) Run(ctx context.Context, std *streams) error {
 	life, err := lifeOf(c.For)
 	if err != nil {

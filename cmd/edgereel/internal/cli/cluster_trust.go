@@ -20,8 +20,8 @@ type trustFlags struct {
 	Within time.Duration `help:"Timeout. Run the command again to continue." default:"2m" placeholder:"DURATION"`
 }
 
-// with fills in the default for Person, connects to the cluster, and calls do with the
-// --within timeout.
+// with connects to the cluster and runs the callback with the --within timeout. If
+// --person is not set, it first fills in the current user's name.
 func (f *trustFlags) with(ctx context.Context, std *streams, do func(context.Context, *changer) error) (err error) {
 	if f.Person, err = personOf(f.Person); err != nil {
 		return err
@@ -109,7 +109,8 @@ Examples:
   edgereel cluster trust --json | jq '.events[] | select(.action == "token issued")'`
 }
 
-// Run fetches the trust state from one node and prints it.
+// Run prints the cluster's certificate expiry times, keys, invitations and audit
+// trail, as reported by one node.
 func (c *clusterTrust) Run(ctx context.Context, std *streams) error {
 	return c.within(ctx, std, readTime, func(ctx context.Context, h *changer) error {
 		res, err := askAny(ctx, h, (*client.NodeCaller).GetTrust, &edgereelv1.GetTrustRequest{})

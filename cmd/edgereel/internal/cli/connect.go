@@ -44,7 +44,7 @@ func (r reachFlags) open(ctx context.Context) (*clusterfile.File, *client.Client
 	return file, c, nil
 }
 
-// openAsOperator is like open, but fails if the file has no operator token.
+// openAsOperator is like open, but fails if the cluster file has no operator token.
 func (r reachFlags) openAsOperator(ctx context.Context) (*clusterfile.File, *client.Client, error) {
 	file, c, err := r.open(ctx)
 	if err != nil {
@@ -57,7 +57,8 @@ func (r reachFlags) openAsOperator(ctx context.Context) (*clusterfile.File, *cli
 	return file, c, nil
 }
 
-// discover finds the cluster's current members, each of which has timeout to respond.
+// discover finds the cluster's current members. The timeout applies to each node's
+// response.
 func (r reachFlags) discover(ctx context.Context, timeout time.Duration) (*discovery.Cluster, error) {
 	file, err := clusterfile.Open(r.Cluster)
 	if err != nil {
@@ -73,7 +74,7 @@ func (r reachFlags) discover(ctx context.Context, timeout time.Duration) (*disco
 // affect the command's result.
 func closeClient(c *client.Client) { _ = c.Close() }
 
-// needOperator returns an error if the file has no operator token.
+// needOperator returns an error if the cluster file has no operator token.
 func needOperator(file *clusterfile.File) error {
 	if file.OperatorToken == "" {
 		return fmt.Errorf("%s has no operator_token: use the operator's cluster file", file.Path)

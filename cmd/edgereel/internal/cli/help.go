@@ -30,8 +30,9 @@ func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
 	return table.Flush()
 }
 
-// overviewCommands returns the commands below parent that have a "role" struct tag,
-// which sets their heading in the help overview. Direct children come first.
+// overviewCommands returns the subcommands to list in the help overview, which are
+// those with a "role" struct tag. It searches recursively, and lists the parent's own
+// subcommands before more deeply nested ones.
 func overviewCommands(parent *kong.Node) []*kong.Node {
 	var direct, nested []*kong.Node
 	for _, child := range parent.Children {

@@ -50,7 +50,8 @@ Examples:
   edgereel ledger verify --history h.jsonl --json`
 }
 
-// verifyStatusTime is how long a node has to respond before its replicas are left out.
+// verifyStatusTime is the timeout of a node's status request. Verification skips the
+// replicas of a node that does not respond in time.
 const verifyStatusTime = 5 * time.Second
 
 // Run verifies the ledger.
@@ -122,9 +123,9 @@ func readHistory(path string) ([]history.Record, error) {
 	return records, nil
 }
 
-// printVerdict prints a report. Under load, replicas are always a few operations
-// apart. A replica is therefore listed as behind only if it has not reached the
-// sequence that its shard had when the run started.
+// printVerdict prints a verification report. Under load, replicas are always a few
+// operations apart. A replica is therefore listed as behind only if it lacks
+// operations that its shard already had when verification started.
 func printVerdict(out io.Writer, r *verify.Report, headsAtStart map[uint32]uint64, withHistory bool) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "SHARD\tSEQUENCE\tREPLICAS\tHASH\tSUM")

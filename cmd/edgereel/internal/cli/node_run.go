@@ -32,7 +32,7 @@ func (n *nodeCommand) Run(ctx context.Context) error {
 // module.
 type gateChildCommand struct{ gatechild.Options }
 
-// Run runs one phase of the check.
+// Run runs one phase of a game module's release checks.
 func (g *gateChildCommand) Run(ctx context.Context, std *streams) error {
 	return gatechild.Run(ctx, g.Options, os.Args[1:], std.in, std.out)
 }

@@ -68,7 +68,8 @@ Examples:
   edgereel node wrap --plain prod/ca/ca-key.pem prod/keys/*.json`
 }
 
-// Run rewraps the files if a flag asks for it, and then prints how each is wrapped.
+// Run prints how each key file is wrapped (encrypted). If the flags ask for a
+// different wrapping, it rewrites the files first.
 func (n *nodeWrap) Run(ctx context.Context, std *streams) error {
 	providers, err := n.providers()
 	if err != nil {

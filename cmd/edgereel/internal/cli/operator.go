@@ -43,7 +43,7 @@ Examples:
   edgereel operator set demo --min-cycle-ms 2500 --reason "new licence" --json`
 }
 
-// Run changes the profile.
+// Run changes the operator's profile in every shard.
 func (o *operatorSet) Run(ctx context.Context, std *streams) error {
 	req, err := o.request()
 	if err != nil {

@@ -21,8 +21,8 @@ import (
 
 const (
 	playCurrency = "EUR"
-	// playFundsMinor is the minimum deposit for an additional player or for a wallet
-	// that ran out of money.
+	// playFundsMinor is the minimum amount that the play command deposits when it
+	// opens a wallet or refills an empty one.
 	playFundsMinor = 10_000_000
 	playTokenTTL   = 24 * 60 * 60
 )
@@ -86,7 +86,7 @@ func (p *playCommand) Run(ctx context.Context, std *streams) error {
 		History: history, Think: p.Pause, KeepSessions: p.KeepSessions, Progress: progress.add,
 	})
 	progress.end()
-	if result.Steps+result.Unknown > 0 { // opening a session moves no money, so it is not a change
+	if result.Steps+result.Unknown > 0 { // only game steps count as changes; opening a session moves no money
 		noteChange(ctx)
 	}
 	err = errors.Join(err, closeHistory())

@@ -62,7 +62,7 @@ Examples:
   edgereel round resolve 0cb30b8a8b7d663d33639ba1b41011ae-41 --as refund --person ben --reason "ticket 7"`
 }
 
-// Run records one approval.
+// Run records one person's approval to settle the round.
 func (r *roundResolve) Run(ctx context.Context, std *streams) error {
 	req, err := r.request()
 	if err != nil {

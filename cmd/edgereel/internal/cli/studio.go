@@ -54,7 +54,7 @@ func (s *studioSimulate) Run(ctx context.Context, std *streams) error {
 	return studioFailure(s.Do(ctx, std.out, std.progress()))
 }
 
-// Run enumerates all draws of a module.
+// Run computes a module's exact payouts by enumerating every possible random draw.
 func (s *studioExact) Run(ctx context.Context, std *streams) error {
 	return studioFailure(s.Do(ctx, std.out, std.progress()))
 }
@@ -83,8 +83,8 @@ func studioFailure(err error) error {
 	case errors.Is(err, gamelogic.ErrUnknownMode), errors.Is(err, gamelogic.ErrBadStake), errors.Is(err, studio.ErrFlag), errors.Is(err, gate.ErrConfig):
 		return &failure{ExitUsage, err}
 	case errors.Is(err, context.Canceled):
-		// Cancellation is a normal exit for a server, but here it means that there is
-		// no result.
+		// The CLI normally exits with code 0 on cancellation, which suits servers. An
+		// interrupted studio command has produced no result, so it must fail.
 		return &failure{ExitFailed, errors.New("interrupted before completion")}
 	}
 	return err

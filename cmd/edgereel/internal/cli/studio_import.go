@@ -13,7 +13,7 @@ type studioImport struct {
 
 type importStakeEngine struct{ studio.ImportTable }
 
-// Run imports published content.
+// Run converts Stake Engine math-sdk output to a table game.
 func (s *importStakeEngine) Run(ctx context.Context, std *streams) error {
 	return studioFailure(s.Do(ctx, std.out, std.progress()))
 }

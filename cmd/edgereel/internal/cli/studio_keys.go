@@ -68,7 +68,7 @@ Example:
   edgereel studio keys add --studio acme --public acme.key.pub --person Ann`
 }
 
-// Run adds a key.
+// Run registers a studio's public signing key.
 func (k *keysAdd) Run(ctx context.Context, std *streams) error {
 	public, err := dsse.ReadPublic(k.Public)
 	if err != nil {
@@ -118,14 +118,15 @@ Example:
   edgereel studio keys revoke --studio acme --key 0123456789abcdef --person Ann --reason "laptop lost"`
 }
 
-// Run revokes a key.
+// Run revokes a studio's signing key.
 func (k *keysRevoke) Run(ctx context.Context, std *streams) error {
 	return k.change(ctx, std, k.Person, func(ctx context.Context, s *client.Studio, person string) (*edgereelv1.Studio, error) {
 		return s.RevokeKey(ctx, &edgereelv1.RevokeStudioKeyRequest{Studio: k.Studio, KeyId: k.Key, Person: person, Reason: k.Reason})
 	})
 }
 
-// change calls do to add or revoke a key, and prints the studio's keys.
+// change runs a callback that adds or revokes a signing key, and then prints the
+// studio's keys.
 func (r reachFlags) change(ctx context.Context, std *streams, named string,
 	do func(context.Context, *client.Studio, string) (*edgereelv1.Studio, error),
 ) error {
@@ -157,7 +158,7 @@ func (*keysList) Help() string {
   edgereel studio keys list --json | jq -r '.[] | .studio as $s | .keys[] | "\($s) \(.key_id) \(.state)"'`
 }
 
-// Run lists all keys.
+// Run lists the signing keys of all studios.
 func (k *keysList) Run(ctx context.Context, std *streams) error {
 	_, s, done, err := k.openStudio(ctx)
 	if err != nil {

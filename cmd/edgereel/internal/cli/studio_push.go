@@ -37,7 +37,8 @@ type personFlags struct {
 	Reason string `help:"Reason to record in the audit trail." placeholder:"TEXT"`
 }
 
-// personOf returns named, or the current user's name if named is blank.
+// personOf returns the given name. If that is blank, it returns the name of the
+// current OS user.
 func personOf(named string) (string, error) {
 	if named = strings.TrimSpace(named); named != "" {
 		return named, nil
@@ -51,8 +52,8 @@ func personOf(named string) (string, error) {
 	return "", usage("cannot determine your user name: pass --person NAME")
 }
 
-// openStudio connects to the cluster with the studio token, or else the operator
-// token.
+// openStudio connects to the cluster. It uses the cluster file's studio token, or its
+// operator token if there is no studio token.
 func (r reachFlags) openStudio(ctx context.Context) (*clusterfile.File, *client.Studio, func(), error) {
 	file, c, err := r.open(ctx)
 	if err != nil {
@@ -135,8 +136,8 @@ func (p *studioPush) Run(ctx context.Context, std *streams) error {
 	return err
 }
 
-// pack signs the module and its PAR sheet. The key and studio come from the flags, or
-// else from the cluster file.
+// pack signs the module and its PAR sheet. The signing key and studio name come from
+// the flags, and default to those in the cluster file.
 func (p *studioPush) pack(ctx context.Context, file *clusterfile.File) (*studio.Parcel, error) {
 	path, name := cmp.Or(p.Key, file.StudioKeyFile()), cmp.Or(p.Studio, file.Studio)
 	switch {

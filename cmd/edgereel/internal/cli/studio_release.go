@@ -17,10 +17,11 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/gate"
 )
 
-// Share is a share of the wallets in ten-thousandths, written like 5%.
+// Share is the fraction of wallets that play a canary release, in ten-thousandths. Its
+// text form is a percentage: 500 is "5%".
 type Share uint32
 
-// UnmarshalText reads 5% or 0.25%.
+// UnmarshalText parses a percentage such as "5%" or "0.25%".
 func (s *Share) UnmarshalText(text []byte) error {
 	percent, ok := strings.CutSuffix(string(text), "%")
 	v, valid := new(big.Rat).SetString(percent)
@@ -49,7 +50,7 @@ type moveFlags struct {
 	personFlags
 }
 
-// waitFlags are the flags of the state changes that the shards have to apply.
+// waitFlags let a command wait until every shard has applied a release's new state.
 type waitFlags struct {
 	Wait   bool          `help:"Wait until every shard has applied the change, and print progress."`
 	Within time.Duration `help:"Give up waiting after this time." default:"1m" placeholder:"DURATION"`
@@ -183,10 +184,10 @@ func (m *moveFlags) move(ctx context.Context, std *streams, to string, share Sha
 	return err
 }
 
-// alreadyMoved checks whether a state change took effect although it returned err.
-// This happens if the response was lost, or if a retry was rejected because the first
-// attempt succeeded. It returns the release if its latest history entry matches the
-// request, and nil otherwise.
+// alreadyMoved checks whether a request to change a release's state took effect
+// despite returning an error. This happens if the response was lost, or if a retry was
+// rejected because the first attempt succeeded. It returns the release if the
+// release's latest history entry matches the request, and nil otherwise.
 func alreadyMoved(ctx context.Context, s *client.Studio, asked *edgereelv1.MoveReleaseRequest, err error, began time.Time) *edgereelv1.Release {
 	var call *client.Error
 	if !errors.As(err, &call) || call.Effect != client.Unknown && call.Attempts < 2 {
@@ -221,9 +222,9 @@ func follows(s *edgereelv1.ShardRelease, asked *edgereelv1.MoveReleaseRequest) b
 }
 
 // neverPlayed reports whether a release was retired without ever being a canary or
-// live. Only for such a release does an empty list of shards mean success. For other
-// releases the list may be empty because a v0.1.0 node omitted the shards that did not
-// respond.
+// live. In that case, await accepts a response that lists no shards as success. For
+// other releases an empty list proves nothing, because a v0.1.0 node omits the shards
+// that did not respond.
 func neverPlayed(r *edgereelv1.Release) bool {
 	return r.GetState() == "retired" && !slices.ContainsFunc(r.GetHistory(), func(s *edgereelv1.ReleaseStep) bool {
 		return s.GetState() == "canary" || s.GetState() == "live"
@@ -235,10 +236,11 @@ type releaseReader interface {
 	Release(ctx context.Context, game, version string) (*edgereelv1.GetReleaseResponse, error)
 }
 
-// await polls until every shard has applied the state change, and prints a line for
-// each shard. It fails if the release has meanwhile moved to another state. seq is the
-// registry sequence of the change; a state reported with a lower sequence is stale and
-// is ignored.
+// await polls until every shard has applied the release's new state, and prints a line
+// for each shard. It fails if the release has meanwhile moved to another state.
+//
+// seq is the change's sequence number in the release registry. A release state with a
+// lower number predates the change and is ignored.
 func (m *moveFlags) await(ctx context.Context, std *streams, s releaseReader, asked *edgereelv1.MoveReleaseRequest, seq uint64, within time.Duration,
 ) ([]*edgereelv1.ShardRelease, error) {
 	ctx, cancel := context.WithTimeout(ctx, within)
@@ -294,7 +296,7 @@ Examples:
   edgereel studio report comet-spins@1.1.0 --html report.html`
 }
 
-// Run reads a report.
+// Run fetches and prints the report of a release's checks.
 func (r *studioReportCommand) Run(ctx context.Context, std *streams) error {
 	_, s, done, err := r.openStudio(ctx)
 	if err != nil {

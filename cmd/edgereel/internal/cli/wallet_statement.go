@@ -223,8 +223,8 @@ func printable(text string) string {
 	return text
 }
 
-// csv prints the statement as CSV. Amounts are plain numbers, and user input is
-// escaped with cell.
+// csv prints the statement as CSV. Amounts are plain numbers. User input is escaped so
+// that a spreadsheet does not treat it as a formula.
 func (r *statementReport) csv(out io.Writer) error {
 	number := func(minor int64) string {
 		text, _, _ := strings.Cut(amount(minor, r.Exponent, ""), " ")
@@ -248,7 +248,8 @@ func (r *statementReport) csv(out io.Writer) error {
 	return nil
 }
 
-// cell prefixes text with ' if a spreadsheet would treat it as a formula.
+// cell prefixes the text with an apostrophe if a spreadsheet would treat it as a
+// formula.
 func cell(text string) string {
 	if start := strings.TrimLeft(text, " "); start != "" && strings.ContainsRune("=+-@\t\r\n＝＋－＠", []rune(start)[0]) {
 		return "'" + text

@@ -15,7 +15,7 @@ import (
 	"github.com/alecthomas/kong"
 )
 
-// Request is the first argument with which the scripts run the binary.
+// Request is the hidden subcommand that the shell scripts run to get completions.
 const Request = "__complete"
 
 //go:embed scripts
@@ -81,8 +81,8 @@ func (c *cursor) advance(word string) {
 	}
 }
 
-// enterDefault selects the default subcommand, if there is one. A flag does this:
-// "node --config" means "node run --config".
+// enterDefault selects the default subcommand, if there is one. It is called when the
+// user types a flag, because "node --config" means "node run --config".
 func (c *cursor) enterDefault() {
 	if c.command.DefaultCmd != nil {
 		c.command = c.command.DefaultCmd
@@ -91,7 +91,8 @@ func (c *cursor) enterDefault() {
 
 func (c *cursor) flags() []*kong.Flag { return slices.Concat(c.command.AllFlags(true)...) }
 
-// flagWithValue returns the flag that word names, or nil if it is unknown or takes no value.
+// flagWithValue looks up a flag by its command-line form, such as "--config". It
+// returns nil if the flag is unknown or takes no value.
 func (c *cursor) flagWithValue(word string) *kong.Flag {
 	for _, flag := range c.flags() {
 		if !flag.IsBool() && (word == "--"+flag.Name || word == "-"+string(flag.Short)) {

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// ticksPerSecond is the unit of /proc/PID/stat on every Linux that Go runs on.
+// ticksPerSecond converts the CPU times in /proc/PID/stat to seconds. It is 100 on
+// every Linux platform that Go supports.
 const ticksPerSecond = 100
 
 // Of returns the CPU time that a local process has used, or 0 if it is unknown.
@@ -16,8 +17,8 @@ func Of(pid int) time.Duration {
 	if err != nil {
 		return 0
 	}
-	// The command name may contain spaces and parentheses, so count fields from its
-	// end.
+	// The command name may contain spaces and parentheses, so split only the text
+	// after it into fields.
 	end := strings.LastIndex(string(text), ") ")
 	if end < 0 {
 		return 0

@@ -17,7 +17,7 @@ import (
 // browsers accept a WebTransport certificate by its hash.
 const browserCertificateLife = 13 * 24 * time.Hour
 
-// openToBrowsers adds a browser listener to a planned node.
+// openToBrowsers adds a listener for browsers to a node's provisioning plan.
 func openToBrowsers(n *provision.Node, port int) {
 	n.Browser = "https://" + address(port)
 	n.Config.Browser = config.Browser{
@@ -52,8 +52,8 @@ func certifyForBrowsers(f provision.Folder, plan provision.Plan, now time.Time) 
 	return m, nil
 }
 
-// browserPorts finds consecutive free ports, one per node, that do not overlap with
-// taken.
+// browserPorts finds consecutive free ports, one per node, and returns the first. It
+// avoids the range already assigned to the nodes' public and admin ports.
 func browserPorts(taken []ports) (first int, err error) {
 	for {
 		first, err = provision.FreePorts(len(taken))

@@ -43,7 +43,8 @@ type nodeState struct {
 	// running is true while the process exists. adopted is true if the user started it
 	// manually.
 	running, adopted bool
-	// up is true if the last displayed event was "joined" or "back", not "lost".
+	// up is true if the node was last shown to the user as "joined" or "back". It
+	// becomes false when the node is shown as "lost".
 	up, everUp bool
 	silent     int
 	restartAt  time.Time
@@ -98,9 +99,10 @@ func (c *cluster) getReady(ctx context.Context) error {
 	if err := c.writeFile(); err != nil || c.o.Quiet {
 		return err
 	}
-	// Make this the default cluster of other commands. Do it only once, so that
-	// restarting a node does not take the default away from a newer dev cluster. This
-	// fails if there is no home directory; the commands then need --cluster.
+	// Make this cluster the default for other commands. This happens at startup and
+	// not on node restarts, so that a newer dev cluster stays the default.
+	//
+	// Remember fails if there is no home directory. The user must then pass --cluster.
 	_ = clusterfile.Remember(c.l.clusterFile())
 	return nil
 }
@@ -281,8 +283,8 @@ func (c *cluster) close() {
 	}
 }
 
-// awaitEnd waits for all processes to exit and reports whether they did so within
-// limit.
+// awaitEnd waits for all node processes to exit. It returns false if the time limit
+// expires first.
 func (c *cluster) awaitEnd(limit time.Duration) bool {
 	deadline := time.NewTimer(limit)
 	defer deadline.Stop()

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// order runs do on the goroutine of Run, which owns the processes.
+// order runs the callback on Run's goroutine, which owns the node processes, and waits
+// for the result.
 func (c *cluster) order(ctx context.Context, do func() error) error {
 	done := make(chan error, 1)
 	select {

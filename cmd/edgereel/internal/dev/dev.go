@@ -141,7 +141,8 @@ func takeLock(dir string) (*os.File, error) {
 	return file, nil
 }
 
-// empty removes only the files that the dev command created in dir.
+// empty removes the files that the dev command created in the directory. It leaves
+// other files alone.
 func empty(dir string) error {
 	err := errors.Join(os.RemoveAll(filepath.Join(dir, stateFile)), os.RemoveAll(filepath.Join(dir, "cluster.json")), provision.Folder(dir).Remove())
 	if err != nil {

@@ -21,8 +21,9 @@ const (
 	// tokenLife is the lifetime of the demo tokens. It only has to outlast a typical
 	// run, because every start issues new tokens.
 	tokenLife = 7 * 24 * time.Hour
-	// codeKeyExpired is returned for a transaction ID that is months old. Here it
-	// means that an earlier run funded the player.
+	// codeKeyExpired is the error code for reusing a transaction ID that is months
+	// old. The demo deposits have fixed IDs, so it means that an earlier run funded
+	// the player.
 	codeKeyExpired = "key_expired"
 	// codeKeyExists and codeKeyRevoked mean that an earlier run added the studio key.
 	codeKeyExists  = "key_exists"
@@ -71,8 +72,8 @@ func (c *cluster) fund(ctx context.Context) error {
 	return nil
 }
 
-// openStudio registers this directory's signing key for the studio of the built-in
-// games. It is idempotent.
+// openStudio registers the dev cluster's signing key with the studio that owns the
+// built-in games. It is idempotent.
 func (c *cluster) openStudio(ctx context.Context) error {
 	private, err := dsse.ReadPrivate(c.l.studioKey())
 	if err != nil {
@@ -90,8 +91,8 @@ func (c *cluster) openStudio(ctx context.Context) error {
 	return c.awaitReleases(ctx)
 }
 
-// awaitReleases waits until the registry's first leader has recorded the built-in
-// games and every node has received them.
+// awaitReleases waits until the release registry lists the built-in games on every
+// node. The registry's first leader adds them.
 func (c *cluster) awaitReleases(ctx context.Context) error {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()

@@ -36,8 +36,8 @@ var sites = [...]site{
 
 const (
 	operatorID = "demo"
-	// studioID is the owner of the built-in games, so that the user can push new
-	// versions of them.
+	// studioID is the studio that the dev cluster's user acts as. It owns the built-in
+	// games, so the user can push new versions of them.
 	studioID  = releases.BuiltinStudio
 	studioKey = "studio.key"
 	currency  = "EUR"
@@ -64,7 +64,7 @@ type layout struct {
 	state   state
 	network network
 	store   string
-	// regions is where browsers find the nodes in this run.
+	// regions lists the node addresses that browsers connect to.
 	regions pages.RegionMap
 }
 
@@ -194,7 +194,8 @@ func missing(path string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// makeStudioKey generates the default signing key for pushes if it does not exist.
+// makeStudioKey generates the default signing key for `studio push`, unless the key
+// file exists.
 func (l *layout) makeStudioKey() error {
 	path := l.studioKey()
 	if !missing(path) {
@@ -228,7 +229,7 @@ func (s site) plan(reach, public, admin string) provision.Node {
 		Addresses: config.Addresses{Public: public, Admin: admin},
 		Operators: []config.Operator{{ID: operatorID, Jurisdiction: "demo"}},
 		CORS:      config.CORS{AllowedOrigins: []string{"http://localhost:*", "http://127.0.0.1:*", "http://localhost", "https://localhost:*"}},
-		Limits:    config.Limits{RTPMargin: "0.1"}, // a push is checked in seconds
+		Limits:    config.Limits{RTPMargin: "0.1"}, // a wide margin lets the release checks finish in seconds
 		// A dev cluster enables fault injection whenever the build supports it.
 		Faults: config.Faults{Enabled: config.TakesFaults},
 	}}

@@ -20,7 +20,8 @@ const (
 // pollResult is the result of polling all nodes once.
 type pollResult struct {
 	nodes [len(sites)]nodePoll
-	// leads maps each node to the shards that it leads in the highest known term.
+	// leads maps each node to the shards that it leads. If nodes disagree about a
+	// leader, the highest Raft term wins.
 	leads map[string][]uint32
 }
 
@@ -96,8 +97,8 @@ func askLeads(ctx context.Context, caller *client.NodeCaller) view {
 	return v
 }
 
-// newest merges the views, preferring the highest term, because a partitioned node may
-// still report an old leader.
+// newest returns the shards that each node leads. If the views disagree, the highest
+// Raft term wins, because a partitioned node may still report an old leader.
 func newest(views []view) map[string][]uint32 {
 	best := view{}
 	for _, v := range views {

@@ -17,7 +17,8 @@ type exit struct {
 	reason string
 }
 
-// start launches a node's process and reports its exit on ended.
+// start launches a node's process. When the process exits, an event is sent on the
+// ended channel.
 func start(executable string, l layout, i int, ended chan<- exit) (*os.Process, error) {
 	out, err := os.OpenFile(l.logFile(i), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -59,9 +60,9 @@ func describe(s *os.ProcessState, err error) string {
 	return "ended: " + err.Error()
 }
 
-// nodeEnvironment removes EDGEREEL_ variables that would give all three nodes the same
-// name or port. It keeps the telemetry, limits and raft sections, which the nodes can
-// share.
+// nodeEnvironment returns the environment for a node process. It drops EDGEREEL_*
+// variables, which could give all three nodes the same name or port. The exceptions
+// are the telemetry, limits and raft settings, which the nodes can share.
 func nodeEnvironment(environ []string) []string {
 	var kept []string
 	for _, variable := range environ {

@@ -9,7 +9,8 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 )
 
-// maxRTT is far above the round-trip time of any terrestrial route.
+// maxRTT is the largest round-trip time that --rtt accepts. Real terrestrial routes
+// are far faster.
 const maxRTT = 2 * time.Second
 
 // roundTrip is the emulated round-trip time between two regions.
@@ -63,8 +64,8 @@ func regionNames() []string {
 
 func (r roundTrip) joins(a, b string) bool { return r.a == a && r.b == b || r.a == b && r.b == a }
 
-// delays returns the one-way delays of a site's node. Each end of a route adds half of
-// the round-trip time.
+// delays returns the emulated one-way delays from a site's node to its peers. Each is
+// half of the round-trip time, because the peer adds the other half.
 func delays(all []roundTrip, own site) []config.Delay {
 	var list []config.Delay
 	for _, s := range sites {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// show prints one change.
+// show prints a timestamped event about a node.
 func (c *cluster) show(node, format string, args ...any) {
 	fmt.Fprintf(c.o.Out, "%s  %-11s %s\n", time.Now().Format("15:04:05"), node, fmt.Sprintf(format, args...))
 }

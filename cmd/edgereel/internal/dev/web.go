@@ -30,10 +30,11 @@ type demo struct {
 	Kills bool `json:"kills"`
 }
 
-// web serves the pages on loopback from this process, so that they stay available when
-// a node is killed. Browsers do not trust the cluster's CA. They therefore pin
-// certificate hashes for WebTransport, and send HTTPS calls through this server's
-// proxy.
+// web serves the play page and the console on loopback. It runs in this process, so
+// that the pages stay available when a node is killed.
+//
+// Browsers do not trust the cluster's CA. The pages therefore pin certificate hashes
+// for WebTransport, and use this server as a proxy for HTTPS calls.
 type web struct {
 	listener net.Listener
 	// key is a secret in the printed URL. It keeps other web pages and other local

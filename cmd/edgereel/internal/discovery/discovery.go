@@ -18,7 +18,8 @@ import (
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 )
 
-// Reasons why a node has no status, besides a failed call.
+// These errors explain why a node has no status when the cause is not a failed status
+// call.
 var (
 	ErrNoAddress = errors.New("no responding node knows its address")
 	ErrDead      = errors.New("the other nodes report it as dead")
@@ -28,7 +29,8 @@ var (
 // Node is one member of the cluster.
 type Node struct {
 	Name, Region string
-	// API and Admin are host:port. Only the cluster file knows an admin address.
+	// API and Admin are host:port addresses. Admin is empty unless the cluster file
+	// provides it.
 	API, Admin string
 	// Unlisted means that the cluster file lacks the node.
 	Unlisted bool
@@ -39,11 +41,12 @@ type Node struct {
 
 // Cluster is the result of Find. The caller must close it.
 type Cluster struct {
-	// Nodes are the members, those of the cluster file first.
+	// Nodes lists the cluster's members. Nodes from the cluster file come before
+	// discovered nodes.
 	Nodes []Node
 	// Revoked are the nodes of the cluster file that are no longer members.
 	Revoked []string
-	// Client reaches every node that has a status.
+	// Client can call every node that returned a status.
 	Client *client.Client
 	// Token and Roots are the credential and the CAs of the cluster file.
 	Token string
@@ -79,11 +82,11 @@ func Find(ctx context.Context, file *clusterfile.File, timeout time.Duration) (*
 // Close closes the client.
 func (c *Cluster) Close() {
 	if c.Client != nil {
-		_ = c.Client.Close() // the client made no changes
+		_ = c.Client.Close() // safe to ignore: the client was used only for reads
 	}
 }
 
-// View returns the responses.
+// View returns the status responses of the nodes that responded.
 func (c *Cluster) View() (v View) {
 	for _, n := range c.Nodes {
 		if n.Status != nil {
@@ -124,10 +127,9 @@ func (c *Cluster) ask(ctx context.Context, timeout time.Duration) {
 	asking.Wait()
 }
 
-// checkNames handles the case that the node at an address has an unexpected name. If
-// the entry came from the cluster file and the new name is not in use, checkNames
-// renames the entry. Otherwise it discards the response. It reports whether it renamed
-// any entry.
+// checkNames handles nodes that responded under an unexpected name. It adopts the
+// reported name if the node came from the cluster file and no other node has that
+// name. Otherwise it discards the response. It reports whether it renamed a node.
 func (c *Cluster) checkNames() (renamed bool) {
 	for i := range c.Nodes {
 		n := &c.Nodes[i]

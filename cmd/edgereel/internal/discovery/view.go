@@ -22,7 +22,7 @@ func (v View) Shards() []*edgereelv1.ShardStatus {
 			known := newest[s.GetShard()]
 			if known == nil || cmp.Or(
 				cmp.Compare(s.GetTerm(), known.GetTerm()),
-				cmp.Compare(s.GetLeader(), known.GetLeader()), // a term has one leader, which sorts after ""
+				cmp.Compare(s.GetLeader(), known.GetLeader()), // prefer a known leader to ""; a term never has two leaders
 				cmp.Compare(s.GetAppliedIndex(), known.GetAppliedIndex()),
 			) > 0 {
 				newest[s.GetShard()] = s
@@ -32,8 +32,8 @@ func (v View) Shards() []*edgereelv1.ShardStatus {
 	return slices.SortedFunc(maps.Values(newest), func(a, b *edgereelv1.ShardStatus) int { return cmp.Compare(a.GetShard(), b.GetShard()) })
 }
 
-// Heads returns the highest reported sequence of every known shard. It is 0 for a shard
-// without a responding replica.
+// Heads maps every known shard to the highest ledger sequence number that its replicas
+// reported. The number is 0 if no replica responded.
 func (v View) Heads() map[uint32]uint64 {
 	heads := map[uint32]uint64{}
 	for _, status := range v {
@@ -105,8 +105,8 @@ func (v View) Names() []string {
 	return slices.Compact(names)
 }
 
-// Member returns what gossip knows of a node, preferring a report that it is alive. It
-// returns nil if no responding node knows it.
+// Member returns a node's gossip membership entry. If the responses disagree, it
+// prefers an entry in the "alive" state. It returns nil if no response lists the node.
 func (v View) Member(node string) (found *edgereelv1.Member) {
 	for _, status := range v {
 		for _, m := range status.GetMembers() {

@@ -16,9 +16,9 @@ func (c *cluster) addresses() {
 	}
 }
 
-// blockedPeers returns the peers that failed to reach node's address between the two
-// readings of the metrics. Peers test that address only when node asks them to, so a
-// failed test also proves that node is running.
+// blockedPeers returns the peers that failed to reach the given node's address between
+// the two metrics scrapes. Peers test the address only at the node's request, so a
+// failed test also proves that the node is running.
 func (c *cluster) blockedPeers(node string) (peers []string) {
 	for _, n := range c.nodes {
 		if n.Metrics.grown("edgereel_peer_address_failures_total", "peer")[node] > 0 {

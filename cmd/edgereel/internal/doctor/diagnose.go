@@ -69,9 +69,9 @@ func (c *cluster) warn(check, says, do string) {
 	c.found = append(c.found, finding.Warn(check, says, do))
 }
 
-// access reports a problem with the token or CA in the user's cluster file. If a node
-// rejects the token as expired or not yet valid while most nodes accept it, access
-// reports that node's clock instead.
+// access reports a problem with the access token or CA in the user's cluster file. If
+// most nodes accept the token but one rejects it as expired or not yet valid, the
+// finding blames that node's clock instead.
 func (c *cluster) access() {
 	for _, n := range c.nodes {
 		if n.Silence.ByTime && len(c.silent) <= len(c.nodes)/2 {
@@ -85,7 +85,8 @@ func (c *cluster) access() {
 	}
 }
 
-// stoppedBy returns the shards in which node votes and that have lost their quorum.
+// stoppedBy returns the shards that have lost their quorum and have the given node as
+// a voter.
 func (c *cluster) stoppedBy(node string) (stopped []uint32) {
 	for _, s := range c.view.Shards() {
 		if slices.Contains(s.GetVoters(), node) && !c.majority(s.GetVoters()) {
@@ -184,7 +185,7 @@ func (c *cluster) answers(node string) bool {
 	return slices.ContainsFunc(c.nodes, func(n Node) bool { return n.Name == node && n.Status != nil })
 }
 
-// leaders reports groups that have no leader although a quorum of their voters
+// leaders reports Raft groups that have no leader although a quorum of their voters
 // responds.
 func (c *cluster) leaders() {
 	for _, s := range c.view.Shards() {

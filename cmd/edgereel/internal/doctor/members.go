@@ -12,8 +12,10 @@ import (
 
 const updateFile = "`edgereel cluster login` updates the cluster file"
 
-// silence reports the nodes that did not respond. This is a failure for a voter and
-// for an edge node that the cluster file lists. For other nodes it is a warning.
+// silence reports the nodes that did not respond. The finding is a failure, except in
+// two cases that get a warning:
+//   - The node is known to be a non-voter and is not in the cluster file.
+//   - Gossip reports the node as alive, but another node responds at its address.
 func (c *cluster) silence() {
 	for _, n := range c.nodes {
 		if n.Status != nil || n.Silence.Ours || len(c.blockedPeers(n.Name)) > 0 {
@@ -47,7 +49,8 @@ func (c *cluster) unseenShards() {
 	}
 }
 
-// voterCounts reports the groups that have fewer than three voters, or an even number.
+// voterCounts warns about Raft groups whose number of voters is even or less than
+// three.
 func (c *cluster) voterCounts() {
 	count := func(group string, voters []string) {
 		switch n := len(voters); {

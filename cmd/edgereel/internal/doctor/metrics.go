@@ -17,7 +17,7 @@ import (
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
-// Metrics are two readings of a node's metrics.
+// Metrics holds two readings of a node's metrics, taken a few seconds apart.
 type Metrics struct {
 	// Text is the second reading, in the Prometheus text format.
 	Text          []byte
@@ -53,8 +53,9 @@ func readMetrics(ctx context.Context, c *discovery.Cluster, n discovery.Node) (*
 }
 
 // fetchMetrics gets a node's metrics through the status call. It scrapes the admin
-// address instead if the node returned no status, or if it runs v0.2.0 or older. Those
-// versions reject with_metrics, and are recognized by not reporting shard ids.
+// address instead if the node returned no status or runs v0.2.0 or older. Those
+// releases reject the call's with_metrics field. They can be recognized because their
+// status has no shard IDs.
 func fetchMetrics(ctx context.Context, c *discovery.Cluster, n discovery.Node) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
 	defer cancel()
@@ -105,8 +106,8 @@ func (m *Metrics) gauge(name string) (sum float64, ok bool) {
 	return sum, true
 }
 
-// grown returns the increase of a counter between the two readings, for each value of
-// label.
+// grown returns the increase of a counter between the two readings, grouped by the
+// given label.
 func (m *Metrics) grown(name, label string) map[string]float64 {
 	if m == nil || m.after[name] == nil {
 		return nil

@@ -19,7 +19,8 @@ type Silence struct {
 	Says, Do string
 	// Ours means that the cause is the token or CA in the caller's cluster file.
 	Ours bool
-	// ByTime means that the node rejected the token as expired or not yet valid.
+	// ByTime means that the node rejected the access token as expired or not yet
+	// valid.
 	ByTime bool
 }
 

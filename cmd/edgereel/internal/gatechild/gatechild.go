@@ -39,8 +39,8 @@ const tellEvery = 100 * time.Millisecond
 func Run(ctx context.Context, o Options, args []string, in io.Reader, out io.Writer) error {
 	w := &writer{out: json.NewEncoder(out)}
 	if !o.Limited {
-		// limitAndStartAgain returns only on failure, which is never the module's
-		// fault.
+		// limitAndStartAgain re-executes the process, so it returns only on failure.
+		// Report that as a failure of the sandbox, not of the game module.
 		return w.line(push.ChildLine{Failed: limitAndStartAgain(o, append(args, "--limited")).Error()})
 	}
 	job, err := readJob(in)
@@ -110,7 +110,8 @@ func (w *writer) do(ctx context.Context, c *push.ChildJob) error {
 	return w.line(last)
 }
 
-// phase runs one phase and returns its final output line.
+// phase runs one phase of a module's release checks and returns the output line that
+// holds the result.
 func phase(ctx context.Context, c *push.ChildJob, job push.Job, tell func(string, uint64, uint64)) (push.ChildLine, error) {
 	in := &push.InProcess{Workers: c.Workers, Loaded: forbidNewFiles}
 	switch c.Phase {

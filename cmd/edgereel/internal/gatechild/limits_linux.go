@@ -19,7 +19,7 @@ const (
 // per thread, and only the calling thread survives an exec. Setting them on a locked
 // thread just before the exec makes every thread of the new program inherit them.
 func limitAndStartAgain(o Options, args []string) error {
-	runtime.LockOSThread() // and never unlocked
+	runtime.LockOSThread() // stays locked until the exec
 	for _, l := range []struct {
 		name     string
 		resource int
@@ -62,9 +62,9 @@ func keepNoFiles() {
 	}
 }
 
-// forbidNewFiles stops the process from opening files, and is called once the module
-// has been read. It first waits on a timer, so that the runtime opens the descriptors
-// that timers need.
+// forbidNewFiles stops the process from opening files. It is called once the module
+// has been read. The Go runtime opens file descriptors when a timer is first used, so
+// forbidNewFiles uses a timer before it sets the limit.
 func forbidNewFiles() error {
 	timer := time.NewTimer(0)
 	<-timer.C

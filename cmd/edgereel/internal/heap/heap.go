@@ -8,10 +8,10 @@ import "runtime"
 // collect many times a second and spend a fifth of its CPU time doing so.
 const RoomBytes = 96 << 20
 
-// Room allocates the ballast and keeps it live until release is called. The ballast is
-// never written, so it uses address space but no physical memory. It lets up to twice
-// its size in garbage accumulate. That cost is fixed, whereas a higher GOGC would cost
-// gigabytes on a node with ten million wallets.
+// Room allocates the ballast and keeps it live until the returned function is called.
+// The ballast is never written, so it uses no physical memory itself. It lets up to
+// 2*RoomBytes of garbage accumulate between collections. That overhead is fixed,
+// whereas a higher GOGC would cost gigabytes on a node with ten million wallets.
 func Room() (release func()) {
 	room := make([]byte, RoomBytes)
 	return func() { runtime.KeepAlive(room) }

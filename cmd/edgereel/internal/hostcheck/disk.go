@@ -20,8 +20,8 @@ const (
 	slowSync = 10 * time.Millisecond
 )
 
-// dataFolder returns path if that directory exists, and otherwise its nearest existing
-// ancestor.
+// dataFolder returns the given directory if it exists, and otherwise its nearest
+// existing ancestor.
 func dataFolder(path string) string {
 	for {
 		if info, err := os.Stat(path); err == nil && info.IsDir() {
@@ -35,7 +35,7 @@ func dataFolder(path string) string {
 	}
 }
 
-// syncSpeed converts the result of syncTimes to a finding.
+// syncSpeed turns the measured fsync latencies into a finding.
 func syncSpeed(took []time.Duration, err error) finding.Finding {
 	const check = "disk speed"
 	if err != nil {

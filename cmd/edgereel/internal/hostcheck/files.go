@@ -11,7 +11,8 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// soon matches the threshold of the certificate expiry alert.
+// soon is how long before a certificate's expiry the check starts to warn. The
+// Prometheus alert uses the same threshold.
 const soon = 21 * 24 * time.Hour
 
 func credentials(cfg config.Config) (*transport.Credentials, error) {

@@ -15,12 +15,13 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 )
 
-// Run runs all checks. It retries unreachable peers until wait has elapsed.
+// Run runs all checks. It retries unreachable peers for up to the given duration.
 func Run(ctx context.Context, cfg config.Config, wait time.Duration) []finding.Finding {
 	return append(Beside(cfg), network(ctx, cfg, wait)...)
 }
 
-// Beside runs only the checks that work while the node is running.
+// Beside runs the checks that do not need the node's ports, so it can be used while
+// the node is running.
 func Beside(cfg config.Config) []finding.Finding {
 	folder := dataFolder(cfg.Data)
 	return slices.Concat(keyProviders(cfg), []finding.Finding{certificate(cfg, time.Now()), keys(cfg), syncSpeed(syncTimes(folder))}, archive(cfg.Storage.Archive.Folder), system(folder))

@@ -11,8 +11,8 @@ import (
 	"github.com/edgereel/edgereel/node/config"
 )
 
-// keyProviders returns a finding for each provider that wraps a key. Unwrapped keys
-// produce none.
+// keyProviders returns a finding for each key provider (age or transit) that encrypts
+// one of the node's key files. Unencrypted files have no provider to check.
 func keyProviders(cfg config.Config) (found []finding.Finding) {
 	paths, err := cfg.SecretFiles()
 	files := secretfile.Probe(context.Background(), paths)
@@ -40,9 +40,9 @@ func keyProviders(cfg config.Config) (found []finding.Finding) {
 	return found
 }
 
-// unlessWrapped chooses the advice for a key that failed to load. It normally returns
-// do. If the provider that decrypts the key is unavailable, it returns different
-// advice, because the key itself may be fine and should not be replaced.
+// unlessWrapped chooses the advice for a key file that failed to load. It normally
+// returns the caller's advice. If the provider that decrypts the file is unavailable,
+// it advises fixing the provider, because the key itself may be fine.
 func unlessWrapped(err error, do string) string {
 	if errors.Is(err, secretfile.ErrLocked) {
 		return "fix a key provider first"

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// enoughFiles allows for several thousand TCP connections plus the node's own
-	// files.
+	// enoughFiles is the recommended limit on open files. It allows for several
+	// thousand TCP connections plus the node's own files.
 	enoughFiles = 10_000
 	// enoughBuffer is the send and receive buffer size that quic-go requests.
 	enoughBuffer = 7 << 20
@@ -82,8 +82,8 @@ func grantedBuffers() (receive, send int, err error) {
 	return receive, send, nil
 }
 
-// granted requests a socket buffer and returns its actual size. It exceeds the system
-// limit if the process has the privilege to.
+// granted requests a socket buffer and returns the size that the kernel granted. It
+// first tries the privileged socket option, which ignores the system's size limit.
 func granted(fd, force, option int) (int, error) {
 	if unix.SetsockoptInt(fd, unix.SOL_SOCKET, force, enoughBuffer) != nil {
 		if err := unix.SetsockoptInt(fd, unix.SOL_SOCKET, option, enoughBuffer); err != nil {

@@ -9,7 +9,8 @@ import (
 	"github.com/edgereel/edgereel/node/telemetry"
 )
 
-// withFaults returns open unchanged, because this build has no fault injection.
+// withFaults returns the Open function unchanged, because this build has no fault
+// injection.
 func withFaults(_ config.Config, _ *telemetry.Telemetry, _ *http.ServeMux, open Open) (Open, error) {
 	return open, nil
 }

@@ -63,7 +63,7 @@ type Node interface {
 	Run(ctx context.Context) error
 	// Failed returns a channel that is closed when the node hits a fatal error.
 	Failed() <-chan struct{}
-	// Close frees everything; it is called after Run.
+	// Close releases the node's resources. It is called after Run returns.
 	Close() error
 }
 
@@ -97,7 +97,7 @@ const flushTime = 2 * time.Second
 // Run runs a node until ctx is done or a signal requests a graceful shutdown.
 func Run(ctx context.Context, o Options) error { return RunWith(ctx, o, openNode) }
 
-// RunWith is like Run but creates the node with open.
+// RunWith is like Run but uses the given function to create the node.
 func RunWith(ctx context.Context, o Options, open Open) error {
 	cfg, err := config.Load(o.Config)
 	if err != nil {
@@ -129,7 +129,7 @@ func RunWith(ctx context.Context, o Options, open Open) error {
 }
 
 // renewAfter is how long the node waits before it replaces a diverged replica. The
-// delay lets Prometheus fire its alert.
+// delay gives Prometheus time to alert on the divergence.
 const renewAfter = 3 * time.Minute
 
 // process holds the state that survives an in-process restart of the node.
@@ -211,8 +211,8 @@ func (p *process) runWith(ctx context.Context, tel *telemetry.Telemetry, renewAf
 	if err != nil {
 		return fmt.Errorf("open node: %w", err)
 	}
-	// Write the PID file only after open succeeds, so that a second process on the
-	// same directory cannot overwrite it.
+	// Write the PID file only after the node has opened its data directory. A second
+	// process fails to open that directory, so it cannot overwrite the file.
 	removePID, err := writePID(cfg.Data)
 	if err != nil {
 		return errors.Join(err, n.Close())
@@ -305,7 +305,7 @@ func (a *admin) close() error {
 }
 
 // PIDFile is the file in the data directory that holds the node's process ID. It is
-// removed on exit. If the process is killed, it remains until the next start.
+// removed on exit. If the process is killed, the file remains until the next start.
 const PIDFile = "node.pid"
 
 func writePID(data string) (remove func(), err error) {

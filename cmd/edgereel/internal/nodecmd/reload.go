@@ -44,8 +44,9 @@ type reloadOrder struct {
 	answer chan Reloaded
 }
 
-// reloadOn reloads on every SIGHUP and every POST /reload until end is called. Until
-// then, its goroutine owns p.cfg.
+// reloadOn starts a goroutine that reloads the node's certificates and configuration
+// on every SIGHUP and POST /reload. The goroutine owns p.cfg until the returned
+// function stops it.
 func (p *process) reloadOn(ctx context.Context, n Node, mux *http.ServeMux, log *slog.Logger) (end func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	orders := make(chan reloadOrder)
@@ -131,7 +132,8 @@ func digestOf(path string) (string, error) {
 	return fmt.Sprintf("%x", sha256.Sum256(text)), err
 }
 
-// Reload asks the local node that uses the configuration at path to reload it.
+// Reload asks a node on this host to reload its configuration. The path of the
+// configuration file identifies the node.
 func Reload(ctx context.Context, path string, dryRun bool) (r Reloaded, _ error) {
 	cfg, err := config.Read(path)
 	if err != nil {

@@ -21,14 +21,15 @@ const (
 	sendTimeout = time.Second
 )
 
-// Service reports the state of a service. Each function returns "" if the service is
-// ready or live, and otherwise the reason. Neither may block.
+// Service reports the health of a service. Ready and Live each return "" if their
+// check passes, and otherwise the reason why it fails. Neither may block.
 type Service struct {
 	Ready, Live func() string
 }
 
-// Start sends notifications until ctx is done or end is called, and then announces
-// that the service is stopping. If it returns an error, no notifications are sent.
+// Start sends notifications to systemd in the background. When ctx is done or the
+// returned function is called, a last notification announces that the service is
+// stopping. If Start returns an error, no notifications are sent.
 func Start(ctx context.Context, getenv func(string) string, s Service) (end func(), err error) {
 	path := getenv("NOTIFY_SOCKET")
 	if path == "" {
@@ -57,7 +58,8 @@ func beat(getenv func(string) string) time.Duration {
 	return time.Duration(limit) * time.Microsecond / 3
 }
 
-// notifier tracks the notifications sent so far. The goroutine of run owns it.
+// notifier tracks the notifications sent so far. Only the goroutine that calls
+// notifier.run may use it.
 type notifier struct {
 	Service
 	conn   net.Conn

@@ -35,8 +35,8 @@ func (n node) isDown() bool { return n.down != nil }
 type nodes []node
 
 // awaitHealthy waits until the cluster can tolerate a node restart. It first waits
-// until serve returns nil, and notes each shard's highest sequence number. It then
-// waits for every replica to reach that number.
+// until the nodes pass the caller's check, and notes each shard's highest sequence
+// number. It then waits for every replica to reach its shard's number.
 func (r *Roll) awaitHealthy(ctx context.Context, w retryPolicy, serve func(nodes) error) (all nodes, err error) {
 	var heads map[uint32]uint64
 	err = w.until(ctx, func() (err error) {
@@ -88,7 +88,8 @@ func (all nodes) serve() error {
 	return nil
 }
 
-// serveWith is like serve but also requires the named node to run release.
+// serveWith returns an error unless all nodes are up and the named node runs the given
+// release.
 func (all nodes) serveWith(name, release string) error {
 	for _, n := range all {
 		if n.GetNode() == name && !n.isDown() && n.GetVersion() != release {
@@ -119,7 +120,7 @@ func (all nodes) check() error {
 	return nil
 }
 
-// keepsRegistry reports whether the node is a registry voter.
+// keepsRegistry reports whether the node is a voter of the release registry.
 func (n node) keepsRegistry() bool { return slices.Contains(n.GetRegistry().GetVoters(), n.GetNode()) }
 
 // knows returns the voters and live members that the node reports.
@@ -190,8 +191,9 @@ func (all nodes) heads() map[uint32]uint64 {
 	return heads
 }
 
-// agree checks that all replicas have reached the sequence numbers in heads and have
-// the same chain hash there.
+// agree checks that every replica has reached its Raft group's target sequence number,
+// heads[shard]. It also checks that the replicas of each shard have identical chain
+// hashes at that number.
 func (all nodes) agree(ctx context.Context, heads map[uint32]uint64) error {
 	type said struct{ node, hash string }
 	last := map[uint32]said{}
@@ -206,7 +208,7 @@ func (all nodes) agree(ctx context.Context, heads map[uint32]uint64) error {
 			}
 			hash, err := n.caller.HashAt(ctx, shard, seq)
 			if err != nil {
-				return fmt.Errorf("%s returned no hash for shard %d: %s", n.GetNode(), shard, err.Error()) // not wrapped, so that it is retried: the journal may lag briefly
+				return fmt.Errorf("%s returned no hash for shard %d: %s", n.GetNode(), shard, err.Error()) // the journal may lag briefly; wrapping with %w could prevent a retry
 			}
 			if other, seen := last[shard]; seen && other.hash != hash {
 				return finalError{fmt.Errorf("%s and %s differ in shard %d at sequence %d", other.node, n.GetNode(), shard, seq)}

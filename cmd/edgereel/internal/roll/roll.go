@@ -39,7 +39,8 @@ type Roll struct {
 	// restarts.
 	Drain func(ctx context.Context, node string) error
 	// Pause is how long to monitor the cluster after each restart. Within is the
-	// timeout for a node to restart, and for it to become healthy.
+	// timeout for restarting a node. It applies again to the wait for the cluster to
+	// become healthy.
 	Pause, Within time.Duration
 	Tell          func(format string, args ...any)
 }
@@ -86,8 +87,8 @@ func (r *Roll) Run(ctx context.Context) (restarted []string, err error) {
 }
 
 // ofFirstRelease reports whether the node is up and runs v0.1.0. Such a node must be
-// drained first, because it can return wrong sequence numbers if it is stopped while
-// leading. Later releases shut down safely.
+// drained before a restart, because it can return wrong sequence numbers if it is
+// stopped while leading a shard. Later releases shut down safely.
 func (n node) ofFirstRelease(ctx context.Context) (bool, error) {
 	if n.isDown() {
 		return false, nil
@@ -99,8 +100,9 @@ func (n node) ofFirstRelease(ctx context.Context) (bool, error) {
 	return err != nil, nil
 }
 
-// drain waits until the node leads no shard. That can take a while, so it then checks
-// the cluster's health again and returns the new state.
+// drain makes the node transfer leadership of all its shards. That can take a while,
+// so drain then checks the cluster's health again and returns the current status of
+// all nodes.
 func (r *Roll) drain(ctx context.Context, name string) (nodes, error) {
 	r.Tell("%s: draining", name)
 	if err := r.retry().until(ctx, func() error { return r.Drain(ctx, name) }); err != nil {
@@ -122,8 +124,8 @@ func (r *Roll) begin(ctx context.Context) (nodes, error) {
 	return all, nil
 }
 
-// restartNode restarts one node and returns the cluster's new state. It checks for new
-// failures by comparing with the earlier state, passed as before.
+// restartNode restarts one node and returns the new status of all nodes. It detects
+// new failures by comparing with their status from before the restart.
 func (r *Roll) restartNode(ctx context.Context, name string, before nodes) (nodes, error) {
 	limited, cancel := context.WithTimeout(ctx, r.Within)
 	defer cancel()
@@ -174,7 +176,7 @@ func (r *Roll) Activate(ctx context.Context) (release string, err error) {
 func (all nodes) hold(ctx context.Context, held bool) (pending []string, err error) {
 	for _, n := range all {
 		if n.down != nil {
-			continue // the holds of the other nodes are enough
+			continue // skip it: the hold on the other nodes is enough to block activation
 		}
 		groups, err := n.caller.Hold(ctx, held)
 		if err != nil && !firstRelease(err) {
@@ -187,8 +189,8 @@ func (all nodes) hold(ctx context.Context, held bool) (pending []string, err err
 	return pending, nil
 }
 
-// firstRelease reports whether err shows that the node lacks the procedure, as v0.1.0
-// does.
+// firstRelease reports whether a call failed because the node does not implement the
+// RPC. Callers use this to recognize v0.1.0 nodes.
 func firstRelease(err error) bool { return client.CodeOf(err) == "unknown_procedure" }
 
 // refused reports whether err is a permanent rejection, such as an invalid token.
@@ -208,8 +210,8 @@ type retryPolicy struct {
 
 func (r *Roll) retry() retryPolicy { return retryPolicy{r.Within, r.Tell} }
 
-// until calls look until it succeeds, fails permanently or the timeout expires. It
-// reports each temporary failure through tell.
+// until retries a check until it succeeds, it fails permanently, or the timeout
+// expires. It reports each temporary failure as a progress message.
 func (w retryPolicy) until(ctx context.Context, look func() error) error {
 	for end := time.Now().Add(w.within); ; {
 		err := look()
@@ -229,9 +231,9 @@ func (w retryPolicy) until(ctx context.Context, look func() error) error {
 	}
 }
 
-// todo returns the nodes that do not run release, in restart order. A node that is
-// down comes first, because no other node can be restarted until it is back. Edge
-// nodes come next, and the nodes that lead the most shards come last.
+// todo returns the nodes that do not yet run the given release, in restart order. A
+// node that is down comes first, because no other node can be restarted until it is
+// back. Edge nodes come next, and the nodes that lead the most shards come last.
 func (all nodes) todo(release string) nodes {
 	rest := slices.DeleteFunc(slices.Clone(all), func(n node) bool { return n.GetVersion() == release })
 	slices.SortStableFunc(rest, func(a, b node) int {

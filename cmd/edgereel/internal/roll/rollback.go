@@ -5,10 +5,12 @@ import (
 	"slices"
 )
 
-// serveButOne is like serve, but tolerates one down node at the start of a rollback. A
-// rollback is needed most when the new binary fails to start, and restarting a node
-// that is already down does not endanger the quorum. The other nodes must also see it
-// as down, and none of them may run a release older than the target.
+// serveButOne checks that all nodes are up, but tolerates one down node at the start
+// of a rollback. The other nodes must also see that node as down, and none of them may
+// run a release older than the target release.
+//
+// The exception allows a rollback when the new binary fails to start. It is safe
+// because restarting a node that is already down does not endanger the quorum.
 func (all nodes) serveButOne(release string) error {
 	i := slices.IndexFunc(all, node.isDown)
 	if i < 0 {
@@ -26,10 +28,10 @@ func (all nodes) serveButOne(release string) error {
 	return nil
 }
 
-// mayGoTo returns an error if it is too late to roll back to release. It is too late
-// if all voters run a later release and none of them is holding back the new ledger
-// version. Their Raft groups have then activated that version or are about to
-// (PROTOCOL 3).
+// mayGoTo returns an error if it is too late to roll back to the given release. It is
+// too late once every voter runs a later release and no voter is blocking activation
+// of the new ledger version. The Raft groups have then activated that version or are
+// about to (PROTOCOL 3).
 func (all nodes) mayGoTo(release string) error {
 	voters := slices.DeleteFunc(slices.Clone(all), func(n node) bool { return len(n.GetShards()) == 0 })
 	open := func(n node) bool { return n.GetHeld() || !precedes(release, n.GetVersion()) }
@@ -39,8 +41,8 @@ func (all nodes) mayGoTo(release string) error {
 	return fmt.Errorf("%s is activated, and a node running %s may be unable to read its data: upgrade to a later release instead", voters[0].GetVersion(), release)
 }
 
-// precedes reports whether version a is older than b. It returns false unless both
-// have the form major.minor.patch.
+// precedes reports whether the first release is older than the second. It returns
+// false if either is not of the form major.minor.patch.
 func precedes(a, b string) bool {
 	numbers := func(release string) []int {
 		n := make([]int, 3)

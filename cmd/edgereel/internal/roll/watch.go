@@ -27,11 +27,12 @@ var (
 	steadyFaults = slices.Concat(ownFaults, []string{"no_leader", "unavailable"})
 )
 
-// watch polls the cluster for r.Pause after a restart and returns the last state. It
-// fails if a node counts new serious errors, or if the cluster stays unhealthy for
-// troubleTime. The second check detects a stalled shard. Error counters cannot do
-// that, because a stall causes the same retryable errors as a normal leadership
-// transfer.
+// watch polls the nodes for r.Pause after a restart and returns their last status. It
+// fails if a node's metrics show new serious errors.
+//
+// It also fails if the cluster stays unhealthy for troubleTime, which is how it
+// detects a stalled shard. Error counters cannot show a stall, because a normal
+// leadership transfer causes the same retryable errors.
 func (r *Roll) watch(ctx context.Context, restarted string, last nodes) (nodes, error) {
 	short := retryPolicy{troubleTime, func(string, ...any) {}}
 	for end := time.Now().Add(r.Pause); ; {
@@ -60,9 +61,9 @@ func (all nodes) forget(name string) nodes {
 	return rest
 }
 
-// failedSince compares the nodes with their earlier state, before. It returns an error
+// failedSince compares the nodes' metrics with an earlier reading. It returns an error
 // if a node has since restarted, had a game module fail, or rejected a call with one
-// of the codes in faults.
+// of the given error codes.
 func (all nodes) failedSince(before nodes, faults []string) error {
 	for i, n := range all {
 		if n.countersReset(before[i]) {

@@ -54,7 +54,8 @@ func (d *decoder) u32() uint32 {
 
 func (d *decoder) name() string { return string(d.bytes(d.u32())) }
 
-// vector calls f for each element while there is no error.
+// vector reads the length of a WebAssembly vector and calls f to decode each element.
+// It stops at the first decoding error.
 func (d *decoder) vector(f func()) {
 	for n := d.u32(); n > 0 && d.err == nil; n-- {
 		f()
@@ -221,7 +222,7 @@ func (b *binary) code(d *decoder, constant bool) {
 		case op == 0xfc:
 			b.prefixed(d)
 		case op > 0xc4 || op >= 0x06 && op <= 0x0a || op >= 0x12 && op <= 0x19 || op >= 0x1c && op <= 0x1f || op >= 0x25 && op <= 0x27:
-			d.b = nil // unsupported opcode; the host's error names it
+			d.b = nil // stop at an unsupported opcode; the sandbox reports it when it rejects the module
 		}
 	}
 }

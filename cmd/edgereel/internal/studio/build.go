@@ -49,7 +49,7 @@ Examples:
   edgereel studio build owl-run --out owl.wasm --json`
 }
 
-// Do builds the project and prints the report. Compiler output goes to log.
+// Do builds the project and prints the report. Compiler output goes to the log writer.
 func (b *Build) Do(ctx context.Context, out, log io.Writer) error {
 	file := cmp.Or(b.Out, filepath.Join(b.Dir, "game.wasm"))
 	c, err := Compile(ctx, b.Dir, file, log)
@@ -103,8 +103,9 @@ type Compiled struct {
 	Version  string // the compiler's version string
 }
 
-// Compile builds the project in dir and writes the module to out. If the build fails,
-// out is unchanged. Compile returns ErrUsage if dir is not a project.
+// Compile builds a project directory into a module file. If the build fails, an
+// existing module file is left unchanged. Compile returns ErrUsage if the directory is
+// not a project.
 func Compile(ctx context.Context, dir, out string, log io.Writer) (Compiled, error) {
 	p, err := detect(dir)
 	if err != nil {

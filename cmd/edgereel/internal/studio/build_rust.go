@@ -11,11 +11,13 @@ import (
 	"time"
 )
 
-// rustTargets lists the supported targets in order of preference. The second enables
-// more WebAssembly features as the compiler evolves.
+// rustTargets lists the supported targets in order of preference. wasm32v1-none is
+// preferred because its WebAssembly feature set is fixed, whereas
+// wasm32-unknown-unknown gains features with newer compilers.
 var rustTargets = []string{"wasm32v1-none", "wasm32-unknown-unknown"}
 
-// systemRustc lists where distributions install rustc, which rustup shadows in PATH.
+// systemRustc lists where Linux distributions install rustc. A PATH lookup misses
+// these compilers if rustup's rustc comes first.
 var systemRustc = []string{"/usr/bin/rustc", "/usr/local/bin/rustc"}
 
 // rustChain is a Rust toolchain that has the standard library for a WebAssembly
@@ -42,8 +44,8 @@ func (c *compilation) rust(ctx context.Context) (string, error) {
 	return c.ask(ctx, chain.rustc, "--version") + ", " + chain.target, c.keep(built)
 }
 
-// rustChain finds a compiler with a standard library for wasm32. The first rustc in
-// PATH often lacks it even though the system's rustc has it.
+// rustChain finds a Rust compiler that has the wasm32 standard library. It tries
+// several, because the first rustc in PATH often lacks that library.
 func (c *compilation) rustChain(ctx context.Context) (rustChain, error) {
 	why := "rustc was not found"
 	for _, name := range append([]string{"rustc"}, c.rustc...) {

@@ -45,7 +45,7 @@ Examples:
   edgereel studio check game.wasm --par par.json --json | jq '.checks[] | select(.verdict == "fail")'`
 }
 
-// Do checks and reports.
+// Do runs the release checks on the module and prints the report.
 func (k *Check) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	wasm, err := read(k.Module)
 	if err != nil {

@@ -96,7 +96,7 @@ Examples:
   edgereel studio exact game.wasm --mode base --json | jq -r '.rtp_num + "/" + .rtp_den'`
 }
 
-// Do enumerates the mode and prints the report.
+// Do enumerates every draw sequence of the bet mode and prints the report.
 func (e *Exact) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	m, host, err := load(ctx, e.Module)
 	if err != nil {
@@ -161,7 +161,7 @@ func newExactReport(mode string, stakeMinor int64, res *proof.ExactResult) *Exac
 		r.Opening.RTPNum, r.Opening.RTPDen = fraction(o.RTP)
 		r.Opening.ClosesNum, r.Opening.ClosesDen = fraction(o.Closes)
 	}
-	if r.RTPDeclared = r.RTP; res.RTPOptimal == nil { // nothing to choose
+	if r.RTPDeclared = r.RTP; res.RTPOptimal == nil { // the player has no choices, so every strategy has the same RTP
 		r.RTPOptimal, r.RTPWorst = r.RTP, r.RTP
 		res.RTPOptimal, res.RTPWorst = res.RTP, res.RTP
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/edgereel/edgereel/gamelogic/meter"
 )
 
-// findings lists the rules that a rejected binary violates. A host reports only the
-// first violation, in err. The others come from the decoded binary.
+// findings lists the rules that a rejected module violates. The sandbox's error names
+// only the first violation, so findings searches the decoded binary for others.
 func (b *binary) findings(err error, r *InspectReport) []Finding {
 	list := []Finding{{"abi", r.Refusal}}
 	var rule *meter.RefusedError

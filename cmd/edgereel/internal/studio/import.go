@@ -77,7 +77,7 @@ Examples:
   edgereel studio import stake-engine publish_files --id copper-well-94 --family copper-well --variant rtp-94 --version 1.1.0`
 }
 
-// Do imports and reports.
+// Do converts Stake Engine output to a table game and prints the report.
 func (i *ImportTable) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	name, path := cmp.Or(i.Name, i.ID), cmp.Or(i.Out, i.ID+".table")
 	err := table.Import(path, table.ImportConfig{
@@ -123,7 +123,8 @@ func writeSheet(path string, g *table.Game) error {
 	return nil
 }
 
-// openTable opens and hashes a table. done closes the game and the file.
+// openTable opens and hashes a table game's file. The returned function closes the
+// game and the file.
 func openTable(path string) (g *table.Game, size int64, done func(), err error) {
 	f, err := os.Open(path)
 	if err != nil {

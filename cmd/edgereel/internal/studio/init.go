@@ -47,7 +47,7 @@ Examples:
 
 var gameID = regexp.MustCompile(`^[a-z][a-z0-9-]{0,62}$`)
 
-// Do writes the project and reports.
+// Do creates the project's files and lists them.
 func (i *Init) Do(out io.Writer) error {
 	if !gameID.MatchString(i.Name) {
 		return fmt.Errorf("%w: %q is not a valid game id: use at most 63 lower-case letters, digits and dashes, starting with a letter", ErrUsage, i.Name)

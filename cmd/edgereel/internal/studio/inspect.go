@@ -80,7 +80,7 @@ Examples:
   edgereel studio inspect game.wasm --json | jq .manifest`
 }
 
-// Do inspects and reports.
+// Do prints the module's contents and whether a node would accept it.
 func (i *Inspect) Do(ctx context.Context, out io.Writer) error {
 	wasm, err := read(i.Module)
 	if err != nil {

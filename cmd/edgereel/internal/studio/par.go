@@ -37,7 +37,7 @@ Examples:
   edgereel studio check game.wasm --par par.json`
 }
 
-// maxSheetWins is the maximum number of distinct wins that a sheet lists.
+// maxSheetWins is the maximum number of distinct win amounts that a PAR sheet lists.
 const maxSheetWins = 2000
 
 // Do enumerates all modes and writes the PAR sheet.
@@ -70,8 +70,8 @@ func (c *Par) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	return nil
 }
 
-// sheet enumerates every mode and builds the PAR sheet. whole is false if any mode is
-// too large.
+// sheet enumerates the outcomes of every bet mode and builds the PAR sheet. The
+// boolean result is false if a mode was too large to enumerate.
 func (c *Par) sheet(ctx context.Context, game gamelogic.Game, p *Progress) (sheet *gate.PAR, whole bool, err error) {
 	m := game.Manifest()
 	sheet = &gate.PAR{
@@ -104,8 +104,8 @@ func (c *Par) sheet(ctx context.Context, game gamelogic.Game, p *Progress) (shee
 	return sheet, whole, nil
 }
 
-// fill copies the exact figures into f. It keeps declared figures that are correctly
-// rounded.
+// fill copies a bet mode's exact statistics into its PAR sheet entry. It keeps the
+// declared RTP and hit frequency if they are correct roundings of the exact values.
 func fill(f *gate.PARMode, res *proof.ExactResult, stakeMinor int64) {
 	f.RTP, f.RTPFraction = declaredOr(f.RTP, res.RTP), res.RTP.RatString()
 	f.HitFrequency, f.HitFraction = declaredOr(f.HitFrequency, res.HitFrequency), res.HitFrequency.RatString()
@@ -133,7 +133,8 @@ func fill(f *gate.PARMode, res *proof.ExactResult, stakeMinor int64) {
 	}
 }
 
-// declaredOr returns declared if exact rounds to it, and the exact value otherwise.
+// declaredOr returns the declared decimal string if it is a correct rounding of the
+// exact value. Otherwise it formats the exact value with up to twelve decimal places.
 func declaredOr(declared string, exact *big.Rat) string {
 	_, behind, _ := strings.Cut(declared, ".")
 	if behind != "" && exact.FloatString(len(behind)) == declared {

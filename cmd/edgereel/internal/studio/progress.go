@@ -15,7 +15,7 @@ type Progress struct {
 	Now  func() time.Time
 
 	begun, told time.Time
-	before      uint64 // work already done at the first call
+	before      uint64 // work already done when tell was first called
 	tenth       uint64
 	open        bool // a live line is on the screen
 	stage       string
@@ -28,8 +28,8 @@ func (p *Progress) begin(stage string) {
 	p.stage, p.begun, p.told, p.before, p.tenth = stage+" ", time.Time{}, time.Time{}, 0, 0
 }
 
-// Work of fewer than short units shows no progress, unless begin has given it a stage
-// name.
+// short is the minimum amount of work, such as a number of rounds, for which progress
+// is shown. It does not apply to named stages (see Progress.begin).
 const short = 1 << 20
 
 // tell updates the progress, and prints it if an update is due.
@@ -74,7 +74,7 @@ func (p *Progress) say(format string, args ...any) {
 	fmt.Fprintf(p.Out, format+"\n", args...)
 }
 
-// end terminates the live line, if there is one.
+// end prints a newline if a progress line is being redrawn on the terminal.
 func (p *Progress) end() {
 	if p.open {
 		fmt.Fprintln(p.Out)

@@ -104,7 +104,7 @@ func (p *PushProgress) Tell(m *edgereelv1.PushResponse) {
 	p.open = true
 }
 
-// End clears the live line, if there is one.
+// End erases the progress line, if one is being redrawn on the terminal.
 func (p *PushProgress) End() {
 	if p.open {
 		fmt.Fprint(p.Out, "\r\x1b[K")

@@ -77,7 +77,8 @@ Examples:
   edgereel studio replay --module game.wasm --round 0cb30b8a8b7d663d33639ba1b41011ae-41`
 }
 
-// Read parses the record named by --record, or reads it from in if the name is "-".
+// Read parses the round record in the file that --record names. If the name is "-", it
+// uses the given reader instead.
 func (p *Replay) Read(in io.Reader) (*record.Round, error) {
 	if p.Record != "-" {
 		f, err := os.Open(p.Record)
@@ -98,7 +99,7 @@ func (p *Replay) Read(in io.Reader) (*record.Round, error) {
 	return r, nil
 }
 
-// Do replays and reports.
+// Do replays the recorded round and prints whether the results match.
 func (p *Replay) Do(ctx context.Context, out io.Writer, r *record.Round) error {
 	if p.Seed != "" {
 		r.Seed = strings.ToLower(p.Seed)

@@ -53,7 +53,7 @@ Examples:
   edgereel studio simulate game.wasm --mode base --rounds 1e8 --seed 7 --resume run.json --json`
 }
 
-// Do simulates and reports.
+// Do simulates game rounds and prints their statistics.
 func (s *Simulate) Do(ctx context.Context, out io.Writer, p *Progress) error {
 	m, host, err := load(ctx, s.Module)
 	if err != nil {

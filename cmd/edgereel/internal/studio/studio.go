@@ -32,8 +32,8 @@ var ErrNo = errors.New("the answer is no")
 // evidence to pass.
 var ErrUnproved = errors.New("not enough evidence to pass")
 
-// load loads a table file, or a module file on a new host. The caller must close the
-// returned Closer.
+// load loads a table game or a Wasm module from a file. A module gets its own
+// gamelogic.Host. The caller must close the returned Closer.
 func load(ctx context.Context, path string) (gamelogic.Game, io.Closer, error) {
 	file, err := read(path)
 	if err != nil {
@@ -57,7 +57,7 @@ func load(ctx context.Context, path string) (gamelogic.Game, io.Closer, error) {
 	return m, host, nil
 }
 
-// Admit reads a game file and checks that a host accepts it.
+// Admit reads a game file and checks that the game can be loaded.
 func Admit(ctx context.Context, path string) (games.Game, error) {
 	game, host, err := load(ctx, path)
 	if err != nil {
@@ -75,8 +75,9 @@ func (c closing) Close() error {
 	return nil
 }
 
-// Limits on how much of a file is read. They are enough to detect an oversized module,
-// and to hold a whole table.
+// Limits on how many bytes of a game file are read. mostModule exceeds the largest
+// valid Wasm module, so an oversized module is still detected. mostTable is large
+// enough for a whole table game.
 const (
 	mostModule = 16 << 20
 	mostTable  = 1 << 30
@@ -99,7 +100,8 @@ func read(path string) ([]byte, error) {
 	return file, nil
 }
 
-// stake returns the requested stake, or the mode's minimum stake if asked is 0.
+// stake returns the requested stake. A request for 0 selects the bet mode's minimum
+// stake.
 func stake(m gamelogic.Game, mode string, asked int64) (int64, error) {
 	x, ok := m.Manifest().Mode(mode)
 	if !ok {

@@ -138,8 +138,8 @@ func (t *Try) Do(ctx context.Context, c Console, p *Progress) error {
 	return x.once(ctx, nil)
 }
 
-// once loads the module, plays the requested rounds and unloads it. If log is not nil,
-// once replays the draws stored in it and records new ones.
+// once loads the module, plays the requested rounds and unloads the module. If a draw
+// log is given, its random draws are replayed and new draws are added to it.
 func (x *tryRun) once(ctx context.Context, log *drawLog) error {
 	m, host, err := load(ctx, x.Module)
 	if err != nil {

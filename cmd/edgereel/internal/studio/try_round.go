@@ -16,7 +16,8 @@ import (
 // ErrFlag means that a flag of `studio try` has an invalid value.
 var ErrFlag = errors.New("bad flag")
 
-// domainTry separates the draws of `studio try` from all other draws.
+// domainTry is hashed into the seed, so that `studio try` gets different random draws
+// than other uses of that seed.
 const domainTry = "edgereel/try/1"
 
 // tryGame plays rounds of one loaded game. It is not safe for concurrent use.
@@ -28,8 +29,9 @@ type tryGame struct {
 	log        *drawLog
 }
 
-// drawLog stores the draws of each step of one round, so that they survive a rebuild.
-// The seed is not enough, because the draw stream depends on the module's digest.
+// drawLog stores the random draws of each step of one round, so that the round can be
+// replayed after the module is rebuilt. Reusing the seed is not enough, because the
+// draws also depend on the module's digest.
 type drawLog struct {
 	round uint64
 	steps [][]uint32
@@ -50,7 +52,8 @@ func (g *tryGame) stream(round uint64) *gamelogic.Stream {
 	return gamelogic.NewStream(seed, g.m.Digest(), round)
 }
 
-// round plays a round and calls tell for each step, including a step that fails.
+// round plays a game round and passes each step to the callback, including a step that
+// fails.
 func (g *tryGame) round(ctx context.Context, round uint64, decide decider, tell func(played) error) error {
 	stream := g.stream(round)
 	st := gamelogic.Step{Mode: g.mode, Action: g.m.Manifest().Actions[0].Name, StakeMinor: g.stakeMinor}
@@ -73,15 +76,15 @@ func (g *tryGame) round(ctx context.Context, round uint64, decide decider, tell 
 	}
 }
 
-// step plays one step with its logged draws if they are still valid, and with draws
-// from the stream otherwise.
+// step plays one game step. It reuses the draws recorded before the last rebuild if
+// the module still accepts all of them. Otherwise it takes new draws from the stream.
 func (g *tryGame) step(ctx context.Context, st *gamelogic.Step, stream *gamelogic.Stream, round uint64, step int) (gamelogic.Outcome, error) {
 	if g.log != nil && g.log.round == round && step <= len(g.log.steps) {
 		values := g.log.steps[step-1]
 		st.Draws = gamelogic.NewScriptedDraws(values)
 		out, err := g.m.Play(ctx, *st)
 		if len(st.Draws.Log()) == len(values) && err == nil {
-			stream.Step() // so that a later step has the draws it would have had
+			stream.Step() // advance the stream anyway, so that replaying does not shift later steps' draws
 			return out, nil
 		}
 		g.log.steps = g.log.steps[:step-1] // the rebuilt module draws differently from here on
@@ -102,7 +105,8 @@ func (g *tryGame) step(ctx context.Context, st *gamelogic.Step, stream *gamelogi
 // decider picks the next action and choice in an open round.
 type decider func(ctx context.Context, st gamelogic.Step, offered []string) (action string, choice uint32, err error)
 
-// declared follows --choice if it applies, and the module's strategy otherwise.
+// declared picks the player's next action without prompting. It uses --choice if that
+// names an offered action, and the module's declared strategy otherwise.
 func (g *tryGame) declared(ctx context.Context, st gamelogic.Step, offered []string) (string, uint32, error) {
 	for _, name := range offered {
 		if choice, ok := g.x.choices[name]; ok {
@@ -148,7 +152,7 @@ func (g *tryGame) quiet() *tryGame {
 // condition is the parsed value of --until. The zero value disables the search.
 type condition struct {
 	win     bool
-	atLeast *big.Rat // stakes
+	atLeast *big.Rat // minimum win, as a multiple of the stake
 	steps   int
 	feature string
 }

@@ -241,7 +241,8 @@ func printGrid(w io.Writer, reels [][]json.RawMessage) {
 	}
 }
 
-// flat writes an object as "name value …", a string bare, the rest as JSON.
+// flat formats a JSON value for display. An object becomes "name value" pairs, a
+// string loses its quotes, and other values stay JSON.
 func flat(value json.RawMessage) string {
 	if fields, ok := fieldsOf(value); ok {
 		var parts []string

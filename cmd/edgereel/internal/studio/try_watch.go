@@ -31,8 +31,9 @@ func (x *tryRun) watch(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		// A change during the build may be an edit, so build again. Do that only once,
-		// because the build itself may be writing the files.
+		// If files changed during the build, the user may have edited them, so build
+		// again. Repeat only once, or a build that writes watched files would loop
+		// forever.
 		if again = after != before && !again; again {
 			continue
 		}
@@ -43,8 +44,9 @@ func (x *tryRun) watch(ctx context.Context) error {
 	}
 }
 
-// renew rebuilds the module and plays it if its digest changed. It returns only errors
-// that editing a file cannot fix, and nil if ctx is done.
+// renew rebuilds the module and plays it if its digest changed. Errors that a source
+// edit could fix are printed, so that watching continues. Other errors are returned.
+// Cancellation is not an error.
 func (x *tryRun) renew(ctx context.Context, log *drawLog, last *[32]byte) error {
 	err := x.build(ctx)
 	if err == nil {
@@ -97,7 +99,7 @@ func (x *tryRun) build(ctx context.Context) error {
 	return nil
 }
 
-// change waits until the watched files differ from before.
+// change waits until the watched files no longer match the given stamp.
 func (x *tryRun) change(ctx context.Context, before stamp) error {
 	ticker := time.NewTicker(watchEvery)
 	defer ticker.Stop()
@@ -126,8 +128,8 @@ type stamp struct {
 }
 
 // stamp scans the watched files. It skips hidden files and directories, dependencies
-// and build output. If this command builds the module, it also skips the module, or
-// every build would trigger another.
+// and build output. If `studio try` builds the module itself, the module file is
+// skipped too. Otherwise every build would trigger another.
 func (x *tryRun) stamp() (s stamp, err error) {
 	module, err := filepath.Abs(x.Module)
 	if err != nil {
