@@ -119,7 +119,13 @@ func TestRecover_TwoSurvivorsAndHotCopy(t *testing.T) {
 
 	// Only the other survivor has the game modules.
 	must(t, os.RemoveAll(filepath.Join(cfg.Data, "blobs")))
-	checkRecoveryRefused(t, cfg, node.RecoverOptions{SegmentRecords: 32}, "the module of comet-spins")
+	alone, err := node.RecoverFrom(t.Context(), withCopiedData(t, cfg), "test-2", node.RecoverOptions{SegmentRecords: 32})
+	if err != nil || !slices.Contains(alone.Missing, "the module of comet-spins 1.0.0") {
+		t.Fatalf("a single survivor reports %q as missing: %v", alone.Missing, err)
+	}
+	withoutBlobs := withCopiedData(t, other)
+	must(t, os.RemoveAll(filepath.Join(withoutBlobs.Data, "blobs")))
+	checkRecoveryRefused(t, cfg, node.RecoverOptions{From: []string{withoutBlobs.Data}, SegmentRecords: 32}, "the module of comet-spins")
 	r, err := node.RecoverFrom(t.Context(), cfg, "test-2", node.RecoverOptions{From: []string{other.Data}, SegmentRecords: 32})
 	must(t, err)
 	if g := r.Groups; g[0].Node != cfg.Node || g[1].Node != other.Node || g[1].LostFromSeq <= g[1].ShardSeq || g[2].LostFromSeq > g[2].ShardSeq {

@@ -83,6 +83,14 @@ func recoverLast(t *testing.T, damaged bool) {
 		}
 		return struct{}{}, err
 	})
+	// Without a snapshot, replaying the whole log would rebuild a lost segment.
+	eventually(t, "node 0 has a snapshot", func(context.Context) ([]string, error) {
+		found, err := filepath.Glob(filepath.Join(c.configs[0].Data, "snapshots", "00000002", "*.snap"))
+		if len(found) == 0 {
+			err = errors.New("there is none")
+		}
+		return found, err
+	})
 	for i := range c.nodes {
 		must(t, c.nodes[i].Close())
 	}
