@@ -1,0 +1,57 @@
+// Package objectstore defines the storage of named objects that backups and the journal
+// archive share, and implements it for a directory. Package target adds S3 and opens
+// either kind from its configuration.
+package objectstore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"iter"
+	"strings"
+	"time"
+)
+
+// ErrNotFound means that the store is reachable and does not have the object. A missing
+// directory or bucket is a different error, so that an outage never looks like data loss.
+var ErrNotFound = errors.New("object not found")
+
+// Object describes a stored object.
+type Object struct {
+	Name     string
+	Size     int64
+	Modified time.Time
+}
+
+// Store holds objects under slash-separated names. No name may also be the parent of
+// another. Several goroutines and processes can use one store at the same time.
+type Store interface {
+	// Put creates or replaces an object. The object is durable when Put returns nil.
+	// Readers never see part of it, even if r fails.
+	Put(ctx context.Context, name string, r io.Reader) error
+	// Get opens an object. ctx must remain valid while the caller reads it.
+	Get(ctx context.Context, name string) (io.ReadCloser, error)
+	Stat(ctx context.Context, name string) (Object, error)
+	// List yields, in order, the objects whose names begin with prefix and sort after
+	// the name given as after. An incomplete listing always ends with an error.
+	List(ctx context.Context, prefix, after string) iter.Seq2[Object, error]
+	// Dirs returns the sorted names of the directories directly below prefix, which is
+	// empty or ends with a slash. A directory may have no objects left in it.
+	Dirs(ctx context.Context, prefix string) ([]string, error)
+	// Delete removes an object. It succeeds if the object does not exist.
+	Delete(ctx context.Context, name string) error
+	// Close releases idle connections.
+	Close() error
+	// String returns the location, without credentials.
+	String() string
+}
+
+// CheckName rejects a name that could leave the store or collide with a temporary file.
+func CheckName(name string) error {
+	if !fs.ValidPath(name) || strings.Contains("/"+name, "/.") || strings.ContainsAny(name, "\\\x00") {
+		return fmt.Errorf("%q is not a valid object name", name)
+	}
+	return nil
+}

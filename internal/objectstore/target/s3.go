@@ -1,0 +1,186 @@
+package target
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/minio/minio-go/v7"
+
+	"github.com/edgereel/edgereel/internal/objectstore"
+)
+
+// partBytes is the size of a part in a multipart upload. S3 allows 10,000 parts, which
+// limits an object to 78 GiB.
+const partBytes = 8 << 20
+
+// s3 is an [objectstore.Store] under a prefix of a bucket.
+type s3 struct {
+	client    *minio.Client
+	transport *http.Transport
+	bucket    string
+	// prefix is empty or ends with a slash.
+	prefix string
+	// pageSize is the number of names per listing request, or 0 for the server's default.
+	pageSize int
+}
+
+func (s *s3) String() string { return strings.TrimSuffix("s3://"+s.bucket+"/"+s.prefix, "/") }
+
+func (s *s3) Close() error {
+	s.transport.CloseIdleConnections()
+	return nil
+}
+
+// Put sends a small object in one request and a large one in parts. Both are sent from
+// memory, so that a request can be retried.
+func (s *s3) Put(ctx context.Context, name string, r io.Reader) error {
+	if err := objectstore.CheckName(name); err != nil {
+		return err
+	}
+	head, err := io.ReadAll(io.LimitReader(r, partBytes))
+	if err != nil {
+		return s.explain("write", name, err)
+	}
+	body, size := io.Reader(bytes.NewReader(head)), int64(len(head))
+	if size == partBytes {
+		body, size = io.MultiReader(body, strictReader{r}), -1
+	}
+	// Every S3-compatible server checks Content-MD5, and buckets with Object Lock
+	// require a checksum.
+	_, err = s.client.PutObject(ctx, s.bucket, s.prefix+name, body, size, minio.PutObjectOptions{
+		PartSize: partBytes, SendContentMd5: true, DisableContentSha256: true,
+	})
+	return s.explain("write", name, err)
+}
+
+// strictReader wraps [io.ErrUnexpectedEOF]. minio-go would take the bare error for the
+// end of the data and store a truncated object.
+type strictReader struct{ r io.Reader }
+
+func (s strictReader) Read(b []byte) (int, error) {
+	n, err := s.r.Read(b)
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		err = fmt.Errorf("read the content: %w", err)
+	}
+	return n, err
+}
+
+func (s *s3) Get(ctx context.Context, name string) (io.ReadCloser, error) {
+	if err := objectstore.CheckName(name); err != nil {
+		return nil, err
+	}
+	d := &download{request: func(opts minio.GetObjectOptions) (io.ReadCloser, minio.ObjectInfo, error) {
+		body, info, _, err := minio.Core{Client: s.client}.GetObject(ctx, s.bucket, s.prefix+name, opts)
+		return body, info, s.explain("read", name, err)
+	}}
+	var err error
+	if d.body, d.info, err = d.request(minio.GetObjectOptions{}); err != nil {
+		return nil, err
+	}
+	return d, nil
+}
+
+func (s *s3) Stat(ctx context.Context, name string) (objectstore.Object, error) {
+	if err := objectstore.CheckName(name); err != nil {
+		return objectstore.Object{}, err
+	}
+	info, err := s.client.StatObject(ctx, s.bucket, s.prefix+name, minio.StatObjectOptions{})
+	if minio.ToErrorResponse(err).StatusCode == http.StatusNotFound {
+		// The response to HEAD has no body, so it does not say whether the object or
+		// the bucket is missing. The response to GET does.
+		var body io.ReadCloser
+		if body, info, _, err = (minio.Core{Client: s.client}).GetObject(ctx, s.bucket, s.prefix+name, minio.GetObjectOptions{}); err == nil {
+			err = body.Close()
+		}
+	}
+	return objectstore.Object{Name: name, Size: info.Size, Modified: info.LastModified}, s.explain("look up", name, err)
+}
+
+func (s *s3) List(ctx context.Context, prefix, after string) iter.Seq2[objectstore.Object, error] {
+	return func(yield func(objectstore.Object, error) bool) {
+		for object, err := range s.list(ctx, prefix, after, true) {
+			// Other tools store directories as empty objects whose names end with a slash.
+			if (err != nil || objectstore.CheckName(object.Name) == nil) && !yield(object, err) {
+				return
+			}
+		}
+	}
+}
+
+func (s *s3) Dirs(ctx context.Context, prefix string) (dirs []string, err error) {
+	for object, err := range s.list(ctx, prefix, "", false) {
+		if err != nil {
+			return nil, err
+		}
+		if dir, ok := strings.CutSuffix(strings.TrimPrefix(object.Name, prefix), "/"); ok && objectstore.CheckName(dir) == nil {
+			dirs = append(dirs, dir)
+		}
+	}
+	slices.Sort(dirs)
+	return slices.Compact(dirs), nil
+}
+
+func (s *s3) list(ctx context.Context, prefix, after string, recursive bool) iter.Seq2[objectstore.Object, error] {
+	opts := minio.ListObjectsOptions{Prefix: s.prefix + prefix, Recursive: recursive, MaxKeys: s.pageSize}
+	if after != "" && strings.HasPrefix(after, prefix) { // servers disagree about a start outside the prefix
+		opts.StartAfter = s.prefix + after
+	}
+	return func(yield func(objectstore.Object, error) bool) {
+		for info := range s.client.ListObjectsIter(ctx, s.bucket, opts) {
+			if info.Err != nil {
+				yield(objectstore.Object{}, s.explain("list", prefix, info.Err))
+				return
+			}
+			object := objectstore.Object{Name: strings.TrimPrefix(info.Key, s.prefix), Size: info.Size, Modified: info.LastModified}
+			if object.Name > after && !yield(object, nil) {
+				return
+			}
+		}
+		if err := ctx.Err(); err != nil { // minio-go ends a cancelled listing without an error
+			yield(objectstore.Object{}, s.explain("list", prefix, err))
+		}
+	}
+}
+
+func (s *s3) Delete(ctx context.Context, name string) error {
+	if err := objectstore.CheckName(name); err != nil {
+		return err
+	}
+	err := s.explain("delete", name, s.client.RemoveObject(ctx, s.bucket, s.prefix+name, minio.RemoveObjectOptions{}))
+	if errors.Is(err, objectstore.ErrNotFound) {
+		return nil
+	}
+	return err
+}
+
+// advice says what to do about the S3 errors that an operator can correct.
+var advice = map[string]string{
+	"NoSuchBucket":                 "create the bucket, or correct url",
+	"InvalidAccessKeyId":           "check the access key",
+	"SignatureDoesNotMatch":        "check the secret key",
+	"ExpiredToken":                 "renew the credentials",
+	"AccessDenied":                 "the credentials need s3:ListBucket, s3:GetObject, s3:PutObject, s3:DeleteObject and s3:AbortMultipartUpload",
+	"AuthorizationHeaderMalformed": "check region",
+	"PermanentRedirect":            "check region and endpoint",
+	"RequestTimeTooSkewed":         "correct this host's clock",
+	"InvalidObjectState":           "restore the object from cold storage first",
+}
+
+func (s *s3) explain(action, name string, err error) error {
+	switch code := minio.ToErrorResponse(err).Code; {
+	case err == nil:
+		return nil
+	case code == minio.NoSuchKey:
+		err = objectstore.ErrNotFound
+	case advice[code] != "":
+		err = fmt.Errorf("%w (%s: %s)", err, code, advice[code])
+	}
+	return fmt.Errorf("%s %s/%s: %w", action, s, name, err)
+}
