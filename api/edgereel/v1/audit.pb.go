@@ -120,7 +120,9 @@ type ShardHead struct {
 	Wallets    uint64         `protobuf:"varint,6,opt,name=wallets,proto3" json:"wallets,omitempty"`
 	OpenRounds uint64         `protobuf:"varint,7,opt,name=open_rounds,json=openRounds,proto3" json:"open_rounds,omitempty"`
 	// First sequence the journal of this node still holds.
-	FirstSeq      uint64 `protobuf:"varint,8,opt,name=first_seq,json=firstSeq,proto3" json:"first_seq,omitempty"`
+	FirstSeq uint64 `protobuf:"varint,8,opt,name=first_seq,json=firstSeq,proto3" json:"first_seq,omitempty"`
+	// The parts of the journal that were lost and written off, in order.
+	WrittenOff    []*SequenceRange `protobuf:"bytes,9,rep,name=written_off,json=writtenOff,proto3" json:"written_off,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -211,6 +213,66 @@ func (x *ShardHead) GetFirstSeq() uint64 {
 	return 0
 }
 
+func (x *ShardHead) GetWrittenOff() []*SequenceRange {
+	if x != nil {
+		return x.WrittenOff
+	}
+	return nil
+}
+
+// SequenceRange is a range of a shard's sequence numbers, including both ends.
+type SequenceRange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	FromSeq       uint64                 `protobuf:"varint,1,opt,name=from_seq,json=fromSeq,proto3" json:"from_seq,omitempty"`
+	ToSeq         uint64                 `protobuf:"varint,2,opt,name=to_seq,json=toSeq,proto3" json:"to_seq,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SequenceRange) Reset() {
+	*x = SequenceRange{}
+	mi := &file_edgereel_v1_audit_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SequenceRange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SequenceRange) ProtoMessage() {}
+
+func (x *SequenceRange) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_audit_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SequenceRange.ProtoReflect.Descriptor instead.
+func (*SequenceRange) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *SequenceRange) GetFromSeq() uint64 {
+	if x != nil {
+		return x.FromSeq
+	}
+	return 0
+}
+
+func (x *SequenceRange) GetToSeq() uint64 {
+	if x != nil {
+		return x.ToSeq
+	}
+	return 0
+}
+
 type CurrencySum struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Currency      string                 `protobuf:"bytes,1,opt,name=currency,proto3" json:"currency,omitempty"`
@@ -221,7 +283,7 @@ type CurrencySum struct {
 
 func (x *CurrencySum) Reset() {
 	*x = CurrencySum{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[3]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -233,7 +295,7 @@ func (x *CurrencySum) String() string {
 func (*CurrencySum) ProtoMessage() {}
 
 func (x *CurrencySum) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[3]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -246,7 +308,7 @@ func (x *CurrencySum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CurrencySum.ProtoReflect.Descriptor instead.
 func (*CurrencySum) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{3}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *CurrencySum) GetCurrency() string {
@@ -273,7 +335,7 @@ type HashAtRequest struct {
 
 func (x *HashAtRequest) Reset() {
 	*x = HashAtRequest{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[4]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -285,7 +347,7 @@ func (x *HashAtRequest) String() string {
 func (*HashAtRequest) ProtoMessage() {}
 
 func (x *HashAtRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[4]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -298,7 +360,7 @@ func (x *HashAtRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HashAtRequest.ProtoReflect.Descriptor instead.
 func (*HashAtRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{4}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *HashAtRequest) GetShard() uint32 {
@@ -324,7 +386,7 @@ type HashAtResponse struct {
 
 func (x *HashAtResponse) Reset() {
 	*x = HashAtResponse{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[5]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -336,7 +398,7 @@ func (x *HashAtResponse) String() string {
 func (*HashAtResponse) ProtoMessage() {}
 
 func (x *HashAtResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[5]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -349,7 +411,7 @@ func (x *HashAtResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HashAtResponse.ProtoReflect.Descriptor instead.
 func (*HashAtResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{5}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *HashAtResponse) GetShardHash() string {
@@ -371,7 +433,7 @@ type ReadJournalRequest struct {
 
 func (x *ReadJournalRequest) Reset() {
 	*x = ReadJournalRequest{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[6]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -383,7 +445,7 @@ func (x *ReadJournalRequest) String() string {
 func (*ReadJournalRequest) ProtoMessage() {}
 
 func (x *ReadJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[6]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -396,7 +458,7 @@ func (x *ReadJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadJournalRequest.ProtoReflect.Descriptor instead.
 func (*ReadJournalRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{6}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ReadJournalRequest) GetShard() uint32 {
@@ -429,7 +491,7 @@ type ReadJournalResponse struct {
 
 func (x *ReadJournalResponse) Reset() {
 	*x = ReadJournalResponse{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[7]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -441,7 +503,7 @@ func (x *ReadJournalResponse) String() string {
 func (*ReadJournalResponse) ProtoMessage() {}
 
 func (x *ReadJournalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[7]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -454,7 +516,7 @@ func (x *ReadJournalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadJournalResponse.ProtoReflect.Descriptor instead.
 func (*ReadJournalResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{7}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ReadJournalResponse) GetEntries() []*JournalEntry {
@@ -481,7 +543,7 @@ type JournalEntry struct {
 
 func (x *JournalEntry) Reset() {
 	*x = JournalEntry{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[8]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -493,7 +555,7 @@ func (x *JournalEntry) String() string {
 func (*JournalEntry) ProtoMessage() {}
 
 func (x *JournalEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[8]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -506,7 +568,7 @@ func (x *JournalEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalEntry.ProtoReflect.Descriptor instead.
 func (*JournalEntry) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{8}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *JournalEntry) GetEpoch() uint32 {
@@ -559,17 +621,24 @@ func (x *JournalEntry) GetResult() []byte {
 }
 
 type ReplayRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Shard         uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
-	FromSeq       uint64                 `protobuf:"varint,2,opt,name=from_seq,json=fromSeq,proto3" json:"from_seq,omitempty"`
-	ToSeq         uint64                 `protobuf:"varint,3,opt,name=to_seq,json=toSeq,proto3" json:"to_seq,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Shard   uint32                 `protobuf:"varint,1,opt,name=shard,proto3" json:"shard,omitempty"`
+	FromSeq uint64                 `protobuf:"varint,2,opt,name=from_seq,json=fromSeq,proto3" json:"from_seq,omitempty"`
+	ToSeq   uint64                 `protobuf:"varint,3,opt,name=to_seq,json=toSeq,proto3" json:"to_seq,omitempty"`
+	// Read only context_seqs and the range, instead of the journal from its start. Steps
+	// of a session that none of these records opens are skipped.
+	RangeOnly bool `protobuf:"varint,4,opt,name=range_only,json=rangeOnly,proto3" json:"range_only,omitempty"`
+	// The earlier records that the range depends on, in ascending order: the openings of
+	// its sessions, the earlier steps of its rounds, and the releases of rounds from before
+	// ledger version 5. At most 8,192.
+	ContextSeqs   []uint64 `protobuf:"varint,5,rep,packed,name=context_seqs,json=contextSeqs,proto3" json:"context_seqs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReplayRequest) Reset() {
 	*x = ReplayRequest{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[9]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -581,7 +650,7 @@ func (x *ReplayRequest) String() string {
 func (*ReplayRequest) ProtoMessage() {}
 
 func (x *ReplayRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[9]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -594,7 +663,7 @@ func (x *ReplayRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplayRequest.ProtoReflect.Descriptor instead.
 func (*ReplayRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{9}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ReplayRequest) GetShard() uint32 {
@@ -618,20 +687,36 @@ func (x *ReplayRequest) GetToSeq() uint64 {
 	return 0
 }
 
+func (x *ReplayRequest) GetRangeOnly() bool {
+	if x != nil {
+		return x.RangeOnly
+	}
+	return false
+}
+
+func (x *ReplayRequest) GetContextSeqs() []uint64 {
+	if x != nil {
+		return x.ContextSeqs
+	}
+	return nil
+}
+
 type ReplayResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Game steps and incidents evaluated again.
 	Replayed uint64 `protobuf:"varint,1,opt,name=replayed,proto3" json:"replayed,omitempty"`
 	// Of those, steps whose seed is still sealed.
-	Unrevealed    uint64            `protobuf:"varint,2,opt,name=unrevealed,proto3" json:"unrevealed,omitempty"`
-	Mismatches    []*ReplayMismatch `protobuf:"bytes,3,rep,name=mismatches,proto3" json:"mismatches,omitempty"`
+	Unrevealed uint64            `protobuf:"varint,2,opt,name=unrevealed,proto3" json:"unrevealed,omitempty"`
+	Mismatches []*ReplayMismatch `protobuf:"bytes,3,rep,name=mismatches,proto3" json:"mismatches,omitempty"`
+	// Confirms range_only. Nodes up to v0.2.0 ignore that field.
+	RangeOnly     bool `protobuf:"varint,4,opt,name=range_only,json=rangeOnly,proto3" json:"range_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReplayResponse) Reset() {
 	*x = ReplayResponse{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[10]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -643,7 +728,7 @@ func (x *ReplayResponse) String() string {
 func (*ReplayResponse) ProtoMessage() {}
 
 func (x *ReplayResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[10]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -656,7 +741,7 @@ func (x *ReplayResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplayResponse.ProtoReflect.Descriptor instead.
 func (*ReplayResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{10}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ReplayResponse) GetReplayed() uint64 {
@@ -680,6 +765,13 @@ func (x *ReplayResponse) GetMismatches() []*ReplayMismatch {
 	return nil
 }
 
+func (x *ReplayResponse) GetRangeOnly() bool {
+	if x != nil {
+		return x.RangeOnly
+	}
+	return false
+}
+
 type ReplayMismatch struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	ShardSeq      uint64                 `protobuf:"varint,1,opt,name=shard_seq,json=shardSeq,proto3" json:"shard_seq,omitempty"`
@@ -690,7 +782,7 @@ type ReplayMismatch struct {
 
 func (x *ReplayMismatch) Reset() {
 	*x = ReplayMismatch{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[11]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -702,7 +794,7 @@ func (x *ReplayMismatch) String() string {
 func (*ReplayMismatch) ProtoMessage() {}
 
 func (x *ReplayMismatch) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[11]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -715,7 +807,7 @@ func (x *ReplayMismatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplayMismatch.ProtoReflect.Descriptor instead.
 func (*ReplayMismatch) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{11}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ReplayMismatch) GetShardSeq() uint64 {
@@ -743,7 +835,7 @@ type AddVoterRequest struct {
 
 func (x *AddVoterRequest) Reset() {
 	*x = AddVoterRequest{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[12]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -755,7 +847,7 @@ func (x *AddVoterRequest) String() string {
 func (*AddVoterRequest) ProtoMessage() {}
 
 func (x *AddVoterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[12]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -768,7 +860,7 @@ func (x *AddVoterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddVoterRequest.ProtoReflect.Descriptor instead.
 func (*AddVoterRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{12}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *AddVoterRequest) GetShard() uint32 {
@@ -799,7 +891,7 @@ type AddVoterResponse struct {
 
 func (x *AddVoterResponse) Reset() {
 	*x = AddVoterResponse{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[13]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -811,7 +903,7 @@ func (x *AddVoterResponse) String() string {
 func (*AddVoterResponse) ProtoMessage() {}
 
 func (x *AddVoterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[13]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -824,7 +916,7 @@ func (x *AddVoterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddVoterResponse.ProtoReflect.Descriptor instead.
 func (*AddVoterResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{13}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *AddVoterResponse) GetVoter() bool {
@@ -866,7 +958,7 @@ type RemoveVoterRequest struct {
 
 func (x *RemoveVoterRequest) Reset() {
 	*x = RemoveVoterRequest{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[14]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -878,7 +970,7 @@ func (x *RemoveVoterRequest) String() string {
 func (*RemoveVoterRequest) ProtoMessage() {}
 
 func (x *RemoveVoterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[14]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -891,7 +983,7 @@ func (x *RemoveVoterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveVoterRequest.ProtoReflect.Descriptor instead.
 func (*RemoveVoterRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{14}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RemoveVoterRequest) GetShard() uint32 {
@@ -917,7 +1009,7 @@ type RemoveVoterResponse struct {
 
 func (x *RemoveVoterResponse) Reset() {
 	*x = RemoveVoterResponse{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[15]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -929,7 +1021,7 @@ func (x *RemoveVoterResponse) String() string {
 func (*RemoveVoterResponse) ProtoMessage() {}
 
 func (x *RemoveVoterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[15]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -942,7 +1034,7 @@ func (x *RemoveVoterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveVoterResponse.ProtoReflect.Descriptor instead.
 func (*RemoveVoterResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{15}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RemoveVoterResponse) GetVoters() []string {
@@ -961,7 +1053,7 @@ type DrainRequest struct {
 
 func (x *DrainRequest) Reset() {
 	*x = DrainRequest{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[16]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -973,7 +1065,7 @@ func (x *DrainRequest) String() string {
 func (*DrainRequest) ProtoMessage() {}
 
 func (x *DrainRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[16]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -986,7 +1078,7 @@ func (x *DrainRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainRequest.ProtoReflect.Descriptor instead.
 func (*DrainRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{16}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DrainRequest) GetNode() string {
@@ -1004,7 +1096,7 @@ type DrainResponse struct {
 
 func (x *DrainResponse) Reset() {
 	*x = DrainResponse{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[17]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1016,7 +1108,7 @@ func (x *DrainResponse) String() string {
 func (*DrainResponse) ProtoMessage() {}
 
 func (x *DrainResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[17]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1029,7 +1121,7 @@ func (x *DrainResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainResponse.ProtoReflect.Descriptor instead.
 func (*DrainResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{17}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{18}
 }
 
 type StatusRequest struct {
@@ -1042,7 +1134,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[18]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1054,7 +1146,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[18]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1067,7 +1159,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{18}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *StatusRequest) GetWithMetrics() bool {
@@ -1102,7 +1194,7 @@ type StatusResponse struct {
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[19]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1114,7 +1206,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[19]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1127,7 +1219,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{19}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *StatusResponse) GetCluster() string {
@@ -1230,7 +1322,7 @@ type ModuleStatus struct {
 
 func (x *ModuleStatus) Reset() {
 	*x = ModuleStatus{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[20]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1242,7 +1334,7 @@ func (x *ModuleStatus) String() string {
 func (*ModuleStatus) ProtoMessage() {}
 
 func (x *ModuleStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[20]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1255,7 +1347,7 @@ func (x *ModuleStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ModuleStatus.ProtoReflect.Descriptor instead.
 func (*ModuleStatus) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{20}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ModuleStatus) GetDigest() string {
@@ -1299,7 +1391,7 @@ type RegistryStatus struct {
 
 func (x *RegistryStatus) Reset() {
 	*x = RegistryStatus{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[21]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1311,7 +1403,7 @@ func (x *RegistryStatus) String() string {
 func (*RegistryStatus) ProtoMessage() {}
 
 func (x *RegistryStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[21]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1324,7 +1416,7 @@ func (x *RegistryStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryStatus.ProtoReflect.Descriptor instead.
 func (*RegistryStatus) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{21}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RegistryStatus) GetVoters() []string {
@@ -1373,7 +1465,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[22]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1385,7 +1477,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[22]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1398,7 +1490,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{22}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Member) GetNode() string {
@@ -1499,7 +1591,7 @@ type ShardStatus struct {
 
 func (x *ShardStatus) Reset() {
 	*x = ShardStatus{}
-	mi := &file_edgereel_v1_audit_proto_msgTypes[23]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1511,7 +1603,7 @@ func (x *ShardStatus) String() string {
 func (*ShardStatus) ProtoMessage() {}
 
 func (x *ShardStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_audit_proto_msgTypes[23]
+	mi := &file_edgereel_v1_audit_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1524,7 +1616,7 @@ func (x *ShardStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardStatus.ProtoReflect.Descriptor instead.
 func (*ShardStatus) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{23}
+	return file_edgereel_v1_audit_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ShardStatus) GetShard() uint32 {
@@ -1605,7 +1697,7 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x10GetShardsRequest\"W\n" +
 	"\x11GetShardsResponse\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12.\n" +
-	"\x06shards\x18\x02 \x03(\v2\x16.edgereel.v1.ShardHeadR\x06shards\"\xf9\x01\n" +
+	"\x06shards\x18\x02 \x03(\v2\x16.edgereel.v1.ShardHeadR\x06shards\"\xb6\x02\n" +
 	"\tShardHead\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\rR\x05epoch\x12\x1b\n" +
@@ -1616,7 +1708,12 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\awallets\x18\x06 \x01(\x04R\awallets\x12\x1f\n" +
 	"\vopen_rounds\x18\a \x01(\x04R\n" +
 	"openRounds\x12\x1b\n" +
-	"\tfirst_seq\x18\b \x01(\x04R\bfirstSeq\"F\n" +
+	"\tfirst_seq\x18\b \x01(\x04R\bfirstSeq\x12;\n" +
+	"\vwritten_off\x18\t \x03(\v2\x1a.edgereel.v1.SequenceRangeR\n" +
+	"writtenOff\"A\n" +
+	"\rSequenceRange\x12\x19\n" +
+	"\bfrom_seq\x18\x01 \x01(\x04R\afromSeq\x12\x15\n" +
+	"\x06to_seq\x18\x02 \x01(\x04R\x05toSeq\"F\n" +
 	"\vCurrencySum\x12\x1a\n" +
 	"\bcurrency\x18\x01 \x01(\tR\bcurrency\x12\x1b\n" +
 	"\tsum_minor\x18\x02 \x01(\x03R\bsumMinor\"B\n" +
@@ -1639,11 +1736,14 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x04leaf\x18\x04 \x01(\fR\x04leaf\x12\x12\n" +
 	"\x04salt\x18\x05 \x01(\fR\x04salt\x12\x14\n" +
 	"\x05input\x18\x06 \x01(\fR\x05input\x12\x16\n" +
-	"\x06result\x18\a \x01(\fR\x06result\"W\n" +
+	"\x06result\x18\a \x01(\fR\x06result\"\x99\x01\n" +
 	"\rReplayRequest\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x19\n" +
 	"\bfrom_seq\x18\x02 \x01(\x04R\afromSeq\x12\x15\n" +
-	"\x06to_seq\x18\x03 \x01(\x04R\x05toSeq\"\x89\x01\n" +
+	"\x06to_seq\x18\x03 \x01(\x04R\x05toSeq\x12\x1d\n" +
+	"\n" +
+	"range_only\x18\x04 \x01(\bR\trangeOnly\x12!\n" +
+	"\fcontext_seqs\x18\x05 \x03(\x04R\vcontextSeqs\"\xa8\x01\n" +
 	"\x0eReplayResponse\x12\x1a\n" +
 	"\breplayed\x18\x01 \x01(\x04R\breplayed\x12\x1e\n" +
 	"\n" +
@@ -1651,7 +1751,9 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"unrevealed\x12;\n" +
 	"\n" +
 	"mismatches\x18\x03 \x03(\v2\x1b.edgereel.v1.ReplayMismatchR\n" +
-	"mismatches\"E\n" +
+	"mismatches\x12\x1d\n" +
+	"\n" +
+	"range_only\x18\x04 \x01(\bR\trangeOnly\"E\n" +
 	"\x0eReplayMismatch\x12\x1b\n" +
 	"\tshard_seq\x18\x01 \x01(\x04R\bshardSeq\x12\x16\n" +
 	"\x06detail\x18\x02 \x01(\tR\x06detail\";\n" +
@@ -1750,63 +1852,65 @@ func file_edgereel_v1_audit_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_audit_proto_rawDescData
 }
 
-var file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_edgereel_v1_audit_proto_goTypes = []any{
 	(*GetShardsRequest)(nil),    // 0: edgereel.v1.GetShardsRequest
 	(*GetShardsResponse)(nil),   // 1: edgereel.v1.GetShardsResponse
 	(*ShardHead)(nil),           // 2: edgereel.v1.ShardHead
-	(*CurrencySum)(nil),         // 3: edgereel.v1.CurrencySum
-	(*HashAtRequest)(nil),       // 4: edgereel.v1.HashAtRequest
-	(*HashAtResponse)(nil),      // 5: edgereel.v1.HashAtResponse
-	(*ReadJournalRequest)(nil),  // 6: edgereel.v1.ReadJournalRequest
-	(*ReadJournalResponse)(nil), // 7: edgereel.v1.ReadJournalResponse
-	(*JournalEntry)(nil),        // 8: edgereel.v1.JournalEntry
-	(*ReplayRequest)(nil),       // 9: edgereel.v1.ReplayRequest
-	(*ReplayResponse)(nil),      // 10: edgereel.v1.ReplayResponse
-	(*ReplayMismatch)(nil),      // 11: edgereel.v1.ReplayMismatch
-	(*AddVoterRequest)(nil),     // 12: edgereel.v1.AddVoterRequest
-	(*AddVoterResponse)(nil),    // 13: edgereel.v1.AddVoterResponse
-	(*RemoveVoterRequest)(nil),  // 14: edgereel.v1.RemoveVoterRequest
-	(*RemoveVoterResponse)(nil), // 15: edgereel.v1.RemoveVoterResponse
-	(*DrainRequest)(nil),        // 16: edgereel.v1.DrainRequest
-	(*DrainResponse)(nil),       // 17: edgereel.v1.DrainResponse
-	(*StatusRequest)(nil),       // 18: edgereel.v1.StatusRequest
-	(*StatusResponse)(nil),      // 19: edgereel.v1.StatusResponse
-	(*ModuleStatus)(nil),        // 20: edgereel.v1.ModuleStatus
-	(*RegistryStatus)(nil),      // 21: edgereel.v1.RegistryStatus
-	(*Member)(nil),              // 22: edgereel.v1.Member
-	(*ShardStatus)(nil),         // 23: edgereel.v1.ShardStatus
+	(*SequenceRange)(nil),       // 3: edgereel.v1.SequenceRange
+	(*CurrencySum)(nil),         // 4: edgereel.v1.CurrencySum
+	(*HashAtRequest)(nil),       // 5: edgereel.v1.HashAtRequest
+	(*HashAtResponse)(nil),      // 6: edgereel.v1.HashAtResponse
+	(*ReadJournalRequest)(nil),  // 7: edgereel.v1.ReadJournalRequest
+	(*ReadJournalResponse)(nil), // 8: edgereel.v1.ReadJournalResponse
+	(*JournalEntry)(nil),        // 9: edgereel.v1.JournalEntry
+	(*ReplayRequest)(nil),       // 10: edgereel.v1.ReplayRequest
+	(*ReplayResponse)(nil),      // 11: edgereel.v1.ReplayResponse
+	(*ReplayMismatch)(nil),      // 12: edgereel.v1.ReplayMismatch
+	(*AddVoterRequest)(nil),     // 13: edgereel.v1.AddVoterRequest
+	(*AddVoterResponse)(nil),    // 14: edgereel.v1.AddVoterResponse
+	(*RemoveVoterRequest)(nil),  // 15: edgereel.v1.RemoveVoterRequest
+	(*RemoveVoterResponse)(nil), // 16: edgereel.v1.RemoveVoterResponse
+	(*DrainRequest)(nil),        // 17: edgereel.v1.DrainRequest
+	(*DrainResponse)(nil),       // 18: edgereel.v1.DrainResponse
+	(*StatusRequest)(nil),       // 19: edgereel.v1.StatusRequest
+	(*StatusResponse)(nil),      // 20: edgereel.v1.StatusResponse
+	(*ModuleStatus)(nil),        // 21: edgereel.v1.ModuleStatus
+	(*RegistryStatus)(nil),      // 22: edgereel.v1.RegistryStatus
+	(*Member)(nil),              // 23: edgereel.v1.Member
+	(*ShardStatus)(nil),         // 24: edgereel.v1.ShardStatus
 }
 var file_edgereel_v1_audit_proto_depIdxs = []int32{
 	2,  // 0: edgereel.v1.GetShardsResponse.shards:type_name -> edgereel.v1.ShardHead
-	3,  // 1: edgereel.v1.ShardHead.sums:type_name -> edgereel.v1.CurrencySum
-	8,  // 2: edgereel.v1.ReadJournalResponse.entries:type_name -> edgereel.v1.JournalEntry
-	11, // 3: edgereel.v1.ReplayResponse.mismatches:type_name -> edgereel.v1.ReplayMismatch
-	22, // 4: edgereel.v1.StatusResponse.members:type_name -> edgereel.v1.Member
-	23, // 5: edgereel.v1.StatusResponse.shards:type_name -> edgereel.v1.ShardStatus
-	20, // 6: edgereel.v1.StatusResponse.modules:type_name -> edgereel.v1.ModuleStatus
-	21, // 7: edgereel.v1.StatusResponse.registry:type_name -> edgereel.v1.RegistryStatus
-	0,  // 8: edgereel.v1.AuditService.GetShards:input_type -> edgereel.v1.GetShardsRequest
-	4,  // 9: edgereel.v1.AuditService.HashAt:input_type -> edgereel.v1.HashAtRequest
-	6,  // 10: edgereel.v1.AuditService.ReadJournal:input_type -> edgereel.v1.ReadJournalRequest
-	9,  // 11: edgereel.v1.AuditService.Replay:input_type -> edgereel.v1.ReplayRequest
-	18, // 12: edgereel.v1.ClusterService.Status:input_type -> edgereel.v1.StatusRequest
-	12, // 13: edgereel.v1.ClusterService.AddVoter:input_type -> edgereel.v1.AddVoterRequest
-	14, // 14: edgereel.v1.ClusterService.RemoveVoter:input_type -> edgereel.v1.RemoveVoterRequest
-	16, // 15: edgereel.v1.ClusterService.Drain:input_type -> edgereel.v1.DrainRequest
-	1,  // 16: edgereel.v1.AuditService.GetShards:output_type -> edgereel.v1.GetShardsResponse
-	5,  // 17: edgereel.v1.AuditService.HashAt:output_type -> edgereel.v1.HashAtResponse
-	7,  // 18: edgereel.v1.AuditService.ReadJournal:output_type -> edgereel.v1.ReadJournalResponse
-	10, // 19: edgereel.v1.AuditService.Replay:output_type -> edgereel.v1.ReplayResponse
-	19, // 20: edgereel.v1.ClusterService.Status:output_type -> edgereel.v1.StatusResponse
-	13, // 21: edgereel.v1.ClusterService.AddVoter:output_type -> edgereel.v1.AddVoterResponse
-	15, // 22: edgereel.v1.ClusterService.RemoveVoter:output_type -> edgereel.v1.RemoveVoterResponse
-	17, // 23: edgereel.v1.ClusterService.Drain:output_type -> edgereel.v1.DrainResponse
-	16, // [16:24] is the sub-list for method output_type
-	8,  // [8:16] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	4,  // 1: edgereel.v1.ShardHead.sums:type_name -> edgereel.v1.CurrencySum
+	3,  // 2: edgereel.v1.ShardHead.written_off:type_name -> edgereel.v1.SequenceRange
+	9,  // 3: edgereel.v1.ReadJournalResponse.entries:type_name -> edgereel.v1.JournalEntry
+	12, // 4: edgereel.v1.ReplayResponse.mismatches:type_name -> edgereel.v1.ReplayMismatch
+	23, // 5: edgereel.v1.StatusResponse.members:type_name -> edgereel.v1.Member
+	24, // 6: edgereel.v1.StatusResponse.shards:type_name -> edgereel.v1.ShardStatus
+	21, // 7: edgereel.v1.StatusResponse.modules:type_name -> edgereel.v1.ModuleStatus
+	22, // 8: edgereel.v1.StatusResponse.registry:type_name -> edgereel.v1.RegistryStatus
+	0,  // 9: edgereel.v1.AuditService.GetShards:input_type -> edgereel.v1.GetShardsRequest
+	5,  // 10: edgereel.v1.AuditService.HashAt:input_type -> edgereel.v1.HashAtRequest
+	7,  // 11: edgereel.v1.AuditService.ReadJournal:input_type -> edgereel.v1.ReadJournalRequest
+	10, // 12: edgereel.v1.AuditService.Replay:input_type -> edgereel.v1.ReplayRequest
+	19, // 13: edgereel.v1.ClusterService.Status:input_type -> edgereel.v1.StatusRequest
+	13, // 14: edgereel.v1.ClusterService.AddVoter:input_type -> edgereel.v1.AddVoterRequest
+	15, // 15: edgereel.v1.ClusterService.RemoveVoter:input_type -> edgereel.v1.RemoveVoterRequest
+	17, // 16: edgereel.v1.ClusterService.Drain:input_type -> edgereel.v1.DrainRequest
+	1,  // 17: edgereel.v1.AuditService.GetShards:output_type -> edgereel.v1.GetShardsResponse
+	6,  // 18: edgereel.v1.AuditService.HashAt:output_type -> edgereel.v1.HashAtResponse
+	8,  // 19: edgereel.v1.AuditService.ReadJournal:output_type -> edgereel.v1.ReadJournalResponse
+	11, // 20: edgereel.v1.AuditService.Replay:output_type -> edgereel.v1.ReplayResponse
+	20, // 21: edgereel.v1.ClusterService.Status:output_type -> edgereel.v1.StatusResponse
+	14, // 22: edgereel.v1.ClusterService.AddVoter:output_type -> edgereel.v1.AddVoterResponse
+	16, // 23: edgereel.v1.ClusterService.RemoveVoter:output_type -> edgereel.v1.RemoveVoterResponse
+	18, // 24: edgereel.v1.ClusterService.Drain:output_type -> edgereel.v1.DrainResponse
+	17, // [17:25] is the sub-list for method output_type
+	9,  // [9:17] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_audit_proto_init() }
@@ -1814,14 +1918,14 @@ func file_edgereel_v1_audit_proto_init() {
 	if File_edgereel_v1_audit_proto != nil {
 		return
 	}
-	file_edgereel_v1_audit_proto_msgTypes[22].OneofWrappers = []any{}
+	file_edgereel_v1_audit_proto_msgTypes[23].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_audit_proto_rawDesc), len(file_edgereel_v1_audit_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   24,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   2,
 		},

@@ -17,13 +17,14 @@ export interface OpenRound { wallet: string; currency: string; exponent: number;
 export interface ListOpenRoundsResponse { rounds: OpenRound[]; total: string; positions: Position[] }
 export interface GetShardsRequest {  }
 export interface CurrencySum { currency: string; sumMinor: string }
-export interface ShardHead { shard: number; epoch: number; shardSeq: string; shardHash: string; sums: CurrencySum[]; wallets: string; openRounds: string; firstSeq: string }
+export interface SequenceRange { fromSeq: string; toSeq: string }
+export interface ShardHead { shard: number; epoch: number; shardSeq: string; shardHash: string; sums: CurrencySum[]; wallets: string; openRounds: string; firstSeq: string; writtenOff: SequenceRange[] }
 export interface GetShardsResponse { node: string; shards: ShardHead[] }
 export interface HashAtRequest { shard: number; shardSeq: string }
 export interface HashAtResponse { shardHash: string }
-export interface ReplayRequest { shard: number; fromSeq: string; toSeq: string }
+export interface ReplayRequest { shard: number; fromSeq: string; toSeq: string; rangeOnly: boolean; contextSeqs: string[] }
 export interface ReplayMismatch { shardSeq: string; detail: string }
-export interface ReplayResponse { replayed: string; unrevealed: string; mismatches: ReplayMismatch[] }
+export interface ReplayResponse { replayed: string; unrevealed: string; mismatches: ReplayMismatch[]; rangeOnly: boolean }
 export interface StatusRequest { withMetrics: boolean }
 export interface Member { node: string; region: string; roles: string[]; state: string; apiAddress: string; meshAddress: string; leads: number[]; loadPercent: number; roundTripUs: number; version: string; draining: boolean }
 export interface ShardStatus { shard: number; homeRegion: string; leader: string; term: string; appliedIndex: string; lastIndex: string; shardSeq: string; lag: string; voters: string[]; trouble: string }
