@@ -113,6 +113,12 @@ var procedures = []Procedure{
 	{edgereelv1connect.TrustServiceJoinProcedure, invited, Changes, 0},
 	{edgereelv1connect.TrustServiceRotateProcedure, admins, Changes, 0},
 	{edgereelv1connect.TrustServiceRevokeProcedure, admins, Changes, 0},
+
+	{edgereelv1connect.StaffServiceIssuePersonalTokenProcedure, admins, Changes, 0},
+	{edgereelv1connect.StaffServiceListTokensProcedure, overseers, Reads, 0},
+	{edgereelv1connect.StaffServiceApprovePaymentProcedure, operators, Reads, 0},
+	{edgereelv1connect.StaffServiceRequireTokenApprovalsProcedure, admins, Changes, 0},
+	{edgereelv1connect.StaffServiceReadAuditLogProcedure, overseers, Reads, 0},
 }
 
 // Procedures lists every public call.

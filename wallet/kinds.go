@@ -15,7 +15,8 @@ import (
 //   - Version 4 omits empty fields from results, and writes transaction keys to
 //     snapshots in chronological order.
 //   - Version 5 adds CommitSeed, Block, and optional wallet fields such as debt.
-const Version uint8 = 5
+//   - Version 6 adds approvers who are authenticated by their tokens.
+const Version uint8 = 6
 
 // versionReleases is the first ledger version with the Release operation and with
 // statistics on each build's rounds.

@@ -59,7 +59,7 @@ const RolePlayer = "player"
 
 // Roles other than RolePlayer. If several operators share a cluster, give each of them
 // only RoleOperator, because the other roles are not limited to one operator's
-// wallets.
+// wallets, except in a personal token (see [Issuer.Personal]).
 const (
 	// RoleOperator grants access to the operator's own wallets.
 	RoleOperator = "operator"
@@ -89,6 +89,9 @@ type Claims struct {
 	Generation uint64
 	// KeyID identifies the signing key.
 	KeyID string
+	// Subject is the person that a personal token was issued to. All the roles of such
+	// a token are limited to the operator or studio that Operator names.
+	Subject string
 }
 
 // HasRole reports whether the token carries the role.
@@ -101,6 +104,8 @@ type privateClaims struct {
 	Roles    []string `json:"roles"`
 	// Generation is omitted if it is 0, as in all tokens issued by v0.1.0.
 	Generation uint64 `json:"generation,omitempty"`
+	// Personal is set in a personal token, whose Roles are then only rolePersonal.
+	Personal *personalClaims `json:"personal,omitempty"`
 }
 
 // Issuer signs tokens. All fields but Now are required.
@@ -244,6 +249,9 @@ func (v Verifier) accept(private privateClaims, public jwt.Claims, keyID string)
 		Generation: private.Generation,
 		KeyID:      keyID,
 	}
+	if err := private.Personal.addTo(&claims); err != nil {
+		return Claims{}, err
+	}
 	now := clock(v.Now)
 	if !now.Before(public.Expiry.Time()) {
 		return claims, ErrExpired
@@ -266,7 +274,11 @@ func Peek(text string) (Claims, error) {
 	if err != nil || public.Expiry == nil {
 		return Claims{}, ErrMalformed
 	}
-	return Claims{Operator: private.Operator, Player: private.Player, Wallet: private.Wallet, Roles: private.Roles, Expires: public.Expiry.Time()}, nil
+	claims := Claims{Operator: private.Operator, Player: private.Player, Wallet: private.Wallet, Roles: private.Roles, Expires: public.Expiry.Time()}
+	if err := private.Personal.addTo(&claims); err != nil {
+		return Claims{}, err
+	}
+	return claims, nil
 }
 
 // Bearer extracts the token from an Authorization header. It returns ErrMissing if the

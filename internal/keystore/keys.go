@@ -17,7 +17,7 @@ func (s *Store) Verify(text string) (token.Claims, error) { return s.View().veri
 // and invitations control join tokens.
 func (s *Store) Revoked(c *token.Claims) bool {
 	v := s.View()
-	return slices.Contains(v.endedKeys, c.KeyID) || c.Player == "" && !c.HasRole(token.RoleJoin) && c.Generation < v.NumberOf(c.Operator)
+	return slices.Contains(v.endedKeys, c.KeyID) || c.Player == "" && !c.HasRole(token.RoleJoin) && c.Generation < v.NumberOf(c.Holder())
 }
 
 // Issuer returns the token issuer, or nil on a node that cannot sign tokens.

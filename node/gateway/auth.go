@@ -152,6 +152,7 @@ func (a *admission) admit(request any) error {
 	}
 	a.principal = &edgereelv1.Principal{
 		Operator: claims.Operator, Player: claims.Player, Wallet: claims.Wallet, Roles: claims.Roles, TokenGeneration: claims.Generation,
+		Subject: claims.Subject,
 	}
 	switch {
 	case a.unlessDecided == "" || a.procedure.Access == api.Keyed:

@@ -26,6 +26,9 @@ type Op struct {
 	// Person is who requested the operation, and Reason is their explanation.
 	Person string `json:"person"`
 	Reason string `json:"reason,omitempty"`
+	// Actor is the holder of the token that requested the operation. It is empty for
+	// the cluster's own operations, and requires version 3 of the rules.
+	Actor string `json:"actor,omitempty"`
 
 	Found     *Found     `json:"found,omitempty"`
 	AddKey    *AddKey    `json:"add_key,omitempty"`

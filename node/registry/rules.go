@@ -22,14 +22,25 @@ import (
 //   - The theoretical return is also compared across renamed modes.
 //   - Nobody who has ever pushed a release may approve it.
 //   - The history limit does not block a rollback or a retirement.
+//
+// Rules 3 added actors, the audit log and approvals by token.
 const (
 	firstRules  = 1
-	newestRules = 2
-	// rulesLedger is the ledger version that was released together with newestRules.
-	// Voters report their ledger version but not their rules version, so the leader
-	// uses this value to infer that a voter supports newestRules.
-	rulesLedger = 5
+	actorRules  = 3
+	newestRules = 3
 )
+
+// rulesOf returns the rules that were released together with a ledger version. Voters
+// report only their ledger version, so the leader infers their rules from it.
+func rulesOf(ledgerVersion uint8) int {
+	switch {
+	case ledgerVersion >= 6:
+		return actorRules
+	case ledgerVersion == 5:
+		return 2
+	}
+	return firstRules
+}
 
 // rulesEvery is how often the leader polls the voters' versions while the newest rules
 // are not active.
@@ -38,11 +49,15 @@ const rulesEvery = 10 * time.Second
 // Activated reports whether the state uses the newest rules that this build supports.
 func (s *State) Activated() bool { return s.rules >= newestRules }
 
+// AtLedger6 reports whether the rules that came with ledger version 6 are active. From
+// then on, no voter of the registry can run v0.2.0.
+func (s *State) AtLedger6() bool { return s.rules >= actorRules }
+
 // raise commits an empty operation to activate the newest rules as soon as all voters
 // support them, instead of waiting for the next push.
 func (s *Service) raise(ctx context.Context) {
 	for {
-		if s.Leads() && s.State().rules < newestRules && s.rulesVersion(ctx) == newestRules {
+		if s.Leads() && s.rulesVersion(ctx) > s.State().rules {
 			op := Op{Person: "node " + s.cfg.Node, Reason: "all voters know the newest rules", Found: &Found{}}
 			if _, err := s.Submit(ctx, op); err != nil {
 				s.cfg.Logger.Warn("cannot activate the newest registry rules; retrying", "error", err)
@@ -55,26 +70,25 @@ func (s *Service) raise(ctx context.Context) {
 }
 
 // rulesVersion returns the version of the registry's rules to use for a new operation.
-// It returns newestRules if that version is already active or every voter supports it.
-// Otherwise it returns firstRules.
+// That is the newest version that is already active or that every voter supports.
 func (s *Service) rulesVersion(ctx context.Context) int {
-	if s.State().rules >= newestRules {
-		return newestRules
-	}
-	if s.cfg.LedgerVersion == nil || s.cfg.Members == nil {
-		return firstRules
+	active := s.State().rules
+	if active >= newestRules || s.cfg.LedgerVersion == nil || s.cfg.Members == nil {
+		return active
 	}
 	ctx, cancel := context.WithTimeout(ctx, tryTimeout/3)
 	defer cancel()
+	supported := newestRules
 	for _, voter := range s.cfg.Members() {
 		if voter == s.cfg.Node {
 			continue
 		}
-		if version, err := s.cfg.LedgerVersion(ctx, voter); err != nil || version < rulesLedger {
-			return firstRules
+		version, err := s.cfg.LedgerVersion(ctx, voter)
+		if supported = min(supported, rulesOf(version)); err != nil || supported <= active {
+			return active
 		}
 	}
-	return newestRules
+	return supported
 }
 
 // checkPerson rejects a name that contains invisible characters or mixes alphabets

@@ -1187,7 +1187,10 @@ type StatusResponse struct {
 	// Nodes that were revoked or replaced and have not joined again.
 	RevokedNodes []string `protobuf:"bytes,11,rep,name=revoked_nodes,json=revokedNodes,proto3" json:"revoked_nodes,omitempty"`
 	// The node's metrics in the Prometheus text format, if with_metrics was set.
-	Metrics       string `protobuf:"bytes,12,opt,name=metrics,proto3" json:"metrics,omitempty"`
+	Metrics string `protobuf:"bytes,12,opt,name=metrics,proto3" json:"metrics,omitempty"`
+	// How approvers are identified: "by-name" or "by-token". Empty if the responding
+	// node runs v0.2.0 or older.
+	Approvals     string `protobuf:"bytes,13,opt,name=approvals,proto3" json:"approvals,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1302,6 +1305,13 @@ func (x *StatusResponse) GetRevokedNodes() []string {
 func (x *StatusResponse) GetMetrics() string {
 	if x != nil {
 		return x.Metrics
+	}
+	return ""
+}
+
+func (x *StatusResponse) GetApprovals() string {
+	if x != nil {
+		return x.Approvals
 	}
 	return ""
 }
@@ -1776,7 +1786,7 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\"\x0f\n" +
 	"\rDrainResponse\"2\n" +
 	"\rStatusRequest\x12!\n" +
-	"\fwith_metrics\x18\x01 \x01(\bR\vwithMetrics\"\xaf\x03\n" +
+	"\fwith_metrics\x18\x01 \x01(\bR\vwithMetrics\"\xcd\x03\n" +
 	"\x0eStatusResponse\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x16\n" +
@@ -1790,7 +1800,8 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\tshard_ids\x18\n" +
 	" \x03(\rR\bshardIds\x12#\n" +
 	"\rrevoked_nodes\x18\v \x03(\tR\frevokedNodes\x12\x18\n" +
-	"\ametrics\x18\f \x01(\tR\ametrics\"~\n" +
+	"\ametrics\x18\f \x01(\tR\ametrics\x12\x1c\n" +
+	"\tapprovals\x18\r \x01(\tR\tapprovals\"~\n" +
 	"\fModuleStatus\x12\x16\n" +
 	"\x06digest\x18\x01 \x01(\tR\x06digest\x12\x16\n" +
 	"\x06loaded\x18\x02 \x01(\bR\x06loaded\x12\x18\n" +

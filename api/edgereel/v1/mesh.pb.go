@@ -586,8 +586,10 @@ type Principal struct {
 	Roles    []string               `protobuf:"bytes,4,rep,name=roles,proto3" json:"roles,omitempty"`
 	// The generation in a player's token. See OperatorGetWalletResponse.
 	TokenGeneration uint64 `protobuf:"varint,5,opt,name=token_generation,json=tokenGeneration,proto3" json:"token_generation,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The person that a personal token was issued to. Empty in other tokens.
+	Subject       string `protobuf:"bytes,6,opt,name=subject,proto3" json:"subject,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Principal) Reset() {
@@ -653,6 +655,13 @@ func (x *Principal) GetTokenGeneration() uint64 {
 		return x.TokenGeneration
 	}
 	return 0
+}
+
+func (x *Principal) GetSubject() string {
+	if x != nil {
+		return x.Subject
+	}
+	return ""
 }
 
 // ForwardedReply answers a Forwarded call: a response or an error, never both.
@@ -1632,7 +1641,9 @@ type RegistryStateRequest struct {
 	Version uint32                 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
 	// The sequence number that the caller has. If it is current, the reply omits the
 	// state.
-	RegistrySeq   uint64 `protobuf:"varint,2,opt,name=registry_seq,json=registrySeq,proto3" json:"registry_seq,omitempty"`
+	RegistrySeq uint64 `protobuf:"varint,2,opt,name=registry_seq,json=registrySeq,proto3" json:"registry_seq,omitempty"`
+	// The newest version of the registry's rules that the caller can read. v0.2.0 sends 0.
+	Rules         uint32 `protobuf:"varint,3,opt,name=rules,proto3" json:"rules,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1677,6 +1688,13 @@ func (x *RegistryStateRequest) GetVersion() uint32 {
 func (x *RegistryStateRequest) GetRegistrySeq() uint64 {
 	if x != nil {
 		return x.RegistrySeq
+	}
+	return 0
+}
+
+func (x *RegistryStateRequest) GetRules() uint32 {
+	if x != nil {
+		return x.Rules
 	}
 	return 0
 }
@@ -2167,13 +2185,14 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\x06number\x18\a \x01(\x04R\x06number\"\\\n" +
 	"\x12BlockWalletRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12.\n" +
-	"\x05order\x18\x02 \x01(\v2\x18.edgereel.v1.PlayerOrderR\x05order\"\x98\x01\n" +
+	"\x05order\x18\x02 \x01(\v2\x18.edgereel.v1.PlayerOrderR\x05order\"\xb2\x01\n" +
 	"\tPrincipal\x12\x1a\n" +
 	"\boperator\x18\x01 \x01(\tR\boperator\x12\x16\n" +
 	"\x06player\x18\x02 \x01(\tR\x06player\x12\x16\n" +
 	"\x06wallet\x18\x03 \x01(\tR\x06wallet\x12\x14\n" +
 	"\x05roles\x18\x04 \x03(\tR\x05roles\x12)\n" +
-	"\x10token_generation\x18\x05 \x01(\x04R\x0ftokenGeneration\"y\n" +
+	"\x10token_generation\x18\x05 \x01(\x04R\x0ftokenGeneration\x12\x18\n" +
+	"\asubject\x18\x06 \x01(\tR\asubject\"y\n" +
 	"\x0eForwardedReply\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1a\n" +
 	"\bresponse\x18\x02 \x01(\fR\bresponse\x121\n" +
@@ -2250,10 +2269,11 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\x06result\x18\x03 \x01(\fR\x06result\x12\x16\n" +
 	"\x06leader\x18\x04 \x01(\tR\x06leader\x122\n" +
 	"\arefusal\x18\x05 \x01(\v2\x18.edgereel.v1.ErrorDetailR\arefusal\x12\x18\n" +
-	"\amessage\x18\x06 \x01(\tR\amessage\"S\n" +
+	"\amessage\x18\x06 \x01(\tR\amessage\"i\n" +
 	"\x14RegistryStateRequest\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12!\n" +
-	"\fregistry_seq\x18\x02 \x01(\x04R\vregistrySeq\"g\n" +
+	"\fregistry_seq\x18\x02 \x01(\x04R\vregistrySeq\x12\x14\n" +
+	"\x05rules\x18\x03 \x01(\rR\x05rules\"g\n" +
 	"\x12RegistryStateReply\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12!\n" +
 	"\fregistry_seq\x18\x02 \x01(\x04R\vregistrySeq\x12\x14\n" +

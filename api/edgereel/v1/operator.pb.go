@@ -484,7 +484,9 @@ type WithdrawRequest struct {
 	Currency      string                 `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
 	Reason        string                 `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
 	// The second approver, if the operator's profile requires one.
-	Approver      string `protobuf:"bytes,6,opt,name=approver,proto3" json:"approver,omitempty"`
+	Approver string `protobuf:"bytes,6,opt,name=approver,proto3" json:"approver,omitempty"`
+	// The second approver's approval from StaffService/ApprovePayment. It replaces approver.
+	Approval      string `protobuf:"bytes,7,opt,name=approval,proto3" json:"approval,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -561,6 +563,13 @@ func (x *WithdrawRequest) GetApprover() string {
 	return ""
 }
 
+func (x *WithdrawRequest) GetApproval() string {
+	if x != nil {
+		return x.Approval
+	}
+	return ""
+}
+
 type ReverseRequest struct {
 	state                 protoimpl.MessageState `protogen:"open.v1"`
 	Wallet                string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -568,7 +577,9 @@ type ReverseRequest struct {
 	OriginalTransactionId string                 `protobuf:"bytes,3,opt,name=original_transaction_id,json=originalTransactionId,proto3" json:"original_transaction_id,omitempty"`
 	Reason                string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	// The second approver, if the operator's profile requires one.
-	Approver      string `protobuf:"bytes,5,opt,name=approver,proto3" json:"approver,omitempty"`
+	Approver string `protobuf:"bytes,5,opt,name=approver,proto3" json:"approver,omitempty"`
+	// The second approver's approval from StaffService/ApprovePayment. It replaces approver.
+	Approval      string `protobuf:"bytes,6,opt,name=approval,proto3" json:"approval,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -634,6 +645,13 @@ func (x *ReverseRequest) GetReason() string {
 func (x *ReverseRequest) GetApprover() string {
 	if x != nil {
 		return x.Approver
+	}
+	return ""
+}
+
+func (x *ReverseRequest) GetApproval() string {
+	if x != nil {
+		return x.Approval
 	}
 	return ""
 }
@@ -2375,10 +2393,15 @@ type StatementLine struct {
 	// The person who approved or requested the operation, if any.
 	Person string `protobuf:"bytes,17,opt,name=person,proto3" json:"person,omitempty"`
 	// The operation's position in the shard's ledger.
-	ShardSeq      uint64 `protobuf:"varint,18,opt,name=shard_seq,json=shardSeq,proto3" json:"shard_seq,omitempty"`
-	ShardHash     string `protobuf:"bytes,19,opt,name=shard_hash,json=shardHash,proto3" json:"shard_hash,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ShardSeq  uint64 `protobuf:"varint,18,opt,name=shard_seq,json=shardSeq,proto3" json:"shard_seq,omitempty"`
+	ShardHash string `protobuf:"bytes,19,opt,name=shard_hash,json=shardHash,proto3" json:"shard_hash,omitempty"`
+	// The holder of the token that requested the operation, e.g. "acme/carla". Empty for
+	// a player's operation, and for one that v0.2.0 or older recorded.
+	Actor string `protobuf:"bytes,20,opt,name=actor,proto3" json:"actor,omitempty"`
+	// Whether person was authenticated by a token. Otherwise it is unverified text.
+	PersonVerified bool `protobuf:"varint,21,opt,name=person_verified,json=personVerified,proto3" json:"person_verified,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *StatementLine) Reset() {
@@ -2544,6 +2567,20 @@ func (x *StatementLine) GetShardHash() string {
 	return ""
 }
 
+func (x *StatementLine) GetActor() string {
+	if x != nil {
+		return x.Actor
+	}
+	return ""
+}
+
+func (x *StatementLine) GetPersonVerified() bool {
+	if x != nil {
+		return x.PersonVerified
+	}
+	return false
+}
+
 type ConfirmClocksRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Reason        string                 `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
@@ -2661,20 +2698,22 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\x0etransaction_id\x18\x02 \x01(\tR\rtransactionId\x12!\n" +
 	"\famount_minor\x18\x03 \x01(\x03R\vamountMinor\x12\x1a\n" +
 	"\bcurrency\x18\x04 \x01(\tR\bcurrency\x12\x16\n" +
-	"\x06reason\x18\x05 \x01(\tR\x06reason\"\xc3\x01\n" +
+	"\x06reason\x18\x05 \x01(\tR\x06reason\"\xdf\x01\n" +
 	"\x0fWithdrawRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12%\n" +
 	"\x0etransaction_id\x18\x02 \x01(\tR\rtransactionId\x12!\n" +
 	"\famount_minor\x18\x03 \x01(\x03R\vamountMinor\x12\x1a\n" +
 	"\bcurrency\x18\x04 \x01(\tR\bcurrency\x12\x16\n" +
 	"\x06reason\x18\x05 \x01(\tR\x06reason\x12\x1a\n" +
-	"\bapprover\x18\x06 \x01(\tR\bapprover\"\xbb\x01\n" +
+	"\bapprover\x18\x06 \x01(\tR\bapprover\x12\x1a\n" +
+	"\bapproval\x18\a \x01(\tR\bapproval\"\xd7\x01\n" +
 	"\x0eReverseRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12%\n" +
 	"\x0etransaction_id\x18\x02 \x01(\tR\rtransactionId\x126\n" +
 	"\x17original_transaction_id\x18\x03 \x01(\tR\x15originalTransactionId\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x1a\n" +
-	"\bapprover\x18\x05 \x01(\tR\bapprover\"\xab\x02\n" +
+	"\bapprover\x18\x05 \x01(\tR\bapprover\x12\x1a\n" +
+	"\bapproval\x18\x06 \x01(\tR\bapproval\"\xab\x02\n" +
 	"\fCashResponse\x12#\n" +
 	"\rbalance_minor\x18\x01 \x01(\x03R\fbalanceMinor\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12\x1c\n" +
@@ -2810,7 +2849,7 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\vnext_cursor\x18\a \x01(\tR\n" +
 	"nextCursor\x12\x18\n" +
 	"\aearlier\x18\b \x01(\x04R\aearlier\x121\n" +
-	"\bposition\x18\t \x01(\v2\x15.edgereel.v1.PositionR\bposition\"\xc0\x04\n" +
+	"\bposition\x18\t \x01(\v2\x15.edgereel.v1.PositionR\bposition\"\xff\x04\n" +
 	"\rStatementLine\x12\x1d\n" +
 	"\n" +
 	"wallet_seq\x18\x01 \x01(\x04R\twalletSeq\x12\x17\n" +
@@ -2836,7 +2875,9 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\x06person\x18\x11 \x01(\tR\x06person\x12\x1b\n" +
 	"\tshard_seq\x18\x12 \x01(\x04R\bshardSeq\x12\x1d\n" +
 	"\n" +
-	"shard_hash\x18\x13 \x01(\tR\tshardHash\".\n" +
+	"shard_hash\x18\x13 \x01(\tR\tshardHash\x12\x14\n" +
+	"\x05actor\x18\x14 \x01(\tR\x05actor\x12'\n" +
+	"\x0fperson_verified\x18\x15 \x01(\bR\x0epersonVerified\".\n" +
 	"\x14ConfirmClocksRequest\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\"L\n" +
 	"\x15ConfirmClocksResponse\x123\n" +

@@ -756,14 +756,19 @@ func (x *PushResponse) GetFailures() []string {
 }
 
 type ReleaseStep struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	State         string                 `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
-	Person        string                 `protobuf:"bytes,2,opt,name=person,proto3" json:"person,omitempty"`
-	Reason        string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
-	AtMs          int64                  `protobuf:"varint,4,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
-	ShareX10000   uint32                 `protobuf:"varint,5,opt,name=share_x10000,json=shareX10000,proto3" json:"share_x10000,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	State       string                 `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
+	Person      string                 `protobuf:"bytes,2,opt,name=person,proto3" json:"person,omitempty"`
+	Reason      string                 `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	AtMs        int64                  `protobuf:"varint,4,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
+	ShareX10000 uint32                 `protobuf:"varint,5,opt,name=share_x10000,json=shareX10000,proto3" json:"share_x10000,omitempty"`
+	// The holder of the token that requested the step. Empty for an automatic step, and
+	// for one that v0.2.0 or older recorded.
+	Actor string `protobuf:"bytes,6,opt,name=actor,proto3" json:"actor,omitempty"`
+	// Whether person was authenticated by a token. Otherwise it is unverified text.
+	PersonVerified bool `protobuf:"varint,7,opt,name=person_verified,json=personVerified,proto3" json:"person_verified,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ReleaseStep) Reset() {
@@ -829,6 +834,20 @@ func (x *ReleaseStep) GetShareX10000() uint32 {
 		return x.ShareX10000
 	}
 	return 0
+}
+
+func (x *ReleaseStep) GetActor() string {
+	if x != nil {
+		return x.Actor
+	}
+	return ""
+}
+
+func (x *ReleaseStep) GetPersonVerified() bool {
+	if x != nil {
+		return x.PersonVerified
+	}
+	return false
 }
 
 type Release struct {
@@ -1669,13 +1688,15 @@ const file_edgereel_v1_studio_proto_rawDesc = "" +
 	"\x05total\x18\x03 \x01(\x04R\x05total\x12.\n" +
 	"\arelease\x18\x04 \x01(\v2\x14.edgereel.v1.ReleaseR\arelease\x12\x16\n" +
 	"\x06passed\x18\x05 \x01(\bR\x06passed\x12\x1a\n" +
-	"\bfailures\x18\x06 \x03(\tR\bfailures\"\x8b\x01\n" +
+	"\bfailures\x18\x06 \x03(\tR\bfailures\"\xca\x01\n" +
 	"\vReleaseStep\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\tR\x05state\x12\x16\n" +
 	"\x06person\x18\x02 \x01(\tR\x06person\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x13\n" +
 	"\x05at_ms\x18\x04 \x01(\x03R\x04atMs\x12!\n" +
-	"\fshare_x10000\x18\x05 \x01(\rR\vshareX10000\"\xea\x03\n" +
+	"\fshare_x10000\x18\x05 \x01(\rR\vshareX10000\x12\x14\n" +
+	"\x05actor\x18\x06 \x01(\tR\x05actor\x12'\n" +
+	"\x0fperson_verified\x18\a \x01(\bR\x0epersonVerified\"\xea\x03\n" +
 	"\aRelease\x12\x12\n" +
 	"\x04game\x18\x01 \x01(\tR\x04game\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +

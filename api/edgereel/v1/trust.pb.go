@@ -1133,9 +1133,12 @@ type RevokeRequest struct {
 	Holder   string                 `protobuf:"bytes,2,opt,name=holder,proto3" json:"holder,omitempty"`
 	TokenKey string                 `protobuf:"bytes,3,opt,name=token_key,json=tokenKey,proto3" json:"token_key,omitempty"`
 	// Revoke only the holder's tokens with a lower serial number. 0 revokes all.
-	BeforeNumber  uint64 `protobuf:"varint,4,opt,name=before_number,json=beforeNumber,proto3" json:"before_number,omitempty"`
-	Person        string `protobuf:"bytes,5,opt,name=person,proto3" json:"person,omitempty"`
-	Reason        string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
+	BeforeNumber uint64 `protobuf:"varint,4,opt,name=before_number,json=beforeNumber,proto3" json:"before_number,omitempty"`
+	Person       string `protobuf:"bytes,5,opt,name=person,proto3" json:"person,omitempty"`
+	Reason       string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
+	// Revoke the holder even if the cluster has no record of issuing a token to them, as
+	// with a token that was signed offline.
+	Unlisted      bool `protobuf:"varint,7,opt,name=unlisted,proto3" json:"unlisted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1210,6 +1213,13 @@ func (x *RevokeRequest) GetReason() string {
 		return x.Reason
 	}
 	return ""
+}
+
+func (x *RevokeRequest) GetUnlisted() bool {
+	if x != nil {
+		return x.Unlisted
+	}
+	return false
 }
 
 type RevokeResponse struct {
@@ -1342,14 +1352,15 @@ const file_edgereel_v1_trust_proto_rawDesc = "" +
 	"\x04done\x18\x01 \x01(\bR\x04done\x12\x15\n" +
 	"\x06key_id\x18\x02 \x01(\tR\x05keyId\x12\x1a\n" +
 	"\bprogress\x18\x03 \x01(\tR\bprogress\x12\x1a\n" +
-	"\brotation\x18\x04 \x01(\x04R\brotation\"\xad\x01\n" +
+	"\brotation\x18\x04 \x01(\x04R\brotation\"\xc9\x01\n" +
 	"\rRevokeRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
 	"\x06holder\x18\x02 \x01(\tR\x06holder\x12\x1b\n" +
 	"\ttoken_key\x18\x03 \x01(\tR\btokenKey\x12#\n" +
 	"\rbefore_number\x18\x04 \x01(\x04R\fbeforeNumber\x12\x16\n" +
 	"\x06person\x18\x05 \x01(\tR\x06person\x12\x16\n" +
-	"\x06reason\x18\x06 \x01(\tR\x06reason\"\x10\n" +
+	"\x06reason\x18\x06 \x01(\tR\x06reason\x12\x1a\n" +
+	"\bunlisted\x18\a \x01(\bR\bunlisted\"\x10\n" +
 	"\x0eRevokeResponse2\xec\x03\n" +
 	"\fTrustService\x12G\n" +
 	"\bGetTrust\x12\x1c.edgereel.v1.GetTrustRequest\x1a\x1d.edgereel.v1.GetTrustResponse\x12>\n" +

@@ -8,7 +8,7 @@ export interface Position { shard: number; epoch: number; shardSeq: string; shar
 export interface PlayerBlock { play: boolean; deposits: boolean; withdrawals: boolean; reason: string; person: string; timeMs: string }
 export interface OperatorGetWalletResponse { wallet: Wallet; position: Position; stale: boolean; block: PlayerBlock; tokenGeneration: string }
 export interface LookUpTransactionRequest { wallet: string; transactionId: string }
-export interface StatementLine { walletSeq: string; timeMs: string; kind: string; changeMinor: string; balanceMinor: string; heldMinor: string; debtMinor: string; costMinor: string; winMinor: string; transactionId: string; originalTransactionId: string; game: string; session: string; round: string; step: string; reason: string; person: string; shardSeq: string; shardHash: string }
+export interface StatementLine { walletSeq: string; timeMs: string; kind: string; changeMinor: string; balanceMinor: string; heldMinor: string; debtMinor: string; costMinor: string; winMinor: string; transactionId: string; originalTransactionId: string; game: string; session: string; round: string; step: string; reason: string; person: string; shardSeq: string; shardHash: string; actor: string; personVerified: boolean }
 export interface LookUpTransactionResponse { state: string; meaning: string; wallet: string; currency: string; exponent: number; transaction: StatementLine; reversal: StatementLine; position: Position }
 export interface GetStatementRequest { wallet: string; fromMs: string; toMs: string; limit: number; cursor: string; newestFirst: boolean }
 export interface GetStatementResponse { wallet: string; currency: string; exponent: number; openingMinor: string; closingMinor: string; lines: StatementLine[]; nextCursor: string; earlier: string; position: Position }
@@ -30,7 +30,7 @@ export interface Member { node: string; region: string; roles: string[]; state: 
 export interface ShardStatus { shard: number; homeRegion: string; leader: string; term: string; appliedIndex: string; lastIndex: string; shardSeq: string; lag: string; voters: string[]; trouble: string }
 export interface ModuleStatus { digest: string; loaded: boolean; trouble: string; verifiedAtMs: string }
 export interface RegistryStatus { voters: string[]; leader: string; registrySeq: string }
-export interface StatusResponse { cluster: string; node: string; region: string; version: string; members: Member[]; shards: ShardStatus[]; modules: ModuleStatus[]; registry: RegistryStatus; held: boolean; shardIds: number[]; revokedNodes: string[]; metrics: string }
+export interface StatusResponse { cluster: string; node: string; region: string; version: string; members: Member[]; shards: ShardStatus[]; modules: ModuleStatus[]; registry: RegistryStatus; held: boolean; shardIds: number[]; revokedNodes: string[]; metrics: string; approvals: string }
 export interface GetTelemetryRequest {  }
 export interface Metric { name: string; labels: Record<string, string>; value: string; boundsX1000000: string[]; counts: string[] }
 export interface Event { timeMs: string; level: string; message: string; about: string }
@@ -42,7 +42,7 @@ export interface Studio { studio: string; keys: StudioKey[] }
 export interface ListStudiosResponse { studios: Studio[] }
 export interface ListReleasesRequest { game: string }
 export interface Mode { name: string; costX100: number; rtp: string; maxWinX: string }
-export interface ReleaseStep { state: string; person: string; reason: string; atMs: string; shareX10000: number }
+export interface ReleaseStep { state: string; person: string; reason: string; atMs: string; shareX10000: number; actor: string; personVerified: boolean }
 export interface Release { game: string; version: string; family: string; variant: string; studio: string; keyId: string; state: string; canaryShareX10000: number; module: string; envelope: string; parSheet: string; report: string; moduleBytes: string; modes: Mode[]; history: ReleaseStep[]; registrySeq: string }
 export interface ListReleasesResponse { releases: Release[]; registrySeq: string }
 export interface GetReleaseRequest { game: string; version: string }
@@ -60,6 +60,14 @@ export interface GetTrustResponse { trustSeq: string; nodes: TrustedNode[]; keys
 export interface LoginRequest {  }
 export interface PublicNode { node: string; region: string; address: string }
 export interface LoginResponse { cluster: string; authorities: string; nodes: PublicNode[] }
+export interface ListTokensRequest { holder: string; afterNumber: string }
+export interface IssuedToken { holder: string; roles: string[]; number: string; expiresAtMs: string; issuedBy: string; revoked: boolean }
+export interface ListTokensResponse { tokens: IssuedToken[]; nextAfterNumber: string }
+export interface ApprovePaymentRequest { wallet: string; transactionId: string; amountMinor: string; currency: string; originalTransactionId: string }
+export interface ApprovePaymentResponse { approval: string; expiresAtMs: string }
+export interface ReadAuditLogRequest { afterSeq: string; limit: number; actor: string; action: string; operator: string; fromMs: string; toMs: string }
+export interface AuditEvent { seq: string; atMs: string; actor: string; person: string; personVerified: boolean; action: string; about: string; reason: string; operator: string; outcome: string; node: string }
+export interface ReadAuditLogResponse { events: AuditEvent[]; nextAfterSeq: string }
 
 export interface Procedures {
   "OperatorService/GetWallet": [OperatorGetWalletRequest, OperatorGetWalletResponse];
@@ -77,4 +85,7 @@ export interface Procedures {
   "StudioService/GetBlob": [GetBlobRequest, GetBlobResponse];
   "TrustService/GetTrust": [GetTrustRequest, GetTrustResponse];
   "TrustService/Login": [LoginRequest, LoginResponse];
+  "StaffService/ListTokens": [ListTokensRequest, ListTokensResponse];
+  "StaffService/ApprovePayment": [ApprovePaymentRequest, ApprovePaymentResponse];
+  "StaffService/ReadAuditLog": [ReadAuditLogRequest, ReadAuditLogResponse];
 }

@@ -1,0 +1,64 @@
+package token
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"time"
+)
+
+// rolePersonal is the only role that v0.2.0 sees in a personal token, and it grants
+// nothing. That release would ignore the token's limits and its revocation.
+const rolePersonal = "personal"
+
+// subjectPattern allows only one spelling of a name, so subjects are compared as bytes.
+var subjectPattern = regexp.MustCompile(`^[a-z0-9][a-z0-9._@-]{0,63}$`)
+
+type personalClaims struct {
+	Subject string   `json:"subject"`
+	Roles   []string `json:"roles"`
+}
+
+// Holder returns the name under which the token is listed, revoked and recorded as an
+// actor. For a personal token that is "OPERATOR/SUBJECT".
+func (c Claims) Holder() string {
+	if c.Subject == "" {
+		return c.Operator
+	}
+	return c.Operator + "/" + c.Subject
+}
+
+// Personal issues a token to one person at a tenant, which is an operator or a studio.
+// See [Issuer.Numbered] for number.
+func (i Issuer) Personal(tenant, subject string, roles []string, number uint64, ttl time.Duration) (string, error) {
+	if err := CheckPersonal(subject, roles); err != nil {
+		return "", fmt.Errorf("issue personal token: %w", err)
+	}
+	personal := &personalClaims{Subject: subject, Roles: roles}
+	return i.issue(privateClaims{Operator: tenant, Roles: []string{rolePersonal}, Generation: number, Personal: personal}, ttl)
+}
+
+// CheckPersonal returns an error unless a personal token may have the subject and roles.
+func CheckPersonal(subject string, roles []string) error {
+	if !subjectPattern.MatchString(subject) {
+		return errors.New("the name must have 1 to 64 lower-case letters, digits and the characters . _ @ -, and start with a letter or digit")
+	}
+	atOperator := len(roles) > 0 && !slices.ContainsFunc(roles, func(r string) bool { return r != RoleOperator && r != RoleAuditor })
+	if !atOperator && !slices.Equal(roles, []string{RoleStudio}) {
+		return errors.New("an operator's staff can have the roles operator and auditor, and a studio's staff the role studio")
+	}
+	return nil
+}
+
+// addTo sets the subject and roles of a personal token. It does nothing if p is nil.
+func (p *personalClaims) addTo(claims *Claims) error {
+	if p == nil {
+		return nil
+	}
+	if !slices.Equal(claims.Roles, []string{rolePersonal}) || CheckPersonal(p.Subject, p.Roles) != nil {
+		return ErrMalformed
+	}
+	claims.Subject, claims.Roles = p.Subject, p.Roles
+	return nil
+}
