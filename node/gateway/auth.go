@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"slices"
 	"time"
 
 	"connectrpc.com/connect/v2"
@@ -52,6 +51,8 @@ func ClaimsOf(ctx context.Context) token.Claims { return admitted(ctx).caller.cl
 type caller struct {
 	claims token.Claims
 	err    error
+	// credentials is what the caller presented. An edge passes it on to the voters.
+	credentials *edgereelv1.Credentials
 }
 
 type callerKey struct{}
@@ -64,7 +65,7 @@ func (g *Gateway) authenticate(next http.Handler) http.Handler {
 		if err == nil {
 			c.claims, err = g.cfg.Keys.Verify(text)
 		}
-		c.err = err
+		c.err, c.credentials = err, &edgereelv1.Credentials{Token: text}
 		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), callerKey{}, &c)))
 	})
 }
@@ -128,39 +129,21 @@ func (a *admission) Receive(request any) error {
 // rate limit, and leaves the rejection to the shard. The call may be a retry of a
 // committed operation, whose stored result the shard must still return (PROTOCOL 9).
 func (a *admission) admit(request any) error {
-	claims, roles := &a.caller.claims, a.procedure.Roles
-	switch err := a.caller.err; {
-	case errors.Is(err, token.ErrExpired):
-		a.unlessDecided = string(leader.CodeTokenExpired)
-	case err != nil:
-		return tokenError(err)
+	granted, err := a.gateway.permit(a.caller, a.procedure, request)
+	if err != nil {
+		return err
 	}
-	if a.gateway.cfg.Keys.Revoked(claims) {
-		return api.Refuse("token_revoked", "an administrator has revoked the token, or the key that signed it")
-	}
-	role := slices.IndexFunc(roles, claims.HasRole)
-	if role < 0 {
-		return api.Refuse("wrong_role", "the token has no role %s", roles[0])
-	}
+	a.principal, a.unlessDecided = granted.principal, granted.unlessDecided
+	claims := &a.caller.claims
 	// If the caller is over the rate limit and the token has also expired, report the
 	// rate limit. That error is cheaper for the shard to produce, and is retryable.
 	if !a.gateway.rates.allow(claims.Operator + "\x00" + claims.Player) {
 		a.unlessDecided = string(leader.CodeRateLimited)
 	}
-	if r, ok := request.(interface{ GetWallet() string }); ok && roles[role] == token.RolePlayer && r.GetWallet() != claims.Wallet {
-		return api.Refuse("wrong_wallet", "the token is for another wallet")
-	}
-	a.principal = &edgereelv1.Principal{
-		Operator: claims.Operator, Player: claims.Player, Wallet: claims.Wallet, Roles: claims.Roles, TokenGeneration: claims.Generation,
-		Subject: claims.Subject,
-	}
-	switch {
-	case a.unlessDecided == "" || a.procedure.Access == api.Keyed:
-		return nil
-	case a.unlessDecided == string(leader.CodeRateLimited):
+	if a.unlessDecided == string(leader.CodeRateLimited) && a.procedure.Access != api.Keyed {
 		return api.RefuseFor(100*time.Millisecond, "rate_limited", "too many requests with this token")
 	}
-	return tokenError(token.ErrExpired)
+	return nil
 }
 
 func tokenError(err error) error {

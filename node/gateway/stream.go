@@ -9,6 +9,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/transport/play"
 )
@@ -69,12 +70,13 @@ func (s *Streams) Credential(text string) any { return &credential{text: text} }
 func (c *credential) now(g *Gateway) *caller {
 	c.once.Do(func() {
 		c.said.claims, c.said.err = g.cfg.Keys.Verify(c.text)
-		c.expired = caller{claims: c.said.claims, err: token.ErrExpired}
+		c.said.credentials = &edgereelv1.Credentials{Token: c.text}
+		c.expired = caller{claims: c.said.claims, err: token.ErrExpired, credentials: c.said.credentials}
 	})
 	switch {
 	case errors.Is(c.said.err, token.ErrNotYetValid), errors.Is(c.said.err, token.ErrForged): // the token may become valid, or this node may learn its signing key
 		claims, err := g.cfg.Keys.Verify(c.text)
-		return &caller{claims: claims, err: err}
+		return &caller{claims: claims, err: err, credentials: c.said.credentials}
 	case c.said.err == nil && !g.cfg.Now().Before(c.said.claims.Expires):
 		return &c.expired
 	}

@@ -142,6 +142,8 @@ type Call struct {
 	// new operation. A retry of a committed operation still gets its stored result.
 	// Every other call fails with this code.
 	UnlessDecided string
+	// Credentials lets a voter verify the caller if an edge forwards the call.
+	Credentials *edgereelv1.Credentials
 
 	// ended is true if the caller's token was revoked because the player was blocked.
 	// Like an expired token, such a token can still retrieve committed results.

@@ -235,6 +235,7 @@ func (r *Router) attempt(ctx context.Context, node string, local Local, leaderCt
 func (r *Router) forward(ctx context.Context, node string, shard Shard, procedure string, call leader.Call, res proto.Message) error {
 	head := &edgereelv1.Forwarded{
 		Procedure: procedure, Principal: call.Principal, Shard: shard.ID, UnlessDecided: call.UnlessDecided, SlotMap: r.cfg.Slots.checksum,
+		Credentials: call.Credentials,
 	}
 	err := forward.Call(ctx, r.cfg.Mesh, node, Method, head, call.Request, res)
 	if forward.Answered(err) {

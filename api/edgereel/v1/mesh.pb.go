@@ -41,7 +41,12 @@ type Forwarded struct {
 	UnlessDecided string `protobuf:"bytes,7,opt,name=unless_decided,json=unlessDecided,proto3" json:"unless_decided,omitempty"`
 	// A checksum of the shard IDs that the sender routes by. A node with different IDs
 	// rejects the call. v0.1.0 sends 0, which every node accepts.
-	SlotMap       uint32 `protobuf:"fixed32,8,opt,name=slot_map,json=slotMap,proto3" json:"slot_map,omitempty"`
+	SlotMap uint32 `protobuf:"fixed32,8,opt,name=slot_map,json=slotMap,proto3" json:"slot_map,omitempty"`
+	// What the caller presented. A voter verifies this itself, and ignores principal,
+	// unless the sender is a voter too.
+	Credentials *Credentials `protobuf:"bytes,9,opt,name=credentials,proto3" json:"credentials,omitempty"`
+	// Identifies a relayed call whose response is a stream; see RelayedMessages.
+	StreamId      string `protobuf:"bytes,10,opt,name=stream_id,json=streamId,proto3" json:"stream_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -132,6 +137,146 @@ func (x *Forwarded) GetSlotMap() uint32 {
 	return 0
 }
 
+func (x *Forwarded) GetCredentials() *Credentials {
+	if x != nil {
+		return x.Credentials
+	}
+	return nil
+}
+
+func (x *Forwarded) GetStreamId() string {
+	if x != nil {
+		return x.StreamId
+	}
+	return ""
+}
+
+// Credentials is the evidence of who made a public call.
+type Credentials struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Token string                 `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
+	// The operator's request signature and the bytes that it covers, if there is one.
+	SignedRequest []byte `protobuf:"bytes,2,opt,name=signed_request,json=signedRequest,proto3" json:"signed_request,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Credentials) Reset() {
+	*x = Credentials{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Credentials) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Credentials) ProtoMessage() {}
+
+func (x *Credentials) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Credentials.ProtoReflect.Descriptor instead.
+func (*Credentials) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Credentials) GetToken() string {
+	if x != nil {
+		return x.Token
+	}
+	return ""
+}
+
+func (x *Credentials) GetSignedRequest() []byte {
+	if x != nil {
+		return x.SignedRequest
+	}
+	return nil
+}
+
+// RelayedMessages carries response messages of a public call that an edge has relayed
+// to a voter.
+type RelayedMessages struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	StreamId string                 `protobuf:"bytes,1,opt,name=stream_id,json=streamId,proto3" json:"stream_id,omitempty"`
+	// The position of the first message in the whole response.
+	First    uint32   `protobuf:"varint,2,opt,name=first,proto3" json:"first,omitempty"`
+	Messages [][]byte `protobuf:"bytes,3,rep,name=messages,proto3" json:"messages,omitempty"`
+	// The error with which the call ended after these messages.
+	Error         *ForwardedError `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RelayedMessages) Reset() {
+	*x = RelayedMessages{}
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RelayedMessages) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RelayedMessages) ProtoMessage() {}
+
+func (x *RelayedMessages) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RelayedMessages.ProtoReflect.Descriptor instead.
+func (*RelayedMessages) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *RelayedMessages) GetStreamId() string {
+	if x != nil {
+		return x.StreamId
+	}
+	return ""
+}
+
+func (x *RelayedMessages) GetFirst() uint32 {
+	if x != nil {
+		return x.First
+	}
+	return 0
+}
+
+func (x *RelayedMessages) GetMessages() [][]byte {
+	if x != nil {
+		return x.Messages
+	}
+	return nil
+}
+
+func (x *RelayedMessages) GetError() *ForwardedError {
+	if x != nil {
+		return x.Error
+	}
+	return nil
+}
+
 // ClaimRequest asks the directory shard for a player's wallet ID. The first call
 // assigns the ID, and later calls return the same one.
 type ClaimRequest struct {
@@ -147,7 +292,7 @@ type ClaimRequest struct {
 
 func (x *ClaimRequest) Reset() {
 	*x = ClaimRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[1]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -159,7 +304,7 @@ func (x *ClaimRequest) String() string {
 func (*ClaimRequest) ProtoMessage() {}
 
 func (x *ClaimRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[1]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -172,7 +317,7 @@ func (x *ClaimRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimRequest.ProtoReflect.Descriptor instead.
 func (*ClaimRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{1}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ClaimRequest) GetPlayer() string {
@@ -209,7 +354,7 @@ type ClaimResponse struct {
 
 func (x *ClaimResponse) Reset() {
 	*x = ClaimResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[2]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -221,7 +366,7 @@ func (x *ClaimResponse) String() string {
 func (*ClaimResponse) ProtoMessage() {}
 
 func (x *ClaimResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[2]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -234,7 +379,7 @@ func (x *ClaimResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimResponse.ProtoReflect.Descriptor instead.
 func (*ClaimResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{2}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ClaimResponse) GetWallet() string {
@@ -262,7 +407,7 @@ type OpenClaimedRequest struct {
 
 func (x *OpenClaimedRequest) Reset() {
 	*x = OpenClaimedRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[3]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -274,7 +419,7 @@ func (x *OpenClaimedRequest) String() string {
 func (*OpenClaimedRequest) ProtoMessage() {}
 
 func (x *OpenClaimedRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[3]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -287,7 +432,7 @@ func (x *OpenClaimedRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenClaimedRequest.ProtoReflect.Descriptor instead.
 func (*OpenClaimedRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{3}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *OpenClaimedRequest) GetWallet() string {
@@ -316,7 +461,7 @@ type FindPlayerRequest struct {
 
 func (x *FindPlayerRequest) Reset() {
 	*x = FindPlayerRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[4]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -328,7 +473,7 @@ func (x *FindPlayerRequest) String() string {
 func (*FindPlayerRequest) ProtoMessage() {}
 
 func (x *FindPlayerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[4]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -341,7 +486,7 @@ func (x *FindPlayerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindPlayerRequest.ProtoReflect.Descriptor instead.
 func (*FindPlayerRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{4}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *FindPlayerRequest) GetPlayer() string {
@@ -373,7 +518,7 @@ type FindPlayerResponse struct {
 
 func (x *FindPlayerResponse) Reset() {
 	*x = FindPlayerResponse{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[5]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -385,7 +530,7 @@ func (x *FindPlayerResponse) String() string {
 func (*FindPlayerResponse) ProtoMessage() {}
 
 func (x *FindPlayerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[5]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -398,7 +543,7 @@ func (x *FindPlayerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FindPlayerResponse.ProtoReflect.Descriptor instead.
 func (*FindPlayerResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{5}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *FindPlayerResponse) GetWallets() []string {
@@ -447,7 +592,7 @@ type PlayerOrder struct {
 
 func (x *PlayerOrder) Reset() {
 	*x = PlayerOrder{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[6]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -459,7 +604,7 @@ func (x *PlayerOrder) String() string {
 func (*PlayerOrder) ProtoMessage() {}
 
 func (x *PlayerOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[6]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -472,7 +617,7 @@ func (x *PlayerOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlayerOrder.ProtoReflect.Descriptor instead.
 func (*PlayerOrder) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{6}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PlayerOrder) GetKey() string {
@@ -535,7 +680,7 @@ type BlockWalletRequest struct {
 
 func (x *BlockWalletRequest) Reset() {
 	*x = BlockWalletRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[7]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -547,7 +692,7 @@ func (x *BlockWalletRequest) String() string {
 func (*BlockWalletRequest) ProtoMessage() {}
 
 func (x *BlockWalletRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[7]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -560,7 +705,7 @@ func (x *BlockWalletRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockWalletRequest.ProtoReflect.Descriptor instead.
 func (*BlockWalletRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{7}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *BlockWalletRequest) GetWallet() string {
@@ -594,7 +739,7 @@ type Principal struct {
 
 func (x *Principal) Reset() {
 	*x = Principal{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[8]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -606,7 +751,7 @@ func (x *Principal) String() string {
 func (*Principal) ProtoMessage() {}
 
 func (x *Principal) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[8]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -619,7 +764,7 @@ func (x *Principal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Principal.ProtoReflect.Descriptor instead.
 func (*Principal) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{8}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Principal) GetOperator() string {
@@ -676,7 +821,7 @@ type ForwardedReply struct {
 
 func (x *ForwardedReply) Reset() {
 	*x = ForwardedReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[9]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -688,7 +833,7 @@ func (x *ForwardedReply) String() string {
 func (*ForwardedReply) ProtoMessage() {}
 
 func (x *ForwardedReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[9]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -701,7 +846,7 @@ func (x *ForwardedReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedReply.ProtoReflect.Descriptor instead.
 func (*ForwardedReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{9}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ForwardedReply) GetVersion() uint32 {
@@ -739,7 +884,7 @@ type ForwardedError struct {
 
 func (x *ForwardedError) Reset() {
 	*x = ForwardedError{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[10]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -751,7 +896,7 @@ func (x *ForwardedError) String() string {
 func (*ForwardedError) ProtoMessage() {}
 
 func (x *ForwardedError) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[10]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -764,7 +909,7 @@ func (x *ForwardedError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardedError.ProtoReflect.Descriptor instead.
 func (*ForwardedError) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{10}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ForwardedError) GetStatus() string {
@@ -805,7 +950,7 @@ type ClockRequest struct {
 
 func (x *ClockRequest) Reset() {
 	*x = ClockRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[11]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -817,7 +962,7 @@ func (x *ClockRequest) String() string {
 func (*ClockRequest) ProtoMessage() {}
 
 func (x *ClockRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[11]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -830,7 +975,7 @@ func (x *ClockRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockRequest.ProtoReflect.Descriptor instead.
 func (*ClockRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{11}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ClockRequest) GetVersion() uint32 {
@@ -852,7 +997,7 @@ type ClockReply struct {
 
 func (x *ClockReply) Reset() {
 	*x = ClockReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[12]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -864,7 +1009,7 @@ func (x *ClockReply) String() string {
 func (*ClockReply) ProtoMessage() {}
 
 func (x *ClockReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[12]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -877,7 +1022,7 @@ func (x *ClockReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClockReply.ProtoReflect.Descriptor instead.
 func (*ClockReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{12}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ClockReply) GetVersion() uint32 {
@@ -926,7 +1071,7 @@ type MarkRequest struct {
 
 func (x *MarkRequest) Reset() {
 	*x = MarkRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[13]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -938,7 +1083,7 @@ func (x *MarkRequest) String() string {
 func (*MarkRequest) ProtoMessage() {}
 
 func (x *MarkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[13]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -951,7 +1096,7 @@ func (x *MarkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkRequest.ProtoReflect.Descriptor instead.
 func (*MarkRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{13}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *MarkRequest) GetVersion() uint32 {
@@ -1040,7 +1185,7 @@ type MarkReply struct {
 
 func (x *MarkReply) Reset() {
 	*x = MarkReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1052,7 +1197,7 @@ func (x *MarkReply) String() string {
 func (*MarkReply) ProtoMessage() {}
 
 func (x *MarkReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[14]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1065,7 +1210,7 @@ func (x *MarkReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MarkReply.ProtoReflect.Descriptor instead.
 func (*MarkReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{14}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *MarkReply) GetVersion() uint32 {
@@ -1143,7 +1288,7 @@ type MemberMark struct {
 
 func (x *MemberMark) Reset() {
 	*x = MemberMark{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1155,7 +1300,7 @@ func (x *MemberMark) String() string {
 func (*MemberMark) ProtoMessage() {}
 
 func (x *MemberMark) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[15]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1168,7 +1313,7 @@ func (x *MemberMark) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberMark.ProtoReflect.Descriptor instead.
 func (*MemberMark) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{15}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *MemberMark) GetNode() string {
@@ -1243,7 +1388,7 @@ type HasRequest struct {
 
 func (x *HasRequest) Reset() {
 	*x = HasRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1255,7 +1400,7 @@ func (x *HasRequest) String() string {
 func (*HasRequest) ProtoMessage() {}
 
 func (x *HasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[16]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1268,7 +1413,7 @@ func (x *HasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HasRequest.ProtoReflect.Descriptor instead.
 func (*HasRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{16}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *HasRequest) GetVersion() uint32 {
@@ -1316,7 +1461,7 @@ type HasReply struct {
 
 func (x *HasReply) Reset() {
 	*x = HasReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1328,7 +1473,7 @@ func (x *HasReply) String() string {
 func (*HasReply) ProtoMessage() {}
 
 func (x *HasReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[17]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1341,7 +1486,7 @@ func (x *HasReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HasReply.ProtoReflect.Descriptor instead.
 func (*HasReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{17}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *HasReply) GetVersion() uint32 {
@@ -1372,7 +1517,7 @@ type SegmentRequest struct {
 
 func (x *SegmentRequest) Reset() {
 	*x = SegmentRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1384,7 +1529,7 @@ func (x *SegmentRequest) String() string {
 func (*SegmentRequest) ProtoMessage() {}
 
 func (x *SegmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[18]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1397,7 +1542,7 @@ func (x *SegmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SegmentRequest.ProtoReflect.Descriptor instead.
 func (*SegmentRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{18}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SegmentRequest) GetVersion() uint32 {
@@ -1446,7 +1591,7 @@ type SegmentReply struct {
 
 func (x *SegmentReply) Reset() {
 	*x = SegmentReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1458,7 +1603,7 @@ func (x *SegmentReply) String() string {
 func (*SegmentReply) ProtoMessage() {}
 
 func (x *SegmentReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[19]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1471,7 +1616,7 @@ func (x *SegmentReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SegmentReply.ProtoReflect.Descriptor instead.
 func (*SegmentReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{19}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *SegmentReply) GetVersion() uint32 {
@@ -1507,7 +1652,7 @@ type RegistryCommand struct {
 
 func (x *RegistryCommand) Reset() {
 	*x = RegistryCommand{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1519,7 +1664,7 @@ func (x *RegistryCommand) String() string {
 func (*RegistryCommand) ProtoMessage() {}
 
 func (x *RegistryCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[20]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1532,7 +1677,7 @@ func (x *RegistryCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryCommand.ProtoReflect.Descriptor instead.
 func (*RegistryCommand) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{20}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RegistryCommand) GetVersion() uint32 {
@@ -1565,7 +1710,7 @@ type RegistryReply struct {
 
 func (x *RegistryReply) Reset() {
 	*x = RegistryReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1577,7 +1722,7 @@ func (x *RegistryReply) String() string {
 func (*RegistryReply) ProtoMessage() {}
 
 func (x *RegistryReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[21]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1590,7 +1735,7 @@ func (x *RegistryReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryReply.ProtoReflect.Descriptor instead.
 func (*RegistryReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{21}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RegistryReply) GetVersion() uint32 {
@@ -1650,7 +1795,7 @@ type RegistryStateRequest struct {
 
 func (x *RegistryStateRequest) Reset() {
 	*x = RegistryStateRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1662,7 +1807,7 @@ func (x *RegistryStateRequest) String() string {
 func (*RegistryStateRequest) ProtoMessage() {}
 
 func (x *RegistryStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[22]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1675,7 +1820,7 @@ func (x *RegistryStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryStateRequest.ProtoReflect.Descriptor instead.
 func (*RegistryStateRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{22}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RegistryStateRequest) GetVersion() uint32 {
@@ -1711,7 +1856,7 @@ type RegistryStateReply struct {
 
 func (x *RegistryStateReply) Reset() {
 	*x = RegistryStateReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1723,7 +1868,7 @@ func (x *RegistryStateReply) String() string {
 func (*RegistryStateReply) ProtoMessage() {}
 
 func (x *RegistryStateReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[23]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1736,7 +1881,7 @@ func (x *RegistryStateReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RegistryStateReply.ProtoReflect.Descriptor instead.
 func (*RegistryStateReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{23}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RegistryStateReply) GetVersion() uint32 {
@@ -1774,7 +1919,7 @@ type TalliesRequest struct {
 
 func (x *TalliesRequest) Reset() {
 	*x = TalliesRequest{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1786,7 +1931,7 @@ func (x *TalliesRequest) String() string {
 func (*TalliesRequest) ProtoMessage() {}
 
 func (x *TalliesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[24]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1799,7 +1944,7 @@ func (x *TalliesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TalliesRequest.ProtoReflect.Descriptor instead.
 func (*TalliesRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{24}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *TalliesRequest) GetVersion() uint32 {
@@ -1838,7 +1983,7 @@ type TalliesReply struct {
 
 func (x *TalliesReply) Reset() {
 	*x = TalliesReply{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1850,7 +1995,7 @@ func (x *TalliesReply) String() string {
 func (*TalliesReply) ProtoMessage() {}
 
 func (x *TalliesReply) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[25]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1863,7 +2008,7 @@ func (x *TalliesReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TalliesReply.ProtoReflect.Descriptor instead.
 func (*TalliesReply) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{25}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *TalliesReply) GetVersion() uint32 {
@@ -1917,7 +2062,7 @@ type ShardTallies struct {
 
 func (x *ShardTallies) Reset() {
 	*x = ShardTallies{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1929,7 +2074,7 @@ func (x *ShardTallies) String() string {
 func (*ShardTallies) ProtoMessage() {}
 
 func (x *ShardTallies) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[26]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1942,7 +2087,7 @@ func (x *ShardTallies) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShardTallies.ProtoReflect.Descriptor instead.
 func (*ShardTallies) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{26}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ShardTallies) GetShard() uint32 {
@@ -2003,7 +2148,7 @@ type BucketTally struct {
 
 func (x *BucketTally) Reset() {
 	*x = BucketTally{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2015,7 +2160,7 @@ func (x *BucketTally) String() string {
 func (*BucketTally) ProtoMessage() {}
 
 func (x *BucketTally) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[27]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2028,7 +2173,7 @@ func (x *BucketTally) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketTally.ProtoReflect.Descriptor instead.
 func (*BucketTally) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{27}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *BucketTally) GetModuleDigest() string {
@@ -2085,7 +2230,7 @@ type EvaluationTimes struct {
 
 func (x *EvaluationTimes) Reset() {
 	*x = EvaluationTimes{}
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2097,7 +2242,7 @@ func (x *EvaluationTimes) String() string {
 func (*EvaluationTimes) ProtoMessage() {}
 
 func (x *EvaluationTimes) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_mesh_proto_msgTypes[28]
+	mi := &file_edgereel_v1_mesh_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2110,7 +2255,7 @@ func (x *EvaluationTimes) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EvaluationTimes.ProtoReflect.Descriptor instead.
 func (*EvaluationTimes) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{28}
+	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *EvaluationTimes) GetModuleDigest() string {
@@ -2145,7 +2290,7 @@ var File_edgereel_v1_mesh_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\n" +
-	"\x16edgereel/v1/mesh.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\x1a\x18edgereel/v1/studio.proto\"\x88\x02\n" +
+	"\x16edgereel/v1/mesh.proto\x12\vedgereel.v1\x1a\x18edgereel/v1/common.proto\x1a\x18edgereel/v1/studio.proto\"\xe1\x02\n" +
 	"\tForwarded\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x1c\n" +
 	"\tprocedure\x18\x02 \x01(\tR\tprocedure\x124\n" +
@@ -2154,7 +2299,18 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	"\tbudget_ms\x18\x05 \x01(\x03R\bbudgetMs\x12\x14\n" +
 	"\x05shard\x18\x06 \x01(\rR\x05shard\x12%\n" +
 	"\x0eunless_decided\x18\a \x01(\tR\runlessDecided\x12\x19\n" +
-	"\bslot_map\x18\b \x01(\aR\aslotMap\"`\n" +
+	"\bslot_map\x18\b \x01(\aR\aslotMap\x12:\n" +
+	"\vcredentials\x18\t \x01(\v2\x18.edgereel.v1.CredentialsR\vcredentials\x12\x1b\n" +
+	"\tstream_id\x18\n" +
+	" \x01(\tR\bstreamId\"J\n" +
+	"\vCredentials\x12\x14\n" +
+	"\x05token\x18\x01 \x01(\tR\x05token\x12%\n" +
+	"\x0esigned_request\x18\x02 \x01(\fR\rsignedRequest\"\x93\x01\n" +
+	"\x0fRelayedMessages\x12\x1b\n" +
+	"\tstream_id\x18\x01 \x01(\tR\bstreamId\x12\x14\n" +
+	"\x05first\x18\x02 \x01(\rR\x05first\x12\x1a\n" +
+	"\bmessages\x18\x03 \x03(\fR\bmessages\x121\n" +
+	"\x05error\x18\x04 \x01(\v2\x1b.edgereel.v1.ForwardedErrorR\x05error\"`\n" +
 	"\fClaimRequest\x12\x16\n" +
 	"\x06player\x18\x01 \x01(\tR\x06player\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1c\n" +
@@ -2321,58 +2477,62 @@ func file_edgereel_v1_mesh_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_mesh_proto_rawDescData
 }
 
-var file_edgereel_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_edgereel_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_edgereel_v1_mesh_proto_goTypes = []any{
 	(*Forwarded)(nil),            // 0: edgereel.v1.Forwarded
-	(*ClaimRequest)(nil),         // 1: edgereel.v1.ClaimRequest
-	(*ClaimResponse)(nil),        // 2: edgereel.v1.ClaimResponse
-	(*OpenClaimedRequest)(nil),   // 3: edgereel.v1.OpenClaimedRequest
-	(*FindPlayerRequest)(nil),    // 4: edgereel.v1.FindPlayerRequest
-	(*FindPlayerResponse)(nil),   // 5: edgereel.v1.FindPlayerResponse
-	(*PlayerOrder)(nil),          // 6: edgereel.v1.PlayerOrder
-	(*BlockWalletRequest)(nil),   // 7: edgereel.v1.BlockWalletRequest
-	(*Principal)(nil),            // 8: edgereel.v1.Principal
-	(*ForwardedReply)(nil),       // 9: edgereel.v1.ForwardedReply
-	(*ForwardedError)(nil),       // 10: edgereel.v1.ForwardedError
-	(*ClockRequest)(nil),         // 11: edgereel.v1.ClockRequest
-	(*ClockReply)(nil),           // 12: edgereel.v1.ClockReply
-	(*MarkRequest)(nil),          // 13: edgereel.v1.MarkRequest
-	(*MarkReply)(nil),            // 14: edgereel.v1.MarkReply
-	(*MemberMark)(nil),           // 15: edgereel.v1.MemberMark
-	(*HasRequest)(nil),           // 16: edgereel.v1.HasRequest
-	(*HasReply)(nil),             // 17: edgereel.v1.HasReply
-	(*SegmentRequest)(nil),       // 18: edgereel.v1.SegmentRequest
-	(*SegmentReply)(nil),         // 19: edgereel.v1.SegmentReply
-	(*RegistryCommand)(nil),      // 20: edgereel.v1.RegistryCommand
-	(*RegistryReply)(nil),        // 21: edgereel.v1.RegistryReply
-	(*RegistryStateRequest)(nil), // 22: edgereel.v1.RegistryStateRequest
-	(*RegistryStateReply)(nil),   // 23: edgereel.v1.RegistryStateReply
-	(*TalliesRequest)(nil),       // 24: edgereel.v1.TalliesRequest
-	(*TalliesReply)(nil),         // 25: edgereel.v1.TalliesReply
-	(*ShardTallies)(nil),         // 26: edgereel.v1.ShardTallies
-	(*BucketTally)(nil),          // 27: edgereel.v1.BucketTally
-	(*EvaluationTimes)(nil),      // 28: edgereel.v1.EvaluationTimes
-	(*ErrorDetail)(nil),          // 29: edgereel.v1.ErrorDetail
-	(*ShardRelease)(nil),         // 30: edgereel.v1.ShardRelease
+	(*Credentials)(nil),          // 1: edgereel.v1.Credentials
+	(*RelayedMessages)(nil),      // 2: edgereel.v1.RelayedMessages
+	(*ClaimRequest)(nil),         // 3: edgereel.v1.ClaimRequest
+	(*ClaimResponse)(nil),        // 4: edgereel.v1.ClaimResponse
+	(*OpenClaimedRequest)(nil),   // 5: edgereel.v1.OpenClaimedRequest
+	(*FindPlayerRequest)(nil),    // 6: edgereel.v1.FindPlayerRequest
+	(*FindPlayerResponse)(nil),   // 7: edgereel.v1.FindPlayerResponse
+	(*PlayerOrder)(nil),          // 8: edgereel.v1.PlayerOrder
+	(*BlockWalletRequest)(nil),   // 9: edgereel.v1.BlockWalletRequest
+	(*Principal)(nil),            // 10: edgereel.v1.Principal
+	(*ForwardedReply)(nil),       // 11: edgereel.v1.ForwardedReply
+	(*ForwardedError)(nil),       // 12: edgereel.v1.ForwardedError
+	(*ClockRequest)(nil),         // 13: edgereel.v1.ClockRequest
+	(*ClockReply)(nil),           // 14: edgereel.v1.ClockReply
+	(*MarkRequest)(nil),          // 15: edgereel.v1.MarkRequest
+	(*MarkReply)(nil),            // 16: edgereel.v1.MarkReply
+	(*MemberMark)(nil),           // 17: edgereel.v1.MemberMark
+	(*HasRequest)(nil),           // 18: edgereel.v1.HasRequest
+	(*HasReply)(nil),             // 19: edgereel.v1.HasReply
+	(*SegmentRequest)(nil),       // 20: edgereel.v1.SegmentRequest
+	(*SegmentReply)(nil),         // 21: edgereel.v1.SegmentReply
+	(*RegistryCommand)(nil),      // 22: edgereel.v1.RegistryCommand
+	(*RegistryReply)(nil),        // 23: edgereel.v1.RegistryReply
+	(*RegistryStateRequest)(nil), // 24: edgereel.v1.RegistryStateRequest
+	(*RegistryStateReply)(nil),   // 25: edgereel.v1.RegistryStateReply
+	(*TalliesRequest)(nil),       // 26: edgereel.v1.TalliesRequest
+	(*TalliesReply)(nil),         // 27: edgereel.v1.TalliesReply
+	(*ShardTallies)(nil),         // 28: edgereel.v1.ShardTallies
+	(*BucketTally)(nil),          // 29: edgereel.v1.BucketTally
+	(*EvaluationTimes)(nil),      // 30: edgereel.v1.EvaluationTimes
+	(*ErrorDetail)(nil),          // 31: edgereel.v1.ErrorDetail
+	(*ShardRelease)(nil),         // 32: edgereel.v1.ShardRelease
 }
 var file_edgereel_v1_mesh_proto_depIdxs = []int32{
-	8,  // 0: edgereel.v1.Forwarded.principal:type_name -> edgereel.v1.Principal
-	6,  // 1: edgereel.v1.FindPlayerRequest.order:type_name -> edgereel.v1.PlayerOrder
-	6,  // 2: edgereel.v1.BlockWalletRequest.order:type_name -> edgereel.v1.PlayerOrder
-	10, // 3: edgereel.v1.ForwardedReply.error:type_name -> edgereel.v1.ForwardedError
-	29, // 4: edgereel.v1.ForwardedError.detail:type_name -> edgereel.v1.ErrorDetail
-	15, // 5: edgereel.v1.MarkRequest.marks:type_name -> edgereel.v1.MemberMark
-	15, // 6: edgereel.v1.MarkReply.marks:type_name -> edgereel.v1.MemberMark
-	29, // 7: edgereel.v1.RegistryReply.refusal:type_name -> edgereel.v1.ErrorDetail
-	26, // 8: edgereel.v1.TalliesReply.shards:type_name -> edgereel.v1.ShardTallies
-	28, // 9: edgereel.v1.TalliesReply.times:type_name -> edgereel.v1.EvaluationTimes
-	30, // 10: edgereel.v1.ShardTallies.release:type_name -> edgereel.v1.ShardRelease
-	27, // 11: edgereel.v1.ShardTallies.buckets:type_name -> edgereel.v1.BucketTally
-	12, // [12:12] is the sub-list for method output_type
-	12, // [12:12] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	10, // 0: edgereel.v1.Forwarded.principal:type_name -> edgereel.v1.Principal
+	1,  // 1: edgereel.v1.Forwarded.credentials:type_name -> edgereel.v1.Credentials
+	12, // 2: edgereel.v1.RelayedMessages.error:type_name -> edgereel.v1.ForwardedError
+	8,  // 3: edgereel.v1.FindPlayerRequest.order:type_name -> edgereel.v1.PlayerOrder
+	8,  // 4: edgereel.v1.BlockWalletRequest.order:type_name -> edgereel.v1.PlayerOrder
+	12, // 5: edgereel.v1.ForwardedReply.error:type_name -> edgereel.v1.ForwardedError
+	31, // 6: edgereel.v1.ForwardedError.detail:type_name -> edgereel.v1.ErrorDetail
+	17, // 7: edgereel.v1.MarkRequest.marks:type_name -> edgereel.v1.MemberMark
+	17, // 8: edgereel.v1.MarkReply.marks:type_name -> edgereel.v1.MemberMark
+	31, // 9: edgereel.v1.RegistryReply.refusal:type_name -> edgereel.v1.ErrorDetail
+	28, // 10: edgereel.v1.TalliesReply.shards:type_name -> edgereel.v1.ShardTallies
+	30, // 11: edgereel.v1.TalliesReply.times:type_name -> edgereel.v1.EvaluationTimes
+	32, // 12: edgereel.v1.ShardTallies.release:type_name -> edgereel.v1.ShardRelease
+	29, // 13: edgereel.v1.ShardTallies.buckets:type_name -> edgereel.v1.BucketTally
+	14, // [14:14] is the sub-list for method output_type
+	14, // [14:14] is the sub-list for method input_type
+	14, // [14:14] is the sub-list for extension type_name
+	14, // [14:14] is the sub-list for extension extendee
+	0,  // [0:14] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_mesh_proto_init() }
@@ -2388,7 +2548,7 @@ func file_edgereel_v1_mesh_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_mesh_proto_rawDesc), len(file_edgereel_v1_mesh_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   29,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

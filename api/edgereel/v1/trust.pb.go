@@ -201,8 +201,10 @@ type TrustKey struct {
 	// "authority", "seeds", "tokens" or "directory".
 	Kind string `protobuf:"bytes,2,opt,name=kind,proto3" json:"kind,omitempty"`
 	// "staged", "active", "former" or "ended".
-	State         string `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
-	SinceMs       int64  `protobuf:"varint,4,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
+	State   string `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
+	SinceMs int64  `protobuf:"varint,4,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
+	// When a former token key stops being accepted, or 0 if it does not expire.
+	ExpiresAtMs   int64 `protobuf:"varint,5,opt,name=expires_at_ms,json=expiresAtMs,proto3" json:"expires_at_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -261,6 +263,13 @@ func (x *TrustKey) GetState() string {
 func (x *TrustKey) GetSinceMs() int64 {
 	if x != nil {
 		return x.SinceMs
+	}
+	return 0
+}
+
+func (x *TrustKey) GetExpiresAtMs() int64 {
+	if x != nil {
+		return x.ExpiresAtMs
 	}
 	return 0
 }
@@ -990,11 +999,14 @@ type RotateRequest struct {
 	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	// 0 in the first call, which changes nothing. In later calls, the value from the
 	// response.
-	Rotation      uint64 `protobuf:"varint,2,opt,name=rotation,proto3" json:"rotation,omitempty"`
-	Person        string `protobuf:"bytes,3,opt,name=person,proto3" json:"person,omitempty"`
-	Reason        string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Rotation uint64 `protobuf:"varint,2,opt,name=rotation,proto3" json:"rotation,omitempty"`
+	Person   string `protobuf:"bytes,3,opt,name=person,proto3" json:"person,omitempty"`
+	Reason   string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	// How long the replaced token key stays valid. 0 means 90 days, or until the last
+	// token that the cluster has issued expires if that is later.
+	FormerTtlSeconds uint32 `protobuf:"varint,5,opt,name=former_ttl_seconds,json=formerTtlSeconds,proto3" json:"former_ttl_seconds,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *RotateRequest) Reset() {
@@ -1055,6 +1067,13 @@ func (x *RotateRequest) GetReason() string {
 	return ""
 }
 
+func (x *RotateRequest) GetFormerTtlSeconds() uint32 {
+	if x != nil {
+		return x.FormerTtlSeconds
+	}
+	return 0
+}
+
 type RotateResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Done  bool                   `protobuf:"varint,1,opt,name=done,proto3" json:"done,omitempty"`
@@ -1063,7 +1082,9 @@ type RotateResponse struct {
 	Progress string `protobuf:"bytes,3,opt,name=progress,proto3" json:"progress,omitempty"`
 	// The rotation's number for this kind of key. It keeps a retry from starting a second
 	// rotation.
-	Rotation      uint64 `protobuf:"varint,4,opt,name=rotation,proto3" json:"rotation,omitempty"`
+	Rotation uint64 `protobuf:"varint,4,opt,name=rotation,proto3" json:"rotation,omitempty"`
+	// The former token keys that are still accepted after a completed rotation of tokens.
+	FormerKeys    []*TrustKey `protobuf:"bytes,5,rep,name=former_keys,json=formerKeys,proto3" json:"former_keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1124,6 +1145,13 @@ func (x *RotateResponse) GetRotation() uint64 {
 		return x.Rotation
 	}
 	return 0
+}
+
+func (x *RotateResponse) GetFormerKeys() []*TrustKey {
+	if x != nil {
+		return x.FormerKeys
+	}
+	return nil
 }
 
 // RevokeRequest names exactly one of node, holder and token_key.
@@ -1273,12 +1301,13 @@ const file_edgereel_v1_trust_proto_rawDesc = "" +
 	"\vTrustedNode\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x129\n" +
 	"\x19certificate_expires_at_ms\x18\x02 \x01(\x03R\x16certificateExpiresAtMs\x12\x16\n" +
-	"\x06behind\x18\x03 \x01(\tR\x06behind\"f\n" +
+	"\x06behind\x18\x03 \x01(\tR\x06behind\"\x8a\x01\n" +
 	"\bTrustKey\x12\x15\n" +
 	"\x06key_id\x18\x01 \x01(\tR\x05keyId\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x14\n" +
 	"\x05state\x18\x03 \x01(\tR\x05state\x12\x19\n" +
-	"\bsince_ms\x18\x04 \x01(\x03R\asinceMs\"\xba\x01\n" +
+	"\bsince_ms\x18\x04 \x01(\x03R\asinceMs\x12\"\n" +
+	"\rexpires_at_ms\x18\x05 \x01(\x03R\vexpiresAtMs\"\xba\x01\n" +
 	"\n" +
 	"Invitation\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
@@ -1342,17 +1371,20 @@ const file_edgereel_v1_trust_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\x1a:\n" +
 	"\fSecretsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"o\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value:\x028\x01\"\x9d\x01\n" +
 	"\rRotateRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1a\n" +
 	"\brotation\x18\x02 \x01(\x04R\brotation\x12\x16\n" +
 	"\x06person\x18\x03 \x01(\tR\x06person\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\"s\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\x12,\n" +
+	"\x12former_ttl_seconds\x18\x05 \x01(\rR\x10formerTtlSeconds\"\xab\x01\n" +
 	"\x0eRotateResponse\x12\x12\n" +
 	"\x04done\x18\x01 \x01(\bR\x04done\x12\x15\n" +
 	"\x06key_id\x18\x02 \x01(\tR\x05keyId\x12\x1a\n" +
 	"\bprogress\x18\x03 \x01(\tR\bprogress\x12\x1a\n" +
-	"\brotation\x18\x04 \x01(\x04R\brotation\"\xc9\x01\n" +
+	"\brotation\x18\x04 \x01(\x04R\brotation\x126\n" +
+	"\vformer_keys\x18\x05 \x03(\v2\x15.edgereel.v1.TrustKeyR\n" +
+	"formerKeys\"\xc9\x01\n" +
 	"\rRevokeRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x16\n" +
 	"\x06holder\x18\x02 \x01(\tR\x06holder\x12\x1b\n" +
@@ -1417,25 +1449,26 @@ var file_edgereel_v1_trust_proto_depIdxs = []int32{
 	4,  // 5: edgereel.v1.InviteRequest.invitation:type_name -> edgereel.v1.Invitation
 	19, // 6: edgereel.v1.JoinResponse.files:type_name -> edgereel.v1.JoinResponse.FilesEntry
 	20, // 7: edgereel.v1.JoinResponse.secrets:type_name -> edgereel.v1.JoinResponse.SecretsEntry
-	0,  // 8: edgereel.v1.TrustService.GetTrust:input_type -> edgereel.v1.GetTrustRequest
-	6,  // 9: edgereel.v1.TrustService.Login:input_type -> edgereel.v1.LoginRequest
-	9,  // 10: edgereel.v1.TrustService.IssueToken:input_type -> edgereel.v1.IssueTokenRequest
-	11, // 11: edgereel.v1.TrustService.Invite:input_type -> edgereel.v1.InviteRequest
-	13, // 12: edgereel.v1.TrustService.Join:input_type -> edgereel.v1.JoinRequest
-	15, // 13: edgereel.v1.TrustService.Rotate:input_type -> edgereel.v1.RotateRequest
-	17, // 14: edgereel.v1.TrustService.Revoke:input_type -> edgereel.v1.RevokeRequest
-	1,  // 15: edgereel.v1.TrustService.GetTrust:output_type -> edgereel.v1.GetTrustResponse
-	7,  // 16: edgereel.v1.TrustService.Login:output_type -> edgereel.v1.LoginResponse
-	10, // 17: edgereel.v1.TrustService.IssueToken:output_type -> edgereel.v1.IssueTokenResponse
-	12, // 18: edgereel.v1.TrustService.Invite:output_type -> edgereel.v1.InviteResponse
-	14, // 19: edgereel.v1.TrustService.Join:output_type -> edgereel.v1.JoinResponse
-	16, // 20: edgereel.v1.TrustService.Rotate:output_type -> edgereel.v1.RotateResponse
-	18, // 21: edgereel.v1.TrustService.Revoke:output_type -> edgereel.v1.RevokeResponse
-	15, // [15:22] is the sub-list for method output_type
-	8,  // [8:15] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	3,  // 8: edgereel.v1.RotateResponse.former_keys:type_name -> edgereel.v1.TrustKey
+	0,  // 9: edgereel.v1.TrustService.GetTrust:input_type -> edgereel.v1.GetTrustRequest
+	6,  // 10: edgereel.v1.TrustService.Login:input_type -> edgereel.v1.LoginRequest
+	9,  // 11: edgereel.v1.TrustService.IssueToken:input_type -> edgereel.v1.IssueTokenRequest
+	11, // 12: edgereel.v1.TrustService.Invite:input_type -> edgereel.v1.InviteRequest
+	13, // 13: edgereel.v1.TrustService.Join:input_type -> edgereel.v1.JoinRequest
+	15, // 14: edgereel.v1.TrustService.Rotate:input_type -> edgereel.v1.RotateRequest
+	17, // 15: edgereel.v1.TrustService.Revoke:input_type -> edgereel.v1.RevokeRequest
+	1,  // 16: edgereel.v1.TrustService.GetTrust:output_type -> edgereel.v1.GetTrustResponse
+	7,  // 17: edgereel.v1.TrustService.Login:output_type -> edgereel.v1.LoginResponse
+	10, // 18: edgereel.v1.TrustService.IssueToken:output_type -> edgereel.v1.IssueTokenResponse
+	12, // 19: edgereel.v1.TrustService.Invite:output_type -> edgereel.v1.InviteResponse
+	14, // 20: edgereel.v1.TrustService.Join:output_type -> edgereel.v1.JoinResponse
+	16, // 21: edgereel.v1.TrustService.Rotate:output_type -> edgereel.v1.RotateResponse
+	18, // 22: edgereel.v1.TrustService.Revoke:output_type -> edgereel.v1.RevokeResponse
+	16, // [16:23] is the sub-list for method output_type
+	9,  // [9:16] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_trust_proto_init() }

@@ -1,0 +1,54 @@
+package gateway
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/node/leader"
+)
+
+// grant is the permission to make one call.
+type grant struct {
+	principal *edgereelv1.Principal
+	// unlessDecided is set if the caller may only retry a committed operation
+	// (PROTOCOL 9). It is the error code for any other request.
+	unlessDecided string
+}
+
+// permit decides whether a caller may make a public request. The node that receives the
+// request calls it, and if that node is an edge, a voter calls it again. It must
+// therefore depend only on the caller's credentials, the request and the cluster's state.
+func (g *Gateway) permit(c *caller, procedure *api.Procedure, request any) (grant, error) {
+	claims, expired := &c.claims, errors.Is(c.err, token.ErrExpired)
+	if c.err != nil && !expired {
+		return grant{}, tokenError(c.err)
+	}
+	if g.cfg.Keys.Revoked(claims) {
+		return grant{}, api.Refuse("token_revoked", "an administrator has revoked the token, or the key that signed it")
+	}
+	role := slices.IndexFunc(procedure.Roles, claims.HasRole)
+	if role < 0 {
+		return grant{}, api.Refuse("wrong_role", "the token has no role %s", procedure.Roles[0])
+	}
+	if r, ok := request.(interface{ GetWallet() string }); ok && procedure.Roles[role] == token.RolePlayer && r.GetWallet() != claims.Wallet {
+		return grant{}, api.Refuse("wrong_wallet", "the token is for another wallet")
+	}
+	granted := grant{principal: principalOf(claims)}
+	if expired {
+		if procedure.Access != api.Keyed {
+			return grant{}, tokenError(token.ErrExpired)
+		}
+		granted.unlessDecided = string(leader.CodeTokenExpired)
+	}
+	return granted, nil
+}
+
+func principalOf(claims *token.Claims) *edgereelv1.Principal {
+	return &edgereelv1.Principal{
+		Operator: claims.Operator, Player: claims.Player, Wallet: claims.Wallet, Roles: claims.Roles, TokenGeneration: claims.Generation,
+		Subject: claims.Subject,
+	}
+}
