@@ -22,6 +22,7 @@ type planFile struct {
 	Operators []config.Operator `yaml:"operators"`
 	Nodes     []planNode        `yaml:"nodes"`
 	Voters    []string          `yaml:"voters"`
+	Backup    config.Backup     `yaml:"backup"`
 }
 
 type planNode struct {
@@ -91,7 +92,7 @@ func (f planFile) plan() (p Plan, problems []config.Problem) {
 		p.Nodes = append(p.Nodes, Node{
 			Peer: config.Peer{Node: n.Node, Region: n.Region, Mesh: n.Address, Public: n.Address},
 			Zone: n.Zone,
-			Config: config.Config{Operators: f.Operators, Addresses: config.Addresses{
+			Config: config.Config{Operators: f.Operators, Backup: f.Backup, Addresses: config.Addresses{
 				Public: cmp.Or(n.Listen, usual.Public), Admin: cmp.Or(n.Admin, usual.Admin),
 			}},
 		})

@@ -37,6 +37,7 @@ type Config struct {
 	// Data is the directory for all durable state. The node creates it.
 	Data      string     `koanf:"data" yaml:"data"`
 	Storage   Storage    `koanf:"storage" yaml:"storage,omitempty"`
+	Backup    Backup     `koanf:"backup" yaml:"backup,omitempty"`
 	Addresses Addresses  `koanf:"addresses" yaml:"addresses"`
 	Identity  Identity   `koanf:"identity" yaml:"identity"`
 	Keys      Keys       `koanf:"keys" yaml:"keys"`
@@ -303,6 +304,9 @@ const (
 func (c *Config) setDefaults() {
 	orDefault(&c.Addresses.Mesh, c.Addresses.Public)
 	orDefault(&c.Storage.Log, DefaultLog)
+	if c.Backup.Enabled() {
+		orDefault(&c.Backup.RetentionHours, DefaultRetentionHours)
+	}
 	if c.Storage.Archive.Folder != "" {
 		orDefault(&c.Storage.Archive.AfterHours, DefaultArchiveHours)
 	}

@@ -130,7 +130,9 @@ func envKinds() map[string]reflect.Kind {
 		"data": reflect.String, "roles": reflect.Slice,
 	}
 	for section := range reflect.TypeFor[Config]().Fields() {
-		if section.Type.Kind() != reflect.Struct {
+		// Operators' own scripts may set variables such as EDGEREEL_BACKUP_DIR, which
+		// must not stop a node.
+		if section.Type.Kind() != reflect.Struct || section.Name == "Backup" {
 			continue
 		}
 		for field := range section.Type.Fields() {
@@ -218,6 +220,7 @@ func (c *Config) paths() map[string]*string {
 }
 
 func (c *Config) resolvePaths(folder string) {
+	c.Backup.Target = c.Backup.Target.Resolved(folder)
 	paths := append(slices.Collect(maps.Values(c.paths())), &c.Storage.Archive.Folder)
 	for _, path := range paths {
 		if *path != "" && !filepath.IsAbs(*path) {

@@ -105,6 +105,7 @@ func (c Config) Validate() error {
 	c.validateShards(v)
 	c.validateRegistry(v)
 	c.validateOperators(v)
+	c.Backup.validate(v)
 	for i, allowed := range c.CORS.AllowedOrigins {
 		v.want(origin.MatchString(allowed) && strings.Count(allowed, "*") <= 1 && !strings.HasPrefix(allowed, "*:"), fmt.Sprintf("cors.allowed_origins[%d]", i),
 			"%q is not an origin such as https://play.example: use a scheme, a host and an optional port, in lower case, with at most one *", allowed)

@@ -63,6 +63,7 @@ type commands struct {
 
 	Node          nodeGroup     `cmd:"" role:"SREs" help:"Run and configure a node on this host."`
 	Cluster       clusterGroup  `cmd:"" role:"SREs" help:"Manage members, upgrades, keys and tokens."`
+	Backup        backupGroup   `cmd:"" role:"SREs" help:"List, verify and restore backups."`
 	Doctor        doctorCommand `cmd:"" role:"SREs" help:"Diagnose problems in the cluster."`
 	SupportBundle supportBundle `cmd:"" role:"SREs" help:"Collect diagnostics into an archive."`
 

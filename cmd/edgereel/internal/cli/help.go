@@ -26,7 +26,7 @@ func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
 		}
 		fmt.Fprintf(table, "%s\t%s\t%s\n", heading, command.Path(), command.Help)
 	}
-	fmt.Fprint(table, "\n"+overviewFooter)
+	fmt.Fprint(table, overviewFooter)
 	return table.Flush()
 }
 

@@ -1,0 +1,79 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/objectstore"
+	"github.com/edgereel/edgereel/internal/objectstore/target"
+	"github.com/edgereel/edgereel/node/config"
+)
+
+// backupGroup is `edgereel backup`.
+type backupGroup struct {
+	Keygen backupKeygen `cmd:"" help:"Create a key pair for encrypting backups."`
+}
+
+// targetFlags are the flags of every command that reads a backup target.
+type targetFlags struct {
+	Target          string `help:"Directory or s3://BUCKET/PREFIX that holds the backup." placeholder:"URL" xor:"source"`
+	Config          string `help:"Take the target and the cluster ID from this node.yaml." placeholder:"FILE" type:"path" xor:"source"`
+	Endpoint        string `help:"Address of the S3 server (default: Amazon S3)." placeholder:"URL"`
+	Region          string `help:"Region of the bucket." placeholder:"NAME"`
+	CredentialsFile string `help:"AWS credentials file (default: the AWS_* environment variables)." placeholder:"FILE" type:"path"`
+	IAMRole         bool   `help:"Use the IAM role of this instance or pod." name:"iam-role"`
+	CAFile          string `help:"CA certificate of the S3 server." name:"ca-file" placeholder:"FILE" type:"path"`
+	ClusterID       string `help:"ID of the backed-up cluster, if the target holds several." name:"cluster-id" placeholder:"ID"`
+	Signer          string `help:"Accept only a backup that is signed with this fingerprint." placeholder:"HEX"`
+}
+
+// openStore opens the target. cluster is empty if no flag determines it.
+func (f targetFlags) openStore() (store objectstore.Store, cluster string, err error) {
+	t, cluster := config.Target{URL: f.Target}, f.ClusterID
+	if f.Config != "" {
+		cfg, err := config.Read(f.Config)
+		if err != nil {
+			return nil, "", err
+		}
+		t, cluster = cfg.Backup.Target, cmp.Or(cluster, cfg.Cluster)
+	}
+	if t.URL == "" {
+		return nil, "", usage("pass --target, or --config with a node.yaml that sets backup.target")
+	}
+	t.Endpoint, t.Region, t.CAFile = cmp.Or(f.Endpoint, t.Endpoint), cmp.Or(f.Region, t.Region), cmp.Or(f.CAFile, t.CAFile)
+	if f.CredentialsFile != "" || f.IAMRole {
+		t.CredentialsFile, t.IAMRole = f.CredentialsFile, f.IAMRole
+	}
+	if err := t.Validate("target"); err != nil {
+		return nil, "", usage("%w", err)
+	}
+	store, err = target.Open(t)
+	return store, cluster, err
+}
+
+// openTarget is like openStore, but defaults to the only cluster in the target.
+func (f targetFlags) openTarget(ctx context.Context) (objectstore.Store, string, error) {
+	store, cluster, err := f.openStore()
+	if err != nil || cluster != "" {
+		return store, cluster, err
+	}
+	clusters, err := backup.Clusters(ctx, store)
+	switch {
+	case err != nil:
+	case len(clusters) == 1:
+		return store, clusters[0], nil
+	case len(clusters) == 0:
+		err = errNoBackupIn(store)
+	default:
+		err = usage("%s holds backups of %s: choose one with --cluster-id", store, strings.Join(clusters, ", "))
+	}
+	return nil, "", errors.Join(err, store.Close())
+}
+
+func errNoBackupIn(store objectstore.Store) error {
+	return fmt.Errorf("%w: %s holds no matching backup: pass the value of backup.target.url as --target", backup.ErrNoBackup, store)
+}

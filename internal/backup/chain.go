@@ -1,0 +1,117 @@
+package backup
+
+import (
+	"context"
+	"math"
+	"time"
+)
+
+// Latest selects the newest state where a time is expected.
+const Latest int64 = math.MaxInt64
+
+// Chain is a snapshot and the entries that follow it without a gap.
+type Chain struct {
+	Snapshot Manifest
+	// Entries is ordered by Index. An element may overlap with its predecessor or with
+	// the snapshot, so a replay must skip the indexes that it has applied already.
+	Entries []Manifest
+	// End is the state after all entries, with the chain's restore point.
+	End Position
+}
+
+// Chain returns what is needed to restore a group to a time, or to Latest. The last
+// element of Entries may extend beyond that time. If the backup ends earlier, so does
+// the chain; see End.RestorePointMS.
+//
+// With a defect, Chain also returns the usable part, if Snapshot.Name is not empty.
+func (s Series) Chain(ctx context.Context, group uint32, atMS int64) (Chain, error) {
+	// Read the head first. A running cluster writes it after the objects that it covers.
+	head, headErr := s.Head(ctx, group)
+	newest := ""
+	for name, err := range s.names(ctx, KindSnapshot, group, 0) {
+		if err != nil {
+			return Chain{}, err
+		}
+		if toMS := numbersIn(name)[1]; int64(toMS) <= atMS {
+			newest = name
+		}
+	}
+	if m := head.Snapshot; m != nil && m.ToMS <= atMS && m.Name > newest {
+		headErr = ErrMissingManifest.errorf("%s does not exist", m.Name)
+		if newest == "" {
+			return Chain{}, headErr
+		}
+	}
+	if newest == "" && atMS == Latest {
+		return Chain{}, ErrNoBackup.errorf("%s has no snapshot yet", s.groupPrefix(group))
+	}
+	if newest == "" {
+		return Chain{}, ErrNoBackup.errorf("%s has no snapshot from before %s: choose a later time", s.groupPrefix(group), timeText(atMS))
+	}
+	snapshot, err := s.Manifest(ctx, newest)
+	if err != nil {
+		return Chain{}, err
+	}
+	c, err := s.ChainFrom(ctx, snapshot, head, atMS)
+	if err == nil {
+		err = headErr
+	}
+	return c, err
+}
+
+// ChainFrom is like Chain, but starts at a given snapshot. head may be zero if it is lost.
+func (s Series) ChainFrom(ctx context.Context, snapshot Manifest, head Head, atMS int64) (Chain, error) {
+	c := Chain{Snapshot: snapshot, End: snapshot.Position}
+	// beyond is the first manifest that does not connect to the chain. A later, longer
+	// one from another node may still bridge the distance.
+	beyond := ""
+	for name, err := range s.names(ctx, KindEntries, snapshot.Group, snapshot.Index+1) {
+		if err != nil {
+			return c, err
+		}
+		numbers := numbersIn(name)
+		switch last, first := numbers[0], numbers[1]; {
+		case last <= c.End.Index:
+		case first <= c.End.Index+1:
+			m, err := s.Manifest(ctx, name)
+			if err != nil {
+				return c, err
+			}
+			c.Entries, c.End, beyond = append(c.Entries, m), m.Position, ""
+			if m.ToMS > atMS {
+				return c, nil
+			}
+		case beyond == "":
+			beyond = name
+		}
+	}
+	if head.Index == c.End.Index {
+		c.End.RestorePointMS = max(c.End.RestorePointMS, head.RestorePointMS)
+	}
+	// If the chain reaches the head, any unconnected entries were uploaded during the listing.
+	if c.End.RestorePointMS > atMS || head.Index <= c.End.Index && (beyond == "" || head.Index > 0) {
+		return c, nil
+	}
+	return c, s.explainEnd(ctx, c, head, beyond, atMS)
+}
+
+// explainEnd returns the reason why a chain ends although the backup continues.
+func (s Series) explainEnd(ctx context.Context, c Chain, head Head, beyond string, atMS int64) error {
+	defect, since, last := ErrTruncatedTail, head.Since, head.Index
+	if beyond != "" {
+		m, err := s.Manifest(ctx, beyond)
+		if err != nil {
+			return err
+		}
+		defect, since, last = ErrMissingEntries, m.Since, m.First-1
+	}
+	if since > c.End.Index {
+		if atMS == Latest && head.Snapshot == nil {
+			return nil // the snapshot after the gap is unfinished, so this is the newest state
+		}
+		defect, last = ErrGap, since
+	}
+	return defect.errorf("%s lacks entries %d to %d, which follow %s", s.groupPrefix(c.Snapshot.Group), c.End.Index+1, last, timeText(c.End.RestorePointMS))
+}
+
+func timeText(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339Nano) }

@@ -1,0 +1,95 @@
+package backup
+
+import (
+	"context"
+	"crypto/ed25519"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+)
+
+// Keys is the key bundle: the secrets and settings that a restore needs.
+type Keys struct {
+	// SigningKey signs manifests and the results of passed drills.
+	SigningKey ed25519.PrivateKey `json:"signing_key"`
+	// Seeds, Directory and Tokens are the unwrapped contents of the three key files.
+	Seeds     []byte `json:"seeds"`
+	Directory []byte `json:"directory"`
+	Tokens    []byte `json:"tokens"`
+	// Rotated has the unwrapped contents of trust/ID.key by ID, except for CA keys.
+	Rotated map[string][]byte `json:"rotated"`
+	// KeyIDs lists the seed keys and the rotated directory keys, sorted.
+	KeyIDs []string `json:"key_ids"`
+	// TrustRecord is the trust record as JSON, and TrustSeq is its sequence number.
+	TrustRecord []byte `json:"trust_record"`
+	TrustSeq    uint64 `json:"trust_seq"`
+	// Shards lists the shard IDs. With the directory key, they determine the placement.
+	Shards []uint32 `json:"shards"`
+	// SegmentRecords is the journal's segment size, or 0 for the default.
+	SegmentRecords uint32 `json:"segment_records"`
+	// Settings is a node.yaml with only the cluster-wide keys: cluster, shards,
+	// registry, operators, limits, cors and raft.
+	Settings []byte `json:"settings"`
+}
+
+// Format implements fmt.Formatter so that no verb prints the keys.
+func (k Keys) Format(f fmt.State, _ rune) { fmt.Fprintf(f, "backup.Keys%q", k.KeyIDs) }
+
+// Groups returns the registry and all shards.
+func (k Keys) Groups() []uint32 { return append([]uint32{Registry}, k.Shards...) }
+
+// Covers returns ErrMissingKey unless the bundle has every key that m requires.
+func (k Keys) Covers(m Manifest) error {
+	for _, id := range m.KeyIDs {
+		if !slices.Contains(k.KeyIDs, id) {
+			return ErrMissingKey.errorf("%s requires key %s, which is not in the key bundle", m.Name, id)
+		}
+	}
+	return nil
+}
+
+// PutKeys stores a key bundle unless the target has the same one. It sets SigningKey.
+func (w *Writer) PutKeys(ctx context.Context, k Keys, nowMS int64) (Manifest, error) {
+	k.SigningKey = w.cfg.SigningKey
+	text, err := json.Marshal(k)
+	if err != nil {
+		return Manifest{}, fmt.Errorf("encode the key bundle: %w", err)
+	}
+	sum := sha256.Sum256(text)
+	m := Manifest{Kind: KindKeys, Position: Position{Seq: k.TrustSeq, ToMS: nowMS}, Digest: hex.EncodeToString(sum[:16]), KeyIDs: k.KeyIDs, Recipients: w.cfg.Recipients}
+	return w.Ensure(ctx, m, func(out io.Writer) error {
+		_, err := out.Write(text)
+		return err
+	})
+}
+
+// NewestKeys returns the manifest of the key bundle with the newest trust record. If
+// the nodes' files differed, it prefers the bundle with most keys, and then the latest.
+func (s Series) NewestKeys(ctx context.Context) (best Manifest, err error) {
+	var newest []string
+	for name, err := range s.names(ctx, KindKeys, Registry, 0) {
+		if err != nil {
+			return best, err
+		}
+		if len(newest) > 0 && numbersIn(name)[0] > numbersIn(newest[0])[0] {
+			newest = nil
+		}
+		newest = append(newest, name)
+	}
+	if len(newest) == 0 {
+		return best, ErrMissingKey.errorf("%s has no key bundle", s.prefix())
+	}
+	for _, name := range newest {
+		m, err := s.Manifest(ctx, name)
+		if err != nil {
+			return best, err
+		}
+		if len(m.KeyIDs) > len(best.KeyIDs) || len(m.KeyIDs) == len(best.KeyIDs) && m.ToMS >= best.ToMS {
+			best = m
+		}
+	}
+	return best, nil
+}
