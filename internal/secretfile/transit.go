@@ -14,6 +14,7 @@ import (
 	"net/url"
 	"os"
 	"strings"
+	"time"
 )
 
 // Transit is a Provider that uses the transit engine of OpenBao or Vault. It has no
@@ -79,7 +80,32 @@ func (t Transit) unwrap(ctx context.Context, wrapped string) ([]byte, error) {
 	return answer.Plaintext, err
 }
 
-func (t Transit) call(ctx context.Context, verb string, data transitData) (none transitData, _ error) {
+// rateLimitedError is a response with status 429.
+type rateLimitedError struct {
+	error
+
+	retryAfter time.Duration
+}
+
+// call retries while the server's rate limit rejects the request. It gives up before
+// providerTimeout, so that the caller sees the real cause.
+func (t Transit) call(ctx context.Context, verb string, data transitData) (transitData, error) {
+	deadline := time.Now().Add(providerTimeout - time.Second)
+	for pause := 200 * time.Millisecond; ; pause *= 2 {
+		response, err := t.attempt(ctx, verb, data)
+		limited, ok := errors.AsType[rateLimitedError](err)
+		if pause = max(pause, limited.retryAfter); !ok || time.Until(deadline) < pause {
+			return response, err
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return response, err
+		}
+	}
+}
+
+func (t Transit) attempt(ctx context.Context, verb string, data transitData) (none transitData, _ error) {
 	wire, err := t.wire()
 	if err != nil {
 		return none, err
@@ -116,7 +142,12 @@ func (t Transit) call(ctx context.Context, verb string, data transitData) (none 
 	err = json.NewDecoder(io.LimitReader(response.Body, 1<<16)).Decode(&answer)
 	if err != nil || response.StatusCode != http.StatusOK {
 		said := strings.ReplaceAll(strings.Join(answer.Errors, " "), token, "TOKEN")
-		return none, fmt.Errorf("it answers %d %.200q: %s", response.StatusCode, strings.Join(strings.Fields(said), " "), t.hint(verb, response.StatusCode))
+		err = fmt.Errorf("it answers %d %.200q: %s", response.StatusCode, strings.Join(strings.Fields(said), " "), t.hint(verb, response.StatusCode))
+		if response.StatusCode == http.StatusTooManyRequests {
+			retryAfter, _ := time.ParseDuration(response.Header.Get("Retry-After") + "s") // the header is optional
+			err = rateLimitedError{err, retryAfter}
+		}
+		return none, err
 	}
 	return answer.Data, nil
 }
@@ -127,6 +158,8 @@ func (t Transit) hint(verb string, status int) string {
 		return fmt.Sprintf("put a valid token into %s that may update %s/%s/%s, and check that this key exists", t.TokenFile, t.Mount, verb, t.Key)
 	case status == http.StatusBadRequest:
 		return "check that this key wrapped the file, and that its min_decryption_version allows the file's version"
+	case status == http.StatusTooManyRequests:
+		return "raise the server's rate limit quota for this mount, or try again later"
 	case status >= http.StatusInternalServerError:
 		return "unseal the server, or read its log"
 	}
