@@ -7,9 +7,11 @@ package doctor
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
 )
 
@@ -21,6 +23,10 @@ type Node struct {
 	// Metrics holds the node's metrics. If it is nil, MetricsErr is the reason.
 	Metrics    *Metrics
 	MetricsErr error
+	// Keys lists the cluster's keys, or KeysErr is the reason why it cannot. Only one
+	// node is asked.
+	Keys    []*edgereelv1.TrustKey
+	KeysErr error
 }
 
 const (
@@ -40,6 +46,9 @@ func Look(ctx context.Context, c *discovery.Cluster) []Node {
 		if n.Err != nil {
 			work.Go(func() { nodes[i].Silence = whySilent(ctx, n.API, c.Roots, n.Err) })
 		}
+	}
+	if i := slices.IndexFunc(c.Nodes, func(n discovery.Node) bool { return n.Status != nil }); i >= 0 {
+		nodes[i].Keys, nodes[i].KeysErr = readKeys(ctx, c, c.Nodes[i].Name)
 	}
 	work.Wait()
 	return nodes
