@@ -28,6 +28,9 @@ func (n *Node) startTrust() error {
 	if err := n.trust.Prepare(n.ctx); err != nil {
 		return err
 	}
+	if file := n.keys.RotatedAuthorityFile(); file != "" && n.cfg.Keys.Authority == "" {
+		n.log.Warn("this voter holds the CA key although keys.authority is not set, because every voter stores a rotated CA's key", "file", file)
+	}
 	n.runUntilClose("trust", n.trust.Run)
 	return nil
 }

@@ -225,8 +225,8 @@ func CertificateOf(cfg config.Config, now time.Time, life time.Duration) (transp
 // file already contains this CA, any other CAs in it are kept.
 func Renew(authority *transport.Authority, cfg config.Config, now time.Time, life time.Duration) error {
 	issued, err := Issue(authority, cfg, now, life)
-	if err == nil && missing(cfg.Identity.Key) { // wrap a first key like the node's other keys
-		err = secretfile.Write(cfg.Identity.Key, issued.KeyPEM, cfg.Keys.Tokens)
+	if err == nil {
+		err = saveFirstKey(issued, cfg)
 	}
 	if err != nil {
 		return err
@@ -244,6 +244,22 @@ func Renew(authority *transport.Authority, cfg config.Config, now time.Time, lif
 		}
 	}
 	return issued.SaveAs(cfg.Identity.CA, cfg.Identity.Cert, cfg.Identity.Key)
+}
+
+// SaveIdentity writes a certificate, its key and its CAs to the files named in cfg.
+func SaveIdentity(issued *transport.Issued, cfg config.Config) error {
+	if err := saveFirstKey(issued, cfg); err != nil {
+		return err
+	}
+	return issued.SaveAs(cfg.Identity.CA, cfg.Identity.Cert, cfg.Identity.Key)
+}
+
+// saveFirstKey creates a missing private key file, wrapped like the node's other keys.
+func saveFirstKey(issued *transport.Issued, cfg config.Config) error {
+	if !missing(cfg.Identity.Key) {
+		return nil
+	}
+	return secretfile.Write(cfg.Identity.Key, issued.KeyPEM, cfg.Keys.Tokens)
 }
 
 // config completes the configuration of a node.

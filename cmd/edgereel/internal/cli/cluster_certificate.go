@@ -16,7 +16,7 @@ import (
 // clusterCertificate is `edgereel cluster certificate`.
 type clusterCertificate struct {
 	Config       string        `help:"The node's configuration file, which names the files to write." required:"" placeholder:"FILE" type:"path"`
-	Authority    string        `help:"Directory of the cluster's CA." required:"" placeholder:"DIR" type:"path"`
+	Authority    string        `help:"Directory of the cluster's CA (default: the CA key on this voter's disk)." placeholder:"DIR" type:"path"`
 	For          time.Duration `help:"Validity period of the certificate (default 90 days)." placeholder:"DURATION"`
 	NewAuthority bool          `help:"After cluster recover: first create a CA for the new cluster. The old CA is kept next to it."`
 	JSON         bool          `help:"Print JSON, see docs/cli-json.md."`
@@ -39,6 +39,9 @@ public address in its node.yaml. Copy the files to the node's host; a running no
 loads them within 10 s. If the voters have keys.authority configured, the node
 renews its certificate automatically, with the same validity period.
 
+If the cluster was stopped until its certificates expired, run this command without
+--authority on each voter's host. That also works after a CA rotation.
+
 Operators, studios and auditors use tokens instead: see edgereel cluster token.
 
 Exit codes: 0 issued, 1 rejected (nothing was written), 2 usage.
@@ -50,6 +53,9 @@ Examples:
 
 // Run issues the certificate.
 func (c *clusterCertificate) Run(ctx context.Context, std *streams) error {
+	if c.NewAuthority && c.Authority == "" {
+		return usage("--new-authority requires --authority DIR")
+	}
 	life, err := lifeOf(c.For)
 	if err != nil {
 		return err
@@ -62,17 +68,8 @@ func (c *clusterCertificate) Run(ctx context.Context, std *streams) error {
 		return fmt.Errorf("%s names no certificate files: add identity: {ca: ca.pem, cert: node.pem, key: node-key.pem}", c.Config)
 	}
 	now := time.Now()
-	authority, kept, err := c.authority(ctx, cfg.Cluster, now)
+	kept, err := c.issue(ctx, cfg, now, life)
 	if err != nil {
-		return err
-	}
-	// Check that the node still trusts this CA. Skip the check if the node's keys
-	// cannot be read on this machine.
-	if keys, err := keystore.Open(&cfg, time.Now, nil); err == nil && !keys.View().Trusts(authority) {
-		return fmt.Errorf("the cluster has replaced the CA in %s: use `edgereel cluster invite` to get a certificate from the current CA", c.Authority)
-	}
-	noteChange(ctx) // Renew writes several files
-	if err := provision.Renew(authority, cfg, now, life); err != nil {
 		return err
 	}
 	report := certificateReport{1, cfg.Cluster, cfg.Node, cfg.Identity.Cert, now.Add(life).UnixMilli(), kept}
@@ -84,6 +81,33 @@ func (c *clusterCertificate) Run(ctx context.Context, std *streams) error {
 	}
 	_, err = fmt.Fprintf(std.out, "%s has a certificate for cluster %s, valid until %s: %s\n", report.Node, report.Cluster, timeOf(report.ExpiresAtMS), report.File)
 	return err
+}
+
+// issue writes the node's files. If it replaced the CA, it returns the old CA's directory.
+func (c *clusterCertificate) issue(ctx context.Context, cfg config.Config, now time.Time, life time.Duration) (kept string, err error) {
+	keys, keysErr := keystore.Open(&cfg, func() time.Time { return now }, nil)
+	if c.Authority == "" {
+		if keysErr != nil {
+			return "", fmt.Errorf("%w: run this command on the voter's host, or pass --authority DIR", keysErr)
+		}
+		issued, err := keys.Reissue(life)
+		if err != nil {
+			return "", err
+		}
+		noteChange(ctx)
+		return "", provision.SaveIdentity(issued, cfg)
+	}
+	authority, kept, err := c.authority(ctx, cfg.Cluster, now)
+	if err != nil {
+		return "", err
+	}
+	// Check that the node still trusts this CA. Skip the check if the node's keys
+	// cannot be read on this machine.
+	if keysErr == nil && !keys.View().Trusts(authority) {
+		return "", fmt.Errorf("the cluster has replaced the CA in %s: for a voter, omit --authority; for an edge, use `edgereel cluster invite`", c.Authority)
+	}
+	noteChange(ctx) // Renew writes several files
+	return kept, provision.Renew(authority, cfg, now, life)
 }
 
 // lifeOf returns the validity period given by --for, or the default period if --for is
