@@ -47,6 +47,7 @@ var (
 	auditors  = []string{token.RoleAuditor}
 	admins    = []string{token.RoleAdmin}
 	visitors  = []string{token.RoleOperator, token.RolePlayer}
+	managers  = []string{token.RoleAdmin, token.RoleOperator}
 	pushers   = []string{token.RoleStudio, token.RoleAdmin}
 	holders   = []string{token.RoleOperator, token.RoleAuditor, token.RoleAdmin, token.RoleStudio}
 	overseers = []string{token.RoleAuditor, token.RoleAdmin}
@@ -82,19 +83,22 @@ var procedures = []Procedure{
 	{edgereelv1connect.OperatorServiceSetOperatorProcedure, admins, Changes, 0},
 	{edgereelv1connect.OperatorServiceConfirmClocksProcedure, admins, Changes, 0},
 
+	{edgereelv1connect.AccessServiceGetAccessProcedure, managers, Reads, 0},
+	{edgereelv1connect.AccessServiceUpdateAccessProcedure, managers, Changes, 0},
+
 	{edgereelv1connect.AuditServiceGetShardsProcedure, auditors, Reads, 0},
-	{edgereelv1connect.AuditServiceHashAtProcedure, auditors, Reads, 0},
+	{edgereelv1connect.AuditServiceHashAtProcedure, overseers, Reads, 0},
 	{edgereelv1connect.AuditServiceReadJournalProcedure, auditors, Reads, 0},
 	{edgereelv1connect.AuditServiceReplayProcedure, auditors, Reads, 0},
 
-	{edgereelv1connect.ClusterServiceStatusProcedure, auditors, Reads, 0},
+	{edgereelv1connect.ClusterServiceStatusProcedure, overseers, Reads, 0},
 	{edgereelv1connect.ClusterServiceAddVoterProcedure, admins, Changes, 0},
 	{edgereelv1connect.ClusterServiceRemoveVoterProcedure, admins, Changes, 0},
 	{edgereelv1connect.ClusterServiceDrainProcedure, admins, Changes, 0},
 
 	{edgereelv1connect.UpgradeServiceHoldProcedure, admins, Changes, 0},
 
-	{edgereelv1connect.TelemetryServiceGetTelemetryProcedure, auditors, Reads, 0},
+	{edgereelv1connect.TelemetryServiceGetTelemetryProcedure, overseers, Reads, 0},
 
 	{edgereelv1connect.StudioServiceAddStudioKeyProcedure, admins, Changes, 0},
 	{edgereelv1connect.StudioServiceRevokeStudioKeyProcedure, admins, Changes, 0},

@@ -36,6 +36,7 @@ func TestAuthorize_EveryProcedure(t *testing.T) {
 			cfg.Studio, cfg.RatePerSecond, cfg.Burst = edgereelv1connect.UnimplementedStudioServiceHandler{}, 1e6, 1e6
 			cfg.Telemetry = edgereelv1connect.UnimplementedTelemetryServiceHandler{}
 			cfg.Upgrade = edgereelv1connect.UnimplementedUpgradeServiceHandler{}
+			cfg.Access = edgereelv1connect.UnimplementedAccessServiceHandler{}
 			cfg.Trust = edgereelv1connect.UnimplementedTrustServiceHandler{}
 		})
 		if text := d.ask(t, p.Path, ""); !strings.Contains(text, "not_applied: token_") || len(d.shards.calls) > 0 {

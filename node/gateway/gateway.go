@@ -73,6 +73,8 @@ type Config struct {
 	// Upgrade and Trust may be nil.
 	Upgrade edgereelv1connect.UpgradeServiceHandler
 	Trust   edgereelv1connect.TrustServiceHandler
+	// Access manages the access policies of operators. It may be nil.
+	Access edgereelv1connect.AccessServiceHandler
 	// Games lists the games that this node offers.
 	Games func() []Game
 	// Replica returns this node's replica of a shard, or nil.
@@ -138,6 +140,9 @@ func (g *Gateway) serve() *connect.Server {
 	}
 	if g.cfg.Trust != nil {
 		edgereelv1connect.RegisterTrustServiceHandler(server, g.cfg.Trust)
+	}
+	if g.cfg.Access != nil {
+		edgereelv1connect.RegisterAccessServiceHandler(server, g.cfg.Access)
 	}
 	if g.cfg.Upgrade != nil {
 		edgereelv1connect.RegisterUpgradeServiceHandler(server, g.cfg.Upgrade)

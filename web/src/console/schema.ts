@@ -15,6 +15,10 @@ export interface GetStatementResponse { wallet: string; currency: string; expone
 export interface ListOpenRoundsRequest { minAgeSeconds: string; limit: number }
 export interface OpenRound { wallet: string; currency: string; exponent: number; session: string; game: string; round: Round; heldMinor: string; sessionOpenedAtMs: string; abandoned: boolean; approver: string }
 export interface ListOpenRoundsResponse { rounds: OpenRound[]; total: string; positions: Position[] }
+export interface GetAccessRequest { operator: string }
+export interface SigningKey { keyId: string; addedAtMs: string }
+export interface AccessPolicy { operator: string; revision: string; keys: SigningKey[]; requireSignatures: boolean; networks: string[] }
+export interface GetAccessResponse { policy: AccessPolicy }
 export interface GetShardsRequest {  }
 export interface CurrencySum { currency: string; sumMinor: string }
 export interface SequenceRange { fromSeq: string; toSeq: string }
@@ -74,6 +78,7 @@ export interface Procedures {
   "OperatorService/LookUpTransaction": [LookUpTransactionRequest, LookUpTransactionResponse];
   "OperatorService/GetStatement": [GetStatementRequest, GetStatementResponse];
   "OperatorService/ListOpenRounds": [ListOpenRoundsRequest, ListOpenRoundsResponse];
+  "AccessService/GetAccess": [GetAccessRequest, GetAccessResponse];
   "AuditService/GetShards": [GetShardsRequest, GetShardsResponse];
   "AuditService/HashAt": [HashAtRequest, HashAtResponse];
   "AuditService/Replay": [ReplayRequest, ReplayResponse];

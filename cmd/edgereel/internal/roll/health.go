@@ -10,6 +10,7 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
 )
 
 const (
@@ -63,6 +64,9 @@ func (r *Roll) ask(ctx context.Context) (all nodes, _ error) {
 		limited, cancel := context.WithTimeout(ctx, askTime)
 		status, err := caller.Status(limited)
 		cancel()
+		if client.CodeOf(err) == "wrong_role" {
+			return nil, fmt.Errorf("%s rejects the token: it needs the admin role, and for nodes up to v0.2.0 also the auditor role: %w", caller.Name(), err)
+		}
 		if err != nil {
 			err = fmt.Errorf("%s is not serving (see its log; if it is an edge that was removed, run `edgereel cluster login`): %w", caller.Name(), err)
 			if refused(err) || slices.ContainsFunc(all, node.isDown) {
