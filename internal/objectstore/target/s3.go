@@ -8,8 +8,10 @@ import (
 	"io"
 	"iter"
 	"net/http"
+	"path"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/minio/minio-go/v7"
 
@@ -127,10 +129,17 @@ func (s *s3) Dirs(ctx context.Context, prefix string) (dirs []string, err error)
 	return slices.Compact(dirs), nil
 }
 
+// list asks for a whole directory from a little before the first wanted name, and filters
+// the response. Servers that keep real directories, such as SeaweedFS, omit objects if a
+// prefix or a starting name equals the name of a directory.
 func (s *s3) list(ctx context.Context, prefix, after string, recursive bool) iter.Seq2[objectstore.Object, error] {
-	opts := minio.ListObjectsOptions{Prefix: s.prefix + prefix, Recursive: recursive, MaxKeys: s.pageSize}
-	if after != "" && strings.HasPrefix(after, prefix) { // servers disagree about a start outside the prefix
-		opts.StartAfter = s.prefix + after
+	dir, _ := path.Split(prefix)
+	opts := minio.ListObjectsOptions{Prefix: s.prefix + dir, Recursive: recursive, MaxKeys: s.pageSize}
+	if start := max(prefix, after); start != dir && strings.HasPrefix(start, dir) {
+		opts.StartAfter = s.prefix + start
+		if last, size := utf8.DecodeLastRuneInString(start); last > '!' && last != '/' {
+			opts.StartAfter = s.prefix + start[:len(start)-size] + "!"
+		}
 	}
 	return func(yield func(objectstore.Object, error) bool) {
 		for info := range s.client.ListObjectsIter(ctx, s.bucket, opts) {
@@ -139,7 +148,10 @@ func (s *s3) list(ctx context.Context, prefix, after string, recursive bool) ite
 				return
 			}
 			object := objectstore.Object{Name: strings.TrimPrefix(info.Key, s.prefix), Size: info.Size, Modified: info.LastModified}
-			if object.Name > after && !yield(object, nil) {
+			if object.Name < prefix || object.Name <= after {
+				continue
+			}
+			if !strings.HasPrefix(object.Name, prefix) || !yield(object, nil) {
 				return
 			}
 		}

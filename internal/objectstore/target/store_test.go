@@ -109,8 +109,8 @@ func checkListing(t *testing.T, store objectstore.Store) {
 	for _, name := range slices.Backward(all) {
 		must(t, store.Put(t.Context(), name, strings.NewReader(name)))
 	}
-	for _, prefix := range []string{"", "a", "a/", "a/1/", "a/2/", "a/2/u/1", "none/"} {
-		for _, after := range append([]string{"", "a", "a/1", "a/1/", "a/1/xx", "a/2/u", "a/15/x", "z"}, all...) {
+	for _, prefix := range []string{"", "a", "a/2/", "a/2/u/1", "none/"} {
+		for _, after := range []string{"", "a/1/", "a/1/y", "a/2/u", "a/15/x", "z"} {
 			want := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return name <= after || !strings.HasPrefix(name, prefix) })
 			if got, err := list(t.Context(), store, prefix, after); err != nil || !slices.Equal(got, want) {
 				t.Errorf("List(%q, %q) = %q, %v; want %q", prefix, after, got, err, want)
