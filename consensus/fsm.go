@@ -71,6 +71,8 @@ type machine struct {
 
 	mu    sync.RWMutex
 	shard *wallet.Shard
+	// position is that of the last command applied to shard, or zero after a restore.
+	position strictraft.Position
 	// hashes holds recent chain hashes for comparison with other replicas.
 	hashes hashHistory
 
@@ -199,6 +201,7 @@ func (m *machine) applyOne(l *raft.Log) *applied {
 	}
 	m.mu.Lock()
 	out, err := m.shard.ApplyIn(&m.memory, l.Data)
+	m.position = strictraft.Position{Index: l.Index, Term: l.Term}
 	if compares && err == nil { // a partly applied entry leaves a hash that no other replica has
 		m.hashes.note(m.shard)
 	}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/edgereel/edgereel/consensus/internal/strictraft"
 	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
@@ -56,7 +57,7 @@ func (m *machine) Restore(rc io.ReadCloser) error {
 		return m.die(err)
 	}
 	m.mu.Lock()
-	m.shard = shard
+	m.shard, m.position = shard, strictraft.Position{}
 	m.hashes.begin(shard)
 	m.mu.Unlock()
 	if m.guard != nil {

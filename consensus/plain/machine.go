@@ -14,6 +14,7 @@ import (
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/consensus/internal/busy"
+	"github.com/edgereel/edgereel/consensus/internal/strictraft"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -30,6 +31,11 @@ type machine struct {
 	began bool
 	// applying times the current command; see Group.Stalled.
 	applying busy.Timer
+
+	// mu is held while cfg.Machine changes, and guards position, which is that of the
+	// last applied command, or zero after a restore.
+	mu       sync.Mutex
+	position strictraft.Position
 }
 
 var _ raft.FSM = (*machine)(nil)
@@ -63,13 +69,30 @@ func (m *machine) Apply(l *raft.Log) any {
 	err := m.failure()
 	if err == nil {
 		var data []byte
-		if data, err = m.cfg.Machine.Apply(l.Data); err == nil {
+		if data, err = m.apply(l); err == nil {
 			return &answer{data: data}
 		}
 		err = m.die(fmt.Errorf("apply entry %d of %s: %w", l.Index, m.cfg.Name, err))
 	}
 	// The entry is committed, so other replicas or a restart may still apply it.
 	return &answer{err: &consensus.Error{Effect: wallet.Unknown, Code: consensus.CodeUnresolved, Err: err}}
+}
+
+func (m *machine) apply(l *raft.Log) ([]byte, error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	data, err := m.cfg.Machine.Apply(l.Data)
+	if err == nil {
+		m.position = strictraft.Position{Index: l.Index, Term: l.Term}
+	}
+	return data, err
+}
+
+func (m *machine) restore(state []byte) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.position = strictraft.Position{}
+	return m.cfg.Machine.Restore(state)
 }
 
 // Stalled returns an error if this replica is stuck applying a command. It never blocks.
@@ -100,7 +123,7 @@ func (m *machine) Restore(rc io.ReadCloser) error {
 		state, err = decodeImage(m.cfg.Name, data)
 	}
 	if err == nil {
-		err = m.cfg.Machine.Restore(state)
+		err = m.restore(state)
 	}
 	if err == nil {
 		m.began = true

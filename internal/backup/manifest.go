@@ -66,6 +66,7 @@ type Manifest struct {
 	// distinguishes a gap that the cluster knew about from a deleted object.
 	Since uint64 `json:"since,omitzero"`
 	// SealedSeq is the last sequence number that a snapshot expects to find in segments.
+	// For the registry, it is the sequence number whose blobs the snapshot expects.
 	SealedSeq uint64 `json:"sealed_seq,omitzero"`
 	// Digest identifies a segment, blob or key bundle, in hexadecimal.
 	Digest string `json:"digest,omitzero"`
@@ -122,6 +123,10 @@ type Head struct {
 	// Node wrote the head. Leader is true if it led the group at the time.
 	Node   string `json:"node"`
 	Leader bool   `json:"leader,omitzero"`
+	// StartedMS changes when the backup starts again because objects were lost.
+	StartedMS int64 `json:"started_ms"`
+	// EntryDigest is part of the SHA-256 of the entry at Index, if it is known.
+	EntryDigest string `json:"entry_digest,omitzero"`
 	// All entries after Since and up to Position are in the target.
 	Position
 	Since uint64 `json:"since"`

@@ -1,0 +1,103 @@
+package backup
+
+import (
+	"context"
+	"errors"
+)
+
+// Prune deletes the snapshots and entries of a group that no restore to cutoffMS or
+// later needs. It keeps the newest intact snapshot from before that time and everything
+// after it. An interrupted call leaves a valid backup.
+func (s Series) Prune(ctx context.Context, group uint32, cutoffMS int64) error {
+	var expired []string
+	for name, err := range s.names(ctx, KindSnapshot, group, 0) {
+		if err != nil {
+			return err
+		}
+		if takenMS := numbersIn(name)[2]; int64(takenMS) > cutoffMS {
+			break
+		}
+		expired = append(expired, name)
+	}
+	for i := len(expired) - 1; i >= 0; i-- {
+		base, err := s.Stored(ctx, expired[i])
+		if DefectOf(err) != "" {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		dir := s.directory(KindSnapshot, group)
+		if err := s.deleteWhile(ctx, dir, func(name string) bool { return name < dir+base.stem() }); err != nil {
+			return err
+		}
+		return s.deleteWhile(ctx, s.directory(KindEntries, group), func(name string) bool { return numbersIn(name)[0] <= base.Index })
+	}
+	return nil
+}
+
+// PruneShared deletes the key bundles that were superseded before cutoffMS. It also
+// deletes the series of former recipients that ended before then, except for their
+// segments, blobs and keys. Neither happens until all groups of s are complete.
+func (s Series) PruneShared(ctx context.Context, groups []uint32, cutoffMS int64) error {
+	var oldest Manifest
+	for _, group := range groups {
+		head, err := s.Head(ctx, group)
+		if DefectOf(err) != "" || err == nil && (head.Snapshot == nil || !head.HistoryComplete) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		if oldest.Name == "" || head.Keys < oldest.Name {
+			if oldest, err = s.Stored(ctx, head.Keys); err != nil {
+				return err
+			}
+		}
+	}
+	all, err := ListSeries(ctx, s.Store, s.Cluster)
+	for _, other := range all {
+		if other.ID != s.ID && other.Signer() == s.Signer() {
+			err = errors.Join(err, other.expire(ctx, groups, cutoffMS))
+		}
+	}
+	if err != nil || oldest.ToMS > cutoffMS {
+		return err
+	}
+	return s.deleteWhile(ctx, s.directory(KindKeys, Registry), func(name string) bool { return numbersIn(name)[0] < oldest.Seq })
+}
+
+// expire deletes all snapshots, entries and heads if every head is older than cutoffMS.
+func (s Series) expire(ctx context.Context, groups []uint32, cutoffMS int64) error {
+	var ended []uint32
+	for _, group := range groups {
+		switch head, err := s.Head(ctx, group); {
+		case errors.Is(err, ErrMissingManifest):
+		case err != nil || head.RestorePointMS > cutoffMS:
+			return err
+		default:
+			ended = append(ended, group)
+		}
+	}
+	for _, group := range ended {
+		for _, prefix := range []string{s.directory(KindSnapshot, group), s.directory(KindEntries, group), s.HeadName(group)} {
+			if err := s.deleteWhile(ctx, prefix, func(string) bool { return true }); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// deleteWhile deletes the objects under prefix in order, up to the first to be kept.
+func (s Series) deleteWhile(ctx context.Context, prefix string, expired func(name string) bool) error {
+	for o, err := range s.Store.List(ctx, prefix, "") {
+		if err != nil || !expired(o.Name) {
+			return err
+		}
+		if err := s.Store.Delete(ctx, o.Name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
