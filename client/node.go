@@ -87,6 +87,14 @@ func (n *NodeCaller) Replay(ctx context.Context, shard uint32, fromSeq, toSeq ui
 	return invoke(ctx, &n.handle, operation{kind: "replay", pinned: true, timeout: longCall}, (*node).Replay, request)
 }
 
+// ReplayRange is like Replay, but the node reads only the range and the earlier records
+// that contextSeqs lists; see ReplayRequest. A node that does not support this responds
+// as it does to Replay, without RangeOnly.
+func (n *NodeCaller) ReplayRange(ctx context.Context, shard uint32, fromSeq, toSeq uint64, contextSeqs []uint64) (*edgereelv1.ReplayResponse, error) {
+	request := &edgereelv1.ReplayRequest{Shard: shard, FromSeq: fromSeq, ToSeq: toSeq, RangeOnly: true, ContextSeqs: contextSeqs}
+	return invoke(ctx, &n.handle, operation{kind: "replay", pinned: true, timeout: longCall}, (*node).Replay, request)
+}
+
 // ReadJournal calls visit for each operation in a range, in order. If toSeq is 0, it
 // reads to the end. It stops if visit returns an error. If the stream breaks, it
 // returns an error, and the caller can resume after the last entry visited.

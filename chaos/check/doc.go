@@ -37,6 +37,9 @@ const (
 	// Untold means that a replica did not provide the data that a check needs. It does
 	// not show that the ledger is wrong.
 	Untold = "untold"
+	// WrittenOff means that a part of the journal was lost and written off, so it cannot
+	// be verified. Like Untold, it does not show that the ledger is wrong.
+	WrittenOff = "written_off"
 )
 
 // Problem is one violation found by a check.

@@ -43,6 +43,19 @@ type Fact struct {
 	operatorWide bool
 }
 
+// TransactionKeys returns the transaction ID of a cash operation, qualified by each scope
+// in which it must be unique. No two operations of a shard may share one of these.
+func (f *Fact) TransactionKeys() []string {
+	if f.Class != classCash {
+		return nil
+	}
+	keys := []string{"wallet " + f.Wallet + f.Key}
+	if f.operatorWide {
+		keys = append(keys, fmt.Sprintf("operator %q%s", f.Operator, f.Key))
+	}
+	return keys
+}
+
 // Key classes. Each class is a separate namespace of idempotency keys within a wallet.
 const (
 	classWallet = "wallet"

@@ -24,6 +24,7 @@ type Ledger struct {
 	facts    map[key][]*Fact
 	last     map[string]*walletState
 	problems []Problem
+	partial  bool // some operations were skipped
 }
 
 // walletState is a wallet's state after the most recent operation passed to
@@ -56,6 +57,30 @@ func (l *Ledger) Add(f *Fact) {
 	l.facts[at] = append(l.facts[at], f)
 }
 
+// Skip tells the Ledger that operations are missing before the next one. It forgets all
+// balances, and takes each wallet's next operation as given.
+func (l *Ledger) Skip() {
+	clear(l.last)
+	l.partial = true
+}
+
+// Merge adds the operations and problems of another shard's Ledger. No operation may be
+// added to either Ledger afterwards.
+func (l *Ledger) Merge(other *Ledger) {
+	l.problems = append(l.problems, other.problems...)
+	for id, state := range other.last {
+		if before := l.last[id]; before != nil {
+			l.problems = append(l.problems, Problem{
+				Check: Arithmetic, Wallet: id, Shard: state.shard, Detail: fmt.Sprintf("the wallet is in shards %d and %d", before.shard, state.shard),
+			})
+		}
+		l.last[id] = state
+	}
+	for at, facts := range other.facts {
+		l.facts[at] = append(l.facts[at], facts...)
+	}
+}
+
 // follow checks that f continues its wallet's sequence without a gap and that the
 // amounts add up.
 func (l *Ledger) follow(f *Fact) {
@@ -71,7 +96,7 @@ func (l *Ledger) follow(f *Fact) {
 	}
 	before, known := l.last[f.Wallet]
 	if !known {
-		before = &walletState{}
+		before = &walletState{rounds: rounds{partial: l.partial && f.Kind != wallet.KindOpenWallet}}
 		l.last[f.Wallet] = before
 	}
 	if f.Kind == wallet.KindOpenWallet && known {

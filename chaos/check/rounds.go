@@ -68,8 +68,10 @@ func (p prices) judge(op wallet.Op, res *wallet.Result) string {
 type rounds struct {
 	// known is false until the journal has revealed the wallet's round counter.
 	known bool
-	last  uint64
-	open  map[uint64]wallet.Hash // module by round
+	// partial is true if the wallet may have open rounds whose first step was not read.
+	partial bool
+	last    uint64
+	open    map[uint64]wallet.Hash // module by round
 }
 
 // follow checks the wallet's next journaled operation. It returns a description of the
@@ -87,10 +89,13 @@ func (r *rounds) follow(f *Fact) string {
 		return ""
 	case open && module != f.ModuleDigest:
 		return fmt.Sprintf("round %d began on module %.8s and continues on %.8s", f.round, module, f.ModuleDigest)
+	case r.partial && f.StakeMinor == 0 && (!r.known || f.round <= r.last):
+		// Only a round's first step has a stake. A later one does not reveal the counter.
 	case !open && r.known && f.round != r.last+1:
 		return fmt.Sprintf("round %d begins after round %d", f.round, r.last)
+	default:
+		r.known, r.last = true, max(r.last, f.round)
 	}
-	r.known, r.last = true, max(r.last, f.round)
 	if !f.RoundOpen {
 		delete(r.open, f.round)
 		return ""

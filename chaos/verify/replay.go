@@ -2,7 +2,6 @@ package verify
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -22,37 +21,23 @@ import (
 type evaluator struct {
 	host *gamelogic.Host
 	// games holds the available modules by digest. loaded caches those in use.
-	games    map[wallet.Hash][]byte
-	loaded   map[wallet.Hash]gamelogic.Game
-	failed   error
-	sessions map[wallet.Ref]*pendingSession
-	// resolved holds the rounds that were ended manually, with two people's approval,
-	// instead of by the game.
-	resolved map[wallet.Ref]bool
+	games  map[wallet.Hash][]byte
+	loaded map[wallet.Hash]gamelogic.Game
+	failed error
 	// fault is called for each step whose replay differs from the journal.
 	fault func(seq uint64, detail string)
-	// The replay starts at the sequence number e.from. e.kept counts all game steps
-	// from there on, and e.done counts the steps that were actually replayed.
-	from       uint64
-	kept, done int
+	// Steps before the sequence number from are not replayed. done counts those that were.
+	from uint64
+	done int
 	// unknownModuleSteps counts the steps whose seed is public but whose module is
 	// unavailable.
 	unknownModuleSteps int
-}
-
-// pendingSession collects a session's steps until its seed is revealed.
-type pendingSession struct {
-	opened *wallet.OpenSession
-	steps  []recorded
 }
 
 // recorded is one operation as the journal holds it.
 type recorded struct {
 	seq uint64
 	op  wallet.Op
-	// resolved is true if the operation ended a round manually, with two people's
-	// approval.
-	resolved bool
 }
 
 // newEvaluator returns an evaluator for the built-in reference games and the given
@@ -62,10 +47,7 @@ func newEvaluator(ctx context.Context, others [][]byte) (*evaluator, error) {
 	for _, game := range games.All() {
 		all = append(all, game.Wasm)
 	}
-	e := &evaluator{
-		games: map[wallet.Hash][]byte{}, loaded: map[wallet.Hash]gamelogic.Game{}, sessions: map[wallet.Ref]*pendingSession{},
-		resolved: map[wallet.Ref]bool{},
-	}
+	e := &evaluator{games: map[wallet.Hash][]byte{}, loaded: map[wallet.Hash]gamelogic.Game{}}
 	cfg := gamelogic.HostConfig{}
 	for _, wasm := range all {
 		digest := sha256.Sum256(wasm)
@@ -102,64 +84,29 @@ func (e *evaluator) module(ctx context.Context, digest wallet.Hash) gamelogic.Ga
 
 func (e *evaluator) close() error { return e.host.Close() }
 
-// next processes the next operation of a shard's journal.
-func (e *evaluator) next(ctx context.Context, r recorded) error {
-	switch o := r.op.(type) {
-	case *wallet.OpenSession:
-		e.sessions[wallet.Ref{Wallet: o.Wallet, Number: o.Session}] = &pendingSession{opened: o}
-	case *wallet.Play:
-		e.keep(wallet.Ref{Wallet: o.Wallet, Number: o.Session}, r)
-	case *wallet.Incident:
-		e.keep(wallet.Ref{Wallet: o.Wallet, Number: o.Session}, r)
-	case *wallet.Resolve:
-		if r.resolved {
-			e.resolved[wallet.Ref{Wallet: o.Wallet, Number: o.Round}] = true
-		}
-	case *wallet.CloseSession:
-		ref := wallet.Ref{Wallet: o.Wallet, Number: o.Session}
-		session := e.sessions[ref]
-		delete(e.sessions, ref)
-		if session != nil {
-			e.replay(ctx, session, o.Seed, r.seq)
-		}
-	}
-	return cmp.Or(e.failed, ctx.Err())
-}
-
-func (e *evaluator) keep(ref wallet.Ref, r recorded) {
-	if r.seq >= e.from {
-		e.kept++
-	}
-	if session := e.sessions[ref]; session != nil {
-		session.steps = append(session.steps, r)
-	}
-}
-
-// replay evaluates all steps of a session whose seed is revealed.
-func (e *evaluator) replay(ctx context.Context, s *pendingSession, seed [32]byte, seq uint64) {
-	if wallet.SeedCommitment(seed) != s.opened.Commitment {
-		e.fault(seq, "the revealed seed is not the one the session committed to")
-		return
-	}
-	round, offered, last := gamelogic.Step{}, uint32(0), wallet.Ref{}
+// replay evaluates the steps of a session whose seed is revealed. Besides game steps,
+// steps holds each Resolve operation that ended a round.
+func (e *evaluator) replay(ctx context.Context, s *session, steps []recorded, seed [32]byte) {
+	round, offered := gamelogic.Step{}, uint32(0)
 	// A step starts a new round if the game ended the previous round or approvers
 	// ended it manually.
-	enter := func(req *wallet.PlayRequest, number uint64) {
-		if len(round.State) == 0 || number != last.Number && e.resolved[last] {
+	enter := func(req *wallet.PlayRequest) {
+		if len(round.State) == 0 {
 			round = gamelogic.Step{Mode: req.Mode, StakeMinor: req.StakeMinor}
 		}
-		last = wallet.Ref{Wallet: req.Wallet, Number: number}
 	}
-	for _, step := range s.steps {
+	for _, step := range steps {
 		switch op := step.op.(type) {
+		case *wallet.Resolve:
+			round.State = nil
 		case *wallet.Play:
-			enter(&op.PlayRequest, op.Round)
+			enter(&op.PlayRequest)
 			e.step(ctx, s, step.seq, round, offered, op.PlayRequest, op.Basis, seed, func(out gamelogic.Outcome, err error) string {
 				return compare(e.loaded[op.Digest].Manifest(), op, out, err)
 			})
 			round.State, round.WonMinor, offered = op.State, round.WonMinor+op.WinMinor, op.NextActions
 		case *wallet.Incident:
-			enter(&op.PlayRequest, op.Round)
+			enter(&op.PlayRequest)
 			e.step(ctx, s, step.seq, round, offered, op.PlayRequest, op.Basis, seed, func(out gamelogic.Outcome, err error) string {
 				if string(gamelogic.IncidentKind(err)) != op.Trap || out.DrawsDigest != op.DrawsDigest {
 					return fmt.Sprintf("recorded as the incident %s, evaluates to %v", op.Trap, err)
@@ -173,7 +120,7 @@ func (e *evaluator) replay(ctx context.Context, s *pendingSession, seed [32]byte
 // step replays one game step and passes the outcome to the judge callback. The
 // callback returns a description of the mismatch, or "" if the outcome matches the
 // journal.
-func (e *evaluator) step(ctx context.Context, s *pendingSession, seq uint64, round gamelogic.Step, offered uint32, req wallet.PlayRequest, basis wallet.Basis,
+func (e *evaluator) step(ctx context.Context, s *session, seq uint64, round gamelogic.Step, offered uint32, req wallet.PlayRequest, basis wallet.Basis,
 	seed [32]byte, judge func(gamelogic.Outcome, error) string,
 ) {
 	if seq < e.from {
@@ -184,12 +131,12 @@ func (e *evaluator) step(ctx context.Context, s *pendingSession, seq uint64, rou
 		e.unknownModuleSteps++
 		return
 	}
-	if s.opened.Algorithm > math.MaxUint16 {
-		e.fault(seq, fmt.Sprintf("the draws are of the unknown algorithm %d", s.opened.Algorithm))
+	if s.Algorithm > math.MaxUint16 {
+		e.fault(seq, fmt.Sprintf("the draws are of the unknown algorithm %d", s.Algorithm))
 		return
 	}
 	draws, err := gamelogic.NewDraws(seed, gamelogic.DrawContext{
-		Algorithm: gamelogic.Algorithm(s.opened.Algorithm), ClientSeed: []byte(s.opened.ClientSeed),
+		Algorithm: gamelogic.Algorithm(s.Algorithm), ClientSeed: []byte(s.ClientSeed),
 		Module: basis.Digest, RoundID: basis.Round, StepNonce: basis.Nonce,
 	})
 	if err != nil {

@@ -37,17 +37,40 @@ func Round(ctx context.Context, cfg Config, ref string) (*record.Round, error) {
 			return cmp.Compare(a.heads[shard].GetShardSeq(), b.heads[shard].GetShardSeq())
 		})
 		x := &extract{want: want}
-		err := at.node.ReadJournal(ctx, shard, 1, at.heads[shard].GetShardSeq(), func(entry *edgereelv1.JournalEntry) error {
+		err := readKept(ctx, at.node, at.heads[shard], func(entry *edgereelv1.JournalEntry) error {
 			return x.next(entry.GetShardSeq(), entry.GetInput(), entry.GetResult())
 		})
 		if err != nil {
 			return nil, fmt.Errorf("read the journal of shard %d at %s: %w", shard, at.node.Name(), err)
+		}
+		for _, lost := range at.heads[shard].GetWrittenOff() {
+			if x.mayOverlap(lost) {
+				return nil, fmt.Errorf("round %s cannot be exported: a part of it may be in sequences %d to %d of shard %d, which were written off",
+					ref, lost.GetFromSeq(), lost.GetToSeq(), shard)
+			}
 		}
 		if len(x.round.Steps) > 0 {
 			return &x.round, nil
 		}
 	}
 	return nil, fmt.Errorf("%w: %s is in no journal of %d nodes", ErrNoRound, ref, len(replicas))
+}
+
+// readKept reads a whole journal, except for the ranges that were written off.
+func readKept(ctx context.Context, node Node, head *edgereelv1.ShardHead, visit func(*edgereelv1.JournalEntry) error) error {
+	next := uint64(1)
+	for _, lost := range head.GetWrittenOff() {
+		if next < lost.GetFromSeq() {
+			if err := node.ReadJournal(ctx, head.GetShard(), next, lost.GetFromSeq()-1, visit); err != nil {
+				return err
+			}
+		}
+		next = lost.GetToSeq() + 1
+	}
+	if next > head.GetShardSeq() {
+		return nil
+	}
+	return node.ReadJournal(ctx, head.GetShard(), next, head.GetShardSeq(), visit)
 }
 
 // meetAll asks all nodes concurrently for the latest position of each of their shards.
@@ -81,9 +104,21 @@ type extract struct {
 	sessions map[uint64]*wallet.OpenSession // the wallet's sessions, by number
 	seeds    seedOrder
 	openings map[uint64]*opening // indexed like sessions
+	openedAt map[uint64]uint64   // the sequence number of each session's opening
 	known    map[string]uint64   // maps each client seed of the wallet to the sequence number of its first use
 	session  uint64
 	round    record.Round
+}
+
+// mayOverlap reports whether the round was found, and a lost range may hold one of its
+// steps or the opening of its session.
+func (x *extract) mayOverlap(lost *edgereelv1.SequenceRange) bool {
+	steps := x.round.Steps
+	if len(steps) == 0 || lost.GetToSeq() < x.openedAt[x.session] {
+		return false
+	}
+	ended := x.round.Closed || x.round.Resolution != ""
+	return !ended || lost.GetFromSeq() < steps[len(steps)-1].ShardSeq
 }
 
 func (x *extract) next(seq uint64, input, result []byte) error {
@@ -100,7 +135,9 @@ func (x *extract) next(seq uint64, input, result []byte) error {
 		if o.Wallet == x.want.Wallet {
 			if x.sessions == nil {
 				x.sessions, x.openings, x.known = map[uint64]*wallet.OpenSession{}, map[uint64]*opening{}, map[string]uint64{}
+				x.openedAt = map[uint64]uint64{}
 			}
+			x.openedAt[o.Session] = seq
 			if first, again := x.known[o.ClientSeed]; again {
 				opened.opened = first
 			} else {

@@ -16,14 +16,18 @@ type seedOrder struct {
 	// next session should use.
 	next map[wallet.ID]committed
 
-	first, late, unshown int
+	// partial is true if operations were skipped, which may have included commitments.
+	partial bool
+
+	first, late, unshown, unknown int
 }
 
+// committed is a seed commitment. It is part of a checkpoint.
 type committed struct {
-	seq, session uint64
-	epoch        uint32
-	atMS         int64
-	commitment   wallet.Hash
+	Seq, Session uint64
+	Epoch        uint32
+	AtMS         int64
+	Commitment   wallet.Hash
 }
 
 // opening records when a session's server seed and client seed entered the ledger.
@@ -69,16 +73,18 @@ func (s *seedOrder) open(seq uint64, o *wallet.OpenSession, nowMS int64) opening
 	next, standing := s.next[o.Wallet]
 	delete(s.next, o.Wallet)
 	found := opening{version: max(s.version, 1), opened: seq}
-	standing = standing && next.session == o.Session && next.epoch == o.Epoch
-	switch age := nowMS - next.atMS; {
-	case standing && next.commitment == o.Commitment:
-		found.committed = next.seq
+	standing = standing && next.Session == o.Session && next.Epoch == o.Epoch
+	switch age := nowMS - next.AtMS; {
+	case standing && next.Commitment == o.Commitment:
+		found.committed = next.Seq
 	case standing && age >= 0 && age < (24*time.Hour).Milliseconds(): // older commitments have expired
-		found.fault = fmt.Sprintf("the session took another seed than the one committed for it at %d", next.seq)
+		found.fault = fmt.Sprintf("the session took another seed than the one committed for it at %d", next.Seq)
 	}
 	switch {
 	case found.committed != 0:
 		s.first++
+	case s.partial:
+		s.unknown++
 	case found.version < record.CommittedSince:
 		s.unshown++
 	default:

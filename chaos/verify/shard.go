@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"sync"
 
@@ -21,70 +22,110 @@ type inspection struct {
 	// since is the lowest sequence number of this shard in the clients' history, or 0
 	// if there is none.
 	since uint64
-	// goal is the shard's highest known sequence number when the verification began.
-	// At least one replica must be read that far.
+	// goal is the sequence number up to which at least one replica must be read. It is the
+	// end of the requested range, or else the highest known head at the start.
 	goal uint64
+	// fromSeq and toSeq limit what is read.
+	fromSeq, toSeq uint64
+	// saved is the previous run's checkpoint, and resumed is this shard's position in it.
+	// resumed is zero if there is none.
+	saved   *checkpoint
+	resumed position
+	// keep selects the wallets whose operations are compared with the history.
+	keep     func(wallet string) bool
+	progress *progress
 	// holders lists the replicas that were read, starting with the most advanced. The
 	// clients' history is checked against the journal of holders[0], which is stored
 	// in the field first.
 	holders  []*replica
 	first    journal
 	gone     []string
-	empty    []string // nodes whose replica has no operation yet
+	unread   []Replica // those that are empty or end before the range
 	problems []check.Problem
-
-	replayed, revealed, unrevealed, unknownModuleSteps int
 }
 
 // inspect reads all replicas of all shards concurrently. A node that stops responding
-// is skipped and reported as unreachable.
-func inspect(ctx context.Context, cfg Config, replicas []*replica, goal map[uint32]uint64) ([]*inspection, error) {
-	shards := slices.Sorted(maps.Keys(goal))
-	all, errs := make([]*inspection, len(shards)), make([]error, len(shards))
-	first := since(cfg.History)
+// is skipped and reported as unreachable. The caller must close the inspections, even
+// after an error.
+func inspect(ctx context.Context, cfg Config, replicas []*replica, goal map[uint32]uint64, saved *checkpoint) ([]*inspection, error) {
+	wallets := map[string]bool{}
+	for i := range cfg.History {
+		wallets[cfg.History[i].Wallet] = true
+	}
+	first, progress := since(cfg.History), &progress{report: cfg.Progress, byShard: map[uint32]uint64{}}
+	var all []*inspection
+	for _, shard := range slices.Sorted(maps.Keys(goal)) {
+		if !cfg.selects(shard) {
+			continue
+		}
+		wanted, resumed := cfg.Ranges[shard], saved.positions[shard]
+		if wanted.ToSeq != 0 && wanted.ToSeq < resumed.Seq {
+			return nil, fmt.Errorf("%w: the checkpoint already covers shard %d up to sequence %d", ErrBadRange, shard, resumed.Seq)
+		}
+		x := &inspection{
+			cfg: cfg, result: Shard{Shard: shard, HashEqual: true}, since: first[shard], goal: cmp.Or(wanted.ToSeq, goal[shard]),
+			fromSeq: max(wanted.FromSeq, resumed.Seq+1), toSeq: cmp.Or(wanted.ToSeq, math.MaxUint64), saved: saved, resumed: resumed,
+			keep: func(wallet string) bool { return cfg.Alone || wallets[wallet] }, progress: progress,
+		}
+		last := x.fromSeq - 1
+		for _, r := range replicas {
+			last = max(last, x.end(r))
+		}
+		progress.total += last - (x.fromSeq - 1)
+		all = append(all, x)
+	}
+	errs := make([]error, len(all))
 	var work sync.WaitGroup
-	for i, shard := range shards {
-		all[i] = &inspection{cfg: cfg, since: first[shard], goal: goal[shard], result: Shard{Shard: shard, HashEqual: true}}
-		work.Go(func() { errs[i] = all[i].read(ctx, replicas) })
+	for i, x := range all {
+		work.Go(func() { errs[i] = x.read(ctx, replicas) })
 	}
 	work.Wait()
 	return all, errors.Join(errs...)
 }
 
+func (x *inspection) close() { x.first.audit.close() }
+
 // read compares the replicas of one shard.
 func (x *inspection) read(ctx context.Context, replicas []*replica) error {
 	shard := x.result.Shard
 	var all []*replica
+	var head uint64
 	for _, r := range replicas {
+		head = max(head, x.seq(r))
 		switch {
-		case x.seq(r) > 0:
+		case x.seq(r) >= cmp.Or(x.resumed.Seq, x.fromSeq):
 			all = append(all, r)
 		case r.heads[shard] != nil:
-			x.empty = append(x.empty, r.node.Name())
+			x.unread = append(x.unread, Replica{shard, r.node.Name(), x.seq(r)})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b *replica) int { return cmp.Compare(x.seq(b), x.seq(a)) })
 	journals := x.readAll(ctx, all)
-	if err := ctx.Err(); err != nil {
-		return err
-	}
+	failed := ctx.Err()
 	for i, j := range journals {
-		if errors.Is(j.err, ErrBadCopy) {
-			return fmt.Errorf("shard %d: %w", shard, j.err)
-		}
 		x.add(all[i], j)
+		if j.fatal() && failed == nil {
+			failed = fmt.Errorf("shard %d: %w", shard, j.err)
+		}
+	}
+	if failed != nil {
+		return failed
 	}
 	if len(all) > 0 && len(x.gone) == len(all) {
 		return fmt.Errorf("read the journal of shard %d: %w: %w", shard, ErrNoNode, journals[0].err)
 	}
 	switch {
-	case len(all) == 0:
+	case head == 0:
 		x.fault(check.Untold, 0, fmt.Sprintf("no node that responded holds an operation of shard %d", shard))
+	case head < x.resumed.Seq:
+		x.fault(check.Chain, head, fmt.Sprintf("the journal ends here, but %v: the history was restored or cut short, unless the nodes that hold it did not respond", x.resumed))
+	case len(all) == 0 || head < x.goal:
+		x.fault(check.Untold, head, "the journal ends here, before the end of the requested range")
 	case !x.complete():
 		x.fault(check.Untold, x.goal, "no replica could be read up to this sequence, the highest known head")
 	}
 	x.result.Replicas, x.result.SumMinor = len(x.holders), worstSum(shard, all)
-	x.compareHashes(all)
+	x.compareHashes(all, journals)
 	x.compareStates(all)
 	return nil
 }
@@ -92,22 +133,25 @@ func (x *inspection) read(ctx context.Context, replicas []*replica) error {
 // seq is a replica's last sequence in this shard.
 func (x *inspection) seq(r *replica) uint64 { return r.heads[x.result.Shard].GetShardSeq() }
 
+// end is the last sequence to read from a replica.
+func (x *inspection) end(r *replica) uint64 { return min(x.seq(r), x.toSeq) }
+
 // complete reports whether at least one replica was read up to the sequence number
 // x.goal.
 func (x *inspection) complete() bool { return len(x.holders) > 0 && x.seq(x.holders[0]) >= x.goal }
 
 // readAll reads the replicas' journals concurrently and checks their hash chains. It
-// keeps the decoded operations of just one journal, the first that is readable.
+// audits the operations of just one journal, the first that is readable.
 func (x *inspection) readAll(ctx context.Context, replicas []*replica) []journal {
 	shard := x.result.Shard
-	journals, checkpoints := make([]journal, len(replicas)), make([]uint64, len(replicas))
+	journals, ends := make([]journal, len(replicas)), make([]uint64, len(replicas))
 	for i, r := range replicas {
-		checkpoints[i] = x.seq(r)
+		ends[i] = x.end(r)
 	}
 	var reading sync.WaitGroup
 	for i, r := range replicas {
 		if i == 0 || !r.copies(replicas[0], shard) {
-			reading.Go(func() { journals[i] = readJournal(ctx, shard, r, checkpoints, i == 0) })
+			reading.Go(func() { journals[i] = x.readJournal(ctx, r, ends, i == 0) })
 		}
 	}
 	reading.Wait()
@@ -116,9 +160,9 @@ func (x *inspection) readAll(ctx context.Context, replicas []*replica) []journal
 			journals[i] = journals[0]
 		}
 	}
-	for i := 1; i < len(replicas) && journals[i-1].err != nil; i++ {
+	for i := 1; i < len(replicas) && journals[i-1].err != nil && !journals[i-1].fatal(); i++ {
 		if journals[i].err == nil {
-			journals[i] = readJournal(ctx, shard, replicas[i], checkpoints, true)
+			journals[i] = x.readJournal(ctx, replicas[i], ends, true)
 		}
 	}
 	return journals
@@ -132,6 +176,12 @@ func (x *inspection) add(r *replica, j journal) {
 		x.result.HashEqual = false
 		x.fault(check.Chain, x.seq(r), fmt.Sprintf("node %s: %v", name, j.broken))
 	}
+	for _, lost := range j.writtenOff {
+		detail := fmt.Sprintf("sequences %d to %d were lost and written off, so they cannot be verified", lost.FromSeq, lost.ToSeq)
+		if !slices.ContainsFunc(x.problems, func(p check.Problem) bool { return p.Detail == detail }) {
+			x.fault(check.WrittenOff, lost.FromSeq, detail)
+		}
+	}
 	switch {
 	case j.gone:
 		x.gone = append(x.gone, name)
@@ -143,20 +193,23 @@ func (x *inspection) add(r *replica, j journal) {
 		if len(x.holders) == 0 {
 			x.first = j
 		}
-		x.holders, x.result.ShardSeq = append(x.holders, r), x.seq(r)
+		x.holders, x.result.ShardSeq = append(x.holders, r), x.end(r)
 	}
 }
 
 // compareHashes checks each replica's latest chain hash against the most advanced
 // journal, which must have an equal hash at that sequence number. The replicas report
 // these hashes directly, so the check also covers replicas whose journals could not be
-// read.
-func (x *inspection) compareHashes(replicas []*replica) {
-	for _, r := range replicas {
-		got := r.heads[x.result.Shard].GetShardHash()
-		if want, ok := x.first.hashes[x.seq(r)]; ok && got != want && r != x.holders[0] {
+// read. If the range ends before a replica does, its recomputed hash is used.
+func (x *inspection) compareHashes(replicas []*replica, journals []journal) {
+	for i, r := range replicas {
+		got, known := r.heads[x.result.Shard].GetShardHash(), true
+		if x.end(r) < x.seq(r) {
+			got, known = journals[i].hashes[x.end(r)]
+		}
+		if want, ok := x.first.hashes[x.end(r)]; ok && known && got != want && r != x.holders[0] {
 			x.result.HashEqual = false
-			x.fault(check.Chain, x.seq(r), fmt.Sprintf("the replicas have diverged: node %s has the chain hash %s, node %s has %s",
+			x.fault(check.Chain, x.end(r), fmt.Sprintf("the replicas have diverged: node %s has the chain hash %s, node %s has %s",
 				r.node.Name(), got, x.holders[0].node.Name(), want))
 		}
 	}
@@ -168,11 +221,9 @@ func (x *inspection) compareHashes(replicas []*replica) {
 // rounds. replicas must be sorted by sequence number.
 func (x *inspection) compareStates(replicas []*replica) {
 	shard := x.result.Shard
-	firstMoved := map[string]uint64{}
-	for _, f := range x.first.facts {
-		if f.AmountMinor != 0 && firstMoved[f.Currency] == 0 {
-			firstMoved[f.Currency] = f.Seq
-		}
+	var firstMoved map[string]uint64
+	if x.first.audit != nil {
+		firstMoved = x.first.audit.FirstMoved
 	}
 	var peer *replica // the first replica at the same sequence
 	for _, r := range replicas {
@@ -221,59 +272,16 @@ func (x *inspection) fault(kind string, seq uint64, detail string) {
 	x.problems = append(x.problems, check.Problem{Check: kind, Shard: x.result.Shard, Seq: seq, Detail: detail})
 }
 
-// replay re-evaluates the game steps. Steps whose server seeds are public are replayed
-// locally. One up-to-date node is also asked to replay all steps, since only nodes can
-// decrypt the remaining seeds. The choice of node varies by shard to spread the work.
-func (x *inspection) replay(ctx context.Context) error {
-	if len(x.holders) == 0 {
-		return nil
+// replayFrom returns the first sequence number whose game step is replayed. With a
+// history, that is where the history begins in this shard.
+func (x *inspection) replayFrom() uint64 {
+	if x.cfg.SkipReplay || len(x.cfg.History) > 0 && x.since == 0 {
+		return noReplay
 	}
-	shard := x.result.Shard
-	last, from := x.holders[0].heads[shard].GetShardSeq(), max(x.since, 1)
-	if last < from || len(x.cfg.History) > 0 && x.since == 0 {
-		return nil
-	}
-	sealed, err := x.evaluate(ctx, from)
-	if err != nil {
-		return err
-	}
-	able := slices.DeleteFunc(slices.Clone(x.holders), func(r *replica) bool { return r.heads[shard].GetShardSeq() < last })
-	asked := able[int(shard)%len(able)]
-	answer, err := asked.node.Replay(ctx, shard, from, last)
-	if errors.Is(err, ErrNoReplay) {
-		x.unrevealed = sealed
-		return nil
-	}
-	if err != nil {
-		return fmt.Errorf("replay shard %d at %s: %w", shard, asked.node.Name(), err)
-	}
-	x.replayed, x.unrevealed = int(answer.GetReplayed()), int(answer.GetUnrevealed())
-	if steps := sealed + x.revealed; x.replayed < steps {
-		x.fault(check.Untold, last, fmt.Sprintf("node %s replayed %d of the journal's %d game steps", asked.node.Name(), x.replayed, steps))
-	}
-	for _, m := range answer.GetMismatches() {
-		x.fault(check.ReplayMismatch, m.GetShardSeq(), fmt.Sprintf("node %s: %s", asked.node.Name(), m.GetDetail()))
-	}
-	return nil
+	return max(x.since, 1)
 }
 
-// evaluate replays the game steps whose server seeds have been revealed. It returns
-// the number of steps that it could not replay.
-func (x *inspection) evaluate(ctx context.Context, from uint64) (sealed int, err error) {
-	if len(x.first.games) == 0 {
-		return 0, nil
-	}
-	e, err := newEvaluator(ctx, x.cfg.Modules)
-	if err != nil {
-		return 0, err
-	}
-	e.from = from
-	e.fault = func(seq uint64, detail string) { x.fault(check.ReplayMismatch, seq, "evaluated here: "+detail) }
-	for _, game := range x.first.games {
-		if err = e.next(ctx, game); err != nil {
-			break
-		}
-	}
-	x.revealed, x.unknownModuleSteps = e.done, e.unknownModuleSteps
-	return e.kept - e.done, errors.Join(err, e.close())
+// coversHistory reports whether all operations since the start of the history were read.
+func (x *inspection) coversHistory() bool {
+	return (x.complete() || x.goal == 0) && !slices.ContainsFunc(x.first.writtenOff, func(lost Range) bool { return lost.ToSeq >= x.since })
 }

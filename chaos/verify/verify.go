@@ -9,6 +9,13 @@
 // responds but cannot read its journal does fail it. If no node responds, Ledger
 // returns an error.
 //
+// # Large ledgers
+//
+// Each journal is read once, as a stream. Memory grows with the wallets, the open
+// sessions, the history and the findings, but not with the operations: transaction IDs
+// and the steps of open sessions go to temporary files. Config.Ranges and
+// Config.Checkpoint limit what is read. Report.OK then applies only to Report.Coverage.
+//
 // # Concurrency
 //
 // Ledger queries the nodes concurrently and waits for all of them.
@@ -18,6 +25,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -77,6 +86,19 @@ type Config struct {
 	// Modules holds additional game modules with which to replay steps locally. The
 	// reference games are always available.
 	Modules [][]byte
+
+	// Ranges, if not empty, limits the verification to these parts of these shards. It
+	// cannot be combined with History.
+	Ranges map[uint32]Range
+	// Checkpoint is the path of a checkpoint file. If the file exists, the verification
+	// continues from it. It is replaced if nothing was found besides written-off ranges.
+	// It cannot be combined with History, SkipReplay or a range that has a FromSeq.
+	Checkpoint string
+	// TempDir is the directory for temporary files. The default is os.TempDir.
+	TempDir string
+	// Progress, if not nil, receives the number of operations that have been checked. The
+	// calls do not overlap and must not block.
+	Progress func(done, total uint64)
 }
 
 // nodes returns cfg.Copies if it is set, and otherwise the nodes of the running
@@ -99,9 +121,15 @@ func (cfg *Config) nodes() ([]Node, error) {
 // Report is the verdict.
 type Report struct {
 	Schema   int       `json:"schema"`
-	OK       bool      `json:"ok"` // every shard was read up to its highest known head, and no check found anything
+	OK       bool      `json:"ok"` // everything that was requested was read, and no check found anything
 	Shards   []Shard   `json:"shards"`
 	Replicas []Replica `json:"replicas"` // those that were read or are empty; in each shard the most advanced first
+
+	// Partial is true if a range or a checkpoint limited this run, or a part of a journal
+	// was written off.
+	Partial         bool       `json:"partial"`
+	Coverage        []Coverage `json:"coverage"`         // one for each shard, including those that were not selected
+	CheckpointSaved bool       `json:"checkpoint_saved"` // the checkpoint file was written
 
 	Acknowledged int `json:"acknowledged"` // acknowledged operations in the history, counting each idempotency key once
 	Missing      int `json:"missing"`      // of those, how many are not in the journal
@@ -167,6 +195,14 @@ var ErrNoNode = errors.New("no node answered")
 
 // Ledger verifies the ledger of a cluster.
 func Ledger(ctx context.Context, cfg Config) (*Report, error) {
+	if err := cfg.checkRanges(); err != nil {
+		return nil, err
+	}
+	saved, err := openCheckpoint(cfg.Checkpoint)
+	if err != nil {
+		return nil, err
+	}
+	defer saved.close()
 	cfg.CatchUp = cmp.Or(cfg.CatchUp, 10*time.Second)
 	report := &Report{Schema: 1, Shards: []Shard{}, Replicas: []Replica{}, Nodes: []string{}, Unreachable: []string{}, Problems: []check.Problem{}, Compared: map[uint32][]string{}}
 	goal, err := barrier(ctx, cfg)
@@ -187,44 +223,53 @@ func Ledger(ctx context.Context, cfg Config) (*Report, error) {
 	if err := reached(goal, replicas); err != nil {
 		return nil, err
 	}
-	wallets := map[string]bool{}
-	for i := range cfg.History {
-		wallets[cfg.History[i].Wallet] = true
+	// A shard that only the checkpoint or a range names must not be passed over.
+	for _, shard := range slices.AppendSeq(slices.Collect(maps.Keys(saved.positions)), maps.Keys(cfg.Ranges)) {
+		if _, known := goal[shard]; !known {
+			goal[shard] = 0
+		}
 	}
-	ledger := check.NewLedger(func(wallet string) bool { return cfg.Alone || wallets[wallet] })
-	shards, err := inspect(ctx, cfg, replicas, goal)
+	shards, err := inspect(ctx, cfg, replicas, goal, saved)
+	for _, s := range shards {
+		defer s.close()
+	}
 	if err != nil {
 		return nil, err
 	}
-	for _, s := range shards {
-		if !s.complete() && s.goal > 0 {
-			// This shard could not be read completely. Leave it out of the history
-			// check, which would otherwise report the unread operations as lost.
-			cfg.History = withoutShard(cfg.History, s.result.Shard)
-			continue
+	report.conclude(shards, report.compareHistory(cfg, shards))
+	report.cover(shards, goal)
+	if cfg.Checkpoint != "" && report.balanced() && check.Count(report.Found, check.WrittenOff) == len(report.Found) {
+		if err := saved.replace(cfg.Checkpoint, shards); err != nil {
+			return nil, fmt.Errorf("the verification found nothing wrong, but its checkpoint was not saved: %w", err)
 		}
-		for _, fact := range s.first.facts {
-			ledger.Add(fact)
-		}
-		s.first.facts = nil
+		report.CheckpointSaved = true
 	}
-	// Replay the outcomes concurrently with the linearizability search.
-	var work sync.WaitGroup
-	errs := make([]error, len(shards))
-	if !cfg.SkipReplay {
-		for i, s := range shards {
-			work.Go(func() { errs[i] = s.replay(ctx) })
+	return report, nil
+}
+
+// compareHistory joins the shards' ledgers, and returns the problems in them and in the
+// history.
+func (r *Report) compareHistory(cfg Config, shards []*inspection) []check.Problem {
+	ledger := check.NewLedger(nil)
+	var problems []check.Problem
+	for _, s := range shards {
+		audit := s.first.audit
+		if !s.coversHistory() {
+			// Leave this shard out of the history check, which would otherwise report
+			// the unread operations as lost.
+			cfg.History = withoutShard(cfg.History, s.result.Shard)
+		}
+		switch {
+		case audit == nil:
+		case s.coversHistory() || s.since == 0:
+			ledger.Merge(audit.ledger)
+		default:
+			problems = append(problems, audit.ledger.Problems()...)
 		}
 	}
 	evidence := check.Compare(cfg.History, ledger)
-	report.Acknowledged = evidence.Acknowledged()
-	problems := judge(evidence, ledger, &cfg)
-	work.Wait()
-	if err := errors.Join(errs...); err != nil {
-		return nil, err
-	}
-	report.conclude(shards, problems)
-	return report, nil
+	r.Acknowledged = evidence.Acknowledged()
+	return append(problems, judge(evidence, ledger, &cfg)...)
 }
 
 // withoutShard returns a history without the wallets of one shard.
@@ -279,16 +324,15 @@ func (r *Report) conclude(shards []*inspection, problems []check.Problem) {
 			r.Compared[s.result.Shard] = append(r.Compared[s.result.Shard], holder.node.Name())
 			r.Replicas = append(r.Replicas, Replica{s.result.Shard, holder.node.Name(), s.seq(holder)})
 		}
-		for _, name := range s.empty {
-			r.Replicas = append(r.Replicas, Replica{Shard: s.result.Shard, Node: name})
-		}
+		r.Replicas = append(r.Replicas, s.unread...)
 		r.Unreachable = append(r.Unreachable, s.gone...)
-		r.Replayed, r.Revealed, r.Unrevealed = r.Replayed+s.replayed, r.Revealed+s.revealed, r.Unrevealed+s.unrevealed
-		r.OtherModules += s.unknownModuleSteps
-		seeds := &s.first.seeds
-		r.CommittedFirst, r.DrawnAtOpening, r.NotShown = r.CommittedFirst+seeds.first, r.DrawnAtOpening+seeds.late, r.NotShown+seeds.unshown
-		problems = append(problems, slices.Concat(s.first.swaps, s.problems)...)
+		problems = append(problems, s.problems...)
+		if audit := s.first.audit; audit != nil {
+			audit.count(r)
+			problems = append(problems, audit.problems...)
+		}
 	}
+	problems = countDuplicatesOnce(problems)
 	slices.Sort(r.Unreachable)
 	r.Unreachable = slices.Compact(r.Unreachable)
 	r.Nodes = slices.DeleteFunc(r.Nodes, func(name string) bool { return slices.Contains(r.Unreachable, name) })
@@ -300,8 +344,25 @@ func (r *Report) conclude(shards []*inspection, problems []check.Problem) {
 	r.Other = len(problems) - r.Missing - r.Duplicated - r.Mismatched - r.ConflictingResults - r.ReplayMismatch
 	r.Found = problems
 	r.Problems = append(r.Problems, problems[:min(len(problems), maxProblems)]...)
-	r.OK = len(problems) == 0
-	for _, s := range r.Shards {
-		r.OK = r.OK && s.HashEqual && s.SumMinor == 0
-	}
+	r.OK = len(problems) == 0 && r.balanced()
+}
+
+// balanced reports whether the replicas of every shard agree and sum to zero.
+func (r *Report) balanced() bool {
+	return !slices.ContainsFunc(r.Shards, func(s Shard) bool { return !s.HashEqual || s.SumMinor != 0 })
+}
+
+// countDuplicatesOnce keeps the first report of each duplicated operation. Several checks
+// can find the same one.
+func countDuplicatesOnce(problems []check.Problem) []check.Problem {
+	seen := map[[2]uint64]bool{}
+	return slices.DeleteFunc(problems, func(p check.Problem) bool {
+		if p.Check != check.Duplicated {
+			return false
+		}
+		at := [2]uint64{uint64(p.Shard), p.Seq}
+		repeated := seen[at]
+		seen[at] = true
+		return repeated
+	})
 }

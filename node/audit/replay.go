@@ -5,11 +5,15 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/rounds"
 	"github.com/edgereel/edgereel/storage"
 	"github.com/edgereel/edgereel/wallet"
 )
+
+// maxContextRecords limits ReplayRequest.context_seqs.
+const maxContextRecords = 8192
 
 // Replay re-evaluates the game steps in a range of the journal. Each step runs in a
 // fresh module instance, with the inputs and the session seed that the journal
@@ -21,8 +25,15 @@ func (s *Service) Replay(ctx context.Context, req *edgereelv1.ReplayRequest) (*e
 	}
 	from, to := bounds(r.Journal, req.GetFromSeq(), req.GetToSeq())
 	p := NewReplayer(s.Modules, s.Seeds)
-	res := &edgereelv1.ReplayResponse{}
-	err = scan(r.Journal, 1, to, func(rec storage.Record) error {
+	res := &edgereelv1.ReplayResponse{RangeOnly: req.GetRangeOnly()}
+	start := uint64(1)
+	if req.GetRangeOnly() {
+		start, p.partial = from, true
+		if err := p.readContext(ctx, r.Journal, req.GetContextSeqs(), min(from-1, to)); err != nil {
+			return nil, err
+		}
+	}
+	err = scan(r.Journal, start, to, func(rec storage.Record) error {
 		check, err := p.Next(rec.Seq, rec.Input, rec.Result)
 		if err != nil {
 			return err
@@ -43,12 +54,40 @@ func (s *Service) Replay(ctx context.Context, req *edgereelv1.ReplayRequest) (*e
 	return res, nil
 }
 
+// readContext reads the records that precede a range and that its steps depend on.
+func (p *Replayer) readContext(ctx context.Context, j Journal, seqs []uint64, lastSeq uint64) error {
+	if len(seqs) > maxContextRecords {
+		return api.Refuse("invalid", "context_seqs has %d entries, but the limit is %d: replay a shorter range", len(seqs), maxContextRecords)
+	}
+	var previous uint64
+	for _, seq := range seqs {
+		if seq <= previous || seq > lastSeq {
+			return api.Refuse("invalid", "context_seqs must be ascending sequence numbers that precede the range")
+		}
+		previous = seq
+		rec, err := j.Get(seq)
+		if err != nil {
+			return readError(seq, err)
+		}
+		if _, err := p.Next(seq, rec.Input, rec.Result); err != nil {
+			return err
+		}
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // Replayer reads a journal from its first record and can re-evaluate every game step.
 // It is not safe for concurrent use.
 type Replayer struct {
 	modules  rounds.Modules
 	seeds    Seeds
-	sessions map[wallet.Ref]*session
+	sessions map[wallet.Ref]*session // those that are not closed yet
+	// partial is true if only a part of the journal is read, so that a session may have
+	// been opened outside it.
+	partial bool
 	// budgets holds the meter version and fuel limit of each released module. It is
 	// the fallback for rounds played before ledger version 5, which did not record
 	// these values themselves.
@@ -69,7 +108,6 @@ type session struct {
 	epoch      uint32
 	round      *round
 	steps      []uint64
-	revealed   bool
 }
 
 type round struct {
@@ -92,7 +130,7 @@ func (p *Replayer) Unrevealed(from uint64) uint64 {
 	var n uint64
 	for _, s := range p.sessions {
 		for _, seq := range s.steps {
-			if !s.revealed && seq >= from {
+			if seq >= from {
 				n++
 			}
 		}
@@ -118,9 +156,7 @@ func (p *Replayer) Next(seq uint64, input, result []byte) (func(context.Context)
 			clientSeed: o.ClientSeed, sealed: o.Sealed, keyID: o.KeyID, algorithm: o.Algorithm, epoch: o.Epoch,
 		}
 	case *wallet.CloseSession:
-		if s := p.sessions[wallet.Ref{Wallet: o.Wallet, Number: o.Session}]; s != nil {
-			s.revealed = true
-		}
+		delete(p.sessions, wallet.Ref{Wallet: o.Wallet, Number: o.Session})
 	case *wallet.Resolve:
 		if s := p.sessions[wallet.Ref{Wallet: o.Wallet, Number: res.Session}]; s != nil && res.Resolved {
 			s.round = nil
@@ -143,8 +179,11 @@ func (p *Replayer) Next(seq uint64, input, result []byte) (func(context.Context)
 func (p *Replayer) step(seq uint64, req wallet.PlayRequest, basis wallet.Basis, recorded wallet.Op, play *wallet.Play) (func(context.Context) string, error) {
 	ref := wallet.Ref{Wallet: req.Wallet, Number: req.Session}
 	s := p.sessions[ref]
+	if s == nil && p.partial {
+		return nil, nil
+	}
 	if s == nil {
-		return nil, fmt.Errorf("record %d: step of session %s, which was never opened", seq, ref)
+		return nil, fmt.Errorf("record %d: step of session %s, which is not open", seq, ref)
 	}
 	s.steps = append(s.steps, seq)
 	r := s.round
