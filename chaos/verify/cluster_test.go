@@ -34,6 +34,7 @@ type copyOf struct {
 	shard   *wallet.Shard
 	records []storage.Record
 	scanErr error // returned by Scan, if set
+	scanned int   // the number of records that Scan has read
 }
 
 func (c *copyOf) View(fn func(*wallet.Shard)) { fn(c.shard) }
@@ -55,6 +56,7 @@ func (c *copyOf) Scan(from, to uint64, fn func(storage.Record) error) error {
 		return c.scanErr
 	}
 	for seq := from; seq <= to; seq++ {
+		c.scanned++
 		if err := fn(c.records[seq-1]); err != nil {
 			return err
 		}
@@ -91,20 +93,22 @@ func (m modules) Game(digest [32]byte) gamelogic.Game { return m[digest] }
 type world struct {
 	walletReadErr error // returned by GetWallet, if set
 
-	t       *testing.T
-	games   *evaluator
-	module  gamelogic.Game
-	given   [][]byte // modules that a verification is given
-	copies  map[string]*copyOf
-	down    map[string]bool
-	records []history.Record
-	id      wallet.ID
-	seeds   openSeeds
-	now     int64
-	session uint64
-	step    uint64
-	luck    string     // the player's part of the next session's randomness
-	mu      sync.Mutex // guards down
+	t        *testing.T
+	games    *evaluator
+	module   gamelogic.Game
+	oldNodes bool     // the nodes ignore range_only, as v0.2.0 does
+	lost     []Range  // written off at every node
+	given    [][]byte // modules that a verification is given
+	copies   map[string]*copyOf
+	down     map[string]bool
+	records  []history.Record
+	id       wallet.ID
+	seeds    openSeeds
+	now      int64
+	session  uint64
+	step     uint64
+	luck     string     // the player's part of the next session's randomness
+	mu       sync.Mutex // guards down
 }
 
 var nodeNames = []string{"eu", "us", "ap"}
@@ -258,6 +262,27 @@ func (g gateway) GetWallet(context.Context, *edgereelv1.OperatorGetWalletRequest
 	return &edgereelv1.OperatorGetWalletResponse{Position: &edgereelv1.Position{Shard: 1, ShardSeq: g.w.copies["eu"].shard.Head().Seq}}, nil
 }
 
+// auditService adds the world's written-off ranges and node version to the real service.
+type auditService struct {
+	w *world
+	*audit.Service
+}
+
+func (s auditService) GetShards(ctx context.Context, req *edgereelv1.GetShardsRequest) (*edgereelv1.GetShardsResponse, error) {
+	res, err := s.Service.GetShards(ctx, req)
+	for _, head := range res.GetShards() {
+		for _, lost := range s.w.lost {
+			head.WrittenOff = append(head.WrittenOff, &edgereelv1.SequenceRange{FromSeq: lost.FromSeq, ToSeq: lost.ToSeq})
+		}
+	}
+	return res, err
+}
+
+func (s auditService) Replay(ctx context.Context, req *edgereelv1.ReplayRequest) (*edgereelv1.ReplayResponse, error) {
+	req.RangeOnly = req.GetRangeOnly() && !s.w.oldNodes
+	return s.Service.Replay(ctx, req)
+}
+
 // RoundTrip hands a request to the node its address names.
 func (w *world) RoundTrip(request *http.Request) (*http.Response, error) {
 	name := request.URL.Hostname()
@@ -270,10 +295,10 @@ func (w *world) RoundTrip(request *http.Request) (*http.Response, error) {
 	}
 	server := connect.NewServer(api.Effects())
 	edgereelv1connect.RegisterOperatorServiceHandler(server, gateway{w: w})
-	edgereelv1connect.RegisterAuditServiceHandler(server, &audit.Service{
+	edgereelv1connect.RegisterAuditServiceHandler(server, auditService{w, &audit.Service{
 		Node: name, Modules: modules(w.games.loaded), Seeds: w.seeds,
 		Replicas: []audit.Replica{{Shard: 1, State: w.copies[name], Journal: w.copies[name]}},
-	})
+	}})
 	body := &bytes.Buffer{}
 	if request.Body != nil {
 		if _, err := body.ReadFrom(request.Body); err != nil {

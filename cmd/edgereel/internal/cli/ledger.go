@@ -2,8 +2,10 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -27,6 +29,11 @@ type ledgerVerify struct {
 	History   string   `help:"Compare the ledger with the responses that play --history recorded." placeholder:"FILE" type:"existingfile"`
 	Module    []string `help:"Also re-evaluate the steps of this module or table locally. May be repeated." placeholder:"GAME.wasm" type:"existingfile"`
 	Exclusive bool     `help:"Assume that no other client used the history's wallets, and report operations that are not in the history."`
+
+	Checkpoint string `help:"Continue from this file if it exists, and save the new position in it." placeholder:"FILE" type:"path"`
+	Shard      uint32 `help:"Verify only this shard." placeholder:"N"`
+	From       uint64 `help:"Start at this sequence of --shard." placeholder:"SEQ"`
+	To         uint64 `help:"Stop after this sequence of --shard." placeholder:"SEQ"`
 }
 
 // Help is shown by --help.
@@ -40,12 +47,19 @@ the same win and balance.
 A node that does not respond is listed and does not change the verdict. A corrupt
 journal segment is a finding.
 
-Exit codes: 0 the ledger is correct, 10 it is not, 1 cluster unreachable, 11 nothing
-wrong was found, but a shard or a responding node's journal could not be read
-completely.
+With --checkpoint, a run reads only what is new, and fails if the history no longer
+continues the checkpoint. A partial run lists what it did not prove. Large ledgers
+need temporary files in TMPDIR.
+
+Exit codes: 0 the ledger is correct, 10 it is not, 1 cluster unreachable or checkpoint
+unusable, 11 nothing wrong was found, but a part was written off, or a shard or a
+responding node's journal could not be read completely. In a partial run, they apply
+to the requested part.
 
 Examples:
   edgereel ledger verify
+  edgereel ledger verify --checkpoint ledger.checkpoint
+  edgereel ledger verify --shard 2 --from 1000000 --to 2000000
   edgereel ledger verify --module game.wasm
   edgereel ledger verify --history h.jsonl --json`
 }
@@ -56,6 +70,10 @@ const verifyStatusTime = 5 * time.Second
 
 // Run verifies the ledger.
 func (l *ledgerVerify) Run(ctx context.Context, std *streams) error {
+	ranges, err := l.ranges()
+	if err != nil {
+		return err
+	}
 	records, err := readHistory(l.History)
 	if err != nil {
 		return err
@@ -70,6 +88,10 @@ func (l *ledgerVerify) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	cfg := verify.Config{Client: cluster.Client, Heads: cluster.View().Heads(), Token: cluster.Token, History: records, Complete: l.Exclusive}
+	cfg.Ranges, cfg.Checkpoint = ranges, l.Checkpoint
+	if _, known := cfg.Heads[l.Shard]; l.Shard != 0 && !known {
+		return usage("the cluster has no shard %d; its shards are %v", l.Shard, slices.Sorted(maps.Keys(cfg.Heads)))
+	}
 	for _, n := range status.Nodes {
 		cfg.Nodes = append(cfg.Nodes, n.Node)
 	}
@@ -80,7 +102,13 @@ func (l *ledgerVerify) Run(ctx context.Context, std *streams) error {
 		}
 		cfg.Modules = append(cfg.Modules, game)
 	}
+	progress := startProgress(std.err, progressWords{"verifying", "verified", "operations"}, 0, !l.JSON && isTerminal(std.err))
+	cfg.Progress = progress.set
 	report, err := verify.Ledger(ctx, cfg)
+	progress.end()
+	if errors.Is(err, verify.ErrBadRange) {
+		return usage("%v", err)
+	}
 	if err != nil {
 		return err
 	}
@@ -100,10 +128,27 @@ func (l *ledgerVerify) Run(ctx context.Context, std *streams) error {
 	return errVerdict
 }
 
+// ranges checks the flags that select a part of the ledger.
+func (l *ledgerVerify) ranges() (map[uint32]verify.Range, error) {
+	switch {
+	case l.History != "" && (l.Shard != 0 || l.Checkpoint != ""):
+		return nil, usage("--history is compared with the whole ledger: omit --shard and --checkpoint")
+	case l.From != 0 && l.Checkpoint != "":
+		return nil, usage("--checkpoint determines where to start: omit --from")
+	case l.To != 0 && l.To < l.From:
+		return nil, usage("--from %d is after --to %d", l.From, l.To)
+	case l.Shard != 0:
+		return map[uint32]verify.Range{l.Shard: {FromSeq: l.From, ToSeq: l.To}}, nil
+	case l.From != 0 || l.To != 0:
+		return nil, usage("each shard has its own sequence numbers: add --shard")
+	}
+	return nil, nil
+}
+
 // onlyIncomplete reports whether the report's only findings are checks that could not
 // be completed.
 func onlyIncomplete(r *verify.Report) bool {
-	return len(r.Found) > 0 && check.Count(r.Found, check.Untold) == len(r.Found) &&
+	return len(r.Found) > 0 && check.Count(r.Found, check.Untold)+check.Count(r.Found, check.WrittenOff) == len(r.Found) &&
 		!slices.ContainsFunc(r.Shards, func(s verify.Shard) bool { return !s.HashEqual || s.SumMinor != 0 })
 }
 
@@ -161,6 +206,7 @@ func printVerdict(out io.Writer, r *verify.Report, headsAtStart map[uint32]uint6
 	if len(r.Unreachable) > 0 {
 		fmt.Fprintf(table, "not reached\t%s\n", strings.Join(r.Unreachable, ", "))
 	}
+	printCoverage(table, r)
 	if err := table.Flush(); err != nil {
 		return err
 	}
@@ -172,6 +218,8 @@ func printVerdict(out io.Writer, r *verify.Report, headsAtStart map[uint32]uint6
 		verdict = "The ledger is NOT verified: a part of it could not be checked."
 	} else if !r.OK {
 		verdict = "The ledger is NOT right."
+	} else if r.Partial {
+		verdict = "The part of the ledger that was checked is right."
 	}
 	_, err := fmt.Fprintln(out, "\n"+verdict)
 	return err

@@ -7,12 +7,9 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"sync/atomic"
 	"syscall"
 	"text/tabwriter"
 	"time"
-
-	"github.com/schollz/progressbar/v3"
 
 	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/client"
@@ -79,7 +76,7 @@ func (p *playCommand) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
-	progress := newProgress(std.err, p.Rounds, !p.JSON && isTerminal(std.err))
+	progress := startProgress(std.err, progressWords{"playing", "played", "rounds"}, p.Rounds, !p.JSON && isTerminal(std.err))
 	result, err := load.Run(ctx, load.Config{
 		Client: cfg, Seats: seats, Game: p.Game, Mode: p.Mode, StakeMinor: p.Stake, Rounds: p.Rounds, Seed: p.LoadSeed,
 		OperatorToken: file.OperatorToken, TopUpMinor: max(playFundsMinor, 100*p.Stake), Currency: playCurrency,
@@ -163,63 +160,4 @@ func (p *playCommand) print(out io.Writer, r load.Result) error {
 		fmt.Fprintf(table, "last round\t%s\n", r.LastRound)
 	}
 	return table.Flush()
-}
-
-// progress shows how many rounds have been played, as a bar on a terminal and as lines
-// of text otherwise. Only the run goroutine prints; add just increments a counter.
-type progress struct {
-	done  atomic.Int64
-	total int64
-	out   io.Writer
-	bar   *progressbar.ProgressBar
-	stop  chan struct{}
-	ended chan struct{}
-}
-
-func newProgress(out io.Writer, total int, bar bool) *progress {
-	p := &progress{total: int64(total), out: out, stop: make(chan struct{}), ended: make(chan struct{})}
-	if bar {
-		p.bar = progressbar.NewOptions(total, progressbar.OptionSetWriter(out), progressbar.OptionSetDescription("playing"),
-			progressbar.OptionShowCount(), progressbar.OptionShowIts(), progressbar.OptionSetItsString("rounds"),
-			progressbar.OptionSetPredictTime(true), progressbar.OptionThrottle(50*time.Millisecond), progressbar.OptionClearOnFinish())
-	}
-	go p.run()
-	return p
-}
-
-func (p *progress) add(rounds int) { p.done.Add(int64(rounds)) }
-
-func (p *progress) run() {
-	defer close(p.ended)
-	every := 2 * time.Second
-	if p.bar != nil {
-		every = 100 * time.Millisecond
-	}
-	tick := time.NewTicker(every)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-			p.show()
-		case <-p.stop:
-			if p.bar != nil {
-				_ = p.bar.Set64(p.done.Load())
-				_ = p.bar.Finish()
-			}
-			return
-		}
-	}
-}
-
-func (p *progress) show() {
-	if p.bar == nil {
-		fmt.Fprintf(p.out, "played %d of %d rounds\n", p.done.Load(), p.total)
-		return
-	}
-	_ = p.bar.Set64(p.done.Load())
-}
-
-func (p *progress) end() {
-	close(p.stop)
-	<-p.ended
 }
