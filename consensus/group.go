@@ -38,6 +38,8 @@ type Group struct {
 	// spare pools completed *pending values. typical is the average commit latency.
 	spare   sync.Pool
 	typical atomic.Int64
+	// queueDelay is the longest time that a task of the latest entry spent in the queue.
+	queueDelay atomic.Int64
 	// stopped is closed once the proposer has completed all its tasks and exited.
 	stopped chan struct{}
 

@@ -1,6 +1,13 @@
 package consensus
 
-import "sync"
+import (
+	"sync"
+	"sync/atomic"
+)
+
+// inboxOverflow is the number of tasks that the inbox accepts beyond its limit, so that the
+// proposer can choose which ones to drop.
+const inboxOverflow = 1024
 
 // inbox passes tasks from concurrent Submit calls to the proposer. Its limit covers
 // both the tasks in the inbox and those in the proposer's queues.
@@ -10,6 +17,8 @@ type inbox struct {
 	limit int
 	// wake signals the proposer to check the inbox.
 	wake chan struct{}
+	// backlogged is true if a full entry or half of the limit is waiting.
+	backlogged atomic.Bool
 
 	mu    sync.Mutex
 	tasks []*pending
@@ -27,13 +36,14 @@ func newInbox(limit int) *inbox {
 // put adds a task, or reports that the inbox is full or closed.
 func (q *inbox) put(t *pending) (full, closed bool) {
 	q.mu.Lock()
-	if q.closed || len(q.tasks)+q.taken >= q.limit {
+	if q.closed || len(q.tasks)+q.taken >= q.limit+inboxOverflow {
 		closed = q.closed
 		q.mu.Unlock()
 		return !closed, closed
 	}
 	q.tasks = append(q.tasks, t)
-	wake := len(q.tasks) == q.wakeAt
+	wake := len(q.tasks) == q.wakeAt || len(q.tasks)+q.taken > q.limit
+	q.noteBacklog()
 	q.mu.Unlock()
 	if wake {
 		select {
@@ -60,7 +70,15 @@ func (q *inbox) rest(kept, wakeAt int) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.taken, q.wakeAt = kept, max(wakeAt, 1)
+	q.noteBacklog()
 	return len(q.tasks) < q.wakeAt
+}
+
+// noteBacklog updates backlogged. The caller must hold mu.
+func (q *inbox) noteBacklog() {
+	if backlogged := len(q.tasks)+q.taken >= min(fillOps, q.limit/2); backlogged != q.backlogged.Load() {
+		q.backlogged.Store(backlogged)
+	}
 }
 
 // close makes all later calls to put fail.

@@ -102,6 +102,7 @@ func (p *proposer) run(ctx context.Context) {
 			p.activate(version)
 		case <-retry.C:
 			p.release()
+			p.shedStale()
 			p.tend(ctx)
 		case <-tick.C:
 			p.goHome()
@@ -116,6 +117,9 @@ func (p *proposer) dispatch(ctx context.Context) time.Duration {
 		p.admit()
 		for p.mayGo() {
 			p.batch(ctx)
+			if p.queues.readyCount() >= fillOps {
+				p.admit() // new tasks may rank above the backlog
+			}
 		}
 		wait, wakeAt := p.nextWake()
 		if p.group.inbox.rest(p.queues.count, wakeAt) {
@@ -130,10 +134,11 @@ func (p *proposer) admit() {
 	for i, t := range tasks {
 		tasks[i] = nil
 		if !p.queues.add(t) {
-			failAll([]*pending{t}, p.group.overloaded())
+			failAll([]*pending{t}, p.group.overloaded(errQueueFull))
 		}
 	}
 	p.lent = tasks
+	p.shedExcess()
 }
 
 // batch prepares one entry, proposes it and leaves it in flight.
@@ -156,10 +161,12 @@ func (p *proposer) batch(ctx context.Context) {
 // prepare evaluates the next tasks and adds their operations to p.draft, the entry
 // being built. A retry of a committed request gets its stored result immediately.
 func (p *proposer) prepare() *flight {
-	p.group.machine.preparing.Start(p.cfg.Now())
+	now := p.cfg.Now()
+	p.group.machine.preparing.Start(now)
 	defer p.group.machine.preparing.Stop()
 	f := &flight{term: p.term.number, waiting: make([]waiting, 0, min(p.queues.readyCount(), maxEntryOps))}
 	active, start := p.version(), time.Now()
+	var delay time.Duration
 	for p.draft.Ops() < maxEntryOps && p.draft.Size() <= maxEntryBytes && len(f.waiting) < 2*maxEntryOps {
 		t := p.queues.peek()
 		if t == nil || t.shardWide() && (len(p.flying) > 0 || len(f.waiting) > 0) {
@@ -167,11 +174,13 @@ func (p *proposer) prepare() *flight {
 		}
 		p.queues.pop()
 		f.alone = t.shardWide()
-		p.prepareOne(f, t, active)
+		delay = max(delay, now.Sub(t.queued))
+		p.prepareOne(f, t, active, now)
 		if f.alone || len(f.waiting)%16 == 0 && time.Since(start) > prepareSpan {
 			break
 		}
 	}
+	p.group.queueDelay.Store(int64(delay))
 	if p.draft.Ops() == 0 && len(f.waiting) > 0 {
 		// All tasks were rejected. Commit a no-op entry to prove that this node is
 		// still the leader before returning the rejections.
@@ -184,9 +193,9 @@ func (p *proposer) prepare() *flight {
 
 // prepareOne adds a task's operation to the draft, or completes the task. A completed
 // task belongs to Submit again and must not be touched.
-func (p *proposer) prepareOne(f *flight, t *pending, active uint8) {
+func (p *proposer) prepareOne(f *flight, t *pending, active uint8, now time.Time) {
 	id := t.task.Wallet
-	if t.ctx.Err() != nil || !t.again && !t.claim() {
+	if t.stale(now) || !t.again && !t.claim() {
 		p.expire(t)
 		p.queues.free(id)
 		return
@@ -215,13 +224,6 @@ func (p *proposer) prepareOne(f *flight, t *pending, active uint8) {
 		return
 	}
 	f.waiting = append(f.waiting, waiting{task: t, wallet: id, position: position, prepared: p.cfg.Now()})
-}
-
-// expire drops a task whose caller has given up, without evaluating it.
-func (p *proposer) expire(t *pending) {
-	if t.again || t.claim() {
-		t.fail(p.group.retryable(CodeDeadline, t.ctx.Err()))
-	}
 }
 
 // ask calls Task.Prepare and converts a panic to an error. Recovering is safe because

@@ -130,8 +130,8 @@ func TestWalletQueues_Long(t *testing.T) {
 			q.free(task.task.Wallet)
 		}
 	}
-	if got := q.readyCount(); got != 200 || q.peek().queued.Unix() != int64(n)-199 || len(q.ready) > 4096 || len(q.behind) != 200 {
-		t.Errorf("%d ready from %d on in a slice of %d with %d queues", got, q.peek().queued.Unix(), len(q.ready), len(q.behind))
+	if got := q.readyCount(); got != 200 || q.peek().queued.Unix() != int64(n)-199 || q.all.count != 200 || len(q.behind) != 200 {
+		t.Errorf("%d ready from %d on of %d in all, with %d queues", got, q.peek().queued.Unix(), q.all.count, len(q.behind))
 	}
 }
 

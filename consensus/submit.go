@@ -30,6 +30,13 @@ type Task struct {
 	// or do I/O. After a retryable rejection, or if its operation was stale when
 	// applied, it is called once more on the newer state.
 	Prepare func(ctx context.Context, view func(func(*wallet.Shard))) (wallet.Op, *wallet.Result, error)
+	// Tenant names whom the task is for. Tenants are served in turn, and a full queue drops
+	// tasks of the tenant that has the most. Priority orders the tasks of one tenant, except
+	// that those of one wallet always keep their order.
+	Tenant   string
+	Priority Priority
+	// MaxWait, if positive, is how long the task may wait before it fails with CodeOverloaded.
+	MaxWait time.Duration
 }
 
 // Propose returns the Task of an operation that needs no evaluation.
@@ -66,6 +73,8 @@ type pending struct {
 	// again is set when the task is queued for its second and last Prepare. The
 	// proposer owns it.
 	again bool
+	// inReady and inAll link the task into the proposer's walletQueues.
+	inReady, inAll queueLink
 }
 
 type reply struct {
@@ -95,7 +104,7 @@ func (g *Group) Submit(ctx context.Context, task Task) (Answer, error) {
 	}
 	p := g.pending(ctx, task)
 	if full, closed := g.inbox.put(p); full {
-		return Answer{}, g.overloaded()
+		return Answer{}, g.overloaded(errQueueFull)
 	} else if closed {
 		return Answer{}, g.retryable(CodeDraining, nil)
 	}
@@ -137,14 +146,6 @@ func (g *Group) done(p *pending) (answer Answer, err error) {
 // retryable returns the error for a task that was definitely not applied.
 func (g *Group) retryable(code wallet.Code, cause error) *Error {
 	return &Error{Effect: wallet.NotAppliedRetryable, Code: code, Leader: g.Leader(), Err: cause}
-}
-
-// overloaded returns the error for a full queue. Its suggested retry delay is twice
-// the typical commit latency.
-func (g *Group) overloaded() *Error {
-	e := g.retryable(CodeOverloaded, nil)
-	e.RetryAfter = min(max(2*time.Duration(g.typical.Load()), minRetryAfter), maxRetryAfter)
-	return e
 }
 
 func (p *pending) claim() bool { return p.claimed.CompareAndSwap(false, true) }

@@ -1,8 +1,12 @@
 package consensus
 
-import "github.com/edgereel/edgereel/wallet"
+import (
+	"slices"
 
-// walletQueues orders the proposer's tasks by arrival and serializes them per wallet.
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// walletQueues orders the proposer's tasks (see fairQueue) and serializes them per wallet.
 // A wallet is busy from the moment one of its tasks is ready until the entry with that
 // task has been applied. Its later tasks wait until then.
 //
@@ -11,9 +15,9 @@ import "github.com/edgereel/edgereel/wallet"
 type walletQueues struct {
 	// first holds the tasks that are being retried. They go before ready.
 	first []*pending
-	ready []*pending
-	// head is the index of the next task in ready.
-	head int
+	ready fairQueue
+	// all holds the tasks that may be shed: those in ready and those in behind.
+	all fairQueue
 	// behind has a key for each wallet with a task that is ready or in flight. The
 	// value lists the wallet's later tasks, which wait for that one.
 	behind map[wallet.ID][]*pending
@@ -31,32 +35,23 @@ func (q *walletQueues) add(t *pending) bool {
 	switch {
 	case !taken:
 		q.behind[id] = nil
-		q.push(t)
+		q.ready.push(t, &t.inReady)
 	case len(waiting) >= maxHeldPerWallet:
 		return false
 	default:
 		q.behind[id] = append(waiting, t)
 	}
+	q.all.push(t, &t.inAll)
 	q.count++
 	return true
 }
 
-func (q *walletQueues) push(t *pending) {
-	if q.head == len(q.ready) {
-		q.ready, q.head = q.ready[:0], 0
-	}
-	q.ready = append(q.ready, t)
-}
-
 // peek returns the next task, or nil.
 func (q *walletQueues) peek() *pending {
-	switch {
-	case len(q.first) > 0:
+	if len(q.first) > 0 {
 		return q.first[0]
-	case q.head < len(q.ready):
-		return q.ready[q.head]
 	}
-	return nil
+	return q.ready.peek()
 }
 
 // pop removes the next task. Later tasks of the same wallet stay blocked until free is
@@ -67,14 +62,23 @@ func (q *walletQueues) pop() {
 		q.first = q.first[1:]
 		return
 	}
-	q.ready[q.head] = nil
-	q.head++
-	// Compact the slice once most of it has been consumed.
-	if q.head > 1024 && 2*q.head > len(q.ready) {
-		n := copy(q.ready, q.ready[q.head:])
-		clear(q.ready[n:])
-		q.ready, q.head = q.ready[:n], 0
+	t := q.ready.peek()
+	q.ready.endTurn()
+	q.ready.remove(&t.inReady)
+	q.all.remove(&t.inAll)
+}
+
+// drop removes a task of q.all that will not run.
+func (q *walletQueues) drop(t *pending) {
+	id := t.task.Wallet
+	q.count--
+	q.all.remove(&t.inAll)
+	if t.inReady.task == nil {
+		q.behind[id] = slices.DeleteFunc(q.behind[id], func(other *pending) bool { return other == t })
+		return
 	}
+	q.ready.remove(&t.inReady)
+	q.free(id)
 }
 
 // free is called when a wallet's task has completed, and makes its next task ready.
@@ -84,7 +88,7 @@ func (q *walletQueues) free(id wallet.ID) {
 		delete(q.behind, id)
 		return
 	}
-	q.push(waiting[0])
+	q.ready.push(waiting[0], &waiting[0].inReady)
 	if waiting = waiting[1:]; len(waiting) == 0 {
 		waiting = nil
 	}
@@ -99,12 +103,12 @@ func (q *walletQueues) again(t *pending) {
 }
 
 // readyCount returns how many tasks could go into an entry now.
-func (q *walletQueues) readyCount() int { return len(q.first) + len(q.ready) - q.head }
+func (q *walletQueues) readyCount() int { return len(q.first) + q.ready.count }
 
 // clear removes and returns all tasks, in order within each wallet. Wallets with a
 // task in flight stay busy.
 func (q *walletQueues) clear() []*pending {
-	all := append(q.first, q.ready[q.head:]...)
+	all := append(q.first, q.ready.oldestWhile(func(*pending) bool { return true })...)
 	for _, t := range all {
 		if waiting := q.behind[t.task.Wallet]; len(waiting) > 0 {
 			all = append(all, waiting...)
@@ -115,6 +119,9 @@ func (q *walletQueues) clear() []*pending {
 		all = append(all, waiting...)
 		q.behind[id] = nil
 	}
-	q.first, q.ready, q.head, q.count = nil, nil, 0, 0
+	for _, t := range all {
+		t.inReady, t.inAll = queueLink{}, queueLink{}
+	}
+	*q = walletQueues{behind: q.behind}
 	return all
 }

@@ -66,9 +66,13 @@ func (s *Service) submit(ctx context.Context, call *Call, id wallet.ID, p propos
 			return wallet.Result{}, err
 		}
 	}
-	ans, err := s.cfg.Group.Submit(ctx, consensus.Task{Wallet: id, Prepare: t.prepare})
+	ans, err := s.cfg.Group.Submit(ctx, s.schedule(t, id))
 	if err != nil {
-		return wallet.Result{}, err
+		committed := s.resultIfShed(t, err)
+		if committed == nil {
+			return wallet.Result{}, err
+		}
+		ans = consensus.Answer{Result: *committed}
 	}
 	record(ctx, &ans)
 	if ans.Recall {

@@ -111,6 +111,10 @@ type Config struct {
 	// retry of a committed operation still gets its stored result, and any other call fails
 	// with CodeDiskFull. If Admit is nil, all requests are admitted.
 	Admit func(request proto.Message) bool
+	// Backlogged reports whether the shard's queue is long enough for priorities to matter.
+	Backlogged func() bool
+	// MaxWait returns how long a low-priority call may wait in that queue, or 0 for no limit.
+	MaxWait func() time.Duration
 }
 
 // Service handles the calls for one shard.
