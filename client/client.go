@@ -63,6 +63,7 @@ type node struct {
 	edgereelv1connect.AuditServiceClient
 	edgereelv1connect.ClusterServiceClient
 	edgereelv1connect.TrustServiceClient
+	edgereelv1connect.TrafficServiceClient
 	edgereelv1connect.UpgradeServiceClient
 	edgereelv1connect.TelemetryServiceClient
 	edgereelv1connect.StudioServiceClient
@@ -123,6 +124,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 			AuditServiceClient:     edgereelv1connect.NewAuditServiceClient(caller),
 			ClusterServiceClient:   edgereelv1connect.NewClusterServiceClient(caller),
 			TrustServiceClient:     edgereelv1connect.NewTrustServiceClient(caller),
+			TrafficServiceClient:   edgereelv1connect.NewTrafficServiceClient(caller),
 			UpgradeServiceClient:   edgereelv1connect.NewUpgradeServiceClient(caller),
 			TelemetryServiceClient: edgereelv1connect.NewTelemetryServiceClient(caller),
 			StudioServiceClient:    edgereelv1connect.NewStudioServiceClient(caller),

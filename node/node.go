@@ -95,6 +95,7 @@ type Node struct {
 	groups    atomic.Pointer[[]*consensus.Group]
 	timing    *peers.Timing
 	gateway   *gateway.Gateway
+	maxWait   atomic.Int64 // traffic.max_wait_ms as a time.Duration
 	streams   *play.Server
 	endpoints endpoints
 
@@ -140,6 +141,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 		opts: opts, cfg: opts.Config, tel: opts.Telemetry, log: opts.Telemetry.Log, now: opts.Now,
 		replicas: replica.Set{}, times: leader.NewTimes(), restarting: make(chan struct{}),
 	}
+	n.maxWait.Store(int64(n.cfg.Traffic.MaxWait()))
 	n.tel.Metrics.UseClock(n.now)
 	n.restart = sync.OnceFunc(func() { close(n.restarting) })
 	n.disk = &repair.Disk{Dir: n.cfg.Data, FreeBytes: opts.FreeBytes, Log: n.log}

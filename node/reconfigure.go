@@ -3,12 +3,13 @@ package node
 import "github.com/edgereel/edgereel/node/config"
 
 // Reconfigure applies the settings that can change without a restart: the log level,
-// the rate limits and the allowed origins. next must be a validated configuration.
+// the traffic limits and the allowed origins. next must be a validated configuration.
 func (n *Node) Reconfigure(next config.Config) error {
 	if err := n.tel.SetLogLevel(next.Telemetry.LogLevel); err != nil {
 		return err
 	}
-	n.gateway.SetRate(next.Limits.RatePerSecond, next.Limits.Burst)
+	n.gateway.SetLimits(next.Limits.RatePerSecond, next.Limits.Burst, next.Traffic.WithDefaults(n.cfg.Limits.Queue))
+	n.maxWait.Store(int64(next.Traffic.MaxWait()))
 	n.gateway.SetOrigins(allowedOrigins(&next))
 	return nil
 }

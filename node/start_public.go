@@ -36,6 +36,7 @@ func (n *Node) startPublic() error {
 		Games: n.games.List, Replica: n.readableReplica, Audit: auditor, Cluster: n.cluster,
 		AllowedOrigins: allowedOrigins(&n.cfg), RatePerSecond: n.cfg.Limits.RatePerSecond, Burst: n.cfg.Limits.Burst, Now: n.now, Rand: n.opts.Rand,
 		Metrics: n.tel.Metrics, Logger: n.log,
+		Traffic: n.cfg.Traffic.WithDefaults(n.cfg.Limits.Queue), Limited: n.tel.Metrics.Limited,
 	}
 	if n.keys.View().Directory != nil {
 		cfg.Directory = n.keys
@@ -50,6 +51,7 @@ func (n *Node) startPublic() error {
 		otelhttp.WithMeterProvider(noop.NewMeterProvider()))
 	public, err := transport.ServePublic(transport.PublicConfig{
 		Endpoint: n.endpoints.public, Listener: n.opts.Sockets.PublicTCP, Handler: handler, MaxBodyBytes: n.cfg.Limits.MaxBodyBytes, Logger: n.log,
+		Connections: g.HTTPConnections(),
 	})
 	if err != nil {
 		return err
@@ -71,7 +73,7 @@ func (n *Node) readableReplica(shard uint32) gateway.Replica {
 func (n *Node) startStreams(g *gateway.Gateway, calls http.Handler) error {
 	var err error
 	n.streams, err = play.NewServer(play.ServerConfig{
-		Endpoint: n.endpoints.public, Handler: g.Streams(n.tel.Tracer), Logger: n.log,
+		Endpoint: n.endpoints.public, Handler: g.Streams(n.tel.Tracer), Connections: g.StreamConnections(), Logger: n.log,
 		MaxRequestBytes: int(min(int64(api.MaxRequestBytes), n.cfg.Limits.MaxBodyBytes)),
 	})
 	if err != nil {
@@ -103,6 +105,7 @@ func (n *Node) startBrowsers(g *gateway.Gateway, calls http.Handler) error {
 	server, err := transport.ServeBrowsers(transport.BrowserConfig{
 		Public: transport.PublicConfig{
 			Endpoint: n.endpoints.browser, Listener: n.opts.Sockets.BrowserTCP, Handler: mux, MaxBodyBytes: n.cfg.Limits.MaxBodyBytes, Logger: n.log,
+			Connections: g.HTTPConnections(),
 		},
 		AllowsOrigin: g.AllowsOrigin, Serve: n.streams.ServeSession,
 	})

@@ -41,6 +41,8 @@ type PublicConfig struct {
 	// AltSvcPort is the HTTP/3 port advertised to TCP clients. The default is the
 	// endpoint's port.
 	AltSvcPort int
+	// Connections, if set, limits the TCP and HTTP/3 connections.
+	Connections ConnectionLimit
 	// Logger is optional. If nil, nothing is logged.
 	Logger *slog.Logger
 }
@@ -101,6 +103,9 @@ func (p *Public) start(overQUIC func(*quic.Conn) error, overTCP http.Handler) {
 		close(p.done)
 		return
 	}
+	if cfg.Connections != nil {
+		cfg.Listener = limitedListener{cfg.Listener, cfg.Connections}
+	}
 	p.tcp = &http.Server{
 		Handler: overTCP, MaxHeaderBytes: cfg.MaxHeaderBytes,
 		ReadHeaderTimeout: cfg.HeaderTimeout, IdleTimeout: cfg.IdleTimeout,
@@ -120,6 +125,14 @@ func (p *Public) start(overQUIC func(*quic.Conn) error, overTCP http.Handler) {
 }
 
 func (p *Public) serveH3(conn *Conn, serve func(*quic.Conn) error) {
+	if p.cfg.Connections != nil {
+		release, ok := p.cfg.Connections.Admit(conn.RemoteAddr())
+		if !ok {
+			conn.Close(uint64(http3.ErrCodeRequestRejected), "too many connections")
+			return
+		}
+		defer release()
+	}
 	p.mu.Lock()
 	p.conns.Add(conn)
 	p.mu.Unlock()

@@ -48,6 +48,7 @@ type Config struct {
 	Browser   Browser    `koanf:"browser" yaml:"browser,omitempty"`
 	CORS      CORS       `koanf:"cors" yaml:"cors,omitempty"`
 	Limits    Limits     `koanf:"limits" yaml:"limits,omitempty"`
+	Traffic   Traffic    `koanf:"traffic" yaml:"traffic,omitempty"`
 	Raft      Raft       `koanf:"raft" yaml:"raft,omitempty"`
 	Telemetry Telemetry  `koanf:"telemetry" yaml:"telemetry,omitempty"`
 	Emulation Emulation  `koanf:"emulation" yaml:"emulation,omitempty"`
@@ -209,7 +210,7 @@ type Limits struct {
 	RatePerSecond float64 `koanf:"rate_per_second" yaml:"rate_per_second,omitempty"`
 	Burst         int     `koanf:"burst" yaml:"burst,omitempty"`
 	// Queue is the maximum number of operations waiting in a shard. If the queue is
-	// full, calls are rejected immediately.
+	// full, the least urgent call of the operator with the most calls is rejected.
 	Queue int `koanf:"queue" yaml:"queue,omitempty"`
 	// MaxBlobBytes is the maximum size of one stored file of a release. MaxUploads
 	// limits the number of unfinished uploads, and MaxUploadBytes limits their total

@@ -5,10 +5,16 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 )
 
 // liveKeys lists the configuration keys that can be changed without a restart.
 var liveKeys = []string{"cors.allowed_origins", "limits.burst", "limits.rate_per_second", "telemetry.log_level"}
+
+// isLive reports whether a key is in liveKeys or in the traffic section, all of which is live.
+func isLive(key string) bool {
+	return slices.Contains(liveKeys, key) || strings.HasPrefix(key, "traffic.")
+}
 
 // Change holds the old and new value of a key, each encoded as JSON.
 type Change struct {
@@ -30,7 +36,7 @@ func changes(prefix string, from, to reflect.Value) (all []Change) {
 		if a.Kind() == reflect.Struct {
 			all = append(all, changes(key+".", a, b)...)
 		} else if was, is := shown(a), shown(b); was != is {
-			all = append(all, Change{key, was, is, slices.Contains(liveKeys, key)})
+			all = append(all, Change{key, was, is, isLive(key)})
 		}
 	}
 	return all

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"go/ast"
 	"os"
-	"slices"
 	"strings"
 	"testing"
 
@@ -119,12 +118,13 @@ func defaultOf(key string) (facts string) {
 	empty := Config{Storage: Storage{Archive: Archive{Folder: "any"}}}
 	filled := empty
 	filled.setDefaults()
+	filled.Traffic = filled.Traffic.WithDefaults(filled.Limits.Queue)
 	for _, c := range empty.Changes(filled) {
 		if c.Key == key {
 			facts = ", default " + strings.Trim(c.To, `"`)
 		}
 	}
-	if slices.Contains(liveKeys, key) {
+	if isLive(key) {
 		facts += ", live"
 	}
 	return facts

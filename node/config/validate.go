@@ -216,6 +216,7 @@ func (c Config) validateNumbers(v *checks) {
 	}
 	v.want(l.RatePerSecond > 0, "limits.rate_per_second", "must be positive")
 	v.want(l.Burst > 0, "limits.burst", "must be positive")
+	c.Traffic.validate(v)
 	v.want(l.Queue > 0, "limits.queue", "must be positive")
 	v.want(l.MaxBlobBytes >= 1<<20, "limits.max_blob_bytes", "is %d; modules need at least 1048576", l.MaxBlobBytes)
 	v.want(l.MaxUploads > 0, "limits.max_uploads", "must be positive")

@@ -4,14 +4,15 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"time"
+	"net/netip"
 
 	"connectrpc.com/connect/v2"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
-	"github.com/edgereel/edgereel/node/leader"
+	"github.com/edgereel/edgereel/node/internal/clientaddr"
+	"github.com/edgereel/edgereel/node/internal/traffic"
 )
 
 // Token roles other than the player's. Package token documents their permissions.
@@ -63,7 +64,7 @@ func (g *Gateway) authenticate(next http.Handler) http.Handler {
 		var c caller
 		text, err := token.Bearer(r.Header.Get("Authorization"))
 		if err == nil {
-			c.claims, err = g.cfg.Keys.Verify(text)
+			c.claims, err = g.verifyLimited(r.Context(), text)
 		}
 		c.err, c.credentials = err, &edgereelv1.Credentials{Token: text}
 		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), callerKey{}, &c)))
@@ -78,9 +79,12 @@ type admission struct {
 	caller    *caller
 	procedure *api.Procedure
 	gateway   *Gateway
+	address   netip.Addr
+	// limited is set if the call has exceeded a rate limit.
+	limited *traffic.Refusal
 
 	// principal identifies the caller. unlessDecided is the error code for an expired
-	// access token or an exceeded rate limit, and is otherwise empty. The shard
+	// access token, and is otherwise empty. The shard
 	// returns this code unless the call is a retry of a committed operation.
 	principal     *edgereelv1.Principal
 	unlessDecided string
@@ -106,11 +110,14 @@ func (g *Gateway) authorize() connect.ServerInterceptor {
 			if procedure == nil {
 				return connect.NewError(connect.CodeUnimplemented, "no such procedure")
 			}
+			if ctx.Err() != nil {
+				return abandoned()
+			}
 			c, ok := ctx.Value(callerKey{}).(*caller)
 			if !ok {
 				c = &caller{err: token.ErrMissing}
 			}
-			a := &admission{ServerStream: stream, caller: c, procedure: procedure, gateway: g}
+			a := &admission{ServerStream: stream, caller: c, procedure: procedure, gateway: g, address: clientaddr.From(ctx)}
 			return next(context.WithValue(ctx, admissionKey{}, a), spec, a)
 		}
 	}
@@ -131,17 +138,11 @@ func (a *admission) Receive(request any) error {
 func (a *admission) admit(request any) error {
 	granted, err := a.gateway.permit(a.caller, a.procedure, request)
 	if err != nil {
-		return err
+		return a.denied(err)
 	}
 	a.principal, a.unlessDecided = granted.principal, granted.unlessDecided
-	claims := &a.caller.claims
-	// If the caller is over the rate limit and the token has also expired, report the
-	// rate limit. That error is cheaper for the shard to produce, and is retryable.
-	if !a.gateway.rates.allow(claims.Operator + "\x00" + claims.Player) {
-		a.unlessDecided = string(leader.CodeRateLimited)
-	}
-	if a.unlessDecided == string(leader.CodeRateLimited) && a.procedure.Access != api.Keyed {
-		return api.RefuseFor(100*time.Millisecond, "rate_limited", "too many requests with this token")
+	if a.limited = a.charge(a.unlessDecided != ""); a.limited != nil && a.procedure.Access != api.Keyed {
+		return a.gateway.limitError(a.limited)
 	}
 	return nil
 }

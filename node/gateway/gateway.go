@@ -28,6 +28,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/router"
 	"github.com/edgereel/edgereel/wallet"
@@ -97,12 +98,16 @@ type Config struct {
 	Rand           io.Reader
 	Metrics        Metrics
 	Logger         *slog.Logger
+	// Traffic holds further limits. Limited, if set, is called with the name of the limit
+	// that has refused a call or a connection.
+	Traffic config.Traffic
+	Limited func(limit string)
 }
 
 // Gateway serves players and operators.
 type Gateway struct {
 	cfg     Config
-	rates   *rates
+	limits  limits
 	watches *watches
 	// origins is nil if no cross-origin calls are allowed.
 	origins atomic.Pointer[cors.Cors]
@@ -117,10 +122,11 @@ func New(cfg Config) *Gateway {
 	if cfg.Keys == nil {
 		cfg.Keys = fixedKeys{cfg.Tokens, cfg.Issuer}
 	}
-	g := &Gateway{cfg: cfg, rates: newRates(cfg.RatePerSecond, cfg.Burst, cfg.Now), watches: newWatches()}
+	g := &Gateway{cfg: cfg, watches: newWatches()}
+	g.startLimits()
 	g.server = g.serve()
 	g.SetOrigins(cfg.AllowedOrigins)
-	g.handler = g.crossOrigin(g.authenticate(api.Handler(g.server)))
+	g.handler = g.withClientAddress(g.crossOrigin(g.authenticate(api.Handler(g.server))))
 	return g
 }
 
@@ -135,6 +141,7 @@ func (g *Gateway) serve() *connect.Server {
 	edgereelv1connect.RegisterAuditServiceHandler(server, g.cfg.Audit)
 	edgereelv1connect.RegisterClusterServiceHandler(server, g.cfg.Cluster)
 	edgereelv1connect.RegisterLobbyServiceHandler(server, &lobby{g})
+	edgereelv1connect.RegisterTrafficServiceHandler(server, trafficBlocks{g})
 	if g.cfg.Telemetry != nil {
 		edgereelv1connect.RegisterTelemetryServiceHandler(server, g.cfg.Telemetry)
 	}
@@ -201,5 +208,5 @@ func (g *Gateway) route(ctx context.Context, req walletRequest, res proto.Messag
 
 func (g *Gateway) routeTo(ctx context.Context, shard router.Shard, req, res proto.Message) error {
 	a := admitted(ctx)
-	return g.cfg.Router.Call(ctx, shard, leader.ProcedureOf(req), leader.Call{Principal: a.principal, Request: req, UnlessDecided: a.unlessDecided}, res)
+	return g.callShard(ctx, shard, leader.Call{Principal: a.principal, Request: req, UnlessDecided: a.unlessDecided}, res)
 }

@@ -3,7 +3,7 @@ package gateway
 import (
 	"context"
 	"errors"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.opentelemetry.io/otel/trace"
@@ -11,6 +11,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/node/internal/clientaddr"
 	"github.com/edgereel/edgereel/transport/play"
 )
 
@@ -56,10 +57,8 @@ func refusals() map[play.Refusal]error {
 // request.
 type credential struct {
 	text string
-	once sync.Once
-	said caller
-	// expired is the result to use once the token has expired.
-	expired caller
+	// verified is set once the token has proved to be authentic.
+	verified atomic.Pointer[caller]
 }
 
 // Credential stores a client's access token. The token is not verified until the first
@@ -67,20 +66,23 @@ type credential struct {
 func (s *Streams) Credential(text string) any { return &credential{text: text} }
 
 // now returns the token's verification result at the current time.
-func (c *credential) now(g *Gateway) *caller {
-	c.once.Do(func() {
-		c.said.claims, c.said.err = g.cfg.Keys.Verify(c.text)
-		c.said.credentials = &edgereelv1.Credentials{Token: c.text}
-		c.expired = caller{claims: c.said.claims, err: token.ErrExpired, credentials: c.said.credentials}
-	})
-	switch {
-	case errors.Is(c.said.err, token.ErrNotYetValid), errors.Is(c.said.err, token.ErrForged): // the token may become valid, or this node may learn its signing key
-		claims, err := g.cfg.Keys.Verify(c.text)
-		return &caller{claims: claims, err: err, credentials: c.said.credentials}
-	case c.said.err == nil && !g.cfg.Now().Before(c.said.claims.Expires):
-		return &c.expired
+func (c *credential) now(ctx context.Context, g *Gateway) *caller {
+	result := c.verified.Load()
+	if result == nil {
+		result = &caller{credentials: &edgereelv1.Credentials{Token: c.text}}
+		result.claims, result.err = g.verifyLimited(ctx, c.text)
+		// A failure is not cached. The token may become valid, this node may learn its signing
+		// key, or the limit on failures may have refused it.
+		if result.err == nil || errors.Is(result.err, token.ErrExpired) {
+			c.verified.Store(result)
+		}
 	}
-	return &c.said
+	if result.err == nil && !g.cfg.Now().Before(result.claims.Expires) {
+		expired := *result
+		expired.err = token.ErrExpired
+		return &expired
+	}
+	return result
 }
 
 // Serve answers one request.
@@ -91,7 +93,8 @@ func (s *Streams) Serve(ctx context.Context, r *play.Request) (play.Status, []by
 	}
 	ctx, span := s.tracer.Start(r.Trace.In(ctx), "gateway", trace.WithSpanKind(trace.SpanKindServer))
 	defer span.End()
-	ctx = context.WithValue(ctx, callerKey{}, held.now(s.g))
+	ctx = clientaddr.With(ctx, clientaddr.OfPeer(r.Peer))
+	ctx = context.WithValue(ctx, callerKey{}, held.now(ctx, s.g))
 	body, err := api.ServeFrame(ctx, s.g.server, r.Method, r.Body, r.Out)
 	if err != nil {
 		return play.StatusError, api.AppendFrameError(r.Out, err)

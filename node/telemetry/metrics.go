@@ -16,7 +16,7 @@ type Metrics struct {
 
 	rounds, steps, incidents *prometheus.CounterVec
 	stakes, wins             *prometheus.CounterVec
-	refusals                 *prometheus.CounterVec
+	refusals, limited        *prometheus.CounterVec
 	addressFailures          *prometheus.CounterVec
 	leaderChanges            *prometheus.CounterVec
 	evaluate, commit         *prometheus.HistogramVec
@@ -48,6 +48,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 		stakes:        counter("stake_minor_total", "Stakes debited, in minor units.", "currency"),
 		wins:          counter("win_minor_total", "Wins of settled steps, in minor units.", "currency"),
 		refusals:      counter("refusals_total", "Refused calls by code and effect.", "code", "effect"),
+		limited:       counter("limited_total", "Calls and connections refused by a traffic limit, by its key in node.yaml, or `blocked`.", "limit"),
 		leaderChanges: counter("leader_changes_total", "Changes of a shard's leader seen by this node.", "shard"),
 		evaluate:      seconds("evaluate_seconds", "Time to evaluate a step in its module.", "game"),
 		commit:        seconds("commit_seconds", "Time from proposing an entry to applying it.", "shard"),
@@ -88,7 +89,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 		Namespace: namespace, Name: "clock_seconds", Help: "This node's clock at scrape time, in Unix seconds.",
 	}, m.clockSeconds)
 	build := gauge("build_info", "Constant 1, labelled with the node's build and identity.", "build", "cluster", "node", "region")
-	all := append(runtimeCollectors(), m.rounds, m.steps, m.incidents, m.stakes, m.wins, m.refusals, m.leaderChanges,
+	all := append(runtimeCollectors(), m.rounds, m.steps, m.incidents, m.stakes, m.wins, m.refusals, m.limited, m.leaderChanges,
 		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, damaged, segments, free, m.journal, trust, clock, build,
 		m.canaryRounds, m.canaryReturn, m.canaryRollbacks, m.liveAlarms, m.keyProviders, m.authorityEnd, m.browserEnd, m.browserLife, m.tokenEnds, m.addressFailures)
 	for _, collector := range all {
@@ -147,6 +148,9 @@ func (m *Metrics) Incident(game string) { m.incidents.WithLabelValues(game).Inc(
 
 // Refused counts a refused call. Both labels come from fixed lists.
 func (m *Metrics) Refused(code, effect string) { m.refusals.WithLabelValues(code, effect).Inc() }
+
+// Limited counts a call or connection that a traffic limit has refused.
+func (m *Metrics) Limited(limit string) { m.limited.WithLabelValues(limit).Inc() }
 
 // LeaderChanged counts a change of a shard's leader, and records whether this node is
 // now the leader.

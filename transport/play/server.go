@@ -86,6 +86,8 @@ type ServerConfig struct {
 	// MaxConnsPerPeer limits the connections from one IP address (default 1024), and
 	// MaxConns limits the total (default 16384).
 	MaxConnsPerPeer, MaxConns int
+	// Connections, if set, replaces those two limits.
+	Connections transport.ConnectionLimit
 	// HelloTimeout limits the wait for a stream's hello frame (default 3 s). The other
 	// two timeouts set how long a stream may be idle before the server sends a goaway
 	// frame. NewcomerTimeout (default 10 s) applies until the stream's first
@@ -175,7 +177,7 @@ func (s *Server) admit(conn connection) (peer netip.Addr, ok bool) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.closed || s.conns.Len() >= s.cfg.MaxConns || s.peers[peer] >= s.cfg.MaxConnsPerPeer {
+	if s.closed || s.cfg.Connections == nil && (s.conns.Len() >= s.cfg.MaxConns || s.peers[peer] >= s.cfg.MaxConnsPerPeer) {
 		return peer, false
 	}
 	s.conns.Add(conn)
@@ -212,6 +214,14 @@ func (s *Server) serveQUIC(ctx context.Context, conn *transport.Conn) {
 
 // serve accepts and serves a connection's streams until the connection closes.
 func (s *Server) serve(conn connection, accept func() (byteStream, error)) {
+	if s.cfg.Connections != nil {
+		release, ok := s.cfg.Connections.Admit(conn.RemoteAddr())
+		if !ok {
+			conn.Close(codeOverload, "too many connections")
+			return
+		}
+		defer release()
+	}
 	peer, ok := s.admit(conn)
 	if !ok {
 		conn.Close(codeOverload, "too many connections")

@@ -40,6 +40,9 @@ export interface Metric { name: string; labels: Record<string, string>; value: s
 export interface Event { timeMs: string; level: string; message: string; about: string }
 export interface Span { trace: string; name: string; startUs: string; durationUs: string }
 export interface GetTelemetryResponse { node: string; timeMs: string; metrics: Metric[]; events: Event[]; spans: Span[] }
+export interface ListTrafficBlocksRequest {  }
+export interface TrafficBlock { target: string; cause: string; expiresMs: string; calls: string }
+export interface ListTrafficBlocksResponse { blocks: TrafficBlock[] }
 export interface ListStudiosRequest {  }
 export interface StudioKey { keyId: string; publicKey: string; state: string; reason: string; addedAtMs: string; revokedAtMs: string }
 export interface Studio { studio: string; keys: StudioKey[] }
@@ -57,7 +60,7 @@ export interface GetBlobRequest { digest: string; offset: string }
 export interface GetBlobResponse { data: string; size: string }
 export interface GetTrustRequest {  }
 export interface TrustedNode { node: string; certificateExpiresAtMs: string; behind: string }
-export interface TrustKey { keyId: string; kind: string; state: string; sinceMs: string }
+export interface TrustKey { keyId: string; kind: string; state: string; sinceMs: string; expiresAtMs: string }
 export interface Invitation { node: string; region: string; role: string; address: string; replaces: string; expiresAtMs: string; used: boolean }
 export interface TrustEvent { trustSeq: string; atMs: string; by: string; person: string; reason: string; action: string; about: string }
 export interface GetTrustResponse { trustSeq: string; nodes: TrustedNode[]; keys: TrustKey[]; invitations: Invitation[]; events: TrustEvent[] }
@@ -84,6 +87,7 @@ export interface Procedures {
   "AuditService/Replay": [ReplayRequest, ReplayResponse];
   "ClusterService/Status": [StatusRequest, StatusResponse];
   "TelemetryService/GetTelemetry": [GetTelemetryRequest, GetTelemetryResponse];
+  "TrafficService/ListTrafficBlocks": [ListTrafficBlocksRequest, ListTrafficBlocksResponse];
   "StudioService/ListStudios": [ListStudiosRequest, ListStudiosResponse];
   "StudioService/ListReleases": [ListReleasesRequest, ListReleasesResponse];
   "StudioService/GetRelease": [GetReleaseRequest, GetReleaseResponse];

@@ -1,0 +1,147 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"sync"
+	"sync/atomic"
+
+	"github.com/edgereel/edgereel/api"
+	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/internal/clientaddr"
+	"github.com/edgereel/edgereel/node/internal/traffic"
+	"github.com/edgereel/edgereel/transport"
+)
+
+// limits holds the gateway's protection from abuse and overload.
+type limits struct {
+	rates         *traffic.Limiter
+	http, streams *traffic.Connections
+	gates         sync.Map // *traffic.Gate by shard ID
+	settings      atomic.Pointer[limitSettings]
+}
+
+type limitSettings struct {
+	config.Traffic
+
+	proxies clientaddr.Proxies
+}
+
+func (g *Gateway) startLimits() {
+	g.limits.rates = traffic.NewLimiter(g.cfg.Now, g.cfg.Logger)
+	g.limits.http = traffic.NewConnections(func() { g.countLimit(traffic.HTTPConnections) })
+	g.limits.streams = traffic.NewConnections(func() { g.countLimit(traffic.StreamConnections) })
+	g.SetLimits(g.cfg.RatePerSecond, g.cfg.Burst, g.cfg.Traffic)
+}
+
+// SetRate changes the rate limit per token owner and refills all buckets.
+func (g *Gateway) SetRate(perSecond float64, burst int) {
+	g.SetLimits(perSecond, burst, g.limits.settings.Load().Traffic)
+}
+
+// SetLimits is like SetRate, and also replaces Config.Traffic.
+func (g *Gateway) SetLimits(perSecond float64, burst int, t config.Traffic) {
+	t = t.WithDefaults(config.DefaultQueue)
+	proxies := t.Proxies()
+	g.limits.settings.Store(&limitSettings{t, proxies})
+	g.limits.rates.Configure(perSecond, burst, t)
+	g.limits.http.Configure(t.HTTPConnections, t.HTTPConnectionsPerAddress, proxies)
+	g.limits.streams.Configure(t.StreamConnections, t.StreamConnectionsPerAddress, proxies)
+}
+
+// HTTPConnections returns the limit that the node's HTTP servers share.
+func (g *Gateway) HTTPConnections() transport.ConnectionLimit { return g.limits.http }
+
+// StreamConnections returns the limit for the node's play stream server.
+func (g *Gateway) StreamConnections() transport.ConnectionLimit { return g.limits.streams }
+
+func (g *Gateway) countLimit(limit traffic.Limit) {
+	if g.cfg.Limited != nil {
+		g.cfg.Limited(string(limit))
+	}
+}
+
+// limitError counts a refusal and converts it to an API error.
+func (g *Gateway) limitError(r *traffic.Refusal) error {
+	g.countLimit(r.Limit)
+	if r.Limit == traffic.CallsPerShard {
+		return api.RefuseFor(r.RetryAfter, "overloaded", "%s", r)
+	}
+	return api.RefuseFor(r.RetryAfter, "rate_limited", "%s", r)
+}
+
+// withClientAddress adds the client's address to the request's context.
+func (g *Gateway) withClientAddress(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		addr := g.limits.settings.Load().proxies.Client(r)
+		next.ServeHTTP(w, r.WithContext(clientaddr.With(r.Context(), addr)))
+	})
+}
+
+// verifyLimited verifies a token. If the client's address has failed too often, it returns a
+// *traffic.Refusal instead.
+func (g *Gateway) verifyLimited(ctx context.Context, text string) (claims token.Claims, err error) {
+	refusal := g.limits.rates.Authenticate(clientaddr.From(ctx), text, func() bool {
+		claims, err = g.cfg.Keys.Verify(text)
+		// These two errors are about authentic tokens and are not the client's fault.
+		return err == nil || errors.Is(err, token.ErrExpired) || errors.Is(err, token.ErrNotYetValid)
+	})
+	if refusal != nil {
+		return claims, refusal
+	}
+	return claims, err
+}
+
+// denied charges a call that permit has rejected with err, and returns the caller's error.
+func (a *admission) denied(err error) error {
+	g := a.gateway
+	if refusal, ok := errors.AsType[*traffic.Refusal](a.caller.err); ok {
+		return g.limitError(refusal)
+	}
+	if api.DetailOf(err).GetCode() == "token_expired" {
+		if refusal := a.charge(true); refusal != nil {
+			return g.limitError(refusal)
+		}
+	} else if a.caller.claims.Operator != "" {
+		// The token is authentic, but revoked or misused. Charging its owner would let a
+		// thief use up the owner's allowance.
+		g.limits.rates.Fail(a.address, a.caller.credentials.GetToken())
+	}
+	return err
+}
+
+// charge applies the rate limits to the call.
+func (a *admission) charge(expired bool) *traffic.Refusal {
+	claims, path := &a.caller.claims, a.procedure.Path
+	return a.gateway.limits.rates.Allow(traffic.Call{
+		Operator: claims.Operator, Player: claims.Player, Wallet: claims.Wallet, Address: a.address, Expired: expired,
+		Costly: costly(path), Urgent: urgent(a.procedure),
+	})
+}
+
+// costly reports whether a procedure searches a journal or all wallets, or handles a whole file.
+func costly(path string) bool {
+	switch path {
+	case edgereelv1connect.PlayerServiceLookUpStepProcedure, edgereelv1connect.LobbyServiceGetModuleProcedure,
+		edgereelv1connect.OperatorServiceLookUpTransactionProcedure, edgereelv1connect.OperatorServiceGetStatementProcedure,
+		edgereelv1connect.OperatorServiceListOpenRoundsProcedure,
+		edgereelv1connect.AuditServiceReadJournalProcedure, edgereelv1connect.AuditServiceReplayProcedure,
+		edgereelv1connect.StudioServicePushProcedure, edgereelv1connect.StudioServiceGetBlobProcedure:
+		return true
+	}
+	return false
+}
+
+// urgent reports whether a procedure must keep working while players exhaust the limits of
+// their operator or address.
+func urgent(p *api.Procedure) bool {
+	switch p.Path {
+	case edgereelv1connect.OperatorServiceWithdrawProcedure, edgereelv1connect.OperatorServiceReverseProcedure,
+		edgereelv1connect.OperatorServiceBlockPlayerProcedure:
+		return true
+	}
+	return len(p.Roles) == 1 && p.Roles[0] == token.RoleAdmin
+}

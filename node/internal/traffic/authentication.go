@@ -1,0 +1,53 @@
+package traffic
+
+import (
+	"net/netip"
+
+	"github.com/edgereel/edgereel/node/internal/clientaddr"
+)
+
+// Authenticate calls verify, which checks a credential's signature, unless too many
+// verifications from the address have failed. A credential that has passed before is always
+// verified, so that one bad client cannot lock out the others behind the same address.
+func (l *Limiter) Authenticate(addr netip.Addr, credential string, verify func() (ok bool)) *Refusal {
+	network, key := clientaddr.Network(addr), hash(credential)
+	refusal, imposed := l.mayVerify(network, key)
+	if refusal != nil {
+		l.logBlock(imposed)
+		return refusal
+	}
+	if !verify() {
+		l.Fail(addr, credential)
+		return nil
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.accepted.put(key, struct{}{})
+	return nil
+}
+
+// Fail charges a failed authentication to an address, and forgets that the credential has
+// passed before.
+func (l *Limiter) Fail(addr netip.Addr, credential string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.accepted.delete(hash(credential))
+	l.failures.take(hash(clientaddr.Network(addr)), 1, l.now())
+}
+
+func (l *Limiter) mayVerify(network netip.Prefix, credential uint64) (*Refusal, *Block) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if _, known := l.accepted.get(credential); known {
+		return nil, nil
+	}
+	now, target, key := l.now(), network.String(), hash(network)
+	if l.addressBlocks.blocks(target, now) {
+		return refusalFor(Blocked, maxRetryAfter), nil
+	}
+	if wait := l.failures.take(key, 1, now); wait > 0 {
+		return refusalFor(FailedAuthRate, wait), l.addressBlocks.strike(target, now)
+	}
+	l.failures.refund(key, 1) // only a failure is charged, or concurrent logins would be refused
+	return nil, nil
+}
