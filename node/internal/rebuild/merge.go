@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/edgereel/edgereel/internal/clone"
 	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/internal/secretfile"
 	"github.com/edgereel/edgereel/node/internal/datadir"
@@ -41,10 +42,10 @@ func (cfg *Config) mergeBlobsAndKeys(ctx context.Context, dir string, releases *
 func (cfg *Config) mergeBlobs(ctx context.Context, dir string, releases *registry.State) (missing []string, err error) {
 	have := map[blobs.Digest]bool{}
 	for _, data := range append([]string{cfg.Node.Data}, cfg.OtherDirs...) {
-		err := cloneTree(ctx, filepath.Join(data, datadir.BlobsDir), filepath.Join(dir, datadir.BlobsDir), func(from, to string) error {
+		err := clone.Tree(ctx, filepath.Join(data, datadir.BlobsDir), filepath.Join(dir, datadir.BlobsDir), func(from, to string) error {
 			if digest, err := blobs.ParseDigest(filepath.Base(from)); err == nil && !have[digest] && hasDigest(from, digest) {
 				have[digest] = true
-				return linkOrCopy(from, to)
+				return clone.LinkOrCopy(from, to)
 			}
 			return nil
 		})
@@ -67,11 +68,11 @@ func (cfg *Config) mergeBlobs(ctx context.Context, dir string, releases *registr
 // dir. They cannot be saved in dir directly: an encrypted key file refers to its key
 // provider by a relative path, which would be wrong once Finish has moved the file.
 func (cfg *Config) mergeKeys(ctx context.Context, dir string, trust *registry.Trust) (missing []string, err error) {
-	clone := func() error {
-		return cloneTree(ctx, filepath.Join(cfg.Node.Data, keystore.Folder), filepath.Join(dir, keystore.Folder), copyFile)
+	copyKeys := func() error {
+		return clone.Tree(ctx, filepath.Join(cfg.Node.Data, keystore.Folder), filepath.Join(dir, keystore.Folder), clone.Copy)
 	}
 	if trust == nil && len(cfg.OtherDirs) == 0 {
-		return nil, clone()
+		return nil, copyKeys()
 	}
 	keys, err := cfg.openKeys(cfg.Node.Data, trust)
 	if err != nil {
@@ -93,7 +94,7 @@ func (cfg *Config) mergeKeys(ctx context.Context, dir string, trust *registry.Tr
 			missing = append(missing, fmt.Sprintf("the %s key %s (%s)", key.Kind, key.ID, reason))
 		}
 	}
-	if err := clone(); err != nil {
+	if err := copyKeys(); err != nil {
 		return nil, err
 	}
 	if keys, err = cfg.openKeys(dir, trust); err != nil {

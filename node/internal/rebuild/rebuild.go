@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/clone"
 	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/datadir"
@@ -96,7 +97,7 @@ func Prepare(ctx context.Context, cfg Config) (err error) {
 	if err != nil {
 		return err
 	}
-	err = cloneTree(ctx, filepath.Join(cfg.Node.Data, datadir.PlacementFile), filepath.Join(dir, datadir.PlacementFile), copyFile)
+	err = clone.Tree(ctx, filepath.Join(cfg.Node.Data, datadir.PlacementFile), filepath.Join(dir, datadir.PlacementFile), clone.Copy)
 	if err != nil {
 		return err
 	}
@@ -138,7 +139,7 @@ func (cfg *Config) copyGroup(ctx context.Context, s Source, store *storage.Store
 	if _, err := consensus.Alone(cfg.Node.Node, s.Log, store.Group(s.Group), snapshots); err != nil {
 		return err
 	}
-	if err := cloneTree(ctx, s.SnapshotDir, store.SnapshotDir(s.Group), linkOrCopy); err != nil {
+	if err := clone.Tree(ctx, s.SnapshotDir, store.SnapshotDir(s.Group), clone.LinkOrCopy); err != nil {
 		return err
 	}
 	return cloneJournal(ctx, s, store.JournalDir(s.Group))

@@ -1,0 +1,99 @@
+package wallet
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// The methods in this file let a restore compare two states of a shard. Their callbacks
+// must not apply entries to the shard that is being scanned.
+
+// BlockState is the result of all Block operations on a wallet or player.
+type BlockState struct {
+	Blocked Blocked
+	// Tokens counts the revocations of the player's tokens.
+	Tokens uint64
+	// Seq is the sequence of the last Block operation, and Number the highest Block.Number.
+	Seq, Number uint64
+}
+
+func (b *block) state() BlockState {
+	if b == nil {
+		return BlockState{}
+	}
+	return BlockState{Blocked: b.now, Tokens: b.tokens, Seq: b.seq, Number: b.number}
+}
+
+// WalletBlock returns a wallet's block state, and reports whether the wallet exists.
+func (s *Shard) WalletBlock(id ID) (BlockState, bool) {
+	a := s.account(id)
+	if a == nil {
+		return BlockState{}, false
+	}
+	return a.block.state(), true
+}
+
+// PlayerBlocks returns the block states in the player directory, by Block.Lookup.
+func (s *Shard) PlayerBlocks() (map[Hash]BlockState, error) {
+	all := map[Hash]BlockState{}
+	return all, s.scanDirectory(func(c *Claim) error {
+		if !c.Wallet.IsZero() {
+			return nil
+		}
+		b, err := s.personBlock(c.Lookup)
+		all[c.Lookup] = b.state()
+		return err
+	})
+}
+
+// ScanClaims calls visit for each claim in the player directory, ordered by Lookup.
+func (s *Shard) ScanClaims(visit func(Claim) error) error {
+	return s.scanDirectory(func(c *Claim) error {
+		if c.Wallet.IsZero() {
+			return nil
+		}
+		return visit(*c)
+	})
+}
+
+func (s *Shard) scanDirectory(visit func(*Claim) error) error {
+	for _, lookup := range slices.SortedFunc(maps.Keys(s.directory), func(a, b Hash) int { return bytes.Compare(a[:], b[:]) }) {
+		if err := visit(s.directory[lookup]); err != nil {
+			return err
+		}
+	}
+	var c Claim
+	return s.persons.ascend(func(key ID, b []byte) error {
+		if err := c.unpack(key, b, s.names.list); err != nil {
+			return fmt.Errorf("read the player directory: %w", err)
+		}
+		return visit(&c)
+	})
+}
+
+// ScanWallets calls visit for each wallet, ordered by ID.
+func (s *Shard) ScanWallets(visit func(ID) error) error {
+	for _, id := range slices.SortedFunc(maps.Keys(s.accounts), func(a, b ID) int { return bytes.Compare(a[:], b[:]) }) {
+		if err := visit(id); err != nil {
+			return err
+		}
+	}
+	return s.wallets.ascend(func(id ID, _ []byte) error { return visit(id) })
+}
+
+// OperatorProfiles returns a copy of every operator's profile, sorted by name.
+func (s *Shard) OperatorProfiles() (all []Operator) {
+	for _, name := range slices.Sorted(maps.Keys(s.operators)) {
+		all = append(all, *s.operators[name])
+	}
+	return all
+}
+
+// TimeOf returns the shard time at which e would start if it were applied next.
+func (s *Shard) TimeOf(e *Entry) int64 {
+	clock := Shard{nowMS: s.nowMS, anchorMS: s.anchorMS, anchorBy: s.anchorBy}
+	clock.advance(e)
+	return clock.nowMS
+}
