@@ -295,6 +295,12 @@ func CheckLeader(ctx context.Context, w Witness, node string, shard uint32) erro
 	return err
 }
 
+// IsLeaderCheck reports whether a question is that of [CheckLeader], which has no effect
+// on the replica that answers it.
+func IsLeaderCheck(asked []byte) bool {
+	return string(asked) == string(question{kind: askEnd}.encode())
+}
+
 // askAll sends a question to the voters and returns their responses, with nil for each
 // missing one. Some voters may be in an unreachable region, so once the required
 // number have responded, it waits at most (time elapsed so far + stall/5) for the

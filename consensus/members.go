@@ -171,6 +171,13 @@ func (m *Members) Has(node string) (bool, error) {
 	return member, nil
 }
 
+// Lists reports whether this replica's configuration has a node as a voter or non-voter.
+// Unlike the other methods, it also works on a follower.
+func (m *Members) Lists(node string) bool {
+	_, member := m.suffrage(raft.ServerID(node))
+	return member
+}
+
 func (m *Members) suffrage(id raft.ServerID) (raft.ServerSuffrage, bool) {
 	for _, s := range m.raft.GetConfiguration().Configuration().Servers {
 		if s.ID == id {

@@ -20,11 +20,13 @@ import (
 	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/node/internal/access"
 	"github.com/edgereel/edgereel/node/internal/catalog"
 	"github.com/edgereel/edgereel/node/internal/identity"
 	"github.com/edgereel/edgereel/node/internal/members"
 	"github.com/edgereel/edgereel/node/internal/monitor"
 	"github.com/edgereel/edgereel/node/internal/peers"
+	"github.com/edgereel/edgereel/node/internal/relay"
 	"github.com/edgereel/edgereel/node/internal/repair"
 	"github.com/edgereel/edgereel/node/internal/trust"
 	"github.com/edgereel/edgereel/node/leader"
@@ -63,6 +65,8 @@ type Node struct {
 	mesh         *transport.Mesh
 	rpc          *transport.RPC
 	trunk        *trunk.Trunk
+	policy       *access.Policy
+	relay        *relay.Relay
 	peers        *peers.Client
 	disk         *repair.Disk
 	certificates *identity.Certificates
@@ -98,6 +102,8 @@ type Node struct {
 	maxWait   atomic.Int64 // traffic.max_wait_ms as a time.Duration
 	streams   *play.Server
 	endpoints endpoints
+	// gatewayStarted is set after gateway. Mesh calls can arrive earlier.
+	gatewayStarted atomic.Bool
 
 	ctx    context.Context
 	cancel context.CancelCauseFunc

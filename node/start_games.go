@@ -74,7 +74,11 @@ func (n *Node) openRegistryLog(machine *registry.Machine) (err error) {
 }
 
 func (n *Node) presumedVoters() []string {
-	return members.PresumedVoters(&n.cfg, n.gossip.Members(), n.keys.View().Out)
+	voters := members.PresumedVoters(&n.cfg, n.gossip.Members(), func(node string) bool { return n.keys.View().Out(node) || !n.policy.Trusts(node) })
+	if len(voters) == 0 { // every founder was replaced, and no successor is alive
+		return n.keys.View().JoinedVoters()
+	}
+	return voters
 }
 
 // resignRegistry transfers leadership of the registry, if this node has it.

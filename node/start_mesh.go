@@ -5,19 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"runtime/debug"
 	"time"
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/internal/reach"
-	"github.com/edgereel/edgereel/node/internal/catalog"
+	"github.com/edgereel/edgereel/node/internal/access"
 	"github.com/edgereel/edgereel/node/internal/identity"
-	"github.com/edgereel/edgereel/node/internal/members"
 	"github.com/edgereel/edgereel/node/internal/peers"
-	"github.com/edgereel/edgereel/node/internal/repair"
-	"github.com/edgereel/edgereel/node/internal/trust"
 	"github.com/edgereel/edgereel/node/membership"
-	"github.com/edgereel/edgereel/node/registry"
 	"github.com/edgereel/edgereel/transport"
 	"github.com/edgereel/edgereel/transport/trunk"
 )
@@ -31,9 +26,11 @@ func (n *Node) startTransport() error {
 		return err
 	}
 	creds := n.keys.View().Credentials
+	n.policy = access.NewPolicy(n.keys, n.isRaftMember, n.log)
+	n.policy.Verified(creds.Identity(), creds.Leaf())
 	mesh := transport.EndpointConfig{
 		PacketConn: n.opts.Sockets.Mesh, Credentials: creds, MeshIdleTimeout: n.opts.MeshIdle, MeshKeepAlive: n.opts.MeshIdle / 4, Now: n.now, Logger: n.log,
-		OnRevoked: func() { n.fatal(transport.ErrRevoked) },
+		OnRevoked: func() { n.fatal(transport.ErrRevoked) }, Policy: n.policy,
 	}
 	if n.opts.Sockets.Public != nil {
 		mesh.Accept = transport.MeshALPNs()
@@ -178,57 +175,6 @@ func (n *Node) resolve(node string) (string, error) {
 		return at, nil
 	}
 	return "", fmt.Errorf("find node %q: %w", node, errNoAddress)
-}
-
-// servePeer dispatches a mesh call from another node.
-func (n *Node) servePeer(ctx context.Context, peer transport.Identity, method string, body []byte) (_ []byte, err error) {
-	defer func() {
-		// Recover from panics. Otherwise one bad request would crash this node, and
-		// then every node on which the sender retries it.
-		if cause := recover(); cause != nil {
-			n.log.ErrorContext(ctx, "a mesh call panicked", "peer", peer.Node, "method", method, "cause", cause, "stack", string(debug.Stack()))
-			err = errors.New("the call panicked")
-		}
-	}()
-	// The transport also accepts operator certificates, but only nodes may make mesh
-	// calls. The handlers below trust the caller and approver names in a request
-	// without checking them.
-	if peer.Role != transport.RoleNode {
-		return nil, &transport.CodeError{Code: transport.CodeNoHandler, Err: fmt.Errorf("method %q is not allowed for role %s", method, peer.Role)}
-	}
-	switch method {
-	case methodForward:
-		return n.router.ServeForwarded(ctx, body)
-	case peers.MethodClock:
-		return n.peers.ServeClock()
-	case reach.Method:
-		return n.callBack(ctx, peer.Node)
-	case trust.Method:
-		return n.trust.Serve(ctx, peer.Node, body)
-	case members.MethodOperate:
-		return n.cluster.ServeOperate(ctx, body)
-	case peers.MethodHello:
-		return peers.ServeHello(n.replicas, n.registryLog, peer.Node, body)
-	case peers.MethodTestify:
-		return peers.ServeTestify(ctx, n.replicas, body)
-	case peers.MethodHas:
-		return peers.ServeHas(n.releases, n.keys.View().Ring, body)
-	case repair.MethodCompare:
-		return repair.ServeCompare(n.replicas, body)
-	case members.MethodMember:
-		return n.roster.ServeMember(peer.Node, body)
-	case peers.MethodTiming:
-		return n.timing.Serve(peer.Node, body)
-	case registry.MethodCommand:
-		return n.registry.ServeCommand(ctx, body)
-	case registry.MethodState:
-		return n.registry.ServeState(body)
-	case catalog.MethodTallies:
-		return n.tallies.Serve(body)
-	case peers.MethodSegment:
-		return peers.ServeSegment(n.replicas, body)
-	}
-	return nil, &transport.CodeError{Code: transport.CodeNoHandler, Err: fmt.Errorf("no method %q", method)}
 }
 
 // callBack dials a peer's advertised address when that peer asks whether it is

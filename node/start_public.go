@@ -32,7 +32,7 @@ func (n *Node) startPublic() error {
 	}
 	cfg := gateway.Config{
 		Studio: studio, Telemetry: n.tel, OpenModule: n.games.OpenModule,
-		Node: n.cfg.Node, Router: n.router, Keys: n.keys, Trust: n.trust, Upgrade: members.UpgradeService{Versions: n.hold, Roster: n.roster, Log: n.log},
+		Node: n.cfg.Node, Router: n.router, Relay: n.relay, Keys: n.keys, Trust: n.trust, Upgrade: members.UpgradeService{Versions: n.hold, Roster: n.roster, RestrictEdges: n.trust.RestrictEdges, Log: n.log},
 		Games: n.games.List, Replica: n.readableReplica, Audit: auditor, Cluster: n.cluster,
 		AllowedOrigins: allowedOrigins(&n.cfg), RatePerSecond: n.cfg.Limits.RatePerSecond, Burst: n.cfg.Limits.Burst, Now: n.now, Rand: n.opts.Rand,
 		Metrics: n.tel.Metrics, Logger: n.log,
@@ -46,6 +46,7 @@ func (n *Node) startPublic() error {
 	}
 	g := gateway.New(cfg)
 	n.gateway = g
+	n.gatewayStarted.Store(true)
 	handler := otelhttp.NewHandler(g.Handler(), "gateway", otelhttp.WithTracerProvider(n.tel.TracerProvider),
 		otelhttp.WithPropagators(n.tel.Propagator), otelhttp.WithSpanNameFormatter(func(operation string, _ *http.Request) string { return operation }),
 		otelhttp.WithMeterProvider(noop.NewMeterProvider()))

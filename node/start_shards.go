@@ -15,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/members"
 	"github.com/edgereel/edgereel/node/internal/monitor"
 	"github.com/edgereel/edgereel/node/internal/peers"
+	"github.com/edgereel/edgereel/node/internal/relay"
 	"github.com/edgereel/edgereel/node/internal/repair"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/router"
@@ -37,8 +38,11 @@ func (n *Node) startReplicaManager() error {
 
 func (n *Node) startRoster() error {
 	n.roster = members.NewRoster(members.RosterConfig{
-		Config: &n.cfg, Gossip: n.gossip, Replicas: n.replicas, Registry: n.registry, RegistryLog: n.registryLog, Log: n.log,
+		Config: &n.cfg, Gossip: n.gossip, Replicas: n.replicas, Registry: n.registry, RegistryLog: n.registryLog, Trusts: n.policy.Trusts, Log: n.log,
 	})
+	n.relay = &relay.Relay{
+		Mesh: n.rpc, Edge: func() bool { return !n.policy.IsVoter(n.cfg.Node) }, Voters: n.roster.RelayTargets, NewID: n.registry.NewID, Log: n.log,
+	}
 	return nil
 }
 

@@ -18,6 +18,7 @@ func (n *Node) startSecrets() (err error) {
 func (n *Node) newTrust() *trust.Service {
 	return &trust.Service{
 		Store: n.keys, Registry: n.registry, Members: members.AllGroups{Service: n.cluster}, Mesh: n.rpc, Apply: n.certificates.Apply, Fatal: n.fatal, Rand: n.opts.Rand, Logger: n.log,
+		Trusts: n.policy.Trusts, RaftVoters: n.roster.RaftVoters,
 		Follows: func() bool {
 			return n.registryLog != nil && n.registryLog.Leader() != "" && slices.Contains(n.registryLog.Voters(), n.cfg.Node)
 		},

@@ -42,6 +42,9 @@ type Authority struct {
 type AuthorityConfig struct {
 	Cluster             string
 	NotBefore, NotAfter time.Time
+	// TrustsEdges is set for the next CA of a cluster that still gives its edges the
+	// rights of voters; see [RestrictsEdges].
+	TrustsEdges bool
 }
 
 // NewAuthority makes a new key and self-signed certificate.
@@ -60,6 +63,9 @@ func NewAuthority(cfg AuthorityConfig) (*Authority, error) {
 	template, err := newTemplate(cfg.Cluster+" edgereel CA", cfg.NotBefore, cfg.NotAfter)
 	if err != nil {
 		return nil, fmt.Errorf("create CA: %w", err)
+	}
+	if !cfg.TrustsEdges {
+		template.Subject.OrganizationalUnit = []string{unitRestrictsEdges}
 	}
 	template.IsCA = true
 	template.BasicConstraintsValid = true
@@ -137,6 +143,8 @@ type IssueConfig struct {
 	// Generation distinguishes successive certificates issued to the same name, so
 	// that LoadConfig.Revoked can revoke the older ones.
 	Generation uint64
+	// Voter certifies that the node is a voter; see [CertifiesVoter].
+	Voter bool
 }
 
 // Issued holds a certificate, its private key and the issuing CA's certificate. All
@@ -183,6 +191,9 @@ func (a *Authority) Sign(cfg IssueConfig, public crypto.PublicKey) ([]byte, erro
 	}
 	if cfg.Generation > 0 {
 		template.Subject.SerialNumber = strconv.FormatUint(cfg.Generation, 10)
+	}
+	if cfg.Voter {
+		template.Subject.OrganizationalUnit = []string{unitVoter}
 	}
 	template.URIs = []*url.URL{uri}
 	template.KeyUsage = x509.KeyUsageDigitalSignature

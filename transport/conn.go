@@ -61,6 +61,9 @@ func (e *Endpoint) newConn(qc *quic.Conn, usage x509.ExtKeyUsage) (*Conn, error)
 	if err := verify(); err != nil {
 		return nil, err
 	}
+	if e.cfg.Policy != nil && isMesh(c.alpn) {
+		e.cfg.Policy.Verified(c.peer, c.peerCerts[0])
+	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.closed {

@@ -41,6 +41,8 @@ type EndpointConfig struct {
 	// Roles maps an ALPN protocol to the roles that may dial it. Each entry overrides
 	// the default for that protocol.
 	Roles map[string][]Role
+	// Policy, if not nil, further restricts which peers may dial a mesh protocol.
+	Policy PeerPolicy
 	// MeshIdleTimeout closes a connection between nodes that has received nothing for
 	// this long. It should be at least six round trips, and defaults to 1 s.
 	// MeshKeepAlive is the ping interval on such connections, and defaults to 250 ms.
@@ -361,6 +363,9 @@ func (e *Endpoint) admit(qc *quic.Conn) (*Conn, func(context.Context, *Conn)) {
 		_ = qc.CloseWithError(codeUntrusted, "identity refused")
 		return nil, nil
 	}
+	if !conn.enforcePolicy() {
+		return nil, nil
+	}
 	if isMesh(conn.alpn) {
 		if err := conn.sayAccepted(); err != nil {
 			e.cfg.Logger.Debug("a peer left before it was accepted", "error", err)
@@ -381,7 +386,7 @@ func (e *Endpoint) SetCredentials(creds *Credentials) {
 	conns := e.conns.All()
 	e.mu.Unlock()
 	for _, conn := range conns {
-		if len(conn.peerCerts) == 0 {
+		if len(conn.peerCerts) == 0 || !conn.enforcePolicy() {
 			continue
 		}
 		if _, err := creds.verify(creds.current(conn.peerCerts), conn.usage, e.cfg.Now()); err != nil {

@@ -15,7 +15,8 @@ import (
 type Role string
 
 const (
-	// RoleNode is a member of the cluster: it serves and dials every mesh protocol.
+	// RoleNode is a member of the cluster. It may dial every mesh protocol that
+	// EndpointConfig.Policy allows.
 	RoleNode Role = "node"
 	// RoleOperator is a person or tool that administers the cluster through RPCs.
 	RoleOperator Role = "operator"

@@ -17,6 +17,9 @@ func (s *Store) Verify(text string) (token.Claims, error) { return s.View().veri
 // and invitations control join tokens.
 func (s *Store) Revoked(c *token.Claims) bool {
 	v := s.View()
+	if s.keyExpired(v, c.KeyID) {
+		return true
+	}
 	return slices.Contains(v.endedKeys, c.KeyID) || c.Player == "" && !c.HasRole(token.RoleJoin) && c.Generation < v.NumberOf(c.Holder())
 }
 

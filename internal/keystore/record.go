@@ -55,6 +55,13 @@ type Record struct {
 	Holders     map[string]uint64     `json:"holders"`
 	Invitations map[string]Invitation `json:"invitations"`
 	Log         []Event               `json:"log"`
+	// Voters maps the nodes that joined after the cluster was created to whether they are
+	// voters.
+	Voters map[string]bool `json:"voters,omitempty"`
+	// EdgesRestricted is set once an upgraded cluster no longer gives edges the rights of
+	// voters. That happens at RestrictEdgesAtMS at the latest.
+	EdgesRestricted   bool  `json:"edges_restricted,omitempty"`
+	RestrictEdgesAtMS int64 `json:"restrict_edges_at_ms,omitempty"`
 	// Out are the nodes that were revoked and have not joined again.
 	Out map[string]bool `json:"out"`
 	// Renewed has the newest renewed certificate of each node, in PEM.
@@ -70,6 +77,8 @@ type Key struct {
 	Kind    string `json:"kind"`
 	State   string `json:"state"`
 	SinceMS int64  `json:"since_ms"`
+	// ExpiresAtMS is when a former token key stops being accepted, or 0 for never.
+	ExpiresAtMS int64 `json:"expires_at_ms,omitempty"`
 	// Public is a CA certificate or a public token key. CrossSigned is the CA
 	// certificate signed by the previous CA.
 	Public      []byte `json:"public,omitempty"`
@@ -128,6 +137,7 @@ func decodeRecord(text []byte, cluster string, origin Origin) (*Record, error) {
 	}
 	if r.Cluster != cluster {
 		r.Cluster, r.Nodes, r.Holders, r.Invitations, r.Renewed, r.Out = cluster, nil, nil, nil, nil, nil
+		r.Voters = nil
 		r.Keys = slices.DeleteFunc(r.Keys, func(k Key) bool { return k.Kind == KindAuthority })
 	}
 	return r, nil
@@ -137,6 +147,7 @@ func decodeRecord(text []byte, cluster string, origin Origin) (*Record, error) {
 func (r *Record) Next() *Record {
 	return &Record{
 		Version: recordVersion, Seq: r.Seq + 1, RotatedSeq: r.RotatedSeq, Cluster: r.Cluster, Keys: slices.Clone(r.Keys), Log: slices.Clone(r.Log),
+		Voters: copied(r.Voters), EdgesRestricted: r.EdgesRestricted, RestrictEdgesAtMS: r.RestrictEdgesAtMS,
 		Rotations: copied(r.Rotations), Nodes: copied(r.Nodes), Holders: copied(r.Holders), Invitations: copied(r.Invitations), Renewed: copied(r.Renewed), Out: copied(r.Out),
 	}
 }
@@ -175,6 +186,7 @@ func (r *Record) Note(e Event) ([]byte, error) {
 func (r *Record) RevokeNode(node string) {
 	r.Nodes[node], r.Out[node] = r.Seq, true
 	delete(r.Invitations, node)
+	delete(r.Voters, node)
 }
 
 // NoteRenewed records the leaf certificate of a renewed chain and drops expired

@@ -97,6 +97,7 @@ func (s *Store) readFolder(from *sources) {
 			from.secrets[k.ID] = secret
 		}
 	}
+	from.nodeKeys, from.nodeKeysErr = s.readNodeKeys()
 	if chain, err := os.ReadFile(s.Path(transport.CertFile)); err == nil {
 		from.renewed = chain
 	}
@@ -250,12 +251,12 @@ func (s *Store) useSecret(secret []byte) {
 func (s *Store) SaveCertificate(chain []byte) error {
 	v, load := s.View(), loadConfig(s.cfg)
 	load.Now, load.CertFile = s.now, "the renewed certificate"
-	if _, err := load.Check(&transport.Issued{CAPEM: v.Authorities, CertPEM: chain, KeyPEM: v.from.identity.KeyPEM}); err != nil {
+	if _, err := load.Check(&transport.Issued{CAPEM: v.Authorities, CertPEM: chain, KeyPEM: v.keyOf(chain)}); err != nil {
 		return err
 	}
 	if err := s.write(transport.CertFile, chain); err != nil {
 		return fmt.Errorf("store the renewed certificate: %w", err)
 	}
 	s.update(func(from *sources) { from.renewed = chain })
-	return nil
+	return s.dropOtherNodeKeys(v.keyOf(chain))
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -33,6 +34,10 @@ type sources struct {
 	record  *Record
 	secrets map[string][]byte
 	renewed []byte
+	// nodeKeys holds the private keys from renewals by file name, and nodeKeysErr the
+	// reason if some were unreadable.
+	nodeKeys    map[string][]byte
+	nodeKeysErr error
 }
 
 // View is an immutable snapshot of a node's keys and certificates.
@@ -52,10 +57,14 @@ type View struct {
 
 	verifier  token.Verifier
 	endedKeys []string
+	// founders are the voters that node.yaml names.
+	founders []string
+	// alwaysRestricted is true if a trusted CA states that edges are restricted.
+	alwaysRestricted bool
 }
 
 func newView(cfg *config.Config, from sources, now func() time.Time) *View {
-	v := &View{from: from, Ring: from.ring, Directory: from.directory}
+	v := &View{from: from, Ring: from.ring, Directory: from.directory, founders: foundersOf(cfg)}
 	tokens := from.tokens
 	for _, k := range from.record.Keys {
 		add := seeds.Key{ID: k.ID, Secret: from.secrets[k.ID], Public: k.Public, Since: time.UnixMilli(k.SinceMS), Active: k.State == Active}
@@ -80,6 +89,7 @@ func newView(cfg *config.Config, from sources, now func() time.Time) *View {
 	}
 	if from.identity != nil {
 		v.Authorities = from.record.trusted(from.identity.CAPEM)
+		v.alwaysRestricted = anyRestrictsEdges(v.Authorities)
 		v.Credentials, v.Unfit = v.credentials(cfg, now)
 	}
 	return v
@@ -110,7 +120,7 @@ func (v *View) credentials(cfg *config.Config, now func() time.Time) (*transport
 	load := loadConfig(cfg)
 	load.Now, load.Revoked, load.Renewed = now, v.from.record.Nodes, v.from.record.Renewed
 	check := func(cert []byte) (*transport.Credentials, error) {
-		return load.Check(&transport.Issued{CAPEM: v.Authorities, CertPEM: cert, KeyPEM: v.from.identity.KeyPEM})
+		return load.Check(&transport.Issued{CAPEM: v.Authorities, CertPEM: cert, KeyPEM: v.keyOf(cert)})
 	}
 	creds, err := check(v.from.renewed)
 	// The trust record also holds the renewed certificate, so use that copy if the
@@ -125,7 +135,7 @@ func (v *View) credentials(cfg *config.Config, now func() time.Time) (*transport
 		creds, err = check(v.from.identity.CertPEM)
 	}
 	if err != nil {
-		return nil, err
+		return nil, errors.Join(err, v.from.nodeKeysErr)
 	}
 	if id := creds.Identity(); id.Node != cfg.Node || id.Region != cfg.Region {
 		return nil, fmt.Errorf("the certificate %s is for node %s in %s: issue one for %s in %s, or correct identity.cert",
@@ -141,7 +151,7 @@ func (r *Record) trusted(file []byte) (all []byte) {
 		return file // validating the credentials reports the error
 	}
 	for _, cert := range certs {
-		text := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert.Raw})
+		text := encodeCertificate(cert)
 		if !slices.ContainsFunc(r.Keys, func(k Key) bool { return bytes.Equal(k.Public, text) }) {
 			all = append(all, text...)
 		}
@@ -152,6 +162,10 @@ func (r *Record) trusted(file []byte) (all []byte) {
 		}
 	}
 	return all
+}
+
+func encodeCertificate(cert *x509.Certificate) []byte {
+	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert.Raw})
 }
 
 // Trusts reports whether certificates from a CA would still be accepted.

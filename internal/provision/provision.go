@@ -165,7 +165,12 @@ func OpenAuthority(dir, cluster string, now time.Time, like string) (*transport.
 
 // NewAuthority creates a CA that is valid for ten years.
 func NewAuthority(cluster string, now time.Time) (*transport.Authority, error) {
-	return transport.NewAuthority(transport.AuthorityConfig{Cluster: cluster, NotBefore: now.Add(-Slack), NotAfter: now.Add(authorityLife)})
+	return transport.NewAuthority(AuthorityOf(cluster, now))
+}
+
+// AuthorityOf describes a new CA for a cluster.
+func AuthorityOf(cluster string, now time.Time) transport.AuthorityConfig {
+	return transport.AuthorityConfig{Cluster: cluster, NotBefore: now.Add(-Slack), NotAfter: now.Add(authorityLife)}
 }
 
 // Certify writes a new certificate for a node. A running node reloads it
@@ -207,7 +212,7 @@ func Issue(authority *transport.Authority, cfg config.Config, now time.Time, lif
 func CertificateOf(cfg config.Config, now time.Time, life time.Duration) (transport.IssueConfig, error) {
 	issue := transport.IssueConfig{
 		Identity:  transport.Identity{Cluster: cfg.Cluster, Region: cfg.Region, Node: cfg.Node, Role: transport.RoleNode},
-		NotBefore: now.Add(-Slack), NotAfter: now.Add(life),
+		NotBefore: now.Add(-Slack), NotAfter: now.Add(life), Voter: cfg.HasRole(config.RoleVoter),
 	}
 	host, _, err := net.SplitHostPort(cfg.Self().Public)
 	if err != nil {

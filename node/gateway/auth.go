@@ -13,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/node/internal/clientaddr"
 	"github.com/edgereel/edgereel/node/internal/traffic"
+	"github.com/edgereel/edgereel/node/router"
 )
 
 // Token roles other than the player's. Package token documents their permissions.
@@ -54,6 +55,12 @@ type caller struct {
 	err    error
 	// credentials is what the caller presented. An edge passes it on to the voters.
 	credentials *edgereelv1.Credentials
+
+	// behindEdge is true on a voter that has received the call from an edge, and
+	// limitedByEdge if the call has exceeded a limit there. shard is set if the edge has
+	// addressed the call to this node's replica, and so looks for the leader itself.
+	behindEdge, limitedByEdge bool
+	shard                     router.Local
 }
 
 type callerKey struct{}
@@ -127,6 +134,9 @@ func (g *Gateway) authorize() connect.ServerInterceptor {
 func (a *admission) Receive(request any) error {
 	if err := a.ServerStream.Receive(request); err != nil {
 		return err
+	}
+	if a.caller.behindEdge {
+		return a.admitBehindEdge(request)
 	}
 	return a.admit(request)
 }

@@ -63,6 +63,8 @@ type Metrics interface {
 type Config struct {
 	Node   string
 	Router Router
+	// Relay may be nil on a voter.
+	Relay  Relay
 	Tokens token.Verifier
 	// Issuer is nil on a node without a token signing key, which cannot issue access
 	// tokens. Directory is nil on a node without the player directory's key, which
@@ -109,6 +111,7 @@ type Gateway struct {
 	cfg     Config
 	limits  limits
 	watches *watches
+	tokens  tokenCache
 	// origins is nil if no cross-origin calls are allowed.
 	origins atomic.Pointer[cors.Cors]
 	// server dispatches all procedures through the interceptors, for both HTTP and
@@ -135,7 +138,7 @@ func (g *Gateway) Handler() http.Handler { return g.handler }
 
 // serve registers the public services.
 func (g *Gateway) serve() *connect.Server {
-	server := connect.NewServer(g.count, api.Effects(), g.recoverPanic, g.authorize())
+	server := connect.NewServer(g.count, api.Effects(), g.recoverPanic, g.authorize(), g.relayToVoter)
 	edgereelv1connect.RegisterPlayerServiceHandler(server, &players{g})
 	edgereelv1connect.RegisterOperatorServiceHandler(server, &operators{g})
 	edgereelv1connect.RegisterAuditServiceHandler(server, g.cfg.Audit)
@@ -164,7 +167,7 @@ func (g *Gateway) serve() *connect.Server {
 func (g *Gateway) count(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
 		err := next(ctx, spec, stream)
-		if err != nil {
+		if err != nil && !isBehindEdge(ctx) { // the edge counts its own calls
 			d := api.DetailOf(err)
 			g.cfg.Metrics.Refused(d.GetCode(), api.EffectWord(d.GetEffect()))
 		}
@@ -208,5 +211,16 @@ func (g *Gateway) route(ctx context.Context, req walletRequest, res proto.Messag
 
 func (g *Gateway) routeTo(ctx context.Context, shard router.Shard, req, res proto.Message) error {
 	a := admitted(ctx)
-	return g.callShard(ctx, shard, leader.Call{Principal: a.principal, Request: req, UnlessDecided: a.unlessDecided}, res)
+	call := leader.Call{Principal: a.principal, Request: req, UnlessDecided: a.unlessDecided}
+	if local := a.caller.shard; local != nil {
+		response, err := local.Serve(ctx, call)
+		if err == nil {
+			proto.Merge(res, response)
+		}
+		return err
+	}
+	if g.isEdge() {
+		call.Credentials = a.caller.credentials
+	}
+	return g.callShard(ctx, shard, call, res)
 }

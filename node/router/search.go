@@ -43,6 +43,9 @@ func (s *search) next(candidates []string) string {
 			return s.named
 		}
 	}
+	if len(candidates) == 0 {
+		return ""
+	}
 	i := slices.IndexFunc(candidates, func(node string) bool { return !slices.Contains(s.asked, node) })
 	if i < 0 {
 		i, s.asked, s.failed, s.retryUntil = 0, nil, nil, time.Time{}

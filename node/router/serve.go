@@ -28,16 +28,30 @@ func (r *Router) unresolved(ctx context.Context, node string, err error) error {
 // it.
 func NewRequest(procedure string) proto.Message { return leader.NewRequest(procedure) }
 
-// ServeForwarded handles a call that another node's gateway has forwarded.
+// ServeForwarded handles a call that a voter's gateway has forwarded. It trusts the
+// caller's identity that the voter states.
 func (r *Router) ServeForwarded(ctx context.Context, body []byte) ([]byte, error) {
+	return r.ServeThrough(ctx, body, func(ctx context.Context, head *edgereelv1.Forwarded, req proto.Message, shard Local) (proto.Message, error) {
+		return shard.Serve(ctx, leader.Call{Principal: head.GetPrincipal(), Request: req, UnlessDecided: head.GetUnlessDecided()})
+	})
+}
+
+// Authorizer establishes who made a forwarded call, and passes the call to the shard.
+type Authorizer func(ctx context.Context, head *edgereelv1.Forwarded, req proto.Message, shard Local) (proto.Message, error)
+
+// ServeThrough handles a forwarded call by passing it through authorize.
+func (r *Router) ServeThrough(ctx context.Context, body []byte, authorize Authorizer) ([]byte, error) {
 	// Continue the caller's trace in a local span, so that this node records the
 	// leader's work.
 	ctx, span := r.cfg.Tracer.Start(ctx, "forwarded", trace.WithSpanKind(trace.SpanKindServer))
 	defer span.End()
-	return forward.Server{NewRequest: NewRequest, Answer: r.answer}.Serve(ctx, body)
+	answer := func(ctx context.Context, head *edgereelv1.Forwarded, req proto.Message) (proto.Message, error) {
+		return r.answer(ctx, head, req, authorize)
+	}
+	return forward.Server{NewRequest: NewRequest, Answer: answer}.Serve(ctx, body)
 }
 
-func (r *Router) answer(ctx context.Context, head *edgereelv1.Forwarded, req proto.Message) (proto.Message, error) {
+func (r *Router) answer(ctx context.Context, head *edgereelv1.Forwarded, req proto.Message, authorize Authorizer) (proto.Message, error) {
 	r.mu.Lock()
 	var local Local
 	var replica Replica
@@ -51,7 +65,7 @@ func (r *Router) answer(ctx context.Context, head *edgereelv1.Forwarded, req pro
 	if sent := head.GetSlotMap(); sent != 0 && sent != r.cfg.Slots.checksum {
 		return nil, r.otherShards(replica.Leader())
 	}
-	return local.Serve(ctx, leader.Call{Principal: head.GetPrincipal(), Request: req, UnlessDecided: head.GetUnlessDecided()})
+	return authorize(ctx, head, req, local)
 }
 
 // otherShards returns the error for a sender whose shard list differs from this

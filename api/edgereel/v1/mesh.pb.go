@@ -45,7 +45,7 @@ type Forwarded struct {
 	// What the caller presented. A voter verifies this itself, and ignores principal,
 	// unless the sender is a voter too.
 	Credentials *Credentials `protobuf:"bytes,9,opt,name=credentials,proto3" json:"credentials,omitempty"`
-	// Identifies a relayed call whose response is a stream; see RelayedMessages.
+	// Identifies a relayed call whose response is a stream; see RelayedMessage.
 	StreamId      string `protobuf:"bytes,10,opt,name=stream_id,json=streamId,proto3" json:"stream_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -205,34 +205,30 @@ func (x *Credentials) GetSignedRequest() []byte {
 	return nil
 }
 
-// RelayedMessages carries response messages of a public call that an edge has relayed
+// RelayedMessage carries a response message of a public call that an edge has relayed
 // to a voter.
-type RelayedMessages struct {
-	state    protoimpl.MessageState `protogen:"open.v1"`
-	StreamId string                 `protobuf:"bytes,1,opt,name=stream_id,json=streamId,proto3" json:"stream_id,omitempty"`
-	// The position of the first message in the whole response.
-	First    uint32   `protobuf:"varint,2,opt,name=first,proto3" json:"first,omitempty"`
-	Messages [][]byte `protobuf:"bytes,3,rep,name=messages,proto3" json:"messages,omitempty"`
-	// The error with which the call ended after these messages.
-	Error         *ForwardedError `protobuf:"bytes,4,opt,name=error,proto3" json:"error,omitempty"`
+type RelayedMessage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	StreamId      string                 `protobuf:"bytes,1,opt,name=stream_id,json=streamId,proto3" json:"stream_id,omitempty"`
+	Message       []byte                 `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RelayedMessages) Reset() {
-	*x = RelayedMessages{}
+func (x *RelayedMessage) Reset() {
+	*x = RelayedMessage{}
 	mi := &file_edgereel_v1_mesh_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RelayedMessages) String() string {
+func (x *RelayedMessage) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RelayedMessages) ProtoMessage() {}
+func (*RelayedMessage) ProtoMessage() {}
 
-func (x *RelayedMessages) ProtoReflect() protoreflect.Message {
+func (x *RelayedMessage) ProtoReflect() protoreflect.Message {
 	mi := &file_edgereel_v1_mesh_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -244,35 +240,21 @@ func (x *RelayedMessages) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RelayedMessages.ProtoReflect.Descriptor instead.
-func (*RelayedMessages) Descriptor() ([]byte, []int) {
+// Deprecated: Use RelayedMessage.ProtoReflect.Descriptor instead.
+func (*RelayedMessage) Descriptor() ([]byte, []int) {
 	return file_edgereel_v1_mesh_proto_rawDescGZIP(), []int{2}
 }
 
-func (x *RelayedMessages) GetStreamId() string {
+func (x *RelayedMessage) GetStreamId() string {
 	if x != nil {
 		return x.StreamId
 	}
 	return ""
 }
 
-func (x *RelayedMessages) GetFirst() uint32 {
+func (x *RelayedMessage) GetMessage() []byte {
 	if x != nil {
-		return x.First
-	}
-	return 0
-}
-
-func (x *RelayedMessages) GetMessages() [][]byte {
-	if x != nil {
-		return x.Messages
-	}
-	return nil
-}
-
-func (x *RelayedMessages) GetError() *ForwardedError {
-	if x != nil {
-		return x.Error
+		return x.Message
 	}
 	return nil
 }
@@ -2305,12 +2287,10 @@ const file_edgereel_v1_mesh_proto_rawDesc = "" +
 	" \x01(\tR\bstreamId\"J\n" +
 	"\vCredentials\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12%\n" +
-	"\x0esigned_request\x18\x02 \x01(\fR\rsignedRequest\"\x93\x01\n" +
-	"\x0fRelayedMessages\x12\x1b\n" +
-	"\tstream_id\x18\x01 \x01(\tR\bstreamId\x12\x14\n" +
-	"\x05first\x18\x02 \x01(\rR\x05first\x12\x1a\n" +
-	"\bmessages\x18\x03 \x03(\fR\bmessages\x121\n" +
-	"\x05error\x18\x04 \x01(\v2\x1b.edgereel.v1.ForwardedErrorR\x05error\"`\n" +
+	"\x0esigned_request\x18\x02 \x01(\fR\rsignedRequest\"G\n" +
+	"\x0eRelayedMessage\x12\x1b\n" +
+	"\tstream_id\x18\x01 \x01(\tR\bstreamId\x12\x18\n" +
+	"\amessage\x18\x02 \x01(\fR\amessage\"`\n" +
 	"\fClaimRequest\x12\x16\n" +
 	"\x06player\x18\x01 \x01(\tR\x06player\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1c\n" +
@@ -2481,7 +2461,7 @@ var file_edgereel_v1_mesh_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_edgereel_v1_mesh_proto_goTypes = []any{
 	(*Forwarded)(nil),            // 0: edgereel.v1.Forwarded
 	(*Credentials)(nil),          // 1: edgereel.v1.Credentials
-	(*RelayedMessages)(nil),      // 2: edgereel.v1.RelayedMessages
+	(*RelayedMessage)(nil),       // 2: edgereel.v1.RelayedMessage
 	(*ClaimRequest)(nil),         // 3: edgereel.v1.ClaimRequest
 	(*ClaimResponse)(nil),        // 4: edgereel.v1.ClaimResponse
 	(*OpenClaimedRequest)(nil),   // 5: edgereel.v1.OpenClaimedRequest
@@ -2516,23 +2496,22 @@ var file_edgereel_v1_mesh_proto_goTypes = []any{
 var file_edgereel_v1_mesh_proto_depIdxs = []int32{
 	10, // 0: edgereel.v1.Forwarded.principal:type_name -> edgereel.v1.Principal
 	1,  // 1: edgereel.v1.Forwarded.credentials:type_name -> edgereel.v1.Credentials
-	12, // 2: edgereel.v1.RelayedMessages.error:type_name -> edgereel.v1.ForwardedError
-	8,  // 3: edgereel.v1.FindPlayerRequest.order:type_name -> edgereel.v1.PlayerOrder
-	8,  // 4: edgereel.v1.BlockWalletRequest.order:type_name -> edgereel.v1.PlayerOrder
-	12, // 5: edgereel.v1.ForwardedReply.error:type_name -> edgereel.v1.ForwardedError
-	31, // 6: edgereel.v1.ForwardedError.detail:type_name -> edgereel.v1.ErrorDetail
-	17, // 7: edgereel.v1.MarkRequest.marks:type_name -> edgereel.v1.MemberMark
-	17, // 8: edgereel.v1.MarkReply.marks:type_name -> edgereel.v1.MemberMark
-	31, // 9: edgereel.v1.RegistryReply.refusal:type_name -> edgereel.v1.ErrorDetail
-	28, // 10: edgereel.v1.TalliesReply.shards:type_name -> edgereel.v1.ShardTallies
-	30, // 11: edgereel.v1.TalliesReply.times:type_name -> edgereel.v1.EvaluationTimes
-	32, // 12: edgereel.v1.ShardTallies.release:type_name -> edgereel.v1.ShardRelease
-	29, // 13: edgereel.v1.ShardTallies.buckets:type_name -> edgereel.v1.BucketTally
-	14, // [14:14] is the sub-list for method output_type
-	14, // [14:14] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	8,  // 2: edgereel.v1.FindPlayerRequest.order:type_name -> edgereel.v1.PlayerOrder
+	8,  // 3: edgereel.v1.BlockWalletRequest.order:type_name -> edgereel.v1.PlayerOrder
+	12, // 4: edgereel.v1.ForwardedReply.error:type_name -> edgereel.v1.ForwardedError
+	31, // 5: edgereel.v1.ForwardedError.detail:type_name -> edgereel.v1.ErrorDetail
+	17, // 6: edgereel.v1.MarkRequest.marks:type_name -> edgereel.v1.MemberMark
+	17, // 7: edgereel.v1.MarkReply.marks:type_name -> edgereel.v1.MemberMark
+	31, // 8: edgereel.v1.RegistryReply.refusal:type_name -> edgereel.v1.ErrorDetail
+	28, // 9: edgereel.v1.TalliesReply.shards:type_name -> edgereel.v1.ShardTallies
+	30, // 10: edgereel.v1.TalliesReply.times:type_name -> edgereel.v1.EvaluationTimes
+	32, // 11: edgereel.v1.ShardTallies.release:type_name -> edgereel.v1.ShardRelease
+	29, // 12: edgereel.v1.ShardTallies.buckets:type_name -> edgereel.v1.BucketTally
+	13, // [13:13] is the sub-list for method output_type
+	13, // [13:13] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_mesh_proto_init() }

@@ -70,10 +70,7 @@ type HoldResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The node's groups whose version is older than its binary supports. 0 is the
 	// registry.
-	Pending []uint32 `protobuf:"varint,1,rep,packed,name=pending,proto3" json:"pending,omitempty"`
-	// The running edges that do not forward their callers' tokens. Voters reject their
-	// calls after the activation.
-	OutdatedEdges []string `protobuf:"bytes,2,rep,name=outdated_edges,json=outdatedEdges,proto3" json:"outdated_edges,omitempty"`
+	Pending       []uint32 `protobuf:"varint,1,rep,packed,name=pending,proto3" json:"pending,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -115,23 +112,15 @@ func (x *HoldResponse) GetPending() []uint32 {
 	return nil
 }
 
-func (x *HoldResponse) GetOutdatedEdges() []string {
-	if x != nil {
-		return x.OutdatedEdges
-	}
-	return nil
-}
-
 var File_edgereel_v1_upgrade_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_upgrade_proto_rawDesc = "" +
 	"\n" +
 	"\x19edgereel/v1/upgrade.proto\x12\vedgereel.v1\"!\n" +
 	"\vHoldRequest\x12\x12\n" +
-	"\x04held\x18\x01 \x01(\bR\x04held\"O\n" +
+	"\x04held\x18\x01 \x01(\bR\x04held\"(\n" +
 	"\fHoldResponse\x12\x18\n" +
-	"\apending\x18\x01 \x03(\rR\apending\x12%\n" +
-	"\x0eoutdated_edges\x18\x02 \x03(\tR\routdatedEdges2M\n" +
+	"\apending\x18\x01 \x03(\rR\apending2M\n" +
 	"\x0eUpgradeService\x12;\n" +
 	"\x04Hold\x12\x18.edgereel.v1.HoldRequest\x1a\x19.edgereel.v1.HoldResponseB9Z7github.com/edgereel/edgereel/api/edgereel/v1;edgereelv1b\x06proto3"
 

@@ -21,7 +21,9 @@ type RosterConfig struct {
 	Replicas    replica.Set
 	Registry    *registry.Service
 	RegistryLog *plain.Group // nil if this node has no replica of the registry
-	Log         *slog.Logger
+	// Trusts reports whether a node has the rights of a voter.
+	Trusts func(node string) bool
+	Log    *slog.Logger
 }
 
 // Roster reports the leader and the voters of each group. It prefers this node's replicas,
@@ -43,6 +45,41 @@ func NewRoster(cfg RosterConfig) *Roster {
 	return &Roster{RosterConfig: cfg, led: map[uint32]bool{}, stopped: map[uint32]bool{}, troubles: map[uint32]string{}}
 }
 
+// TrustedMembers returns what gossip says about the nodes that have the rights of a
+// voter. Any node can claim in gossip to vote or lead, so nothing may be sent to or taken
+// from a node for that reason alone.
+func TrustedMembers(gossip *membership.Membership, trusts func(node string) bool) []membership.Member {
+	return slices.DeleteFunc(gossip.Members(), func(m membership.Member) bool { return !trusts(m.Node) })
+}
+
+// RaftVoters returns the voters in the configurations of this node's replicas.
+func (ro *Roster) RaftVoters() (voters []string) {
+	if ro.RegistryLog != nil {
+		voters = ro.RegistryLog.Voters()
+	}
+	for _, r := range ro.Replicas {
+		voters = append(voters, r.Group.Voters()...)
+	}
+	slices.Sort(voters)
+	return slices.Compact(voters)
+}
+
+// RelayTargets returns the voters to which an edge relays calls, the healthiest first.
+// If gossip knows no live voter, it returns the presumed ones.
+func (ro *Roster) RelayTargets() []string {
+	var voters []string
+	members := TrustedMembers(ro.Gossip, ro.Trusts)
+	for _, m := range members {
+		if !m.Self && m.State == membership.StateAlive && slices.Contains(m.Roles, string(config.RoleVoter)) {
+			voters = append(voters, m.Node)
+		}
+	}
+	if len(voters) == 0 {
+		return slices.Clone(ro.Registry.Presumed())
+	}
+	return healthiestFirst(voters, members)
+}
+
 // LeaderOf returns the leader of a group, or "" if this node knows none.
 func (ro *Roster) LeaderOf(shard uint32) string {
 	if shard == 0 {
@@ -59,7 +96,7 @@ func (ro *Roster) LeaderOf(shard uint32) string {
 // GossipedLeader returns a live node that claims in gossip to lead a shard, or "". The
 // claim may be out of date.
 func (ro *Roster) GossipedLeader(shard uint32) string {
-	for _, m := range ro.Gossip.Members() {
+	for _, m := range TrustedMembers(ro.Gossip, ro.Trusts) {
 		if m.State == membership.StateAlive && slices.Contains(m.Leads, shard) {
 			return m.Node
 		}
@@ -80,7 +117,7 @@ func (ro *Roster) VotersOf(shard uint32, configured []string) []string {
 		}
 	}
 	var keepers []string
-	members := ro.Gossip.Members()
+	members := TrustedMembers(ro.Gossip, ro.Trusts)
 	for _, m := range members {
 		if m.State == membership.StateAlive && slices.Contains(m.Keeps, shard) {
 			keepers = append(keepers, m.Node)
@@ -89,7 +126,7 @@ func (ro *Roster) VotersOf(shard uint32, configured []string) []string {
 	if len(keepers) > 0 {
 		return healthiestFirst(keepers, members)
 	}
-	return configured
+	return slices.DeleteFunc(slices.Clone(configured), func(node string) bool { return !ro.Trusts(node) })
 }
 
 // RegistryVoters returns the registry's voters as far as this node knows them.
@@ -112,10 +149,11 @@ func (ro *Roster) membersOf(shard uint32) (*consensus.Members, func() []string, 
 	return nil, nil, api.Refuse("not_leader", "this node has no replica of the group")
 }
 
-// AlivePeers lists the other nodes that are alive, the healthiest first.
+// AlivePeers lists the other nodes that are alive and have the rights of a voter, the
+// healthiest first.
 func (ro *Roster) AlivePeers() []string {
 	var alive []string
-	members := ro.Gossip.Members()
+	members := TrustedMembers(ro.Gossip, ro.Trusts)
 	for _, m := range members {
 		if !m.Self && m.State == membership.StateAlive {
 			alive = append(alive, m.Node)
@@ -220,8 +258,8 @@ func (ro *Roster) GossipReplicas() {
 
 // PresumedVoters estimates the registry's voters for a node that has no replica of the
 // registry. It returns the initial voters and the live voter nodes that joined later.
-// Revoked nodes are omitted, and the healthiest nodes come first.
-func PresumedVoters(cfg *config.Config, members []membership.Member, revoked func(node string) bool) []string {
+// Excluded nodes are omitted, and the healthiest nodes come first.
+func PresumedVoters(cfg *config.Config, members []membership.Member, excluded func(node string) bool) []string {
 	voters := slices.Clone(cfg.Registry.Voters)
 	for _, m := range members {
 		founder := slices.Contains(voters, m.Node) || slices.ContainsFunc(cfg.Shards, func(s config.Shard) bool { return slices.Contains(s.Voters, m.Node) })
@@ -229,5 +267,5 @@ func PresumedVoters(cfg *config.Config, members []membership.Member, revoked fun
 			voters = append(voters, m.Node)
 		}
 	}
-	return healthiestFirst(slices.DeleteFunc(voters, revoked), members)
+	return healthiestFirst(slices.DeleteFunc(voters, excluded), members)
 }

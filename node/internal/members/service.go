@@ -103,6 +103,9 @@ func (s *Service) operate(ctx context.Context, req proto.Message) (proto.Message
 		if _, known := s.Roster.Gossip.Member(req.GetNode()); !known {
 			return nil, api.Refuse("unknown_node", "no node %q is known", req.GetNode())
 		}
+		if votes, known := s.Keys.View().Votes(req.GetNode()); known && !votes {
+			return nil, api.Refuse("invalid", "%s joined as an edge or is revoked: use `edgereel cluster invite --role voter`", req.GetNode())
+		}
 		members, voters, err := s.Roster.membersOf(req.GetShard())
 		if err != nil {
 			return nil, err

@@ -12,6 +12,9 @@ import (
 func (s *Service) Status(_ context.Context, req *edgereelv1.StatusRequest) (*edgereelv1.StatusResponse, error) {
 	res := &edgereelv1.StatusResponse{Cluster: s.Config.Cluster, Node: s.Config.Node, Region: s.Config.Region, Version: s.Build, Held: s.Hold.held()}
 	for _, m := range s.Roster.Gossip.Members() {
+		if !s.Roster.Trusts(m.Node) {
+			m.Leads = nil
+		}
 		res.Members = append(res.Members, &edgereelv1.Member{
 			Node: m.Node, Region: m.Region, Roles: m.Roles, State: string(m.State), ApiAddress: m.Public, MeshAddress: m.Mesh,
 			Leads: m.Leads, LoadPercent: m.LoadPercent, RoundTripUs: uint32(m.RTT.Microseconds()), Version: m.Build, Draining: &m.Draining,

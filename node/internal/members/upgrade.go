@@ -63,7 +63,10 @@ func (h Hold) set(held bool) error {
 type UpgradeService struct {
 	Versions Hold
 	Roster   *Roster
-	Log      *slog.Logger
+	// RestrictEdges completes the activation of ledger version 6, and reports whether it
+	// is complete.
+	RestrictEdges func(context.Context) (bool, error)
+	Log           *slog.Logger
 }
 
 // Hold blocks or allows the activation of a newer ledger version, and lists the groups
@@ -82,8 +85,16 @@ func (u UpgradeService) Hold(ctx context.Context, req *edgereelv1.HoldRequest) (
 			res.Pending = append(res.Pending, s.ID)
 		}
 	}
-	if u.Roster.RegistryLog != nil && !u.Roster.Registry.State().Activated() {
+	if u.Roster.RegistryLog != nil && (!u.Roster.Registry.State().Activated() || !req.GetHeld() && !u.edgesRestricted(ctx)) {
 		res.Pending = append(res.Pending, 0)
 	}
 	return res, nil
+}
+
+func (u UpgradeService) edgesRestricted(ctx context.Context) bool {
+	done, err := u.RestrictEdges(ctx)
+	if err != nil {
+		u.Log.WarnContext(ctx, "edges are not restricted yet", "error", err)
+	}
+	return done
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/internal/provision"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/internal/access"
 	"github.com/edgereel/edgereel/node/registry"
 )
 
@@ -80,6 +81,8 @@ func (c *trio) start(nodes ...string) {
 		c.must(err)
 		c.must(store.ReadIdentity())
 		c.nodes[node] = &Service{Store: store, Registry: c.registry, Follows: func() bool { return true }, Members: c, Mesh: line{c, node}, Rand: rand.Reader}
+		c.nodes[node].RaftVoters = c.Voters
+		c.nodes[node].Trusts = access.NewPolicy(store, func(string) bool { return false }, slog.New(slog.DiscardHandler)).Trusts
 	}
 }
 

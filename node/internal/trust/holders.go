@@ -38,10 +38,14 @@ func (s *Service) GetTrust(ctx context.Context, _ *edgereelv1.GetTrustRequest) (
 	r := s.Store.View().Record()
 	res := &edgereelv1.GetTrustResponse{TrustSeq: r.Seq}
 	for _, st := range s.askLive(ctx) {
-		res.Nodes = append(res.Nodes, &edgereelv1.TrustedNode{Node: st.node, CertificateExpiresAtMs: st.ExpiresAtMS, Behind: st.behind(r.RotatedSeq)})
+		behind := st.behind(r.RotatedSeq)
+		if behind == "" && st.isOutdatedEdge() {
+			behind = outdatedEdge
+		}
+		res.Nodes = append(res.Nodes, &edgereelv1.TrustedNode{Node: st.node, CertificateExpiresAtMs: st.ExpiresAtMS, Behind: behind})
 	}
 	for _, k := range r.Keys {
-		res.Keys = append(res.Keys, &edgereelv1.TrustKey{KeyId: k.ID, Kind: k.Kind, State: k.State, SinceMs: k.SinceMS})
+		res.Keys = append(res.Keys, s.keyMessage(k))
 	}
 	for _, node := range slices.Sorted(maps.Keys(r.Invitations)) {
 		if i := r.Invitations[node]; !i.Expired(s.Store.Now()) {

@@ -115,6 +115,7 @@ func (s *Service) Join(ctx context.Context, req *edgereelv1.JoinRequest) (res *e
 		}
 		i.UsedBy, i.Earlier = request.RawSubjectPublicKeyInfo, nil
 		next.Invitations[node], next.Nodes[node] = i, i.Number
+		next.Voters[node] = i.Votes()
 		delete(next.Out, node)
 		res, err = s.welcome(v, node, i, request.PublicKey)
 		return err

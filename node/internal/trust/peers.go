@@ -14,6 +14,7 @@ import (
 	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/internal/provision"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/internal/access"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -26,11 +27,13 @@ type question struct {
 	// After asks for the node's trust record, if the record's Seq is greater than
 	// *After.
 	After *uint64 `json:"after,omitempty"`
-	// Proof asks for the cluster's secret keys. It proves that the caller already has
-	// the seed key ring; see seeds.Ring.Proof.
+	// Proof asks for the cluster's secret keys, which only a voter receives. It shows
+	// that the caller has this cluster's seed key ring; see seeds.Ring.Proof.
 	Proof []byte `json:"proof,omitempty"`
 	// Renew is the caller's certificate in DER, and requests its renewal.
 	Renew []byte `json:"renew,omitempty"`
+	// NewKey asks that the renewed certificate be for a new key. v0.2.0 ignores it.
+	NewKey *keystore.KeyChange `json:"new_key,omitempty"`
 }
 
 type answer struct {
@@ -42,6 +45,8 @@ type answer struct {
 	Outdated    bool  `json:"outdated,omitempty"`
 	ExpiresAtMS int64 `json:"expires_at_ms"`
 	NowMS       int64 `json:"now_ms"`
+	// ForwardsTokens is false in a response from v0.2.0.
+	ForwardsTokens bool `json:"forwards_tokens,omitempty"`
 
 	Record  json.RawMessage   `json:"record,omitempty"`
 	Secrets map[string][]byte `json:"secrets,omitempty"`
@@ -67,18 +72,20 @@ func (s *Service) answer(ctx context.Context, peer string, q question) (a answer
 	if v.Unfit != nil {
 		return a, v.Unfit
 	}
-	a.NowMS = s.Store.Now().UnixMilli()
+	a.NowMS, a.ForwardsTokens = s.Store.Now().UnixMilli(), true
 	a.Votes, a.Lacks, a.Outdated, a.ExpiresAtMS = v.Ring != nil, v.MissingSecrets(), v.Outdated(v.Credentials.Leaf()), v.Credentials.NotAfter().UnixMilli()
 	switch {
 	case q.After != nil && *q.After < v.Record().Seq && v.Record().Origin != keystore.FromUncheckedFile:
 		a.Record, err = json.Marshal(v.Record())
+	case q.Proof != nil && !s.Trusts(peer):
+		return a, access.Forbidden(peer, "the cluster's secrets")
 	case q.Proof != nil && v.Ring != nil:
 		if want, err := v.Ring.Proof(peer); err != nil || !hmac.Equal(want, q.Proof) {
 			return a, fmt.Errorf("the first key in keys.seeds of %s is not that of %s", peer, s.Store.Config().Node)
 		}
 		a.Secrets = v.NeededSecrets()
 	case q.Renew != nil:
-		a.Renewed, err = s.renewFor(ctx, peer, q.Renew)
+		a.Renewed, err = s.renewFor(ctx, peer, q.Renew, q.NewKey)
 	}
 	return a, err
 }
@@ -96,6 +103,7 @@ func (s *Service) ask(ctx context.Context, node string, q question, limit time.D
 	if err == nil {
 		err = json.Unmarshal(body, &a)
 	}
+	a.Votes = a.Votes && s.Trusts(node)
 	return a, err
 }
 

@@ -31,6 +31,7 @@ func lifeOf(cert *x509.Certificate) time.Duration {
 func (s *Service) renewal() func(context.Context) error {
 	var failed error
 	var again, rested time.Time
+	var key pendingKey
 	return func(ctx context.Context) error {
 		if s.Store.View().Unfit != nil {
 			// Validate the certificate again. It may have been rejected only because
@@ -50,7 +51,7 @@ func (s *Service) renewal() func(context.Context) error {
 			return failed
 		}
 		var chain []byte
-		if chain, failed = s.renew(ctx, cert); failed == nil {
+		if chain, failed = s.renew(ctx, v, &key); failed == nil {
 			if failed = s.Store.SaveCertificate(chain); failed != nil {
 				// Back off, because every renewal writes the whole trust record to the
 				// registry's Raft log.
@@ -64,10 +65,27 @@ func (s *Service) renewal() func(context.Context) error {
 	}
 }
 
-func (s *Service) renew(ctx context.Context, cert *x509.Certificate) ([]byte, error) {
+// pendingKey is the key that is to replace that of a certificate. All attempts to renew
+// the certificate share it, so that they leave only one file.
+type pendingKey struct {
+	replaces *x509.Certificate
+	change   *keystore.KeyChange
+}
+
+func (s *Service) renew(ctx context.Context, v *keystore.View, key *pendingKey) ([]byte, error) {
+	cert := v.Credentials.Leaf()
+	// Until edges are restricted, this node may be rolled back to v0.2.0, which reads
+	// only identity.key.
+	if v.RestrictsEdges() && !cert.Equal(key.replaces) {
+		change, err := s.Store.NewKeyChange(v)
+		if err != nil {
+			return nil, err
+		}
+		*key = pendingKey{cert, change}
+	}
 	failed := errors.New("no voter has renewed it")
 	for _, voter := range s.liveVoters() {
-		a, err := s.ask(ctx, voter, question{Renew: cert.Raw}, changeTimeout)
+		a, err := s.ask(ctx, voter, question{Renew: cert.Raw, NewKey: key.change}, changeTimeout)
 		if err == nil {
 			return a.Renewed, nil
 		}
@@ -80,12 +98,18 @@ func (s *Service) liveVoters() []string {
 	return slices.DeleteFunc(s.Members.Voters(), func(voter string) bool { return !s.alive(voter) })
 }
 
-// renewFor reissues a peer's valid certificate with the same key, names, generation
-// and lifetime.
-func (s *Service) renewFor(ctx context.Context, peer string, der []byte) (chain []byte, err error) {
+// renewFor reissues a peer's valid certificate with the same names, generation and
+// lifetime. It keeps the key only if newKey is nil.
+func (s *Service) renewFor(ctx context.Context, peer string, der []byte, newKey *keystore.KeyChange) (chain []byte, err error) {
 	cert, err := x509.ParseCertificate(der)
 	if err != nil {
 		return nil, err
+	}
+	public := cert.PublicKey
+	if newKey != nil {
+		if public, err = newKey.Verify(cert); err != nil {
+			return nil, err
+		}
 	}
 	if err := s.checkClock(s.askAll(ctx, s.liveVoters(), question{})); err != nil {
 		return nil, err
@@ -104,11 +128,12 @@ func (s *Service) renewFor(ctx context.Context, peer string, der []byte) (chain 
 		}
 		chain, err = v.Sign(transport.IssueConfig{
 			Identity: id, Generation: transport.GenerationOf(cert), NotBefore: now.Add(-provision.Slack), NotAfter: now.Add(lifeOf(cert)),
+			Voter: transport.CertifiesVoter(cert) || next.Voters[peer],
 			// Leave out localhost and the loopback addresses, because the CA adds them
 			// when it signs.
 			DNSNames: slices.DeleteFunc(slices.Clone(cert.DNSNames), func(name string) bool { return name == "localhost" }),
 			IPs:      slices.DeleteFunc(slices.Clone(cert.IPAddresses), func(ip net.IP) bool { return ip.Equal(net.IPv4(127, 0, 0, 1)) || ip.Equal(net.IPv6loopback) }),
-		}, cert.PublicKey)
+		}, public)
 		next.NoteRenewed(peer, chain, now)
 		return err
 	})

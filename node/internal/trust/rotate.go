@@ -9,11 +9,13 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/transport"
 )
 
 // Rotate advances a key rotation by one step, once every node has applied the previous
@@ -34,7 +36,11 @@ func (s *Service) rotate(ctx context.Context, e keystore.Event, req *edgereelv1.
 	if err != nil {
 		return nil, err
 	}
-	switch next := v.Record().Rotations[kind] + 1; {
+	switch next, life := v.Record().Rotations[kind]+1, formerLife(req); {
+	case life != 0 && (kind != keystore.KindTokens || life < time.Hour):
+		return nil, api.Refuse("invalid", "only a former token key has a lifetime, of at least one hour: `edgereel cluster revoke token-key` ends it at once")
+	case life != 0 && !s.Registry.State().AtLedger6():
+		return nil, api.Refuse("not_activated", "former token keys cannot expire under the rules of an earlier release")
 	case req.GetRotation() == 0:
 		return &edgereelv1.RotateResponse{Rotation: next}, nil
 	case req.GetRotation() > next:
@@ -59,13 +65,16 @@ func (s *Service) rotationStep(ctx context.Context, v *keystore.View, e keystore
 	case waits != "":
 		return &edgereelv1.RotateResponse{Progress: "waiting: " + waits}, nil
 	case r.Rotations[kind] >= req.GetRotation() && r.Find(kind, keystore.Active) != nil:
-		return &edgereelv1.RotateResponse{Done: true, KeyId: r.Find(kind, keystore.Active).ID}, nil
+		return &edgereelv1.RotateResponse{Done: true, KeyId: r.Find(kind, keystore.Active).ID, FormerKeys: s.formerTokenKeys(r, kind)}, nil
 	default:
 		if wrong := s.checkClock(all); wrong != nil && kind == keystore.KindAuthority {
 			return &edgereelv1.RotateResponse{Progress: fmt.Sprint("waiting: ", wrong)}, nil
 		}
 		if k, err = s.advance(v, next, kind); err != nil {
 			return nil, err
+		}
+		if kind == keystore.KindTokens && k.State == keystore.Active && s.Registry.State().AtLedger6() {
+			v.ExpireFormerKeys(next, s.Store.Now(), formerLife(req))
 		}
 		k.SinceMS, e.Action = s.Store.Now().UnixMilli(), "key "+k.State
 	}
@@ -74,6 +83,32 @@ func (s *Service) rotationStep(ctx context.Context, v *keystore.View, e keystore
 		return &edgereelv1.RotateResponse{Progress: "waiting: " + err.Error()}, nil
 	}
 	return &edgereelv1.RotateResponse{KeyId: k.ID, Progress: e.Action + ": " + e.About}, err
+}
+
+func formerLife(req *edgereelv1.RotateRequest) time.Duration {
+	return time.Duration(req.GetFormerTtlSeconds()) * time.Second
+}
+
+// formerTokenKeys lists the keys that are still accepted after a rotation of tokens.
+func (s *Service) formerTokenKeys(r *keystore.Record, kind string) (keys []*edgereelv1.TrustKey) {
+	for _, k := range r.Keys {
+		if m := s.keyMessage(k); kind == keystore.KindTokens && k.Kind == kind && m.GetState() == keystore.Former {
+			keys = append(keys, m)
+		}
+	}
+	return keys
+}
+
+func (s *Service) keyMessage(k keystore.Key) *edgereelv1.TrustKey {
+	m := &edgereelv1.TrustKey{KeyId: k.ID, Kind: k.Kind, State: k.State, SinceMs: k.SinceMS}
+	switch {
+	case k.State != keystore.Former:
+	case k.Expired(s.Store.Now()):
+		m.State, m.SinceMs = keystore.Retired, k.ExpiresAtMS
+	default:
+		m.ExpiresAtMs = k.ExpiresAtMS
+	}
+	return m
 }
 
 // waitsFor describes the nodes that have not caught up with the given version of the
@@ -181,7 +216,9 @@ func (s *Service) newAuthority(v *keystore.View, k *keystore.Key) (secret []byte
 	if err != nil {
 		return nil, err
 	}
-	next, err := provision.NewAuthority(present.Cluster(), s.Store.Now())
+	cfg := provision.AuthorityOf(present.Cluster(), s.Store.Now())
+	cfg.TrustsEdges = !v.RestrictsEdges()
+	next, err := transport.NewAuthority(cfg)
 	if err != nil {
 		return nil, err
 	}

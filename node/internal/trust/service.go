@@ -46,8 +46,12 @@ type Service struct {
 	Registry *registry.Service
 	// Follows reports whether this node votes in the registry and knows its leader.
 	Follows func() bool
-	Members Members
-	Mesh    registry.Caller
+	// Trusts reports whether a node has the rights of a voter. RaftVoters returns a new
+	// list of the voters in the configurations of this node's replicas.
+	Trusts     func(node string) bool
+	RaftVoters func() []string
+	Members    Members
+	Mesh       registry.Caller
 	// Apply makes the node use the Store's current keys and certificates. Fatal stops
 	// a node that has been revoked.
 	Apply  func()
@@ -65,6 +69,8 @@ func (s *Service) Run(ctx context.Context) {
 	jobs.Go(func() { s.repeat(ctx, "store keys", s.keep) })
 	jobs.Go(func() { s.repeat(ctx, "renew the certificate", s.renewal()) })
 	jobs.Go(func() { s.repeat(ctx, "admit invited nodes", s.admit) })
+	jobs.Go(func() { s.repeat(ctx, "record the voters", s.recordVoters) })
+	jobs.Go(func() { s.repeat(ctx, "restrict edges", s.restriction()) })
 	for logged := s.Store.SavedSeq(); ; {
 		state, changed := s.Registry.Changed()
 		if err := s.takeFrom(state); err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/client"
@@ -12,7 +13,8 @@ import (
 // clusterRotate is `edgereel cluster rotate`.
 type clusterRotate struct {
 	trustFlags
-	Kind string `arg:"" help:"Key to rotate: ${enum}." enum:"authority,seeds,tokens,directory"`
+	Kind      string        `arg:"" help:"Key to rotate: ${enum}." enum:"authority,seeds,tokens,directory"`
+	FormerFor time.Duration `help:"For tokens: how long former keys stay valid, at least 1h. The default is 90 days, or until the last token that the cluster has issued with a key expires." placeholder:"DURATION"`
 }
 
 // rotateReport is the --json output of cluster rotate.
@@ -20,6 +22,21 @@ type rotateReport struct {
 	Schema int    `json:"schema"`
 	Kind   string `json:"kind"`
 	KeyID  string `json:"key_id"` // the id of the key that is now active
+	// FormerKeys lists the token keys that are still accepted.
+	FormerKeys []formerKeyReport `json:"former_keys,omitempty"`
+}
+
+type formerKeyReport struct {
+	KeyID       string `json:"key_id"`
+	ExpiresAtMS int64  `json:"expires_at_ms"` // 0 if the key does not expire
+}
+
+// Validate rejects a lifetime that the request cannot express.
+func (c *clusterRotate) Validate() error {
+	if c.FormerFor != 0 && (c.Kind != "tokens" || c.FormerFor < time.Hour || c.FormerFor > 100*365*24*time.Hour) {
+		return errors.New("--former-for applies only to tokens, and must be between 1h and 100 years")
+	}
+	return nil
 }
 
 // Help is shown by --help.
@@ -27,13 +44,14 @@ func (*clusterRotate) Help() string {
 	return `Replaces a key without interrupting play. Each step waits for every voter and every
 live node, and prints which nodes it is waiting for.
 
-  authority  The CA. Nodes trust the new CA, get certificates from it,
-             and then drop the old CA. Clients that trust only the old
-             CA keep working for three rotations.
+  authority  The CA. Nodes trust the new CA, get new private keys and
+             certificates, and then drop the old CA. Clients that trust
+             only the old CA keep working for three rotations. Rotate it
+             first when somebody with access has left.
   seeds      New sessions use the new key. Former keys still decrypt the
              seeds that they encrypted.
-  tokens     New tokens use the new key. To invalidate the former key,
-             use edgereel cluster revoke.
+  tokens     New tokens use the new key. The former key stays valid until
+             it expires, or until edgereel cluster revoke token-key.
   directory  New players' identities use the new key.
 
 Exit codes: 0 done, 1 rejected or timed out (run it again), 2 usage.
@@ -46,7 +64,7 @@ Examples:
 // Run advances the key rotation step by step until the key is replaced.
 func (c *clusterRotate) Run(ctx context.Context, std *streams) error {
 	return c.with(ctx, std, func(ctx context.Context, h *changer) error {
-		req := &edgereelv1.RotateRequest{Kind: c.Kind, Person: c.Person, Reason: c.Reason}
+		req := &edgereelv1.RotateRequest{Kind: c.Kind, Person: c.Person, Reason: c.Reason, FormerTtlSeconds: uint32(c.FormerFor / time.Second)}
 		report := rotateReport{Schema: 1, Kind: c.Kind}
 		err := h.until(ctx, func(n *client.NodeCaller) (bool, error) {
 			res, err := n.Rotate(ctx, req)
@@ -54,6 +72,9 @@ func (c *clusterRotate) Run(ctx context.Context, std *streams) error {
 				return false, err
 			}
 			req.Rotation, report.KeyID = res.GetRotation(), res.GetKeyId()
+			for _, k := range res.GetFormerKeys() {
+				report.FormerKeys = append(report.FormerKeys, formerKeyReport{k.GetKeyId(), k.GetExpiresAtMs()})
+			}
 			if res.GetProgress() != "" {
 				h.tell("%s", res.GetProgress())
 			}
@@ -61,6 +82,13 @@ func (c *clusterRotate) Run(ctx context.Context, std *streams) error {
 		})
 		if err != nil {
 			return partly(err)
+		}
+		for _, k := range report.FormerKeys {
+			until := "it is revoked"
+			if k.ExpiresAtMS != 0 {
+				until = timeOf(k.ExpiresAtMS)
+			}
+			h.tell("former key %s can still sign valid tokens until %s: `edgereel cluster revoke token-key %[1]s` ends it now", k.KeyID, until)
 		}
 		if c.JSON {
 			return printJSON(std.out, report)

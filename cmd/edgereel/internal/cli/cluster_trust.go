@@ -75,10 +75,11 @@ type trustNodeReport struct {
 }
 
 type trustKeyReport struct {
-	KeyID   string `json:"key_id"`
-	Kind    string `json:"kind"`
-	State   string `json:"state"` // staged, active, former or ended
-	SinceMS int64  `json:"since_ms"`
+	KeyID       string `json:"key_id"`
+	Kind        string `json:"kind"`
+	State       string `json:"state"` // staged, active, former or ended
+	SinceMS     int64  `json:"since_ms"`
+	ExpiresAtMS int64  `json:"expires_at_ms,omitempty"` // when a former token key stops being accepted
 }
 
 type invitationReport struct {
@@ -131,7 +132,7 @@ func newTrustReport(res *edgereelv1.GetTrustResponse) trustReport {
 		r.Nodes = append(r.Nodes, trustNodeReport{n.GetNode(), n.GetCertificateExpiresAtMs(), n.GetBehind()})
 	}
 	for _, k := range res.GetKeys() {
-		r.Keys = append(r.Keys, trustKeyReport{k.GetKeyId(), k.GetKind(), k.GetState(), k.GetSinceMs()})
+		r.Keys = append(r.Keys, trustKeyReport{k.GetKeyId(), k.GetKind(), k.GetState(), k.GetSinceMs(), k.GetExpiresAtMs()})
 	}
 	for _, i := range res.GetInvitations() {
 		r.Invitations = append(r.Invitations, invitationReport{i.GetNode(), i.GetRole(), i.GetExpiresAtMs(), i.GetUsed()})
@@ -163,6 +164,9 @@ func (r trustReport) print(out io.Writer, last uint) error {
 		fmt.Fprintln(table, "\nKEY\tKIND\tSTATE\tSINCE")
 	}
 	for _, k := range r.Keys {
+		if k.ExpiresAtMS != 0 {
+			k.State += " until " + timeOf(k.ExpiresAtMS)
+		}
 		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", k.KeyID, k.Kind, k.State, timeOf(k.SinceMS))
 	}
 	events := r.Events[len(r.Events)-int(min(last, uint(len(r.Events)))):]
