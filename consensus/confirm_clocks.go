@@ -9,9 +9,9 @@ import (
 
 // confirm is a ConfirmClocks request for the proposer goroutine.
 type confirm struct {
-	ctx    context.Context
-	reason string
-	done   chan confirmed
+	ctx  context.Context
+	from wallet.Meta
+	done chan confirmed
 }
 
 type confirmed struct {
@@ -24,10 +24,15 @@ type confirmed struct {
 // reason. It is idempotent. It works only on the leader, and only if a majority of the
 // clocks is close to the leader's.
 func (g *Group) ConfirmClocks(ctx context.Context, reason string) (wallet.Result, error) {
-	if reason == "" {
+	return g.ConfirmClocksAs(ctx, wallet.Meta{Actor: "operator", Reason: reason})
+}
+
+// ConfirmClocksAs is like ConfirmClocks, but also records who confirmed them.
+func (g *Group) ConfirmClocksAs(ctx context.Context, from wallet.Meta) (wallet.Result, error) {
+	if from.Reason == "" {
 		return wallet.Result{}, &wallet.Refusal{Effect: wallet.NotApplied, Code: wallet.CodeInvalid, Detail: "a reason is required to confirm the clocks"}
 	}
-	c := confirm{ctx: ctx, reason: reason, done: make(chan confirmed, 1)}
+	c := confirm{ctx: ctx, from: from, done: make(chan confirmed, 1)}
 	select {
 	case g.confirms <- c:
 		said := <-c.done
@@ -50,7 +55,7 @@ func (p *proposer) confirm(c confirm) (wallet.Result, error) {
 	if err := p.checkClocks(r); err != nil {
 		return wallet.Result{}, p.group.retryable(CodeNotReady, err)
 	}
-	res, err := p.commitClocks(r, wallet.Meta{Actor: "operator", Reason: c.reason})
+	res, err := p.commitClocks(r, c.from)
 	if refusal := (*wallet.Refusal)(nil); err == nil || errors.As(err, &refusal) {
 		return res, err
 	}

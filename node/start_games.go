@@ -184,12 +184,14 @@ func (n *Node) newStudioService() (*catalog.StudioService, error) {
 	}
 	p, err := push.New(push.Config{
 		Blobs: n.blobs, Registry: n.registry, Gate: gate, FloorRTP: n.cfg.Limits.FloorRTP, MarginRTP: n.cfg.Limits.RTPMargin, AwaitMeter: n.distribution().AwaitMeter,
-		Rand: n.opts.Rand, Now: n.now, Logger: n.log,
+		Quota: push.QuotaOf(n.cfg.Limits),
+		Rand:  n.opts.Rand, Now: n.now, Logger: n.log,
 	})
 	if err != nil {
 		return nil, err
 	}
 	return &catalog.StudioService{
+		ByToken: n.approvals().ByToken,
 		Service: p, Registry: n.registry, Releases: n.releases, Blobs: n.blobs, Tallies: n.tallies, Distribution: n.distribution(), Log: n.log,
 	}, nil
 }

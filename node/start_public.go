@@ -21,7 +21,7 @@ import (
 )
 
 func (n *Node) startPublic() error {
-	auditor := &audit.Service{Node: n.cfg.Node, Modules: n.releases, Seeds: n.keys}
+	auditor := &audit.Service{Node: n.cfg.Node, Modules: n.releases, Seeds: n.keys, Operator: gateway.AuditedOperator}
 	for _, s := range n.cfg.Votes() {
 		r := n.replicas[s.ID]
 		auditor.Replicas = append(auditor.Replicas, audit.Replica{Shard: s.ID, State: r.Group, Journal: r.Journal})
@@ -44,6 +44,7 @@ func (n *Node) startPublic() error {
 	if n.keys.Issuer() == nil {
 		n.log.Info("this node can verify tokens but cannot issue them")
 	}
+	n.startStaff(&cfg)
 	g := gateway.New(cfg)
 	n.gateway = g
 	n.gatewayStarted.Store(true)

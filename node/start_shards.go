@@ -149,7 +149,8 @@ func (n *Node) newLeaderService(r *replica.Replica) (service *leader.Service) {
 	service = leader.New(leader.Config{
 		Node: n.cfg.Node, Shard: r.Shard, Group: r.Group, Journal: r.Journal, Modules: n.releases,
 		Seeds: n.keys, Directory: n.keys, Metrics: n.tel.Metrics, Now: n.now, Rand: n.opts.Rand, Logger: n.log,
-		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Freeze: r.Group.Freeze, ConfirmClocks: r.Group.ConfirmClocks,
+		MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Freeze: r.Group.Freeze, ConfirmClocksAs: r.Group.ConfirmClocksAs,
+		Tokens: n.keys, ByToken: n.approvals().ByToken,
 		Backlogged: r.Group.Backlogged, MaxWait: func() time.Duration { return time.Duration(n.maxWait.Load()) },
 		Fetch: n.releases.Want, Times: n.times,
 		GiveAway: func() { n.wg.Go(func() { n.peers.TransferIfMissing(n.ctx, r, service.Overdue(), n.log) }) },

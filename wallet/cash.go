@@ -64,8 +64,13 @@ func (s *Shard) cashAccount(operator string, wallet ID, id string) (*account, er
 
 // needsSecond returns a refusal if the operator requires dual approval and the request
 // does not name two different people.
-func (s *Shard) needsSecond(operator, actor, approver string) error {
-	if p := s.operators[operator]; p != nil && p.SecondApprover && (actor == "" || approver == "" || approver == actor) {
+func (s *Shard) needsSecond(operator string, from Meta, approver string, verified bool) error {
+	switch p := s.operators[operator]; {
+	case p == nil || !p.SecondApprover:
+		return nil
+	case s.RequiresTokens() && (!verified || from.Holder() == ""):
+		return refuse(CodeSecondApprover, "the operator's profile requires a second approver, who must approve the payment with a personal token")
+	case from.Actor == "" || approver == "" || approver == from.Actor, s.version >= versionActors && from.RequestedBy(approver):
 		return refuse(CodeSecondApprover, "the operator's profile requires a second approver")
 	}
 	return nil

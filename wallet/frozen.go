@@ -13,8 +13,9 @@ var ErrReleased = errors.New("frozen state was released")
 // which need not be the shard's owner. The shard copies shared memory before it writes
 // to it, so retaining a Frozen costs as much memory as has changed since the freeze.
 type Frozen struct {
-	head      Head
-	setBackMS int64
+	head       Head
+	setBackMS  int64
+	byTokenSeq uint64
 	// start is the encoded beginning of the snapshot: the header and the small
 	// sections that precede the large, streamed collections.
 	start []byte
@@ -52,7 +53,7 @@ func (s *Shard) Freeze() *Frozen {
 
 // image is like Freeze, but the view is valid only until the next entry is applied.
 func (s *Shard) image() *Frozen {
-	f := &Frozen{head: s.Head(), setBackMS: s.setBackMS}
+	f := &Frozen{head: s.Head(), setBackMS: s.setBackMS, byTokenSeq: s.byTokenSeq}
 	if s.version < versionPacked {
 		f.start, f.whole = s.oldSnapshot(), true
 		return f

@@ -18,7 +18,17 @@ var update = flag.Bool("update", false, "write golden files and histories instea
 
 // samples is one operation of each kind with every field set.
 func samples() []wallet.Op {
-	return slices.Concat(samplesV1(), samplesV2(), samplesV3(), samplesV5())
+	return slices.Concat(samplesV1(), samplesV2(), samplesV3(), samplesV5(), samplesV6())
+}
+
+// samplesV6 are operations with the parts that version 6 added.
+func samplesV6() []wallet.Op {
+	meta := personal("bob")
+	c := wallet.Cash{Meta: meta, Operator: operator, Wallet: walletID(7), TransactionID: "txn-1", AmountMinor: 12_345, Currency: "EUR", Approver: "ann", ApproverVerified: true}
+	return []wallet.Op{
+		&wallet.Deposit{Cash: c}, &wallet.Withdraw{Cash: c}, &wallet.RequireTokens{Meta: meta},
+		&wallet.Reverse{Meta: meta, Operator: operator, Wallet: walletID(7), TransactionID: "txn-2", Original: "txn-1", Approver: "ann", ApproverVerified: true},
+	}
 }
 
 // samplesV5 are operations with the parts that version 5 added.
@@ -160,7 +170,7 @@ func TestSamples_AreComplete(t *testing.T) {
 // An operation that says what a build does not know would stop that build's replicas: it may
 // go into an entry only once all of them know it.
 func TestVersionOf_WhatAnOperationSays(t *testing.T) {
-	for version, ops := range map[uint8][]wallet.Op{1: samplesV1(), 2: samplesV2(), 3: samplesV3(), 5: samplesV5()} {
+	for version, ops := range map[uint8][]wallet.Op{1: samplesV1(), 2: samplesV2(), 3: samplesV3(), 5: samplesV5(), 6: samplesV6()} {
 		for _, op := range ops {
 			if got := wallet.VersionOf(op); got != version {
 				t.Errorf("%s %+v needs version %d, want %d", op.Kind(), op, got, version)
@@ -385,4 +395,18 @@ func wrapHex(b []byte) []byte {
 		text = text[n:]
 	}
 	return out.Bytes()
+}
+
+func TestGolden_V6(t *testing.T) {
+	goldenOps(t, "v6", samplesV6())
+	w := fairWorld(t)
+	w.must(&wallet.Activate{Version: 6}, &wallet.RequireTokens{})
+	b := golden(t, "v6", "snapshot", w.s.Snapshot())
+	s, err := wallet.Restore(b)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !s.RequiresTokens() || !bytes.Equal(s.Snapshot(), b) || !bytes.Equal(w.s.Snapshot(), b) {
+		t.Error("the snapshot's encoding has changed")
+	}
 }

@@ -15,7 +15,7 @@ import (
 //   - Version 4 omits empty fields from results, and writes transaction keys to
 //     snapshots in chronological order.
 //   - Version 5 adds CommitSeed, Block, and optional wallet fields such as debt.
-//   - Version 6 adds approvers who are authenticated by their tokens.
+//   - Version 6 adds RequireTokens, and approvers who are authenticated by a token.
 const Version uint8 = 6
 
 // versionReleases is the first ledger version with the Release operation and with
@@ -35,59 +35,65 @@ const versionBrief = 4
 // player blocks, debts, and stake limits by currency.
 const versionFair = 5
 
+// versionActors is the first version that distinguishes an authenticated approver from
+// a name in a request.
+const versionActors = 6
+
 // Kind identifies the type of an operation. The values are stored in the log, and are
 // never changed or reused.
 type Kind uint8
 
 // Kinds of operations.
 const (
-	KindGenesis      Kind = 1
-	KindClock        Kind = 2
-	KindActivate     Kind = 3
-	KindOperator     Kind = 4
-	KindCatalogue    Kind = 5
-	KindClaim        Kind = 6
-	KindErase        Kind = 7
-	KindOpenWallet   Kind = 8
-	KindDeposit      Kind = 9
-	KindWithdraw     Kind = 10
-	KindReverse      Kind = 11
-	KindOpenSession  Kind = 12
-	KindPlay         Kind = 13
-	KindIncident     Kind = 14
-	KindCloseSession Kind = 15
-	KindResolve      Kind = 16
-	KindRead         Kind = 17
-	KindRelease      Kind = 18
-	KindNewEpoch     Kind = 19
-	KindCommitSeed   Kind = 20
-	KindBlock        Kind = 21
+	KindGenesis       Kind = 1
+	KindClock         Kind = 2
+	KindActivate      Kind = 3
+	KindOperator      Kind = 4
+	KindCatalogue     Kind = 5
+	KindClaim         Kind = 6
+	KindErase         Kind = 7
+	KindOpenWallet    Kind = 8
+	KindDeposit       Kind = 9
+	KindWithdraw      Kind = 10
+	KindReverse       Kind = 11
+	KindOpenSession   Kind = 12
+	KindPlay          Kind = 13
+	KindIncident      Kind = 14
+	KindCloseSession  Kind = 15
+	KindResolve       Kind = 16
+	KindRead          Kind = 17
+	KindRelease       Kind = 18
+	KindNewEpoch      Kind = 19
+	KindCommitSeed    Kind = 20
+	KindBlock         Kind = 21
+	KindRequireTokens Kind = 22
 )
 
 // kinds is the table of ledger operations. Everything else about an operation is in its
 // op_*.go file. An unknown kind has the zero row.
 var kinds = [math.MaxUint8 + 1]kindInfo{
-	KindGenesis:      {"genesis", typeOf[Genesis](), 1, unkeyed},
-	KindClock:        {"clock", typeOf[Clock](), 1, unkeyed},
-	KindActivate:     {"activate", typeOf[Activate](), 1, unkeyed},
-	KindOperator:     {"operator", typeOf[Operator](), 1, unkeyed},
-	KindCatalogue:    {"catalogue", typeOf[Catalogue](), 1, unkeyed},
-	KindClaim:        {"claim", typeOf[Claim](), 1, keyed},
-	KindErase:        {"erase", typeOf[Erase](), 1, unkeyed},
-	KindOpenWallet:   {"open_wallet", typeOf[OpenWallet](), 1, unkeyed},
-	KindDeposit:      {"deposit", typeOf[Deposit](), 1, keyed},
-	KindWithdraw:     {"withdraw", typeOf[Withdraw](), 1, keyed},
-	KindReverse:      {"reverse", typeOf[Reverse](), 1, keyed},
-	KindOpenSession:  {"open_session", typeOf[OpenSession](), 1, keyed},
-	KindPlay:         {"play", typeOf[Play](), 1, keyed},
-	KindIncident:     {"incident", typeOf[Incident](), 1, keyed},
-	KindCloseSession: {"close_session", typeOf[CloseSession](), 1, keyed},
-	KindResolve:      {"resolve", typeOf[Resolve](), 1, keyed},
-	KindRead:         {"read", typeOf[Read](), 1, unkeyed},
-	KindRelease:      {"release", typeOf[Release](), versionReleases, unkeyed},
-	KindNewEpoch:     {"new_epoch", typeOf[NewEpoch](), versionPacked, unkeyed},
-	KindCommitSeed:   {"commit_seed", typeOf[CommitSeed](), versionFair, unkeyed},
-	KindBlock:        {"block", typeOf[Block](), versionFair, keyed},
+	KindGenesis:       {"genesis", typeOf[Genesis](), 1, unkeyed},
+	KindClock:         {"clock", typeOf[Clock](), 1, unkeyed},
+	KindActivate:      {"activate", typeOf[Activate](), 1, unkeyed},
+	KindOperator:      {"operator", typeOf[Operator](), 1, unkeyed},
+	KindCatalogue:     {"catalogue", typeOf[Catalogue](), 1, unkeyed},
+	KindClaim:         {"claim", typeOf[Claim](), 1, keyed},
+	KindErase:         {"erase", typeOf[Erase](), 1, unkeyed},
+	KindOpenWallet:    {"open_wallet", typeOf[OpenWallet](), 1, unkeyed},
+	KindDeposit:       {"deposit", typeOf[Deposit](), 1, keyed},
+	KindWithdraw:      {"withdraw", typeOf[Withdraw](), 1, keyed},
+	KindReverse:       {"reverse", typeOf[Reverse](), 1, keyed},
+	KindOpenSession:   {"open_session", typeOf[OpenSession](), 1, keyed},
+	KindPlay:          {"play", typeOf[Play](), 1, keyed},
+	KindIncident:      {"incident", typeOf[Incident](), 1, keyed},
+	KindCloseSession:  {"close_session", typeOf[CloseSession](), 1, keyed},
+	KindResolve:       {"resolve", typeOf[Resolve](), 1, keyed},
+	KindRead:          {"read", typeOf[Read](), 1, unkeyed},
+	KindRelease:       {"release", typeOf[Release](), versionReleases, unkeyed},
+	KindNewEpoch:      {"new_epoch", typeOf[NewEpoch](), versionPacked, unkeyed},
+	KindCommitSeed:    {"commit_seed", typeOf[CommitSeed](), versionFair, unkeyed},
+	KindBlock:         {"block", typeOf[Block](), versionFair, keyed},
+	KindRequireTokens: {"require_tokens", typeOf[RequireTokens](), versionActors, unkeyed},
 }
 
 type kindInfo struct {

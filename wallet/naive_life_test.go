@@ -14,7 +14,7 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-func TestShard_Naive(t *testing.T) { naiveRuns(t, 6, 2000) }
+func TestShard_Naive(t *testing.T) { naiveRuns(t, 12, 2000) }
 
 // TestShard_NaiveLong does so for some minutes.
 func TestShard_NaiveLong(t *testing.T) {
@@ -69,7 +69,7 @@ func naiveRuns(t *testing.T, runs uint64, ops int) {
 	for _, word := range []string{
 		"ok", "repeat", "key_expired", "reversed", "already_reversed", "insufficient_funds", "invalid", "debt", "played", "player_blocked",
 		"second_approver_required", "stake_limit", "session_expired", "too_fast", "round_frozen", "resolved", "played on", "stopped", "round_not_still", "resolution_mismatch", "abandoned",
-		"committed", "another seed", "late", "clock denied", "clock back", "new epoch", "unsupported_version",
+		"committed", "another seed", "late", "clock denied", "clock back", "new epoch", "resolved by token", "paid by token", "unsupported_version",
 	} {
 		if met[word] == 0 {
 			t.Errorf("nothing ever led to %q: the test has lost its teeth", word)
@@ -157,6 +157,8 @@ func (l *life) live(i, ops int) {
 		l.do(&wallet.Activate{Version: l.n.version})
 	case l.n.version > 2 && l.r.IntN(ops/3) == 0:
 		l.newEpoch()
+	case l.n.version >= 6 && l.n.byTokenSeq == 0 && l.r.IntN(ops/8) == 0:
+		l.requireTokens()
 	case k < 3:
 		l.pass(i)
 	case k < 5:
@@ -313,6 +315,16 @@ func (l *life) newEpoch() {
 	}
 }
 
+// requireTokens switches to approvals by token, which voids all first approvals.
+func (l *life) requireTokens() {
+	l.n.byTokenSeq = l.do(&wallet.RequireTokens{}).Seq
+	for _, p := range l.n.purses {
+		for _, r := range p.rounds {
+			r.approver = ""
+		}
+	}
+}
+
 // recent draws one of the last things of a list, mostly of the very last.
 func (l *life) recent(count int) int {
 	return max(0, count-1-l.r.IntN([]int{5, 50, 3000}[l.r.IntN(3)]))
@@ -341,7 +353,10 @@ func (l *life) orderWithID(s *place, id string) *order {
 	if r.alone {
 		approver = []string{"", "ann"}[l.r.IntN(2)]
 	}
-	cash := wallet.Cash{Meta: actor, Approver: approver, Operator: s.operator, Wallet: s.id, TransactionID: id, AmountMinor: r.amount, Currency: s.currency}
+	if l.n.version >= 6 {
+		actor.Actor, r.verified = wallet.TokenActor(s.operator, "ann"), l.r.IntN(3) > 0
+	}
+	cash := wallet.Cash{ApproverVerified: r.verified, Meta: actor, Approver: approver, Operator: s.operator, Wallet: s.id, TransactionID: id, AmountMinor: r.amount, Currency: s.currency}
 	switch r.kind {
 	case 'd':
 		r.op = &wallet.Deposit{Cash: cash}
@@ -355,7 +370,7 @@ func (l *life) orderWithID(s *place, id string) *order {
 				break
 			}
 		}
-		r.op = &wallet.Reverse{Meta: actor, Approver: approver, Operator: s.operator, Wallet: s.id, TransactionID: id, Original: original}
+		r.op = &wallet.Reverse{ApproverVerified: r.verified, Meta: actor, Approver: approver, Operator: s.operator, Wallet: s.id, TransactionID: id, Original: original}
 		r.amount, r.original = 0, s.operator+"/"+original
 	}
 	r.body = fmt.Sprint(r.kind, r.wallet, r.amount, r.original)
@@ -377,5 +392,8 @@ func (l *life) cash(i int, r *order) {
 		l.t.Fatalf("operation %d: the repeat names operation %d, the first was %d", i, res.Seq, first.seq)
 	case got == "ok":
 		l.n.book(r, res.Seq)
+		if l.n.byTokenSeq != 0 && l.n.second[r.brand] && r.kind != 'd' {
+			l.met["paid by token"]++
+		}
 	}
 }

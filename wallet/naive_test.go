@@ -19,6 +19,8 @@ type naive struct {
 	// second has the brands that want a second person, limits the stakes of some wallets.
 	second map[string]bool
 	limits []wallet.StakeLimit
+	// byTokenSeq is the operation from which approvers need tokens, or 0.
+	byTokenSeq uint64
 }
 
 type purse struct {
@@ -92,6 +94,8 @@ type order struct {
 	// brand is the operator's name, alone says that only one person asks.
 	brand string
 	alone bool
+	// verified is true if a token authenticated the approver.
+	verified bool
 	payment
 }
 
@@ -124,7 +128,7 @@ func (n *naive) answer(r *order) (want string, old bool) {
 		return "invalid", false
 	case r.kind != 'r' && p.blocked:
 		return "player_blocked", false
-	case r.kind != 'd' && r.alone && n.second[r.brand]:
+	case r.kind != 'd' && (r.alone || n.byTokenSeq != 0 && !r.verified) && n.second[r.brand]:
 		return "second_approver_required", false
 	case r.kind == 'd' && r.amount > p.room():
 		return "overflow", false

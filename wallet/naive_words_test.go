@@ -14,6 +14,8 @@ type said struct {
 	how            wallet.Resolution
 	seq            uint64
 	version        uint8
+	// unverified is true if the request does not come with the person's own token.
+	unverified bool
 }
 
 // surelyKept is how many of a wallet's last words answer whatever else was said.
@@ -41,14 +43,18 @@ func (l *life) speak(i int, s *place) {
 	if k >= 0 {
 		r = p.rounds[k]
 	}
-	seq, sure := p.answered(&now, r)
-	res := l.do(because(now.reason, resolve(s.id, now.round, now.person, now.how)))
+	op := because(now.reason, resolve(s.id, now.round, now.person, now.how))
+	if now.unverified = l.n.version < 6 || l.r.IntN(4) == 0; !now.unverified {
+		op.Actor = wallet.TokenActor(s.operator, now.person)
+	}
+	seq, sure := p.answered(&now, r, l.n.byTokenSeq)
+	res := l.do(op)
 	got := l.heard(&res)
 	if got == "repeat" && seq[res.Seq] {
 		return
 	}
 	want := l.comesTo(p, &now, r)
-	if got == "round_not_frozen" && want == "ok" && !r.frozen && !p.blocked && l.backMS >= r.openedMS {
+	if got == "round_not_frozen" && (want == "ok" || want == "second_approver_required") && !r.frozen && !p.blocked && l.backMS >= r.openedMS {
 		return // its age counts from when the clocks were set back
 	}
 	if sure || got != want && !(want == "unknown_round" && got == "already_decided" && len(p.words) > surelyKept) {
@@ -67,6 +73,9 @@ func (l *life) speak(i int, s *place) {
 		return
 	}
 	l.met["resolved"]++
+	if l.n.byTokenSeq != 0 {
+		l.met["resolved by token"]++
+	}
 	if now.how == wallet.Refund {
 		l.over(s, r, r.cost)
 	} else {
@@ -75,7 +84,7 @@ func (l *life) speak(i int, s *place) {
 }
 
 // answered gives the operations that a word may be answered with, and whether it has to be.
-func (p *purse) answered(now *said, r *cycle) (seqs map[uint64]bool, sure bool) {
+func (p *purse) answered(now *said, r *cycle, byTokenSeq uint64) (seqs map[uint64]bool, sure bool) {
 	seqs = map[uint64]bool{}
 	standing := r != nil && r.approver == now.person && r.how == now.how
 	for k, w := range p.words {
@@ -85,6 +94,10 @@ func (p *purse) answered(now *said, r *cycle) (seqs map[uint64]bool, sure bool) 
 		if w.person != now.person {
 			// Up to version 4 both persons have the answer of the second.
 			seqs[w.seq] = r == nil && w.version < 5
+			continue
+		}
+		if r != nil && w.seq < byTokenSeq && w.how != wallet.Freeze {
+			seqs[w.seq] = now.unverified // with a token, a voided approval is given again
 			continue
 		}
 		if r == nil || standing || w.reason == now.reason {
@@ -104,6 +117,8 @@ func (l *life) comesTo(p *purse, now *said, r *cycle) string {
 		return "round_frozen"
 	case !r.frozen && !p.blocked && (l.n.version < 5 || l.w.s.Head().TimeMS-l.w.nowMS > hourMS || l.n.ms-r.openedMS < 30*dayMS):
 		return "round_not_frozen"
+	case l.n.byTokenSeq != 0 && now.unverified:
+		return "second_approver_required"
 	case r.stopped && (now.how == wallet.Refund && r.cost < r.win || now.how == wallet.PayWinSoFar && r.win < r.cost):
 		return "invalid"
 	case r.approver != "" && r.approver != now.person && r.how != now.how:

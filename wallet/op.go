@@ -8,6 +8,7 @@ import (
 // Op is one operation of an entry. There is one implementation for each [Kind].
 type Op interface {
 	Kind() Kind
+	meta() Meta
 	checkOrigin() error
 	encode(w *writer)
 	decode(r *reader)
@@ -40,7 +41,7 @@ type (
 
 // Meta records who requested an operation and why. Every operation embeds it.
 type Meta struct {
-	// Actor identifies the requester. It is never a player's own id.
+	// Actor identifies the requester. It is never a player's own id. See [TokenActor].
 	Actor string
 	// Reason is the justification given by a person or an automatic rule. Only some
 	// operations require it.

@@ -15,6 +15,9 @@ type Cash struct {
 	Currency      string
 	// Approver is the second approver, if the operator's profile requires one.
 	Approver string
+	// ApproverVerified is true if Approver is the subject of a personal token that
+	// approved this payment. It requires version 6.
+	ApproverVerified bool
 }
 
 func (o *Cash) encode(w *writer) {
@@ -25,13 +28,17 @@ func (o *Cash) encode(w *writer) {
 	w.int(o.AmountMinor)
 	w.string(o.Currency)
 	w.string(o.Approver)
+	encodeVerified(w, o.ApproverVerified)
 }
 
 func (o *Cash) decode(r *reader) {
 	o.Meta.decode(r)
 	o.Operator, o.Wallet, o.TransactionID = r.string(), r.id(), r.uniqueString()
 	o.AmountMinor, o.Currency, o.Approver = r.int(), r.string(), r.string()
+	o.ApproverVerified = decodeVerified(r)
 }
+
+func (o *Cash) fieldsVersion() uint8 { return versionActorsIf(o.ApproverVerified) }
 
 // digest hashes the fields that a retry must repeat. The actor, approver and reason
 // are not included.
@@ -114,7 +121,7 @@ func (o *Withdraw) apply(s *Shard) (*Result, error) {
 	if err := a.blocked(BlockedWithdraw); err != nil {
 		return nil, err
 	}
-	if err := s.needsSecond(o.Operator, o.Actor, o.Approver); err != nil {
+	if err := s.needsSecond(o.Operator, o.Meta, o.Approver, o.ApproverVerified); err != nil {
 		return nil, err
 	}
 	if a.balance < o.AmountMinor {

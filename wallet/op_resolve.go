@@ -77,6 +77,9 @@ func (o *Resolve) apply(s *Shard) (*Result, error) {
 	if !validName(o.Approver) || o.Resolution != Refund && o.Resolution != PayWinSoFar {
 		return nil, refuse(CodeInvalid, "a resolution needs an approver, and must be refund or pay_win_so_far")
 	}
+	if s.RequiresTokens() && !o.RequestedBy(o.Approver) {
+		return nil, refuse(CodeSecondApprover, "each approver must use their own personal token")
+	}
 	r := ses.round
 	pay, other := r.costMinor, r.winMinor
 	if o.Resolution == PayWinSoFar {
@@ -88,7 +91,7 @@ func (o *Resolve) apply(s *Shard) (*Result, error) {
 	res := s.walletResult(a)
 	res.Game, res.Session, res.Round = ses.game, ses.number, r.number
 	given := s.approvalOf(o)
-	if r.approver == "" || r.approver == o.Approver {
+	if first := r.firstApprover(s.byTokenSeq); first == "" || first == o.Approver {
 		// The first approver may change their mind. That never counts as a second
 		// approval.
 		r.approver, r.resolution, r.frozen = o.Approver, o.Resolution, true
@@ -160,12 +163,35 @@ func (s *Shard) freeze(a *account, ses *session, o *Resolve) (*Result, error) {
 	return res, nil
 }
 
+// PrepareResolve returns the earlier result if o is a retry. Otherwise it returns the
+// round's first approver, if there is one.
+func (s *Shard) PrepareResolve(o *Resolve) (repeat *Result, firstApprover string) {
+	a := s.account(o.Wallet)
+	if a == nil {
+		return nil, ""
+	}
+	if res := s.decidedResolve(a, o); res != nil {
+		return res, ""
+	}
+	if ses := a.sessionOfRound(o.Round); ses != nil {
+		return nil, ses.round.firstApprover(s.byTokenSeq)
+	}
+	return nil, ""
+}
+
 // decidedResolve returns the earlier result if o is a retry, or nil. A retry must not
 // be refused while its approval is in effect. It searches the wallet's approvals, the
 // pending approval of each open round, and the resolutions stored by versions up to 4.
 func (s *Shard) decidedResolve(a *account, o *Resolve) *Result {
+	over := a.sessionOfRound(o.Round) == nil
+	// An approval from before RequireTokens no longer counts, so its approver may give it
+	// again with a personal token.
+	var fromSeq uint64
+	if !over && o.Resolution != Freeze && o.RequestedBy(o.Approver) {
+		fromSeq = s.byTokenSeq
+	}
 	if len(a.approvals) != 0 {
-		if found, ok := a.findApproval(s.approvalOf(o), a.sessionOfRound(o.Round) == nil); ok {
+		if found, ok := a.findApproval(s.approvalOf(o), over); ok && found.seq >= fromSeq {
 			return s.repeatResult(found)
 		}
 	}
@@ -177,7 +203,7 @@ func (s *Shard) decidedResolve(a *account, o *Resolve) *Result {
 		if d := ses.resolved; d != nil && d.round == o.Round && d.resolution == o.Resolution && d.by(o.Approver) {
 			found = &d.saved
 		}
-		if found != nil {
+		if found != nil && found.seq >= fromSeq {
 			return s.repeatResult(*found)
 		}
 	}

@@ -14,6 +14,9 @@ type Reverse struct {
 	TransactionID string
 	Original      string
 	Approver      string
+	// ApproverVerified is true if Approver is the subject of a personal token that
+	// approved this payment. It requires version 6.
+	ApproverVerified bool
 }
 
 // Kind implements Op.
@@ -26,13 +29,17 @@ func (o *Reverse) encode(w *writer) {
 	w.string(o.TransactionID)
 	w.string(o.Original)
 	w.string(o.Approver)
+	encodeVerified(w, o.ApproverVerified)
 }
 
 func (o *Reverse) decode(r *reader) {
 	o.Meta.decode(r)
 	o.Operator, o.Wallet, o.TransactionID = r.string(), r.id(), r.uniqueString()
 	o.Original, o.Approver = r.uniqueString(), r.string()
+	o.ApproverVerified = decodeVerified(r)
 }
+
+func (o *Reverse) fieldsVersion() uint8 { return versionActorsIf(o.ApproverVerified) }
 
 func (o *Reverse) digest() Hash {
 	b := append(make([]byte, 0, 96), domainRequest, byte(KindReverse))
@@ -57,7 +64,7 @@ func (o *Reverse) apply(s *Shard) (*Result, error) {
 	if o.Original == "" || len(o.Original) > maxKeyBytes || o.Original == o.TransactionID {
 		return nil, refuse(CodeInvalid, "a reversal needs the id of the original transaction, which must differ from its own id")
 	}
-	if err := s.needsSecond(o.Operator, o.Actor, o.Approver); err != nil {
+	if err := s.needsSecond(o.Operator, o.Meta, o.Approver, o.ApproverVerified); err != nil {
 		return nil, err
 	}
 	originalKey := s.cashKey(o.Operator, o.Wallet, o.Original)

@@ -60,7 +60,7 @@ func (f *Frozen) openRound(a *account, ses *session) OpenRound {
 	r, old := ses.round, age(ses.openedMS, f.head.TimeMS, f.setBackMS) >= abandonedMS || a.blocked(BlockedPlay) != nil
 	return OpenRound{
 		Wallet: a.id, Currency: a.currency, Session: ses.number, Game: ses.game, HeldMinor: r.costMinor + r.winMinor, OpenedMS: ses.openedMS,
-		Abandoned: f.head.Version >= versionFair && old && !r.frozen, Approver: r.approver, RoundView: *r.view(),
+		Abandoned: f.head.Version >= versionFair && old && !r.frozen, Approver: r.firstApprover(f.byTokenSeq), RoundView: *r.view(),
 	}
 }
 

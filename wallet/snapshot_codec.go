@@ -17,6 +17,9 @@ func (s *Shard) encodeHead(w *writer) {
 		w.uint(c.Seq)
 		w.hash(c.Hash)
 	}
+	if s.version >= versionActors {
+		w.uint(s.byTokenSeq)
+	}
 	if s.version >= versionFair {
 		w.int(s.setBackMS)
 		if s.guessed {
@@ -30,6 +33,9 @@ func (s *Shard) decodeHead(r *reader) {
 	s.seq, s.chain, s.nowMS, s.anchorMS, s.anchorBy = r.uint(), r.hash(), r.int(), r.int(), r.string()
 	for range r.items() {
 		s.checkpoints = append(s.checkpoints, Checkpoint{Seq: r.uint(), Hash: r.hash()})
+	}
+	if s.version >= versionActors {
+		s.byTokenSeq = r.uint()
 	}
 	if s.version >= versionFair {
 		s.setBackMS = r.int()

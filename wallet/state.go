@@ -24,6 +24,8 @@ type Shard struct {
 	// operation rejected a time jump because the voters' clocks disagreed, and no
 	// leader had measured how much time had really passed; see agree.
 	guessed bool
+	// byTokenSeq is the sequence of the RequireTokens operation, or 0 if there was none.
+	byTokenSeq uint64
 
 	operators map[string]*Operator
 	games     map[string]*game

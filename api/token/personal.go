@@ -17,7 +17,9 @@ var subjectPattern = regexp.MustCompile(`^[a-z0-9][a-z0-9._@-]{0,63}$`)
 
 type personalClaims struct {
 	Subject string   `json:"subject"`
-	Roles   []string `json:"roles"`
+	Roles   []string `json:"roles,omitempty"`
+	// Payment replaces Roles in an approval.
+	Payment string `json:"payment,omitempty"`
 }
 
 // Holder returns the name under which the token is listed, revoked and recorded as an
@@ -56,9 +58,10 @@ func (p *personalClaims) addTo(claims *Claims) error {
 	if p == nil {
 		return nil
 	}
-	if !slices.Equal(claims.Roles, []string{rolePersonal}) || CheckPersonal(p.Subject, p.Roles) != nil {
+	approval := p.Payment != "" && len(p.Roles) == 0 && p.Subject != ""
+	if !slices.Equal(claims.Roles, []string{rolePersonal}) || !approval && CheckPersonal(p.Subject, p.Roles) != nil {
 		return ErrMalformed
 	}
-	claims.Subject, claims.Roles = p.Subject, p.Roles
+	claims.Subject, claims.Roles, claims.PaymentDigest = p.Subject, p.Roles, p.Payment
 	return nil
 }

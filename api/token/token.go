@@ -92,6 +92,8 @@ type Claims struct {
 	// Subject is the person that a personal token was issued to. All the roles of such
 	// a token are limited to the operator or studio that Operator names.
 	Subject string
+	// PaymentDigest is set only in an approval; see [Issuer.Approval].
+	PaymentDigest string
 }
 
 // HasRole reports whether the token carries the role.

@@ -36,6 +36,8 @@ var rules = map[wallet.Kind]rule{
 	wallet.KindNewEpoch:   {},
 	wallet.KindCommitSeed: {},
 
+	wallet.KindRequireTokens: {},
+
 	wallet.KindOpenWallet: {
 		history: history.KindOpenWallet,
 		delta:   noMoney,

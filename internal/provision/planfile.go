@@ -20,6 +20,7 @@ import (
 type planFile struct {
 	Cluster   string            `yaml:"cluster"`
 	Operators []config.Operator `yaml:"operators"`
+	Approvals string            `yaml:"approvals"`
 	Nodes     []planNode        `yaml:"nodes"`
 	Voters    []string          `yaml:"voters"`
 	Backup    config.Backup     `yaml:"backup"`
@@ -92,7 +93,7 @@ func (f planFile) plan() (p Plan, problems []config.Problem) {
 		p.Nodes = append(p.Nodes, Node{
 			Peer: config.Peer{Node: n.Node, Region: n.Region, Mesh: n.Address, Public: n.Address},
 			Zone: n.Zone,
-			Config: config.Config{Operators: f.Operators, Backup: f.Backup, Addresses: config.Addresses{
+			Config: config.Config{Operators: f.Operators, Approvals: f.Approvals, Backup: f.Backup, Addresses: config.Addresses{
 				Public: cmp.Or(n.Listen, usual.Public), Admin: cmp.Or(n.Admin, usual.Admin),
 			}},
 		})

@@ -59,6 +59,9 @@ type Service struct {
 	Replicas []Replica
 	Modules  rounds.Modules
 	Seeds    Seeds
+	// Operator returns the only operator that a call may audit, or "" if it may audit all.
+	// It may be nil.
+	Operator func(context.Context) string
 }
 
 var _ edgereelv1connect.AuditServiceHandler = (*Service)(nil)
@@ -72,7 +75,7 @@ func (s *Service) replica(shard uint32) (Replica, error) {
 }
 
 // GetShards returns the head and the account totals of each local replica.
-func (s *Service) GetShards(context.Context, *edgereelv1.GetShardsRequest) (*edgereelv1.GetShardsResponse, error) {
+func (s *Service) GetShards(ctx context.Context, _ *edgereelv1.GetShardsRequest) (*edgereelv1.GetShardsResponse, error) {
 	res := &edgereelv1.GetShardsResponse{Node: s.Node}
 	for _, r := range s.Replicas {
 		head, sums, err := r.State.Sums()
@@ -85,6 +88,9 @@ func (s *Service) GetShards(context.Context, *edgereelv1.GetShardsRequest) (*edg
 		}
 		if last, _ := r.Journal.Last(); last > 0 {
 			m.FirstSeq = 1
+		}
+		if s.scopeOf(ctx, r).limited() {
+			m.Wallets, m.OpenRounds, sums = 0, 0, nil // they include other operators
 		}
 		for _, sum := range sums {
 			m.Sums = append(m.Sums, &edgereelv1.CurrencySum{Currency: sum.Currency, SumMinor: sum.SumMinor})
@@ -119,12 +125,10 @@ func (s *Service) ReadJournal(ctx context.Context, req *edgereelv1.ReadJournalRe
 		return err
 	}
 	from, to := bounds(r.Journal, req.GetFromSeq(), req.GetToSeq())
+	scope := s.scopeOf(ctx, r)
 	batch, size := &edgereelv1.ReadJournalResponse{}, 0
 	err = scan(r.Journal, from, to, func(rec storage.Record) error {
-		batch.Entries = append(batch.Entries, &edgereelv1.JournalEntry{
-			Epoch: rec.Epoch, ShardSeq: rec.Seq, PrevHash: rec.Prev[:], Leaf: rec.Leaf[:], Salt: rec.Salt[:],
-			Input: rec.Input, Result: rec.Result,
-		})
+		batch.Entries = append(batch.Entries, scope.entry(&rec))
 		size += len(rec.Input) + len(rec.Result) + 128
 		if len(batch.Entries) < batchEntries && size < batchBytes {
 			return ctx.Err()

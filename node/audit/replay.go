@@ -25,6 +25,7 @@ func (s *Service) Replay(ctx context.Context, req *edgereelv1.ReplayRequest) (*e
 	}
 	from, to := bounds(r.Journal, req.GetFromSeq(), req.GetToSeq())
 	p := NewReplayer(s.Modules, s.Seeds)
+	p.scope = s.scopeOf(ctx, r)
 	res := &edgereelv1.ReplayResponse{RangeOnly: req.GetRangeOnly()}
 	start := uint64(1)
 	if req.GetRangeOnly() {
@@ -92,6 +93,8 @@ type Replayer struct {
 	// the fallback for rounds played before ledger version 5, which did not record
 	// these values themselves.
 	budgets map[wallet.Hash]budget
+	// scope selects the wallets whose steps are replayed.
+	scope scope
 }
 
 type budget struct {
@@ -149,6 +152,9 @@ func (p *Replayer) Next(seq uint64, input, result []byte) (func(context.Context)
 	res, err := wallet.DecodeResult(result)
 	if err != nil {
 		return nil, fmt.Errorf("record %d: %w", seq, err)
+	}
+	if !res.Wallet.IsZero() && !p.scope.hasWallet(res.Wallet) {
+		return nil, nil
 	}
 	switch o := op.(type) {
 	case *wallet.OpenSession:

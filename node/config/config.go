@@ -53,7 +53,18 @@ type Config struct {
 	Telemetry Telemetry  `koanf:"telemetry" yaml:"telemetry,omitempty"`
 	Emulation Emulation  `koanf:"emulation" yaml:"emulation,omitempty"`
 	Faults    Faults     `koanf:"faults" yaml:"faults,omitempty"`
+
+	// Approvals is `by-name` (the default) or `by-token`. With `by-token`, dual approval
+	// needs the tokens of two different people. A voter that starts with `by-token` switches
+	// the whole cluster permanently, and `by-name` does not switch it back.
+	Approvals string `koanf:"approvals" yaml:"approvals,omitempty"`
 }
+
+// The values of Config.Approvals.
+const (
+	ApprovalsByName  = "by-name"
+	ApprovalsByToken = "by-token"
+)
 
 // The Raft log backends available for a new data directory.
 const (
@@ -214,7 +225,7 @@ type Limits struct {
 	Queue int `koanf:"queue" yaml:"queue,omitempty"`
 	// MaxBlobBytes is the maximum size of one stored file of a release. MaxUploads
 	// limits the number of unfinished uploads, and MaxUploadBytes limits their total
-	// declared size.
+	// declared size. One studio may use a quarter of each.
 	MaxBlobBytes   int64 `koanf:"max_blob_bytes" yaml:"max_blob_bytes,omitempty"`
 	MaxUploads     int   `koanf:"max_uploads" yaml:"max_uploads,omitempty"`
 	MaxUploadBytes int64 `koanf:"max_upload_bytes" yaml:"max_upload_bytes,omitempty"`

@@ -191,6 +191,7 @@ func (c Config) validateRegistry(v *checks) {
 }
 
 func (c Config) validateOperators(v *checks) {
+	v.want(slices.Contains([]string{"", ApprovalsByName, ApprovalsByToken}, c.Approvals), "approvals", "is %q; use %s or %s", c.Approvals, ApprovalsByToken, ApprovalsByName)
 	ids := map[string]bool{}
 	for i, o := range c.Operators {
 		key := fmt.Sprintf("operators[%d]", i)

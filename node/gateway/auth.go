@@ -47,7 +47,13 @@ func (fixedKeys) Revoked(*token.Claims) bool { return false }
 func (k fixedKeys) Issuer() *token.Issuer    { return k.issuer }
 
 // ClaimsOf returns the token claims of the call that ctx belongs to.
-func ClaimsOf(ctx context.Context) token.Claims { return admitted(ctx).caller.claims }
+// They are empty if the call did not come through a gateway.
+func ClaimsOf(ctx context.Context) token.Claims {
+	if a, ok := ctx.Value(admissionKey{}).(*admission); ok {
+		return a.caller.claims
+	}
+	return token.Claims{}
+}
 
 // caller is the result of verifying a request's token.
 type caller struct {

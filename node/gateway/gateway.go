@@ -78,6 +78,9 @@ type Config struct {
 	Trust   edgereelv1connect.TrustServiceHandler
 	// Access manages the access policies of operators. It may be nil.
 	Access edgereelv1connect.AccessServiceHandler
+	// Staff and AuditLog may be nil.
+	Staff    edgereelv1connect.StaffServiceHandler
+	AuditLog AuditLog
 	// Games lists the games that this node offers.
 	Games func() []Game
 	// Replica returns this node's replica of a shard, or nil.
@@ -138,7 +141,7 @@ func (g *Gateway) Handler() http.Handler { return g.handler }
 
 // serve registers the public services.
 func (g *Gateway) serve() *connect.Server {
-	server := connect.NewServer(g.count, api.Effects(), g.recoverPanic, g.authorize(), g.relayToVoter)
+	server := connect.NewServer(g.count, api.Effects(), g.recoverPanic, g.authorize(), g.relayToVoter, g.noteCalls)
 	edgereelv1connect.RegisterPlayerServiceHandler(server, &players{g})
 	edgereelv1connect.RegisterOperatorServiceHandler(server, &operators{g})
 	edgereelv1connect.RegisterAuditServiceHandler(server, g.cfg.Audit)
@@ -153,6 +156,9 @@ func (g *Gateway) serve() *connect.Server {
 	}
 	if g.cfg.Access != nil {
 		edgereelv1connect.RegisterAccessServiceHandler(server, g.cfg.Access)
+	}
+	if g.cfg.Staff != nil {
+		edgereelv1connect.RegisterStaffServiceHandler(server, g.cfg.Staff)
 	}
 	if g.cfg.Upgrade != nil {
 		edgereelv1connect.RegisterUpgradeServiceHandler(server, g.cfg.Upgrade)

@@ -36,6 +36,9 @@ func (g *Gateway) permit(c *caller, procedure *api.Procedure, request any) (gran
 	if r, ok := request.(interface{ GetWallet() string }); ok && procedure.Roles[role] == token.RolePlayer && r.GetWallet() != claims.Wallet {
 		return grant{}, api.Refuse("wrong_wallet", "the token is for another wallet")
 	}
+	if err := checkTenant(claims, procedure.Roles[role], procedure.Path, request); err != nil {
+		return grant{}, err
+	}
 	granted := grant{principal: principalOf(claims)}
 	if expired {
 		if procedure.Access != api.Keyed {

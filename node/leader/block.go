@@ -11,7 +11,7 @@ import (
 
 // order converts an operator's block or unblock order to a ledger operation.
 func order(call *Call, o *edgereelv1.PlayerOrder) *wallet.Block {
-	b := &wallet.Block{Meta: meta(call, o.GetReason()), Key: o.GetKey(), Person: o.GetPerson(), Number: o.GetNumber()}
+	b := &wallet.Block{Meta: meta(call, o.GetReason()), Key: o.GetKey(), Person: call.person(o.GetPerson()), Number: o.GetNumber()}
 	for bit, set := range map[wallet.Blocked]bool{
 		wallet.BlockedPlay: o.GetPlay(), wallet.BlockedDeposit: o.GetDeposits(), wallet.BlockedWithdraw: o.GetWithdrawals(),
 	} {
@@ -119,11 +119,17 @@ func (s *Service) playerBlock(ctx context.Context, v *wallet.View) (*edgereelv1.
 
 // confirmClocks makes the shard adopt the current time of its voters' clocks, however
 // far they have jumped.
-func (s *Service) confirmClocks(ctx context.Context, _ *Call, req *edgereelv1.ConfirmClocksRequest) (proto.Message, error) {
-	if s.cfg.ConfirmClocks == nil {
-		return nil, refuse("unknown_procedure", "this shard does not support confirming clocks")
+func (s *Service) confirmClocks(ctx context.Context, call *Call, req *edgereelv1.ConfirmClocksRequest) (proto.Message, error) {
+	var res wallet.Result
+	var err error
+	switch {
+	case s.cfg.ConfirmClocksAs != nil:
+		res, err = s.cfg.ConfirmClocksAs(ctx, meta(call, req.GetReason()))
+	case s.cfg.ConfirmClocks != nil:
+		res, err = s.cfg.ConfirmClocks(ctx, req.GetReason())
+	default:
+		err = refuse("unknown_procedure", "this shard does not support confirming clocks")
 	}
-	res, err := s.cfg.ConfirmClocks(ctx, req.GetReason())
 	if err != nil {
 		return nil, err
 	}

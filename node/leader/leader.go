@@ -102,6 +102,13 @@ type Config struct {
 	// ConfirmClocks makes the shard accept the voters' clocks. If nil, that call is
 	// not supported.
 	ConfirmClocks func(ctx context.Context, reason string) (wallet.Result, error)
+	// ConfirmClocksAs, if set, replaces ConfirmClocks and also records the actor.
+	ConfirmClocksAs func(ctx context.Context, from wallet.Meta) (wallet.Result, error)
+	// Tokens verifies approvals. If it is nil, they are ignored.
+	Tokens Tokens
+	// ByToken reports whether the cluster requires approvals by token. It cannot lift that
+	// requirement from a shard that has recorded it. It must not block.
+	ByToken func() bool
 	// Times records evaluation latency per module.
 	Times *Times
 	// Owns reports whether a slot (a partition of the wallet IDs) belongs to this

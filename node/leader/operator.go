@@ -137,7 +137,7 @@ func (s *Service) withdraw(ctx context.Context, call *Call, req *edgereelv1.With
 	return s.cash(ctx, call, req.GetWallet(), func(id wallet.ID) wallet.Op {
 		return &wallet.Withdraw{Cash: wallet.Cash{
 			Meta: meta(call, req.GetReason()), Operator: call.Principal.GetOperator(), Wallet: id,
-			TransactionID: req.GetTransactionId(), AmountMinor: req.GetAmountMinor(), Currency: req.GetCurrency(), Approver: req.GetApprover(),
+			TransactionID: req.GetTransactionId(), AmountMinor: req.GetAmountMinor(), Currency: req.GetCurrency(),
 		}}
 	})
 }
@@ -146,7 +146,7 @@ func (s *Service) reverse(ctx context.Context, call *Call, req *edgereelv1.Rever
 	return s.cash(ctx, call, req.GetWallet(), func(id wallet.ID) wallet.Op {
 		return &wallet.Reverse{
 			Meta: meta(call, req.GetReason()), Operator: call.Principal.GetOperator(), Wallet: id,
-			TransactionID: req.GetTransactionId(), Original: req.GetOriginalTransactionId(), Approver: req.GetApprover(),
+			TransactionID: req.GetTransactionId(), Original: req.GetOriginalTransactionId(),
 		}
 	})
 }
@@ -158,8 +158,8 @@ func (s *Service) cash(ctx context.Context, call *Call, text string, build func(
 		return nil, refuse(wallet.CodeInvalid, "%v", err)
 	}
 	op := build(id)
-	res, err := s.commit(ctx, call, id, func(sh *wallet.Shard) (*wallet.Result, error) { return sh.DecidedCash(op) },
-		func() (wallet.Op, error) { return op, nil })
+	res, err := s.commit(ctx, call, id, func(sh *wallet.Shard) (*wallet.Result, error) { return s.decidedCash(sh, call, op) },
+		func() (wallet.Op, error) { return op, s.setApprover(call, op) })
 	if err != nil {
 		return nil, err
 	}

@@ -17,9 +17,9 @@ import (
 )
 
 func meta(call *Call, reason string) wallet.Meta {
-	actor := "operator"
-	if call.Principal.GetWallet() != "" {
-		actor = "player"
+	actor := "player"
+	if call.Principal.GetWallet() == "" {
+		actor = wallet.TokenActor(call.Principal.GetOperator(), call.Principal.GetSubject())
 	}
 	return wallet.Meta{Actor: actor, Reason: reason}
 }

@@ -23,11 +23,11 @@ func (s *Service) resolveRound(ctx context.Context, call *Call, req *edgereelv1.
 	var res wallet.Result
 	var played uint64
 	if req.GetResolution() == edgereelv1.Resolution_RESOLUTION_PLAY_ON {
-		res, err = s.playOn(ctx, call, r, meta(call, req.GetReason()), req.GetApprover())
+		res, err = s.playOn(ctx, call, r, meta(call, req.GetReason()), call.person(req.GetApprover()))
 		res.Resolved, played = true, res.Session
 	} else {
 		res, err = s.commitResolution(ctx, call, &wallet.Resolve{
-			Meta: meta(call, req.GetReason()), Wallet: r.Wallet, Round: r.Number, Approver: req.GetApprover(),
+			Meta: meta(call, req.GetReason()), Wallet: r.Wallet, Round: r.Number, Approver: call.person(req.GetApprover()),
 			Resolution: wallet.Resolution(req.GetResolution()),
 		})
 	}
@@ -49,7 +49,7 @@ func (s *Service) freezeRound(ctx context.Context, call *Call, req *edgereelv1.F
 		return nil, err
 	}
 	res, err := s.commitResolution(ctx, call, &wallet.Resolve{
-		Meta: meta(call, req.GetReason()), Wallet: r.Wallet, Round: r.Number, Approver: req.GetPerson(), Resolution: wallet.Freeze,
+		Meta: meta(call, req.GetReason()), Wallet: r.Wallet, Round: r.Number, Approver: call.person(req.GetPerson()), Resolution: wallet.Freeze,
 	})
 	if err != nil {
 		return nil, err
@@ -60,7 +60,12 @@ func (s *Service) freezeRound(ctx context.Context, call *Call, req *edgereelv1.F
 // commitResolution commits an approver's decision about a round.
 func (s *Service) commitResolution(ctx context.Context, call *Call, op *wallet.Resolve) (wallet.Result, error) {
 	return s.commit(ctx, call, op.Wallet,
-		func(sh *wallet.Shard) (*wallet.Result, error) { return nil, call.own(sh, op.Wallet) },
+		func(sh *wallet.Shard) (*wallet.Result, error) {
+			if err := call.own(sh, op.Wallet); err != nil {
+				return nil, err
+			}
+			return nil, s.checkApprover(sh, call, op)
+		},
 		func() (wallet.Op, error) { return op, nil })
 }
 

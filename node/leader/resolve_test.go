@@ -110,7 +110,7 @@ func TestResolveRound_PlayOn(t *testing.T) {
 			case o.Step < his:
 				want = "ann"
 			}
-			if step++; o.Step != step || o.Person != want || want != "" && (o.Reason != "left in May" || o.Actor != "operator") {
+			if step++; o.Step != step || o.Person != want || want != "" && (o.Reason != "left in May" || o.Actor != "token:acme") {
 				t.Errorf("step %d is %d, for %q because of %q", step, o.Step, o.Person, o.Reason)
 			}
 			won += o.WinMinor

@@ -198,8 +198,10 @@ func lineOf(rec *wallet.Record) (*edgereelv1.StatementLine, error) {
 		l.TransactionId, l.Reason = o.TransactionID, o.Reason
 	case *wallet.Withdraw:
 		l.TransactionId, l.Reason, l.Person = o.TransactionID, o.Reason, o.Approver
+		l.PersonVerified = o.ApproverVerified
 	case *wallet.Reverse:
 		l.TransactionId, l.OriginalTransactionId, l.Reason, l.Person = o.TransactionID, o.Original, o.Reason, o.Approver
+		l.PersonVerified = o.ApproverVerified
 	case *wallet.Resolve:
 		if l.Reason, l.Person, l.WinMinor = o.Reason, o.Approver, r.WinMinor; o.Resolution == wallet.Freeze {
 			l.Kind = "freeze"
@@ -213,5 +215,7 @@ func lineOf(rec *wallet.Record) (*edgereelv1.StatementLine, error) {
 	case *wallet.Incident:
 		l.Reason, l.Person = o.Reason, o.Person
 	}
+	from := wallet.MetaOf(op)
+	l.Actor, l.PersonVerified = from.Holder(), l.GetPersonVerified() || from.RequestedBy(l.GetPerson())
 	return l, nil
 }

@@ -18,6 +18,7 @@ func Message(r *registry.Release, seq uint64) *edgereelv1.Release {
 	for _, h := range r.History {
 		m.History = append(m.History, &edgereelv1.ReleaseStep{
 			State: string(h.Phase), Person: h.Person, Reason: h.Reason, AtMs: h.AtMS, ShareX10000: h.ShareX10000,
+			Actor: h.Actor, PersonVerified: registry.Verified(h.Actor, h.Person),
 		})
 	}
 	return m

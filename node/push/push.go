@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -36,9 +37,10 @@ type Sender interface {
 
 // pushed holds the state of one push in progress.
 type pushed struct {
-	s    *Service
-	req  *edgereelv1.PushRequest
-	send Sender
+	s      *Service
+	req    *edgereelv1.PushRequest
+	send   Sender
+	caller Caller
 
 	module, envelope, sheet blobs.Digest
 	path                    string
@@ -53,11 +55,21 @@ type pushed struct {
 // followed by the recorded release. If the push fails, its blobs are deleted unless
 // the error indicates that a retry may succeed.
 func (s *Service) Push(ctx context.Context, req *edgereelv1.PushRequest, send Sender) error {
-	p := &pushed{s: s, req: req, send: send}
+	return s.PushAs(ctx, Caller{}, req, send)
+}
+
+// PushAs is like Push, within the caller's limits.
+func (s *Service) PushAs(ctx context.Context, caller Caller, req *edgereelv1.PushRequest, send Sender) error {
+	p := &pushed{s: s, req: req, send: send, caller: caller}
 	if err := p.parse(); err != nil {
 		return err
 	}
 	documents := []blobs.Digest{p.module, p.envelope, p.sheet}
+	for i, what := range []string{"module", "envelope", "PAR sheet"} {
+		if !s.mayUse(caller, documents[i]) {
+			return blobError(what, blobs.ErrNotFound)
+		}
+	}
 	done := s.keep.use(documents...)
 	defer done()
 	err := p.run(ctx)
@@ -78,6 +90,7 @@ func (s *Service) Push(ctx context.Context, req *edgereelv1.PushRequest, send Se
 	if err := s.keep.discard(documents...); err != nil {
 		s.cfg.Logger.Warn("cannot delete the blobs of a refused push", "error", err)
 	}
+	s.tenants.forget(caller.Tenant, slices.DeleteFunc(documents, s.cfg.Blobs.Has)...)
 	return err
 }
 
@@ -191,6 +204,9 @@ func (p *pushed) verify(ctx context.Context) error {
 	}
 	if err != nil {
 		return envelopeError(err)
+	}
+	if studio := p.verified.Statement.Predicate.Studio; p.caller.Studio != "" && studio != p.caller.Studio {
+		return api.RefuseWithHint("wrong_studio", "Use a token of the studio that signed the module.", "the token is for studio %s, not %s", p.caller.Studio, studio)
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ func (p *pushed) record(ctx context.Context, attempt string, report *gate.Report
 	m := p.admission.Manifest
 	passed := report.Verdict == gate.Pass
 	_, err = p.s.cfg.Registry.Submit(ctx, registry.Op{
-		ID: attempt + "-verdict", Person: p.req.GetPerson(), Reason: summary(report),
+		ID: attempt + "-verdict", Actor: p.caller.Holder, Person: p.req.GetPerson(), Reason: summary(report),
 		Verdict: &registry.Verdict{Game: m.ID, Version: m.Release, Attempt: attempt, Passed: passed, Report: registry.Digest(digest)},
 	})
 	if err != nil {

@@ -42,6 +42,8 @@ type Config struct {
 	FloorRTP string
 	// MaxWrites limits the number of concurrent chunk writes. The default is 8.
 	MaxWrites int
+	// Quota limits the uploads of each [Caller] with a Tenant.
+	Quota Quota
 	// AwaitMeter returns an error if the cluster cannot yet accept modules that use
 	// the given meter version. If it is nil, all versions are accepted.
 	AwaitMeter func(ctx context.Context, version uint16) error
@@ -74,6 +76,7 @@ type Service struct {
 	running chan struct{}
 	writing chan struct{}
 	keep    *keeper
+	tenants *tenants
 }
 
 // New returns a Service. It needs no Close, because all work is tied to the context of
@@ -92,5 +95,6 @@ func New(cfg Config) (*Service, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open push: %w", err)
 	}
-	return &Service{cfg: cfg, running: make(chan struct{}, 1), writing: make(chan struct{}, cfg.MaxWrites), keep: keep}, nil
+	tenants := &tenants{uploads: map[string]map[blobs.Digest]*upload{}}
+	return &Service{cfg: cfg, running: make(chan struct{}, 1), writing: make(chan struct{}, cfg.MaxWrites), keep: keep, tenants: tenants}, nil
 }

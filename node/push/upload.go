@@ -14,6 +14,11 @@ import (
 // UploadChunk stores one chunk of a blob. If the offset is wrong, the response
 // contains the expected offset, so that an interrupted upload can resume.
 func (s *Service) UploadChunk(_ context.Context, req *edgereelv1.UploadChunkRequest) (*edgereelv1.UploadChunkResponse, error) {
+	return s.UploadChunkAs(Caller{}, req)
+}
+
+// UploadChunkAs is like UploadChunk, within the caller's quota.
+func (s *Service) UploadChunkAs(caller Caller, req *edgereelv1.UploadChunkRequest) (*edgereelv1.UploadChunkResponse, error) {
 	digest, err := blobs.ParseDigest(req.GetDigest())
 	if err != nil {
 		return nil, invalid("%s", err)
@@ -27,7 +32,7 @@ func (s *Service) UploadChunk(_ context.Context, req *edgereelv1.UploadChunkRequ
 	default:
 		return nil, api.RefuseFor(200*time.Millisecond, "upload_busy", "this node is already writing %d chunks", cap(s.writing))
 	}
-	next, stored, err := s.cfg.Blobs.Append(digest, int64(req.GetSize()), int64(req.GetOffset()), req.GetData())
+	next, stored, err := s.appendAs(caller, digest, int64(req.GetSize()), int64(req.GetOffset()), req.GetData())
 	if err != nil {
 		return uploadError(err)
 	}
@@ -45,6 +50,8 @@ func uploadError(err error) (*edgereelv1.UploadChunkResponse, error) {
 	var size *blobs.SizeError
 	var digest *blobs.DigestError
 	switch {
+	case api.DetailOf(err).GetCode() != "":
+		return nil, err
 	case errors.As(err, &offset):
 		return &edgereelv1.UploadChunkResponse{NextOffset: uint64(offset.Want)}, nil
 	case errors.As(err, &digest):

@@ -31,6 +31,7 @@ func (s *State) Apply(op *Op) (*State, Result) {
 		return s, Result{Seq: s.seq, Refusal: r}
 	}
 	e.remember()
+	e.record(s)
 	return e.State, Result{Seq: e.seq}
 }
 
@@ -70,6 +71,11 @@ func (e *editing) apply() *Refusal {
 		return e.verdict(op.Verdict)
 	case op.Trust != nil:
 		return e.setTrust(op.Trust)
+	case op.Note != nil:
+		return nil // it changes only the audit log
+	case op.RequireTokens != nil:
+		e.byToken = true
+		return nil
 	case op.Overtake != nil:
 		return e.overtake(op.Overtake)
 	default:
@@ -187,10 +193,13 @@ func (e *editing) step(r *Release, phase Phase) {
 	// canary. Any other phase clears the flag.
 	r.Replaced = r.Replaced && e.rules >= 2 && (phase == Approved || phase == Canary)
 	r.Phase = phase
-	r.History = append(r.History, Step{Phase: phase, Person: e.op.Person, Reason: e.op.Reason, AtMS: e.atMS, ShareX10000: r.ShareX10000})
+	r.History = append(r.History, Step{Phase: phase, Actor: e.op.Actor, Person: e.op.Person, Reason: e.op.Reason, AtMS: e.atMS, ShareX10000: r.ShareX10000})
 }
 
 func (e *editing) draft(op *DraftOp) *Refusal {
+	if e.byToken && e.op.Actor == "" {
+		return unnamedActor()
+	}
 	in := &op.Release
 	if r := e.signer(in.Studio, in.KeyID); r != nil {
 		return r
@@ -238,7 +247,9 @@ func (e *editing) draft(op *DraftOp) *Refusal {
 // checkSize refuses a new draft if the registry has grown too large to send to a node
 // in one message. Existing releases can still change phase.
 func (e *editing) checkSize() *Refusal {
-	b, err := e.Snapshot()
+	sent := *e.State
+	sent.log = auditLog{} // it is never sent in one message
+	b, err := sent.Snapshot()
 	if err != nil || len(b) > maxBytes {
 		return refuse(CodeTooMany, "Use a separate cluster for further games.", "the registry holds %d bytes; the limit is %d", len(b), maxBytes)
 	}

@@ -41,7 +41,7 @@ func (op *Op) check() *Refusal {
 		return r
 	}
 	set := 0
-	for _, there := range []bool{op.Found != nil, op.AddKey != nil, op.RevokeKey != nil, op.Draft != nil, op.Verdict != nil, op.Move != nil, op.Overtake != nil, op.Trust != nil} {
+	for _, there := range []bool{op.Found != nil, op.AddKey != nil, op.RevokeKey != nil, op.Draft != nil, op.Verdict != nil, op.Move != nil, op.Overtake != nil, op.Trust != nil, op.Note != nil, op.RequireTokens != nil} {
 		if there {
 			set++
 		}
@@ -58,6 +58,8 @@ func (op *Op) check() *Refusal {
 		return op.Draft.Release.check(true)
 	case op.Verdict != nil:
 		return op.Verdict.check()
+	case op.Note != nil:
+		return op.Note.check()
 	case op.Move != nil:
 		return op.Move.check()
 	}

@@ -127,10 +127,10 @@ func TestCodec_Refuses(t *testing.T) {
 			t.Errorf("%q was read", text)
 		}
 	}
-	if _, err := registry.DecodeOp([]byte(`{"version":3,"new":true}`)); !errors.As(err, &version) || version.Version != 3 {
+	if _, err := registry.DecodeOp([]byte(`{"version":4,"new":true}`)); !errors.As(err, &version) || version.Version != 4 {
 		t.Errorf("newer operation: %v", err)
 	}
-	for _, newer := range []string{`{"version":3}`, `{"version":2,"rules":3}`} {
+	for _, newer := range []string{`{"version":4}`, `{"version":3,"rules":4}`} {
 		if _, err := registry.Restore([]byte(newer)); !errors.As(err, &version) {
 			t.Errorf("newer state: %v", err)
 		}

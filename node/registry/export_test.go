@@ -1,9 +1,12 @@
 package registry
 
+import "github.com/edgereel/edgereel/internal/person"
+
 // What tests of the package look at alone.
 var (
 	CheckPerson   = checkPerson
-	Tidy          = tidy
+	Tidy          = person.Tidy
+	ForLearner    = (*State).forLearner
 	ChangedReturn = changedReturn
 	AsRecorded    = (*State).asRecorded
 )

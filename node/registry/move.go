@@ -80,7 +80,11 @@ func (e *editing) forward(r *Release) *Refusal {
 }
 
 func (e *editing) approve(r *Release) *Refusal {
-	if samePerson(r.Pusher, e.op.Person) || e.rules >= 2 && pushed(r, e.op.Person) {
+	if e.byToken {
+		if refusal := e.checkSecondSubject(r); refusal != nil {
+			return refusal
+		}
+	} else if samePerson(r.Pusher, e.op.Person) || e.rules >= 2 && pushed(r, e.op.Person) {
 		return refuse(CodeSamePerson, "Let somebody else approve it.", "%s pushed %s %s and cannot approve it", e.op.Person, r.Game, r.Version)
 	}
 	r.ShareX10000 = 0

@@ -40,6 +40,9 @@ type Op struct {
 	// cannot decode them.
 	Overtake *Overtake `json:"overtake,omitempty"`
 	Trust    *Trust    `json:"trust,omitempty"`
+	// Note and RequireTokens require version 3.
+	Note          *Note          `json:"note,omitempty"`
+	RequireTokens *RequireTokens `json:"require_tokens,omitempty"`
 }
 
 // Found is the operation that initializes (founds) the registry by recording the
@@ -98,6 +101,17 @@ func (op *Op) Encode() ([]byte, error) {
 		return nil, fmt.Errorf("encode registry operation: %w", err)
 	}
 	return b, nil
+}
+
+// rulesNeeded returns the first version of the rules that has all the fields in use.
+func (op *Op) rulesNeeded() int {
+	switch {
+	case op.Actor != "" || op.Note != nil || op.RequireTokens != nil:
+		return actorRules
+	case op.Overtake != nil || op.Trust != nil:
+		return 2
+	}
+	return firstRules
 }
 
 // sum returns a digest of the operation. It ignores AtMS and Version, because the

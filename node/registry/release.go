@@ -73,6 +73,8 @@ type Step struct {
 	Reason      string `json:"reason,omitempty"`
 	AtMS        int64  `json:"at_ms"`
 	ShareX10000 uint32 `json:"share_x10000,omitempty"`
+	// Actor is the holder of the token that requested the step, if it was recorded.
+	Actor string `json:"actor,omitempty"`
 }
 
 // Release is one version of one game.

@@ -6,8 +6,7 @@ import (
 	"time"
 	"unicode"
 
-	"golang.org/x/text/unicode/norm"
-
+	"github.com/edgereel/edgereel/internal/person"
 	"github.com/edgereel/edgereel/internal/wait"
 )
 
@@ -106,33 +105,24 @@ func checkPerson(name string) *Refusal {
 		if alphabets > 1 {
 			return invalid("person %q mixes letters of several alphabets", name)
 		}
-		if strings.ContainsFunc(word, invisible) {
+		if strings.ContainsFunc(word, person.Invisible) {
 			return invalid("person %q has characters that cannot be seen", name)
 		}
 	}
 	return nil
 }
 
-// invisible reports whether r renders as nothing. This includes some characters that
-// Unicode considers printable: variation selectors, fillers and the Braille blank.
-func invisible(r rune) bool {
-	return !unicode.IsPrint(r) || unicode.In(r, unicode.Variation_Selector, unicode.Other_Default_Ignorable_Code_Point) || r == '\u2800'
-}
-
-// tidy normalises a name to single spaces and Unicode NFC.
-func tidy(name string) string { return norm.NFC.String(strings.Join(strings.Fields(name), " ")) }
-
 // asRecorded returns the name to record for op, which is normally op.Person. If op
 // approves a release that the same person pushed, it returns the name as spelled in
-// the release's history, so that Apply detects the self-approval. The spellings can
-// differ because older builds did not normalise accents, and Apply compares bytes.
+// the release's history, so that Apply detects the self-approval. Apply itself
+// cannot use Unicode tables to compare them.
 func (s *State) asRecorded(op *Op) string {
 	if op.Move == nil || op.Move.To != Approved {
 		return op.Person
 	}
 	if r := s.Release(op.Move.Game, op.Move.Version); r != nil {
 		for _, step := range r.History {
-			if step.Phase == Draft && samePerson(tidy(step.Person), op.Person) {
+			if step.Phase == Draft && person.Same(step.Person, op.Person) {
 				return step.Person
 			}
 		}
@@ -150,8 +140,8 @@ const (
 )
 
 // OfMachine reports whether a name is reserved for the cluster itself.
-func OfMachine(person string) bool {
-	name := strings.ToLower(tidy(person))
+func OfMachine(name string) bool {
+	name = strings.ToLower(person.Tidy(name))
 	return name == Watcher || strings.HasPrefix(name+" ", nodePrefix)
 }
 

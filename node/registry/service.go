@@ -16,6 +16,7 @@ import (
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/person"
 	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/internal/meshcall"
 	"github.com/edgereel/edgereel/transport"
@@ -187,7 +188,7 @@ func (s *Service) Submit(ctx context.Context, op Op) (Result, error) {
 		}
 		op.ID = id
 	}
-	op.Person = tidy(op.Person)
+	op.Person = person.Tidy(op.Person)
 	if r := checkNew(&op); r != nil {
 		return Result{}, r
 	}
@@ -196,6 +197,9 @@ func (s *Service) Submit(ctx context.Context, op Op) (Result, error) {
 		ctx, cancel = context.WithTimeout(ctx, submitTimeout)
 		defer cancel()
 	}
+	if op.Actor != "" && !s.recordsActors(ctx) {
+		op.Actor = ""
+	}
 	res, err := s.decide(ctx, &op)
 	if err != nil {
 		return Result{}, err
@@ -203,7 +207,9 @@ func (s *Service) Submit(ctx context.Context, op Op) (Result, error) {
 	if res.Refusal != nil {
 		return res, res.Refusal
 	}
-	s.await(ctx, res.Seq)
+	if op.Note == nil { // the call that it records may have removed this node's replica
+		s.await(ctx, res.Seq)
+	}
 	return res, nil
 }
 
@@ -323,8 +329,8 @@ func (s *Service) lead(ctx context.Context, op *Op) (Result, string, error) {
 		return Result{}, "", &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeNotLeader, Err: errors.New("this node has no vote in the registry")}
 	}
 	stamped := *op
-	stamped.AtMS, stamped.Version, stamped.Person = s.cfg.Now().UnixMilli(), s.rulesVersion(ctx), tidy(op.Person)
-	if (op.Overtake != nil || op.Trust != nil) && stamped.Version < 2 {
+	stamped.AtMS, stamped.Version, stamped.Person = s.cfg.Now().UnixMilli(), s.rulesVersion(ctx), person.Tidy(op.Person)
+	if stamped.Version < op.rulesNeeded() {
 		return Result{}, "", &consensus.Error{Effect: wallet.NotAppliedRetryable, Code: consensus.CodeUnavailable, Err: errors.New("a voter runs a build that does not know this operation")}
 	}
 	// Check the name again, because an older node forwards it unchecked.
@@ -418,7 +424,7 @@ func (s *Service) ServeState(body []byte) ([]byte, error) {
 	reply := &edgereelv1.RegistryStateReply{Version: messageVersion, RegistrySeq: state.Seq()}
 	if state.Seq() > req.GetRegistrySeq() {
 		var err error
-		if reply.State, err = state.forLearner(); err != nil {
+		if reply.State, err = state.forLearner(req.GetRules()); err != nil {
 			return nil, err
 		}
 	}
@@ -453,7 +459,7 @@ func (s *Service) learnFrom(ctx context.Context, voter string) error {
 	ctx, cancel := context.WithTimeout(ctx, learnTimeout)
 	defer cancel()
 	var reply edgereelv1.RegistryStateReply
-	err := meshcall.Ask(ctx, s.cfg.Mesh, voter, MethodState, &edgereelv1.RegistryStateRequest{Version: messageVersion, RegistrySeq: s.State().Seq()}, &reply)
+	err := meshcall.Ask(ctx, s.cfg.Mesh, voter, MethodState, &edgereelv1.RegistryStateRequest{Version: messageVersion, RegistrySeq: s.State().Seq(), Rules: newestRules}, &reply)
 	if err != nil || len(reply.GetState()) == 0 {
 		return err
 	}

@@ -247,6 +247,13 @@ func TestService_RaisesTheRules(t *testing.T) {
 				t.Errorf("%s stands at %d, with the newest rules: %t", name, state.Seq(), follows)
 			}
 		}
+		s.ledger.Store(6)
+		<-time.After(15 * time.Second)
+		for name, n := range s.nodes {
+			if state := n.service.State(); state.Seq() != 2 || !state.AtLedger6() {
+				t.Errorf("%s is at %d, with the rules of ledger version 6: %t", name, state.Seq(), state.AtLedger6())
+			}
+		}
 		var refusal *registry.Refusal
 		op := addKey("acme", 1)
 		op.Person = "Ann Le\u0435" // the last letter is a Cyrillic one

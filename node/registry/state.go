@@ -22,6 +22,8 @@ type State struct {
 	studios map[string]*Studio
 	games   map[string]*Game
 	trust   *Trust
+	log     auditLog
+	byToken bool
 	// recent are the last applied operations, oldest first.
 	recent []applied
 	known  map[string]applied
@@ -206,8 +208,9 @@ func ordered(list []Digest) []Digest {
 	return slices.Compact(list)
 }
 
-// newestDoc is the newest version of the snapshot format. It added the Rules field.
-const newestDoc = 2
+// newestDoc is the newest version of the snapshot format. Version 2 added Rules, and
+// version 3 added Log and ByToken.
+const newestDoc = 3
 
 // document is the snapshot format. It uses ordered lists so that encoding is
 // deterministic.
@@ -222,14 +225,17 @@ type document struct {
 	Games   []*Game   `json:"games"`
 	Recent  []applied `json:"recent"`
 	Trust   *Trust    `json:"trust,omitempty"`
+	Log     []Event   `json:"log,omitempty"`
+	ByToken bool      `json:"by_token,omitempty"`
 }
 
 // Snapshot encodes the state. Equal states produce identical bytes.
 func (s *State) Snapshot() ([]byte, error) {
 	doc := document{Version: docVersion, Seq: s.seq, AtMS: s.atMS, Studios: s.Studios(), Games: s.Games(), Recent: s.recent, Trust: s.trust}
 	if s.rules > firstRules {
-		doc.Version, doc.Rules = newestDoc, s.rules
+		doc.Version, doc.Rules = min(s.rules, newestDoc), s.rules
 	}
+	doc.Log, doc.ByToken = slices.Collect(s.Events(0)), s.byToken
 	b, err := json.Marshal(doc)
 	if err != nil {
 		return nil, fmt.Errorf("encode registry: %w", err)
@@ -237,12 +243,14 @@ func (s *State) Snapshot() ([]byte, error) {
 	return b, nil
 }
 
-// forLearner encodes the registry for a non-voter. It omits the rules version and the
-// trust record, so that older builds can decode the result. A non-voter does not need
-// them here, because it never applies operations.
-func (s *State) forLearner() ([]byte, error) {
+// forLearner encodes the registry for a non-voter that supports the given rules. It omits
+// the trust record, the audit log and whatever that node could not decode.
+func (s *State) forLearner(rules uint32) ([]byte, error) {
 	c := *s
-	c.rules, c.trust = firstRules, nil
+	c.trust, c.log = nil, auditLog{}
+	if rules < actorRules || !s.AtLedger6() {
+		return c.withoutActors().Snapshot()
+	}
 	return c.Snapshot()
 }
 
@@ -257,7 +265,7 @@ func Restore(b []byte) (*State, error) {
 	}
 	s := NewState()
 	s.rules, s.seq, s.atMS, s.recent = max(doc.Rules, firstRules), doc.Seq, doc.AtMS, doc.Recent
-	s.trust = doc.Trust
+	s.trust, s.log, s.byToken = doc.Trust, s.log.with(doc.Log...), doc.ByToken
 	for _, st := range doc.Studios {
 		if st == nil || s.studios[st.Name] != nil {
 			return nil, errors.New("read registry: a studio is missing or listed twice")

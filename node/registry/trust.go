@@ -3,7 +3,7 @@ package registry
 import "encoding/json"
 
 // Trust is the record of the cluster's keys and identities. The registry orders its
-// versions but treats the contents as opaque.
+// versions, and reads only their events, which it copies to the audit log.
 type Trust struct {
 	// Seq is the record's version number. An edit sets it to the Seq of the edited
 	// record plus one.

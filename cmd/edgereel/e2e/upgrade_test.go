@@ -41,8 +41,6 @@ func TestLong_Upgrade(t *testing.T) {
 func rollThrough(t *testing.T, from released.Release, versions []string, pause string, window time.Duration) {
 	t.Helper()
 	builds := map[string]string{from.Version: from.Program(t), programRelease: program(t)}
-	// v0.2.0 has the same ledger and registry versions as this build.
-	newRules := from == released.V010
 	// Each build has to read the other's snapshots too.
 	c := startClusterOf(t, builds[from.Version], t.TempDir(), []string{"EDGEREEL_RAFT_SNAPSHOT_ENTRIES=200", "EDGEREEL_RAFT_SNAPSHOT_CHECK_MS=1000"})
 	c.bin = builds[programRelease]
@@ -61,9 +59,10 @@ func rollThrough(t *testing.T, from released.Release, versions []string, pause s
 	for _, to := range versions {
 		figures("to "+to, func() { c.upgrade(to, builds[to], pause, from == released.V010 && to == programRelease) })
 	}
-	if newRules {
+	if from == released.V010 {
 		h.refused(c.run("cluster", "rotate", "seeds", "--within", "3s"), "not_activated")
 	}
+	h.refused(c.run("cluster", "token", "ann", "--operator", "demo", "--role", "auditor", "--within", "1s"), "not_activated")
 	if r := c.run("doctor"); !strings.Contains(r.stdout, "edgereel cluster activate") {
 		t.Errorf("the doctor does not name the hold:\n%s", r.stdout)
 	}
@@ -73,9 +72,6 @@ func rollThrough(t *testing.T, from released.Release, versions []string, pause s
 	signalPID(t, p.pid(), syscall.SIGINT)
 	c.verify(p, p.finish(1))
 
-	if !newRules {
-		return
-	}
 	c.restart("eu-west-1", builds[from.Version])
 	if old := c.hand["eu-west-1"]; !old.await(time.Minute) || old.code() == 0 {
 		t.Errorf("%s still runs after the activation", from)

@@ -13,6 +13,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/internal/tally"
 	"github.com/edgereel/edgereel/node/push"
 	"github.com/edgereel/edgereel/node/registry"
@@ -32,6 +33,8 @@ type StudioService struct {
 	Tallies      *Tallies
 	Distribution Distribution
 	Log          *slog.Logger
+	// ByToken reports whether the cluster is meant to require approvals by token.
+	ByToken func() bool
 }
 
 var _ edgereelv1connect.StudioServiceHandler = (*StudioService)(nil)
@@ -42,7 +45,12 @@ const blobChunkBytes = 512 << 10
 // Push checks an uploaded module and records it as a release.
 func (s *StudioService) Push(ctx context.Context, req *edgereelv1.PushRequest, stream edgereelv1connect.StudioServicePushServerStream) error {
 	s.Registry.CatchUp(ctx) // the signing key may have just been added
-	return s.Service.Push(ctx, req, stream)
+	return s.PushAs(ctx, callerOf(ctx, s.Registry.State()), req, stream)
+}
+
+// UploadChunk stores one chunk of a blob, within the quota of the caller's studio.
+func (s *StudioService) UploadChunk(ctx context.Context, req *edgereelv1.UploadChunkRequest) (*edgereelv1.UploadChunkResponse, error) {
+	return s.UploadChunkAs(callerOf(ctx, s.Registry.State()), req)
 }
 
 // submit commits an operation to the registry and converts a failure to an API error.
@@ -50,6 +58,7 @@ func (s *StudioService) submit(ctx context.Context, op registry.Op) error {
 	if registry.OfMachine(op.Person) {
 		return api.RefuseWithHint("invalid", "Use the name of the person making the request.", "%q is reserved for the cluster's own actions", op.Person)
 	}
+	op.Actor = gateway.ClaimsOf(ctx).Holder()
 	_, err := s.Registry.Submit(ctx, op)
 	var refusal *registry.Refusal
 	var undecided *registry.Error
@@ -96,11 +105,15 @@ func (s *StudioService) latest(ctx context.Context) *registry.State {
 	return s.Registry.State()
 }
 
-// ListStudios returns all studios with their keys.
+// ListStudios returns the studios that the caller may see, with their keys.
 func (s *StudioService) ListStudios(ctx context.Context, _ *edgereelv1.ListStudiosRequest) (*edgereelv1.ListStudiosResponse, error) {
 	res := &edgereelv1.ListStudiosResponse{}
-	for _, st := range s.latest(ctx).Studios() {
-		res.Studios = append(res.Studios, studioMessage(st))
+	state := s.latest(ctx)
+	visible := visibleStudios(ctx, state)
+	for _, st := range state.Studios() {
+		if visible(st.Name) {
+			res.Studios = append(res.Studios, studioMessage(st))
+		}
 	}
 	return res, nil
 }
@@ -126,10 +139,11 @@ func studioMessage(st *registry.Studio) *edgereelv1.Studio {
 func (s *StudioService) ListReleases(ctx context.Context, req *edgereelv1.ListReleasesRequest) (*edgereelv1.ListReleasesResponse, error) {
 	state := s.latest(ctx)
 	res := &edgereelv1.ListReleasesResponse{RegistrySeq: state.Seq()}
-	if game := req.GetGame(); game != "" && state.Game(game) == nil {
+	list := visibleReleases(ctx, state, req.GetGame())
+	if game := req.GetGame(); game != "" && len(list) == 0 {
 		return nil, unknownRelease(game, "")
 	}
-	for _, r := range state.Releases(req.GetGame()) {
+	for _, r := range list {
 		res.Releases = append(res.Releases, push.Message(r, state.Seq()))
 	}
 	return res, nil
@@ -147,7 +161,7 @@ func unknownRelease(game, version string) error {
 func (s *StudioService) GetRelease(ctx context.Context, req *edgereelv1.GetReleaseRequest) (*edgereelv1.GetReleaseResponse, error) {
 	state := s.latest(ctx)
 	r := state.Release(req.GetGame(), req.GetVersion())
-	if r == nil {
+	if r == nil || !visibleStudios(ctx, state)(r.Studio) {
 		return nil, unknownRelease(req.GetGame(), req.GetVersion())
 	}
 	shards, silent := releasesIn(s.Tallies.Tallies(ctx, req.GetGame()), req.GetGame(), s.Tallies.Config.Shards)
@@ -189,7 +203,7 @@ func (s *StudioService) GetBlob(ctx context.Context, req *edgereelv1.GetBlobRequ
 	if err != nil {
 		return nil, api.Refuse("invalid", "%s", err.Error())
 	}
-	if !isDocument(s.Registry.State(), registry.Digest(digest)) && !isDocument(s.latest(ctx), registry.Digest(digest)) {
+	if !isDocument(ctx, s.Registry.State(), registry.Digest(digest)) && !isDocument(ctx, s.latest(ctx), registry.Digest(digest)) {
 		return nil, api.Refuse("unknown_blob", "no release has a document %s", digest)
 	}
 	if err := s.Releases.Ensure(ctx, digest); err != nil {
@@ -224,8 +238,8 @@ func readChunk(store *blobs.Store, digest blobs.Digest, offset uint64) (data []b
 	return data, size, nil
 }
 
-func isDocument(state *registry.State, d registry.Digest) bool {
-	return slices.ContainsFunc(state.Releases(""), func(r *registry.Release) bool {
+func isDocument(ctx context.Context, state *registry.State, d registry.Digest) bool {
+	return slices.ContainsFunc(visibleReleases(ctx, state, ""), func(r *registry.Release) bool {
 		return d == r.Envelope || d == r.ParSheet || d == r.Report
 	})
 }
@@ -237,6 +251,9 @@ func (s *StudioService) MoveRelease(ctx context.Context, req *edgereelv1.MoveRel
 		if err := s.Distribution.awaitModule(ctx, r); err != nil {
 			return nil, err
 		}
+	}
+	if to == registry.Approved && s.ByToken() && !s.Registry.State().RequiresTokens() {
+		return nil, api.Refuse("not_activated", "the registry has not switched to approvals by token yet")
 	}
 	err := s.submit(ctx, registry.Op{
 		Person: req.GetPerson(), Reason: req.GetReason(),

@@ -5,12 +5,17 @@ import (
 	"context"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/repair"
 )
 
 // Status returns this node's view of the cluster.
 func (s *Service) Status(_ context.Context, req *edgereelv1.StatusRequest) (*edgereelv1.StatusResponse, error) {
 	res := &edgereelv1.StatusResponse{Cluster: s.Config.Cluster, Node: s.Config.Node, Region: s.Config.Region, Version: s.Build, Held: s.Hold.held()}
+	res.Approvals = config.ApprovalsByName
+	if s.Roster.Registry.State().RequiresTokens() {
+		res.Approvals = config.ApprovalsByToken
+	}
 	for _, m := range s.Roster.Gossip.Members() {
 		if !s.Roster.Trusts(m.Node) {
 			m.Leads = nil

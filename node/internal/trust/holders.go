@@ -27,7 +27,7 @@ type signed interface {
 }
 
 func eventOf(ctx context.Context, req signed) keystore.Event {
-	return keystore.Event{By: gateway.ClaimsOf(ctx).Operator, Person: strings.Join(strings.Fields(req.GetPerson()), " "), Reason: req.GetReason()}
+	return keystore.Event{By: gateway.ClaimsOf(ctx).Holder(), Person: strings.Join(strings.Fields(req.GetPerson()), " "), Reason: req.GetReason()}
 }
 
 // GetTrust returns the trust state known to this node. It works without a quorum.
@@ -92,15 +92,26 @@ func (s *Service) IssueToken(ctx context.Context, req *edgereelv1.IssueTokenRequ
 		return nil, api.Refuse("invalid", "a token needs a holder of 1 to 128 printable characters, and a time to live")
 	case len(roles) == 0 || slices.ContainsFunc(roles, func(r string) bool { return !slices.Contains(gateway.AllRoles(), r) }):
 		return nil, api.Refuse("invalid", "roles must be one or more of %s", strings.Join(gateway.AllRoles(), ", "))
-	case slices.Contains(roles, token.RoleOperator) && !slices.ContainsFunc(s.Store.Config().Operators, func(o config.Operator) bool { return o.ID == holder }):
-		return nil, api.Refuse("invalid", "there is no operator %q: correct the id, or add it to \"operators\" of every node", holder)
+	case slices.Contains(roles, token.RoleOperator) && !s.hasOperator(holder):
+		return nil, api.Refuse("invalid", "there is no operator %q: correct the id, or add it to \"operators\" of every node; for one of its staff, pass --operator", holder)
 	}
+	return s.issue(ctx, req, token.Claims{Operator: holder, Roles: roles}, life, func(v *keystore.View, number uint64) (string, error) {
+		// Such a token would be listed and recorded like a personal one, without its limits.
+		if tenant, _, found := strings.Cut(holder, "/"); found && (s.hasOperator(tenant) || s.Registry.State().Studio(tenant) != nil) {
+			return "", api.Refuse("invalid", "%q names a person at %s: issue a personal token, with --operator or --studio", holder, tenant)
+		}
+		return v.IssueToken(holder, roles, number, life)
+	})
+}
+
+// issue signs a token and records that in the trust record.
+func (s *Service) issue(ctx context.Context, req signed, claims token.Claims, life time.Duration, sign func(v *keystore.View, number uint64) (string, error)) (*edgereelv1.IssueTokenResponse, error) {
 	end, e := s.Store.Now().Add(life), eventOf(ctx, req)
-	e.Action, e.About = keystore.ActionIssued, keystore.DescribeToken(holder, roles, end)
+	e.Action, e.About = keystore.ActionIssued, keystore.DescribeToken(claims.Holder(), claims.Roles, end)
 	res := &edgereelv1.IssueTokenResponse{ExpiresAtMs: end.UnixMilli()}
 	err := s.changeAsked(ctx, e, func(v *keystore.View, next *keystore.Record) (err error) {
 		res.Number = next.Seq
-		res.Token, err = v.IssueToken(holder, roles, next.Seq, life)
+		res.Token, err = sign(v, next.Seq)
 		return err
 	})
 	if err != nil {

@@ -25,7 +25,7 @@ func (s *Service) Revoke(ctx context.Context, req *edgereelv1.RevokeRequest) (*e
 	case req.GetNode() != "":
 		return &edgereelv1.RevokeResponse{}, s.revokeNode(ctx, e, named[0])
 	case req.GetHolder() != "":
-		return &edgereelv1.RevokeResponse{}, s.revokeHolder(ctx, e, named[0], req.GetBeforeNumber())
+		return &edgereelv1.RevokeResponse{}, s.revokeHolder(ctx, e, named[0], req.GetBeforeNumber(), req.GetUnlisted())
 	}
 	return &edgereelv1.RevokeResponse{}, s.revokeKey(ctx, e, named[0])
 }
@@ -63,19 +63,22 @@ func (s *Service) knows(r *keystore.Record, node string) bool {
 	return listed || invited || r.Nodes[node] > 0 || s.alive(node) || slices.Contains(s.Members.Voters(), node)
 }
 
-func (s *Service) revokeHolder(ctx context.Context, e keystore.Event, holder string, before uint64) error {
+func (s *Service) revokeHolder(ctx context.Context, e keystore.Event, holder string, before uint64, unlisted bool) error {
 	e.Action = "tokens revoked"
 	if before > 0 {
 		e.About += fmt.Sprint(" before number ", before)
 	}
 	caller := gateway.ClaimsOf(ctx)
-	return s.changeAsked(ctx, e, func(_ *keystore.View, next *keystore.Record) error {
+	return s.changeAsked(ctx, e, func(v *keystore.View, next *keystore.Record) error {
 		lowest := cmp.Or(before, next.Seq)
 		switch {
 		case lowest > next.Seq:
 			return api.Refuse("invalid", "no token has the number %d yet", before)
-		case caller.Operator == holder && caller.Generation < lowest:
+		case caller.Holder() == holder && caller.Generation < lowest:
 			return errOwnToken()
+		case !unlisted && !s.knowsHolder(v, holder):
+			return api.RefuseWithHint("invalid", "Find the name with edgereel cluster tokens. For a token that was signed offline, add --unlisted.",
+				"the cluster has no record of a token for %q", holder)
 		}
 		next.Holders[holder] = max(next.Holders[holder], lowest)
 		return nil

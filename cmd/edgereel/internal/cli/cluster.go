@@ -34,8 +34,12 @@ type clusterGroup struct {
 
 	Trust  clusterTrust  `cmd:"" group:"Keys and tokens:" help:"Show certificates, keys, invitations and their history."`
 	Token  clusterToken  `cmd:"" group:"Keys and tokens:" help:"Issue a token for an operator, auditor, admin or studio."`
+	Tokens clusterTokens `cmd:"" group:"Keys and tokens:" help:"List the tokens that the cluster has issued."`
 	Rotate clusterRotate `cmd:"" group:"Keys and tokens:" help:"Replace the CA or a key while the cluster runs."`
 	Revoke clusterRevoke `cmd:"" group:"Keys and tokens:" help:"Revoke a node, a holder's tokens or a token key."`
+
+	Approvals clusterApprovals `cmd:"" group:"Keys and tokens:" help:"Require two people's tokens for dual approval."`
+	AuditLog  clusterAuditLog  `cmd:"" group:"Keys and tokens:" help:"List administrative actions and who took them."`
 
 	Init          clusterInit          `cmd:"" group:"Offline and recovery:" help:"Create the keys and configuration of a new cluster."`
 	Certificate   clusterCertificate   `cmd:"" group:"Offline and recovery:" help:"Issue a node certificate from the CA's files."`

@@ -17,7 +17,8 @@ func (*clusterEnv) Help() string {
 	return `Prints shell variables for curl and scripts. NODE and ADMIN are the addresses of the
 first node, and CA is the path of the CA certificate. If the cluster file has them,
 it also prints OPERATOR_TOKEN, and the TOKEN and WALLET of the first player. The
-tokens are secrets.
+tokens are secrets. OPERATOR_TOKEN is the file's own token, which has every role after
+cluster init or dev: never give that one to a brand.
 
 Examples:
   eval "$(edgereel cluster env)"

@@ -11,9 +11,10 @@ import (
 // clusterRevoke is `edgereel cluster revoke`.
 type clusterRevoke struct {
 	trustFlags
-	Kind   string `arg:"" help:"What to revoke: ${enum}." enum:"node,holder,token-key"`
-	Name   string `arg:"" help:"Name of the node or holder, or id of the key."`
-	Before uint64 `help:"For a holder: revoke only tokens with a lower number." placeholder:"NUMBER"`
+	Kind     string `arg:"" help:"What to revoke: ${enum}." enum:"node,holder,token-key"`
+	Name     string `arg:"" help:"Name of the node or holder, or id of the key."`
+	Before   uint64 `help:"For a holder: revoke only tokens with a lower number." placeholder:"NUMBER"`
+	Unlisted bool   `help:"For a holder: accept a name that the cluster has no record of, as for a token signed offline."`
 }
 
 // revokeReport is the --json output of cluster revoke.
@@ -32,7 +33,8 @@ open connections.
              invitation. This is rejected if the other voters could not
              form a quorum. A voter has seen all keys, so rotate them.
   holder     Revokes all tokens issued to the holder so far. The tokens
-             of its players stay valid.
+             of its players and staff stay valid. An unknown name is
+             rejected; edgereel cluster tokens lists the names.
   token-key  Revokes a former signing key and all tokens that it signed,
              including players' tokens.
 
@@ -43,6 +45,7 @@ Exit codes: 0 revoked, 1 rejected or timed out (run it again), 2 usage.
 Examples:
   edgereel cluster revoke node eu-west-edge-2
   edgereel cluster revoke holder ann --reason "laptop lost"
+  edgereel cluster revoke holder acme/carla --reason "left the company"
   edgereel cluster revoke holder acme --before 17`
 }
 
@@ -51,8 +54,11 @@ func (c *clusterRevoke) Run(ctx context.Context, std *streams) error {
 	if c.Before != 0 && c.Kind != "holder" {
 		return usage("--before applies only to a holder's tokens")
 	}
+	if c.Unlisted && c.Kind != "holder" {
+		return usage("--unlisted applies only to a holder")
+	}
 	return c.with(ctx, std, func(ctx context.Context, h *changer) error {
-		req := &edgereelv1.RevokeRequest{BeforeNumber: c.Before, Person: c.Person, Reason: c.Reason}
+		req := &edgereelv1.RevokeRequest{BeforeNumber: c.Before, Unlisted: c.Unlisted, Person: c.Person, Reason: c.Reason}
 		switch c.Kind {
 		case "node":
 			req.Node = c.Name

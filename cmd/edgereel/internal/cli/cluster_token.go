@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -18,13 +19,15 @@ import (
 
 // clusterToken is `edgereel cluster token`.
 type clusterToken struct {
-	Holder string `arg:"" help:"Holder of the token: an operator id from node.yaml, or any name for the other roles."`
+	Holder string `arg:"" help:"Holder of the token: a person, a studio, or an operator id from node.yaml."`
 	trustFlags
-	Config string        `help:"Sign offline with the keys of the voter that has this configuration." placeholder:"FILE" type:"path" xor:"online"`
-	Login  bool          `help:"Print a token for edgereel cluster login." xor:"online,out"`
-	Role   []string      `help:"Roles to grant: ${enum}." required:"" enum:"operator,auditor,admin,studio" placeholder:"ROLE"`
-	For    time.Duration `help:"Validity period of the token (default 90 days)." placeholder:"DURATION"`
-	Into   string        `help:"Write the token to this cluster file instead of printing it." placeholder:"FILE" type:"path" xor:"out"`
+	Operator string        `help:"Issue a personal token that is limited to this operator." placeholder:"ID" xor:"tenant"`
+	Studio   string        `help:"Issue a personal token that is limited to this studio." placeholder:"NAME" xor:"tenant"`
+	Config   string        `help:"Sign offline with the keys of the voter that has this configuration." placeholder:"FILE" type:"path" xor:"online"`
+	Login    bool          `help:"Print a token for edgereel cluster login." xor:"online,out"`
+	Role     []string      `help:"Roles to grant: ${enum}." required:"" enum:"operator,auditor,admin,studio" placeholder:"ROLE"`
+	For      time.Duration `help:"Validity period of the token (default 90 days)." placeholder:"DURATION"`
+	Into     string        `help:"Write the token to this cluster file instead of printing it." placeholder:"FILE" type:"path" xor:"out"`
 }
 
 // tokenReport is the --json output of cluster token.
@@ -44,7 +47,10 @@ func (*clusterToken) Help() string {
   operator  the operator's own wallets and players
   auditor   every journal, and the state of the cluster
   admin     nodes, games and studios' keys
-  studio    pushing modules
+  studio    pushing and reading the studio's own releases
+
+With --operator or --studio, the token is personal: its holder is OPERATOR/NAME or
+STUDIO/NAME, and its roles apply only there.
 
 Anyone who has the token has this access until it expires or is revoked, so treat it
 like a password. Issuing a token requires the admin role, and the cluster logs it.
@@ -54,6 +60,7 @@ Exit codes: 0 issued, 1 rejected, 2 usage.
 
 Examples:
   edgereel cluster token acme --role operator
+  edgereel cluster token carla --operator acme --role operator --login
   edgereel cluster token ann --role auditor --for 8h --login
   edgereel cluster token acme --role operator,auditor,admin,studio --config node.yaml --into prod/cluster.json`
 }
@@ -65,6 +72,12 @@ func (c *clusterToken) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	report := tokenReport{Schema: 1, Holder: c.Holder, Roles: c.Role, ExpiresAtMS: time.Now().Add(life).UnixMilli()}
+	if tenant := cmp.Or(c.Operator, c.Studio); tenant != "" {
+		if c.Config != "" {
+			return usage("a personal token cannot be signed offline: leave out --config")
+		}
+		report.Holder = tenant + "/" + c.Holder
+	}
 	if c.Config != "" {
 		err = c.sign(&report, life)
 	} else {
@@ -90,20 +103,29 @@ func (c *clusterToken) Run(ctx context.Context, std *streams) error {
 	case c.Into == "":
 		_, err = fmt.Fprintln(std.out, report.Token)
 	default:
-		_, err = fmt.Fprintf(std.out, "%s now has a token for %s with the roles %s, valid until %s\n", c.Into, c.Holder, strings.Join(c.Role, ", "), timeOf(report.ExpiresAtMS))
+		_, err = fmt.Fprintf(std.out, "%s now has a token for %s with the roles %s, valid until %s\n", c.Into, report.Holder, strings.Join(c.Role, ", "), timeOf(report.ExpiresAtMS))
 	}
 	return err
 }
 
 func (c *clusterToken) ask(ctx context.Context, h *changer, report *tokenReport, life time.Duration) error {
-	res, err := askAny(ctx, h, (*client.NodeCaller).IssueToken, &edgereelv1.IssueTokenRequest{
-		Holder: c.Holder, Roles: c.Role, TtlSeconds: uint32(min(life/time.Second, math.MaxUint32)), Person: c.Person, Reason: c.Reason,
-	})
+	res, err := c.issue(ctx, h, uint32(min(life/time.Second, math.MaxUint32)))
 	report.Token, report.Number, report.ExpiresAtMS = res.GetToken(), res.GetNumber(), res.GetExpiresAtMs()
 	if err == nil && c.Login {
 		report.Token, err = h.ticketWord(ctx, report.Token)
 	}
 	return err
+}
+
+func (c *clusterToken) issue(ctx context.Context, h *changer, ttlSeconds uint32) (*edgereelv1.IssueTokenResponse, error) {
+	if c.Operator == "" && c.Studio == "" {
+		return askAny(ctx, h, (*client.NodeCaller).IssueToken, &edgereelv1.IssueTokenRequest{
+			Holder: c.Holder, Roles: c.Role, TtlSeconds: ttlSeconds, Person: c.Person, Reason: c.Reason,
+		})
+	}
+	return askAny(ctx, h, (*client.NodeCaller).IssuePersonalToken, &edgereelv1.IssuePersonalTokenRequest{
+		Subject: c.Holder, Operator: c.Operator, Studio: c.Studio, Roles: c.Role, TtlSeconds: ttlSeconds, Person: c.Person, Reason: c.Reason,
+	})
 }
 
 func (c *clusterToken) sign(report *tokenReport, life time.Duration) error {

@@ -102,8 +102,7 @@ type trustEventReport struct {
 // Help is shown by --help.
 func (*clusterTrust) Help() string {
 	return `Shows when each node's certificate expires, the cluster's keys, pending invitations,
-and an audit trail of changes. The cluster keeps the 1000 most recent events. Every
-event is also written to the nodes' logs.
+and up to 1000 recent changes to them. edgereel cluster audit-log lists all changes.
 
 Examples:
   edgereel cluster trust

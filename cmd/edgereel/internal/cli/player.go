@@ -23,7 +23,7 @@ type playerGroup struct {
 type orderFlags struct {
 	reachFlags
 	Player string `arg:"" help:"Player id, as passed to OpenWallet."`
-	Person string `help:"Name of the person who requests this." required:"" placeholder:"NAME"`
+	Person string `help:"Name of the person who requests this. Required unless your token is personal." placeholder:"NAME"`
 	Reason string `help:"Reason to record in the ledger." required:"" placeholder:"TEXT"`
 	Key    string `help:"Idempotency key. A delayed duplicate with the same key has no effect (default: a new key)." placeholder:"ID"`
 }
@@ -101,6 +101,7 @@ Examples:
 }
 
 func (o *orderFlags) check() error {
+	o.Person = o.orSubject(o.Person)
 	if strings.TrimSpace(o.Person) == "" || strings.TrimSpace(o.Reason) == "" {
 		return usage("--person and --reason must not be empty")
 	}

@@ -11,7 +11,7 @@ import (
 type roundFreeze struct {
 	reachFlags
 	Round  string `arg:"" help:"The round, as round list prints it." placeholder:"WALLET-NUMBER"`
-	Person string `help:"Name of the person who reports the round as stuck." required:"" placeholder:"NAME"`
+	Person string `help:"Name of the person who reports the round as stuck. Required unless your token is personal." placeholder:"NAME"`
 	Reason string `help:"Why the round is stuck. This is recorded in the ledger." required:"" placeholder:"TEXT"`
 }
 
@@ -41,6 +41,7 @@ Examples:
 
 // Run freezes the round.
 func (r *roundFreeze) Run(ctx context.Context, std *streams) error {
+	r.Person = r.orSubject(r.Person)
 	wallet, err := walletOfRound(r.Round, r.Person, r.Reason)
 	if err != nil {
 		return err

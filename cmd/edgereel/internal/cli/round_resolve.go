@@ -21,7 +21,7 @@ type roundResolve struct {
 	reachFlags
 	Round  string `arg:"" help:"The round, as wallet show prints it." placeholder:"WALLET-NUMBER"`
 	As     string `help:"How to settle the round. play-on finishes it with the game's declared strategy and pays the win. refund returns the stake and voids the wins. pay-win-so-far pays the wins so far." enum:"play-on,refund,pay-win-so-far" required:"" placeholder:"play-on|refund|pay-win-so-far"`
-	Person string `help:"Name of the approver." required:"" placeholder:"NAME"`
+	Person string `help:"Name of the approver. Required unless your token is personal." placeholder:"NAME"`
 	Reason string `help:"Reason to record in the ledger." required:"" placeholder:"TEXT"`
 }
 
@@ -47,7 +47,8 @@ A round is frozen if its module failed during the round, or after round freeze. 
 stake and wins are held and it cannot be played. It is settled once two approvers
 request the same resolution, either refund or pay-win-so-far. Until then, the first
 approver may change their request. An abandoned round can also be settled this way;
-the first request freezes it.
+the first request freezes it. With approvals: by-token, each approver runs the command
+with their personal token.
 
 The command is safe to retry. A long round may need several runs, and each continues
 where the last one stopped.
@@ -91,6 +92,7 @@ func (r *roundResolve) Run(ctx context.Context, std *streams) error {
 }
 
 func (r *roundResolve) request() (*edgereelv1.ResolveRoundRequest, error) {
+	r.Person = r.orSubject(r.Person)
 	wallet, err := walletOfRound(r.Round, r.Person, r.Reason)
 	if err != nil {
 		return nil, err

@@ -93,7 +93,7 @@ Examples:
 
 // Run pushes a module.
 func (p *studioPush) Run(ctx context.Context, std *streams) error {
-	person, err := personOf(p.Person)
+	person, err := personOf(p.orSubject(p.Person))
 	if err != nil {
 		return err
 	}

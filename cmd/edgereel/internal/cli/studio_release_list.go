@@ -59,6 +59,9 @@ type stepReport struct {
 	Reason      string `json:"reason"`
 	AtMS        int64  `json:"at_ms"`        // the time on the registry's clock
 	ShareX10000 uint32 `json:"share_x10000"` // the share of wallets, for a canary
+
+	Actor          string `json:"actor,omitempty"`           // the holder of the token that requested it, if that was recorded
+	PersonVerified bool   `json:"person_verified,omitempty"` // true if a token authenticated person
 }
 
 // shardRelease describes which versions of the game one shard runs.
@@ -91,7 +94,10 @@ func newReleaseReport(m *edgereelv1.Release, shards []*edgereelv1.ShardRelease) 
 		r.Modes = append(r.Modes, modeReport{Name: x.GetName(), CostX100: x.GetCostX100(), RTP: x.GetRtp(), MaxWinX: x.GetMaxWinX()})
 	}
 	for _, h := range m.GetHistory() {
-		r.History = append(r.History, stepReport{State: h.GetState(), Person: h.GetPerson(), Reason: h.GetReason(), AtMS: h.GetAtMs(), ShareX10000: h.GetShareX10000()})
+		r.History = append(r.History, stepReport{
+			State: h.GetState(), Person: h.GetPerson(), Reason: h.GetReason(), AtMS: h.GetAtMs(), ShareX10000: h.GetShareX10000(),
+			Actor: h.GetActor(), PersonVerified: h.GetPersonVerified(),
+		})
 	}
 	for _, s := range shards {
 		r.Shards = append(r.Shards, newShardRelease(s))
@@ -217,7 +223,7 @@ func (r *releaseReport) print(out io.Writer) error {
 		if h.ShareX10000 > 0 {
 			state += " " + Share(h.ShareX10000).String()
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", timeOf(h.AtMS), state, h.Person, h.Reason)
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", timeOf(h.AtMS), state, h.by(), h.Reason)
 	}
 	if len(r.Shards) > 0 {
 		fmt.Fprintln(table, "\nSHARD\tLIVE\tCANARY\tTAKES ROUNDS\tROUNDS OF THIS VERSION\tINCIDENTS\tRETURN")

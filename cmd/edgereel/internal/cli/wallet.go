@@ -16,6 +16,7 @@ type walletGroup struct {
 	Deposit  walletDeposit  `cmd:"" help:"Deposit money into a wallet."`
 	Withdraw walletWithdraw `cmd:"" help:"Withdraw money from a wallet."`
 	Reverse  walletReverse  `cmd:"" help:"Reverse a deposit or a withdrawal."`
+	Approve  walletApprove  `cmd:"" help:"Approve a withdrawal or a reversal."`
 
 	Transaction walletTransaction `cmd:"" help:"Look up the state of a transaction."`
 	Statement   walletStatement   `cmd:"" help:"List a wallet's operations and balances."`

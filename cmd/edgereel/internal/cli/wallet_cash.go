@@ -23,6 +23,12 @@ type sumFlags struct {
 	Currency string `help:"Currency of the wallet (default ${default})." default:"EUR" placeholder:"CODE"`
 }
 
+// approverFlags name the second approver, if the operator's profile requires one.
+type approverFlags struct {
+	Approval string `help:"The second approver's output of edgereel wallet approve." placeholder:"TEXT" xor:"approver"`
+	Approver string `help:"Unverified name of the second approver. It does not count with approvals: by-token." placeholder:"NAME" xor:"approver"`
+}
+
 type walletDeposit struct {
 	cashFlags
 	sumFlags
@@ -31,13 +37,13 @@ type walletDeposit struct {
 type walletWithdraw struct {
 	cashFlags
 	sumFlags
-	Approver string `help:"Second approver, if the operator's profile requires one." placeholder:"NAME"`
+	approverFlags
 }
 
 type walletReverse struct {
 	cashFlags
 	Original string `help:"Id of the deposit or withdrawal to undo." required:"" placeholder:"ID"`
-	Approver string `help:"Second approver, if the operator's profile requires one." placeholder:"NAME"`
+	approverFlags
 }
 
 // cashReport is the --json output of wallet deposit, withdraw and reverse.
@@ -98,7 +104,7 @@ func (w *walletDeposit) Run(ctx context.Context, std *streams) error {
 func (w *walletWithdraw) Run(ctx context.Context, std *streams) error {
 	return w.book(ctx, std, func(o *client.Operator) (*edgereelv1.CashResponse, error) {
 		return o.Withdraw(ctx, &edgereelv1.WithdrawRequest{
-			Wallet: w.Wallet, TransactionId: w.Transaction, AmountMinor: w.Amount, Currency: w.Currency, Reason: w.Reason, Approver: w.Approver,
+			Wallet: w.Wallet, TransactionId: w.Transaction, AmountMinor: w.Amount, Currency: w.Currency, Reason: w.Reason, Approver: w.Approver, Approval: w.Approval,
 		})
 	})
 }
@@ -107,7 +113,7 @@ func (w *walletWithdraw) Run(ctx context.Context, std *streams) error {
 func (w *walletReverse) Run(ctx context.Context, std *streams) error {
 	return w.book(ctx, std, func(o *client.Operator) (*edgereelv1.CashResponse, error) {
 		return o.Reverse(ctx, &edgereelv1.ReverseRequest{
-			Wallet: w.Wallet, TransactionId: w.Transaction, OriginalTransactionId: w.Original, Reason: w.Reason, Approver: w.Approver,
+			Wallet: w.Wallet, TransactionId: w.Transaction, OriginalTransactionId: w.Original, Reason: w.Reason, Approver: w.Approver, Approval: w.Approval,
 		})
 	})
 }

@@ -23,6 +23,7 @@ type walletStatement struct {
 	To     string `help:"End time, exclusive." placeholder:"TIME"`
 	Last   int    `help:"List only the newest N operations (default 50 if neither --from nor --to is given)." placeholder:"N"`
 	CSV    bool   `help:"Print CSV for a spreadsheet." xor:"format"`
+	Actors bool   `help:"Add the columns actor and person_verified to CSV output."`
 }
 
 // Help is shown by --help.
@@ -75,6 +76,9 @@ type operationReport struct {
 	Person              string `json:"person"` // who approved or requested the operation
 	ShardSeq            uint64 `json:"shard_seq"`
 	ShardHash           string `json:"shard_hash"`
+
+	Actor          string `json:"actor,omitempty"`           // the holder of the token that requested it, if that was recorded
+	PersonVerified bool   `json:"person_verified,omitempty"` // true if a token authenticated person
 }
 
 func newOperationReport(l *edgereelv1.StatementLine) *operationReport {
@@ -86,6 +90,7 @@ func newOperationReport(l *edgereelv1.StatementLine) *operationReport {
 		HeldMinor: l.GetHeldMinor(), DebtMinor: l.GetDebtMinor(), CostMinor: l.GetCostMinor(), WinMinor: l.GetWinMinor(),
 		Transaction: l.GetTransactionId(), OriginalTransaction: l.GetOriginalTransactionId(), Game: l.GetGame(), Session: l.GetSession(),
 		Round: l.GetRound(), Step: l.GetStep(), Reason: l.GetReason(), Person: l.GetPerson(), ShardSeq: l.GetShardSeq(), ShardHash: l.GetShardHash(),
+		Actor: l.GetActor(), PersonVerified: l.GetPersonVerified(),
 	}
 }
 
@@ -108,7 +113,7 @@ func (w *walletStatement) Run(ctx context.Context, std *streams) error {
 	case w.JSON:
 		return printJSON(std.out, report)
 	case w.CSV:
-		return report.csv(std.out)
+		return report.csv(std.out, w.Actors)
 	}
 	return report.print(std.out)
 }
@@ -211,6 +216,12 @@ func (o *operationReport) details() string {
 			parts = append(parts, p.name+printable(p.value))
 		}
 	}
+	if o.Actor != "" {
+		parts = append(parts, "token "+printable(o.Actor))
+	}
+	if o.Person != "" && !o.PersonVerified {
+		parts = append(parts, "name unverified")
+	}
 	return strings.Join(parts, ", ")
 }
 
@@ -225,23 +236,29 @@ func printable(text string) string {
 
 // csv prints the statement as CSV. Amounts are plain numbers. User input is escaped so
 // that a spreadsheet does not treat it as a formula.
-func (r *statementReport) csv(out io.Writer) error {
+func (r *statementReport) csv(out io.Writer, actors bool) error {
 	number := func(minor int64) string {
 		text, _, _ := strings.Cut(amount(minor, r.Exponent, ""), " ")
 		return text
 	}
 	w := csv.NewWriter(out)
 	rows := [][]string{
-		{"time", "operation", "change", "balance", "currency", "transaction", "undoes", "game", "round", "reason", "person", "shard_seq"},
-		{"", "opening balance", "", number(r.OpeningMinor), r.Currency, "", "", "", "", "", "", ""},
+		{"time", "operation", "change", "balance", "currency", "transaction", "undoes", "game", "round", "reason", "person", "shard_seq", "actor", "person_verified"},
+		{"", "opening balance", "", number(r.OpeningMinor), r.Currency, "", "", "", "", "", "", "", "", ""},
 	}
 	for _, l := range r.Lines {
 		rows = append(rows, []string{
 			time.UnixMilli(l.TimeMS).UTC().Format("2006-01-02T15:04:05.000Z"), l.Kind, number(l.ChangeMinor), number(l.BalanceMinor), r.Currency,
 			cell(l.Transaction), cell(l.OriginalTransaction), cell(l.Game), l.Round, cell(l.Reason), cell(l.Person), strconv.FormatUint(l.ShardSeq, 10),
+			cell(l.Actor), strconv.FormatBool(l.PersonVerified),
 		})
 	}
-	rows = append(rows, []string{"", "closing balance", "", number(r.ClosingMinor), r.Currency, "", "", "", "", "", "", ""})
+	rows = append(rows, []string{"", "closing balance", "", number(r.ClosingMinor), r.Currency, "", "", "", "", "", "", "", "", ""})
+	if !actors {
+		for i, row := range rows {
+			rows[i] = row[:len(row)-2]
+		}
+	}
 	if err := w.WriteAll(rows); err != nil {
 		return fmt.Errorf("print the statement: %w", err)
 	}

@@ -43,7 +43,7 @@ func TestStatement_CSV(t *testing.T) {
 	line.ChangeMinor, line.Reason, line.Transaction, line.Person = -5000, `=HYPERLINK("http://x","y"),"z"`, "-1+2", " @SUM(A1)"
 	report := &statementReport{Exponent: 2, Currency: "EUR", OpeningMinor: 9000, ClosingMinor: 4000, Lines: []*operationReport{line}}
 	var out bytes.Buffer
-	if err := report.csv(&out); err != nil {
+	if err := report.csv(&out, false); err != nil {
 		t.Fatal(err)
 	}
 	rows, err := csv.NewReader(&out).ReadAll()

@@ -1,0 +1,63 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+)
+
+// walletApprove is `edgereel wallet approve`.
+type walletApprove struct {
+	reachFlags
+	Wallet      string `arg:"" help:"Wallet id, or the name of a player in the cluster file."`
+	Transaction string `help:"Id that the withdrawal or reversal will have." required:"" placeholder:"ID"`
+	Amount      int64  `help:"For a withdrawal: its amount in minor units." placeholder:"MINOR"`
+	Currency    string `help:"For a withdrawal: its currency (default ${default})." default:"EUR" placeholder:"CODE"`
+	Original    string `help:"For a reversal: the id of the transaction to undo." placeholder:"ID"`
+}
+
+// approvalReport is the --json output of wallet approve.
+type approvalReport struct {
+	Schema      int    `json:"schema"`
+	Approval    string `json:"approval"` // the value for --approval
+	ExpiresAtMS int64  `json:"expires_at_ms"`
+}
+
+// Help is shown by --help.
+func (*walletApprove) Help() string {
+	return `Prints your approval of one withdrawal or reversal. Somebody else passes it to wallet
+withdraw or wallet reverse with --approval. It is valid for 24 hours and for no other
+payment. The command needs a personal token and moves no money.
+
+Exit codes: 0 approved, 1 rejected or cluster unreachable, 2 usage.
+
+Examples:
+  edgereel wallet approve 00f3a1… --transaction out-13 --amount 900000
+  edgereel wallet approve 00f3a1… --transaction back-771 --original bank-771`
+}
+
+// Run prints the approval.
+func (w *walletApprove) Run(ctx context.Context, std *streams) error {
+	if (w.Amount == 0) == (w.Original == "") {
+		return usage("pass either --amount for a withdrawal or --original for a reversal")
+	}
+	file, c, err := w.openAsOperator(ctx)
+	if err != nil {
+		return err
+	}
+	defer closeClient(c)
+	req := &edgereelv1.ApprovePaymentRequest{Wallet: file.Wallet(w.Wallet), TransactionId: w.Transaction, OriginalTransactionId: w.Original}
+	if w.Original == "" {
+		req.AmountMinor, req.Currency = w.Amount, w.Currency
+	}
+	res, err := c.Operator(file.OperatorToken).ApprovePayment(ctx, req)
+	if err != nil {
+		return err
+	}
+	if w.JSON {
+		return printJSON(std.out, approvalReport{1, res.GetApproval(), res.GetExpiresAtMs()})
+	}
+	_, err = fmt.Fprintln(std.out, res.GetApproval())
+	return err
+}

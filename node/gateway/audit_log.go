@@ -1,0 +1,175 @@
+package gateway
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"connectrpc.com/connect/v2"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/node/registry"
+)
+
+// AuditLog records administrative calls. [registry.Service] implements it.
+type AuditLog interface {
+	Note(ctx context.Context, actor string, note registry.Note) error
+}
+
+const (
+	noteTimeout = 3 * time.Second
+	// urgentNoteTimeout is the longest that the audit log may delay disabling a game.
+	urgentNoteTimeout = time.Second
+)
+
+// notNoted lists the procedures with access [api.Changes] that the gateway does not write
+// to the audit log. It writes every other one, so a new procedure is logged by default.
+var notNoted = []string{
+	// These name a player, who must remain erasable. The ledger records their actor.
+	edgereelv1connect.OperatorServiceOpenWalletProcedure,
+	edgereelv1connect.OperatorServiceBlockPlayerProcedure,
+	edgereelv1connect.OperatorServiceUnblockPlayerProcedure,
+	// An upload has no effect until it is pushed.
+	edgereelv1connect.StudioServiceUploadChunkProcedure,
+	// The registry logs these together with the change.
+	edgereelv1connect.StudioServiceAddStudioKeyProcedure,
+	edgereelv1connect.StudioServiceRevokeStudioKeyProcedure,
+	edgereelv1connect.StudioServicePushProcedure,
+	edgereelv1connect.StudioServiceMoveReleaseProcedure,
+	edgereelv1connect.TrustServiceIssueTokenProcedure,
+	edgereelv1connect.TrustServiceInviteProcedure,
+	edgereelv1connect.TrustServiceJoinProcedure,
+	edgereelv1connect.TrustServiceRotateProcedure,
+	edgereelv1connect.TrustServiceRevokeProcedure,
+	edgereelv1connect.StaffServiceIssuePersonalTokenProcedure,
+	edgereelv1connect.StaffServiceRequireTokenApprovalsProcedure,
+}
+
+// noteCalls writes administrative calls to the audit log. An administrator's call is logged
+// before it runs, and again with its outcome. Any other call is logged before it is
+// acknowledged, and only if it may have had an effect, so that a tenant cannot fill the log
+// with invalid requests.
+func (g *Gateway) noteCalls(next connect.ServerFunc) connect.ServerFunc {
+	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
+		procedure := admitted(ctx).procedure
+		if g.cfg.AuditLog == nil || procedure.Access != api.Changes || slices.Contains(notNoted, procedure.Path) {
+			return next(ctx, spec, stream)
+		}
+		call := &notedCall{ServerStream: stream, ctx: ctx, cfg: &g.cfg, procedure: procedure}
+		err := next(ctx, spec, call)
+		if detail := api.DetailOf(err); err != nil && call.running && (call.byAdmin || detail.GetEffect() == edgereelv1.Effect_EFFECT_UNKNOWN) {
+			call.write(strings.TrimSpace(api.EffectWord(detail.GetEffect())+" "+detail.GetCode()), noteTimeout)
+		}
+		return err
+	}
+}
+
+// notedCall wraps the stream of a call that goes into the audit log.
+type notedCall struct {
+	connect.ServerStream
+
+	ctx       context.Context
+	cfg       *Config
+	procedure *api.Procedure
+	note      registry.Note
+	byAdmin   bool
+	// running is true from the admission of the call until its first response.
+	running bool
+}
+
+// Receive reads the request, and logs it if it is an administrator's.
+func (c *notedCall) Receive(request any) error {
+	if err := c.ServerStream.Receive(request); err != nil {
+		return err
+	}
+	claims := ClaimsOf(c.ctx)
+	c.byAdmin = claims.HasRole(RoleAdmin) && slices.Contains(c.procedure.Roles, RoleAdmin)
+	c.note = noteOf(request.(proto.Message))
+	c.note.Action, c.note.Node = path.Base(c.procedure.Path), c.cfg.Node
+	switch game, ok := request.(*edgereelv1.SetGameRequest); {
+	case !c.byAdmin:
+		c.note.Operator = claims.Operator
+	case ok && !game.GetEnabled():
+		// A game that pays incorrectly must stop even if the registry has no quorum.
+		c.write(registry.OutcomeRequested, urgentNoteTimeout)
+	case !c.write(registry.OutcomeRequested, noteTimeout):
+		return api.Refuse("registry_unavailable", "the call was not run, because the registry could not add it to the audit log")
+	}
+	c.running = true
+	return nil
+}
+
+// Send logs that the call has succeeded, and then sends the response.
+func (c *notedCall) Send(response any) error {
+	if c.running {
+		c.running = false
+		if !c.write(registry.OutcomeApplied, noteTimeout) && !c.byAdmin {
+			return api.RefuseWithHint("registry_undecided", "Retry the same request.", "the call was applied, but the registry could not add it to the audit log")
+		}
+	}
+	return c.ServerStream.Send(response)
+}
+
+// write logs the call, even if the caller has disconnected, and reports whether it succeeded.
+func (c *notedCall) write(outcome string, timeout time.Duration) bool {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.ctx), timeout)
+	defer cancel()
+	c.note.Outcome = outcome
+	err := c.cfg.AuditLog.Note(ctx, ClaimsOf(ctx).Holder(), c.note)
+	if err != nil {
+		c.cfg.Logger.WarnContext(ctx, "cannot write to the audit log", "action", c.note.Action, "outcome", outcome, "error", err)
+	}
+	return err == nil
+}
+
+// noteOf describes a request by its fields. It leaves out bytes, lists and nested messages.
+func noteOf(request proto.Message) (note registry.Note) {
+	var about []string
+	m := request.ProtoReflect()
+	for i := range m.Descriptor().Fields().Len() {
+		field := m.Descriptor().Fields().Get(i)
+		if field.HasPresence() && !m.Has(field) {
+			continue
+		}
+		switch value := m.Get(field).Interface().(type) {
+		case string:
+			switch name := field.Name(); {
+			case name == "reason":
+				note.Reason = noteText(value)
+			case name == "person" || name == "approver":
+				note.Person = noteText(value)
+			case name == "operator":
+				note.Operator = noteText(value)
+			case m.Has(field):
+				about = append(about, fmt.Sprintf("%s=%.64q", name, noteText(value)))
+			}
+		case protoreflect.EnumNumber:
+			if known := field.Enum().Values().ByNumber(value); known != nil {
+				about = append(about, fmt.Sprintf("%s=%s", field.Name(), known.Name()))
+			}
+		case bool, int32, int64, uint32, uint64:
+			about = append(about, fmt.Sprintf("%s=%v", field.Name(), value))
+		}
+	}
+	note.About = noteText(strings.Join(about, " "))
+	return note
+}
+
+// noteText makes any text acceptable to the audit log, so that a caller cannot keep an event
+// out of it.
+func noteText(text string) string {
+	return strings.Map(func(r rune) rune {
+		if !unicode.IsPrint(r) {
+			return ' '
+		}
+		return r
+	}, strings.ToValidUTF8(text[:min(len(text), registry.MaxNoteBytes)], ""))
+}

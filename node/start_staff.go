@@ -1,0 +1,26 @@
+package node
+
+import (
+	"slices"
+
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/node/internal/staff"
+)
+
+func (n *Node) approvals() staff.Policy {
+	return staff.Policy{Config: &n.cfg, Registry: n.registry, Replicas: n.replicas, Log: n.log}
+}
+
+// startStaff adds StaffService and the audit log to the gateway's configuration.
+func (n *Node) startStaff(cfg *gateway.Config) {
+	cfg.Staff = &staff.Service{
+		Tokens: n.trust, Policy: n.approvals(), Keys: n.keys,
+		HasLog: func() bool { return n.registryLog != nil && slices.Contains(n.registryLog.Voters(), n.cfg.Node) },
+	}
+	// An edge relays administrative calls to a voter, which logs them.
+	if slices.Contains(n.cfg.Roles, config.RoleVoter) {
+		cfg.AuditLog = n.registry
+		n.runUntilClose("approval policy", n.approvals().Run)
+	}
+}
