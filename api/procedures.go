@@ -103,6 +103,9 @@ var procedures = []Procedure{
 	{edgereelv1connect.TrafficServiceListTrafficBlocksProcedure, admins, Reads, 0},
 	{edgereelv1connect.TrafficServiceLiftTrafficBlocksProcedure, admins, Changes, 0},
 
+	{edgereelv1connect.BackupServiceGetBackupProcedure, overseers, Reads, 0},
+	{edgereelv1connect.BackupServiceBackUpNowProcedure, admins, Changes, 0},
+
 	{edgereelv1connect.StudioServiceAddStudioKeyProcedure, admins, Changes, 0},
 	{edgereelv1connect.StudioServiceRevokeStudioKeyProcedure, admins, Changes, 0},
 	{edgereelv1connect.StudioServiceListStudiosProcedure, readers, Reads, 0},

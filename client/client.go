@@ -61,6 +61,7 @@ type node struct {
 	edgereelv1connect.PlayerServiceClient
 	edgereelv1connect.OperatorServiceClient
 	edgereelv1connect.AuditServiceClient
+	edgereelv1connect.BackupServiceClient
 	edgereelv1connect.ClusterServiceClient
 	edgereelv1connect.TrustServiceClient
 	edgereelv1connect.TrafficServiceClient
@@ -123,6 +124,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 			PlayerServiceClient:    edgereelv1connect.NewPlayerServiceClient(caller),
 			OperatorServiceClient:  edgereelv1connect.NewOperatorServiceClient(caller),
 			AuditServiceClient:     edgereelv1connect.NewAuditServiceClient(caller),
+			BackupServiceClient:    edgereelv1connect.NewBackupServiceClient(caller),
 			ClusterServiceClient:   edgereelv1connect.NewClusterServiceClient(caller),
 			TrustServiceClient:     edgereelv1connect.NewTrustServiceClient(caller),
 			TrafficServiceClient:   edgereelv1connect.NewTrafficServiceClient(caller),

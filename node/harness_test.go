@@ -274,6 +274,7 @@ func (c *cluster) start(i int) {
 	sockets, err := node.OpenSockets(cfg)
 	must(c.t, err)
 	opts := node.Options{Config: cfg, Telemetry: tel, Sockets: sockets, SegmentRecords: 32, RenewAfter: time.Second}
+	opts.BackupInterval = 100 * time.Millisecond
 	opts.Now = func() time.Time { return time.Now().Add(time.Duration(c.clockAhead.Load())) }
 	opts.FreeBytes = func(string) (free, size uint64, err error) { return c.free[i].Load() << 20, 100_000 << 20, nil }
 	if c.disk != nil {

@@ -28,6 +28,7 @@ import (
 	"github.com/edgereel/edgereel/node/internal/peers"
 	"github.com/edgereel/edgereel/node/internal/relay"
 	"github.com/edgereel/edgereel/node/internal/repair"
+	"github.com/edgereel/edgereel/node/internal/shipper"
 	"github.com/edgereel/edgereel/node/internal/trust"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/membership"
@@ -93,6 +94,7 @@ type Node struct {
 	releases        *releases.Service
 	keys            *keystore.Store
 	trust           *trust.Service
+	backup          shipper.Service
 	router          *router.Router
 	replicas        replica.Set
 	// groups lists the shards' Raft groups. It is nil until all replicas are open.
@@ -155,7 +157,7 @@ func New(ctx context.Context, opts Options) (*Node, error) {
 	n.ctx, n.cancel = context.WithCancelCause(context.WithoutCancel(ctx))
 	for _, start := range []func() error{
 		n.startSecrets, n.startStore, n.startTransport, n.startPlacement, n.startMembership, n.startReplicaManager,
-		n.startRegistry, n.startRoster, n.startGames, n.startShards, n.startEligibility, n.startTrust, n.startPublic, n.startAdmin,
+		n.startRegistry, n.startRoster, n.startGames, n.startShards, n.startEligibility, n.startTrust, n.startBackup, n.startPublic, n.startAdmin,
 	} {
 		if err := start(); err != nil {
 			if n.ctx.Err() != nil {

@@ -41,6 +41,7 @@ func (n *Node) startPublic() error {
 	if n.keys.View().Directory != nil {
 		cfg.Directory = n.keys
 	}
+	cfg.Backup = n.backup
 	if n.keys.Issuer() == nil {
 		n.log.Info("this node can verify tokens but cannot issue them")
 	}

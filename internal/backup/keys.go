@@ -31,7 +31,7 @@ type Keys struct {
 	// SegmentRecords is the journal's segment size, or 0 for the default.
 	SegmentRecords uint32 `json:"segment_records"`
 	// Settings is a node.yaml with only the cluster-wide keys: cluster, shards,
-	// registry, operators, limits, cors and raft.
+	// registry, operators, limits, traffic, cors and raft.
 	Settings []byte `json:"settings"`
 }
 
@@ -59,7 +59,10 @@ func (w *Writer) PutKeys(ctx context.Context, k Keys, nowMS int64) (Manifest, er
 		return Manifest{}, fmt.Errorf("encode the key bundle: %w", err)
 	}
 	sum := sha256.Sum256(text)
-	m := Manifest{Kind: KindKeys, Position: Position{Seq: k.TrustSeq, ToMS: nowMS}, Digest: hex.EncodeToString(sum[:16]), KeyIDs: k.KeyIDs, Recipients: w.cfg.Recipients}
+	m := Manifest{
+		Kind: KindKeys, Position: Position{Seq: k.TrustSeq, ToMS: nowMS}, Digest: hex.EncodeToString(sum[:16]),
+		KeyIDs: k.KeyIDs, Groups: k.Groups(), Recipients: w.cfg.Recipients,
+	}
 	return w.Ensure(ctx, m, func(out io.Writer) error {
 		_, err := out.Write(text)
 		return err

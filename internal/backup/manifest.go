@@ -72,7 +72,8 @@ type Manifest struct {
 	Digest string `json:"digest,omitzero"`
 	// KeyIDs lists the keys that a snapshot or entries require, or that a bundle holds.
 	KeyIDs []string `json:"key_ids,omitzero"`
-	// Recipients is set for a key bundle. They can decrypt the whole series.
+	// A key bundle lists the Groups and Recipients of the whole series.
+	Groups     []uint32 `json:"groups,omitzero"`
 	Recipients []string `json:"recipients,omitzero"`
 }
 

@@ -116,6 +116,7 @@ func (p *page) kindOf(f reference.Field) (name string, list bool) {
 // defaultOf gives what the code itself knows of a key: its default, and whether it is live.
 func defaultOf(key string) (facts string) {
 	empty := Config{Storage: Storage{Archive: Archive{Folder: "any"}}}
+	empty.Backup.Target.URL = "any"
 	filled := empty
 	filled.setDefaults()
 	filled.Traffic = filled.Traffic.WithDefaults(filled.Limits.Queue)

@@ -85,6 +85,8 @@ type Config struct {
 	Games func() []Game
 	// Replica returns this node's replica of a shard, or nil.
 	Replica func(shard uint32) Replica
+	// Backup may be nil.
+	Backup edgereelv1connect.BackupServiceHandler
 	// Audit and Cluster handle the calls about this node itself.
 	Audit   edgereelv1connect.AuditServiceHandler
 	Cluster edgereelv1connect.ClusterServiceHandler
@@ -150,6 +152,9 @@ func (g *Gateway) serve() *connect.Server {
 	edgereelv1connect.RegisterTrafficServiceHandler(server, trafficBlocks{g})
 	if g.cfg.Telemetry != nil {
 		edgereelv1connect.RegisterTelemetryServiceHandler(server, g.cfg.Telemetry)
+	}
+	if g.cfg.Backup != nil {
+		edgereelv1connect.RegisterBackupServiceHandler(server, g.cfg.Backup)
 	}
 	if g.cfg.Trust != nil {
 		edgereelv1connect.RegisterTrustServiceHandler(server, g.cfg.Trust)

@@ -43,6 +43,10 @@ export interface GetTelemetryResponse { node: string; timeMs: string; metrics: M
 export interface ListTrafficBlocksRequest {  }
 export interface TrafficBlock { target: string; cause: string; expiresMs: string; calls: string }
 export interface ListTrafficBlocksResponse { blocks: TrafficBlock[] }
+export interface GetBackupRequest {  }
+export interface BackupGroup { group: number; node: string; restorePointMs: string; index: string; seq: string; snapshotMs: string; historyComplete: boolean; lastError: string }
+export interface BackupDrill { finishedMs: string; passed: boolean; failure: string; restorePointMs: string; durationMs: string }
+export interface GetBackupResponse { configured: boolean; target: string; signer: string; recipients: string[]; groups: BackupGroup[]; restorePointMs: string; lastDrill: BackupDrill; lastPassedDrill: BackupDrill; nowMs: string }
 export interface ListStudiosRequest {  }
 export interface StudioKey { keyId: string; publicKey: string; state: string; reason: string; addedAtMs: string; revokedAtMs: string }
 export interface Studio { studio: string; keys: StudioKey[] }
@@ -88,6 +92,7 @@ export interface Procedures {
   "ClusterService/Status": [StatusRequest, StatusResponse];
   "TelemetryService/GetTelemetry": [GetTelemetryRequest, GetTelemetryResponse];
   "TrafficService/ListTrafficBlocks": [ListTrafficBlocksRequest, ListTrafficBlocksResponse];
+  "BackupService/GetBackup": [GetBackupRequest, GetBackupResponse];
   "StudioService/ListStudios": [ListStudiosRequest, ListStudiosResponse];
   "StudioService/ListReleases": [ListReleasesRequest, ListReleasesResponse];
   "StudioService/GetRelease": [GetReleaseRequest, GetReleaseResponse];

@@ -15,6 +15,9 @@ import (
 
 // backupGroup is `edgereel backup`.
 type backupGroup struct {
+	Status backupStatus `cmd:"" help:"Show how recent the running cluster's backup is."`
+	Now    backupNow    `cmd:"" help:"Take new snapshots and wait until the backup is complete."`
+	List   backupList   `cmd:"" help:"List the backups in a target and their restorable times."`
 	Keygen backupKeygen `cmd:"" help:"Create a key pair for encrypting backups."`
 }
 

@@ -73,6 +73,12 @@ All nodes vote, unless "voters" lists a subset. Use three voters in three region
 or five as 2+2+1. A node may have a "zone"; two voters in one region must not share
 a zone.
 
+To back the cluster up, add a target and a key from edgereel backup keygen:
+
+  backup:
+    target: {url: /mnt/backup}
+    recipients: [age1...]
+
 Exit codes: 0 done, 1 rejected (nothing was written), 2 usage.
 
 Examples:

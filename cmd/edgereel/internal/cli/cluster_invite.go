@@ -131,6 +131,9 @@ func (j *nodeJoin) Run(ctx context.Context, std *streams) error {
 		if archive := cfg.Storage.Archive.Folder; archive != "" {
 			fmt.Fprintf(std.err, "This node archives to %s. Mount that directory before you start the node, or change storage.archive in node.yaml.\n", archive)
 		}
+		if cfg.Backup.Enabled() {
+			fmt.Fprintf(std.err, "This node backs up to %s. Give it access before you start it, and check the paths under backup.target in node.yaml.\n", cfg.Backup.Target.URL)
+		}
 		if j.JSON {
 			return printJSON(std.out, nodeJoinReport{1, cfg.Cluster, cfg.Node, cfg.HasRole(config.RoleVoter), host.Config()})
 		}

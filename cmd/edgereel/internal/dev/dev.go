@@ -144,7 +144,8 @@ func takeLock(dir string) (*os.File, error) {
 // empty removes the files that the dev command created in the directory. It leaves
 // other files alone.
 func empty(dir string) error {
-	err := errors.Join(os.RemoveAll(filepath.Join(dir, stateFile)), os.RemoveAll(filepath.Join(dir, "cluster.json")), provision.Folder(dir).Remove())
+	err := errors.Join(os.RemoveAll(filepath.Join(dir, stateFile)), os.RemoveAll(filepath.Join(dir, "cluster.json")),
+		os.RemoveAll(filepath.Join(dir, backupDir)), provision.Folder(dir).Remove())
 	if err != nil {
 		return fmt.Errorf("empty data directory: %w", err)
 	}

@@ -129,7 +129,11 @@ func prepare(dir string, basePort int, now time.Time, network network, store str
 	if err != nil {
 		return l, err
 	}
-	plan := l.plan(browserPort)
+	backup, err := l.prepareBackup()
+	if err != nil {
+		return l, err
+	}
+	plan := l.plan(browserPort, backup)
 	if l.Cluster, err = provision.Prepare(provision.Folder(dir), plan, now); err != nil {
 		return l, err
 	}
@@ -212,11 +216,12 @@ func (l *layout) makeStudioKey() error {
 }
 
 // plan returns the provisioning plan for three voters.
-func (l *layout) plan(browserPort int) provision.Plan {
+func (l *layout) plan(browserPort int, backup config.Backup) provision.Plan {
 	p := provision.Plan{Cluster: l.state.Cluster, Shards: len(sites)}
 	for i, s := range sites {
 		n := s.plan(l.network.reach[i], l.public(i), l.admin(i))
 		n.Config.Storage.Log, n.Config.Emulation.Delays = l.store, delays(l.network.rtt, s)
+		n.Config.Backup = backup
 		openToBrowsers(&n, browserPort+i)
 		p.Nodes = append(p.Nodes, n)
 	}

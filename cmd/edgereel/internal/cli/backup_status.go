@@ -1,0 +1,125 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"text/tabwriter"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+)
+
+// backupStatus is `edgereel backup status`.
+type backupStatus struct{ reachFlags }
+
+// backupStatusReport is the --json output of backup status and backup now.
+type backupStatusReport struct {
+	Schema            int                 `json:"schema"`
+	Target            string              `json:"target"`
+	Signer            string              `json:"signer"` // the value for --signer
+	Recipients        []string            `json:"recipients"`
+	RestorePointMS    int64               `json:"restore_point_ms"`     // the backup has everything before this time; 0 if it cannot be restored yet
+	LastDrillMS       int64               `json:"last_drill_ms"`        // 0 if there was no drill
+	LastPassedDrillMS int64               `json:"last_passed_drill_ms"` // 0 if no drill has passed
+	Groups            []backupGroupStatus `json:"groups"`
+}
+
+type backupGroupStatus struct {
+	Group           uint32 `json:"group"` // a shard ID, or 0 for the registry
+	Node            string `json:"node"`  // the node that last uploaded the group
+	RestorePointMS  int64  `json:"restore_point_ms"`
+	SnapshotMS      int64  `json:"snapshot_ms"`
+	Seq             uint64 `json:"seq"`
+	HistoryComplete bool   `json:"history_complete"` // whether all older segments or modules are uploaded
+	Error           string `json:"error"`
+}
+
+var errBackupOff = errors.New("a voter has no backup target: set backup.target and backup.recipients in each voter's node.yaml, and restart the voters one at a time")
+
+// Help is shown by --help.
+func (*backupStatus) Help() string {
+	return `Asks the cluster how recent its backup is, which nodes upload it, and what is failing.
+It requires the auditor or admin role.
+
+Exit codes: 0 shown, 1 no response or no backup is configured, 2 usage.
+
+Examples:
+  edgereel backup status
+  edgereel backup status --json | jq -r .signer`
+}
+
+// Run prints the state of the backup.
+func (c *backupStatus) Run(ctx context.Context, std *streams) error {
+	return c.within(ctx, std, readTime, func(ctx context.Context, h *changer) error {
+		res, err := getBackup(ctx, h)
+		if err != nil {
+			return err
+		}
+		return newBackupStatusReport(res).print(std.out, c.JSON)
+	})
+}
+
+func getBackup(ctx context.Context, h *changer) (*edgereelv1.GetBackupResponse, error) {
+	res, err := askAny(ctx, h, (*client.NodeCaller).GetBackup, &edgereelv1.GetBackupRequest{})
+	if err == nil && !res.GetConfigured() {
+		err = errBackupOff
+	}
+	return res, err
+}
+
+func newBackupStatusReport(res *edgereelv1.GetBackupResponse) backupStatusReport {
+	r := backupStatusReport{
+		Schema: 1, Target: res.GetTarget(), Signer: res.GetSigner(), Recipients: res.GetRecipients(), RestorePointMS: res.GetRestorePointMs(),
+		LastDrillMS: res.GetLastDrill().GetFinishedMs(), LastPassedDrillMS: res.GetLastPassedDrill().GetFinishedMs(),
+	}
+	for _, g := range res.GetGroups() {
+		r.Groups = append(r.Groups, backupGroupStatus{g.GetGroup(), g.GetNode(), g.GetRestorePointMs(), g.GetSnapshotMs(), g.GetSeq(), g.GetHistoryComplete(), g.GetLastError()})
+	}
+	return r
+}
+
+func (r backupStatusReport) print(out io.Writer, asJSON bool) error {
+	if asJSON {
+		return printJSON(out, r)
+	}
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(table, "Target\t%s\nSigner\t%s\nRestore point\t%s\nLast passed drill\t%s\n", r.Target, r.Signer, backupTime(r.RestorePointMS), backupTime(r.LastPassedDrillMS))
+	if r.LastDrillMS > r.LastPassedDrillMS {
+		fmt.Fprintf(table, "Last failed drill\t%s\n", backupTime(r.LastDrillMS))
+	}
+	fmt.Fprintln(table, "\nGROUP\tNODE\tRESTORE POINT\tSNAPSHOT\tHISTORY")
+	for _, g := range r.Groups {
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", backupGroupName(g.Group), cmp.Or(g.Node, "none"), backupTime(g.RestorePointMS), backupTime(g.SnapshotMS), historyState(g.HistoryComplete))
+	}
+	for _, g := range r.Groups {
+		if g.Error != "" {
+			fmt.Fprintf(table, "Error in %s: %s\n", backupGroupName(g.Group), g.Error)
+		}
+	}
+	return table.Flush()
+}
+
+func backupGroupName(group uint32) string {
+	if group == 0 {
+		return "registry"
+	}
+	return fmt.Sprintf("shard %d", group)
+}
+
+func backupTime(ms int64) string {
+	if ms == 0 {
+		return "none"
+	}
+	return time.UnixMilli(ms).UTC().Format(time.RFC3339)
+}
+
+func historyState(complete bool) string {
+	if complete {
+		return "complete"
+	}
+	return "incomplete"
+}

@@ -1,0 +1,241 @@
+package backup
+
+import (
+	"bytes"
+	"context"
+	"crypto/ed25519"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/iotest"
+
+	"filippo.io/age"
+	"github.com/hashicorp/raft"
+
+	"github.com/edgereel/edgereel/internal/objectstore"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
+)
+
+func TestMain(m *testing.M) { os.Exit(tier.InMemory(m).Run()) }
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// fixture has a snapshot at entry 10 and entries up to 40. Entry n has the time n.
+type fixture struct {
+	*Writer
+
+	t              *testing.T
+	read           ReaderConfig
+	keys, snapshot Manifest
+	entries        []Manifest
+}
+
+func positionAt(index uint64) Position {
+	return Position{Index: index, ToMS: int64(index), RestorePointMS: int64(index)}
+}
+
+func signingKey(seed byte) ed25519.PrivateKey {
+	return ed25519.NewKeyFromSeed(bytes.Repeat([]byte{seed}, ed25519.SeedSize))
+}
+
+func newFixture(t *testing.T) *fixture {
+	t.Helper()
+	key, err := age.GenerateX25519Identity()
+	must(t, err)
+	f := &fixture{t: t, read: ReaderConfig{Store: objectstore.Dir{Root: t.TempDir()}, Cluster: "prod", Identities: []age.Identity{key}}}
+	f.Writer, err = NewWriter(WriterConfig{Store: f.read.Store, Cluster: "prod", Recipients: []string{key.Recipient().String()}, SigningKey: signingKey(1)})
+	must(t, err)
+	f.keys, err = f.PutKeys(t.Context(), Keys{KeyIDs: []string{"k1"}}, 1)
+	must(t, err)
+	f.snapshot = f.putSnapshot(10)
+	f.entries = []Manifest{f.putEntries(6, 20), f.putEntries(21, 30), f.putEntries(31, 40)}
+	must(t, f.PutHead(t.Context(), 0, Head{Position: positionAt(40), Snapshot: &f.snapshot}))
+	return f
+}
+
+func (f *fixture) putSnapshot(index uint64) Manifest {
+	m, err := f.Put(f.t.Context(), Manifest{Kind: KindSnapshot, Position: positionAt(index)}, func(w io.Writer) error {
+		_, err := io.WriteString(w, "state")
+		return err
+	})
+	must(f.t, err)
+	return m
+}
+
+func (f *fixture) putEntries(first, last uint64) Manifest {
+	m, err := f.PutEntries(f.t.Context(), Manifest{First: first, Position: positionAt(last), KeyIDs: []string{"k1"}}, func(index uint64, l *raft.Log) error {
+		*l = raft.Log{Index: index, Term: 2, Type: raft.LogType(index % 2), Data: make([]byte, index)}
+		return nil
+	})
+	must(f.t, err)
+	return m
+}
+
+func (f *fixture) content(name string) []byte {
+	b, err := os.ReadFile(filepath.Join(f.Store.String(), name))
+	must(f.t, err)
+	return b
+}
+
+func (f *fixture) replace(name string, b []byte) {
+	must(f.t, f.Store.Put(f.t.Context(), name, bytes.NewReader(b)))
+}
+
+func (f *fixture) remove(name string) { must(f.t, f.Store.Delete(f.t.Context(), name)) }
+
+// replay reads a chain and returns the last index that it reaches.
+func (f *fixture) replay(atMS int64) (uint64, error) {
+	ctx := f.t.Context()
+	r, err := Open(ctx, f.read)
+	if err != nil {
+		return 0, err
+	}
+	chain, err := r.Chain(ctx, 0, atMS)
+	if err == nil {
+		err = r.Copy(ctx, io.Discard, chain.Snapshot)
+	}
+	index := chain.Snapshot.Index
+	for _, m := range chain.Entries {
+		logs, failed := r.Entries(ctx, m)
+		err = errors.Join(err, failed, r.Keys.Covers(m))
+		for _, l := range logs {
+			if l.Index == index+1 && l.Term == 2 && uint64(l.Type) == l.Index%2 && uint64(len(l.Data)) == l.Index {
+				index++
+			}
+		}
+	}
+	return index, err
+}
+
+func (f *fixture) wantReplay(atMS int64, want uint64, wantErr error) {
+	f.t.Helper()
+	if got, err := f.replay(atMS); got != want || !errors.Is(err, wantErr) {
+		f.t.Errorf("a restore to %d reaches entry %d with %v, want %d with %v", atMS, got, err, want, wantErr)
+	}
+}
+
+func TestDefects(t *testing.T) {
+	for _, c := range []struct {
+		want Defect
+		seed func(*fixture)
+	}{
+		{ErrNoBackup, func(f *fixture) { f.read.Cluster = "other" }},
+		{ErrWrongKey, func(f *fixture) { f.read.Identities[0], _ = age.GenerateX25519Identity() }},
+		{ErrWrongSigner, func(f *fixture) { f.read.Signer = Fingerprint(publicOf(signingKey(2))) }},
+		{ErrWrongSigner, func(f *fixture) {
+			must(f.t, putSigned(f.t.Context(), f.Store, signingKey(2), f.snapshot.Name, f.snapshot))
+		}},
+		{ErrBadSignature, func(f *fixture) {
+			f.replace(f.snapshot.Name, bytes.Replace(f.content(f.snapshot.Name), []byte(`"eyJ`), []byte(`"eyK`), 1))
+		}},
+		{ErrCorruptManifest, func(f *fixture) { f.replace(f.HeadName(0), nil) }},
+		{ErrSwappedManifest, func(f *fixture) { f.replace(f.entries[1].Name, f.content(f.entries[0].Name)) }},
+		{ErrMissingManifest, func(f *fixture) { f.remove(f.HeadName(0)) }},
+		{ErrMissingManifest, func(f *fixture) { f.remove(f.snapshot.Name) }},
+		{ErrMissingObject, func(f *fixture) { f.remove(f.entries[1].Object.Name) }},
+		{ErrTruncatedObject, func(f *fixture) { f.replace(f.snapshot.Object.Name, f.content(f.snapshot.Object.Name)[:100]) }},
+		{ErrCorruptObject, func(f *fixture) { // valid encryption of the same size
+			f.replace(f.snapshot.Object.Name, f.content(f.putSnapshot(5).Object.Name))
+		}},
+		{ErrCorruptObject, func(f *fixture) { // a flipped bit that looks like another recipient
+			b := f.content(f.keys.Object.Name)
+			b[40] ^= 1
+			f.replace(f.keys.Object.Name, b)
+		}},
+		{ErrMissingEntries, func(f *fixture) { f.remove(f.entries[1].Name) }},
+		{ErrTruncatedTail, func(f *fixture) { f.remove(f.entries[2].Name) }},
+		{ErrMissingKey, func(f *fixture) { f.remove(f.keys.Name) }},
+		{ErrMissingKey, func(f *fixture) {
+			f.entries[0].KeyIDs = []string{"k2"}
+			must(f.t, f.PutManifest(f.t.Context(), f.entries[0]))
+		}},
+	} {
+		t.Run(string(c.want), func(t *testing.T) {
+			f := newFixture(t)
+			c.seed(f)
+			if _, err := f.replay(Latest); DefectOf(err) != c.want {
+				t.Errorf("got %v", err)
+			}
+		})
+	}
+}
+
+func TestChain(t *testing.T) {
+	f := newFixture(t)
+	f.wantReplay(9, 0, ErrNoBackup)
+	f.wantReplay(19, 20, nil)
+	f.wantReplay(20, 30, nil) // entry 21 could have the same time
+	f.wantReplay(Latest, 40, nil)
+	f.remove(f.entries[1].Name)
+	f.wantReplay(19, 20, nil)
+	f.wantReplay(Latest, 20, ErrMissingEntries)
+	f.putEntries(15, 45) // from a second node, and beyond the head
+	f.wantReplay(Latest, 45, nil)
+}
+
+func TestPrune_KeepsAnIntactSnapshot(t *testing.T) {
+	f := newFixture(t)
+	f.remove(f.putSnapshot(25).Object.Name)
+	must(t, f.Prune(t.Context(), 0, 100))
+	f.wantReplay(15, 20, nil)
+	newest := f.putSnapshot(35)
+	must(t, f.PutHead(t.Context(), 0, Head{Position: positionAt(40), Snapshot: &newest}))
+	must(t, f.Prune(t.Context(), 0, 100))
+	f.wantReplay(15, 0, ErrNoBackup)
+	f.wantReplay(Latest, 40, nil)
+}
+
+// interrupted is a store whose downloads of objects break off.
+type interrupted struct{ objectstore.Store }
+
+func (s interrupted) Get(ctx context.Context, name string) (io.ReadCloser, error) {
+	if strings.HasSuffix(name, manifestSuffix) {
+		return s.Store.Get(ctx, name)
+	}
+	return io.NopCloser(iotest.TimeoutReader(strings.NewReader("age-"))), nil
+}
+
+func TestOutageIsNoDefect(t *testing.T) {
+	f := newFixture(t)
+	f.read.Store = interrupted{f.Store}
+	if _, err := f.replay(Latest); !errors.Is(err, iotest.ErrTimeout) || DefectOf(err) != "" {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestDrills_OnlyASignedResultPasses(t *testing.T) {
+	f := newFixture(t)
+	r, err := Open(t.Context(), f.read)
+	must(t, err)
+	must(t, r.PutPassedDrill(t.Context(), Drill{FinishedMS: 5}))
+	must(t, PutFailedDrill(t.Context(), f.Store, "prod", Drill{FinishedMS: 6, Passed: true, Failure: "<b>"}))
+	last, passed, err := f.Drills(t.Context())
+	if err != nil || last != (Drill{FinishedMS: 6, Failure: "unknown"}) || passed != (Drill{FinishedMS: 5, Passed: true}) {
+		t.Errorf("got %+v, %+v, %v", last, passed, err)
+	}
+}
+
+func TestIdentityFile(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "key.txt")
+	recipient, err := NewIdentity(path)
+	must(t, err)
+	if _, err := NewIdentity(path); !errors.Is(err, os.ErrExist) {
+		t.Errorf("overwriting a key gives %v", err)
+	}
+	text, err := os.ReadFile(path)
+	must(t, err)
+	must(t, os.WriteFile(path, []byte("\uFEFF"+strings.ReplaceAll(string(text), "\n", " \r\n\r\n")), 0o600))
+	identities, err := ReadIdentities(path)
+	must(t, err)
+	if key, ok := identities[0].(*age.X25519Identity); !ok || key.Recipient().String() != recipient {
+		t.Error("the file has another key")
+	}
+}

@@ -1,0 +1,144 @@
+package shipper
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/storage"
+	"github.com/edgereel/edgereel/storage/blobs"
+)
+
+// missingRetry is the time between two attempts to read a segment that was unavailable.
+const missingRetry = 10 * time.Second
+
+// History tracks the upload of a shard's segments or the registry's blobs.
+type History struct {
+	// Seq is the sequence number up to which everything is in the target.
+	Seq uint64
+	// wantSeq, if set, is the value that Seq must reach for the history to be complete.
+	wantSeq uint64
+
+	// While the segment after Seq is unavailable, missing is the reason, and the later
+	// segments have been tried up to aheadSeq.
+	missing    error
+	retryAfter time.Time
+	aheadSeq   uint64
+
+	blobs map[blobs.Digest]bool // known to be in the target
+}
+
+// UploadHistory uploads sealed segments in order. It continues past an unavailable one.
+func (s Shard) UploadHistory(ctx context.Context, w *backup.Writer, h *History, more func() bool) error {
+	last, _ := s.Journal.Last()
+	for h.Seq < s.sealedSeq(last) && !time.Now().Before(h.retryAfter) && more() {
+		var err error
+		if h.missing, err = s.uploadSegment(ctx, w, h.Seq+1); err != nil {
+			return err
+		}
+		if h.missing != nil {
+			h.retryAfter = time.Now().Add(missingRetry)
+			break
+		}
+		h.Seq += s.segmentRecords()
+	}
+	if h.Seq >= s.sealedSeq(last) {
+		h.missing = nil // another node has uploaded it
+	}
+	for h.aheadSeq = max(h.aheadSeq, h.Seq); h.missing != nil && h.aheadSeq < s.sealedSeq(last) && more(); h.aheadSeq += s.segmentRecords() {
+		if _, err := s.uploadSegment(ctx, w, h.aheadSeq+1); err != nil {
+			return err
+		}
+	}
+	return h.missing
+}
+
+// uploadSegment returns local failures as missing, and those of the target as err.
+func (s Shard) uploadSegment(ctx context.Context, w *backup.Writer, first uint64) (missing, err error) {
+	ref, ok := s.Journal.SegmentAt(first)
+	if !ok {
+		return fmt.Errorf("this node does not have the journal segment from sequence %d yet", first), nil
+	}
+	_, err = w.Ensure(ctx, backup.SegmentManifest(s.ID, ref), func(out io.Writer) error {
+		var content []byte
+		if content, missing = s.readSegment(ref); missing != nil {
+			return missing
+		}
+		_, err := out.Write(content)
+		return err
+	})
+	if missing != nil {
+		return missing, nil
+	}
+	return nil, err
+}
+
+func (s Shard) readSegment(ref storage.SegmentRef) ([]byte, error) {
+	r, err := s.Journal.OpenSegment(ref)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	content := make([]byte, ref.Bytes)
+	if _, err = io.ReadFull(r, content); err == nil {
+		err = ref.Check(content)
+	}
+	if err != nil {
+		// Verifying marks the segment as damaged, so that it is fetched from a peer.
+		return nil, cmp.Or(s.Journal.VerifySegment(ref), err)
+	}
+	return content, nil
+}
+
+// UploadHistory uploads the modules and documents of all releases.
+func (r Registry) UploadHistory(ctx context.Context, w *backup.Writer, h *History, more func() bool) (failed error) {
+	state := r.State()
+	if h.wantSeq = state.Seq(); h.Seq >= h.wantSeq {
+		return nil
+	}
+	if h.blobs == nil {
+		h.blobs = map[blobs.Digest]bool{}
+	}
+	wanted := state.Hold().Blobs
+	for _, release := range state.Releases("") {
+		// Only some nodes have the report of a rejected release.
+		if r.Blobs.Has(blobs.Digest(release.Report)) {
+			wanted = append(wanted, release.Report)
+		}
+	}
+	for _, d := range wanted {
+		digest := blobs.Digest(d)
+		if h.blobs[digest] {
+			continue
+		}
+		if !more() {
+			return failed
+		}
+		_, err := w.Ensure(ctx, backup.BlobManifest(digest), func(out io.Writer) error { return r.copyBlob(out, digest) })
+		h.blobs[digest], failed = err == nil, cmp.Or(failed, err)
+	}
+	if failed == nil {
+		h.Seq = h.wantSeq
+	}
+	return failed
+}
+
+func (r Registry) copyBlob(out io.Writer, digest blobs.Digest) error {
+	f, err := r.Blobs.Open(digest)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = f.Close() }() // only read
+	sum := sha256.New()
+	if _, err := io.Copy(io.MultiWriter(out, sum), f); err != nil {
+		return err
+	}
+	if blobs.Digest(sum.Sum(nil)) != digest {
+		return fmt.Errorf("this node's copy of blob %s is corrupt", digest)
+	}
+	return nil
+}

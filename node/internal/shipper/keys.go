@@ -1,0 +1,74 @@
+package shipper
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/keystore"
+	"github.com/edgereel/edgereel/node/config"
+)
+
+// NodeKeys builds the key bundle from a voter's key store. mu guards the cached result.
+type NodeKeys struct {
+	Store          *keystore.Store
+	SegmentRecords uint32
+
+	mu     sync.Mutex
+	view   *keystore.View
+	bundle *backup.Keys
+	err    error
+}
+
+// Bundle implements [Keys]. It fails while this node lacks a key that is in use.
+func (n *NodeKeys) Bundle() (*backup.Keys, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if v := n.Store.View(); v != n.view {
+		n.view = v
+		n.bundle, n.err = n.build(v)
+	}
+	return n.bundle, n.err
+}
+
+func (n *NodeKeys) build(v *keystore.View) (*backup.Keys, error) {
+	files, record, secrets := v.SharedKeys(), v.Record(), v.NeededSecrets()
+	k := &backup.Keys{Rotated: map[string][]byte{}, KeyIDs: files.Ring.KeyIDs(), TrustSeq: record.Seq, SegmentRecords: n.SegmentRecords}
+	for _, key := range record.Keys {
+		switch secret := secrets[key.ID]; {
+		case key.Kind == keystore.KindAuthority:
+		case secret != nil:
+			k.Rotated[key.ID] = secret
+			if key.Kind != keystore.KindTokens && key.State != keystore.Staged {
+				k.KeyIDs = append(k.KeyIDs, key.ID)
+			}
+		case key.State == keystore.Active:
+			// A former key is not required here, because a recovery may have lost it
+			// for good, and that must not stop the backup.
+			return nil, fmt.Errorf("this node does not have the active %s key %s; if no voter has it, rotate the key", key.Kind, key.ID)
+		}
+	}
+	slices.Sort(k.KeyIDs)
+	cfg := n.Store.Config()
+	settings := config.Config{
+		Version: cfg.Version, Cluster: cfg.Cluster, Registry: config.Registry{Voters: cfg.Registry.Voters},
+		Operators: cfg.Operators, Limits: cfg.Limits, CORS: cfg.CORS, Traffic: cfg.Traffic, Raft: cfg.Raft,
+	}
+	for _, s := range cfg.Shards {
+		s.Join = false
+		settings.Shards, k.Shards = append(settings.Shards, s), append(k.Shards, s.ID)
+	}
+	slices.Sort(k.Shards)
+	var errs [5]error
+	k.Seeds, errs[0] = files.Ring.Encode()
+	k.Directory, errs[1] = files.Directory.Encode()
+	k.Tokens, errs[2] = files.Tokens.Encode()
+	k.TrustRecord, errs[3] = json.Marshal(record)
+	k.Settings, errs[4] = yaml.Marshal(settings)
+	return k, errors.Join(errs[:]...)
+}

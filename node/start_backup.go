@@ -1,0 +1,60 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/objectstore/target"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/internal/shipper"
+)
+
+// startBackup starts the continuous backup on a voter that has a target. The target
+// need not be available.
+func (n *Node) startBackup() error {
+	n.backup.Voter = n.cfg.HasRole(config.RoleVoter)
+	if !n.backup.Voter || !n.cfg.Backup.Enabled() {
+		return nil
+	}
+	writer, err := n.openBackup()
+	if err != nil {
+		return fmt.Errorf("start the backup: %w", err)
+	}
+	cfg := shipper.Config{
+		Node: n.cfg.Node, Writer: writer, Recipients: n.cfg.Backup.Recipients, Retention: n.cfg.Backup.Retention(),
+		Groups: []uint32{backup.Registry}, Sources: map[uint32]shipper.Source{}, Keys: &shipper.NodeKeys{Store: n.keys, SegmentRecords: n.opts.SegmentRecords},
+		Interval: n.opts.BackupInterval, Metrics: n.tel.Metrics, Now: n.now, Log: n.log,
+	}
+	if n.registryLog != nil {
+		cfg.Sources[backup.Registry] = shipper.Registry{Group: n.registryLog, State: n.registry.State, Blobs: n.blobs, Now: n.now}
+	}
+	for _, s := range n.cfg.Shards {
+		cfg.Groups = append(cfg.Groups, s.ID)
+		if r := n.replicas[s.ID]; r != nil {
+			cfg.Sources[s.ID] = shipper.Shard{Group: r.Group, ID: s.ID, Journal: r.Journal, Now: n.now}
+		}
+	}
+	n.backup.Shipper = shipper.New(cfg)
+	n.runUntilClose("backup", n.backup.Shipper.Run)
+	n.log.Info("backup started", "target", writer.Store.String(), "signer", writer.Signer())
+	return nil
+}
+
+func (n *Node) openBackup() (*backup.Writer, error) {
+	keys, to := n.keys.View().SharedKeys(), n.cfg.Backup.Target
+	if keys.Ring == nil || keys.Directory == nil {
+		return nil, errors.New("keys.seeds and keys.directory must be set")
+	}
+	store, err := target.Open(to)
+	if err != nil {
+		return nil, err
+	}
+	n.onClose("backup target", store.Close)
+	if _, _, isS3 := to.S3(); !isS3 {
+		store = shipper.Reserving{Store: store, Dir: to.URL, FreeBytes: n.opts.FreeBytes}
+	}
+	return backup.NewWriter(backup.WriterConfig{
+		Store: store, Cluster: n.cfg.Cluster, Node: n.cfg.Node, Recipients: n.cfg.Backup.Recipients, SigningKey: keys.Directory.BackupSigningKey(),
+	})
+}
