@@ -1,13 +1,17 @@
 package storage
 
 import (
+	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
 	"hash"
 	"io"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"sync"
+	"sync/atomic"
 
 	"github.com/edgereel/edgereel/storage/internal/disk"
 )
@@ -26,12 +30,16 @@ type JournalConfig struct {
 	VerifySegments int
 	// SetAside makes OpenJournal move corrupt segments out of the journal instead of
 	// failing. The journal then ends before the corruption. The caller must restore
-	// the rest with InstallSegment and ResetTo before appending.
+	// the rest with Restore or ResetTo before appending.
 	SetAside bool
 	// Archive is the directory to which [Journal.Archive] moves this shard's segments.
 	// Several nodes may share it. Its parent must exist.
 	Archive string
-	// Room is called before InstallSegment adds a segment of the given size to the disk.
+	// ArchiveStore is used instead of Archive if it is set.
+	ArchiveStore SegmentArchive
+	// WriteOffs returns the ranges that have been declared lost. It may be nil.
+	WriteOffs func() []WriteOff
+	// Room is called before a missing segment of the given size is added to the disk.
 	// If it returns an error, nothing is written and the call can be retried. It may be nil.
 	Room func(sizeBytes int64) error
 	// OnDamage is called once for each sealed segment that is found to be corrupt or
@@ -49,11 +57,14 @@ type JournalConfig struct {
 // One goroutine appends, while others may read, sync and install concurrently. A
 // background goroutine syncs sealed segments as they accumulate.
 //
+// The newest segments are consecutive local files, and are described in memory. Older
+// ones are described by the index on disk, and each is local, archived or missing.
+//
 // Three channels act as locks that may be held across I/O. installing guards the
-// installation of a peer's segments, turn guards appends, and syncing guards fsyncs
+// index and the sealed files, turn guards appends, and syncing guards fsyncs
 // and the sync mark. A reset needs all three. They are acquired in that order, so an
 // append never waits for an installation's I/O. mu guards the fields below it and is
-// never held during I/O.
+// never held during I/O. No lock is held during a call to the archive or a peer.
 type Journal struct {
 	cfg        JournalConfig
 	files      Tree
@@ -63,35 +74,47 @@ type Journal struct {
 	turn       chan struct{}
 	syncing    chan struct{}
 	abandoned  chan struct{}
-	behind     chan struct{} // signals that unsynced sealed segments have accumulated
-	quit       chan struct{}
-	quitOnce   sync.Once
+	behind     chan struct{}   // signals that unsynced sealed segments have accumulated
+	lifetime   context.Context // ends when the journal is closed
+	quit       context.CancelFunc
 	worker     sync.WaitGroup
-	buf        []byte // reusable append buffer; guarded by turn
-	indexed    int    // number of segments in the archive index; guarded by installing
+	buf        []byte         // reusable append buffer; guarded by turn
+	archive    SegmentArchive // may be nil
 
-	mu     sync.Mutex
-	sealed []sealedSegment
+	repairWanted   chan struct{}
+	requested      atomic.Uint64 // first sequence of the missing segment that was last read
+	savedInventory []byte        // guarded by installing
+	keepsDamaged   bool          // Repair removes the damaged directory once nothing is missing; guarded by installing
+
+	mu sync.Mutex
+	inventory
+	header      indexHeader
+	indexed     uint64          // number of segments in the index
+	indexedHash [32]byte        // chain hash after them
+	local       Ranges          // indexed segments that are on local disk
+	sealed      []sealedSegment // the segments after the index; elements never change
 	// sealedBytes is the total size of the sealed segments on local disk.
 	sealedBytes int64
-	// archived is the number of leading segments that exist only in the archive, and
-	// archivedTo is the archive's path.
-	archived   uint64
-	archivedTo string
-	active     *activeSegment
-	unsynced   []unsyncedSegment // sealed, not known to be durable, oldest first
-	corrupt    map[uint64]bool   // corrupt or unreadable sealed segments, by first sequence number
-	doubted    map[uint64]bool   // segments that failed to read during a reset; nil outside a reset
-	newNames   bool              // the directory has unsynced changes
-	marked     syncMark          // the durable position that was last recorded on disk
-	failed     error
-	closed     bool
+	active      *activeSegment
+	unsynced    []unsyncedSegment // sealed, not known to be durable, oldest first
+	doubted     map[uint64]bool   // segments that failed to read during a reset; nil outside a reset
+	newNames    bool              // the directory has unsynced changes
+	marked      syncMark          // the durable position that was last recorded on disk
+	failed      error
+	closed      bool
 }
 
+// sealedSegment describes a segment. For one that this replica has never read, the hashes,
+// the digest and the size can be unknown, and are then zero.
 type sealedSegment struct {
 	ref           SegmentRef
 	before, after [32]byte
 }
+
+func (s sealedSegment) known() bool { return s.ref.Bytes != 0 }
+
+// joins reports whether two chain hashes are equal, or one of them is unknown.
+func joins(a, b [32]byte) bool { return a == b || a == [32]byte{} || b == [32]byte{} }
 
 // activeSegment is the unsealed segment. offsets only grows and its elements
 // never change, so a reader may use a copy of the slice without the lock.
@@ -121,18 +144,23 @@ func OpenJournal(cfg JournalConfig) (*Journal, error) {
 		cfg.Fsync = func(_ <-chan struct{}, sync func() error) error { return sync() }
 	}
 	j := &Journal{
-		cfg:        cfg,
-		files:      cfg.FS,
-		shape:      segmentShape{cfg.Shard, cfg.SegmentRecords},
-		installing: make(chan struct{}, 1),
-		turn:       make(chan struct{}, 1),
-		syncing:    make(chan struct{}, 1),
-		abandoned:  make(chan struct{}),
-		behind:     make(chan struct{}, 1),
-		quit:       make(chan struct{}),
-		corrupt:    map[uint64]bool{},
+		cfg:          cfg,
+		files:        cfg.FS,
+		shape:        segmentShape{cfg.Shard, cfg.SegmentRecords},
+		installing:   make(chan struct{}, 1),
+		turn:         make(chan struct{}, 1),
+		syncing:      make(chan struct{}, 1),
+		abandoned:    make(chan struct{}),
+		behind:       make(chan struct{}, 1),
+		archive:      cfg.ArchiveStore,
+		repairWanted: make(chan struct{}, 1),
 	}
+	if j.archive == nil && cfg.Archive != "" {
+		j.archive = dirArchive{filepath.Clean(cfg.Archive), func(f *os.File) error { return j.fsync(f.Sync) }}
+	}
+	j.lifetime, j.quit = context.WithCancel(context.Background())
 	if err := j.open(); err != nil {
+		j.quit()
 		return nil, fmt.Errorf("open journal of shard %d: %w", cfg.Shard, errors.Join(err, j.closeFiles()))
 	}
 	j.worker.Go(j.syncBehind)
@@ -158,21 +186,52 @@ func (j *Journal) lastLocked() (uint64, [32]byte) {
 	if j.active != nil {
 		return j.active.next() - 1, j.active.after
 	}
+	return j.lastSealedLocked()
+}
+
+func (j *Journal) lastSealedLocked() (uint64, [32]byte) {
 	if n := len(j.sealed); n > 0 {
 		return j.sealed[n-1].ref.Last, j.sealed[n-1].after
 	}
-	return 0, [32]byte{}
+	return j.shape.end(j.indexed), j.indexedHash
 }
 
-// Sealed returns the sealed segments in order.
-func (j *Journal) Sealed() []SegmentRef {
+func (j *Journal) sealedCountLocked() uint64 { return j.indexed + uint64(len(j.sealed)) }
+
+func (j *Journal) sealedCount() uint64 {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	refs := make([]SegmentRef, len(j.sealed))
-	for i, s := range j.sealed {
-		refs[i] = s.ref
-	}
+	return j.sealedCountLocked()
+}
+
+func (j *Journal) indexedCount() uint64 {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.indexed
+}
+
+// Sealed returns the sealed segments in order, except those whose references have not been
+// fetched or cannot be read. It reads the whole index; SegmentAt reads one item.
+func (j *Journal) Sealed() []SegmentRef {
+	refs, _ := j.knownRefs(j.sealedCount())
 	return refs
+}
+
+// knownRefs returns the known references among the first count segments.
+func (j *Journal) knownRefs(count uint64) ([]SegmentRef, error) {
+	refs := make([]SegmentRef, 0, count)
+	for from := uint64(0); from < count; from += indexPage {
+		page, err := j.segments(from, min(from+indexPage, count))
+		if err != nil {
+			return refs, err
+		}
+		for _, s := range page {
+			if s.known() {
+				refs = append(refs, s.ref)
+			}
+		}
+	}
+	return refs, nil
 }
 
 // Bytes returns the journal's size on local disk, excluding archived segments.
@@ -390,4 +449,12 @@ func (j *Journal) fail(err error) error {
 		}
 	}
 	return fmt.Errorf("%w: %w", ErrFailed, err)
+}
+
+// failOn calls fail unless err is nil.
+func (j *Journal) failOn(err error) error {
+	if err != nil {
+		return j.fail(err)
+	}
+	return nil
 }

@@ -137,7 +137,7 @@ func TestJournal_ArchiveFails(t *testing.T) {
 			break
 		}
 	}
-	if left := filesOf(t, archive, "*/incoming-*"); len(left) > 0 {
+	if left := filesOf(t, filepath.Dir(archive), ".incoming-*"); len(left) > 0 {
 		t.Errorf("left in the archive: %v", left)
 	}
 	if err := j.Close(); err != nil {

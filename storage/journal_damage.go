@@ -1,11 +1,8 @@
 package storage
 
 import (
-	"context"
 	"errors"
-	"fmt"
 	"io"
-	"maps"
 	"os"
 	"slices"
 	"syscall"
@@ -14,63 +11,18 @@ import (
 // damagedName is the subdirectory to which corrupt files are moved.
 const damagedName = "damaged"
 
-// Verify recomputes the digest of every sealed segment, local or archived, oldest
-// first. It continues past corrupt or unreadable segments and returns all errors
-// joined. Use it to check the segments that OpenJournal skipped because of
-// VerifySegments. next is called before each segment and may block to limit the rate.
-// Verify stops if next returns an error.
-func (j *Journal) Verify(ctx context.Context, next func(context.Context) error) error {
-	var found error
-	for _, ref := range j.Sealed() {
-		if errors.Is(found, ErrArchived) && j.isArchived(ref.First) {
-			continue // the archive is unavailable
-		}
-		err := next(ctx)
-		if err == nil {
-			err = j.refused()
-		}
-		if err != nil {
-			return errors.Join(found, fmt.Errorf("verify journal of shard %d: %w", j.cfg.Shard, err))
-		}
-		if err := j.VerifySegment(ref); err != nil {
-			found = errors.Join(found, err)
-		}
-	}
-	return found
-}
-
-// VerifySegment recomputes the digest of one sealed segment. If a segment that was
-// marked as damaged verifies, the earlier error was transient and the mark is cleared.
-func (j *Journal) VerifySegment(ref SegmentRef) error {
-	var s sealedSegment
-	f, err := j.openSegment(ref.First)
-	if err == nil {
-		s, err = j.readSealed(f, ref.Bytes, ref.First, true)
-		_ = f.Close() // nothing was written
-	}
-	if err == nil && s.ref != ref {
-		err = j.damage(ref.First, ref.First, -1, errors.New("segment digest has changed since the journal was opened"))
-	}
-	if err == nil {
-		j.markRepaired(ref)
-		return nil
-	}
-	if now, ok := j.sealedAt(ref.First); !ok || now.ref != ref {
-		return nil // the segment was replaced concurrently
-	}
-	return fmt.Errorf("verify journal of shard %d: %w", j.cfg.Shard, j.markCorrupt(ref.First, err))
-}
-
-// Damaged returns the sealed segments that have been found corrupt or unreadable since
-// the journal was opened and are not yet repaired. Use InstallSegment to repair one.
+// Damaged returns the sealed segments that have been found corrupt or unreadable and are
+// not yet repaired. Repair or InstallSegment repairs them.
 func (j *Journal) Damaged() []SegmentRef {
 	j.mu.Lock()
-	defer j.mu.Unlock()
-	refs := make([]SegmentRef, 0, len(j.corrupt))
-	for first := range j.corrupt {
-		refs = append(refs, j.sealed[j.shape.number(first)].ref)
+	corrupt := j.corrupt
+	j.mu.Unlock()
+	refs := []SegmentRef{}
+	for first := range j.shape.firsts(corrupt) {
+		if ref, ok := j.SegmentAt(first); ok {
+			refs = append(refs, ref)
+		}
 	}
-	slices.SortFunc(refs, func(a, b SegmentRef) int { return int(int64(a.First - b.First)) })
 	return refs
 }
 
@@ -82,36 +34,44 @@ func isDataLoss(err error) bool {
 }
 
 // markCorrupt marks the sealed segment that contains seq as corrupt if err indicates
-// data loss. It returns err.
+// data loss. It returns err, or a *MissingError if the segment is written off.
 func (j *Journal) markCorrupt(seq uint64, err error) error {
-	if !isDataLoss(err) {
+	if !isDataLoss(err) || j.locationOf(seq) == nowhere {
 		return err
 	}
+	span, news := j.shape.rangeOf(seq), false
 	j.mu.Lock()
-	i := j.shape.number(seq)
-	sealed := i < uint64(len(j.sealed))
-	var ref SegmentRef
-	if sealed {
-		ref = j.sealed[i].ref
-	}
 	switch {
-	case sealed && j.doubted != nil: // a running reset may have removed the file
-		j.doubted[ref.First], sealed = true, false
-	case sealed:
-		sealed = !j.corrupt[ref.First]
-		j.corrupt[ref.First] = true
+	case j.shape.number(seq) >= j.sealedCountLocked():
+	case j.doubted != nil: // a running reset may have removed the file
+		j.doubted[span.First] = true
+	case !j.corrupt.Contains(seq):
+		j.corrupt, news = j.corrupt.With(span), true
 	}
 	j.mu.Unlock()
-	if sealed {
-		j.cfg.Logger.Error("journal segment is corrupt or unreadable", "shard", j.cfg.Shard, "file", segmentName(ref.First), "error", err)
-		if j.cfg.OnDamage != nil {
-			j.cfg.OnDamage(ref)
+	if news {
+		j.wakeRepair()
+	}
+	if j.WrittenOff().Contains(seq) {
+		return j.missingError(seq)
+	}
+	if news {
+		j.cfg.Logger.Error("journal segment is corrupt or unreadable", "shard", j.cfg.Shard, "file", segmentName(span.First), "error", err)
+		if s, _ := j.segmentOf(seq); j.cfg.OnDamage != nil {
+			j.cfg.OnDamage(s.ref)
 		}
 	}
 	return err
 }
 
-// SegmentAt returns the sealed segment that starts at sequence number first.
+func (j *Journal) markRepaired(ref SegmentRef) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.corrupt = j.corrupt.Without(ref.span())
+}
+
+// SegmentAt returns the sealed segment that starts at sequence number first, if its
+// reference is known.
 func (j *Journal) SegmentAt(first uint64) (SegmentRef, bool) {
 	s, ok := j.sealedAt(first)
 	return s.ref, ok
@@ -119,19 +79,16 @@ func (j *Journal) SegmentAt(first uint64) (SegmentRef, bool) {
 
 // sealedAt is like SegmentAt, but includes the chain hashes.
 func (j *Journal) sealedAt(first uint64) (sealedSegment, bool) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	i := j.shape.number(first)
-	if first == 0 || i >= uint64(len(j.sealed)) || j.sealed[i].ref.First != first {
-		return sealedSegment{}, false
+	if s, err := j.segmentOf(first); err == nil && s.known() && s.ref.First == first {
+		return s, true
 	}
-	return j.sealed[i], true
+	return sealedSegment{}, false
 }
 
 func (j *Journal) isCorrupt(first uint64) bool {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return j.corrupt[first]
+	return j.corrupt.Contains(first)
 }
 
 // setAside truncates the journal before the corrupt segment that starts at sequence
@@ -142,7 +99,7 @@ func (j *Journal) isCorrupt(first uint64) bool {
 // recorded.
 func (l *loading) setAside(bad uint64, cause error) error {
 	j := l.j
-	j.note(0, "journal is damaged and stays truncated before this segment until a peer supplies it", "shard", j.cfg.Shard, "file", segmentName(bad), "error", cause)
+	j.note(0, "journal is damaged and is truncated before this segment; the snapshot, the log and the other voters restore the rest", "shard", j.cfg.Shard, "file", segmentName(bad), "error", cause)
 	for _, s := range l.unsynced { // these will be recorded as durable below
 		if err := j.fsync(s.file.Sync); err != nil {
 			return err
@@ -150,11 +107,11 @@ func (l *loading) setAside(bad uint64, cause error) error {
 	}
 	l.close()
 	l.active, l.changed = nil, true
-	n := min(int(j.shape.number(bad)), len(l.sealed))
+	n := min(int(j.shape.number(bad)-l.indexed), len(l.sealed))
 	l.sealed = l.sealed[:n]
 	l.unsynced = nil
 	j.mu.Lock()
-	maps.DeleteFunc(j.corrupt, func(first uint64, _ bool) bool { return first >= bad })
+	j.corrupt = j.corrupt.upTo(bad - 1)
 	j.mu.Unlock()
 	firsts, err := j.listSegments()
 	if err != nil {

@@ -71,7 +71,7 @@ func truncate(f File, size int64) error {
 }
 
 // bytesOf reads a whole file.
-func bytesOf(f File) ([]byte, error) {
+func bytesOf(f ArchivedSegment) ([]byte, error) {
 	size, err := f.Size()
 	if err != nil {
 		return nil, err
@@ -176,7 +176,7 @@ type stream struct {
 	io.Closer
 }
 
-func streamOf(f File) (stream, error) {
+func streamOf(f ArchivedSegment) (stream, error) {
 	size, err := f.Size()
 	return stream{io.NewSectionReader(f, 0, size), f}, err
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"iter"
 )
 
 // Sizes and versions of journal segments; FORMAT.md lists the offsets.
@@ -65,6 +66,8 @@ func (r SegmentRef) Check(b []byte) error {
 	return nil
 }
 
+func (r SegmentRef) span() Range { return Range{r.First, r.Last} }
+
 // segmentShape holds the parameters that all segments of a journal share.
 type segmentShape struct {
 	shard   uint32
@@ -79,6 +82,27 @@ func (s segmentShape) firstOf(seq uint64) uint64 {
 
 // number returns the zero-based index of the segment that holds seq.
 func (s segmentShape) number(seq uint64) uint64 { return (seq - 1) / uint64(s.records) }
+
+// end returns the last sequence of the first count segments.
+func (s segmentShape) end(count uint64) uint64 { return count * uint64(s.records) }
+
+// rangeOf returns the range of the segment that holds seq.
+func (s segmentShape) rangeOf(seq uint64) Range {
+	return Range{s.firstOf(seq), s.end(s.number(seq) + 1)}
+}
+
+// firsts yields the first sequence of each segment in ranges.
+func (s segmentShape) firsts(ranges Ranges) iter.Seq[uint64] {
+	return func(yield func(uint64) bool) {
+		for _, r := range ranges {
+			for first := s.firstOf(r.First); first <= r.Last; first += uint64(s.records) {
+				if !yield(first) {
+					return
+				}
+			}
+		}
+	}
+}
 
 func (s segmentShape) header(first uint64) []byte {
 	b := append([]byte(segmentMagic), segmentVersion, 0, 0, 0)

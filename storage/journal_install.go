@@ -2,119 +2,32 @@ package storage
 
 import (
 	"bytes"
-	"encoding/binary"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path"
+	"slices"
+	"strconv"
+	"strings"
 )
-
-// At returns the journal's state as of seq, which must be present, in the form that
-// ResetTo accepts: the sealed segments up to seq, and the remaining records encoded as
-// a tail. Records are immutable, so a snapshot can save its sequence number first and
-// call At later.
-func (j *Journal) At(seq uint64) ([]SegmentRef, []byte, error) {
-	if last, _ := j.Last(); seq > last {
-		return nil, nil, fmt.Errorf("journal of shard %d ends at %d, not at %d: %w", j.cfg.Shard, last, seq, ErrNotFound)
-	}
-	refs := j.Sealed()
-	n := min(seq/uint64(j.cfg.SegmentRecords), uint64(len(refs)))
-	tail, err := j.tail(n*uint64(j.cfg.SegmentRecords)+1, seq)
-	if err != nil {
-		return nil, nil, fmt.Errorf("read journal of shard %d as of %d: %w", j.cfg.Shard, seq, err)
-	}
-	return refs[:n], tail, nil
-}
-
-// Tail returns the unsealed records as one blob.
-func (j *Journal) Tail() ([]byte, error) {
-	j.mu.Lock()
-	seq, _ := j.lastLocked()
-	j.mu.Unlock()
-	_, tail, err := j.At(seq)
-	return tail, err
-}
-
-// tail encodes the records first through last of the segment that starts at first. The
-// tail is empty if last < first.
-func (j *Journal) tail(first, last uint64) ([]byte, error) {
-	if last < first {
-		var before [32]byte
-		j.mu.Lock()
-		if n := (first - 1) / uint64(j.cfg.SegmentRecords); n > 0 && n <= uint64(len(j.sealed)) {
-			before = j.sealed[n-1].after
-		}
-		j.mu.Unlock()
-		return j.shape.encodeTail(first, before, 0, nil), nil
-	}
-	frames, _, err := j.framesOf(first, last)
-	if err != nil {
-		return nil, j.markCorrupt(first, err)
-	}
-	r, err := j.shape.parse(frames, 0, first, nil)
-	if err == nil && r.next() != last+1 {
-		err = errShortRecord
-	}
-	if err != nil { // a corrupt tail would make the snapshot unusable
-		bad := min(r.next(), last)
-		return nil, j.markCorrupt(bad, j.damage(first, bad, -1, err))
-	}
-	return j.shape.encodeTail(first, r.before, uint32(last-first+1), frames), nil
-}
-
-func (s segmentShape) encodeTail(first uint64, before [32]byte, count uint32, frames []byte) []byte {
-	b := append(make([]byte, 0, tailHeader+len(frames)+crcSize), tailVersion)
-	b = binary.BigEndian.AppendUint32(b, s.shard)
-	b = binary.BigEndian.AppendUint64(b, first)
-	b = append(b, before[:]...)
-	b = binary.BigEndian.AppendUint32(b, count)
-	b = append(b, frames...)
-	return binary.BigEndian.AppendUint32(b, groupCRC(s.shard, b))
-}
-
-// decodeTail verifies and decodes the output of Journal.Tail. frames holds the encoded
-// records and points into b. An empty b represents an empty journal.
-func (s segmentShape) decodeTail(b []byte) (r run, frames []byte, err error) {
-	if len(b) == 0 {
-		return run{first: 1}, nil, nil
-	}
-	if len(b) < tailHeader+crcSize {
-		return run{}, nil, errShortRecord
-	}
-	body := b[:len(b)-crcSize]
-	if groupCRC(s.shard, body) != binary.BigEndian.Uint32(b[len(body):]) {
-		return run{}, nil, errBadCRC
-	}
-	if b[0] != tailVersion {
-		return run{}, nil, fmt.Errorf("tail has version %d: %w", b[0], ErrNewerFormat)
-	}
-	d := decoder{b: body[1:]}
-	shard, first, before, count := d.uint32(), d.uint64(), d.hash(), d.uint32()
-	if shard != s.shard || first == 0 || s.firstOf(first) != first || count > s.records {
-		return run{}, nil, fmt.Errorf("tail of shard %d from sequence %d with %d records does not fit shard %d", shard, first, count, s.shard)
-	}
-	r, err = s.parse(d.b, 0, first, &before)
-	if err == nil && (len(r.offsets) != int(count) || r.end != int64(len(d.b))) {
-		err = fmt.Errorf("tail holds %d records, not %d", len(r.offsets), count)
-	}
-	return r, d.b, err
-}
 
 // Missing returns the refs that must be fetched from a peer, because they are not in
 // the journal, the archive or the staging directory. It also returns segments that are
 // marked as damaged.
 func (j *Journal) Missing(refs []SegmentRef) ([]SegmentRef, error) {
-	archived := j.archivePrefix(refs)
+	archived, unavailable := j.findArchived(refs), j.Unavailable()
 	var missing []SegmentRef
-	for i, ref := range refs {
-		if have, ok := j.sealedAt(ref.First); ok && have.ref == ref {
-			if j.isCorrupt(ref.First) {
-				missing = append(missing, ref)
-			}
+	for _, ref := range refs {
+		if archived.Contains(ref.First) {
 			continue
 		}
-		if i < archived {
+		if unavailable.Contains(ref.First) {
+			missing = append(missing, ref)
+			continue
+		}
+		if have, _ := j.SegmentAt(ref.First); have == ref {
 			continue
 		}
 		// Verify the staged file's digest. It may have been moved there unchecked by
@@ -155,64 +68,148 @@ func (j *Journal) readStaged(first uint64, check bool) (sealedSegment, error) {
 	return s, nil
 }
 
-// InstallSegment reads a sealed segment from a peer, verifies its digest, records and
-// hash chain, and stores it durably in the staging directory. ResetTo then adds it to
-// the journal. If the journal's own copy is marked as damaged, it is replaced
-// immediately. If the journal has the segment with a different digest, InstallSegment
-// returns a *DivergenceError.
-func (j *Journal) InstallSegment(ref SegmentRef, r io.Reader) error {
-	j.installing <- struct{}{}
-	defer func() { <-j.installing }()
-	if err := j.refused(); err != nil {
-		return err
+// listStaged returns the first sequences of the staged segments in order, and removes the
+// temporary files of interrupted installations. The caller holds installing.
+func (j *Journal) listStaged() (firsts []uint64, err error) {
+	staged, err := j.files.Folder(stagedName, false)
+	var names []string
+	if err == nil {
+		names, err = staged.List()
 	}
-	if err := j.installSegment(ref, r); err != nil {
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, nil
+	}
+	for _, name := range names {
+		if first, _ := strconv.ParseUint(strings.TrimSuffix(name, ".seg"), 10, 64); first > 0 {
+			firsts = append(firsts, first)
+		} else if strings.HasPrefix(name, incomingMark) {
+			err = errors.Join(err, staged.Remove(name))
+		}
+	}
+	slices.Sort(firsts)
+	return firsts, err
+}
+
+// InstallSegment reads a sealed segment, verifies its digest, records and hash chain, and
+// stores it durably. A segment that is missing or marked as damaged is readable
+// immediately. One beyond the journal's sealed segments waits in the staging directory for
+// Restore or ResetTo. If the segment contradicts the journal, InstallSegment returns a
+// *DivergenceError.
+func (j *Journal) InstallSegment(ref SegmentRef, r io.Reader) error {
+	if err := j.receive(j.lifetime, ref, r); err != nil {
 		return fmt.Errorf("install segment %d to %d of shard %d: %w", ref.First, ref.Last, j.cfg.Shard, err)
 	}
 	return nil
 }
 
-func (j *Journal) installSegment(ref SegmentRef, r io.Reader) error {
-	n := uint64(j.cfg.SegmentRecords)
-	if ref.First == 0 || j.shape.firstOf(ref.First) != ref.First || ref.Last != ref.First+n-1 {
+func (j *Journal) receive(ctx context.Context, ref SegmentRef, r io.Reader) error {
+	if ref.First == 0 || ref.span() != j.shape.rangeOf(ref.First) {
 		return errors.New("range does not match segment boundaries")
 	}
-	name := stagedSegment(ref.First)
-	if have, ok := j.sealedAt(ref.First); ok {
-		switch {
-		case have.ref != ref:
-			return &DivergenceError{j.cfg.Shard, ref.First, "a sealed segment with another digest is already present"}
-		case !j.isCorrupt(ref.First):
-			return nil
-		case j.isArchived(ref.First):
-			if err := j.toArchive(ref, r); err != nil {
-				return err
-			}
-			j.markRepaired(ref)
-			return nil
-		}
-		name = segmentName(ref.First)
-	} else if j.cfg.Room != nil { // a repair skips the space check, because it only replaces a file
-		if err := j.cfg.Room(ref.Bytes); err != nil {
-			return err
-		}
-	}
-	if _, err := j.files.Folder(stagedName, true); err != nil {
+	if needed, err := j.needs(ref); !needed {
 		return err
 	}
-	const temp = stagedName + "/" + incomingMark + "new"
+	if err := j.checkRoom(ref); err != nil {
+		return err
+	}
+	data, err := io.ReadAll(io.LimitReader(r, ref.Bytes+1))
+	if err != nil {
+		return fmt.Errorf("receive: %w", err)
+	}
+	if int64(len(data)) != ref.Bytes {
+		return fmt.Errorf("received %d bytes, expected %d", len(data), ref.Bytes)
+	}
+	return j.install(ctx, ref, data)
+}
+
+// needs reports whether the journal lacks an intact copy of a segment.
+func (j *Journal) needs(ref SegmentRef) (bool, error) {
+	if err := j.refused(); err != nil {
+		return false, err
+	}
+	have, ok := j.SegmentAt(ref.First)
+	if ok && have != ref {
+		return false, &DivergenceError{j.cfg.Shard, ref.First, "a sealed segment with another digest is already present"}
+	}
+	return !ok || j.Unavailable().Contains(ref.First), nil
+}
+
+func (j *Journal) checkRoom(ref SegmentRef) error {
+	if j.cfg.Room == nil || j.isCorrupt(ref.First) { // a repair only replaces a file
+		return nil
+	}
+	return j.cfg.Room(ref.Bytes)
+}
+
+func (j *Journal) whileInstalling(fn func() error) error {
+	j.installing <- struct{}{}
+	defer func() { <-j.installing }()
+	if err := j.refused(); err != nil {
+		return err
+	}
+	return fn()
+}
+
+// install verifies a segment and stores it where it belongs.
+func (j *Journal) install(ctx context.Context, ref SegmentRef, data []byte) error {
+	s, err := j.checkSegment(data, ref)
+	if err == nil {
+		err = j.checkLinks(s)
+	}
+	if err != nil {
+		return err
+	}
+	if j.locationOf(ref.First) == inArchive {
+		if err := j.toArchive(ctx, ref, data); err != nil {
+			return err
+		}
+		return j.whileInstalling(func() error { return j.adoptArchived(s) })
+	}
+	return j.whileInstalling(func() error { return j.installLocal(s, data) })
+}
+
+func (j *Journal) installLocal(s sealedSegment, data []byte) error {
+	if needed, err := j.needs(s.ref); !needed {
+		return err
+	}
+	number := j.shape.number(s.ref.First)
+	if number >= j.sealedCount() {
+		return j.writeSegment(stagedSegment(s.ref.First), data)
+	}
+	if number < j.indexedCount() {
+		if err := j.addToIndex(s); err != nil {
+			return j.fail(err)
+		}
+	}
+	if err := j.writeSegment(segmentName(s.ref.First), data); err != nil {
+		return err
+	}
+	j.mu.Lock()
+	if number < j.indexed && !j.local.Contains(s.ref.First) {
+		j.local, j.sealedBytes = j.local.With(s.ref.span()), j.sealedBytes+s.ref.Bytes
+	}
+	j.mu.Unlock()
+	j.markRepaired(s.ref)
+	return j.saveInventory()
+}
+
+// writeSegment creates or replaces a read-only file durably. Unlike writeFile, it does
+// not wait for disk space.
+func (j *Journal) writeSegment(name string, data []byte) error {
+	temp := ".segment" + tempMark + "new"
+	if path.Dir(name) == stagedName {
+		if _, err := j.files.Folder(stagedName, true); err != nil {
+			return err
+		}
+		temp = stagedName + "/" + incomingMark + "new"
+	}
 	f, err := j.create(temp)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = j.files.Remove(temp) }() // fails harmlessly after the rename
 	defer func() { _ = f.Close() }()            // no unsynced writes
-	if got, err := io.Copy(io.NewOffsetWriter(f, 0), io.LimitReader(r, ref.Bytes+1)); err != nil {
-		return fmt.Errorf("receive: %w", err)
-	} else if got != ref.Bytes {
-		return fmt.Errorf("received %d bytes, expected %d", got, ref.Bytes)
-	}
-	if err := j.verifySegment(f, ref); err != nil {
+	if _, err := f.WriteAt(data, 0); err != nil {
 		return err
 	}
 	if err := setMode(f, 0o400); err != nil {
@@ -224,46 +221,40 @@ func (j *Journal) installSegment(ref SegmentRef, r io.Reader) error {
 	if err := j.files.Rename(temp, name); err != nil {
 		return err
 	}
-	if err := j.syncNames(path.Dir(name)); err != nil {
-		return err
-	}
-	j.markRepaired(ref)
-	return nil
+	return j.syncNames(path.Dir(name))
 }
 
-func (j *Journal) markRepaired(ref SegmentRef) {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	delete(j.corrupt, ref.First)
+// checkSegment verifies a whole segment, and that it matches ref unless ref.Bytes is 0.
+func (j *Journal) checkSegment(b []byte, ref SegmentRef) (sealedSegment, error) {
+	s, err := j.readSealed(bytes.NewReader(b), int64(len(b)), ref.First, true)
+	if err != nil {
+		return s, err
+	}
+	r, err := j.shape.parse(b[:len(b)-trailerSize], segmentHeader, ref.First, &s.before)
+	switch {
+	case err != nil:
+	case ref.Bytes != 0 && s.ref != ref:
+		err = errors.New("digest does not match the requested segment")
+	case r.next() != ref.Last+1 || r.after != s.after || !bytes.Equal(j.shape.appendIndex(nil, r.offsets), b[r.end:len(b)-trailerSize]):
+		err = errors.New("records do not agree with index and trailer")
+	default:
+		return s, nil
+	}
+	return s, j.damage(ref.First, ref.First, -1, err)
 }
 
-func (j *Journal) verifySegment(f io.ReaderAt, ref SegmentRef) error {
-	s, err := j.readSealed(f, ref.Bytes, ref.First, true)
-	if err != nil {
-		return err
+// checkLinks compares a segment's chain hashes with those that the journal knows.
+func (j *Journal) checkLinks(s sealedSegment) error {
+	have, err := j.segmentOf(s.ref.First)
+	if errors.Is(err, ErrNotFound) {
+		previous, _ := j.neighbour(s.ref.First - uint64(j.cfg.SegmentRecords))
+		next, _ := j.neighbour(s.ref.Last + 1)
+		have.before, have.after, err = previous.after, next.before, nil
 	}
-	if s.ref != ref {
-		return errors.New("digest does not match the requested segment")
+	if err == nil && (!joins(have.before, s.before) || !joins(have.after, s.after)) {
+		return &DivergenceError{j.cfg.Shard, s.ref.First, "chain hash does not join the adjacent segments"}
 	}
-	b := make([]byte, ref.Bytes)
-	if _, err := f.ReadAt(b, 0); err != nil {
-		return err
-	}
-	r, err := j.shape.parse(b, segmentHeader, ref.First, &s.before)
-	if err != nil {
-		return err
-	}
-	index := j.shape.appendIndex(nil, r.offsets)
-	if r.next() != ref.Last+1 || r.after != s.after || !bytes.Equal(index, b[r.end:ref.Bytes-trailerSize]) {
-		return errors.New("records do not agree with index and trailer")
-	}
-	for _, side := range []uint64{ref.First - uint64(j.cfg.SegmentRecords), ref.Last + 1} {
-		n, ok := j.neighbour(side)
-		if ok && side < ref.First && n.after != [32]byte{} && n.after != s.before || ok && side > ref.First && n.before != s.after {
-			return &DivergenceError{j.cfg.Shard, ref.First, fmt.Sprintf("chain hash does not join the segment at %d", side)}
-		}
-	}
-	return nil
+	return err
 }
 
 // neighbour returns the sealed or staged segment that starts at first.

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"slices"
 	"strconv"
@@ -73,7 +72,7 @@ func (j *Journal) open() error {
 		}
 		j.files = journalDir{disk.Dir(j.cfg.Dir)}
 	}
-	if err := j.clearStaged(); err != nil {
+	if _, err := j.listStaged(); err != nil {
 		return err
 	}
 	err := j.finishReset()
@@ -99,11 +98,8 @@ func (j *Journal) loadFiles(verify int) error {
 	if err != nil {
 		return err
 	}
-	archived, err := j.readArchived()
-	if err == nil {
-		firsts, archived, err = j.dropArchived(firsts, archived)
-	}
-	if err != nil {
+	l := loading{j: j}
+	if firsts, err = l.index(firsts); err != nil {
 		return err
 	}
 	mark, err := j.readMark()
@@ -116,18 +112,18 @@ func (j *Journal) loadFiles(verify int) error {
 	if err != nil {
 		return err
 	}
-	l := loading{j: j, mark: mark, sealed: archived}
+	l.mark = mark
 	for i, first := range firsts {
 		check := verify == 0 || verify > 0 && i >= len(firsts)-1-verify
 		more, err := l.segment(first, check)
 		if err == nil {
-			err = j.checkJoin(l.sealed, l.active)
+			err = l.checkJoin()
 		}
 		if err == nil && !more {
 			err = l.dropFrom(firsts[i:])
 		}
 		if j.cfg.SetAside && err != nil && isDataLoss(err) {
-			more, err = false, l.setAside(uint64(len(archived)+i)*uint64(j.cfg.SegmentRecords)+1, err)
+			more, err = false, l.setAside(j.shape.end(l.indexed+uint64(i))+1, err)
 		}
 		if err != nil {
 			l.close()
@@ -137,22 +133,15 @@ func (j *Journal) loadFiles(verify int) error {
 			break
 		}
 	}
-	err = j.checkMark(l.mark, l.sealed, l.active)
+	err = l.checkMark()
 	if j.cfg.SetAside && err != nil && isDataLoss(err) {
-		err = l.setAside(uint64(len(l.sealed))*uint64(j.cfg.SegmentRecords)+1, err)
+		err = l.setAside(l.next(), err)
 	}
 	if err != nil {
 		l.close()
 		return err
 	}
-	j.mu.Lock()
-	maps.DeleteFunc(j.corrupt, func(first uint64, _ bool) bool { return j.shape.number(first) >= uint64(len(l.sealed)) })
-	j.sealedBytes, j.archived = 0, uint64(len(archived))
-	for _, s := range l.sealed[len(archived):] {
-		j.sealedBytes += s.ref.Bytes
-	}
-	j.sealed, j.active, j.unsynced, j.marked, j.newNames = l.sealed, l.active, l.unsynced, l.mark, l.changed
-	j.mu.Unlock()
+	l.publish()
 	if a := l.active; a != nil && len(a.offsets) == int(j.cfg.SegmentRecords) {
 		if err := j.seal(a); err != nil { // the crash came between the last record and the trailer
 			return err
@@ -169,6 +158,70 @@ type loading struct {
 	unsynced []unsyncedSegment
 	active   *activeSegment
 	changed  bool // files were removed
+
+	indexed     uint64
+	indexedHash [32]byte
+	inventory   inventory
+	local       Ranges
+	localBytes  int64
+}
+
+// next returns the sequence number after the sealed segments that are loaded so far.
+func (l *loading) next() uint64 { return l.j.shape.end(l.indexed+uint64(len(l.sealed))) + 1 }
+
+// index opens the index and notes which of its segments are among the local files firsts.
+// It returns the files that follow the index.
+func (l *loading) index(firsts []uint64) (_ []uint64, err error) {
+	j := l.j
+	if l.indexed, err = j.openIndex(); err != nil {
+		return nil, err
+	}
+	for l.indexed > 0 {
+		last, _, err := j.readItems(l.indexed-1, l.indexed)
+		if err != nil {
+			return nil, err
+		}
+		if l.indexedHash = last[0].after; last[0].known() || l.indexedHash != [32]byte{} {
+			break
+		}
+		// The last item may be torn. In that case its segment is still on local disk.
+		if !slices.Contains(firsts, last[0].ref.First) {
+			return nil, j.indexDamage(fmt.Sprintf("neither copy of the index has segment %d", l.indexed))
+		}
+		l.indexed--
+		if err := j.truncateIndex(l.indexed); err != nil {
+			return nil, err
+		}
+	}
+	for ; len(firsts) > 0 && firsts[0] < l.next(); firsts = firsts[1:] {
+		number := j.shape.number(firsts[0])
+		item, _, err := j.readItems(number, number+1)
+		if err != nil {
+			return nil, err
+		}
+		if item[0].known() {
+			l.local, l.localBytes = l.local.With(item[0].ref.span()), l.localBytes+item[0].ref.Bytes
+		}
+	}
+	l.inventory, err = j.readInventory(l.indexed)
+	return firsts, err
+}
+
+// publish makes the loaded files the journal's state.
+func (l *loading) publish() {
+	j, v, end := l.j, l.inventory, l.j.shape.end(l.indexed)
+	j.savedInventory = v.encode()
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	v.unarchived = v.unarchived.upTo(end)
+	missing := v.unarchived.Without(l.local...)
+	v.corrupt = v.corrupt.upTo(end).With(j.corrupt.upTo(l.next() - 1)...).Without(missing...)
+	j.inventory, j.indexed, j.indexedHash, j.local, j.sealedBytes = v, l.indexed, l.indexedHash, l.local, l.localBytes
+	for _, s := range l.sealed {
+		j.sealedBytes += s.ref.Bytes
+	}
+	j.sealed, j.active, j.unsynced, j.marked, j.newNames = l.sealed, l.active, l.unsynced, l.mark, l.changed
+	j.keepsDamaged = len(missing) > 0
 }
 
 // segment loads one segment and reports whether loading should continue. l.mark is the
@@ -177,7 +230,7 @@ type loading struct {
 // then ends at the first defect, and the Raft log still holds the later records.
 func (l *loading) segment(first uint64, check bool) (more bool, err error) {
 	j := l.j
-	want := uint64(len(l.sealed))*uint64(j.cfg.SegmentRecords) + 1
+	want := l.next()
 	sure := want < l.mark.first
 	if first != want {
 		if sure || l.mark.first == want && l.mark.offset > 0 {
@@ -269,7 +322,7 @@ func (j *Journal) listSegments() ([]uint64, error) {
 			continue
 		}
 		first, err := strconv.ParseUint(number, 10, 64)
-		if err != nil || segmentName(first) != name {
+		if err != nil || first == 0 || segmentName(first) != name {
 			return nil, &DamageError{File: name, Group: j.cfg.Shard, Offset: -1, Reason: "invalid segment file name"}
 		}
 		firsts = append(firsts, first)
@@ -416,31 +469,32 @@ func (j *Journal) note(torn int, msg string, args ...any) {
 
 // checkJoin checks that the newest segment continues the previous segment's hash
 // chain.
-func (j *Journal) checkJoin(sealed []sealedSegment, active *activeSegment) error {
-	n := len(sealed)
+func (l *loading) checkJoin() error {
+	hashAfter := func(n int) [32]byte {
+		if n == 0 {
+			return l.indexedHash
+		}
+		return l.sealed[n-1].after
+	}
+	n, active := len(l.sealed), l.active
+	broken := errors.New("chain hash does not continue the previous segment")
 	switch {
-	case active != nil && n > 0 && len(active.offsets) == 0:
-		active.before, active.after = sealed[n-1].after, sealed[n-1].after
-	case active != nil && n > 0 && !active.continues(sealed[n-1].after):
-		return j.damage(active.first, active.first, segmentHeader, errors.New("chain hash does not continue the previous segment"))
-	case active == nil && n > 1 && !sealed[n-1].continues(sealed[n-2].after):
-		return j.damage(sealed[n-1].ref.First, sealed[n-1].ref.First, segmentHeader, errors.New("chain hash does not continue the previous segment"))
+	case active != nil && len(active.offsets) == 0:
+		active.before, active.after = hashAfter(n), hashAfter(n)
+	case active != nil && !joins(hashAfter(n), active.before):
+		return l.j.damage(active.first, active.first, segmentHeader, broken)
+	case active == nil && n > 0 && !joins(hashAfter(n-1), l.sealed[n-1].before):
+		return l.j.damage(l.sealed[n-1].ref.First, l.sealed[n-1].ref.First, segmentHeader, broken)
 	}
 	return nil
 }
 
-// checkMark returns an error if a segment is missing before m, the position up to
-// which the journal was synced.
-func (j *Journal) checkMark(m syncMark, sealed []sealedSegment, active *activeSegment) error {
-	if m.first == 0 || active != nil && m.first <= active.first {
+// checkMark returns an error if a segment is missing before the position up to which the
+// journal was synced.
+func (l *loading) checkMark() error {
+	m := l.mark
+	if m.first < l.next() || m == (syncMark{l.next(), 0}) || l.active != nil && m.first <= l.active.first {
 		return nil
 	}
-	next := uint64(1)
-	if n := len(sealed); n > 0 {
-		next = sealed[n-1].ref.Last + 1
-	}
-	if m.first < next || m == (syncMark{next, 0}) {
-		return nil
-	}
-	return j.damage(m.first, m.first, -1, errors.New("a synced segment is missing"))
+	return l.j.damage(m.first, m.first, -1, errors.New("a synced segment is missing"))
 }

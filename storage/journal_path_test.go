@@ -6,3 +6,8 @@ import "path/filepath"
 func (j *Journal) path(first uint64) string {
 	return filepath.Join(j.cfg.Dir, segmentName(first))
 }
+
+// archivePath is the path of a segment in JournalConfig.Archive.
+func (j *Journal) archivePath(ref SegmentRef) string {
+	return filepath.Join(j.cfg.Archive, filepath.FromSlash(ref.ArchiveName()))
+}

@@ -10,7 +10,8 @@ import (
 	"os"
 )
 
-// Get returns the record of a sequence, or ErrNotFound.
+// Get returns the record of a sequence. It returns ErrNotFound only beyond the journal's
+// end, and a *MissingError for a record whose segment this replica lacks.
 func (j *Journal) Get(seq uint64) (Record, error) {
 	b, err := j.frameOf(seq)
 	if err != nil {
@@ -39,43 +40,73 @@ type place struct {
 // placeOf finds the segment of seq.
 func (j *Journal) placeOf(seq uint64) (place, error) {
 	j.mu.Lock()
-	defer j.mu.Unlock()
-	if j.closed {
+	closed := j.closed
+	var p place
+	if a := j.active; a != nil && a.first <= seq && seq < a.next() {
+		p = place{file: a.file, first: a.first, last: a.next() - 1, size: a.end, offs: a.offsets}
+	}
+	j.mu.Unlock()
+	switch {
+	case closed:
 		return place{}, ErrClosed
+	case p.file != nil:
+		return p, nil
 	}
-	if seq == 0 {
-		return place{}, ErrNotFound
+	s, err := j.describedSegment(seq)
+	return place{first: s.ref.First, last: s.ref.Last, size: s.ref.Bytes}, err
+}
+
+// describedSegment is like segmentOf, but fails if the segment's reference is unknown.
+func (j *Journal) describedSegment(seq uint64) (sealedSegment, error) {
+	expected := j.locationOf(seq) != nowhere
+	s, err := j.segmentOf(seq)
+	if err != nil || s.known() {
+		return s, err
 	}
-	if i := j.shape.number(seq); i < uint64(len(j.sealed)) {
-		ref := j.sealed[i].ref
-		return place{first: ref.First, last: ref.Last, size: ref.Bytes}, nil
+	if expected {
+		_ = j.markCorrupt(seq, j.indexDamage("neither copy of the index has the segment"))
 	}
-	if a := j.active; a != nil && seq < a.next() {
-		return place{file: a.file, first: a.first, last: a.next() - 1, size: a.end, offs: a.offsets}, nil
-	}
-	return place{}, ErrNotFound
+	return s, j.missingError(seq)
 }
 
 // readTries bounds how often a read starts again because its segment was sealed
 // or replaced meanwhile.
 const readTries = 3
 
+// opener opens the sealed segment that starts at first.
+type opener func(first uint64) (ArchivedSegment, error)
+
+// errNotLocal is returned to callers that must not wait for the archive.
+var errNotLocal = errors.New("the segment is not on local disk")
+
+func (j *Journal) openLocal(first uint64) (ArchivedSegment, error) {
+	f, err := j.files.Open(segmentName(first), false)
+	if err != nil && j.locationOf(first) != onDisk {
+		return nil, errNotLocal
+	}
+	return f, err
+}
+
+func (j *Journal) openAnywhere(first uint64) (ArchivedSegment, error) {
+	return j.openSegment(j.lifetime, first)
+}
+
 // frameOf returns the stored bytes of one record.
 func (j *Journal) frameOf(seq uint64) ([]byte, error) {
-	b, _, err := j.framesOf(seq, seq)
+	b, _, err := j.framesOf(j.openAnywhere, seq, seq)
 	return b, err
 }
 
 // framesOf returns the stored bytes of the records in [from, to], stopping at the end
 // of the segment. last is the sequence number of the last record returned.
-func (j *Journal) framesOf(from, to uint64) (b []byte, last uint64, err error) {
+func (j *Journal) framesOf(open opener, from, to uint64) (b []byte, last uint64, err error) {
 	for range readTries {
 		var p place
 		if p, err = j.placeOf(from); err != nil {
 			return nil, 0, err
 		}
 		last = min(to, p.last)
-		b, err = j.readFrames(p, from, last)
+		b, err = j.readFrames(open, p, from, last)
 		if !errors.Is(err, os.ErrClosed) && !errors.Is(err, os.ErrNotExist) {
 			return b, last, err
 		}
@@ -95,19 +126,18 @@ func (j *Journal) present(recs []Record, last uint64) (n int, err error) {
 	for n < len(recs) && recs[n].Seq == first+uint64(n) && recs[n].Seq <= last {
 		n++
 	}
-	if j.isArchived(first) {
-		// Do not read the archive. Any divergence will show in the chain hash of later
-		// records.
+	if j.locationOf(first) != onDisk {
+		// Any divergence will show in the chain hash of later records.
 		return min(n, int(j.shape.firstOf(first)+uint64(j.cfg.SegmentRecords)-first)), nil
 	}
-	stored, end, err := j.framesOf(first, first+uint64(n-1))
+	stored, end, err := j.framesOf(j.openLocal, first, first+uint64(n-1))
 	if err == nil {
 		n = int(end - first + 1)
 		err = j.same(recs[:n], stored)
 	}
-	if err != nil && isDataLoss(j.markCorrupt(first, err)) && j.isCorrupt(j.shape.firstOf(first)) {
-		// Skip the corrupt segment. It will be replaced by a peer's copy with the
-		// known digest.
+	if j.markCorrupt(first, err) != nil && !isDivergence(err) && (j.isCorrupt(first) || j.locationOf(first) != onDisk) {
+		// Skip a segment that has just been archived, or that is corrupt and will be
+		// replaced by a peer's copy with the known digest.
 		return min(n, int(j.shape.firstOf(first)+uint64(j.cfg.SegmentRecords)-first)), nil
 	}
 	return n, err
@@ -140,11 +170,11 @@ func (j *Journal) same(recs []Record, stored []byte) (err error) {
 }
 
 // readFrames reads the stored bytes of the records in [from, to] from one segment.
-func (j *Journal) readFrames(p place, from, to uint64) ([]byte, error) {
-	f := p.file
+func (j *Journal) readFrames(open opener, p place, from, to uint64) ([]byte, error) {
+	var f ArchivedSegment = p.file
 	if f == nil {
 		var err error
-		if f, err = j.openSegment(p.first); err != nil {
+		if f, err = open(p.first); err != nil {
 			return nil, err
 		}
 		defer func() { _ = f.Close() }() // no unsynced writes
@@ -215,7 +245,7 @@ func (j *Journal) Scan(from, to uint64, fn func(Record) error) error {
 // scanSegment opens its own file handle, which stays valid if the segment is sealed
 // during the scan.
 func (j *Journal) scanSegment(p place, from, to uint64, fn func(Record) error) error {
-	f, err := j.openSegment(p.first)
+	f, err := j.openAnywhere(p.first)
 	if err != nil {
 		return j.markCorrupt(from, err)
 	}
@@ -265,8 +295,8 @@ func (j *Journal) damage(first, seq uint64, offset int64, err error) error {
 }
 
 // OpenSegment returns a reader for a sealed segment, for another replica to install.
-// It returns ErrNotFound if there is no segment with that digest or it is marked as
-// damaged.
+// It returns ErrNotFound if there is no segment with that digest or it is missing
+// or marked as damaged.
 func (j *Journal) OpenSegment(ref SegmentRef) (io.ReadCloser, error) {
 	j.mu.Lock()
 	closed := j.closed
@@ -274,10 +304,10 @@ func (j *Journal) OpenSegment(ref SegmentRef) (io.ReadCloser, error) {
 	if closed {
 		return nil, ErrClosed
 	}
-	if s, ok := j.sealedAt(ref.First); !ok || s.ref != ref || j.isCorrupt(ref.First) {
+	if s, ok := j.sealedAt(ref.First); !ok || s.ref != ref || j.Unavailable().Contains(ref.First) {
 		return nil, fmt.Errorf("segment %d to %d of shard %d: %w", ref.First, ref.Last, j.cfg.Shard, ErrNotFound)
 	}
-	f, err := j.openSegment(ref.First)
+	f, err := j.openAnywhere(ref.First)
 	if err != nil {
 		return nil, fmt.Errorf("open segment: %w", err)
 	}

@@ -1,6 +1,8 @@
 package storage
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -9,12 +11,69 @@ import (
 	"strings"
 )
 
+// Restore brings the journal up to a snapshot, given its tail and, if it lists them, the
+// references of its sealed segments. It uses only the local disk. Segments that are not
+// there become missing, and Repair fetches them. A journal that already extends further
+// normally keeps its extra records. In other respects, Restore is like ResetTo.
+func (j *Journal) Restore(refs []SegmentRef, tail []byte) error {
+	if covered, err := j.covers(refs, tail); covered || err != nil {
+		return err
+	}
+	return j.reset(resetPlan{refs: refs, tail: tail})
+}
+
+// covers reports whether the journal already contains a snapshot's records.
+func (j *Journal) covers(refs []SegmentRef, tail []byte) (bool, error) {
+	t, _, err := j.shape.decodeTail(tail)
+	if err != nil {
+		return false, fmt.Errorf("tail: %w", err)
+	}
+	seq := t.next() - 1
+	if last, _ := j.Last(); last < seq {
+		return false, nil
+	}
+	if err := j.checkRefs(refs, t); err != nil {
+		return false, err
+	}
+	if len(t.offsets) == 0 || j.locationOf(seq) != onDisk {
+		return true, nil // any divergence will show in the chain hash of later records
+	}
+	ours, _ := j.TailAt(seq)
+	return bytes.Equal(ours, tail), nil
+}
+
+// Truncate drops the records after seq.
+func (j *Journal) Truncate(seq uint64) error {
+	tail, err := j.tailAt(j.openAnywhere, seq)
+	if err != nil {
+		return err
+	}
+	return j.reset(resetPlan{tail: tail})
+}
+
 // ResetTo makes the journal consist of exactly the segments in refs, which must be
 // present or installed, followed by the records in tail. Later records are dropped,
 // and the log replay appends them again. A crash leaves either the old journal or the
 // new one. If a record differs between the two, ResetTo returns a *DivergenceError and
 // changes nothing.
 func (j *Journal) ResetTo(refs []SegmentRef, tail []byte) error {
+	if t, _, err := j.shape.decodeTail(tail); err == nil && len(refs) == 0 && t.first > 1 {
+		return fmt.Errorf("reset journal of shard %d: no segments precede the tail at %d", j.cfg.Shard, t.first)
+	}
+	archived := j.findArchived(refs)
+	for _, ref := range refs {
+		if _, ok := j.neighbour(ref.First); !ok && !archived.Contains(ref.First) {
+			return fmt.Errorf("reset journal of shard %d: segment at %d is not installed: %w", j.cfg.Shard, ref.First, ErrNotFound)
+		}
+	}
+	if err := j.reset(resetPlan{refs: refs, tail: tail}); err != nil {
+		return err
+	}
+	return j.whileInstalling(func() error { return j.noteArchived(archived...) })
+}
+
+func (j *Journal) reset(plan resetPlan) error {
+	defer j.wakeRepair()
 	j.installing <- struct{}{}
 	defer func() { <-j.installing }()
 	j.turn <- struct{}{}
@@ -24,7 +83,6 @@ func (j *Journal) ResetTo(refs []SegmentRef, tail []byte) error {
 	if err := j.refused(); err != nil {
 		return err
 	}
-	plan := resetPlan{refs: refs, tail: tail}
 	end, err := j.checkPlan(&plan)
 	if err != nil {
 		return fmt.Errorf("reset journal of shard %d: %w", j.cfg.Shard, err)
@@ -49,6 +107,7 @@ func (j *Journal) ResetTo(refs []SegmentRef, tail []byte) error {
 	if err == nil {
 		err = j.loadFiles(-1)
 	}
+	j.keepsDamaged = true
 	if last, _ := j.Last(); err == nil && last != end {
 		err = fmt.Errorf("the journal ends at %d after a reset to %d", last, end)
 	}
@@ -67,8 +126,8 @@ func (j *Journal) settleDoubts() {
 	j.doubted = nil
 	j.mu.Unlock()
 	for first := range doubted {
-		if ref, ok := j.SegmentAt(first); ok {
-			_ = j.VerifySegment(ref) // reports corruption through markCorrupt
+		if j.locationOf(first) == onDisk {
+			_ = j.verifyAt(j.lifetime, first) // reports corruption through markCorrupt
 		}
 	}
 }
@@ -76,10 +135,10 @@ func (j *Journal) settleDoubts() {
 // resetPlan holds the arguments of a reset. It is persisted first, so that the next
 // open can finish an interrupted reset.
 type resetPlan struct {
-	refs []SegmentRef
+	refs []SegmentRef // all sealed segments, or none
 	tail []byte
-	// archived is the number of leading refs that are in the archive.
-	archived uint32
+	// indexed is the size of the index after the reset. All later segments are local.
+	indexed uint32
 }
 
 func (p resetPlan) encode() []byte {
@@ -91,8 +150,8 @@ func (p resetPlan) encode() []byte {
 		b = binary.BigEndian.AppendUint64(b, uint64(r.Bytes))
 	}
 	b = appendBytes(b, p.tail)
-	if p.archived > 0 {
-		b = binary.BigEndian.AppendUint32(b, p.archived)
+	if p.indexed > 0 {
+		b = binary.BigEndian.AppendUint32(b, p.indexed)
 	}
 	return b
 }
@@ -104,67 +163,76 @@ func decodeResetPlan(b []byte) (resetPlan, error) {
 		p.refs = append(p.refs, SegmentRef{d.uint64(), d.uint64(), d.hash(), int64(d.uint64())})
 	}
 	if p.tail = d.bytes(); len(d.b) > 0 {
-		p.archived = d.uint32()
+		p.indexed = d.uint32()
 	}
 	return p, d.finish()
 }
 
-// checkPlan validates a plan and returns the last sequence number of the resulting
-// journal.
+// checkPlan validates and completes a plan, and returns the last sequence number of the
+// resulting journal.
 func (j *Journal) checkPlan(p *resetPlan) (end uint64, err error) {
-	after, err := j.checkRefs(p)
-	if err != nil {
-		return 0, err
-	}
 	t, frames, err := j.shape.decodeTail(p.tail)
 	if err != nil {
 		return 0, fmt.Errorf("tail: %w", err)
 	}
-	if want := uint64(len(p.refs))*uint64(j.cfg.SegmentRecords) + 1; t.first != want {
-		return 0, fmt.Errorf("tail begins at %d, the segments end before %d", t.first, want)
+	if err := j.checkRefs(p.refs, t); err != nil {
+		return 0, err
 	}
-	if len(p.refs) > 0 && !t.continues(after) {
-		return 0, &DivergenceError{j.cfg.Shard, t.first, "chain hash of the tail does not continue the segments"}
+	// Walk back from the tail for as long as the segments are intact local files.
+	count, hash := j.shape.number(t.first), t.before
+	for ; count > j.indexedCount(); count-- {
+		s, ok := j.neighbour(j.shape.end(count-1) + 1)
+		if !ok || !p.allows(j.shape, s) || j.isCorrupt(s.ref.First) {
+			break
+		}
+		if !joins(s.after, hash) {
+			return 0, &DivergenceError{j.cfg.Shard, s.ref.Last + 1, "chain hash does not continue the previous segment"}
+		}
+		if err := j.checkActive(s); err != nil {
+			return 0, err
+		}
+		hash = s.before
 	}
-	return t.next() - 1, j.checkOverlap(t, frames)
+	p.indexed = uint32(count)
+	return t.next() - 1, errors.Join(j.checkHashAt(j.shape.end(count), hash), j.checkOverlap(t, frames))
 }
 
-// checkRefs checks that the plan's segments are available, locally or as an archived
-// prefix, and that they form one hash chain. It returns the final chain hash.
-func (j *Journal) checkRefs(p *resetPlan) (after [32]byte, err error) {
-	j.mu.Lock()
-	p.archived = uint32(min(j.archived, uint64(len(p.refs))))
-	j.mu.Unlock()
-	inArchive := -1
-	for i, ref := range p.refs {
-		if want := uint64(i)*uint64(j.cfg.SegmentRecords) + 1; ref.First != want {
-			return after, fmt.Errorf("segment list has %d where %d belongs", ref.First, want)
-		}
-		s, ok := j.sealedAt(ref.First)
-		if !ok && inArchive < 0 {
-			inArchive = j.archivePrefix(p.refs)
-		}
-		if !ok && i < inArchive {
-			p.archived, after = uint32(i)+1, [32]byte{}
-			continue
-		}
-		if !ok {
-			s, ok = j.neighbour(ref.First)
-		}
-		switch {
-		case !ok:
-			return after, fmt.Errorf("segment at %d is not installed: %w", ref.First, ErrNotFound)
-		case s.ref != ref:
-			return after, &DivergenceError{j.cfg.Shard, ref.First, "a segment with another digest is present"}
-		case i > 0 && !s.continues(after):
-			return after, &DivergenceError{j.cfg.Shard, ref.First, "chain hash does not continue the previous segment"}
-		}
-		after = s.after
-		if err := j.checkActive(s); err != nil {
-			return after, err
+// allows reports whether s is a valid segment that does not contradict the plan.
+func (p resetPlan) allows(shape segmentShape, s sealedSegment) bool {
+	number := shape.number(s.ref.First)
+	return s.known() && (number >= uint64(len(p.refs)) || p.refs[number] == s.ref)
+}
+
+// checkRefs compares a snapshot's references, if it has any, and the chain hash before its
+// tail with the journal's sealed segments.
+func (j *Journal) checkRefs(refs []SegmentRef, tail run) error {
+	if want := j.shape.end(uint64(len(refs))) + 1; len(refs) > 0 && tail.first != want {
+		return fmt.Errorf("tail begins at %d, the segments end before %d", tail.first, want)
+	}
+	for i, ref := range refs {
+		if want := j.shape.end(uint64(i)) + 1; ref.First != want {
+			return fmt.Errorf("segment list has %d where %d belongs", ref.First, want)
 		}
 	}
-	return after, nil
+	ours, err := j.knownRefs(uint64(len(refs)))
+	for _, ref := range ours {
+		if ref != refs[j.shape.number(ref.First)] {
+			return &DivergenceError{j.cfg.Shard, ref.First, "a segment with another digest is present"}
+		}
+	}
+	return errors.Join(err, j.checkHashAt(tail.first-1, tail.before))
+}
+
+// checkHashAt fails if a sealed segment ends at seq with a different chain hash.
+func (j *Journal) checkHashAt(seq uint64, hash [32]byte) error {
+	s, err := j.segmentOf(seq)
+	if err != nil && !errors.Is(err, ErrNotFound) {
+		return err
+	}
+	if !joins(s.after, hash) {
+		return &DivergenceError{j.cfg.Shard, seq + 1, "chain hash does not continue the previous segment"}
+	}
+	return nil
 }
 
 // checkActive compares the active segment's records with the staged segment that will
@@ -193,7 +261,7 @@ func (j *Journal) checkOverlap(r run, b []byte) error {
 	last, _ := j.Last()
 	for i, start := range r.offsets {
 		seq := r.first + uint64(i)
-		if seq > last {
+		if seq > last || j.locationOf(seq) != onDisk {
 			break
 		}
 		end := r.end
@@ -204,11 +272,11 @@ func (j *Journal) checkOverlap(r run, b []byte) error {
 		if err != nil {
 			return err
 		}
-		ours, err := j.frameOf(seq)
+		ours, _, err := j.framesOf(j.openLocal, seq, seq)
 		if err == nil {
 			err = j.same([]Record{theirs}, ours)
 		}
-		if err != nil && !isDataLoss(err) && !errors.Is(err, ErrArchived) { // a corrupt record is about to be replaced from the snapshot
+		if err != nil && !isDataLoss(err) { // a corrupt record is about to be replaced from the snapshot
 			return err
 		}
 	}
@@ -259,20 +327,11 @@ func (j *Journal) apply(p resetPlan) error {
 			}
 		}
 	}
-	if err := j.resetArchived(p, t); err != nil {
+	if err := j.adoptStaged(p, t); err != nil {
 		return err
 	}
-	for _, ref := range p.refs[p.archived:] {
-		// If the journal already has this segment, keep it. A copy in the staging
-		// directory may be an unchecked leftover from setAside, made before a log
-		// replay wrote the segment again.
-		if have, err := j.loadSealed(ref.First, false); err == nil && have.ref == ref {
-			continue
-		}
-		err := j.files.Rename(stagedSegment(ref.First), segmentName(ref.First))
-		if err != nil && !errors.Is(err, os.ErrNotExist) {
-			return err
-		}
+	if err := j.resetIndex(p, t); err != nil {
+		return err
 	}
 	m := syncMark{first: t.first}
 	if len(t.offsets) > 0 {
@@ -288,13 +347,111 @@ func (j *Journal) apply(p resetPlan) error {
 	if err := j.writeMark(m); err != nil {
 		return err
 	}
-	for _, name := range []string{stagedName, damagedName} {
-		if err := j.drop(name); err != nil {
-			return err
-		}
+	if err := j.drop(stagedName); err != nil {
+		return err
 	}
 	if err := j.files.Remove(resetName); err != nil {
 		return err
 	}
 	return j.syncNames(".")
+}
+
+// adoptStaged moves the staged segments before the tail into the journal.
+func (j *Journal) adoptStaged(p resetPlan, tail run) error {
+	firsts, err := j.listStaged()
+	if err != nil {
+		return err
+	}
+	for _, first := range firsts {
+		// If the journal already has this segment, keep it. A copy in the staging
+		// directory may be an unchecked leftover from setAside, made before a log
+		// replay wrote the segment again.
+		if have, _ := j.loadSealed(first, false); first >= tail.first || p.allows(j.shape, have) {
+			continue
+		}
+		s, err := j.readStaged(first, false)
+		if p.allows(j.shape, s) {
+			err = j.files.Rename(stagedSegment(first), segmentName(first))
+		} else if err == nil {
+			err = j.keepDamaged(stagedSegment(first), first)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// keepDamaged moves an incomplete or corrupt file out of the journal. It may hold the last
+// copy of some records, so it is kept until no segment is missing.
+func (j *Journal) keepDamaged(name string, first uint64) error {
+	if _, err := j.files.Folder(damagedName, true); err != nil {
+		return err
+	}
+	return j.files.Rename(name, damagedName+"/"+segmentName(first))
+}
+
+// resetIndex gives the index the size that the plan requires. Items that neither the plan
+// nor a local file describes are left unwritten.
+func (j *Journal) resetIndex(p resetPlan, tail run) error {
+	had, err := j.openIndex()
+	count := uint64(p.indexed)
+	if err == nil && count < had {
+		err = j.truncateIndex(count)
+	}
+	if err != nil || count == 0 {
+		return err
+	}
+	items, err := j.describeIndexed(p, tail)
+	if err != nil {
+		return err
+	}
+	// The inventory comes first. Otherwise a crash would make the new items look archived.
+	v, err := j.readInventory(had)
+	if err != nil {
+		return err
+	}
+	v.unarchived = v.unarchived.With(Range{j.shape.end(had) + 1, j.shape.end(count)})
+	if err := j.writeInventory(v); err != nil {
+		return err
+	}
+	return j.addToIndex(items...)
+}
+
+// describeIndexed returns, in order, what the plan and the local files say about the
+// indexed segments. It moves files that are not sealed segments out of the way.
+func (j *Journal) describeIndexed(p resetPlan, tail run) ([]sealedSegment, error) {
+	end := j.shape.end(uint64(p.indexed))
+	last := sealedSegment{ref: SegmentRef{First: j.shape.firstOf(end), Last: end}, after: tail.before}
+	if end+1 < tail.first {
+		next, err := j.loadSealed(end+1, false)
+		if err != nil {
+			return nil, err
+		}
+		last.after = next.before
+	}
+	items := []sealedSegment{last}
+	for _, ref := range p.refs[:min(len(p.refs), int(p.indexed))] {
+		items = append(items, sealedSegment{ref: ref})
+	}
+	firsts, err := j.listSegments()
+	if err != nil {
+		return nil, err
+	}
+	for _, first := range firsts {
+		if first > end {
+			break
+		}
+		s, err := j.loadSealed(first, false)
+		if p.allows(j.shape, s) {
+			items = append(items, s)
+		} else if err == nil || isDataLoss(err) {
+			err = j.keepDamaged(segmentName(first), first)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	slices.SortStableFunc(items, func(a, b sealedSegment) int { return cmp.Compare(a.ref.First, b.ref.First) })
+	return items, nil
 }

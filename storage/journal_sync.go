@@ -32,7 +32,7 @@ func (j *Journal) syncBehind() {
 			if j.Sync() != nil {
 				return // closed, or failed and already reported
 			}
-		case <-j.quit:
+		case <-j.lifetime.Done():
 			return
 		}
 	}
@@ -71,8 +71,8 @@ func (j *Journal) syncAll() error {
 	a, files, names, target := j.active, j.unsynced, j.newNames, syncMark{}
 	if a != nil {
 		target = syncMark{a.first, a.end}
-	} else if n := len(j.sealed); n > 0 {
-		target.first = j.sealed[n-1].ref.Last + 1
+	} else if last, _ := j.lastSealedLocked(); last > 0 {
+		target.first = last + 1
 	}
 	done := target == j.marked && len(files) == 0 && !names
 	j.newNames = false
@@ -154,7 +154,7 @@ func (j *Journal) release(keepUnsynced int64) error {
 	<-j.syncing
 	<-j.turn
 	<-j.installing
-	j.quitOnce.Do(func() { close(j.quit) })
+	j.quit()
 	j.worker.Wait()
 	return err
 }

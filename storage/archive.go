@@ -1,0 +1,66 @@
+package storage
+
+import (
+	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+)
+
+// ErrArchived means that a record is in an archive that this node cannot read. The
+// wrapping error gives the archive's location.
+var ErrArchived = errors.New("the record is archived")
+
+// archivePerFolder is the number of segments per archive subdirectory.
+const archivePerFolder = 1024
+
+// SegmentArchive holds the old segments of one shard. Several nodes may share it. Its
+// methods are called concurrently, with a deadline, and never under a journal's lock.
+type SegmentArchive interface {
+	// Put stores a verified segment durably and atomically, replacing any earlier copy.
+	Put(ctx context.Context, ref SegmentRef, data []byte) error
+	// Open returns a segment. ctx applies only to the call, so a remote archive must
+	// download the segment before it returns. ref.Bytes is 0 if the size is not known.
+	// The error is fs.ErrNotExist if the segment is absent and a *DamageError if it is
+	// corrupt. Any other error means that the archive is unreachable.
+	Open(ctx context.Context, ref SegmentRef) (ArchivedSegment, error)
+	// List returns the base names in one directory of [SegmentRef.ArchiveName]. A
+	// directory that does not exist is empty.
+	List(ctx context.Context, dir string) ([]string, error)
+	// Available returns an error if the archive is unreachable. used is set if the
+	// journal has segments there. An archive without any is then a bare mount point or
+	// the wrong bucket, which must not be mistaken for data loss.
+	Available(ctx context.Context, used bool) error
+	// String returns the location, without credentials.
+	String() string
+}
+
+// ArchivedSegment is an open segment of a [SegmentArchive].
+type ArchivedSegment interface {
+	io.ReaderAt
+	io.Closer
+	Size() (int64, error)
+}
+
+// ArchiveName returns the segment's slash-separated name in its shard's archive. It is
+// the same on all replicas.
+func (r SegmentRef) ArchiveName() string {
+	number := (r.First - 1) / (r.Last - r.First + 1)
+	return fmt.Sprintf("%s/%020d-%x.seg", archiveFolder(number), r.First, r.Digest)
+}
+
+func archiveFolder(number uint64) string { return fmt.Sprintf("%08d", number/archivePerFolder) }
+
+// parseArchiveName parses the base name of an archived segment.
+func parseArchiveName(name string) (first uint64, digest [32]byte, ok bool) {
+	firstText, digestText, _ := strings.Cut(strings.TrimSuffix(name, ".seg"), "-")
+	first, firstErr := strconv.ParseUint(firstText, 10, 64)
+	b, digestErr := hex.DecodeString(digestText)
+	if firstErr != nil || digestErr != nil || len(b) != len(digest) {
+		return 0, digest, false
+	}
+	return first, [32]byte(b), true
+}

@@ -1,0 +1,133 @@
+package storage
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+)
+
+// At returns the journal's state as of seq, which must be present, in the form that
+// ResetTo accepts: the sealed segments up to seq, and the remaining records encoded as
+// a tail. Unlike TailAt, it reads the archive if necessary.
+func (j *Journal) At(seq uint64) ([]SegmentRef, []byte, error) {
+	tail, err := j.tailAt(j.openAnywhere, seq)
+	if err != nil {
+		return nil, nil, err
+	}
+	refs, err := j.RefsAt(seq)
+	return refs, tail, err
+}
+
+// RefsAt returns the references of all segments that are sealed as of seq.
+func (j *Journal) RefsAt(seq uint64) ([]SegmentRef, error) {
+	count := j.shape.number(seq + 1)
+	refs, err := j.knownRefs(count)
+	if err != nil || uint64(len(refs)) == count {
+		return refs, err
+	}
+	gap := uint64(1)
+	for ; len(refs) > 0 && refs[0].First == gap; refs = refs[1:] {
+		gap = refs[0].Last + 1
+	}
+	_, err = j.describedSegment(gap) // makes Repair fetch the reference
+	return nil, errors.Join(fmt.Errorf("journal of shard %d lacks the reference of the segment at %d", j.cfg.Shard, gap), err)
+}
+
+// TailAt encodes the records that are unsealed as of seq, together with the number of
+// sealed records and the chain hash after them. That is all that Restore needs. Records
+// are immutable, so a snapshot can save its sequence number first and call TailAt later.
+// It fails if they have been archived since.
+func (j *Journal) TailAt(seq uint64) ([]byte, error) { return j.tailAt(j.openLocal, seq) }
+
+// Tail returns the unsealed records as one blob.
+func (j *Journal) Tail() ([]byte, error) {
+	seq, _ := j.Last()
+	return j.TailAt(seq)
+}
+
+func (j *Journal) tailAt(open opener, seq uint64) (tail []byte, err error) {
+	if last, _ := j.Last(); seq > last {
+		return nil, fmt.Errorf("journal of shard %d ends at %d, not at %d: %w", j.cfg.Shard, last, seq, ErrNotFound)
+	}
+	if first := j.shape.firstOf(seq + 1); first > seq {
+		tail, err = j.emptyTail(open, seq)
+	} else {
+		tail, err = j.readTail(open, first, seq)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read journal of shard %d as of %d: %w", j.cfg.Shard, seq, err)
+	}
+	return tail, nil
+}
+
+// emptyTail returns the tail at seq, which is 0 or ends a segment.
+func (j *Journal) emptyTail(open opener, seq uint64) ([]byte, error) {
+	s, _ := j.segmentOf(seq)
+	if seq > 0 && s.after == [32]byte{} { // the index lacks the hash
+		frame, _, err := j.framesOf(open, seq, seq)
+		if err != nil {
+			return nil, err
+		}
+		r, err := j.shape.parse(frame, 0, seq, nil)
+		if err != nil {
+			return nil, err
+		}
+		s.after = r.after
+	}
+	return j.shape.encodeTail(seq+1, s.after, 0, nil), nil
+}
+
+// readTail encodes the records first through last of the segment that starts at first.
+func (j *Journal) readTail(open opener, first, last uint64) ([]byte, error) {
+	frames, _, err := j.framesOf(open, first, last)
+	if err != nil {
+		return nil, j.markCorrupt(first, err)
+	}
+	r, err := j.shape.parse(frames, 0, first, nil)
+	if err == nil && r.next() != last+1 {
+		err = errShortRecord
+	}
+	if err != nil { // a corrupt tail would make the snapshot unusable
+		bad := min(r.next(), last)
+		return nil, j.markCorrupt(bad, j.damage(first, bad, -1, err))
+	}
+	return j.shape.encodeTail(first, r.before, uint32(last-first+1), frames), nil
+}
+
+func (s segmentShape) encodeTail(first uint64, before [32]byte, count uint32, frames []byte) []byte {
+	b := append(make([]byte, 0, tailHeader+len(frames)+crcSize), tailVersion)
+	b = binary.BigEndian.AppendUint32(b, s.shard)
+	b = binary.BigEndian.AppendUint64(b, first)
+	b = append(b, before[:]...)
+	b = binary.BigEndian.AppendUint32(b, count)
+	b = append(b, frames...)
+	return binary.BigEndian.AppendUint32(b, groupCRC(s.shard, b))
+}
+
+// decodeTail verifies and decodes the output of Journal.Tail. frames holds the encoded
+// records and points into b. An empty b represents an empty journal.
+func (s segmentShape) decodeTail(b []byte) (r run, frames []byte, err error) {
+	if len(b) == 0 {
+		return run{first: 1}, nil, nil
+	}
+	if len(b) < tailHeader+crcSize {
+		return run{}, nil, errShortRecord
+	}
+	body := b[:len(b)-crcSize]
+	if groupCRC(s.shard, body) != binary.BigEndian.Uint32(b[len(body):]) {
+		return run{}, nil, errBadCRC
+	}
+	if b[0] != tailVersion {
+		return run{}, nil, fmt.Errorf("tail has version %d: %w", b[0], ErrNewerFormat)
+	}
+	d := decoder{b: body[1:]}
+	shard, first, before, count := d.uint32(), d.uint64(), d.hash(), d.uint32()
+	if shard != s.shard || first == 0 || s.firstOf(first) != first || count > s.records {
+		return run{}, nil, fmt.Errorf("tail of shard %d from sequence %d with %d records does not fit shard %d", shard, first, count, s.shard)
+	}
+	r, err = s.parse(d.b, 0, first, &before)
+	if err == nil && (len(r.offsets) != int(count) || r.end != int64(len(d.b))) {
+		err = fmt.Errorf("tail holds %d records, not %d", len(r.offsets), count)
+	}
+	return r, d.b, err
+}
