@@ -38,6 +38,8 @@ type Fact struct {
 	// from this journal record alone.
 	round uint64
 	fault string
+	// unapproved describes a violation of dual approval.
+	unapproved string
 	// operatorWide is true if the transaction ID must be unique per operator and
 	// shard, rather than per wallet.
 	operatorWide bool
@@ -80,7 +82,8 @@ type ChainReader struct {
 	op    wallet.Op
 	// prices holds the cost of a round in each game mode, according to the journal
 	// records read so far.
-	prices prices
+	prices    prices
+	approvals approvals
 	// operatorWide is true while the shard's ledger version requires transaction IDs
 	// to be unique per operator rather than per wallet. It is false if the version is
 	// unknown because reading began after the first record.
@@ -90,7 +93,7 @@ type ChainReader struct {
 // NewChainReader returns a reader that expects the record with sequence number fromSeq
 // first. Pass 1 to read a whole journal.
 func NewChainReader(shard uint32, fromSeq uint64) *ChainReader {
-	return &ChainReader{shard: shard, next: max(fromSeq, 1), prices: prices{}}
+	return &ChainReader{shard: shard, next: max(fromSeq, 1), prices: prices{}, approvals: approvals{Second: map[string]bool{}, First: map[string]string{}}}
 }
 
 // Head returns the sequence number and chain hash of the last journal record that was
@@ -143,8 +146,10 @@ func (c *ChainReader) Read(r *wallet.Record) (*Fact, error) {
 	case *wallet.Activate:
 		c.operatorWide = c.operatorWide && o.Version < walletKeysVersion
 	}
+	unapproved := c.approvals.follow(op, result)
 	fact := newFact(c.shard, r, op, result, c.hash)
 	if fact != nil {
+		fact.unapproved = unapproved
 		fact.fault, fact.operatorWide = c.prices.judge(op, result), c.operatorWide
 	}
 	return fact, nil

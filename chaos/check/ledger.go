@@ -123,6 +123,9 @@ func (l *Ledger) follow(f *Fact) {
 	if f.BalanceMinor > 0 && f.DebtMinor > 0 {
 		report("balance %d beside a debt of %d", f.BalanceMinor, f.DebtMinor)
 	}
+	if f.unapproved != "" {
+		l.problems = append(l.problems, Problem{Check: Approval, Wallet: f.Wallet, Key: f.Key, Shard: f.Shard, Seq: f.Seq, Detail: f.unapproved})
+	}
 	for _, wrong := range []string{f.fault, before.rounds.follow(f)} {
 		if wrong != "" {
 			l.problems = append(l.problems, Problem{Check: Round, Wallet: f.Wallet, Key: f.Key, Shard: f.Shard, Seq: f.Seq, Detail: wrong})

@@ -15,6 +15,7 @@ type (
 		Hash                wallet.Hash
 		Known, OperatorWide bool
 		Prices              []savedPrice
+		Approvals           approvals
 	}
 	savedPrice struct {
 		Game, Mode string
@@ -37,7 +38,7 @@ type (
 
 // Save encodes the state that is needed to continue reading.
 func (c *ChainReader) Save(to *gob.Encoder) error {
-	saved := savedChain{Next: c.next, Epoch: c.epoch, Hash: c.hash, Known: c.known, OperatorWide: c.operatorWide}
+	saved := savedChain{Next: c.next, Epoch: c.epoch, Hash: c.hash, Known: c.known, OperatorWide: c.operatorWide, Approvals: c.approvals}
 	for p, costX100 := range c.prices {
 		saved.Prices = append(saved.Prices, savedPrice{p.game, p.mode, p.digest, costX100})
 	}
@@ -46,11 +47,12 @@ func (c *ChainReader) Save(to *gob.Encoder) error {
 
 // Load makes a new ChainReader continue where Save was called.
 func (c *ChainReader) Load(from *gob.Decoder) error {
-	var saved savedChain
+	saved := savedChain{Approvals: c.approvals}
 	if err := from.Decode(&saved); err != nil {
 		return err
 	}
 	c.next, c.epoch, c.hash, c.known, c.operatorWide = saved.Next, saved.Epoch, saved.Hash, saved.Known, saved.OperatorWide
+	c.approvals = saved.Approvals
 	for _, p := range saved.Prices {
 		c.prices[price{p.Game, p.Digest, p.Mode}] = p.CostX100
 	}

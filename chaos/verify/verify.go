@@ -32,6 +32,7 @@ import (
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/chaos/check"
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/client"
@@ -195,6 +196,9 @@ var ErrNoNode = errors.New("no node answered")
 
 // Ledger verifies the ledger of a cluster.
 func Ledger(ctx context.Context, cfg Config) (*Report, error) {
+	if claims, _ := token.Peek(cfg.Token); claims.Subject != "" {
+		return nil, fmt.Errorf("the token of %s is limited to one operator: use a token that may audit the whole cluster", claims.Holder())
+	}
 	if err := cfg.checkRanges(); err != nil {
 		return nil, err
 	}
