@@ -212,7 +212,7 @@ func (o *office) auditLog(t *testing.T) {
 		}
 	}
 	for filter, want := range map[*edgereelv1.ReadAuditLogRequest]int{
-		{Actor: "acme/ann"}: 2, {Action: "setoper"}: 2, {Operator: "rival"}: 2, {ToMs: 1}: 0, {FromMs: 1 << 60}: 0, {AfterSeq: 4}: len(all) - 4,
+		{Actor: "acme/ann"}: 1, {Action: "setoper"}: 2, {Operator: "rival"}: 2, {ToMs: 1}: 0, {FromMs: 1 << 60}: 0, {AfterSeq: 4}: len(all) - 4,
 	} {
 		if got := o.events(t, o.operator, filter); len(got) != want {
 			t.Errorf("{%v} selects %q, want %d events", filter, got, want)

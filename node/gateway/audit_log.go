@@ -17,6 +17,7 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 // AuditLog records administrative calls. [registry.Service] implements it.
@@ -25,7 +26,8 @@ type AuditLog interface {
 }
 
 const (
-	noteTimeout = 3 * time.Second
+	tenantCallTimeout = 10 * time.Second
+	noteTimeout       = 3 * time.Second
 	// urgentNoteTimeout is the longest that the audit log may delay disabling a game.
 	urgentNoteTimeout = time.Second
 )
@@ -63,9 +65,18 @@ func (g *Gateway) noteCalls(next connect.ServerFunc) connect.ServerFunc {
 		if g.cfg.AuditLog == nil || procedure.Access != api.Changes || slices.Contains(notNoted, procedure.Path) {
 			return next(ctx, spec, stream)
 		}
-		call := &notedCall{ServerStream: stream, ctx: ctx, cfg: &g.cfg, procedure: procedure}
+		byAdmin := ClaimsOf(ctx).HasRole(RoleAdmin) && slices.Contains(procedure.Roles, RoleAdmin)
+		if !byAdmin {
+			// The caller must not be able to hide the outcome by disconnecting.
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), tenantCallTimeout)
+			defer cancel()
+		}
+		call := &notedCall{ServerStream: stream, ctx: ctx, cfg: &g.cfg, procedure: procedure, byAdmin: byAdmin}
 		err := next(ctx, spec, call)
-		if detail := api.DetailOf(err); err != nil && call.running && (call.byAdmin || detail.GetEffect() == edgereelv1.Effect_EFFECT_UNKNOWN) {
+		detail := api.DetailOf(err)
+		mayHaveApplied := detail.GetEffect() == edgereelv1.Effect_EFFECT_UNKNOWN && detail.GetCode() != string(wallet.CodeAlreadyDecided)
+		if err != nil && call.running && (byAdmin || mayHaveApplied) {
 			call.write(strings.TrimSpace(api.EffectWord(detail.GetEffect())+" "+detail.GetCode()), noteTimeout)
 		}
 		return err
@@ -90,13 +101,11 @@ func (c *notedCall) Receive(request any) error {
 	if err := c.ServerStream.Receive(request); err != nil {
 		return err
 	}
-	claims := ClaimsOf(c.ctx)
-	c.byAdmin = claims.HasRole(RoleAdmin) && slices.Contains(c.procedure.Roles, RoleAdmin)
 	c.note = noteOf(request.(proto.Message))
 	c.note.Action, c.note.Node = path.Base(c.procedure.Path), c.cfg.Node
 	switch game, ok := request.(*edgereelv1.SetGameRequest); {
 	case !c.byAdmin:
-		c.note.Operator = claims.Operator
+		c.note.Operator = ClaimsOf(c.ctx).Operator
 	case ok && !game.GetEnabled():
 		// A game that pays incorrectly must stop even if the registry has no quorum.
 		c.write(registry.OutcomeRequested, urgentNoteTimeout)
@@ -111,6 +120,10 @@ func (c *notedCall) Receive(request any) error {
 func (c *notedCall) Send(response any) error {
 	if c.running {
 		c.running = false
+		if r, ok := response.(interface{ GetPosition() *edgereelv1.Position }); ok {
+			at := r.GetPosition()
+			c.note.Position = fmt.Sprintf("shard=%d epoch=%d shard_seq=%d", at.GetShard(), at.GetEpoch(), at.GetShardSeq())
+		}
 		if !c.write(registry.OutcomeApplied, noteTimeout) && !c.byAdmin {
 			return api.RefuseWithHint("registry_undecided", "Retry the same request.", "the call was applied, but the registry could not add it to the audit log")
 		}

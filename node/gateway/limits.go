@@ -129,6 +129,7 @@ func costly(path string) bool {
 		edgereelv1connect.OperatorServiceLookUpTransactionProcedure, edgereelv1connect.OperatorServiceGetStatementProcedure,
 		edgereelv1connect.OperatorServiceListOpenRoundsProcedure,
 		edgereelv1connect.AuditServiceReadJournalProcedure, edgereelv1connect.AuditServiceReplayProcedure,
+		edgereelv1connect.StaffServiceReadAuditLogProcedure, edgereelv1connect.StaffServiceListTokensProcedure,
 		edgereelv1connect.StudioServicePushProcedure, edgereelv1connect.StudioServiceGetBlobProcedure:
 		return true
 	}

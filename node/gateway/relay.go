@@ -44,6 +44,7 @@ var localProcedures = []string{
 	edgereelv1connect.TrafficServiceName,
 	edgereelv1connect.UpgradeServiceName,
 	edgereelv1connect.TrustServiceName, // an edge refuses changes, so that no new key or token passes through it
+	edgereelv1connect.StaffServiceIssuePersonalTokenProcedure,
 }
 
 // isRelayed reports whether an edge relays a procedure to a voter.

@@ -22,10 +22,11 @@ type Note struct {
 	Operator string `json:"operator,omitempty"`
 	Outcome  string `json:"outcome"`
 	Node     string `json:"node"`
+	Position string `json:"position,omitempty"`
 }
 
 func (n *Note) check() *Refusal {
-	for _, text := range []string{n.Action, n.About, n.Person, n.Reason, n.Operator, n.Outcome, n.Node} {
+	for _, text := range []string{n.Action, n.About, n.Person, n.Reason, n.Operator, n.Outcome, n.Node, n.Position} {
 		if r := checkText("a field of the audit event", text, MaxNoteBytes, false); r != nil {
 			return r
 		}
@@ -34,7 +35,10 @@ func (n *Note) check() *Refusal {
 }
 
 func (e *editing) note(n *Note) {
-	event := Event{Actor: e.op.Actor, Person: n.Person, Action: n.Action, About: n.About, Reason: n.Reason, Operator: n.Operator}
+	if n.Position != "" && e.log.hasPosition(n.Position) {
+		return // the call was a retry
+	}
+	event := Event{Actor: e.op.Actor, Person: n.Person, Action: n.Action, About: n.About, Reason: n.Reason, Operator: n.Operator, Position: n.Position}
 	for seq := e.log.len(); seq > 0; seq-- {
 		last := e.log.at(seq)
 		event.Seq, event.AtMS, event.Node, event.Outcome = last.Seq, last.AtMS, last.Node, last.Outcome

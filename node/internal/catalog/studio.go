@@ -45,7 +45,19 @@ const blobChunkBytes = 512 << 10
 // Push checks an uploaded module and records it as a release.
 func (s *StudioService) Push(ctx context.Context, req *edgereelv1.PushRequest, stream edgereelv1connect.StudioServicePushServerStream) error {
 	s.Registry.CatchUp(ctx) // the signing key may have just been added
+	if err := s.awaitPolicy(); err != nil {
+		return err
+	}
 	return s.PushAs(ctx, callerOf(ctx, s.Registry.State()), req, stream)
+}
+
+// awaitPolicy refuses a push or an approval while this node's configuration requires tokens
+// and the registry has not recorded that yet.
+func (s *StudioService) awaitPolicy() error {
+	if s.ByToken() && !s.Registry.State().RequiresTokens() {
+		return api.Refuse("not_activated", "the registry has not switched to approvals by token yet")
+	}
+	return nil
 }
 
 // UploadChunk stores one chunk of a blob, within the quota of the caller's studio.
@@ -252,8 +264,8 @@ func (s *StudioService) MoveRelease(ctx context.Context, req *edgereelv1.MoveRel
 			return nil, err
 		}
 	}
-	if to == registry.Approved && s.ByToken() && !s.Registry.State().RequiresTokens() {
-		return nil, api.Refuse("not_activated", "the registry has not switched to approvals by token yet")
+	if err := s.awaitPolicy(); err != nil && to == registry.Approved {
+		return nil, err
 	}
 	err := s.submit(ctx, registry.Op{
 		Person: req.GetPerson(), Reason: req.GetReason(),
