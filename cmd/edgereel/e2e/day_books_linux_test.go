@@ -31,6 +31,8 @@ type books struct {
 type brand struct {
 	Token  string
 	Number uint64
+	// clerk and approver are the personal tokens of its staff.
+	clerk, approver string
 }
 
 // account is what a brand believes about one wallet.

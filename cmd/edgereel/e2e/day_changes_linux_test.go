@@ -108,9 +108,9 @@ func (d *day) expectVersion(want string) {
 func (d *day) releaseGame() {
 	d.ok(d.runAny("studio", "keys", "new", "--out", "studio.key"))
 	d.studio("keys", "add", "--studio", "edgereel", "--public", "studio.key.pub", "--person", "admin", "--reason", "new signing key")
-	d.ok(d.runAny("cluster", "login", d.ok(d.run("cluster", "token", "edgereel", "--role", "studio", "--login")), "--name", "studio"))
+	d.ok(d.runAny("cluster", "login", d.ok(d.run("cluster", "token", "developer", "--studio", "edgereel", "--role", "studio", "--login")), "--name", "studio"))
 	d.ok(d.runAny("studio", "push", releaseFile(d.t, newVersion, ".wasm"), "--par", releaseFile(d.t, newVersion, ".json"),
-		"--cluster", "studio", "--studio", "edgereel", "--key", "studio.key", "--person", "developer", "--rounds", checkRounds))
+		"--cluster", "studio", "--studio", "edgereel", "--key", "studio.key", "--rounds", checkRounds))
 	module := d.show(newVersion).Module
 	expectPlayers := func(want int) error {
 		got := 0

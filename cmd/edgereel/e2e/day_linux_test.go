@@ -29,6 +29,7 @@ var dayActs = []struct {
 	{"rolling upgrade", (*day).rollingUpgrade},
 
 	{"open the other wallets", (*day).openRemainingWallets},
+	{"personal tokens", (*day).hireStaff},
 	{"isolate the brands", (*day).checkBrandIsolation},
 	{"bulk credit", (*day).bulkCredit},
 	{"release a game", (*day).releaseGame},
@@ -40,6 +41,7 @@ var dayActs = []struct {
 	{"corrupt each kind of file", (*day).corruptFiles},
 	{"kill a region", (*day).killRegion},
 	{"retry old deposits", (*day).retryDeposits},
+	{"read the audit log", (*day).checkAuditLog},
 }
 
 // TestLongDay takes one realistic cluster through dayActs while players play, using only

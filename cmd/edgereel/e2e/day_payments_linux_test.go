@@ -30,20 +30,28 @@ func (d *day) chargebacks() {
 	d.forEach(d.sample(11), func(op *client.Operator, a *account) error {
 		switch {
 		case a.number < dayPlayerCount: // the wallet is in play and must stay funded
-			return d.reverse(op, a, dayBonusID, a.bonusMinor())
+			return d.reverse(a, dayBonusID, a.bonusMinor())
 		case a.number%5 != 0:
-			return d.reverse(op, a, a.firstDepositID, a.firstDepositMinor())
+			return d.reverse(a, a.firstDepositID, a.firstDepositMinor())
 		}
 		// The money has been paid out, so the chargeback leaves a debt that a deposit reduces.
 		a.netMinor.Add(-a.firstDepositMinor())
-		_, err := op.Withdraw(d.ctx, &edgereelv1.WithdrawRequest{Wallet: a.wallet, TransactionId: "payout", AmountMinor: a.firstDepositMinor(), Currency: a.currency})
-		return errors.Join(err, d.reverse(op, a, a.firstDepositID, a.firstDepositMinor()), d.credit(op, a, "instalment", 700))
+		approval, err := d.approve(a, &edgereelv1.ApprovePaymentRequest{TransactionId: "payout", AmountMinor: a.firstDepositMinor(), Currency: a.currency})
+		if err != nil {
+			return err
+		}
+		_, err = op.Withdraw(d.ctx, &edgereelv1.WithdrawRequest{Wallet: a.wallet, TransactionId: "payout", AmountMinor: a.firstDepositMinor(), Currency: a.currency, Approval: approval})
+		return errors.Join(err, d.reverse(a, a.firstDepositID, a.firstDepositMinor()), d.credit(op, a, "instalment", 700))
 	})
 }
 
-func (d *day) reverse(op *client.Operator, a *account, depositID string, amountMinor int64) error {
+func (d *day) reverse(a *account, depositID string, amountMinor int64) error {
 	a.netMinor.Add(-amountMinor)
-	res, err := op.Reverse(d.ctx, &edgereelv1.ReverseRequest{Wallet: a.wallet, TransactionId: "chargeback", OriginalTransactionId: depositID, Reason: "disputed"})
+	approval, err := d.approve(a, &edgereelv1.ApprovePaymentRequest{TransactionId: "chargeback", OriginalTransactionId: depositID})
+	if err != nil {
+		return err
+	}
+	res, err := d.clerk(a).Reverse(d.ctx, &edgereelv1.ReverseRequest{Wallet: a.wallet, TransactionId: "chargeback", OriginalTransactionId: depositID, Reason: "disputed", Approval: approval})
 	if res.GetTombstone() {
 		return fmt.Errorf("the cluster has forgotten deposit %s", depositID)
 	}

@@ -57,6 +57,7 @@ or in DIR. They cannot be recovered without it: see edgereel node wrap --help.
 A plan looks like this:
 
   cluster: prod
+  approvals: by-token
   operators:
     - {id: acme, jurisdiction: MT}
   nodes:
@@ -68,6 +69,9 @@ Players and other nodes reach a node at its address, over UDP and TCP. The node
 listens on that address, or on all interfaces if the address is a host name;
 "listen" overrides this. Metrics are served on loopback at the next higher port;
 "admin" overrides this.
+
+With "approvals: by-token", dual approval takes the tokens of two different people.
+Without it, any two names are enough.
 
 All nodes vote, unless "voters" lists a subset. Use three voters in three regions,
 or five as 2+2+1. A node may have a "zone"; two voters in one region must not share
