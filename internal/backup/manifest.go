@@ -145,6 +145,8 @@ type Head struct {
 	// Snapshot, or for the registry, if all game modules are in the target.
 	HistorySeq      uint64 `json:"history_seq"`
 	HistoryComplete bool   `json:"history_complete"`
+	// WrittenOff lists the segments that were skipped because the cluster had lost them.
+	WrittenOff storage.Ranges `json:"written_off,omitempty"`
 	// Failing names the background task that fails on Node, if any.
 	Failing string `json:"failing,omitzero"`
 }

@@ -75,7 +75,9 @@ func (p progress) applyTo(head *backup.Head) {
 	if s := p.snapshot; s != nil && s.Index >= head.Since && (head.Snapshot == nil || s.Name > head.Snapshot.Name) {
 		head.Snapshot, head.EarlierPointMS, head.ReplayBytes, head.ReplayObjects = s, 0, 0, 0
 	}
-	head.HistorySeq = max(head.HistorySeq, p.history.Seq)
+	if p.history.Seq >= head.HistorySeq {
+		head.HistorySeq, head.WrittenOff = p.history.Seq, p.history.WrittenOff
+	}
 	head.HistoryComplete = head.Snapshot != nil && head.HistorySeq >= max(head.Snapshot.SealedSeq, p.history.wantSeq)
 	head.Failing = p.failing
 }
@@ -107,7 +109,7 @@ type task struct {
 }
 
 func (t *task) run(ctx context.Context) {
-	t.history.Seq = max(t.history.Seq, t.head.HistorySeq)
+	t.history.Seq, t.history.WrittenOff = t.head.HistorySeq, t.head.WrittenOff
 	historyErr := t.uploadHistory(ctx)
 	switch due, err := t.snapshotDue(ctx); {
 	case !due:

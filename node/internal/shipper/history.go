@@ -18,8 +18,10 @@ const missingRetry = 10 * time.Second
 
 // History tracks the upload of a shard's segments or the registry's blobs.
 type History struct {
-	// Seq is the sequence number up to which everything is in the target.
-	Seq uint64
+	// Seq is the sequence number up to which everything is in the target, except for
+	// the ranges in WrittenOff.
+	Seq        uint64
+	WrittenOff storage.Ranges
 	// wantSeq, if set, is the value that Seq must reach for the history to be complete.
 	wantSeq uint64
 
@@ -40,6 +42,9 @@ func (s Shard) UploadHistory(ctx context.Context, w *backup.Writer, h *History, 
 		if h.missing, err = s.uploadSegment(ctx, w, h.Seq+1); err != nil {
 			return err
 		}
+		if h.missing != nil && s.Journal.WrittenOff().Contains(h.Seq+1) {
+			h.missing, h.WrittenOff = nil, h.WrittenOff.With(s.segmentRange(h.Seq+1))
+		}
 		if h.missing != nil {
 			h.retryAfter = time.Now().Add(missingRetry)
 			break
@@ -54,7 +59,24 @@ func (s Shard) UploadHistory(ctx context.Context, w *backup.Writer, h *History, 
 			return err
 		}
 	}
-	return h.missing
+	return cmp.Or(s.uploadRecovered(ctx, w, h, more), h.missing)
+}
+
+// uploadRecovered uploads the written-off segments that have become available again.
+func (s Shard) uploadRecovered(ctx context.Context, w *backup.Writer, h *History, more func() bool) error {
+	for _, r := range h.WrittenOff.Without(s.Journal.Unavailable()...) {
+		for first := r.First; first <= r.Last && more(); first += s.segmentRecords() {
+			if missing, err := s.uploadSegment(ctx, w, first); missing != nil || err != nil {
+				return err
+			}
+			h.WrittenOff = h.WrittenOff.Without(s.segmentRange(first))
+		}
+	}
+	return nil
+}
+
+func (s Shard) segmentRange(first uint64) storage.Range {
+	return storage.Range{First: first, Last: first + s.segmentRecords() - 1}
 }
 
 // uploadSegment returns local failures as missing, and those of the target as err.
@@ -77,10 +99,12 @@ func (s Shard) uploadSegment(ctx context.Context, w *backup.Writer, first uint64
 	return nil, err
 }
 
+// readSegment returns a segment that matches its digest. After a failure it has the
+// journal verify the segment, which starts a repair.
 func (s Shard) readSegment(ref storage.SegmentRef) ([]byte, error) {
 	r, err := s.Journal.OpenSegment(ref)
 	if err != nil {
-		return nil, err
+		return nil, cmp.Or(s.Journal.VerifySegment(ref), err)
 	}
 	defer r.Close()
 	content := make([]byte, ref.Bytes)
@@ -88,7 +112,6 @@ func (s Shard) readSegment(ref storage.SegmentRef) ([]byte, error) {
 		err = ref.Check(content)
 	}
 	if err != nil {
-		// Verifying marks the segment as damaged, so that it is fetched from a peer.
 		return nil, cmp.Or(s.Journal.VerifySegment(ref), err)
 	}
 	return content, nil
