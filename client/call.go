@@ -227,6 +227,15 @@ func (h *handle) judge(op operation, p *progress) *Error {
 	}
 	p.refusals++
 	switch {
+	case (code == codeOverloaded || code == codeRateLimited) && p.last.detail.GetRetryAfterMs() > 0:
+		// The node is healthy and asks the caller to slow down. If that persists, the load
+		// may be local to it, so try another node, but do not count a failure.
+		p.since = h.c.cfg.Now()
+		if p.refusals >= maxRefusals {
+			failovers := h.stats.Failovers
+			h.move(op, p)
+			h.stats.Failovers = failovers
+		}
 	case code == codeDraining || code == codeOverloaded || code == codeNotHere:
 		h.move(op, p)
 	case p.refusals >= maxRefusals || h.c.cfg.Now().Sub(p.since) >= h.c.cfg.AttemptTimeout:
@@ -393,9 +402,11 @@ func (h *handle) wait(ctx context.Context, p *progress) {
 		limit *= 2
 	}
 	limit = min(limit, maxPause)
-	jitter := rand.N(limit/2 + 1) //nolint:gosec // jitter is not security sensitive
-	pause := max(limit/2+jitter, time.Duration(p.last.detail.GetRetryAfterMs())*time.Millisecond)
-	wait.For(ctx, pause)
+	// The node's delay gets jitter too, or the callers that it refused together would
+	// return together.
+	asked := time.Duration(p.last.detail.GetRetryAfterMs()) * time.Millisecond
+	jitter := rand.N(max(limit/2, asked/4) + 1) //nolint:gosec // jitter is not security sensitive
+	wait.For(ctx, max(limit/2, asked)+jitter)
 }
 
 // giveUp returns the error for a call that was canceled or ran out of time or

@@ -54,6 +54,7 @@ const (
 	codeActionNotAllowed = "action_not_allowed"
 	codeNotHere          = "not_here"
 	codeDraining         = "draining"
+	codeRateLimited      = "rate_limited"
 	codeOverloaded       = "overloaded"
 )
 

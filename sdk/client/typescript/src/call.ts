@@ -21,6 +21,10 @@ export interface Call<T> {
 /** The timeout of one attempt. It exceeds the node's own timeout of 5 s. */
 const attemptLimitMS = 8000;
 
+/** With these codes a healthy node asks the caller to slow down. Only every third one leads to another node. */
+const busyCodes = ["overloaded", "rate_limited"];
+const busyAttempts = 3;
+
 /**
  * Retries until a node applies or rejects the request, or the signal aborts. A failed write is reported as
  * "unknown" if any attempt may have taken effect or still could.
@@ -34,6 +38,7 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
   let last: Failure = noAnswer("no node responded in time");
   let refusal: NotApplied | undefined;
   let failures = 0;
+  let busy = 0;
   let waitMS = 0;
 
   while (!signal.aborted) {
@@ -55,8 +60,10 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
     const [node, result] = answer;
     waiting.delete(node);
     if (result.effect === "applied" || result.effect === "not_applied") {
-      // Do not blame another node for an error that this node also returned, such as "too_fast".
-      const atFault = (other: Ranked) => !failedWith.has(node) || failedWith.get(other) !== failedWith.get(node);
+      // Do not blame another node for being busy, or for an error that this node also returned, such as "too_fast".
+      const atFault = (other: Ranked) =>
+        !busyCodes.includes(failedWith.get(other) ?? "") &&
+        (!failedWith.has(node) || failedWith.get(other) !== failedWith.get(node));
       nodes.answered(node, order.slice(0, order.indexOf(node)).filter(atFault));
     }
     if (result.effect === "applied") return result;
@@ -73,6 +80,9 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
     }
     unsure ||= result.effect === "unknown";
     if (refusal && waiting.size === 0) break;
+    if (busyCodes.includes(result.code) && result.retryAfterMS && ++busy % busyAttempts !== 0) {
+      turns.unshift(...turns.splice(turns.indexOf(node), 1));
+    }
     // After a rejection, send no more attempts, but wait for the responses to those in flight.
     waitMS = refusal ? request.patienceMS : pauseMS(result, Math.floor(++failures / order.length));
   }
@@ -83,9 +93,9 @@ export async function call<T>(nodes: Nodes, request: Call<T>, signal: AbortSigna
 
 /**
  * Returns the delay before the next attempt. There is no backoff until every node has failed; it then doubles
- * with each pass over the nodes.
+ * with each pass over the nodes. Jitter keeps callers that were refused together from returning together.
  */
 function pauseMS(failure: Failure, laps: number): number {
   const backOffMS = laps === 0 ? 0 : Math.min(20 * 2 ** laps, 400) * (0.5 + Math.random() / 2);
-  return Math.max(backOffMS, failure.retryAfterMS ?? 0);
+  return Math.max(backOffMS, (failure.retryAfterMS ?? 0) * (1 + Math.random() / 4));
 }

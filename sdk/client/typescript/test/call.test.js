@@ -25,7 +25,8 @@ for (const [name, answers, effect, asked, options] of [
   ["nodes are asked in turn", [lost, busy, lost, ok], "applied", "abca"],
   ["a silent node has one copy", [silent], "unknown", "abc"],
   ["an old key is not asked for again", [{ effect: "unknown", code: "already_decided" }], "unknown", "a"],
-  ["the wait that a node asks for is kept", [{ ...busy, retryAfterMS: 1500 }], "not_applied_retryable", "ab"],
+  ["the wait that a node asks for is kept", [{ ...busy, retryAfterMS: 1500 }], "not_applied_retryable", "aa"],
+  ["a busy node is left only after three attempts", [{ ...busy, retryAfterMS: 500 }], "not_applied_retryable", "aaab"],
   ["one lost copy leaves the call unknown", [lost, { ...busy, retryAfterMS: 5000 }], "unknown", "ab"],
   ["a read is never unknown", [silent], "not_applied_retryable", "abc", { reads: true }],
 ]) {
