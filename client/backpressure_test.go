@@ -13,8 +13,8 @@ func TestPlay_WaitsForABusyNodeWithoutFailingOver(t *testing.T) {
 	for _, code := range []string{"overloaded", "rate_limited"} {
 		arrivals := make(chan time.Time, 100)
 		script := func(s *seen) action {
-			arrivals <- time.Now()
 			if s.number <= 3 {
+				arrivals <- time.Now()
 				return action{err: api.RefuseFor(time.Second, code, "busy")}
 			}
 			return action{applied: true}
