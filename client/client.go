@@ -60,6 +60,7 @@ type node struct {
 	Node
 	edgereelv1connect.PlayerServiceClient
 	edgereelv1connect.OperatorServiceClient
+	edgereelv1connect.AccessServiceClient
 	edgereelv1connect.AuditServiceClient
 	edgereelv1connect.BackupServiceClient
 	edgereelv1connect.ClusterServiceClient
@@ -118,11 +119,12 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 			carried.lane = newLane(at.Address, streams, cfg.Now)
 			carried.lane.alone = cfg.Stream == StreamOnly
 		}
-		caller := connect.NewClient(carried)
+		caller := connect.NewClient(signer{carried, cfg.SigningKey, cfg.Now})
 		c.nodes = append(c.nodes, &node{
 			Node: at, index: i, lane: carried.lane,
 			PlayerServiceClient:    edgereelv1connect.NewPlayerServiceClient(caller),
 			OperatorServiceClient:  edgereelv1connect.NewOperatorServiceClient(caller),
+			AccessServiceClient:    edgereelv1connect.NewAccessServiceClient(caller),
 			AuditServiceClient:     edgereelv1connect.NewAuditServiceClient(caller),
 			BackupServiceClient:    edgereelv1connect.NewBackupServiceClient(caller),
 			ClusterServiceClient:   edgereelv1connect.NewClusterServiceClient(caller),

@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/x509"
 	"errors"
@@ -63,6 +64,10 @@ type Config struct {
 	// client keeps open to a second node for a fast failover. The default is 20 s. A
 	// negative value disables the standby.
 	WarmEvery time.Duration
+	// SigningKey, if set, returns an operator's private key, or nil if it has none. The
+	// client then signs each attempt of a call with that operator's token, and sends it
+	// over HTTP. SigningKey must be safe for concurrent use.
+	SigningKey func(operator string) ed25519.PrivateKey
 	// Observe, if set, is called after every call, on the caller's goroutine.
 	Observe func(Call)
 	// Now returns the current time. The default is time.Now.

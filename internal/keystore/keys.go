@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/signing"
 )
 
 // These methods delegate to the current View, so the gateway and the shard leaders
@@ -49,3 +50,6 @@ func (s *Store) Lookup(operator, player, currency string) [32]byte {
 func (s *Store) SealIdentity(wallet [16]byte, player string) (identity, wrappedKey []byte, err error) {
 	return s.View().Directory.SealIdentity(wallet, player)
 }
+
+// Policy returns an operator's access policy.
+func (s *Store) Policy(operator string) signing.Policy { return s.View().Record().Policies[operator] }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/signing"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -64,6 +65,8 @@ type Record struct {
 	RestrictEdgesAtMS int64 `json:"restrict_edges_at_ms,omitempty"`
 	// Out are the nodes that were revoked and have not joined again.
 	Out map[string]bool `json:"out"`
+	// Policies holds the access policy of each operator that has set one.
+	Policies map[string]signing.Policy `json:"policies,omitempty"`
 	// Renewed has the newest renewed certificate of each node, in PEM.
 	Renewed map[string][]byte `json:"renewed"`
 
@@ -119,7 +122,8 @@ const (
 
 // decodeRecord parses a trust record. If the record names a different cluster, it
 // comes from the cluster from which this one was recovered. A recovered cluster has
-// its own CA and tokens, so only the audit log and the keys other than CAs are kept.
+// its own CA and tokens, so it keeps only the audit log, the access policies and the
+// keys other than CAs.
 func decodeRecord(text []byte, cluster string, origin Origin) (*Record, error) {
 	r := &Record{Origin: origin}
 	if err := json.Unmarshal(text, r); err != nil {
@@ -147,7 +151,7 @@ func decodeRecord(text []byte, cluster string, origin Origin) (*Record, error) {
 func (r *Record) Next() *Record {
 	return &Record{
 		Version: recordVersion, Seq: r.Seq + 1, RotatedSeq: r.RotatedSeq, Cluster: r.Cluster, Keys: slices.Clone(r.Keys), Log: slices.Clone(r.Log),
-		Voters: copied(r.Voters), EdgesRestricted: r.EdgesRestricted, RestrictEdgesAtMS: r.RestrictEdgesAtMS,
+		Policies: copied(r.Policies), Voters: copied(r.Voters), EdgesRestricted: r.EdgesRestricted, RestrictEdgesAtMS: r.RestrictEdgesAtMS,
 		Rotations: copied(r.Rotations), Nodes: copied(r.Nodes), Holders: copied(r.Holders), Invitations: copied(r.Invitations), Renewed: copied(r.Renewed), Out: copied(r.Out),
 	}
 }

@@ -61,6 +61,8 @@ type caller struct {
 	err    error
 	// credentials is what the caller presented. An edge passes it on to the voters.
 	credentials *edgereelv1.Credentials
+	// response is nil unless the call came over HTTP.
+	response http.ResponseWriter
 
 	// behindEdge is true on a voter that has received the call from an edge, and
 	// limitedByEdge if the call has exceeded a limit there. shard is set if the edge has
@@ -74,12 +76,12 @@ type callerKey struct{}
 // authenticate verifies the bearer token once per request, before the body is read.
 func (g *Gateway) authenticate(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		var c caller
+		c := caller{response: w}
 		text, err := token.Bearer(r.Header.Get("Authorization"))
 		if err == nil {
 			c.claims, err = g.verifyLimited(r.Context(), text)
 		}
-		c.err, c.credentials = err, &edgereelv1.Credentials{Token: text}
+		c.err, c.credentials = err, &edgereelv1.Credentials{Token: text, SignedRequest: signatureOf(r)}
 		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), callerKey{}, &c)))
 	})
 }
@@ -88,6 +90,7 @@ func (g *Gateway) authenticate(next http.Handler) http.Handler {
 // has been read and before the handler runs.
 type admission struct {
 	connect.ServerStream
+	grant
 
 	caller    *caller
 	procedure *api.Procedure
@@ -95,12 +98,6 @@ type admission struct {
 	address   netip.Addr
 	// limited is set if the call has exceeded a rate limit.
 	limited *traffic.Refusal
-
-	// principal identifies the caller. unlessDecided is the error code for an expired
-	// access token, and is otherwise empty. The shard
-	// returns this code unless the call is a retry of a committed operation.
-	principal     *edgereelv1.Principal
-	unlessDecided string
 }
 
 type admissionKey struct{}
@@ -153,10 +150,13 @@ func (a *admission) Receive(request any) error {
 // committed operation, whose stored result the shard must still return (PROTOCOL 9).
 func (a *admission) admit(request any) error {
 	granted, err := a.gateway.permit(a.caller, a.procedure, request)
+	if err == nil && !granted.policy.Allows(a.address) { // not in permit, because only this node knows the address
+		err = api.Refuse("wrong_network", "operator %s does not allow requests from %s", a.caller.claims.Operator, a.address)
+	}
 	if err != nil {
 		return a.denied(err)
 	}
-	a.principal, a.unlessDecided = granted.principal, granted.unlessDecided
+	a.grant = granted
 	if a.limited = a.charge(a.unlessDecided != ""); a.limited != nil && a.procedure.Access != api.Keyed {
 		return a.gateway.limitError(a.limited)
 	}

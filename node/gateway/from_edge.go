@@ -59,7 +59,7 @@ func (g *Gateway) serveBehindEdge(ctx context.Context, head *edgereelv1.Forwarde
 // that restriction.
 func (a *admission) admitBehindEdge(request any) error {
 	granted, err := a.gateway.permit(a.caller, a.procedure, request)
-	a.principal, a.unlessDecided = granted.principal, granted.unlessDecided
+	a.grant = granted
 	if a.unlessDecided == "" && a.caller.limitedByEdge {
 		a.unlessDecided = string(leader.CodeRateLimited)
 	}

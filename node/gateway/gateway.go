@@ -28,6 +28,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/signing"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/router"
@@ -81,6 +82,9 @@ type Config struct {
 	// Staff and AuditLog may be nil.
 	Staff    edgereelv1connect.StaffServiceHandler
 	AuditLog AuditLog
+	// Policy, if set, returns an operator's access policy. Signatures must name ClusterID.
+	Policy    func(operator string) signing.Policy
+	ClusterID string
 	// Games lists the games that this node offers.
 	Games func() []Game
 	// Replica returns this node's replica of a shard, or nil.
@@ -134,7 +138,7 @@ func New(cfg Config) *Gateway {
 	g.startLimits()
 	g.server = g.serve()
 	g.SetOrigins(cfg.AllowedOrigins)
-	g.handler = g.withClientAddress(g.crossOrigin(g.authenticate(api.Handler(g.server))))
+	g.handler = g.withClientAddress(g.crossOrigin(g.authenticate(api.Handler(g.server, keepSignedBodies()))))
 	return g
 }
 
@@ -143,7 +147,7 @@ func (g *Gateway) Handler() http.Handler { return g.handler }
 
 // serve registers the public services.
 func (g *Gateway) serve() *connect.Server {
-	server := connect.NewServer(g.count, api.Effects(), g.recoverPanic, g.authorize(), g.relayToVoter, g.noteCalls)
+	server := connect.NewServer(g.count, api.Effects(), g.recoverPanic, g.authorize(), g.endRevoked, g.relayToVoter, g.noteCalls)
 	edgereelv1connect.RegisterPlayerServiceHandler(server, &players{g})
 	edgereelv1connect.RegisterOperatorServiceHandler(server, &operators{g})
 	edgereelv1connect.RegisterAuditServiceHandler(server, g.cfg.Audit)
@@ -220,8 +224,11 @@ func (g *Gateway) route(ctx context.Context, req walletRequest, res proto.Messag
 	return g.routeTo(ctx, g.cfg.Router.Slots().Of(id.Slot()), req, res)
 }
 
-func (g *Gateway) routeTo(ctx context.Context, shard router.Shard, req, res proto.Message) error {
+func (g *Gateway) routeTo(ctx context.Context, shard router.Shard, req, res proto.Message) (err error) {
 	a := admitted(ctx)
+	if a.expired != nil {
+		defer func() { err = a.expired.conceal(res, err) }()
+	}
 	call := leader.Call{Principal: a.principal, Request: req, UnlessDecided: a.unlessDecided}
 	if local := a.caller.shard; local != nil {
 		response, err := local.Serve(ctx, call)

@@ -101,7 +101,7 @@ func (a *admission) denied(err error) error {
 	if refusal, ok := errors.AsType[*traffic.Refusal](a.caller.err); ok {
 		return g.limitError(refusal)
 	}
-	if api.DetailOf(err).GetCode() == "token_expired" {
+	if code := api.DetailOf(err).GetCode(); code == "token_expired" || code == "signature_expired" {
 		if refusal := a.charge(true); refusal != nil {
 			return g.limitError(refusal)
 		}
@@ -122,12 +122,14 @@ func (a *admission) charge(expired bool) *traffic.Refusal {
 	})
 }
 
-// costly reports whether a procedure searches a journal or all wallets, or handles a whole file.
+// costly reports whether a procedure searches a journal or all wallets, asks every node,
+// or handles a whole file.
 func costly(path string) bool {
 	switch path {
 	case edgereelv1connect.PlayerServiceLookUpStepProcedure, edgereelv1connect.LobbyServiceGetModuleProcedure,
 		edgereelv1connect.OperatorServiceLookUpTransactionProcedure, edgereelv1connect.OperatorServiceGetStatementProcedure,
 		edgereelv1connect.OperatorServiceListOpenRoundsProcedure,
+		edgereelv1connect.AccessServiceGetAccessProcedure, edgereelv1connect.AccessServiceUpdateAccessProcedure,
 		edgereelv1connect.AuditServiceReadJournalProcedure, edgereelv1connect.AuditServiceReplayProcedure,
 		edgereelv1connect.StaffServiceReadAuditLogProcedure, edgereelv1connect.StaffServiceListTokensProcedure,
 		edgereelv1connect.StudioServicePushProcedure, edgereelv1connect.StudioServiceGetBlobProcedure:

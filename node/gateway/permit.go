@@ -7,6 +7,7 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/signing"
 	"github.com/edgereel/edgereel/node/leader"
 )
 
@@ -16,6 +17,12 @@ type grant struct {
 	// unlessDecided is set if the caller may only retry a committed operation
 	// (PROTOCOL 9). It is the error code for any other request.
 	unlessDecided string
+	// expired is set if the caller's token or signature has expired.
+	expired *expiry
+	// policy is the access policy that applies, and signingKey the ID of the key that
+	// signed the request, or "".
+	policy     signing.Policy
+	signingKey string
 }
 
 // permit decides whether a caller may make a public request. The node that receives the
@@ -39,10 +46,15 @@ func (g *Gateway) permit(c *caller, procedure *api.Procedure, request any) (gran
 	if err := checkTenant(claims, procedure.Roles[role], procedure.Path, request); err != nil {
 		return grant{}, err
 	}
-	granted := grant{principal: principalOf(claims)}
-	if expired {
-		if procedure.Access != api.Keyed {
-			return grant{}, tokenError(token.ErrExpired)
+	policy, now := g.policyFor(c, procedure, procedure.Roles[role]), g.cfg.Now()
+	signature, err := g.verifySignature(c, policy, procedure.Path, request)
+	if err != nil {
+		return grant{}, err
+	}
+	granted := grant{principal: principalOf(claims), expired: expiryOf(c, signature, now), policy: policy, signingKey: signature.KeyID}
+	if e := granted.expired; e != nil {
+		if procedure.Access != api.Keyed || now.Sub(e.at) >= retryGrace {
+			return grant{}, e.refusal
 		}
 		granted.unlessDecided = string(leader.CodeTokenExpired)
 	}

@@ -38,6 +38,7 @@ var forwardedProcedures = map[string]string{
 var localProcedures = []string{
 	edgereelv1connect.PlayerServiceListGamesProcedure,
 	edgereelv1connect.ClusterServiceStatusProcedure,
+	edgereelv1connect.AccessServiceName, // an edge refuses changes, because the voter must see the client's address
 	edgereelv1connect.LobbyServiceName,
 	edgereelv1connect.AuditServiceName,
 	edgereelv1connect.TelemetryServiceName,

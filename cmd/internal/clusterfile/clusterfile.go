@@ -5,6 +5,8 @@
 package clusterfile
 
 import (
+	"cmp"
+	"crypto/ed25519"
 	"crypto/x509"
 	"encoding/json"
 	"errors"
@@ -25,6 +27,9 @@ const Schema = 1
 // not set.
 const EnvName = "EDGEREEL_CLUSTER"
 
+// SigningKeyEnvName is the environment variable that overrides File.SigningKey.
+const SigningKeyEnvName = "EDGEREEL_SIGNING_KEY"
+
 // File is the content of a cluster file.
 type File struct {
 	Schema int `json:"schema"`
@@ -34,6 +39,9 @@ type File struct {
 	Nodes         []Node   `json:"nodes"`
 	Players       []Player `json:"players"`
 	OperatorToken string   `json:"operator_token"`
+	// SigningKey is the path of the private key that signs the operator's requests. A
+	// relative path is resolved as for CA.
+	SigningKey string `json:"signing_key,omitempty"`
 	// StudioToken is the token for release commands. If it is empty, they use
 	// OperatorToken.
 	StudioToken string `json:"studio_token,omitempty"`
@@ -145,7 +153,21 @@ func (f *File) ClientNodes() (nodes []client.Node) {
 // ClientConfig configures a client that reaches the file's nodes.
 func (f *File) ClientConfig() (client.Config, error) {
 	roots, err := f.Roots()
-	return client.Config{Nodes: f.ClientNodes(), CA: roots}, err
+	cfg := client.Config{Nodes: f.ClientNodes(), CA: roots}
+	path := cmp.Or(os.Getenv(SigningKeyEnvName), f.resolve(f.SigningKey))
+	if err != nil || path == "" {
+		return cfg, err
+	}
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return cfg, fmt.Errorf("read the signing key: %w; correct $%s, or signing_key in %s", err, SigningKeyEnvName, f.Path)
+	}
+	key, err := client.ParseSigningKey(text)
+	if err != nil {
+		return cfg, fmt.Errorf("read the signing key %s: %w", path, err)
+	}
+	cfg.SigningKey = func(string) ed25519.PrivateKey { return key }
+	return cfg, nil
 }
 
 // NodeNames lists the nodes in the file's order.

@@ -41,6 +41,9 @@ type answer struct {
 	Saved uint64   `json:"saved"`
 	Votes bool     `json:"votes"`
 	Lacks []string `json:"lacks,omitempty"`
+	// Enforced is the sequence number of the record whose access policies the node
+	// enforces. v0.2.0 omits it.
+	Enforced *uint64 `json:"enforced,omitempty"`
 	// Outdated is true if the node's certificate is not from the active CA.
 	Outdated    bool  `json:"outdated,omitempty"`
 	ExpiresAtMS int64 `json:"expires_at_ms"`
@@ -72,6 +75,7 @@ func (s *Service) answer(ctx context.Context, peer string, q question) (a answer
 	if v.Unfit != nil {
 		return a, v.Unfit
 	}
+	a.Enforced = new(v.Record().Seq)
 	a.NowMS, a.ForwardsTokens = s.Store.Now().UnixMilli(), true
 	a.Votes, a.Lacks, a.Outdated, a.ExpiresAtMS = v.Ring != nil, v.MissingSecrets(), v.Outdated(v.Credentials.Leaf()), v.Credentials.NotAfter().UnixMilli()
 	switch {

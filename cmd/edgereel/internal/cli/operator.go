@@ -11,7 +11,8 @@ import (
 
 // operatorGroup is `edgereel operator`.
 type operatorGroup struct {
-	Set operatorSet `cmd:"" help:"Change an operator's profile in every shard."`
+	Set    operatorSet    `cmd:"" help:"Change an operator's profile in every shard."`
+	Access operatorAccess `cmd:"" help:"Show or change an operator's signing keys and allowed networks."`
 }
 
 type operatorSet struct {

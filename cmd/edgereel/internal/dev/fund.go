@@ -10,6 +10,7 @@ import (
 
 	"github.com/edgereel/edgereel/api/dsse"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
 	"github.com/edgereel/edgereel/node/gateway"
@@ -43,6 +44,21 @@ func (c *cluster) fund(ctx context.Context) error {
 	if err := c.openClient(ctx); err != nil {
 		return err
 	}
+	err = c.fundPlayers(ctx, issuer)
+	if code := client.CodeOf(err); code == "signature_missing" || code == "wrong_network" {
+		err = c.withoutAccessPolicy(ctx, func() error { return c.fundPlayers(ctx, issuer) })
+	}
+	if err != nil {
+		return err
+	}
+	if err := c.openStudio(ctx); err != nil {
+		return err
+	}
+	c.findGames(ctx)
+	return nil
+}
+
+func (c *cluster) fundPlayers(ctx context.Context, issuer token.Issuer) error {
 	c.file.Players = make([]clusterfile.Player, len(sites))
 	failures := make([]error, len(sites))
 	var work sync.WaitGroup
@@ -62,14 +78,7 @@ func (c *cluster) fund(ctx context.Context) error {
 		})
 	}
 	work.Wait()
-	if err := errors.Join(failures...); err != nil {
-		return err
-	}
-	if err := c.openStudio(ctx); err != nil {
-		return err
-	}
-	c.findGames(ctx)
-	return nil
+	return errors.Join(failures...)
 }
 
 // openStudio registers the dev cluster's signing key with the studio that owns the

@@ -1,0 +1,81 @@
+package node_test
+
+// permissions says who may call each public procedure. It is deliberately written without
+// api.Procedures, so that a wrong row there fails TestAuthorization. A request may be
+// invalid or pointless, as long as it gets as far as the checks of ownership.
+var permissions = map[string]struct{ allowed, request string }{
+	"PlayerService/GetWallet":    {"player", `"wallet":"$wallet"`},
+	"PlayerService/ListGames":    {"player other-player " + anyOperator, ``},
+	"PlayerService/OpenSession":  {"player", `"wallet":"$wallet","game":"harbor-lines","key":"k","client_seed":"s"`},
+	"PlayerService/Play":         {"player", `"wallet":"$wallet","session":"$session","step":1,"mode":"base","stake_minor":10`},
+	"PlayerService/LookUpStep":   {"player", `"wallet":"$wallet","session":"$session","step":1`},
+	"PlayerService/CloseSession": {"player", `"wallet":"$wallet","session":"$session"`},
+	"LobbyService/WatchWallet":   {"player", `"wallet":"$wallet"`},
+	"LobbyService/GetModule":     {"player other-player", ``},
+
+	"OperatorService/OpenWallet":        {anyOperator, `"player":"new","currency":"EUR","home_region":"eu-west"`},
+	"OperatorService/GetWallet":         {owningOperator, `"wallet":"$wallet"`},
+	"OperatorService/Deposit":           {owningOperator, `"wallet":"$wallet","transaction_id":"d","amount_minor":1,"currency":"EUR"`},
+	"OperatorService/Withdraw":          {owningOperator, `"wallet":"$wallet","transaction_id":"w","amount_minor":1,"currency":"EUR"`},
+	"OperatorService/Reverse":           {owningOperator, `"wallet":"$wallet","transaction_id":"r","original_transaction_id":"d","reason":"r"`},
+	"OperatorService/IssuePlayerToken":  {owningOperator, `"wallet":"$wallet","player":"ann","ttl_seconds":60`},
+	"OperatorService/LookUpTransaction": {owningOperator, `"wallet":"$wallet","transaction_id":"d"`},
+	"OperatorService/GetStatement":      {owningOperator, `"wallet":"$wallet"`},
+	"OperatorService/BlockPlayer":       {owningOperator, `"player":"cleo","key":"b","person":"carla","reason":"r"`},
+	"OperatorService/UnblockPlayer":     {owningOperator, `"player":"cleo","key":"u","person":"carla","reason":"r"`},
+	"OperatorService/ListOpenRounds":    {anyOperator, ``},
+	"OperatorService/ResolveRound":      {owningOperator, `"wallet":"$wallet","round":"$wallet-9","approver":"carla","resolution":1,"reason":"r"`},
+	"OperatorService/FreezeRound":       {owningOperator, `"wallet":"$wallet","round":"$wallet-9","person":"carla","reason":"r"`},
+	"OperatorService/SetGame":           {"admin", ``},
+	"OperatorService/SetOperator":       {"admin", ``},
+	"OperatorService/ConfirmClocks":     {"admin", ``},
+
+	"AccessService/GetAccess":    {"admin " + owningOperator, `"operator":"acme"`},
+	"AccessService/UpdateAccess": {"admin " + owningOperator, `"operator":"acme","networks":["none"]`},
+
+	"AuditService/GetShards":   {"auditor limited-auditor", ``},
+	"AuditService/HashAt":      {"auditor limited-auditor admin", `"shard":1`},
+	"AuditService/ReadJournal": {"auditor limited-auditor", `"shard":1`},
+	"AuditService/Replay":      {"auditor limited-auditor", `"shard":1`},
+
+	"ClusterService/Status":         {"auditor limited-auditor admin", ``},
+	"ClusterService/AddVoter":       {"admin", `"node":"absent"`},
+	"ClusterService/RemoveVoter":    {"admin", `"node":"absent"`},
+	"ClusterService/Drain":          {"admin", `"node":"absent"`},
+	"UpgradeService/Hold":           {"admin", ``},
+	"TelemetryService/GetTelemetry": {"auditor admin", ``},
+
+	"TrafficService/ListTrafficBlocks": {"admin", ``},
+	"TrafficService/LiftTrafficBlocks": {"admin", ``},
+	"BackupService/GetBackup":          {"auditor admin", ``},
+	"BackupService/BackUpNow":          {"admin", ``},
+
+	"StudioService/AddStudioKey":    {"admin", ``},
+	"StudioService/RevokeStudioKey": {"admin", ``},
+	"StudioService/MoveRelease":     {"admin", ``},
+	"StudioService/UploadChunk":     {"studio admin", ``},
+	"StudioService/Push":            {"studio admin", ``},
+	"StudioService/ListStudios":     {"studio admin auditor", ``},
+	"StudioService/ListReleases":    {"studio admin auditor", ``},
+	"StudioService/GetRelease":      {"studio admin auditor", ``},
+	"StudioService/GetBlob":         {"studio admin auditor", ``},
+
+	"TrustService/GetTrust":   {"auditor admin", ``},
+	"TrustService/Login":      {"auditor limited-auditor admin studio unsigned unsigned-staff wrongly-signed " + anyOperator, ``},
+	"TrustService/IssueToken": {"admin", ``},
+	"TrustService/Invite":     {"admin", ``},
+	"TrustService/Join":       {"invited", ``},
+	"TrustService/Rotate":     {"admin", ``},
+	"TrustService/Revoke":     {"admin", ``},
+
+	"StaffService/IssuePersonalToken":    {"admin", ``},
+	"StaffService/ListTokens":            {"auditor limited-auditor admin", ``},
+	"StaffService/ApprovePayment":        {anyOperator, ``},
+	"StaffService/RequireTokenApprovals": {"admin", ``},
+	"StaffService/ReadAuditLog":          {"auditor limited-auditor admin", ``},
+}
+
+const (
+	owningOperator = "operator staff"
+	anyOperator    = "operator staff other-operator"
+)

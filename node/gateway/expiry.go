@@ -1,0 +1,72 @@
+package gateway
+
+import (
+	"errors"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/edgereel/edgereel/api"
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/api/token"
+	"github.com/edgereel/edgereel/internal/signing"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+const (
+	// retryGrace is how long an expired credential can still retry a committed request.
+	retryGrace = 24 * time.Hour
+	// inFlightTime is how much later in shard time a request can commit that was admitted
+	// at the last moment. It covers the router's timeout and the difference between clocks.
+	inFlightTime = 10 * time.Second
+)
+
+// expiry describes a caller's expired token or signature.
+type expiry struct {
+	at      time.Time
+	refusal error
+}
+
+// expiryOf returns nil if neither the token nor the signature has expired.
+func expiryOf(c *caller, signature signing.Verified, now time.Time) *expiry {
+	var e *expiry
+	if signature.KeyID != "" && !now.Before(signature.Expires) {
+		e = &expiry{signature.Expires, api.Refuse("signature_expired", "the signature has expired: this node's Unix time is %d", now.Unix())}
+	}
+	if errors.Is(c.err, token.ErrExpired) {
+		if e == nil || c.claims.Expires.Before(e.at) {
+			e = &expiry{at: c.claims.Expires}
+		}
+		e.refusal = tokenError(token.ErrExpired) // signing again would not help
+	}
+	return e
+}
+
+// conceal filters a shard's response to a caller with an expired credential, who may learn
+// only the results of operations from before the expiry (PROTOCOL 9). A later result looks
+// like no result. So does a refusal, because insufficient_funds would reveal the balance.
+// An unknown effect always reaches the caller (PROTOCOL 10).
+func (e *expiry) conceal(res proto.Message, err error) error {
+	if err != nil {
+		d := api.DetailOf(err)
+		switch code := wallet.Code(d.GetCode()); {
+		case d.GetEffect() == edgereelv1.Effect_EFFECT_UNKNOWN || api.Decided(d.GetCode()):
+		case d.GetEffect() == edgereelv1.Effect_EFFECT_NOT_APPLIED || code == wallet.CodeTooFast:
+			return e.refusal
+		}
+		return err
+	}
+	committed, ok := res.(interface{ GetPosition() *edgereelv1.Position })
+	if !ok || committed.GetPosition().GetShardTimeMs() > e.at.Add(inFlightTime).UnixMilli() {
+		return e.refusal
+	}
+	switch res := res.(type) {
+	case *edgereelv1.CashResponse:
+		res.BalanceNowMinor = nil
+	case *edgereelv1.OpenSessionResponse:
+		if session := res.GetSession(); session.GetClosed() {
+			session.Closed, session.NextStep = false, 1
+		}
+	}
+	return nil
+}
