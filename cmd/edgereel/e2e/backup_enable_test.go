@@ -1,0 +1,54 @@
+//go:build unix
+
+package e2e
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/edgereel/edgereel/internal/testkit/released"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
+)
+
+// The first upgraded voter backs up the whole cluster while its peers still run v0.2.0.
+func TestLong_EnableBackupOnAnOlderCluster(t *testing.T) {
+	tier.Long(t)
+	h := startHostsOf(t, released.V020.Program(t), "")
+	h.bin = program(t)
+	target, recipient := t.TempDir(), h.ok(h.runAny("backup", "keygen", "--out", "key.txt"))
+	h.refused(h.runAny("backup", "list", "--target", target), "no_backup")
+	enable := func(node string) {
+		h.end(node)
+		path := h.path(node, "node.yaml")
+		h.must(os.WriteFile(path, fmt.Appendf(readFile(t, path), "backup: {target: {url: %q}, recipients: [%s]}\n", target, recipient), 0o600))
+		h.start(node)
+		h.awaitLog(node, "node started")
+		h.awaitVoters(founders...)
+	}
+	enable(founders[0])
+	var listed string
+	eventually(t, time.Minute, func() string { return listed }, func() bool {
+		listed = h.runAny("backup", "list", "--config", h.path(founders[0], "node.yaml")).stdout
+		return strings.Count(listed, " complete") == 4 && strings.Contains(listed, recipient)
+	})
+	enable(founders[1])
+	enable(founders[2])
+
+	beganMS := time.Now().UnixMilli()
+	var report struct {
+		Signer         string `json:"signer"`
+		RestorePointMS int64  `json:"restore_point_ms"`
+	}
+	h.must(json.Unmarshal([]byte(h.ok(h.run("backup", "now", "--json"))), &report))
+	if report.RestorePointMS < beganMS || !strings.Contains(listed, report.Signer+"\n") {
+		t.Errorf("backup now reports %+v after:\n%s", report, listed)
+	}
+	h.join("eu-2", "voter")
+	h.awaitLog("eu-2", `"signer":"`+report.Signer)
+	h.must(os.Rename(target, target+".away"))
+	h.refused(h.run("backup", "now", "--within", "3s"), "create or mount")
+}
