@@ -161,10 +161,19 @@ func TestInbox(t *testing.T) {
 	if len(tasks) != 3 || q.waiting() != 4 {
 		t.Errorf("%d taken, %d wait", len(tasks), q.waiting())
 	}
-	if put() != "false false" || put() != "true false" {
+	if put() != "false false" || awake() {
+		t.Error("refused or woken within the limit")
+	}
+	for range inboxOverflow {
+		if put() != "false false" || !awake() {
+			t.Fatal("a task over the limit did not wake the proposer to shed one")
+		}
+	}
+	if put() != "true false" {
 		t.Error("bound not kept")
 	}
-	if !q.rest(0, 2) || put() != "false false" || !awake() {
+	q.take(nil, 4)
+	if !q.rest(0, 1) || put() != "false false" || !awake() {
 		t.Error("no room after the proposer let go")
 	}
 	q.close()

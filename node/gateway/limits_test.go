@@ -1,6 +1,7 @@
 package gateway_test
 
 import (
+	"context"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -96,4 +97,16 @@ func TestShed_LooksUpTheKeyAndKeepsTheEffect(t *testing.T) {
 		lookup = nil // the key is committed
 		wantResponse(t, ask(t, "PlayerService/Play", player, playBody), "ok")
 	})
+}
+
+func TestShed_AbandonedRequestReachesNoShard(t *testing.T) {
+	d := newDoor(t, nil)
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	r := httptest.NewRequestWithContext(ctx, http.MethodPost, "/edgereel.v1.PlayerService/Play", strings.NewReader(playBody))
+	r.Header = http.Header{"Content-Type": {"application/json"}, "Authorization": {"Bearer " + d.player(t)}}
+	d.handler.ServeHTTP(httptest.NewRecorder(), r)
+	if len(d.shards.calls) != 0 || strings.Join(d.refusals, ",") != "not_applied_retryable deadline" {
+		t.Errorf("%d calls reached a shard, and the refusals are %v", len(d.shards.calls), d.refusals)
+	}
 }
