@@ -196,13 +196,18 @@ func memoryDir() string {
 
 // head is a writer that keeps only the first headBytes bytes of a subprocess's output.
 // If the subprocess panics, the panic message is in that part.
-type head struct{ bytes.Buffer }
+type head struct {
+	// The buffer is not embedded, because io.Copy would use its ReadFrom and bypass the limit.
+	kept bytes.Buffer
+}
+
+func (h *head) String() string { return h.kept.String() }
 
 const headBytes = 16 << 10
 
 func (h *head) Write(p []byte) (int, error) {
-	if room := headBytes - h.Len(); room > 0 {
-		h.Buffer.Write(p[:min(room, len(p))])
+	if room := headBytes - h.kept.Len(); room > 0 {
+		h.kept.Write(p[:min(room, len(p))])
 	}
 	return len(p), nil
 }
