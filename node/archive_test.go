@@ -10,6 +10,8 @@ import (
 	"github.com/edgereel/edgereel/api"
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
+	"github.com/edgereel/edgereel/internal/objectstore/target"
+	"github.com/edgereel/edgereel/internal/testkit/s3test"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
 )
@@ -24,25 +26,7 @@ func TestNode_Archives(t *testing.T) {
 		cfg.Storage.Archive = config.Archive{Folder: archive, AfterHours: 1e-4}
 	})
 	p := c.newPlayer(t, "ann", "us-east", 5000)
-	ops := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
-	deposit := func(id int) func(context.Context) (*edgereelv1.CashResponse, error) {
-		return func(ctx context.Context) (*edgereelv1.CashResponse, error) {
-			return ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: p.wallet, TransactionId: fmt.Sprint("more-", id), AmountMinor: 1, Currency: "EUR"})
-		}
-	}
-	for i := range 100 {
-		eventually(t, "deposit", deposit(i))
-	}
-	eventually(t, "no node has a sealed segment of shard 2", func(context.Context) (struct{}, error) {
-		for _, cfg := range c.configs {
-			if here, err := filepath.Glob(filepath.Join(cfg.Data, "journal", "00000002", "*.seg")); err != nil || len(here) > 1 {
-				return struct{}{}, fmt.Errorf("%v, %w", here, err)
-			}
-		}
-		return struct{}{}, nil
-	})
-	c.verify(t)
-	eventually(t, "a repeat", deposit(1))
+	c.depositUntilArchived(t, p.wallet, 0)
 
 	must(t, c.nodes[2].Close())
 	away := archive + ".away"
@@ -59,5 +43,59 @@ func TestNode_Archives(t *testing.T) {
 		if err := n.Err(); err != nil {
 			t.Errorf("node %d ended: %v", i, err)
 		}
+	}
+}
+
+// depositUntilArchived makes 100 deposits on shard 2, waits until they are archived, and
+// reads the whole ledger back.
+func (c *cluster) depositUntilArchived(t *testing.T, wallet string, from int) {
+	t.Helper()
+	ops := edgereelv1connect.NewOperatorServiceClient(c.client(0, c.operator))
+	deposit := func(id int) func(context.Context) (*edgereelv1.CashResponse, error) {
+		return func(ctx context.Context) (*edgereelv1.CashResponse, error) {
+			return ops.Deposit(ctx, &edgereelv1.DepositRequest{Wallet: wallet, TransactionId: fmt.Sprint("more-", id), AmountMinor: 1, Currency: "EUR"})
+		}
+	}
+	for i := from; i < from+100; i++ {
+		eventually(t, "deposit", deposit(i))
+	}
+	eventually(t, "no node has a sealed segment of shard 2", func(context.Context) (struct{}, error) {
+		for _, cfg := range c.configs {
+			if here, err := filepath.Glob(filepath.Join(cfg.Data, "journal", "00000002", "*.seg")); err != nil || len(here) > 1 {
+				return struct{}{}, fmt.Errorf("%v, %w", here, err)
+			}
+		}
+		return struct{}{}, nil
+	})
+	c.verify(t)
+	eventually(t, "a repeat", deposit(1))
+}
+
+func TestNode_ArchiveMovesToS3(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
+	folder, bucket := t.TempDir(), s3test.Start(t)
+	c := newClusterWith(t, func(cfg *config.Config) {
+		cfg.Storage.Archive = config.Archive{Folder: folder, AfterHours: 1e-4}
+	})
+	p := c.newPlayer(t, "ann", "us-east", 5000)
+	c.depositUntilArchived(t, p.wallet, 0)
+	for i := range c.nodes {
+		must(t, c.nodes[i].Close())
+		c.configs[i].Storage.Archive.Target = bucket
+		c.start(i)
+	}
+	c.depositUntilArchived(t, p.wallet, 100)
+
+	store, err := target.Open(bucket)
+	must(t, err)
+	defer store.Close()
+	objects := 0
+	for _, err := range store.List(t.Context(), "00000002/", "") {
+		must(t, err)
+		objects++
+	}
+	if objects == 0 {
+		t.Error("no segment was archived to S3")
 	}
 }

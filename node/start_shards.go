@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/archive"
 	"github.com/edgereel/edgereel/internal/reach"
 	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/node/config"
@@ -56,9 +57,14 @@ func (n *Node) startShards() error {
 		return err
 	}
 	n.router = router.New(router.Config{Node: n.cfg.Node, Slots: slots, Mesh: n.trunk, Logger: n.log, Tracer: n.tel.Tracer, Hint: n.roster.GossipedLeader, Voters: n.roster.VotersOf})
+	archived, err := archive.Open(&n.cfg, n.now)
+	if err != nil {
+		return err
+	}
+	n.onClose("archive", archived.Close)
 	journals := map[uint32]*storage.Journal{}
 	for _, s := range n.cfg.Votes() {
-		r, err := n.openReplica(s)
+		r, err := n.openReplica(s, archived.Shard(s.ID))
 		if err != nil {
 			return err
 		}
@@ -101,14 +107,14 @@ func (n *Node) startShards() error {
 }
 
 // openReplica opens a shard's replica, starts its background tasks and routes calls to it.
-func (n *Node) openReplica(shard config.Shard) (*replica.Replica, error) {
+func (n *Node) openReplica(shard config.Shard, archived storage.SegmentArchive) (*replica.Replica, error) {
 	segments := repair.NewSegmentRepairer(n.peers, n.log, n.tel.Metrics.SegmentDamaged)
-	archive := n.cfg.Storage.Archive
 	var comparer *repair.Comparer
 	r, err := n.manager.OpenShard(replica.ShardConfig{
 		Shard: shard.ID, Voters: shard.Voters, Join: shard.Join,
 		Journal: storage.JournalConfig{
-			SegmentRecords: n.opts.SegmentRecords, Archive: repair.ArchiveDir(archive.Folder, shard.ID), Room: n.disk.AllowSegment, OnDamage: segments.OnDamage,
+			SegmentRecords: n.opts.SegmentRecords, Archive: repair.ArchiveDir(n.cfg.Storage.Archive.Folder, shard.ID), ArchiveStore: archived,
+			Room: n.disk.AllowSegment, OnDamage: segments.OnDamage,
 		},
 		Group: func(r *replica.Replica) consensus.Config {
 			comparer = &repair.Comparer{
@@ -123,8 +129,8 @@ func (n *Node) openReplica(shard config.Shard) (*replica.Replica, error) {
 	}
 	n.comparers = append(n.comparers, comparer)
 	n.wg.Go(func() { segments.Run(n.ctx, r) })
-	if archive.Folder != "" {
-		a := repair.Archiver{Journal: r.Journal, After: archive.After(), Now: n.now, Log: n.log.With("shard", shard.ID)}
+	if n.cfg.Storage.Archive.Enabled() {
+		a := repair.Archiver{Journal: r.Journal, After: n.cfg.Storage.Archive.After(), Now: n.now, Log: n.log.With("shard", shard.ID)}
 		n.wg.Go(func() { a.Run(n.ctx) })
 	}
 	n.router.Attach(shard.ID, n.newLeaderService(r), r.Group)

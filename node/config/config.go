@@ -89,14 +89,20 @@ type Storage struct {
 // Archive configures where old journal segments are moved. The archive must remain
 // available, because the node reads it for lookups, statements and audits of any age.
 type Archive struct {
-	// Folder is the archive directory, on a local disk or on mounted storage. It must
-	// already exist. Nodes may share one directory. A new node then fetches only the
-	// segments that are not in it, and the shared storage holds the only copy.
+	// Target receives the segments, compressed and encrypted with a key that only the
+	// voters have. If the voters share a target, it holds the only copy of each
+	// segment, and a new voter does not download those segments.
+	Target Target `koanf:"target" yaml:"target,omitempty"`
+	// Folder is an existing directory that receives the segments unencrypted. Voters can
+	// share it too. If `target` is also set, the directory is only read.
 	Folder string `koanf:"folder" yaml:"folder,omitempty"`
 	// AfterHours is the age at which a segment is archived, measured from its last
 	// operation.
 	AfterHours float64 `koanf:"after_hours" yaml:"after_hours,omitempty"`
 }
+
+// Enabled reports whether segments are archived.
+func (a Archive) Enabled() bool { return a.Folder != "" || a.Target.URL != "" }
 
 // After returns AfterHours as a duration.
 func (a Archive) After() time.Duration { return time.Duration(a.AfterHours * float64(time.Hour)) }
@@ -130,9 +136,9 @@ type Keys struct {
 	Seeds string `koanf:"seeds" yaml:"seeds,omitempty"`
 	// Tokens holds the keys that sign and verify operator and player tokens.
 	Tokens string `koanf:"tokens" yaml:"tokens"`
-	// Directory holds the key that derives wallet IDs from player IDs, which hides the
-	// owner of a wallet. A different key would not find the existing wallets, so a
-	// node with existing data refuses to start with one.
+	// Directory holds the keys that find a player's wallets and encrypt player IDs.
+	// Different keys would not find the existing wallets, so a node with existing data
+	// refuses to start with them.
 	Directory string `koanf:"directory" yaml:"directory,omitempty"`
 	// Authority holds the private key of a CA in identity.ca. Voters that have this
 	// key renew certificates and admit new hosts.
@@ -319,7 +325,7 @@ func (c *Config) setDefaults() {
 	if c.Backup.Enabled() {
 		orDefault(&c.Backup.RetentionHours, DefaultRetentionHours)
 	}
-	if c.Storage.Archive.Folder != "" {
+	if c.Storage.Archive.Enabled() {
 		orDefault(&c.Storage.Archive.AfterHours, DefaultArchiveHours)
 	}
 	orDefault(&c.Telemetry.LogLevel, "info")

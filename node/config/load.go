@@ -221,6 +221,7 @@ func (c *Config) paths() map[string]*string {
 
 func (c *Config) resolvePaths(folder string) {
 	c.Backup.Target = c.Backup.Target.Resolved(folder)
+	c.Storage.Archive.Target = c.Storage.Archive.Target.Resolved(folder)
 	paths := append(slices.Collect(maps.Values(c.paths())), &c.Storage.Archive.Folder)
 	for _, path := range paths {
 		if *path != "" && !filepath.IsAbs(*path) {

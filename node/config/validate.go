@@ -106,6 +106,10 @@ func (c Config) Validate() error {
 	c.validateRegistry(v)
 	c.validateOperators(v)
 	c.Backup.validate(v)
+	if target := c.Storage.Archive.Target; target != (Target{}) {
+		target.validate(v, "storage.archive.target")
+		v.want(target.URL != c.Backup.Target.URL || target.Endpoint != c.Backup.Target.Endpoint, "storage.archive.target.url", "is also backup.target.url; give each a directory or prefix of its own")
+	}
 	for i, allowed := range c.CORS.AllowedOrigins {
 		v.want(origin.MatchString(allowed) && strings.Count(allowed, "*") <= 1 && !strings.HasPrefix(allowed, "*:"), fmt.Sprintf("cors.allowed_origins[%d]", i),
 			"%q is not an origin such as https://play.example: use a scheme, a host and an optional port, in lower case, with at most one *", allowed)

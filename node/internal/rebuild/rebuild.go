@@ -44,6 +44,8 @@ type Source struct {
 	LocalJournalDir string
 	// Archive is the shard's archive directory on this node, if it has one.
 	Archive string
+	// ArchiveStore is the shard's part of this node's archive target, if it has one.
+	ArchiveStore storage.SegmentArchive
 }
 
 // Config describes the new content of a data directory.

@@ -71,7 +71,7 @@ func (t *trial) startShard(ctx context.Context, s Source) (lastSeq uint64, err e
 	replayed := make(chan uint64, 1)
 	r, err := t.manager.OpenShard(replica.ShardConfig{
 		Shard: s.Group, Voters: []string{t.cfg.Node.Node},
-		Journal: storage.JournalConfig{SegmentRecords: t.cfg.SegmentRecords, Archive: s.Archive},
+		Journal: storage.JournalConfig{SegmentRecords: t.cfg.SegmentRecords, Archive: s.Archive, ArchiveStore: s.ArchiveStore},
 		Group: func(*replica.Replica) consensus.Config {
 			return consensus.Config{
 				Cluster: t.cfg.Cluster, RecoveredFrom: t.cfg.Node.Cluster, Node: t.cfg.Node.Node, Timers: timers(trialElection),

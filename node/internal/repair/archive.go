@@ -41,7 +41,7 @@ func (a Archiver) Run(ctx context.Context) {
 	logged := time.Time{}
 	for {
 		err := a.archiveOld(ctx)
-		if errors.Is(err, storage.ErrClosed) || errors.Is(err, storage.ErrFailed) {
+		if ctx.Err() != nil || errors.Is(err, storage.ErrClosed) || errors.Is(err, storage.ErrFailed) {
 			return
 		}
 		if err != nil && time.Since(logged) > time.Hour {
@@ -71,7 +71,7 @@ func (a Archiver) archiveOld(ctx context.Context) error {
 		if a.Now().Sub(time.UnixMilli(result.TimeMS)) < a.After {
 			return nil
 		}
-		if err := a.Journal.Archive(ref); err != nil {
+		if err := a.Journal.ArchiveContext(ctx, ref); err != nil {
 			return fmt.Errorf("archive the segment: %w", err)
 		}
 	}

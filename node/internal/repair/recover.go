@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/edgereel/edgereel/internal/archive"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/rebuild"
 	"github.com/edgereel/edgereel/storage"
@@ -98,12 +99,17 @@ func prepare(ctx context.Context, cfg config.Config, cluster string, opts Recove
 	if err != nil {
 		return err
 	}
+	archived, err := archive.Open(&cfg, time.Now)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = archived.Close() }() // it only releases idle connections
 	store, err := openLocked(cfg)
 	if err != nil {
 		return err
 	}
 	return withBest(cfg, store, opts, func(own, best []candidate) error {
-		sources, taken, err := sourcesOf(cfg, own, best)
+		sources, taken, err := sourcesOf(cfg, archived, own, best)
 		if err != nil {
 			return err
 		}
@@ -125,7 +131,7 @@ func prepare(ctx context.Context, cfg config.Config, cluster string, opts Recove
 	})
 }
 
-func sourcesOf(cfg config.Config, own, best []candidate) (sources []rebuild.Source, taken []GroupRemains, err error) {
+func sourcesOf(cfg config.Config, archived *archive.Archive, own, best []candidate) (sources []rebuild.Source, taken []GroupRemains, err error) {
 	for i, r := range best {
 		if r.Outvoted {
 			return nil, nil, fmt.Errorf("this node's replica of shard %d has diverged from the majority: recover another node. If no other node is left, run `edgereel cluster keep-copy --config FILE --shard %[1]d --outvoted` first", r.Shard)
@@ -138,7 +144,8 @@ func sourcesOf(cfg config.Config, own, best []candidate) (sources []rebuild.Sour
 		}
 		source := rebuild.Source{
 			Group: r.group(), Name: groupName(r.group()) + " from " + r.Node, Log: r.store.Group(r.storeID()),
-			SnapshotDir: r.store.SnapshotDir(r.storeID()), JournalDir: r.store.JournalDir(r.storeID()), Archive: ArchiveDir(cfg.Storage.Archive.Folder, r.Shard),
+			SnapshotDir: r.store.SnapshotDir(r.storeID()), JournalDir: r.store.JournalDir(r.storeID()),
+			Archive: ArchiveDir(cfg.Storage.Archive.Folder, r.Shard), ArchiveStore: archived.Shard(r.Shard),
 		}
 		if r.store != own[i].store {
 			source.LocalJournalDir = own[i].store.JournalDir(own[i].storeID())

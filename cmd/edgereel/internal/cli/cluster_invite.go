@@ -128,6 +128,9 @@ func (j *nodeJoin) Run(ctx context.Context, std *streams) error {
 		case err != nil:
 			return partly(err)
 		}
+		if url := cfg.Storage.Archive.Target.URL; url != "" {
+			fmt.Fprintf(std.err, "This node archives to %s. Give it access before you start it, or change storage.archive in node.yaml.\n", url)
+		}
 		if archive := cfg.Storage.Archive.Folder; archive != "" {
 			fmt.Fprintf(std.err, "This node archives to %s. Mount that directory before you start the node, or change storage.archive in node.yaml.\n", archive)
 		}

@@ -24,5 +24,6 @@ func Run(ctx context.Context, cfg config.Config, wait time.Duration) []finding.F
 // the node is running.
 func Beside(cfg config.Config) []finding.Finding {
 	folder := dataFolder(cfg.Data)
-	return slices.Concat(keyProviders(cfg), []finding.Finding{certificate(cfg, time.Now()), keys(cfg), syncSpeed(syncTimes(folder))}, archive(cfg.Storage.Archive.Folder), system(folder))
+	return slices.Concat(keyProviders(cfg), []finding.Finding{certificate(cfg, time.Now()), keys(cfg), syncSpeed(syncTimes(folder))}, archive(cfg.Storage.Archive.Folder),
+		reachable("storage.archive.target", cfg.Storage.Archive.Target), reachable("backup.target", cfg.Backup.Target), system(folder))
 }
