@@ -1,0 +1,111 @@
+//go:build unix
+
+package e2e
+
+import (
+	"context"
+	"crypto/rand"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/testkit/released"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
+)
+
+// runAt runs a command with a cluster file that lists only one node.
+func (h *hosts) runAt(node string, args ...string) result {
+	h.t.Helper()
+	file, path := h.readFile(), filepath.Join(h.dir, node+".json")
+	file.Nodes = []clusterfile.Node{{Node: node, Region: regionOf(node), API: h.address(node)}}
+	h.must(clusterfile.Write(path, file))
+	return h.runAny(append(args, "--cluster", path)...)
+}
+
+// TestLong_UpgradeRestrictsEdges upgrades a v0.2.0 cluster in the least convenient order,
+// under players who use only its edges. It then shuts out a copy of the cluster's files.
+func TestLong_UpgradeRestrictsEdges(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	earlier, current := released.V020.Program(t), program(t)
+	h := startHostsOf(t, earlier, "")
+	h.join("ap-2", "voter", "--replace", "ap-1") // neither node.yaml nor its certificate says that it votes
+	h.end("ap-1")
+	h.join("eu-e1", "edge")
+	h.join("us-e1", "edge")
+	voters := []string{"eu-1", "us-1", "ap-2"}
+	h.bin = current
+	p := h.playAt([]string{"eu-e1", "us-e1"})
+	startAs := func(node, bin string) {
+		h.bin = bin
+		h.start(node)
+		h.bin = current
+		h.awaitLog(node, "node started")
+	}
+	openWalletAt := func(edge string) error {
+		ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)
+		defer cancel()
+		request := &edgereelv1.OpenWalletRequest{Player: rand.Text(), Currency: "EUR", HomeRegion: "ap"}
+		_, err := h.reach(edge).Operator(h.file.OperatorToken).OpenWallet(ctx, request)
+		return err
+	}
+	for _, node := range append([]string{"eu-e1"}, voters...) {
+		h.end(node)
+		startAs(node, current)
+		h.awaitVoters(voters...)
+		p.awaitSteps(3, 20, time.Now())
+		h.must(openWalletAt("eu-e1"))
+		h.must(openWalletAt("us-e1"))
+	}
+
+	h.awaitLog("eu-1", "edge restriction scheduled")
+	eventually(t, time.Minute, text("no voter warns of the old edge"), func() bool {
+		return slices.ContainsFunc(voters, func(node string) bool {
+			return strings.Contains(string(readFile(t, h.logFile(node))), "an edge runs an earlier release")
+		})
+	})
+	if out := h.ok(h.runAt("eu-1", "cluster", "trust")); strings.Count(out, "once edges are restricted") != 1 {
+		t.Errorf("cluster trust does not name exactly the old edge:\n%s", out)
+	}
+	h.refused(h.run("cluster", "activate"), "us-e1 runs")
+	h.must(openWalletAt("us-e1"))
+
+	h.end("us-e1")
+	startAs("us-e1", current)
+	h.ok(h.run("cluster", "activate"))
+	h.awaitLog("us-e1", "edges restricted")
+	p.awaitSteps(3, 20, time.Now())
+	h.must(openWalletAt("us-e1"))
+	h.ok(h.runAny("studio", "keys", "new", "--out", "studio.key"))
+	h.ok(h.runAt("us-e1", "studio", "keys", "add", "--studio", "example", "--public", "studio.key.pub", "--person", "admin"))
+	h.ok(h.runAt("us-e1", append(append([]string{"studio"}, h.pushExample()...), "--studio", "example", "--key", "studio.key")...))
+
+	h.end("us-e1")
+	startAs("us-e1", earlier)
+	if err := openWalletAt("us-e1"); err == nil || !strings.Contains(err.Error(), "must be upgraded") {
+		t.Errorf("an old edge opens a wallet: %v", err)
+	}
+	p.awaitSteps(3, 20, time.Now())
+	h.end("us-e1")
+	startAs("us-e1", current)
+
+	h.rotate("authority", "seeds", "tokens", "directory")
+	p.awaitSteps(3, 20, time.Now())
+	signalPID(t, p.pid(), syscall.SIGINT)
+	h.verify(p, p.finish(1))
+	h.ok(h.run("cluster", "token", "acme", "--role", "operator,auditor,admin", "--into", h.file.Path))
+	for _, k := range h.trusted().Keys {
+		if k.Kind == "tokens" && k.State == "former" {
+			h.ok(h.run("cluster", "revoke", "token-key", k.ID))
+		}
+	}
+	h.awaitLog("eu-1", `"action":"key ended","about":"tokens`)
+	// The replaced voter's directory still has the keys that `cluster init` made.
+	h.ok(h.runAny("cluster", "token", "eve", "--role", "admin", "--config", h.path("ap-1", "node.yaml"), "--into", h.file.Path))
+	h.refused(h.runAt("eu-1", "cluster", "trust"), "token_revoked")
+}
