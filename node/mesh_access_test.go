@@ -208,6 +208,8 @@ func TestEdge_HasNoMoreRightsThanItsCallers(t *testing.T) {
 		}
 		_, err = operator.BlockPlayer(ctx, &edgereelv1.BlockPlayerRequest{Player: "ben", Key: "k", Person: "Carla", Reason: "a test"})
 		must(t, err)
+		_, err = edgereelv1connect.NewUpgradeServiceClient(p.publicClient(1, staff("root", token.RoleAdmin, time.Hour))).Hold(ctx, &edgereelv1.HoldRequest{})
+		must(t, err)
 		<-time.After(20 * time.Second) // the brief token expires while the voter has it cached
 
 		edge := p.meshPeer(t, p.authority, transport.IssueConfig{Identity: nodeNamed(p.configs[2].Node)})

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/quic-go/quic-go"
@@ -31,7 +32,7 @@ const meshVersion = 1
 const MaxDatagramBytes = 1150
 
 // Conn is a connection to a verified peer. Only the side that dialed opens streams.
-// Its fields do not change after creation.
+// Only its atomic fields change after creation.
 type Conn struct {
 	endpoint  *Endpoint
 	quic      *quic.Conn
@@ -41,6 +42,11 @@ type Conn struct {
 	usage     x509.ExtKeyUsage
 	expiry    *time.Timer // closes the connection when the peer's certificate expires
 	closeOnce sync.Once
+
+	// established is set once both ends have accepted a mesh connection. provenCerts
+	// supersedes peerCerts if the peer has changed its key since the handshake.
+	established atomic.Bool
+	provenCerts atomic.Pointer[[]*x509.Certificate]
 }
 
 // newConn registers a connection whose handshake is complete. It fails if the endpoint
@@ -91,7 +97,7 @@ func (e *Endpoint) newConn(qc *quic.Conn, usage x509.ExtKeyUsage) (*Conn, error)
 }
 
 func (c *Conn) lifeLeft() time.Duration {
-	return c.endpoint.credentials.Load().current(c.peerCerts)[0].NotAfter.Sub(c.endpoint.cfg.Now())
+	return c.endpoint.credentials.Load().current(c.certificates())[0].NotAfter.Sub(c.endpoint.cfg.Now())
 }
 
 // expire runs when the peer's certificate is due to expire. It closes the connection,

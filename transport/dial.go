@@ -52,6 +52,7 @@ func (e *Endpoint) Dial(ctx context.Context, addr, alpn string, want Want) (*Con
 		_ = qc.CloseWithError(codeUntrusted, "identity refused")
 		return nil, fmt.Errorf("dial %s for %s: %w", addr, alpn, err)
 	}
+	conn.followKeyChanges()
 	e.dialed.Add(1)
 	return conn, nil
 }

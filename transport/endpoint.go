@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
@@ -111,6 +112,7 @@ type Endpoint struct {
 	quic        *quic.Transport
 	listener    *quic.Listener // nil when nothing is accepted
 	credentials atomic.Pointer[Credentials]
+	keyChanged  atomic.Bool // whether SetCredentials has ever replaced the private key
 	// onRefused is called with an address that reported "port unreachable". The mesh
 	// sets it.
 	onRefused atomic.Pointer[func(netip.AddrPort)]
@@ -372,6 +374,7 @@ func (e *Endpoint) admit(qc *quic.Conn) (*Conn, func(context.Context, *Conn)) {
 			conn.Close(codeDone, "")
 			return nil, nil
 		}
+		conn.followKeyChanges()
 	}
 	e.accepted.Add(1)
 	return conn, handler
@@ -381,7 +384,10 @@ func (e *Endpoint) admit(qc *quic.Conn) (*Conn, func(context.Context, *Conn)) {
 // to peers that are no longer trusted. To change the CA, first trust the new CA on all
 // nodes, then replace the certificates, and finally remove the old CA.
 func (e *Endpoint) SetCredentials(creds *Credentials) {
-	e.credentials.Store(creds)
+	newKey := !bytes.Equal(e.credentials.Swap(creds).Leaf().RawSubjectPublicKeyInfo, creds.Leaf().RawSubjectPublicKeyInfo)
+	if newKey {
+		e.keyChanged.Store(true)
+	}
 	e.mu.Lock()
 	conns := e.conns.All()
 	e.mu.Unlock()
@@ -389,9 +395,11 @@ func (e *Endpoint) SetCredentials(creds *Credentials) {
 		if len(conn.peerCerts) == 0 || !conn.enforcePolicy() {
 			continue
 		}
-		if _, err := creds.verify(creds.current(conn.peerCerts), conn.usage, e.cfg.Now()); err != nil {
+		if _, err := creds.verify(creds.current(conn.certificates()), conn.usage, e.cfg.Now()); err != nil {
 			e.cfg.Logger.Warn("closed a connection that is no longer trusted", "identity", conn.peer.String(), "error", err)
 			conn.Close(codeUntrusted, "no longer trusted")
+		} else if newKey {
+			conn.announceKey()
 		}
 	}
 }

@@ -32,6 +32,8 @@ var forwardedProcedures = map[string]string{
 	"CloseSession":      edgereelv1connect.PlayerServiceCloseSessionProcedure,
 	"OperatorGetWallet": edgereelv1connect.OperatorServiceGetWalletProcedure,
 	"Deposit":           edgereelv1connect.OperatorServiceDepositProcedure,
+	"Withdraw":          edgereelv1connect.OperatorServiceWithdrawProcedure,
+	"Reverse":           edgereelv1connect.OperatorServiceReverseProcedure,
 }
 
 // localProcedures lists the procedures and whole services that an edge serves itself.

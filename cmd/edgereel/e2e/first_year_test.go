@@ -42,7 +42,6 @@ func firstYear(t *testing.T, window time.Duration) {
 		{"renewal", h.outliveCertificate},
 		{"two authorities", func() {
 			h.rotate("authority", "authority")
-			// Only eu-1 has changed its private key, by hand.
 			if log, _ := os.ReadFile(h.logFile("eu-1")); strings.Contains(string(log), "closed a connection that is no longer trusted") {
 				t.Error("the change has cut connections of nodes that renewed their certificates")
 			}
@@ -127,7 +126,7 @@ func (h *hosts) scaleEdges(window time.Duration) {
 }
 
 // playAt starts three new players, whose cluster file lists only these nodes. Their tokens
-// come from the voters, because an edge signs none.
+// come from the voters.
 func (h *hosts) playAt(nodes []string) *playing {
 	h.t.Helper()
 	h.file = h.readFile()
