@@ -108,7 +108,7 @@ func outputs() map[string]any {
 		"node-join":         &nodeJoinReport{1, "prod", "eu-west-2", true, "/var/lib/edgereel/node.yaml"},
 		"cluster-login":     &loginReport{1, "prod", "/prod/cluster.json", "ann", []string{"auditor"}, 1_805_512_436_000},
 		"cluster-use":       &useReport{1, []string{"prod", "staging"}, "prod"},
-		"cluster-rotate":    &rotateReport{1, "seeds", "0123456789ab"},
+		"cluster-rotate":    &rotateReport{1, "seeds", "0123456789ab", nil},
 		"cluster-tokens":    &tokensReport{1, []issuedTokenReport{{7, "acme/carla", []string{"operator"}, 1790000000000, "ann", true}}},
 		"cluster-approvals": &approvalsReport{1, "by-token"},
 		"cluster-audit-log": &auditLogReport{1, []auditEventReport{{9, 1790000000000, "acme/carla", "carla", true, "FreezeRound", `round="00f3-4"`, "ticket 7", "acme", "applied", "eu-west-1"}}, 9},
