@@ -227,3 +227,31 @@ func (o *office) withoutQuorum(t *testing.T) {
 		t.Error("the call took effect without an audit event")
 	}
 }
+
+func TestLongApprovals_NodeYAMLCannotSwitchBack(t *testing.T) {
+	tier.Long(t)
+	o := &office{cluster: newClusterWith(t, func(cfg *config.Config) {
+		if cfg.Operators[0].SecondApprover = true; cfg.Region == "ap-south" {
+			cfg.Approvals = config.ApprovalsByToken
+		}
+	})}
+	id := o.newPlayer(t, "p", "eu-west", 1000).wallet
+	eventually(t, "the switch", func(context.Context) (switched bool, err error) {
+		if o.nodes[0].Group(1).View(func(s *wallet.Shard) { switched = s.RequiresTokens() }); !switched {
+			err = errors.New("not recorded")
+		}
+		return switched, err
+	})
+	for i, n := range o.nodes {
+		must(t, n.Close())
+		o.configs[i].Approvals = config.ApprovalsByName
+		o.start(i)
+	}
+	eventually(t, "a refusal", func(ctx context.Context) (bool, error) {
+		_, err := o.as(o.operator).Withdraw(ctx, &edgereelv1.WithdrawRequest{Wallet: id, TransactionId: "w", AmountMinor: 1, Currency: "EUR", Approver: "bob"})
+		if code := api.DetailOf(err).GetCode(); code != needsSecond {
+			return false, fmt.Errorf("got the code %q", code)
+		}
+		return true, nil
+	})
+}

@@ -38,6 +38,9 @@ func Round(ctx context.Context, cfg Config, ref string) (*record.Round, error) {
 		})
 		x := &extract{want: want}
 		err := readKept(ctx, at.node, at.heads[shard], func(entry *edgereelv1.JournalEntry) error {
+			if len(entry.GetInput()) == 0 {
+				return nil // withheld from an auditor of one operator
+			}
 			return x.next(entry.GetShardSeq(), entry.GetInput(), entry.GetResult())
 		})
 		if err != nil {

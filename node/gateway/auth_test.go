@@ -38,6 +38,7 @@ func TestAuthorize_EveryProcedure(t *testing.T) {
 			cfg.Backup = edgereelv1connect.UnimplementedBackupServiceHandler{}
 			cfg.Upgrade = edgereelv1connect.UnimplementedUpgradeServiceHandler{}
 			cfg.Access = edgereelv1connect.UnimplementedAccessServiceHandler{}
+			cfg.Staff = edgereelv1connect.UnimplementedStaffServiceHandler{}
 			cfg.Trust = edgereelv1connect.UnimplementedTrustServiceHandler{}
 		})
 		if text := d.ask(t, p.Path, ""); !strings.Contains(text, "not_applied: token_") || len(d.shards.calls) > 0 {

@@ -2,6 +2,9 @@ package registry
 
 import (
 	"context"
+
+	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/wallet"
 )
 
 const (
@@ -57,6 +60,12 @@ func (e *editing) note(n *Note) {
 // the event only to this node's own log.
 func (s *Service) Note(ctx context.Context, actor string, note Note) error {
 	s.cfg.Logger.InfoContext(ctx, "administrative call", "holder", actor, "action", note.Action, "about", note.About, "outcome", note.Outcome)
+	// Without a leader, a restarted replica may not have replayed the activation yet.
+	for !s.State().AtLedger6() && s.cfg.Group != nil && s.Leader() == "" {
+		if !wait.For(ctx, retryPause) {
+			return &Error{Effect: wallet.NotAppliedRetryable, Err: ctx.Err()}
+		}
+	}
 	if !s.recordsActors(ctx) {
 		return nil
 	}

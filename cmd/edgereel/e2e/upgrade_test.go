@@ -11,6 +11,8 @@ import (
 
 	"github.com/edgereel/edgereel/internal/testkit/released"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/seeds"
 )
 
 // TestUpgrade rolls a cluster from the latest release to this build under play.
@@ -56,6 +58,7 @@ func rollThrough(t *testing.T, from released.Release, versions []string, pause s
 		h.refused(c.run("cluster", "upgrade", "--to", programRelease, "--restart", "exit 3"), "exit status 3")
 		h.refused(c.run("cluster", "upgrade", "--to", programRelease, "--restart", "true", "--within", "3s"), "runs "+from.Version+", not")
 	})
+	c.expectPersonalAuditor("wrong_role")
 	for _, to := range versions {
 		figures("to "+to, func() { c.upgrade(to, builds[to], pause, from == released.V010 && to == programRelease) })
 	}
@@ -67,6 +70,7 @@ func rollThrough(t *testing.T, from released.Release, versions []string, pause s
 		t.Errorf("the doctor does not name the hold:\n%s", r.stdout)
 	}
 	figures("activate", func() { h.ok(c.run("cluster", "activate")) })
+	c.expectPersonalAuditor("shardSeq")
 	p.logWorst(window)
 	h.rotate("seeds")
 	signalPID(t, p.pid(), syscall.SIGINT)
@@ -75,6 +79,28 @@ func rollThrough(t *testing.T, from released.Release, versions []string, pause s
 	c.restart("eu-west-1", builds[from.Version])
 	if old := c.hand["eu-west-1"]; !old.await(time.Minute) || old.code() == 0 {
 		t.Errorf("%s still runs after the activation", from)
+	}
+}
+
+// expectPersonalAuditor calls a node with a token that is limited to one operator. A release
+// that cannot enforce the limit must reject the token.
+func (c *cluster) expectPersonalAuditor(want string) {
+	c.t.Helper()
+	cfg, err := config.Read(filepath.Join(c.dir, "nodes", "eu-west-1", "node.yaml"))
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	keys, err := seeds.LoadTokens(cfg.Keys.Tokens)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	s := newScript(c)
+	issuer, err := keys.Issuer(cfg.Cluster, time.Now)
+	if err == nil {
+		s.names["kim"], err = issuer.Personal("demo", "kim", []string{"auditor"}, 0, time.Hour)
+	}
+	if _, response := s.call(question{call: "AuditService/GetShards", as: "kim", body: `{}`}); err != nil || !strings.Contains(response, want) {
+		c.t.Errorf("a personal token gets the response %s, want %s (%v)", response, want, err)
 	}
 }
 

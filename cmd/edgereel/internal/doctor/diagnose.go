@@ -36,13 +36,14 @@ func Diagnose(nodes []Node, revoked []string) []finding.Finding {
 	}
 	for _, look := range []func(){
 		c.access, c.silence, c.addresses, c.unseenShards, c.certificates, c.keyProviders, c.rotations, c.clocks, c.disks, c.links, c.leaders, c.replicas,
-		c.voterCounts, c.drained, c.modules, c.games, c.builds, c.refusals, c.unchecked, c.approvals,
+		c.voterCounts, c.drained, c.modules, c.games, c.builds, c.refusals, c.unchecked,
 	} {
 		look()
 	}
 	if len(revoked) > 0 {
 		c.warn("cluster file", "it lists nodes that were revoked or replaced: "+strings.Join(revoked, ", "), updateFile)
 	}
+	c.approvals() // last, because it explains no fault
 	slices.SortStableFunc(c.found, func(a, b finding.Finding) int { return cmp.Compare(rank(a), rank(b)) })
 	return c.found
 }

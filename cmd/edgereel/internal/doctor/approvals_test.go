@@ -1,0 +1,21 @@
+package doctor
+
+import (
+	"strings"
+	"testing"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
+)
+
+func TestApprovals_OnlyWarns(t *testing.T) {
+	for reported, want := range map[string]int{"by-name,by-name": 1, "by-name,": 1, "by-name,by-token": 0, ",": 0} {
+		c := &cluster{}
+		for approvals := range strings.SplitSeq(reported, ",") {
+			c.view = append(c.view, &edgereelv1.StatusResponse{Approvals: approvals})
+		}
+		if c.approvals(); len(c.found) != want || !finding.OK(c.found) {
+			t.Errorf("%s: got %v, want %d warnings", reported, c.found, want)
+		}
+	}
+}
