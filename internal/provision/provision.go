@@ -287,6 +287,8 @@ func (p Plan) config(n Node) config.Config {
 	cfg.Roles = []config.Role{config.RoleEdge}
 	if votes {
 		cfg.Roles = append(cfg.Roles, config.RoleVoter)
+	} else {
+		cfg.Backup = config.Backup{}
 	}
 	return cfg
 }
