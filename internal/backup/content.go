@@ -28,8 +28,16 @@ func (r *Reader) ReadAll(ctx context.Context, m Manifest) ([]byte, error) {
 // Copy streams the decrypted content of a manifest's object to w. The content is
 // authentic only if Copy returns nil.
 func (r *Reader) Copy(ctx context.Context, w io.Writer, m Manifest) error {
-	o := m.Object
-	stored, err := r.Store.Get(ctx, o.Name)
+	return r.read(ctx, m.Object, func(stored io.Reader) error { return r.decode(w, stored, m.Object.PlainBytes) })
+}
+
+// Check verifies the size and digest of a manifest's object without decrypting it.
+func (s Series) Check(ctx context.Context, m Manifest) error {
+	return s.read(ctx, m.Object, func(io.Reader) error { return nil })
+}
+
+func (s Series) read(ctx context.Context, o Object, decode func(stored io.Reader) error) error {
+	stored, err := s.Store.Get(ctx, o.Name)
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return ErrMissingObject.errorf("%s does not exist", o.Name)
 	}
@@ -38,7 +46,7 @@ func (r *Reader) Copy(ctx context.Context, w io.Writer, m Manifest) error {
 	}
 	defer stored.Close()
 	in := &download{from: io.LimitReader(stored, o.Bytes+1), digest: sha256.New()}
-	decodeErr := r.decode(w, in, o.PlainBytes)
+	decodeErr := decode(in)
 	// The size and digest explain a failure better than the decoder can, so read the rest.
 	if _, err := io.Copy(io.Discard, in); err != nil {
 		return fmt.Errorf("read %s: %w", o.Name, err)

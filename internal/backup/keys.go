@@ -61,7 +61,7 @@ func (w *Writer) PutKeys(ctx context.Context, k Keys, nowMS int64) (Manifest, er
 	sum := sha256.Sum256(text)
 	m := Manifest{
 		Kind: KindKeys, Position: Position{Seq: k.TrustSeq, ToMS: nowMS}, Digest: hex.EncodeToString(sum[:16]),
-		KeyIDs: k.KeyIDs, Groups: k.Groups(), Recipients: w.cfg.Recipients,
+		KeyIDs: k.KeyIDs, Groups: k.Groups(), Recipients: w.cfg.Recipients, Shards: k.Shards,
 	}
 	return w.Ensure(ctx, m, func(out io.Writer) error {
 		_, err := out.Write(text)

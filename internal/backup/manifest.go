@@ -75,6 +75,8 @@ type Manifest struct {
 	// A key bundle lists the Groups and Recipients of the whole series.
 	Groups     []uint32 `json:"groups,omitzero"`
 	Recipients []string `json:"recipients,omitzero"`
+	// Shards is set for a key bundle, so that a missing shard shows without the identity.
+	Shards []uint32 `json:"shards,omitzero"`
 }
 
 // Object describes stored content. Bytes and SHA256 refer to the encrypted form.

@@ -15,10 +15,13 @@ import (
 
 // backupGroup is `edgereel backup`.
 type backupGroup struct {
-	Status backupStatus `cmd:"" help:"Show how recent the running cluster's backup is."`
-	Now    backupNow    `cmd:"" help:"Take new snapshots and wait until the backup is complete."`
-	List   backupList   `cmd:"" help:"List the backups in a target and their restorable times."`
-	Keygen backupKeygen `cmd:"" help:"Create a key pair for encrypting backups."`
+	Status  backupStatus  `cmd:"" help:"Show how recent the running cluster's backup is."`
+	Now     backupNow     `cmd:"" help:"Take new snapshots and wait until the backup is complete."`
+	List    backupList    `cmd:"" help:"List the backups in a target and their restorable times."`
+	Keygen  backupKeygen  `cmd:"" help:"Create a key pair for encrypting backups."`
+	Verify  backupVerify  `cmd:"" help:"Check that a backup is intact."`
+	Restore backupRestore `cmd:"" help:"Create a new cluster from a backup."`
+	Drill   backupDrill   `cmd:"" help:"Rehearse a restore in a scratch cluster."`
 }
 
 // targetFlags are the flags of every command that reads a backup target.

@@ -13,7 +13,9 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
 )
 
@@ -120,8 +122,18 @@ func (c *clusterInit) write(plan provision.Plan, now time.Time) (*initReport, er
 	if err != nil {
 		return nil, err
 	}
+	return writeClusterFile(made.Folder, plan, now)
+}
+
+// writeClusterFile writes the administrators' cluster file. It takes the token key from a
+// voter, because a restored cluster may have rotated its keys.
+func writeClusterFile(made provision.Folder, plan provision.Plan, now time.Time) (*initReport, error) {
+	voter, err := config.LoadWith(made.Config(plan.Voters(0)[0]), nil)
+	if err != nil {
+		return nil, err
+	}
 	report := &initReport{
-		Schema: 1, Cluster: plan.Cluster, ClusterFile: filepath.Join(c.Out, "cluster.json"), Authority: made.Authority(),
+		Schema: 1, Cluster: plan.Cluster, ClusterFile: filepath.Join(string(made), "cluster.json"), Authority: made.Authority(),
 		ExpiresAtMS: now.Add(provision.CertificateLife).UnixMilli(),
 	}
 	file := &clusterfile.File{CA: filepath.Join("ca", filepath.Base(made.CA())), Players: []clusterfile.Player{}}
@@ -133,9 +145,9 @@ func (c *clusterInit) write(plan provision.Plan, now time.Time) (*initReport, er
 		}
 		file.Nodes = append(file.Nodes, known)
 	}
-	issuer, err := made.Tokens()
+	keys, err := keystore.Open(&voter, time.Now, nil)
 	if err == nil {
-		file.OperatorToken, err = issuer.Operator(plan.Nodes[0].Config.Operators[0].ID, gateway.AllRoles(), provision.CertificateLife)
+		file.OperatorToken, err = keys.View().IssueToken(plan.Nodes[0].Config.Operators[0].ID, gateway.AllRoles(), 0, provision.CertificateLife)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("issue the administrators' token: %w", err)

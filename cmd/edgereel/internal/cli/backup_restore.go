@@ -1,0 +1,216 @@
+package cli
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/internal/restore"
+)
+
+// backupRestore is `edgereel backup restore`.
+type backupRestore struct {
+	targetFlags
+	Identity     string `help:"File with a recipient's private key." required:"" placeholder:"FILE" type:"path"`
+	Plan         string `help:"Plan of the new cluster, with a new cluster ID." required:"" placeholder:"FILE" type:"path"`
+	Out          string `help:"Output directory. It must be new or empty." required:"" placeholder:"DIR" type:"path"`
+	Time         string `help:"Restore the operations up to this time, in UTC unless it has a zone (default: all)." placeholder:"TIME"`
+	DryRun       bool   `help:"Only print what would be restored."`
+	AllowMissing bool   `help:"Restore as much as possible from a damaged backup."`
+	Yes          bool   `help:"Do not ask for confirmation."`
+	JSON         bool   `help:"Print JSON, see docs/cli-json.md."`
+}
+
+// restoreReport is the --json output of backup restore.
+type restoreReport struct {
+	Schema int             `json:"schema"`
+	Backup restore.Outline `json:"backup"`
+	// Restored and Cluster are absent with --dry-run.
+	Restored *restore.Result `json:"restored,omitempty"`
+	Cluster  *initReport     `json:"cluster,omitempty"` // as printed by cluster init
+}
+
+// Help is shown by --help.
+func (*backupRestore) Help() string {
+	return `Creates a new cluster from a backup. The result is a directory like that of cluster
+init, in which every voter has its data. The command only reads the target, and starts
+nothing. Stop what is left of the old cluster first.
+
+Player blocks, the player directory, releases and keys come from the end of the backup,
+even with --time. Payments after that time are listed in DIR/undone-cash.csv. All tokens
+of the old cluster become invalid, and open rounds are frozen.
+
+Exit codes: 0 done, 1 rejected or failed, 2 usage.
+
+Examples:
+  edgereel backup restore --target /mnt/backup --identity key.txt --plan plan.yaml --out prod-2
+  edgereel backup restore --target /mnt/backup --identity key.txt --plan plan.yaml --out prod-2 --time 2026-11-01T08:30:00Z --dry-run`
+}
+
+// Run restores a backup.
+func (b *backupRestore) Run(ctx context.Context, std *streams) error {
+	atMS := backup.Latest
+	if b.Time != "" {
+		at, err := parseRestoreTime(b.Time, time.Now())
+		if err != nil {
+			return usage("--time: %w", err)
+		}
+		atMS = at.UnixMilli()
+	}
+	plan, err := provision.ReadPlan(b.Plan)
+	if err = errors.Join(err, restore.CheckOutput(b.Out)); err != nil {
+		return err
+	}
+	cfg, err := b.openSource(ctx, b.Identity)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = cfg.Store.Close() }()
+	var shown *progress
+	cfg.AtMS, cfg.AllowMissing, cfg.Progress = atMS, b.AllowMissing, func(done, total uint64) { shown.set(done, total) }
+	job, err := restore.Open(ctx, cfg)
+	if err == nil {
+		plan, err = job.Fit(plan)
+	}
+	if err != nil {
+		return b.explain(err)
+	}
+	report := &restoreReport{Schema: 1, Backup: job.Outline()}
+	switch {
+	case b.DryRun && b.JSON:
+		return printJSON(std.out, report)
+	case b.DryRun:
+		return b.printOutline(std.out, report.Backup, plan)
+	}
+	if err := errors.Join(b.printOutline(std.err, report.Backup, plan), b.confirm(std, plan.Cluster)); err != nil {
+		return err
+	}
+	shown = startProgress(std.err, progressWords{"restoring", "restored", "objects"}, 0, !b.JSON && isTerminal(std.err))
+	report.Restored, err = job.Run(ctx, plan, b.Out)
+	if shown.end(); err != nil {
+		return b.explain(err)
+	}
+	noteChange(ctx)
+	report.Backup = job.Outline()
+	if report.Cluster, err = writeClusterFile(provision.Folder(b.Out), plan, time.Now()); err != nil {
+		return fmt.Errorf("%w; remove %s and restore again", err, b.Out)
+	}
+	if b.JSON {
+		return printJSON(std.out, report)
+	}
+	return b.printResult(std.out, report)
+}
+
+func (b *backupRestore) explain(err error) error {
+	switch backup.DefectOf(err) {
+	case "", backup.ErrNoBackup, backup.ErrGap, backup.ErrWrongKey, backup.ErrWrongSigner, backup.ErrNewerFormat:
+		return err
+	case backup.ErrChainMismatch:
+		return fmt.Errorf("%w; try the version of Edgereel that wrote the backup", err)
+	default:
+		if b.AllowMissing {
+			return err
+		}
+		return fmt.Errorf("%w; `edgereel backup verify` lists all defects, and --allow-missing restores what is intact", err)
+	}
+}
+
+func (b *backupRestore) confirm(std *streams, cluster string) error {
+	if b.Yes {
+		return nil
+	}
+	fmt.Fprint(std.err, "Type the ID of the new cluster to continue: ")
+	if line, _ := bufio.NewReader(std.in).ReadString('\n'); strings.TrimSpace(line) != cluster {
+		return fmt.Errorf("%w: type %s, or pass --yes to run without a prompt", errNotConfirmed, cluster)
+	}
+	return nil
+}
+
+// activeBackupAge is the age below which a backup's cluster is probably still running.
+const activeBackupAge = 15 * time.Second
+
+func (b *backupRestore) printOutline(out io.Writer, o restore.Outline, plan provision.Plan) error {
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(table, "Restore of cluster %s as %s, into %s\n\nsigner\t%s\n", o.Cluster, plan.Cluster, b.Out, o.Signer)
+	fmt.Fprintf(table, "backup complete up to\t%s (UTC)\n", restore.TimeText(o.RestorePointMS))
+	if o.TimeMS != 0 {
+		fmt.Fprintf(table, "undo operations after\t%s (UTC)\n", restore.TimeText(o.TimeMS))
+	}
+	fmt.Fprintf(table, "voters\t%s\n\nSHARD\tHOME\tSNAPSHOT\tREPLAY\tSEGMENTS\tLAST SEQUENCE\n", strings.Join(plan.Voters(0), ", "))
+	homes := map[uint32]string{}
+	for _, s := range plan.Nodes[0].Config.Shards {
+		homes[s.ID] = s.Home
+	}
+	for _, s := range o.Shards {
+		fmt.Fprintf(table, "%d\t%s\t%s\t%.1f MB\t%d\t%d\n", s.Shard, homes[s.Shard], timeOf(s.SnapshotTimeMS), float64(s.ReplayBytes)/1e6, s.Segments, s.NewestSeq)
+	}
+	fmt.Fprintln(table)
+	if !o.SignerPinned {
+		fmt.Fprintln(table, "Compare the signer with your records, or pass it as --signer.")
+	}
+	if time.Since(time.UnixMilli(o.RestorePointMS)) < activeBackupAge {
+		fmt.Fprintf(table, "Cluster %s may still be running. Stop it first, or its next payments and blocks are lost.\n", o.Cluster)
+	}
+	for _, cluster := range o.Related {
+		fmt.Fprintf(table, "Cluster %s has the same keys and a later backup. Only its player blocks are restored.\n", cluster)
+	}
+	if !plan.Nodes[0].Config.Backup.Enabled() {
+		fmt.Fprintln(table, "The plan has no backup section, so the new cluster will not be backed up.")
+	}
+	printMissing(table, o)
+	if b.DryRun {
+		fmt.Fprintln(table, "Nothing was written.")
+	}
+	return table.Flush()
+}
+
+func printMissing(out io.Writer, o restore.Outline) {
+	for _, defect := range o.Missing {
+		fmt.Fprintf(out, "Ignored: %s\n", defect)
+	}
+	if len(o.Missing) > 0 {
+		fmt.Fprintln(out, "The backup is damaged. Compare recent payments and player blocks with the operators' records.")
+	}
+}
+
+// printStops writes the rows of a table with the last restored position of each shard.
+func printStops(table io.Writer, result *restore.Result) {
+	fmt.Fprintln(table, "\nSHARD\tSEQUENCE\tTIME (UTC)\tUNDONE\tWALLETS\tHASH")
+	for _, s := range result.Shards {
+		fmt.Fprintf(table, "%d\t%d\t%s\t%d\t%d\t%s\n", s.Shard, s.ShardSeq, restore.TimeText(s.TimeMS), s.Undone, s.Wallets, s.Hash)
+	}
+}
+
+func (b *backupRestore) printResult(out io.Writer, r *restoreReport) error {
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	printStops(table, r.Restored)
+	var wallets, blocks, erasures, frozen int
+	for _, s := range r.Restored.Shards {
+		wallets, blocks, erasures, frozen = wallets+s.AddedWallets, blocks+s.AddedBlocks, erasures+s.AddedErasures, frozen+s.FrozenRounds
+	}
+	fmt.Fprintf(table, "\nEpoch %d adds %d empty wallets, %d block operations and %d erasures from the newest state.\n", r.Restored.Epoch, wallets, blocks, erasures)
+	printMissing(table, r.Backup)
+	if err := errors.Join(table.Flush(), r.Cluster.print(out)); err != nil {
+		return err
+	}
+	fmt.Fprintf(table, "\nBefore players return:\n  - Issue new tokens for all clients: edgereel cluster token --help\n")
+	fmt.Fprintf(table, "  - Have the operators repeat their payments and blocks since %s.\n", restore.TimeText(r.Backup.RestorePointMS))
+	if n := r.Restored.UndoneCash; n > 0 {
+		fmt.Fprintf(table, "  - Reconcile the undone payments (%d): %s\n", n, filepath.Join(b.Out, restore.UndoneCashFile))
+	}
+	if n := r.Restored.UnclaimedWallets; n > 0 {
+		fmt.Fprintf(table, "  - Move the money out of the blocked wallets without a player (%d): %s\n", n, filepath.Join(b.Out, restore.UnclaimedFile))
+	}
+	if frozen > 0 {
+		fmt.Fprintf(table, "  - Resolve the frozen rounds (%d): edgereel round list\n", frozen)
+	}
+	return table.Flush()
+}

@@ -1,0 +1,63 @@
+package cli
+
+import (
+	"context"
+	"crypto/rand"
+	"math"
+	"time"
+
+	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/restore"
+	"github.com/edgereel/edgereel/node/registry"
+	"github.com/edgereel/edgereel/node/router"
+)
+
+// openSource selects the newest state of a backup. The caller closes the result's Store.
+func (f targetFlags) openSource(ctx context.Context, identityFile string) (cfg restore.Config, err error) {
+	cfg = restore.Config{
+		AtMS: backup.Latest, Now: time.Now, Rand: rand.Reader, SlotOwners: slotOwners,
+		NewRegistry: func() restore.Registry { return restoredRegistry{registry.NewMachine()} },
+	}
+	if identityFile != "" {
+		if cfg.Identities, err = backup.ReadIdentities(identityFile); err != nil {
+			return cfg, err
+		}
+	}
+	cfg.Signer = f.Signer
+	cfg.Store, cfg.Cluster, err = f.openTarget(ctx)
+	return cfg, err
+}
+
+func slotOwners(ids []uint32) (owners []uint32, err error) {
+	var shards []router.Shard
+	for _, id := range ids {
+		shards = append(shards, router.Shard{ID: id})
+	}
+	slots, err := router.NewSlotMap(shards)
+	if err != nil {
+		return nil, err
+	}
+	for slot := range math.MaxUint8 + 1 { // a slot is the first byte of an ID
+		owners = append(owners, slots.Of(slot).ID)
+	}
+	return owners, nil
+}
+
+// restoredRegistry implements restore.Registry.
+type restoredRegistry struct{ *registry.Machine }
+
+func (r restoredRegistry) Seq() uint64 { return r.State().Seq() }
+
+func (r restoredRegistry) TrustRecord() []byte {
+	if trust := r.State().Trust(); trust != nil {
+		return trust.Record
+	}
+	return nil
+}
+
+func (r restoredRegistry) Modules() (digests [][32]byte) {
+	for _, digest := range r.State().Hold().Modules {
+		digests = append(digests, digest)
+	}
+	return digests
+}

@@ -1,0 +1,193 @@
+package drill_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/cli"
+	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/internal/restore"
+	"github.com/edgereel/edgereel/internal/wait"
+	"github.com/edgereel/edgereel/node"
+	"github.com/edgereel/edgereel/node/telemetry"
+)
+
+const (
+	segmentRecords = 16
+	game           = "comet-spins"
+)
+
+// Shard 1 is at home in the first region. Each region has one voter with its name.
+var regions = []string{"eu", "us", "ap"}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// must(f())(t) returns the value of f, or fails the test.
+func must[T any](value T, err error) func(*testing.T) T {
+	return func(t *testing.T) T {
+		t.Helper()
+		check(t, err)
+		return value
+	}
+}
+
+// run runs a command line and checks its exit code. It returns both output streams.
+func run(t *testing.T, wantCode int, args ...string) (stdout, stderr string) {
+	t.Helper()
+	var out, errs strings.Builder
+	if code := cli.Main(t.Context(), args, strings.NewReader(""), &out, &errs); code != wantCode {
+		t.Fatalf("%q: exit code %d, want %d\n%s%s", args, code, wantCode, &out, &errs)
+	}
+	return out.String(), errs.String()
+}
+
+func runJSON[T any](t *testing.T, wantCode int, args ...string) (report T) {
+	t.Helper()
+	out, _ := run(t, wantCode, append(args, "--json")...)
+	check(t, json.Unmarshal([]byte(out), &report))
+	return report
+}
+
+func eventually(t *testing.T, what string, condition func() bool) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	for !condition() {
+		if !wait.For(ctx, 50*time.Millisecond) {
+			t.Fatalf("timed out waiting for %s", what)
+		}
+	}
+}
+
+// writePlan returns the path of a plan with three voters and extra lines.
+func writePlan(t *testing.T, id, extra string) string {
+	t.Helper()
+	port := must(provision.FreePorts(6))(t)
+	plan := fmt.Sprintf("cluster: %s\n%soperators: [{id: acme, jurisdiction: MT}]\nnodes:\n", id, extra)
+	for i, name := range regions {
+		plan += fmt.Sprintf("  - {node: %s, region: %[1]s, address: \"127.0.0.1:%d\"}\n", name, port+2*i)
+	}
+	path := filepath.Join(t.TempDir(), "plan.yaml")
+	check(t, os.WriteFile(path, []byte(plan), 0o600))
+	return path
+}
+
+// cluster runs the voters of a directory from `cluster init` or `backup restore`.
+type cluster struct {
+	*client.Operator
+
+	t           *testing.T
+	file, token string
+	client      *client.Client
+	stop        func()
+}
+
+func startCluster(t *testing.T, dir string) *cluster {
+	t.Helper()
+	c := &cluster{t: t, file: filepath.Join(dir, "cluster.json")}
+	var builtin []games.Game
+	for _, g := range games.All() {
+		if g.ID == game {
+			builtin = append(builtin, g)
+		}
+	}
+	nodes, errs := make([]*node.Node, len(regions)), make([]error, len(regions))
+	c.stop = sync.OnceFunc(func() {
+		var closing sync.WaitGroup
+		for _, n := range nodes {
+			if n != nil {
+				closing.Go(func() { _ = n.Close() })
+			}
+		}
+		closing.Wait()
+	})
+	t.Cleanup(c.stop)
+	var starting sync.WaitGroup
+	defer starting.Wait()
+	for i, name := range regions {
+		cfg := must(restore.NodeConfig(provision.Folder(dir), name))(t)
+		tel := must(telemetry.New(telemetry.Config{Cluster: cfg.Cluster, Node: name, Region: name, LogOutput: io.Discard}))(t)
+		opts := node.Options{
+			Config: cfg, Telemetry: tel, Sockets: must(node.OpenSockets(cfg))(t), SegmentRecords: segmentRecords, Games: builtin, BackupInterval: 200 * time.Millisecond,
+		}
+		starting.Go(func() { nodes[i], errs[i] = node.New(t.Context(), opts) })
+	}
+	starting.Wait()
+	check(t, errors.Join(errs...))
+	c.connect()
+	return c
+}
+
+func (c *cluster) connect() {
+	t := c.t
+	file := must(clusterfile.Read(c.file))(t)
+	cfg := must(file.ClientConfig())(t)
+	cfg.Budget = time.Minute
+	connected := must(client.New(t.Context(), cfg))(t)
+	t.Cleanup(func() { connected.Close() })
+	c.client, c.token, c.Operator = connected, file.OperatorToken, connected.Operator(file.OperatorToken)
+}
+
+func (c *cluster) run(args ...string) string {
+	c.t.Helper()
+	out, _ := run(c.t, 0, append(args, "--cluster", c.file)...)
+	return strings.TrimSpace(out)
+}
+
+// open returns a player's wallet, and opens it if necessary.
+func (c *cluster) open(player, region string) string {
+	c.t.Helper()
+	return must(c.OpenWallet(c.t.Context(), &edgereelv1.OpenWalletRequest{Player: player, Currency: "EUR", HomeRegion: region}))(c.t).GetWallet().GetWallet()
+}
+
+func (c *cluster) deposit(wallet, id string, amountMinor int64) *edgereelv1.CashResponse {
+	c.t.Helper()
+	return must(c.Deposit(c.t.Context(), &edgereelv1.DepositRequest{Wallet: wallet, TransactionId: id, AmountMinor: amountMinor, Currency: "EUR"}))(c.t)
+}
+
+func (c *cluster) show(wallet string) *edgereelv1.OperatorGetWalletResponse {
+	c.t.Helper()
+	return must(c.GetWallet(c.t.Context(), wallet, false))(c.t)
+}
+
+func (c *cluster) block(player string) {
+	c.t.Helper()
+	c.run("player", "block", player, "--person", "ben", "--reason", "self-exclusion")
+}
+
+func (c *cluster) unblock(player string) {
+	c.t.Helper()
+	c.run("player", "unblock", player, "--person", "ben", "--reason", "expired")
+}
+
+// wantExcluded checks that a player can use neither their wallet nor a new one.
+func (c *cluster) wantExcluded(player, wallet string) {
+	c.t.Helper()
+	if block := c.show(wallet).GetBlock(); !block.GetPlay() || !block.GetDeposits() {
+		c.t.Errorf("the wallet of %s has the block %v", player, block)
+	}
+	for _, currency := range []string{"USD", "GBP", "JPY", "CHF", "SEK"} { // their claims are in different shards
+		_, err := c.OpenWallet(c.t.Context(), &edgereelv1.OpenWalletRequest{Player: player, Currency: currency, HomeRegion: "eu"})
+		if !strings.Contains(fmt.Sprint(err), "player_blocked") {
+			c.t.Errorf("a new %s wallet for %s: %v", currency, player, err)
+		}
+	}
+}

@@ -1,0 +1,135 @@
+package drill
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/keystore"
+	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/internal/restore"
+	"github.com/edgereel/edgereel/node"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/node/telemetry"
+)
+
+const (
+	// scratchName is the name and the region of the scratch node.
+	scratchName = "drill"
+	callTimeout = time.Minute
+	tokenLife   = 7 * 24 * time.Hour
+)
+
+// scratch is the scratch cluster. Its ID is also the name of the operator that plays.
+type scratch struct {
+	folder    provision.Folder
+	telemetry *telemetry.Telemetry
+	node      *node.Node
+	client    *client.Client
+	token     string
+}
+
+// close ignores errors, because the cluster is discarded.
+func (s *scratch) close() {
+	if s.client != nil {
+		_ = s.client.Close()
+	}
+	if s.node != nil {
+		_ = s.node.Close()
+	}
+	if s.telemetry != nil {
+		_ = s.telemetry.Close(context.Background())
+	}
+}
+
+func (d *Drill) restore(ctx context.Context) (string, error) {
+	port, err := provision.FreePorts(2)
+	if err != nil {
+		return "", err
+	}
+	id := "drill-" + strings.ToLower(rand.Text()[:12])
+	address, admin := net.JoinHostPort(provision.Loopback, strconv.Itoa(port)), net.JoinHostPort(provision.Loopback, strconv.Itoa(port+1))
+	plan, err := d.job.Fit(provision.Plan{
+		Cluster: id, Apart: true, Voters: func(int) []string { return []string{scratchName} },
+		Nodes: []provision.Node{{
+			Peer:   config.Peer{Node: scratchName, Region: scratchName, Mesh: address, Public: address},
+			Config: config.Config{Addresses: config.Addresses{Public: address, Admin: admin}, Operators: []config.Operator{{ID: id, Jurisdiction: "XX"}}},
+		}},
+	})
+	if err != nil {
+		return "", err
+	}
+	plan.Nodes[0].Config.Traffic = config.Traffic{} // the real limits are not meant for the drill's calls
+	d.scratch.folder = provision.Folder(filepath.Join(d.dir, "cluster"))
+	result, err := d.job.Run(ctx, plan, string(d.scratch.folder))
+	if err != nil {
+		return "", err
+	}
+	d.Report.Restored = result
+	wallets := 0
+	for _, s := range result.Shards {
+		wallets += s.Wallets
+	}
+	return fmt.Sprintf("%d wallets in %d shards; the replay matches %d manifests", wallets, len(result.Shards), result.CheckedManifests), nil
+}
+
+func (d *Drill) start(ctx context.Context) (string, error) {
+	s := &d.scratch
+	cfg, err := restore.NodeConfig(s.folder, scratchName)
+	if err != nil {
+		return "", err
+	}
+	keys, err := keystore.Open(&cfg, time.Now, nil)
+	if err != nil {
+		return "", err
+	}
+	if s.token, err = keys.View().IssueToken(cfg.Cluster, gateway.AllRoles(), 0, tokenLife); err != nil {
+		return "", err
+	}
+	if err := s.startNode(ctx, cfg, d.job.Reader().Keys.SegmentRecords); err != nil {
+		return "", err
+	}
+	ca, err := os.ReadFile(s.folder.CA())
+	if err != nil {
+		return "", err
+	}
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(ca)
+	s.client, err = client.New(ctx, client.Config{
+		Nodes: []client.Node{{Name: scratchName, Region: scratchName, Address: cfg.Addresses.Public}}, CA: roots, Budget: callTimeout,
+	})
+	if err != nil {
+		return "", err
+	}
+	// This call needs a committed entry in every shard.
+	_, err = s.client.Operator(s.token).ListOpenRounds(ctx, &edgereelv1.ListOpenRoundsRequest{})
+	return "every shard of cluster " + cfg.Cluster + " serves requests", errors.Join(err, s.node.Err())
+}
+
+func (s *scratch) startNode(ctx context.Context, cfg config.Config, segmentRecords uint32) (err error) {
+	s.telemetry, err = telemetry.New(telemetry.Config{Cluster: cfg.Cluster, Node: cfg.Node, Region: cfg.Region, Build: node.Build(), LogOutput: io.Discard})
+	if err != nil {
+		return err
+	}
+	sockets, err := node.OpenSockets(cfg)
+	if err != nil {
+		return err
+	}
+	// The admin port has no authentication, and this host may have other users.
+	_ = sockets.Admin.Close()
+	sockets.Admin = nil
+	s.node, err = node.New(ctx, node.Options{Config: cfg, Telemetry: s.telemetry, Sockets: sockets, SegmentRecords: segmentRecords})
+	return err
+}

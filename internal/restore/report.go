@@ -1,0 +1,94 @@
+package restore
+
+import (
+	"slices"
+
+	"github.com/edgereel/edgereel/internal/backup"
+)
+
+// Outline describes what a restore will read.
+type Outline struct {
+	Cluster string `json:"cluster"` // the cluster that was backed up
+	Signer  string `json:"signer"`
+	// SignerPinned is true if the caller specified the signer.
+	SignerPinned bool `json:"signer_pinned"`
+	// RestorePointMS is the time up to which the backup of every group is complete.
+	RestorePointMS int64          `json:"restore_point_ms"`
+	TimeMS         int64          `json:"time_ms,omitempty"` // the requested time, if any
+	Shards         []ShardOutline `json:"shards"`
+	KeyIDs         []string       `json:"key_ids"`
+	// Related lists clusters with the same keys and a later backup. Their blocks apply too.
+	Related []string `json:"related"`
+	// Missing describes the defects that --allow-missing let pass.
+	Missing []string `json:"missing"`
+}
+
+// ShardOutline describes what a restore will read of one shard.
+type ShardOutline struct {
+	Shard          uint32 `json:"shard"`
+	SnapshotSeq    uint64 `json:"snapshot_seq"`
+	SnapshotTimeMS int64  `json:"snapshot_time_ms"`
+	ReplayBytes    int64  `json:"replay_bytes"` // the uncompressed snapshot and entries
+	Segments       uint64 `json:"segments"`     // sealed journal segments
+	NewestSeq      uint64 `json:"newest_seq"`   // the last sequence in the backup
+}
+
+// Outline must not be called during Run, which can add to Missing.
+func (j *Job) Outline() Outline {
+	o := Outline{
+		Cluster: j.cfg.Cluster, Signer: j.newest.Signer(), SignerPinned: j.cfg.Signer != "", RestorePointMS: backup.Latest,
+		KeyIDs: append([]string{}, j.newest.Keys.KeyIDs...), Related: []string{}, Missing: append([]string{}, j.missing...),
+	}
+	slices.Sort(o.Missing)
+	if j.cfg.AtMS != backup.Latest {
+		o.TimeMS = j.cfg.AtMS
+	}
+	for _, c := range j.newest.chains {
+		o.RestorePointMS = min(o.RestorePointMS, c.End.RestorePointMS)
+	}
+	for _, s := range j.related {
+		o.Related = append(o.Related, s.Cluster)
+	}
+	for _, id := range j.newest.Keys.Shards {
+		c := j.wanted.chains[id]
+		s := ShardOutline{
+			Shard: id, SnapshotSeq: c.Snapshot.Seq, SnapshotTimeMS: c.Snapshot.ToMS, ReplayBytes: c.Snapshot.Object.PlainBytes,
+			Segments: c.Snapshot.SealedSeq / j.wanted.segmentRecords(), NewestSeq: j.newest.chains[id].End.Seq,
+		}
+		for _, m := range c.Entries {
+			s.ReplayBytes += m.Object.PlainBytes
+		}
+		o.Shards = append(o.Shards, s)
+	}
+	return o
+}
+
+// Result describes a finished restore.
+type Result struct {
+	Epoch  uint32        `json:"epoch"` // the new epoch of every shard
+	Shards []ShardResult `json:"shards"`
+	// CheckedManifests counts the manifests whose position the replay reproduced.
+	CheckedManifests int64 `json:"checked_manifests"`
+	// CheckedPlayers counts the directory entries that were decrypted and found by name.
+	CheckedPlayers int `json:"checked_players"`
+	// UndoneCash counts the rows of undone-cash.csv, and UnclaimedWallets those of
+	// unclaimed-wallets.csv.
+	UndoneCash       int `json:"undone_cash"`
+	UnclaimedWallets int `json:"unclaimed_wallets"`
+}
+
+// ShardResult describes where a shard stopped, and what was added in the new epoch.
+type ShardResult struct {
+	Shard uint32 `json:"shard"`
+	// ShardSeq, Hash and TimeMS are the last restored position of the old cluster.
+	ShardSeq     uint64 `json:"shard_seq"`
+	Hash         string `json:"hash"`
+	TimeMS       int64  `json:"time_ms"`
+	Undone       uint64 `json:"undone"` // operations in the backup after that position
+	Wallets      int    `json:"wallets"`
+	FrozenRounds int    `json:"frozen_rounds"`
+	// These count the empty wallets, block operations and erasures from the newest state.
+	AddedWallets  int `json:"added_wallets"`
+	AddedBlocks   int `json:"added_blocks"`
+	AddedErasures int `json:"added_erasures"`
+}

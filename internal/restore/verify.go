@@ -1,0 +1,262 @@
+package restore
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/storage"
+)
+
+const (
+	maxFindings = 100
+	// verifyBatch is how many names of a listing are in memory at once.
+	verifyBatch = 1000
+)
+
+// Verification is the result of Verify.
+type Verification struct {
+	Schema  int    `json:"schema"`
+	OK      bool   `json:"ok"`
+	Cluster string `json:"cluster"`
+	// Signers has the fingerprint of each series that was checked.
+	Signers []string `json:"signers"`
+	Objects int      `json:"objects"` // objects with a valid manifest, size and digest
+	Bytes   int64    `json:"bytes"`
+	// Decrypted counts the objects whose content was checked too. It needs the identity.
+	Decrypted int       `json:"decrypted"`
+	Defects   int       `json:"defects"`
+	Findings  []Finding `json:"findings"` // the first hundred defects
+}
+
+// Finding is one defect of a backup.
+type Finding struct {
+	Defect string `json:"defect"` // a stable name, such as missing_object
+	Detail string `json:"detail"`
+}
+
+// note records a defect. It returns any other error.
+func (v *Verification) note(err error) error {
+	defect := backup.DefectOf(err)
+	if defect == "" {
+		return err
+	}
+	finding := Finding{string(defect), strings.TrimPrefix(err.Error(), string(defect)+": ")}
+	if slices.Contains(v.Findings, finding) {
+		return nil
+	}
+	if v.Defects++; v.Defects <= maxFindings {
+		v.Findings = append(v.Findings, finding)
+	}
+	return nil
+}
+
+// Verify reads a cluster's whole backup. It checks signatures, sizes and digests, and that
+// nothing is missing between objects. With identities, it also decrypts every object.
+func Verify(ctx context.Context, cfg backup.ReaderConfig, progress func(done, total uint64)) (*Verification, error) {
+	all, err := backup.ListSeries(ctx, cfg.Store, cfg.Cluster)
+	if err != nil {
+		return nil, err
+	}
+	v := &verifier{Verification: &Verification{Schema: 1, Cluster: cfg.Cluster, Signers: []string{}, Findings: []Finding{}}, progress: progress}
+	for _, s := range all {
+		if cfg.Signer != "" && s.Signer() != cfg.Signer {
+			_ = v.note(fmt.Errorf("%w: a series is signed by %s instead of %s", backup.ErrWrongSigner, s.Signer(), cfg.Signer))
+			continue
+		}
+		v.series, v.reader, v.Signers = s, nil, append(v.Signers, s.Signer())
+		if len(cfg.Identities) > 0 {
+			if v.reader, err = backup.OpenSeries(ctx, s, cfg.Identities); v.note(err) != nil {
+				return nil, err
+			}
+		}
+		if err := v.checkSeries(ctx); err != nil {
+			return nil, err
+		}
+	}
+	if v.Objects == 0 && v.Defects == 0 {
+		_ = v.note(fmt.Errorf("%w: %s has no objects of cluster %q", backup.ErrNoBackup, cfg.Store, cfg.Cluster))
+	}
+	v.OK = v.Defects == 0
+	return v.Verification, nil
+}
+
+// verifier checks one series at a time. reader is nil without a matching identity.
+type verifier struct {
+	*Verification
+
+	series      backup.Series
+	reader      *backup.Reader
+	progress    func(done, total uint64)
+	done, total uint64
+}
+
+func (v *verifier) checkSeries(ctx context.Context) error {
+	keys, err := v.series.NewestKeys(ctx)
+	if v.note(err) != nil {
+		return err
+	}
+	for _, kind := range []backup.Kind{backup.KindKeys, backup.KindBlob} {
+		if err := v.checkAll(ctx, kind, backup.Registry, func(backup.Manifest) {}); err != nil {
+			return err
+		}
+	}
+	for _, group := range append([]uint32{backup.Registry}, keys.Shards...) {
+		if err := v.checkGroup(ctx, group); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (v *verifier) checkGroup(ctx context.Context, group uint32) error {
+	latest, err := v.series.Chain(ctx, group, backup.Latest)
+	if v.note(err) != nil {
+		return err
+	}
+	var snapshots []backup.Manifest
+	if err := v.checkAll(ctx, backup.KindSnapshot, group, func(m backup.Manifest) { snapshots = append(snapshots, m) }); err != nil {
+		return err
+	}
+	if err := v.checkEntries(ctx, group, snapshots, latest.Snapshot.Index); err != nil || group == backup.Registry {
+		return err
+	}
+	head, err := v.series.Head(ctx, group)
+	if v.note(err) != nil {
+		return err
+	}
+	var sealed uint64
+	expect := func(upTo uint64) {
+		if upTo = min(upTo, latest.Snapshot.SealedSeq); sealed < upTo {
+			for _, lost := range (storage.Ranges{{First: sealed + 1, Last: upTo}}).Without(head.WrittenOff...) {
+				_ = v.note(missingSegments(group, lost.First, lost.Last))
+			}
+		}
+	}
+	err = v.checkAll(ctx, backup.KindSegment, group, func(m backup.Manifest) {
+		expect(m.First - 1)
+		sealed = m.Seq
+	})
+	expect(latest.Snapshot.SealedSeq)
+	return err
+}
+
+// checkEntries also looks for entries that were removed before the newest snapshot, whose
+// index is upTo. Series.Chain checks the later ones.
+func (v *verifier) checkEntries(ctx context.Context, group uint32, snapshots []backup.Manifest, upTo uint64) error {
+	type hole struct{ first, last uint64 }
+	var holes []hole
+	var end uint64
+	// The cluster never uploaded the entries up to since, so their absence is no defect.
+	expect := func(since, last uint64) {
+		if first := max(end, since) + 1; first <= min(last, upTo) {
+			holes = append(holes, hole{first, last})
+		}
+	}
+	err := v.checkAll(ctx, backup.KindEntries, group, func(m backup.Manifest) {
+		holes = slices.DeleteFunc(holes, func(h hole) bool { return m.First <= h.first })
+		expect(m.Since, m.First-1)
+		end = m.Index
+	})
+	if err != nil || len(snapshots) == 0 {
+		return err
+	}
+	expect(snapshots[len(snapshots)-1].Since, upTo)
+	// Entries before the oldest snapshot have expired, possibly during this verification.
+	oldest := slices.IndexFunc(snapshots, func(m backup.Manifest) bool { return !v.expired(ctx, m.Name) })
+	for _, h := range holes {
+		if oldest >= 0 && h.last > snapshots[oldest].Index {
+			_ = v.note(fmt.Errorf("%w: %s lacks entries %d to %d", backup.ErrMissingEntries, v.directory(backup.KindEntries, group), h.first, h.last))
+		}
+	}
+	return nil
+}
+
+func (v *verifier) directory(kind backup.Kind, group uint32) string {
+	return path.Dir(v.series.NameOf(backup.Manifest{Kind: kind, Group: group})) + "/"
+}
+
+// expired reports whether a manifest that was listed has been deleted since.
+func (v *verifier) expired(ctx context.Context, name string) bool {
+	_, err := v.series.Manifest(ctx, name)
+	return errors.Is(err, backup.ErrMissingManifest)
+}
+
+// checkAll checks the objects of one kind, and passes each valid manifest to visit, in order.
+func (v *verifier) checkAll(ctx context.Context, kind backup.Kind, group uint32, visit func(backup.Manifest)) error {
+	var names []string
+	for o, err := range v.series.Store.List(ctx, v.directory(kind, group), "") {
+		if err == nil && len(names) == verifyBatch {
+			err, names = v.checkBatch(ctx, names, visit), nil
+		}
+		if err != nil {
+			return err
+		}
+		if path.Ext(o.Name) == ".json" {
+			names = append(names, o.Name)
+		}
+	}
+	return v.checkBatch(ctx, names, visit)
+}
+
+func (v *verifier) checkBatch(ctx context.Context, names []string, visit func(backup.Manifest)) error {
+	v.total += uint64(len(names))
+	check := func(ctx context.Context, i int) (*backup.Manifest, error) {
+		m, err := v.series.Manifest(ctx, names[i])
+		valid := err == nil
+		if valid {
+			err = v.checkObject(ctx, m)
+		}
+		if err != nil && v.expired(ctx, names[i]) {
+			return nil, nil
+		}
+		if !valid {
+			return nil, err
+		}
+		return &m, err
+	}
+	for m, err := range prefetch(ctx, len(names), check) {
+		if v.note(err) != nil {
+			return err
+		}
+		v.done++
+		v.progress(v.done, v.total)
+		if m == nil {
+			continue
+		}
+		if visit(*m); err == nil {
+			v.Objects, v.Bytes = v.Objects+1, v.Bytes+m.Object.Bytes
+			if v.reader != nil {
+				v.Decrypted++
+			}
+		}
+	}
+	return nil
+}
+
+func (v *verifier) checkObject(ctx context.Context, m backup.Manifest) (err error) {
+	switch {
+	case v.reader == nil:
+		return v.series.Check(ctx, m)
+	case m.Kind == backup.KindEntries:
+		_, err = v.reader.Entries(ctx, m)
+	case m.Kind == backup.KindBlob:
+		digest := sha256.New()
+		if err = v.reader.Copy(ctx, digest, m); err == nil && hex.EncodeToString(digest.Sum(nil)) != m.Digest {
+			err = fmt.Errorf("%w: %s holds another blob", backup.ErrCorruptObject, m.Object.Name)
+		}
+	default:
+		err = v.reader.Copy(ctx, io.Discard, m)
+	}
+	if err != nil {
+		return err
+	}
+	return v.reader.Keys.Covers(m)
+}

@@ -1,0 +1,105 @@
+package restore
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+// sampledPlayers is how many claims of a shard are decrypted if no player has a block.
+const sampledPlayers = 1000
+
+// claim is what a wallet's shard needs to know from the player directory.
+type claim struct {
+	wallet             wallet.ID
+	operator, currency string
+	// block is the player's block state, or nil.
+	block *block
+}
+
+// readClaims returns all claims, by the shard of their wallet. Only the player's name
+// connects a claim with a block, so the names are decrypted.
+func (r *run) readClaims(ctx context.Context, blocks map[wallet.Hash]*block) (map[uint32][]claim, error) {
+	owners, err := r.cfg.SlotOwners(r.newest.Keys.Shards)
+	if err != nil {
+		return nil, err
+	}
+	var mu sync.Mutex
+	claims := map[uint32][]claim{}
+	return claims, r.eachShard(ctx, func(ctx context.Context, s *shard) error {
+		return s.state.Shard.ScanClaims(func(c wallet.Claim) error {
+			found := claim{wallet: c.Wallet, operator: c.Operator, currency: c.Currency}
+			if len(blocks) > 0 || s.checkedPlayers < sampledPlayers {
+				name, err := r.directory.OpenIdentity(c.Wallet, c.Identity, c.WrappedKey)
+				if err == nil && r.directory.Lookup(c.Operator, name, c.Currency) == c.Lookup {
+					found.block = blocks[r.directory.Lookup(c.Operator, name, "")]
+					s.checkedPlayers++
+				} else if err := r.tolerate(fmt.Errorf("%w: the directory keys do not match all players", backup.ErrMissingKey)); err != nil {
+					return err
+				}
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			home := owners[c.Wallet.Slot()]
+			claims[home] = append(claims[home], found)
+			return ctx.Err()
+		})
+	})
+}
+
+// carryWallets opens every claimed wallet that the shard lacks, and updates all wallets'
+// blocks. It returns the wallets that have no claim.
+func (r *run) carryWallets(ctx context.Context, s *shard, claims []claim) (unclaimed []wallet.ID, err error) {
+	compare := func(c claim, id wallet.ID) int { return bytes.Compare(c.wallet[:], id[:]) }
+	slices.SortFunc(claims, func(a, b claim) int { return compare(a, b.wallet) })
+	err = s.state.Shard.ScanWallets(func(id wallet.ID) error {
+		if _, found := slices.BinarySearchFunc(claims, id, compare); !found {
+			unclaimed = append(unclaimed, id)
+		}
+		return ctx.Err()
+	})
+	for i := 0; i < len(claims) && err == nil; i++ {
+		if err = ctx.Err(); err == nil {
+			err = r.carryClaimed(s, claims[i])
+		}
+	}
+	for i := 0; i < len(unclaimed) && err == nil; i++ {
+		err = r.blockUnclaimed(s, unclaimed[i])
+	}
+	return unclaimed, err
+}
+
+func (r *run) carryClaimed(s *shard, c claim) error {
+	have, exists := s.state.Shard.WalletBlock(c.wallet)
+	if !exists {
+		s.AddedWallets++
+		if err := r.apply(s, &wallet.OpenWallet{Meta: r.meta(), Operator: c.operator, Currency: c.currency, Wallet: c.wallet}); err != nil {
+			return err
+		}
+	}
+	newest := have
+	if s.Undone > 0 {
+		newest, _ = s.newest.WalletBlock(c.wallet)
+	}
+	want := block{newest, s.newestJournal, "ordered before the restore"}
+	// The backup may end after a block reached the directory and before it reached the wallet.
+	if c.block != nil && c.block.Number > newest.Number && c.block.Blocked != newest.Blocked {
+		want = *c.block
+		want.Tokens = newest.Tokens
+	}
+	return r.setBlock(s, wallet.Block{Wallet: c.wallet}, have, want)
+}
+
+// blockUnclaimed stops play and deposits in a wallet that no player's name leads to,
+// because a later self-exclusion would not reach it.
+func (r *run) blockUnclaimed(s *shard, id wallet.ID) error {
+	have, _ := s.state.Shard.WalletBlock(id)
+	want, _ := s.newest.WalletBlock(id)
+	want.Blocked |= wallet.BlockedPlay | wallet.BlockedDeposit
+	return r.setBlock(s, wallet.Block{Wallet: id}, have, block{BlockState: want, reason: "the backup has no player for this wallet"})
+}
