@@ -16,6 +16,9 @@ type doctorReport struct {
 	Schema   int               `json:"schema"`
 	OK       bool              `json:"ok"`       // true if no check failed; there may be warnings
 	Findings []finding.Finding `json:"findings"` // the most likely cause first; empty if nothing is wrong
+	// Notes has the ages of the backup and its drill, or advice if they are not set up. It
+	// never affects ok.
+	Notes []finding.Finding `json:"notes"`
 }
 
 // Help is shown by --help.
@@ -25,6 +28,9 @@ reads their status and metrics, and finds out why a node does not respond. It li
 each problem with a suggested fix, the most likely cause first. A check that could
 not run is a warning. The command requires the auditor role, changes nothing and
 takes a few seconds.
+
+It ends with the ages of the backup and of the last passed restore drill. A cluster
+without a backup gets advice, which does not change the exit code.
 
 Exit codes: 0 no check failed, 1 the checks could not run, 2 usage, 10 a check
 failed.
@@ -43,6 +49,7 @@ func (d *doctorCommand) Run(ctx context.Context, std *streams) error {
 	defer cluster.Close()
 	nodes := doctor.Look(ctx, cluster)
 	report := doctorReport{Schema: 1, Findings: notNil(doctor.Diagnose(nodes, cluster.Revoked))}
+	report.Notes = notNil(doctor.Notes(nodes))
 	report.OK = finding.OK(report.Findings)
 	switch {
 	case d.JSON:
@@ -51,6 +58,10 @@ func (d *doctorCommand) Run(ctx context.Context, std *streams) error {
 		_, err = fmt.Fprintf(std.out, "Nothing is wrong with the %d nodes of %s.\n", len(nodes), nodes[0].Status.GetCluster())
 	default:
 		err = finding.Print(std.out, report.Findings)
+	}
+	if err == nil && !d.JSON && len(report.Notes) > 0 {
+		fmt.Fprintln(std.out)
+		err = finding.Print(std.out, report.Notes)
 	}
 	if err == nil && !report.OK {
 		return errVerdict

@@ -27,6 +27,10 @@ type Node struct {
 	// node is asked.
 	Keys    []*edgereelv1.TrustKey
 	KeysErr error
+	// Backup is a voter's view of the backup, or BackupErr is the reason why it is unknown.
+	// Both are nil for an edge.
+	Backup    *edgereelv1.GetBackupResponse
+	BackupErr error
 }
 
 const (
@@ -43,6 +47,9 @@ func Look(ctx context.Context, c *discovery.Cluster) []Node {
 	for i, n := range c.Nodes {
 		nodes[i].Node = n
 		work.Go(func() { nodes[i].Metrics, nodes[i].MetricsErr = readMetrics(ctx, c, n) })
+		if len(n.Status.GetShards()) > 0 {
+			work.Go(func() { nodes[i].Backup, nodes[i].BackupErr = readBackup(ctx, c, n.Name) })
+		}
 		if n.Err != nil {
 			work.Go(func() { nodes[i].Silence = whySilent(ctx, n.API, c.Roots, n.Err) })
 		}

@@ -1,0 +1,156 @@
+package doctor
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/discovery"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/finding"
+)
+
+const (
+	// These two thresholds match the Prometheus alerts.
+	backupStale = 5 * time.Minute
+	drillStale  = 50 * time.Hour
+
+	checkTarget = "check that the target exists and has free space, and that the voters can reach, read and write it"
+)
+
+// readBackup returns a voter's view of the backup.
+func readBackup(ctx context.Context, c *discovery.Cluster, node string) (*edgereelv1.GetBackupResponse, error) {
+	ctx, cancel := context.WithTimeout(ctx, responseTimeout)
+	defer cancel()
+	caller, err := c.Client.Node(node, c.Token)
+	if err != nil {
+		return nil, err
+	}
+	res, err := caller.GetBackup(ctx, &edgereelv1.GetBackupRequest{})
+	switch client.CodeOf(err) {
+	case "unknown_procedure":
+		return &edgereelv1.GetBackupResponse{}, nil // v0.2.0 makes no backups
+	case "not_here":
+		return nil, nil // an edge
+	}
+	return res, err
+}
+
+// Notes returns the ages of the backup and its drill, or advice if they are not set up.
+// They are not problems of the running cluster, which Diagnose reports.
+func Notes(nodes []Node) []finding.Finding { return reviewBackup(nodes).notes }
+
+func (c *cluster) backup() { c.found = append(c.found, reviewBackup(c.nodes).problems...) }
+
+// backupReview combines the voters' views. Each voter reports what it last read in the
+// target, so the newest value counts.
+type backupReview struct {
+	groups           map[uint32]*edgereelv1.BackupGroup
+	drill, passed    *edgereelv1.BackupDrill
+	clocksMS         []int64
+	reportersByError map[string][]string
+	problems, notes  []finding.Finding
+}
+
+func reviewBackup(nodes []Node) *backupReview {
+	r := &backupReview{groups: map[uint32]*edgereelv1.BackupGroup{}, reportersByError: map[string][]string{}}
+	var without []string
+	for _, n := range nodes {
+		switch {
+		case n.BackupErr != nil:
+			r.problems = append(r.problems, finding.Warn("backup on "+n.Name, "not checked: "+n.BackupErr.Error(), "run `edgereel doctor` again"))
+		case n.Backup.GetConfigured():
+			r.add(n.Name, n.Backup)
+		case n.Backup != nil:
+			without = append(without, n.Name)
+		}
+	}
+	const configure = "set backup.target and backup.recipients on every voter, which needs a release after v0.2.0; see docs/backup.md"
+	if len(r.clocksMS) == 0 {
+		if len(without) > 0 {
+			r.notes = append(r.notes, finding.Warn("backup", "none is configured: if all voters' disks are lost, so is the ledger", configure))
+		}
+		return r
+	}
+	r.judgeBackup()
+	r.judgeDrill()
+	for _, text := range slices.Sorted(maps.Keys(r.reportersByError)) {
+		r.problems = append(r.problems, finding.Warn("backup target", "reported by "+strings.Join(r.reportersByError[text], ", ")+": "+text, checkTarget))
+	}
+	if len(without) > 0 {
+		r.problems = append(r.problems, finding.Warn("backup", "it is not configured on "+strings.Join(without, ", ")+", so it can stop after a failover", configure))
+	}
+	return r
+}
+
+func (r *backupReview) add(node string, view *edgereelv1.GetBackupResponse) {
+	r.clocksMS = append(r.clocksMS, view.GetNowMs())
+	failed := false // one error per node is enough, because the groups share a target
+	for _, g := range view.GetGroups() {
+		if g.GetRestorePointMs() >= r.groups[g.GetGroup()].GetRestorePointMs() {
+			r.groups[g.GetGroup()] = g
+		}
+		if text := g.GetLastError(); text != "" && !failed {
+			r.reportersByError[text], failed = append(r.reportersByError[text], node), true
+		}
+	}
+	if d := view.GetLastDrill(); d.GetFinishedMs() > r.drill.GetFinishedMs() {
+		r.drill = d
+	}
+	if d := view.GetLastPassedDrill(); d.GetFinishedMs() > r.passed.GetFinishedMs() {
+		r.passed = d
+	}
+}
+
+// age uses the median of the voters' clocks, so that one wrong clock does not matter.
+func (r *backupReview) age(timeMS int64) time.Duration {
+	nowMS := slices.Sorted(slices.Values(r.clocksMS))[len(r.clocksMS)/2]
+	return (time.Duration(max(nowMS-timeMS, 0)) * time.Millisecond).Round(time.Second)
+}
+
+func (r *backupReview) judgeBackup() {
+	var oldest *edgereelv1.BackupGroup
+	complete := true
+	for _, g := range r.groups {
+		if oldest == nil || g.GetRestorePointMs() < oldest.GetRestorePointMs() {
+			oldest = g
+		}
+		complete = complete && g.GetHistoryComplete()
+	}
+	const watch = "wait for the upload, and check the voters' logs if this persists"
+	switch pointMS := oldest.GetRestorePointMs(); {
+	case pointMS == 0 && len(r.reportersByError) > 0:
+		r.problems = append(r.problems, finding.Fail("backup", "the voters find none that can be restored", checkTarget))
+	case pointMS == 0:
+		r.notes = append(r.notes, finding.Warn("backup", "the first one is not complete yet", watch))
+	case r.age(pointMS) > backupStale:
+		r.problems = append(r.problems, finding.Fail("backup", fmt.Sprintf("it is %s old: a restore would lose everything since then", r.age(pointMS)), checkTarget))
+	case !complete:
+		r.notes = append(r.notes, finding.Warn("backup", fmt.Sprintf("it is %s old, but lacks old journal segments or game modules", r.age(pointMS)), watch))
+	default:
+		r.notes = append(r.notes, finding.Good("backup", fmt.Sprintf("it is %s old", r.age(pointMS))))
+	}
+}
+
+func (r *backupReview) judgeDrill() {
+	const check = "restore drill"
+	passed := "none has passed"
+	if r.passed != nil {
+		passed = fmt.Sprintf("it last passed %s ago", r.age(r.passed.GetFinishedMs()))
+	}
+	switch {
+	case r.drill == nil:
+		r.notes = append(r.notes, finding.Warn(check, "none has run, so the backup is untested", "schedule it; see docs/backup-schedule.md"))
+	case !r.drill.GetPassed():
+		says := fmt.Sprintf("it failed %s ago with %q; %s", r.age(r.drill.GetFinishedMs()), r.drill.GetFailure(), passed)
+		r.problems = append(r.problems, finding.Fail(check, says, "read its report, fix the cause, run `edgereel backup now`, and repeat the drill"))
+	case r.age(r.drill.GetFinishedMs()) > drillStale:
+		r.problems = append(r.problems, finding.Warn(check, passed, "read the log of edgereel-drill.service or of the drill's CronJob"))
+	default:
+		r.notes = append(r.notes, finding.Good(check, passed))
+	}
+}
