@@ -66,6 +66,10 @@ test("Operations fills its tables from what real nodes tell", async (t) => {
     disks.filter(([, freeGiB]) => Number(freeGiB) > 0).map(([node]) => node),
     names,
   );
+  assert.match(
+    (await cells(page, "Backup")).join("\n"),
+    /^Last backup,[a-z ]+,\d+ s,20.*\nLast passed drill,never run/,
+  );
   assert.match(refusals.join("\n"), /^not_applied,unknown_wallet,[1-9]/m);
   assert.ok(
     events.some(([, , node, about]) => names.includes(node) && /shard \d/.test(about)),

@@ -253,3 +253,32 @@ test("figures go while the next answer hangs", async (t) => {
   t.mock.timers.tick(10_000);
   assert.doesNotMatch(await read(), /\[good\]/);
 });
+
+test("a backup is as old as its oldest shard, by the node that knows most", async () => {
+  const { backupRows } = await load("console/backup");
+  const nowS = 1_900_000_000;
+  const metric = (name, ageS, labels = {}) => ({
+    name: `edgereel_backup_${name}_seconds`,
+    labels,
+    value: String(ageS === null ? 0 : nowS - ageS),
+    boundsX1000000: [],
+    counts: [],
+  });
+  const node = (shardAgesS, drillAgeS, passedAgeS) => ({
+    timeMs: String(nowS * 1000),
+    metrics: [
+      ...shardAgesS.map((ageS, shard) => metric("restore_point", ageS, { shard })),
+      metric("last_drill", drillAgeS),
+      metric("last_passed_drill", passedAgeS),
+    ],
+  });
+  const shown = (...nodes) => backupRows(nodes).map(({ tone, state, age }) => `${tone}: ${state}, ${age}`);
+  assert.deepEqual(shown({ timeMs: "1", metrics: [] }), []);
+  assert.deepEqual(shown(node([2, 4], 7200, 7200), node([null, 900], null, null)), [
+    "good: current, 4 s",
+    "good: recent, 2 h",
+  ]);
+  assert.deepEqual(shown(node([2, 600], 60, 7200)), ["act: stale, 10 min", "act: the last drill failed, 2 h"]);
+  assert.deepEqual(shown(node([2, null], null, null)), ["act: none yet, –", "held: never run, –"]);
+  assert.equal(shown(node([2], 300_000, 300_000))[1], "held: overdue, 3 days");
+});

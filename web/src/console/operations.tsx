@@ -3,6 +3,7 @@ import { clock, count, moment, plural } from "../common/format";
 import { State, Table } from "../common/parts";
 import { usePoll } from "../common/poll";
 import { type Api, groupBy } from "./api";
+import { backupRows } from "./backup";
 import { Chart, chartSpanMS } from "./chart";
 import { Claim, Unproved } from "./claim";
 import { named, quantileMS, rates, total } from "./metrics";
@@ -86,6 +87,19 @@ export function Operations({ api }: { api: Api }) {
           />
         </div>
       </div>
+      <h2>Backup</h2>
+      <Table
+        label="Backup"
+        head={["Event", "State", "#Age", "UTC"]}
+        empty="No node that responded has a backup target. Set backup.target in each voter's node.yaml."
+        rows={backupRows(answers).map((row) => [
+          row.name,
+          row.name,
+          <State tone={row.tone}>{row.state}</State>,
+          row.age,
+          row.time,
+        ])}
+      />
       <h2>Errors</h2>
       <Table
         label="Errors"

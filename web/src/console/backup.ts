@@ -1,0 +1,47 @@
+import { moment } from "../common/format";
+import type { Tone } from "../common/parts";
+import { groupBy } from "./api";
+import { named } from "./metrics";
+import type { GetTelemetryResponse } from "./schema";
+
+// These limits match the Prometheus alerts.
+const backupStaleS = 300;
+const drillStaleS = 50 * 3600;
+
+function age(seconds: number): string {
+  if (seconds < 120) return `${Math.max(0, Math.floor(seconds))} s`;
+  if (seconds < 7200) return `${Math.floor(seconds / 60)} min`;
+  if (seconds < 3 * 86_400) return `${Math.floor(seconds / 3600)} h`;
+  return `${Math.floor(seconds / 86_400)} days`;
+}
+
+/** Describes the backup and its drill, by the nodes' clocks. The result is empty if no node has a target. */
+export function backupRows(answers: GetTelemetryResponse[]) {
+  const shards = groupBy(named(answers, "backup_restore_point_seconds"), (m) => m.labels.shard);
+  if (shards.length === 0) return [];
+  const newest = (metrics: { value: number }[]) => Math.max(0, ...metrics.map((m) => m.value));
+  const clocksMS = answers.map((a) => Number(a.timeMs)).sort((a, b) => a - b);
+  const nowS = (clocksMS[clocksMS.length >> 1] ?? 0) / 1000;
+  const backupS = Math.min(...shards.map(([, all]) => newest(all)));
+  const passedS = newest(named(answers, "backup_last_passed_drill_seconds"));
+
+  const backupState = (): [Tone, string] => {
+    if (backupS === 0) return ["act", "none yet"];
+    if (nowS - backupS > backupStaleS) return ["act", "stale"];
+    const history = groupBy(named(answers, "backup_history_complete"), (m) => m.labels.shard);
+    return history.some(([, all]) => newest(all) === 0) ? ["held", "old history is incomplete"] : ["good", "current"];
+  };
+  const drillState = (): [Tone, string] => {
+    if (newest(named(answers, "backup_last_drill_seconds")) > passedS) return ["act", "the last drill failed"];
+    if (passedS === 0) return ["held", "never run"];
+    return nowS - passedS > drillStaleS ? ["held", "overdue"] : ["good", "recent"];
+  };
+  const row = (name: string, timeS: number, [tone, state]: [Tone, string]) => ({
+    name,
+    tone,
+    state,
+    age: timeS ? age(nowS - timeS) : "–",
+    time: timeS ? moment(timeS * 1000) : "–",
+  });
+  return [row("Last backup", backupS, backupState()), row("Last passed drill", passedS, drillState())];
+}
