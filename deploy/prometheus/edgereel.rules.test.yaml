@@ -406,3 +406,26 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="EdgereelNodeUnreachable", alertstate="firing", cluster="prod", peer="ap", severity="ticket"}', value: 1}
       - {eval_time: 15m, expr: 'ALERTS{alertname="EdgereelNodeUnreachable", alertstate="firing"}'}
+
+  - name: one shard's backup stops for a while, one never starts, and one voter cannot reach the target
+    interval: 1m
+    input_series:
+      - {series: 'edgereel_backup_restore_point_seconds{cluster="current", node="a", shard="1"}', values: '1+60x40'}
+      - {series: 'edgereel_backup_restore_point_seconds{cluster="current", node="b", shard="1"}', values: '0x40'}
+      - {series: 'edgereel_backup_failing{cluster="current", node="a", shard="1"}', values: '1x5 0x35'}
+      - {series: 'edgereel_backup_failing{cluster="current", node="b", shard="1"}', values: '1x40'}
+      - {series: 'edgereel_backup_restore_point_seconds{cluster="stops", node="a", shard="0"}', values: '1+60x40'}
+      - {series: 'edgereel_backup_restore_point_seconds{cluster="stops", node="a", shard="1"}', values: '1x24 1500+60x15'}
+      - {series: 'edgereel_backup_restore_point_seconds{cluster="never", node="a", shard="0"}', values: '1+60x40'}
+      - {series: 'edgereel_backup_restore_point_seconds{cluster="never", node="a", shard="1"}', values: '0x40'}
+    promql_expr_test:
+      - {eval_time: 5m, expr: 'ALERTS{alertname=~"EdgereelBackup.*", alertstate="firing"}'}
+      - eval_time: 10m
+        expr: 'ALERTS{alertname=~"EdgereelBackup.*", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelBackupStale", alertstate="firing", cluster="stops", severity="page"}', value: 1}
+      - eval_time: 35m
+        expr: 'ALERTS{alertname=~"EdgereelBackup.*", alertstate="firing"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelBackupMissing", alertstate="firing", cluster="never", severity="page"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelBackupFailing", alertstate="firing", cluster="current", node="b", severity="ticket"}', value: 1}

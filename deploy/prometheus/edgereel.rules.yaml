@@ -1,4 +1,4 @@
-# Edgereel's alert rules. edgereel.rules.test.yaml tests when each one fires.
+# Edgereel's alert rules. The *.test.yaml files test when each one fires.
 #
 # Each target needs the labels cluster, region and node; see prometheus.yaml. The severity
 # is "page" if someone must act now, and "ticket" if the next working day is soon enough.
@@ -271,6 +271,70 @@ groups:
         annotations:
           summary: "{{ $labels.node }} has found corrupt files on its disk."
           action: "The node repairs corrupt files from other replicas. Test the host's disk and memory, and replace any faulty hardware."
+
+  # Every voter with a backup target reports what it last read there, so the rules take the
+  # newest time. A time of 0 means never. A cluster without a target has no such series.
+  - name: edgereel-backups
+    rules:
+      - record: edgereel:backup_restore_point:seconds
+        expr: min by (cluster) (max by (cluster, shard) (edgereel_backup_restore_point_seconds))
+
+      - alert: EdgereelBackupStale
+        expr: time() - (edgereel:backup_restore_point:seconds > 0) > 300
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "The backup of {{ $labels.cluster }} lacks the last {{ $value | humanizeDuration }}."
+          action: "Run `edgereel doctor` to see the error. Check the target's network, credentials and free space. Play continues, and the backup catches up automatically."
+
+      - alert: EdgereelBackupMissing
+        expr: edgereel:backup_restore_point:seconds == 0
+        for: 15m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.cluster }} has a backup target, but its voters find no backup there that can be restored."
+          action: "Run `edgereel doctor` to see the error. Check that the directory or bucket in `backup.target` exists, and that the voters may read and write it."
+
+      - alert: EdgereelBackupFailing
+        expr: max by (cluster, region, node) (edgereel_backup_failing) > 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.node }} cannot read or write the backup."
+          action: "Run `edgereel doctor` to see the node's error. Fix it even if the backup is current, because this node may have to take over the upload."
+
+      - alert: EdgereelBackupIncomplete
+        expr: min by (cluster) (max by (cluster, shard) (edgereel_backup_history_complete)) == 0
+        for: 1d
+        labels: {severity: ticket}
+        annotations:
+          summary: "The backup of {{ $labels.cluster }} still lacks old journal segments or game modules."
+          action: "The first upload of a long history can take days. Otherwise run `edgereel doctor` to find an unavailable archive or a lost segment."
+
+      - alert: EdgereelDrillFailed
+        expr: max by (cluster) (edgereel_backup_last_drill_seconds) > max by (cluster) (edgereel_backup_last_passed_drill_seconds)
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "The last restore drill of {{ $labels.cluster }} failed, so the backup may be unusable."
+          action: "Read the drill's report, which names the failed check. Fix the cause, run `edgereel backup now`, and repeat the drill."
+
+      - alert: EdgereelDrillStale
+        # A daily drill may be missed once.
+        expr: time() - (max by (cluster) (edgereel_backup_last_passed_drill_seconds) > 0) > 50 * 3600
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "No restore drill of {{ $labels.cluster }} has passed for {{ $value | humanizeDuration }}."
+          action: "Read the log of `edgereel-drill.service` or of the drill's CronJob. A drill that cannot start, or cannot write to the target, records no result."
+
+      - alert: EdgereelDrillNeverRun
+        expr: max by (cluster) (edgereel_backup_last_drill_seconds) == 0
+        for: 26h
+        labels: {severity: ticket}
+        annotations:
+          summary: "The backup of {{ $labels.cluster }} has never been tested."
+          action: "Enable `edgereel-drill.timer` or the chart's CronJob; see `edgereel backup drill --help`."
 
   # A game's counter does not exist until its first increment, which increase() misses.
   # These rules therefore also match new series.

@@ -22,6 +22,7 @@ import (
 const (
 	rulesFile     = "../../deploy/prometheus/edgereel.rules.yaml"
 	rulesTest     = "../../deploy/prometheus/edgereel.rules.test.yaml"
+	daysTest      = "../../deploy/prometheus/edgereel.rules.days.test.yaml"
 	scrapeFile    = "../../deploy/prometheus/prometheus.yaml"
 	dashboardFile = "../../deploy/grafana/edgereel.json"
 	manualPage    = "../../docs/operate.md"
@@ -231,7 +232,7 @@ func TestAlerts_SayWhatToDo(t *testing.T) {
 func TestAlerts_Fire(t *testing.T) {
 	tier.CI(t)
 	// Each alert is seen to fire, and looked for where it must not.
-	var tests struct {
+	var tests, days struct {
 		Tests []struct {
 			Queries []struct {
 				Expr    string
@@ -240,9 +241,10 @@ func TestAlerts_Fire(t *testing.T) {
 		}
 	}
 	readYAML(t, rulesTest, &tests)
+	readYAML(t, daysTest, &days)
 	fires, silent := map[string]bool{}, map[string]bool{}
 	name := regexp.MustCompile(`alertname=~?"([^"]+)"`)
-	for _, one := range tests.Tests {
+	for _, one := range slices.Concat(tests.Tests, days.Tests) {
 		for _, query := range one.Queries {
 			for _, sample := range query.Samples {
 				fires[name.FindStringSubmatch(sample.Labels)[1]] = true
@@ -270,7 +272,7 @@ func TestAlerts_Fire(t *testing.T) {
 	if _, err := os.Stat(scrapeFile); err != nil {
 		t.Fatal(err)
 	}
-	for _, args := range [][]string{{"check", "config", scrapeFile}, {"test", "rules", rulesTest}} {
+	for _, args := range [][]string{{"check", "config", scrapeFile}, {"test", "rules", rulesTest}, {"test", "rules", daysTest}} {
 		command := exec.CommandContext(t.Context(), tool, append(args[:2:2], filepath.Base(args[2]))...)
 		command.Dir = filepath.Dir(args[2])
 		if said, err := command.CombinedOutput(); err != nil {
