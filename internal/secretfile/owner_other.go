@@ -4,5 +4,5 @@ package secretfile
 
 import "io/fs"
 
-// ownerOf reports no owner on platforms without Unix file permissions.
-func ownerOf(fs.FileInfo) (user int, known bool) { return 0, false }
+// OwnerOf reports no owner on platforms without Unix file permissions.
+func OwnerOf(fs.FileInfo) (user int, known bool) { return 0, false }

@@ -7,7 +7,8 @@ import (
 	"syscall"
 )
 
-func ownerOf(info fs.FileInfo) (user int, known bool) {
+// OwnerOf returns the ID of the user who owns a file.
+func OwnerOf(info fs.FileInfo) (user int, known bool) {
 	stat, ok := info.Sys().(*syscall.Stat_t)
 	if !ok {
 		return 0, false

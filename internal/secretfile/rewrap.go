@@ -56,12 +56,12 @@ func replaceable(path string) error {
 	if !info.Mode().IsRegular() {
 		return fmt.Errorf("%s is a link or a directory, and its target would not be rewrapped: name the file itself", path)
 	}
-	if owner, known := ownerOf(info); known && owner != os.Geteuid() {
+	if owner, known := OwnerOf(info); known && owner != os.Geteuid() {
 		return fmt.Errorf("%s belongs to user %d, who could not read it afterwards: give it to the node's user, and run this as that user", path, owner)
 	}
 	// Reject a group-readable file. Its replacement would have mode 0600, so members
 	// of the group would lose access.
-	if _, known := ownerOf(info); known && info.Mode().Perm()&0o040 != 0 {
+	if _, known := OwnerOf(info); known && info.Mode().Perm()&0o040 != 0 {
 		return fmt.Errorf("the group of %s could not read it afterwards: give it to the node's user with chmod 600, and run this as that user", path)
 	}
 	return nil

@@ -52,7 +52,7 @@ func readPrivate(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err //nolint:wrapcheck // as above
 	}
-	owner, known := ownerOf(info)
+	owner, known := OwnerOf(info)
 	if known {
 		err = check(path, info.Mode().Perm(), owner, os.Geteuid())
 	}

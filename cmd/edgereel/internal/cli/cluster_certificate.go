@@ -72,6 +72,7 @@ func (c *clusterCertificate) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
+	warnOfOtherOwner(std.err, filepath.Dir(cfg.Identity.Key))
 	report := certificateReport{1, cfg.Cluster, cfg.Node, cfg.Identity.Cert, now.Add(life).UnixMilli(), kept}
 	if c.JSON {
 		return printJSON(std.out, report)

@@ -89,6 +89,7 @@ func (r *clusterRecover) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
+	defer warnOfOtherOwner(std.err, cfg.Data)
 	opts := node.RecoverOptions{From: r.From, AllowMissing: r.AllowMissing}
 	remains, err := node.RemainsFrom(cfg, opts)
 	resume := r.To != "" && errors.Is(err, node.ErrRecoveryInterrupted)
@@ -171,12 +172,16 @@ func (r *clusterRecover) print(out io.Writer, report *recoverReport) error {
 	report.printLosses(out)
 	_, err := fmt.Fprintf(out, `
 %[1]s is now the only voter of cluster %[2]s. The old data is in %[3]s.
-Next:
+Next, on this host and as the node's user:
   1. Write "cluster: %[2]s" into %[4]s
-  2. Issue its certificate on the host that has the CA directory DIR, then start it:
+  2. Copy the CA directory here as DIR, with wrap-key.txt and cluster.json next to
+     it. Issue a certificate and a token, then start the node:
        edgereel cluster certificate --config %[4]s --authority DIR --new-authority
+       edgereel cluster token NAME --role operator,auditor,admin,studio --config %[4]s --into DIR/../cluster.json
+       cp DIR/ca.pem DIR/../cluster-ca.pem
        edgereel node --config %[4]s
-  3. Issue new tokens for all clients: edgereel cluster token --help
+Then, on the administrator's machine:
+  3. Move those files back, and issue all clients new tokens: edgereel cluster token --help
   4. Join the other nodes with empty data directories: edgereel cluster invite --help
      Without keys.authority, give each the new cluster id and a certificate, and run:
        edgereel cluster join --config FILE

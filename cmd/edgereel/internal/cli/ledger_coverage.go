@@ -43,7 +43,7 @@ func coverageLines(c verify.Coverage) (lines []string) {
 	for _, lost := range c.WrittenOff {
 		add(true, "not checked: sequences %d to %d, which were lost and written off", lost.FromSeq, lost.ToSeq)
 	}
-	add(lateStart || len(c.WrittenOff) > 0, "not proved: that hashes, balances, prices and transaction ids agree with the sequences that were skipped")
+	add(lateStart || len(c.WrittenOff) > 0, "not proved: that hashes, balances, prices, approvals and transaction ids agree with the sequences that were skipped")
 	add(c.StepsNotReplayed > 0, "not replayed: %d steps of sessions that were opened in or before the skipped sequences", c.StepsNotReplayed)
 	add(c.SeedOrderUnknown > 0, "not known: whether %d sessions committed to their server seed in advance", c.SeedOrderUnknown)
 	return lines
