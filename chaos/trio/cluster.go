@@ -39,6 +39,7 @@ type ClusterConfig struct {
 // that Stop and Start update c.nodes.
 type Cluster struct {
 	cfg     ClusterConfig
+	backup  config.Backup
 	dir     string
 	members []member
 	nodes   []*running
@@ -52,14 +53,18 @@ type running struct {
 }
 
 // New starts three nodes and waits until every shard has a responsive leader.
-func New(ctx context.Context, cfg ClusterConfig) (_ *Cluster, err error) {
+func New(ctx context.Context, cfg ClusterConfig) (*Cluster, error) {
+	return newCluster(ctx, cfg, config.Backup{})
+}
+
+func newCluster(ctx context.Context, cfg ClusterConfig, backup config.Backup) (_ *Cluster, err error) {
 	if cfg.Shards < 1 {
 		return nil, errors.New("a cluster needs at least one shard")
 	}
 	if cfg.Log == nil {
 		cfg.Log = io.Discard
 	}
-	c := &Cluster{cfg: cfg, nodes: make([]*running, len(regions))}
+	c := &Cluster{cfg: cfg, backup: backup, nodes: make([]*running, len(regions))}
 	if c.dir, err = os.MkdirTemp(cfg.Parent, "edgereel-bench-*"); err != nil {
 		return nil, fmt.Errorf("create a directory for the nodes: %w", err)
 	}

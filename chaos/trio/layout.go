@@ -34,6 +34,7 @@ func (c *Cluster) layout() error {
 			Limits:    config.Limits{RTPMargin: "0.1"}, // a wide margin makes release checks fast
 			Operators: []config.Operator{{ID: operatorName, Jurisdiction: "demo"}},
 			Storage:   config.Storage{Log: c.cfg.Store},
+			Backup:    c.backup,
 		}
 		for _, other := range c.members {
 			if other.name != m.name && c.cfg.RTT > 0 {

@@ -85,7 +85,7 @@ func Wallets(ctx context.Context, cfg WalletsConfig) (_ *WalletsReport, err erro
 }
 
 func (c *Cluster) measureWallets(ctx context.Context, cfg *WalletsConfig, r *WalletsReport) error {
-	if _, err := c.fill(ctx, cfg, 0, cfg.FewWallets); err != nil {
+	if _, err := c.fill(ctx, cfg, 0, cfg.FewWallets, (*benchClient).open); err != nil {
 		return err
 	}
 	workload := newWorkload(c, cfg)
@@ -94,7 +94,7 @@ func (c *Cluster) measureWallets(ctx context.Context, cfg *WalletsConfig, r *Wal
 		return err
 	}
 	before := collectedHeap()
-	if r.FillPerS, err = c.fill(ctx, cfg, cfg.FewWallets, cfg.Wallets); err != nil {
+	if r.FillPerS, err = c.fill(ctx, cfg, cfg.FewWallets, cfg.Wallets, (*benchClient).open); err != nil {
 		return err
 	}
 	added := float64(collectedHeap()) - float64(before)
@@ -125,7 +125,7 @@ func collectedHeap() uint64 {
 }
 
 // fill opens the wallets numbered in [from, to) and returns the rate per second.
-func (c *Cluster) fill(ctx context.Context, cfg *WalletsConfig, from, to int) (perS float64, err error) {
+func (c *Cluster) fill(ctx context.Context, cfg *WalletsConfig, from, to int, open func(*benchClient, context.Context) error) (perS float64, err error) {
 	var next atomic.Int64
 	next.Store(int64(from))
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -140,7 +140,7 @@ func (c *Cluster) fill(ctx context.Context, cfg *WalletsConfig, from, to int) (p
 					return
 				}
 				s := &benchClient{cluster: c, shard: 1, id: walletID(1, uint64(n))}
-				if err := s.open(ctx); err != nil {
+				if err := open(s, ctx); err != nil {
 					cancel(err)
 				}
 				if step := int64(max(to/20, 1)); (n+1)%step == 0 {

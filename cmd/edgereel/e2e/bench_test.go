@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"os"
 	"os/exec"
+	"runtime"
 	"testing"
 
 	"github.com/edgereel/edgereel/internal/testkit/tier"
@@ -65,5 +66,20 @@ func TestBench_Failover(t *testing.T) {
 	bench(t, &r, "failover", "--kills", "1", "--how", "cut", "--rtt", "4", "--players", "3")
 	if r.Schema != 1 || r.Kills != 1 || len(r.Each) != 1 || r.MedianMS <= 0 || r.MaxMS < r.MedianMS || r.Verified < 1 {
 		t.Errorf("%+v", r)
+	}
+}
+
+func TestBench_Backup(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	var r struct{ Sizes []map[string]float64 }
+	bench(t, &r, "backup", "--wallets", "3000", "--clients", "32", "--pairs", "2", "--seconds", "0.5")
+	if len(r.Sizes) != 1 || r.Sizes[0]["wallets"] != 3000 || r.Sizes[0]["serving_ms"] <= r.Sizes[0]["restore_ms"] {
+		t.Fatalf("%+v", r)
+	}
+	for name, value := range r.Sizes[0] {
+		if value <= 0 && runtime.GOOS == "linux" {
+			t.Errorf("%s was not measured", name)
+		}
 	}
 }

@@ -1,6 +1,6 @@
-// Package bench implements three benchmarks: sandbox overhead (Wasm), complete rounds
-// over the network (Spins), and the delay that players see when a leader fails
-// (Failover).
+// Package bench implements four benchmarks: sandbox overhead (Wasm), complete rounds
+// over the network (Spins), the delay that players see when a leader fails (Failover),
+// and the cost of a backup and its restore (Backup).
 //
 // Wasm's ratios are more reliable than its absolute times. It alternates between
 // workloads every few milliseconds and reports medians, so that a busy machine affects

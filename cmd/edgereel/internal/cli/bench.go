@@ -17,6 +17,7 @@ type benchGroup struct {
 	Spins     benchSpins     `cmd:"" help:"Measure complete rounds against three node processes."`
 	Failover  benchFailover  `cmd:"" help:"Measure how long players wait when a leader fails."`
 	Wallets   benchWallets   `cmd:"" help:"Measure a shard with millions of wallets."`
+	Backup    benchBackup    `cmd:"" help:"Measure the cost of the backup, and a restore."`
 }
 
 type benchWasm struct {

@@ -102,6 +102,7 @@ func jsonOutputs() []jsonOutput {
 		{"studio keys new", "", studio, "KeysNewReport"},
 		{"bench consensus", "Each cluster benchmark fails and prints no JSON if the ledger does not match the acknowledged operations.", "chaos/trio", "ConsensusReport"},
 		{"bench wallets", "", "chaos/trio", "WalletsReport"},
+		{"bench backup", "", bench, "BackupReport"},
 		{"bench spins", "", bench, "SpinsReport"},
 		{"bench failover", "", bench, "FailoverReport"},
 		{"bench wasm", "Times are CPU time.", bench, "Report"},
