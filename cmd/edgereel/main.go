@@ -5,6 +5,10 @@ import (
 	"context"
 	"os"
 
+	// The container image has no CA certificates, which an S3 target needs. These are used
+	// only if the system has none.
+	_ "golang.org/x/crypto/x509roots/fallback"
+
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/cli"
 )
 
