@@ -59,7 +59,7 @@ archive() {
 package() {
 	local root="$work/debian-$2" script
 	install -D -m 755 "$1/edgereel" "$root/usr/bin/edgereel"
-	install -D -m 644 "$1/systemd/edgereel.service" "$root/usr/lib/systemd/system/edgereel.service"
+	install -D -m 644 -t "$root/usr/lib/systemd/system" "$1"/systemd/*
 	install -D -m 644 "$1/LICENSE" "$root/usr/share/doc/edgereel/copyright"
 	install -m 644 "$1/NOTICES" "$root/usr/share/doc/edgereel/"
 	mkdir "$root/DEBIAN"
@@ -91,8 +91,8 @@ for architecture; do
 	mkdir -p "$folder/systemd" "$folder/image"
 	build "$architecture" "$folder/edgereel"
 	chmod 755 "$folder/edgereel"
-	install -m 644 "$work/source/LICENSE" "$work/NOTICES" "$work/source/deploy/compose.yaml" "$folder/"
-	install -m 644 "$work/source/deploy/systemd/edgereel.service" "$folder/systemd/"
+	install -m 644 "$work/source/LICENSE" "$work/NOTICES" "$work"/source/deploy/compose*.yaml "$folder/"
+	install -m 644 "$work"/source/deploy/systemd/* "$folder/systemd/"
 	install -m 644 "$work/source/deploy/image/Containerfile" "$folder/image/"
 	(cd "$work/source/deploy" && find helm/edgereel -type f -exec install -D -m 644 {} "$folder/{}" \;)
 	archive "$folder" "dist/$name.tar.gz"

@@ -43,6 +43,7 @@ func TestChart(t *testing.T) {
 	k.run(t, `kubectl label namespace default pod-security.kubernetes.io/enforce=restricted
 		kubectl create serviceaccount edgereel`)
 	t.Run("values", k.testValues)
+	t.Run("backup", k.testBackup)
 	t.Run("defects", k.testDefects)
 	t.Run("play", func(t *testing.T) { playOnPods(t, bin, filepath.Join(k.home, "prod"), installed) })
 }

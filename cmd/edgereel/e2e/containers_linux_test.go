@@ -58,6 +58,10 @@ func newSite(t *testing.T, addressOf func(s *site, node, planned string) string)
 	}
 	s.sh(shellBlock.FindStringSubmatch(begin)[1])
 	s.sh(`for file in prod/nodes/*/node.yaml; do echo 'limits: {rtp_margin: "0.1"}' >>"$file"; done`) // a push is checked in seconds
+	s.sh(`mkdir -p backups; edgereel backup keygen --out backup-key.txt
+for file in prod/nodes/*/node.yaml; do
+	echo "backup: {target: {url: /var/backups/edgereel}, recipients: [$(grep -o 'age1[a-z0-9]*' backup-key.txt)]}" >>"$file"
+done`)
 	s.admin.env = append(s.admin.env, "EDGEREEL_CLUSTER="+filepath.Join(s.admin.home, "prod", "cluster.json"))
 	for _, b := range shellBlock.FindAllStringSubmatch(manualSection(t, "Run as a service"), -1) {
 		s.blocks = append(s.blocks, b[1])
@@ -143,6 +147,8 @@ func cached(t *testing.T, names ...string) string {
 	return path
 }
 
+const drillPassed = "edgereel doctor | grep '^fine *restore drill'"
+
 // The compose file runs three regions from the image, and their ledger outlives the containers.
 func TestLong_Compose(t *testing.T) {
 	s := newSite(t, func(_ *site, _, planned string) string { return planned })
@@ -163,8 +169,13 @@ services: {eu-west-1: *limits, us-east-1: *limits, ap-south-1: *limits}
 	s.playAndPush()
 	s.sh("podman kill edgereel-eu-west-1-1; edgereel play --game comet-spins --rounds 20 --history h.jsonl")
 	s.sh(again + " down")
+	s.admin.env = append(s.admin.env, "BACKUP_DIR="+filepath.Join(s.admin.home, "backups"))
+	again += " -f compose.backup.yaml"
 	s.sh(again + " up --detach --no-build --pull never")
 	s.await("edgereel ledger verify --history h.jsonl", logs)
+	s.await("edgereel backup now", logs)
+	s.sh("cp backup-key.txt edgereel-1.0.0-linux-amd64; " + again + " run --rm -T drill")
+	s.await(drillPassed, "edgereel doctor")
 }
 
 // The Debian package runs three hosts under a real systemd, with all that the unit forbids.
@@ -176,8 +187,8 @@ func TestLong_Service(t *testing.T) {
 		ip := fmt.Sprint("192.0.2.", 11+len(nodes))
 		nodes = append(nodes, node)
 		// systemd needs SYS_ADMIN to give a service the mounts and limits that its unit asks for.
-		s.sh(fmt.Sprintf(`podman run --detach --name %s --systemd always --cap-add SYS_ADMIN --network ns:/proc/%d/ns/net \
-			--volume "$HOME:/admin:ro" --rootfs %s:O /lib/systemd/systemd`, node, s.hub.connect(ip).holder.pid(), debian))
+		s.sh(fmt.Sprintf(`mkdir -p -m 777 backups; podman run --detach --name %s --systemd always --cap-add SYS_ADMIN --network ns:/proc/%d/ns/net \
+			--volume "$HOME:/admin:ro" --volume "$HOME/backups:/var/backups/edgereel" --rootfs %s:O /lib/systemd/systemd`, node, s.hub.connect(ip).holder.pid(), debian))
 		return ip + ":7443"
 	})
 	on := func(node, script string) string {
@@ -208,5 +219,12 @@ func TestLong_Service(t *testing.T) {
 		s.sh(on(node, "systemctl restart edgereel"))
 	}
 	s.await("edgereel ledger verify --history h.jsonl", journal)
+
+	guide := shellBlock.FindStringSubmatch(string(readFile(t, filepath.Join("..", "..", "..", "docs", "backup-schedule.md"))))[1]
+	guide = regexp.MustCompile(`s3://\S+`).ReplaceAllString(strings.ReplaceAll(guide, "sudo ", ""), "/var/backups/edgereel")
+	s.await("edgereel backup now", journal)
+	s.sh(on(nodes[0], `trap "journalctl --unit edgereel-drill" EXIT; cp /admin/backup-key.txt .`+"\n"+guide+
+		"systemctl start edgereel-drill; systemctl is-active edgereel-drill.timer; grep schema /var/lib/edgereel-drill/report.json"))
+	s.await(drillPassed, "edgereel doctor")
 	s.sh(on(nodes[0], "apt-get -y purge edgereel; test -s /var/lib/edgereel/data/node.db; test -z \"$(pidof edgereel)\""))
 }

@@ -93,7 +93,7 @@ func TestPackages(t *testing.T) {
 		t.Errorf("docs/operate.md names %q, want an archive and a package", slices.Sorted(maps.Keys(named)))
 	}
 	files := in(t, filepath.Join(dir, "dist"), "tar", "-tf", "edgereel-1.0.0-linux-amd64.tar.gz")
-	for _, name := range []string{"edgereel", "LICENSE", "NOTICES", "compose.yaml", "image/Containerfile", "systemd/edgereel.service", "helm/edgereel/Chart.yaml"} {
+	for _, name := range []string{"edgereel", "LICENSE", "NOTICES", "compose.yaml", "compose.backup.yaml", "image/Containerfile", "systemd/edgereel.service", "helm/edgereel/Chart.yaml"} {
 		if !strings.Contains(files, "edgereel-1.0.0-linux-amd64/"+name+"\n") {
 			t.Errorf("the archive has no %s:\n%s", name, files)
 		}
@@ -101,7 +101,10 @@ func TestPackages(t *testing.T) {
 	deb := filepath.Join(dir, "dist", "edgereel_1.0.0_amd64.deb")
 	unpacked := t.TempDir()
 	in(t, dir, "dpkg-deb", "--raw-extract", deb, unpacked)
-	for _, name := range []string{"usr/bin/edgereel", "usr/lib/systemd/system/edgereel.service", "usr/share/doc/edgereel/copyright"} {
+	for _, name := range []string{
+		"usr/bin/edgereel", "usr/lib/systemd/system/edgereel.service", "usr/share/doc/edgereel/copyright",
+		"usr/lib/systemd/system/edgereel-drill.service", "usr/lib/systemd/system/edgereel-drill.timer",
+	} {
 		if _, err := os.Stat(filepath.Join(unpacked, name)); err != nil {
 			t.Errorf("the package: %v", err)
 		}

@@ -45,6 +45,29 @@ service:
   # Additional annotations by node name: {eu-west-1: {KEY: VALUE}}.
   nodeAnnotations: {}
 
+# The target and the recipients come from the plan; see docs/backup-schedule.md.
+backup:
+  # A Secret with the target's credentials_file and ca_file. Voters and the drill mount it at
+  # /etc/edgereel-backup.
+  secret: ""
+  # NetworkPolicy `to` entries for the target's port. An empty list allows any address.
+  egressTo: []
+  drill:
+    # A Secret with the backup's private key as backup-key.txt. It enables the CronJob, so
+    # set it in one region only.
+    identitySecret: ""
+    # In UTC. The alerts expect a drill every day.
+    schedule: "0 3 * * *"
+    timeoutSeconds: 43200
+    resources: {cpu: "2", memory: 8Gi}
+    # Space on the pod's host for the restored ledger.
+    scratchSize: 20Gi
+    # Additional flags of `edgereel backup drill`, such as --signer=HEX or --json.
+    args: []
+    nodeSelector: {}
+    tolerations: []
+    env: []
+
 networkPolicy:
   # NetworkPolicy `from` entries for port 7444, which serves metrics without authentication.
   # An empty list denies all access.

@@ -93,20 +93,26 @@ func TestDeploy_SystemdTakesTheUnit(t *testing.T) {
 	if err != nil {
 		t.Skip("there is no systemd-analyze")
 	}
-	// The program that it names is not installed here.
-	text := strings.ReplaceAll(readPage(t, deployed, "systemd", "edgereel.service"), "=/usr/bin/edgereel", "=/bin/true")
-	file := filepath.Join(t.TempDir(), "edgereel.service")
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
+	dir := t.TempDir()
+	var files []string
+	for _, name := range []string{"edgereel.service", "edgereel-drill.service", "edgereel-drill.timer"} {
+		// The program that it names is not installed here.
+		text := strings.ReplaceAll(readPage(t, deployed, "systemd", name), "=/usr/bin/edgereel", "=/bin/true")
+		files = append(files, filepath.Join(dir, name))
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
 	}
-	out, err := exec.CommandContext(t.Context(), analyze, "verify", file).CombinedOutput()
-	if err != nil || strings.Contains(string(out), "edgereel.service") {
+	out, err := exec.CommandContext(t.Context(), analyze, append([]string{"verify"}, files...)...).CombinedOutput()
+	if err != nil || strings.Contains(string(out), "edgereel") {
 		t.Errorf("verify: %v\n%s", err, out)
 	}
-	// 20 is an exposure of 2.0, of 10.
-	out, err = exec.CommandContext(t.Context(), analyze, "security", "--offline=true", "--threshold=20", "--no-pager", file).CombinedOutput()
-	if err != nil {
-		t.Errorf("security: %v\n%s", err, out)
+	for _, service := range files[:2] {
+		// 20 is an exposure of 2.0, of 10.
+		out, err = exec.CommandContext(t.Context(), analyze, "security", "--offline=true", "--threshold=20", "--no-pager", service).CombinedOutput()
+		if err != nil {
+			t.Errorf("security: %v\n%s", err, out)
+		}
 	}
 }
 

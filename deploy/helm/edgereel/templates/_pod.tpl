@@ -1,8 +1,5 @@
-{{/*
-The pod specification that voters and edges share. "root" is the chart's context, "values"
-is the role's values, and "nodes" lists the nodes that the pod may run.
-*/}}
-{{- define "edgereel.pod" -}}
+{{/* The settings of every pod. "root" is the chart's context, and "values" is the role's values. */}}
+{{- define "edgereel.podSettings" -}}
 serviceAccountName: {{ .root.Release.Name }}
 automountServiceAccountToken: false
 {{- /* The variables for a Service named edgereel-... could be mistaken for node.yaml overrides. */}}
@@ -25,6 +22,14 @@ securityContext:
   {{- /* Otherwise each start makes the keys on the volume group-readable, and the node rejects them. */}}
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: {type: RuntimeDefault}
+{{- end -}}
+
+{{/*
+The pod specification that voters and edges share. Besides "root" and "values", it takes
+"nodes", which lists the nodes that the pod may run, and for a voter "backupSecret".
+*/}}
+{{- define "edgereel.pod" -}}
+{{ include "edgereel.podSettings" . }}
 containers:
   - name: node
     image: {{ quote .root.Values.image }}
@@ -63,7 +68,14 @@ containers:
       {{- range .nodes }}
       - {name: {{ .name }}, mountPath: /etc/edgereel/{{ .pod }}, readOnly: true}
       {{- end }}
+      {{- if .backupSecret }}
+      - {name: backup, mountPath: /etc/edgereel-backup, readOnly: true}
+      {{- end }}
 volumes:
+  {{- /* A voter must start even if this Secret is missing. */}}
+  {{- with .backupSecret }}
+  - {name: backup, secret: {secretName: {{ quote . }}, defaultMode: 288, optional: true}}
+  {{- end }}
   - {name: tmp, emptyDir: {}}
   {{- /* Mount every file of each Secret. 288 is the mode 0440. */}}
   {{- range .nodes }}

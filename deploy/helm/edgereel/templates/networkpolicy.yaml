@@ -23,3 +23,18 @@ spec:
     {{- range .Values.networkPolicy.egress }}
     - {{ toJson . }}
     {{- end }}
+{{- $backup := include "edgereel.backup" . | fromJson }}
+{{- if and $backup (include "edgereel.region" . | fromJson).voters }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ .Release.Name }}-backup
+  labels: {{- include "edgereel.labels" . | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels: {{- include "edgereel.labels" . | nindent 6 }}
+      app.kubernetes.io/component: voter
+  policyTypes: [Egress]
+  egress: {{- include "edgereel.backupEgress" $backup | nindent 4 }}
+{{- end }}
