@@ -129,7 +129,7 @@ func runSelf(ctx context.Context, dir string, args ...string) (peakBytes int64, 
 			peakBytes = max(peakBytes, peakResidentBytes(cmd.Process.Pid))
 		case err := <-exited:
 			if err != nil {
-				err = fmt.Errorf("edgereel %s: %w: %s", strings.Join(args, " "), err, output.Bytes()[max(0, output.Len()-2000):])
+				err = fmt.Errorf("run %q: %w: %s", strings.Join(args, " "), err, output.Bytes()[max(0, output.Len()-2000):])
 			}
 			return peakBytes, err
 		}

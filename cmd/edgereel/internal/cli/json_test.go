@@ -100,7 +100,7 @@ func outputs() map[string]any {
 			[]string{"version.txt", "findings.json", "nodes/eu-west-1/status.json"},
 			[]string{"the status of us-east-1: no response from 10.0.2.10:7443"},
 		},
-		"doctor": &doctorReport{Schema: 1, Findings: []finding.Finding{{
+		"doctor": &doctorReport{Schema: 1, Notes: []finding.Finding{}, Findings: []finding.Finding{{
 			Check: "node us-east-1", State: finding.Failed, Says: "its host is up, but no process listens at 10.0.2.10:7443",
 			Do: "start the node; the end of its log shows why it exited",
 		}}},
