@@ -16,8 +16,8 @@ func CertifiesVoter(cert *x509.Certificate) bool {
 	return slices.Contains(cert.Subject.OrganizationalUnit, unitVoter)
 }
 
-// RestrictsEdges reports whether a CA belongs to a cluster that has never trusted its
-// edges. It is false for the CA of a cluster that v0.2.0 or earlier created.
+// RestrictsEdges reports whether a CA was created for a cluster that gives edges fewer
+// rights than voters. It is false for a CA that v0.2.0 or earlier created.
 func RestrictsEdges(ca *x509.Certificate) bool {
 	return slices.Contains(ca.Subject.OrganizationalUnit, unitRestrictsEdges)
 }

@@ -100,14 +100,7 @@ func TestProtocol(t *testing.T) {
 	if len(rules) == 0 {
 		t.Fatalf("%s has no rules", name)
 	}
-	tests := map[string]bool{}
-	for file, content := range files {
-		if strings.HasSuffix(file, "_test.go") {
-			for _, found := range testDefined.FindAllSubmatch(content, -1) {
-				tests[string(found[1])] = true
-			}
-		}
-	}
+	tests := definedTests(files)
 	for i, at := range rules {
 		end := len(page)
 		if i+1 < len(rules) {
@@ -135,4 +128,16 @@ func TestProtocol(t *testing.T) {
 			}
 		}
 	}
+}
+
+func definedTests(files map[string][]byte) map[string]bool {
+	tests := map[string]bool{}
+	for file, content := range files {
+		if strings.HasSuffix(file, "_test.go") {
+			for _, found := range testDefined.FindAllSubmatch(content, -1) {
+				tests[string(found[1])] = true
+			}
+		}
+	}
+	return tests
 }
