@@ -89,7 +89,7 @@ func (m meshPeer) admits(ctx context.Context, voter, name string, body []byte) b
 	}
 	_, err := m.rpc.Call(ctx, voter, name, body)
 	failed, _ := errors.AsType[*transport.CallError](err)
-	return err == nil || failed.Answered && failed.Code != access.CodeForbidden && failed.Code != transport.CodeNoHandler
+	return err == nil || failed.Answered && failed.Code != transport.CodeForbidden && failed.Code != transport.CodeNoHandler
 }
 
 func TestMesh_EveryProtocolAndMethodAgainstEveryIdentity(t *testing.T) {
@@ -251,8 +251,12 @@ func TestEdge_HasNoMoreRightsThanItsCallers(t *testing.T) {
 			t.Errorf("a player's token reads %v %s", &page, code)
 		}
 		for _, procedure := range api.Procedures() {
-			for text, want := range map[string]string{"": "token_missing", anna: "wrong_role"} {
-				if got := call(relay.Method, procedure.Path, text, relay.NewRequest(procedure.Path), &edgereelv1.RelayedMessage{}); got != want && got != "not_here" && got != "unknown_procedure" {
+			refusals := map[string]string{"": "token_missing", anna: "wrong_role"}
+			if slices.Contains(procedure.Roles, token.RolePlayer) {
+				refusals[anna] = "wrong_wallet"
+			}
+			for text, want := range refusals {
+				if got := call(relay.Method, procedure.Path, text, relay.NewRequest(procedure.Path), &edgereelv1.RelayedMessage{}); got != want && got != "not_here" {
 					t.Errorf("relayed %s: got %q, want %q", procedure.Path, got, want)
 				}
 			}

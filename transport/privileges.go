@@ -22,6 +22,10 @@ func RestrictsEdges(ca *x509.Certificate) bool {
 	return slices.Contains(ca.Subject.OrganizationalUnit, unitRestrictsEdges)
 }
 
+// CodeForbidden is the error code of a call that a policy denies. It must differ from
+// [CodeNoHandler], which makes callers skip checks that an earlier release lacks.
+const CodeForbidden = "forbidden"
+
 // PeerPolicy decides what verified mesh peers may do. Its methods must not block.
 type PeerPolicy interface {
 	// Verified is called with the peer's certificate for every new mesh connection,

@@ -17,7 +17,7 @@ import (
 // ServeRelayed serves a public call that an edge has relayed, as if its caller had sent
 // it to this node. It passes each response message to send.
 func (g *Gateway) ServeRelayed(ctx context.Context, head *edgereelv1.Forwarded, request proto.Message, send func(any) error) error {
-	if !isRelayed(head.GetProcedure()) {
+	if isLocal(head.GetProcedure()) {
 		return notFromEdge(head.GetProcedure())
 	}
 	return g.serveBehindEdge(ctx, head, head.GetProcedure(), nil, &decodedStream{request: request, send: send})

@@ -57,8 +57,12 @@ func isRelayed(path string) bool {
 			return false
 		}
 	}
+	return !isLocal(path)
+}
+
+func isLocal(path string) bool {
 	service, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
-	return !slices.Contains(localProcedures, path) && !slices.Contains(localProcedures, service)
+	return slices.Contains(localProcedures, path) || slices.Contains(localProcedures, service)
 }
 
 // Relay passes an edge's calls on to the voters.

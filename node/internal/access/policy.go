@@ -13,11 +13,6 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// CodeForbidden is the error code of a denied mesh call. It must differ from
-// [transport.CodeNoHandler], which makes callers skip checks that an earlier release
-// lacks.
-const CodeForbidden = "forbidden"
-
 // Policy knows which nodes are voters, and applies the table. It is safe for concurrent
 // use.
 type Policy struct {
@@ -84,5 +79,5 @@ func (p *Policy) Allow(peer transport.Identity, name string) error {
 
 // Forbidden returns the error for a node that asks for more than it may.
 func Forbidden(node, what string) error {
-	return &transport.CodeError{Code: CodeForbidden, Err: fmt.Errorf("%s is not known as a voter and may not use %s", node, what)}
+	return &transport.CodeError{Code: transport.CodeForbidden, Err: fmt.Errorf("%s is not known as a voter and may not use %s", node, what)}
 }
