@@ -58,7 +58,7 @@ func (s *BackupSize) restore(ctx context.Context, dir string, source *trio.Popul
 			stop(err)
 		})
 	}
-	err = awaitServing(ctx, filepath.Join(dir, "restored", "cluster.json"), &edgereelv1.OpenWalletRequest{Player: name, Currency: currency}, wallet)
+	err = awaitServing(ctx, filepath.Join(dir, "restored", "cluster.json"), &edgereelv1.OpenWalletRequest{Player: name, Currency: currency, HomeRegion: restoredRegions[0]}, wallet)
 	s.ServingMS = trio.Milliseconds(time.Since(began))
 	stop(nil)
 	nodes.Wait()
