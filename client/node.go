@@ -88,8 +88,8 @@ func (n *NodeCaller) Replay(ctx context.Context, shard uint32, fromSeq, toSeq ui
 }
 
 // ReplayRange is like Replay, but the node reads only the range and the earlier records
-// that contextSeqs lists; see ReplayRequest. A node that does not support this responds
-// as it does to Replay, without RangeOnly.
+// that contextSeqs lists; see ReplayRequest. Nodes up to v0.2.0 reject the call with
+// unknown_field.
 func (n *NodeCaller) ReplayRange(ctx context.Context, shard uint32, fromSeq, toSeq uint64, contextSeqs []uint64) (*edgereelv1.ReplayResponse, error) {
 	request := &edgereelv1.ReplayRequest{Shard: shard, FromSeq: fromSeq, ToSeq: toSeq, RangeOnly: true, ContextSeqs: contextSeqs}
 	return invoke(ctx, &n.handle, operation{kind: "replay", pinned: true, timeout: longCall}, (*node).Replay, request)

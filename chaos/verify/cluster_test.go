@@ -96,7 +96,7 @@ type world struct {
 	t        *testing.T
 	games    *evaluator
 	module   gamelogic.Game
-	oldNodes bool     // the nodes ignore range_only, as v0.2.0 does
+	oldNodes bool     // the nodes reject range_only, as v0.2.0 does
 	lost     []Range  // written off at every node
 	given    [][]byte // modules that a verification is given
 	copies   map[string]*copyOf
@@ -279,7 +279,9 @@ func (s auditService) GetShards(ctx context.Context, req *edgereelv1.GetShardsRe
 }
 
 func (s auditService) Replay(ctx context.Context, req *edgereelv1.ReplayRequest) (*edgereelv1.ReplayResponse, error) {
-	req.RangeOnly = req.GetRangeOnly() && !s.w.oldNodes
+	if req.GetRangeOnly() && s.w.oldNodes {
+		return nil, api.Refuse("unknown_field", "the request has an unknown field")
+	}
 	return s.Service.Replay(ctx, req)
 }
 

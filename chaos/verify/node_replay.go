@@ -103,8 +103,9 @@ func (n *nodeReplay) call(ctx context.Context, batch *replayBatch) (*edgereelv1.
 		return n.node.Replay(ctx, n.shard, batch.FromSeq, batch.ToSeq)
 	}
 	res, err := n.ranged.ReplayRange(ctx, n.shard, batch.FromSeq, batch.ToSeq, slices.Sorted(maps.Keys(batch.context)))
-	if err == nil && !res.GetRangeOnly() {
+	if client.CodeOf(err) == "unknown_field" {
 		n.ranged = nil
+		return n.call(ctx, batch)
 	}
 	return res, err
 }

@@ -59,6 +59,8 @@ func rollThrough(t *testing.T, from released.Release, versions []string, pause s
 		h.refused(c.run("cluster", "upgrade", "--to", programRelease, "--restart", "true", "--within", "3s"), "runs "+from.Version+", not")
 	})
 	c.expectPersonalAuditor("wrong_role")
+	checkpoint := filepath.Join(t.TempDir(), "checkpoint")
+	h.ok(c.run("ledger", "verify", "--checkpoint", checkpoint)) // these nodes cannot replay a range alone
 	for _, to := range versions {
 		figures("to "+to, func() { c.upgrade(to, builds[to], pause, from == released.V010 && to == programRelease) })
 	}
@@ -75,6 +77,7 @@ func rollThrough(t *testing.T, from released.Release, versions []string, pause s
 	h.rotate("seeds")
 	signalPID(t, p.pid(), syscall.SIGINT)
 	c.verify(p, p.finish(1))
+	h.ok(c.run("ledger", "verify", "--checkpoint", checkpoint))
 
 	c.restart("eu-west-1", builds[from.Version])
 	if old := c.hand["eu-west-1"]; !old.await(time.Minute) || old.code() == 0 {
