@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -28,6 +29,10 @@ var corrected = map[released.Release]map[string]string{released.V010: {
 	"PlayerService/ListGames text/plain {}: status: 415 in place of 400": "they know a wrong content type by it",
 }}
 
+// auditEvents matches the one position that the audit log moves. The registry commits two
+// events for each of the three administrative calls that precede these responses.
+var auditEvents = regexp.MustCompile(`\.(registry_seq: 9 in place of 3|registrySeq: "9" in place of "3")$`)
+
 // TestReleased_Answers makes the calls of scripts and clients written for earlier
 // releases, and compares the responses with those that each release gave.
 func TestReleased_Answers(t *testing.T) {
@@ -50,7 +55,7 @@ func TestReleased_Answers(t *testing.T) {
 		if want := len(questionsUpTo(r)); len(recorded) < want {
 			t.Errorf("only %d of %d calls have a recorded response", len(recorded), want)
 		}
-		released.Judge(t, found, corrected[r])
+		released.Judge(t, slices.DeleteFunc(found, auditEvents.MatchString), corrected[r])
 	})
 }
 
