@@ -76,6 +76,7 @@ var codes = []Code{
 	{"player_blocked", notApplied, connect.CodePermissionDenied, plain, "The operator can lift the block with UnblockPlayer."},
 	{"second_approver_required", notApplied, connect.CodePermissionDenied, plain, "Have a second approver confirm the request."},
 	{"key_reused", notApplied, connect.CodeAlreadyExists, final, "Use a new idempotency key for a new request. A retry must have the same body as the original."},
+	{"written_off", unknown, connect.CodeFailedPrecondition, decided, "The journal record that the response needs is lost. Do not send the operation again under another key; reconcile it with the balance and your own records."},
 	{"key_expired", unknown, connect.CodeFailedPrecondition, decided, "Look the transaction up in the ledger; do not send it again under another id."},
 	{"reversed", notApplied, connect.CodeFailedPrecondition, final, "The transaction was cancelled; start a new one."},
 	{"already_reversed", notApplied, connect.CodeFailedPrecondition, final, "No action is needed: the transaction has already been reversed."},
@@ -132,6 +133,9 @@ var codes = []Code{
 	{"unknown_shard", notApplied, connect.CodeNotFound, plain, "Send the request to a voter of the shard."},
 	{"unknown_seq", notApplied, connect.CodeNotFound, plain, "Request a sequence number that is in the journal."},
 	{"journal_corrupt", notApplied, connect.CodeFailedPrecondition, plain, "Ask another voter of the shard. The node replaces a sealed segment by itself if another voter has a good copy."},
+	{"history_missing", notApplied, connect.CodeFailedPrecondition, plain, "Ask another voter of the shard, or continue after the range that the message names."},
+	{"not_lost", notApplied, connect.CodeFailedPrecondition, plain, "Start or decommission voters that are down, make the archive available, and name a range that edgereel doctor lists as lost."},
+	{"last_copy", retryable, connect.CodeUnavailable, plain, "Retry once another voter has fetched the segments. To remove the node regardless, stop it first and keep its data directory."},
 	{"archived", notApplied, connect.CodeFailedPrecondition, plain, "Make the archive available to the node, or send the request to another voter of the shard."},
 
 	// Pushing a game.

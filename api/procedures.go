@@ -95,6 +95,7 @@ var procedures = []Procedure{
 	{edgereelv1connect.ClusterServiceAddVoterProcedure, admins, Changes, 0},
 	{edgereelv1connect.ClusterServiceRemoveVoterProcedure, admins, Changes, 0},
 	{edgereelv1connect.ClusterServiceDrainProcedure, admins, Changes, 0},
+	{edgereelv1connect.HistoryServiceWriteOffProcedure, admins, Changes, 0},
 
 	{edgereelv1connect.UpgradeServiceHoldProcedure, admins, Changes, 0},
 

@@ -175,7 +175,7 @@ func (h *handle) attempts(ctx context.Context, op operation, p *progress) (proto
 			return response, nil
 		}
 		p.last = *failed
-		if p.last.detail.GetCode() == codeKeyExpired && p.last.effect == Unknown {
+		if isForgotten(p.last.detail.GetCode()) && p.last.effect == Unknown {
 			return nil, p.fail(Unknown) // no node remembers the result any more
 		}
 		if p.last.detail.GetCode() == codeAlreadyDecided && !op.read {
@@ -431,7 +431,7 @@ func (p *progress) fail(effect Effect) *Error {
 		failed.Code = CodeNoAnswer
 	}
 	switch {
-	case effect == Unknown && failed.Code == codeKeyExpired:
+	case effect == Unknown && isForgotten(failed.Code):
 	case effect == Unknown:
 		failed.Hint = "Retry the call with the same idempotency key until its outcome is known."
 	case failed.Hint == "" && effect == NotAppliedRetryable:

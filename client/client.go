@@ -63,6 +63,7 @@ type node struct {
 	edgereelv1connect.AccessServiceClient
 	edgereelv1connect.AuditServiceClient
 	edgereelv1connect.BackupServiceClient
+	edgereelv1connect.HistoryServiceClient
 	edgereelv1connect.ClusterServiceClient
 	edgereelv1connect.TrustServiceClient
 	edgereelv1connect.TrafficServiceClient
@@ -127,6 +128,7 @@ func New(ctx context.Context, cfg Config) (*Client, error) {
 			AccessServiceClient:    edgereelv1connect.NewAccessServiceClient(caller),
 			AuditServiceClient:     edgereelv1connect.NewAuditServiceClient(caller),
 			BackupServiceClient:    edgereelv1connect.NewBackupServiceClient(caller),
+			HistoryServiceClient:   edgereelv1connect.NewHistoryServiceClient(caller),
 			ClusterServiceClient:   edgereelv1connect.NewClusterServiceClient(caller),
 			TrustServiceClient:     edgereelv1connect.NewTrustServiceClient(caller),
 			TrafficServiceClient:   edgereelv1connect.NewTrafficServiceClient(caller),

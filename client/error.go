@@ -42,6 +42,7 @@ const (
 const (
 	codeAlreadyDecided   = "already_decided"
 	codeKeyExpired       = "key_expired"
+	codeWrittenOff       = "written_off"
 	codeSessionExpired   = "session_expired"
 	codeSessionExists    = "session_exists"
 	codeNewCommitment    = "commitment_changed"
@@ -168,3 +169,6 @@ func (w watcher) RoundTrip(request *http.Request) (*http.Response, error) {
 	}
 	return response, err
 }
+
+// isForgotten reports whether a code means that no retry will return the original result.
+func isForgotten(code string) bool { return code == codeKeyExpired || code == codeWrittenOff }

@@ -80,12 +80,10 @@ type machine struct {
 	// during startup.
 	booting bool
 	boot    *image
-	// complete is closed once this node has all the journal records that the startup
-	// snapshot references.
+	// complete is closed once the journal has been brought up to the startup snapshot.
 	complete chan struct{}
-	// gaveUp is set if the node began to shut down while still waiting for the startup
-	// snapshot's journal records. No entry is applied after that. Raft's goroutine
-	// owns it.
+	// gaveUp is set if the node began to shut down before that. No entry is applied
+	// afterwards. Raft's goroutine owns it.
 	gaveUp error
 
 	// taken and takenEntries count the bytes and entries applied since the last
@@ -159,12 +157,12 @@ func (m *machine) ApplyBatch(logs []*raft.Log) []any {
 	return answers
 }
 
-// awaitBoot waits until this node has the journal records of its startup snapshot, and
+// awaitBoot waits until the journal has been brought up to the startup snapshot, and
 // returns nil if entries may be applied.
 //
 // An error makes the caller skip entries, and applying any later entry would then
 // corrupt the state. Raft keeps delivering entries during shutdown. So a shutdown
-// causes an error only if journal records are still missing, and all later calls then
+// causes an error only if the journal is not ready yet, and all later calls then
 // return the same error.
 func (m *machine) awaitBoot() error {
 	if m.gaveUp != nil {
@@ -260,6 +258,9 @@ func (m *machine) Snapshot() (raft.FSMSnapshot, error) {
 	m.applying.Start(m.cfg.Now())
 	defer m.applying.Stop()
 	snap := &snapshot{journal: m.cfg.Journal, frozen: m.freeze(), size: &m.imageBytes, stop: m.stop}
+	if _, ok := m.cfg.Peers.(IndexPeers); !ok {
+		snap.listSegments = true
+	}
 	if m.log != nil {
 		snap.log, snap.ticket = m.log, m.log.Ticket()
 	}

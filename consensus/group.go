@@ -125,7 +125,10 @@ func Open(cfg Config) (*Group, error) {
 	if g.comparison != nil {
 		g.wg.Go(func() { g.comparison.run(ctx) })
 	}
-	g.wg.Go(g.machine.completeBoot)
+	g.wg.Go(func() {
+		g.machine.completeBoot()
+		g.machine.repairJournal()
+	})
 	g.wg.Go(func() { g.compact(ctx) })
 	observations := make(chan raft.Observation, 64)
 	observer := raft.NewObserver(observations, false, func(o *raft.Observation) bool {

@@ -53,6 +53,7 @@ func TestGroup_Install(t *testing.T) {
 			return seq >= 200
 		})
 		c.agree()
+		awaitHistory(t, lost)
 		if c.refuse != 0 || c.segments == 0 {
 			t.Errorf("%d refusals left, %d segments fetched", c.refuse, c.segments)
 		}
@@ -92,11 +93,17 @@ func TestGroup_InstallBesideDamage(t *testing.T) {
 		c.restart(lost.name)
 		c.agree()
 		eventually(t, "the journal is complete", time.Minute, func() bool { last, _ := lost.journal.Last(); return last >= 200 })
+		awaitHistory(t, lost)
 		if err := lost.journal.Verify(t.Context(), func(context.Context) error { return nil }); err != nil {
 			t.Error(err)
 		}
 		checkFatal(t, c)
 	})
+}
+
+func awaitHistory(t *testing.T, n *simNode) {
+	t.Helper()
+	eventually(t, n.name+" fetches its missing segments", time.Minute, func() bool { return len(n.journal.Unavailable()) == 0 })
 }
 
 // sameJournal compares every record of two replicas.
@@ -113,8 +120,8 @@ func sameJournal(t *testing.T, a, b *simNode) {
 }
 
 // TestGroup_BootWithoutSegments is a crash between receiving a snapshot and
-// receiving its segments: the replica starts at once, and applies nothing
-// before its journal is complete.
+// receiving its segments: the replica applies entries and takes snapshots without them,
+// and fetches them once a voter responds.
 func TestGroup_BootWithoutSegments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 31)
@@ -134,14 +141,21 @@ func TestGroup_BootWithoutSegments(t *testing.T) {
 		if err := os.RemoveAll(lost.store.JournalDir(testShard)); err != nil {
 			t.Fatal(err)
 		}
-		c.refuse = 4
+		c.refuse = 1 << 30
 		c.restart(lost.name)
-		before := time.Now()
 		leader.must(deposit(id, "more", 1))
 		c.agree()
-		if c.refuse != 0 || c.segments == 0 || time.Since(before) < 100*time.Millisecond {
-			t.Errorf("%d refusals left, %d segments fetched, applied after %s", c.refuse, c.segments, time.Since(before))
+		var missing *storage.MissingError
+		if _, err := lost.journal.Get(1); !errors.As(err, &missing) {
+			t.Errorf("reading a segment that no voter has supplied: %v", err)
 		}
+		if err := lost.group.Snapshot(); err != nil {
+			t.Error(err)
+		}
+		c.mu.Lock()
+		c.refuse = 0
+		c.mu.Unlock()
+		awaitHistory(t, lost)
 		sameJournal(t, leader, lost)
 
 		// Down again while it still asks: Close does not wait for the peers.

@@ -23,8 +23,8 @@ type Offline struct {
 	records []storage.Record
 }
 
-// OpenOffline loads a shard's snapshot and resets the journal to it. The caller installs
-// the sealed segments first. If journal is nil, records are discarded.
+// OpenOffline loads a shard's snapshot and resets the journal to it. Sealed segments can be
+// installed before or afterwards. If journal is nil, records are discarded.
 func OpenOffline(snapshot io.Reader, journal *storage.Journal) (*Offline, error) {
 	o := &Offline{journal: journal}
 	img, err := readImage(snapshot, func(r io.Reader) (err error) {
@@ -32,7 +32,7 @@ func OpenOffline(snapshot io.Reader, journal *storage.Journal) (*Offline, error)
 		return err
 	})
 	if err == nil && journal != nil {
-		err = journal.ResetTo(img.segments, img.tail)
+		err = journal.Restore(img.segments, img.tail)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("load the snapshot: %w", err)

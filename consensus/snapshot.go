@@ -21,6 +21,8 @@ import (
 type snapshot struct {
 	journal *storage.Journal
 	frozen  *wallet.Frozen
+	// listSegments is set if other replicas cannot fetch the segment index.
+	listSegments bool
 	// log is set if log writes return before fsync. In that case log.Await(ticket)
 	// waits until all entries in the snapshot are durable.
 	log    *strictraft.Log
@@ -54,17 +56,24 @@ func (s *snapshot) write(w io.Writer) error {
 	}
 	var img image
 	head := s.frozen.Head()
+	version := imageVersionFor(head.Version)
+	if s.listSegments {
+		version = min(version, imageVersion2)
+	}
 	if head.Seq > 0 {
 		if err := s.journal.Sync(); err != nil {
 			return fmt.Errorf("sync journal before the snapshot: %w", err)
 		}
 		var err error
-		if img.segments, img.tail, err = s.journal.At(head.Seq); err != nil {
+		if img.tail, err = s.journal.TailAt(head.Seq); err == nil && version <= imageVersion2 {
+			img.segments, err = s.journal.RefsAt(head.Seq)
+		}
+		if err != nil {
 			return fmt.Errorf("collect journal up to %d: %w", head.Seq, err)
 		}
 	}
 	buffered := bufio.NewWriterSize(w, chunkBytes)
-	if err := img.write(buffered, imageVersionFor(head.Version), s.frozen); err != nil {
+	if err := img.write(buffered, version, s.frozen); err != nil {
 		return fmt.Errorf("write snapshot: %w", err)
 	}
 	if err := buffered.Flush(); err != nil {

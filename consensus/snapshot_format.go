@@ -13,11 +13,13 @@ import (
 )
 
 // Versions of the snapshot format. A shard writes format 2 once ledger version 3 is
-// active, because all voters can then read it.
+// active, and format 3 from ledger version 6, because all voters can then read it.
 const (
 	imageVersion1 = 1
-	imageVersion  = 2
+	imageVersion2 = 2
+	imageVersion  = 3
 	imageLedger   = 3
+	image3Ledger  = 6
 )
 
 // imageMagic begins every snapshot of a group.
@@ -31,14 +33,15 @@ const (
 )
 
 // image is the journal's part of a snapshot: references to the sealed segments and a
-// copy of the unsealed tail.
+// copy of the unsealed tail. Version 3 lists no segments. The tail commits to them with
+// their count and the chain hash after them.
 //
 // A snapshot consists of the following, with big-endian integers:
 //   - the magic, a version byte and the number of segments (uint32);
 //   - for each segment, its first and last sequence and size (uint64 each), and its
 //     digest;
 //   - in version 1, the shard and then the tail, each with a uint64 length;
-//   - in version 2, the tail with a uint64 length, and then the shard in chunks with a
+//   - from version 2, the tail with a uint64 length, and then the shard in chunks with a
 //     uint32 length each, ending with an empty chunk;
 //   - the CRC-32C of all preceding bytes.
 type image struct {
@@ -55,6 +58,9 @@ var (
 func imageVersionFor(ledger uint8) byte {
 	if ledger < imageLedger {
 		return imageVersion1
+	}
+	if ledger < image3Ledger {
+		return imageVersion2
 	}
 	return imageVersion
 }

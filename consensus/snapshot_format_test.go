@@ -45,8 +45,11 @@ func decodeImage(b []byte) (img image, shard []byte, err error) {
 }
 
 func TestImage_Golden(t *testing.T) {
-	for version, name := range map[byte]string{imageVersion1: "image-v1.bin", imageVersion: "image-v2.bin"} {
+	for version, name := range map[byte]string{imageVersion1: "image-v1.bin", imageVersion2: "image-v2.bin", imageVersion: "image-v3.bin"} {
 		img, shard := testImage(), []byte("the shard")
+		if version == imageVersion {
+			img.segments = nil
+		}
 		path := filepath.Join("testdata", name)
 		if *update {
 			if err := os.WriteFile(path, encodeImage(t, img, version, shard), 0o600); err != nil {
@@ -88,7 +91,7 @@ func TestImage_Great(t *testing.T) {
 }
 
 func TestImage_Refuses(t *testing.T) {
-	for _, version := range []byte{imageVersion1, imageVersion} {
+	for _, version := range []byte{imageVersion1, imageVersion2, imageVersion} {
 		b := encodeImage(t, testImage(), version, []byte("the shard"))
 		for i := range b {
 			bent := bytes.Clone(b)
@@ -118,7 +121,7 @@ func reseal(b []byte) []byte {
 }
 
 func FuzzImage(f *testing.F) {
-	for _, version := range []byte{imageVersion1, imageVersion} {
+	for _, version := range []byte{imageVersion1, imageVersion2, imageVersion} {
 		f.Add(encodeImage(f, testImage(), version, []byte("the shard")))
 		f.Add(encodeImage(f, image{}, version, nil))
 	}

@@ -42,6 +42,7 @@ var permissions = map[string]struct{ allowed, request string }{
 	"ClusterService/AddVoter":       {"admin", `"node":"absent"`},
 	"ClusterService/RemoveVoter":    {"admin", `"node":"absent"`},
 	"ClusterService/Drain":          {"admin", `"node":"absent"`},
+	"HistoryService/WriteOff":       {"admin", ``},
 	"UpgradeService/Hold":           {"admin", ``},
 	"TelemetryService/GetTelemetry": {"auditor admin", ``},
 

@@ -15,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/internal/reach"
 	"github.com/edgereel/edgereel/node/internal/access"
 	"github.com/edgereel/edgereel/node/internal/catalog"
+	"github.com/edgereel/edgereel/node/internal/history"
 	"github.com/edgereel/edgereel/node/internal/members"
 	"github.com/edgereel/edgereel/node/internal/peers"
 	"github.com/edgereel/edgereel/node/internal/relay"
@@ -49,7 +50,11 @@ var meshMethods = map[string]func(*Node, meshCall) ([]byte, error){
 	registry.MethodCommand: func(n *Node, c meshCall) ([]byte, error) { return n.registry.ServeCommand(c.ctx, c.body) },
 	registry.MethodState:   func(n *Node, c meshCall) ([]byte, error) { return n.registry.ServeState(c.body) },
 	catalog.MethodTallies:  func(n *Node, c meshCall) ([]byte, error) { return n.tallies.Serve(c.body) },
+	history.Method:         func(n *Node, c meshCall) ([]byte, error) { return n.history.Serve(c.ctx, c.body) },
 	peers.MethodSegment:    func(n *Node, c meshCall) ([]byte, error) { return peers.ServeSegment(n.replicas, c.body) },
+	peers.MethodSegmentIndex: func(n *Node, c meshCall) ([]byte, error) {
+		return peers.ServeSegmentIndex(n.replicas, c.body)
+	},
 	peers.MethodHello: func(n *Node, c meshCall) ([]byte, error) {
 		return peers.ServeHello(n.replicas, n.registryLog, c.peer, c.body)
 	},

@@ -22,6 +22,7 @@ import (
 	"github.com/edgereel/edgereel/node/gateway"
 	"github.com/edgereel/edgereel/node/internal/access"
 	"github.com/edgereel/edgereel/node/internal/catalog"
+	"github.com/edgereel/edgereel/node/internal/history"
 	"github.com/edgereel/edgereel/node/internal/identity"
 	"github.com/edgereel/edgereel/node/internal/members"
 	"github.com/edgereel/edgereel/node/internal/monitor"
@@ -74,6 +75,7 @@ type Node struct {
 	roster       *members.Roster
 	hold         members.Hold
 	cluster      *members.Service
+	history      *history.Service
 	tallies      *catalog.Tallies
 	comparers    []*repair.Comparer
 	monitor      *monitor.Monitor

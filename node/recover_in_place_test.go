@@ -43,18 +43,27 @@ func checkRecoveryRefused(t *testing.T, cfg config.Config, opts node.RecoverOpti
 	}
 }
 
-// checkLostSegmentRefused corrupts the oldest segment of shard 2 in a copy of the data.
-func checkLostSegmentRefused(t *testing.T, cfg config.Config) {
+// checkLostSegmentReported corrupts the oldest segment of shard 2 in copies of the data.
+func checkLostSegmentReported(t *testing.T, intact config.Config) {
 	t.Helper()
-	cfg, opts := withCopiedData(t, cfg), node.RecoverOptions{SegmentRecords: 32}
-	dir := filepath.Join(cfg.Data, "journal", "00000002")
-	rewrite(t, filepath.Join(dir, "00000000000000000001.seg"), flip(func(b []byte) int { return len(b) - 10 }))
-	checkRecoveryRefused(t, cfg, opts, "trailer")
-	// A start of the node sets the segment aside, after which the journal opens.
-	journal, err := storage.OpenJournal(storage.JournalConfig{Dir: dir, Shard: 2, SegmentRecords: 32, SetAside: true})
-	must(t, err)
-	must(t, journal.Close())
-	checkRecoveryRefused(t, cfg, opts, "sequences 1 to 32 is missing")
+	for _, tc := range []struct{ started, otherSurvivor bool }{{false, false}, {true, false}, {false, true}} {
+		cfg, opts := withCopiedData(t, intact), node.RecoverOptions{SegmentRecords: 32, AllowMissing: true}
+		dir := filepath.Join(cfg.Data, "journal", "00000002")
+		if tc.otherSurvivor {
+			opts.From = []string{withCopiedData(t, intact).Data}
+		}
+		rewrite(t, filepath.Join(dir, "00000000000000000001.seg"), flip(func(b []byte) int { return len(b) - 10 }))
+		if tc.started { // a start of the node sets the segment aside
+			journal, err := storage.OpenJournal(storage.JournalConfig{Dir: dir, Shard: 2, SegmentRecords: 32, SetAside: true})
+			must(t, err)
+			must(t, journal.Close())
+		}
+		r, err := node.RecoverFrom(t.Context(), cfg, "test-2", opts)
+		must(t, err)
+		if reported := strings.Contains(fmt.Sprint(r.Missing), "sequences 1 to 32 of shard 2"); reported == tc.otherSurvivor || r.Groups[1].LostFromSeq <= max(32, r.Groups[1].ShardSeq) {
+			t.Errorf("%+v: recovered %+v", tc, r)
+		}
+	}
 }
 
 func statFile(t *testing.T, path string) os.FileInfo {

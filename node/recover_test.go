@@ -75,6 +75,9 @@ func recoverLast(t *testing.T, damaged bool) {
 		if err != nil {
 			return struct{}{}, err
 		}
+		if s, err := c.standsAt(ctx, 0, 2); err != nil || len(s.GetMissing()) > 0 {
+			return struct{}{}, errors.Join(errors.New("segments are missing"), err)
+		}
 		others, err := c.audit(2).GetShards(ctx, &edgereelv1.GetShardsRequest{})
 		for i, s := range others.GetShards() {
 			if mine := shards.GetShards()[i]; mine.GetEpoch() == 0 || mine.GetShardSeq() < s.GetShardSeq() {
@@ -112,7 +115,9 @@ func recoverLast(t *testing.T, damaged bool) {
 	if len(remains) != 4 || remains[0].ShardSeq == 0 || remains[0].LastIndex == 0 || len(remains[0].Voters) != 3 || remains[0].Written.IsZero() || remains[3].Shard != 0 {
 		t.Errorf("remains %+v", remains)
 	}
-	checkLostSegmentRefused(t, cfg)
+	if !damaged {
+		checkLostSegmentReported(t, cfg)
+	}
 	dataDir, sealed := statFile(t, cfg.Data), statFile(t, segments[1])
 	taken, kept, err := node.Recover(cfg, "test-2", 32)
 	must(t, err)

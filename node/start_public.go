@@ -43,6 +43,7 @@ func (n *Node) startPublic() error {
 		cfg.Directory = n.keys
 	}
 	cfg.Backup = n.backup
+	cfg.History = n.history
 	if n.keys.Issuer() == nil {
 		n.log.Info("this node can verify tokens but cannot issue them")
 	}

@@ -86,6 +86,7 @@ func (n *Node) startShards() error {
 		QueueSize: n.cfg.Limits.Queue, Metrics: n.tel.Metrics, Now: n.now, Log: n.log,
 	}
 	n.trust = n.newTrust()
+	n.startHistory(journals)
 	n.startTiming()
 	n.runEndpoints()
 	// Start these goroutines only after all replicas are open. AwaitVerdict can
@@ -108,13 +109,14 @@ func (n *Node) startShards() error {
 
 // openReplica opens a shard's replica, starts its background tasks and routes calls to it.
 func (n *Node) openReplica(shard config.Shard, archived storage.SegmentArchive) (*replica.Replica, error) {
-	segments := repair.NewSegmentRepairer(n.peers, n.log, n.tel.Metrics.SegmentDamaged)
 	var comparer *repair.Comparer
 	r, err := n.manager.OpenShard(replica.ShardConfig{
 		Shard: shard.ID, Voters: shard.Voters, Join: shard.Join,
 		Journal: storage.JournalConfig{
 			SegmentRecords: n.opts.SegmentRecords, Archive: repair.ArchiveDir(n.cfg.Storage.Archive.Folder, shard.ID), ArchiveStore: archived,
-			Room: n.disk.AllowSegment, OnDamage: segments.OnDamage,
+			Room:      n.disk.AllowSegment,
+			OnDamage:  func(storage.SegmentRef) { n.tel.Metrics.SegmentDamaged() },
+			WriteOffs: func() []storage.WriteOff { return n.writeOffs(shard.ID) },
 		},
 		Group: func(r *replica.Replica) consensus.Config {
 			comparer = &repair.Comparer{
@@ -128,7 +130,7 @@ func (n *Node) openReplica(shard config.Shard, archived storage.SegmentArchive) 
 		return nil, err
 	}
 	n.comparers = append(n.comparers, comparer)
-	n.wg.Go(func() { segments.Run(n.ctx, r) })
+	n.wg.Go(func() { repair.Scrub(n.ctx, r.Journal) })
 	if n.cfg.Storage.Archive.Enabled() {
 		a := repair.Archiver{Journal: r.Journal, After: n.cfg.Storage.Archive.After(), Now: n.now, Log: n.log.With("shard", shard.ID)}
 		n.wg.Go(func() { a.Run(n.ctx) })

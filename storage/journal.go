@@ -125,6 +125,8 @@ type activeSegment struct {
 	digest hash.Hash // running hash of the file; guarded by turn
 }
 
+const defaultSegmentRecords = 4096
+
 // maxBuffer is the largest append buffer that is kept for reuse.
 const maxBuffer = 1 << 20
 
@@ -135,7 +137,7 @@ func OpenJournal(cfg JournalConfig) (*Journal, error) {
 		return nil, errors.New("open journal: Dir must be set")
 	}
 	if cfg.SegmentRecords == 0 {
-		cfg.SegmentRecords = 4096
+		cfg.SegmentRecords = defaultSegmentRecords
 	}
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)

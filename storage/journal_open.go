@@ -193,18 +193,32 @@ func (l *loading) index(firsts []uint64) (_ []uint64, err error) {
 			return nil, err
 		}
 	}
-	for ; len(firsts) > 0 && firsts[0] < l.next(); firsts = firsts[1:] {
-		number := j.shape.number(firsts[0])
-		item, _, err := j.readItems(number, number+1)
-		if err != nil {
-			return nil, err
-		}
-		if item[0].known() {
-			l.local, l.localBytes = l.local.With(item[0].ref.span()), l.localBytes+item[0].ref.Bytes
-		}
-	}
 	l.inventory, err = j.readInventory(l.indexed)
+	for ; err == nil && len(firsts) > 0 && firsts[0] < l.next(); firsts = firsts[1:] {
+		err = l.indexedFile(firsts[0])
+	}
 	return firsts, err
+}
+
+// indexedFile checks a local file's trailer against the index. If the index lacks its
+// reference, the file is left to Repair.
+func (l *loading) indexedFile(first uint64) error {
+	number := l.j.shape.number(first)
+	item, _, err := l.j.readItems(number, number+1)
+	if err != nil || !item[0].known() {
+		return err
+	}
+	s, err := l.j.loadSealed(first, false)
+	if err != nil && !isDataLoss(err) {
+		return err
+	}
+	ref := item[0].ref
+	if s.ref != ref {
+		l.j.note(0, "journal segment is corrupt or unreadable", "shard", l.j.cfg.Shard, "file", segmentName(first), "error", err)
+		l.inventory.corrupt = l.inventory.corrupt.With(ref.span())
+	}
+	l.local, l.localBytes = l.local.With(ref.span()), l.localBytes+ref.Bytes
+	return nil
 }
 
 // publish makes the loaded files the journal's state.

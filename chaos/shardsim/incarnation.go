@@ -381,6 +381,17 @@ func (p peers) Segment(ctx context.Context, shard uint32, voters []string, ref s
 	return nil, err
 }
 
+// SegmentIndex fetches a page of another node's segment index.
+func (p peers) SegmentIndex(ctx context.Context, shard uint32, voter string, request []byte) ([]byte, error) {
+	if !pause(2*p.l.c.cfg.Between.Delay, ctx.Done()) {
+		return nil, ctx.Err()
+	}
+	for _, other := range p.others([]string{voter}) {
+		return other.journals[shard].ServeIndex(request)
+	}
+	return nil, errUnreachable
+}
+
 func (p peers) Healthy(node string) time.Duration {
 	for _, other := range p.others([]string{node}) {
 		return max(time.Since(other.since), time.Nanosecond)

@@ -2,7 +2,6 @@ package shardsim
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -43,20 +42,16 @@ func (c *Cluster) rot(f Fault, m *member) error {
 	return nil
 }
 
-// repairJournals verifies a node's journals and fetches corrupt segments from its
-// peers.
+// repairJournals verifies a node's journals and waits until it has replaced the corrupt
+// segments.
 func (c *Cluster) repairJournals(m *member) error {
 	ctx, cancel := context.WithTimeout(context.Background(), repairLimit)
 	defer cancel()
 	l := c.incarnationOf(m)
-	for shard, journal := range l.journals {
-		err := journal.Verify(ctx, func(ctx context.Context) error { return ctx.Err() })
-		for ; err != nil && pause(pollInterval, ctx.Done()); err = journal.Verify(ctx, func(ctx context.Context) error { return ctx.Err() }) {
-			for _, ref := range journal.Damaged() {
-				if body, ferr := (peers{l}).Segment(ctx, shard, l.group(shard).Voters(), ref); ferr == nil {
-					_ = errors.Join(journal.InstallSegment(ref, body), body.Close()) // the next iteration verifies the result
-				}
-			}
+	for _, journal := range l.journals {
+		err := journal.Verify(ctx, context.Context.Err)
+		for err != nil && pause(pollInterval, ctx.Done()) {
+			err = journal.Verify(ctx, context.Context.Err)
 		}
 		if err != nil && l.fatals() == nil {
 			return err

@@ -343,6 +343,22 @@ tests:
         expr: 'ALERTS{alertname="EdgereelDiskStalls", alertstate="firing"}'
         exp_samples: [{labels: 'ALERTS{alertname="EdgereelDiskStalls", alertstate="firing", node="b", severity="ticket"}', value: 1}]
 
+  - name: history that is lost, being fetched, and not being fetched
+    interval: 1m
+    input_series:
+      - {series: 'edgereel_journal_missing_operations{cluster="prod", node="a", shard="1"}', values: '4096x60'}
+      - {series: 'edgereel_journal_lost_operations{cluster="prod", node="a", shard="1"}', values: '4096x60'}
+      - {series: 'edgereel_journal_missing_operations{cluster="prod", node="a", shard="2"}', values: '409600-4096x60'}
+      - {series: 'edgereel_journal_lost_operations{cluster="prod", node="a", shard="2"}', values: '0x60'}
+      - {series: 'edgereel_journal_missing_operations{cluster="prod", node="a", shard="3"}', values: '4096x60'}
+      - {series: 'edgereel_journal_lost_operations{cluster="prod", node="a", shard="3"}', values: '0x60'}
+    promql_expr_test:
+      - eval_time: 40m
+        expr: 'ALERTS{alertname=~"EdgereelHistory.*"}'
+        exp_samples:
+          - {labels: 'ALERTS{alertname="EdgereelHistoryLost", alertstate="firing", cluster="prod", shard="1", severity="ticket"}', value: 1}
+          - {labels: 'ALERTS{alertname="EdgereelHistoryFetchStalled", alertstate="firing", cluster="prod", node="a", shard="3", severity="ticket"}', value: 1}
+
   - name: a disk changes what is on it
     interval: 30s
     input_series:

@@ -14,7 +14,7 @@ groups:
         expr: |
           sum by (cluster) (rate(edgereel_refusals_total{
             effect!="not_applied",
-            code!~"already_decided|key_expired|rate_limited|too_fast|token_not_yet_valid|unknown_procedure|unreadable_request"
+            code!~"already_decided|key_expired|written_off|last_copy|rate_limited|too_fast|token_not_yet_valid|unknown_procedure|unreadable_request"
           }[2m]))
           or 0 * edgereel:calls:rate2m
 
@@ -271,6 +271,22 @@ groups:
         annotations:
           summary: "{{ $labels.node }} has found corrupt files on its disk."
           action: "The node repairs corrupt files from other replicas. Test the host's disk and memory, and replace any faulty hardware."
+
+      - alert: EdgereelHistoryLost
+        expr: max by (cluster, shard) (edgereel_journal_lost_operations) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "No voter has {{ $value }} old operations of shard {{ $labels.shard }}."
+          action: "Run `edgereel doctor` for the range. Put the segments back from a backup or an old disk, or write them off."
+
+      - alert: EdgereelHistoryFetchStalled
+        expr: edgereel_journal_missing_operations > edgereel_journal_lost_operations and delta(edgereel_journal_missing_operations[15m]) >= 0
+        for: 30m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.node }} is making no progress in fetching the history of shard {{ $labels.shard }}."
+          action: "Check the node's free disk space, its archive and its log."
 
   # Every voter with a backup target reports what it last read there, so the rules take the
   # newest time. A time of 0 means never. A cluster without a target has no such series.

@@ -69,6 +69,8 @@ type Record struct {
 	Policies map[string]signing.Policy `json:"policies,omitempty"`
 	// Renewed has the newest renewed certificate of each node, in PEM.
 	Renewed map[string][]byte `json:"renewed"`
+	// WriteOffs lists the journal segments that were declared lost.
+	WriteOffs []WriteOff `json:"write_offs,omitempty"`
 
 	// Origin is where this node got the record from. It is not stored or sent.
 	Origin Origin `json:"-"`
@@ -152,6 +154,7 @@ func (r *Record) Next() *Record {
 	return &Record{
 		Version: recordVersion, Seq: r.Seq + 1, RotatedSeq: r.RotatedSeq, Cluster: r.Cluster, Keys: slices.Clone(r.Keys), Log: slices.Clone(r.Log),
 		Policies: copied(r.Policies), Voters: copied(r.Voters), EdgesRestricted: r.EdgesRestricted, RestrictEdgesAtMS: r.RestrictEdgesAtMS,
+		WriteOffs: slices.Clone(r.WriteOffs),
 		Rotations: copied(r.Rotations), Nodes: copied(r.Nodes), Holders: copied(r.Holders), Invitations: copied(r.Invitations), Renewed: copied(r.Renewed), Out: copied(r.Out),
 	}
 }

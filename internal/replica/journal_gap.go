@@ -42,10 +42,6 @@ func (m *Manager) repairJournalGap(r *Replica, logs raft.LogStore, snapshots *st
 //
 //nolint:wrapcheck // the caller adds context
 func truncateJournal(journal *storage.Journal, last []storage.Record, path string) error {
-	segments, tail, err := journal.At(last[0].Seq - 1)
-	if err != nil {
-		return err
-	}
 	f, err := os.OpenFile(filepath.Clean(path), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
@@ -53,5 +49,5 @@ func truncateJournal(journal *storage.Journal, last []storage.Record, path strin
 	if err := errors.Join(json.NewEncoder(f).Encode(last), f.Sync(), f.Close(), storage.SyncDir(filepath.Dir(path))); err != nil {
 		return err
 	}
-	return journal.ResetTo(segments, tail)
+	return journal.Truncate(last[0].Seq - 1)
 }

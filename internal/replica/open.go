@@ -27,7 +27,7 @@ type ShardConfig struct {
 	// Voters are the shard's initial voters. Join is set if this node was added later.
 	Voters []string
 	Join   bool
-	// Journal supplies SegmentRecords, Archive, Room and OnDamage. OpenShard sets the rest.
+	// Journal supplies the segment size, the archive and the callbacks. OpenShard sets the rest.
 	Journal storage.JournalConfig
 	// Group returns the Raft group's configuration with a new transport. It is called
 	// for each attempt to open the replica, before r.Group is set. OpenShard completes
@@ -56,7 +56,7 @@ func (m *Manager) openShard(cfg ShardConfig, st State) (_ *Replica, err error) {
 	r, id, join := &Replica{Shard: cfg.Shard, AtStart: st}, st.StoreID(cfg.Shard), cfg.Join || st.Joins
 	j := cfg.Journal
 	j.Dir, j.Shard, j.Logger, j.OnFatal = m.Store.JournalDir(id), cfg.Shard, m.Log, m.Fatal
-	j.VerifySegments, j.SetAside = VerifiedSegments, len(cfg.Voters) > 1 || join
+	j.VerifySegments, j.SetAside = VerifiedSegments, true
 	if m.Files != nil {
 		j.FS, _ = m.Files(id)
 	}

@@ -92,12 +92,23 @@ func (s *Service) GetShards(ctx context.Context, _ *edgereelv1.GetShardsRequest)
 		if s.scopeOf(ctx, r).limited() {
 			m.Wallets, m.OpenRounds, sums = 0, 0, nil // they include other operators
 		}
+		if j, ok := r.Journal.(interface{ WrittenOff() storage.Ranges }); ok {
+			m.WrittenOff = SequenceRanges(j.WrittenOff())
+		}
 		for _, sum := range sums {
 			m.Sums = append(m.Sums, &edgereelv1.CurrencySum{Currency: sum.Currency, SumMinor: sum.SumMinor})
 		}
 		res.Shards = append(res.Shards, m)
 	}
 	return res, nil
+}
+
+// SequenceRanges converts ranges to their API form.
+func SequenceRanges(ranges storage.Ranges) (converted []*edgereelv1.SequenceRange) {
+	for _, r := range ranges {
+		converted = append(converted, &edgereelv1.SequenceRange{FromSeq: r.First, ToSeq: r.Last})
+	}
+	return converted
 }
 
 // HashAt returns the value of the journal's hash chain after the record with the
@@ -164,7 +175,10 @@ func scan(j Journal, from, to uint64, visit func(storage.Record) error) error {
 // readError adds an error code to a failure to read the record at seq. The gateway hides
 // the text of an error that has no code.
 func readError(seq uint64, err error) error {
+	var missing *storage.MissingError
 	switch {
+	case errors.As(err, &missing):
+		return api.Refuse("history_missing", "%w", missing)
 	case errors.Is(err, storage.ErrArchived):
 		return api.Refuse("archived", "%w", err)
 	case storage.IsDamage(err), errors.Is(err, fs.ErrNotExist), errors.Is(err, io.EOF):

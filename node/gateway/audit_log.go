@@ -52,6 +52,7 @@ var notNoted = []string{
 	edgereelv1connect.TrustServiceJoinProcedure,
 	edgereelv1connect.TrustServiceRotateProcedure,
 	edgereelv1connect.TrustServiceRevokeProcedure,
+	edgereelv1connect.HistoryServiceWriteOffProcedure,
 	edgereelv1connect.StaffServiceIssuePersonalTokenProcedure,
 	edgereelv1connect.StaffServiceRequireTokenApprovalsProcedure,
 }

@@ -89,6 +89,8 @@ type Config struct {
 	Games func() []Game
 	// Replica returns this node's replica of a shard, or nil.
 	Replica func(shard uint32) Replica
+	// History may be nil.
+	History edgereelv1connect.HistoryServiceHandler
 	// Backup may be nil.
 	Backup edgereelv1connect.BackupServiceHandler
 	// Audit and Cluster handle the calls about this node itself.
@@ -156,6 +158,9 @@ func (g *Gateway) serve() *connect.Server {
 	edgereelv1connect.RegisterTrafficServiceHandler(server, trafficBlocks{g})
 	if g.cfg.Telemetry != nil {
 		edgereelv1connect.RegisterTelemetryServiceHandler(server, g.cfg.Telemetry)
+	}
+	if g.cfg.History != nil {
+		edgereelv1connect.RegisterHistoryServiceHandler(server, g.cfg.History)
 	}
 	if g.cfg.Backup != nil {
 		edgereelv1connect.RegisterBackupServiceHandler(server, g.cfg.Backup)

@@ -149,8 +149,8 @@ func (f *finder) narrow(window uint64) error {
 	for _, from := range []uint64{f.guess() - min(window/2, f.guess()), f.After.Seq + 1, f.Before.Seq - min(window, f.Before.Seq)} {
 		left, before := f.Before.Seq-f.After.Seq-1, f.count
 		err := f.read(from, window)
-		if errors.Is(err, storage.ErrArchived) && f.own != 0 {
-			f.count += window // the backward walk may find the step without the archive
+		if isGap(err) && f.own != 0 {
+			f.count += window // the backward walk may find the step without that segment
 			continue
 		}
 		if err != nil || !f.open() {

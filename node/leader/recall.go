@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"io/fs"
 
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/storage"
@@ -69,13 +71,33 @@ func (s *Service) decidedOp(ctx context.Context, seq uint64) (wallet.Op, error) 
 	return op, nil
 }
 
-// unreadable converts a journal read error to an error for the client. If the archive
-// of old journal segments is unavailable, the error reports the call's outcome as
-// unknown. The archive's location is logged but not shown to players.
+// codeWrittenOff means that a response needs a journal record that is lost for good.
+const codeWrittenOff wallet.Code = "written_off"
+
+// isGap reports whether err means that this node cannot read a committed record.
+func isGap(err error) bool {
+	var missing *storage.MissingError
+	return errors.As(err, &missing) || errors.Is(err, storage.ErrArchived) || storage.IsDamage(err) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, io.EOF)
+}
+
+// unreadable converts a journal read error to an error for the client. The record may be
+// the caller's own operation, so the effect is never "not applied" (PROTOCOL 6). File
+// names and the archive's location are logged but not shown to players.
 func (s *Service) unreadable(ctx context.Context, seq uint64, err error) error {
-	if !errors.Is(err, storage.ErrArchived) {
+	var missing *storage.MissingError
+	switch {
+	case !isGap(err):
 		return err
+	case errors.As(err, &missing) && missing.WrittenOff:
+		return &wallet.Refusal{Effect: wallet.Unknown, Code: codeWrittenOff, Detail: missing.Error()}
+	case missing != nil:
+		err = missing
+	case errors.Is(err, storage.ErrArchived):
+		s.cfg.Logger.ErrorContext(ctx, "cannot read a committed operation from the archive", "shard", s.cfg.Shard, "shard_seq", seq, "error", err)
+		err = storage.ErrArchived
+	default:
+		s.cfg.Logger.ErrorContext(ctx, "cannot read a committed operation from the journal", "shard", s.cfg.Shard, "shard_seq", seq, "error", err)
+		err = fmt.Errorf("the journal of shard %d is corrupt or missing at or after sequence %d", s.cfg.Shard, seq)
 	}
-	s.cfg.Logger.ErrorContext(ctx, "cannot read a committed operation from the archive", "shard", s.cfg.Shard, "shard_seq", seq, "error", err)
-	return &consensus.Error{Effect: wallet.Unknown, Code: consensus.CodeUnresolved, Err: storage.ErrArchived}
+	return &consensus.Error{Effect: wallet.Unknown, Code: consensus.CodeUnresolved, Err: err}
 }

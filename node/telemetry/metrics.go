@@ -30,6 +30,7 @@ type Metrics struct {
 	modules                  *prometheus.GaugeVec
 	damaged, segments        prometheus.Counter
 	free                     prometheus.Gauge
+	missing, lost            *prometheus.GaugeVec
 	journal                  *prometheus.GaugeVec
 	canaryRounds             *prometheus.GaugeVec
 	canaryReturn             *prometheus.GaugeVec
@@ -75,6 +76,8 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 		tokenEnds: gauge("token_expiry_seconds", "Earliest time at which a holder's last token for the role expires, in Unix seconds. "+
 			"Covers the token from `cluster init` and logged tokens valid for at least 30 days, until they are revoked or a week past expiry.", "role"),
 
+		missing: gauge("journal_missing_operations", "Old operations that this node cannot read and is trying to fetch.", "shard"),
+		lost:    gauge("journal_lost_operations", "Old operations that no voter has, and that are not written off.", "shard"),
 		journal: gauge("journal_bytes", "Size of a shard's journal on this node; it only grows.", "shard"),
 
 		canaryRounds:    gauge("canary_rounds", "Rounds of a game's canary when this node last tested it.", "game", "mode"),
@@ -92,7 +95,7 @@ func newMetrics(registry prometheus.Registerer, cfg Config) (*Metrics, error) {
 	}, m.clockSeconds)
 	build := gauge("build_info", "Constant 1, labelled with the node's build and identity.", "build", "cluster", "node", "region")
 	all := append(runtimeCollectors(), m.rounds, m.steps, m.incidents, m.stakes, m.wins, m.refusals, m.limited, m.leaderChanges,
-		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, damaged, segments, free, m.journal, trust, clock, build,
+		m.evaluate, m.commit, m.batch, fsync, m.leads, m.sequence, m.voters, m.lag, m.queue, m.members, m.differs, m.still, m.modules, damaged, segments, free, m.journal, m.missing, m.lost, trust, clock, build,
 		m.canaryRounds, m.canaryReturn, m.canaryRollbacks, m.liveAlarms, m.keyProviders, m.authorityEnd, m.browserEnd, m.browserLife, m.tokenEnds, m.addressFailures)
 	for _, collector := range append(all, m.backup.create()...) {
 		if err := registry.Register(collector); err != nil {
@@ -283,6 +286,13 @@ func (m *Metrics) SegmentDamaged() { m.segments.Inc() }
 
 // Disk sets the free space, in bytes, on the disk of the data directory.
 func (m *Metrics) Disk(free uint64) { m.free.Set(float64(free)) }
+
+// History sets the numbers of a shard's operations that this node lacks, and that all
+// voters lack.
+func (m *Metrics) History(shard uint32, missing, lost uint64) {
+	m.missing.WithLabelValues(label(shard)).Set(float64(missing))
+	m.lost.WithLabelValues(label(shard)).Set(float64(lost))
+}
 
 // Journal sets the size of a shard's journal.
 func (m *Metrics) Journal(shard uint32, bytes int64) {

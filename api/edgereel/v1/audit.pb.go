@@ -7,11 +7,12 @@
 package edgereelv1
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -1594,7 +1595,13 @@ type ShardStatus struct {
 	Voters []string `protobuf:"bytes,9,rep,name=voters,proto3" json:"voters,omitempty"`
 	// Describes the problem and its remedy if this node's replica has diverged or stalled.
 	// Empty otherwise.
-	Trouble       string `protobuf:"bytes,10,opt,name=trouble,proto3" json:"trouble,omitempty"`
+	Trouble string `protobuf:"bytes,10,opt,name=trouble,proto3" json:"trouble,omitempty"`
+	// Old operations that this node cannot read and is trying to fetch.
+	Missing []*SequenceRange `protobuf:"bytes,11,rep,name=missing,proto3" json:"missing,omitempty"`
+	// The missing operations that no other voter has either.
+	Lost []*SequenceRange `protobuf:"bytes,12,rep,name=lost,proto3" json:"lost,omitempty"`
+	// Lost operations that an administrator has written off. They do not count as missing.
+	WrittenOff    []*SequenceRange `protobuf:"bytes,13,rep,name=written_off,json=writtenOff,proto3" json:"written_off,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1697,6 +1704,27 @@ func (x *ShardStatus) GetTrouble() string {
 		return x.Trouble
 	}
 	return ""
+}
+
+func (x *ShardStatus) GetMissing() []*SequenceRange {
+	if x != nil {
+		return x.Missing
+	}
+	return nil
+}
+
+func (x *ShardStatus) GetLost() []*SequenceRange {
+	if x != nil {
+		return x.Lost
+	}
+	return nil
+}
+
+func (x *ShardStatus) GetWrittenOff() []*SequenceRange {
+	if x != nil {
+		return x.WrittenOff
+	}
+	return nil
 }
 
 var File_edgereel_v1_audit_proto protoreflect.FileDescriptor
@@ -1825,7 +1853,7 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\aversion\x18\n" +
 	" \x01(\tR\aversion\x12\x1f\n" +
 	"\bdraining\x18\v \x01(\bH\x00R\bdraining\x88\x01\x01B\v\n" +
-	"\t_draining\"\x95\x02\n" +
+	"\t_draining\"\xb8\x03\n" +
 	"\vShardStatus\x12\x14\n" +
 	"\x05shard\x18\x01 \x01(\rR\x05shard\x12\x1f\n" +
 	"\vhome_region\x18\x02 \x01(\tR\n" +
@@ -1839,7 +1867,11 @@ const file_edgereel_v1_audit_proto_rawDesc = "" +
 	"\x03lag\x18\b \x01(\x04R\x03lag\x12\x16\n" +
 	"\x06voters\x18\t \x03(\tR\x06voters\x12\x18\n" +
 	"\atrouble\x18\n" +
-	" \x01(\tR\atrouble2\xb4\x02\n" +
+	" \x01(\tR\atrouble\x124\n" +
+	"\amissing\x18\v \x03(\v2\x1a.edgereel.v1.SequenceRangeR\amissing\x12.\n" +
+	"\x04lost\x18\f \x03(\v2\x1a.edgereel.v1.SequenceRangeR\x04lost\x12;\n" +
+	"\vwritten_off\x18\r \x03(\v2\x1a.edgereel.v1.SequenceRangeR\n" +
+	"writtenOff2\xb4\x02\n" +
 	"\fAuditService\x12J\n" +
 	"\tGetShards\x12\x1d.edgereel.v1.GetShardsRequest\x1a\x1e.edgereel.v1.GetShardsResponse\x12A\n" +
 	"\x06HashAt\x12\x1a.edgereel.v1.HashAtRequest\x1a\x1b.edgereel.v1.HashAtResponse\x12R\n" +
@@ -1863,34 +1895,37 @@ func file_edgereel_v1_audit_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_audit_proto_rawDescData
 }
 
-var file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
-var file_edgereel_v1_audit_proto_goTypes = []any{
-	(*GetShardsRequest)(nil),    // 0: edgereel.v1.GetShardsRequest
-	(*GetShardsResponse)(nil),   // 1: edgereel.v1.GetShardsResponse
-	(*ShardHead)(nil),           // 2: edgereel.v1.ShardHead
-	(*SequenceRange)(nil),       // 3: edgereel.v1.SequenceRange
-	(*CurrencySum)(nil),         // 4: edgereel.v1.CurrencySum
-	(*HashAtRequest)(nil),       // 5: edgereel.v1.HashAtRequest
-	(*HashAtResponse)(nil),      // 6: edgereel.v1.HashAtResponse
-	(*ReadJournalRequest)(nil),  // 7: edgereel.v1.ReadJournalRequest
-	(*ReadJournalResponse)(nil), // 8: edgereel.v1.ReadJournalResponse
-	(*JournalEntry)(nil),        // 9: edgereel.v1.JournalEntry
-	(*ReplayRequest)(nil),       // 10: edgereel.v1.ReplayRequest
-	(*ReplayResponse)(nil),      // 11: edgereel.v1.ReplayResponse
-	(*ReplayMismatch)(nil),      // 12: edgereel.v1.ReplayMismatch
-	(*AddVoterRequest)(nil),     // 13: edgereel.v1.AddVoterRequest
-	(*AddVoterResponse)(nil),    // 14: edgereel.v1.AddVoterResponse
-	(*RemoveVoterRequest)(nil),  // 15: edgereel.v1.RemoveVoterRequest
-	(*RemoveVoterResponse)(nil), // 16: edgereel.v1.RemoveVoterResponse
-	(*DrainRequest)(nil),        // 17: edgereel.v1.DrainRequest
-	(*DrainResponse)(nil),       // 18: edgereel.v1.DrainResponse
-	(*StatusRequest)(nil),       // 19: edgereel.v1.StatusRequest
-	(*StatusResponse)(nil),      // 20: edgereel.v1.StatusResponse
-	(*ModuleStatus)(nil),        // 21: edgereel.v1.ModuleStatus
-	(*RegistryStatus)(nil),      // 22: edgereel.v1.RegistryStatus
-	(*Member)(nil),              // 23: edgereel.v1.Member
-	(*ShardStatus)(nil),         // 24: edgereel.v1.ShardStatus
-}
+var (
+	file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+	file_edgereel_v1_audit_proto_goTypes  = []any{
+		(*GetShardsRequest)(nil),    // 0: edgereel.v1.GetShardsRequest
+		(*GetShardsResponse)(nil),   // 1: edgereel.v1.GetShardsResponse
+		(*ShardHead)(nil),           // 2: edgereel.v1.ShardHead
+		(*SequenceRange)(nil),       // 3: edgereel.v1.SequenceRange
+		(*CurrencySum)(nil),         // 4: edgereel.v1.CurrencySum
+		(*HashAtRequest)(nil),       // 5: edgereel.v1.HashAtRequest
+		(*HashAtResponse)(nil),      // 6: edgereel.v1.HashAtResponse
+		(*ReadJournalRequest)(nil),  // 7: edgereel.v1.ReadJournalRequest
+		(*ReadJournalResponse)(nil), // 8: edgereel.v1.ReadJournalResponse
+		(*JournalEntry)(nil),        // 9: edgereel.v1.JournalEntry
+		(*ReplayRequest)(nil),       // 10: edgereel.v1.ReplayRequest
+		(*ReplayResponse)(nil),      // 11: edgereel.v1.ReplayResponse
+		(*ReplayMismatch)(nil),      // 12: edgereel.v1.ReplayMismatch
+		(*AddVoterRequest)(nil),     // 13: edgereel.v1.AddVoterRequest
+		(*AddVoterResponse)(nil),    // 14: edgereel.v1.AddVoterResponse
+		(*RemoveVoterRequest)(nil),  // 15: edgereel.v1.RemoveVoterRequest
+		(*RemoveVoterResponse)(nil), // 16: edgereel.v1.RemoveVoterResponse
+		(*DrainRequest)(nil),        // 17: edgereel.v1.DrainRequest
+		(*DrainResponse)(nil),       // 18: edgereel.v1.DrainResponse
+		(*StatusRequest)(nil),       // 19: edgereel.v1.StatusRequest
+		(*StatusResponse)(nil),      // 20: edgereel.v1.StatusResponse
+		(*ModuleStatus)(nil),        // 21: edgereel.v1.ModuleStatus
+		(*RegistryStatus)(nil),      // 22: edgereel.v1.RegistryStatus
+		(*Member)(nil),              // 23: edgereel.v1.Member
+		(*ShardStatus)(nil),         // 24: edgereel.v1.ShardStatus
+	}
+)
+
 var file_edgereel_v1_audit_proto_depIdxs = []int32{
 	2,  // 0: edgereel.v1.GetShardsResponse.shards:type_name -> edgereel.v1.ShardHead
 	4,  // 1: edgereel.v1.ShardHead.sums:type_name -> edgereel.v1.CurrencySum
@@ -1901,27 +1936,30 @@ var file_edgereel_v1_audit_proto_depIdxs = []int32{
 	24, // 6: edgereel.v1.StatusResponse.shards:type_name -> edgereel.v1.ShardStatus
 	21, // 7: edgereel.v1.StatusResponse.modules:type_name -> edgereel.v1.ModuleStatus
 	22, // 8: edgereel.v1.StatusResponse.registry:type_name -> edgereel.v1.RegistryStatus
-	0,  // 9: edgereel.v1.AuditService.GetShards:input_type -> edgereel.v1.GetShardsRequest
-	5,  // 10: edgereel.v1.AuditService.HashAt:input_type -> edgereel.v1.HashAtRequest
-	7,  // 11: edgereel.v1.AuditService.ReadJournal:input_type -> edgereel.v1.ReadJournalRequest
-	10, // 12: edgereel.v1.AuditService.Replay:input_type -> edgereel.v1.ReplayRequest
-	19, // 13: edgereel.v1.ClusterService.Status:input_type -> edgereel.v1.StatusRequest
-	13, // 14: edgereel.v1.ClusterService.AddVoter:input_type -> edgereel.v1.AddVoterRequest
-	15, // 15: edgereel.v1.ClusterService.RemoveVoter:input_type -> edgereel.v1.RemoveVoterRequest
-	17, // 16: edgereel.v1.ClusterService.Drain:input_type -> edgereel.v1.DrainRequest
-	1,  // 17: edgereel.v1.AuditService.GetShards:output_type -> edgereel.v1.GetShardsResponse
-	6,  // 18: edgereel.v1.AuditService.HashAt:output_type -> edgereel.v1.HashAtResponse
-	8,  // 19: edgereel.v1.AuditService.ReadJournal:output_type -> edgereel.v1.ReadJournalResponse
-	11, // 20: edgereel.v1.AuditService.Replay:output_type -> edgereel.v1.ReplayResponse
-	20, // 21: edgereel.v1.ClusterService.Status:output_type -> edgereel.v1.StatusResponse
-	14, // 22: edgereel.v1.ClusterService.AddVoter:output_type -> edgereel.v1.AddVoterResponse
-	16, // 23: edgereel.v1.ClusterService.RemoveVoter:output_type -> edgereel.v1.RemoveVoterResponse
-	18, // 24: edgereel.v1.ClusterService.Drain:output_type -> edgereel.v1.DrainResponse
-	17, // [17:25] is the sub-list for method output_type
-	9,  // [9:17] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	3,  // 9: edgereel.v1.ShardStatus.missing:type_name -> edgereel.v1.SequenceRange
+	3,  // 10: edgereel.v1.ShardStatus.lost:type_name -> edgereel.v1.SequenceRange
+	3,  // 11: edgereel.v1.ShardStatus.written_off:type_name -> edgereel.v1.SequenceRange
+	0,  // 12: edgereel.v1.AuditService.GetShards:input_type -> edgereel.v1.GetShardsRequest
+	5,  // 13: edgereel.v1.AuditService.HashAt:input_type -> edgereel.v1.HashAtRequest
+	7,  // 14: edgereel.v1.AuditService.ReadJournal:input_type -> edgereel.v1.ReadJournalRequest
+	10, // 15: edgereel.v1.AuditService.Replay:input_type -> edgereel.v1.ReplayRequest
+	19, // 16: edgereel.v1.ClusterService.Status:input_type -> edgereel.v1.StatusRequest
+	13, // 17: edgereel.v1.ClusterService.AddVoter:input_type -> edgereel.v1.AddVoterRequest
+	15, // 18: edgereel.v1.ClusterService.RemoveVoter:input_type -> edgereel.v1.RemoveVoterRequest
+	17, // 19: edgereel.v1.ClusterService.Drain:input_type -> edgereel.v1.DrainRequest
+	1,  // 20: edgereel.v1.AuditService.GetShards:output_type -> edgereel.v1.GetShardsResponse
+	6,  // 21: edgereel.v1.AuditService.HashAt:output_type -> edgereel.v1.HashAtResponse
+	8,  // 22: edgereel.v1.AuditService.ReadJournal:output_type -> edgereel.v1.ReadJournalResponse
+	11, // 23: edgereel.v1.AuditService.Replay:output_type -> edgereel.v1.ReplayResponse
+	20, // 24: edgereel.v1.ClusterService.Status:output_type -> edgereel.v1.StatusResponse
+	14, // 25: edgereel.v1.ClusterService.AddVoter:output_type -> edgereel.v1.AddVoterResponse
+	16, // 26: edgereel.v1.ClusterService.RemoveVoter:output_type -> edgereel.v1.RemoveVoterResponse
+	18, // 27: edgereel.v1.ClusterService.Drain:output_type -> edgereel.v1.DrainResponse
+	20, // [20:28] is the sub-list for method output_type
+	12, // [12:20] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_audit_proto_init() }

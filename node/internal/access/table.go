@@ -37,12 +37,14 @@ var table = map[string]Rule{
 
 	"compare":          Voters,
 	"has":              Voters,
+	"history":          Voters,
 	"marks":            Voters,
 	"member":           Voters,
 	"operate":          Voters,
 	"registry-command": Voters,
 	"relay-message":    Voters,
 	"segment":          Voters,
+	"segment-index":    Voters,
 	"tallies":          Voters,
 	"timing":           Voters,
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/internal/forward"
+	"github.com/edgereel/edgereel/node/internal/history"
 	"github.com/edgereel/edgereel/node/internal/meshcall"
 	"github.com/edgereel/edgereel/node/leader"
 	"github.com/edgereel/edgereel/node/releases"
@@ -32,6 +33,7 @@ type Service struct {
 	Mesh     meshcall.Mesh
 	Releases *releases.Service
 	Hold     Hold
+	History  *history.Service
 	// Build is the version of this binary.
 	Build string
 	Keys  *keystore.Store
@@ -48,8 +50,11 @@ func (s *Service) AddVoter(ctx context.Context, req *edgereelv1.AddVoterRequest)
 	return s.At(s.Roster.LeaderOf(req.GetShard())).AddVoter(ctx, req)
 }
 
-// RemoveVoter removes a node from a group.
+// RemoveVoter removes a node from a group, unless it has the last copy of a journal segment.
 func (s *Service) RemoveVoter(ctx context.Context, req *edgereelv1.RemoveVoterRequest) (*edgereelv1.RemoveVoterResponse, error) {
+	if err := s.History.AllowRemoval(ctx, req.GetShard(), req.GetNode()); err != nil {
+		return nil, err
+	}
 	return s.At(s.Roster.LeaderOf(req.GetShard())).RemoveVoter(ctx, req)
 }
 

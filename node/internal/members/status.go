@@ -1,12 +1,10 @@
 package members
 
 import (
-	"cmp"
 	"context"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/node/config"
-	"github.com/edgereel/edgereel/node/internal/repair"
 )
 
 // Status returns this node's view of the cluster.
@@ -30,8 +28,9 @@ func (s *Service) Status(_ context.Context, req *edgereelv1.StatusRequest) (*edg
 		res.Shards = append(res.Shards, &edgereelv1.ShardStatus{
 			Shard: st.Shard, HomeRegion: shard.Home, Leader: st.Leader, Term: st.Term, AppliedIndex: st.AppliedIndex,
 			LastIndex: st.LastIndex, ShardSeq: st.Head.Seq, Lag: st.CommitIndex - min(st.AppliedIndex, st.CommitIndex), Voters: st.Voters,
-			Trouble: cmp.Or(s.Roster.Trouble(shard.ID), repair.DescribeDamage(s.Roster.Replicas[shard.ID].Journal)),
+			Trouble: s.Roster.Trouble(shard.ID),
 		})
+		s.History.Describe(res.Shards[len(res.Shards)-1])
 	}
 	for _, m := range s.Releases.Status() {
 		status := &edgereelv1.ModuleStatus{Digest: m.Digest.String(), Loaded: m.Loaded, Trouble: m.Trouble}

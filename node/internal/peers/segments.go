@@ -3,6 +3,7 @@ package peers
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -107,4 +108,25 @@ func readChunk(j *storage.Journal, ref storage.SegmentRef, offset int64) ([]byte
 	return proto.Marshal(&edgereelv1.SegmentReply{
 		Version: WireVersion, Data: data, Last: offset+int64(len(data)) >= ref.Bytes,
 	})
+}
+
+// MethodSegmentIndex is the mesh call that returns a page of a journal's segment index. The
+// request is a four-byte shard ID, followed by the journal's own request.
+const MethodSegmentIndex = "segment-index"
+
+// SegmentIndex implements consensus.IndexPeers.
+func (p *Client) SegmentIndex(ctx context.Context, shard uint32, voter string, request []byte) ([]byte, error) {
+	return p.RPC.Call(ctx, voter, MethodSegmentIndex, append(binary.BigEndian.AppendUint32(nil, shard), request...))
+}
+
+// ServeSegmentIndex handles MethodSegmentIndex.
+func ServeSegmentIndex(replicas replica.Set, body []byte) ([]byte, error) {
+	if len(body) < 4 {
+		return nil, errors.New("the request is truncated")
+	}
+	shard := binary.BigEndian.Uint32(body)
+	if replicas[shard] == nil {
+		return nil, fmt.Errorf("no replica of shard %d", shard)
+	}
+	return replicas[shard].Journal.ServeIndex(body[4:])
 }

@@ -42,6 +42,8 @@ type Source struct {
 	// set only if the source is another node. A segment that is identical in the two
 	// journals is hard-linked from here instead of being copied.
 	LocalJournalDir string
+	// OtherJournalDirs are other survivors' journals, which supply missing segments.
+	OtherJournalDirs []string
 	// Archive is the shard's archive directory on this node, if it has one.
 	Archive string
 	// ArchiveStore is the shard's part of this node's archive target, if it has one.
@@ -91,7 +93,7 @@ func Prepare(ctx context.Context, cfg Config) (err error) {
 	if err := checkMovable(cfg.Node.Data, kept); err != nil {
 		return err
 	}
-	lastSeq, releases, err := cfg.buildStore(ctx, dir)
+	lastSeq, releases, gaps, err := cfg.buildStore(ctx, dir)
 	if err != nil {
 		return err
 	}
@@ -103,34 +105,35 @@ func Prepare(ctx context.Context, cfg Config) (err error) {
 	if err != nil {
 		return err
 	}
-	return commit(cfg.Node.Data, plan{Cluster: cfg.Cluster, Kept: kept}, cfg.Report(lastSeq, missing))
+	return commit(cfg.Node.Data, plan{Cluster: cfg.Cluster, Kept: kept}, cfg.Report(lastSeq, append(missing, gaps...)))
 }
 
-func (cfg *Config) buildStore(ctx context.Context, dir string) (lastSeq map[uint32]uint64, releases *registry.State, err error) {
+func (cfg *Config) buildStore(ctx context.Context, dir string) (lastSeq map[uint32]uint64, releases *registry.State, gaps []string, err error) {
 	store, err := storage.Open(storage.Config{Dir: dir, Cluster: cfg.Cluster, Node: cfg.Node.Node, Log: cfg.LogKind})
 	if err != nil {
-		return nil, nil, fmt.Errorf("create the new store: %w", err)
+		return nil, nil, nil, fmt.Errorf("create the new store: %w", err)
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
 	lastSeq, releases = map[uint32]uint64{}, registry.NewState()
 	for _, s := range cfg.Sources {
 		if err := cfg.copyGroup(ctx, s, store); err != nil {
-			return nil, nil, fmt.Errorf("copy %s: %w", s.Name, err)
+			return nil, nil, nil, fmt.Errorf("copy %s: %w", s.Name, err)
 		}
 		t, err := newTrial(cfg, store, dir)
 		if err != nil {
-			return nil, nil, err
+			return nil, nil, nil, err
 		}
 		if s.Group == replica.RegistryGroup {
 			releases, err = t.startRegistry()
 		} else {
 			lastSeq[s.Group], err = t.startShard(ctx, s)
+			gaps = append(gaps, t.gaps...)
 		}
 		if err != nil {
-			return nil, nil, fmt.Errorf("%s does not start: %w", s.Name, err)
+			return nil, nil, nil, fmt.Errorf("%s does not start: %w", s.Name, err)
 		}
 	}
-	return lastSeq, releases, store.SetMarks(cfg.Marks)
+	return lastSeq, releases, gaps, store.SetMarks(cfg.Marks)
 }
 
 func (cfg *Config) copyGroup(ctx context.Context, s Source, store *storage.Store) error {

@@ -39,6 +39,7 @@ type trial struct {
 	manager      *replica.Manager
 	failed       chan error // holds the first failure
 	openAttempts atomic.Int32
+	gaps         []string // describes the journal segments that no survivor has
 }
 
 func newTrial(cfg *Config, store *storage.Store, dir string) (*trial, error) {
@@ -106,11 +107,14 @@ func (t *trial) startShard(ctx context.Context, s Source) (lastSeq uint64, err e
 		return 0, <-t.failed
 	}
 	if s.LocalJournalDir != "" {
-		if err := checkArchive(r.Journal); err != nil {
-			return 0, err
+		if err := r.Journal.CheckArchive(ctx); err != nil {
+			return 0, fmt.Errorf("%w; copy that node's archive into this node's storage.archive", err)
 		}
 	}
-	return lastSeq, truncateJournal(r.Journal, lastSeq)
+	if err := truncateJournal(r.Journal, lastSeq); err != nil {
+		return 0, err
+	}
+	return lastSeq, t.salvage(ctx, r.Journal, s)
 }
 
 // truncateJournal drops the journal records after lastSeq, because the new cluster
@@ -123,25 +127,18 @@ func truncateJournal(journal *storage.Journal, lastSeq uint64) error {
 	if last, _ := journal.Last(); last == lastSeq {
 		return nil
 	}
-	segments, tail, err := journal.At(lastSeq)
-	if err != nil {
-		return err
-	}
-	return journal.ResetTo(segments, tail)
+	return journal.Truncate(lastSeq)
 }
 
-// checkArchive checks that this node can read the journal's most recently archived
-// segment.
-func checkArchive(journal *storage.Journal) error {
-	archived := journal.Sealed()
-	if first, ok := journal.FirstHere(); ok {
-		archived = archived[:slices.Index(archived, first)]
+// salvage fills the journal's gaps from the other survivors, and notes those that remain.
+func (t *trial) salvage(ctx context.Context, journal *storage.Journal, s Source) error {
+	for _, dir := range s.OtherJournalDirs {
+		if err := journal.Salvage(ctx, dir); err != nil {
+			return fmt.Errorf("copy segments from %s: %w", dir, err)
+		}
 	}
-	if len(archived) == 0 {
-		return nil
-	}
-	if err := journal.VerifySegment(archived[len(archived)-1]); err != nil {
-		return fmt.Errorf("%w; copy that node's archive into this node's storage.archive", err)
+	if gaps := journal.Unavailable(); len(gaps) > 0 {
+		t.gaps = append(t.gaps, fmt.Sprintf("the journal segments with sequences %s of shard %d (balances are not affected)", gaps, s.Group))
 	}
 	return nil
 }
@@ -200,10 +197,8 @@ func (t *trial) Clocks(context.Context, []string) ([]int64, error) {
 	return []int64{t.cfg.Now().UnixMilli()}, nil
 }
 
-// Segment implements consensus.Peers. It fails the trial, because the recovered node
-// will have no peer to download a missing segment from and would wait forever.
-func (t *trial) Segment(_ context.Context, _ uint32, _ []string, ref storage.SegmentRef) (io.ReadCloser, error) {
-	t.fail(fmt.Errorf("the journal segment with sequences %d to %d is missing or corrupt: restore it from a backup, or recover without this survivor", ref.First, ref.Last))
+// Segment implements consensus.Peers.
+func (*trial) Segment(context.Context, uint32, []string, storage.SegmentRef) (io.ReadCloser, error) {
 	return nil, errTrial
 }
 

@@ -81,12 +81,12 @@ func (d *Disk) AllowSnapshot() error {
 	return nil
 }
 
-// AllowSegment returns an error if downloading a journal segment would use the disk
-// space reserved for finishing open rounds. It takes a fresh measurement, because
-// downloads can use up that space between two calls of Check.
+// AllowSegment returns an error if downloading a journal segment would leave less than
+// twice the low threshold, so that old history never keeps a node from leading or accepting
+// work. It takes a fresh measurement, because downloads are faster than calls of Check.
 func (d *Disk) AllowSegment(sizeBytes int64) error {
 	free, size, err := d.FreeBytes(d.Dir)
-	if err == nil && free < uint64(sizeBytes)+min(reserveBytes, size/reserveDivisor) {
+	if err == nil && free < uint64(sizeBytes)+2*min(lowBytes, size/lowDivisor) {
 		return fmt.Errorf("only the reserve is left on the disk of %s: enlarge the disk, or set storage.archive to the archive that the other voters share", d.Dir)
 	}
 	return nil

@@ -3,7 +3,7 @@
 //   - [Comparer] takes a diverged replica out of service and has the node restart.
 //     Package internal/replica then replaces the replica. If no majority agrees, an
 //     administrator chooses one with [KeepCopy].
-//   - [SegmentRepairer] downloads intact copies of corrupt journal segments.
+//   - [Scrub] looks for corrupt journal segments.
 //   - [OpenStore] replaces a corrupt Raft log or node.db.
 //   - [Disk] rejects new work before the disk is full, and [Archiver] moves old
 //     journal segments off it.

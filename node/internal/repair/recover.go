@@ -60,7 +60,7 @@ type Recovery struct {
 	// Kept is the directory to which the old cluster's files are moved. It is set even
 	// if Recover fails while moving them.
 	Kept string
-	// Missing describes the modules and keys that the new cluster lacks.
+	// Missing describes the modules, keys and journal segments that the new cluster lacks.
 	Missing []string
 }
 
@@ -144,7 +144,7 @@ func sourcesOf(cfg config.Config, archived *archive.Archive, own, best []candida
 		}
 		source := rebuild.Source{
 			Group: r.group(), Name: groupName(r.group()) + " from " + r.Node, Log: r.store.Group(r.storeID()),
-			SnapshotDir: r.store.SnapshotDir(r.storeID()), JournalDir: r.store.JournalDir(r.storeID()),
+			SnapshotDir: r.store.SnapshotDir(r.storeID()), JournalDir: r.store.JournalDir(r.storeID()), OtherJournalDirs: r.otherJournals,
 			Archive: ArchiveDir(cfg.Storage.Archive.Folder, r.Shard), ArchiveStore: archived.Shard(r.Shard),
 		}
 		if r.store != own[i].store {

@@ -181,9 +181,13 @@ func snapshotsOf(store *storage.Store, id uint32) (raft.SnapshotStore, error) {
 func lastSequence(store *storage.Store, shard, kept, segmentRecords uint32) (uint64, error) {
 	// Verify only recent segments, as a node does. Corruption in old history must not
 	// prevent the recovery of balances.
-	journal, err := storage.OpenJournal(storage.JournalConfig{
+	cfg := storage.JournalConfig{
 		Dir: store.JournalDir(kept), Shard: shard, SegmentRecords: segmentRecords, VerifySegments: replica.VerifiedSegments, OnFatal: func(error) {},
-	})
+	}
+	journal, err := storage.OpenJournal(cfg)
+	if storage.IsDamage(err) { // the recovery sets the damage aside in its copy of the journal
+		return storage.PeekJournal(cfg)
+	}
 	if err != nil {
 		return 0, fmt.Errorf("open the journal of shard %d: %w", shard, err)
 	}

@@ -20,10 +20,20 @@ type candidate struct {
 	GroupRemains
 	store *storage.Store
 	state replica.State
+	// otherJournals are the journal directories of the replicas that lost to this one.
+	otherJournals []string
 }
 
 func (c candidate) group() uint32   { return cmp.Or(c.Shard, replica.RegistryGroup) }
 func (c candidate) storeID() uint32 { return c.state.StoreID(c.group()) }
+
+// journalDirs returns the replica's journal directory, unless it has none or has diverged.
+func (c candidate) journalDirs() []string {
+	if c.ShardSeq == 0 || c.state.Differs != nil {
+		return nil
+	}
+	return []string{c.store.JournalDir(c.storeID())}
+}
 
 // beats reports whether this replica is a better source for recovery than the other
 // one. Like a Raft election, it compares the last log term and then the last index, so
@@ -77,11 +87,13 @@ func takeBetter(best, theirs []candidate) error {
 			return fmt.Errorf("this node would not serve %s: add it to that group's voters in its configuration", groupName(c.group()))
 		}
 		if !c.beats(best[i]) {
+			best[i].otherJournals = append(best[i].otherJournals, c.journalDirs()...)
 			continue
 		}
 		if c.state.Differs != nil || best[i].state.Differs != nil && !best[i].Outvoted {
 			return fmt.Errorf("the replicas of shard %d have diverged, so the longer log may be the wrong one: recover the node whose replica is correct, and leave out the others", c.Shard)
 		}
+		c.otherJournals = slices.Concat(best[i].otherJournals, best[i].journalDirs())
 		best[i] = c
 	}
 	return nil

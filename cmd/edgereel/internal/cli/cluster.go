@@ -115,6 +115,8 @@ type nodeReport struct {
 	// game modules that it has loaded or failed to load.
 	RegistrySeq uint64         `json:"registry_seq"`
 	Modules     []moduleReport `json:"modules"`
+	// Gaps lists the old operations that the node cannot read.
+	Gaps []gapReport `json:"gaps,omitempty"`
 }
 
 // moduleReport is the state of one game module on one node.
@@ -240,6 +242,7 @@ func (r *statusReport) add(m *edgereelv1.StatusResponse) {
 	}
 	for _, x := range m.GetShards() {
 		node.Lag = append(node.Lag, lagReport{x.GetShard(), x.GetAppliedIndex(), x.GetLastIndex(), x.GetLag(), x.GetTrouble()})
+		node.Gaps = append(node.Gaps, gapsOf(x)...)
 		r.addShard(shardReport{x.GetShard(), x.GetHomeRegion(), x.GetLeader(), x.GetTerm(), x.GetShardSeq(), notNil(x.GetVoters())})
 	}
 	r.Nodes = append(r.Nodes, node)
@@ -315,6 +318,7 @@ func (r *statusReport) print(out io.Writer) error {
 			}
 		}
 	}
+	r.printGaps(table)
 	if len(r.Unreachable) > 0 {
 		fmt.Fprintf(table, "\nnot reached: %s\n", strings.Join(r.Unreachable, ", "))
 	}

@@ -291,7 +291,8 @@ func (*clusterDecommission) Help() string {
 	return `Removes a node from every shard and from the release registry, one Raft group at a
 time. If the node leads a group, leadership is transferred first. The other nodes
 discard their metadata about it, so its name can be reused with an empty disk. The
-removal is rejected if too few of the remaining voters are up to form a quorum.
+removal is rejected if too few of the remaining voters are up to form a quorum. It
+waits while the node is running and has the only copy of a journal segment.
 
 The node does not have to be running, so this also works after a lost disk or an
 abandoned join. If a group in which the node does not vote is unreachable, the
@@ -318,6 +319,7 @@ func (d *clusterDecommission) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	report := &membersReport{Schema: 1, Node: d.Node, Groups: []votersReport{}}
+	h.warnOfGaps(status, d.Node)
 	groups := status.groupsOf(d.Node)
 	for _, shard := range groups {
 		voters, err := h.voters().Remove(ctx, shard, d.Node)
@@ -424,6 +426,7 @@ func (j *clusterJoin) Run(ctx context.Context, std *streams) error {
 	if err != nil {
 		return err
 	}
+	h.warnOfGaps(status, j.Replace)
 	node, groups, err := j.mark(status)
 	if err != nil {
 		return err

@@ -84,6 +84,7 @@ func jsonOutputs() []jsonOutput {
 		{"round list", "", cli, "roundListReport"},
 		{"round freeze", "", cli, "freezeReport"},
 		{"round resolve", "", cli, "resolveReport"},
+		{"ledger write-off", "", cli, "writeOffReport"},
 		{"ledger verify", "Without `--history`, the fields that depend on it are 0.", "chaos/verify", "Report"},
 		{"ledger round", "One round as recorded in the journal, for `studio replay`. The exit code is 10 when no journal has it.", "gamelogic/record", "Round"},
 		{"studio init", "", studio, "InitReport"},

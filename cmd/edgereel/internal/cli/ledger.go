@@ -22,6 +22,8 @@ import (
 type ledgerGroup struct {
 	Verify ledgerVerify `cmd:"" help:"Verify the ledger on every node."`
 	Round  ledgerRound  `cmd:"" help:"Export one round from the journal, for replay."`
+
+	WriteOff ledgerWriteOff `cmd:"" help:"Declare journal segments lost for good."`
 }
 
 type ledgerVerify struct {

@@ -134,6 +134,15 @@ func TestDiagnose(t *testing.T) {
 			}
 		}, "shard 2", "no leader", 0},
 		{"a replica that differs", func(_ *testing.T, n []Node) { n[2].Status.Shards[0].Trouble = "it differs" }, "shard 1 on ap", "differs", 0},
+		{"history that is being fetched", func(_ *testing.T, n []Node) {
+			n[2].Status.Shards[0].Missing = []*edgereelv1.SequenceRange{{FromSeq: 1, ToSeq: 4096}}
+		}, "history of shard 1 on ap", "4096 old operations", 0},
+		{"history that is lost", func(_ *testing.T, n []Node) {
+			lost := []*edgereelv1.SequenceRange{{FromSeq: 1, ToSeq: 4096}}
+			for i := range n {
+				n[i].Status.Shards[0].Missing, n[i].Status.Shards[0].Lost = lost, lost
+			}
+		}, "history of shard 1", "sequences 1 to 4096", 0},
 		{"a replica that is behind", func(_ *testing.T, n []Node) { n[2].Status.Shards[0].Lag = 5000 }, "shard 1 on ap", "5000 entries", 0},
 		{"a game whose module fails", func(t *testing.T, n []Node) {
 			n[0].Metrics = metrics(t, map[string]float64{`edgereel_incidents_total{game="comet-spins"}`: 3})

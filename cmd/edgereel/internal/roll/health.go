@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
@@ -148,6 +149,9 @@ func (n node) alive() (names []string) {
 	return names
 }
 
+// unreadableSegments is how v0.2.0 reports lost history, which must not prevent an upgrade.
+const unreadableSegments = "segments of its journal cannot be read"
+
 func (n node) check() error {
 	if up := n.sums("edgereel_key_provider_up", "provider"); len(up) > 0 && slices.Max(slices.Collect(maps.Values(up))) == 0 {
 		return finalError{fmt.Errorf("no key provider of %s responds, so the node could not restart: see `edgereel node wrap`", n.GetNode())}
@@ -156,7 +160,7 @@ func (n node) check() error {
 		switch {
 		case len(s.GetVoters()) > 0 && len(s.GetVoters()) < 3:
 			return finalError{fmt.Errorf("shard %d has %d voters and would lose its quorum during a restart: invite another voter", s.GetShard(), len(s.GetVoters()))}
-		case s.GetTrouble() != "":
+		case s.GetTrouble() != "" && !strings.Contains(s.GetTrouble(), unreadableSegments):
 			return fmt.Errorf("shard %d: %s", s.GetShard(), s.GetTrouble())
 		case s.GetLeader() == "":
 			return fmt.Errorf("shard %d has no leader", s.GetShard())

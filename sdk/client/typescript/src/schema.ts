@@ -378,6 +378,7 @@ export const finalCodes: readonly string[] = [
 ];
 
 export const decidedCodes: readonly string[] = [
+  "written_off",
   "key_expired",
   "already_decided",
 ];

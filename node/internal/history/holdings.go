@@ -1,0 +1,127 @@
+package history
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/edgereel/edgereel/storage"
+)
+
+// Method is the mesh call that asks a voter which segments it holds. Its messages are JSON.
+const Method = "history"
+
+const (
+	askTimeout = time.Second
+	// confirmTimeout bounds a voter's search of its disk and archive.
+	confirmTimeout = 20 * time.Second
+)
+
+var errDown = errors.New("it is down")
+
+type question struct {
+	Shard uint32 `json:"shard"`
+	// ConfirmLost makes the voter search its disk and archive for this range.
+	ConfirmLost *storage.Range `json:"confirm_lost,omitempty"`
+}
+
+// holdings describes one voter's sealed segments.
+type holdings struct {
+	SealedSeq   uint64         `json:"sealed_seq"`
+	Unavailable storage.Ranges `json:"unavailable"`
+	// Objection says why the range in ConfirmLost may not be lost. Digest is that of the
+	// range's last segment, if the voter knows it.
+	Objection string   `json:"objection,omitempty"`
+	Digest    [32]byte `json:"digest,omitzero"`
+}
+
+func holdingsOf(journal *storage.Journal) holdings {
+	last, _ := journal.Last()
+	return holdings{SealedSeq: last - last%uint64(journal.SegmentRecords()), Unavailable: journal.Unavailable()}
+}
+
+func (h holdings) held() storage.Ranges {
+	return storage.Ranges{}.With(storage.Range{First: 1, Last: h.SealedSeq}).Without(h.Unavailable...)
+}
+
+// Serve handles Method.
+func (s *Service) Serve(ctx context.Context, body []byte) ([]byte, error) {
+	var q question
+	if err := json.Unmarshal(body, &q); err != nil {
+		return nil, fmt.Errorf("read the history request: %w", err)
+	}
+	h, err := s.ask(ctx, s.Node, q)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(h)
+}
+
+func (s *Service) respond(ctx context.Context, q question) (holdings, error) {
+	journal := s.Journals[q.Shard]
+	if journal == nil {
+		return holdings{}, fmt.Errorf("no replica of shard %d", q.Shard)
+	}
+	h := holdingsOf(journal)
+	if r := q.ConfirmLost; r != nil {
+		if err := journal.ConfirmLost(ctx, *r); err != nil {
+			h.Objection = err.Error()
+		}
+		ref, _ := journal.SegmentAt(r.Last + 1 - uint64(journal.SegmentRecords()))
+		h.Digest = ref.Digest
+	}
+	return h, nil
+}
+
+// ask sends a question to a voter, which may be this node.
+func (s *Service) ask(ctx context.Context, voter string, q question) (h holdings, err error) {
+	timeout := askTimeout
+	if q.ConfirmLost != nil {
+		timeout = confirmTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	if voter == s.Node {
+		return s.respond(ctx, q)
+	}
+	if !s.Up(voter) {
+		return h, errDown
+	}
+	body, err := json.Marshal(q)
+	if err == nil {
+		body, err = s.Mesh.Call(ctx, voter, Method, body)
+	}
+	if err == nil {
+		err = json.Unmarshal(body, &h)
+	}
+	return h, err
+}
+
+// response is a voter's holdings, or the reason why they are unknown.
+type response struct {
+	holdings
+	voter string
+	err   error
+}
+
+// askEach asks voters concurrently, and calls use with each response until it returns false.
+func (s *Service) askEach(ctx context.Context, voters []string, q question, use func(response) bool) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	responses := make(chan response)
+	for _, voter := range voters {
+		go func() {
+			h, err := s.ask(ctx, voter, q)
+			responses <- response{h, voter, err}
+		}()
+	}
+	wanted := true
+	for range voters {
+		if r := <-responses; wanted && !use(r) {
+			wanted = false
+			cancel()
+		}
+	}
+}

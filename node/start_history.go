@@ -1,0 +1,37 @@
+package node
+
+import (
+	"github.com/edgereel/edgereel/node/internal/history"
+	"github.com/edgereel/edgereel/node/membership"
+	"github.com/edgereel/edgereel/storage"
+)
+
+func (n *Node) startHistory(journals map[uint32]*storage.Journal) {
+	n.history = &history.Service{
+		Node: n.cfg.Node, Journals: journals, Mesh: n.rpc, Record: n.trust.RecordWriteOff, WriteOffs: n.writeOffs,
+		Report: n.tel.Metrics.History, Log: n.log,
+		Up: func(node string) bool { // includes a node that is drained before its removal
+			m, known := n.gossip.Member(node)
+			return known && (m.State == membership.StateAlive || m.State == membership.StateSuspect)
+		},
+		Voters: func(shard uint32) []string {
+			if r := n.replicas[shard]; r != nil && len(r.Group.Voters()) > 0 {
+				return r.Group.Voters()
+			}
+			for _, s := range n.cfg.Shards {
+				if s.ID == shard {
+					return n.roster.VotersOf(s.ID, s.Voters)
+				}
+			}
+			return nil
+		},
+	}
+	n.cluster.History = n.history
+	for shard := range journals {
+		n.wg.Go(func() { n.history.Run(n.ctx, shard) })
+	}
+}
+
+func (n *Node) writeOffs(shard uint32) []storage.WriteOff {
+	return n.keys.View().Record().WriteOffsOf(shard)
+}
