@@ -155,3 +155,31 @@ func TestConfig_Validate(t *testing.T) {
 		}
 	}
 }
+
+// v0.2.0 must be able to read every snapshot until ledger version 6 is active.
+func TestSnapshot_ListsSegmentsOnlyBeforeVersion6(t *testing.T) {
+	for _, tc := range []struct {
+		ledger, format uint8
+		peers          Peers
+		listed         int
+	}{{5, 2, &simNode{}, 10}, {6, 3, &simNode{}, 0}, {6, 2, struct{ Peers }{}, 10}} {
+		m, _ := testMachine(t)
+		m.cfg.Peers = tc.peers
+		m.completeBoot()
+		m.history(40, testShard, 1)
+		entry := wallet.Entry{Version: 1, Proposer: "a", Ops: []wallet.Op{&wallet.Activate{Version: tc.ledger}}}
+		m.Apply(&raft.Log{Type: raft.LogCommand, Index: 3, Term: 1, Data: entry.Encode()})
+		b, err := io.ReadAll(m.image(t))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if img, _, err := decodeImage(b); err != nil || b[len(imageMagic)] != tc.format || len(img.segments) != tc.listed {
+			t.Errorf("ledger version %d: format %d with %d segments, %v", tc.ledger, b[len(imageMagic)], len(img.segments), err)
+		}
+		alone, _ := testMachine(t)
+		alone.completeBoot()
+		if err := alone.Restore(io.NopCloser(bytes.NewReader(b))); err != nil || alone.cfg.Journal.Unavailable().Count() != 40 {
+			t.Errorf("ledger version %d: without peers, %v are missing, %v", tc.ledger, alone.cfg.Journal.Unavailable(), err)
+		}
+	}
+}
