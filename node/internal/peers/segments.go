@@ -79,8 +79,8 @@ func ServeSegment(replicas replica.Set, body []byte) ([]byte, error) {
 		return nil, err
 	}
 	ref, ok := r.Journal.SegmentAt(req.GetFirstSeq())
-	if !ok || ref.Digest != digest {
-		return nil, fmt.Errorf("no sealed segment from sequence %d", req.GetFirstSeq())
+	if !ok || ref.Digest != digest || r.Journal.Unavailable().Contains(ref.First) {
+		return nil, fmt.Errorf("no intact sealed segment from sequence %d", req.GetFirstSeq())
 	}
 	if req.GetOffset() == 0 {
 		// The segment may have become corrupt since it was last read. If so, the
