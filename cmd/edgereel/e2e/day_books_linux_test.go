@@ -17,6 +17,8 @@ import (
 // books is the brands' back office: their tokens and their own account of every wallet.
 type books struct {
 	brands [2]brand
+	// signingKeys maps an operator to its ed25519.PrivateKey.
+	signingKeys sync.Map
 	// accounts lists the players' wallets first. Only accounts[:opened] exist so far.
 	accounts []*account
 	opened   int
@@ -86,9 +88,15 @@ func (d *day) openBooks(wallets int) {
 // recordedClient returns a client of the given nodes whose calls go into the history.
 func (d *day) recordedClient(nodes ...string) *client.Client {
 	d.t.Helper()
+	return d.signingClient(d.recorder.Observe, nodes...)
+}
+
+// signingClient returns a client of the given nodes that signs with the brands' keys.
+func (d *day) signingClient(observe func(client.Call), nodes ...string) *client.Client {
+	d.t.Helper()
 	roots, err := d.file.Roots()
 	d.must(err)
-	cfg := client.Config{CA: roots, Budget: dayTimeout, Observe: d.recorder.Observe}
+	cfg := client.Config{CA: roots, Budget: dayTimeout, Observe: observe, SigningKey: d.signingKey}
 	for _, node := range nodes {
 		cfg.Nodes = append(cfg.Nodes, client.Node{Name: node, Region: regionOf(node), Address: d.address(node)})
 	}

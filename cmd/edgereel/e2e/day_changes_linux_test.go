@@ -91,6 +91,7 @@ func (d *day) rollingUpgrade() {
 		d.must(os.Remove(requests[0]))
 	}
 	succeeds(d.t, upgrade)
+	d.checkPoliciesNeedActivation()
 	d.ok(d.run("cluster", "activate"))
 	d.expectVersion(programRelease)
 }

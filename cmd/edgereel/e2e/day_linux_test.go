@@ -28,6 +28,7 @@ var dayActs = []struct {
 	{"archive old history", (*day).awaitArchive},
 	{"rolling upgrade", (*day).rollingUpgrade},
 
+	{"require signatures", (*day).requireSignatures},
 	{"open the other wallets", (*day).openRemainingWallets},
 	{"personal tokens", (*day).hireStaff},
 	{"isolate the brands", (*day).checkBrandIsolation},
@@ -40,6 +41,7 @@ var dayActs = []struct {
 	{"forwarder drops", (*day).muteForwarder},
 	{"corrupt each kind of file", (*day).corruptFiles},
 	{"kill a region", (*day).killRegion},
+	{"replace signing keys", (*day).replaceSigningKeys},
 	{"retry old deposits", (*day).retryDeposits},
 	{"read the audit log", (*day).checkAuditLog},
 }

@@ -79,7 +79,7 @@ func (d *day) retryDeposits() {
 // checkBrandIsolation calls every node about one brand's wallets with the other's token.
 func (d *day) checkBrandIsolation() {
 	for _, node := range d.members() {
-		c := d.reach(node)
+		c := d.signingClient(nil, node)
 		d.forEach(d.accounts[:dayPlayerCount], func(_ *client.Operator, a *account) error {
 			other, errs := c.Operator(d.brands[1-a.brand].Token), map[string]error{}
 			_, errs["read"] = other.GetWallet(d.ctx, a.wallet, false)

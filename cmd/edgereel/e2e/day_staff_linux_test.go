@@ -65,7 +65,7 @@ func (d *day) checkAuditLog() {
 		}
 		for _, want := range []string{
 			"acme: token issued", "sre: tokens revoked", "sre: key active", "sre: Hold", "sre: SetOperator", "sre: approvals changed",
-			"edgereel/developer: release draft", "sre: release approved", "sre: release live",
+			"edgereel/developer: release draft", "sre: release approved", "sre: release live", "acme: access changed", "sre: access changed",
 		} {
 			if !slices.Contains(events, want) {
 				d.t.Errorf("the audit log of %s lacks %q: %q", node, want, events)

@@ -1,0 +1,88 @@
+package e2e
+
+import (
+	"crypto/ed25519"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/cmd/internal/clusterfile"
+)
+
+// signingKey returns a brand's current key, or nil if it does not sign yet.
+func (b *books) signingKey(operator string) ed25519.PrivateKey {
+	stored, _ := b.signingKeys.Load(operator)
+	key, _ := stored.(ed25519.PrivateKey)
+	return key
+}
+
+// writeKeyPair creates NAME.pem and NAME.pub.pem in the working directory.
+func (d *day) writeKeyPair(name string) ed25519.PrivateKey {
+	public, private, err := ed25519.GenerateKey(nil)
+	d.must(err)
+	der, err := x509.MarshalPKCS8PrivateKey(private)
+	d.must(err)
+	d.must(os.WriteFile(filepath.Join(d.home, name+".pem"), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), 0o600))
+	der, err = x509.MarshalPKIXPublicKey(public)
+	d.must(err)
+	d.must(os.WriteFile(filepath.Join(d.home, name+".pub.pem"), pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der}), 0o600))
+	return private
+}
+
+// changeAccess runs "operator access" with a brand's own token and the key NAME.pem.
+func (d *day) changeAccess(brand int, name string, flags ...string) {
+	file, path := *d.file, filepath.Join(d.home, "brand.json")
+	file.CA, file.OperatorToken, file.SigningKey = d.file.CAFile(), d.brands[brand].Token, name+".pem"
+	d.must(clusterfile.Write(path, &file))
+	d.ok(d.runAny(append([]string{"operator", "access", "--cluster", path}, flags...)...))
+}
+
+// requireSignatures makes both brands sign every request for the rest of the day.
+func (d *day) requireSignatures() {
+	for i, operator := range []string{"acme", "rival"} {
+		d.signingKeys.Store(operator, d.writeKeyPair(operator))
+		d.changeAccess(i, operator, "--add-key", operator+".pub.pem")
+		d.changeAccess(i, operator, "--require-signatures", "true", "--networks", "127.0.0.0/8")
+	}
+	d.checkTokensAloneFail()
+}
+
+// replaceSigningKeys lets one brand rotate its key. The other has lost its key and needs
+// an administrator.
+func (d *day) replaceSigningKeys() {
+	next := d.writeKeyPair("acme-2")
+	d.changeAccess(0, "acme", "--add-key", "acme-2.pub.pem")
+	d.signingKeys.Store("acme", next)
+	d.changeAccess(0, "acme-2", "--remove-key", "acme.pub.pem")
+
+	d.signingKeys.Store("rival", d.writeKeyPair("rival-2"))
+	d.ok(d.run("operator", "access", "rival", "--add-key", "rival-2.pub.pem", "--remove-key", "rival.pub.pem", "--reason", "key lost"))
+	d.checkTokensAloneFail()
+}
+
+// checkTokensAloneFail sends an unsigned deposit for each brand to every node.
+func (d *day) checkTokensAloneFail() {
+	for _, node := range d.members() {
+		unsigned := d.reach(node)
+		d.forEach(d.accounts[:len(d.brands)], func(_ *client.Operator, a *account) error {
+			_, err := unsigned.Operator(d.brands[a.brand].Token).Deposit(d.ctx,
+				&edgereelv1.DepositRequest{Wallet: a.wallet, TransactionId: "unsigned", AmountMinor: 1, Currency: a.currency})
+			if code := client.CodeOf(err); code != "signature_missing" {
+				return fmt.Errorf("an unsigned deposit at %s returned code %q", node, code)
+			}
+			return nil
+		})
+	}
+}
+
+// checkPoliciesNeedActivation runs while a rollback to v0.2.0 is still possible.
+func (d *day) checkPoliciesNeedActivation() {
+	if r := d.run("operator", "access", "acme", "--networks", "127.0.0.1"); r.code != 1 || !strings.Contains(r.stderr, "not_activated") {
+		d.t.Fatalf("setting a policy before the activation exited with code %d: %s", r.code, r.stderr)
+	}
+}
