@@ -65,6 +65,7 @@ type publicCaller struct {
 // and through an edge. The operator acme requires signatures, and rival does not.
 func TestAuthorization(t *testing.T) {
 	tier.CI(t)
+	t.Parallel()
 	c := newClusterWith(t, func(cfg *config.Config) {
 		cfg.Limits.RatePerSecond, cfg.Limits.Burst = 1e6, 1e6
 	})

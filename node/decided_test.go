@@ -33,7 +33,7 @@ func (c *cluster) testDecidedKeyAnswersFirst(t *testing.T) {
 	}
 	before := wallet()
 
-	old := c.issuer(t, cluster1, -2*time.Hour)
+	old := c.issuer(t, cluster1, -time.Hour) // its tokens expire now, after the first attempts
 	oldPlayer, err := old.Player("acme", p.name, p.wallet, time.Hour)
 	must(t, err)
 	oldOperator, err := old.Operator("acme", gateway.AllRoles(), time.Hour)
@@ -41,6 +41,8 @@ func (c *cluster) testDecidedKeyAnswersFirst(t *testing.T) {
 	// Node 1 gives nobody more than its burst.
 	c.exhaust(t, p.token)
 	c.exhaust(t, c.operator)
+	c.exhaust(t, oldPlayer) // expired tokens have their own buckets
+	c.exhaust(t, oldOperator)
 
 	cases := []struct {
 		name             string
@@ -72,6 +74,9 @@ func (c *cluster) testDecidedKeyAnswersFirst(t *testing.T) {
 			paid, err := edgereelv1connect.NewOperatorServiceClient(c.client(tc.node, tc.operator)).Deposit(t.Context(), deposit)
 			must(t, err)
 			marked := paid.GetRepeat() && paid.GetBalanceNowMinor() == before.GetBalanceMinor()
+			if tc.operator == oldOperator {
+				marked = paid.GetRepeat() && paid.BalanceNowMinor == nil // an expired token does not learn the current balance
+			}
 			paid.Position.Node, paid.Repeat, paid.BalanceNowMinor = deposited.GetPosition().GetNode(), false, nil
 			if !marked || !proto.Equal(paid, deposited) {
 				t.Errorf("the decided deposit answers %v, first %v", paid, deposited)
@@ -103,7 +108,7 @@ func (c *cluster) testDecidedKeyAnswersFirst(t *testing.T) {
 func (c *cluster) exhaust(t *testing.T, token string) {
 	t.Helper()
 	for range smallBurst + 1 {
-		if r := c.post(t, c.http, 1, "PlayerService/ListGames", "Bearer "+token, "{}"); r.status != 200 {
+		if r := c.post(t, c.http, 1, "PlayerService/ListGames", "Bearer "+token, "{}"); r.status == 429 {
 			r.check(t, 429, "not_applied_retryable", "rate_limited")
 			return
 		}

@@ -65,10 +65,11 @@ type caller struct {
 	response http.ResponseWriter
 
 	// behindEdge is true on a voter that has received the call from an edge, and
-	// limitedByEdge if the call has exceeded a limit there. shard is set if the edge has
+	// edgeRestriction is that edge's unlessDecided. shard is set if the edge has
 	// addressed the call to this node's replica, and so looks for the leader itself.
-	behindEdge, limitedByEdge bool
-	shard                     router.Local
+	behindEdge      bool
+	edgeRestriction string
+	shard           router.Local
 }
 
 type callerKey struct{}

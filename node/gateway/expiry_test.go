@@ -22,6 +22,18 @@ func TestExpiredToken_GraceEndsAfterADay(t *testing.T) {
 	}
 }
 
+// An edge reports such a call as not applied, so the voter must not apply it (PROTOCOL 10).
+func TestExpiredToken_OnlyByTheEdgesClock(t *testing.T) {
+	d := newDoor(t, nil)
+	head := &edgereelv1.Forwarded{
+		Procedure: "/edgereel.v1.OperatorService/Withdraw", Credentials: &edgereelv1.Credentials{Token: d.operator(t)}, UnlessDecided: "token_expired",
+	}
+	err := d.gate.ServeRelayed(t.Context(), head, &edgereelv1.WithdrawRequest{Wallet: euWallet}, func(any) error { return nil })
+	if err != nil || d.shards.calls[0].UnlessDecided != "token_expired" {
+		t.Errorf("got %v, and the shard got %v", err, d.shards.calls)
+	}
+}
+
 func TestExpiredToken_LearnsNothingNew(t *testing.T) {
 	// retry returns the response to a deposit that committed at an offset from the expiry.
 	retry := func(offset time.Duration, refusal error) string {

@@ -50,7 +50,7 @@ func notFromEdge(procedure string) error {
 
 func (g *Gateway) serveBehindEdge(ctx context.Context, head *edgereelv1.Forwarded, path string, shard router.Local, stream connect.ServerStream) error {
 	c := g.callerBehindEdge(head.GetCredentials())
-	c.shard, c.limitedByEdge = shard, head.GetUnlessDecided() == string(leader.CodeRateLimited)
+	c.shard, c.edgeRestriction = shard, head.GetUnlessDecided()
 	return g.server.Call(context.WithValue(ctx, callerKey{}, c), path, nil, stream)
 }
 
@@ -60,8 +60,9 @@ func (g *Gateway) serveBehindEdge(ctx context.Context, head *edgereelv1.Forwarde
 func (a *admission) admitBehindEdge(request any) error {
 	granted, err := a.gateway.permit(a.caller, a.procedure, request)
 	a.grant = granted
-	if a.unlessDecided == "" && a.caller.limitedByEdge {
-		a.unlessDecided = string(leader.CodeRateLimited)
+	// An expiry by the edge's clock counts too, because the edge may conceal the result.
+	if code := a.caller.edgeRestriction; a.unlessDecided == "" && (code == string(leader.CodeRateLimited) || code == string(leader.CodeTokenExpired)) {
+		a.unlessDecided = code
 	}
 	return err
 }

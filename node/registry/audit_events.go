@@ -94,13 +94,14 @@ func (s *State) stepsSince(before *State) (events []Event) {
 func (t *Trust) eventsSince(before *Trust) (events []Event) {
 	var record struct {
 		Log []struct {
-			Seq    uint64 `json:"seq"`
-			AtMS   int64  `json:"at_ms"`
-			By     string `json:"by"`
-			Person string `json:"person"`
-			Reason string `json:"reason"`
-			Action string `json:"action"`
-			About  string `json:"about"`
+			Seq      uint64 `json:"seq"`
+			AtMS     int64  `json:"at_ms"`
+			By       string `json:"by"`
+			Person   string `json:"person"`
+			Reason   string `json:"reason"`
+			Action   string `json:"action"`
+			About    string `json:"about"`
+			Operator string `json:"operator"`
 		} `json:"log"`
 	}
 	if t == nil || json.Unmarshal(t.Record, &record) != nil {
@@ -109,7 +110,8 @@ func (t *Trust) eventsSince(before *Trust) (events []Event) {
 	for _, e := range record.Log {
 		if before == nil || e.Seq > before.Seq {
 			events = append(events, Event{
-				AtMS: e.AtMS, Actor: e.By, Person: e.Person, Reason: e.Reason, Action: e.Action, About: e.About, Outcome: OutcomeApplied, TrustSeq: e.Seq,
+				AtMS: e.AtMS, Actor: e.By, Person: e.Person, Reason: e.Reason, Action: e.Action, About: e.About, Operator: e.Operator,
+				Outcome: OutcomeApplied, TrustSeq: e.Seq,
 			})
 		}
 	}
