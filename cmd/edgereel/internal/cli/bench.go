@@ -15,6 +15,7 @@ type benchGroup struct {
 	Wasm      benchWasm      `cmd:"" help:"Measure the overhead of the game sandbox."`
 	Consensus benchConsensus `cmd:"" help:"Measure durable wallet operations on three in-process nodes."`
 	Spins     benchSpins     `cmd:"" help:"Measure complete rounds against three node processes."`
+	Overload  benchOverload  `cmd:"" help:"Measure goodput and fairness under a flood."`
 	Failover  benchFailover  `cmd:"" help:"Measure how long players wait when a leader fails."`
 	Wallets   benchWallets   `cmd:"" help:"Measure a shard with millions of wallets."`
 	Backup    benchBackup    `cmd:"" help:"Measure the cost of the backup, and a restore."`

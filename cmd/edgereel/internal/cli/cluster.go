@@ -24,6 +24,8 @@ type clusterGroup struct {
 	Use   clusterUse   `cmd:"" group:"Access:" help:"List your clusters and select the default."`
 	Env   clusterEnv   `cmd:"" group:"Access:" help:"Print shell variables for curl and scripts."`
 
+	Blocks clusterBlocks `cmd:"" group:"Access:" help:"List or lift the timed blocks of abusive clients."`
+
 	Status       clusterStatus       `cmd:"" group:"Members and upgrades:" help:"Show members, voters, versions, leaders and lag."`
 	Invite       clusterInvite       `cmd:"" group:"Members and upgrades:" help:"Create a join token for a new or rebuilt node."`
 	Join         clusterJoin         `cmd:"" group:"Members and upgrades:" help:"Add a manually configured node as a voter."`

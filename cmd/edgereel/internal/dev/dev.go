@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/node/config"
 )
 
 // Options holds the flags of the dev command, and settings for tests and benchmarks.
@@ -29,6 +30,8 @@ type Options struct {
 	// Store is the Raft log backend for new data directories. Empty selects the
 	// default.
 	Store string `kong:"-"`
+	// Configure, if not nil, changes each node's configuration before it is written.
+	Configure func(*config.Config) `kong:"-"`
 	// Quiet prevents this cluster from becoming the default cluster of other commands.
 	Quiet bool `kong:"-"`
 	// ReadyTimeout limits the startup time. Zero means 60 s.
@@ -69,7 +72,12 @@ func Run(ctx context.Context, o Options) error {
 // because its logs explain the error.
 func runIn(ctx context.Context, dir string, o Options, rtt []roundTrip) (keep bool, err error) {
 	began := time.Now()
-	l, err := prepare(dir, o.BasePort, began, network{rtt: rtt, front: o.Front}, o.Store)
+	l, err := prepare(dir, o.BasePort, began, network{rtt: rtt, front: o.Front}, func(node *config.Config) {
+		node.Storage.Log = o.Store
+		if o.Configure != nil {
+			o.Configure(node)
+		}
+	})
 	if err != nil {
 		return false, err
 	}

@@ -60,10 +60,10 @@ type ports struct {
 // layout describes the files and addresses of a dev cluster.
 type layout struct {
 	*provision.Cluster
-	dir     string
-	state   state
-	network network
-	store   string
+	dir       string
+	state     state
+	network   network
+	configure func(*config.Config) // may be nil
 	// regions lists the node addresses that browsers connect to.
 	regions pages.RegionMap
 }
@@ -113,8 +113,8 @@ func address(port int) string { return provision.Loopback + ":" + strconv.Itoa(p
 
 // prepare creates any missing files in dir and keeps the existing ones. If basePort is
 // 0, it reuses the saved ports, or chooses free ones on the first run.
-func prepare(dir string, basePort int, now time.Time, network network, store string) (layout, error) {
-	l := layout{dir: dir, network: network, store: store}
+func prepare(dir string, basePort int, now time.Time, network network, configure func(*config.Config)) (layout, error) {
+	l := layout{dir: dir, network: network, configure: configure}
 	if err := l.loadState(basePort); err != nil {
 		return l, err
 	}
@@ -220,8 +220,11 @@ func (l *layout) plan(browserPort int, backup config.Backup) provision.Plan {
 	p := provision.Plan{Cluster: l.state.Cluster, Shards: len(sites)}
 	for i, s := range sites {
 		n := s.plan(l.network.reach[i], l.public(i), l.admin(i))
-		n.Config.Storage.Log, n.Config.Emulation.Delays = l.store, delays(l.network.rtt, s)
 		n.Config.Backup = backup
+		n.Config.Emulation.Delays = delays(l.network.rtt, s)
+		if l.configure != nil {
+			l.configure(&n.Config)
+		}
 		openToBrowsers(&n, browserPort+i)
 		p.Nodes = append(p.Nodes, n)
 	}
