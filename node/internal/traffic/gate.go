@@ -23,19 +23,26 @@ type Gate struct {
 	mu       sync.Mutex
 	inFlight int
 	// operators and lookups have entries only for operators with calls in flight.
-	operators, lookups map[string]int
+	operators map[string]operatorLoad
+	lookups   map[string]int
 	// reserved holds the wallets whose player has a call in flight only thanks to its priority.
 	reserved map[string]bool
-	// latency and excess are moving averages of a call's duration and of the calls refused
-	// per call admitted. refused counts the refusals since the last admission.
+	// latency is a moving average of a call's duration.
 	latency time.Duration
+}
+
+// operatorLoad is kept per operator, so that a flood lengthens only its own retry delay.
+type operatorLoad struct {
+	inFlight int
+	// excess is a moving average of the calls refused per call admitted. refused counts the
+	// refusals since the last admission.
 	excess  float64
 	refused int
 }
 
 // NewGate returns an idle Gate.
 func NewGate(now func() time.Time) *Gate {
-	return &Gate{now: now, operators: map[string]int{}, lookups: map[string]int{}, reserved: map[string]bool{}}
+	return &Gate{now: now, operators: map[string]operatorLoad{}, lookups: map[string]int{}, reserved: map[string]bool{}}
 }
 
 // Ticket identifies an admitted call.
@@ -51,29 +58,30 @@ func (g *Gate) Enter(limit int, operator, wallet string, priority consensus.Prio
 	ticket := Ticket{operator: operator, entered: g.now()}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if !g.hasRoom(limit, operator, consensus.PriorityLow) {
-		if g.reserved[wallet] || !g.hasRoom(limit, operator, priority) {
-			g.refused++
+	load := g.operators[operator]
+	if !g.hasRoom(limit, load, consensus.PriorityLow) {
+		if g.reserved[wallet] || !g.hasRoom(limit, load, priority) {
+			if load.refused++; load.inFlight > 0 {
+				g.operators[operator] = load
+			}
 			// One in 1+excess attempts gets a slot, and each slot is held for the latency.
-			return Ticket{}, &Refusal{CallsPerShard, retryAfter(g.latency.Seconds() * (1 + g.excess + float64(g.refused)/smoothing))}
+			return Ticket{}, &Refusal{CallsPerShard, retryAfter(g.latency.Seconds() * (1 + load.excess + float64(load.refused)/smoothing))}
 		}
 		if wallet != "" {
 			g.reserved[wallet], ticket.reserved = true, wallet
 		}
 	}
 	g.inFlight++
-	g.operators[operator]++
-	g.excess += (float64(g.refused) - g.excess) / smoothing
-	g.refused = 0
+	g.operators[operator] = operatorLoad{inFlight: load.inFlight + 1, excess: load.excess + (float64(load.refused)-load.excess)/smoothing}
 	return ticket, nil
 }
 
 // smoothing is about the number of calls that the moving averages cover.
 const smoothing = 32
 
-func (g *Gate) hasRoom(limit int, operator string, priority consensus.Priority) bool {
+func (g *Gate) hasRoom(limit int, load operatorLoad, priority consensus.Priority) bool {
 	allowed := limit + (int(consensus.PriorityLow-priority)*limit+3)/4
-	return g.inFlight < allowed || g.inFlight < 2*limit && g.operators[operator]*len(g.operators) < allowed
+	return g.inFlight < allowed || g.inFlight < 2*limit && load.inFlight*len(g.operators) < allowed
 }
 
 // Leave ends a call that Enter admitted.
@@ -82,7 +90,12 @@ func (g *Gate) Leave(ticket Ticket) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.inFlight--
-	decrement(g.operators, ticket.operator)
+	load := g.operators[ticket.operator]
+	if load.inFlight--; load.inFlight > 0 {
+		g.operators[ticket.operator] = load
+	} else {
+		delete(g.operators, ticket.operator)
+	}
 	delete(g.reserved, ticket.reserved)
 	g.latency += (took - g.latency) / smoothing
 }
@@ -103,11 +116,7 @@ func (g *Gate) EnterLookup(operator string) bool {
 func (g *Gate) LeaveLookup(operator string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	decrement(g.lookups, operator)
-}
-
-func decrement(counts map[string]int, key string) {
-	if counts[key]--; counts[key] == 0 {
-		delete(counts, key)
+	if g.lookups[operator]--; g.lookups[operator] == 0 {
+		delete(g.lookups, operator)
 	}
 }

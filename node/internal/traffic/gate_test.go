@@ -78,6 +78,12 @@ func TestGate_SustainedFlood(t *testing.T) {
 			t.Errorf("at %dx: served %v, retry after %s (%s at the lower load)", factor, served, waits/refusals, previous)
 		}
 		previous = waits / refusals
+		for waits = 0; waits == 0; {
+			offer("quiet")
+		}
+		if waits > 60*time.Millisecond {
+			t.Errorf("at %dx: the flood makes the other operator wait %s", factor, waits)
+		}
 	}
 }
 
