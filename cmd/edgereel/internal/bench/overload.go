@@ -44,7 +44,7 @@ type OverloadReport struct {
 // FloodReport holds the results for one protocol.
 type FloodReport struct {
 	Protocol string  `json:"protocol"`   // stream or http2
-	PeakPerS float64 `json:"peak_per_s"` // the goodput of a closed loop that uses the whole capacity
+	PeakPerS float64 `json:"peak_per_s"` // the goodput of a closed loop, or that of the flood if it is higher
 	// TargetFactor is the scheduled load as a multiple of the peak. OfferedFactor and
 	// OfferedPerS count only the requests that the node responded to.
 	TargetFactor  float64 `json:"target_factor"`
@@ -177,6 +177,7 @@ func (o *overloadRun) measure(ctx context.Context, dial dialer, r *FloodReport) 
 
 	r.MemoryPeakMiB, r.LeaderCores = peakMemoryMiB(pid), (cputime.Of(pid)-cpu).Seconds()/duration.Seconds()
 	r.OfferedPerS, r.GoodputPerS = float64(flood.responses)/duration.Seconds(), flood.goodputPerS()+disturbed.goodputPerS()
+	r.PeakPerS = max(r.PeakPerS, r.GoodputPerS) // an underestimated peak would flatter both ratios
 	r.OfferedFactor, r.GoodputPercent = r.OfferedPerS/r.PeakPerS, 100*r.GoodputPerS/r.PeakPerS
 	r.QuietP99MS, r.FloodP99MS = quiet.p99MS(), disturbed.p99MS()
 	r.P99Ratio = r.FloodP99MS / r.QuietP99MS

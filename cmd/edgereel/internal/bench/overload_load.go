@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -131,10 +132,10 @@ func (s *spinner) spin(ctx context.Context, p *phase, scheduled time.Time) (retr
 	return time.Duration(max(detail.GetRetryAfterMs(), 1)) * time.Millisecond
 }
 
-// spinUntilServed retries after the delay that the node asks for.
+// spinUntilServed retries after the delay that the node asks for, with the clients' jitter.
 func (s *spinner) spinUntilServed(ctx context.Context, p *phase, scheduled time.Time) {
 	for delay := s.spin(ctx, p, scheduled); delay > 0; delay = s.spin(ctx, p, scheduled) {
-		wait.For(ctx, delay)
+		wait.For(ctx, delay+rand.N(delay/4)) //nolint:gosec // jitter is not security sensitive
 	}
 }
 
