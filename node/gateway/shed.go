@@ -17,7 +17,7 @@ import (
 // shed or rate limited still goes to the leader, but only for its stored result (PROTOCOL 9).
 // A real retry is therefore served, and a false one gains nothing.
 func (g *Gateway) callShard(ctx context.Context, shard router.Shard, call leader.Call, res proto.Message) error {
-	a, gate := admitted(ctx), g.gateOf(shard.ID)
+	a, gate, limit := admitted(ctx), g.gateOf(shard.ID), g.limits.settings.Load().CallsPerShard
 	operator, procedure, refusal := call.Principal.GetOperator(), leader.ProcedureOf(call.Request), a.limited
 	if refusal == nil {
 		priority := leader.PriorityOf(call.Request)
@@ -25,7 +25,7 @@ func (g *Gateway) callShard(ctx context.Context, shard router.Shard, call leader
 			priority = consensus.PriorityLow
 		}
 		var ticket traffic.Ticket
-		if ticket, refusal = gate.Enter(g.limits.settings.Load().CallsPerShard, operator, call.Principal.GetWallet(), priority); refusal == nil {
+		if ticket, refusal = gate.Enter(limit, operator, call.Principal.GetWallet(), priority); refusal == nil {
 			defer gate.Leave(ticket)
 			return g.cfg.Router.Call(ctx, shard, procedure, call, res)
 		}
@@ -33,7 +33,7 @@ func (g *Gateway) callShard(ctx context.Context, shard router.Shard, call leader
 	if a.procedure.Access != api.Keyed {
 		return g.limitError(refusal)
 	}
-	if !gate.EnterLookup(operator) {
+	if !gate.EnterLookup(limit, operator) {
 		return g.limitError(&traffic.Refusal{Limit: traffic.CallsPerShard, RetryAfter: refusal.RetryAfter})
 	}
 	defer gate.LeaveLookup(operator)

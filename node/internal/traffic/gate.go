@@ -7,9 +7,8 @@ import (
 	"github.com/edgereel/edgereel/consensus"
 )
 
-// maxLookups limits one operator's refused calls that are on their way to a shard only to look
-// up their idempotency key. They pile up while the shard has no leader.
-const maxLookups = 2048
+// minLookups is the lowest limit that EnterLookup applies.
+const minLookups = 256
 
 // Gate limits the calls in flight from this node to one shard. It never queues a call, so a
 // flood adds no waiting time here.
@@ -101,11 +100,12 @@ func (g *Gate) Leave(ticket Ticket) {
 }
 
 // EnterLookup reports whether a refused call may ask the shard for its stored result. If so,
-// the call must end with LeaveLookup.
-func (g *Gate) EnterLookup(operator string) bool {
+// the call must end with LeaveLookup. Each operator gets a quarter of the limit for such
+// lookups, so that its flood does not fill the connection to the leader.
+func (g *Gate) EnterLookup(limit int, operator string) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.lookups[operator] >= maxLookups {
+	if g.lookups[operator] >= max(limit/4, minLookups) {
 		return false
 	}
 	g.lookups[operator]++

@@ -37,10 +37,10 @@ func TestGate_OrderFairnessAndBounds(t *testing.T) {
 	if g.inFlight+len(g.operators)+len(g.reserved) != 0 {
 		t.Errorf("an idle gate holds %v and %v", g.operators, g.reserved)
 	}
-	for range maxLookups {
-		g.EnterLookup("acme")
+	for range minLookups {
+		g.EnterLookup(limit, "acme")
 	}
-	if g.EnterLookup("acme") || !g.EnterLookup("rival") {
+	if g.EnterLookup(limit, "acme") || !g.EnterLookup(limit, "rival") {
 		t.Error("lookups are not limited per operator")
 	}
 }
