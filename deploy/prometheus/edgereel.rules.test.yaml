@@ -88,6 +88,17 @@ tests:
         expr: 'ALERTS{alertname=~"EdgereelErrorBudget.*", alertstate="firing"}'
         exp_samples: [{labels: 'ALERTS{alertname="EdgereelErrorBudgetLeaks", alertstate="firing", cluster="prod", severity="ticket"}', value: 1}]
 
+  - name: a flood of bad tokens, and a few players over their rate
+    interval: 30s
+    input_series:
+      - {series: 'edgereel_limited_total{cluster="prod", limit="failed_auth_per_second"}', values: '0+3000x40'}
+      - {series: 'edgereel_limited_total{cluster="prod", limit="player_per_second"}', values: '0+30x40'}
+    promql_expr_test:
+      - {eval_time: 5m, expr: 'ALERTS{alertname="EdgereelTrafficLimited", alertstate="firing"}'}
+      - eval_time: 15m
+        expr: 'ALERTS{alertname="EdgereelTrafficLimited"}'
+        exp_samples: [{labels: 'ALERTS{alertname="EdgereelTrafficLimited", alertstate="firing", cluster="prod", limit="failed_auth_per_second", severity="ticket"}', value: 1}]
+
   - name: players stay away from one cluster, another never had many
     interval: 30s
     input_series:

@@ -45,6 +45,14 @@ groups:
           summary: "More than 0.1% of the calls to cluster {{ $labels.cluster }} failed in the last three days."
           action: "Find the rising error code on the dashboard, then search the nodes' logs for it."
 
+      - alert: EdgereelTrafficLimited
+        expr: sum by (cluster, limit) (rate(edgereel_limited_total[5m])) > 10
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Cluster {{ $labels.cluster }} refuses {{ $value | humanize }} calls or connections per second ({{ $labels.limit }})."
+          action: "Run `edgereel cluster blocks` to see who is blocked. If the traffic is legitimate, raise that limit in node.yaml and run `edgereel node reload`."
+
       - alert: EdgereelNobodyPlays
         expr: |
           sum by (cluster) (rate(edgereel_steps_total[1h] offset 10m)) > 1
