@@ -17,11 +17,15 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-// A renewal replaces the node's private key in three steps. It writes the new key to a
-// file of its own, replaces the certificate file, and deletes the other keys. Wherever a
+// A renewal replaces the node's private key in three steps. It writes the new key to
+// files of its own, replaces the certificate file, and deletes the other keys. Wherever a
 // crash interrupts this, the key of the stored certificate is on disk.
 
 const nodeKeyPrefix = "node-"
+
+// nodeKeyFiles names the two copies of a key. No other node has the key, so only the second
+// copy can repair a corrupt file.
+func nodeKeyFiles(stem string) []string { return []string{stem + ".key", stem + ".copy.key"} }
 
 // renewedKeyPrefix begins the file names of the keys that descend from identity.key. If
 // an administrator replaces that key, the renewed keys and certificate no longer apply.
@@ -46,6 +50,9 @@ func (s *Store) readNodeKeys() (keys map[string][]byte, unreadable error) {
 	for _, e := range entries {
 		if name := e.Name(); strings.HasPrefix(name, nodeKeyPrefix) && strings.HasSuffix(name, ".key") {
 			key, err := secretfile.Read(s.Path(name))
+			if stem, _, _ := strings.Cut(name, "."); err == nil && !strings.HasSuffix(stem, KeyID(key)) {
+				key, err = nil, fmt.Errorf("%s is corrupt", s.Path(name))
+			}
 			keys[name], unreadable = key, errors.Join(unreadable, err)
 		}
 	}
@@ -97,18 +104,39 @@ func (s *Store) NewKeyChange(v *View) (*KeyChange, error) {
 	if change.Consent, err = x509.CreateCertificateRequest(rand.Reader, consent, current.PrivateKey); err != nil {
 		return nil, err
 	}
-	name := v.renewedKeyPrefix() + KeyID(key) + ".key"
-	if err = s.makeFolder(); err == nil {
-		err = secretfile.Write(s.Path(name), key, s.cfg.Identity.Key)
+	return change, s.storeNodeKey(v.renewedKeyPrefix()+KeyID(key), key)
+}
+
+// storeNodeKey writes the copies of a key that are missing or corrupt.
+func (s *Store) storeNodeKey(stem string, key []byte) error {
+	for _, name := range nodeKeyFiles(stem) {
+		if s.View().from.nodeKeys[name] != nil {
+			continue
+		}
+		err := s.makeFolder()
+		if err == nil {
+			err = secretfile.Write(s.Path(name), key, s.cfg.Identity.Key)
+		}
+		if err != nil {
+			return fmt.Errorf("store the node's private key: %w", err)
+		}
+		s.update(func(from *sources) {
+			from.nodeKeys = copied(from.nodeKeys)
+			from.nodeKeys[name] = key
+		})
 	}
-	if err != nil {
-		return nil, fmt.Errorf("store the node's new private key: %w", err)
+	return nil
+}
+
+// RepairNodeKeys restores a missing or corrupt copy of a renewed private key from the other
+// copy. It must not run concurrently with a renewal.
+func (s *Store) RepairNodeKeys() (err error) {
+	for name, key := range s.View().from.nodeKeys {
+		if stem, _, _ := strings.Cut(name, "."); key != nil {
+			err = errors.Join(err, s.storeNodeKey(stem, key))
+		}
 	}
-	s.update(func(from *sources) {
-		from.nodeKeys = copied(from.nodeKeys)
-		from.nodeKeys[name] = key
-	})
-	return change, nil
+	return err
 }
 
 // Verify checks that the holder of cert asks for the change, and returns the new public

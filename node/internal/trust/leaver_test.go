@@ -3,6 +3,7 @@ package trust
 import (
 	"bytes"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/edgereel/edgereel/api/token"
 	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/internal/secretfile"
 	"github.com/edgereel/edgereel/transport"
 )
 
@@ -79,7 +81,7 @@ func TestRenewal_SurvivesACrashBeforeTheCertificateIsStored(t *testing.T) {
 		c.work()
 		c.start("b")
 		files, _ := filepath.Glob(c.nodes["b"].Store.Path("node-*.key"))
-		if same := bytes.Equal(before, c.publicKey("b")); same || len(files) != 1 {
+		if same := bytes.Equal(before, c.publicKey("b")); same || len(files) != 2 {
 			t.Fatalf("the key is unchanged: %t; the key files are %q", same, files)
 		}
 	}
@@ -92,6 +94,28 @@ func TestRenewal_SurvivesACrashBeforeTheCertificateIsStored(t *testing.T) {
 	c.must(store.ReadIdentity())
 	if left := store.View().Credentials.NotAfter().Sub(store.Now()); left > day {
 		t.Errorf("the node uses a certificate with %s left", left)
+	}
+}
+
+func TestRenewedKey_IsRepairedFromItsCopy(t *testing.T) {
+	c := newTrio(t)
+	c.rotate(keystore.KindAuthority)
+	want := c.publicKey("b")
+	files, _ := filepath.Glob(c.nodes["b"].Store.Path("node-*.key"))
+	if len(files) != 2 {
+		t.Fatalf("the key files are %q", files)
+	}
+	key, err := secretfile.Read(files[0])
+	c.must(err)
+	for _, path := range files {
+		intact, err := os.ReadFile(path)
+		c.must(err)
+		c.must(os.WriteFile(path, flipBit(intact, len(intact)/2), 0o600))
+		c.start("b")
+		c.must(c.nodes["b"].Prepare(t.Context()))
+		if repaired, _ := secretfile.Read(path); !bytes.Equal(repaired, key) || !bytes.Equal(c.publicKey("b"), want) {
+			t.Errorf("%s was not repaired", path)
+		}
 	}
 }
 

@@ -190,6 +190,9 @@ func olderBuild(err error) bool {
 // has no checksum. A node calls it before accepting requests. An edge node always
 // fetches the record, because keys may have been rotated while it was down.
 func (s *Service) Prepare(ctx context.Context) error {
+	if err := s.Store.RepairNodeKeys(); err != nil {
+		s.Logger.Warn("the node's private key has only one intact copy", "error", err)
+	}
 	cached := s.Store.View().Record()
 	unchecked := cached.Seq > 0 && cached.Origin == keystore.FromUncheckedFile
 	if s.Store.Config().HasRole(config.RoleVoter) && s.Store.Corruption() == nil && !unchecked {
