@@ -174,7 +174,9 @@ services: {eu-west-1: *limits, us-east-1: *limits, ap-south-1: *limits}
 	s.sh(again + " up --detach --no-build --pull never")
 	s.await("edgereel ledger verify --history h.jsonl", logs)
 	s.await("edgereel backup now", logs)
-	s.sh("cp backup-key.txt edgereel-1.0.0-linux-amd64; " + again + " run --rm -T drill")
+	s.write(filepath.Join(s.admin.home, "drill.yaml"), "services: {drill: {ulimits: {nofile: 20000, nproc: 1024}}}")
+	s.sh("cp backup-key.txt edgereel-1.0.0-linux-amd64; " + again + " -f ../drill.yaml run --detach --name drill drill")
+	s.sh(`code=$(podman wait drill); podman logs drill; exit "$code"`)
 	s.await(drillPassed, "edgereel doctor")
 }
 
