@@ -309,3 +309,30 @@ func TestReplay_OtherBudget(t *testing.T) {
 		}
 	}
 }
+
+// headless is a journal whose first records were written off.
+type headless struct {
+	audit.Journal
+	lastLostSeq uint64
+}
+
+func (j headless) WrittenOff() storage.Ranges { return storage.Ranges{{First: 1, Last: j.lastLostSeq}} }
+
+func (j headless) Scan(from, to uint64, fn func(storage.Record) error) error {
+	if from <= j.lastLostSeq {
+		return storage.ErrNotFound
+	}
+	return j.Journal.Scan(from, to, fn)
+}
+
+func TestReplay_BehindAWrittenOffRange(t *testing.T) {
+	p := newPlayed(t)
+	p.audit.Replicas[0].Journal = headless{p.Shard, p.steps[0] - 2} // up to the first session's opening
+	if res := p.replay(t, p.steps[10], 0); res.GetReplayed() != 2 || len(res.GetMismatches()) != 0 {
+		t.Errorf("the second session: %v", res)
+	}
+	_, err := p.audit.Replay(t.Context(), &edgereelv1.ReplayRequest{Shard: oneshard.Number, FromSeq: p.steps[9]})
+	if err == nil || !strings.Contains(err.Error(), "written-off") {
+		t.Errorf("a step of the first session: %v", err)
+	}
+}

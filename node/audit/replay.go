@@ -27,9 +27,12 @@ func (s *Service) Replay(ctx context.Context, req *edgereelv1.ReplayRequest) (*e
 	p := NewReplayer(s.Modules, s.Seeds)
 	p.scope = s.scopeOf(ctx, r)
 	res := &edgereelv1.ReplayResponse{RangeOnly: req.GetRangeOnly()}
-	start := uint64(1)
+	start := firstNeeded(r.Journal, from)
+	if start > 1 {
+		p.skipUnopenedBefore = from
+	}
 	if req.GetRangeOnly() {
-		start, p.partial = from, true
+		start, p.skipUnopenedBefore = from, to+1
 		if err := p.readContext(ctx, r.Journal, req.GetContextSeqs(), min(from-1, to)); err != nil {
 			return nil, err
 		}
@@ -53,6 +56,20 @@ func (s *Service) Replay(ctx context.Context, req *edgereelv1.ReplayRequest) (*e
 	}
 	res.Unrevealed = p.Unrevealed(from)
 	return res, nil
+}
+
+// firstNeeded returns where to start reading for a replay that begins at fromSeq: behind
+// the last written-off range before it, or else at 1.
+func firstNeeded(j Journal, fromSeq uint64) uint64 {
+	first := uint64(1)
+	if j, ok := j.(interface{ WrittenOff() storage.Ranges }); ok {
+		for _, lost := range j.WrittenOff() {
+			if lost.Last < fromSeq {
+				first = lost.Last + 1
+			}
+		}
+	}
+	return first
 }
 
 // readContext reads the records that precede a range and that its steps depend on.
@@ -86,9 +103,9 @@ type Replayer struct {
 	modules  rounds.Modules
 	seeds    Seeds
 	sessions map[wallet.Ref]*session // those that are not closed yet
-	// partial is true if only a part of the journal is read, so that a session may have
-	// been opened outside it.
-	partial bool
+	// skipUnopenedBefore is 0 if the journal is read from its start. Otherwise steps before
+	// this sequence number are skipped if their session's opening was not read.
+	skipUnopenedBefore uint64
 	// budgets holds the meter version and fuel limit of each released module. It is
 	// the fallback for rounds played before ledger version 5, which did not record
 	// these values themselves.
@@ -185,10 +202,13 @@ func (p *Replayer) Next(seq uint64, input, result []byte) (func(context.Context)
 func (p *Replayer) step(seq uint64, req wallet.PlayRequest, basis wallet.Basis, recorded wallet.Op, play *wallet.Play) (func(context.Context) string, error) {
 	ref := wallet.Ref{Wallet: req.Wallet, Number: req.Session}
 	s := p.sessions[ref]
-	if s == nil && p.partial {
+	switch {
+	case s != nil:
+	case seq < p.skipUnopenedBefore:
 		return nil, nil
-	}
-	if s == nil {
+	case p.skipUnopenedBefore != 0:
+		return nil, api.Refuse("history_missing", "sequence %d cannot be replayed, because its session is older than the end of a written-off range", seq)
+	default:
 		return nil, fmt.Errorf("record %d: step of session %s, which is not open", seq, ref)
 	}
 	s.steps = append(s.steps, seq)

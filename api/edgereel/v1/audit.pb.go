@@ -7,12 +7,11 @@
 package edgereelv1
 
 import (
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
-
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -709,7 +708,7 @@ type ReplayResponse struct {
 	// Of those, steps whose seed is still sealed.
 	Unrevealed uint64            `protobuf:"varint,2,opt,name=unrevealed,proto3" json:"unrevealed,omitempty"`
 	Mismatches []*ReplayMismatch `protobuf:"bytes,3,rep,name=mismatches,proto3" json:"mismatches,omitempty"`
-	// Confirms range_only. Nodes up to v0.2.0 ignore that field.
+	// Confirms range_only. Nodes up to v0.2.0 reject a request that sets it.
 	RangeOnly     bool `protobuf:"varint,4,opt,name=range_only,json=rangeOnly,proto3" json:"range_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1895,37 +1894,34 @@ func file_edgereel_v1_audit_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_audit_proto_rawDescData
 }
 
-var (
-	file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
-	file_edgereel_v1_audit_proto_goTypes  = []any{
-		(*GetShardsRequest)(nil),    // 0: edgereel.v1.GetShardsRequest
-		(*GetShardsResponse)(nil),   // 1: edgereel.v1.GetShardsResponse
-		(*ShardHead)(nil),           // 2: edgereel.v1.ShardHead
-		(*SequenceRange)(nil),       // 3: edgereel.v1.SequenceRange
-		(*CurrencySum)(nil),         // 4: edgereel.v1.CurrencySum
-		(*HashAtRequest)(nil),       // 5: edgereel.v1.HashAtRequest
-		(*HashAtResponse)(nil),      // 6: edgereel.v1.HashAtResponse
-		(*ReadJournalRequest)(nil),  // 7: edgereel.v1.ReadJournalRequest
-		(*ReadJournalResponse)(nil), // 8: edgereel.v1.ReadJournalResponse
-		(*JournalEntry)(nil),        // 9: edgereel.v1.JournalEntry
-		(*ReplayRequest)(nil),       // 10: edgereel.v1.ReplayRequest
-		(*ReplayResponse)(nil),      // 11: edgereel.v1.ReplayResponse
-		(*ReplayMismatch)(nil),      // 12: edgereel.v1.ReplayMismatch
-		(*AddVoterRequest)(nil),     // 13: edgereel.v1.AddVoterRequest
-		(*AddVoterResponse)(nil),    // 14: edgereel.v1.AddVoterResponse
-		(*RemoveVoterRequest)(nil),  // 15: edgereel.v1.RemoveVoterRequest
-		(*RemoveVoterResponse)(nil), // 16: edgereel.v1.RemoveVoterResponse
-		(*DrainRequest)(nil),        // 17: edgereel.v1.DrainRequest
-		(*DrainResponse)(nil),       // 18: edgereel.v1.DrainResponse
-		(*StatusRequest)(nil),       // 19: edgereel.v1.StatusRequest
-		(*StatusResponse)(nil),      // 20: edgereel.v1.StatusResponse
-		(*ModuleStatus)(nil),        // 21: edgereel.v1.ModuleStatus
-		(*RegistryStatus)(nil),      // 22: edgereel.v1.RegistryStatus
-		(*Member)(nil),              // 23: edgereel.v1.Member
-		(*ShardStatus)(nil),         // 24: edgereel.v1.ShardStatus
-	}
-)
-
+var file_edgereel_v1_audit_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_edgereel_v1_audit_proto_goTypes = []any{
+	(*GetShardsRequest)(nil),    // 0: edgereel.v1.GetShardsRequest
+	(*GetShardsResponse)(nil),   // 1: edgereel.v1.GetShardsResponse
+	(*ShardHead)(nil),           // 2: edgereel.v1.ShardHead
+	(*SequenceRange)(nil),       // 3: edgereel.v1.SequenceRange
+	(*CurrencySum)(nil),         // 4: edgereel.v1.CurrencySum
+	(*HashAtRequest)(nil),       // 5: edgereel.v1.HashAtRequest
+	(*HashAtResponse)(nil),      // 6: edgereel.v1.HashAtResponse
+	(*ReadJournalRequest)(nil),  // 7: edgereel.v1.ReadJournalRequest
+	(*ReadJournalResponse)(nil), // 8: edgereel.v1.ReadJournalResponse
+	(*JournalEntry)(nil),        // 9: edgereel.v1.JournalEntry
+	(*ReplayRequest)(nil),       // 10: edgereel.v1.ReplayRequest
+	(*ReplayResponse)(nil),      // 11: edgereel.v1.ReplayResponse
+	(*ReplayMismatch)(nil),      // 12: edgereel.v1.ReplayMismatch
+	(*AddVoterRequest)(nil),     // 13: edgereel.v1.AddVoterRequest
+	(*AddVoterResponse)(nil),    // 14: edgereel.v1.AddVoterResponse
+	(*RemoveVoterRequest)(nil),  // 15: edgereel.v1.RemoveVoterRequest
+	(*RemoveVoterResponse)(nil), // 16: edgereel.v1.RemoveVoterResponse
+	(*DrainRequest)(nil),        // 17: edgereel.v1.DrainRequest
+	(*DrainResponse)(nil),       // 18: edgereel.v1.DrainResponse
+	(*StatusRequest)(nil),       // 19: edgereel.v1.StatusRequest
+	(*StatusResponse)(nil),      // 20: edgereel.v1.StatusResponse
+	(*ModuleStatus)(nil),        // 21: edgereel.v1.ModuleStatus
+	(*RegistryStatus)(nil),      // 22: edgereel.v1.RegistryStatus
+	(*Member)(nil),              // 23: edgereel.v1.Member
+	(*ShardStatus)(nil),         // 24: edgereel.v1.ShardStatus
+}
 var file_edgereel_v1_audit_proto_depIdxs = []int32{
 	2,  // 0: edgereel.v1.GetShardsResponse.shards:type_name -> edgereel.v1.ShardHead
 	4,  // 1: edgereel.v1.ShardHead.sums:type_name -> edgereel.v1.CurrencySum

@@ -7,12 +7,11 @@
 package edgereelv1
 
 import (
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
-
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -154,15 +153,12 @@ func file_edgereel_v1_history_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_history_proto_rawDescData
 }
 
-var (
-	file_edgereel_v1_history_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
-	file_edgereel_v1_history_proto_goTypes  = []any{
-		(*WriteOffRequest)(nil),  // 0: edgereel.v1.WriteOffRequest
-		(*WriteOffResponse)(nil), // 1: edgereel.v1.WriteOffResponse
-		(*SequenceRange)(nil),    // 2: edgereel.v1.SequenceRange
-	}
-)
-
+var file_edgereel_v1_history_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_edgereel_v1_history_proto_goTypes = []any{
+	(*WriteOffRequest)(nil),  // 0: edgereel.v1.WriteOffRequest
+	(*WriteOffResponse)(nil), // 1: edgereel.v1.WriteOffResponse
+	(*SequenceRange)(nil),    // 2: edgereel.v1.SequenceRange
+}
 var file_edgereel_v1_history_proto_depIdxs = []int32{
 	2, // 0: edgereel.v1.WriteOffRequest.sequences:type_name -> edgereel.v1.SequenceRange
 	0, // 1: edgereel.v1.HistoryService.WriteOff:input_type -> edgereel.v1.WriteOffRequest

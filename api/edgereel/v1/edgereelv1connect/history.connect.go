@@ -5,11 +5,10 @@
 package edgereelv1connect
 
 import (
-	context "context"
-	sync "sync"
-
 	connect "connectrpc.com/connect/v2"
+	context "context"
 	v1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	sync "sync"
 )
 
 const (
@@ -29,13 +28,15 @@ const (
 	HistoryServiceWriteOffProcedure = "/edgereel.v1.HistoryService/WriteOff"
 )
 
-var historyServiceWriteOffSpec = sync.OnceValue(func() connect.Spec {
-	return connect.Spec{
-		StreamType: connect.StreamTypeUnary,
-		Schema:     v1.File_edgereel_v1_history_proto.Services().ByName("HistoryService").Methods().ByName("WriteOff"),
-		Procedure:  HistoryServiceWriteOffProcedure,
-	}
-})
+var (
+	historyServiceWriteOffSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_history_proto.Services().ByName("HistoryService").Methods().ByName("WriteOff"),
+			Procedure:  HistoryServiceWriteOffProcedure,
+		}
+	})
+)
 
 // HistoryServiceClient is a client for the edgereel.v1.HistoryService service.
 type HistoryServiceClient interface {
