@@ -47,7 +47,7 @@ func (r *run) newestBlocks(ctx context.Context) (*newestBlocks, error) {
 	for _, from := range r.related {
 		other := &newestBlocks{players: map[wallet.Hash]*block{}}
 		for _, id := range from.Keys.Shards {
-			state, err := r.loadShard(ctx, from, id, nil)
+			state, err := r.loadShard(ctx, from, id, nil, 0)
 			if err == nil {
 				err = other.add(state.Shard, nil, from.Cluster)
 			}

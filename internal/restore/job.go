@@ -61,6 +61,8 @@ type source struct {
 // Job is a restore that has been planned. It runs once.
 type Job struct {
 	cfg Config
+	// series has the cluster's series that the identities decrypt, newest first.
+	series []*backup.Reader
 	// wanted and newest are the same unless the restore stops at a time.
 	wanted, newest *source
 	// related has the clusters with the same keys whose backups end later, such as the
@@ -69,8 +71,10 @@ type Job struct {
 	clusters []string
 
 	done, total atomic.Uint64
-	mu          sync.Mutex // guards missing
+	mu          sync.Mutex // guards the fields below
 	missing     []string
+	// pointMS is the earliest restore point at which a defect ended a replay.
+	pointMS int64
 }
 
 // Open plans a restore.
@@ -79,7 +83,7 @@ func Open(ctx context.Context, cfg Config) (*Job, error) {
 	if err != nil {
 		return nil, err
 	}
-	j := &Job{cfg: cfg}
+	j := &Job{cfg: cfg, series: readers, pointMS: backup.Latest}
 	if j.newest, err = j.locate(ctx, readers[0], backup.Latest); err != nil {
 		return nil, err
 	}
@@ -218,6 +222,15 @@ func (j *Job) tolerate(err error) error {
 		j.missing = append(j.missing, err.Error())
 	}
 	return nil
+}
+
+// lowerRestorePoint records that a replay ended earlier than its manifests promised.
+func (j *Job) lowerRestorePoint(from *source, end backup.Position) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if from == j.wanted || from == j.newest {
+		j.pointMS = min(j.pointMS, end.RestorePointMS)
+	}
 }
 
 func (j *Job) step() {

@@ -1,8 +1,6 @@
 package restore
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,25 +16,21 @@ import (
 	"github.com/edgereel/edgereel/wallet"
 )
 
-const (
-	registryName          = "registry"
-	defaultSegmentRecords = 4096
-)
+const registryName = "registry"
 
 // errReachedTime ends a replay before the first entry that is too late.
 var errReachedTime = errors.New("reached the requested time")
 
-// loadShard replays a shard of a source. journal may be nil.
-func (r *run) loadShard(ctx context.Context, from *source, id uint32, journal *storage.Journal) (state *consensus.Offline, err error) {
-	chain, err := r.readSnapshot(ctx, from, id, func(m backup.Manifest, content io.Reader) (err error) {
-		if journal != nil {
-			err = r.installSegments(ctx, from, m, journal)
-		}
-		if err == nil {
-			state, err = consensus.OpenOffline(content, journal)
-		}
+// loadShard replays a shard of a source. If journal is not nil, it receives the records
+// from fromSeq on.
+func (r *run) loadShard(ctx context.Context, from *source, id uint32, journal *storage.Journal, fromSeq uint64) (state *consensus.Offline, err error) {
+	chain, err := r.readSnapshot(ctx, from, id, func(content io.Reader) (err error) {
+		state, err = consensus.OpenOffline(content, journal)
 		return err
 	})
+	if err == nil && journal != nil {
+		err = r.installSegments(ctx, id, journal, fromSeq, chain.Snapshot.SealedSeq)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -71,7 +65,7 @@ func isAfter(s *wallet.Shard, entry *wallet.Entry, atMS int64) bool {
 
 func (r *run) loadRegistry(ctx context.Context) error {
 	r.registry = r.cfg.NewRegistry()
-	chain, err := r.readSnapshot(ctx, r.newest, backup.Registry, func(_ backup.Manifest, content io.Reader) error {
+	chain, err := r.readSnapshot(ctx, r.newest, backup.Registry, func(content io.Reader) error {
 		state, err := io.ReadAll(content)
 		if err == nil {
 			state, err = plain.DecodeSnapshot(registryName, state)
@@ -93,7 +87,7 @@ func (r *run) loadRegistry(ctx context.Context) error {
 
 // readSnapshot passes a group's snapshot to load and returns the chain that it starts.
 // The snapshot goes through a file, so that it is authenticated before it is parsed.
-func (r *run) readSnapshot(ctx context.Context, from *source, group uint32, load func(backup.Manifest, io.Reader) error) (chain backup.Chain, err error) {
+func (r *run) readSnapshot(ctx context.Context, from *source, group uint32, load func(io.Reader) error) (chain backup.Chain, err error) {
 	file, err := os.CreateTemp(r.workDir, "snapshot")
 	if err != nil {
 		return chain, err
@@ -103,7 +97,7 @@ func (r *run) readSnapshot(ctx context.Context, from *source, group uint32, load
 		if err = from.Copy(ctx, io.NewOffsetWriter(file, 0), chain.Snapshot); err == nil {
 			r.total.Add(uint64(1 + len(chain.Entries)))
 			defer r.step()
-			return chain, load(chain.Snapshot, io.LimitReader(file, chain.Snapshot.Object.PlainBytes))
+			return chain, load(io.LimitReader(file, chain.Snapshot.Object.PlainBytes))
 		}
 		if r.tolerate(err) == nil {
 			chain, err = r.earlierChain(ctx, from.Reader, group, from.atMS, chain.Snapshot.Name, err)
@@ -126,14 +120,15 @@ func (r *run) replay(ctx context.Context, from *source, chain backup.Chain, appl
 	if err := reached(chain.Snapshot); err != nil {
 		return err
 	}
-	applied, pending := chain.Snapshot.Index, chain.Entries
+	applied, pending := chain.Snapshot.Position, chain.Entries
 	fetch := func(ctx context.Context, i int) ([]*raft.Log, error) { return from.Entries(ctx, chain.Entries[i]) }
 	for logs, err := range prefetch(ctx, len(chain.Entries), fetch) {
 		if err != nil {
-			return r.tolerate(fmt.Errorf("%w, so nothing after entry %d can be replayed", err, applied))
+			r.lowerRestorePoint(from, applied)
+			return r.tolerate(fmt.Errorf("%w, so nothing after entry %d can be replayed", err, applied.Index))
 		}
 		for _, l := range logs {
-			if l.Index <= applied || l.Type != raft.LogCommand {
+			if l.Index <= applied.Index || l.Type != raft.LogCommand {
 				continue
 			}
 			if err := apply(l.Data); errors.Is(err, errReachedTime) {
@@ -145,52 +140,11 @@ func (r *run) replay(ctx context.Context, from *source, chain backup.Chain, appl
 		if err := reached(pending[0]); err != nil {
 			return err
 		}
-		applied, pending = pending[0].Index, pending[1:]
+		applied, pending = pending[0].Position, pending[1:]
 		r.step()
 	}
-	return nil
-}
-
-// installSegments downloads the sealed segments that a snapshot refers to, starting
-// after those that the journal has.
-func (r *run) installSegments(ctx context.Context, from *source, snapshot backup.Manifest, journal *storage.Journal) error {
-	type segment struct {
-		ref     storage.SegmentRef
-		content []byte
-	}
-	records := from.segmentRecords()
-	last, _ := journal.Last()
-	have := last / records
-	count := max(snapshot.SealedSeq/records, have) - have
-	r.total.Add(count)
-	fetch := func(ctx context.Context, i int) (s segment, err error) {
-		first := (have+uint64(i))*records + 1
-		m, err := from.Manifest(ctx, from.NameOf(backup.Manifest{Kind: backup.KindSegment, Group: snapshot.Group, First: first}))
-		if errors.Is(err, backup.ErrMissingManifest) {
-			return s, missingSegments(snapshot.Group, first, first+records-1)
-		}
-		if err == nil {
-			s.ref = m.Segment()
-			s.content, err = from.ReadAll(ctx, m)
-		}
-		return s, err
-	}
-	for s, err := range prefetch(ctx, int(count), fetch) {
-		if err == nil {
-			err = journal.InstallSegment(s.ref, bytes.NewReader(s.content))
-		}
-		if err := r.tolerate(err); err != nil {
-			return err
-		}
-		r.step()
+	if chain.End.Index < from.chains[chain.Snapshot.Group].End.Index { // an earlier snapshot's chain may be shorter
+		r.lowerRestorePoint(from, applied)
 	}
 	return nil
-}
-
-func (s *source) segmentRecords() uint64 {
-	return uint64(cmp.Or(s.Keys.SegmentRecords, defaultSegmentRecords))
-}
-
-func missingSegments(shard uint32, first, last uint64) error {
-	return fmt.Errorf("%w: the backup lacks sequences %d to %d of shard %d's journal", ErrMissingSegment, first, last, shard)
 }

@@ -36,7 +36,7 @@ type ShardOutline struct {
 // Outline must not be called during Run, which can add to Missing.
 func (j *Job) Outline() Outline {
 	o := Outline{
-		Cluster: j.cfg.Cluster, Signer: j.newest.Signer(), SignerPinned: j.cfg.Signer != "", RestorePointMS: backup.Latest,
+		Cluster: j.cfg.Cluster, Signer: j.newest.Signer(), SignerPinned: j.cfg.Signer != "", RestorePointMS: j.pointMS,
 		KeyIDs: append([]string{}, j.newest.Keys.KeyIDs...), Related: []string{}, Missing: append([]string{}, j.missing...),
 	}
 	slices.Sort(o.Missing)

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"sync/atomic"
 
-	"github.com/edgereel/edgereel/internal/clone"
 	"github.com/edgereel/edgereel/internal/durable"
 	"github.com/edgereel/edgereel/internal/provision"
 	"github.com/edgereel/edgereel/node/seeds"
@@ -136,7 +135,7 @@ func (r *run) loadShards(ctx context.Context) error {
 		if s.journal, err = r.openJournal(workJournal, s.Shard); err != nil {
 			return err
 		}
-		if s.state, err = r.loadShard(ctx, r.wanted, s.Shard, s.journal); err != nil {
+		if s.state, err = r.loadShard(ctx, r.wanted, s.Shard, s.journal, 1); err != nil {
 			return err
 		}
 		head := s.state.Shard.Head()
@@ -151,19 +150,13 @@ func (r *run) loadShards(ctx context.Context) error {
 	})
 }
 
-// loadNewest continues a clone of the shard's journal to the end of the backup. It starts
+// loadNewest loads the end of the backup, and the records after the stop. It starts
 // from the newest snapshot, so it works across gaps and skips most entries.
 func (r *run) loadNewest(ctx context.Context, s *shard) (err error) {
-	if err := s.journal.Sync(); err != nil {
-		return err
-	}
-	if err := clone.Journal(ctx, r.groupDir(workJournal, s.Shard), r.groupDir(workNewestJournal, s.Shard), clone.LinkOrCopy); err != nil {
-		return err
-	}
 	if s.newestJournal, err = r.openJournal(workNewestJournal, s.Shard); err != nil {
 		return err
 	}
-	newest, err := r.loadShard(ctx, r.newest, s.Shard, s.newestJournal)
+	newest, err := r.loadShard(ctx, r.newest, s.Shard, s.newestJournal, s.ShardSeq+1)
 	if err != nil {
 		return fmt.Errorf("read the newest state: %w", err)
 	}

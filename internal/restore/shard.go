@@ -89,13 +89,13 @@ func (r *run) apply(s *shard, ops ...wallet.Op) error {
 // elsewhere. The first record of each epoch names its cluster.
 func (r *run) checkClusterID(ctx context.Context) error {
 	return r.eachShard(ctx, func(_ context.Context, s *shard) error {
-		head := s.newest.Head()
+		head := s.state.Shard.Head()
 		for epoch := range head.Epoch {
 			before := sort.Search(int(head.Seq), func(i int) bool {
-				record, err := s.newestJournal.Get(uint64(i) + 1)
+				record, err := s.journal.Get(uint64(i) + 1)
 				return err == nil && record.Epoch > epoch
 			})
-			op, err := readOp(s.newestJournal, uint64(before)+1)
+			op, err := readOp(s.journal, uint64(before)+1)
 			if err != nil {
 				return err
 			}

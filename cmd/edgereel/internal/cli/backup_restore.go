@@ -19,14 +19,14 @@ import (
 // backupRestore is `edgereel backup restore`.
 type backupRestore struct {
 	targetFlags
-	Identity     string `help:"File with a recipient's private key." required:"" placeholder:"FILE" type:"path"`
-	Plan         string `help:"Plan of the new cluster, with a new cluster ID." required:"" placeholder:"FILE" type:"path"`
-	Out          string `help:"Output directory. It must be new or empty." required:"" placeholder:"DIR" type:"path"`
-	Time         string `help:"Restore the operations up to this time, in UTC unless it has a zone (default: all)." placeholder:"TIME"`
-	DryRun       bool   `help:"Only print what would be restored."`
-	AllowMissing bool   `help:"Restore as much as possible from a damaged backup."`
-	Yes          bool   `help:"Do not ask for confirmation."`
-	JSON         bool   `help:"Print JSON, see docs/cli-json.md."`
+	Identity     string  `help:"File with a recipient's private key." required:"" placeholder:"FILE" type:"path"`
+	Plan         string  `help:"Plan of the new cluster, with a new cluster ID." required:"" placeholder:"FILE" type:"path"`
+	Out          string  `help:"Output directory. It must be new or empty." required:"" placeholder:"DIR" type:"path"`
+	Time         *string `help:"Restore the operations up to this time, in UTC unless it has a zone (default: all)." placeholder:"TIME"`
+	DryRun       bool    `help:"Only print what would be restored."`
+	AllowMissing bool    `help:"Restore as much as possible from a damaged backup."`
+	Yes          bool    `help:"Do not ask for confirmation."`
+	JSON         bool    `help:"Print JSON, see docs/cli-json.md."`
 }
 
 // restoreReport is the --json output of backup restore.
@@ -58,8 +58,8 @@ Examples:
 // Run restores a backup.
 func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 	atMS := backup.Latest
-	if b.Time != "" {
-		at, err := parseRestoreTime(b.Time, time.Now())
+	if b.Time != nil { // an empty value, such as an unset variable, must not mean the latest state
+		at, err := parseRestoreTime(*b.Time, time.Now())
 		if err != nil {
 			return usage("--time: %w", err)
 		}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -9,6 +10,9 @@ import (
 // parseRestoreTime reads the value of --time. A time without a zone is in UTC, like the
 // times that all commands print.
 func parseRestoreTime(text string, now time.Time) (time.Time, error) {
+	if ms, err := strconv.ParseInt(text, 10, 64); err == nil && len(text) == 13 { // as in JSON output
+		return time.UnixMilli(ms), nil
+	}
 	words := strings.Fields(text)
 	zone := time.UTC
 	if n := len(words) - 1; n > 0 {

@@ -148,6 +148,7 @@ func (c *cluster) connect() {
 
 func (c *cluster) run(args ...string) string {
 	c.t.Helper()
+	defer func(b time.Time) { c.t.Log("TIMING", args[:1], b.Format("04:05.0"), time.Since(b)) }(time.Now())
 	out, _ := run(c.t, 0, append(args, "--cluster", c.file)...)
 	return strings.TrimSpace(out)
 }

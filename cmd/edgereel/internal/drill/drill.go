@@ -13,6 +13,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/edgereel/edgereel/chaos/verify"
 	"github.com/edgereel/edgereel/internal/backup"
 	"github.com/edgereel/edgereel/internal/restore"
 )
@@ -83,6 +84,8 @@ type Drill struct {
 	dir     string
 	job     *restore.Job
 	scratch scratch
+	// writtenOff has the parts of each journal that the cluster has declared lost.
+	writtenOff map[uint32][]verify.Range
 }
 
 // Run returns an error only if the drill could not begin, was interrupted or could not

@@ -34,6 +34,10 @@ func (d *Drill) checkLedger(ctx context.Context) (string, error) {
 			return "", fmt.Errorf("%w: the accounts of shard %d sum to %d, or its journal does not match its state", errLedger, s.Shard, s.SumMinor)
 		}
 	}
+	d.writtenOff = map[uint32][]verify.Range{}
+	for _, c := range report.Coverage {
+		d.writtenOff[c.Shard] = c.WrittenOff
+	}
 	detail := fmt.Sprintf("the hash chains of %d operations are intact, and all accounts sum to zero", records)
 	for _, problem := range report.Found {
 		if problem.Check != check.WrittenOff {
@@ -53,6 +57,14 @@ func (d *Drill) replayRounds(ctx context.Context) (string, error) {
 	var steps uint64
 	for _, s := range d.Report.Restored.Shards {
 		for _, sample := range samples(s.ShardSeq) {
+			for _, lost := range d.writtenOff[s.Shard] {
+				if lost.FromSeq <= sample.ToSeq {
+					sample.FromSeq = max(sample.FromSeq, lost.ToSeq+1)
+				}
+			}
+			if sample.FromSeq > sample.ToSeq {
+				continue
+			}
 			res, err := node.ReplayRange(ctx, s.Shard, sample.FromSeq, sample.ToSeq, nil)
 			if err != nil {
 				return "", err

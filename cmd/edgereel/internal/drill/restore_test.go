@@ -58,7 +58,7 @@ func testRefusals(t *testing.T, l lost) {
 	l.refuses(t, cli.ExitFailed, "not confirmed", "prod-2")
 	l.refuses(t, cli.ExitFailed, "choose a later time", "prod-2", "--yes", "--time", "2h ago")
 	l.refuses(t, cli.ExitFailed, "choose an earlier time", "prod-2", "--yes", "--time", "0s ago", "--allow-missing")
-	l.refuses(t, cli.ExitUsage, "is not a time", "prod-2", "--time", "noon")
+	l.refuses(t, cli.ExitUsage, "is not a time", "prod-2", "--time", "")
 	dir := t.TempDir()
 	out, _ := run(t, 0, l.command("restore", "--plan", l.plan(t, "prod-2"), "--out", dir, "--time", l.beforeWrong(), "--dry-run")...)
 	if wantEmpty(t, dir); !strings.Contains(out, l.beforeWrong()+" (UTC)") {
@@ -188,8 +188,18 @@ func testAllowMissing(t *testing.T, l lost) {
 		t.Errorf("the earlier snapshot must lead to %+v: %+v", d.End, r)
 	}
 	d.flip(d.Entries[1])
-	if r := d.restore(t, "prod-2", "--allow-missing"); r.Restored.Shards[0].Hash != d.Entries[0].Hash || len(r.Backup.Missing) != 2 {
+	if r := d.restore(t, "prod-2", "--allow-missing"); r.Restored.Shards[0].Hash != d.Entries[0].Hash || r.Backup.RestorePointMS != d.Entries[0].RestorePointMS {
 		t.Errorf("the replay must stop at %+v: %+v", d.Entries[0].Position, r)
+	}
+
+	d = newDamage(t, l)
+	d.remove(d.manifests(t, backup.KindSegment)[1].Name)
+	r := d.restore(t, "prod-2", "--allow-missing")
+	if len(r.Backup.Missing) != 1 || !strings.Contains(r.Backup.Missing[0], "17 to 32") {
+		t.Errorf("missing: %q", r.Backup.Missing)
+	}
+	if got := startCluster(t, r.dir).deposit(l.wallets["late-player-0"], "new", 1); got.GetBalanceMinor() != 15 {
+		t.Errorf("a deposit without the old segment: %v", got)
 	}
 }
 

@@ -1,0 +1,93 @@
+package restore
+
+import (
+	"crypto/rand"
+	"slices"
+	"testing"
+
+	"github.com/edgereel/edgereel/consensus"
+	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/wallet"
+)
+
+func testRun() *run {
+	return &run{Job: &Job{cfg: Config{Rand: rand.Reader}}, plan: provision.Plan{Cluster: "new"}}
+}
+
+func shardWith(t *testing.T, version uint8, ops ...wallet.Op) *shard {
+	t.Helper()
+	s := &shard{state: &consensus.Offline{Shard: wallet.New()}}
+	first := []wallet.Op{&wallet.Genesis{Cluster: "old", Shard: 1, Epoch: 1}, &wallet.Activate{Version: version}, &wallet.Operator{Operator: "acme"}}
+	if err := testRun().apply(s, append(first, ops...)...); err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// Player 1 was erased later, 2 was erased and came back, 3 is unchanged, and 4 is new.
+func TestStartEpoch_TakesTheNewestDirectory(t *testing.T) {
+	claim := func(player, id byte) wallet.Op {
+		return &wallet.Claim{Operator: "acme", Currency: "EUR", Lookup: wallet.Hash{player}, Wallet: wallet.ID{id}}
+	}
+	for _, versions := range [][2]uint8{{2, 2}, {4, 5}, {5, 5}, {5, wallet.Version}} {
+		r, s := testRun(), shardWith(t, versions[0], claim(1, 1), claim(2, 2), claim(3, 3))
+		s.newest = shardWith(t, versions[1], claim(2, 9), claim(3, 3), claim(4, 4), &wallet.Operator{Operator: "acme", SecondApprover: true}).state.Shard
+		r.shards, s.Undone = []*shard{s}, 5
+		if err := r.startEpoch(t.Context(), &newestBlocks{epoch: 1, version: versions[1]}); err != nil {
+			t.Fatal(err)
+		}
+		for player, want := range map[byte]wallet.ID{1: {}, 2: {9}, 3: {3}, 4: {4}} {
+			if got, _ := s.state.Shard.Claimed(wallet.Hash{player}); got != want {
+				t.Errorf("versions %v: player %d has wallet %s, want %s", versions, player, got, want)
+			}
+		}
+		if profile, _ := s.state.Shard.OperatorProfile("acme"); !profile.SecondApprover || s.AddedErasures != 2 {
+			t.Errorf("versions %v: %+v, %d erasures", versions, profile, s.AddedErasures)
+		}
+	}
+}
+
+func TestTighten_OnlyAddsBlocks(t *testing.T) {
+	type state = wallet.BlockState
+	const play, frozen = wallet.BlockedPlay, wallet.BlockedPlay | wallet.BlockedWithdraw
+	for name, c := range map[string]struct {
+		ours, theirs state
+		want         wallet.Blocked
+	}{
+		"blocked there":           {state{}, state{Blocked: play, Tokens: 1, Number: 5}, play},
+		"unblocked there":         {state{Blocked: play, Tokens: 1, Number: 5}, state{Tokens: 1, Number: 9}, play},
+		"relaxed there":           {state{Blocked: frozen, Tokens: 1, Number: 5}, state{Blocked: play, Tokens: 2, Number: 9}, frozen},
+		"unblocked here":          {state{Tokens: 1, Number: 9}, state{Blocked: play, Tokens: 1, Number: 5}, 0},
+		"blocked in an old epoch": {state{Tokens: 1, Number: 9}, state{Blocked: play, Tokens: 2, Number: 6}, play},
+	} {
+		of := func(s state) *newestBlocks {
+			return &newestBlocks{players: map[wallet.Hash]*block{{1}: {BlockState: s}}}
+		}
+		merged := of(c.ours)
+		merged.tighten(of(c.theirs))
+		if got := merged.players[wallet.Hash{1}]; got.Blocked != c.want || got.Number < c.ours.Number {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}
+
+// A leader's clock may differ from the ledger time that statements show.
+func TestIsAfter_UsesLedgerTime(t *testing.T) {
+	const anchorMS = 1_800_000_000_000
+	s := shardWith(t, wallet.Version, &wallet.Clock{ReadingsMS: []int64{anchorMS}}).state.Shard
+	for stampMS, wantMS := range map[int64]int64{anchorMS - 900: anchorMS, anchorMS + 100: anchorMS + 100, anchorMS + 1900: anchorMS + 350} {
+		entry := &wallet.Entry{Proposer: actor, StampMS: stampMS, SinceAnchorMS: 100}
+		if isAfter(s, entry, wantMS) || !isAfter(s, entry, wantMS-1) {
+			t.Errorf("an entry stamped %d does not count as %d", stampMS, wantMS)
+		}
+	}
+}
+
+func TestRehome_ReplacesOnlyLostRegions(t *testing.T) {
+	shards := []config.Shard{{Home: "eu"}, {Home: "us"}, {Home: "ap"}}
+	rehome(shards, []string{"ap", "sa", "eu"})
+	if !slices.EqualFunc(shards, []string{"eu", "sa", "ap"}, func(s config.Shard, home string) bool { return s.Home == home }) {
+		t.Error(shards)
+	}
+}
