@@ -46,10 +46,14 @@ func (r *run) startEpoch(ctx context.Context, blocks *newestBlocks) error {
 	for _, s := range r.shards {
 		operators = append(operators, s.newest.OperatorProfiles()...)
 	}
+	byToken := slices.ContainsFunc(r.shards, func(s *shard) bool { return s.newest.RequiresTokens() })
 	return r.eachShard(ctx, func(ctx context.Context, s *shard) error {
 		err := r.apply(s, &wallet.NewEpoch{Meta: r.meta(), Cluster: r.plan.Cluster, Epoch: r.result.Epoch})
 		if err == nil {
 			err = r.activate(s, blocks.version)
+		}
+		if err == nil && byToken && !s.state.Shard.RequiresTokens() {
+			err = r.apply(s, &wallet.RequireTokens{Meta: r.meta()})
 		}
 		if err == nil {
 			err = r.carryOperators(s, operators)

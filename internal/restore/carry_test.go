@@ -48,6 +48,25 @@ func TestStartEpoch_TakesTheNewestDirectory(t *testing.T) {
 	}
 }
 
+func TestStartEpoch_KeepsLaterRules(t *testing.T) {
+	release := func(seq uint64) wallet.Op {
+		build := wallet.Build{Version: "1", Digest: wallet.Hash{byte(seq)}, Modes: []wallet.Mode{{Name: "base", CostX100: 100, MaxWinX: 10}}}
+		return &wallet.Release{Game: "slots", RegistrySeq: seq, Enabled: true, Live: build, MinStakeMinor: 1, MaxStakeMinor: 100}
+	}
+	r, s := testRun(), shardWith(t, 5, release(1))
+	s.newest = shardWith(t, wallet.Version, release(2), &wallet.RequireTokens{}).state.Shard
+	r.shards, s.Undone = []*shard{s}, 3
+	if err := r.startEpoch(t.Context(), &newestBlocks{epoch: 1, version: wallet.Version}); err != nil {
+		t.Fatal(err)
+	}
+	if game, _ := s.state.Shard.BuildsOf("slots"); game.Live.Digest != (wallet.Hash{2}) || game.Halted {
+		t.Errorf("the game is not at its newest release: %+v", game)
+	}
+	if !s.state.Shard.RequiresTokens() {
+		t.Error("approvals by name are accepted again")
+	}
+}
+
 func TestTighten_OnlyAddsBlocks(t *testing.T) {
 	type state = wallet.BlockState
 	const play, frozen = wallet.BlockedPlay, wallet.BlockedPlay | wallet.BlockedWithdraw

@@ -66,14 +66,26 @@ func Verify(ctx context.Context, cfg backup.ReaderConfig, progress func(done, to
 		return nil, err
 	}
 	v := &verifier{Verification: &Verification{Schema: 1, Cluster: cfg.Cluster, Signers: []string{}, Findings: []Finding{}}, progress: progress}
-	for _, s := range all {
+	pointsMS := make([]int64, len(all))
+	for i, s := range all {
+		head, err := s.Head(ctx, backup.Registry)
+		if err != nil && backup.DefectOf(err) == "" {
+			return nil, err
+		}
+		pointsMS[i] = head.RestorePointMS
+	}
+	for i, s := range all {
 		if cfg.Signer != "" && s.Signer() != cfg.Signer {
 			_ = v.note(fmt.Errorf("%w: a series is signed by %s instead of %s", backup.ErrWrongSigner, s.Signer(), cfg.Signer))
 			continue
 		}
 		v.series, v.reader, v.Signers = s, nil, append(v.Signers, s.Signer())
+		// A series of former recipients may need another key, and loses its heads when it expires.
+		former := pointsMS[i] < slices.Max(pointsMS)
+		v.mayHaveExpired = former && pointsMS[i] == 0
 		if len(cfg.Identities) > 0 {
-			if v.reader, err = backup.OpenSeries(ctx, s, cfg.Identities); v.note(err) != nil {
+			v.reader, err = backup.OpenSeries(ctx, s, cfg.Identities)
+			if !(former && errors.Is(err, backup.ErrWrongKey)) && v.note(err) != nil {
 				return nil, err
 			}
 		}
@@ -96,6 +108,8 @@ type verifier struct {
 	reader      *backup.Reader
 	progress    func(done, total uint64)
 	done, total uint64
+
+	mayHaveExpired bool
 }
 
 func (v *verifier) checkSeries(ctx context.Context) error {
@@ -118,6 +132,9 @@ func (v *verifier) checkSeries(ctx context.Context) error {
 
 func (v *verifier) checkGroup(ctx context.Context, group uint32) error {
 	latest, err := v.series.Chain(ctx, group, backup.Latest)
+	if v.mayHaveExpired && errors.Is(err, backup.ErrNoBackup) {
+		return v.checkAll(ctx, backup.KindSegment, group, func(backup.Manifest) {})
+	}
 	if v.note(err) != nil {
 		return err
 	}

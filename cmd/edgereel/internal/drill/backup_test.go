@@ -53,7 +53,7 @@ func TestBackup(t *testing.T) {
 	original := loseCluster(t)
 	for name, test := range map[string]func(*testing.T, lost){
 		"NoPlainText": testNoPlainText, "Drill": testDrill, "Defects": testDefects, "AllowMissing": testAllowMissing,
-		"Refusals": testRefusals, "PointInTime": testPointInTime, "ShardEndsEarlier": testShardEndsEarlier,
+		"Refusals": testRefusals, "PointInTime": testPointInTime, "ShardEndsEarlier": testShardEndsEarlier, "NewRecipient": testNewRecipient,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

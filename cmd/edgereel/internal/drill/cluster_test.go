@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -124,7 +123,7 @@ func startCluster(t *testing.T, dir string) *cluster {
 	defer starting.Wait()
 	for i, name := range regions {
 		cfg := must(restore.NodeConfig(provision.Folder(dir), name))(t)
-		tel := must(telemetry.New(telemetry.Config{Cluster: cfg.Cluster, Node: name, Region: name, LogOutput: io.Discard}))(t)
+		tel := must(telemetry.New(telemetry.Config{Cluster: cfg.Cluster, Node: name, Region: name, LogLevel: "warn", LogOutput: t.Output()}))(t)
 		opts := node.Options{
 			Config: cfg, Telemetry: tel, Sockets: must(node.OpenSockets(cfg))(t), SegmentRecords: segmentRecords, Games: builtin, BackupInterval: 200 * time.Millisecond,
 		}
@@ -148,9 +147,9 @@ func (c *cluster) connect() {
 
 func (c *cluster) run(args ...string) string {
 	c.t.Helper()
-	defer func(b time.Time) { c.t.Log("TIMING", args[:1], b.Format("04:05.0"), time.Since(b)) }(time.Now())
-	out, _ := run(c.t, 0, append(args, "--cluster", c.file)...)
-	return strings.TrimSpace(out)
+	out, messages := run(c.t, 0, append(args, "--cluster", c.file)...)
+	fmt.Fprint(c.t.Output(), messages)
+	return out
 }
 
 // open returns a player's wallet, and opens it if necessary.
