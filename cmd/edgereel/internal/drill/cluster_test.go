@@ -123,7 +123,7 @@ func startCluster(t *testing.T, dir string) *cluster {
 	defer starting.Wait()
 	for i, name := range regions {
 		cfg := must(restore.NodeConfig(provision.Folder(dir), name))(t)
-		tel := must(telemetry.New(telemetry.Config{Cluster: cfg.Cluster, Node: name, Region: name, LogLevel: "warn", LogOutput: t.Output()}))(t)
+		tel := must(telemetry.New(telemetry.Config{Cluster: cfg.Cluster, Node: name, Region: name, LogLevel: "error", LogOutput: t.Output()}))(t)
 		opts := node.Options{
 			Config: cfg, Telemetry: tel, Sockets: must(node.OpenSockets(cfg))(t), SegmentRecords: segmentRecords, Games: builtin, BackupInterval: 200 * time.Millisecond,
 		}

@@ -122,12 +122,16 @@ func testPointInTime(t *testing.T, l lost) {
 	}
 	c.unblock(dario)
 	c.deposit(l.wallets[dario], "after-the-restore", 99)
-	c.block(boris)
-	c.run("cluster", "rotate", "seeds")
 	c.run("ledger", "verify")
-	c.run("backup", "now")
-	c.stop()
-	testSecondRestore(t, l)
+	t.Run("LongSecondRestore", func(t *testing.T) {
+		tier.Long(t)
+		c.t = t
+		c.block(boris)
+		c.run("cluster", "rotate", "seeds")
+		c.run("backup", "now")
+		c.stop()
+		testSecondRestore(t, l)
+	})
 }
 
 // testSecondRestore needs a target with prod and its successor prod-2, which has blocked
@@ -198,9 +202,12 @@ func testAllowMissing(t *testing.T, l lost) {
 	if len(r.Backup.Missing) != 1 || !strings.Contains(r.Backup.Missing[0], "17 to 32") {
 		t.Errorf("missing: %q", r.Backup.Missing)
 	}
-	if got := startCluster(t, r.dir).deposit(l.wallets["late-player-0"], "new", 1); got.GetBalanceMinor() != 15 {
-		t.Errorf("a deposit without the old segment: %v", got)
-	}
+	t.Run("LongStart", func(t *testing.T) {
+		tier.Long(t)
+		if got := startCluster(t, r.dir).deposit(l.wallets["late-player-0"], "new", 1); got.GetBalanceMinor() != 15 {
+			t.Errorf("a deposit without the old segment: %v", got)
+		}
+	})
 }
 
 func TestRestore_FromS3(t *testing.T) {
