@@ -101,6 +101,13 @@ func TestGroup_InstallBesideDamage(t *testing.T) {
 	})
 }
 
+func (n *simNode) SegmentIndex(_ context.Context, _ uint32, voter string, request []byte) ([]byte, error) {
+	if n.Healthy(voter) == 0 {
+		return nil, errors.New("the voter is down")
+	}
+	return n.c.nodes[voter].journal.ServeIndex(request)
+}
+
 func awaitHistory(t *testing.T, n *simNode) {
 	t.Helper()
 	eventually(t, n.name+" fetches its missing segments", time.Minute, func() bool { return len(n.journal.Unavailable()) == 0 })

@@ -72,7 +72,7 @@ func (c *cluster) takesPart(ctx context.Context, node int) error {
 		return err
 	}
 	for _, s := range res.GetShards() {
-		if s.GetTrouble() != "" || s.GetLeader() == "" || s.GetShardSeq() == 0 || !slices.Contains(s.GetVoters(), c.configs[node].Node) {
+		if s.GetTrouble() != "" || len(s.GetMissing()) > 0 || s.GetLeader() == "" || s.GetShardSeq() == 0 || !slices.Contains(s.GetVoters(), c.configs[node].Node) {
 			err = errors.Join(err, fmt.Errorf("it stands at %v", s))
 		}
 	}

@@ -93,6 +93,8 @@ type Journal struct {
 	indexedHash [32]byte        // chain hash after them
 	local       Ranges          // indexed segments that are on local disk
 	sealed      []sealedSegment // the segments after the index; elements never change
+	// unverified are segments that a reset took from the staging directory unread.
+	unverified Ranges
 	// sealedBytes is the total size of the sealed segments on local disk.
 	sealedBytes int64
 	active      *activeSegment

@@ -39,6 +39,7 @@ func (j *Journal) readInventory(indexed uint64) (inventory, error) {
 	payload, err := unseal(inventoryName, raw)
 	d := decoder{b: payload}
 	if v := (inventory{d.ranges(), d.ranges(), d.uint64()}); err == nil && d.finish() == nil {
+		j.savedInventory = payload
 		return v, nil
 	}
 	j.note(0, "discarding the journal's damaged inventory", "shard", j.cfg.Shard)
@@ -56,7 +57,7 @@ func (j *Journal) saveInventory() error {
 	v := j.inventory
 	v.corrupt = v.corrupt.upTo(j.shape.end(j.indexed)) // newer segments are verified after every start
 	j.mu.Unlock()
-	if bytes.Equal(v.encode(), j.savedInventory) {
+	if j.indexedCount() == 0 || bytes.Equal(v.encode(), j.savedInventory) {
 		return nil
 	}
 	return j.failOn(j.writeInventory(v))

@@ -224,7 +224,6 @@ func (l *loading) indexedFile(first uint64) error {
 // publish makes the loaded files the journal's state.
 func (l *loading) publish() {
 	j, v, end := l.j, l.inventory, l.j.shape.end(l.indexed)
-	j.savedInventory = v.encode()
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	v.unarchived = v.unarchived.upTo(end)

@@ -8,6 +8,7 @@ import (
 	"iter"
 	"math"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/edgereel/edgereel/internal/wait"
@@ -36,6 +37,11 @@ type SegmentSource interface {
 // done or the journal stops, and a *DivergenceError if the history that it receives
 // contradicts the journal.
 func (j *Journal) Repair(ctx context.Context, source SegmentSource) error {
+	var verifying sync.WaitGroup
+	defer verifying.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	verifying.Go(func() { j.verifyAdopted(ctx) })
 	r := repairer{j: j, source: source, cursor: math.MaxUint64}
 	var logged time.Time
 	for pause := minRepairPause; ; pause = min(2*pause, maxRepairPause) {
@@ -75,6 +81,19 @@ func (j *Journal) Repair(ctx context.Context, source SegmentSource) error {
 			pause = minRepairPause / 2
 		}
 	}
+}
+
+// verifyAdopted checks the segments that were set aside at startup and then restored. A
+// call of VerifyLocal in between does not see them.
+func (j *Journal) verifyAdopted(ctx context.Context) {
+	j.mu.Lock()
+	unverified := j.unverified
+	j.unverified = nil
+	j.mu.Unlock()
+	_ = j.VerifyRanges(ctx, unverified, func(ctx context.Context) error { // marks what is corrupt
+		wait.For(ctx, minRepairPause)
+		return ctx.Err()
+	})
 }
 
 func isDivergence(err error) bool {

@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -223,6 +224,26 @@ func TestJournal_LostLocalSegmentDoesNotStopArchiving(t *testing.T) {
 	if !slices.Equal(j.Unavailable(), Ranges{refs[0].span(), refs[2].span()}) {
 		t.Errorf("%v are unavailable", j.Unavailable())
 	}
+}
+
+func TestJournal_RepairAfterDamageAtStartup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const last = 6*testSegment + 1
+		dir, archive, source := t.TempDir(), t.TempDir(), &peerSource{peer: openWith(t, memoryConfig(nil), last)}
+		j := openArchiving(t, dir, archive)
+		appendAll(t, j, 1, last)
+		archiveSome(t, j, 1)
+		noError(t, j.Close())
+		damageAt(t, filepath.Join(dir, inventoryName), 5)
+		damageAt(t, j.path(testSegment+1), -5)
+		damageAt(t, j.path(3*testSegment+1), 100)
+		j = openArchiving(t, dir, archive)
+		restoreFrom(t, j, source.peer, last)
+		if noError(t, repair(j, source)); len(source.requested) != 2 || len(filesOf(t, dir, "damaged/*")) > 0 {
+			t.Errorf("downloaded %v, and kept %v", source.requested, filesOf(t, dir, "damaged/*"))
+		}
+		checkJournal(t, j, last)
+	})
 }
 
 func TestJournal_HangingArchiveBlocksNothing(t *testing.T) {

@@ -372,6 +372,9 @@ func (j *Journal) adoptStaged(p resetPlan, tail run) error {
 		s, err := j.readStaged(first, false)
 		if p.allows(j.shape, s) {
 			err = j.files.Rename(stagedSegment(first), segmentName(first))
+			j.mu.Lock()
+			j.unverified = j.unverified.With(s.ref.span())
+			j.mu.Unlock()
 		} else if err == nil {
 			err = j.keepDamaged(stagedSegment(first), first)
 		}

@@ -1,6 +1,7 @@
 package leader_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -22,6 +23,7 @@ type gap struct {
 	leader.Journal
 	first, last uint64
 	onRead      func()
+	err         error // replaces the archive's error, if set
 }
 
 func (j *gap) read(seq uint64) error {
@@ -29,7 +31,7 @@ func (j *gap) read(seq uint64) error {
 		j.onRead()
 	}
 	if j.first <= seq && seq <= j.last {
-		return fmt.Errorf("%w: is it mounted?", storage.ErrArchived)
+		return cmp.Or(j.err, fmt.Errorf("%w: is it mounted?", storage.ErrArchived))
 	}
 	return nil
 }
@@ -144,6 +146,19 @@ func TestRepeat_ArchivedIsUnresolved(t *testing.T) {
 			}
 			_, err := serve[*edgereelv1.OpenSessionResponse](b, opening, "")
 			refused(t, err, unknown, "unresolved")
+			for code, writtenOff := range map[string]bool{"unresolved": false, "written_off": true} {
+				journal.err = &storage.MissingError{WrittenOff: writtenOff}
+				for _, step := range []uint64{1, steps} {
+					_, err := b.play(session, step, "")
+					refused(t, err, unknown, code)
+				}
+			}
+			if last, _ := b.Last(); last != after[steps-1] {
+				t.Errorf("retries extended the journal from %d to %d", after[steps-1], last)
+			}
+			if _, err := b.play(session, steps+1, ""); err != nil {
+				t.Errorf("a new step: %v", err)
+			}
 		})
 	}
 }

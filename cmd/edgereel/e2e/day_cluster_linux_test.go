@@ -171,7 +171,7 @@ func (d *day) checkHealth(node string, targetSeq map[uint32]uint64) error {
 	}
 	for _, group := range raftGroups(status) {
 		sameVoters := slices.Equal(slices.Sorted(slices.Values(group.GetVoters())), slices.Sorted(slices.Values(d.voters)))
-		if want := targetSeq[group.GetShard()]; !sameVoters || group.GetLeader() == "" || group.GetTrouble() != "" || group.GetShardSeq() < want {
+		if want := targetSeq[group.GetShard()]; !sameVoters || group.GetLeader() == "" || group.GetTrouble() != "" || len(group.GetMissing()) > 0 || group.GetShardSeq() < want {
 			return fmt.Errorf("got {%v}, want voters %v at sequence %d", group, d.voters, want)
 		}
 	}

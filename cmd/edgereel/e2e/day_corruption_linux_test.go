@@ -33,6 +33,7 @@ var dataFileKinds = []dataFileKind{
 	{name: "journal watermark", pattern: `journal/\w+/synced`},
 	{name: "archive index", pattern: `journal/\w+/archived`},
 	{name: "archive index copy", pattern: `journal/\w+/archived\.copy`},
+	{name: "journal inventory", pattern: `journal/\w+/inventory`},
 	{name: "trust record", pattern: `trust/record\.json`, target: `"acme":`}, // the revoked holder
 	{name: "trust record copy", pattern: `trust/record\.copy\.json`, target: `"acme":`},
 	{name: "renewed certificate", pattern: `trust/node\.pem`},

@@ -26,6 +26,20 @@ func bubble(t *testing.T, name string, test func(*testing.T)) {
 	t.Run(name, func(t *testing.T) { synctest.Test(t, test) })
 }
 
+func TestRun_UpgradesDespiteLostHistory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newFake(later)
+		c.nodes["a"].change = func(s *edgereelv1.StatusResponse) {
+			s.Shards[0].Trouble = "1 segments of its journal cannot be read, the first from sequence 1 on" // v0.2.0
+		}
+		c.nodes["b"].change = func(s *edgereelv1.StatusResponse) {
+			s.Shards[0].Missing = []*edgereelv1.SequenceRange{{FromSeq: 1, ToSeq: 4096}}
+			s.Shards[0].Lost = s.Shards[0].GetMissing()
+		}
+		c.runs(t, "edge b c a", "")
+	})
+}
+
 // A node of v0.1.0 is restarted only once it leads nothing.
 func TestRun_DrainsFirstRelease(t *testing.T) {
 	bubble(t, "drained", func(t *testing.T) {
