@@ -37,6 +37,8 @@ var dataFileKinds = []dataFileKind{
 	{name: "trust record", pattern: `trust/record\.json`, target: `"acme":`}, // the revoked holder
 	{name: "trust record copy", pattern: `trust/record\.copy\.json`, target: `"acme":`},
 	{name: "renewed certificate", pattern: `trust/node\.pem`},
+	{name: "renewed private key", pattern: `trust/node-\w+-\w+\.key`},
+	{name: "renewed private key copy", pattern: `trust/node-\w+-\w+\.copy\.key`},
 	{name: "rotated key", pattern: `trust/\w+\.key`},
 	{name: "placement", pattern: `placement\.json`},
 	{name: "blob", pattern: `blobs/\w+/\w+( sealed)?`},
