@@ -90,7 +90,7 @@ func (c *signedCall) Send(message any) (err error) {
 	}
 	signature, err := signing.Sign(c.key, c.request, c.now)
 	if err != nil {
-		return api.Refuse("signature_invalid", "%w", err)
+		return api.Refuse("signature_mismatch", "%w", err)
 	}
 	c.info.RequestHeader().Set(signing.Header, signature)
 	return c.ClientStream.Send(message)

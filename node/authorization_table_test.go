@@ -41,8 +41,8 @@ var permissions = map[string]struct{ allowed, request string }{
 	"ClusterService/Status":         {"auditor limited-auditor admin", ``},
 	"ClusterService/AddVoter":       {"admin", `"node":"absent"`},
 	"ClusterService/RemoveVoter":    {"admin", `"node":"absent"`},
-	"ClusterService/Drain":          {"admin", `"node":"absent"`},
 	"HistoryService/WriteOff":       {"admin", ``},
+	"ClusterService/Drain":          {"admin", ``},
 	"UpgradeService/Hold":           {"admin", ``},
 	"TelemetryService/GetTelemetry": {"auditor admin", ``},
 

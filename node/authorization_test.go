@@ -129,7 +129,7 @@ func (c *cluster) publicCallers(t *testing.T, ann, bob player) map[string]public
 		"other-operator":  {holder("rival", "operator"), nil, "wrong_role wrong_operator unknown_wallet unknown_player"},
 		"unsigned":        {holder("acme", "operator"), nil, "wrong_role signature_missing"},
 		"unsigned-staff":  {personal("carla", "operator"), nil, "wrong_role signature_missing"},
-		"wrongly-signed":  {holder("acme", "operator"), forger.Key, "wrong_role signature_invalid"},
+		"wrongly-signed":  {holder("acme", "operator"), forger.Key, "wrong_role signature_mismatch"},
 		"auditor":         {holder("lab", "auditor"), nil, "wrong_role"},
 		"limited-auditor": {personal("dora", "auditor"), nil, "wrong_role"},
 		"studio":          {holder("north", "studio"), nil, "wrong_role"},

@@ -76,7 +76,13 @@ func (c *cluster) checkSigningLifecycle(t *testing.T, callers map[string]publicC
 	update(unsigned.Operator(callers["admin"].token), &edgereelv1.UpdateAccessRequest{
 		Operator: "acme", Revision: 2, AddKeys: publicJWK(replacement), RemoveKeyIds: []string{policy.GetKeys()[0].GetKeyId()},
 	})
-	deposit(owner, "lost", "signature_invalid")
+	deposit(owner, "lost", "signature_mismatch")
+
+	auditor := edgereelv1connect.NewStaffServiceClient(c.client(0, callers["limited-auditor"].token))
+	log, err := auditor.ReadAuditLog(t.Context(), &edgereelv1.ReadAuditLogRequest{Action: "access changed"})
+	if events := log.GetEvents(); len(events) != 3 || events[2].GetActor() != "sre" {
+		t.Errorf("the operator's auditor sees %v, %v", events, err)
+	}
 
 	// This client's first signature has expired, so the deposit needs a fresh one.
 	var signatures atomic.Int32

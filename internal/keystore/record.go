@@ -114,6 +114,8 @@ type Event struct {
 	Reason string `json:"reason,omitempty"`
 	Action string `json:"action"`
 	About  string `json:"about"`
+	// Operator is set if that operator's own auditors may read the event.
+	Operator string `json:"operator,omitempty"`
 }
 
 const (

@@ -13,6 +13,7 @@ package gateway
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -232,7 +233,11 @@ func (g *Gateway) route(ctx context.Context, req walletRequest, res proto.Messag
 func (g *Gateway) routeTo(ctx context.Context, shard router.Shard, req, res proto.Message) (err error) {
 	a := admitted(ctx)
 	if a.expired != nil {
-		defer func() { err = a.expired.conceal(res, err) }()
+		defer func() {
+			if err = a.expired.conceal(res, err); a.limited != nil && errors.Is(err, a.expired.refusal) {
+				err = g.limitError(a.limited) // as for an idempotency key that was never used
+			}
+		}()
 	}
 	call := leader.Call{Principal: a.principal, Request: req, UnlessDecided: a.unlessDecided}
 	if local := a.caller.shard; local != nil {

@@ -82,9 +82,9 @@ func (g *Gateway) verifySignature(c *caller, policy signing.Policy, path string,
 	case errors.Is(err, signing.ErrNotYetValid):
 		return signing.Verified{}, api.Refuse("signature_not_yet_valid", "%s", err)
 	case err != nil:
-		return signing.Verified{}, api.Refuse("signature_invalid", "%s", err)
+		return signing.Verified{}, api.Refuse("signature_mismatch", "%s", err)
 	case !encodes(body, request):
-		return signing.Verified{}, api.Refuse("signature_invalid", "the request differs from the signed body")
+		return signing.Verified{}, api.Refuse("signature_mismatch", "the request differs from the signed body")
 	}
 	return verified, nil
 }

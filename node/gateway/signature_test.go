@@ -108,8 +108,8 @@ func TestSignature_EveryTransport(t *testing.T) {
 			signature := g.sign(signedPath, body)
 			g.expect(g.request(signedPath, contentType, body, compress), signature, "")
 			g.expect(g.request(signedPath, contentType, body, compress), "", "signature_missing")
-			g.expect(g.request(signedPath, contentType, changed, compress), signature, "signature_invalid")
-			g.expect(g.request(edgereelv1connect.OperatorServiceWithdrawProcedure, contentType, body, compress), signature, "signature_invalid")
+			g.expect(g.request(signedPath, contentType, changed, compress), signature, "signature_mismatch")
+			g.expect(g.request(edgereelv1connect.OperatorServiceWithdrawProcedure, contentType, body, compress), signature, "signature_mismatch")
 			const list = edgereelv1connect.OperatorServiceListOpenRoundsProcedure
 			g.expect(g.request(list, contentType, empty, compress), g.sign(list, empty), "")
 		}
@@ -158,7 +158,7 @@ func TestSignature_OptionalOneIsVerified(t *testing.T) {
 	g := newSignedGateway(t)
 	g.policy.Required = false
 	g.expect(g.deposit(), "", "")
-	g.expect(g.deposit(), g.sign(signedPath, nil), "signature_invalid")
+	g.expect(g.deposit(), g.sign(signedPath, nil), "signature_mismatch")
 }
 
 func TestSignature_ExpiredOnlyRetries(t *testing.T) {

@@ -51,7 +51,7 @@ func (s *Service) UpdateAccess(ctx context.Context, req *edgereelv1.UpdateAccess
 		return nil, err
 	}
 	e := eventOf(ctx, req)
-	e.Action, e.About = "access changed", operator+": "+change.String()
+	e.Action, e.Operator, e.About = "access changed", operator, operator+": "+change.String()
 	err = s.changeAsked(ctx, e, func(_ *keystore.View, next *keystore.Record) (err error) {
 		next.Policies[operator], err = change.apply(next.Policies[operator], s.Store.Now())
 		return err

@@ -82,6 +82,7 @@ func jsonOutputs() []jsonOutput {
 		{"backup restore", "", cli, "restoreReport"},
 		{"backup drill", "The exit code is 10 when `ok` is false.", "cmd/edgereel/internal/drill", "Report"},
 		{"operator set", "", cli, "operatorReport"},
+		{"operator access", "", cli, "accessReport"},
 		{"round list", "", cli, "roundListReport"},
 		{"round freeze", "", cli, "freezeReport"},
 		{"round resolve", "", cli, "resolveReport"},
