@@ -241,6 +241,10 @@ func (g *Gateway) routeTo(ctx context.Context, shard router.Shard, req, res prot
 	}
 	call := leader.Call{Principal: a.principal, Request: req, UnlessDecided: a.unlessDecided}
 	if local := a.caller.shard; local != nil {
+		// The edge's limit outranks an expiry, because its refusal needs no Raft entry (PROTOCOL 9).
+		if a.caller.edgeRestriction == string(leader.CodeRateLimited) {
+			call.UnlessDecided = a.caller.edgeRestriction
+		}
 		response, err := local.Serve(ctx, call)
 		if err == nil {
 			proto.Merge(res, response)
