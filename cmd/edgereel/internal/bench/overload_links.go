@@ -84,6 +84,7 @@ func dialHTTP2(_ context.Context, file *clusterfile.File) (link, error) {
 	}
 	conns := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS13}, Protocols: new(http.Protocols)}
 	conns.Protocols.SetHTTP2(true)
+	conns.MaxConnsPerHost = 4 // otherwise each request that finds the connections full starts a handshake
 	caller := connect.NewClient(connecthttp.NewTransport(&http.Client{Transport: conns}, "https://"+file.Nodes[0].API))
 	return http2Link{conns, edgereelv1connect.NewPlayerServiceClient(caller)}, nil
 }
