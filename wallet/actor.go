@@ -34,7 +34,9 @@ func (m Meta) Holder() string {
 	return ""
 }
 
+func (m Meta) isPersonal() bool { return strings.HasPrefix(m.Actor, personalTokenPrefix) }
+
 // RequestedBy reports whether the operation was requested with person's personal token.
 func (m Meta) RequestedBy(person string) bool {
-	return strings.HasPrefix(m.Actor, personalTokenPrefix) && m.Actor[strings.LastIndexByte(m.Actor, '/')+1:] == person
+	return m.isPersonal() && m.Actor[strings.LastIndexByte(m.Actor, '/')+1:] == person
 }

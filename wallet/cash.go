@@ -68,8 +68,8 @@ func (s *Shard) needsSecond(operator string, from Meta, approver string, verifie
 	switch p := s.operators[operator]; {
 	case p == nil || !p.SecondApprover:
 		return nil
-	case s.RequiresTokens() && (!verified || from.Holder() == ""):
-		return refuse(CodeSecondApprover, "the operator's profile requires a second approver, who must approve the payment with a personal token")
+	case s.RequiresTokens() && (!verified || !from.isPersonal()):
+		return refuse(CodeSecondApprover, "the operator's profile requires a second approver: the request and its approval each need a personal token")
 	case from.Actor == "" || approver == "" || approver == from.Actor, s.version >= versionActors && from.RequestedBy(approver):
 		return refuse(CodeSecondApprover, "the operator's profile requires a second approver")
 	}

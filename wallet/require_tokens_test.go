@@ -59,5 +59,6 @@ func TestRequireTokens_Payment(t *testing.T) {
 	w.refused(wallet.NotApplied, wallet.CodeSecondApprover, pay("new", personal("bob"), "ann", false))
 	w.refused(wallet.NotApplied, wallet.CodeSecondApprover, pay("new", personal("ann"), "ann", true))
 	w.refused(wallet.NotApplied, wallet.CodeSecondApprover, pay("new", wallet.Meta{Actor: "operator"}, "ann", true))
-	w.must(pay("new", personal("bob"), "ann", true), pay("cashier", personal(""), "ann", true))
+	w.refused(wallet.NotApplied, wallet.CodeSecondApprover, pay("new", personal(""), "ann", true))
+	w.must(pay("new", personal("bob"), "ann", true))
 }

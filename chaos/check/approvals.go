@@ -45,8 +45,8 @@ func isPerson(actor, name string) bool {
 }
 
 func (a *approvals) payment(operator, actor, approver string, verified bool) string {
-	if a.ByToken && a.Second[operator] && (!verified || isPerson(actor, approver)) {
-		return fmt.Sprintf("%q requested the payment, and %q is not a second, authenticated approver", actor, approver)
+	if a.ByToken && a.Second[operator] && (!verified || !strings.HasPrefix(actor, "person:") || isPerson(actor, approver)) {
+		return fmt.Sprintf("the payment's requester %q and approver %q are not two authenticated subjects", actor, approver)
 	}
 	return ""
 }

@@ -29,6 +29,7 @@ func TestApprovals_FindsOnePerson(t *testing.T) {
 		"a voided approval":       {[]wallet.Op{resolve("", "ann"), on, resolve("bob", "bob")}, true},
 		"an approved payment":     {[]wallet.Op{on, pay("ann", false), second, pay("ann", true)}, false},
 		"an unverified approver":  {[]wallet.Op{second, on, pay("ann", false)}, true},
+		"a shared token":          {[]wallet.Op{second, on, pay("", true)}, true},
 		"a self-approved payment": {[]wallet.Op{second, on, pay("bob", true)}, true},
 	} {
 		reader := NewChainReader(1, 1)

@@ -40,7 +40,7 @@ func (d *day) chargebacks() {
 		if err != nil {
 			return err
 		}
-		_, err = op.Withdraw(d.ctx, &edgereelv1.WithdrawRequest{Wallet: a.wallet, TransactionId: "payout", AmountMinor: a.firstDepositMinor(), Currency: a.currency, Approval: approval})
+		_, err = d.clerk(a).Withdraw(d.ctx, &edgereelv1.WithdrawRequest{Wallet: a.wallet, TransactionId: "payout", AmountMinor: a.firstDepositMinor(), Currency: a.currency, Approval: approval})
 		return errors.Join(err, d.reverse(a, a.firstDepositID, a.firstDepositMinor()), d.credit(op, a, "instalment", 700))
 	})
 }
