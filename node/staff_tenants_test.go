@@ -52,6 +52,7 @@ func (o *office) studios(t *testing.T) {
 
 // All wallets in the cluster are acme's.
 func (o *office) limitedAuditor(t *testing.T) {
+	returns(t, "", o.as(o.operator).SetOperator, &edgereelv1.SetOperatorRequest{Operator: "acme", SecondApprover: new(true)})
 	for operator, hasWallets := range map[string]bool{"acme": true, "rival": false} {
 		token := o.hire(t, operator, "kim", "auditor")
 		c := o.client(0, token)

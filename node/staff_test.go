@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +15,7 @@ import (
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/internal/testkit/tier"
 	"github.com/edgereel/edgereel/node/config"
+	"github.com/edgereel/edgereel/node/internal/datadir"
 	"github.com/edgereel/edgereel/wallet"
 )
 
@@ -153,8 +156,9 @@ func (o *office) payment(t *testing.T) {
 	ask := &edgereelv1.ApprovePaymentRequest{Wallet: id, TransactionId: "r", OriginalTransactionId: "w"}
 	returns(t, needsSecond, o.staff(o.operator).ApprovePayment, ask)
 	undo.Approval = returns(t, "", o.staff(o.bob).ApprovePayment, ask).GetApproval()
-	returns(t, "", o.as(o.operator).Reverse, undo)
-	o.wantLastLine(t, id, "reverse by acme, approver bob, verified true")
+	returns(t, needsSecond, o.as(o.operator).Reverse, undo)
+	returns(t, "", ann.Reverse, undo)
+	o.wantLastLine(t, id, "reverse by acme/ann, approver bob, verified true")
 }
 
 func (o *office) revocation(t *testing.T) {
@@ -204,7 +208,7 @@ func (o *office) auditLog(t *testing.T) {
 	all := o.events(t, o.operator, &edgereelv1.ReadAuditLogRequest{})
 	for _, want := range []string{
 		"acme, token issued, applied, acme/ann as operator", "acme, tokens revoked, applied, acme/bob", "acme, approvals changed", "acme, studio key added",
-		"acme/bob, ResolveRound, applied", `acme, SetGame, not_applied unknown_game, game="none" enabled=false`, "acme, Hold, applied, held=false",
+		`acme, SetGame, not_applied unknown_game, game="none" enabled=false`, "acme, Hold, applied, held=false",
 		`acme, AddVoter, applied, shard=1 node="us-east-1"`,
 	} {
 		if !slices.ContainsFunc(all, func(line string) bool { return strings.HasPrefix(line, want) }) {
@@ -212,7 +216,7 @@ func (o *office) auditLog(t *testing.T) {
 		}
 	}
 	for filter, want := range map[*edgereelv1.ReadAuditLogRequest]int{
-		{Actor: "acme/ann"}: 1, {Action: "setoper"}: 2, {Operator: "rival"}: 2, {ToMs: 1}: 0, {FromMs: 1 << 60}: 0, {AfterSeq: 4}: len(all) - 4,
+		{Actor: "acme/ann"}: 0, {Actor: "acme", Action: "hold"}: 2, {Action: "setoper"}: 2, {Operator: "rival"}: 2, {ToMs: 1}: 0, {FromMs: 1 << 60}: 0, {AfterSeq: 4}: len(all) - 4,
 	} {
 		if got := o.events(t, o.operator, filter); len(got) != want {
 			t.Errorf("{%v} selects %q, want %d events", filter, got, want)
@@ -222,6 +226,9 @@ func (o *office) auditLog(t *testing.T) {
 
 func (o *office) withoutQuorum(t *testing.T) {
 	must(t, errors.Join(o.nodes[1].Close(), o.nodes[2].Close()))
+	// A file in place of the directory keeps the node from storing the event.
+	dir := filepath.Join(o.configs[0].Data, datadir.AuditDir)
+	must(t, errors.Join(os.RemoveAll(dir), os.WriteFile(dir, nil, 0o600)))
 	returns(t, "registry_unavailable", edgereelv1connect.NewUpgradeServiceClient(o.client(0, o.operator)).Hold, &edgereelv1.HoldRequest{Held: true})
 	if returns(t, "", o.nodes[0].Status, &edgereelv1.StatusRequest{}).GetHeld() {
 		t.Error("the call took effect without an audit event")

@@ -1,10 +1,12 @@
 package node
 
 import (
+	"path/filepath"
 	"slices"
 
 	"github.com/edgereel/edgereel/node/config"
 	"github.com/edgereel/edgereel/node/gateway"
+	"github.com/edgereel/edgereel/node/internal/datadir"
 	"github.com/edgereel/edgereel/node/internal/staff"
 )
 
@@ -20,7 +22,9 @@ func (n *Node) startStaff(cfg *gateway.Config) {
 	}
 	// An edge relays administrative calls to a voter, which logs them.
 	if slices.Contains(n.cfg.Roles, config.RoleVoter) {
-		cfg.AuditLog = n.registry
+		recorder := &staff.Recorder{Dir: filepath.Join(n.cfg.Data, datadir.AuditDir), Registry: n.registry, Now: n.now, Log: n.log}
+		cfg.AuditLog = recorder
+		n.runUntilClose("audit events", recorder.Run)
 		n.runUntilClose("approval policy", n.approvals().Run)
 	}
 }

@@ -17,20 +17,15 @@ import (
 	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
 	"github.com/edgereel/edgereel/api/edgereel/v1/edgereelv1connect"
 	"github.com/edgereel/edgereel/node/registry"
-	"github.com/edgereel/edgereel/wallet"
 )
 
-// AuditLog records administrative calls. [registry.Service] implements it.
+// AuditLog records administrative calls.
 type AuditLog interface {
 	Note(ctx context.Context, actor string, note registry.Note) error
 }
 
-const (
-	tenantCallTimeout = 10 * time.Second
-	noteTimeout       = 3 * time.Second
-	// urgentNoteTimeout is the longest that the audit log may delay disabling a game.
-	urgentNoteTimeout = time.Second
-)
+// urgentNoteTimeout is the longest that the registry may delay disabling a game.
+const urgentNoteTimeout = time.Second
 
 // notNoted lists the procedures with access [api.Changes] that the gateway does not write
 // to the audit log. It writes every other one, so a new procedure is logged by default.
@@ -39,6 +34,9 @@ var notNoted = []string{
 	edgereelv1connect.OperatorServiceOpenWalletProcedure,
 	edgereelv1connect.OperatorServiceBlockPlayerProcedure,
 	edgereelv1connect.OperatorServiceUnblockPlayerProcedure,
+	// An operator can repeat these without limit. The ledger records their actor.
+	edgereelv1connect.OperatorServiceResolveRoundProcedure,
+	edgereelv1connect.OperatorServiceFreezeRoundProcedure,
 	// An upload has no effect until it is pushed.
 	edgereelv1connect.StudioServiceUploadChunkProcedure,
 	// The registry logs these together with the change.
@@ -57,29 +55,18 @@ var notNoted = []string{
 	edgereelv1connect.StaffServiceRequireTokenApprovalsProcedure,
 }
 
-// noteCalls writes administrative calls to the audit log. An administrator's call is logged
-// before it runs, and again with its outcome. Any other call is logged before it is
-// acknowledged, and only if it may have had an effect, so that a tenant cannot fill the log
-// with invalid requests.
+// noteCalls writes an administrator's call to the audit log before it runs, and again with
+// its outcome.
 func (g *Gateway) noteCalls(next connect.ServerFunc) connect.ServerFunc {
 	return func(ctx context.Context, spec connect.Spec, stream connect.ServerStream) error {
 		procedure := admitted(ctx).procedure
 		if g.cfg.AuditLog == nil || procedure.Access != api.Changes || slices.Contains(notNoted, procedure.Path) {
 			return next(ctx, spec, stream)
 		}
-		byAdmin := ClaimsOf(ctx).HasRole(RoleAdmin) && slices.Contains(procedure.Roles, RoleAdmin)
-		if !byAdmin {
-			// The caller must not be able to hide the outcome by disconnecting.
-			var cancel context.CancelFunc
-			ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), tenantCallTimeout)
-			defer cancel()
-		}
-		call := &notedCall{ServerStream: stream, ctx: ctx, cfg: &g.cfg, procedure: procedure, byAdmin: byAdmin}
+		call := &notedCall{ServerStream: stream, ctx: context.WithoutCancel(ctx), cfg: &g.cfg, procedure: procedure}
 		err := next(ctx, spec, call)
-		detail := api.DetailOf(err)
-		mayHaveApplied := detail.GetEffect() == edgereelv1.Effect_EFFECT_UNKNOWN && detail.GetCode() != string(wallet.CodeAlreadyDecided)
-		if err != nil && call.running && (byAdmin || mayHaveApplied) {
-			call.write(strings.TrimSpace(api.EffectWord(detail.GetEffect())+" "+detail.GetCode()), noteTimeout)
+		if detail := api.DetailOf(err); err != nil && call.running {
+			call.write(context.WithoutCancel(ctx), strings.TrimSpace(api.EffectWord(detail.GetEffect())+" "+detail.GetCode()))
 		}
 		return err
 	}
@@ -89,30 +76,28 @@ func (g *Gateway) noteCalls(next connect.ServerFunc) connect.ServerFunc {
 type notedCall struct {
 	connect.ServerStream
 
-	ctx       context.Context
+	ctx       context.Context // outlives a caller who disconnects
 	cfg       *Config
 	procedure *api.Procedure
 	note      registry.Note
-	byAdmin   bool
 	// running is true from the admission of the call until its first response.
 	running bool
 }
 
-// Receive reads the request, and logs it if it is an administrator's.
+// Receive reads the request and logs it.
 func (c *notedCall) Receive(request any) error {
 	if err := c.ServerStream.Receive(request); err != nil {
 		return err
 	}
 	c.note = noteOf(request.(proto.Message))
 	c.note.Action, c.note.Node = path.Base(c.procedure.Path), c.cfg.Node
-	switch game, ok := request.(*edgereelv1.SetGameRequest); {
-	case !c.byAdmin:
-		c.note.Operator = ClaimsOf(c.ctx).Operator
-	case ok && !game.GetEnabled():
-		// A game that pays incorrectly must stop even if the registry has no quorum.
-		c.write(registry.OutcomeRequested, urgentNoteTimeout)
-	case !c.write(registry.OutcomeRequested, noteTimeout):
-		return api.Refuse("registry_unavailable", "the call was not run, because the registry could not add it to the audit log")
+	if game, ok := request.(*edgereelv1.SetGameRequest); ok && !game.GetEnabled() {
+		// A game that pays incorrectly must stop even if the event cannot be stored.
+		ctx, cancel := context.WithTimeout(c.ctx, urgentNoteTimeout)
+		defer cancel()
+		c.write(ctx, registry.OutcomeRequested)
+	} else if !c.write(c.ctx, registry.OutcomeRequested) {
+		return api.Refuse("registry_unavailable", "the call was not run, because neither the registry nor this node's disk could store its audit event")
 	}
 	c.running = true
 	return nil
@@ -122,21 +107,13 @@ func (c *notedCall) Receive(request any) error {
 func (c *notedCall) Send(response any) error {
 	if c.running {
 		c.running = false
-		if r, ok := response.(interface{ GetPosition() *edgereelv1.Position }); ok {
-			at := r.GetPosition()
-			c.note.Position = fmt.Sprintf("shard=%d epoch=%d shard_seq=%d", at.GetShard(), at.GetEpoch(), at.GetShardSeq())
-		}
-		if !c.write(registry.OutcomeApplied, noteTimeout) && !c.byAdmin {
-			return api.RefuseWithHint("registry_undecided", "Retry the same request.", "the call was applied, but the registry could not add it to the audit log")
-		}
+		c.write(c.ctx, registry.OutcomeApplied)
 	}
 	return c.ServerStream.Send(response)
 }
 
-// write logs the call, even if the caller has disconnected, and reports whether it succeeded.
-func (c *notedCall) write(outcome string, timeout time.Duration) bool {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.ctx), timeout)
-	defer cancel()
+// write logs the call and reports whether it succeeded.
+func (c *notedCall) write(ctx context.Context, outcome string) bool {
 	c.note.Outcome = outcome
 	err := c.cfg.AuditLog.Note(ctx, ClaimsOf(ctx).Holder(), c.note)
 	if err != nil {

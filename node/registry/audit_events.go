@@ -24,7 +24,8 @@ func (e *editing) record(before *State) {
 		e.log = e.log.with(before.history()...)
 	}
 	op := e.op
-	event := Event{AtMS: e.atMS, Actor: op.Actor, Person: op.Person, Reason: op.Reason, Outcome: OutcomeApplied}
+	// The state's time never goes back, so one wrong clock would misdate all later events.
+	event := Event{AtMS: op.AtMS, Actor: op.Actor, Person: op.Person, Reason: op.Reason, Outcome: OutcomeApplied}
 	switch {
 	case op.Note != nil:
 		e.note(op.Note)
@@ -37,7 +38,10 @@ func (e *editing) record(before *State) {
 	case e.byToken != before.byToken:
 		event.Action, event.About = "approvals changed", "by-token"
 	default:
-		e.log = e.log.with(e.stepsSince(before)...)
+		for _, step := range e.stepsSince(before) {
+			step.AtMS = op.AtMS
+			e.log = e.log.with(step)
+		}
 	}
 	if event.Action != "" {
 		e.log = e.log.with(event)

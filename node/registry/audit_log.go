@@ -23,8 +23,6 @@ type Event struct {
 	Operator string `json:"operator,omitempty"`
 	Outcome  string `json:"outcome"`
 	Node     string `json:"node,omitempty"`
-	// Position identifies the ledger operation that the call resulted in, if there is one.
-	Position string `json:"position,omitempty"`
 	// TrustSeq is set for a change to the trust record, and is that record's Seq.
 	TrustSeq uint64 `json:"trust_seq,omitempty"`
 }
@@ -47,14 +45,6 @@ func (l auditLog) at(seq uint64) Event {
 		return l.full[chunk][i]
 	}
 	return l.tail[i]
-}
-
-// hasPosition reports whether an event records the ledger operation at a position.
-func (l auditLog) hasPosition(position string) bool {
-	in := func(chunk []Event) bool {
-		return slices.ContainsFunc(chunk, func(e Event) bool { return e.Position == position })
-	}
-	return in(l.tail) || slices.ContainsFunc(l.full, in)
 }
 
 // with returns the log followed by the events, which it numbers.

@@ -79,6 +79,21 @@ func TestAuditLog_PollingIsLoggedOnce(t *testing.T) {
 	}
 }
 
+func TestAuditLog_WrongClockDoesNotMisdateLaterEvents(t *testing.T) {
+	state, want := registry.NewState(), []int64{1 << 50, 2000, 3000}
+	for i, op := range []registry.Op{addKey("acme", 1), addKey("acme", 2), push(release("reels", 1))} {
+		op.ID, op.Person, op.Version, op.AtMS = fmt.Sprint("op-", i), "ann", 3, want[i]
+		state, _ = state.Apply(&op)
+	}
+	var got []int64
+	for e := range state.Events(0) {
+		got = append(got, e.AtMS)
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the events have the times %d, want %d", got, want)
+	}
+}
+
 func TestAuditLog_DoesNotCountTowardTheSizeLimit(t *testing.T) {
 	d := newDesk()
 	d.rules = 3

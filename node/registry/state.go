@@ -173,7 +173,7 @@ func build(r *Release) *Build {
 	}
 }
 
-// Hold lists the release files that every node must keep.
+// Hold lists the release files that every voter must keep.
 type Hold struct {
 	// Modules must be loaded. They are approved, in play, or possibly needed by an
 	// open round.
@@ -183,7 +183,7 @@ type Hold struct {
 	Blobs []Digest
 }
 
-// Hold returns the files that every node must keep. Both lists are sorted.
+// Hold returns the files that every voter must keep. Both lists are sorted.
 func (s *State) Hold() Hold {
 	var h Hold
 	for _, r := range s.Releases("") {

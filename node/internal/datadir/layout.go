@@ -5,6 +5,7 @@ const NodeFile = "node.db"
 
 // Subdirectories of the data directory.
 const (
+	AuditDir    = "audit"
 	BlobsDir    = "blobs"
 	CompiledDir = "compiled"
 )

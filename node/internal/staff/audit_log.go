@@ -45,7 +45,7 @@ func (s *Service) ReadAuditLog(ctx context.Context, req *edgereelv1.ReadAuditLog
 		default:
 			res.Events = append(res.Events, &edgereelv1.AuditEvent{
 				Seq: e.Seq, AtMs: e.AtMS, Actor: e.Actor, Person: e.Person, PersonVerified: registry.Verified(e.Actor, e.Person),
-				Action: e.Action, About: strings.TrimSpace(e.About + " " + e.Position), Reason: e.Reason, Operator: e.Operator, Outcome: e.Outcome, Node: e.Node,
+				Action: e.Action, About: e.About, Reason: e.Reason, Operator: e.Operator, Outcome: e.Outcome, Node: e.Node,
 			})
 		}
 	}

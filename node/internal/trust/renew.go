@@ -9,6 +9,8 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/internal/provision"
 	"github.com/edgereel/edgereel/transport"
@@ -20,6 +22,16 @@ const shortestLife = 10 * time.Second
 // restAfterUnused is the backoff after receiving a certificate that the node could not
 // use or store.
 const restAfterUnused = 30 * time.Second
+
+// renewalBurst is how many renewals a node can get from one voter in quick succession.
+const renewalBurst = 20
+
+// allowRenewal limits a node's renewals, because each one stays in the audit log for good.
+// cert must have been verified.
+func (s *Service) allowRenewal(peer string, cert *x509.Certificate) bool {
+	limiter, _ := s.renewals.LoadOrStore(peer, rate.NewLimiter(rate.Every(min(lifeOf(cert)/100, time.Minute)), renewalBurst))
+	return limiter.(*rate.Limiter).AllowN(s.Store.Now(), 1)
+}
 
 // lifeOf returns the lifetime with which a certificate was issued.
 func lifeOf(cert *x509.Certificate) time.Duration {
@@ -114,6 +126,7 @@ func (s *Service) renewFor(ctx context.Context, peer string, der []byte, newKey 
 	if err := s.checkClock(s.askAll(ctx, s.liveVoters(), question{})); err != nil {
 		return nil, err
 	}
+	allowed := false // the edit runs again if another change comes first
 	err = s.change(ctx, keystore.Event{By: "node " + s.Store.Config().Node, Action: keystore.ActionRenewed, About: peer}, func(v *keystore.View, next *keystore.Record) error {
 		if v.Unfit != nil {
 			return v.Unfit
@@ -125,6 +138,9 @@ func (s *Service) renewFor(ctx context.Context, peer string, der []byte, newKey 
 		}
 		if id.Node != peer {
 			return fmt.Errorf("the certificate belongs to %s", id.Node)
+		}
+		if allowed = allowed || s.allowRenewal(peer, cert); !allowed {
+			return fmt.Errorf("%s has renewed its certificate too often; it can retry in a minute", peer)
 		}
 		chain, err = v.Sign(transport.IssueConfig{
 			Identity: id, Generation: transport.GenerationOf(cert), NotBefore: now.Add(-provision.Slack), NotAfter: now.Add(lifeOf(cert)),

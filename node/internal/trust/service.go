@@ -58,6 +58,9 @@ type Service struct {
 	Fatal  func(error)
 	Rand   io.Reader
 	Logger *slog.Logger
+
+	// renewals maps node names to a *rate.Limiter.
+	renewals sync.Map
 }
 
 // Run runs the background jobs until ctx is done. Each job has its own goroutine, so a
