@@ -22,7 +22,7 @@
 //     child process.
 //  2. Package registry records the release, the result of the check and each approval
 //     in its own Raft group. Nodes that do not vote there fetch its state.
-//  3. Package releases downloads, verifies and loads the module on each node. Each
+//  3. Package releases downloads, verifies and loads the module on each voter. Each
 //     shard's leader then updates the shard's game catalogue.
 //  4. Package wallet uses that catalogue to choose the build for each round.
 //  5. Package canary monitors a canary release and rolls it back if it misbehaves.

@@ -255,6 +255,9 @@ func TestEdge_HasNoMoreRightsThanItsCallers(t *testing.T) {
 			if slices.Contains(procedure.Roles, token.RolePlayer) {
 				refusals[anna] = "wrong_wallet"
 			}
+			if procedure.Path == edgereelv1connect.PlayerServiceListGamesProcedure {
+				refusals[anna] = "" // it names no wallet
+			}
 			for text, want := range refusals {
 				if got := call(relay.Method, procedure.Path, text, relay.NewRequest(procedure.Path), &edgereelv1.RelayedMessage{}); got != want && got != "not_here" {
 					t.Errorf("relayed %s: got %q, want %q", procedure.Path, got, want)

@@ -121,7 +121,8 @@ func (n *Node) startGames() error {
 	}
 	n.onClose("compiled modules", writeChecksums)
 	n.onClose("module host", host.Close)
-	bulk, err := transport.NewBulk(transport.BulkConfig{Mesh: n.mesh, Source: releases.BulkSource{Blobs: n.blobs}, Logger: n.log})
+	sharing := catalog.Sharing{Config: &n.cfg, Registry: n.registry, Trusts: n.policy.Trusts}
+	bulk, err := transport.NewBulk(transport.BulkConfig{Mesh: n.mesh, Source: releases.BulkSource{Blobs: n.blobs}, Policy: sharing, Logger: n.log})
 	if err != nil {
 		return fmt.Errorf("serve blobs: %w", err)
 	}
@@ -130,7 +131,7 @@ func (n *Node) startGames() error {
 		builtin = append(builtin, releases.Builtin{Wasm: g.Wasm, Par: g.Par})
 	}
 	n.releases, err = releases.New(n.ctx, releases.Config{
-		Node: n.cfg.Node, Host: host, Blobs: n.blobs, Registry: n.registry, Fetch: bulk, Peers: n.roster.AlivePeers,
+		Node: n.cfg.Node, Host: host, Blobs: n.blobs, Registry: n.registry, Fetch: bulk, Peers: n.roster.AlivePeers, Hold: sharing.Hold,
 		Builtin: builtin, MaxStakeMinor: n.cfg.Limits.MaxStakeMinor, Stakes: catalog.StakeLimits(n.cfg.Limits), Now: n.now, Metrics: n.tel.Metrics, Logger: n.log,
 	})
 	if err != nil {

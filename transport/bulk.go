@@ -29,6 +29,11 @@ type BulkSource interface {
 	OpenBulk(digest [32]byte) (blob BulkBlob, size int64, err error)
 }
 
+// BulkPolicy decides which nodes may download a blob. It is called from several goroutines.
+type BulkPolicy interface {
+	AllowBlob(node string, digest [32]byte) bool
+}
+
 // BulkBlob is an open blob.
 type BulkBlob interface {
 	io.ReaderAt
@@ -40,6 +45,8 @@ type BulkConfig struct {
 	Mesh *Mesh
 	// Source provides the blobs that this node serves. If nil, it serves none.
 	Source BulkSource
+	// Policy, if set, limits who gets a blob. Other nodes are told that it is missing.
+	Policy BulkPolicy
 	// Connections is the number of connections per fetch. The default is 4.
 	Connections int
 	// RangeBytes is the size of the range that one stream carries. The default is 512
@@ -104,7 +111,7 @@ func (b *Bulk) serve(ctx context.Context, conn *Conn) {
 		case <-ctx.Done():
 			return
 		}
-		if err := b.serveRange(stream); err != nil {
+		if err := b.serveRange(conn.Peer().Node, stream); err != nil {
 			b.cfg.Logger.Debug("failed to serve a blob range", "peer", conn.Peer().Node, "error", err)
 			stream.Abort(codeDone)
 			return
@@ -146,10 +153,14 @@ func readBulkRequest(in io.Reader) (bulkRequest, error) {
 
 // serveRange responds with a status, the blob's size, the range's length and then the
 // data.
-func (b *Bulk) serveRange(stream *Stream) error {
+func (b *Bulk) serveRange(node string, stream *Stream) error {
 	_ = stream.SetDeadline(time.Now().Add(bulkTimeout))
 	req, err := readBulkRequest(stream)
 	if err != nil {
+		return err
+	}
+	if b.cfg.Policy != nil && !b.cfg.Policy.AllowBlob(node, req.digest) {
+		_, err := stream.Write(bulkReply(bulkNone, 0, 0))
 		return err
 	}
 	blob, size, err := b.cfg.Source.OpenBulk(req.digest)

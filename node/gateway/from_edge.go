@@ -17,7 +17,8 @@ import (
 // ServeRelayed serves a public call that an edge has relayed, as if its caller had sent
 // it to this node. It passes each response message to send.
 func (g *Gateway) ServeRelayed(ctx context.Context, head *edgereelv1.Forwarded, request proto.Message, send func(any) error) error {
-	if isLocal(head.GetProcedure()) {
+	// An edge lists games itself, but needs their details from a voter.
+	if isLocal(head.GetProcedure()) && head.GetProcedure() != edgereelv1connect.PlayerServiceListGamesProcedure {
 		return notFromEdge(head.GetProcedure())
 	}
 	return g.serveBehindEdge(ctx, head, head.GetProcedure(), nil, &decodedStream{request: request, send: send})

@@ -19,6 +19,7 @@ import (
 	"log/slog"
 	"net/http"
 	"runtime/debug"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -124,6 +125,8 @@ type Gateway struct {
 	limits  limits
 	watches *watches
 	tokens  tokenCache
+	// gameDetails maps module digests to the *edgereelv1.Game that a voter has listed.
+	gameDetails sync.Map
 	// origins is nil if no cross-origin calls are allowed.
 	origins atomic.Pointer[cors.Cors]
 	// server dispatches all procedures through the interceptors, for both HTTP and

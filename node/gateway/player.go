@@ -70,8 +70,9 @@ func (g *Gateway) stale(by *edgereelv1.Principal, text string) (*edgereelv1.Wall
 	}
 }
 
-func (p *players) ListGames(context.Context, *edgereelv1.ListGamesRequest) (*edgereelv1.ListGamesResponse, error) {
+func (p *players) ListGames(ctx context.Context, req *edgereelv1.ListGamesRequest) (*edgereelv1.ListGamesResponse, error) {
 	res := &edgereelv1.ListGamesResponse{}
+	var unloaded []*edgereelv1.Game
 	for _, g := range p.cfg.Games() {
 		m := &edgereelv1.Game{Id: g.ID, Version: g.Version, Digest: g.Digest, Enabled: g.Enabled}
 		for i, mode := range g.Modes {
@@ -80,13 +81,18 @@ func (p *players) ListGames(context.Context, *edgereelv1.ListGamesRequest) (*edg
 			}
 			m.Modes = append(m.Modes, &edgereelv1.Mode{Name: mode.Name, CostX100: mode.CostX100, Rtp: mode.RTP, MaxWinX: mode.MaxWinX})
 		}
-		if g.Manifest != nil {
+		if g.Manifest == nil {
+			unloaded = append(unloaded, m)
+		} else {
 			m.Name, m.StakeMultipleMinor = g.Manifest.Name, g.Manifest.StakeMultipleMinor
 			for _, a := range g.Manifest.Actions {
 				m.Actions = append(m.Actions, &edgereelv1.Action{Id: a.ID, Name: a.Name, Choices: a.Choices})
 			}
 		}
 		res.Games = append(res.Games, m)
+	}
+	if p.isEdge() {
+		p.addDetails(ctx, req, unloaded)
 	}
 	return res, nil
 }

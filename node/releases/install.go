@@ -85,7 +85,7 @@ func (in *installer) begin(ctx context.Context, state *registry.State) {
 // stored.
 func (in *installer) missing(state *registry.State) (load, keep []blobs.Digest) {
 	need := in.needed(state)
-	hold := state.Hold()
+	hold := in.cfg.Hold(state)
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	for _, d := range need {
@@ -115,7 +115,7 @@ func (s *Service) needed(state *registry.State) []blobs.Digest {
 			}
 		})
 	}
-	for _, d := range state.Hold().Modules {
+	for _, d := range s.cfg.Hold(state).Modules {
 		all = append(all, blobs.Digest(d))
 	}
 	return all

@@ -60,7 +60,7 @@ type Builtin struct {
 // BuiltinStudio is the studio that owns the built-in games.
 const BuiltinStudio = "edgereel"
 
-// Config configures a Service. Builtin, Stakes, VerifyEvery and ModuleWait are
+// Config configures a Service. Builtin, Hold, Stakes, VerifyEvery and ModuleWait are
 // optional.
 type Config struct {
 	Node     string
@@ -70,6 +70,8 @@ type Config struct {
 	Fetch    Fetcher
 	// Peers returns the other live nodes, in order of preference.
 	Peers func() []string
+	// Hold returns the files that this node must fetch. The default is [registry.State.Hold].
+	Hold func(*registry.State) registry.Hold
 	// Builtin lists the embedded games, which New loads.
 	Builtin []Builtin
 	// MaxStakeMinor is the maximum stake in the catalogue updates that this node
@@ -135,6 +137,9 @@ func New(ctx context.Context, cfg Config) (*Service, error) {
 		return nil, errors.New("open releases: Node, Host, Blobs, Registry, Fetch and Peers must be set")
 	case cfg.Now == nil || cfg.Metrics == nil || cfg.Logger == nil || cfg.MaxStakeMinor <= 0:
 		return nil, errors.New("open releases: a clock, metrics, a logger and MaxStakeMinor must be set")
+	}
+	if cfg.Hold == nil {
+		cfg.Hold = (*registry.State).Hold
 	}
 	if cfg.VerifyEvery <= 0 {
 		cfg.VerifyEvery = 24 * time.Hour

@@ -21,10 +21,10 @@ const (
 // table lists the protocols by ALPN, and the methods by their names on the wire.
 var table = map[string]Rule{
 	transport.ALPNRaft:   Voters,
-	transport.ALPNGossip: Nodes, // the roster ignores an edge's claim to store or lead a shard
-	transport.ALPNBulk:   Nodes, // only downloads, and nobody downloads from an edge
-	transport.ALPNRPC:    Nodes, // each method has its own row
-	transport.ALPNTrunk:  Nodes, // likewise
+	transport.ALPNGossip: Nodes,   // the roster ignores an edge's claim to store or lead a shard
+	transport.ALPNBulk:   Limited, // the modules of browser.open_games
+	transport.ALPNRPC:    Nodes,   // each method has its own row
+	transport.ALPNTrunk:  Nodes,   // likewise
 
 	"clock":          Nodes,
 	"reach":          Nodes,

@@ -1,8 +1,6 @@
 package catalog
 
 import (
-	"slices"
-
 	"github.com/edgereel/edgereel/api"
 	"github.com/edgereel/edgereel/gamelogic"
 	"github.com/edgereel/edgereel/internal/replica"
@@ -122,9 +120,8 @@ func (c Games) OpenModule(text string) ([]byte, error) {
 	if err != nil {
 		return nil, api.Refuse("invalid", "%s", err)
 	}
-	open := c.Config.Browser.OpenGames
 	module, ok := c.Releases.Game(digest).(*gamelogic.Module)
-	if !ok || !slices.Contains(open, "*") && !slices.Contains(open, module.Manifest().ID) {
+	if !ok || !isOpen(c.Config, module.Manifest().ID) {
 		return nil, api.Refuse("unknown_blob", "no module %s is open to players", digest)
 	}
 	return c.Blobs.Read(digest)
