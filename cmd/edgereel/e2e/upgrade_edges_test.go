@@ -79,6 +79,12 @@ func TestLong_UpgradeRestrictsEdges(t *testing.T) {
 	startAs("us-e1", current)
 	h.ok(h.run("cluster", "activate"))
 	h.awaitLog("us-e1", "edges restricted")
+	h.ok(h.run("cluster", "login"))
+	for _, n := range h.readFile().Nodes {
+		if n.Edge == slices.Contains(voters, n.Node) {
+			t.Errorf("cluster login wrote %+v", n)
+		}
+	}
 	p.awaitSteps(3, 20, time.Now())
 	h.must(openWalletAt("us-e1"))
 	h.ok(h.runAny("studio", "keys", "new", "--out", "studio.key"))

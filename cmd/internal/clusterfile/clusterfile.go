@@ -62,6 +62,8 @@ type Node struct {
 	PID    int    `json:"pid"`
 	API    string `json:"api"`
 	Admin  string `json:"admin"`
+	// Edge marks a node that should not get an administrator's token.
+	Edge bool `json:"edge,omitempty"`
 }
 
 // Player is a demo player with a funded wallet.

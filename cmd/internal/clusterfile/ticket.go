@@ -54,6 +54,7 @@ func (t Ticket) Store(f *File) error {
 	for i, n := range nodes {
 		if at := slices.IndexFunc(f.Nodes, func(old Node) bool { return old.Node == n.Node && old.API == n.API }); at >= 0 {
 			nodes[i] = f.Nodes[at]
+			nodes[i].Edge = n.Edge
 		}
 	}
 	ca := strings.TrimSuffix(f.Path, filepath.Ext(f.Path)) + "-ca.pem"

@@ -17,7 +17,7 @@ type clusterAuditLog struct {
 	reachFlags
 	Actor    string `help:"List only the events of this token holder." placeholder:"HOLDER"`
 	Action   string `help:"List only actions that contain this text." placeholder:"TEXT"`
-	Operator string `help:"List only this operator's profile changes and resolutions." placeholder:"ID"`
+	Operator string `help:"List only the changes to this operator's profile and access policy." placeholder:"ID"`
 	From     string `help:"Start time, inclusive: 2026-11-01 or 2026-11-01T08:30:00Z." placeholder:"TIME"`
 	To       string `help:"End time, exclusive." placeholder:"TIME"`
 	After    uint64 `help:"Start after the event with this number." placeholder:"NUMBER"`

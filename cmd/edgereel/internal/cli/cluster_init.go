@@ -139,7 +139,11 @@ func writeClusterFile(made provision.Folder, plan provision.Plan, now time.Time)
 	file := &clusterfile.File{CA: filepath.Join("ca", filepath.Base(made.CA())), Players: []clusterfile.Player{}}
 	for _, n := range plan.Nodes {
 		report.Nodes = append(report.Nodes, initNodeReport{n.Node, n.Region, slices.Contains(plan.Voters(0), n.Node), made.Node(n.Node), n.Zone})
-		known := clusterfile.Node{Node: n.Node, Region: n.Region, API: n.Public}
+		cfg, err := config.Read(made.Config(n.Node))
+		if err != nil {
+			return nil, err
+		}
+		known := clusterfile.Node{Node: n.Node, Region: n.Region, API: n.Public, Edge: !cfg.HasRole(config.RoleVoter)}
 		if admin := n.Config.Addresses.Admin; isLoopback(admin) == isLoopback(n.Public) {
 			known.Admin = admin
 		}

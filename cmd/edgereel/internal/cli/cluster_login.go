@@ -126,6 +126,9 @@ func (c *clusterLogin) Run(ctx context.Context, std *streams) error {
 
 func (c *clusterLogin) store(ctx context.Context, std *streams, h *changer) error {
 	t, err := h.ticket(ctx, h.file.OperatorToken)
+	if err == nil {
+		err = h.markEdges(ctx, t.Nodes)
+	}
 	if err == nil && c.Token != "" {
 		h.file.Path, err = clusterfile.Named(cmp.Or(c.Name, t.Cluster))
 	}
@@ -145,7 +148,7 @@ func (c *clusterLogin) store(ctx context.Context, std *streams, h *changer) erro
 	if err != nil {
 		return err
 	}
-	r := loginReport{1, t.Cluster, h.file.Path, claims.Operator, claims.Roles, claims.Expires.UnixMilli()}
+	r := loginReport{1, t.Cluster, h.file.Path, claims.Holder(), claims.Roles, claims.Expires.UnixMilli()}
 	if c.JSON {
 		return printJSON(std.out, r)
 	}

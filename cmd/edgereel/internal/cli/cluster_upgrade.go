@@ -22,10 +22,18 @@ type rollFlags struct {
 // roll prepares a rolling upgrade of all nodes in the cluster file. restart is the
 // shell command that restarts one node, and may be empty.
 func (f rollFlags) roll(ctx context.Context, std *streams, to, restart string) (*roll.Roll, func(), error) {
-	h, done, err := f.begin(ctx, std)
+	file, cfg, err := f.load() // with its edges, which are upgraded too
+	if err == nil {
+		err = needOperator(file)
+	}
 	if err != nil {
 		return nil, nil, err
 	}
+	c, err := newClient(ctx, cfg)
+	if err != nil {
+		return nil, nil, err
+	}
+	h, done := &changer{file: file, c: c, err: std.err}, func() { closeClient(c) }
 	r := &roll.Roll{To: to, Within: f.Within, Tell: h.tell}
 	regions := map[string]string{} // from the cluster file, because a node that is down cannot report its region
 	for _, n := range h.file.Nodes {

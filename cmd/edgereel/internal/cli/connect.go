@@ -31,12 +31,17 @@ func (r reachFlags) load() (*clusterfile.File, client.Config, error) {
 	return file, cfg, err
 }
 
-// open reads the cluster file and returns it with a client.
+// open reads the cluster file and returns it with a client. Both are limited to
+// [nodesToCall].
 func (r reachFlags) open(ctx context.Context) (*clusterfile.File, *client.Client, error) {
 	file, cfg, err := r.load()
 	if err != nil {
 		return nil, nil, err
 	}
+	if file.Nodes, err = nodesToCall(ctx, file, cfg.CA); err != nil {
+		return nil, nil, err
+	}
+	cfg.Nodes = file.ClientNodes()
 	c, err := newClient(ctx, cfg)
 	if err != nil {
 		return nil, nil, err
