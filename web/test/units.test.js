@@ -282,3 +282,10 @@ test("a backup is as old as its oldest shard, by the node that knows most", asyn
   assert.deepEqual(shown(node([2, null], null, null)), ["act: none yet, –", "held: never run, –"]);
   assert.equal(shown(node([2], 300_000, 300_000))[1], "held: overdue, 3 days");
 });
+
+test("an action shows its token, and marks an unverified name", async () => {
+  const { actedBy } = await load("console/actor");
+  assert.equal(actedBy({ actor: "acme/ann", person: "bob", personVerified: true }), "token acme/ann, bob");
+  assert.equal(actedBy({ actor: "acme", person: "" }), "token acme");
+  assert.equal(actedBy({ person: "Ben" }), "Ben (unverified)"); // a v0.2.0 node sends no actor
+});

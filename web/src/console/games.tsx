@@ -1,6 +1,7 @@
 import { count, moment, percent, plural } from "../common/format";
 import { State, Table } from "../common/parts";
 import { usePoll } from "../common/poll";
+import { actedBy } from "./actor";
 import { type Api, sum } from "./api";
 import { Claim, Unproved } from "./claim";
 import { leftOut } from "./coverage";
@@ -127,7 +128,7 @@ export function Games({ api }: { api: Api }) {
             r.studio,
             <code title={r.module}>{r.module.slice(0, 12)}</code>,
             last && moment(last.atMs),
-            last?.person,
+            last && actedBy(last),
           ];
         })}
       />

@@ -2,6 +2,7 @@ import { useState } from "preact/hooks";
 import { amount, count, moment, money } from "../common/format";
 import { State, Table } from "../common/parts";
 import { usePoll } from "../common/poll";
+import { actedBy } from "./actor";
 import type { Api } from "./api";
 import { Round } from "./round";
 import type { StatementLine } from "./schema";
@@ -27,7 +28,7 @@ export function Wallet({ api, wallet }: { api: Api; wallet: string }) {
       </p>
       <Table
         label="Ledger entries"
-        head={["#Entry", "Kind", "#Change", "#Balance", "#Held", "UTC", "Game", "Reference"]}
+        head={["#Entry", "Kind", "#Change", "#Balance", "#Held", "UTC", "Game", "Reference", "By"]}
         rows={page.lines.map((line) => [
           line.walletSeq,
           count(line.walletSeq),
@@ -44,6 +45,7 @@ export function Wallet({ api, wallet }: { api: Api; wallet: string }) {
           ) : (
             line.transactionId
           ),
+          actedBy(line),
         ])}
       />
       <p class="row">
