@@ -16,8 +16,9 @@ import (
 )
 
 const (
-	dayEdge   = "sa-e1"
-	dayShards = 3
+	dayEdge      = "sa-e1"
+	dayShards    = 3
+	dayOperators = "operators: [{id: acme, jurisdiction: MT}, {id: rival, jurisdiction: GB}]"
 	// dayArchiveAge archives a segment 3.6 seconds after it is sealed.
 	dayArchiveAge = "after_hours: 0.001"
 )
@@ -37,7 +38,7 @@ func foundDayCluster(t *testing.T) *day {
 	c := &cluster{t: t, bin: os.Getenv(dayOldBinaryEnv), home: home, dir: filepath.Join(home, "prod"), hand: map[string]*process{}}
 	d := &day{
 		hosts: &hosts{cluster: c, addresses: map[string]string{}}, act: "found the cluster",
-		voters: slices.Clone(founders), forwarders: map[string]*dayForwarder{}, disks: map[string]*dayDisk{},
+		voters: slices.Clone(founders), edges: []string{dayEdge}, forwarders: map[string]*dayForwarder{}, disks: map[string]*dayDisk{},
 	}
 	d.ctx, d.abort = context.WithCancelCause(t.Context())
 	t.Cleanup(d.showLogs)
@@ -45,7 +46,7 @@ func foundDayCluster(t *testing.T) *day {
 	d.port, err = provision.FreePorts(40)
 	d.must(err)
 
-	plan := "cluster: prod\noperators: [{id: acme, jurisdiction: MT}, {id: rival, jurisdiction: GB}]\nnodes:\n"
+	plan := "cluster: prod\n" + dayOperators + "\nnodes:\n"
 	for _, node := range founders {
 		plan += fmt.Sprintf("  - {node: %s, region: %s, address: %q, listen: %q}\n", node, regionOf(node), d.address(node), d.listenAddress(node))
 	}
@@ -73,7 +74,7 @@ func (d *day) archiveDir() string { return filepath.Join(d.home, "archive") }
 
 func (d *day) listenAddress(node string) string { return d.address(node + " listener") }
 
-func (d *day) members() []string { return append(slices.Clone(d.voters), dayEdge) }
+func (d *day) members() []string { return slices.Concat(d.voters, d.edges) }
 
 func (d *day) startForwarder(node string) {
 	d.t.Helper()

@@ -3,6 +3,7 @@ package e2e
 import (
 	"os"
 	"os/exec"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -59,6 +60,8 @@ type dayDisk struct {
 	// ballast stands in for years of history. It is unlinked, so the node cannot see it.
 	ballast      *os.File
 	ballastBytes int64
+	// unmount destroys the file system.
+	unmount func()
 }
 
 func (d *day) mountDisk(node string) {
@@ -69,11 +72,12 @@ func (d *day) mountDisk(node string) {
 	ballast, err := os.Create(d.path(node, "data", "ballast"))
 	d.must(err)
 	d.must(os.Remove(ballast.Name()))
-	d.t.Cleanup(func() {
+	unmount := sync.OnceFunc(func() {
 		ballast.Close()
 		d.must(syscall.Unmount(dir, syscall.MNT_DETACH))
 	})
-	d.disks[node] = &dayDisk{ballast: ballast}
+	d.t.Cleanup(unmount)
+	d.disks[node] = &dayDisk{ballast: ballast, unmount: unmount}
 	d.fillDisks()
 }
 

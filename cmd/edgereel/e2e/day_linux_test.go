@@ -28,6 +28,7 @@ var dayActs = []struct {
 	{"archive old history", (*day).awaitArchive},
 	{"rolling upgrade", (*day).rollingUpgrade},
 
+	{"enable the backup", (*day).enableBackup},
 	{"require signatures", (*day).requireSignatures},
 	{"open the other wallets", (*day).openRemainingWallets},
 	{"personal tokens", (*day).hireStaff},
@@ -43,12 +44,14 @@ var dayActs = []struct {
 	{"kill a region", (*day).killRegion},
 	{"replace signing keys", (*day).replaceSigningKeys},
 	{"retry old deposits", (*day).retryDeposits},
+	{"drill the backup", (*day).drill},
 	{"read the audit log", (*day).checkAuditLog},
 }
 
 // TestLongDay takes one realistic cluster through dayActs while players play, using only
 // the CLI and the public client. No player may see an error, and at the end every wallet
-// must match an account that the test keeps for itself.
+// must match an account that the test keeps for itself. Then the cluster is destroyed and
+// restored from its backup.
 //
 // Set EDGEREEL_DAY_WALLETS to use fewer than 50,000 wallets.
 func TestLongDay(t *testing.T) {
@@ -82,6 +85,10 @@ func TestLongDay(t *testing.T) {
 	d.verifyLedger()
 	d.checkDoctor()
 	t.Logf("%-26s %5.1f s", d.act, time.Since(began).Seconds())
+
+	began, d.act = time.Now(), "lose every node"
+	d.loseEverything()
+	t.Logf("%-26s %5.1f s", "disaster and two restores", time.Since(began).Seconds())
 }
 
 // day is the state of TestLongDay. Its fields belong to the test's goroutine.
@@ -94,12 +101,15 @@ type day struct {
 	abort context.CancelCauseFunc
 
 	voters     []string
+	edges      []string
 	forwarders map[string]*dayForwarder
 	disks      map[string]*dayDisk
 	// admin reaches the current members. The brands' clients know only the original ones.
 	admin         *client.Client
 	initialToken  string
 	revokedTokens []string
+	// backupFlags name the backup's target and key.
+	backupFlags []string
 
 	players     []*dayPlayer
 	stopPlayers func()

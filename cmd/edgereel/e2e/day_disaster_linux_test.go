@@ -1,0 +1,153 @@
+package e2e
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"sync"
+	"syscall"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/testkit/s3test"
+	"github.com/edgereel/edgereel/internal/wait"
+)
+
+const (
+	// dayBackupLag is the age from which an acknowledged operation must be in the backup.
+	dayBackupLag    = 10 * time.Second
+	dayMistakeID    = "mistaken-credit"
+	dayMistakeMinor = 99_000_000
+)
+
+// enableBackup restarts each voter with an S3 target. The history so far, most of which
+// v0.2.0 wrote and archived, is uploaded in the background.
+func (d *day) enableBackup() {
+	target := s3test.Start(d.t)
+	d.backupFlags = []string{"--target", target.URL, "--endpoint", target.Endpoint, "--credentials-file", target.CredentialsFile, "--identity", "backup.key"}
+	settings, err := json.Marshal(map[string]any{"target": target, "recipients": []string{d.ok(d.runAny("backup", "keygen", "--out", "backup.key"))}})
+	d.must(err)
+	for _, node := range d.voters {
+		config := d.path(node, "node.yaml")
+		d.must(os.WriteFile(config, fmt.Appendf(readFile(d.t, config), "backup: %s\n", settings), 0o600))
+		d.stopNode(node, syscall.SIGTERM)
+		d.startNode(node)
+		d.awaitHealthy()
+	}
+	d.ok(d.run("backup", "now"))
+}
+
+func (d *day) drill() {
+	d.t.Log(d.ok(d.runAny(append([]string{"backup", "drill"}, d.backupFlags...)...)))
+}
+
+// acknowledgement is the response to one operation, and the time when it arrived.
+type acknowledgement struct {
+	position *edgereelv1.Position
+	at       time.Time
+}
+
+// disaster is what the brands know about the last minute of the cluster.
+type disaster struct {
+	inBonus, overpaid, excluded *account
+	// quiet lists the accounts without load and without an open round.
+	quiet []*account
+	// mistake is the position of the deposit that overpaid one account.
+	mistake      *edgereelv1.Position
+	acknowledged []acknowledgement
+	at           time.Time
+}
+
+// loseEverything destroys all nodes, their disks, the archive and the administrators'
+// directory under load, and restores the cluster twice.
+func (d *day) loseEverything() {
+	d.office = d.signingClient(nil, d.voters...)
+	rest := d.accounts[dayPlayerCount:]
+	last := &disaster{inBonus: rest[0], overpaid: rest[1], excluded: rest[20], quiet: rest[1:]}
+	d.leaveRoundOpen(last.inBonus)
+
+	a := last.overpaid
+	res, err := d.clerk(a).Deposit(d.ctx, &edgereelv1.DepositRequest{Wallet: a.wallet, TransactionId: dayMistakeID, AmountMinor: dayMistakeMinor, Currency: a.currency})
+	d.must(err)
+	last.mistake = res.GetPosition()
+	_, err = d.clerk(last.excluded).BlockPlayer(d.ctx, &edgereelv1.BlockPlayerRequest{Player: last.excluded.player, Key: "exclusion", Reason: "self-exclusion"})
+	d.must(err)
+
+	last.acknowledged = d.underLoad(func() {
+		wait.For(d.ctx, dayBackupLag+3*time.Second) // the duration of the load
+		last.at = time.Now()
+		for _, node := range d.members() {
+			d.stopNode(node, syscall.SIGKILL)
+		}
+	})
+	for _, disk := range d.disks {
+		disk.unmount()
+	}
+	d.must(errors.Join(os.RemoveAll(d.dir), os.RemoveAll(d.archiveDir())))
+
+	d.restoreLatest(last)
+	d.restoreBeforeMistake(last)
+}
+
+func (d *day) sit(a *account) (*client.Session, error) {
+	token, err := d.clerk(a).IssuePlayerToken(d.ctx, &edgereelv1.IssuePlayerTokenRequest{Player: a.player, Wallet: a.wallet, TtlSeconds: 3600})
+	if err != nil {
+		return nil, err
+	}
+	return d.office.Player(token.GetToken(), a.wallet).Sit(d.ctx, releasedGame, "last minute")
+}
+
+// leaveRoundOpen plays until a round stays open. The books omit that round, because it
+// will be refunded.
+func (d *day) leaveRoundOpen(a *account) {
+	session, err := d.sit(a)
+	d.must(err)
+	for {
+		step, err := session.Play(d.ctx, client.Bet{Mode: "base", StakeMinor: dayStakeMinor, Action: 1})
+		d.must(err)
+		if step.GetRoundOpen() {
+			return
+		}
+		a.netMinor.Add(step.GetWinMinor() - dayStakeMinor)
+	}
+}
+
+// underLoad lets the day's players spin and deposit until event returns.
+func (d *day) underLoad(event func()) []acknowledgement {
+	ctx, stop := context.WithCancel(d.ctx)
+	defer stop()
+	var players sync.WaitGroup
+	byPlayer := make([][]acknowledgement, dayPlayerCount)
+	for i, a := range d.accounts[:dayPlayerCount] {
+		session, err := d.sit(a)
+		d.must(err)
+		players.Go(func() {
+			note := func(res interface{ GetPosition() *edgereelv1.Position }, err error) {
+				if err == nil {
+					byPlayer[i] = append(byPlayer[i], acknowledgement{res.GetPosition(), time.Now()})
+				} else if ctx.Err() == nil {
+					d.abort(fmt.Errorf("player %d: %w", i, err))
+				}
+			}
+			for n, open := 0, false; wait.For(ctx, dayRoundPause); n++ {
+				bet := client.Bet{Action: 1}
+				if !open {
+					bet.Mode, bet.StakeMinor = "base", dayStakeMinor
+				}
+				step, err := session.Play(ctx, bet)
+				note(step, err)
+				open = step.GetRoundOpen()
+				note(d.clerk(a).Deposit(ctx, &edgereelv1.DepositRequest{Wallet: a.wallet, TransactionId: fmt.Sprint("late-", n), AmountMinor: 1, Currency: a.currency}))
+			}
+		})
+	}
+	event()
+	stop()
+	players.Wait()
+	d.must(context.Cause(d.ctx))
+	return slices.Concat(byPlayer...)
+}

@@ -1,0 +1,138 @@
+package e2e
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/client"
+	"github.com/edgereel/edgereel/internal/provision"
+)
+
+func (d *day) restoreLatest(last *disaster) {
+	d.restore("prod-2")
+	d.checkAcknowledged(last)
+	last.overpaid.netMinor.Add(dayMistakeMinor)
+	d.checkRestored(last, last.quiet)
+	last.overpaid.netMinor.Add(-dayMistakeMinor)
+}
+
+func (d *day) restoreBeforeMistake(last *disaster) {
+	d.restore("prod-3", "--time", time.UnixMilli(last.mistake.GetShardTimeMs()-1).Format(time.RFC3339Nano))
+	if undone := readFile(d.t, filepath.Join(d.dir, "undone-cash.csv")); !strings.Contains(string(undone), dayMistakeID) {
+		d.t.Errorf("the list of undone payments lacks %s", dayMistakeID)
+	}
+	d.checkRestored(last, last.quiet[:400])
+}
+
+// restore builds a cluster on new addresses from the backup, its key and a plan. It then
+// hands out new tokens.
+func (d *day) restore(cluster string, flags ...string) {
+	began := time.Now()
+	d.act, d.dir, d.voters, d.edges, d.addresses = "restore as "+cluster, filepath.Join(d.home, cluster), founders, nil, map[string]string{}
+	var err error
+	d.port, err = provision.FreePorts(2 * len(founders))
+	d.must(err)
+	plan := "cluster: " + cluster + "\n" + dayOperators + "\nnodes:\n"
+	for _, node := range d.voters {
+		plan += fmt.Sprintf("  - {node: %s, region: %s, address: %q}\n", node, regionOf(node), d.address(node))
+	}
+	d.must(os.WriteFile(filepath.Join(d.home, "plan.yaml"), []byte(plan), 0o600))
+	d.ok(d.runAny(slices.Concat([]string{"backup", "restore", "--plan", "plan.yaml", "--out", cluster, "--yes"}, d.backupFlags, flags)...))
+	for _, node := range d.voters {
+		d.start(node)
+	}
+	d.awaitVoters(d.voters...)
+	d.login()
+	d.awaitHealthy()
+	d.t.Logf("%-26s %5.1f s until it is healthy", d.act, time.Since(began).Seconds())
+
+	for i, operator := range []string{"acme", "rival"} {
+		d.ask(&d.brands[i], "cluster", "token", operator, "--role", "operator")
+		d.brands[i].clerk = d.ok(d.run("cluster", "token", "clerk", "--operator", operator, "--role", "operator"))
+		d.brands[i].approver = d.ok(d.run("cluster", "token", "approver", "--operator", operator, "--role", "operator"))
+	}
+	d.office = d.signingClient(nil, d.voters...)
+}
+
+// checkAcknowledged looks for the chain hash of every operation from the last seconds.
+// A hash also proves everything before it on its shard.
+func (d *day) checkAcknowledged(last *disaster) {
+	auditor := d.caller(d.voters[0], d.file.OperatorToken)
+	required, lost, oldestLost := map[uint32]int{}, 0, time.Duration(0)
+	for _, ack := range last.acknowledged {
+		p, age := ack.position, last.at.Sub(ack.at)
+		hash, err := auditor.HashAt(d.ctx, p.GetShard(), p.GetShardSeq())
+		switch found := err == nil && hash == p.GetShardHash(); {
+		case age > dayBackupLag && !found:
+			d.t.Fatalf("{%v} was acknowledged %s before the disaster and is missing: %v", p, age, err)
+		case age > dayBackupLag:
+			required[p.GetShard()]++
+		case !found:
+			lost, oldestLost = lost+1, max(oldestLost, age)
+		}
+	}
+	if len(required) != dayShards {
+		d.t.Errorf("the load was too short to test every shard: %v", required)
+	}
+	d.t.Logf("the restore lost %d of the last %d operations, the oldest from %s before the disaster", lost, len(last.acknowledged), oldestLost.Round(time.Millisecond))
+}
+
+// checkRestored checks the wallets and the protections of a restored cluster, and stops it.
+func (d *day) checkRestored(last *disaster, accounts []*account) {
+	if _, err := d.sit(last.excluded); client.CodeOf(err) != "player_blocked" {
+		d.t.Errorf("%s: a self-excluded player's session returned %v", d.act, err)
+	}
+	for _, token := range d.revokedTokens {
+		if _, err := d.caller(d.voters[0], token).Login(d.ctx, &edgereelv1.LoginRequest{}); !strings.HasPrefix(client.CodeOf(err), "token_") {
+			d.t.Errorf("%s: a revoked token returned %v", d.act, err)
+		}
+	}
+	d.checkTokensAloneFail()
+	d.refundOpenRound(last.inBonus)
+	d.forEach(append([]*account{last.inBonus}, accounts...), func(op *client.Operator, a *account) error {
+		res, err := op.OpenWallet(d.ctx, &edgereelv1.OpenWalletRequest{Player: a.player, Currency: a.currency, HomeRegion: a.region})
+		if w := res.GetWallet(); err == nil && (w.GetWallet() != a.wallet || w.GetBalanceMinor()-w.GetDebtMinor() != a.netMinor.Load() || w.GetHeldMinor() != 0) {
+			return fmt.Errorf("the books have %d, but the player's name leads to {%v}", a.netMinor.Load(), w)
+		}
+		return err
+	})
+	d.retryDeposits()
+	d.checkAuditLog()
+
+	session, err := d.sit(last.inBonus)
+	d.must(err)
+	d.must((&dayPlayer{account: &account{}}).playRound(d.ctx, session)) // the next restore forgets this round
+	var v verdict
+	if d.ask(&v, "ledger", "verify", "--module", releaseFile(d.t, newVersion, ".wasm")); !v.OK || len(v.Shards) != dayShards {
+		d.t.Errorf("%s: ledger verify reports %+v", d.act, v)
+	}
+	for _, node := range d.voters {
+		d.stopNode(node, syscall.SIGKILL)
+	}
+}
+
+// refundOpenRound has the brand's two staff members resolve the round that the restore froze.
+func (d *day) refundOpenRound(a *account) {
+	open, err := d.clerk(a).ListOpenRounds(d.ctx, &edgereelv1.ListOpenRoundsRequest{})
+	d.must(err)
+	i := slices.IndexFunc(open.GetRounds(), func(r *edgereelv1.OpenRound) bool { return r.GetWallet() == a.wallet })
+	if i < 0 {
+		d.t.Fatalf("%s: the open round of wallet %s is not in {%v}", d.act, a.wallet, open)
+	}
+	round := open.GetRounds()[i]
+	req := &edgereelv1.ResolveRoundRequest{
+		Wallet: a.wallet, Session: round.GetSession(), Round: round.GetRound().GetRound(), Resolution: edgereelv1.Resolution_RESOLUTION_REFUND, Reason: "restored",
+	}
+	first, firstErr := d.clerk(a).ResolveRound(d.ctx, req)
+	second, secondErr := d.office.Operator(d.brands[a.brand].approver).ResolveRound(d.ctx, req)
+	if err := errors.Join(firstErr, secondErr); err != nil || first.GetResolved() || !second.GetResolved() {
+		d.t.Fatalf("%s: the approvals returned {%v} and {%v}: %v", d.act, first, second, err)
+	}
+}
