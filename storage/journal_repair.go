@@ -51,7 +51,7 @@ func (j *Journal) Repair(ctx context.Context, source SegmentSource) error {
 			return err
 		}
 		if ctx.Err() != nil || j.refused() != nil {
-			return nil //nolint:nilerr // a failure of the journal is reported through OnFatal
+			return nil // a failure of the journal is reported through OnFatal
 		}
 		var retry <-chan time.Time
 		wanted := r.wanted()

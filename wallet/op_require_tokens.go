@@ -18,12 +18,12 @@ func (*RequireTokens) apply(s *Shard) (*Result, error) {
 // RequiresTokens reports whether [RequireTokens] has been applied.
 func (s *Shard) RequiresTokens() bool { return s.byTokenSeq != 0 }
 
-// firstApprover returns the approver whose resolution of r waits for a second one, or "".
-func (r *round) firstApprover(byTokenSeq uint64) string {
-	if r.approval.seq < byTokenSeq {
+// firstApprover returns the approver whose resolution waits for a second one, or "".
+func (o *round) firstApprover(byTokenSeq uint64) string {
+	if o.approval.seq < byTokenSeq {
 		return ""
 	}
-	return r.approver
+	return o.approver
 }
 
 // encodeVerified writes the optional last field of a payment.

@@ -44,7 +44,7 @@ func (s Series) PruneShared(ctx context.Context, groups []uint32, cutoffMS int64
 	for _, group := range groups {
 		head, err := s.Head(ctx, group)
 		if DefectOf(err) != "" || err == nil && (head.Snapshot == nil || !head.HistoryComplete) {
-			return nil
+			return nil //nolint:nilerr // nothing is deleted until every group has a complete backup
 		}
 		if err != nil {
 			return err

@@ -69,7 +69,7 @@ func (w *Writer) Put(ctx context.Context, m Manifest, write func(io.Writer) erro
 		encoded <- err
 	}()
 	err := w.Store.Put(ctx, name, from)
-	from.CloseWithError(err)
+	_ = from.CloseWithError(err) // always nil
 	if cause := <-encoded; cause != nil {
 		err = cause
 	}
@@ -107,7 +107,7 @@ func (w *Writer) RequestSnapshots(ctx context.Context, atMS int64) error {
 // Requested returns the time of the last valid RequestSnapshots, or 0.
 func (w *Writer) Requested(ctx context.Context) (atMS int64, err error) {
 	if err = getSigned(ctx, w.Store, w.Signer(), w.prefix()+"request.json", &atMS); DefectOf(err) != "" {
-		return 0, nil
+		return 0, nil //nolint:nilerr // a missing or invalid request is ignored
 	}
 	return atMS, err
 }

@@ -113,6 +113,11 @@ func (d Dir) Delete(ctx context.Context, name string) error {
 	if err := d.classify(file, os.Remove(file)); err != nil && !errors.Is(err, ErrNotFound) {
 		return err
 	}
+	removeEmptyParents(name, file)
+	return nil
+}
+
+func removeEmptyParents(name, file string) {
 	for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {
 		file = filepath.Dir(file)
 		// os.Remove would unlink a symbolic link even if its directory has content.
@@ -120,7 +125,6 @@ func (d Dir) Delete(ctx context.Context, name string) error {
 			break
 		}
 	}
-	return nil
 }
 
 // contextReader stops a copy when its context is done.

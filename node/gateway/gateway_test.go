@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -131,11 +130,7 @@ func (d *door) post(t *testing.T, procedure, token, body string) (int, string) {
 	r.Header.Set("Authorization", "Bearer "+token)
 	w := httptest.NewRecorder()
 	d.handler.ServeHTTP(w, r)
-	text, err := io.ReadAll(w.Result().Body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return w.Code, string(text)
+	return w.Code, w.Body.String()
 }
 
 func (d *door) refuse(t *testing.T, procedure, token, body string, status int, begins string) {

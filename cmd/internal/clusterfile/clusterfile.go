@@ -160,7 +160,7 @@ func (f *File) ClientConfig() (client.Config, error) {
 	if err != nil || path == "" {
 		return cfg, err
 	}
-	text, err := os.ReadFile(path)
+	text, err := os.ReadFile(path) //nolint:gosec // the user names their own key file
 	if err != nil {
 		return cfg, fmt.Errorf("read the signing key: %w; correct $%s, or signing_key in %s", err, SigningKeyEnvName, f.Path)
 	}

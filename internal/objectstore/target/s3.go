@@ -173,7 +173,7 @@ func (s *s3) Delete(ctx context.Context, name string) error {
 }
 
 // advice says what to do about the S3 errors that an operator can correct.
-var advice = map[string]string{
+var advice = map[string]string{ //nolint:gosec // these are error codes, not credentials
 	"NoSuchBucket":                 "create the bucket, or correct url",
 	"InvalidAccessKeyId":           "check the access key",
 	"SignatureDoesNotMatch":        "check the secret key",

@@ -128,7 +128,7 @@ func (r *Relay) callStream(ctx context.Context, voter string, head *edgereelv1.F
 		case message := <-s.messages:
 			if err := deliver(message); err != nil {
 				cancel()
-				<-result
+				<-result //nolint:errcheck // it only reports the cancellation
 				return &forward.Refusal{Err: err}
 			}
 		}

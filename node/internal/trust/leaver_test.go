@@ -16,8 +16,8 @@ import (
 	"github.com/edgereel/edgereel/transport"
 )
 
-func (c *trio) publicKey(node string) []byte {
-	return c.view(node).Credentials.Leaf().RawSubjectPublicKeyInfo
+func (c *trio) publicKeyOfB() []byte {
+	return c.view("b").Credentials.Leaf().RawSubjectPublicKeyInfo
 }
 
 func (c *trio) acceptsTokenOf(issuer token.Issuer) bool {
@@ -62,7 +62,7 @@ func TestRenewal_NeedsTheCurrentPrivateKey(t *testing.T) {
 	change, err := c.nodes["b"].Store.NewKeyChange(c.view("b"))
 	c.must(err)
 	for node, want := range map[string]bool{"b": true, "c": false} {
-		if _, err := c.nodes["a"].renewFor(t.Context(), node, c.view(node).Credentials.Leaf().Raw, change); (err == nil) != want {
+		if _, err := c.nodes["a"].renewFor(t.Context(), node, c.view("b").Credentials.Leaf().Raw, change); (err == nil) != want {
 			t.Errorf("the key of b renews the certificate of %s: %v", node, err)
 		}
 	}
@@ -72,7 +72,7 @@ func TestRenewal_SurvivesACrashBeforeTheCertificateIsStored(t *testing.T) {
 	c := newTrio(t)
 	for range 3 {
 		c.passed += 46 * day
-		before := c.publicKey("b")
+		before := c.publicKeyOfB()
 		_, err := c.nodes["b"].renew(t.Context(), c.view("b"), &pendingKey{})
 		c.must(err)
 		c.must(c.nodes["b"].takeFrom(c.registry.State()))
@@ -81,7 +81,7 @@ func TestRenewal_SurvivesACrashBeforeTheCertificateIsStored(t *testing.T) {
 		c.work()
 		c.start("b")
 		files, _ := filepath.Glob(c.nodes["b"].Store.Path("node-*.key"))
-		if same := bytes.Equal(before, c.publicKey("b")); same || len(files) != 2 {
+		if same := bytes.Equal(before, c.publicKeyOfB()); same || len(files) != 2 {
 			t.Fatalf("the key is unchanged: %t; the key files are %q", same, files)
 		}
 	}
@@ -100,7 +100,7 @@ func TestRenewal_SurvivesACrashBeforeTheCertificateIsStored(t *testing.T) {
 func TestRenewedKey_IsRepairedFromItsCopy(t *testing.T) {
 	c := newTrio(t)
 	c.rotate(keystore.KindAuthority)
-	want := c.publicKey("b")
+	want := c.publicKeyOfB()
 	files, _ := filepath.Glob(c.nodes["b"].Store.Path("node-*.key"))
 	if len(files) != 2 {
 		t.Fatalf("the key files are %q", files)
@@ -113,7 +113,7 @@ func TestRenewedKey_IsRepairedFromItsCopy(t *testing.T) {
 		c.must(os.WriteFile(path, flipBit(intact, len(intact)/2), 0o600))
 		c.start("b")
 		c.must(c.nodes["b"].Prepare(t.Context()))
-		if repaired, _ := secretfile.Read(path); !bytes.Equal(repaired, key) || !bytes.Equal(c.publicKey("b"), want) {
+		if repaired, _ := secretfile.Read(path); !bytes.Equal(repaired, key) || !bytes.Equal(c.publicKeyOfB(), want) {
 			t.Errorf("%s was not repaired", path)
 		}
 	}
@@ -131,9 +131,9 @@ func TestUpgradedCluster_RestrictsEdgesAfterAFixedPeriod(t *testing.T) {
 		c.must(provision.Renew(ca, *s.Store.Config(), time.Now(), 90*day))
 	}
 	c.start(c.Voters()...)
-	first := c.publicKey("b")
+	first := c.publicKeyOfB()
 	c.rotate(keystore.KindAuthority)
-	if !bytes.Equal(first, c.publicKey("b")) {
+	if !bytes.Equal(first, c.publicKeyOfB()) {
 		t.Error("the node has a key that v0.2.0 would not find")
 	}
 
@@ -152,7 +152,7 @@ func TestUpgradedCluster_RestrictsEdgesAfterAFixedPeriod(t *testing.T) {
 		t.Error("a restart with an earlier clock changes who is trusted")
 	}
 	c.rotate(keystore.KindAuthority)
-	if bytes.Equal(first, c.publicKey("b")) {
+	if bytes.Equal(first, c.publicKeyOfB()) {
 		t.Error("the node keeps its first key")
 	}
 }

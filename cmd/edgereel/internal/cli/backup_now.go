@@ -46,7 +46,7 @@ func (c *backupNow) Run(ctx context.Context, std *streams) error {
 			}
 			pending := pendingBackups(res, request.GetRequestedMs())
 			if pending == "" {
-				return newBackupStatusReport(res).print(std.out, c.JSON)
+				return newBackupStatusReport(res).write(std.out, c.JSON)
 			}
 			if pending != shown {
 				shown = pending

@@ -198,7 +198,7 @@ func (b *backupRestore) printResult(out io.Writer, r *restoreReport) error {
 	}
 	fmt.Fprintf(table, "\nEpoch %d adds %d empty wallets, %d block operations and %d erasures from the newest state.\n", r.Restored.Epoch, wallets, blocks, erasures)
 	printMissing(table, r.Backup)
-	if err := errors.Join(table.Flush(), r.Cluster.print(out)); err != nil {
+	if err := errors.Join(table.Flush(), r.Cluster.write(out)); err != nil {
 		return err
 	}
 	fmt.Fprintf(table, "\nBefore players return:\n  - Issue new tokens for all clients: edgereel cluster token --help\n")

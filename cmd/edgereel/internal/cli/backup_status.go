@@ -59,7 +59,7 @@ func (c *backupStatus) Run(ctx context.Context, std *streams) error {
 		if err != nil {
 			return err
 		}
-		return newBackupStatusReport(res).print(std.out, c.JSON)
+		return newBackupStatusReport(res).write(std.out, c.JSON)
 	})
 }
 
@@ -82,7 +82,7 @@ func newBackupStatusReport(res *edgereelv1.GetBackupResponse) backupStatusReport
 	return r
 }
 
-func (r backupStatusReport) print(out io.Writer, asJSON bool) error {
+func (r backupStatusReport) write(out io.Writer, asJSON bool) error {
 	if asJSON {
 		return printJSON(out, r)
 	}

@@ -114,7 +114,7 @@ func (c *clusterInit) Run(ctx context.Context, std *streams) error {
 	if c.JSON {
 		return printJSON(std.out, report)
 	}
-	return report.print(std.out)
+	return report.write(std.out)
 }
 
 func (c *clusterInit) write(plan provision.Plan, now time.Time) (*initReport, error) {
@@ -165,7 +165,7 @@ func isLoopback(address string) bool {
 	return err == nil && addr.Addr().IsLoopback()
 }
 
-func (r *initReport) print(out io.Writer) error {
+func (r *initReport) write(out io.Writer) error {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintf(table, "Cluster %s is ready to be started.\n\nNODE\tREGION\tVOTES\tDIRECTORY\n", r.Cluster)
 	for _, n := range r.Nodes {

@@ -81,7 +81,7 @@ func (o *operatorAccess) Run(ctx context.Context, std *streams) error {
 	if o.JSON {
 		return printJSON(std.out, newAccessReport(res))
 	}
-	return newAccessReport(res).print(std.out)
+	return newAccessReport(res).write(std.out)
 }
 
 // request returns nil if no flag asks for a change.
@@ -137,7 +137,7 @@ func newAccessReport(res *edgereelv1.UpdateAccessResponse) accessReport {
 	return r
 }
 
-func (r accessReport) print(out io.Writer) error {
+func (r accessReport) write(out io.Writer) error {
 	signatures := "optional"
 	if r.RequireSignatures {
 		signatures = "required"
