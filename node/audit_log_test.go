@@ -25,9 +25,14 @@ func TestAuditLog_RepairsWorkWithoutTheRegistry(t *testing.T) {
 		}
 		p.start(t, 0, 1, 2)
 		p.await(t, 0, http.StatusOK, "")
-		<-time.After(5 * time.Second) // virtual time, in which the audit log is activated
+		eventually(t, "the audit log is active", func(context.Context) (active bool, err error) {
+			if state := p.nodes[0].Registry().State(); !state.AtLedger6() {
+				err = fmt.Errorf("the node is at sequence %d, and the registry at %d", state.Seq(), p.nodes[2].Registry().State().Seq())
+			}
+			return err == nil, err
+		})
 		must(t, p.nodes[2].Close())
-		<-time.After(5 * time.Second)
+		<-time.After(5 * time.Second) // virtual time, in which the shard elects a leader
 
 		sre, err := p.issuer(t, cluster1, 0).Operator("sre", []string{token.RoleAdmin}, time.Hour)
 		must(t, err)
