@@ -68,6 +68,7 @@ func (t Target) validate(v *checks, key string) {
 	}
 	v.want(bucket != "" && !strings.Contains(bucket, ":") && !strings.ContainsAny(t.URL, "@?"), key+".url",
 		"must have the form s3://BUCKET/PREFIX; use endpoint for the server and credentials_file for the keys")
+	v.want(!strings.HasSuffix(bucket, "--x-s3"), key+".url", "names an S3 directory bucket, which does not list objects in order; use a general purpose bucket")
 	v.want(!t.IAMRole || t.CredentialsFile == "", key+".iam_role", "conflicts with credentials_file; remove one of them")
 	if t.Endpoint != "" {
 		u, err := url.Parse(t.Endpoint)

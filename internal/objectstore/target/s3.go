@@ -1,7 +1,6 @@
 package target
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -17,10 +16,6 @@ import (
 
 	"github.com/edgereel/edgereel/internal/objectstore"
 )
-
-// partBytes is the size of a part in a multipart upload. S3 allows 10,000 parts, which
-// limits an object to 78 GiB.
-const partBytes = 8 << 20
 
 // s3 is an [objectstore.Store] under a prefix of a bucket.
 type s3 struct {
@@ -38,40 +33,6 @@ func (s *s3) String() string { return strings.TrimSuffix("s3://"+s.bucket+"/"+s.
 func (s *s3) Close() error {
 	s.transport.CloseIdleConnections()
 	return nil
-}
-
-// Put sends a small object in one request and a large one in parts. Both are sent from
-// memory, so that a request can be retried.
-func (s *s3) Put(ctx context.Context, name string, r io.Reader) error {
-	if err := objectstore.CheckName(name); err != nil {
-		return err
-	}
-	head, err := io.ReadAll(io.LimitReader(r, partBytes))
-	if err != nil {
-		return s.explain("write", name, err)
-	}
-	body, size := io.Reader(bytes.NewReader(head)), int64(len(head))
-	if size == partBytes {
-		body, size = io.MultiReader(body, strictReader{r}), -1
-	}
-	// Every S3-compatible server checks Content-MD5, and buckets with Object Lock
-	// require a checksum.
-	_, err = s.client.PutObject(ctx, s.bucket, s.prefix+name, body, size, minio.PutObjectOptions{
-		PartSize: partBytes, SendContentMd5: true, DisableContentSha256: true,
-	})
-	return s.explain("write", name, err)
-}
-
-// strictReader wraps [io.ErrUnexpectedEOF]. minio-go would take the bare error for the
-// end of the data and store a truncated object.
-type strictReader struct{ r io.Reader }
-
-func (s strictReader) Read(b []byte) (int, error) {
-	n, err := s.r.Read(b)
-	if errors.Is(err, io.ErrUnexpectedEOF) {
-		err = fmt.Errorf("read the content: %w", err)
-	}
-	return n, err
 }
 
 func (s *s3) Get(ctx context.Context, name string) (io.ReadCloser, error) {
@@ -186,9 +147,13 @@ var advice = map[string]string{ //nolint:gosec // these are error codes, not cre
 }
 
 func (s *s3) explain(action, name string, err error) error {
-	switch code := minio.ToErrorResponse(err).Code; {
+	response := minio.ToErrorResponse(err)
+	switch code := response.Code; {
 	case err == nil:
 		return nil
+	case response.StatusCode == http.StatusNotFound && response.XMLName.Local == "":
+		// minio-go reports NoSuchKey for any 404 that has no S3 error in its body.
+		err = errors.New("the response is a 404 without an S3 error; check endpoint, and any proxy in front of the server")
 	case code == minio.NoSuchKey:
 		err = objectstore.ErrNotFound
 	case advice[code] != "":

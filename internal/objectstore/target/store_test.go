@@ -173,6 +173,7 @@ func TestOpen_RejectsMistakes(t *testing.T) {
 		{URL: "https://127.0.0.1/bucket"},
 		{URL: "bucket", Endpoint: "https://127.0.0.1"},
 		{URL: "s3://key:secret@bucket"},
+		{URL: "s3://bucket--usw2-az1--x-s3", Endpoint: "https://127.0.0.1"},
 		{URL: "s3://bucket", Endpoint: "https://127.0.0.1/bucket"},
 		{URL: "s3://bucket", Endpoint: "https://key:secret@127.0.0.1"},
 	} {
