@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"sync"
 
 	"google.golang.org/protobuf/proto"
 
@@ -87,7 +88,10 @@ func (s *Service) search(ctx context.Context, sess wallet.Ref, step uint64) (wal
 	decided := f.After.Seq != 0 // the state shows that the session played this step
 	select {
 	case s.searching <- struct{}{}:
-		defer func() { <-s.searching }()
+		// A read from a slow archive can outlast the call, and must not delay other searches.
+		release := sync.OnceFunc(func() { <-s.searching })
+		defer release()
+		defer context.AfterFunc(ctx, release)()
 	case <-ctx.Done():
 		return wallet.Place{}, late()
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -177,4 +178,35 @@ func TestLookUpStep_ArchiveIsAway(t *testing.T) {
 	}
 	p.restart(func(cfg *leader.Config) { cfg.Journal = &gap{Journal: cfg.Journal, first: 1, last: last} })
 	p.askAgain(t)
+}
+
+// A search that hangs in the archive gives up its turn when its caller does.
+func TestLookUpStep_HangingArchive(t *testing.T) {
+	b := newBenchAt(t, wallet.Version, &counted{})
+	session := b.open(t)
+	for step := range uint64(40) {
+		if _, err := b.play(session, step+1, ""); err != nil {
+			t.Fatal(err)
+		}
+	}
+	lookUp := func(ctx context.Context) error {
+		_, err := b.service.Serve(ctx, leader.Call{Principal: b.who, Request: &edgereelv1.LookUpStepRequest{Wallet: b.wallet.String(), Session: session, Step: 5}})
+		return err
+	}
+	first, giveUp := context.WithCancel(t.Context())
+	defer giveUp()
+	journal := &gap{}
+	journal.onRead = func() {
+		journal.onRead = nil
+		giveUp()
+		second, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+		defer cancel()
+		if err := lookUp(second); err != nil {
+			t.Errorf("a lookup beside the hanging one: %v", err)
+		}
+	}
+	b.restart(func(cfg *leader.Config) { journal.Journal, cfg.Journal = cfg.Journal, journal })
+	if lookUp(first) == nil {
+		t.Error("the first lookup did not search the journal")
+	}
 }
