@@ -16,6 +16,7 @@ import (
 	"github.com/edgereel/edgereel/consensus"
 	"github.com/edgereel/edgereel/consensus/plain"
 	"github.com/edgereel/edgereel/games"
+	"github.com/edgereel/edgereel/internal/archive"
 	"github.com/edgereel/edgereel/internal/keystore"
 	"github.com/edgereel/edgereel/internal/replica"
 	"github.com/edgereel/edgereel/node/config"
@@ -81,6 +82,7 @@ type Node struct {
 	monitor      *monitor.Monitor
 	gossip       *membership.Membership
 	store        *storage.Store
+	archive      *archive.Archive
 	manager      *replica.Manager
 	incarnation  consensus.Life
 	// recovered is the ID of the cluster from which the data was recovered, or empty.
@@ -253,6 +255,8 @@ func (n *Node) drainNode(ctx context.Context) error {
 // Close stops all components in reverse order and waits for them. It is idempotent.
 func (n *Node) Close() error {
 	n.closing.Do(func() {
+		// The servers wait for their calls, which may be waiting for the archive.
+		n.archive.StopReading()
 		for _, c := range slices.Backward(n.cleanup) {
 			if err := c.close(); err != nil {
 				n.closeErr = errors.Join(n.closeErr, fmt.Errorf("close %s: %w", c.name, err))

@@ -57,14 +57,13 @@ func (n *Node) startShards() error {
 		return err
 	}
 	n.router = router.New(router.Config{Node: n.cfg.Node, Slots: slots, Mesh: n.trunk, Logger: n.log, Tracer: n.tel.Tracer, Hint: n.roster.GossipedLeader, Voters: n.roster.VotersOf})
-	archived, err := archive.Open(&n.cfg, n.now)
-	if err != nil {
+	if n.archive, err = archive.Open(&n.cfg, n.now); err != nil {
 		return err
 	}
-	n.onClose("archive", archived.Close)
+	n.onClose("archive", n.archive.Close)
 	journals := map[uint32]*storage.Journal{}
 	for _, s := range n.cfg.Votes() {
-		r, err := n.openReplica(s, archived.Shard(s.ID))
+		r, err := n.openReplica(s, n.archive.Shard(s.ID))
 		if err != nil {
 			return err
 		}

@@ -31,6 +31,9 @@ type Archive struct {
 	folder *objectstore.Dir
 	codec  codec
 	now    func() time.Time
+	// lifetime ends with StopReading.
+	lifetime context.Context
+	quit     context.CancelFunc
 }
 
 // Open returns the archive of a voter, or nil if it has no target. It does not contact
@@ -54,14 +57,23 @@ func Open(cfg *config.Config, now func() time.Time) (*Archive, error) {
 	if settings.Folder != "" {
 		a.folder = &objectstore.Dir{Root: settings.Folder}
 	}
+	a.lifetime, a.quit = context.WithCancel(context.Background())
 	return a, nil
 }
 
-// Close releases the connections to the target.
+// StopReading cancels current and future downloads.
+func (a *Archive) StopReading() {
+	if a != nil {
+		a.quit()
+	}
+}
+
+// Close calls StopReading and releases the connections to the target.
 func (a *Archive) Close() error {
 	if a == nil {
 		return nil
 	}
+	a.StopReading()
 	return a.store.Close()
 }
 
@@ -96,6 +108,9 @@ func (s *shardArchive) Put(ctx context.Context, ref storage.SegmentRef, data []b
 }
 
 func (s *shardArchive) Open(ctx context.Context, ref storage.SegmentRef) (storage.ArchivedSegment, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(s.lifetime, cancel)()
 	data, err := s.cache.get(ctx, ref, s.download)
 	if errors.Is(err, objectstore.ErrNotFound) {
 		return nil, fmt.Errorf("%w: %w", err, fs.ErrNotExist)
@@ -112,6 +127,9 @@ func (s *shardArchive) download(ctx context.Context, ref storage.SegmentRef) ([]
 	name := s.prefix + ref.ArchiveName()
 	object, err := readObject(ctx, s.store, name+objectSuffix)
 	if errors.Is(err, objectstore.ErrNotFound) && s.folder != nil {
+		if err := s.checkFolder(ctx); err != nil {
+			return nil, err
+		}
 		return readObject(ctx, s.folder, name)
 	}
 	if err != nil {
@@ -122,6 +140,19 @@ func (s *shardArchive) download(ctx context.Context, ref storage.SegmentRef) ([]
 		return nil, &storage.DamageError{File: s.store.String() + "/" + name + objectSuffix, Group: s.shard, Index: ref.First, Offset: -1, Reason: err.Error()}
 	}
 	return data, nil
+}
+
+// checkFolder fails if storage.archive.folder looks like a bare mount point. Its segments
+// would otherwise count as lost, because the target is reachable and lacks them.
+func (a *Archive) checkFolder(ctx context.Context) error {
+	if a.folder == nil {
+		return nil
+	}
+	dirs, err := a.folder.Dirs(ctx, "")
+	if err == nil && len(dirs) == 0 {
+		return fmt.Errorf("%s is empty; mount it, or remove storage.archive.folder from node.yaml if it holds no segments", a.folder)
+	}
+	return err
 }
 
 func readObject(ctx context.Context, store objectstore.Store, name string) ([]byte, error) {
@@ -141,6 +172,9 @@ func (s *shardArchive) stores() []objectstore.Store {
 }
 
 func (s *shardArchive) List(ctx context.Context, dir string) (names []string, err error) {
+	if err := s.checkFolder(ctx); err != nil {
+		return nil, err
+	}
 	for _, store := range s.stores() {
 		for object, err := range store.List(ctx, s.prefix+dir+"/", "") {
 			if err != nil {
