@@ -68,9 +68,17 @@ func (d *day) loseEverything() {
 	d.office = d.signingClient(nil, d.voters...)
 	rest := d.accounts[dayPlayerCount:]
 	last := &disaster{inBonus: rest[0], overpaid: rest[1], excluded: rest[20], quiet: rest[1:]}
-	d.leaveRoundOpen(last.inBonus)
+	openedMS := d.leaveRoundOpen(last.inBonus).GetShardTimeMs()
 
+	// Shards' clocks differ slightly, and the deposit must have a later time than the round.
 	a := last.overpaid
+	d.await("the clock of the deposit's shard", func() error {
+		res, err := d.clerk(a).GetWallet(d.ctx, a.wallet, false)
+		if nowMS := res.GetPosition().GetShardTimeMs(); err == nil && nowMS <= openedMS {
+			return fmt.Errorf("it is %d ms behind", openedMS-nowMS)
+		}
+		return err
+	})
 	res, err := d.clerk(a).Deposit(d.ctx, &edgereelv1.DepositRequest{Wallet: a.wallet, TransactionId: dayMistakeID, AmountMinor: dayMistakeMinor, Currency: a.currency})
 	d.must(err)
 	last.mistake = res.GetPosition()
@@ -103,14 +111,14 @@ func (d *day) sit(a *account) (*client.Session, error) {
 
 // leaveRoundOpen plays until a round stays open. The books omit that round, because it
 // will be refunded.
-func (d *day) leaveRoundOpen(a *account) {
+func (d *day) leaveRoundOpen(a *account) *edgereelv1.Position {
 	session, err := d.sit(a)
 	d.must(err)
 	for {
 		step, err := session.Play(d.ctx, client.Bet{Mode: "base", StakeMinor: dayStakeMinor, Action: 1})
 		d.must(err)
 		if step.GetRoundOpen() {
-			return
+			return step.GetPosition()
 		}
 		a.netMinor.Add(step.GetWinMinor() - dayStakeMinor)
 	}
