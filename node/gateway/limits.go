@@ -101,14 +101,17 @@ func (a *admission) denied(err error) error {
 	if refusal, ok := errors.AsType[*traffic.Refusal](a.caller.err); ok {
 		return g.limitError(refusal)
 	}
-	if code := api.DetailOf(err).GetCode(); code == "token_expired" || code == "signature_expired" {
+	switch code := api.DetailOf(err).GetCode(); {
+	case code == "token_expired" || code == "signature_expired":
 		if refusal := a.charge(true); refusal != nil {
 			return g.limitError(refusal)
 		}
-	} else if a.caller.claims.Operator != "" {
-		// The token is authentic, but revoked or misused. Charging its owner would let a
-		// thief use up the owner's allowance.
+	case code == "token_revoked":
 		g.limits.rates.Fail(a.address, a.caller.credentials.GetToken())
+	case a.caller.claims.Operator != "":
+		// The token is authentic, but misused. Charging its owner would let a
+		// thief use up the owner's allowance.
+		g.limits.rates.Misuse(a.address, a.caller.credentials.GetToken())
 	}
 	return err
 }
@@ -116,9 +119,13 @@ func (a *admission) denied(err error) error {
 // charge applies the rate limits to the call.
 func (a *admission) charge(expired bool) *traffic.Refusal {
 	claims, path := &a.caller.claims, a.procedure.Path
+	login := path == edgereelv1connect.TrustServiceLoginProcedure
+	if claims.Player == "" && !expired && !login {
+		a.gateway.limits.rates.Establish(a.address, a.caller.credentials.GetToken())
+	}
 	return a.gateway.limits.rates.Allow(traffic.Call{
 		Operator: claims.Operator, Player: claims.Player, Wallet: claims.Wallet, Address: a.address, Expired: expired,
-		Costly: costly(path), Urgent: urgent(a.procedure),
+		Subject: claims.Subject, Login: login, Costly: costly(path), Urgent: urgent(a.procedure),
 	})
 }
 

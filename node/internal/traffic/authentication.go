@@ -32,13 +32,39 @@ func (l *Limiter) Fail(addr netip.Addr, credential string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.accepted.delete(hash(credential))
+	l.established.delete(pairKey(clientaddr.Network(addr), hash(credential)))
 	l.failures.take(hash(clientaddr.Network(addr)), 1, l.now())
 }
+
+// Establish records that a credential's owner uses it from an address.
+func (l *Limiter) Establish(addr netip.Addr, credential string) {
+	key := pairKey(clientaddr.Network(addr), hash(credential))
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.established.put(key, struct{}{})
+}
+
+// Misuse is like Fail for a valid credential, but does nothing if the credential is established
+// at the address. Otherwise one faulty job would stop all of an operator's payments.
+func (l *Limiter) Misuse(addr netip.Addr, credential string) {
+	key := pairKey(clientaddr.Network(addr), hash(credential))
+	l.mu.Lock()
+	_, established := l.established.get(key)
+	l.mu.Unlock()
+	if !established {
+		l.Fail(addr, credential)
+	}
+}
+
+func pairKey(network netip.Prefix, credential uint64) uint64 { return hash(network) ^ credential }
 
 func (l *Limiter) mayVerify(network netip.Prefix, credential uint64) (*Refusal, *Block) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if _, known := l.accepted.get(credential); known {
+		return nil, nil
+	}
+	if _, known := l.established.get(pairKey(network, credential)); known {
 		return nil, nil
 	}
 	now, target, key := l.now(), network.String(), hash(network)

@@ -41,6 +41,9 @@ func newBlockList(cause string) blockList {
 func (b *blockList) configure(cfg config.Traffic) {
 	b.duration = time.Duration(cfg.BlockSeconds) * time.Second
 	b.strikes = buckets{perSecond: float64(cfg.BlockAfterRefusals) / 60, burst: float64(cfg.BlockAfterRefusals)}
+	if cfg.BlockAfterRefusals == 0 {
+		clear(b.active)
+	}
 }
 
 // blocks reports whether target is blocked, and if so counts the call.

@@ -43,12 +43,16 @@ func (r *Refusal) Error() string {
 // Call describes an authenticated call. Player and Wallet are empty unless a player makes it.
 type Call struct {
 	Operator, Player, Wallet string
+	Subject                  string // the person, if the token is personal
 	Address                  netip.Addr
 	Expired                  bool // the token has expired
 	Costly                   bool
 	// Urgent marks an operator's payout or block. The buckets that it shares with players do
 	// not apply to it.
 	Urgent bool
+	// Login marks the one call that a stolen token can make without the operator's signing
+	// key. It must not use up the allowance of the token's owner.
+	Login bool
 }
 
 // Limiter applies the rate limits and the timed blocks. The mutex guards the fields below it.
@@ -61,8 +65,9 @@ type Limiter struct {
 	cfg config.Traffic
 	// Each kind of key has its own table, so that a flood of addresses evicts no player.
 	callers, expired, players, operators, addresses, failures buckets
-	// accepted holds the tokens that have passed authentication.
-	accepted                    table[struct{}]
+	// accepted holds the tokens that have passed authentication, and established the pairs
+	// of network and token that were passed to Establish.
+	accepted, established       table[struct{}]
 	walletBlocks, addressBlocks blockList
 }
 
@@ -71,8 +76,9 @@ func NewLimiter(now func() time.Time, log *slog.Logger) *Limiter {
 	return &Limiter{now: now, log: log, walletBlocks: newBlockList("player_rate"), addressBlocks: newBlockList("failed_auth")}
 }
 
-// Configure sets the limits and refills all buckets. Blocks stay in place. perSecond and burst
-// are the unweighted limit for each caller, and cfg must have its defaults filled in.
+// Configure sets the limits and refills all buckets. Blocks stay in place unless cfg turns
+// blocking off. perSecond and burst are the unweighted limit for each caller, and cfg must have
+// its defaults filled in.
 func (l *Limiter) Configure(perSecond float64, burst int, cfg config.Traffic) {
 	rate := func(perSecond float64) buckets {
 		return buckets{perSecond: perSecond, burst: max(perSecond*cfg.BurstSeconds, 1)}
@@ -106,8 +112,13 @@ func (l *Limiter) Allow(call Call) *Refusal {
 	return refusal
 }
 
+type callerKey struct {
+	operator, player, subject string
+	login                     bool
+}
+
 func (l *Limiter) charge(call *Call, now time.Time) *Refusal {
-	caller := hash([2]string{call.Operator, call.Player})
+	caller := hash(callerKey{call.Operator, call.Player, call.Subject, call.Login})
 	if call.Expired {
 		// Whoever finds an old token must not use up the allowance of the current one.
 		return refusalFor(ExpiredRate, l.expired.take(caller, 1, now))
@@ -133,7 +144,9 @@ func (l *Limiter) charge(call *Call, now time.Time) *Refusal {
 		if l.addresses.perSecond > 0 && call.Address.IsValid() { // a call relayed by an edge has no address
 			charges = append(charges, charge{AddressRate, &l.addresses, hash(clientaddr.Network(call.Address)), cost})
 		}
-		charges = append(charges, charge{OperatorRate, &l.operators, hash(call.Operator), cost})
+		if !call.Login {
+			charges = append(charges, charge{OperatorRate, &l.operators, hash(call.Operator), cost})
+		}
 	}
 	for i, c := range charges {
 		if wait := c.buckets.take(c.key, c.cost, now); wait > 0 {
