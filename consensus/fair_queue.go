@@ -1,6 +1,10 @@
 package consensus
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/edgereel/edgereel/wallet"
+)
 
 // Priority ranks the tasks of one tenant while a shard is busy.
 type Priority uint8
@@ -37,9 +41,9 @@ type queueLink struct {
 	prev, next *queueLink
 }
 
-func (q *fairQueue) push(t *pending, link *queueLink) {
+func (q *fairQueue) push(t *pending, link *queueLink, priority Priority) {
 	tenant := q.tenant(t.task.Tenant)
-	end := &tenant.lists[min(t.task.Priority, PriorityLow)]
+	end := &tenant.lists[min(priority, PriorityLow)]
 	*link = queueLink{task: t, tenant: tenant, prev: end.prev, next: end}
 	end.prev.next, end.prev = link, link
 	tenant.count++
@@ -85,6 +89,22 @@ func (q *fairQueue) remove(link *queueLink) {
 		q.turn--
 	} else if q.turn == len(q.tenants) {
 		q.turn = 0
+	}
+}
+
+// promote gives high priority to a wallet's task, if the queue has one. It searches the queue,
+// because an index would make every spin pay for this rare case.
+func (q *fairQueue) promote(id wallet.ID) {
+	for _, tenant := range q.tenants {
+		for priority := PriorityNormal; priority <= PriorityLow; priority++ {
+			for link := tenant.lists[priority].next; link.task != nil; link = link.next {
+				if t := link.task; t.task.Wallet == id {
+					q.remove(link)
+					q.push(t, link, PriorityHigh)
+					return
+				}
+			}
+		}
 	}
 }
 

@@ -135,6 +135,8 @@ func (p *proposer) admit() {
 		tasks[i] = nil
 		if !p.queues.add(t) {
 			failAll([]*pending{t}, p.group.overloaded(errQueueFull))
+		} else if t.task.MaxWait > 0 && t.inReady.task == nil {
+			t.task.MaxWait += 2 * p.pace.typical // it would wait for its wallet on an idle shard too
 		}
 	}
 	p.lent = tasks

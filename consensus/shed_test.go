@@ -119,3 +119,47 @@ func TestWalletQueues_SheddingKeepsWalletOrder(t *testing.T) {
 		t.Errorf("only %d tasks were served and %d dropped", served, dropped)
 	}
 }
+
+// A player who keeps spinning must not delay their own block, or keep it out of the queue.
+func TestWalletQueues_ExpeditedTaskIsNotHeldUpByItsWallet(t *testing.T) {
+	q, player := newWalletQueues(), wallet.ID{1}
+	q.add(&pending{task: Task{Wallet: wallet.ID{2}, Priority: PriorityLow}})
+	var tasks []*pending
+	for range 1 + maxHeldPerWallet {
+		tasks = append(tasks, &pending{task: Task{Wallet: player, Priority: PriorityLow}})
+	}
+	tasks = append(tasks, &pending{task: Task{Wallet: player, Expedite: true}})
+	for i, task := range tasks {
+		if !q.add(task) {
+			t.Errorf("task %d was refused", i)
+		}
+	}
+	for i, task := range tasks {
+		if q.peek() != task {
+			t.Fatalf("task %d waits for another wallet's spin", i)
+		}
+		q.pop()
+		q.free(player)
+	}
+}
+
+// Between distant regions, one commit takes longer than MaxWait. That is not overload.
+func TestGroup_IdleShardShedsNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 53)
+		c.distance(25 * time.Millisecond)
+		leader := c.start()
+		leader.must(openWallet(wallet.ID{1, 1}))
+		var work sync.WaitGroup
+		for range 2 {
+			work.Go(func() {
+				task := openWallet(wallet.ID{1, 2})
+				task.MaxWait = 30 * time.Millisecond
+				if _, err := leader.submit(task); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		work.Wait()
+	})
+}

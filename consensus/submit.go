@@ -35,7 +35,11 @@ type Task struct {
 	// that those of one wallet always keep their order.
 	Tenant   string
 	Priority Priority
+	// Expedite gives high priority to the earlier tasks of the wallet, which this task has to
+	// wait for, and lets it join a wallet's queue that other tasks have filled.
+	Expedite bool
 	// MaxWait, if positive, is how long the task may wait before it fails with CodeOverloaded.
+	// A task whose wallet is busy gets the time of two commits in addition.
 	MaxWait time.Duration
 }
 

@@ -35,15 +35,22 @@ func (q *walletQueues) add(t *pending) bool {
 	switch {
 	case !taken:
 		q.behind[id] = nil
-		q.ready.push(t, &t.inReady)
-	case len(waiting) >= maxHeldPerWallet:
+		q.ready.push(t, &t.inReady, t.task.Priority)
+	case len(waiting) >= maxHeldPerWallet && !t.task.Expedite, len(waiting) >= 2*maxHeldPerWallet:
 		return false
 	default:
+		if t.task.Expedite && !anyExpedited(waiting) {
+			q.ready.promote(id)
+		}
 		q.behind[id] = append(waiting, t)
 	}
-	q.all.push(t, &t.inAll)
+	q.all.push(t, &t.inAll, t.task.Priority)
 	q.count++
 	return true
+}
+
+func anyExpedited(tasks []*pending) bool {
+	return slices.ContainsFunc(tasks, func(t *pending) bool { return t.task.Expedite })
 }
 
 // peek returns the next task, or nil.
@@ -88,7 +95,11 @@ func (q *walletQueues) free(id wallet.ID) {
 		delete(q.behind, id)
 		return
 	}
-	q.ready.push(waiting[0], &waiting[0].inReady)
+	priority := waiting[0].task.Priority
+	if anyExpedited(waiting) {
+		priority = PriorityHigh
+	}
+	q.ready.push(waiting[0], &waiting[0].inReady, priority)
 	if waiting = waiting[1:]; len(waiting) == 0 {
 		waiting = nil
 	}

@@ -39,6 +39,10 @@ func TestServe_PriorityComesFromTheState(t *testing.T) {
 	if again, err := b.play(session, 1, ""); err != nil || !proto.Equal(again, first) || queue.last.Priority != consensus.PriorityHigh {
 		t.Errorf("a shed retry had priority %d and got %v, %v", queue.last.Priority, again, err)
 	}
+	if queue.last.Expedite {
+		t.Error("a player's retry was expedited")
+	}
+	player := b.who
 	for name, c := range map[string]struct {
 		request proto.Message
 		want    consensus.Priority
@@ -51,8 +55,14 @@ func TestServe_PriorityComesFromTheState(t *testing.T) {
 		"false retry":          {&edgereelv1.PlayRequest{Wallet: id, Session: session, Step: 1, Mode: "base", StakeMinor: 200}, consensus.PriorityLow},
 		"step without a round": {&edgereelv1.PlayRequest{Wallet: id, Session: session, Step: 2}, consensus.PriorityLow},
 	} {
+		if b.who = player; name == "payout" || name == "deposit" {
+			b.who = &edgereelv1.Principal{Operator: oneshard.Operator}
+		}
 		_, err := serve[proto.Message](b, c.request, "")
 		refused(t, err, retryable, "overloaded")
+		if queue.last.Expedite != (name == "payout") {
+			t.Errorf("%s has Expedite set to %v", name, queue.last.Expedite)
+		}
 		if got := queue.last; got.Priority != c.want || got.Tenant != oneshard.Operator || (got.MaxWait > 0) != (c.want == consensus.PriorityLow) {
 			t.Errorf("%s was queued as %+v, want priority %d", name, got, c.want)
 		}
