@@ -83,6 +83,7 @@ type Journal struct {
 
 	repairWanted   chan struct{}
 	requested      atomic.Uint64 // first sequence of the missing segment that was last read
+	copyFound      atomic.Bool   // set by RetryWrittenOff
 	savedInventory []byte        // guarded by installing
 	keepsDamaged   bool          // Repair removes the damaged directory once nothing is missing; guarded by installing
 

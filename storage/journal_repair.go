@@ -18,6 +18,8 @@ const (
 	// Repair backs off between these limits while it makes no progress.
 	minRepairPause = 50 * time.Millisecond
 	maxRepairPause = 30 * time.Second
+	// writtenOffPause is how often Repair looks for copies of written-off segments.
+	writtenOffPause = 10 * time.Minute
 	// repairBatch is the number of segments that Repair tries to download before it
 	// looks for more urgent ones.
 	repairBatch = 16
@@ -33,9 +35,9 @@ type SegmentSource interface {
 }
 
 // Repair restores missing and corrupt segments from the archive or from source, newest
-// first. Segments that are written off are tried only once. Repair returns nil when ctx is
-// done or the journal stops, and a *DivergenceError if the history that it receives
-// contradicts the journal.
+// first. Segments that are written off are tried at the start and then every ten minutes.
+// Repair returns nil when ctx is done or the journal stops, and a *DivergenceError if the
+// history that it receives contradicts the journal.
 func (j *Journal) Repair(ctx context.Context, source SegmentSource) error {
 	var verifying sync.WaitGroup
 	defer verifying.Wait()
@@ -43,8 +45,13 @@ func (j *Journal) Repair(ctx context.Context, source SegmentSource) error {
 	defer cancel()
 	verifying.Go(func() { j.verifyAdopted(ctx) })
 	r := repairer{j: j, source: source, cursor: math.MaxUint64}
+	recheck := time.NewTicker(writtenOffPause)
+	defer recheck.Stop()
 	var logged time.Time
 	for pause := minRepairPause; ; pause = min(2*pause, maxRepairPause) {
+		if j.copyFound.Swap(false) {
+			r.swept = false
+		}
 		before := j.Unavailable().Count()
 		err := r.round(ctx)
 		if isDivergence(err) {
@@ -77,6 +84,8 @@ func (j *Journal) Repair(ctx context.Context, source SegmentSource) error {
 		case <-ctx.Done():
 			return nil
 		case <-retry:
+		case <-recheck.C:
+			r.swept = false
 		case <-j.repairWanted:
 			pause = minRepairPause / 2
 		}
@@ -101,6 +110,12 @@ func isDivergence(err error) bool {
 	return errors.As(err, &diverged)
 }
 
+// RetryWrittenOff makes Repair try the written-off segments now, because a peer has a copy.
+func (j *Journal) RetryWrittenOff() {
+	j.copyFound.Store(true)
+	j.wakeRepair()
+}
+
 func (j *Journal) wakeRepair() {
 	select {
 	case j.repairWanted <- struct{}{}:
@@ -114,7 +129,7 @@ type repairer struct {
 	j      *Journal
 	source SegmentSource
 	cursor uint64 // the newest sequence number that this sweep has yet to try
-	swept  bool   // the first sweep is complete
+	swept  bool   // a sweep has recently tried the written-off segments
 }
 
 func (r *repairer) wanted() Ranges {

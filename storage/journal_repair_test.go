@@ -374,3 +374,46 @@ func TestJournal_CostIsIndependentOfArchivedHistory(t *testing.T) {
 		t.Errorf("1,100 segments cost %+v, and 4,400 cost %+v", small, large)
 	}
 }
+
+// v0.2.0 does not update the inventory when it archives a segment during a rollback.
+func TestJournal_RepairAfterRollback(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const last = 4*testSegment + 1
+		dir, archive, peer := t.TempDir(), t.TempDir(), openWith(t, memoryConfig(nil), last)
+		j := openArchiving(t, dir, archive)
+		restoreFrom(t, j, peer, last)
+		noError(t, repair(j, &peerSource{peer: peer}))
+		stale, err := j.readFile(inventoryName)
+		noError(t, err)
+		archiveSome(t, j, 2)
+		noError(t, j.writeFile(inventoryName, stale))
+		noError(t, j.truncateIndex(2)) // v0.2.0 indexes only archived segments
+		noError(t, j.Close())
+		j = openArchiving(t, dir, archive)
+		noError(t, repair(j, &peerSource{}))
+		checkJournal(t, j, last)
+	})
+}
+
+// The peer with the copy may be unreachable during the first attempt.
+func TestJournal_RepairRetriesWrittenOffSegments(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const last = 2 * testSegment
+		peer, cfg := openWith(t, memoryConfig(nil), last), memoryConfig(nil)
+		lost, began := peer.Sealed()[0], time.Now()
+		source := &peerSource{peer: peer, lacks: Ranges{lost.span()}}
+		cfg.WriteOffs = func() []WriteOff { return []WriteOff{{lost.span(), lost.Digest}} }
+		cfg.Room = func(int64) error { // called before each download
+			if time.Since(began) > time.Minute {
+				source.lacks = nil
+			}
+			return nil
+		}
+		j := openWith(t, cfg, 0)
+		restoreFrom(t, j, peer, last)
+		ctx, cancel := context.WithTimeout(t.Context(), 11*time.Minute)
+		defer cancel()
+		noError(t, j.Repair(ctx, source))
+		checkJournal(t, j, last)
+	})
+}

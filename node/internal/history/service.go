@@ -16,7 +16,11 @@ import (
 	"github.com/edgereel/edgereel/storage"
 )
 
-const surveyEvery = time.Second
+const (
+	surveyEvery = time.Second
+	// surveysPerSearch is the number of surveys between two searches for written-off segments.
+	surveysPerSearch = 10
+)
 
 // Service implements HistoryService. All exported fields are required.
 type Service struct {
@@ -41,13 +45,31 @@ type Service struct {
 // Run keeps a shard's status and metrics up to date until ctx is done.
 func (s *Service) Run(ctx context.Context, shard uint32) {
 	var checked storage.Ranges
-	for {
+	for surveys := 1; ; surveys++ {
 		s.survey(ctx, shard)
+		if surveys%surveysPerSearch == 0 {
+			s.searchWrittenOff(ctx, shard)
+		}
 		checked = s.checkWrittenOff(ctx, shard, checked)
 		if !wait.For(ctx, surveyEvery) {
 			return
 		}
 	}
+}
+
+// searchWrittenOff has the journal fetch written-off segments that were put back on another voter.
+func (s *Service) searchWrittenOff(ctx context.Context, shard uint32) {
+	journal := s.Journals[shard]
+	writtenOff := journal.WrittenOff()
+	if len(writtenOff) == 0 {
+		return
+	}
+	s.askEach(ctx, s.Voters(shard), question{Shard: shard}, func(r response) bool {
+		if r.err == nil && len(writtenOff.Within(r.held()...)) > 0 {
+			journal.RetryWrittenOff()
+		}
+		return true
+	})
 }
 
 // checkWrittenOff reads the written-off segments that are not in checked and seem to be
