@@ -65,6 +65,7 @@ func startProcesses(ctx context.Context, cfg ClusterConfig, o dev.Options, cuts 
 		return nil, fmt.Errorf("create a directory for the nodes: %w", err)
 	}
 	o.Data, o.Out, o.Quiet, o.Store = p.dir, cfg.Log, true, cfg.Store
+	o.NoBackup = true // `bench backup` measures its cost
 	if cuts {
 		p.links = openLinks(&o)
 	} else {

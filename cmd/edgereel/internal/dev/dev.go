@@ -32,6 +32,8 @@ type Options struct {
 	Store string `kong:"-"`
 	// Configure, if not nil, changes each node's configuration before it is written.
 	Configure func(*config.Config) `kong:"-"`
+	// NoBackup turns the continuous backup off.
+	NoBackup bool `kong:"-"`
 	// Quiet prevents this cluster from becoming the default cluster of other commands.
 	Quiet bool `kong:"-"`
 	// ReadyTimeout limits the startup time. Zero means 60 s.
@@ -74,6 +76,9 @@ func runIn(ctx context.Context, dir string, o Options, rtt []roundTrip) (keep bo
 	began := time.Now()
 	l, err := prepare(dir, o.BasePort, began, network{rtt: rtt, front: o.Front}, func(node *config.Config) {
 		node.Storage.Log = o.Store
+		if o.NoBackup {
+			node.Backup = config.Backup{}
+		}
 		if o.Configure != nil {
 			o.Configure(node)
 		}
