@@ -41,6 +41,10 @@ type Config struct {
 	AtMS int64
 	// AllowMissing restores as much as possible from a defective backup.
 	AllowMissing bool
+	// Segments, if not 0, limits each shard's journal to its newest sealed segments.
+	Segments uint64
+	// IgnoreRelated skips the player blocks of other clusters. The result must not serve players.
+	IgnoreRelated bool
 	// NewRegistry returns an empty registry. SlotOwners returns the shard of each slot.
 	NewRegistry func() Registry
 	SlotOwners  func(shards []uint32) ([]uint32, error)
@@ -168,6 +172,9 @@ func (j *Job) findRelated(ctx context.Context) (err error) {
 		return err
 	}
 	for _, cluster := range j.clusters {
+		if j.cfg.IgnoreRelated && cluster != j.cfg.Cluster {
+			continue
+		}
 		all, err := backup.ListSeries(ctx, j.cfg.Store, cluster)
 		if err != nil {
 			return err

@@ -53,7 +53,7 @@ func (j *Job) Outline() Outline {
 		c := j.wanted.chains[id]
 		s := ShardOutline{
 			Shard: id, SnapshotSeq: c.Snapshot.Seq, SnapshotTimeMS: c.Snapshot.ToMS, ReplayBytes: c.Snapshot.Object.PlainBytes,
-			Segments: c.Snapshot.SealedSeq / j.wanted.segmentRecords(), NewestSeq: j.newest.chains[id].End.Seq,
+			Segments: (c.Snapshot.SealedSeq - j.omittedSeq(id)) / j.wanted.segmentRecords(), NewestSeq: j.newest.chains[id].End.Seq,
 		}
 		for _, m := range c.Entries {
 			s.ReplayBytes += m.Object.PlainBytes
@@ -87,6 +87,8 @@ type ShardResult struct {
 	Undone       uint64 `json:"undone"` // operations in the backup after that position
 	Wallets      int    `json:"wallets"`
 	FrozenRounds int    `json:"frozen_rounds"`
+	// OmittedSeq is the sequence up to which --segments left the journal in the backup.
+	OmittedSeq uint64 `json:"omitted_seq,omitempty"`
 	// These count the empty wallets, block operations and erasures from the newest state.
 	AddedWallets  int `json:"added_wallets"`
 	AddedBlocks   int `json:"added_blocks"`

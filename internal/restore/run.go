@@ -66,7 +66,7 @@ func (j *Job) Run(ctx context.Context, plan provision.Plan, dir string) (_ *Resu
 	defer func() { err = errors.Join(err, os.RemoveAll(staging)) }()
 	r := &run{Job: j, plan: plan, folder: provision.Folder(filepath.Join(staging, "cluster")), workDir: staging}
 	for _, id := range j.newest.Keys.Shards {
-		r.shards = append(r.shards, &shard{ShardResult: ShardResult{Shard: id}})
+		r.shards = append(r.shards, &shard{ShardResult: ShardResult{Shard: id, OmittedSeq: j.omittedSeq(id)}})
 	}
 	defer func() {
 		for _, s := range r.shards {
@@ -135,7 +135,7 @@ func (r *run) loadShards(ctx context.Context) error {
 		if s.journal, err = r.openJournal(workJournal, s.Shard); err != nil {
 			return err
 		}
-		if s.state, err = r.loadShard(ctx, r.wanted, s.Shard, s.journal, 1); err != nil {
+		if s.state, err = r.loadShard(ctx, r.wanted, s.Shard, s.journal, s.OmittedSeq+1); err != nil {
 			return err
 		}
 		head := s.state.Shard.Head()

@@ -54,19 +54,24 @@ func (r *run) installSegments(ctx context.Context, shard uint32, journal *storag
 	return nil
 }
 
-// readSegment searches all series, because a new one uploads the history gradually.
-func (r *run) readSegment(ctx context.Context, shard uint32, firstSeq uint64) (s segment, err error) {
-	for _, from := range r.series {
-		var m backup.Manifest
-		if m, err = from.Manifest(ctx, from.NameOf(backup.Manifest{Kind: backup.KindSegment, Group: shard, First: firstSeq})); err == nil {
-			s.ref = m.Segment()
-			s.content, err = from.ReadAll(ctx, m)
-		}
+func (j *Job) readSegment(ctx context.Context, shard uint32, firstSeq uint64) (segment, error) {
+	from, m, err := j.findSegment(ctx, shard, firstSeq)
+	if err != nil {
+		return segment{}, err
+	}
+	content, err := from.ReadAll(ctx, m)
+	return segment{m.Segment(), content}, err
+}
+
+// findSegment searches all series, because a new one uploads the history gradually.
+func (j *Job) findSegment(ctx context.Context, shard uint32, firstSeq uint64) (from *backup.Reader, m backup.Manifest, err error) {
+	for _, from = range j.series {
+		m, err = from.Manifest(ctx, from.NameOf(backup.Manifest{Kind: backup.KindSegment, Group: shard, First: firstSeq}))
 		if !errors.Is(err, backup.ErrMissingManifest) {
 			break
 		}
 	}
-	return s, err
+	return from, m, err
 }
 
 func (s *source) segmentRecords() uint64 {

@@ -21,6 +21,7 @@ type backupDrill struct {
 	targetFlags
 	Identity string        `help:"File with a recipient's private key." required:"" placeholder:"FILE" type:"path"`
 	MaxAge   time.Duration `help:"Fail if the backup is older than this; 0 accepts any age." default:"10m"`
+	Segments uint64        `help:"Restore the newest N journal segments of each shard and sample the older ones; 0 restores all." default:"256" placeholder:"N"`
 	WorkDir  string        `help:"Directory with space for one voter's data (default: the temporary directory)." placeholder:"DIR" type:"path"`
 	Report   string        `help:"Also write the report to this file, as JSON if its name ends in .json." placeholder:"FILE" type:"path"`
 	NoRecord bool          `help:"Do not write the result to the target."`
@@ -50,6 +51,7 @@ func (b *backupDrill) Run(ctx context.Context, std *streams) error {
 		return err
 	}
 	defer func() { _ = cfg.Store.Close() }()
+	cfg.Segments, cfg.IgnoreRelated = b.Segments, true
 	words := progressWords{"checking", "checked", "items"}
 	shown := startProgress(std.err, words, 0, false)
 	cfg.Progress = func(done, total uint64) { shown.set(done, total) }

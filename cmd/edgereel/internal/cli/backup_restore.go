@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -23,6 +24,7 @@ type backupRestore struct {
 	Plan         string  `help:"Plan of the new cluster, with a new cluster ID." required:"" placeholder:"FILE" type:"path"`
 	Out          string  `help:"Output directory. It must be new or empty." required:"" placeholder:"DIR" type:"path"`
 	Time         *string `help:"Restore the operations up to this time, in UTC unless it has a zone (default: all)." placeholder:"TIME"`
+	Segments     uint64  `help:"Download only the newest N journal segments of each shard, to serve sooner (default: all)." placeholder:"N"`
 	DryRun       bool    `help:"Only print what would be restored."`
 	AllowMissing bool    `help:"Restore as much as possible from a damaged backup."`
 	Yes          bool    `help:"Do not ask for confirmation."`
@@ -75,13 +77,14 @@ func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 	}
 	defer func() { _ = cfg.Store.Close() }()
 	var shown *progress
+	cfg.Segments = b.Segments
 	cfg.AtMS, cfg.AllowMissing, cfg.Progress = atMS, b.AllowMissing, func(done, total uint64) { shown.set(done, total) }
 	job, err := restore.Open(ctx, cfg)
 	if err == nil {
 		plan, err = job.Fit(plan)
 	}
 	if err != nil {
-		return b.explain(err)
+		return explainDefect(err, b.AllowMissing)
 	}
 	report := &restoreReport{Schema: 1, Backup: job.Outline()}
 	switch {
@@ -96,7 +99,7 @@ func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 	shown = startProgress(std.err, progressWords{"restoring", "restored", "objects"}, 0, !b.JSON && isTerminal(std.err))
 	report.Restored, err = job.Run(ctx, plan, b.Out)
 	if shown.end(); err != nil {
-		return b.explain(err)
+		return explainDefect(err, b.AllowMissing)
 	}
 	noteChange(ctx)
 	report.Backup = job.Outline()
@@ -109,14 +112,14 @@ func (b *backupRestore) Run(ctx context.Context, std *streams) error {
 	return b.printResult(std.out, report)
 }
 
-func (b *backupRestore) explain(err error) error {
+func explainDefect(err error, allowMissing bool) error {
 	switch backup.DefectOf(err) {
 	case "", backup.ErrNoBackup, backup.ErrGap, backup.ErrWrongKey, backup.ErrWrongSigner, backup.ErrNewerFormat:
 		return err
 	case backup.ErrChainMismatch:
 		return fmt.Errorf("%w; try the version of Edgereel that wrote the backup", err)
 	default:
-		if b.AllowMissing {
+		if allowMissing {
 			return err
 		}
 		return fmt.Errorf("%w; `edgereel backup verify` lists all defects, and --allow-missing restores what is intact", err)
@@ -133,6 +136,9 @@ func (b *backupRestore) confirm(std *streams, cluster string) error {
 	}
 	return nil
 }
+
+// manySegments is the number of segments in a shard above which --segments is suggested.
+const manySegments = 1000
 
 // activeBackupAge is the age below which a backup's cluster is probably still running.
 const activeBackupAge = 15 * time.Second
@@ -153,6 +159,9 @@ func (b *backupRestore) printOutline(out io.Writer, o restore.Outline, plan prov
 		fmt.Fprintf(table, "%d\t%s\t%s\t%.1f MB\t%d\t%d\n", s.Shard, homes[s.Shard], timeOf(s.SnapshotTimeMS), float64(s.ReplayBytes)/1e6, s.Segments, s.NewestSeq)
 	}
 	fmt.Fprintln(table)
+	if b.Segments == 0 && slices.ContainsFunc(o.Shards, func(s restore.ShardOutline) bool { return s.Segments > manySegments }) {
+		fmt.Fprintln(table, "The journal is long. To serve sooner, pass --segments 256 and add the rest later; see docs/backup.md.")
+	}
 	if !o.SignerPinned {
 		fmt.Fprintln(table, "Compare the signer with your records, or pass it as --signer.")
 	}
@@ -208,6 +217,9 @@ func (b *backupRestore) printResult(out io.Writer, r *restoreReport) error {
 	}
 	if n := r.Restored.UnclaimedWallets; n > 0 {
 		fmt.Fprintf(table, "  - Move the money out of the blocked wallets without a player (%d): %s\n", n, filepath.Join(b.Out, restore.UnclaimedFile))
+	}
+	if slices.ContainsFunc(r.Restored.Shards, func(s restore.ShardResult) bool { return s.OmittedSeq > 0 }) {
+		fmt.Fprintln(table, "  - Keep the old backup, and start adding the omitted journal: edgereel backup history --help")
 	}
 	if frozen > 0 {
 		fmt.Fprintf(table, "  - Resolve the frozen rounds (%d): edgereel round list\n", frozen)

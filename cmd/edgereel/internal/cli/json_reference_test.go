@@ -79,6 +79,7 @@ func jsonOutputs() []jsonOutput {
 		{"cluster keep-copy", "", cli, "keepCopyReport"},
 		{"cluster recover", "", cli, "recoverReport"},
 		{"backup verify", "The exit code is 10 when `ok` is false.", "internal/restore", "Verification"},
+		{"backup history", "", "internal/restore", "History"},
 		{"backup restore", "", cli, "restoreReport"},
 		{"backup drill", "The exit code is 10 when `ok` is false.", "cmd/edgereel/internal/drill", "Report"},
 		{"operator set", "", cli, "operatorReport"},

@@ -54,6 +54,7 @@ func TestBackup(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, lost){
 		"NoPlainText": testNoPlainText, "Drill": testDrill, "Defects": testDefects, "AllowMissing": testAllowMissing,
 		"Refusals": testRefusals, "PointInTime": testPointInTime, "ShardEndsEarlier": testShardEndsEarlier, "NewRecipient": testNewRecipient,
+		"HistoryLater": testHistoryLater, "DrillSamplesHistory": testDrillSamplesHistory,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

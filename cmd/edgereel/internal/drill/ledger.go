@@ -17,14 +17,18 @@ const (
 
 func (d *Drill) checkLedger(ctx context.Context) (string, error) {
 	heads := map[uint32]uint64{}
+	ranges := map[uint32]verify.Range{}
 	var records uint64
 	for _, s := range d.Report.Restored.Shards {
 		heads[s.Shard] = s.ShardSeq
-		records += s.ShardSeq
+		records += s.ShardSeq - s.OmittedSeq
+		if ranges[s.Shard] = (verify.Range{}); s.OmittedSeq > 0 {
+			ranges[s.Shard] = verify.Range{FromSeq: s.OmittedSeq + 1}
+		}
 	}
 	report, err := verify.Ledger(ctx, verify.Config{
 		Client: d.scratch.client, Nodes: []string{scratchName}, Token: d.scratch.token, Heads: heads, SkipReplay: true,
-		TempDir: d.dir, Progress: d.cfg.Restore.Progress,
+		Ranges: ranges, TempDir: d.dir, Progress: d.cfg.Restore.Progress,
 	})
 	if err != nil {
 		return "", err
@@ -56,7 +60,8 @@ func (d *Drill) replayRounds(ctx context.Context) (string, error) {
 	}
 	var steps uint64
 	for _, s := range d.Report.Restored.Shards {
-		for _, sample := range samples(s.ShardSeq) {
+		for _, sample := range samples(s.ShardSeq - s.OmittedSeq) {
+			sample.FromSeq, sample.ToSeq = sample.FromSeq+s.OmittedSeq, sample.ToSeq+s.OmittedSeq
 			for _, lost := range d.writtenOff[s.Shard] {
 				if lost.FromSeq <= sample.ToSeq {
 					sample.FromSeq = max(sample.FromSeq, lost.ToSeq+1)

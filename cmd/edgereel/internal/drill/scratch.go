@@ -82,7 +82,12 @@ func (d *Drill) restore(ctx context.Context) (string, error) {
 	for _, s := range result.Shards {
 		wallets += s.Wallets
 	}
-	return fmt.Sprintf("%d wallets in %d shards; the replay matches %d manifests", wallets, len(result.Shards), result.CheckedManifests), nil
+	detail := fmt.Sprintf("%d wallets in %d shards; the replay matches %d manifests", wallets, len(result.Shards), result.CheckedManifests)
+	listed, sampled, err := d.job.CheckOmitted(ctx)
+	if listed > 0 {
+		detail += fmt.Sprintf("; %d older segments exist and were not restored, and a sample of %d is intact", listed, sampled)
+	}
+	return detail, err
 }
 
 func (d *Drill) start(ctx context.Context) (string, error) {

@@ -1,0 +1,69 @@
+package drill_test
+
+import (
+	"io"
+	"slices"
+	"strings"
+	"testing"
+
+	edgereelv1 "github.com/edgereel/edgereel/api/edgereel/v1"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/cli"
+	"github.com/edgereel/edgereel/cmd/edgereel/internal/drill"
+	"github.com/edgereel/edgereel/internal/backup"
+	"github.com/edgereel/edgereel/internal/provision"
+	"github.com/edgereel/edgereel/internal/restore"
+	"github.com/edgereel/edgereel/internal/testkit/tier"
+)
+
+// The cluster serves without its old segments, and receives them while it runs.
+func testHistoryLater(t *testing.T, l lost) {
+	r, archive := l.restore(t, "prod-2", "--segments", "1"), t.TempDir()
+	for _, name := range regions {
+		cfg := must(restore.NodeConfig(provision.Folder(r.dir), name))(t)
+		cfg.Storage.Archive.Folder, cfg.Storage.Archive.AfterHours = archive, 24
+		check(t, cfg.Write(provision.Folder(r.dir).Config(name)))
+	}
+	c := startCluster(t, r.dir)
+	c.wantExcluded(anna, l.wallets[anna])
+	if got := c.deposit(l.wallets["late-player-0"], "new", 1); got.GetBalanceMinor() != 15 {
+		t.Errorf("a deposit without the history: %v", got)
+	}
+	history := l.command("history", "--cluster-id", "prod", "--out", archive)
+	first, again := runJSON[restore.History](t, 0, history...), runJSON[restore.History](t, 0, history...)
+	if r.Restored.Shards[0].OmittedSeq < 3*segmentRecords || first.Copied < 4 || again.Copied != 0 || again.Present != first.Copied {
+		t.Fatalf("restored %+v, copied %+v and then %+v", r.Restored, first, again)
+	}
+	eventually(t, "the retry of an old deposit", func() bool {
+		res, _ := c.Deposit(t.Context(), &edgereelv1.DepositRequest{Wallet: l.wallets[anna], TransactionId: "bank-transfer-20", AmountMinor: 10, Currency: "EUR"})
+		return res.GetRepeat()
+	})
+	t.Run("LongComplete", func(t *testing.T) {
+		tier.Long(t)
+		c.t = t
+		eventually(t, "a complete ledger", func() bool {
+			return cli.Main(t.Context(), []string{"ledger", "verify", "--cluster", c.file}, strings.NewReader(""), io.Discard, io.Discard) == 0
+		})
+		c.run("backup", "now")
+		c.stop()
+		(&damage{lost: l, t: t}).remove("prod")
+		l.refuses(t, cli.ExitFailed, "has been used before", "prod", "--yes", "--segments", "1")
+	})
+}
+
+func testDrillSamplesHistory(t *testing.T, l lost) {
+	report := runJSON[drill.Report](t, 0, l.command("drill", "--segments", "1")...)
+	if !slices.ContainsFunc(report.Phases, func(p drill.Phase) bool { return strings.Contains(p.Detail, "older segments") }) {
+		t.Errorf("the report does not say what was sampled: %+v", report.Phases)
+	}
+	old := l.manifests(t, backup.KindSegment)[1]
+	for want, seed := range map[string]func(*damage){
+		"corrupt_object":  func(d *damage) { d.flip(old) },
+		"missing_segment": func(d *damage) { d.remove(old.Name) },
+	} {
+		d := newDamage(t, l)
+		seed(d)
+		if got := runJSON[drill.Report](t, cli.ExitVerdict, d.command("drill", "--segments", "1")...); got.Failure != want {
+			t.Errorf("the drill failed with %s, want %s", got.Failure, want)
+		}
+	}
+}
