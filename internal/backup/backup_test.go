@@ -239,3 +239,20 @@ func TestIdentityFile(t *testing.T) {
 		t.Error("the file has another key")
 	}
 }
+
+// Windows PowerShell redirects output as UTF-16.
+func TestIdentityFile_UTF16(t *testing.T) {
+	key, err := age.GenerateX25519Identity()
+	must(t, err)
+	path := filepath.Join(t.TempDir(), "key.txt")
+	must(t, os.WriteFile(path, []byte("\xff\xfe"+strings.Join(strings.Split(key.String()+"\r\n", ""), "\x00")+"\x00"), 0o600))
+	_, err = ReadIdentities(path)
+	must(t, err)
+}
+
+// A voter with new recipients was lost during its first upload.
+func TestOpen_IgnoresAnUnfinishedSeries(t *testing.T) {
+	f := newFixture(t)
+	f.replace("prod/"+f.Signer()+"-0000000000000000/keys/0-0.abc.zst.age", []byte("age"))
+	f.wantReplay(Latest, 40, nil)
+}

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"filippo.io/age"
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 
 	"github.com/edgereel/edgereel/internal/durable"
 )
@@ -33,15 +35,18 @@ func NewIdentity(path string) (recipient string, err error) {
 	return identity.Recipient().String(), nil
 }
 
-// ReadIdentities reads a file of age private keys. It ignores a byte order mark and
-// white space around each line.
+// ReadIdentities reads a file of age private keys, in UTF-8 or in UTF-16 with a byte order
+// mark. It ignores white space around each line.
 func ReadIdentities(path string) ([]age.Identity, error) {
 	text, err := os.ReadFile(path)
+	if err == nil {
+		text, _, err = transform.Bytes(unicode.BOMOverride(transform.Nop), text)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("read the backup key: %w", err)
 	}
 	var lines []string
-	for line := range strings.Lines(strings.TrimPrefix(string(text), "\uFEFF")) {
+	for line := range strings.Lines(string(text)) {
 		lines = append(lines, strings.TrimSpace(line))
 	}
 	identities, err := age.ParseIdentities(strings.NewReader(strings.Join(lines, "\n")))

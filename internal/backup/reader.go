@@ -64,6 +64,10 @@ func OpenAll(ctx context.Context, cfg ReaderConfig) (readers []*Reader, err erro
 		switch r, err := OpenSeries(ctx, s, cfg.Identities); {
 		case errors.Is(err, ErrWrongKey):
 			reason = err
+		case errors.Is(err, ErrMissingKey): // the first upload of a series may have been interrupted
+			if !errors.Is(reason, ErrWrongKey) {
+				reason = err
+			}
 		case err != nil:
 			return nil, err
 		case len(readers) > 0 && readers[0].Signer() != r.Signer():
