@@ -28,6 +28,9 @@ const (
 	snapshotRetryIntervals = 5
 )
 
+// stepSnapshot is the Head.Failing of a node that cannot upload a snapshot.
+const stepSnapshot = "snapshot"
+
 // background runs a group's slow work, one task at a time, so that it does not delay
 // the entries.
 type background struct {
@@ -125,7 +128,7 @@ func (t *task) run(ctx context.Context) {
 	t.failing, t.err = "", nil
 	t.note("retention", t.pruneErr)
 	t.note("history", historyErr)
-	t.note("snapshot", t.snapshotErr)
+	t.note(stepSnapshot, t.snapshotErr)
 }
 
 func (t *task) note(step string, err error) {

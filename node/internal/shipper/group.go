@@ -14,6 +14,10 @@ import (
 // logEvery limits how often a group logs failures.
 const logEvery = time.Minute
 
+// snapshotTakeoverIntervals is the number of intervals for which a node may fail to upload
+// a snapshot before another takes over.
+const snapshotTakeoverIntervals = 15
+
 // group backs up one Raft group. The run goroutine owns all fields except status.
 type group struct {
 	*Config
@@ -25,6 +29,10 @@ type group struct {
 	// head is the last head that was read or written, and changed is when it last changed.
 	head    backup.Head
 	changed time.Time
+	// snapshotsFailing is when the head's node began to report failed snapshots.
+	snapshotsFailing time.Time
+	// ownSnapshotMS identifies the snapshot in the last head that this node wrote.
+	ownSnapshotMS int64
 	// lastEntries names the manifest of the last entries that this node uploaded.
 	lastEntries string
 	// bundle is the key bundle that was found in the target as keys at keysChecked.
@@ -55,6 +63,10 @@ func (g *group) run(ctx context.Context) {
 		pause := g.Interval / 2
 		if err == nil && g.head.Node == g.Node {
 			pause, err = max(g.Interval-time.Since(began), g.Interval/4), g.background.done.err
+			g.ownSnapshotMS = snapshotMS(g.head)
+		} else if err == nil && g.ownSnapshotMS == snapshotMS(g.head) {
+			// Keep the alert pending while the upload moves between nodes that all fail.
+			err = g.background.done.snapshotErr
 		}
 		g.publish(err)
 		if !wait.For(ctx, pause) {
@@ -85,6 +97,9 @@ func (g *group) readHead(ctx context.Context) error {
 	}
 	if stored.Node != g.head.Node || stored.Position != g.head.Position {
 		g.changed = time.Now()
+	}
+	if stored.Node != g.head.Node || stored.Failing != g.head.Failing {
+		g.snapshotsFailing = time.Now()
 	}
 	g.head = stored
 	return nil
@@ -126,6 +141,9 @@ func (g *group) hasTurn() bool {
 	delay := 2*g.Interval + time.Duration(rank)*g.Interval/2
 	if g.head.Node == "" {
 		delay = time.Duration(rank) * g.Interval
+	}
+	if g.head.Failing == stepSnapshot && time.Since(g.snapshotsFailing) >= time.Duration(snapshotTakeoverIntervals+rank)*g.Interval {
+		return true
 	}
 	return time.Since(g.changed) >= delay
 }

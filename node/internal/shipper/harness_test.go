@@ -54,8 +54,8 @@ type voter struct {
 	service Service
 	stop    func()
 	// The faults of the replica and of writes to the target.
-	unfit, readOnly         atomic.Bool
-	putDelay, snapshotDelay atomic.Int64
+	unfit, readOnly, snapshotsFail atomic.Bool
+	putDelay, snapshotDelay        atomic.Int64
 }
 
 func newCluster(t *testing.T, retention time.Duration) *cluster {
@@ -225,6 +225,9 @@ func (v *voter) Snapshot(ctx context.Context, upload func(backup.Manifest, func(
 	at, err := v.Checkpoint(ctx)
 	if err != nil {
 		return err
+	}
+	if v.snapshotsFail.Load() {
+		return errors.New("request too large")
 	}
 	return upload(backup.Manifest{Position: at}, func(w io.Writer) error {
 		wait.For(ctx, time.Duration(v.snapshotDelay.Load()))

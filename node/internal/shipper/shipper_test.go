@@ -234,3 +234,31 @@ func TestReserving(t *testing.T) {
 		t.Errorf("a write into the reserve gives %v", err)
 	}
 }
+
+func TestFailingSnapshotsMoveToAnotherVoter(t *testing.T) {
+	withCluster(t, time.Hour, func(t *testing.T, c *cluster) {
+		c.voters["b"].snapshotsFail.Store(true)
+		requestedMS := time.Now().UnixMilli()
+		c.backUpNow()
+		c.playProtected(45)
+		c.wantUploader("c")
+		if st := c.status("a"); st.GetSnapshotMs() < requestedMS || st.GetLastError() != "" {
+			t.Errorf("status %v", st)
+		}
+	})
+}
+
+func TestFailingSnapshotsStayReported(t *testing.T) {
+	withCluster(t, time.Hour, func(t *testing.T, c *cluster) {
+		for _, v := range c.voters {
+			v.snapshotsFail.Store(true)
+		}
+		c.backUpNow()
+		c.play(12)
+		for range 40 {
+			if c.play(2); !strings.Contains(c.status("b").GetLastError(), "too large") {
+				t.Fatalf("status %v", c.status("b"))
+			}
+		}
+	})
+}
