@@ -2,6 +2,7 @@ package leader
 
 import (
 	"context"
+	"errors"
 
 	"google.golang.org/protobuf/proto"
 
@@ -102,13 +103,13 @@ func (s *Service) endSessions(ctx context.Context, call *Call, id wallet.ID, pla
 }
 
 // playerBlock returns the wallet's current block and who ordered it, or nil if there
-// is none.
+// is none. Without the journal record, it omits the person, reason and time.
 func (s *Service) playerBlock(ctx context.Context, v *wallet.View) (*edgereelv1.PlayerBlock, error) {
 	if v.Blocked == 0 {
 		return nil, nil //nolint:nilnil // most players are not blocked
 	}
 	line, err := s.line(ctx, v.Wallet, v.BlockedSeq)
-	if err != nil {
+	if refusal, ok := errors.AsType[*wallet.Refusal](err); err != nil && !isGap(err) && (!ok || refusal.Code != codeWrittenOff) {
 		return nil, err
 	}
 	return &edgereelv1.PlayerBlock{

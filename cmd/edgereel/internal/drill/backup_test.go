@@ -28,6 +28,7 @@ const (
 	boris = "player-boris" // has an open round
 	carla = "player-carla" // is blocked and unblocked twice after the wrong deposit
 	dario = "player-dario" // registers after it, and excludes himself
+	elena = "player-elena" // excluded herself several segments ago
 )
 
 // latePlayers is enough for every combination of a claim's and a wallet's shard.
@@ -83,6 +84,8 @@ func loseCluster(t *testing.T) lost {
 	for i := range 3 * segmentRecords {
 		c.deposit(l.wallets[anna], fmt.Sprint("bank-transfer-", i), 10)
 	}
+	l.wallets[elena] = c.open(elena, "eu")
+	c.block(elena)
 	c.deposit(l.wallets[boris], "bank-transfer", 1_000_000)
 	playerToken := must(c.IssuePlayerToken(t.Context(), &edgereelv1.IssuePlayerTokenRequest{Wallet: l.wallets[boris], Player: boris, TtlSeconds: 3600}))(t).GetToken()
 	session := must(c.client.Player(playerToken, l.wallets[boris]).Sit(t.Context(), game, "seed"))(t)
@@ -114,6 +117,15 @@ func loseCluster(t *testing.T) lost {
 		c.deposit(l.wallets["late-player-0"], fmt.Sprint("last-", i), 7)
 		l.await(t, "prod")
 	}
+	// On a slow machine, a second voter may upload another snapshot after `backup now`.
+	eventually(t, "entries after the newest snapshot", func() bool {
+		if len(must(l.reader(t, "prod").Chain(t.Context(), 1, backup.Latest))(t).Entries) >= 2 {
+			return true
+		}
+		must(c.SetGame(t.Context(), &edgereelv1.SetGameRequest{Game: game, Reason: "under review"}))(t)
+		l.await(t, "prod")
+		return false
+	})
 	c.stop()
 	check(t, os.RemoveAll(dir))
 	return l
