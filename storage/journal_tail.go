@@ -21,6 +21,11 @@ func (j *Journal) At(seq uint64) ([]SegmentRef, []byte, error) {
 // RefsAt returns the references of all segments that are sealed as of seq.
 func (j *Journal) RefsAt(seq uint64) ([]SegmentRef, error) {
 	count := j.shape.number(seq + 1)
+	if j.sealedCount() < count {
+		// Append makes a segment's last record visible just before it seals the segment.
+		j.turn <- struct{}{}
+		<-j.turn
+	}
 	refs, err := j.knownRefs(count)
 	if err != nil || uint64(len(refs)) == count {
 		return refs, err
