@@ -59,3 +59,14 @@ func (c *Cluster) repairJournals(m *member) error {
 	}
 	return nil
 }
+
+// awaitHistory waits while a journal is fetching old segments. It gives up if the journal
+// makes no progress for recoveryLimit, and the caller then finds the gap.
+func awaitHistory(journal *storage.Journal) {
+	missing, progressed := journal.Unavailable().Count(), time.Now()
+	for missing > 0 && time.Since(progressed) < recoveryLimit && pause(pollInterval, nil) {
+		if left := journal.Unavailable().Count(); left < missing {
+			missing, progressed = left, time.Now()
+		}
+	}
+}

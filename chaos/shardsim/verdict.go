@@ -71,6 +71,7 @@ func (r *Result) judgeShard(c *Cluster, shard uint32, ledger *check.Ledger) {
 		if i == 0 {
 			j.ledger = ledger
 		}
+		awaitHistory(l.journals[shard])
 		if err := l.journals[shard].Scan(1, 1<<62, j.read); err != nil {
 			r.violation("journal of shard %d at %s: %v", shard, m.name, err)
 		}
