@@ -63,10 +63,30 @@ func (w *Writer) PutKeys(ctx context.Context, k Keys, nowMS int64) (Manifest, er
 		Kind: KindKeys, Position: Position{Seq: k.TrustSeq, ToMS: nowMS}, Digest: hex.EncodeToString(sum[:16]),
 		KeyIDs: k.KeyIDs, Groups: k.Groups(), Recipients: w.cfg.Recipients, Shards: k.Shards,
 	}
-	return w.Ensure(ctx, m, func(out io.Writer) error {
+	write := func(out io.Writer) error {
 		_, err := out.Write(text)
 		return err
-	})
+	}
+	stored, err := w.Ensure(ctx, m, write)
+	if err != nil {
+		return stored, err
+	}
+	// Ensure compares only sizes. Every restore needs the bundle, so check its content too.
+	if intact, err := w.isIntact(ctx, stored.Object); intact || err != nil {
+		return stored, err
+	}
+	return w.Put(ctx, m, write)
+}
+
+func (w *Writer) isIntact(ctx context.Context, o Object) (bool, error) {
+	body, err := w.Store.Get(ctx, o.Name)
+	if err != nil {
+		return false, err
+	}
+	defer body.Close()
+	digest := sha256.New()
+	_, err = io.Copy(digest, body)
+	return hex.EncodeToString(digest.Sum(nil)) == o.SHA256, err
 }
 
 // NewestKeys returns the manifest of the key bundle with the newest trust record. If
