@@ -284,7 +284,7 @@ func TestCheck_MaximumThatNobodySaw(t *testing.T) {
 
 // Games that are right and not like others.
 func TestCheck_UnusualGames(t *testing.T) {
-	tier.CI(t)
+	tier.Long(t)
 	hits := func(rtp, hit string, maxWinX int64) func(*tiny.Game) {
 		return func(g *tiny.Game) { declares(rtp, maxWinX)(g); g.Manifest.Modes[0].HitFrequency = hit }
 	}

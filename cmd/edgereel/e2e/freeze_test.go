@@ -64,7 +64,7 @@ func TestRegionFreeze(t *testing.T) {
 // lease is over. This one's are stretched, so that it goes on believing until
 // it hears of the newer term.
 func TestThawedLeaderSaysNothingOld(t *testing.T) {
-	tier.CI(t)
+	tier.Long(t)
 	t.Parallel()
 	thawLeader(t, 1)
 }

@@ -16,7 +16,7 @@ import (
 // command line's own errors, which need no cluster, are in the scripts of the
 // program's package.
 func TestBadInput(t *testing.T) {
-	tier.CI(t)
+	tier.Long(t)
 	t.Parallel()
 	c := startCluster(t, t.TempDir())
 	before := c.wallets()
