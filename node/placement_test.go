@@ -137,8 +137,8 @@ func TestPlacement_FailedFirstStart(t *testing.T) {
 	must(t, n.Close())
 }
 
-// A new edge has an empty folder and believes its file. Whatever that says, a player gets
-// his own wallet or a refusal, because the shards' leaders know which slots are theirs.
+// Players get their own wallets through a misconfigured edge, because a voter does the
+// lookup (PROTOCOL 34).
 func TestPlacement_EdgeThatDiffers(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
@@ -151,30 +151,21 @@ func TestPlacement_EdgeThatDiffers(t *testing.T) {
 		"fewer-shards": func(cfg *config.Config) { cfg.Shards = cfg.Shards[:2] },
 		"another-key":  func(cfg *config.Config) { cfg.Keys.Directory = otherDirectory(t) },
 	} {
-		edge, refusals := c.startEdge(t, name, spoil), 0
+		edge := c.startEdge(t, name, spoil)
 		ops := edgereelv1connect.NewOperatorServiceClient(c.client(edge, c.operator))
 		for _, p := range players {
 			got := eventually(t, "an answer", func(ctx context.Context) (*edgereelv1.OpenWalletResponse, error) {
-				res, err := ops.OpenWallet(ctx, &edgereelv1.OpenWalletRequest{Player: p.name, Currency: "EUR", HomeRegion: "eu-west"})
-				if err != nil && api.DetailOf(err).GetCode() == "not_here" {
-					return nil, nil
-				}
-				return res, err
+				return ops.OpenWallet(ctx, &edgereelv1.OpenWalletRequest{Player: p.name, Currency: "EUR", HomeRegion: "eu-west"})
 			}).GetWallet()
-			if got == nil {
-				refusals++
-			} else if got.GetWallet() != p.wallet || got.GetBalanceMinor() != 1000 {
+			if got.GetWallet() != p.wallet || got.GetBalanceMinor() != 1000 {
 				t.Errorf("with %s, %s gets %v in place of wallet %s", name, p.name, got, p.wallet)
 			}
-		}
-		if refusals == 0 {
-			t.Errorf("with %s, no call went to a wrong shard", name)
 		}
 	}
 }
 
-// An edge that lacks a shard would leave that shard out of a block, and would seek wallets
-// in the wrong ones. So the leaders take no call from it.
+// An edge that lacks a shard would look for wallets in the wrong shards, so leaders reject
+// the calls that it routes. A voter carries out a block, which therefore reaches every shard.
 func TestPlacement_EdgeThatLacksAShard(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
@@ -201,12 +192,11 @@ func TestPlacement_EdgeThatLacksAShard(t *testing.T) {
 		if d := api.DetailOf(err); d.GetCode() != "not_here" || d.GetEffect() != edgereelv1.Effect_EFFECT_NOT_APPLIED_RETRYABLE {
 			t.Errorf("the repeat of a deposit in %s is told %v (%v)", region, err, d)
 		}
-		err = answer(func(ctx context.Context) error {
-			_, err := wrong.BlockPlayer(ctx, &edgereelv1.BlockPlayerRequest{Player: p.name, Key: "case-" + p.name, Person: "ann", Reason: "asked for a break"})
-			return err
-		})
-		if err == nil || !strings.Contains(err.Error(), "differ in the shards") {
-			t.Errorf("a block in %s is told %v", region, err)
+		blocked := eventually(t, "a block", func(ctx context.Context) (*edgereelv1.BlockPlayerResponse, error) {
+			return wrong.BlockPlayer(ctx, &edgereelv1.BlockPlayerRequest{Player: p.name, Key: "case-" + p.name, Person: "ann", Reason: "asked for a break"})
+		}).GetWallets()
+		if len(blocked) != 1 || blocked[0].GetWallet().GetWallet() != p.wallet || blocked[0].GetBlock() == nil {
+			t.Errorf("a block in %s reached %v", region, blocked)
 		}
 	}
 }

@@ -207,8 +207,6 @@ func badStarts() map[string]badStart {
 			says:  []string{"node.db"}, kind: is(storage.ErrMissing),
 		},
 		"node file overwritten": {spoil: damaged("node.db", func(b []byte) []byte { clear(b[:8192]); return b }), says: []string{"node.db"}, kind: isDamage},
-		"journal damaged":       {spoil: damaged(".seg", flip(func(b []byte) int { return len(b) / 2 })), says: []string{".seg", "damaged", "offset"}, kind: isDamage},
-		"journal cut":           {spoil: damaged(".seg", func(b []byte) []byte { return b[:len(b)/2] }), says: []string{".seg", "missing"}, kind: isDamage},
 		"no certificate": {
 			spoil: func(_ *testing.T, _ *loner, cfg *config.Config) { cfg.Identity.Cert += ".gone" },
 			says:  []string{"node.pem.gone", "missing", "issue"},
@@ -327,6 +325,32 @@ func TestStart_Refuses(t *testing.T) {
 		})
 	}
 	t.Run("a torn tail is cut off and told", func(t *testing.T) { l.testTornTail(t) })
+	t.Run("a corrupt journal is rebuilt", func(t *testing.T) { l.testRebuild(t, flip(func(b []byte) int { return len(b) / 2 })) })
+	t.Run("a truncated journal is rebuilt", func(t *testing.T) { l.testRebuild(t, func(b []byte) []byte { return b[:len(b)/2] }) })
+}
+
+// testRebuild checks that even a sole voter restores its journal from the Raft log, byte for byte.
+func (l *loner) testRebuild(t *testing.T, damage func([]byte) []byte) {
+	cfg := l.cfg
+	cfg.Data = filepath.Join(t.TempDir(), "data")
+	must(t, os.CopyFS(cfg.Data, os.DirFS(l.cfg.Data)))
+	segment := find(t, cfg.Data, ".seg")
+	intact, err := os.ReadFile(segment)
+	must(t, err)
+	rewrite(t, segment, damage)
+	n, log, err := l.start(t, cfg)
+	must(t, err)
+	eventually(t, "the journal is rebuilt", func(context.Context) (any, error) {
+		rebuilt, err := os.ReadFile(segment)
+		if err == nil && !bytes.HasPrefix(rebuilt, intact) {
+			err = errors.New("it differs from the original")
+		}
+		return nil, err
+	})
+	must(t, n.Close())
+	if !strings.Contains(log.String(), filepath.Base(segment)) {
+		t.Errorf("the log does not name the damaged segment:\n%s", log)
+	}
 }
 
 // testTornTail appends half a frame, as a crash in the middle of a write does.

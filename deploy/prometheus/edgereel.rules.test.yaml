@@ -364,6 +364,7 @@ tests:
       - {series: 'edgereel_journal_missing_operations{cluster="prod", node="a", shard="3"}', values: '4096x60'}
       - {series: 'edgereel_journal_lost_operations{cluster="prod", node="a", shard="3"}', values: '0x60'}
     promql_expr_test:
+      - {eval_time: 4m, expr: 'ALERTS{alertname=~"EdgereelHistory.*", alertstate="firing"}'}
       - eval_time: 40m
         expr: 'ALERTS{alertname=~"EdgereelHistory.*"}'
         exp_samples:

@@ -102,6 +102,9 @@ func (c *cluster) secrets() map[string]string {
 		}
 		content, err := os.ReadFile(path)
 		for _, text := range secretText.FindAllString(string(content), -1) {
+			if strings.HasPrefix(text, "age1") {
+				continue // the public key, in a comment of the backup's key file
+			}
 			all[text] = name
 			if raw, err := base64.StdEncoding.DecodeString(text); err == nil {
 				all[string(raw)], all[hex.EncodeToString(raw)], all[base64.RawURLEncoding.EncodeToString(raw)] = name, name, name
