@@ -52,7 +52,7 @@ func (j *Job) CheckOmitted(ctx context.Context) (listed, sampled int, _ error) {
 		if err != nil {
 			return 0, 0, err
 		}
-		rand.Shuffle(len(firsts), func(a, b int) { firsts[a], firsts[b] = firsts[b], firsts[a] })
+		rand.Shuffle(len(firsts), func(a, b int) { firsts[a], firsts[b] = firsts[b], firsts[a] }) //nolint:gosec // the sample need not be unpredictable
 		count := min(len(firsts), sampledSegments)
 		err = parallel(ctx, count, func(ctx context.Context, i int) error {
 			_, err := j.readSegment(ctx, shard, firsts[i])
