@@ -12,8 +12,10 @@ import (
 	"github.com/edgereel/edgereel/chaos/history"
 	"github.com/edgereel/edgereel/chaos/load"
 	"github.com/edgereel/edgereel/chaos/trio"
+	"github.com/edgereel/edgereel/client"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/cputime"
 	"github.com/edgereel/edgereel/cmd/edgereel/internal/dev"
+	"github.com/edgereel/edgereel/internal/wait"
 	"github.com/edgereel/edgereel/node/config"
 )
 
@@ -136,7 +138,28 @@ func (o *overloadRun) openWallets(ctx context.Context) error {
 		return err
 	}
 	o.second, err = o.openCrowd(ctx, issued.GetToken(), secondPlayers)
-	return err
+	if err != nil {
+		return err
+	}
+	return awaitHomeLeader(ctx, admin, p.file.Nodes[0].Region)
+}
+
+// awaitHomeLeader waits until a node leads the shard of its region. Until then it forwards
+// every call, and the extra round trip would halve the measured peak.
+func awaitHomeLeader(ctx context.Context, node *client.NodeCaller, region string) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
+	defer cancel()
+	for {
+		status, err := node.Status(ctx)
+		for _, shard := range status.GetShards() {
+			if shard.GetHomeRegion() == region && shard.GetLeader() == node.Name() {
+				return nil
+			}
+		}
+		if !wait.For(ctx, 100*time.Millisecond) {
+			return fmt.Errorf("wait for %s to lead its shard: %w", node.Name(), errors.Join(err, ctx.Err()))
+		}
+	}
 }
 
 // measure runs one protocol's three phases and fills in r.
