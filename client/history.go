@@ -10,7 +10,7 @@ import (
 // writeOffCall leaves the voters time to search their archives.
 const writeOffCall = 30 * time.Second
 
-// WriteOff declares that journal segments are lost for good. It requires the admin role.
+// WriteOff declares that journal segments are permanently lost. It requires the admin role.
 func (n *NodeCaller) WriteOff(ctx context.Context, request *edgereelv1.WriteOffRequest) (*edgereelv1.WriteOffResponse, error) {
 	op := oneAttempt("write_off")
 	op.timeout = writeOffCall

@@ -2,7 +2,7 @@ package keystore
 
 import "github.com/edgereel/edgereel/storage"
 
-// WriteOff records that journal segments are lost for good. See [storage.WriteOff].
+// WriteOff records that journal segments are permanently lost. See [storage.WriteOff].
 type WriteOff struct {
 	Shard   uint32 `json:"shard"`
 	FromSeq uint64 `json:"from_seq"`

@@ -40,7 +40,7 @@ var (
 
 // HistoryServiceClient is a client for the edgereel.v1.HistoryService service.
 type HistoryServiceClient interface {
-	// WriteOff declares that journal segments are lost for good. It is refused unless every
+	// WriteOff declares that journal segments are permanently lost. It is refused unless every
 	// voter of the shard confirms that neither its disk nor its archive has them. It deletes
 	// nothing, and is safe to retry.
 	WriteOff(context.Context, *v1.WriteOffRequest) (*v1.WriteOffResponse, error)
@@ -54,7 +54,7 @@ func NewHistoryServiceClient(client *connect.Client) HistoryServiceClient {
 
 // HistoryServiceHandler is an implementation of the edgereel.v1.HistoryService service.
 type HistoryServiceHandler interface {
-	// WriteOff declares that journal segments are lost for good. It is refused unless every
+	// WriteOff declares that journal segments are permanently lost. It is refused unless every
 	// voter of the shard confirms that neither its disk nor its archive has them. It deletes
 	// nothing, and is safe to retry.
 	WriteOff(context.Context, *v1.WriteOffRequest) (*v1.WriteOffResponse, error)

@@ -23,7 +23,7 @@ type ledgerGroup struct {
 	Verify ledgerVerify `cmd:"" help:"Verify the ledger on every node."`
 	Round  ledgerRound  `cmd:"" help:"Export one round from the journal, for replay."`
 
-	WriteOff ledgerWriteOff `cmd:"" help:"Declare journal segments lost for good."`
+	WriteOff ledgerWriteOff `cmd:"" help:"Declare journal segments permanently lost."`
 }
 
 type ledgerVerify struct {

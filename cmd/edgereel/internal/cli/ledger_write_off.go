@@ -27,7 +27,7 @@ type writeOffReport struct {
 
 // Help is shown by --help.
 func (*ledgerWriteOff) Help() string {
-	return `Declares that old journal segments are lost for good, so that nodes stop fetching
+	return `Declares that old journal segments are permanently lost, so that nodes stop fetching
 them and their alerts clear. edgereel doctor lists the lost ranges. Balances do not
 change, nothing is deleted, and a copy that turns up later can still be put back.
 
