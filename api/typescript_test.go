@@ -24,8 +24,9 @@ var scalars = map[protoreflect.Kind]string{
 	protoreflect.EnumKind: "number", protoreflect.Uint32Kind: "number", protoreflect.Int64Kind: "bigint", protoreflect.Uint64Kind: "bigint",
 }
 
-// optional are the fields of messages that an answer may lack.
-var optional = map[protoreflect.FullName]bool{"edgereel.v1.Session.open_round": true}
+// requiredMessages are the message types that nodes of every version send. The client
+// rejects a response without them. A field of any other message type is optional.
+var requiredMessages = map[protoreflect.Name]bool{"Wallet": true, "Session": true, "Position": true, "ErrorDetail": true}
 
 // add writes a message and those in it, and gives its name.
 func (ts *typeScript) add(m protoreflect.MessageDescriptor) string {
@@ -40,13 +41,13 @@ func (ts *typeScript) add(m protoreflect.MessageDescriptor) string {
 		if f.Message() != nil {
 			kind = ts.add(f.Message())
 		}
-		if kind == "" || f.IsMap() || f.IsPacked() || int(f.Number()) != i+1 {
+		if kind == "" || f.IsMap() || int(f.Number()) != i+1 {
 			ts.t.Fatalf("the TypeScript client cannot read %s", f.FullName())
 		}
 		if f.IsList() {
 			kind += "[]"
 		}
-		if optional[f.FullName()] {
+		if f.Message() != nil && !f.IsList() && !requiredMessages[f.Message().Name()] {
 			mark = "?"
 		}
 		types += fmt.Sprintf("  readonly %s%s: %s;\n", f.JSONName(), mark, kind)

@@ -56,10 +56,19 @@ export function parse(type: string, bytes: Uint8Array): Record<string, unknown> 
     const raw = wire === 0 ? from.varint() : from.take(wire === 2 ? Number(from.varint()) : wire === 1 ? 8 : 4);
     const [name, kind] = known[(tag >> 3) - 1] ?? [];
     if (!name || !kind) continue;
-    const value = convert(kind.replace(/\W/g, ""), raw);
-    found[name] = kind.endsWith("[]") ? [...((found[name] ?? []) as unknown[]), value] : value;
+    const element = kind.replace(/\W/g, "");
+    const values = unpack(element, raw).map((value) => convert(element, value));
+    found[name] = kind.endsWith("[]") ? [...((found[name] ?? []) as unknown[]), ...values] : values[0];
   }
   return found;
+}
+
+/** Splits a packed list of numbers. Any other field holds one value. */
+function unpack(kind: string, raw: bigint | Uint8Array): (bigint | Uint8Array)[] {
+  if (typeof raw === "bigint" || !["bigint", "number", "boolean"].includes(kind)) return [raw];
+  const values = [];
+  for (const from = new Reader(raw); from.rest.length > 0; ) values.push(from.varint());
+  return values;
 }
 
 function convert(kind: string, raw: bigint | Uint8Array): unknown {
