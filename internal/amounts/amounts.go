@@ -1,0 +1,55 @@
+// Package amounts derives the money that a journal record moved. Statements and the change
+// feed both use it, so that their totals agree.
+package amounts
+
+import "github.com/edgereel/edgereel/wallet"
+
+// Amounts is the money of one operation, from the player's side. The wallet's balance less
+// its debt changes by PaymentMinor - StakeMinor + PaidMinor. The only exception is a reversal
+// before ledger version 5, whose shortfall was not kept as a debt.
+type Amounts struct {
+	// PaymentMinor is the full amount of a deposit, withdrawal, reversal or chargeback. It
+	// is negative if money left the wallet.
+	PaymentMinor int64
+	// StakeMinor is what the player paid for a round. It is negative for a refund.
+	StakeMinor int64
+	// PaidMinor is a round's whole win. It is set only by the operation that ends the round.
+	PaidMinor int64
+	// StepWinMinor is the win of one step, which a refund may still void.
+	StepWinMinor int64
+
+	// GrantID is the grant of free rounds that the operation belongs to, if any.
+	GrantID string
+	// FreeStakeMinor is what the promotion account paid for a round. It is negative for a refund.
+	FreeStakeMinor int64
+	// CappedMinor is what a round won beyond its grant's maximum win. It is set together with
+	// PaidMinor, and is not part of it.
+	CappedMinor int64
+
+	OpensRound, EndsRound bool
+	// Refunded is true if the round ended with its stake returned and its wins voided.
+	Refunded bool
+}
+
+// Of returns the amounts of an applied operation of any ledger version.
+func Of(op wallet.Op, res *wallet.Result) Amounts {
+	var a Amounts
+	switch o := op.(type) {
+	case *wallet.Deposit, *wallet.Withdraw, *wallet.Reverse:
+		a.PaymentMinor = res.WinMinor - res.CostMinor - res.ShortfallMinor
+	case *wallet.Play:
+		a.StakeMinor, a.StepWinMinor = res.CostMinor, res.WinMinor
+		a.OpensRound, a.EndsRound = o.StakeMinor != 0, !res.RoundOpen
+		if a.EndsRound {
+			a.PaidMinor = res.RoundWinMinor
+		}
+	case *wallet.Resolve:
+		a.EndsRound, a.Refunded = res.Resolved, res.Resolved && o.Resolution == wallet.Refund
+		if a.Refunded {
+			a.StakeMinor = -res.WinMinor
+		} else {
+			a.PaidMinor = res.WinMinor
+		}
+	}
+	return a
+}
