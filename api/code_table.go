@@ -82,6 +82,13 @@ var codes = []Code{
 	{"already_reversed", notApplied, connect.CodeFailedPrecondition, final, "No action is needed: the transaction has already been reversed."},
 	{"reversal_of_reversal", notApplied, connect.CodeFailedPrecondition, final, "Make a new deposit or withdrawal instead."},
 	{"wallet_mismatch", notApplied, connect.CodeFailedPrecondition, final, "Specify the wallet that the transaction belongs to."},
+	{"unknown_deposit", notApplied, connect.CodeNotFound, plain, "Check the deposit's transaction id, or send the chargeback without one."},
+	{"charged_back", notApplied, connect.CodeFailedPrecondition, final, "Use Chargeback to take back more of this deposit."},
+
+	// Free rounds.
+	{"no_free_rounds", notApplied, connect.CodeFailedPrecondition, plain, "Call GetWallet to see which free rounds can be played."},
+	{"unknown_grant", notApplied, connect.CodeNotFound, plain, "List the wallet's grants with ListFreeRounds."},
+	{"too_many_grants", notApplied, connect.CodeFailedPrecondition, plain, "Cancel one of the wallet's grants, or wait until one ends."},
 
 	// Sessions and rounds.
 	{"unknown_game", notApplied, connect.CodeNotFound, plain, "List the games with ListGames."},

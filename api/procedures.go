@@ -71,6 +71,7 @@ var procedures = []Procedure{
 	{edgereelv1connect.OperatorServiceDepositProcedure, operators, Keyed, 17},
 	{edgereelv1connect.OperatorServiceWithdrawProcedure, operators, Keyed, 18},
 	{edgereelv1connect.OperatorServiceReverseProcedure, operators, Keyed, 19},
+	{edgereelv1connect.OperatorServiceChargebackProcedure, operators, Keyed, 0},
 	{edgereelv1connect.OperatorServiceIssuePlayerTokenProcedure, operators, Reads, 0},
 	{edgereelv1connect.OperatorServiceLookUpTransactionProcedure, operators, Reads, 0},
 	{edgereelv1connect.OperatorServiceGetStatementProcedure, operators, Reads, 0},
@@ -85,6 +86,10 @@ var procedures = []Procedure{
 
 	{edgereelv1connect.AccessServiceGetAccessProcedure, managers, Reads, 0},
 	{edgereelv1connect.AccessServiceUpdateAccessProcedure, managers, Changes, 0},
+
+	{edgereelv1connect.PromotionServiceGrantFreeRoundsProcedure, operators, Keyed, 0},
+	{edgereelv1connect.PromotionServiceListFreeRoundsProcedure, operators, Reads, 0},
+	{edgereelv1connect.PromotionServiceCancelFreeRoundsProcedure, operators, Keyed, 0},
 
 	{edgereelv1connect.AuditServiceGetShardsProcedure, auditors, Reads, 0},
 	{edgereelv1connect.AuditServiceHashAtProcedure, overseers, Reads, 0},

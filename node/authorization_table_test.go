@@ -18,6 +18,7 @@ var permissions = map[string]struct{ allowed, request string }{
 	"OperatorService/Deposit":           {owningOperator, `"wallet":"$wallet","transaction_id":"d","amount_minor":1,"currency":"EUR"`},
 	"OperatorService/Withdraw":          {owningOperator, `"wallet":"$wallet","transaction_id":"w","amount_minor":1,"currency":"EUR"`},
 	"OperatorService/Reverse":           {owningOperator, `"wallet":"$wallet","transaction_id":"r","original_transaction_id":"d","reason":"r"`},
+	"OperatorService/Chargeback":        {owningOperator, `"wallet":"$wallet","transaction_id":"c","amount_minor":1,"currency":"EUR"`},
 	"OperatorService/IssuePlayerToken":  {owningOperator, `"wallet":"$wallet","player":"ann","ttl_seconds":60`},
 	"OperatorService/LookUpTransaction": {owningOperator, `"wallet":"$wallet","transaction_id":"d"`},
 	"OperatorService/GetStatement":      {owningOperator, `"wallet":"$wallet"`},
@@ -32,6 +33,10 @@ var permissions = map[string]struct{ allowed, request string }{
 
 	"AccessService/GetAccess":    {"admin " + owningOperator, `"operator":"acme"`},
 	"AccessService/UpdateAccess": {"admin " + owningOperator, `"operator":"acme","networks":["none"]`},
+
+	"PromotionService/GrantFreeRounds":  {owningOperator, `"wallet":"$wallet","grant_id":"g"`},
+	"PromotionService/ListFreeRounds":   {owningOperator, `"wallet":"$wallet"`},
+	"PromotionService/CancelFreeRounds": {owningOperator, `"wallet":"$wallet","grant_id":"g"`},
 
 	"AuditService/GetShards":   {"auditor limited-auditor", ``},
 	"AuditService/HashAt":      {"auditor limited-auditor admin", `"shard":1`},

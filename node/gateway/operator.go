@@ -113,6 +113,11 @@ func (o *operators) Reverse(ctx context.Context, req *edgereelv1.ReverseRequest)
 	return res, o.route(ctx, req, res)
 }
 
+func (o *operators) Chargeback(ctx context.Context, req *edgereelv1.ChargebackRequest) (*edgereelv1.CashResponse, error) {
+	res := &edgereelv1.CashResponse{}
+	return res, o.route(ctx, req, res)
+}
+
 // IssuePlayerToken signs a token for a wallet of the calling operator.
 func (o *operators) IssuePlayerToken(ctx context.Context, req *edgereelv1.IssuePlayerTokenRequest) (*edgereelv1.IssuePlayerTokenResponse, error) {
 	issuer := o.cfg.Keys.Issuer()

@@ -277,14 +277,16 @@ type Wallet struct {
 	HeldMinor int64      `protobuf:"varint,5,opt,name=held_minor,json=heldMinor,proto3" json:"held_minor,omitempty"`
 	WalletSeq uint64     `protobuf:"varint,6,opt,name=wallet_seq,json=walletSeq,proto3" json:"wallet_seq,omitempty"`
 	Sessions  []*Session `protobuf:"bytes,7,rep,name=sessions,proto3" json:"sessions,omitempty"`
-	// The amount that reversals could not recover because it had been spent. Credits repay
+	// The amount that reversals and chargebacks could not recover. Credits repay
 	// the debt first, so the balance is 0 while there is a debt.
 	DebtMinor int64 `protobuf:"varint,8,opt,name=debt_minor,json=debtMinor,proto3" json:"debt_minor,omitempty"`
 	// SHA-256 commitment to the server seed of the next session. Empty if that seed has
 	// not been generated yet.
 	NextCommitment string `protobuf:"bytes,9,opt,name=next_commitment,json=nextCommitment,proto3" json:"next_commitment,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The grants of free rounds that can be played now, oldest first.
+	FreeRounds    []*FreeRounds `protobuf:"bytes,10,rep,name=free_rounds,json=freeRounds,proto3" json:"free_rounds,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Wallet) Reset() {
@@ -378,6 +380,13 @@ func (x *Wallet) GetNextCommitment() string {
 		return x.NextCommitment
 	}
 	return ""
+}
+
+func (x *Wallet) GetFreeRounds() []*FreeRounds {
+	if x != nil {
+		return x.FreeRounds
+	}
+	return nil
 }
 
 // Session is a series of rounds of one game that use one committed seed.
@@ -495,8 +504,10 @@ type Round struct {
 	StakeMinor    int64                  `protobuf:"varint,4,opt,name=stake_minor,json=stakeMinor,proto3" json:"stake_minor,omitempty"`
 	WinSoFarMinor int64                  `protobuf:"varint,5,opt,name=win_so_far_minor,json=winSoFarMinor,proto3" json:"win_so_far_minor,omitempty"`
 	// Bit mask of the actions the module allows next.
-	NextActions   uint32 `protobuf:"varint,6,opt,name=next_actions,json=nextActions,proto3" json:"next_actions,omitempty"`
-	Frozen        bool   `protobuf:"varint,7,opt,name=frozen,proto3" json:"frozen,omitempty"`
+	NextActions uint32 `protobuf:"varint,6,opt,name=next_actions,json=nextActions,proto3" json:"next_actions,omitempty"`
+	Frozen      bool   `protobuf:"varint,7,opt,name=frozen,proto3" json:"frozen,omitempty"`
+	// The grant that paid the stake, if this is a free round.
+	GrantId       string `protobuf:"bytes,8,opt,name=grant_id,json=grantId,proto3" json:"grant_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -580,6 +591,135 @@ func (x *Round) GetFrozen() bool {
 	return false
 }
 
+func (x *Round) GetGrantId() string {
+	if x != nil {
+		return x.GrantId
+	}
+	return ""
+}
+
+// FreeRounds is a grant of rounds whose stake the operator pays.
+type FreeRounds struct {
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	GrantId    string                 `protobuf:"bytes,1,opt,name=grant_id,json=grantId,proto3" json:"grant_id,omitempty"`
+	Games      []string               `protobuf:"bytes,2,rep,name=games,proto3" json:"games,omitempty"`
+	StakeMinor int64                  `protobuf:"varint,3,opt,name=stake_minor,json=stakeMinor,proto3" json:"stake_minor,omitempty"`
+	// The number of rounds granted.
+	Rounds uint32 `protobuf:"varint,4,opt,name=rounds,proto3" json:"rounds,omitempty"`
+	// The number of rounds that can still be played. It is 0 unless the grant is active.
+	RoundsLeft  uint32 `protobuf:"varint,5,opt,name=rounds_left,json=roundsLeft,proto3" json:"rounds_left,omitempty"`
+	ExpiresAtMs int64  `protobuf:"varint,6,opt,name=expires_at_ms,json=expiresAtMs,proto3" json:"expires_at_ms,omitempty"`
+	// The most that all the rounds together pay. 0 means no limit.
+	MaxWinMinor int64 `protobuf:"varint,7,opt,name=max_win_minor,json=maxWinMinor,proto3" json:"max_win_minor,omitempty"`
+	// What the rounds have won, including open ones.
+	WonMinor int64 `protobuf:"varint,8,opt,name=won_minor,json=wonMinor,proto3" json:"won_minor,omitempty"`
+	// "active", "used", "max_win", "cancelled" or "expired".
+	State         string `protobuf:"bytes,9,opt,name=state,proto3" json:"state,omitempty"`
+	RoundsPlayed  uint32 `protobuf:"varint,10,opt,name=rounds_played,json=roundsPlayed,proto3" json:"rounds_played,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FreeRounds) Reset() {
+	*x = FreeRounds{}
+	mi := &file_edgereel_v1_common_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FreeRounds) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FreeRounds) ProtoMessage() {}
+
+func (x *FreeRounds) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_common_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FreeRounds.ProtoReflect.Descriptor instead.
+func (*FreeRounds) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_common_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *FreeRounds) GetGrantId() string {
+	if x != nil {
+		return x.GrantId
+	}
+	return ""
+}
+
+func (x *FreeRounds) GetGames() []string {
+	if x != nil {
+		return x.Games
+	}
+	return nil
+}
+
+func (x *FreeRounds) GetStakeMinor() int64 {
+	if x != nil {
+		return x.StakeMinor
+	}
+	return 0
+}
+
+func (x *FreeRounds) GetRounds() uint32 {
+	if x != nil {
+		return x.Rounds
+	}
+	return 0
+}
+
+func (x *FreeRounds) GetRoundsLeft() uint32 {
+	if x != nil {
+		return x.RoundsLeft
+	}
+	return 0
+}
+
+func (x *FreeRounds) GetExpiresAtMs() int64 {
+	if x != nil {
+		return x.ExpiresAtMs
+	}
+	return 0
+}
+
+func (x *FreeRounds) GetMaxWinMinor() int64 {
+	if x != nil {
+		return x.MaxWinMinor
+	}
+	return 0
+}
+
+func (x *FreeRounds) GetWonMinor() int64 {
+	if x != nil {
+		return x.WonMinor
+	}
+	return 0
+}
+
+func (x *FreeRounds) GetState() string {
+	if x != nil {
+		return x.State
+	}
+	return ""
+}
+
+func (x *FreeRounds) GetRoundsPlayed() uint32 {
+	if x != nil {
+		return x.RoundsPlayed
+	}
+	return 0
+}
+
 var File_edgereel_v1_common_proto protoreflect.FileDescriptor
 
 const file_edgereel_v1_common_proto_rawDesc = "" +
@@ -600,7 +740,7 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"wallet_seq\x18\x05 \x01(\x04R\twalletSeq\x12\"\n" +
 	"\rshard_time_ms\x18\x06 \x01(\x03R\vshardTimeMs\x12!\n" +
 	"\freceipt_salt\x18\a \x01(\tR\vreceiptSalt\x12\x12\n" +
-	"\x04node\x18\b \x01(\tR\x04node\"\xb5\x02\n" +
+	"\x04node\x18\b \x01(\tR\x04node\"\xef\x02\n" +
 	"\x06Wallet\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x1a\n" +
 	"\bcurrency\x18\x02 \x01(\tR\bcurrency\x12\x1a\n" +
@@ -613,7 +753,10 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\bsessions\x18\a \x03(\v2\x14.edgereel.v1.SessionR\bsessions\x12\x1d\n" +
 	"\n" +
 	"debt_minor\x18\b \x01(\x03R\tdebtMinor\x12'\n" +
-	"\x0fnext_commitment\x18\t \x01(\tR\x0enextCommitment\"\xf8\x01\n" +
+	"\x0fnext_commitment\x18\t \x01(\tR\x0enextCommitment\x128\n" +
+	"\vfree_rounds\x18\n" +
+	" \x03(\v2\x17.edgereel.v1.FreeRoundsR\n" +
+	"freeRounds\"\xf8\x01\n" +
 	"\aSession\x12\x18\n" +
 	"\asession\x18\x01 \x01(\tR\asession\x12\x12\n" +
 	"\x04game\x18\x02 \x01(\tR\x04game\x12\x1e\n" +
@@ -626,7 +769,7 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"\x06rounds\x18\x06 \x01(\x04R\x06rounds\x121\n" +
 	"\n" +
 	"open_round\x18\a \x01(\v2\x12.edgereel.v1.RoundR\topenRound\x12\x16\n" +
-	"\x06closed\x18\b \x01(\bR\x06closed\"\xdb\x01\n" +
+	"\x06closed\x18\b \x01(\bR\x06closed\"\xf6\x01\n" +
 	"\x05Round\x12\x14\n" +
 	"\x05round\x18\x01 \x01(\tR\x05round\x12#\n" +
 	"\rmodule_digest\x18\x02 \x01(\tR\fmoduleDigest\x12\x12\n" +
@@ -635,7 +778,23 @@ const file_edgereel_v1_common_proto_rawDesc = "" +
 	"stakeMinor\x12'\n" +
 	"\x10win_so_far_minor\x18\x05 \x01(\x03R\rwinSoFarMinor\x12!\n" +
 	"\fnext_actions\x18\x06 \x01(\rR\vnextActions\x12\x16\n" +
-	"\x06frozen\x18\a \x01(\bR\x06frozen*n\n" +
+	"\x06frozen\x18\a \x01(\bR\x06frozen\x12\x19\n" +
+	"\bgrant_id\x18\b \x01(\tR\agrantId\"\xb7\x02\n" +
+	"\n" +
+	"FreeRounds\x12\x19\n" +
+	"\bgrant_id\x18\x01 \x01(\tR\agrantId\x12\x14\n" +
+	"\x05games\x18\x02 \x03(\tR\x05games\x12\x1f\n" +
+	"\vstake_minor\x18\x03 \x01(\x03R\n" +
+	"stakeMinor\x12\x16\n" +
+	"\x06rounds\x18\x04 \x01(\rR\x06rounds\x12\x1f\n" +
+	"\vrounds_left\x18\x05 \x01(\rR\n" +
+	"roundsLeft\x12\"\n" +
+	"\rexpires_at_ms\x18\x06 \x01(\x03R\vexpiresAtMs\x12\"\n" +
+	"\rmax_win_minor\x18\a \x01(\x03R\vmaxWinMinor\x12\x1b\n" +
+	"\twon_minor\x18\b \x01(\x03R\bwonMinor\x12\x14\n" +
+	"\x05state\x18\t \x01(\tR\x05state\x12#\n" +
+	"\rrounds_played\x18\n" +
+	" \x01(\rR\froundsPlayed*n\n" +
 	"\x06Effect\x12\x16\n" +
 	"\x12EFFECT_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12EFFECT_NOT_APPLIED\x10\x01\x12 \n" +
@@ -655,7 +814,7 @@ func file_edgereel_v1_common_proto_rawDescGZIP() []byte {
 }
 
 var file_edgereel_v1_common_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_edgereel_v1_common_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_edgereel_v1_common_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_edgereel_v1_common_proto_goTypes = []any{
 	(Effect)(0),         // 0: edgereel.v1.Effect
 	(*ErrorDetail)(nil), // 1: edgereel.v1.ErrorDetail
@@ -663,16 +822,18 @@ var file_edgereel_v1_common_proto_goTypes = []any{
 	(*Wallet)(nil),      // 3: edgereel.v1.Wallet
 	(*Session)(nil),     // 4: edgereel.v1.Session
 	(*Round)(nil),       // 5: edgereel.v1.Round
+	(*FreeRounds)(nil),  // 6: edgereel.v1.FreeRounds
 }
 var file_edgereel_v1_common_proto_depIdxs = []int32{
 	0, // 0: edgereel.v1.ErrorDetail.effect:type_name -> edgereel.v1.Effect
 	4, // 1: edgereel.v1.Wallet.sessions:type_name -> edgereel.v1.Session
-	5, // 2: edgereel.v1.Session.open_round:type_name -> edgereel.v1.Round
-	3, // [3:3] is the sub-list for method output_type
-	3, // [3:3] is the sub-list for method input_type
-	3, // [3:3] is the sub-list for extension type_name
-	3, // [3:3] is the sub-list for extension extendee
-	0, // [0:3] is the sub-list for field type_name
+	6, // 2: edgereel.v1.Wallet.free_rounds:type_name -> edgereel.v1.FreeRounds
+	5, // 3: edgereel.v1.Session.open_round:type_name -> edgereel.v1.Round
+	4, // [4:4] is the sub-list for method output_type
+	4, // [4:4] is the sub-list for method input_type
+	4, // [4:4] is the sub-list for extension type_name
+	4, // [4:4] is the sub-list for extension extendee
+	0, // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_common_proto_init() }
@@ -686,7 +847,7 @@ func file_edgereel_v1_common_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_common_proto_rawDesc), len(file_edgereel_v1_common_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   5,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

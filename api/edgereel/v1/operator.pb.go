@@ -656,13 +656,118 @@ func (x *ReverseRequest) GetApproval() string {
 	return ""
 }
 
+type ChargebackRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Wallet        string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
+	TransactionId string                 `protobuf:"bytes,2,opt,name=transaction_id,json=transactionId,proto3" json:"transaction_id,omitempty"`
+	// It may differ from the amount of the deposit.
+	AmountMinor int64  `protobuf:"varint,3,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	Currency    string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
+	// The disputed deposit, of any age. It is optional. A deposit that is named here can no
+	// longer be reversed.
+	OriginalTransactionId string `protobuf:"bytes,5,opt,name=original_transaction_id,json=originalTransactionId,proto3" json:"original_transaction_id,omitempty"`
+	Reason                string `protobuf:"bytes,6,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The second approver, if the operator's profile requires one.
+	Approver string `protobuf:"bytes,7,opt,name=approver,proto3" json:"approver,omitempty"`
+	// The second approver's approval from StaffService/ApprovePayment. It replaces approver.
+	Approval      string `protobuf:"bytes,8,opt,name=approval,proto3" json:"approval,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChargebackRequest) Reset() {
+	*x = ChargebackRequest{}
+	mi := &file_edgereel_v1_operator_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChargebackRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChargebackRequest) ProtoMessage() {}
+
+func (x *ChargebackRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_operator_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChargebackRequest.ProtoReflect.Descriptor instead.
+func (*ChargebackRequest) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *ChargebackRequest) GetWallet() string {
+	if x != nil {
+		return x.Wallet
+	}
+	return ""
+}
+
+func (x *ChargebackRequest) GetTransactionId() string {
+	if x != nil {
+		return x.TransactionId
+	}
+	return ""
+}
+
+func (x *ChargebackRequest) GetAmountMinor() int64 {
+	if x != nil {
+		return x.AmountMinor
+	}
+	return 0
+}
+
+func (x *ChargebackRequest) GetCurrency() string {
+	if x != nil {
+		return x.Currency
+	}
+	return ""
+}
+
+func (x *ChargebackRequest) GetOriginalTransactionId() string {
+	if x != nil {
+		return x.OriginalTransactionId
+	}
+	return ""
+}
+
+func (x *ChargebackRequest) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *ChargebackRequest) GetApprover() string {
+	if x != nil {
+		return x.Approver
+	}
+	return ""
+}
+
+func (x *ChargebackRequest) GetApproval() string {
+	if x != nil {
+		return x.Approval
+	}
+	return ""
+}
+
 type CashResponse struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	BalanceMinor int64                  `protobuf:"varint,1,opt,name=balance_minor,json=balanceMinor,proto3" json:"balance_minor,omitempty"`
 	Position     *Position              `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
 	// Set if a reversal did not find the original and left a tombstone.
 	Tombstone bool `protobuf:"varint,3,opt,name=tombstone,proto3" json:"tombstone,omitempty"`
-	// The amount that a reversal could not recover because it had been spent.
+	// The amount that a reversal or chargeback could not recover because it had been spent.
 	ShortfallMinor int64 `protobuf:"varint,4,opt,name=shortfall_minor,json=shortfallMinor,proto3" json:"shortfall_minor,omitempty"`
 	// The wallet's debt after this operation.
 	DebtMinor int64 `protobuf:"varint,5,opt,name=debt_minor,json=debtMinor,proto3" json:"debt_minor,omitempty"`
@@ -677,7 +782,7 @@ type CashResponse struct {
 
 func (x *CashResponse) Reset() {
 	*x = CashResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[7]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -689,7 +794,7 @@ func (x *CashResponse) String() string {
 func (*CashResponse) ProtoMessage() {}
 
 func (x *CashResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[7]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -702,7 +807,7 @@ func (x *CashResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CashResponse.ProtoReflect.Descriptor instead.
 func (*CashResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{7}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *CashResponse) GetBalanceMinor() int64 {
@@ -766,7 +871,7 @@ type IssuePlayerTokenRequest struct {
 
 func (x *IssuePlayerTokenRequest) Reset() {
 	*x = IssuePlayerTokenRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[8]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -778,7 +883,7 @@ func (x *IssuePlayerTokenRequest) String() string {
 func (*IssuePlayerTokenRequest) ProtoMessage() {}
 
 func (x *IssuePlayerTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[8]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -791,7 +896,7 @@ func (x *IssuePlayerTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssuePlayerTokenRequest.ProtoReflect.Descriptor instead.
 func (*IssuePlayerTokenRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{8}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *IssuePlayerTokenRequest) GetPlayer() string {
@@ -825,7 +930,7 @@ type IssuePlayerTokenResponse struct {
 
 func (x *IssuePlayerTokenResponse) Reset() {
 	*x = IssuePlayerTokenResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[9]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -837,7 +942,7 @@ func (x *IssuePlayerTokenResponse) String() string {
 func (*IssuePlayerTokenResponse) ProtoMessage() {}
 
 func (x *IssuePlayerTokenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[9]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -850,7 +955,7 @@ func (x *IssuePlayerTokenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IssuePlayerTokenResponse.ProtoReflect.Descriptor instead.
 func (*IssuePlayerTokenResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{9}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *IssuePlayerTokenResponse) GetToken() string {
@@ -878,7 +983,7 @@ type SetGameRequest struct {
 
 func (x *SetGameRequest) Reset() {
 	*x = SetGameRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[10]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -890,7 +995,7 @@ func (x *SetGameRequest) String() string {
 func (*SetGameRequest) ProtoMessage() {}
 
 func (x *SetGameRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[10]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -903,7 +1008,7 @@ func (x *SetGameRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGameRequest.ProtoReflect.Descriptor instead.
 func (*SetGameRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{10}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SetGameRequest) GetGame() string {
@@ -936,7 +1041,7 @@ type SetGameResponse struct {
 
 func (x *SetGameResponse) Reset() {
 	*x = SetGameResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[11]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -948,7 +1053,7 @@ func (x *SetGameResponse) String() string {
 func (*SetGameResponse) ProtoMessage() {}
 
 func (x *SetGameResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[11]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -961,7 +1066,7 @@ func (x *SetGameResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetGameResponse.ProtoReflect.Descriptor instead.
 func (*SetGameResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{11}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SetGameResponse) GetPositions() []*Position {
@@ -978,7 +1083,7 @@ type SetOperatorRequest struct {
 	Jurisdiction *string                `protobuf:"bytes,2,opt,name=jurisdiction,proto3,oneof" json:"jurisdiction,omitempty"`
 	// The shortest time between two rounds of a wallet.
 	MinCycleMs *int64 `protobuf:"varint,3,opt,name=min_cycle_ms,json=minCycleMs,proto3,oneof" json:"min_cycle_ms,omitempty"`
-	// Whether withdrawals and reversals need a second approver.
+	// Whether withdrawals, reversals and chargebacks need a second approver.
 	SecondApprover *bool  `protobuf:"varint,4,opt,name=second_approver,json=secondApprover,proto3,oneof" json:"second_approver,omitempty"`
 	Reason         string `protobuf:"bytes,5,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields  protoimpl.UnknownFields
@@ -987,7 +1092,7 @@ type SetOperatorRequest struct {
 
 func (x *SetOperatorRequest) Reset() {
 	*x = SetOperatorRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[12]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -999,7 +1104,7 @@ func (x *SetOperatorRequest) String() string {
 func (*SetOperatorRequest) ProtoMessage() {}
 
 func (x *SetOperatorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[12]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1012,7 +1117,7 @@ func (x *SetOperatorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetOperatorRequest.ProtoReflect.Descriptor instead.
 func (*SetOperatorRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{12}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SetOperatorRequest) GetOperator() string {
@@ -1059,7 +1164,7 @@ type SetOperatorResponse struct {
 
 func (x *SetOperatorResponse) Reset() {
 	*x = SetOperatorResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[13]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1071,7 +1176,7 @@ func (x *SetOperatorResponse) String() string {
 func (*SetOperatorResponse) ProtoMessage() {}
 
 func (x *SetOperatorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[13]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1084,7 +1189,7 @@ func (x *SetOperatorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetOperatorResponse.ProtoReflect.Descriptor instead.
 func (*SetOperatorResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{13}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *SetOperatorResponse) GetPositions() []*Position {
@@ -1106,7 +1211,7 @@ type ListOpenRoundsRequest struct {
 
 func (x *ListOpenRoundsRequest) Reset() {
 	*x = ListOpenRoundsRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[14]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1118,7 +1223,7 @@ func (x *ListOpenRoundsRequest) String() string {
 func (*ListOpenRoundsRequest) ProtoMessage() {}
 
 func (x *ListOpenRoundsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[14]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1131,7 +1236,7 @@ func (x *ListOpenRoundsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOpenRoundsRequest.ProtoReflect.Descriptor instead.
 func (*ListOpenRoundsRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{14}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ListOpenRoundsRequest) GetMinAgeSeconds() int64 {
@@ -1161,7 +1266,7 @@ type ListOpenRoundsResponse struct {
 
 func (x *ListOpenRoundsResponse) Reset() {
 	*x = ListOpenRoundsResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[15]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1173,7 +1278,7 @@ func (x *ListOpenRoundsResponse) String() string {
 func (*ListOpenRoundsResponse) ProtoMessage() {}
 
 func (x *ListOpenRoundsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[15]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1186,7 +1291,7 @@ func (x *ListOpenRoundsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOpenRoundsResponse.ProtoReflect.Descriptor instead.
 func (*ListOpenRoundsResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{15}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListOpenRoundsResponse) GetRounds() []*OpenRound {
@@ -1233,7 +1338,7 @@ type OpenRound struct {
 
 func (x *OpenRound) Reset() {
 	*x = OpenRound{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[16]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1245,7 +1350,7 @@ func (x *OpenRound) String() string {
 func (*OpenRound) ProtoMessage() {}
 
 func (x *OpenRound) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[16]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1258,7 +1363,7 @@ func (x *OpenRound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenRound.ProtoReflect.Descriptor instead.
 func (*OpenRound) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{16}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *OpenRound) GetWallet() string {
@@ -1346,7 +1451,7 @@ type ResolveRoundRequest struct {
 
 func (x *ResolveRoundRequest) Reset() {
 	*x = ResolveRoundRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[17]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1358,7 +1463,7 @@ func (x *ResolveRoundRequest) String() string {
 func (*ResolveRoundRequest) ProtoMessage() {}
 
 func (x *ResolveRoundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[17]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1371,7 +1476,7 @@ func (x *ResolveRoundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRoundRequest.ProtoReflect.Descriptor instead.
 func (*ResolveRoundRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{17}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ResolveRoundRequest) GetWallet() string {
@@ -1428,7 +1533,7 @@ type ResolveRoundResponse struct {
 
 func (x *ResolveRoundResponse) Reset() {
 	*x = ResolveRoundResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[18]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1440,7 +1545,7 @@ func (x *ResolveRoundResponse) String() string {
 func (*ResolveRoundResponse) ProtoMessage() {}
 
 func (x *ResolveRoundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[18]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1453,7 +1558,7 @@ func (x *ResolveRoundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveRoundResponse.ProtoReflect.Descriptor instead.
 func (*ResolveRoundResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{18}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ResolveRoundResponse) GetResolved() bool {
@@ -1490,7 +1595,7 @@ type FreezeRoundRequest struct {
 
 func (x *FreezeRoundRequest) Reset() {
 	*x = FreezeRoundRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[19]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1502,7 +1607,7 @@ func (x *FreezeRoundRequest) String() string {
 func (*FreezeRoundRequest) ProtoMessage() {}
 
 func (x *FreezeRoundRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[19]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1515,7 +1620,7 @@ func (x *FreezeRoundRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FreezeRoundRequest.ProtoReflect.Descriptor instead.
 func (*FreezeRoundRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{19}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *FreezeRoundRequest) GetWallet() string {
@@ -1557,7 +1662,7 @@ type FreezeRoundResponse struct {
 
 func (x *FreezeRoundResponse) Reset() {
 	*x = FreezeRoundResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[20]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1569,7 +1674,7 @@ func (x *FreezeRoundResponse) String() string {
 func (*FreezeRoundResponse) ProtoMessage() {}
 
 func (x *FreezeRoundResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[20]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1582,7 +1687,7 @@ func (x *FreezeRoundResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FreezeRoundResponse.ProtoReflect.Descriptor instead.
 func (*FreezeRoundResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{20}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *FreezeRoundResponse) GetHeldMinor() int64 {
@@ -1616,7 +1721,7 @@ type PlayerBlock struct {
 
 func (x *PlayerBlock) Reset() {
 	*x = PlayerBlock{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[21]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1628,7 +1733,7 @@ func (x *PlayerBlock) String() string {
 func (*PlayerBlock) ProtoMessage() {}
 
 func (x *PlayerBlock) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[21]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1641,7 +1746,7 @@ func (x *PlayerBlock) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlayerBlock.ProtoReflect.Descriptor instead.
 func (*PlayerBlock) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{21}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *PlayerBlock) GetPlay() bool {
@@ -1705,7 +1810,7 @@ type BlockPlayerRequest struct {
 
 func (x *BlockPlayerRequest) Reset() {
 	*x = BlockPlayerRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[22]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1717,7 +1822,7 @@ func (x *BlockPlayerRequest) String() string {
 func (*BlockPlayerRequest) ProtoMessage() {}
 
 func (x *BlockPlayerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[22]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1730,7 +1835,7 @@ func (x *BlockPlayerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockPlayerRequest.ProtoReflect.Descriptor instead.
 func (*BlockPlayerRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{22}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *BlockPlayerRequest) GetPlayer() string {
@@ -1784,7 +1889,7 @@ type BlockPlayerResponse struct {
 
 func (x *BlockPlayerResponse) Reset() {
 	*x = BlockPlayerResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[23]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1796,7 +1901,7 @@ func (x *BlockPlayerResponse) String() string {
 func (*BlockPlayerResponse) ProtoMessage() {}
 
 func (x *BlockPlayerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[23]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1809,7 +1914,7 @@ func (x *BlockPlayerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockPlayerResponse.ProtoReflect.Descriptor instead.
 func (*BlockPlayerResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{23}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *BlockPlayerResponse) GetWallets() []*BlockedWallet {
@@ -1832,7 +1937,7 @@ type UnblockPlayerRequest struct {
 
 func (x *UnblockPlayerRequest) Reset() {
 	*x = UnblockPlayerRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[24]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1844,7 +1949,7 @@ func (x *UnblockPlayerRequest) String() string {
 func (*UnblockPlayerRequest) ProtoMessage() {}
 
 func (x *UnblockPlayerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[24]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1857,7 +1962,7 @@ func (x *UnblockPlayerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnblockPlayerRequest.ProtoReflect.Descriptor instead.
 func (*UnblockPlayerRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{24}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *UnblockPlayerRequest) GetPlayer() string {
@@ -1897,7 +2002,7 @@ type UnblockPlayerResponse struct {
 
 func (x *UnblockPlayerResponse) Reset() {
 	*x = UnblockPlayerResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[25]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1909,7 +2014,7 @@ func (x *UnblockPlayerResponse) String() string {
 func (*UnblockPlayerResponse) ProtoMessage() {}
 
 func (x *UnblockPlayerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[25]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1922,7 +2027,7 @@ func (x *UnblockPlayerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnblockPlayerResponse.ProtoReflect.Descriptor instead.
 func (*UnblockPlayerResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{25}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *UnblockPlayerResponse) GetWallets() []*BlockedWallet {
@@ -1949,7 +2054,7 @@ type BlockedWallet struct {
 
 func (x *BlockedWallet) Reset() {
 	*x = BlockedWallet{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[26]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1961,7 +2066,7 @@ func (x *BlockedWallet) String() string {
 func (*BlockedWallet) ProtoMessage() {}
 
 func (x *BlockedWallet) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[26]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1974,7 +2079,7 @@ func (x *BlockedWallet) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BlockedWallet.ProtoReflect.Descriptor instead.
 func (*BlockedWallet) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{26}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *BlockedWallet) GetWallet() *Wallet {
@@ -2015,7 +2120,7 @@ type LookUpTransactionRequest struct {
 
 func (x *LookUpTransactionRequest) Reset() {
 	*x = LookUpTransactionRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[27]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2027,7 +2132,7 @@ func (x *LookUpTransactionRequest) String() string {
 func (*LookUpTransactionRequest) ProtoMessage() {}
 
 func (x *LookUpTransactionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[27]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2040,7 +2145,7 @@ func (x *LookUpTransactionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookUpTransactionRequest.ProtoReflect.Descriptor instead.
 func (*LookUpTransactionRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{27}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *LookUpTransactionRequest) GetWallet() string {
@@ -2079,7 +2184,7 @@ type LookUpTransactionResponse struct {
 
 func (x *LookUpTransactionResponse) Reset() {
 	*x = LookUpTransactionResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[28]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2091,7 +2196,7 @@ func (x *LookUpTransactionResponse) String() string {
 func (*LookUpTransactionResponse) ProtoMessage() {}
 
 func (x *LookUpTransactionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[28]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2104,7 +2209,7 @@ func (x *LookUpTransactionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookUpTransactionResponse.ProtoReflect.Descriptor instead.
 func (*LookUpTransactionResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{28}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *LookUpTransactionResponse) GetState() TransactionState {
@@ -2181,7 +2286,7 @@ type GetStatementRequest struct {
 
 func (x *GetStatementRequest) Reset() {
 	*x = GetStatementRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[29]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2193,7 +2298,7 @@ func (x *GetStatementRequest) String() string {
 func (*GetStatementRequest) ProtoMessage() {}
 
 func (x *GetStatementRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[29]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2206,7 +2311,7 @@ func (x *GetStatementRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatementRequest.ProtoReflect.Descriptor instead.
 func (*GetStatementRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{29}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *GetStatementRequest) GetWallet() string {
@@ -2273,7 +2378,7 @@ type GetStatementResponse struct {
 
 func (x *GetStatementResponse) Reset() {
 	*x = GetStatementResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[30]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2285,7 +2390,7 @@ func (x *GetStatementResponse) String() string {
 func (*GetStatementResponse) ProtoMessage() {}
 
 func (x *GetStatementResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[30]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2298,7 +2403,7 @@ func (x *GetStatementResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatementResponse.ProtoReflect.Descriptor instead.
 func (*GetStatementResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{30}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GetStatementResponse) GetWallet() string {
@@ -2378,12 +2483,12 @@ type StatementLine struct {
 	// The escrow of open rounds and the wallet's debt after the operation.
 	HeldMinor int64 `protobuf:"varint,6,opt,name=held_minor,json=heldMinor,proto3" json:"held_minor,omitempty"`
 	DebtMinor int64 `protobuf:"varint,7,opt,name=debt_minor,json=debtMinor,proto3" json:"debt_minor,omitempty"`
-	// The cost and win of a step or resolution. Both stay in escrow while the round is
-	// open.
+	// What the player staked and won in a step. Both stay in escrow while the round is open.
+	// A refund takes them back with negative amounts. Costs less wins are the player's loss.
 	CostMinor     int64  `protobuf:"varint,8,opt,name=cost_minor,json=costMinor,proto3" json:"cost_minor,omitempty"`
 	WinMinor      int64  `protobuf:"varint,9,opt,name=win_minor,json=winMinor,proto3" json:"win_minor,omitempty"`
 	TransactionId string `protobuf:"bytes,10,opt,name=transaction_id,json=transactionId,proto3" json:"transaction_id,omitempty"`
-	// The transaction that a reversal undid.
+	// The transaction that a reversal undid, or the deposit that a chargeback names.
 	OriginalTransactionId string `protobuf:"bytes,11,opt,name=original_transaction_id,json=originalTransactionId,proto3" json:"original_transaction_id,omitempty"`
 	Game                  string `protobuf:"bytes,12,opt,name=game,proto3" json:"game,omitempty"`
 	Session               string `protobuf:"bytes,13,opt,name=session,proto3" json:"session,omitempty"`
@@ -2400,13 +2505,24 @@ type StatementLine struct {
 	Actor string `protobuf:"bytes,20,opt,name=actor,proto3" json:"actor,omitempty"`
 	// Whether person was authenticated by a token. Otherwise it is unverified text.
 	PersonVerified bool `protobuf:"varint,21,opt,name=person_verified,json=personVerified,proto3" json:"person_verified,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// A payment's full amount, including any part that changed the debt. It is negative if
+	// money left the wallet.
+	AmountMinor int64 `protobuf:"varint,22,opt,name=amount_minor,json=amountMinor,proto3" json:"amount_minor,omitempty"`
+	// A round's whole win, on the line that ends the round and pays it.
+	PaidMinor int64 `protobuf:"varint,23,opt,name=paid_minor,json=paidMinor,proto3" json:"paid_minor,omitempty"`
+	// The grant of free rounds that the line belongs to, if any.
+	GrantId string `protobuf:"bytes,24,opt,name=grant_id,json=grantId,proto3" json:"grant_id,omitempty"`
+	// The stake that the operator paid for a free round. It is negative for a refund.
+	FreeStakeMinor int64 `protobuf:"varint,25,opt,name=free_stake_minor,json=freeStakeMinor,proto3" json:"free_stake_minor,omitempty"`
+	// What a free round won beyond the grant's maximum win, on the line that ends it.
+	CappedMinor   int64 `protobuf:"varint,26,opt,name=capped_minor,json=cappedMinor,proto3" json:"capped_minor,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatementLine) Reset() {
 	*x = StatementLine{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[31]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2418,7 +2534,7 @@ func (x *StatementLine) String() string {
 func (*StatementLine) ProtoMessage() {}
 
 func (x *StatementLine) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[31]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2431,7 +2547,7 @@ func (x *StatementLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementLine.ProtoReflect.Descriptor instead.
 func (*StatementLine) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{31}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *StatementLine) GetWalletSeq() uint64 {
@@ -2581,6 +2697,41 @@ func (x *StatementLine) GetPersonVerified() bool {
 	return false
 }
 
+func (x *StatementLine) GetAmountMinor() int64 {
+	if x != nil {
+		return x.AmountMinor
+	}
+	return 0
+}
+
+func (x *StatementLine) GetPaidMinor() int64 {
+	if x != nil {
+		return x.PaidMinor
+	}
+	return 0
+}
+
+func (x *StatementLine) GetGrantId() string {
+	if x != nil {
+		return x.GrantId
+	}
+	return ""
+}
+
+func (x *StatementLine) GetFreeStakeMinor() int64 {
+	if x != nil {
+		return x.FreeStakeMinor
+	}
+	return 0
+}
+
+func (x *StatementLine) GetCappedMinor() int64 {
+	if x != nil {
+		return x.CappedMinor
+	}
+	return 0
+}
+
 type ConfirmClocksRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Reason        string                 `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
@@ -2590,7 +2741,7 @@ type ConfirmClocksRequest struct {
 
 func (x *ConfirmClocksRequest) Reset() {
 	*x = ConfirmClocksRequest{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[32]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2602,7 +2753,7 @@ func (x *ConfirmClocksRequest) String() string {
 func (*ConfirmClocksRequest) ProtoMessage() {}
 
 func (x *ConfirmClocksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[32]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2615,7 +2766,7 @@ func (x *ConfirmClocksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmClocksRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmClocksRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{32}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ConfirmClocksRequest) GetReason() string {
@@ -2634,7 +2785,7 @@ type ConfirmClocksResponse struct {
 
 func (x *ConfirmClocksResponse) Reset() {
 	*x = ConfirmClocksResponse{}
-	mi := &file_edgereel_v1_operator_proto_msgTypes[33]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2646,7 +2797,7 @@ func (x *ConfirmClocksResponse) String() string {
 func (*ConfirmClocksResponse) ProtoMessage() {}
 
 func (x *ConfirmClocksResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_operator_proto_msgTypes[33]
+	mi := &file_edgereel_v1_operator_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2659,7 +2810,7 @@ func (x *ConfirmClocksResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmClocksResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmClocksResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{33}
+	return file_edgereel_v1_operator_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ConfirmClocksResponse) GetPositions() []*Position {
@@ -2713,7 +2864,16 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\x17original_transaction_id\x18\x03 \x01(\tR\x15originalTransactionId\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x1a\n" +
 	"\bapprover\x18\x05 \x01(\tR\bapprover\x12\x1a\n" +
-	"\bapproval\x18\x06 \x01(\tR\bapproval\"\xab\x02\n" +
+	"\bapproval\x18\x06 \x01(\tR\bapproval\"\x99\x02\n" +
+	"\x11ChargebackRequest\x12\x16\n" +
+	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12%\n" +
+	"\x0etransaction_id\x18\x02 \x01(\tR\rtransactionId\x12!\n" +
+	"\famount_minor\x18\x03 \x01(\x03R\vamountMinor\x12\x1a\n" +
+	"\bcurrency\x18\x04 \x01(\tR\bcurrency\x126\n" +
+	"\x17original_transaction_id\x18\x05 \x01(\tR\x15originalTransactionId\x12\x16\n" +
+	"\x06reason\x18\x06 \x01(\tR\x06reason\x12\x1a\n" +
+	"\bapprover\x18\a \x01(\tR\bapprover\x12\x1a\n" +
+	"\bapproval\x18\b \x01(\tR\bapproval\"\xab\x02\n" +
 	"\fCashResponse\x12#\n" +
 	"\rbalance_minor\x18\x01 \x01(\x03R\fbalanceMinor\x121\n" +
 	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\x12\x1c\n" +
@@ -2849,7 +3009,7 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\vnext_cursor\x18\a \x01(\tR\n" +
 	"nextCursor\x12\x18\n" +
 	"\aearlier\x18\b \x01(\x04R\aearlier\x121\n" +
-	"\bposition\x18\t \x01(\v2\x15.edgereel.v1.PositionR\bposition\"\xff\x04\n" +
+	"\bposition\x18\t \x01(\v2\x15.edgereel.v1.PositionR\bposition\"\xa9\x06\n" +
 	"\rStatementLine\x12\x1d\n" +
 	"\n" +
 	"wallet_seq\x18\x01 \x01(\x04R\twalletSeq\x12\x17\n" +
@@ -2877,7 +3037,13 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\n" +
 	"shard_hash\x18\x13 \x01(\tR\tshardHash\x12\x14\n" +
 	"\x05actor\x18\x14 \x01(\tR\x05actor\x12'\n" +
-	"\x0fperson_verified\x18\x15 \x01(\bR\x0epersonVerified\".\n" +
+	"\x0fperson_verified\x18\x15 \x01(\bR\x0epersonVerified\x12!\n" +
+	"\famount_minor\x18\x16 \x01(\x03R\vamountMinor\x12\x1d\n" +
+	"\n" +
+	"paid_minor\x18\x17 \x01(\x03R\tpaidMinor\x12\x19\n" +
+	"\bgrant_id\x18\x18 \x01(\tR\agrantId\x12(\n" +
+	"\x10free_stake_minor\x18\x19 \x01(\x03R\x0efreeStakeMinor\x12!\n" +
+	"\fcapped_minor\x18\x1a \x01(\x03R\vcappedMinor\".\n" +
 	"\x14ConfirmClocksRequest\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\"L\n" +
 	"\x15ConfirmClocksResponse\x123\n" +
@@ -2894,15 +3060,16 @@ const file_edgereel_v1_operator_proto_rawDesc = "" +
 	"\x19TRANSACTION_STATE_APPLIED\x10\x02\x12\x1e\n" +
 	"\x1aTRANSACTION_STATE_REVERSED\x10\x03\x12\x1f\n" +
 	"\x1bTRANSACTION_STATE_CANCELLED\x10\x04\x12\x1d\n" +
-	"\x19TRANSACTION_STATE_EXPIRED\x10\x052\xbd\n" +
-	"\n" +
+	"\x19TRANSACTION_STATE_EXPIRED\x10\x052\x86\v\n" +
 	"\x0fOperatorService\x12M\n" +
 	"\n" +
 	"OpenWallet\x12\x1e.edgereel.v1.OpenWalletRequest\x1a\x1f.edgereel.v1.OpenWalletResponse\x12Z\n" +
 	"\tGetWallet\x12%.edgereel.v1.OperatorGetWalletRequest\x1a&.edgereel.v1.OperatorGetWalletResponse\x12A\n" +
 	"\aDeposit\x12\x1b.edgereel.v1.DepositRequest\x1a\x19.edgereel.v1.CashResponse\x12C\n" +
 	"\bWithdraw\x12\x1c.edgereel.v1.WithdrawRequest\x1a\x19.edgereel.v1.CashResponse\x12A\n" +
-	"\aReverse\x12\x1b.edgereel.v1.ReverseRequest\x1a\x19.edgereel.v1.CashResponse\x12_\n" +
+	"\aReverse\x12\x1b.edgereel.v1.ReverseRequest\x1a\x19.edgereel.v1.CashResponse\x12G\n" +
+	"\n" +
+	"Chargeback\x12\x1e.edgereel.v1.ChargebackRequest\x1a\x19.edgereel.v1.CashResponse\x12_\n" +
 	"\x10IssuePlayerToken\x12$.edgereel.v1.IssuePlayerTokenRequest\x1a%.edgereel.v1.IssuePlayerTokenResponse\x12D\n" +
 	"\aSetGame\x12\x1b.edgereel.v1.SetGameRequest\x1a\x1c.edgereel.v1.SetGameResponse\x12Y\n" +
 	"\x0eListOpenRounds\x12\".edgereel.v1.ListOpenRoundsRequest\x1a#.edgereel.v1.ListOpenRoundsResponse\x12S\n" +
@@ -2928,7 +3095,7 @@ func file_edgereel_v1_operator_proto_rawDescGZIP() []byte {
 }
 
 var file_edgereel_v1_operator_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_edgereel_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_edgereel_v1_operator_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_edgereel_v1_operator_proto_goTypes = []any{
 	(Resolution)(0),                   // 0: edgereel.v1.Resolution
 	(TransactionState)(0),             // 1: edgereel.v1.TransactionState
@@ -2939,98 +3106,101 @@ var file_edgereel_v1_operator_proto_goTypes = []any{
 	(*DepositRequest)(nil),            // 6: edgereel.v1.DepositRequest
 	(*WithdrawRequest)(nil),           // 7: edgereel.v1.WithdrawRequest
 	(*ReverseRequest)(nil),            // 8: edgereel.v1.ReverseRequest
-	(*CashResponse)(nil),              // 9: edgereel.v1.CashResponse
-	(*IssuePlayerTokenRequest)(nil),   // 10: edgereel.v1.IssuePlayerTokenRequest
-	(*IssuePlayerTokenResponse)(nil),  // 11: edgereel.v1.IssuePlayerTokenResponse
-	(*SetGameRequest)(nil),            // 12: edgereel.v1.SetGameRequest
-	(*SetGameResponse)(nil),           // 13: edgereel.v1.SetGameResponse
-	(*SetOperatorRequest)(nil),        // 14: edgereel.v1.SetOperatorRequest
-	(*SetOperatorResponse)(nil),       // 15: edgereel.v1.SetOperatorResponse
-	(*ListOpenRoundsRequest)(nil),     // 16: edgereel.v1.ListOpenRoundsRequest
-	(*ListOpenRoundsResponse)(nil),    // 17: edgereel.v1.ListOpenRoundsResponse
-	(*OpenRound)(nil),                 // 18: edgereel.v1.OpenRound
-	(*ResolveRoundRequest)(nil),       // 19: edgereel.v1.ResolveRoundRequest
-	(*ResolveRoundResponse)(nil),      // 20: edgereel.v1.ResolveRoundResponse
-	(*FreezeRoundRequest)(nil),        // 21: edgereel.v1.FreezeRoundRequest
-	(*FreezeRoundResponse)(nil),       // 22: edgereel.v1.FreezeRoundResponse
-	(*PlayerBlock)(nil),               // 23: edgereel.v1.PlayerBlock
-	(*BlockPlayerRequest)(nil),        // 24: edgereel.v1.BlockPlayerRequest
-	(*BlockPlayerResponse)(nil),       // 25: edgereel.v1.BlockPlayerResponse
-	(*UnblockPlayerRequest)(nil),      // 26: edgereel.v1.UnblockPlayerRequest
-	(*UnblockPlayerResponse)(nil),     // 27: edgereel.v1.UnblockPlayerResponse
-	(*BlockedWallet)(nil),             // 28: edgereel.v1.BlockedWallet
-	(*LookUpTransactionRequest)(nil),  // 29: edgereel.v1.LookUpTransactionRequest
-	(*LookUpTransactionResponse)(nil), // 30: edgereel.v1.LookUpTransactionResponse
-	(*GetStatementRequest)(nil),       // 31: edgereel.v1.GetStatementRequest
-	(*GetStatementResponse)(nil),      // 32: edgereel.v1.GetStatementResponse
-	(*StatementLine)(nil),             // 33: edgereel.v1.StatementLine
-	(*ConfirmClocksRequest)(nil),      // 34: edgereel.v1.ConfirmClocksRequest
-	(*ConfirmClocksResponse)(nil),     // 35: edgereel.v1.ConfirmClocksResponse
-	(*Wallet)(nil),                    // 36: edgereel.v1.Wallet
-	(*Position)(nil),                  // 37: edgereel.v1.Position
-	(*Round)(nil),                     // 38: edgereel.v1.Round
+	(*ChargebackRequest)(nil),         // 9: edgereel.v1.ChargebackRequest
+	(*CashResponse)(nil),              // 10: edgereel.v1.CashResponse
+	(*IssuePlayerTokenRequest)(nil),   // 11: edgereel.v1.IssuePlayerTokenRequest
+	(*IssuePlayerTokenResponse)(nil),  // 12: edgereel.v1.IssuePlayerTokenResponse
+	(*SetGameRequest)(nil),            // 13: edgereel.v1.SetGameRequest
+	(*SetGameResponse)(nil),           // 14: edgereel.v1.SetGameResponse
+	(*SetOperatorRequest)(nil),        // 15: edgereel.v1.SetOperatorRequest
+	(*SetOperatorResponse)(nil),       // 16: edgereel.v1.SetOperatorResponse
+	(*ListOpenRoundsRequest)(nil),     // 17: edgereel.v1.ListOpenRoundsRequest
+	(*ListOpenRoundsResponse)(nil),    // 18: edgereel.v1.ListOpenRoundsResponse
+	(*OpenRound)(nil),                 // 19: edgereel.v1.OpenRound
+	(*ResolveRoundRequest)(nil),       // 20: edgereel.v1.ResolveRoundRequest
+	(*ResolveRoundResponse)(nil),      // 21: edgereel.v1.ResolveRoundResponse
+	(*FreezeRoundRequest)(nil),        // 22: edgereel.v1.FreezeRoundRequest
+	(*FreezeRoundResponse)(nil),       // 23: edgereel.v1.FreezeRoundResponse
+	(*PlayerBlock)(nil),               // 24: edgereel.v1.PlayerBlock
+	(*BlockPlayerRequest)(nil),        // 25: edgereel.v1.BlockPlayerRequest
+	(*BlockPlayerResponse)(nil),       // 26: edgereel.v1.BlockPlayerResponse
+	(*UnblockPlayerRequest)(nil),      // 27: edgereel.v1.UnblockPlayerRequest
+	(*UnblockPlayerResponse)(nil),     // 28: edgereel.v1.UnblockPlayerResponse
+	(*BlockedWallet)(nil),             // 29: edgereel.v1.BlockedWallet
+	(*LookUpTransactionRequest)(nil),  // 30: edgereel.v1.LookUpTransactionRequest
+	(*LookUpTransactionResponse)(nil), // 31: edgereel.v1.LookUpTransactionResponse
+	(*GetStatementRequest)(nil),       // 32: edgereel.v1.GetStatementRequest
+	(*GetStatementResponse)(nil),      // 33: edgereel.v1.GetStatementResponse
+	(*StatementLine)(nil),             // 34: edgereel.v1.StatementLine
+	(*ConfirmClocksRequest)(nil),      // 35: edgereel.v1.ConfirmClocksRequest
+	(*ConfirmClocksResponse)(nil),     // 36: edgereel.v1.ConfirmClocksResponse
+	(*Wallet)(nil),                    // 37: edgereel.v1.Wallet
+	(*Position)(nil),                  // 38: edgereel.v1.Position
+	(*Round)(nil),                     // 39: edgereel.v1.Round
 }
 var file_edgereel_v1_operator_proto_depIdxs = []int32{
-	36, // 0: edgereel.v1.OpenWalletResponse.wallet:type_name -> edgereel.v1.Wallet
-	37, // 1: edgereel.v1.OpenWalletResponse.position:type_name -> edgereel.v1.Position
-	36, // 2: edgereel.v1.OperatorGetWalletResponse.wallet:type_name -> edgereel.v1.Wallet
-	37, // 3: edgereel.v1.OperatorGetWalletResponse.position:type_name -> edgereel.v1.Position
-	23, // 4: edgereel.v1.OperatorGetWalletResponse.block:type_name -> edgereel.v1.PlayerBlock
-	37, // 5: edgereel.v1.CashResponse.position:type_name -> edgereel.v1.Position
-	37, // 6: edgereel.v1.SetGameResponse.positions:type_name -> edgereel.v1.Position
-	37, // 7: edgereel.v1.SetOperatorResponse.positions:type_name -> edgereel.v1.Position
-	18, // 8: edgereel.v1.ListOpenRoundsResponse.rounds:type_name -> edgereel.v1.OpenRound
-	37, // 9: edgereel.v1.ListOpenRoundsResponse.positions:type_name -> edgereel.v1.Position
-	38, // 10: edgereel.v1.OpenRound.round:type_name -> edgereel.v1.Round
+	37, // 0: edgereel.v1.OpenWalletResponse.wallet:type_name -> edgereel.v1.Wallet
+	38, // 1: edgereel.v1.OpenWalletResponse.position:type_name -> edgereel.v1.Position
+	37, // 2: edgereel.v1.OperatorGetWalletResponse.wallet:type_name -> edgereel.v1.Wallet
+	38, // 3: edgereel.v1.OperatorGetWalletResponse.position:type_name -> edgereel.v1.Position
+	24, // 4: edgereel.v1.OperatorGetWalletResponse.block:type_name -> edgereel.v1.PlayerBlock
+	38, // 5: edgereel.v1.CashResponse.position:type_name -> edgereel.v1.Position
+	38, // 6: edgereel.v1.SetGameResponse.positions:type_name -> edgereel.v1.Position
+	38, // 7: edgereel.v1.SetOperatorResponse.positions:type_name -> edgereel.v1.Position
+	19, // 8: edgereel.v1.ListOpenRoundsResponse.rounds:type_name -> edgereel.v1.OpenRound
+	38, // 9: edgereel.v1.ListOpenRoundsResponse.positions:type_name -> edgereel.v1.Position
+	39, // 10: edgereel.v1.OpenRound.round:type_name -> edgereel.v1.Round
 	0,  // 11: edgereel.v1.ResolveRoundRequest.resolution:type_name -> edgereel.v1.Resolution
-	37, // 12: edgereel.v1.ResolveRoundResponse.position:type_name -> edgereel.v1.Position
-	37, // 13: edgereel.v1.FreezeRoundResponse.position:type_name -> edgereel.v1.Position
-	28, // 14: edgereel.v1.BlockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
-	28, // 15: edgereel.v1.UnblockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
-	36, // 16: edgereel.v1.BlockedWallet.wallet:type_name -> edgereel.v1.Wallet
-	37, // 17: edgereel.v1.BlockedWallet.position:type_name -> edgereel.v1.Position
-	23, // 18: edgereel.v1.BlockedWallet.block:type_name -> edgereel.v1.PlayerBlock
+	38, // 12: edgereel.v1.ResolveRoundResponse.position:type_name -> edgereel.v1.Position
+	38, // 13: edgereel.v1.FreezeRoundResponse.position:type_name -> edgereel.v1.Position
+	29, // 14: edgereel.v1.BlockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
+	29, // 15: edgereel.v1.UnblockPlayerResponse.wallets:type_name -> edgereel.v1.BlockedWallet
+	37, // 16: edgereel.v1.BlockedWallet.wallet:type_name -> edgereel.v1.Wallet
+	38, // 17: edgereel.v1.BlockedWallet.position:type_name -> edgereel.v1.Position
+	24, // 18: edgereel.v1.BlockedWallet.block:type_name -> edgereel.v1.PlayerBlock
 	1,  // 19: edgereel.v1.LookUpTransactionResponse.state:type_name -> edgereel.v1.TransactionState
-	33, // 20: edgereel.v1.LookUpTransactionResponse.transaction:type_name -> edgereel.v1.StatementLine
-	33, // 21: edgereel.v1.LookUpTransactionResponse.reversal:type_name -> edgereel.v1.StatementLine
-	37, // 22: edgereel.v1.LookUpTransactionResponse.position:type_name -> edgereel.v1.Position
-	33, // 23: edgereel.v1.GetStatementResponse.lines:type_name -> edgereel.v1.StatementLine
-	37, // 24: edgereel.v1.GetStatementResponse.position:type_name -> edgereel.v1.Position
-	37, // 25: edgereel.v1.ConfirmClocksResponse.positions:type_name -> edgereel.v1.Position
+	34, // 20: edgereel.v1.LookUpTransactionResponse.transaction:type_name -> edgereel.v1.StatementLine
+	34, // 21: edgereel.v1.LookUpTransactionResponse.reversal:type_name -> edgereel.v1.StatementLine
+	38, // 22: edgereel.v1.LookUpTransactionResponse.position:type_name -> edgereel.v1.Position
+	34, // 23: edgereel.v1.GetStatementResponse.lines:type_name -> edgereel.v1.StatementLine
+	38, // 24: edgereel.v1.GetStatementResponse.position:type_name -> edgereel.v1.Position
+	38, // 25: edgereel.v1.ConfirmClocksResponse.positions:type_name -> edgereel.v1.Position
 	2,  // 26: edgereel.v1.OperatorService.OpenWallet:input_type -> edgereel.v1.OpenWalletRequest
 	4,  // 27: edgereel.v1.OperatorService.GetWallet:input_type -> edgereel.v1.OperatorGetWalletRequest
 	6,  // 28: edgereel.v1.OperatorService.Deposit:input_type -> edgereel.v1.DepositRequest
 	7,  // 29: edgereel.v1.OperatorService.Withdraw:input_type -> edgereel.v1.WithdrawRequest
 	8,  // 30: edgereel.v1.OperatorService.Reverse:input_type -> edgereel.v1.ReverseRequest
-	10, // 31: edgereel.v1.OperatorService.IssuePlayerToken:input_type -> edgereel.v1.IssuePlayerTokenRequest
-	12, // 32: edgereel.v1.OperatorService.SetGame:input_type -> edgereel.v1.SetGameRequest
-	16, // 33: edgereel.v1.OperatorService.ListOpenRounds:input_type -> edgereel.v1.ListOpenRoundsRequest
-	19, // 34: edgereel.v1.OperatorService.ResolveRound:input_type -> edgereel.v1.ResolveRoundRequest
-	21, // 35: edgereel.v1.OperatorService.FreezeRound:input_type -> edgereel.v1.FreezeRoundRequest
-	14, // 36: edgereel.v1.OperatorService.SetOperator:input_type -> edgereel.v1.SetOperatorRequest
-	29, // 37: edgereel.v1.OperatorService.LookUpTransaction:input_type -> edgereel.v1.LookUpTransactionRequest
-	31, // 38: edgereel.v1.OperatorService.GetStatement:input_type -> edgereel.v1.GetStatementRequest
-	24, // 39: edgereel.v1.OperatorService.BlockPlayer:input_type -> edgereel.v1.BlockPlayerRequest
-	26, // 40: edgereel.v1.OperatorService.UnblockPlayer:input_type -> edgereel.v1.UnblockPlayerRequest
-	34, // 41: edgereel.v1.OperatorService.ConfirmClocks:input_type -> edgereel.v1.ConfirmClocksRequest
-	3,  // 42: edgereel.v1.OperatorService.OpenWallet:output_type -> edgereel.v1.OpenWalletResponse
-	5,  // 43: edgereel.v1.OperatorService.GetWallet:output_type -> edgereel.v1.OperatorGetWalletResponse
-	9,  // 44: edgereel.v1.OperatorService.Deposit:output_type -> edgereel.v1.CashResponse
-	9,  // 45: edgereel.v1.OperatorService.Withdraw:output_type -> edgereel.v1.CashResponse
-	9,  // 46: edgereel.v1.OperatorService.Reverse:output_type -> edgereel.v1.CashResponse
-	11, // 47: edgereel.v1.OperatorService.IssuePlayerToken:output_type -> edgereel.v1.IssuePlayerTokenResponse
-	13, // 48: edgereel.v1.OperatorService.SetGame:output_type -> edgereel.v1.SetGameResponse
-	17, // 49: edgereel.v1.OperatorService.ListOpenRounds:output_type -> edgereel.v1.ListOpenRoundsResponse
-	20, // 50: edgereel.v1.OperatorService.ResolveRound:output_type -> edgereel.v1.ResolveRoundResponse
-	22, // 51: edgereel.v1.OperatorService.FreezeRound:output_type -> edgereel.v1.FreezeRoundResponse
-	15, // 52: edgereel.v1.OperatorService.SetOperator:output_type -> edgereel.v1.SetOperatorResponse
-	30, // 53: edgereel.v1.OperatorService.LookUpTransaction:output_type -> edgereel.v1.LookUpTransactionResponse
-	32, // 54: edgereel.v1.OperatorService.GetStatement:output_type -> edgereel.v1.GetStatementResponse
-	25, // 55: edgereel.v1.OperatorService.BlockPlayer:output_type -> edgereel.v1.BlockPlayerResponse
-	27, // 56: edgereel.v1.OperatorService.UnblockPlayer:output_type -> edgereel.v1.UnblockPlayerResponse
-	35, // 57: edgereel.v1.OperatorService.ConfirmClocks:output_type -> edgereel.v1.ConfirmClocksResponse
-	42, // [42:58] is the sub-list for method output_type
-	26, // [26:42] is the sub-list for method input_type
+	9,  // 31: edgereel.v1.OperatorService.Chargeback:input_type -> edgereel.v1.ChargebackRequest
+	11, // 32: edgereel.v1.OperatorService.IssuePlayerToken:input_type -> edgereel.v1.IssuePlayerTokenRequest
+	13, // 33: edgereel.v1.OperatorService.SetGame:input_type -> edgereel.v1.SetGameRequest
+	17, // 34: edgereel.v1.OperatorService.ListOpenRounds:input_type -> edgereel.v1.ListOpenRoundsRequest
+	20, // 35: edgereel.v1.OperatorService.ResolveRound:input_type -> edgereel.v1.ResolveRoundRequest
+	22, // 36: edgereel.v1.OperatorService.FreezeRound:input_type -> edgereel.v1.FreezeRoundRequest
+	15, // 37: edgereel.v1.OperatorService.SetOperator:input_type -> edgereel.v1.SetOperatorRequest
+	30, // 38: edgereel.v1.OperatorService.LookUpTransaction:input_type -> edgereel.v1.LookUpTransactionRequest
+	32, // 39: edgereel.v1.OperatorService.GetStatement:input_type -> edgereel.v1.GetStatementRequest
+	25, // 40: edgereel.v1.OperatorService.BlockPlayer:input_type -> edgereel.v1.BlockPlayerRequest
+	27, // 41: edgereel.v1.OperatorService.UnblockPlayer:input_type -> edgereel.v1.UnblockPlayerRequest
+	35, // 42: edgereel.v1.OperatorService.ConfirmClocks:input_type -> edgereel.v1.ConfirmClocksRequest
+	3,  // 43: edgereel.v1.OperatorService.OpenWallet:output_type -> edgereel.v1.OpenWalletResponse
+	5,  // 44: edgereel.v1.OperatorService.GetWallet:output_type -> edgereel.v1.OperatorGetWalletResponse
+	10, // 45: edgereel.v1.OperatorService.Deposit:output_type -> edgereel.v1.CashResponse
+	10, // 46: edgereel.v1.OperatorService.Withdraw:output_type -> edgereel.v1.CashResponse
+	10, // 47: edgereel.v1.OperatorService.Reverse:output_type -> edgereel.v1.CashResponse
+	10, // 48: edgereel.v1.OperatorService.Chargeback:output_type -> edgereel.v1.CashResponse
+	12, // 49: edgereel.v1.OperatorService.IssuePlayerToken:output_type -> edgereel.v1.IssuePlayerTokenResponse
+	14, // 50: edgereel.v1.OperatorService.SetGame:output_type -> edgereel.v1.SetGameResponse
+	18, // 51: edgereel.v1.OperatorService.ListOpenRounds:output_type -> edgereel.v1.ListOpenRoundsResponse
+	21, // 52: edgereel.v1.OperatorService.ResolveRound:output_type -> edgereel.v1.ResolveRoundResponse
+	23, // 53: edgereel.v1.OperatorService.FreezeRound:output_type -> edgereel.v1.FreezeRoundResponse
+	16, // 54: edgereel.v1.OperatorService.SetOperator:output_type -> edgereel.v1.SetOperatorResponse
+	31, // 55: edgereel.v1.OperatorService.LookUpTransaction:output_type -> edgereel.v1.LookUpTransactionResponse
+	33, // 56: edgereel.v1.OperatorService.GetStatement:output_type -> edgereel.v1.GetStatementResponse
+	26, // 57: edgereel.v1.OperatorService.BlockPlayer:output_type -> edgereel.v1.BlockPlayerResponse
+	28, // 58: edgereel.v1.OperatorService.UnblockPlayer:output_type -> edgereel.v1.UnblockPlayerResponse
+	36, // 59: edgereel.v1.OperatorService.ConfirmClocks:output_type -> edgereel.v1.ConfirmClocksResponse
+	43, // [43:60] is the sub-list for method output_type
+	26, // [26:43] is the sub-list for method input_type
 	26, // [26:26] is the sub-list for extension type_name
 	26, // [26:26] is the sub-list for extension extendee
 	0,  // [0:26] is the sub-list for field type_name
@@ -3042,15 +3212,15 @@ func file_edgereel_v1_operator_proto_init() {
 		return
 	}
 	file_edgereel_v1_common_proto_init()
-	file_edgereel_v1_operator_proto_msgTypes[7].OneofWrappers = []any{}
-	file_edgereel_v1_operator_proto_msgTypes[12].OneofWrappers = []any{}
+	file_edgereel_v1_operator_proto_msgTypes[8].OneofWrappers = []any{}
+	file_edgereel_v1_operator_proto_msgTypes[13].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_operator_proto_rawDesc), len(file_edgereel_v1_operator_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   34,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

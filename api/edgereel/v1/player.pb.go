@@ -608,9 +608,12 @@ type PlayRequest struct {
 	// Name of the bet mode for the first step of a round, e.g. "base".
 	Mode string `protobuf:"bytes,4,opt,name=mode,proto3" json:"mode,omitempty"`
 	// Stake of the first step of a round; 0 for its later steps.
-	StakeMinor    int64  `protobuf:"varint,5,opt,name=stake_minor,json=stakeMinor,proto3" json:"stake_minor,omitempty"`
-	Action        uint32 `protobuf:"varint,6,opt,name=action,proto3" json:"action,omitempty"`
-	Choice        uint32 `protobuf:"varint,7,opt,name=choice,proto3" json:"choice,omitempty"`
+	StakeMinor int64  `protobuf:"varint,5,opt,name=stake_minor,json=stakeMinor,proto3" json:"stake_minor,omitempty"`
+	Action     uint32 `protobuf:"varint,6,opt,name=action,proto3" json:"action,omitempty"`
+	Choice     uint32 `protobuf:"varint,7,opt,name=choice,proto3" json:"choice,omitempty"`
+	// Set in the first step of a round to play one of the wallet's free_rounds, at that
+	// grant's stake. The round is then either free or rejected.
+	GrantId       string `protobuf:"bytes,8,opt,name=grant_id,json=grantId,proto3" json:"grant_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -694,6 +697,13 @@ func (x *PlayRequest) GetChoice() uint32 {
 	return 0
 }
 
+func (x *PlayRequest) GetGrantId() string {
+	if x != nil {
+		return x.GrantId
+	}
+	return ""
+}
+
 type PlayResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	WinMinor      int64                  `protobuf:"varint,1,opt,name=win_minor,json=winMinor,proto3" json:"win_minor,omitempty"`
@@ -711,7 +721,9 @@ type PlayResponse struct {
 	// Set when the module failed and the step became an incident.
 	Incident string `protobuf:"bytes,12,opt,name=incident,proto3" json:"incident,omitempty"`
 	// Debited by this step, all cost multipliers included.
-	CostMinor     int64 `protobuf:"varint,13,opt,name=cost_minor,json=costMinor,proto3" json:"cost_minor,omitempty"`
+	CostMinor int64 `protobuf:"varint,13,opt,name=cost_minor,json=costMinor,proto3" json:"cost_minor,omitempty"`
+	// Set in every step of a free round.
+	FreeRound     *FreeRoundStep `protobuf:"bytes,14,opt,name=free_round,json=freeRound,proto3" json:"free_round,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -837,6 +849,94 @@ func (x *PlayResponse) GetCostMinor() int64 {
 	return 0
 }
 
+func (x *PlayResponse) GetFreeRound() *FreeRoundStep {
+	if x != nil {
+		return x.FreeRound
+	}
+	return nil
+}
+
+// FreeRoundStep describes a step of a free round.
+type FreeRoundStep struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	GrantId string                 `protobuf:"bytes,1,opt,name=grant_id,json=grantId,proto3" json:"grant_id,omitempty"`
+	// The number of rounds that can still be played after this one.
+	RoundsLeft uint32 `protobuf:"varint,2,opt,name=rounds_left,json=roundsLeft,proto3" json:"rounds_left,omitempty"`
+	// The stake that the operator paid. It is 0 after a round's first step.
+	StakeMinor int64 `protobuf:"varint,3,opt,name=stake_minor,json=stakeMinor,proto3" json:"stake_minor,omitempty"`
+	// What the game won beyond the grant's maximum win, in this step and in the round so
+	// far. It is not paid, and is not part of win_minor or round_win_minor.
+	CappedMinor      int64 `protobuf:"varint,4,opt,name=capped_minor,json=cappedMinor,proto3" json:"capped_minor,omitempty"`
+	RoundCappedMinor int64 `protobuf:"varint,5,opt,name=round_capped_minor,json=roundCappedMinor,proto3" json:"round_capped_minor,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *FreeRoundStep) Reset() {
+	*x = FreeRoundStep{}
+	mi := &file_edgereel_v1_player_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FreeRoundStep) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FreeRoundStep) ProtoMessage() {}
+
+func (x *FreeRoundStep) ProtoReflect() protoreflect.Message {
+	mi := &file_edgereel_v1_player_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FreeRoundStep.ProtoReflect.Descriptor instead.
+func (*FreeRoundStep) Descriptor() ([]byte, []int) {
+	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *FreeRoundStep) GetGrantId() string {
+	if x != nil {
+		return x.GrantId
+	}
+	return ""
+}
+
+func (x *FreeRoundStep) GetRoundsLeft() uint32 {
+	if x != nil {
+		return x.RoundsLeft
+	}
+	return 0
+}
+
+func (x *FreeRoundStep) GetStakeMinor() int64 {
+	if x != nil {
+		return x.StakeMinor
+	}
+	return 0
+}
+
+func (x *FreeRoundStep) GetCappedMinor() int64 {
+	if x != nil {
+		return x.CappedMinor
+	}
+	return 0
+}
+
+func (x *FreeRoundStep) GetRoundCappedMinor() int64 {
+	if x != nil {
+		return x.RoundCappedMinor
+	}
+	return 0
+}
+
 type LookUpStepRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Wallet        string                 `protobuf:"bytes,1,opt,name=wallet,proto3" json:"wallet,omitempty"`
@@ -848,7 +948,7 @@ type LookUpStepRequest struct {
 
 func (x *LookUpStepRequest) Reset() {
 	*x = LookUpStepRequest{}
-	mi := &file_edgereel_v1_player_proto_msgTypes[11]
+	mi := &file_edgereel_v1_player_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -860,7 +960,7 @@ func (x *LookUpStepRequest) String() string {
 func (*LookUpStepRequest) ProtoMessage() {}
 
 func (x *LookUpStepRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_player_proto_msgTypes[11]
+	mi := &file_edgereel_v1_player_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -873,7 +973,7 @@ func (x *LookUpStepRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LookUpStepRequest.ProtoReflect.Descriptor instead.
 func (*LookUpStepRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{11}
+	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *LookUpStepRequest) GetWallet() string {
@@ -907,7 +1007,7 @@ type CloseSessionRequest struct {
 
 func (x *CloseSessionRequest) Reset() {
 	*x = CloseSessionRequest{}
-	mi := &file_edgereel_v1_player_proto_msgTypes[12]
+	mi := &file_edgereel_v1_player_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -919,7 +1019,7 @@ func (x *CloseSessionRequest) String() string {
 func (*CloseSessionRequest) ProtoMessage() {}
 
 func (x *CloseSessionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_player_proto_msgTypes[12]
+	mi := &file_edgereel_v1_player_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -932,7 +1032,7 @@ func (x *CloseSessionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseSessionRequest.ProtoReflect.Descriptor instead.
 func (*CloseSessionRequest) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{12}
+	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CloseSessionRequest) GetWallet() string {
@@ -961,7 +1061,7 @@ type CloseSessionResponse struct {
 
 func (x *CloseSessionResponse) Reset() {
 	*x = CloseSessionResponse{}
-	mi := &file_edgereel_v1_player_proto_msgTypes[13]
+	mi := &file_edgereel_v1_player_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -973,7 +1073,7 @@ func (x *CloseSessionResponse) String() string {
 func (*CloseSessionResponse) ProtoMessage() {}
 
 func (x *CloseSessionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_edgereel_v1_player_proto_msgTypes[13]
+	mi := &file_edgereel_v1_player_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -986,7 +1086,7 @@ func (x *CloseSessionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseSessionResponse.ProtoReflect.Descriptor instead.
 func (*CloseSessionResponse) Descriptor() ([]byte, []int) {
-	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{13}
+	return file_edgereel_v1_player_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CloseSessionResponse) GetSeed() string {
@@ -1057,7 +1157,7 @@ const file_edgereel_v1_player_proto_rawDesc = "" +
 	"commitment\"x\n" +
 	"\x13OpenSessionResponse\x12.\n" +
 	"\asession\x18\x01 \x01(\v2\x14.edgereel.v1.SessionR\asession\x121\n" +
-	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\"\xb8\x01\n" +
+	"\bposition\x18\x02 \x01(\v2\x15.edgereel.v1.PositionR\bposition\"\xd3\x01\n" +
 	"\vPlayRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x18\n" +
 	"\asession\x18\x02 \x01(\tR\asession\x12\x12\n" +
@@ -1066,7 +1166,8 @@ const file_edgereel_v1_player_proto_rawDesc = "" +
 	"\vstake_minor\x18\x05 \x01(\x03R\n" +
 	"stakeMinor\x12\x16\n" +
 	"\x06action\x18\x06 \x01(\rR\x06action\x12\x16\n" +
-	"\x06choice\x18\a \x01(\rR\x06choice\"\xbe\x03\n" +
+	"\x06choice\x18\a \x01(\rR\x06choice\x12\x19\n" +
+	"\bgrant_id\x18\b \x01(\tR\agrantId\"\xf9\x03\n" +
 	"\fPlayResponse\x12\x1b\n" +
 	"\twin_minor\x18\x01 \x01(\x03R\bwinMinor\x12#\n" +
 	"\rbalance_minor\x18\x02 \x01(\x03R\fbalanceMinor\x121\n" +
@@ -1083,7 +1184,17 @@ const file_edgereel_v1_player_proto_rawDesc = "" +
 	"\fpresentation\x18\v \x01(\fR\fpresentation\x12\x1a\n" +
 	"\bincident\x18\f \x01(\tR\bincident\x12\x1d\n" +
 	"\n" +
-	"cost_minor\x18\r \x01(\x03R\tcostMinor\"Y\n" +
+	"cost_minor\x18\r \x01(\x03R\tcostMinor\x129\n" +
+	"\n" +
+	"free_round\x18\x0e \x01(\v2\x1a.edgereel.v1.FreeRoundStepR\tfreeRound\"\xbd\x01\n" +
+	"\rFreeRoundStep\x12\x19\n" +
+	"\bgrant_id\x18\x01 \x01(\tR\agrantId\x12\x1f\n" +
+	"\vrounds_left\x18\x02 \x01(\rR\n" +
+	"roundsLeft\x12\x1f\n" +
+	"\vstake_minor\x18\x03 \x01(\x03R\n" +
+	"stakeMinor\x12!\n" +
+	"\fcapped_minor\x18\x04 \x01(\x03R\vcappedMinor\x12,\n" +
+	"\x12round_capped_minor\x18\x05 \x01(\x03R\x10roundCappedMinor\"Y\n" +
 	"\x11LookUpStepRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12\x18\n" +
 	"\asession\x18\x02 \x01(\tR\asession\x12\x12\n" +
@@ -1118,7 +1229,7 @@ func file_edgereel_v1_player_proto_rawDescGZIP() []byte {
 	return file_edgereel_v1_player_proto_rawDescData
 }
 
-var file_edgereel_v1_player_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_edgereel_v1_player_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_edgereel_v1_player_proto_goTypes = []any{
 	(*GetWalletRequest)(nil),     // 0: edgereel.v1.GetWalletRequest
 	(*GetWalletResponse)(nil),    // 1: edgereel.v1.GetWalletResponse
@@ -1131,40 +1242,42 @@ var file_edgereel_v1_player_proto_goTypes = []any{
 	(*OpenSessionResponse)(nil),  // 8: edgereel.v1.OpenSessionResponse
 	(*PlayRequest)(nil),          // 9: edgereel.v1.PlayRequest
 	(*PlayResponse)(nil),         // 10: edgereel.v1.PlayResponse
-	(*LookUpStepRequest)(nil),    // 11: edgereel.v1.LookUpStepRequest
-	(*CloseSessionRequest)(nil),  // 12: edgereel.v1.CloseSessionRequest
-	(*CloseSessionResponse)(nil), // 13: edgereel.v1.CloseSessionResponse
-	(*Wallet)(nil),               // 14: edgereel.v1.Wallet
-	(*Position)(nil),             // 15: edgereel.v1.Position
-	(*Session)(nil),              // 16: edgereel.v1.Session
+	(*FreeRoundStep)(nil),        // 11: edgereel.v1.FreeRoundStep
+	(*LookUpStepRequest)(nil),    // 12: edgereel.v1.LookUpStepRequest
+	(*CloseSessionRequest)(nil),  // 13: edgereel.v1.CloseSessionRequest
+	(*CloseSessionResponse)(nil), // 14: edgereel.v1.CloseSessionResponse
+	(*Wallet)(nil),               // 15: edgereel.v1.Wallet
+	(*Position)(nil),             // 16: edgereel.v1.Position
+	(*Session)(nil),              // 17: edgereel.v1.Session
 }
 var file_edgereel_v1_player_proto_depIdxs = []int32{
-	14, // 0: edgereel.v1.GetWalletResponse.wallet:type_name -> edgereel.v1.Wallet
-	15, // 1: edgereel.v1.GetWalletResponse.position:type_name -> edgereel.v1.Position
+	15, // 0: edgereel.v1.GetWalletResponse.wallet:type_name -> edgereel.v1.Wallet
+	16, // 1: edgereel.v1.GetWalletResponse.position:type_name -> edgereel.v1.Position
 	4,  // 2: edgereel.v1.ListGamesResponse.games:type_name -> edgereel.v1.Game
 	6,  // 3: edgereel.v1.Game.modes:type_name -> edgereel.v1.Mode
 	5,  // 4: edgereel.v1.Game.actions:type_name -> edgereel.v1.Action
-	16, // 5: edgereel.v1.OpenSessionResponse.session:type_name -> edgereel.v1.Session
-	15, // 6: edgereel.v1.OpenSessionResponse.position:type_name -> edgereel.v1.Position
-	15, // 7: edgereel.v1.PlayResponse.position:type_name -> edgereel.v1.Position
-	15, // 8: edgereel.v1.CloseSessionResponse.position:type_name -> edgereel.v1.Position
-	0,  // 9: edgereel.v1.PlayerService.GetWallet:input_type -> edgereel.v1.GetWalletRequest
-	2,  // 10: edgereel.v1.PlayerService.ListGames:input_type -> edgereel.v1.ListGamesRequest
-	7,  // 11: edgereel.v1.PlayerService.OpenSession:input_type -> edgereel.v1.OpenSessionRequest
-	9,  // 12: edgereel.v1.PlayerService.Play:input_type -> edgereel.v1.PlayRequest
-	11, // 13: edgereel.v1.PlayerService.LookUpStep:input_type -> edgereel.v1.LookUpStepRequest
-	12, // 14: edgereel.v1.PlayerService.CloseSession:input_type -> edgereel.v1.CloseSessionRequest
-	1,  // 15: edgereel.v1.PlayerService.GetWallet:output_type -> edgereel.v1.GetWalletResponse
-	3,  // 16: edgereel.v1.PlayerService.ListGames:output_type -> edgereel.v1.ListGamesResponse
-	8,  // 17: edgereel.v1.PlayerService.OpenSession:output_type -> edgereel.v1.OpenSessionResponse
-	10, // 18: edgereel.v1.PlayerService.Play:output_type -> edgereel.v1.PlayResponse
-	10, // 19: edgereel.v1.PlayerService.LookUpStep:output_type -> edgereel.v1.PlayResponse
-	13, // 20: edgereel.v1.PlayerService.CloseSession:output_type -> edgereel.v1.CloseSessionResponse
-	15, // [15:21] is the sub-list for method output_type
-	9,  // [9:15] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	17, // 5: edgereel.v1.OpenSessionResponse.session:type_name -> edgereel.v1.Session
+	16, // 6: edgereel.v1.OpenSessionResponse.position:type_name -> edgereel.v1.Position
+	16, // 7: edgereel.v1.PlayResponse.position:type_name -> edgereel.v1.Position
+	11, // 8: edgereel.v1.PlayResponse.free_round:type_name -> edgereel.v1.FreeRoundStep
+	16, // 9: edgereel.v1.CloseSessionResponse.position:type_name -> edgereel.v1.Position
+	0,  // 10: edgereel.v1.PlayerService.GetWallet:input_type -> edgereel.v1.GetWalletRequest
+	2,  // 11: edgereel.v1.PlayerService.ListGames:input_type -> edgereel.v1.ListGamesRequest
+	7,  // 12: edgereel.v1.PlayerService.OpenSession:input_type -> edgereel.v1.OpenSessionRequest
+	9,  // 13: edgereel.v1.PlayerService.Play:input_type -> edgereel.v1.PlayRequest
+	12, // 14: edgereel.v1.PlayerService.LookUpStep:input_type -> edgereel.v1.LookUpStepRequest
+	13, // 15: edgereel.v1.PlayerService.CloseSession:input_type -> edgereel.v1.CloseSessionRequest
+	1,  // 16: edgereel.v1.PlayerService.GetWallet:output_type -> edgereel.v1.GetWalletResponse
+	3,  // 17: edgereel.v1.PlayerService.ListGames:output_type -> edgereel.v1.ListGamesResponse
+	8,  // 18: edgereel.v1.PlayerService.OpenSession:output_type -> edgereel.v1.OpenSessionResponse
+	10, // 19: edgereel.v1.PlayerService.Play:output_type -> edgereel.v1.PlayResponse
+	10, // 20: edgereel.v1.PlayerService.LookUpStep:output_type -> edgereel.v1.PlayResponse
+	14, // 21: edgereel.v1.PlayerService.CloseSession:output_type -> edgereel.v1.CloseSessionResponse
+	16, // [16:22] is the sub-list for method output_type
+	10, // [10:16] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_edgereel_v1_player_proto_init() }
@@ -1179,7 +1292,7 @@ func file_edgereel_v1_player_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_edgereel_v1_player_proto_rawDesc), len(file_edgereel_v1_player_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   14,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -321,8 +321,10 @@ type ApprovePaymentRequest struct {
 	Currency    string `protobuf:"bytes,4,opt,name=currency,proto3" json:"currency,omitempty"`
 	// Set for a reversal.
 	OriginalTransactionId string `protobuf:"bytes,5,opt,name=original_transaction_id,json=originalTransactionId,proto3" json:"original_transaction_id,omitempty"`
-	unknownFields         protoimpl.UnknownFields
-	sizeCache             protoimpl.SizeCache
+	// Set for a chargeback, along with its amount, its currency and any original transaction.
+	Chargeback    bool `protobuf:"varint,6,opt,name=chargeback,proto3" json:"chargeback,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ApprovePaymentRequest) Reset() {
@@ -388,6 +390,13 @@ func (x *ApprovePaymentRequest) GetOriginalTransactionId() string {
 		return x.OriginalTransactionId
 	}
 	return ""
+}
+
+func (x *ApprovePaymentRequest) GetChargeback() bool {
+	if x != nil {
+		return x.Chargeback
+	}
+	return false
 }
 
 type ApprovePaymentResponse struct {
@@ -830,13 +839,16 @@ const file_edgereel_v1_staff_proto_rawDesc = "" +
 	"\x06number\x18\x03 \x01(\x04R\x06number\x12\"\n" +
 	"\rexpires_at_ms\x18\x04 \x01(\x03R\vexpiresAtMs\x12\x1b\n" +
 	"\tissued_by\x18\x05 \x01(\tR\bissuedBy\x12\x18\n" +
-	"\arevoked\x18\x06 \x01(\bR\arevoked\"\xcd\x01\n" +
+	"\arevoked\x18\x06 \x01(\bR\arevoked\"\xed\x01\n" +
 	"\x15ApprovePaymentRequest\x12\x16\n" +
 	"\x06wallet\x18\x01 \x01(\tR\x06wallet\x12%\n" +
 	"\x0etransaction_id\x18\x02 \x01(\tR\rtransactionId\x12!\n" +
 	"\famount_minor\x18\x03 \x01(\x03R\vamountMinor\x12\x1a\n" +
 	"\bcurrency\x18\x04 \x01(\tR\bcurrency\x126\n" +
-	"\x17original_transaction_id\x18\x05 \x01(\tR\x15originalTransactionId\"X\n" +
+	"\x17original_transaction_id\x18\x05 \x01(\tR\x15originalTransactionId\x12\x1e\n" +
+	"\n" +
+	"chargeback\x18\x06 \x01(\bR\n" +
+	"chargeback\"X\n" +
 	"\x16ApprovePaymentResponse\x12\x1a\n" +
 	"\bapproval\x18\x01 \x01(\tR\bapproval\x12\"\n" +
 	"\rexpires_at_ms\x18\x02 \x01(\x03R\vexpiresAtMs\"6\n" +

@@ -34,6 +34,8 @@ const (
 	OperatorServiceWithdrawProcedure = "/edgereel.v1.OperatorService/Withdraw"
 	// OperatorServiceReverseProcedure is the procedure name of the OperatorService's Reverse RPC.
 	OperatorServiceReverseProcedure = "/edgereel.v1.OperatorService/Reverse"
+	// OperatorServiceChargebackProcedure is the procedure name of the OperatorService's Chargeback RPC.
+	OperatorServiceChargebackProcedure = "/edgereel.v1.OperatorService/Chargeback"
 	// OperatorServiceIssuePlayerTokenProcedure is the procedure name of the OperatorService's
 	// IssuePlayerToken RPC.
 	OperatorServiceIssuePlayerTokenProcedure = "/edgereel.v1.OperatorService/IssuePlayerToken"
@@ -102,6 +104,13 @@ var (
 			StreamType: connect.StreamTypeUnary,
 			Schema:     v1.File_edgereel_v1_operator_proto.Services().ByName("OperatorService").Methods().ByName("Reverse"),
 			Procedure:  OperatorServiceReverseProcedure,
+		}
+	})
+	operatorServiceChargebackSpec = sync.OnceValue(func() connect.Spec {
+		return connect.Spec{
+			StreamType: connect.StreamTypeUnary,
+			Schema:     v1.File_edgereel_v1_operator_proto.Services().ByName("OperatorService").Methods().ByName("Chargeback"),
+			Procedure:  OperatorServiceChargebackProcedure,
 		}
 	})
 	operatorServiceIssuePlayerTokenSpec = sync.OnceValue(func() connect.Spec {
@@ -190,9 +199,12 @@ type OperatorServiceClient interface {
 	GetWallet(context.Context, *v1.OperatorGetWalletRequest) (*v1.OperatorGetWalletResponse, error)
 	Deposit(context.Context, *v1.DepositRequest) (*v1.CashResponse, error)
 	Withdraw(context.Context, *v1.WithdrawRequest) (*v1.CashResponse, error)
-	// Reverse undoes a deposit or withdrawal. If the original has not arrived, it leaves a
-	// tombstone that rejects the original later.
+	// Reverse undoes a deposit, withdrawal or chargeback. If the original has not arrived, it
+	// leaves a tombstone that rejects the original later.
 	Reverse(context.Context, *v1.ReverseRequest) (*v1.CashResponse, error)
+	// Chargeback debits an amount that the payment provider has taken back. What the balance
+	// does not cover becomes a debt. No block prevents it.
+	Chargeback(context.Context, *v1.ChargebackRequest) (*v1.CashResponse, error)
 	IssuePlayerToken(context.Context, *v1.IssuePlayerTokenRequest) (*v1.IssuePlayerTokenResponse, error)
 	// SetGame enables or disables a game in every shard, for all operators; it
 	// needs a token with the role admin.
@@ -240,9 +252,12 @@ type OperatorServiceHandler interface {
 	GetWallet(context.Context, *v1.OperatorGetWalletRequest) (*v1.OperatorGetWalletResponse, error)
 	Deposit(context.Context, *v1.DepositRequest) (*v1.CashResponse, error)
 	Withdraw(context.Context, *v1.WithdrawRequest) (*v1.CashResponse, error)
-	// Reverse undoes a deposit or withdrawal. If the original has not arrived, it leaves a
-	// tombstone that rejects the original later.
+	// Reverse undoes a deposit, withdrawal or chargeback. If the original has not arrived, it
+	// leaves a tombstone that rejects the original later.
 	Reverse(context.Context, *v1.ReverseRequest) (*v1.CashResponse, error)
+	// Chargeback debits an amount that the payment provider has taken back. What the balance
+	// does not cover becomes a debt. No block prevents it.
+	Chargeback(context.Context, *v1.ChargebackRequest) (*v1.CashResponse, error)
 	IssuePlayerToken(context.Context, *v1.IssuePlayerTokenRequest) (*v1.IssuePlayerTokenResponse, error)
 	// SetGame enables or disables a game in every shard, for all operators; it
 	// needs a token with the role admin.
@@ -287,6 +302,7 @@ func RegisterOperatorServiceHandler(server *connect.Server, svc OperatorServiceH
 		connect.Method{Spec: operatorServiceDepositSpec(), Handler: adapter.deposit},
 		connect.Method{Spec: operatorServiceWithdrawSpec(), Handler: adapter.withdraw},
 		connect.Method{Spec: operatorServiceReverseSpec(), Handler: adapter.reverse},
+		connect.Method{Spec: operatorServiceChargebackSpec(), Handler: adapter.chargeback},
 		connect.Method{Spec: operatorServiceIssuePlayerTokenSpec(), Handler: adapter.issuePlayerToken},
 		connect.Method{Spec: operatorServiceSetGameSpec(), Handler: adapter.setGame},
 		connect.Method{Spec: operatorServiceListOpenRoundsSpec(), Handler: adapter.listOpenRounds},
@@ -322,6 +338,10 @@ func (UnimplementedOperatorServiceHandler) Withdraw(context.Context, *v1.Withdra
 
 func (UnimplementedOperatorServiceHandler) Reverse(context.Context, *v1.ReverseRequest) (*v1.CashResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.OperatorService.Reverse is not implemented")
+}
+
+func (UnimplementedOperatorServiceHandler) Chargeback(context.Context, *v1.ChargebackRequest) (*v1.CashResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, "edgereel.v1.OperatorService.Chargeback is not implemented")
 }
 
 func (UnimplementedOperatorServiceHandler) IssuePlayerToken(context.Context, *v1.IssuePlayerTokenRequest) (*v1.IssuePlayerTokenResponse, error) {
@@ -407,6 +427,14 @@ func (c *operatorServiceClient) Withdraw(ctx context.Context, req *v1.WithdrawRe
 func (c *operatorServiceClient) Reverse(ctx context.Context, req *v1.ReverseRequest) (*v1.CashResponse, error) {
 	var res v1.CashResponse
 	if err := c.client.CallUnary(ctx, operatorServiceReverseSpec(), req, &res); err != nil {
+		return nil, err
+	}
+	return &res, nil
+}
+
+func (c *operatorServiceClient) Chargeback(ctx context.Context, req *v1.ChargebackRequest) (*v1.CashResponse, error) {
+	var res v1.CashResponse
+	if err := c.client.CallUnary(ctx, operatorServiceChargebackSpec(), req, &res); err != nil {
 		return nil, err
 	}
 	return &res, nil
@@ -556,6 +584,18 @@ func (h operatorServiceHandler) reverse(ctx context.Context, _ connect.Spec, str
 		return err
 	}
 	res, err := h.svc.Reverse(ctx, &req)
+	if err != nil {
+		return err
+	}
+	return stream.Send(res)
+}
+
+func (h operatorServiceHandler) chargeback(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	var req v1.ChargebackRequest
+	if err := stream.Receive(&req); err != nil {
+		return err
+	}
+	res, err := h.svc.Chargeback(ctx, &req)
 	if err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ export interface Round {
   readonly winSoFarMinor: bigint;
   readonly nextActions: number;
   readonly frozen: boolean;
+  readonly grantId: string;
 }
 
 export interface Session {
@@ -27,6 +28,19 @@ export interface Session {
   readonly closed: boolean;
 }
 
+export interface FreeRounds {
+  readonly grantId: string;
+  readonly games: string[];
+  readonly stakeMinor: bigint;
+  readonly rounds: number;
+  readonly roundsLeft: number;
+  readonly expiresAtMs: bigint;
+  readonly maxWinMinor: bigint;
+  readonly wonMinor: bigint;
+  readonly state: string;
+  readonly roundsPlayed: number;
+}
+
 export interface Wallet {
   readonly wallet: string;
   readonly currency: string;
@@ -37,6 +51,7 @@ export interface Wallet {
   readonly sessions: Session[];
   readonly debtMinor: bigint;
   readonly nextCommitment: string;
+  readonly freeRounds: FreeRounds[];
 }
 
 export interface Position {
@@ -109,6 +124,15 @@ export interface PlayRequest {
   readonly stakeMinor: bigint;
   readonly action: number;
   readonly choice: number;
+  readonly grantId: string;
+}
+
+export interface FreeRoundStep {
+  readonly grantId: string;
+  readonly roundsLeft: number;
+  readonly stakeMinor: bigint;
+  readonly cappedMinor: bigint;
+  readonly roundCappedMinor: bigint;
 }
 
 export interface PlayResponse {
@@ -125,6 +149,7 @@ export interface PlayResponse {
   readonly presentation: Uint8Array;
   readonly incident: string;
   readonly costMinor: bigint;
+  readonly freeRound?: FreeRoundStep;
 }
 
 export interface LookUpStepRequest {
@@ -219,6 +244,7 @@ export const fields: Record<string, Record<string, string>> = {
     winSoFarMinor: "bigint",
     nextActions: "number",
     frozen: "boolean",
+    grantId: "string",
   },
   Session: {
     session: "string",
@@ -230,6 +256,18 @@ export const fields: Record<string, Record<string, string>> = {
     openRound: "Round?",
     closed: "boolean",
   },
+  FreeRounds: {
+    grantId: "string",
+    games: "string[]",
+    stakeMinor: "bigint",
+    rounds: "number",
+    roundsLeft: "number",
+    expiresAtMs: "bigint",
+    maxWinMinor: "bigint",
+    wonMinor: "bigint",
+    state: "string",
+    roundsPlayed: "number",
+  },
   Wallet: {
     wallet: "string",
     currency: "string",
@@ -240,6 +278,7 @@ export const fields: Record<string, Record<string, string>> = {
     sessions: "Session[]",
     debtMinor: "bigint",
     nextCommitment: "string",
+    freeRounds: "FreeRounds[]",
   },
   Position: {
     shard: "number",
@@ -302,6 +341,14 @@ export const fields: Record<string, Record<string, string>> = {
     stakeMinor: "bigint",
     action: "number",
     choice: "number",
+    grantId: "string",
+  },
+  FreeRoundStep: {
+    grantId: "string",
+    roundsLeft: "number",
+    stakeMinor: "bigint",
+    cappedMinor: "bigint",
+    roundCappedMinor: "bigint",
   },
   PlayResponse: {
     winMinor: "bigint",
@@ -317,6 +364,7 @@ export const fields: Record<string, Record<string, string>> = {
     presentation: "Uint8Array",
     incident: "string",
     costMinor: "bigint",
+    freeRound: "FreeRoundStep?",
   },
   LookUpStepRequest: {
     wallet: "string",
@@ -373,6 +421,7 @@ export const finalCodes: readonly string[] = [
   "already_reversed",
   "reversal_of_reversal",
   "wallet_mismatch",
+  "charged_back",
   "unknown_session",
   "session_expired",
 ];
