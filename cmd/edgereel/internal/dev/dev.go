@@ -103,7 +103,7 @@ func runIn(ctx context.Context, dir string, o Options, rtt []roundTrip) (keep bo
 		return true, fmt.Errorf("the cluster did not become ready: %w\nlogs: %s", err, filepath.Join(dir, "nodes", "*", "node.log"))
 	}
 	w.serve(l.regions, l.Roots(), demo{Players: c.file.Players, Token: c.file.OperatorToken}, c)
-	c.showGuide(time.Since(began), w.link())
+	c.showGuide(time.Since(began), w)
 	c.watch(ctx)
 	return false, nil
 }

@@ -57,7 +57,9 @@ func Preview(ctx context.Context, game games.Game, webPort int, out, logs io.Wri
 		return err
 	}
 	w.serve(regions, made.Roots(), d, nil)
-	fmt.Fprintf(out, "Play %s with play money:\n\n  %s\n\nPress Ctrl-C to stop.\n", game.ID, w.link())
+	fmt.Fprintf(out, "Play %s with play money:\n\n  %s\n\n", game.ID, w.link())
+	w.showClientConfig(out, d.Players[0])
+	fmt.Fprintln(out, "Press Ctrl-C to stop.")
 	select {
 	case <-ctx.Done():
 		return nil

@@ -18,7 +18,7 @@ func (c *cluster) showMore(format string, args ...any) {
 }
 
 // showGuide prints the cluster's addresses and files, and suggests commands to try.
-func (c *cluster) showGuide(took time.Duration, link string) {
+func (c *cluster) showGuide(took time.Duration, site *web) {
 	game := "GAME"
 	if len(c.games) > 0 {
 		game = c.games[0]
@@ -47,8 +47,9 @@ func (c *cluster) showGuide(took time.Duration, link string) {
 	fmt.Fprintf(w, "  %s ledger verify\n", c.self())
 	fmt.Fprintf(w, "  curl --cacert %s -H 'Content-Type: application/json' -H 'Authorization: Bearer %s' -d '{}' https://%s/edgereel.v1.PlayerService/ListGames\n",
 		c.l.CA(), c.file.Players[1].Token, c.l.public(1))
-	fmt.Fprintf(w, "  curl http://%s/metrics\n", c.l.admin(1))
-	fmt.Fprintf(w, "\nOr play in a browser, and kill a region there:\n\n  %s\n\nPress Ctrl-C to stop the cluster.\n\n", link)
+	fmt.Fprintf(w, "  curl http://%s/metrics\n\n", c.l.admin(1))
+	site.showClientConfig(w, c.file.Players[0])
+	fmt.Fprintf(w, "Or play in a browser, and kill a region there:\n\n  %s\n\nPress Ctrl-C to stop the cluster.\n\n", site.link())
 }
 
 // compareLeads shows shards that have a new leader.

@@ -58,13 +58,21 @@ func (w *web) origin() string { return "http://" + w.listener.Addr().String() }
 // link returns the URL to open in a browser.
 func (w *web) link() string { return w.origin() + "/#key=" + w.key }
 
+// showClientConfig prints what a studio's own page passes to the TypeScript client.
+func (w *web) showClientConfig(out io.Writer, p clusterfile.Player) {
+	fmt.Fprintf(out, "To play from your own page on localhost, with the TypeScript client:\n\n")
+	fmt.Fprintf(out, "  new Player({ nodes: await regionMap([%q]), wallet: %q, token: %q })\n\n", w.origin(), p.Wallet, p.Token)
+}
+
 // serve starts the server. c is nil if there are no node processes to control.
 func (w *web) serve(m pages.RegionMap, roots *x509.CertPool, d demo, c *cluster) {
 	w.toNode.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: roots}
 	mux := http.NewServeMux()
 	for i, n := range m.Nodes {
 		prefix := "/nodes/" + n.Name
-		mux.Handle("POST "+prefix+"/", http.StripPrefix(prefix, w.proxy(n.URL)))
+		toNode := http.StripPrefix(prefix, w.proxy(n.URL))
+		mux.Handle("POST "+prefix+"/", toNode)
+		mux.Handle("OPTIONS "+prefix+"/", toNode) // the node's CORS settings decide a preflight request
 		m.Nodes[i].URL = w.origin() + prefix
 	}
 	m.Dev, d.Kills = true, c != nil
