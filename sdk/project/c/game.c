@@ -30,12 +30,13 @@ int32_t game_play(const edgereel_input *in, edgereel_output *out) {
   edgereel_draw_many(shells, shells, SHELLS);
   int64_t win = in->stake_minor * pays(shells);
 
-  edgereel_text(out, "{\"v\":1,\"shells\":[");
+  /* The preview page draws "grid": here, three reels with one symbol each. */
+  edgereel_text(out, "{\"v\":1,\"grid\":[[");
   for (int i = 0; i < SHELLS; i++) {
-    if (i > 0) edgereel_byte(out, ',');
+    if (i > 0) edgereel_text(out, "],[");
     edgereel_number(out, shells[i]);
   }
-  edgereel_text(out, "],\"win\":");
+  edgereel_text(out, "]],\"win\":");
   edgereel_amount(out, win);
   edgereel_byte(out, '}');
   return edgereel_close(out, win);

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -84,6 +85,9 @@ func playsItsSheet(t *testing.T, module, sheet string) {
 		out, err := m.Play(t.Context(), gamelogic.Step{Mode: "base", Action: "spin", StakeMinor: 10, Draws: draws})
 		if err != nil || !out.Closed || !json.Valid(out.Presentation) {
 			t.Fatalf("throw %d: %+v, %v", n, out, err)
+		}
+		if grid := fmt.Sprintf(`"grid":[[%d],[%d],[%d]]`, n/36, n/6%6, n%6); !strings.Contains(string(out.Presentation), grid) {
+			t.Fatalf("the preview page cannot draw %s: want %s", out.Presentation, grid)
 		}
 		wins[out.WinMinor]++
 	}

@@ -1,7 +1,7 @@
 // My Game: three shells with six sides. Two alike pay the stake, three alike
 // pay 12 stakes, three pearls pay 50.
 
-import { BAD_INPUT, BAD_STATE, UNKNOWN_ACTION, action, ascii, byte, choice, closeRound, decimal, drawMany, headerOk, manifest, mode, stakeMinor, stateLength, stateOut } from "../edgereel/edgereel";
+import { BAD_INPUT, BAD_STATE, UNKNOWN_ACTION, action, ascii, choice, closeRound, decimal, drawMany, headerOk, manifest, mode, stakeMinor, stateLength, stateOut } from "../edgereel/edgereel";
 
 export { edgereel_abi_1, edgereel_io } from "../edgereel/edgereel";
 
@@ -29,12 +29,13 @@ export function edgereel_play(length: i32): i32 {
   drawMany(SIDES, THROWN, SHELLS);
   const win = stake * pays(side(0), side(1), side(2));
 
-  let p = ascii(stateOut(), '{"v":1,"shells":[');
+  // The preview page draws "grid": here, three reels with one symbol each.
+  let p = ascii(stateOut(), '{"v":1,"grid":[[');
   for (let i: u32 = 0; i < SHELLS; i++) {
-    if (i > 0) p = byte(p, 0x2c); // a comma
+    if (i > 0) p = ascii(p, "],[");
     p = decimal(p, side(i));
   }
-  p = decimal(ascii(p, '],"win":"'), <u64>win);
+  p = decimal(ascii(p, ']],"win":"'), <u64>win);
   return closeRound(win, ascii(p, '"}'));
 }
 

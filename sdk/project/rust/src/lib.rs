@@ -37,14 +37,15 @@ impl Game for Shells {
         draws.draw_many(&mut shells);
         let win = input.stake_minor * pays(shells);
 
-        out.text("{\"v\":1,\"shells\":[");
+        // The preview page draws "grid": here, three reels with one symbol each.
+        out.text("{\"v\":1,\"grid\":[[");
         for (i, side) in shells.iter().enumerate() {
             if i > 0 {
-                out.text(",");
+                out.text("],[");
             }
             out.number(*side as u64);
         }
-        out.text("],\"win\":");
+        out.text("]],\"win\":");
         out.amount(win);
         out.text("}");
         Ok(out.close(win))
