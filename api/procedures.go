@@ -45,6 +45,7 @@ var (
 	players   = []string{token.RolePlayer}
 	operators = []string{token.RoleOperator}
 	auditors  = []string{token.RoleAuditor}
+	followers = []string{token.RoleAuditor, token.RoleOperator}
 	admins    = []string{token.RoleAdmin}
 	visitors  = []string{token.RoleOperator, token.RolePlayer}
 	managers  = []string{token.RoleAdmin, token.RoleOperator}
@@ -95,6 +96,9 @@ var procedures = []Procedure{
 	{edgereelv1connect.AuditServiceHashAtProcedure, overseers, Reads, 0},
 	{edgereelv1connect.AuditServiceReadJournalProcedure, auditors, Reads, 0},
 	{edgereelv1connect.AuditServiceReplayProcedure, auditors, Reads, 0},
+
+	{edgereelv1connect.FeedServiceFollowProcedure, followers, Reads, 0},
+	{edgereelv1connect.FeedServiceDescribeFeedProcedure, followers, Reads, 0},
 
 	{edgereelv1connect.ClusterServiceStatusProcedure, overseers, Reads, 0},
 	{edgereelv1connect.ClusterServiceAddVoterProcedure, admins, Changes, 0},

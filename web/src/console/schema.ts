@@ -32,6 +32,8 @@ export interface HashAtResponse { shardHash: string }
 export interface ReplayRequest { shard: number; fromSeq: string; toSeq: string; rangeOnly: boolean; contextSeqs: string[] }
 export interface ReplayMismatch { shardSeq: string; detail: string }
 export interface ReplayResponse { replayed: string; unrevealed: string; mismatches: ReplayMismatch[]; rangeOnly: boolean }
+export interface DescribeFeedRequest {  }
+export interface DescribeFeedResponse { shards: number[]; operator: string }
 export interface StatusRequest { withMetrics: boolean }
 export interface Member { node: string; region: string; roles: string[]; state: string; apiAddress: string; meshAddress: string; leads: number[]; loadPercent: number; roundTripUs: number; version: string; draining: boolean }
 export interface ShardStatus { shard: number; homeRegion: string; leader: string; term: string; appliedIndex: string; lastIndex: string; shardSeq: string; lag: string; voters: string[]; trouble: string; missing: SequenceRange[]; lost: SequenceRange[]; writtenOff: SequenceRange[] }
@@ -93,6 +95,7 @@ export interface Procedures {
   "AuditService/GetShards": [GetShardsRequest, GetShardsResponse];
   "AuditService/HashAt": [HashAtRequest, HashAtResponse];
   "AuditService/Replay": [ReplayRequest, ReplayResponse];
+  "FeedService/DescribeFeed": [DescribeFeedRequest, DescribeFeedResponse];
   "ClusterService/Status": [StatusRequest, StatusResponse];
   "TelemetryService/GetTelemetry": [GetTelemetryRequest, GetTelemetryResponse];
   "TrafficService/ListTrafficBlocks": [ListTrafficBlocksRequest, ListTrafficBlocksResponse];
