@@ -13,6 +13,8 @@ in_memory() {
 	fi
 	dir=$(mktemp -d /dev/shm/edgereel.XXXXXX)
 	trap "rm -rf '$dir'" EXIT
+	# Tests that run as root start PostgreSQL as another user.
+	chmod 711 "$dir"
 	# Build output stays on disk because of its size. Some tests execute files that
 	# they write, so check that the mount allows it.
 	printf '#!/bin/sh\nGOTMPDIR=%s TMPDIR=%s exec "$@"\n' "$dir" "$dir" >"$dir/run"

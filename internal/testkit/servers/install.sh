@@ -1,0 +1,17 @@
+#!/bin/sh
+# Installs the programs that the analytics tests run: PostgreSQL and Redis from Debian,
+# and DuckDB from conda-forge. The tests start their own servers.
+set -eu
+
+missing=
+ls /usr/lib/postgresql/*/bin/postgres >/dev/null 2>&1 || missing=postgresql
+command -v redis-server >/dev/null || missing="$missing redis-server"
+if [ -n "$missing" ]; then
+  sudo=
+  [ "$(id -u)" = 0 ] || sudo=sudo
+  $sudo apt-get -qq update
+  # shellcheck disable=SC2086 # one word per package
+  $sudo env DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends $missing >/dev/null
+  echo "installed: $missing"
+fi
+PROGRAM=duckdb exec "$(dirname "$0")/../../../tools/conda-run.sh" duckdb-cli=1.5.1 --version
